@@ -41,14 +41,19 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 			return
 		}
 		known.Path = filepath.Join(d.Path, name.String())
-		a := &stateBuilder{PartitionState: &known, dir: d, p: &logdir.Partition{Path: known.Path, Dir: name, HasName: true}}
+		a := &stateBuilder{
+			PartitionState: &known,
+			logDir:         d,
+			partition:      &logdir.Partition{Path: known.Path, Dir: name, HasName: true},
+		}
 		// The checkpoints of a replica that is being added may be from before it was moved away.
 		t := known.Topic
 		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.Node()) && !slices.Contains(t.Partitions[n].ISR, d.Node())
 		if !beingAdded {
-			// There is no log, so all offsets that the checkpoints prove to have existed are missing. tail records
-			// them in known. Its arguments mean that neither a gap (nil) nor the end of a log (−1) has been found.
-			a.tail(nil, -1)
+			// There is no log, so all offsets that the checkpoints prove to have existed are missing. findLostEnd
+			// records them in known. Its arguments mean that neither a gap (nil) nor the end of a log (−1) has been
+			// found.
+			a.findLostEnd(nil, -1)
 		}
 		absent = append(absent, &known)
 	}

@@ -20,8 +20,8 @@ const (
 	mayUse   = mayRead | mayWrite | mayEnter // a directory
 )
 
-// runner is the operating system user that a log dir's broker runs as.
-type runner struct {
+// brokerUser is the operating system user that a log dir's broker runs as.
+type brokerUser struct {
 	User
 	// allGroups means that Groups came from --user. Otherwise they are inferred from the files.
 	allGroups bool
@@ -46,7 +46,7 @@ func (o object) acl() xattr.ACL { return xattr.ReadACL(o.path, o.Mode) }
 func (o object) owners() xattr.Owners { return xattr.Owners{UID: o.UID, GID: o.GID} }
 
 // may reports whether the user has permissions on a file, or they are unknown.
-func (r *runner) may(need xattr.Permissions, o object) bool {
+func (r *brokerUser) may(need xattr.Permissions, o object) bool {
 	switch {
 	// Known is false if the owners aren't available, as on Windows or in an archive. Root may do anything.
 	case need == 0 || !o.Known || r.UID == 0:
@@ -59,7 +59,7 @@ func (r *runner) may(need xattr.Permissions, o object) bool {
 
 // mayInGroup returns a group whose members have the needed permissions on o: the group of o, or one in its ACL. It
 // is for a user whose groups are only inferred, and returns false if all of them are known.
-func (r *runner) mayInGroup(need xattr.Permissions, o object) (gid uint32, ok bool) {
+func (r *brokerUser) mayInGroup(need xattr.Permissions, o object) (gid uint32, ok bool) {
 	if r.allGroups {
 		return 0, false
 	}
@@ -74,8 +74,8 @@ func (r *runner) mayInGroup(need xattr.Permissions, o object) (gid uint32, ok bo
 
 // ownerOf returns the owner of a file in a log dir, with the groups that can be inferred from the
 // file and the directory. Root's group is ignored, because "chown -R kafka" leaves it in place.
-func ownerOf(file logdir.Access, dir object) runner {
-	r := runner{User: User{UID: file.UID}, gid: file.GID}
+func ownerOf(file logdir.Access, dir object) brokerUser {
+	r := brokerUser{User: User{UID: file.UID}, gid: file.GID}
 	if file.GID != 0 {
 		r.Groups = []uint32{file.GID}
 	}
@@ -87,10 +87,10 @@ func ownerOf(file logdir.Access, dir object) runner {
 	return r
 }
 
-// runnerOf returns the user from --user, or infers one. A broker replaces its checkpoints every few
+// brokerUserOf returns the user from --user, or infers one. A broker replaces its checkpoints every few
 // seconds, so their owner is the user who last ran it, unless the log dir has changed owners since. Root
 // is the last choice, because people restore files and start brokers as root by mistake.
-func runnerOf(d *logdir.Dir, named *User) runner {
+func brokerUserOf(d *logdir.Dir, named *User) brokerUser {
 	dir := objectAt(d.FS(), d.Path)
 	// writers has the owners of the checkpoints.
 	var writers []logdir.Access
@@ -108,7 +108,7 @@ func runnerOf(d *logdir.Dir, named *User) runner {
 		}
 	}
 	if named != nil {
-		return namedRunner(named, owners, dir)
+		return namedBrokerUser(named, owners, dir)
 	}
 	// The owner of a checkpoint goes ahead of them all, unless it can't write to the directory. That would show that
 	// the directory's owner or mode has changed since this user ran the broker.
@@ -126,17 +126,16 @@ func runnerOf(d *logdir.Dir, named *User) runner {
 	return r
 }
 
-// namedRunner returns the runner for the user from --user. If no groups were named, they are inferred from a file
-// that the user owns, or else the group id is taken to equal the user id. owners has the owners of the log dir and
-// its files.
-func namedRunner(named *User, owners []logdir.Access, dir object) (r runner) {
+// namedBrokerUser returns the user from --user. If no groups were named, they are inferred from a file that the user
+// owns, or else the group id is taken to equal the user id. owners has the owners of the log dir and its files.
+func namedBrokerUser(named *User, owners []logdir.Access, dir object) (r brokerUser) {
 	switch own := slices.IndexFunc(owners, func(a logdir.Access) bool { return a.UID == named.UID }); {
 	case len(named.Groups) > 0:
-		r = runner{User: *named, allGroups: true, gid: named.Groups[0]}
+		r = brokerUser{User: *named, allGroups: true, gid: named.Groups[0]}
 	case own >= 0:
 		r = ownerOf(owners[own], dir)
 	default:
-		r = runner{User: User{named.UID, []uint32{named.UID}}, gid: named.UID}
+		r = brokerUser{User: User{named.UID, []uint32{named.UID}}, gid: named.UID}
 		// If the directory is shared through a group that may write to it, new files get that group.
 		if dir.acl().Group&mayWrite != 0 {
 			r.gid = dir.GID
@@ -160,9 +159,11 @@ func grantee(dir object) (uid uint32, ok bool) {
 // Owner returns the user and the group that the broker's files should have.
 func (d *Dir) Owner() logdir.Access {
 	owner := d.Listing.FS().Access(d.Path)
-	owner.UID, owner.GID = d.runner.UID, d.runner.gid
+	owner.UID, owner.GID = d.brokerUser.UID, d.brokerUser.gid
 	return owner
 }
 
 // MayRead reports whether the broker can read a file, as far as that is known.
-func (d *Dir) MayRead(path string) bool { return d.runner.may(mayRead, objectAt(d.Listing.FS(), path)) }
+func (d *Dir) MayRead(path string) bool {
+	return d.brokerUser.may(mayRead, objectAt(d.Listing.FS(), path))
+}

@@ -42,17 +42,17 @@ type Clusters []*Cluster
 func (all Clusters) Of(logDir string, m *statefile.MetaProperties) *Cluster {
 	var newest *Cluster
 	for _, c := range all {
-		if c.isAbout(logDir, m) && (newest == nil || c.NewerThan(newest)) {
+		if c.isClusterOf(logDir, m) && (newest == nil || c.NewerThan(newest)) {
 			newest = c
 		}
 	}
 	return newest
 }
 
-// isAbout reports whether a copy belongs to the cluster of a log dir. Cluster
+// isClusterOf reports whether a copy belongs to the cluster of a log dir. Cluster
 // ids are often copied from a tutorial, so the registration of the broker has
 // to match too.
-func (c *Cluster) isAbout(logDir string, m *statefile.MetaProperties) bool {
+func (c *Cluster) isClusterOf(logDir string, m *statefile.MetaProperties) bool {
 	if c.Named || c.Path == filepath.Join(logDir, MetadataDir) || c.ClusterID == nil || m == nil || m.ClusterID == nil {
 		return true // the user chose the copy, it is the log dir's own, or there are no ids to compare
 	}
@@ -116,8 +116,8 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 // after lastOffset. It reuses the search for missing offsets in ordinary partitions.
 func hasLostEnd(p *logdir.Partition, lastOffset int64) bool {
 	state := &PartitionState{End: lastOffset + 1, Epochs: p.ValidEpochs()}
-	builder := &stateBuilder{PartitionState: state, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
-	builder.missing() // sets state.Missing
+	builder := &stateBuilder{PartitionState: state, logDir: &Dir{Listing: p.LogDir(), Live: p.Running()}, partition: p}
+	builder.findMissingOffsets()
 	return len(state.Missing) > 0
 }
 

@@ -25,8 +25,8 @@ type Dir struct {
 	// Broker is the process that uses the log dir.
 	Broker Broker
 
-	setup  Setup
-	runner runner // the operating system user that the broker runs as
+	setup      Setup
+	brokerUser brokerUser
 }
 
 // NewDir joins a log dir with its broker and the newest metadata of its cluster. s has everything that the user
@@ -35,7 +35,15 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	if !slices.Contains(s.Dirs, listing) {
 		s.Dirs = append(slices.Clip(s.Dirs), listing)
 	}
-	d := &Dir{Listing: listing, Path: listing.Path, Clean: listing.Clean(), Live: listing.Running(), Broker: s.brokerOf(listing), setup: s, runner: runnerOf(listing, s.User)}
+	d := &Dir{
+		Listing:    listing,
+		Path:       listing.Path,
+		Clean:      listing.Clean(),
+		Live:       listing.Running(),
+		Broker:     s.brokerOf(listing),
+		setup:      s,
+		brokerUser: brokerUserOf(listing, s.User),
+	}
 	if m := listing.Meta(); m.OK() {
 		d.Meta = &m.Value
 	}

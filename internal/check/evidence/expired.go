@@ -17,8 +17,8 @@ import (
 // minute later, or at its next startup. If it was stopped in between, the files show whether
 // retention was misled by a damaged time index, and they are the last chance to save the records.
 //
-// The stateBuilder a collects the findings about one partition directory, a.p. a.Start is the base offset of
-// its first remaining segment, and a.p.Leftovers are its files with a temporary suffix.
+// a.Start is the base offset of the partition's first remaining segment, and Leftovers are its files with a temporary
+// suffix.
 
 // deletedSegment describes a segment before the log whose files have the suffix .deleted.
 type deletedSegment struct {
@@ -42,13 +42,13 @@ func (s deletedSegment) expiredEarly(limits retention.Limits, lastWrite, now tim
 	return misdated && !droppedByFollower && limits.Expired(s.indexed, now) && !limits.Expired(s.largest, lastWrite)
 }
 
-// expiredEarly reports the records that retention deleted by mistake, and whose files are still there.
-func (a *stateBuilder) expiredEarly() {
+// reportEarlyRetention reports the records that retention deleted by mistake, and whose files are still there.
+func (a *stateBuilder) reportEarlyRetention() {
 	segments := a.deletedSegments()
 	if len(segments) == 0 || !a.servedAfterStartup() {
 		return
 	}
-	settings := a.dir.setup.Settings(a.p).Retention
+	settings := a.logDir.setup.Settings(a.partition).Retention
 	// Skip topics whose cleanup.policy lacks delete, and tiered ones, whose local segments are deleted although
 	// their records stay in the log.
 	if !settings.Deletes || settings.Tiered {
@@ -56,11 +56,11 @@ func (a *stateBuilder) expiredEarly() {
 	}
 	// One finding covers all such segments, with a piece of evidence for each. f.Offset is negative until the
 	// first one is found, and f.Broker says what the broker will do.
-	f := finding.At(finding.ExpiredEarly, a.p.Path)
+	f := finding.At(finding.ExpiredEarly, a.partition.Path)
 	for i, files := range segments {
 		s, err := describeDeleted(files)
 		s.logBegin, s.isNewest = a.Start, i == len(segments)-1
-		if err != nil || !s.expiredEarly(retention.Limits{Ms: settings.Ms}, a.newest().Log.ModTime, time.Now()) {
+		if err != nil || !s.expiredEarly(retention.Limits{Ms: settings.Ms}, a.newestSegment().Log.ModTime, time.Now()) {
 			continue
 		}
 		if f.Offset < 0 {
@@ -83,8 +83,8 @@ func (a *stateBuilder) expiredEarly() {
 // time index, the oldest first. Later ones were replaced by the cleaner, or truncated by a follower.
 func (a *stateBuilder) deletedSegments() []*logdir.Segment {
 	byOffset := make(map[int64]*logdir.Segment)
-	for i := range a.p.Leftovers {
-		e := &a.p.Leftovers[i]
+	for i := range a.partition.Leftovers {
+		e := &a.partition.Leftovers[i]
 		base := e.File.BaseOffset
 		if e.File.Suffix != logdir.Deleted || !e.File.HasOffset || base >= a.Start {
 			continue

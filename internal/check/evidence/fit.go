@@ -22,9 +22,9 @@ type Fit struct {
 	Nested []string
 }
 
-// fit is a Fit under construction. The embedded Dir is the log dir to check: Listing has its files, Broker
+// startupCheck is a Fit under construction. The embedded Dir is the log dir to check: Listing has its files, Broker
 // describes the process that uses it, and Live means that this process is running.
-type fit struct {
+type startupCheck struct {
 	Fit
 	*Dir
 }
@@ -36,9 +36,9 @@ const brokerDoesNotStart = "the broker does not start"
 // controllers. A running broker has passed them all, but may still be moved to another release.
 // So for a running broker it skips most checks, but not the one of the release.
 func (d *Dir) Fit() Fit {
-	f := &fit{Dir: d}
+	f := &startupCheck{Dir: d}
 	if d.Broker.Mode == Graylog { // Graylog's journal is in Kafka's format, but has no ids and no cluster
-		f.journal() // the only check for that case
+		f.checkGraylogJournal()
 		return f.Fit
 	}
 	// Either check returns false if the real log dir is above or below this directory.
@@ -46,43 +46,43 @@ func (d *Dir) Fit() Fit {
 	if f.NoLogDir {
 		return f.Fit
 	}
-	if !d.Live { // each of these checks reports its own mismatches
-		f.listedTwice()    // log.dirs names this directory twice
-		f.notListed()      // log.dirs omits it
-		f.access()         // the broker's user lacks permissions
-		f.room()           // a disk is too full for startup
-		f.formatted()      // meta.properties is missing
-		f.nodeID()         // the node id differs from the configuration or the registration
-		f.otherDisks()     // meta.properties conflicts with the one in another log dir
-		f.clusterID()      // the cluster id differs from the one that most nodes have
-		f.voterID()        // the quorum knows this controller by another directory id
-		f.staticVoters()   // controller.quorum.voters has changed since the last run
-		f.quorumState()    // a controller has lost its quorum-state file
-		f.missingDisk()    // partitions are assigned to a disk that isn't in log.dirs
-		f.lostID()         // meta.properties no longer has its directory.id
-		f.wiped()          // the log dir is empty, but should hold the only replica of some partitions
-		f.metadataPlace()  // the metadata log is outside of metadata.log.dir
-		f.unknownRecords() // the metadata log has record types that its metadata.version lacks
+	if !d.Live {
+		f.reportListedTwice()
+		f.reportNotInLogDirs()
+		f.checkPermissions()
+		f.checkDiskSpace()
+		f.reportUnformatted()
+		f.checkNodeID()
+		f.reportMetaPropertiesConflict()
+		f.checkClusterID()
+		f.checkVoterDirectoryID()
+		f.reportChangedStaticVoters()
+		f.reportLostQuorumState()
+		f.reportMissingDisk()
+		f.reportLostDirectoryID()
+		f.reportWipedLogDir()
+		f.reportMisplacedMetadataLog()
+		f.reportUnknownMetadataRecords()
 	}
 	if f.modeMatches() && !d.Live { // the log dir and the broker agree on ZooKeeper or KRaft
-		f.metadataLog() // a node that needs a metadata log has none
+		f.reportMissingMetadataLog()
 	}
-	f.release() // the release that the user named can't use the cluster's metadata
+	f.checkKafkaRelease()
 	return f.Fit
 }
 
 // reportError adds a mismatch that is certain. broker says what the broker does because of it.
-func (f *fit) reportError(code finding.Code, file, broker, format string, args ...any) {
+func (f *startupCheck) reportError(code finding.Code, file, broker, format string, args ...any) {
 	f.Faults = append(f.Faults, newMismatch(finding.Error, code, file, broker, fmt.Sprintf(format, args...)))
 }
 
 // reportUnverified adds a warning about a mismatch that the files can neither confirm nor rule out.
-func (f *fit) reportUnverified(code finding.Code, file, broker, format string, args ...any) {
+func (f *startupCheck) reportUnverified(code finding.Code, file, broker, format string, args ...any) {
 	f.Unverified = append(f.Unverified, newMismatch(finding.Warning, code, file, broker, fmt.Sprintf(format, args...)))
 }
 
 // report is reportError if certain is set, and otherwise reportUnverified.
-func (f *fit) report(certain bool, code finding.Code, file, broker, format string, args ...any) {
+func (f *startupCheck) report(certain bool, code finding.Code, file, broker, format string, args ...any) {
 	if certain {
 		f.reportError(code, file, broker, format, args...)
 	} else {
@@ -100,4 +100,4 @@ func newMismatch(severity finding.Severity, code finding.Code, file, broker, mes
 
 // isFirstLogDir reports whether this is the first of its broker's log dirs. A finding about the whole broker is
 // reported only there, so that it appears once.
-func (f *fit) isFirstLogDir() bool { return f.Broker.Dirs[0] == f.Listing }
+func (f *startupCheck) isFirstLogDir() bool { return f.Broker.Dirs[0] == f.Listing }

@@ -15,8 +15,7 @@ import (
 // for one replica. Its weigh functions return no evidence if the gap is normal, evidence with a caveat
 // if a loss is possible, and evidence alone if a loss is proved.
 //
-// A stateBuilder collects what the files of the partition a.p show, and a.dir is its log dir. A piece of evidence
-// is a finding.Claim: a file, what it says, and the highest offset that existed according to it.
+// A piece of evidence is a finding.Claim: a file, what it says, and the highest offset that existed according to it.
 
 // gap is a range of offsets between the last batch of a segment and the next segment.
 type gap struct {
@@ -64,7 +63,7 @@ func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	// to which a transaction has ended, although the log has no marker for it. That proves nothing while a broker
 	// is running (Live), or while the cleaner's .swap files are waiting to replace segments.
 	for _, evidence := range a.known.Unended {
-		if evidence.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
+		if evidence.LastOffset == g.last() && !a.logDir.Live && len(a.swaps) == 0 {
 			return evidence, true
 		}
 	}
@@ -95,7 +94,7 @@ func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat
 func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []finding.Claim, caveat string) {
 	// The cleaner writes its checkpoint only after it has replaced the segments. So the gap counts as normal if
 	// the cleaner may be at work, was interrupted, or has visibly got further than the checkpoint says.
-	if a.dir.Live || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
+	if a.logDir.Live || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
 		return nil, ""
 	}
 	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
@@ -118,7 +117,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 // passUnfinished reports whether the cleaner has left files of a pass that it hasn't
 // recorded in its checkpoint.
 func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
-	return len(a.swaps) > 0 || slices.ContainsFunc(a.p.Leftovers, func(e logdir.Entry) bool {
+	return len(a.swaps) > 0 || slices.ContainsFunc(a.partition.Leftovers, func(e logdir.Entry) bool {
 		// Leftovers are files with a suffix such as .deleted. A .cleaned log is the cleaner's output. A .deleted
 		// log that is neither below the checkpoint nor below the first segment (a.Start) is one that it has
 		// replaced.
@@ -198,30 +197,30 @@ func (a *stateBuilder) sequenceJumps(g gap) bool {
 
 // cleanedElsewhere reports whether the cleaner of another available log dir has reached the gap.
 func (a *stateBuilder) cleanedElsewhere(g gap) bool {
-	return slices.ContainsFunc(a.dir.peers(), func(d *logdir.Dir) bool {
-		cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
-		return d != a.dir.Listing && cleanedTo > g.first
+	return slices.ContainsFunc(a.logDir.logDirsOfCluster(), func(d *logdir.Dir) bool {
+		cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.partition.Dir.Topic, a.partition.Dir.Partition)
+		return d != a.logDir.Listing && cleanedTo > g.first
 	})
 }
 
 // allCleanersSeen reports whether the cleaner's checkpoint of every replica is available.
 func (a *stateBuilder) allCleanersSeen() bool {
-	copies := a.dir.Copies(a.p.Dir.Topic, a.ID, a.p.Dir.Partition)
+	copies := a.logDir.Copies(a.partition.Dir.Topic, a.ID, a.partition.Dir.Partition)
 	// Known means that the KRaft metadata lists the partition's replicas, and Others are the brokers with the
 	// other ones. A Marker is the directory suffix -delete, -future or -stray.
-	if !copies.Known || a.p.Dir.Marker != logdir.NoMarker {
+	if !copies.Known || a.partition.Dir.Marker != logdir.NoMarker {
 		return false
 	}
 	unseen := func(node int32) bool {
-		return !slices.ContainsFunc(a.dir.peers(), func(d *logdir.Dir) bool {
+		return !slices.ContainsFunc(a.logDir.logDirsOfCluster(), func(d *logdir.Dir) bool {
 			upToDate := d.Checkpoint(logdir.KindCleanerOffsets).OK() && !d.Running()
-			return d.Node() == node && d.Has(a.p.Dir.Topic, a.p.Dir.Partition) && upToDate
+			return d.Node() == node && d.Has(a.partition.Dir.Topic, a.partition.Dir.Partition) && upToDate
 		})
 	}
 	return !slices.ContainsFunc(copies.Others, unseen)
 }
 
-// peers returns the available log dirs of the same cluster, including this one.
-func (d *Dir) peers() []*logdir.Dir {
+// logDirsOfCluster returns the available log dirs of the same cluster, including this one.
+func (d *Dir) logDirsOfCluster() []*logdir.Dir {
 	return slices.DeleteFunc(slices.Clone(d.setup.Dirs), func(o *logdir.Dir) bool { return ClusterID(o) != ClusterID(d.Listing) })
 }

@@ -7,25 +7,25 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// Graylog buffers its messages in a journal that has the format of a Kafka log. This file has the
-// checks that replace a broker's startup checks for such a directory. The receiver f collects their findings.
-// f.Listing has the directory's files, and f.Live means that a process is using it.
+// Graylog buffers its messages in a journal that has the format of a Kafka log. This file has the checks that replace a
+// broker's startup checks for such a directory. f.Listing has the directory's files, and f.Live means that a process is
+// using it.
 
 // GraylogRelease is the Kafka whose classes write Graylog's journal.
 var GraylogRelease = kafkaversion.Version{0, 9, 0, 1}
 
-// journal checks a stopped Graylog's journal: the permissions of its files (access), and the read offset. Unlike a
+// checkGraylogJournal checks a stopped Graylog's journal: the permissions of its files, and the read offset. Unlike a
 // broker's log dir, it has no ids and no cluster to check.
-func (f *fit) journal() {
+func (f *startupCheck) checkGraylogJournal() {
 	if !f.Live {
-		f.access()
+		f.checkPermissions()
 		f.readOffset()
 	}
 }
 
 // readOffset compares the offset that Graylog has processed, which it keeps in a small file, with the end of its
 // log. Each report has two texts: the effect on Graylog, and then the message.
-func (f *fit) readOffset() {
+func (f *startupCheck) readOffset() {
 	file := f.Listing.ReadOffset()
 	switch {
 	case file.Absent(): // there is nothing to compare
@@ -47,7 +47,7 @@ func (f *fit) readOffset() {
 
 // journalEnd returns the offset of the next message, which is 0 if the journal has no log yet. known is false if
 // the log can't be read; the check of the log reports that.
-func (f *fit) journalEnd() (end int64, known bool) {
+func (f *startupCheck) journalEnd() (end int64, known bool) {
 	ref, ok := f.Listing.Ref(logdir.GraylogTopic, 0)
 	if !ok {
 		return 0, true

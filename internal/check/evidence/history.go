@@ -38,7 +38,7 @@ func (d *Dir) HasHistory() bool {
 // HasOwnPast reports whether anything shows that a node has run on the log dir. It is wider than HasHistory: it
 // also accepts the registration of the directory id, and records in the log dir's own metadata log.
 func (d *Dir) HasOwnPast() bool {
-	return d.HasHistory() || d.Registered() || d.ownCopy().HasRun()
+	return d.HasHistory() || d.Registered() || d.ownMetadataLog().HasRun()
 }
 
 // BootstrapsTopics reports whether the node begins its metadata with the topics that kafsck rebuild-metadata
@@ -61,7 +61,7 @@ func (d *Dir) PastMetadata() *Cluster {
 	if d.Cluster.HasRun() {
 		return d.Cluster
 	}
-	for _, o := range d.peers() { // the given log dirs with the same cluster id
+	for _, o := range d.logDirsOfCluster() {
 		if c := d.setup.Clusters.Of(o.Path, new(o.Meta().Value)); c.HasRun() {
 			return c
 		}

@@ -17,8 +17,8 @@ import (
 // missing. It compares the ids in meta.properties with the configuration, the other log dirs and the cluster's
 // metadata.
 //
-// A fit (f) is this check of one log dir (Dir), whose files are in f.Listing. f.setup.Dirs are all log dirs that the
-// user passed to kafsck (the "given" ones), and f.Broker.Dirs those among them that belong to the same broker.
+// f.Listing is the log dir being checked. f.setup.Dirs are all log dirs that the user passed to kafsck (the "given"
+// ones), and f.Broker.Dirs those among them that belong to the same broker.
 
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
@@ -28,12 +28,12 @@ func wasUsedByBroker(d *logdir.Dir) bool {
 	return d.RecoveryPoints != nil || d.HighWatermarks != nil || d.Clean()
 }
 
-// formatted reports a log dir without meta.properties. With ZooKeeper the broker writes the file,
+// reportUnformatted reports a log dir without meta.properties. With ZooKeeper the broker writes the file,
 // and treats any empty directory as a new disk. b.Mode is "" if it is unknown whether the broker uses ZooKeeper.
 //
 // f.report adds an error if its first argument is true, and otherwise a warning that the problem is unverified.
 // Its other arguments are the code, the file, what the broker does as a result, and the message.
-func (f *fit) formatted() {
+func (f *startupCheck) reportUnformatted() {
 	empty := len(f.Listing.Partitions) == 0 && !wasUsedByBroker(f.Listing)
 	switch b := &f.Broker; {
 	case !f.Listing.Meta().Absent(): // the file exists
@@ -49,9 +49,9 @@ func (f *fit) formatted() {
 	}
 }
 
-// nodeID compares the log dir's node id with the configuration (MetaPropertiesEnsemble.verify) and
+// checkNodeID compares the log dir's node id with the configuration (MetaPropertiesEnsemble.verify) and
 // with the registrations (ClusterControlManager.registerBroker).
-func (f *fit) nodeID() {
+func (f *startupCheck) checkNodeID() {
 	node := f.Node()
 	// This log dir has no node id in a meta.properties (f.Meta). That is harmful if a broker with partitions is about
 	// to get a new id, which only its first log dir reports. It is certain if server.properties names this log dir
@@ -94,14 +94,14 @@ func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	return -1
 }
 
-// otherDisks checks meta.properties for conflicts with the log dirs that were given before this one.
-func (f *fit) otherDisks() {
+// reportMetaPropertiesConflict checks meta.properties for conflicts with the log dirs that were given before this one.
+func (f *startupCheck) reportMetaPropertiesConflict() {
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
 		// conflict returns why no broker can use both meta.properties files, or "".
 		why := conflict(f.Listing, o)
 		otherNodeID := f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node()
 		// Two log dirs of one broker must also have the same node id. If the configuration has a node id, that is
-		// skipped here, because nodeID already reports the log dir that differs from it. Config isn't nil then:
+		// skipped here, because checkNodeID already reports the log dir that differs from it. Config isn't nil then:
 		// only a configuration can put log dirs with different node ids into f.Broker.Dirs.
 		if why == "" && otherNodeID && slices.Contains(f.Broker.Dirs, o) && f.Broker.Config.NodeID < 0 {
 			why = f.Meta.String()
@@ -123,8 +123,8 @@ func ClusterID(d *logdir.Dir) string {
 	return ""
 }
 
-// clusterID reports a node that has a different cluster id than most nodes of its cluster.
-func (f *fit) clusterID() {
+// checkClusterID reports a node that has a different cluster id than most nodes of its cluster.
+func (f *startupCheck) checkClusterID() {
 	own := ClusterID(f.Listing)
 	for _, o := range f.setup.Dirs {
 		other := ClusterID(o)
@@ -221,9 +221,9 @@ func (d *Dir) Unseen() int {
 	return max(unseen, 0)
 }
 
-// missingDisk reports partitions on a disk that isn't in log.dirs. The broker creates them again
+// reportMissingDisk reports partitions on a disk that isn't in log.dirs. The broker creates them again
 // in another log dir (Partition.createLogInAssignedDirectoryId).
-func (f *fit) missingDisk() {
+func (f *startupCheck) reportMissingDisk() {
 	// Only the configuration proves that a disk is missing. Report it once, for the log dir with the metadata log.
 	if !f.Broker.Configured || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
 		return
@@ -253,10 +253,10 @@ func (c *Cluster) partitionsOn(disk statefile.UUID) iter.Seq2[string, *cluster.P
 	}
 }
 
-// lostID reports one of several log dirs that no longer has its directory.id. It gets a new one, and the controller
-// treats the old one as a failed disk, so that the replicas on it can't lead. The old id is recognised as a registered
-// one that no given log dir has, and to which the metadata assigns a partition that is in this log dir.
-func (f *fit) lostID() {
+// reportLostDirectoryID reports one of several log dirs that no longer has its directory.id. It gets a new one, and the
+// controller treats the old one as a failed disk, so that the replicas on it can't lead. The old id is recognised as a
+// registered one that no given log dir has, and to which the metadata assigns a partition that is in this log dir.
+func (f *startupCheck) reportLostDirectoryID() {
 	if f.Meta == nil || f.Meta.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
 		return
 	}
@@ -270,9 +270,9 @@ func (f *fit) lostID() {
 	}
 }
 
-// wiped reports a log dir without partitions and checkpoints, although it should hold the only
+// reportWipedLogDir reports a log dir without partitions and checkpoints, although it should hold the only
 // replica of some partitions. No file is left to prove how many records they had.
-func (f *fit) wiped() {
+func (f *startupCheck) reportWipedLogDir() {
 	if wasUsedByBroker(f.Listing) || hasTopics(f.Listing) {
 		return
 	}

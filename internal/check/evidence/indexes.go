@@ -13,8 +13,6 @@ import (
 // When a .log is truncated or deleted, its indexes may still name the offsets that it had. This file
 // turns such entries into evidence of a loss, unless other files confirm that the log ends where it
 // should.
-//
-// A stateBuilder (a) collects what the files of one replica show, and a.p is the listing of its directory.
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
 // an index that is otherwise valid is evidence. end.Position is the byte position at which the log ends, and
@@ -41,7 +39,7 @@ func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim
 // of the log.
 func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end End) (offset int64, ok bool) {
 	hasBatches := end.Next > s.BaseOffset
-	nextBase := a.p.NextBaseOffset(s.BaseOffset)
+	nextBase := a.partition.NextBaseOffset(s.BaseOffset)
 	endsAsExpected := end.Next == nextBase || a.closedAt(end.Next)
 	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next segment
 	// nor a clean shutdown confirms that end. After a damaged end, the entry may just name the damaged batch, which has
@@ -95,11 +93,11 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	}
 	// A broker gives both indexes their first entry together, and trims them together. So the .timeindex shows
 	// whether to believe the .index.
-	newest := a.p.NextBaseOffset(s.BaseOffset) < 0 // no segment follows
+	newest := a.partition.NextBaseOffset(s.BaseOffset) < 0 // no segment follows
 	if s.TimeIndex != nil && s.TimeIndex.Size == 0 {
 		// The log and its .timeindex agree that the segment has no batches. That is plausible if the log cleaner has
 		// run on the partition and may have emptied the segment, which it never does to the newest one.
-		return !newest && a.p.Cleaned() && end.Position == 0
+		return !newest && a.partition.Cleaned() && end.Position == 0
 	}
 	agrees := false
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
@@ -112,7 +110,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 		rolledAtEnd := ok && offset < end.Next && a.rolledAt(end.Next)
 		// Or the segment was the active one at a crash, so its own .index would be untrimmed like its time index.
 		// OffsetPast only accepts a trimmed .index, which must then be another segment's.
-		activeAtCrash := untrimmed && newest && !a.p.LogDir().Clean()
+		activeAtCrash := untrimmed && newest && !a.partition.LogDir().Clean()
 		agrees = rolledAtEnd || activeAtCrash
 	})
 	return agrees
@@ -121,8 +119,8 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 // closedAt reports whether the broker stopped cleanly with the log ending at this offset. The offset must be both
 // the recovery point and the end of the whole partition (a.End).
 func (a *stateBuilder) closedAt(next int64) bool {
-	flushed, ok := a.p.Checkpointed(logdir.KindRecoveryPoints)
-	return ok && flushed == next && next == a.End && a.p.LogDir().Clean()
+	flushed, ok := a.partition.Checkpointed(logdir.KindRecoveryPoints)
+	return ok && flushed == next && next == a.End && a.partition.LogDir().Clean()
 }
 
 // withFile calls read with a listed file. It does nothing if the file is missing, is empty or can't be opened.

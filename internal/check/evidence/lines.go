@@ -13,8 +13,7 @@ import (
 // proves that. After a crash, the checkpoint may predate a truncation, or refer to a "namesake": a deleted topic
 // of the same name.
 //
-// The receiver a collects what the files show about one partition. a.p is the listing of its directory, a.dir its
-// log dir, and a.newest() its last segment with a .log. A finding.Claim is one file's statement that offsets existed.
+// A finding.Claim is one file's statement that offsets existed.
 
 // checkpointLine is a partition's entry in a checkpoint of its log dir.
 type checkpointLine struct {
@@ -25,8 +24,8 @@ type checkpointLine struct {
 }
 
 func (a *stateBuilder) line(kind logdir.Kind, says string) checkpointLine {
-	checkpoint := a.dir.Listing.Checkpoint(kind)
-	offset, listed := checkpoint.Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
+	checkpoint := a.logDir.Listing.Checkpoint(kind)
+	offset, listed := checkpoint.Value.Lookup(a.partition.Dir.Topic, a.partition.Dir.Partition)
 	return checkpointLine{checkpoint.Path, says, offset, listed}
 }
 
@@ -53,7 +52,7 @@ func evidencePast(end int64, lines ...checkpointLine) (evidence []finding.Claim)
 // seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.
 func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
 	// Without a TOPIC-PARTITION name there is no line to look up, and a running broker keeps changing the files.
-	if !a.p.HasName || a.dir.Live {
+	if !a.partition.HasName || a.logDir.Live {
 		return nil, ""
 	}
 	flushed := a.line(logdir.KindRecoveryPoints, "the log was flushed up to offset %d")
@@ -66,7 +65,7 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 	switch {
 	case evidence == nil:
 		return nil, ""
-	case a.dir.Clean, a.endsInDamage(): // the lines are current after a clean shutdown, and damage confirms them
+	case a.logDir.Clean, a.endsInDamage(): // the lines are current after a clean shutdown, and damage confirms them
 		return evidence, ""
 	case a.mayHaveHadNamesake(flushed):
 		return evidence, namesakesLine
@@ -82,25 +81,25 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
 // before a crash. A truncation rewrites the recovery points at once, but not the high watermarks.
 func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end int64) bool {
-	if a.p.Dir.IsMetadata() || a.newest() == nil || flushed.past(end) {
+	if a.partition.Dir.IsMetadata() || a.newestSegment() == nil || flushed.past(end) {
 		return false
 	}
 	// A truncation leaves a file that ends with a batch. a.Ends says where the last complete batch of each .log ends.
-	newest := a.newest()
+	newest := a.newestSegment()
 	if a.Ends[newest.BaseOffset].Position != newest.Log.Size {
 		return false
 	}
-	return !a.followsNobody() && a.dir.setup.Settings(a.p).UncleanElections
+	return !a.followsNobody() && a.logDir.setup.Settings(a.partition).UncleanElections
 }
 
 // followsNobody reports whether the replica is the only one, or has led in the newest epoch of its
 // leader-epoch-checkpoint (a.Epochs). It returns false if the cluster's metadata (a.Topic) lacks the partition.
 func (a *stateBuilder) followsNobody() bool {
-	if a.Topic == nil || a.Topic.Partitions[a.p.Dir.Partition] == nil {
+	if a.Topic == nil || a.Topic.Partitions[a.partition.Dir.Partition] == nil {
 		return false
 	}
-	state := a.Topic.Partitions[a.p.Dir.Partition]
-	leads := state.Leader == a.dir.Node() && state.LeaderEpoch == leaderepoch.History(a.Epochs).Latest()
+	state := a.Topic.Partitions[a.partition.Dir.Partition]
+	leads := state.Leader == a.logDir.Node() && state.LeaderEpoch == leaderepoch.History(a.Epochs).Latest()
 	return len(state.Replicas) == 1 || leads
 }
 
@@ -109,7 +108,7 @@ const namesakesLine = "that checkpoint line may refer to a deleted topic of the 
 // endsInDamage reports whether the newest log itself shows that it lost something. Zeros
 // don't: they may be preallocated.
 func (a *stateBuilder) endsInDamage() bool {
-	newest := a.newest()
+	newest := a.newestSegment()
 	return newest != nil && slices.ContainsFunc(a.Damage, func(f *finding.Finding) bool {
 		return f.File == newest.Log.Path && f.Code != finding.LogZeroTail
 	})
@@ -120,19 +119,20 @@ func (a *stateBuilder) endsInDamage() bool {
 // and there must be one of three signs: a -delete or -stray directory of the same partition (setAside), a log
 // that was never written, or a missing recovery point.
 func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
-	if slices.ContainsFunc(a.p.Segments, func(s logdir.Segment) bool { return s.BaseOffset > 0 }) {
+	if slices.ContainsFunc(a.partition.Segments, func(s logdir.Segment) bool { return s.BaseOffset > 0 }) {
 		return false // it is old enough to have rolled
 	}
-	setAside := slices.ContainsFunc(a.dir.Listing.Partitions, func(ref logdir.PartitionRef) bool {
-		return ref.Dir.Marker.SetAside() && ref.Dir.Topic == a.p.Dir.Topic && ref.Dir.Partition == a.p.Dir.Partition
+	setAside := slices.ContainsFunc(a.logDir.Listing.Partitions, func(ref logdir.PartitionRef) bool {
+		return ref.Dir.Marker.SetAside() && ref.Dir.Topic == a.partition.Dir.Topic &&
+			ref.Dir.Partition == a.partition.Dir.Partition
 	})
-	if setAside || a.newest() == nil {
+	if setAside || a.newestSegment() == nil {
 		return setAside
 	}
 	// A broker records a leader epoch before it appends the first batch.
-	neverWritten := !a.hasBatches() && len(a.Epochs) == 0 && a.p.LeaderEpochs != nil
+	neverWritten := !a.hasBatches() && len(a.Epochs) == 0 && a.partition.LeaderEpochs != nil
 	// The deletion of a partition removes its recovery point at once, but not its high watermark.
-	recoveryPoints := a.dir.Listing.Checkpoint(logdir.KindRecoveryPoints).Value
+	recoveryPoints := a.logDir.Listing.Checkpoint(logdir.KindRecoveryPoints).Value
 	unlisted := !flushed.listed && len(recoveryPoints.Lines) > 0
 	return neverWritten || unlisted
 }

@@ -8,16 +8,15 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is
-// listed twice, and one that is left out. A fit checks one log dir against the broker that will use it.
-// Broker.Configured means that the broker's configuration is available, and names this log dir.
+// This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is listed twice, and
+// one that is left out. Broker.Configured means that the broker's configuration is available, and names this log dir.
 // f.Listing has the files of the log dir, and Meta() is the meta.properties of a directory. f.setup.isConfigured
-// reports whether the configuration names a directory. The second and third arguments of f.reportError are the path
-// and what the broker will do about the mistake.
+// reports whether the configuration names a directory. The second and third arguments of f.reportError are the path and
+// what the broker will do about the mistake.
 
 // isAtRightLevel checks that a path in log.dirs is the log dir itself, and not a directory above or below
 // it. It returns false after reporting a wrong path.
-func (f *fit) isAtRightLevel() bool {
+func (f *startupCheck) isAtRightLevel() bool {
 	d := f.Listing
 	// A path with meta.properties or partitions is a log dir, so only a configured path with neither is suspect.
 	if !f.Broker.Configured || !d.Meta().Absent() || len(d.Partitions) > 0 {
@@ -37,9 +36,9 @@ func (f *fit) isAtRightLevel() bool {
 	return true
 }
 
-// listedTwice reports a directory that the configuration has under two names, even if they differ
+// reportListedTwice reports a directory that the configuration has under two names, even if they differ
 // only by a slash (MetaPropertiesEnsemble.verify, LogManager.createAndValidateLogDirs).
-func (f *fit) listedTwice() {
+func (f *startupCheck) reportListedTwice() {
 	b := &f.Broker
 	if !b.Configured {
 		return
@@ -61,11 +60,11 @@ func (f *fit) listedTwice() {
 	}
 }
 
-// notListed reports a log dir with partitions that the user gave, and that log.dirs omits although it lists
+// reportNotInLogDirs reports a log dir with partitions that the user gave, and that log.dirs omits although it lists
 // another log dir of the same broker. It skips a log dir whose directory id is in a broker's registration
 // (f.Registered), because the check of those ids covers it. It also skips one that shares partitions with a
 // configured log dir, because that is only a copy.
-func (f *fit) notListed() {
+func (f *startupCheck) reportNotInLogDirs() {
 	i := slices.IndexFunc(f.Broker.Dirs, f.setup.isConfigured)
 	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {
 		return

@@ -18,39 +18,38 @@ import (
 // checkpoint that names an offset in it. The range is closed and reported at the next segment with a
 // .log, or at the end of the partition.
 //
-// A stateBuilder collects what the files of the partition a.p show, and a.dir is its log dir. a.Start and a.End
-// are the first offset in the logs and the one after the last. a.Ends has the end of each log, by base offset:
-// Next is the offset after its last complete batch, and Position the byte after it. A proved loss is added to
-// a.Missing, and a merely possible one to a.Uncertain.
+// a.Start and a.End are the first offset in the logs and the one after the last. a.Ends has the end of each log, by
+// base offset: Next is the offset after its last complete batch, and Position the byte after it. A proved loss is added
+// to a.Missing, and a merely possible one to a.Uncertain.
 
-// missing finds the offsets that existed and are gone.
-func (a *stateBuilder) missing() {
-	if a.p.Dir.Marker.SetAside() { // a -delete or -stray directory, which is never served
+// findMissingOffsets finds the offsets that existed and are gone.
+func (a *stateBuilder) findMissingOffsets() {
+	if a.partition.Dir.Marker.SetAside() { // a -delete or -stray directory, which is never served
 		return
 	}
-	if a.p.Dir.IsMetadata() {
+	if a.partition.Dir.IsMetadata() {
 		// In the KRaft metadata log, only look for a lost end. Its snapshots (Checkpoints) contain all records
 		// before their offset, so nothing below the newest one counts as lost.
 		next := a.End
-		if n := len(a.p.Checkpoints); n > 0 {
-			next = max(next, a.p.Checkpoints[n-1].File.BaseOffset)
+		if n := len(a.partition.Checkpoints); n > 0 {
+			next = max(next, a.partition.Checkpoints[n-1].File.BaseOffset)
 		}
-		a.tail(nil, next)
+		a.findLostEnd(nil, next)
 		return
 	}
-	compaction := a.dir.setup.Compaction(a.p)
+	compaction := a.logDir.setup.Compaction(a.partition)
 	next := int64(-1)          // the offset after the records found so far, −1 if there are none
 	var before *logdir.Segment // the last segment so far that has a log
 	var open *Missing          // the range that is missing after that log
-	for i := range a.p.Segments {
-		s := &a.p.Segments[i]
+	for i := range a.partition.Segments {
+		s := &a.partition.Segments[i]
 		if s.Log == nil {
 			open = a.withoutLog(s, open, next, compaction)
 			continue
 		}
 		if before == nil {
 			// The leader epochs may show that offsets before the first log are gone.
-			open = a.beginning(s, open)
+			open = a.findLostBeginning(s, open)
 		}
 		if before != nil && next < s.BaseOffset {
 			open = a.between(gap{before, s, next}, open, compaction)
@@ -68,7 +67,7 @@ func (a *stateBuilder) missing() {
 			open.Evidence = evidence
 		}
 	}
-	a.tail(open, next)
+	a.findLostEnd(open, next)
 }
 
 // withoutLog handles a segment that has indexes but no log. It adds their evidence to open, the
@@ -76,7 +75,7 @@ func (a *stateBuilder) missing() {
 func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
 	evidence := a.indexEvidence(s, End{Next: s.BaseOffset})
 	// Interrupted means that the .log is missing only because a broker was deleting or replacing the segment.
-	if len(evidence) == 0 || a.p.Interrupted(s.BaseOffset) {
+	if len(evidence) == 0 || a.partition.Interrupted(s.BaseOffset) {
 		return open
 	}
 	if open == nil {
@@ -116,7 +115,7 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 func (a *stateBuilder) gapAt(next int64) *Missing {
 	m := &Missing{First: next, File: a.logAt(next), Position: -1}
 	if i := a.segmentFrom(next) - 1; i >= 0 && !a.rolledAt(next) {
-		if s := &a.p.Segments[i]; s.Log != nil && a.Ends[s.BaseOffset].Next == next {
+		if s := &a.partition.Segments[i]; s.Log != nil && a.Ends[s.BaseOffset].Next == next {
 			m.File, m.Position = s.Log.Path, a.Ends[s.BaseOffset].Position
 		}
 	}
@@ -126,31 +125,33 @@ func (a *stateBuilder) gapAt(next int64) *Missing {
 // rolledAt reports whether a segment began at the offset: the broker writes a
 // producer snapshot when it starts a segment.
 func (a *stateBuilder) rolledAt(offset int64) bool {
-	_, found := slices.BinarySearchFunc(a.p.Snapshots, offset, func(e logdir.Entry, at int64) int { return cmp.Compare(e.File.BaseOffset, at) })
+	_, found := slices.BinarySearchFunc(a.partition.Snapshots, offset, func(e logdir.Entry, at int64) int {
+		return cmp.Compare(e.File.BaseOffset, at)
+	})
 	return found
 }
 
 // segmentFrom returns the index of the first segment that begins at or after an offset.
 func (a *stateBuilder) segmentFrom(offset int64) int {
-	return sort.Search(len(a.p.Segments), func(i int) bool { return a.p.Segments[i].BaseOffset >= offset })
+	return sort.Search(len(a.partition.Segments), func(i int) bool { return a.partition.Segments[i].BaseOffset >= offset })
 }
 
 // logAt returns the path of the log with a base offset, whether it exists or
 // not.
 func (a *stateBuilder) logAt(base int64) string {
-	if i := a.segmentFrom(base); i < len(a.p.Segments) {
-		if s := &a.p.Segments[i]; s.BaseOffset == base && s.Log != nil {
+	if i := a.segmentFrom(base); i < len(a.partition.Segments) {
+		if s := &a.partition.Segments[i]; s.BaseOffset == base && s.Log != nil {
 			return s.Log.Path
 		}
 	}
-	return filepath.Join(a.p.Path, logdir.FileName(base, logdir.KindLog))
+	return filepath.Join(a.partition.Path, logdir.FileName(base, logdir.KindLog))
 }
 
-// tail looks for lost offsets at the end of the partition, and reports them. No later segment can show such a
+// findLostEnd looks for lost offsets at the end of the partition, and reports them. No later segment can show such a
 // loss, so the evidence is in indexes, producer snapshots, leader epochs and the log dir's checkpoints. For example,
 // if the last record has offset 99 and a snapshot was written at 120, the offsets 100 to 119 are lost. m is the range
 // that is still open, or nil. next is the offset after the last record, or −1 if there is no log.
-func (a *stateBuilder) tail(m *Missing, next int64) {
+func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 	if next < 0 {
 		next = a.firstOffset()
 		if m != nil {
@@ -159,7 +160,7 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 	}
 	if m == nil {
 		m = a.gapAt(next)
-		if newest := a.newest(); newest != nil {
+		if newest := a.newestSegment(); newest != nil {
 			m.File, m.Position = newest.Log.Path, a.Ends[newest.BaseOffset].Position
 		}
 	}
@@ -169,13 +170,14 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 			m.Evidence = append(m.Evidence, finding.Claim{File: file, Says: fmt.Sprintf(says, offset), LastOffset: offset - 1})
 		}
 	}
-	for i := range a.p.Snapshots {
-		s := &a.p.Snapshots[i]
+	for i := range a.partition.Snapshots {
+		s := &a.partition.Snapshots[i]
 		addIfPastEnd(s.Path, "it was written when the log had reached offset %d", s.File.BaseOffset)
 	}
 	provedWithoutEpochs := m.Evidence != nil
 	for _, e := range a.Epochs {
-		addIfPastEnd(a.p.LeaderEpochs.Path, fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch), e.StartOffset)
+		says := fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch)
+		addIfPastEnd(a.partition.LeaderEpochs.Path, says, e.StartOffset)
 	}
 	// checkpointed returns the checkpoint entries, such as the high watermark, that are past the end. caveat says
 	// why they don't prove a loss, for example because a follower may have truncated its log since.
@@ -201,14 +203,14 @@ func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	// This needs a crash (no clean-shutdown marker) and a topic that may be compacted. Damage at the end of the log
 	// would confirm a loss. The caller has found no high watermark past the end, which only shows something if the
 	// checkpoint lists the partition.
-	crashed := !a.dir.Clean && !a.endsInDamage() && watermarkEntry.listed
-	return crashed && a.newest() != nil && a.dir.setup.Compaction(a.p).Policy != PolicyDelete
+	crashed := !a.logDir.Clean && !a.endsInDamage() && watermarkEntry.listed
+	return crashed && a.newestSegment() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
 }
 
-// newest returns the last segment that has a log, or nil.
-func (a *stateBuilder) newest() *logdir.Segment {
-	for i := len(a.p.Segments) - 1; i >= 0; i-- {
-		if s := &a.p.Segments[i]; s.Log != nil {
+// newestSegment returns the last segment that has a log, or nil.
+func (a *stateBuilder) newestSegment() *logdir.Segment {
+	for i := len(a.partition.Segments) - 1; i >= 0; i-- {
+		if s := &a.partition.Segments[i]; s.Log != nil {
 			return s
 		}
 	}
@@ -227,7 +229,8 @@ func (a *stateBuilder) firstOffset() int64 {
 // logStart returns the offset below which records were deleted on purpose,
 // according to the log dir.
 func (a *stateBuilder) logStart() int64 {
-	start, _ := a.dir.Listing.Checkpoint(logdir.KindLogStarts).Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
+	starts := a.logDir.Listing.Checkpoint(logdir.KindLogStarts).Value
+	start, _ := starts.Lookup(a.partition.Dir.Topic, a.partition.Dir.Partition)
 	return max(0, start)
 }
 
@@ -259,7 +262,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	}
 	f := m.finding(finding.RecordsMissing)
 	// The records may still be in a segment that somebody has compressed or renamed, such as a .log.gz.
-	ignored := a.p.IgnoredLogs(m.First, m.Last)
+	ignored := a.partition.IgnoredLogs(m.First, m.Last)
 	unreadable := a.unreadableLog(m)
 	state := "lost"
 	switch {
@@ -274,7 +277,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	}
 	switch atEnd := maxOffset == math.MaxInt64; {
 	// Only the recovery point of a clean shutdown shows exactly where the log ended.
-	case atEnd && !EndIsCheckpointed(a.dir.Listing, a.p.Dir):
+	case atEnd && !EndIsCheckpointed(a.logDir.Listing, a.partition.Dir):
 		lost += ", and perhaps later ones"
 	// An index has no entry for the last batches, so it only proves a part of the gap before the next log.
 	case !atEnd && m.Last < maxOffset && unreadable == "":
@@ -306,7 +309,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 // unreadableLog returns the name of a log that begins in a missing range but couldn't be listed, such as a
 // link to a disk that isn't mounted. It returns "" if there is none.
 func (a *stateBuilder) unreadableLog(m *Missing) string {
-	for _, issue := range a.p.UnreadIssues() {
+	for _, issue := range a.partition.UnreadIssues() {
 		name := filepath.Base(issue.Path)
 		file := logdir.ParseName(name)
 		isLog := file.Kind == logdir.KindLog && file.HasOffset
@@ -333,13 +336,13 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 
 // visibleCause returns a clause about the segment that should hold the offsets, if its .log is gone or empty.
 func (a *stateBuilder) visibleCause(m *Missing) string {
-	i, found := a.p.FindSegment(m.First)
+	i, found := a.partition.FindSegment(m.First)
 	switch {
 	case !found || len(a.swaps) > 0: // a .swap file may take the place of that .log
 		return ""
-	case a.p.Segments[i].Log == nil:
+	case a.partition.Segments[i].Log == nil:
 		return ", because the segment's .log is missing"
-	case a.p.Segments[i].Log.Size == 0:
+	case a.partition.Segments[i].Log.Size == 0:
 		return ", because the segment's .log is empty"
 	}
 	return ""

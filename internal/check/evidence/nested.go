@@ -13,8 +13,7 @@ import (
 // volume is mounted one level too high, such a subdirectory is the real log dir. Moving it away
 // would let the broker start, but without any topics.
 //
-// A fit checks whether a log dir matches its broker, and collects the findings. It embeds the Dir, so f.Live
-// means that the broker is running, and f.Meta is the log dir's meta.properties.
+// f.Live means that the broker is running, and f.Meta is the log dir's meta.properties.
 
 // Inside is what a directory within a log dir holds, at any depth.
 type Inside struct {
@@ -90,7 +89,7 @@ func (b *Broker) reaches(other *logdir.Dir) bool {
 // nested adds a finding for each log dir inside f's log dir, and lists their subdirectories in f.Nested. It
 // returns false if there is one and the outer log dir has no topics, because the inner one is then the real log
 // dir.
-func (f *fit) nested() bool {
+func (f *startupCheck) nested() bool {
 	// Subdirectories do no harm if the broker is already running, or if this is only a metadata directory, from
 	// which no partitions are loaded. Without meta.properties, these are just files that somebody collected.
 	if f.Live || f.Meta == nil || f.OnlyMetadata() {

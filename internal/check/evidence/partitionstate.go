@@ -99,12 +99,12 @@ func (a *PartitionState) Gone() (offsets, first, last int64) {
 // stateBuilder is a PartitionState under construction.
 type stateBuilder struct {
 	*PartitionState
-	dir   *Dir
-	p     *logdir.Partition
-	known Known
+	logDir    *Dir
+	partition *logdir.Partition
+	known     Known
 
 	producers bool           // some batch has a producer id
-	swaps     []logdir.Entry // the .swap files, which p already treats as renamed
+	swaps     []logdir.Entry // the .swap files, which partition already treats as renamed
 }
 
 // Partition returns the state of a partition. The error is about files that could not be read; the
@@ -113,7 +113,14 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	// Look at the partition as startup will leave it, with complete .swap files in place of the old segments.
 	swaps := p.Swapped()
 	p = p.AfterSwaps()
-	a := &stateBuilder{PartitionState: &PartitionState{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known, producers: known.Producers, swaps: swaps}
+	a := &stateBuilder{
+		PartitionState: &PartitionState{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)},
+		logDir:         d,
+		partition:      p,
+		known:          known,
+		producers:      known.Producers,
+		swaps:          swaps,
+	}
 	var errs []error
 	a.ID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {
@@ -142,28 +149,20 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	}
 	// Find the missing offsets, but only if the end of every log is known.
 	if len(errs) == 0 {
-		a.missing()
+		a.findMissingOffsets()
 	}
 	// If the caller has passed no damage, use what was found at the ends of the logs, unless a broker is still
 	// writing there.
 	if a.known.Damage == nil && !d.Live {
 		a.known.Damage = a.Damage
 	}
-	// Each of the following checks adds its findings to the state. In order, they look for:
-	//   - damage by converted line endings,
-	//   - empty batches from an earlier repair at which the transaction coordinator hangs,
-	//   - a directory that startup deletes or renames,
-	//   - missing snapshots that make the broker forget the producers,
-	//   - records that retention has deleted by mistake,
-	//   - a lost quorum-state file,
-	//   - wrong file permissions.
-	a.converted()
-	a.unsafePlaceholders()
+	a.reportConvertedLineEndings()
+	a.reportCoordinatorHangs()
 	a.findStartupAction()
-	a.snapshots()
-	a.expiredEarly()
-	a.quorumState()
-	a.owner()
+	a.reportForgottenProducers()
+	a.reportEarlyRetention()
+	a.reportLostQuorumState()
+	a.checkPermissions()
 	return a.PartitionState, errors.Join(errs...)
 }
 

@@ -75,19 +75,19 @@ func mayHangOnEmptyBatch(named kafkaversion.Version, metadataLevel int16) bool {
 	return metadataLevel <= kafkaversion.Version{3, 9}.MetadataLevel()
 }
 
-// unsafePlaceholders adds a finding for each segment of the partition a.p at whose end the transaction
-// coordinator hangs. a.Ends has, for each segment, the position and the offset (Next) after its last batch.
-func (a *stateBuilder) unsafePlaceholders() {
+// reportCoordinatorHangs adds a finding for each segment of the partition at whose end the transaction coordinator
+// hangs. a.Ends has, for each segment, the position and the offset (Next) after its last batch.
+func (a *stateBuilder) reportCoordinatorHangs() {
 	var metadataLevel int16
-	if c := a.dir.Cluster; c != nil {
+	if c := a.logDir.Cluster; c != nil {
 		metadataLevel = c.Features[kafkaversion.MetadataVersion]
 	}
 	// No coordinator reads a -delete or -stray directory (SetAside).
-	loaded := !a.p.Dir.Marker.SetAside() && needsRecordInPlaceholder(a.p.Dir.String())
-	if !loaded || !mayHangOnEmptyBatch(a.dir.setup.Version, metadataLevel) {
+	loaded := !a.partition.Dir.Marker.SetAside() && needsRecordInPlaceholder(a.partition.Dir.String())
+	if !loaded || !mayHangOnEmptyBatch(a.logDir.setup.Version, metadataLevel) {
 		return
 	}
-	for _, log := range a.p.Logs() {
+	for _, log := range a.partition.Logs() {
 		end := a.Ends[log.File.BaseOffset]
 		if !end.emptyPlaceholder {
 			continue

@@ -11,15 +11,14 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// This file checks that a KRaft node can rejoin its quorum, by comparing its configuration,
-// quorum-state and directory id with the recorded voters. A fit (f) checks whether a log dir
-// suits its node, and a Cluster is one node's replayed metadata log, with the quorum-state file next to it.
+// This file checks that a KRaft node can rejoin its quorum, by comparing its configuration, quorum-state and directory
+// id with the recorded voters. A Cluster is one node's replayed metadata log, with the quorum-state file next to it.
 //
 // A static quorum takes its voters from controller.quorum.voters, and a dynamic one records them in the metadata
 // log (Cluster.Voters).
 
-// ownCopy returns the metadata log in this log dir, nil if there is none in use.
-func (d *Dir) ownCopy() *Cluster {
+// ownMetadataLog returns the metadata log in this log dir, nil if there is none in use.
+func (d *Dir) ownMetadataLog() *Cluster {
 	for _, c := range d.setup.Clusters { // the metadata logs of all nodes that the user gave
 		if c.Path == filepath.Join(d.Path, MetadataDir) && d.Broker.Mode == KRaft {
 			return c
@@ -28,10 +27,10 @@ func (d *Dir) ownCopy() *Cluster {
 	return nil
 }
 
-// staticVoters compares controller.quorum.voters with the voters of the last run. Only releases up
+// reportChangedStaticVoters compares controller.quorum.voters with the voters of the last run. Only releases up
 // to 3.7 compare them (QuorumState.initialize).
-func (f *fit) staticVoters() {
-	b, own := &f.Broker, f.ownCopy()
+func (f *startupCheck) reportChangedStaticVoters() {
+	b, own := &f.Broker, f.ownMetadataLog()
 	if own == nil || b.Config == nil || own.QuorumState == nil {
 		return
 	}
@@ -61,14 +60,16 @@ func (f *fit) staticVoters() {
 // another voter tells it that it is the leader (KafkaRaftClient.maybeTransition). witness is such
 // a voter, or −1. unseen means that the files of some voters weren't given.
 func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
-	own := d.ownCopy()
+	own := d.ownMetadataLog()
 	// This only concerns a stopped controller that has been in a quorum (LastEpoch), and so must have had the file.
 	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.Live || d.Broker.Role != RoleController {
 		return -1, false
 	}
 	for _, id := range d.Broker.Voters {
-		// Find this voter's metadata log. isAbout rules out a node of another cluster with the same id.
-		i := slices.IndexFunc(d.setup.Clusters, func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == id && c.isAbout(d.Path, d.Meta) })
+		// Find this voter's metadata log. A node of another cluster may have the same id.
+		i := slices.IndexFunc(d.setup.Clusters, func(c *Cluster) bool {
+			return c.NodeID != nil && *c.NodeID == id && c.isClusterOf(d.Path, d.Meta)
+		})
 		if i < 0 {
 			unseen = unseen || id != d.Node()
 			continue
@@ -86,31 +87,30 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 
 const endsAsLeader = "the node exits as soon as another voter names it as the leader"
 
-// quorumState warns of a lost quorum-state file if the files of some voters weren't given, so that one of them
-// may still name this node as the leader. It says nothing if the node's metadata log is damaged.
-func (f *fit) quorumState() {
-	if _, unseen := f.forgottenLeadership(); unseen && len(f.ownCopy().Damage) == 0 {
+// reportLostQuorumState warns of a lost quorum-state file if the files of some voters weren't given, so that one of
+// them may still name this node as the leader. It says nothing if the node's metadata log is damaged.
+func (f *startupCheck) reportLostQuorumState() {
+	if _, unseen := f.forgottenLeadership(); unseen && len(f.ownMetadataLog().Damage) == 0 {
 		f.reportUnverified(finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
 	}
 }
 
-// quorumState reports a lost quorum-state file if another voter is known to name this node as the leader. A
-// stateBuilder checks one partition directory, a.p.
-func (a *stateBuilder) quorumState() {
+// reportLostQuorumState reports a lost quorum-state file if another voter is known to name this node as the leader.
+func (a *stateBuilder) reportLostQuorumState() {
 	// Only the metadata partition has this file. A Marker is a suffix such as -delete on its directory.
-	if !a.p.Dir.IsMetadata() || a.p.Dir.Marker != logdir.NoMarker || !a.p.Quorum().Absent() {
+	if !a.partition.Dir.IsMetadata() || a.partition.Dir.Marker != logdir.NoMarker || !a.partition.Quorum().Absent() {
 		return
 	}
-	if witness, _ := a.dir.forgottenLeadership(); witness >= 0 {
-		f := finding.At(finding.QuorumStateMalformed, filepath.Join(a.p.Path, logdir.KindQuorumState.String()))
+	if witness, _ := a.logDir.forgottenLeadership(); witness >= 0 {
+		f := finding.At(finding.QuorumStateMalformed, filepath.Join(a.partition.Path, logdir.KindQuorumState.String()))
 		f.Message, f.Broker = fmt.Sprintf("the file is missing, and node %d remembers this node as the leader", witness), endsAsLeader
 		a.Findings = append(a.Findings, f)
 	}
 }
 
-// voterID reports a controller that a dynamic quorum knows by another directory id
+// checkVoterDirectoryID reports a controller that a dynamic quorum knows by another directory id
 // (VoterSet.isVoter).
-func (f *fit) voterID() {
+func (f *startupCheck) checkVoterDirectoryID() {
 	if f.Cluster == nil || f.Meta == nil || f.Meta.DirectoryID == nil || !f.Listing.Has(logdir.MetadataTopic, 0) {
 		return
 	}

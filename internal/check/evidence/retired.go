@@ -19,9 +19,8 @@ import (
 // It is a note if the cluster has retired the replica (deleted or reassigned it on purpose), an
 // error if the metadata rules that out, and a warning if it is unknown.
 func (a *stateBuilder) retirement() finding.Severity {
-	// a.p is the partition directory, a.ID its topic id, and a.dir its log dir.
-	d, newest := a.dir, a.dir.Cluster
-	replica := cluster.Replica{Topic: a.ID, Partition: a.p.Dir.Partition, Node: d.Node()}
+	d, newest := a.logDir, a.logDir.Cluster
+	replica := cluster.Replica{Topic: a.ID, Partition: a.partition.Dir.Partition, Node: d.Node()}
 	own := d.brokersCopy()
 	// Retired reports whether a replayed record has deleted or reassigned the replica.
 	seenBeforeStop := own != nil && own.Retired(replica)

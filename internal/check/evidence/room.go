@@ -8,9 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file checks whether a log dir's disks have enough space and inodes for broker startup. A log dir has
-// several disks (volumes) if some partitions are links or mount points. A fit collects the findings about a log
-// dir: certain ones in Faults, and possible ones in Unverified. f.runner is the user that the broker runs as.
+// This file checks whether a log dir's disks have enough space and inodes for broker startup. A log dir has several
+// disks (volumes) if some partitions are links or mount points.
 
 // demand is the disk space and the number of files that startup needs before retention can free anything.
 type demand struct{ bytes, files int64 }
@@ -33,8 +32,8 @@ const (
 // Room repeats the check for one disk. path is the File of an earlier disk-full finding. It returns the new
 // finding, or nil if the disk now has enough room for startup.
 func (d *Dir) Room(path string) *finding.Finding {
-	f := &fit{Dir: d}
-	f.room()
+	f := &startupCheck{Dir: d}
+	f.checkDiskSpace()
 	for _, found := range slices.Concat(f.Faults, f.Unverified) {
 		if found.File == path {
 			return &found
@@ -43,20 +42,20 @@ func (d *Dir) Room(path string) *finding.Finding {
 	return nil
 }
 
-// room reports each disk that is too full for startup.
-func (f *fit) room() {
+// checkDiskSpace reports each disk that is too full for startup.
+func (f *startupCheck) checkDiskSpace() {
 	for _, volume := range f.Listing.Volumes() {
 		f.roomOn(volume)
 	}
 }
 
 // roomOn checks one disk. It skips a read-only copy, because the broker won't start on that.
-func (f *fit) roomOn(volume logdir.Volume) {
+func (f *startupCheck) roomOn(volume logdir.Volume) {
 	space, path := volume.Space, volume.Path
-	if space.Size == 0 || space.ReadOnly || f.runner.readOnly {
+	if space.Size == 0 || space.ReadOnly || f.brokerUser.readOnly {
 		return
 	}
-	if f.runner.UID == 0 { // the broker runs as root, which may use the reserved blocks
+	if f.brokerUser.UID == 0 { // the broker runs as root, which may use the reserved blocks
 		space.Free += space.Reserved
 	}
 	const fails, mayFail = "the broker fails at its first write, and the log dir goes offline", "the broker may fail during startup"
@@ -76,7 +75,7 @@ func (f *fit) roomOn(volume logdir.Volume) {
 // demand estimates what startup writes to a disk: a fixed amount for the node and for each partition, plus the
 // indexes of the segments that have none. Finding those segments takes time, so it is skipped if the disk has
 // enough room even in the worst case, in which all its files are logs without indexes.
-func (f *fit) demand(volume logdir.Volume, space logdir.Space) demand {
+func (f *startupCheck) demand(volume logdir.Volume, space logdir.Space) demand {
 	// Where a file system reports blocks above 4 KiB, small files are assumed to share them.
 	block, partitions := min(space.Block, 4096), int64(len(volume.Partitions))
 	need := demand{(nodeBlocks + partitions*partitionBlocks) * block, nodeFiles + partitions*partitionFiles}

@@ -2,9 +2,7 @@ package evidence
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// This file warns about a partition whose producer snapshots (.snapshot files) are all gone. A stateBuilder (a)
-// collects what the files of one replica show: a.p is the listing of its directory, a.dir its log dir, and a.End
-// its log end offset.
+// This file warns about a partition whose producer snapshots (.snapshot files) are all gone.
 
 // producerFiles describes the files from which a broker restores the producer state of a partition.
 type producerFiles struct {
@@ -25,11 +23,11 @@ func (f producerFiles) forgetsProducers() bool {
 	return f.cleanShutdown && !f.hasSnapshot && f.hasProducers && f.logStart < f.logEnd
 }
 
-// snapshots reports that the broker will forget the producers.
-func (a *stateBuilder) snapshots() {
+// reportForgottenProducers reports that the broker will forget the producers.
+func (a *stateBuilder) reportForgottenProducers() {
 	files := producerFiles{
-		cleanShutdown: a.dir.Clean && !a.known.Unclean, // Unclean asks to assume a crash
-		hasSnapshot:   len(a.p.Snapshots) > 0,
+		cleanShutdown: a.logDir.Clean && !a.known.Unclean, // Unclean asks to assume a crash
+		hasSnapshot:   len(a.partition.Snapshots) > 0,
 		hasProducers:  a.producers,
 		logStart:      a.logStart(),
 		logEnd:        a.End,

@@ -15,16 +15,15 @@ import (
 // This file predicts that. It is harmless if the partition was deleted or moved on purpose ("retired"), but not if the
 // metadata was lost.
 //
-// A stateBuilder collects the facts about one partition directory, a.p, in the log dir a.dir. a.ID is the topic id in
-// its partition.metadata, and a.Topic is the metadata's entry for that topic, or nil.
+// a.ID is the topic id in partition.metadata, and a.Topic is the metadata's entry for that topic, or nil.
 
 // findStartupAction finds out what the next startup does with the directory
 // (LogManager.loadLog, isStrayReplica).
 func (a *stateBuilder) findStartupAction() {
-	if !a.p.HasName || a.p.Dir.Topic == logdir.MetadataTopic || !a.hasBatches() {
+	if !a.partition.HasName || a.partition.Dir.Topic == logdir.MetadataTopic || !a.hasBatches() {
 		return
 	}
-	switch a.p.Dir.Marker { // the suffix of the directory's name
+	switch a.partition.Dir.Marker { // the suffix of the directory's name
 	case logdir.Stray:
 		a.reportStrayDir()
 	case logdir.Delete:
@@ -56,8 +55,9 @@ func (a *stateBuilder) reportBecomesStray(why string) {
 	a.StartupAction = Stray
 	f := a.at(finding.PartitionStray)
 	f.Message = fmt.Sprintf("%s; it holds the offsets %d to %d", why, a.Start, a.End-1)
-	f.Broker = "the broker renames the directory to " + filepath.Base(a.p.Path) + ".ID-stray at the next startup; Kafka 3.3 to 3.6 delete it"
-	if a.dir.Broker.Release.Before(3, 7) {
+	f.Broker = "the broker renames the directory to " + filepath.Base(a.partition.Path) +
+		".ID-stray at the next startup; Kafka 3.3 to 3.6 delete it"
+	if a.logDir.Broker.Release.Before(3, 7) {
 		f.Broker = "the broker deletes the directory about a minute after the next startup"
 	}
 	if a.ID != statefile.ZeroUUID {
@@ -72,7 +72,7 @@ func (a *stateBuilder) reportBecomesStray(why string) {
 	}
 	// The files also fit a broker that has gone back to ZooKeeper, to which none of this applies. So an error is
 	// lowered to a warning.
-	if a.dir.Broker.ModeGuessed {
+	if a.logDir.Broker.ModeGuessed {
 		f.Severity, f.Broker = min(f.Severity, finding.Warning), "unless the migration to KRaft was reverted (pass --config to check that), "+f.Broker
 	}
 	a.Findings = append(a.Findings, f)
@@ -80,25 +80,27 @@ func (a *stateBuilder) reportBecomesStray(why string) {
 
 // servedAfterStartup reports whether this is a partition of a topic that its stopped broker will serve.
 func (a *stateBuilder) servedAfterStartup() bool {
-	return !a.dir.Live && !a.p.Dir.IsMetadata() && a.StartupAction == Stays && a.p.Dir.Marker == logdir.NoMarker
+	return !a.logDir.Live && !a.partition.Dir.IsMetadata() &&
+		a.StartupAction == Stays && a.partition.Dir.Marker == logdir.NoMarker
 }
 
 // servedElsewhere reports whether another directory of this broker, or another broker, has
 // taken the partition over.
 func (a *stateBuilder) servedElsewhere() bool {
-	name := a.p.Dir
-	return a.dir.Broker.Has(name.Topic, name.Partition) || len(a.dir.Copies(name.Topic, a.ID, name.Partition).Others) > 0
+	name := a.partition.Dir
+	return a.logDir.Broker.Has(name.Topic, name.Partition) ||
+		len(a.logDir.Copies(name.Topic, a.ID, name.Partition).Others) > 0
 }
 
 // reportMisnamed reports a directory that has the id of another topic, such as a copy under
 // a wrong name (InconsistentTopicIdException in ReplicaManager.applyDelta).
 func (a *stateBuilder) reportMisnamed() {
-	hasOtherTopicsID := a.Topic != nil && a.Topic.Name != a.p.Dir.Topic
-	hasMetaProperties := a.dir.Meta != nil
-	if !hasOtherTopicsID || a.dir.Live || !hasMetaProperties || a.p.Dir.Marker != logdir.NoMarker {
+	hasOtherTopicsID := a.Topic != nil && a.Topic.Name != a.partition.Dir.Topic
+	hasMetaProperties := a.logDir.Meta != nil
+	if !hasOtherTopicsID || a.logDir.Live || !hasMetaProperties || a.partition.Dir.Marker != logdir.NoMarker {
 		return
 	}
-	f := finding.At(finding.TopicIDMismatch, a.p.Metadata.Path)
+	f := finding.At(finding.TopicIDMismatch, a.partition.Metadata.Path)
 	f.Message = fmt.Sprintf("the topic id %s belongs to the topic %s", a.ID, a.Topic.Name)
 	f.Broker = "the broker can't apply the cluster's metadata: this partition and others stay offline"
 	a.Findings = append(a.Findings, f)
@@ -106,7 +108,7 @@ func (a *stateBuilder) reportMisnamed() {
 
 // at returns a new finding about the whole directory.
 func (a *stateBuilder) at(code finding.Code) finding.Finding {
-	f := finding.At(code, a.p.Path)
+	f := finding.At(code, a.partition.Path)
 	f.Offset, f.LastOffset = a.Start, a.End-1
 	return f
 }
@@ -114,20 +116,20 @@ func (a *stateBuilder) at(code finding.Code) finding.Finding {
 // strayReason returns why the broker will treat the partition as a stray. It returns "" if the broker
 // keeps the partition, or if the metadata doesn't show that.
 func (a *stateBuilder) strayReason() string {
-	d := a.dir
+	d := a.logDir
 	node := d.Node()
 	switch {
 	// d.Cluster is the replayed metadata log that applies to this log dir. Live means that its broker is running.
 	case d.Cluster == nil || d.Live || node < 0:
 		return ""
-	case a.p.TopicID().Absent() && !d.Broker.Release.Before(3, 7):
+	case a.partition.TopicID().Absent() && !d.Broker.Release.Before(3, 7):
 		return "partition.metadata is missing, so the broker doesn't know the topic id"
 	case !d.knowsTopics() || a.ID == statefile.ZeroUUID:
 		return ""
 	case a.Topic == nil:
 		return "the cluster has no topic with the id " + a.ID.String()
 	}
-	p := a.Topic.Partitions[a.p.Dir.Partition]
+	p := a.Topic.Partitions[a.partition.Dir.Partition]
 	switch {
 	case p == nil:
 		return "the topic has no partition of this number"
@@ -180,7 +182,7 @@ func (d *Dir) emptiedVoter() bool {
 func (d *Dir) onlyOwnCopy() bool {
 	own := func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == d.Node() }
 	confirms := func(c *Cluster) bool {
-		ofSameCluster := c.isAbout(d.Path, d.Meta)
+		ofSameCluster := c.isClusterOf(d.Path, d.Meta)
 		return !own(c) && c.Whole && ofSameCluster && !d.Cluster.NewerThan(c)
 	}
 	return own(d.Cluster) && !slices.ContainsFunc(d.setup.Clusters, confirms)
@@ -194,15 +196,15 @@ func (a *stateBuilder) reportStrayDir() {
 	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.Start, a.End-1)
 	f.Broker = "the broker keeps the directory, but consumers can't read its records"
 	var replicas []int32
-	if a.Topic != nil && a.Topic.Partitions[a.p.Dir.Partition] != nil {
-		replicas = a.Topic.Partitions[a.p.Dir.Partition].Replicas
+	if a.Topic != nil && a.Topic.Partitions[a.partition.Dir.Partition] != nil {
+		replicas = a.Topic.Partitions[a.partition.Dir.Partition].Replicas
 	}
 	switch {
-	case slices.ContainsFunc(replicas, func(node int32) bool { return node != a.dir.Node() }):
+	case slices.ContainsFunc(replicas, func(node int32) bool { return node != a.logDir.Node() }):
 		return
 	case len(replicas) > 0:
 		f.Severity, f.Message = finding.Error, f.Message+"; this was the only replica"
-	case a.dir.knowsTopics() && a.dir.lostTopics():
+	case a.logDir.knowsTopics() && a.logDir.lostTopics():
 		f.Severity, f.Message = finding.Error, f.Message+"; the cluster has lost its metadata"
 	}
 	a.Findings = append(a.Findings, f)
