@@ -36,13 +36,13 @@ type Entry struct {
 	Healed *Healed // nil: unchanged
 	Island *Island // the series of intact batches to which it belongs
 
-	// framed is the range of the base offsets of the damaged batches that were skipped just before this one. It
+	// damagedBases is the range of the base offsets of the damaged batches that were skipped just before this one. It
 	// is nil unless all skipped bytes could be divided into complete batches.
-	framed *offsets.Span
+	damagedBases *offsets.Span
 	// afterZeros means that zeroed bytes reach up to the batch, and maybe into its base offset.
 	afterZeros bool
 	damage     []*Left // the damage that was repaired, to be reported if the batch isn't kept
-	number     int     // the index of Log in the reader's logs
+	logIndex   int     // of Log in the reader's logs
 	reader     *Reader
 	chunk      *heldChunk
 }
@@ -72,7 +72,7 @@ func (e *Entry) MayHide(offset int64) bool {
 	if !e.AfterLoss {
 		return false
 	}
-	return e.framed == nil || e.framed.Has(offset)
+	return e.damagedBases == nil || e.damagedBases.Has(offset)
 }
 
 // Rewritten reports whether a batch shows traces of the cleaner: it has fewer records than
