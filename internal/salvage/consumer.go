@@ -46,7 +46,7 @@ func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*
 	setupErr := errors.Join(job.configure(s), job.alignReplicas(ctx))
 	p := newPass(ctx, job, new(Options), nil)
 	c, err := p.consume(last)
-	if err = cmp.Or(err, p.unread()); err != nil { // unread has the errors of files that couldn't be read
+	if err = cmp.Or(err, p.readErrors()); err != nil {
 		return nil, err
 	}
 	return c, setupErr
@@ -114,11 +114,11 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 			return errDecided
 		}
 		// A gap for which no hole was reported means that the walk has left out a batch before c. That doesn't hold if
-		// c is a marker that kafsck has made in place of a lost one (markerOf). Nor does it hold in a merge, which
-		// leaves out the batches that another replica has compacted away. Such a gap inside a transaction must not make
-		// its outcome unknown.
+		// c is a marker that kafsck has made in place of a lost one. Nor does it hold in a merge, which leaves out the
+		// batches that another replica has compacted away. Such a gap inside a transaction must not make its outcome
+		// unknown.
 		afterGap := expected >= 0 && c.First > expected
-		afterLeftOut := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
+		afterLeftOut := afterGap && len(p.job.Replicas) == 1 && p.replacementMarker(c) == nil
 		// An Unproved batch is damaged, and its records merely parse.
 		if c.Reliability() == intact.Unproved || afterLeftOut {
 			consumer.Lose(c.First, nil) // a marker may have been missed, so the outcomes of all open transactions are unknown

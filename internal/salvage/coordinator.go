@@ -58,17 +58,17 @@ func (e *endings) consultCoordinators(found []*interrupted, lookup coordinatorLo
 			if _, indexed := e.indexedAbort(s); indexed {
 				continue
 			}
-			s.recorded = lookup(s)
-			if s.recorded != "" && !s.epochContinues {
+			s.coordinatorOutcome = lookup(s)
+			if s.coordinatorOutcome != "" && !s.epochContinues {
 				ended = append(ended, s)
 			}
 		}
 	}
-	slices.SortStableFunc(ended, func(a, b *stretch) int { return cmp.Compare(a.next, b.next) })
+	slices.SortStableFunc(ended, func(a, b *stretch) int { return cmp.Compare(a.nextBatchOffset, b.nextBatchOffset) })
 	for _, s := range ended {
 		if offset, free := e.freeOffset(s, e.taken); free {
 			e.taken[offset] = true
-			s.reserved = &offset
+			s.reservedOffset = &offset
 		}
 	}
 }

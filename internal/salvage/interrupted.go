@@ -29,26 +29,26 @@ type stretch struct {
 	coordinatorEpoch int32             // of the producer's marker before it
 	holes            []hole
 	holesBefore      int   // the number of earlier holes in the log
-	next             int64 // the offset of the producer's next batch
+	nextBatchOffset  int64 // of the same producer
 	// spansHoles means that the producer's sequence numbers account for every offset of the holes. The
 	// holes then had only this producer's records, and no marker.
 	spansHoles bool
 	// abortsKnown means that all abort markers in the holes are known.
 	abortsKnown bool
 
-	// recorded is the outcome in the coordinator's log, or "". It is only known with transaction version 2.
-	recorded Outcome
+	// coordinatorOutcome is the outcome in the coordinator's log, or "". It is only known with transaction version 2.
+	coordinatorOutcome Outcome
 	// epochContinues means that the producer's next batch belongs to the same transaction, if the producer uses
 	// transaction version 2. All data batches of a transaction then have one epoch, and its marker has the next.
 	epochContinues bool
-	reserved       *int64 // the offset that is kept free for its marker, or nil
+	reservedOffset *int64 // kept free for its marker, or nil
 }
 
 // interrupted is what looks like one transaction in a log with holes.
 type interrupted struct {
-	stretches []stretch
-	outcome   Outcome // of its marker; "" if it has none
-	marker    int64   // the offset of that marker
+	stretches    []stretch
+	outcome      Outcome // of its marker; "" if it has none
+	markerOffset int64
 
 	current   stretch // the batches since the last hole
 	holesSeen int     // how many of the log's holes come before the transaction's last batch
@@ -97,7 +97,7 @@ func (n *interruptions) add(k *intact.Entry) {
 	if ok && t != nil {
 		delete(n.open, b.ProducerID)
 		t.outcome = outcome
-		t.marker = k.First
+		t.markerOffset = k.First
 		if s := t.endStretch(n.holes, k.First); s != nil {
 			s.epochContinues = b.ProducerEpoch == s.last.ProducerEpoch+1
 		}
@@ -127,7 +127,7 @@ func (t *interrupted) endStretch(holes []hole, next int64) *stretch {
 	}
 	t.current.holes = holes[t.holesSeen:]
 	t.current.holesBefore = t.holesSeen
-	t.current.next = next
+	t.current.nextBatchOffset = next
 	t.stretches = append(t.stretches, t.current)
 	t.current = stretch{}
 	t.holesSeen = len(holes)

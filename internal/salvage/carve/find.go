@@ -12,10 +12,8 @@ import (
 // This file drives the search for partitions in sources such as disk images. It scans for runs (series of
 // consecutive batches), groups the runs by partition, and sorts each group by offset.
 //
-// A span is a first and a last offset. A run has a span, and the positions from and to in its source. It is torn
-// if the start of an incomplete batch follows it. A group's ending is its run with the highest offset. A cut is
-// a batch that the file system stored in two pieces, and the search for the second piece is limited by a credit.
-// A place is a source and a position in it.
+// A span is a first and a last offset. A run has a span, and the positions from and to in its source. It is torn if the
+// start of an incomplete batch follows it. A cut is a batch that the file system stored in two pieces.
 
 // Extent is a range of a source.
 type Extent struct {
@@ -41,45 +39,45 @@ type Partition struct {
 
 // finder looks for partitions.
 type finder struct {
-	sources []Source
-	runs    []*run
-	copies  copies // detects runs that repeat the batches of earlier ones
-	copied  []pair // of runs that have the same batches
-	byFirst []*run // by their first offset
-	groups  groups
-	credit  int64     // how many more bytes may be read to join the pieces of fragmented batches
-	memory  *Memory   // nil: progress is not saved
-	saved   time.Time // when progress was last saved
-	buffers [2][]byte
+	sources    []Source
+	runs       []*run
+	copies     copies // detects runs that repeat the batches of earlier ones
+	copied     []pair // of runs that have the same batches
+	byFirst    []*run // by their first offset
+	groups     groups
+	readBudget int64     // how many more bytes may be read to join the pieces of fragmented batches
+	memory     *Memory   // nil: progress is not saved
+	saved      time.Time // when progress was last saved
+	buffers    [2][]byte
 }
 
 // pair is the numbers of two runs.
 type pair struct{ a, b int32 }
 
 const (
-	// The credit starts at cutCredit, and grows by cutPerByte for each byte of the sources.
-	cutCredit  = 256 << 20
-	cutPerByte = 2
+	// The read budget grows with the size of the sources.
+	baseReadBudget    = 256 << 20
+	readBudgetPerByte = 2
 )
 
 // Find looks for partitions in the sources, and returns the largest first. If
 // memory isn't nil, it continues an earlier search of the same sources that was
 // stopped.
 func Find(ctx context.Context, sources []Source, memory *Memory) ([]Partition, error) {
-	f := &finder{sources: sources, copies: newCopies(), credit: cutCredit, memory: memory, saved: time.Now()}
+	f := &finder{sources: sources, copies: newCopies(), readBudget: baseReadBudget, memory: memory, saved: time.Now()}
 	at := f.restore() // where the earlier search stopped
 	for i := range sources {
 		if i >= at.source {
 			if err := f.scan(ctx, i, at); err != nil {
 				return nil, err
 			}
-			at = place{source: i + 1}
+			at = resumePoint{source: i + 1}
 			// After the last source, the progress is always saved. Before that, it is only saved at intervals.
 			if err := f.save(at, i+1 == len(sources)); err != nil {
 				return nil, err
 			}
 		}
-		f.credit += cutPerByte * sources[i].Size
+		f.readBudget += readBudgetPerByte * sources[i].Size
 	}
 	f.copies = copies{}                 // frees its memory, since f.copied has the result
 	if err := f.link(ctx); err != nil { // fills f.groups with the runs of each partition
@@ -106,7 +104,7 @@ func (f *finder) partitions() []Partition {
 		for _, r := range g.runs {
 			to := r.to
 			// If an incomplete batch ends the log, include its header, so that salvage reports the loss.
-			if r.torn && r == g.ending {
+			if r.torn && r == g.lastRun {
 				to = min(to+recordbatch.HeaderSize, f.sources[r.source].Size)
 			}
 			stretches = append(stretches, Stretch{r.span, []Extent{{r.source, r.from, to}}})

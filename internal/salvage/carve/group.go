@@ -23,7 +23,7 @@ type cut struct {
 // group is a set of runs of one partition.
 type group struct {
 	span
-	beginning, ending *run // the runs with the lowest and the highest offset
+	firstRun, lastRun *run // the runs with the lowest and the highest offset
 	runs              []*run
 	cuts              []Stretch
 }
@@ -62,18 +62,18 @@ func (g *groups) all() (all []*group) {
 		root := g.find(int32(i))
 		current := byRoot[root]
 		if current == nil {
-			current = &group{span: r.span, beginning: r, ending: r}
+			current = &group{span: r.span, firstRun: r, lastRun: r}
 			byRoot[root] = current
 			all = append(all, current)
 		}
 		current.runs = append(current.runs, r)
 		if r.first < current.first {
 			current.first = r.first
-			current.beginning = r
+			current.firstRun = r
 		}
 		if r.last > current.last {
 			current.last = r.last
-			current.ending = r
+			current.lastRun = r
 		}
 	}
 	for _, c := range g.cuts {

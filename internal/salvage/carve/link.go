@@ -10,16 +10,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A scan of a disk image finds runs (series of consecutive batches), but no file names. This file
-// groups the runs that belong to one partition, by checksums, offsets and producer sequences. A run is
-// torn if an incomplete batch follows it. Its from and to are byte positions, first and last are offsets, and
-// head and tail are the sequences of its producers at its beginning and its end.
+// A scan of a disk image finds runs (series of consecutive batches), but no file names. This file groups the runs that
+// belong to one partition, by checksums, offsets and producer sequences. A run is torn if an incomplete batch follows
+// it. Its from and to are byte positions, and first and last are offsets.
 //
-// A source is one of the scanned images or files, and a sector has 512 bytes. A group is a set of runs that are
-// known to belong together; its beginning and ending are the runs with its lowest and highest offsets. expected
-// returns the offset after the last one of a run or group. compareProducers returns producerContinues if a
-// producer's sequence continues from one run into the other, unknown if they share no producer, and otherwise a
-// contradiction.
+// A source is one of the scanned images or files, and a sector has 512 bytes. A group is a set of runs that are known
+// to belong together. compareProducers returns producerContinues if a producer's sequence continues from one run into
+// the other, unknown if they share no producer, and otherwise a contradiction.
 
 // link finds out which runs belong to one partition.
 func (f *finder) link(ctx context.Context) error {
@@ -69,7 +66,7 @@ func (f *finder) link(ctx context.Context) error {
 func (f *finder) damagedBetween(a, b *run) (bool, error) {
 	size := b.from - a.to
 	endsAtSector := a.to%sector == 0 // the bytes after a may then just be another file
-	tooFarApart := size > maxCut     // maxCut is the size of the largest batch to consider
+	tooFarApart := size > maxBatchSize
 	if a.source != b.source || endsAtSector || tooFarApart || b.first <= a.last {
 		return false, nil
 	}
@@ -91,8 +88,8 @@ func (f *finder) damagedBetween(a, b *run) (bool, error) {
 // is so if its offsets fit between the runs, and its checksum matches these bytes, whatever length it declares.
 func (f *finder) onlyLengthWrong(a *run, between *recordbatch.Batch, b *run) (bool, error) {
 	size := b.from - a.to
-	offsetsFit := between.Offset >= a.expected() && between.LastOffset() < b.first
-	if !offsetsFit || !f.spend(size) { // spend charges the read budget
+	offsetsFit := between.Offset >= a.nextOffset() && between.LastOffset() < b.first
+	if !offsetsFit || !f.spendReadBudget(size) {
 		return false, nil
 	}
 	data, err := f.read(a.source, a.to, size)
@@ -113,7 +110,7 @@ func (f *finder) joinDamagedLogs() {
 		for ; next < len(f.runs) && f.runs[next].source == f.runs[first].source; next++ {
 			a, b := f.runs[next-1], f.runs[next]
 			by := compareProducers(a, b)
-			noProducers := by == unknown && len(a.tail)+len(b.head) == 0
+			noProducers := by == unknown && len(a.lastProducers)+len(b.firstProducers) == 0
 			producersFit := by == producerContinues || noProducers
 			isOneLog = isOneLog && b.first > a.last && producersFit
 		}
@@ -136,27 +133,27 @@ func (f *finder) joinConsecutive(by evidence) {
 		// A file begins at a sector boundary, but the scan may find its first batch slightly off. The group may begin
 		// up to zerosAtEnds (7) bytes after the boundary. It may also begin up to 16 bytes before it
 		// (mayHaveForeignOffset): no checksum covers the start of a batch, so bytes of another file can pass for it.
-		if from := g.beginning.from; from%sector <= zerosAtEnds || mayHaveForeignOffset(from) {
+		if from := g.firstRun.from; from%sector <= zerosAtEnds || mayHaveForeignOffset(from) {
 			beginningAt[g.first] = append(beginningAt[g.first], g)
 		}
-		if !g.ending.torn {
-			endingBefore[g.expected()] = append(endingBefore[g.expected()], g)
+		if !g.lastRun.torn {
+			endingBefore[g.nextOffset()] = append(endingBefore[g.nextOffset()], g)
 		}
 	}
 	type link struct{ a, b *group }
 	var links []link
 	fit := func(a, b *group) bool {
-		return positionsFit(a.ending, b.beginning) && compareProducers(a.ending, b.beginning) == by
+		return positionsFit(a.lastRun, b.firstRun) && compareProducers(a.lastRun, b.firstRun) == by
 	}
 	for _, a := range all {
 		// b must be the only possible successor of a, and a the only possible predecessor of b.
-		b := only(beginningAt[a.expected()], func(other *group) bool { return fit(a, other) })
-		if !a.ending.torn && b != nil && a == only(endingBefore[b.first], func(other *group) bool { return fit(other, b) }) {
+		b := only(beginningAt[a.nextOffset()], func(other *group) bool { return fit(a, other) })
+		if !a.lastRun.torn && b != nil && a == only(endingBefore[b.first], func(other *group) bool { return fit(other, b) }) {
 			links = append(links, link{a, b})
 		}
 	}
 	for _, l := range links {
-		f.groups.join(l.a.ending.number, l.b.beginning.number)
+		f.groups.join(l.a.lastRun.number, l.b.firstRun.number)
 	}
 }
 

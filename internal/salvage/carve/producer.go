@@ -4,9 +4,6 @@ import "github.com/kafsck/kafsck/recordbatch"
 
 // A batch doesn't name its partition. Producer sequences are counted per partition, so they help to
 // decide whether two runs (series of consecutive batches) on a disk image belong together.
-//
-// A run's head has the producers among its first batches, and its tail those among its last ones. Its field first is
-// its first offset, and expected() is the offset after its last one.
 
 // producerBatches is how many batches at each end of a run are used to find its
 // producers.
@@ -43,10 +40,10 @@ const (
 
 // compareProducers checks whether run b can follow run a, by the producer sequences at their ends.
 func compareProducers(a, b *run) evidence {
-	missing := b.first - a.expected()
+	missing := b.first - a.nextOffset()
 	result := unknown
-	for i := range b.head {
-		switch compareProducer(a.tail, &b.head[i], missing) {
+	for i := range b.firstProducers {
+		switch compareProducer(a.lastProducers, &b.firstProducers[i], missing) {
 		case contradiction:
 			return contradiction
 		case producerContinues:

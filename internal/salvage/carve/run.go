@@ -18,21 +18,21 @@ const sector = 512
 // span is the first and the last offset of batches.
 type span struct{ first, last int64 }
 
-// expected returns the offset that follows.
-func (s span) expected() int64 { return s.last + 1 }
+// nextOffset returns the offset that follows.
+func (s span) nextOffset() int64 { return s.last + 1 }
 
 // run is a series of consecutive batches in a file, by rising offsets. Damage
 // may be between them.
 type run struct {
 	span
-	number   int32 // among all runs
-	source   int   // the index of the file in which it was found
-	from, to int64 // positions
-	prior    int64 // position where the previous run in the source ends
-	batches  int64
-	records  int64
-	head     []producer // each producer's first batch among the run's first producerBatches batches
-	tail     []producer // each producer's last batch among the run's last producerBatches batches
+	number         int32 // among all runs
+	source         int   // the index of the file in which it was found
+	from, to       int64 // positions
+	previousRunEnd int64 // a position in the same source
+	batches        int64
+	records        int64
+	firstProducers []producer // each producer's first batch among the run's first producerBatches batches
+	lastProducers  []producer // each producer's last batch among the run's last producerBatches batches
 	// torn means that the run is followed by the beginning of a batch that isn't complete there.
 	torn bool
 }
@@ -90,8 +90,9 @@ func (r *run) add(b *batch, outOfPlace bool) {
 		return
 	}
 	b.producer.batch = r.batches
-	if r.batches <= producerBatches && !slices.ContainsFunc(r.head, func(p producer) bool { return p.id == b.producer.id }) {
-		r.head = append(r.head, b.producer)
+	sameProducer := func(p producer) bool { return p.id == b.producer.id }
+	if r.batches <= producerBatches && !slices.ContainsFunc(r.firstProducers, sameProducer) {
+		r.firstProducers = append(r.firstProducers, b.producer)
 	}
-	r.tail = noteLast(r.tail, &b.producer)
+	r.lastProducers = noteLast(r.lastProducers, &b.producer)
 }

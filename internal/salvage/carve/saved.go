@@ -90,18 +90,18 @@ func (p *producer) code(c *coder) {
 }
 
 func (r *run) code(c *coder) {
-	for _, n := range []*int64{&r.first, &r.last, &r.from, &r.to, &r.prior, &r.batches, &r.records} {
+	for _, n := range []*int64{&r.first, &r.last, &r.from, &r.to, &r.previousRunEnd, &r.batches, &r.records} {
 		number(c, n)
 	}
 	number(c, &r.number)
 	number(c, &r.source)
 	codeProducer := func(c *coder, p *producer) { p.code(c) }
-	list(c, &r.head, codeProducer)
-	list(c, &r.tail, codeProducer)
+	list(c, &r.firstProducers, codeProducer)
+	list(c, &r.lastProducers, codeProducer)
 }
 
-// place is where a search continues, in one of the sources.
-type place struct {
+// resumePoint is where a search continues, in one of the sources.
+type resumePoint struct {
 	source int
 	from   int64 // position in that source
 	ended  int64 // position where the last run before it ends
@@ -109,7 +109,7 @@ type place struct {
 
 // code encodes or decodes the progress of a search: the place at which it continues, and all that it has found
 // before that place. It returns false if c.data was saved for other sources, or is damaged.
-func (f *finder) code(c *coder, at *place) bool {
+func (f *finder) code(c *coder, at *resumePoint) bool {
 	sources := crc32.NewIEEE()
 	for _, s := range f.sources {
 		_, _ = sources.Write(binary.BigEndian.AppendUint64([]byte(s.Path), uint64(s.Size)))
@@ -153,7 +153,7 @@ func (c *copies) code(to *coder) {
 }
 
 // save saves what was found before a place. Unless force is set, it does so at most once per saveEvery.
-func (f *finder) save(at place, force bool) error {
+func (f *finder) save(at resumePoint, force bool) error {
 	if f.memory == nil {
 		return nil
 	}
@@ -168,9 +168,9 @@ func (f *finder) save(at place, force bool) error {
 	return err
 }
 
-// restore loads what an earlier search saved, and returns where to continue. If nothing usable was saved, that is
-// the zero place, the beginning of the first source.
-func (f *finder) restore() (at place) {
+// restore loads what an earlier search saved, and returns where to continue. If nothing usable was saved, that is the
+// zero value, the beginning of the first source.
+func (f *finder) restore() (at resumePoint) {
 	if f.memory == nil || len(f.memory.Saved) < crc32.Size {
 		return at
 	}
@@ -183,7 +183,7 @@ func (f *finder) restore() (at place) {
 		// Discard what was decoded. original shares the maps in f.copies with f, so those need replacing too.
 		*f = original
 		f.copies = newCopies()
-		return place{}
+		return resumePoint{}
 	}
 	return at
 }

@@ -11,9 +11,8 @@ import (
 // boundaries, so another file can only begin there. No checksum covers the first 17 bytes of a batch, so if a sector
 // boundary falls within them, the base offset may be "foreign": it may consist of the bytes of another file.
 //
-// A finder collects the runs of all sources. For a batch or a run, from and to are byte positions, first and last
-// are offsets, and expected is last+1. A run's tail has the last sequence numbers of its producers. A place is a
-// point from which an interrupted search can continue.
+// A finder collects the runs of all sources. For a batch or a run, from and to are byte positions, and first and last
+// are offsets.
 
 // Source is a file to look for batches in.
 type Source struct {
@@ -35,7 +34,7 @@ type scanner struct {
 }
 
 // scan searches a source from a place on.
-func (f *finder) scan(ctx context.Context, source int, at place) error {
+func (f *finder) scan(ctx context.Context, source int, at resumePoint) error {
 	s := scanner{finder: f, source: source, previousRunEnd: at.ended}
 	defer s.flush()
 	var decoder recordbatch.Decoder
@@ -55,7 +54,7 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 				s.next(newBatch(&decoder, b))
 				if s.run == nil { // nothing depends on the bytes before b
 					const saveNow = false // save the progress only if the last save was long enough ago
-					if err := f.save(place{source, b.Position, s.previousRunEnd}, saveNow); err != nil {
+					if err := f.save(resumePoint{source, b.Position, s.previousRunEnd}, saveNow); err != nil {
 						chunk.Release()
 						return err
 					}
@@ -99,7 +98,7 @@ func (f *finder) overlappedBatch(source int, position int64) (*recordbatch.Batch
 		return nil, err
 	}
 	var b recordbatch.Batch
-	if !recordbatch.LikelyHeader(&b, head, from) || b.Size > maxCut || !f.spend(b.Size) { // spend charges the read budget
+	if !recordbatch.LikelyHeader(&b, head, from) || b.Size > maxBatchSize || !f.spendReadBudget(b.Size) {
 		return nil, nil
 	}
 	if b.Data, err = f.read(source, from, b.Size); err != nil || !recordbatch.Intact(b.Data) {
@@ -142,10 +141,11 @@ func (s *scanner) addHeld(next *batch) {
 		s.endRun()
 	}
 	if s.run == nil {
-		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.expected() {
+		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.nextOffset() {
 			return // the bytes of its base offset probably belong to another file
 		}
-		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.previousRunEnd} // −1: no offsets yet
+		noOffsetsYet := span{-1, -1}
+		s.run = &run{span: noOffsetsYet, source: s.source, from: b.from, previousRunEnd: s.previousRunEnd}
 	}
 	// A batch that is out of place stays in the run's bytes, but its offsets are ignored.
 	s.run.add(b, s.isOutOfPlace(b, next))
@@ -158,11 +158,11 @@ func (s *scanner) addHeld(next *batch) {
 func (s *scanner) beginsOtherFile(b, next *batch) bool {
 	goesBack := b.first <= s.run.last
 	if b.from%sector != 0 {
-		return goesBack && next != nil && next.first == b.expected()
+		return goesBack && next != nil && next.first == b.nextOffset()
 	}
 	// compareProducer returns contradiction if the producer's epoch falls, or its sequence skips more numbers than
 	// there are offsets between the run and b.
-	return goesBack || compareProducer(s.run.tail, &b.producer, b.first-s.run.expected()) == contradiction
+	return goesBack || compareProducer(s.run.lastProducers, &b.producer, b.first-s.run.nextOffset()) == contradiction
 }
 
 // isOutOfPlace reports whether the base offset of b is probably damaged, because b doesn't fit between the current
@@ -179,7 +179,7 @@ func (s *scanner) isOutOfPlace(b, next *batch) bool {
 	// b is to blame if it would exactly fill the gap: for example, if the run ends with 9, b has 70-74, and next
 	// begins with 15.
 	offsetCount := b.last - b.first + 1
-	fillsGap := next.first == s.run.expected()+offsetCount
+	fillsGap := next.first == s.run.nextOffset()+offsetCount
 	return next.from%sector != 0 || fillsGap
 }
 

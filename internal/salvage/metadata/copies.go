@@ -49,7 +49,7 @@ func (c *Copy) better(o *Copy, dirsByTopic map[UUID]int) bool {
 	otherDamaged := len(o.Damage) > 0
 	switch {
 	case damaged == otherDamaged:
-		return c.after(o)
+		return c.endsAfter(o)
 	case damaged:
 		return c.beatsIntact(o, dirsByTopic)
 	}
@@ -62,10 +62,10 @@ func (c *Copy) better(o *Copy, dirsByTopic map[UUID]int) bool {
 //
 // Knowing more topics isn't enough: if the intact copy is the newer one, it lacks them because they were deleted.
 func (c *Copy) beatsIntact(intact *Copy, dirsByTopic map[UUID]int) bool {
-	return c.after(intact) && c.knownDirs(dirsByTopic) > intact.knownDirs(dirsByTopic)
+	return c.endsAfter(intact) && c.knownDirs(dirsByTopic) > intact.knownDirs(dirsByTopic)
 }
 
-func (c *Copy) after(o *Copy) bool {
+func (c *Copy) endsAfter(o *Copy) bool {
 	return cmp.Or(cmp.Compare(c.LastEpoch, o.LastEpoch), cmp.Compare(c.LastOffset, o.LastOffset)) > 0
 }
 

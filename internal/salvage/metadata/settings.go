@@ -41,9 +41,9 @@ func minInSync(replicas int) string {
 // replica.
 const withDirectories = 17
 
-// levelOf returns the level of metadata.version to write for a release, or 0 if that release needs ZooKeeper.
+// metadataVersionOf returns the level of metadata.version to write for a release, or 0 if that release needs ZooKeeper.
 // Releases after 3.9 get the level of 3.9, and kafsck advises the operator to raise it, together with the other
 // features, once the cluster is running.
-func levelOf(v kafkaversion.Version) int16 {
+func metadataVersionOf(v kafkaversion.Version) int16 {
 	return min(v.MetadataLevel(), kafkaversion.Version{3, 9}.MetadataLevel())
 }

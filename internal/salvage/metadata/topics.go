@@ -10,15 +10,15 @@ import (
 // the topics by grouping the partition directories (each a Replica) by their topic id. A stray directory is one
 // that its broker has renamed with the suffix -stray, because the metadata didn't assign it to that broker.
 
-// found is a topic whose partition directories were found in the brokers' log dirs.
-type found struct {
+// topicOnDisk is a topic whose partition directories were found in the brokers' log dirs.
+type topicOnDisk struct {
 	name       string
 	id         UUID
 	partitions map[int32][]*Replica // by partition number; the replicas are sorted by node id
 }
 
 // directories counts the topic's directories: those without the suffix -stray, and all of them.
-func (f *found) directories() (inUse, all int) {
+func (f *topicOnDisk) directories() (inUse, all int) {
 	for _, replicas := range f.partitions {
 		for _, r := range replicas {
 			all++
@@ -31,7 +31,7 @@ func (f *found) directories() (inUse, all int) {
 }
 
 // records adds up the log end offsets of all directories, as a rough measure of the topic's size.
-func (f *found) records() (n int64) {
+func (f *topicOnDisk) records() (n int64) {
 	for _, replicas := range f.partitions {
 		for _, r := range replicas {
 			n += r.LogEnd
@@ -41,18 +41,18 @@ func (f *found) records() (n int64) {
 }
 
 // highest returns the largest partition number.
-func (f *found) highest() int32 { return slices.Max(slices.Collect(maps.Keys(f.partitions))) }
+func (f *topicOnDisk) highest() int32 { return slices.Max(slices.Collect(maps.Keys(f.partitions))) }
 
 // gather groups the replicas of all log dirs by topic. A stray directory counts if
 // its broker has no other one of the partition.
-func gather(dirs []*LogDir) []*found {
-	byID := map[UUID]*found{}
+func gather(dirs []*LogDir) []*topicOnDisk {
+	byID := map[UUID]*topicOnDisk{}
 	for _, d := range dirs {
 		for i := range d.Replicas {
 			r := &d.Replicas[i]
 			f := byID[r.TopicID]
 			if f == nil {
-				f = &found{name: r.Topic, id: r.TopicID, partitions: map[int32][]*Replica{}}
+				f = &topicOnDisk{name: r.Topic, id: r.TopicID, partitions: map[int32][]*Replica{}}
 				byID[r.TopicID] = f
 			}
 			if !r.Stray {
@@ -72,7 +72,7 @@ func gather(dirs []*LogDir) []*found {
 			f.partitions[number] = slices.CompactFunc(replicas, func(a, b *Replica) bool { return a.Node == b.Node })
 		}
 	}
-	slices.SortFunc(topics, func(a, b *found) int {
+	slices.SortFunc(topics, func(a, b *topicOnDisk) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), a.preferred(b), cmp.Compare(a.id.String(), b.id.String()))
 	})
 	return topics
@@ -82,7 +82,7 @@ func gather(dirs []*LogDir) []*found {
 // deleted and created again while a broker was down, or if its directories became
 // stray. The one that the brokers used last comes first.
 // It is taken to be the one with the most directories in use, then the most directories, then the most records.
-func (f *found) preferred(o *found) int {
+func (f *topicOnDisk) preferred(o *topicOnDisk) int {
 	inUse, all := f.directories()
 	otherInUse, otherAll := o.directories()
 	return cmp.Or(cmp.Compare(otherInUse, inUse), cmp.Compare(otherAll, all), cmp.Compare(o.records(), f.records()))
