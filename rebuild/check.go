@@ -22,9 +22,9 @@ import (
 // file, or is nil if there is none. plan.Findings are the faults of the old indexes. plan.Damage is the place in the
 // log at which a broker's recovery would stop, or nil.
 
-// checkOld checks the existing indexes of a segment as sanity-check does, and marks the damaged
+// markDamagedIndexes checks the existing indexes of a segment as sanity-check does, and marks the damaged
 // ones in the plan. It skips an index that is identical to the rebuilt one.
-func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
+func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) error {
 	offsetIndex := segment.Index
 	sparse := false
 	for i := range plan.Files {
@@ -155,7 +155,7 @@ func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	lacksTxnIndex := s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
 	needsNewIndex := s.segment.Index == nil || lacksTxnIndex || len(plan.Findings) > 0
 	releaseTooOld := plan.Damage != nil && plan.Damage.TooNew // the options are at fault, and not the log
-	if !run.o.OnlyDamaged || !refused || needsNewIndex || releaseTooOld {
+	if !run.options.OnlyDamaged || !refused || needsNewIndex || releaseTooOld {
 		return
 	}
 	if plan.Damage != nil {

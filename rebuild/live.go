@@ -9,10 +9,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file handles logs that are still being written, or that a crash has left unfinished. A partitionRun
-// rebuilds the indexes of one partition, and run.live means that it is a dry run beside a running broker. A scan
-// is the reading of one segment in the way of a broker's recovery, and its Damage says at which position that
-// recovery would stop. A Plan is the result for one segment.
+// This file handles logs that are still being written, or that a crash has left unfinished. Only a dry run is possible
+// while a broker is running. A scan is the reading of one segment in the way of a broker's recovery, and its Damage
+// says at which position that recovery would stop. A Plan is the result for one segment.
 
 // markExpectedEnd recognizes the two cases in which a log may end early without being damaged: a
 // running broker is writing there, or a crash has left an incomplete tail that startup truncates.
@@ -20,8 +19,8 @@ import (
 func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 	// LeftOpen means that this is the newest segment, and no clean shutdown has closed it. Its tail is only
 	// tolerated with OnlyDamaged, the option to write only the indexes that are missing or wrong.
-	crashed := run.o.OnlyDamaged && run.partition.LeftOpen(s.segment.BaseOffset)
-	if !run.live && !crashed {
+	crashed := run.options.OnlyDamaged && run.partition.LeftOpen(s.segment.BaseOffset)
+	if !run.brokerRunning && !crashed {
 		return
 	}
 	o := recordbatch.Options{File: s.segment.Log.Path, From: d.Position, Base: s.segment.BaseOffset}
@@ -29,10 +28,10 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			f := finding.FromCorrupt(damage)
-			d.InUse = run.live && run.partition.Excuse(&f) // Excuse reports whether an unfinished write explains f
-			d.Tail = !run.live && f.Code.IsTail()          // an incomplete batch, or zeros
+			d.InUse = run.brokerRunning && run.partition.Excuse(&f) // Excuse reports whether an unfinished write explains f
+			d.Tail = !run.brokerRunning && f.Code.IsTail()          // an incomplete batch, or zeros
 		} else {
-			d.InUse = run.live && err == nil // the broker has completed the batch since the scan
+			d.InUse = run.brokerRunning && err == nil // the broker has completed the batch since the scan
 		}
 		return
 	}
@@ -41,7 +40,7 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 // noteChange handles a log that changed while it was read. That is normal in a dry run with a
 // running broker, and only adds a note to the plan. Otherwise the change is an error.
 func (run *partitionRun) noteChange(plan *Plan, changed error) error {
-	if changed == nil || !run.live {
+	if changed == nil || !run.brokerRunning {
 		return changed
 	}
 	indexed := plan.LogBytes
@@ -56,7 +55,7 @@ func (run *partitionRun) noteChange(plan *Plan, changed error) error {
 // has removed the file since the directory was listed.
 func (run *partitionRun) explainMissing(err error) error {
 	missing, ok := errors.AsType[*fs.PathError](err)
-	if !ok || !run.live {
+	if !ok || !run.brokerRunning {
 		return err
 	}
 	return run.partition.FS().Listed(missing.Path, err)

@@ -112,8 +112,8 @@ func TestWhenAGroupIsCommitted(t *testing.T) {
 		{"one byte less than the limit", true, 1, commitBytes - 1, false},
 		{"as many bytes as the limit", true, 2, commitBytes / 2, true},
 	} {
-		run := partitionRun{o: &Options{InPlace: c.inPlace}}
-		run.group = slices.Repeat([]*pendingSegment{{plan: &Plan{LogBytes: c.logBytes}}}, c.segments)
+		run := partitionRun{options: &Options{InPlace: c.inPlace}}
+		run.uncommitted = slices.Repeat([]*pendingSegment{{plan: &Plan{LogBytes: c.logBytes}}}, c.segments)
 		if got := run.shouldCommit(); got != c.want {
 			t.Errorf("%s: got %t", c.name, got)
 		}

@@ -18,7 +18,7 @@ func runWithSnapshots(offsets ...int64) *partitionRun {
 	for _, offset := range offsets {
 		p.Snapshots = append(p.Snapshots, *pendingEntry(offset, ".snapshot"))
 	}
-	return &partitionRun{o: new(Options), partition: p}
+	return &partitionRun{options: new(Options), partition: p}
 }
 
 func TestWhenProducersAreKnownWithoutAReplay(t *testing.T) {
@@ -60,7 +60,7 @@ func TestWhenProducersCarryOverToTheSegmentAt30(t *testing.T) {
 	} {
 		run := runWithSnapshots(c.snapshots...)
 		run.logStart = c.logStart
-		run.o.OnlyDamaged = c.onlyDamaged
+		run.options.OnlyDamaged = c.onlyDamaged
 		run.carriedState = &logsegment.Before{State: producerstate.New(kafkaversion.Latest, 0)}
 		run.carriedState.State.SetEndOffset(c.readUpTo)
 		if got := run.canReuseState(30); got != c.want {

@@ -5,10 +5,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A partitionRun rebuilds the indexes of one partition. It reports a Plan for each segment, which says what
-// happens to its indexes; run.group has the segments whose plans aren't reported yet. With Options.Quick, only the
-// logs of the "suspects" are read: the segments that lack an index, or whose indexes fail a quick comparison with
-// a sample of the log.
+// A partitionRun rebuilds the indexes of one partition. It reports a Plan for each segment, which says what happens to
+// its indexes. With Options.Quick, only the logs of the "suspects" are read: the segments that lack an index, or whose
+// indexes fail a quick comparison with a sample of the log.
 
 // quickCheck is the first pass of Options.Quick. It returns the segments whose indexes look wrong, and
 // adds the others to run.unread, so that their logs are never read.
@@ -34,14 +33,14 @@ func (run *partitionRun) addUnreadPlans(base int64) {
 	for ; len(run.unread) > 0 && run.unread[0].BaseOffset < base; run.unread = run.unread[1:] {
 		s := &run.unread[0]
 		plan := &Plan{Log: s.Log.Path, BaseOffset: s.BaseOffset, LogBytes: s.Log.Size, Settings: run.settings, Unread: true}
-		run.group = append(run.group, &pendingSegment{plan: plan})
+		run.uncommitted = append(run.uncommitted, &pendingSegment{plan: plan})
 	}
 }
 
 // check compares the indexes of a segment with its log. If they already look wrong, it uses CheckSuspect, because
 // CheckSegment would then read the log twice. With Options.Quick, only suspects get here.
 func (run *partitionRun) check(segment *logdir.Segment) (*sanity.Indexes, error) {
-	if run.o.quick() || sanity.Suspects(run.ctx, run.store, run.partition, []logdir.Segment{*segment}) != nil {
+	if run.options.quick() || sanity.Suspects(run.ctx, run.store, run.partition, []logdir.Segment{*segment}) != nil {
 		return sanity.CheckSuspect(run.ctx, run.store, run.partition, segment)
 	}
 	return sanity.CheckSegment(run.ctx, run.store, run.partition, segment, 1) // with one worker

@@ -31,19 +31,19 @@ type Settings struct {
 func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 	if r.store == nil { // there is no metadata or configuration, so the options apply as they are
 		return Settings{
-			Version:            r.o.Version,
-			Interval:           r.o.Interval,
+			Version:            r.options.Version,
+			Interval:           r.options.Interval,
 			IntervalSource:     store.FromFlag,
-			MaxIndexSize:       r.o.MaxIndexSize,
+			MaxIndexSize:       r.options.MaxIndexSize,
 			MaxIndexSizeSource: store.FromFlag,
 		}
 	}
 	c := r.store.Config(p)
-	if r.o.Fit { // the broker may apply a smaller segment.index.bytes while it loads the log, so fit that too
+	if r.options.Fit { // the broker may apply a smaller segment.index.bytes while it loads the log, so fit that too
 		c = r.store.ConfigForNewFiles(p)
 	}
 	return Settings{
-		Version:            r.o.Version,
+		Version:            r.options.Version,
 		Interval:           c.IndexInterval.Value,
 		IntervalSource:     c.IndexInterval.Source,
 		MaxIndexSize:       int(c.MaxIndexSize.Value),

@@ -18,17 +18,16 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file rebuilds the producer snapshots (.snapshot) of a partition. A partitionRun is the state of
-// rebuilding one partition, and run.o has its options. A Plan reports what is done for one segment, with an
-// Index for each rebuilt file; snapshots use that type too. An Index's Before describes the existing file, or is
-// nil. A pendingSegment holds the new files under temporary names, until all in run.group get their final names
-// together.
+// This file rebuilds the producer snapshots (.snapshot) of a partition. A Plan reports what is done for one segment,
+// with an Index for each rebuilt file; snapshots use that type too. An Index's Before describes the existing file, or
+// is nil. A pendingSegment holds the new files under temporary names, until all in run.uncommitted get their final
+// names together.
 
 // snapshots writes the producer snapshots that result from replaying all logs.
 // They belong to the whole partition; the plan names its newest log.
 func (run *partitionRun) snapshots(newest logdir.Segment) {
 	w := &pendingSegment{plan: &Plan{Log: newest.Log.Path, BaseOffset: newest.BaseOffset, LogBytes: newest.Log.Size, Settings: run.settings}}
-	run.group = append(run.group, w)
+	run.uncommitted = append(run.uncommitted, w)
 	if err := run.replay(w, newest.Log); err != nil {
 		w.plan.Err = errors.Join(run.explainMissing(err), w.discard())
 	}
@@ -37,14 +36,21 @@ func (run *partitionRun) snapshots(newest logdir.Segment) {
 // replay simulates a broker's recovery of the whole partition, and adds the snapshots that it would
 // write to the plan of w.
 func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err error) {
-	if w.source, err = openSource(run.ctx, newest, run.o); err != nil {
+	if w.source, err = openSource(run.ctx, newest, run.options); err != nil {
 		return err
 	}
 	defer w.source.Close()
 	// Open the partition through a store, so that the simulation reads it with the options of this run.
-	wrapped := store.Of(run.ctx, []*logdir.Target{{Partition: run.partition}}, store.Options{FSOptions: logdir.FSOptions{Reading: run.o.Reading}})
-	o := startup.Options{Version: run.o.Version, Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize, LogStart: run.logStart}
-	if run.o.Fit { // an index that outgrows segment.index.bytes must not fail the replay
+	wrapped := store.Of(run.ctx, []*logdir.Target{{Partition: run.partition}}, store.Options{
+		FSOptions: logdir.FSOptions{Reading: run.options.Reading},
+	})
+	o := startup.Options{
+		Version:      run.options.Version,
+		Interval:     run.settings.Interval,
+		MaxIndexSize: run.settings.MaxIndexSize,
+		LogStart:     run.logStart,
+	}
+	if run.options.Fit { // an index that outgrows segment.index.bytes must not fail the replay
 		o.MaxIndexSize = math.MaxInt32
 	}
 	start, err := startup.Replay(run.ctx, wrapped.Targets()[0].Partition, o)
@@ -67,7 +73,7 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 		}
 		// With OnlyDamaged, a file that differs is only replaced if it is marked as Damaged. checkInPartition
 		// does that if a check of the whole partition finds a fault in the file.
-		if run.o.OnlyDamaged && !x.Identical {
+		if run.options.OnlyDamaged && !x.Identical {
 			if err := run.checkInPartition(w.plan, x); err != nil {
 				return err
 			}
@@ -85,7 +91,7 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 	}
 	// In a dry run, check now whether the log has changed since it was opened. That is an error, or only a note
 	// if a broker is running.
-	if !run.o.writes() {
+	if !run.options.writes() {
 		return run.noteChange(w.plan, w.source.unchanged())
 	}
 	return nil
