@@ -1,9 +1,12 @@
 package survey
 
 import (
+	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -65,4 +68,21 @@ func TestConflicts(t *testing.T) {
 		{"in the compacted part", "1.b|c 2.b|c 1.b|c", nil, "broker 1"},
 		{"--prefer decides", "abc xbc", after(prefer("0/t-0")), ""},
 	})
+}
+
+// A different record is found wherever it is in the offsets that two replicas share, and wherever each of them ends.
+func TestConflictsBetweenLogsOfDifferentLengths(t *testing.T) {
+	for seed := range fixture.Seeds(t, 12) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		shorter := 1 + r.IntN(1500)
+		longer := []byte(strings.Repeat("a", shorter+1+r.IntN(5)))
+		differs := seed%3 > 0
+		if differs {
+			longer[max(0, shorter-1-r.IntN(4))] = 'x'
+		}
+		p := drawnPartition(newSite(t, strings.Repeat("a", shorter)+" "+string(longer)).survey())
+		if found := p.Conflict != nil; found != differs {
+			t.Errorf("seed %d: the logs have %d and %d records; conflict: %t, want %t", seed, shorter, len(longer), found, differs)
+		}
+	}
 }

@@ -145,21 +145,29 @@ func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	return offsets.Union(cells...).Intersect(offsets.Between(0, min(a.Limit, b.Limit)))
 }
 
-// differences returns the ranges at or above from in which both replicas have intact batches at the same
-// offsets, but different sums.
-func (s *batchTap) differences(a, b *Replica, from int64) offsets.Spans {
-	x, y, ok := s.cellsOf(a, b)
+// mayDiffer returns the offsets above the compacted part at which both replicas have intact batches, in cells with
+// different sums. The sums also differ if one replica merely ends earlier in a cell, so only the batches themselves can
+// prove a conflict. A quick check doesn't read them for such a cell, because replicas often end at different offsets.
+func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
+	x, y, ok := p.cluster.batchTap.cellsOf(a, b)
 	if !ok {
 		return nil
 	}
-	shift := x.Shift
-	heldA, heldB := a.Held(), b.Held()
+	heldA := a.Held()
+	heldB := b.Held()
+	cleanedTo := p.CleanedTo()
+	inFull := p.InFull()
 	var spans []offsets.Span
 	for i := x.First; i < x.First+int64(len(x.Sums)); i++ {
-		cell := offsets.Span{First: i << shift, Last: (i+1)<<shift - 1}
-		if x.At(i) != y.At(i) && cell.First >= from && slices.Equal(heldA.Within(cell), heldB.Within(cell)) {
-			spans = append(spans, heldA.Within(cell)...)
+		if x.At(i) == y.At(i) {
+			continue
+		}
+		cell := offsets.Span{First: i << x.Shift, Last: (i+1)<<x.Shift - 1}
+		shouldBeEqual := cell.First >= cleanedTo && slices.Equal(heldA.Within(cell), heldB.Within(cell))
+		if shouldBeEqual || inFull {
+			spans = append(spans, cell)
 		}
 	}
-	return offsets.Union(spans...).Intersect(offsets.Between(0, min(a.Limit, b.Limit)))
+	comparable := offsets.Between(cleanedTo, min(a.Limit, b.Limit))
+	return offsets.Union(spans...).Intersect(heldA).Intersect(heldB).Intersect(comparable)
 }

@@ -42,7 +42,8 @@ func TestWhatTheChecksumsShow(t *testing.T) {
 	} {
 		p := withSums(c.a, c.b)
 		a, b, sums := p.On(0), p.On(1), &p.cluster.batchTap
-		alike, different := digits(p.Alike(a, b)), digits(sums.differences(a, b, 1))
+		a.CleanedTo = 1
+		alike, different := digits(p.Alike(a, b)), digits(p.mayDiffer(a, b))
 		if same := sums.sameWhenClosed(a, b); alike != c.alike || different != c.different || same != c.sameClosed {
 			t.Errorf("%s: alike %q, different %q, closed segments equal: %v", c.name, alike, different, same)
 		}
