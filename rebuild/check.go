@@ -153,7 +153,10 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	refused := errors.Is(plan.Err, ErrDamaged) || errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions)
 	lacksTxnIndex := s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
-	needsNewIndex := s.segment.Index == nil || lacksTxnIndex || len(plan.Findings) > 0
+	lacksTimeIndex := s.segment.TimeIndex == nil && s.result.Time.Entries() > 0 && run.options.wants(indexfile.Time)
+	// Unknown transactions only prevent the .txnindex, so the plan has the new .timeindex in spite of them.
+	timeIndexStaysMissing := lacksTimeIndex && !errors.Is(plan.Err, ErrUnknownTransactions)
+	needsNewIndex := s.segment.Index == nil || timeIndexStaysMissing || lacksTxnIndex || len(plan.Findings) > 0
 	releaseTooOld := plan.Damage != nil && plan.Damage.TooNew // the options are at fault, and not the log
 	if !run.options.OnlyDamaged || !refused || needsNewIndex || releaseTooOld {
 		return

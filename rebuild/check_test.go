@@ -209,6 +209,7 @@ func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 		{"valid indexes", "...", func(broker) {}, nil},
 		{"valid indexes with a transaction", "ta.", func(broker) {}, nil},
 		{"no offset index", "...", func(b broker) { b.remove("*.index") }, rebuild.ErrDamaged},
+		{"no time index", "...", func(b broker) { b.remove("*.timeindex") }, rebuild.ErrDamaged},
 		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, rebuild.ErrDamaged},
 		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, rebuild.ErrDamaged},
 	} {
@@ -261,6 +262,16 @@ func TestOnlyDamagedAcceptsValidIndexesThatCannotBeRebuilt(t *testing.T) {
 		c.options.OnlyDamaged = true
 		if plan := c.broker.plans(c.options)[1]; plan.Err != nil || plan.Spared {
 			t.Errorf("%v: with OnlyDamaged, got %+v", c.refusal, plan)
+		}
+	}
+}
+
+func TestOnlyDamagedReportsAMissingIndexThatWouldBeFull(t *testing.T) {
+	for _, missing := range []string{"*.index", "*.timeindex"} {
+		b := draw(t, ".......", "")
+		b.remove(missing)
+		if err := b.plans(rebuild.Options{OnlyDamaged: true, MaxIndexSize: 36})[0].Err; !errors.Is(err, rebuild.ErrFull) {
+			t.Errorf("without %s: got %v", missing, err)
 		}
 	}
 }
