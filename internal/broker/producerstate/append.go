@@ -29,6 +29,16 @@ type Outcome struct {
 	FencedEpoch, FencedCoordinator bool
 }
 
+// CheckMarker returns the exception that a broker throws when it decodes a transaction marker, or nil. It also
+// returns nil for any other batch, and doesn't change the state.
+func (s *State) CheckMarker(b *recordbatch.Batch) error {
+	if !b.IsControl() || b.ProducerID < 0 {
+		return nil
+	}
+	_, _, err := decodeMarker(b, &s.decoder, s.version)
+	return err
+}
+
 // Append applies one v2 batch. Its header must be set, and, for a control batch
 // with a producer, its Data. Batches without a producer only move the end
 // offset.
