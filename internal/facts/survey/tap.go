@@ -145,7 +145,7 @@ func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	return offsets.Union(cells...).Intersect(offsets.Between(0, min(a.Limit, b.Limit)))
 }
 
-// mayDiffer returns the offsets above the compacted part at which both replicas have intact batches, in cells with
+// mayDiffer returns the ranges above the compacted part in which both replicas have intact batches, in cells with
 // different sums. The sums also differ if one replica merely ends earlier in a cell, so only the batches themselves can
 // prove a conflict. A quick check doesn't read them for such a cell, because replicas often end at different offsets.
 func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
@@ -164,10 +164,14 @@ func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 		}
 		cell := offsets.Span{First: i << x.Shift, Last: (i+1)<<x.Shift - 1}
 		shouldBeEqual := cell.First >= cleanedTo && slices.Equal(heldA.Within(cell), heldB.Within(cell))
-		if shouldBeEqual || inFull {
-			spans = append(spans, cell)
+		if !shouldBeEqual && !inFull {
+			continue
+		}
+		// One range bridges the gaps, because reading a range starts at the beginning of its segment.
+		if shared := heldA.Within(cell).Intersect(heldB.Within(cell)); shared != nil {
+			spans = append(spans, offsets.Span{First: shared[0].First, Last: shared.End() - 1})
 		}
 	}
 	comparable := offsets.Between(cleanedTo, min(a.Limit, b.Limit))
-	return offsets.Union(spans...).Intersect(heldA).Intersect(heldB).Intersect(comparable)
+	return offsets.Union(spans...).Intersect(comparable)
 }
