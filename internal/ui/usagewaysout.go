@@ -67,21 +67,19 @@ func obstacleSteps(obstacles []*usage.Obstacle) (steps []advice.Step) {
 		first := obstacles[0]
 		var step advice.Step
 		var topics []string
+		var bytes int64
 		for len(obstacles) > 0 && obstacles[0].Reason == first.Reason && obstacles[0].Why == first.Why {
 			o := obstacles[0]
 			obstacles = obstacles[1:]
-			size := text.Size(o.Bytes)
-			if len(topics) == 0 { // the first size says what all of them mean
-				size = "to free up to " + size
-			}
-			topics = append(topics, o.Topic+" ("+size+")")
+			bytes += o.Bytes
+			topics = append(topics, inQuotes(o.Topic))
 			step.More = append(step.More, o.Step)
 		}
 		noun := "topic "
 		if len(topics) > 1 {
 			noun = "topics "
 		}
-		step.Instruction = obstacleInstruction(first, noun+text.List(topics, "and"))
+		step.Instruction = obstacleInstruction(first, noun+text.List(topics, "and")) + ". This can free up to " + text.Size(bytes)
 		steps = append(steps, step)
 	}
 	return steps

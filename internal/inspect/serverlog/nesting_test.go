@@ -47,7 +47,7 @@ func TestTheInnermostCauseDecides(t *testing.T) {
 
 func TestNoAnswerAsksForTheExceptionThatItWasGiven(t *testing.T) {
 	fixture.SkipIfShort(t)
-	asks := regexp.MustCompile(`whole entry|exception (in or )?below|first exception in that`)
+	asks := regexp.MustCompile(`whole entry|left out its stack trace|exception (in or )?below|first exception in that`)
 	asked := 0
 	seen := map[*Reason]bool{}
 	for _, p := range patterns() {

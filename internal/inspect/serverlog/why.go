@@ -12,7 +12,7 @@ import (
 type request string
 
 const (
-	theStackTrace request = "The reason is in the exception that the broker logged after this message, so run kafsck explain on the whole entry, including its stack trace."
+	theStackTrace request = "The reason is in the exception that the broker logged after this message. If you left out its stack trace, run kafsck explain again with those lines."
 	theWholeLog   request = "The first exception in that broker's log says why, so run kafsck explain on the whole log."
 )
 
