@@ -103,3 +103,14 @@ func TestDistinct(t *testing.T) {
 		}
 	}
 }
+
+func TestHardLinksAreDistinctFiles(t *testing.T) {
+	dir := write(t, t.TempDir(), "data/0.log", "copy/")
+	paths := []string{filepath.Join(dir, "data", "0.log"), filepath.Join(dir, "copy", "0.log")}
+	if err := os.Link(paths[0], paths[1]); err != nil {
+		t.Skip(err)
+	}
+	if got := logdir.NewFS(t.Context(), logdir.FSOptions{}).Distinct(paths); !slices.Equal(got, paths) {
+		t.Errorf("got %v, want %v", got, paths)
+	}
+}

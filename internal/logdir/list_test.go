@@ -386,3 +386,36 @@ func TestFilter(t *testing.T) {
 		}
 	}
 }
+
+func TestRenamedKRaftSnapshotStaysInItsDirectory(t *testing.T) {
+	const name = "node1.snapshot.00000000000000000450.checkpoint"
+	target, err := logdir.Disk.Open(filepath.Join(write(t, t.TempDir(), name), name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := names(target.File.Partition().Files()); got != name {
+		t.Errorf("its partition has the files %q", got)
+	}
+}
+
+func TestUnhosted(t *testing.T) {
+	for _, c := range []struct {
+		partition, watermarks string
+		want                  bool
+	}{
+		{"t-0", "0\n1\nt 0 5\n", false},
+		{"t-1", "0\n1\nt 0 5\n", true},
+		{"t-1", "0\n0\n", false},
+		{"__cluster_metadata-0", "0\n1\nt 0 5\n", false},
+	} {
+		dir := write(t, t.TempDir(), c.partition+"/")
+		checkpoint := filepath.Join(dir, "replication-offset-checkpoint")
+		if err := os.WriteFile(checkpoint, []byte(c.watermarks), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		p, err := logdir.Disk.Partition(filepath.Join(dir, c.partition))
+		if err != nil || p.Unhosted() != c.want {
+			t.Errorf("%s with %q: got %t, %v", c.partition, c.watermarks, p.Unhosted(), err)
+		}
+	}
+}

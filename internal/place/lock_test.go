@@ -101,3 +101,16 @@ func TestReleaseKeepsALockFileThatReplacedItsOwn(t *testing.T) {
 		t.Error("the other file was removed")
 	}
 }
+
+func TestLockIsWritableBesideAReadOnlyCheckpoint(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, "recovery-point-offset-checkpoint"), nil, 0o400))
+	locks, err := place.LockLogDirs(dir)
+	must(t, err)
+	info, err := os.Stat(filepath.Join(dir, ".lock"))
+	must(t, err)
+	if info.Mode() != 0o600 {
+		t.Errorf("got the mode %v, want 0600", info.Mode())
+	}
+	must(t, locks.Release())
+}
