@@ -15,7 +15,7 @@ import (
 
 // This file decides whether kafsck may write its output into a directory. It refuses a directory
 // inside a source (a path that the command reads), inside a log directory or a partition, or on a
-// file system with too little space. A rooted is an open directory, and an entry is a stat result.
+// file system with too little space.
 
 // ErrRefused means that kafsck won't write to a path, because that is unsafe or would fail. Nothing
 // was changed.
@@ -30,7 +30,7 @@ func refuse(path, format string, args ...any) error {
 
 // openNearestExisting opens a directory or, if it doesn't exist, its nearest existing parent;
 // missing are the names from there on.
-func openNearestExisting(path string) (root rooted, missing []string, err error) {
+func openNearestExisting(path string) (root dirHandle, missing []string, err error) {
 	dir, err := filepath.Abs(path)
 	for err == nil {
 		info, statErr := os.Stat(dir)
@@ -55,21 +55,21 @@ func openNearestExisting(path string) (root rooted, missing []string, err error)
 	return root, nil, err
 }
 
-// check refuses an open directory in which new files would do harm, or for which
+// checkSafeToWrite refuses an open directory in which new files would do harm, or for which
 // there is too little space. It reaches the parent directories by "..", which no
 // symbolic link can redirect.
 //
 // The function own reports whether this command itself writes a file of a given name there. Such a
 // file, for example a checkpoint, doesn't make the directory a log directory. own may be nil.
-func (r rooted) check(path string, sources []string, needs int64, own func(name string) bool) error {
-	return r.with(func(dir *os.File) error {
-		var dirAndParents []entry
+func (r dirHandle) checkSafeToWrite(path string, sources []string, needs int64, own func(name string) bool) error {
+	return r.withFile(func(dir *os.File) error {
+		var dirAndParents []fileStat
 		for up := "."; ; up += "/.." {
-			stat, err := entryAt(dir, up)
+			stat, err := lstatAt(dir, up)
 			if err != nil {
 				return refuse(path, "its parent directories can't be checked (%v); choose another path", err)
 			}
-			if len(dirAndParents) > 0 && same(stat, dirAndParents[len(dirAndParents)-1]) {
+			if len(dirAndParents) > 0 && sameFile(stat, dirAndParents[len(dirAndParents)-1]) {
 				break // the root directory
 			}
 			dirAndParents = append(dirAndParents, stat)
@@ -102,12 +102,12 @@ func checkFreeSpace(dir *os.File, path string, needs int64) error {
 // refuseInsideSource refuses a directory that is in a source, in a source's partition, or on a disk that is
 // itself a source: new files could overwrite the data to recover. dirAndParents begins with the
 // directory itself.
-func refuseInsideSource(dirAndParents []entry, path, source string) error {
+func refuseInsideSource(dirAndParents []fileStat, path, source string) error {
 	real, err := filepath.EvalSymlinks(source)
 	if err != nil {
 		return err
 	}
-	if device, err := entryOf(real); err == nil && onDisk(dirAndParents[0], device) {
+	if device, err := statPath(real); err == nil && onDisk(dirAndParents[0], device) {
 		return refuse(path, "it is on the disk %s: writing there would destroy data that can still be recovered; choose another disk", source)
 	}
 	what := "it is inside the source %s; choose a path outside of it"
@@ -118,8 +118,8 @@ func refuseInsideSource(dirAndParents []entry, path, source string) error {
 		}
 		what = "it is in the directory of the source %s; choose a path outside of that directory"
 	}
-	stat, err := entryOf(real)
-	if err != nil || slices.ContainsFunc(dirAndParents, func(e entry) bool { return same(e, stat) }) {
+	stat, err := statPath(real)
+	if err != nil || slices.ContainsFunc(dirAndParents, func(e fileStat) bool { return sameFile(e, stat) }) {
 		return errors.Join(err, refuse(path, what, source))
 	}
 	return nil
@@ -135,7 +135,7 @@ func refuseInsideKafkaDir(dir *os.File, path, up string, own func(name string) b
 		if !marksPartition && !marksLogDir {
 			continue
 		}
-		_, err := entryAt(dir, up+"/"+kind.String())
+		_, err := lstatAt(dir, up+"/"+kind.String())
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}

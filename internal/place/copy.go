@@ -21,7 +21,7 @@ import (
 // create, parents first, with one Node for each file, directory or link. "Access" means the owner,
 // mode and extended attributes.
 //
-// An Editor makes the changes: e.in opens a directory (a rooted) and syncs it afterwards, and e.do runs one operation
+// An Editor makes the changes: e.changeDir opens a directory and syncs it afterwards, and e.do runs one operation
 // and names it in errors. n.In(top) is the path of a node if its tree is at top.
 
 // Source is the content of a new file: the file at Path, or Data if Path is empty. Only as many bytes as the node's
@@ -65,7 +65,7 @@ type Copy struct {
 // same users as the complete copy would be.
 func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) error {
 	top := filepath.Base(c.Path)
-	return e.in(filepath.Dir(c.Path), func(r rooted) (err error) {
+	return e.changeDir(filepath.Dir(c.Path), func(r dirHandle) (err error) {
 		for i, n := range c.Tree {
 			if i == len(c.Tree)-1 && c.BeforeLast != nil {
 				if err := c.BeforeLast(); err != nil {
@@ -92,7 +92,7 @@ func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) e
 		}
 		for _, n := range slices.Backward(c.Tree) {
 			if err == nil && n.Mode.IsDir() {
-				err = e.in(n.In(c.Path), func(dir rooted) error { return e.finishDir(dir, c, n) })
+				err = e.changeDir(n.In(c.Path), func(dir dirHandle) error { return e.finishDir(dir, c, n) })
 			}
 		}
 		return err
@@ -101,7 +101,7 @@ func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) e
 
 // makeDir creates a directory of the copy. Its owner gets all permissions until finishDir, because no files could
 // be created in a read-only directory.
-func (c Copy) makeDir(r rooted, n Node) error {
+func (c Copy) makeDir(r dirHandle, n Node) error {
 	top := filepath.Base(c.Path)
 	if c.Private {
 		return r.Mkdir(n.In(top))
@@ -111,7 +111,7 @@ func (c Copy) makeDir(r rooted, n Node) error {
 }
 
 // finishDir takes back the permissions that makeDir added.
-func (e *Editor) finishDir(dir rooted, c Copy, n Node) error {
+func (e *Editor) finishDir(dir dirHandle, c Copy, n Node) error {
 	if c.Private || n.Mode&0o700 == 0o700 {
 		return nil
 	}
@@ -119,7 +119,7 @@ func (e *Editor) finishDir(dir rooted, c Copy, n Node) error {
 }
 
 // setTime gives a file of a copy the modification time of its node, unless the copy is Private.
-func (e *Editor) setTime(r rooted, c Copy, n Node) error {
+func (e *Editor) setTime(r dirHandle, c Copy, n Node) error {
 	name := n.In(filepath.Base(c.Path))
 	return e.do("set the time of", n.In(c.Path), func() error {
 		info, err := r.Lstat(name)
@@ -135,7 +135,7 @@ func (e *Editor) setTime(r rooted, c Copy, n Node) error {
 
 // link makes a file of the copy by a hard link. Both names share one owner and mode, so these are set on the
 // source first, and the new name never exists with the wrong ones.
-func (c Copy) link(r rooted, n Node) error {
+func (c Copy) link(r dirHandle, n Node) error {
 	source := c.Sources[n.Name].Path
 	if !c.Private {
 		if err := r.prepareLink(source, n); err != nil {
@@ -147,7 +147,7 @@ func (c Copy) link(r rooted, n Node) error {
 
 // prepareLink gives a file on the directory's file system the access of a node. It doesn't touch a
 // file whose access is already right, because that file may belong to another user.
-func (r rooted) prepareLink(source string, want Node) error {
+func (r dirHandle) prepareLink(source string, want Node) error {
 	info, err := os.Lstat(source)
 	if err != nil {
 		return err
@@ -170,7 +170,7 @@ func (r rooted) prepareLink(source string, want Node) error {
 	return errors.Join(exactAccess(want).grant(f), f.Close())
 }
 
-func (e *Editor) makeFile(ctx context.Context, r rooted, c Copy, n Node, progress func(int64)) error {
+func (e *Editor) makeFile(ctx context.Context, r dirHandle, c Copy, n Node, progress func(int64)) error {
 	name, path, source := n.In(filepath.Base(c.Path)), n.In(c.Path), c.Sources[n.Name]
 	if source.Link && e.do("link", path, func() error { return c.link(r, n) }) == nil {
 		progress(n.Size)
@@ -216,8 +216,9 @@ func (e *Editor) makeFile(ctx context.Context, r rooted, c Copy, n Node, progres
 	return errors.Join(err, f.Close())
 }
 
-// syncFile makes the content of a file durable, unless this user may not write it.
-func (r rooted) syncFile(name string) error {
+// syncFile makes the content of a file durable, unless this user may not write it. Linking a read-only file must not
+// fail just because it can't be opened for the sync.
+func (r dirHandle) syncFile(name string) error {
 	f, err := r.OpenFile(name, os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrPermission) {
 		return nil

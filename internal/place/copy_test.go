@@ -20,7 +20,7 @@ import (
 
 // copyOfPartition fills t-0 with every kind of node, and describes a copy of it.
 func (e *edited) copyOfPartition(t *testing.T, to string, link bool) place.Copy {
-	from := e.in("t-0")
+	from := e.changeDir("t-0")
 	write(t, filepath.Join(from, "0.index"), "entries"+strings.Repeat("\x00", 1<<20))
 	write(t, filepath.Join(from, "empty"), "")
 	write(t, filepath.Join(from, "read-only", "file"), "kept")
@@ -63,7 +63,7 @@ func TestCopyEqualsItsSource(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			e := newEdited(t)
 			e.fails = c.fails
-			wanted := e.copyOfPartition(t, e.in("t-1"), c.link)
+			wanted := e.copyOfPartition(t, e.changeDir("t-1"), c.link)
 			var reported int64
 			must(t, e.Make(t.Context(), wanted, func(bytes int64) { reported += bytes }))
 
@@ -73,11 +73,11 @@ func TestCopyEqualsItsSource(t *testing.T) {
 				t.Errorf("the copy is %+v, want %+v", got, wanted.Tree)
 			}
 			for _, name := range []string{"0.log", "0.index", "empty", "read-only/file"} {
-				if contentOf(t, e.in("t-1/"+name)) != contentOf(t, e.in("t-0/"+name)) {
+				if contentOf(t, e.changeDir("t-1/"+name)) != contentOf(t, e.changeDir("t-0/"+name)) {
 					t.Errorf("%s differs", name)
 				}
 			}
-			if linked := sameFile(t, e.in("t-0/0.log"), e.in("t-1/0.log")); linked != c.wantLinked {
+			if linked := sameFile(t, e.changeDir("t-0/0.log"), e.changeDir("t-1/0.log")); linked != c.wantLinked {
 				t.Errorf("the log is a hard link: %t", linked)
 			}
 			if reported != wanted.Tree.Size() {
@@ -98,7 +98,7 @@ func TestPrivateCopyBelongsToItsUser(t *testing.T) {
 			t.Errorf("%s has the mode %v, want %v", name, got, want)
 		}
 	}
-	if nodeAt(t, filepath.Join(c.Path, "0.log")).Modified == nodeAt(t, e.in("t-0/0.log")).Modified {
+	if nodeAt(t, filepath.Join(c.Path, "0.log")).Modified == nodeAt(t, e.changeDir("t-0/0.log")).Modified {
 		t.Error("the time of the copy was set")
 	}
 }
@@ -108,11 +108,11 @@ func TestPrivateCopyBelongsToItsUser(t *testing.T) {
 func TestAccessOfALinkedCopy(t *testing.T) {
 	for private, want := range map[bool]fs.FileMode{false: 0o604, true: 0o640} {
 		e := newEdited(t)
-		source := e.in("t-0/0.log")
+		source := e.changeDir("t-0/0.log")
 		must(t, os.Chmod(source, 0o640))
 		node := nodeAt(t, source)
 		node.Mode = 0o604
-		c := place.Copy{Path: e.in("t-0/1.log"), Tree: place.Tree{node}, Private: private}
+		c := place.Copy{Path: e.changeDir("t-0/1.log"), Tree: place.Tree{node}, Private: private}
 		c.Sources = map[string]place.Source{".": {Path: source, Link: true}}
 		must(t, e.Make(t.Context(), c, func(int64) {}))
 		if got := nodeAt(t, c.Path).Mode; got != want || !sameFile(t, source, c.Path) {
@@ -123,7 +123,7 @@ func TestAccessOfALinkedCopy(t *testing.T) {
 
 func TestBeforeLastComesBeforeTheLastNode(t *testing.T) {
 	e := newEdited(t)
-	c := e.copyOfPartition(t, e.in("t-1"), false)
+	c := e.copyOfPartition(t, e.changeDir("t-1"), false)
 	stop := errors.New("stop")
 	c.BeforeLast = func() error { return stop }
 	if err := e.Make(t.Context(), c, func(int64) {}); !errors.Is(err, stop) {
@@ -136,7 +136,7 @@ func TestBeforeLastComesBeforeTheLastNode(t *testing.T) {
 
 func TestCopyOfAPartOfAFile(t *testing.T) {
 	e := newEdited(t)
-	log := e.in("t-0/0.log")
+	log := e.changeDir("t-0/0.log")
 	for _, c := range []struct {
 		name   string
 		source place.Source
@@ -150,7 +150,7 @@ func TestCopyOfAPartOfAFile(t *testing.T) {
 	} {
 		node := nodeAt(t, log)
 		node.Size = c.size
-		to := e.in("t-0/" + c.name)
+		to := e.changeDir("t-0/" + c.name)
 		err := e.Make(t.Context(), place.Copy{Path: to, Tree: place.Tree{node}, Sources: map[string]place.Source{".": c.source}}, func(int64) {})
 		if !errors.Is(err, c.err) || contentOf(t, to) != c.want {
 			t.Errorf("%s: got %q and %v", c.name, contentOf(t, to), err)
@@ -160,7 +160,7 @@ func TestCopyOfAPartOfAFile(t *testing.T) {
 
 func TestCopyStopsInsideAFileWhenInterrupted(t *testing.T) {
 	e := newEdited(t)
-	c := e.copyOfPartition(t, e.in("t-1"), false)
+	c := e.copyOfPartition(t, e.changeDir("t-1"), false)
 	ctx, interrupt := context.WithCancel(t.Context())
 	calls := 0
 	err := e.Make(ctx, c, func(int64) {
@@ -174,10 +174,10 @@ func TestCopyStopsInsideAFileWhenInterrupted(t *testing.T) {
 
 func TestCopyReportsEveryFailure(t *testing.T) {
 	whole := newEdited(t)
-	must(t, whole.Make(t.Context(), whole.copyOfPartition(t, whole.in("t-1"), false), func(int64) {}))
+	must(t, whole.Make(t.Context(), whole.copyOfPartition(t, whole.changeDir("t-1"), false), func(int64) {}))
 	for _, operation := range slices.Compact(slices.Sorted(slices.Values(whole.operations))) {
 		e := newEdited(t)
-		c := e.copyOfPartition(t, e.in("t-1"), false)
+		c := e.copyOfPartition(t, e.changeDir("t-1"), false)
 		e.fails = operation
 		if err := e.Make(t.Context(), c, func(int64) {}); !errors.Is(err, errors.ErrUnsupported) {
 			t.Errorf("%q failed, and Make returned %v", operation, err)

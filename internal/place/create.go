@@ -11,12 +11,12 @@ import (
 
 // kafsck may run as another user than the broker, and may be killed at any moment. This file
 // creates files and directories so that, where possible, the broker never sees one before it has
-// the right access: its owner, mode and ACL. The receiver, a rooted, is the open parent directory.
+// the right access: its owner, mode and ACL. The receiver r is the open parent directory.
 
 // create creates a file that must not exist. One file that a broker can't read takes
 // its log directory offline, so the file has its access before it has a name, wherever
 // the system allows that, and always before it has content.
-func (r rooted) create(name string, access Access) (*os.File, error) {
+func (r dirHandle) create(name string, access Access) (*os.File, error) {
 	f, err := r.createUnnamed(name, access)
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return f, err
@@ -36,7 +36,7 @@ func (r rooted) create(name string, access Access) (*os.File, error) {
 // write, and unlike a file, a directory can't be created without a name. But a broker ignores directories inside a
 // partition, so the new one is created in any existing partition under the name temp, and moved once it has its
 // access. If that isn't possible, it is created under its final name.
-func (r rooted) createDir(name, temp string, access Access) error {
+func (r dirHandle) createDir(name, temp string, access Access) error {
 	const forAll = 0o755 // it is empty, and a broker must be able to delete it
 	createdAt := name
 	if partition := r.anyPartition(); partition != "" && r.Root.Mkdir(filepath.Join(partition, temp), forAll) == nil {
@@ -59,8 +59,8 @@ func (r rooted) createDir(name, temp string, access Access) error {
 
 // anyPartition returns the name of a partition in use that is on the file system of the
 // directory, or "".
-func (r rooted) anyPartition() (name string) {
-	_ = r.with(func(dir *os.File) error {
+func (r dirHandle) anyPartition() (name string) {
+	_ = r.withFile(func(dir *os.File) error {
 		top, err := dir.Stat()
 		for err == nil && name == "" {
 			var next []fs.FileInfo

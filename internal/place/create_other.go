@@ -10,7 +10,7 @@ import (
 // Only on Linux does kafsck create a file without a name (O_TMPFILE), set extended attributes, or remove inherited
 // ACLs. These stubs make the callers do without.
 
-func (rooted) createUnnamed(string, Access) (*os.File, error) { return nil, errors.ErrUnsupported }
+func (dirHandle) createUnnamed(string, Access) (*os.File, error) { return nil, errors.ErrUnsupported }
 
 func setAttribute(*os.File, string, []byte) error { return errors.ErrUnsupported }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // rootWith opens a new directory with these subdirectories.
-func rootWith(t *testing.T, dirs ...string) rooted {
+func rootWith(t *testing.T, dirs ...string) dirHandle {
 	root, _, err := openNearestExisting(t.TempDir())
 	require(t, err)
 	t.Cleanup(func() { require(t, root.Close()) })
@@ -33,7 +33,7 @@ func TestOnlyAPartitionInUseCanHideANewDirectory(t *testing.T) {
 func TestDirectoryIsCreatedEvenIfNoPartitionCanHideIt(t *testing.T) {
 	for name, dirs := range map[string][]string{"no partition": nil, "the temporary name is taken": {"t-0/temp"}} {
 		root := rootWith(t, dirs...)
-		require(t, root.createDir("new", "temp", ownAccess(0o600)))
+		require(t, root.createDir("new", "temp", currentUserAccess(0o600)))
 		for _, dir := range append(dirs, "new") {
 			if _, err := root.Lstat(dir); err != nil {
 				t.Errorf("%s: %v", name, err)
@@ -45,7 +45,7 @@ func TestDirectoryIsCreatedEvenIfNoPartitionCanHideIt(t *testing.T) {
 func TestDirectoryThatAnotherRunCreatedKeepsItsMode(t *testing.T) {
 	root := rootWith(t, "out")
 	require(t, root.Chmod("out", 0o750))
-	out, err := root.mkdirAndEnter("out", ownAccess(0o600))
+	out, err := root.mkdirAndEnter("out", currentUserAccess(0o600))
 	require(t, err)
 	info, err := out.Stat()
 	require(t, errors.Join(err, out.Close()))

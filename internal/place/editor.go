@@ -24,7 +24,7 @@ type EditorOptions struct {
 // locked against brokers, and its own directory outside of them, where the repair keeps its journal
 // and backups. All paths are absolute. Each change is durable when it returns.
 type Editor struct {
-	own     *Dir
+	ownDir  *Dir
 	logDirs []string
 	fault   func(operation, path string) error
 	// createdLocks has an entry for each log directory that had no .lock file. The value is the lock on the file that
@@ -50,17 +50,17 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 	}
 	if err = e.LockRest(); err == nil {
 		// The directory must be separate from the Sources. Resume allows it to have the files of an earlier run.
-		e.own, err = Open(dir, Options{Sources: logDirs, Own: o.Own, Resume: true, private: true})
+		e.ownDir, err = Open(dir, Options{Sources: logDirs, Own: o.Own, Resume: true, private: true})
 	}
 	if err != nil {
-		return nil, errors.Join(err, e.releaseMade(), locks.Release())
+		return nil, errors.Join(err, e.releaseCreatedLocks(), locks.Release())
 	}
-	e.own.locks = locks
+	e.ownDir.brokerLocks = locks
 	return e, nil
 }
 
 // Close releases all locks.
-func (e *Editor) Close() error { return errors.Join(e.own.Close(), e.releaseMade()) }
+func (e *Editor) Close() error { return errors.Join(e.ownDir.Close(), e.releaseCreatedLocks()) }
 
 // LockRest creates and locks each missing .lock. It is no error if a disk is too full for the file, so a repair calls
 // LockRest again after it has freed space.
@@ -84,7 +84,7 @@ func (e *Editor) Unlock(logDir string) error {
 	return locks.Release()
 }
 
-func (e *Editor) releaseMade() (err error) {
+func (e *Editor) releaseCreatedLocks() (err error) {
 	for logDir := range e.createdLocks {
 		err = errors.Join(err, e.Unlock(logDir))
 	}
@@ -97,13 +97,13 @@ func Below(dir, path string) (relative string, ok bool) {
 	return relative, err == nil && filepath.IsLocal(relative)
 }
 
-// in opens a directory that the editor may change, and syncs it after the change.
-func (e *Editor) in(dir string, change func(rooted) error) error {
+// changeDir opens a directory that the editor may change, and syncs it after the change.
+func (e *Editor) changeDir(dir string, change func(dirHandle) error) error {
 	contains := func(top string) bool { _, ok := Below(top, dir); return ok }
-	if !contains(e.own.path) && !slices.ContainsFunc(e.logDirs, contains) {
+	if !contains(e.ownDir.path) && !slices.ContainsFunc(e.logDirs, contains) {
 		return refuse(dir, "it is in none of the locked log directories")
 	}
-	return within(dir, func(r rooted) error {
+	return withDir(dir, func(r dirHandle) error {
 		if err := change(r); err != nil {
 			return err
 		}
@@ -144,14 +144,14 @@ func (e *Editor) MkdirAll(path string) error {
 	if err := e.MkdirAll(filepath.Dir(path)); err != nil {
 		return err
 	}
-	return e.in(filepath.Dir(path), func(r rooted) error {
+	return e.changeDir(filepath.Dir(path), func(r dirHandle) error {
 		return e.do("mkdir", path, func() error { return r.Mkdir(filepath.Base(path)) })
 	})
 }
 
 // Rename renames an entry of a directory. It replaces a file of the new name.
 func (e *Editor) Rename(dir, from, to string) error {
-	return e.in(dir, func(r rooted) error {
+	return e.changeDir(dir, func(r dirHandle) error {
 		return e.do("rename", filepath.Join(dir, to), func() error { return r.Rename(from, to) })
 	})
 }
@@ -163,7 +163,7 @@ func (e *Editor) RemoveAll(path string) error {
 		return err
 	}
 	name := filepath.Base(path)
-	return e.in(filepath.Dir(path), func(r rooted) error {
+	return e.changeDir(filepath.Dir(path), func(r dirHandle) error {
 		return e.do("remove", path, func() error {
 			for _, n := range tree {
 				if n.Mode.IsDir() && n.Mode&0o200 == 0 { // a read-only directory can't be emptied
@@ -178,8 +178,8 @@ func (e *Editor) RemoveAll(path string) error {
 // Record writes content at a position in a file of the editor's own directory, such as the journal. It first truncates
 // the file there, which removes anything that an interrupted earlier call has left.
 func (e *Editor) Record(name string, position int64, content []byte) error {
-	path := e.own.Path(name)
-	return e.in(e.own.path, func(r rooted) error {
+	path := e.ownDir.Path(name)
+	return e.changeDir(e.ownDir.path, func(r dirHandle) error {
 		f, err := r.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o600)
 		if err != nil {
 			return err
@@ -201,7 +201,7 @@ func (e *Editor) Record(name string, position int64, content []byte) error {
 // SetAccess gives files and directories in dir the owners and modes that nodes lists for them, in this order.
 // It skips those that don't exist.
 func (e *Editor) SetAccess(dir string, nodes []Node) error {
-	return e.in(dir, func(r rooted) error {
+	return e.changeDir(dir, func(r dirHandle) error {
 		for _, n := range nodes {
 			if err := e.applyOwnerAndMode(r, n.In("."), n); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
@@ -213,7 +213,7 @@ func (e *Editor) SetAccess(dir string, nodes []Node) error {
 
 // applyOwnerAndMode gives an entry the owner and mode of a node. It only sets what
 // differs, because only the owner may set anything.
-func (e *Editor) applyOwnerAndMode(r rooted, name string, want Node) error {
+func (e *Editor) applyOwnerAndMode(r dirHandle, name string, want Node) error {
 	return e.do("set owner and mode of", filepath.Join(r.Name(), name), func() error {
 		info, err := r.Lstat(name)
 		if err != nil {

@@ -72,7 +72,7 @@ func newEdited(t *testing.T) *edited {
 	return e
 }
 
-func (e *edited) in(name string) string { return filepath.Join(e.logDir, name) }
+func (e *edited) changeDir(name string) string { return filepath.Join(e.logDir, name) }
 
 func TestEditorStaysInItsDirectories(t *testing.T) {
 	e := newEdited(t)
@@ -81,7 +81,7 @@ func TestEditorStaysInItsDirectories(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, dir := range []string{e.in("a/b"), filepath.Join(e.keep, "a/b"), e.in("t-0")} {
+	for _, dir := range []string{e.changeDir("a/b"), filepath.Join(e.keep, "a/b"), e.changeDir("t-0")} {
 		if err := e.MkdirAll(dir); err != nil || !exists(dir) {
 			t.Errorf("%s: %v", dir, err)
 		}
@@ -103,7 +103,7 @@ func TestEditorMakesAndRemovesItsOwnLock(t *testing.T) {
 		t.Fatal("a broker can start")
 	}
 	must(t, e.Unlock(e.logDir))
-	if e.MadeLock(e.logDir) || exists(e.in(".lock")) {
+	if e.MadeLock(e.logDir) || exists(e.changeDir(".lock")) {
 		t.Fatal(".lock is still there")
 	}
 	must(t, e.LockRest())
@@ -112,7 +112,7 @@ func TestEditorMakesAndRemovesItsOwnLock(t *testing.T) {
 		t.Fatal("a broker can start after LockRest")
 	}
 	must(t, e.Unlock(e.logDir))
-	if exists(e.in(".lock")) {
+	if exists(e.changeDir(".lock")) {
 		t.Error("the second LockRest took the lock twice")
 	}
 }
@@ -148,8 +148,8 @@ func TestEditorChangesNothingBesideARunningBroker(t *testing.T) {
 func TestEditorSyncsEachChange(t *testing.T) {
 	e := newEdited(t)
 	must(t, e.Rename(e.logDir, "t-0", "t-1"))
-	must(t, e.RemoveAll(e.in("t-0")))
-	must(t, e.RemoveAll(e.in("t-1")))
+	must(t, e.RemoveAll(e.changeDir("t-0")))
+	must(t, e.RemoveAll(e.changeDir("t-1")))
 	must(t, e.Record("journal", 0, []byte("line")))
 	want := []string{"rename", "sync", "remove", "sync", "write", "sync", "sync"}
 	if !slices.Equal(e.operations, want) {
@@ -161,7 +161,7 @@ func TestEditorErrorsNameTheWholePath(t *testing.T) {
 	e := newEdited(t)
 	err := e.Rename(e.logDir, "absent", "t-1")
 	failed, ok := errors.AsType[*fs.PathError](err)
-	if !ok || failed.Path != e.in("t-1") || !errors.Is(err, fs.ErrNotExist) {
+	if !ok || failed.Path != e.changeDir("t-1") || !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Rename returned %v", err)
 	}
 	err = e.SetAccess(e.logDir, []place.Node{{Name: "meta.properties/below a file"}})
@@ -175,9 +175,9 @@ func TestEditorErrorsNameTheWholePath(t *testing.T) {
 
 func TestEditorRemovesReadOnlyDirectories(t *testing.T) {
 	e := newEdited(t)
-	must(t, os.Chmod(e.in("t-0"), 0o555))
-	must(t, e.RemoveAll(e.in("t-0")))
-	if exists(e.in("t-0")) {
+	must(t, os.Chmod(e.changeDir("t-0"), 0o555))
+	must(t, e.RemoveAll(e.changeDir("t-0")))
+	if exists(e.changeDir("t-0")) {
 		t.Error("the directory is still there")
 	}
 }
@@ -193,16 +193,16 @@ func TestRecordDropsATornEnd(t *testing.T) {
 
 func TestSetAccessSkipsWhatIsGoneAndFollowsNoLink(t *testing.T) {
 	e := newEdited(t)
-	must(t, os.Symlink("meta.properties", e.in("link")))
-	before := nodeAt(t, e.in("meta.properties"))
+	must(t, os.Symlink("meta.properties", e.changeDir("link")))
+	before := nodeAt(t, e.changeDir("meta.properties"))
 	withMode := func(name string, mode fs.FileMode) place.Node {
 		return place.Node{Name: name, Mode: mode, UID: before.UID, GID: before.GID}
 	}
 	must(t, e.SetAccess(e.logDir, []place.Node{withMode("gone", 0o600), withMode("link", 0o600), withMode("t-0/0.log", 0o640)}))
-	if got := nodeAt(t, e.in("t-0/0.log")).Mode; got != 0o640 {
+	if got := nodeAt(t, e.changeDir("t-0/0.log")).Mode; got != 0o640 {
 		t.Errorf("the log has the mode %v", got)
 	}
-	if got := nodeAt(t, e.in("meta.properties")); !got.SameOwnerAndMode(before) {
+	if got := nodeAt(t, e.changeDir("meta.properties")); !got.SameOwnerAndMode(before) {
 		t.Errorf("the target of the link changed to %+v", got)
 	}
 }
@@ -210,7 +210,7 @@ func TestSetAccessSkipsWhatIsGoneAndFollowsNoLink(t *testing.T) {
 // Root changes the user or the group, whichever differs. An ordinary user gets an error for both.
 func TestSetAccessChangesOwners(t *testing.T) {
 	e := newEdited(t)
-	log := e.in("t-0/0.log")
+	log := e.changeDir("t-0/0.log")
 	for _, change := range []struct{ uid, gid int }{{4321, 0}, {0, 4321}} {
 		want := nodeAt(t, log)
 		want.Name = "t-0/0.log"
@@ -228,8 +228,8 @@ func TestSetAccessChangesOwners(t *testing.T) {
 func TestRemovalKeepsTheModeOfALinkedFile(t *testing.T) {
 	e := newEdited(t)
 	kept := filepath.Join(e.keep, "0.log")
-	must(t, errors.Join(os.Link(e.in("t-0/0.log"), kept), os.Chmod(kept, 0o444)))
-	must(t, e.RemoveAll(e.in("t-0")))
+	must(t, errors.Join(os.Link(e.changeDir("t-0/0.log"), kept), os.Chmod(kept, 0o444)))
+	must(t, e.RemoveAll(e.changeDir("t-0")))
 	if mode := nodeAt(t, kept).Mode; mode != 0o444 {
 		t.Errorf("got %v", mode)
 	}

@@ -14,7 +14,7 @@ import (
 
 // A Set is a group of new files that are committed together. This file has the steps for one of
 // them: write it under a temporary name, sync it, back up the file that it replaces if requested,
-// and rename it to its final name ("place" it). Steps register an undo function with set.onRollback, so
+// and rename it to its final name. Steps register an undo function with set.onRollback, so
 // that a failed commit can be rolled back.
 
 // File is a new file of a set. Its content can be read until Close.
@@ -79,7 +79,7 @@ func (f *File) Close() error {
 	f.size = f.stream.size
 	f.sum = f.stream.sum.Sum(nil)
 	f.err = err
-	f.set.closed(f) // queues f to be synced in the background; from here on only sync uses f.err
+	f.set.queueForSync(f) // from here on, only the background sync uses f.err
 	return err
 }
 
@@ -196,7 +196,7 @@ func (f *File) copyOld() error {
 	}
 	_, err = io.CopyN(copied, io.NewSectionReader(old, 0, size), size)
 	if err = errors.Join(err, copied.Close(), f.set.sync()); err == nil {
-		err = copied.place()
+		err = copied.moveToFinalName()
 	}
 	if err != nil {
 		return errors.Join(err, copied.Discard())
@@ -205,9 +205,9 @@ func (f *File) copyOld() error {
 	return nil
 }
 
-// place gives the file its final name. If no file had that name before, it must not
+// moveToFinalName gives the file its final name. If no file had that name before, it must not
 // replace one created meanwhile.
-func (f *File) place() error {
+func (f *File) moveToFinalName() error {
 	if f.in.name != "" {
 		return nil // a file in a new subdirectory has its final name already; the subdirectory is renamed instead
 	}

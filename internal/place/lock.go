@@ -25,7 +25,7 @@ var lockFiles sync.Mutex
 func LockLogDirs(paths ...string) (Locks, error) {
 	var locks Locks
 	for _, path := range paths {
-		err := within(path, func(dir rooted) error {
+		err := withDir(path, func(dir dirHandle) error {
 			l, err := dir.holdLock()
 			if l != nil {
 				locks = append(locks, l)
@@ -49,18 +49,18 @@ func (locks Locks) Release() (err error) {
 	return err
 }
 
-// within opens a directory for the time of one function.
-func within(path string, do func(rooted) error) error {
+// withDir opens a directory for the time of one function.
+func withDir(path string, do func(dirHandle) error) error {
 	root, err := os.OpenRoot(path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(do(rooted{root}), root.Close())
+	return errors.Join(do(dirHandle{root}), root.Close())
 }
 
 // holdLock takes the lock of a log directory. A clean shutdown removes .lock, so holdLock creates
 // the file if it is missing. The result is nil if the file can't be created.
-func (r rooted) holdLock() (*brokerlock.Lock, error) {
+func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
 	lockFiles.Lock()
 	defer lockFiles.Unlock()
 	created := false
@@ -100,16 +100,17 @@ func (r rooted) holdLock() (*brokerlock.Lock, error) {
 // createLock creates .lock in a log directory, and reports whether it did. If kafsck is killed, the file stays, and
 // the broker must be able to open it. So the file is created under a temporary name, gets the owner and permissions
 // of one of the broker's files (the model), and is only then linked as .lock.
-func (r rooted) createLock() bool {
+func (r dirHandle) createLock() bool {
 	model, ok := r.findBrokerFile()
 	if !ok || runtime.GOOS == "windows" { // kafsck takes no lock on Windows
 		return false
 	}
-	model.Mode |= 0o600
+	model.Mode |= 0o600 // the broker opens .lock for writing, even if the model is read-only
 	create := func(name string) error {
 		f, err := r.create(name, exactAccess(model))
 		if errors.Is(err, ErrRefused) { // this user can't give the file the model's access
-			f, err = r.create(name, ownAccess(0o666)) // everybody may open it, which is harmless for an empty file
+			// Everybody may open it, which is harmless for an empty file.
+			f, err = r.create(name, currentUserAccess(0o666))
 		}
 		if err != nil {
 			return err
@@ -131,7 +132,7 @@ func (r rooted) createLock() bool {
 // findBrokerFile describes a file that a broker wrote in its log directory, or reports
 // false for any other directory. It prefers a checkpoint, which logdir.Kinds lists before meta.properties, because
 // the directory and its meta.properties often belong to root.
-func (r rooted) findBrokerFile() (Node, bool) {
+func (r dirHandle) findBrokerFile() (Node, bool) {
 	for _, kind := range logdir.Kinds() {
 		// bootstrap.checkpoint is written by the tool that formats the directory, not by the broker.
 		if !kind.About().InLogDir || kind == logdir.KindBootstrapCheckpoint {

@@ -16,9 +16,14 @@ import (
 // This file opens the directory into which a command writes its output. It checks that writing
 // there is safe, locks the directory against other kafsck runs, and removes the temporary files
 // that a killed run has left.
+//
+// A dirHandle is an open directory (an os.Root). Files are written through it, and not by path, so that exchanging a
+// directory for a symbolic link can't redirect a write. System is the interface of its operations, which tests wrap
+// to inject failures. The files themselves are written by a Set, which keeps them under temporary names until
+// Set.Commit.
 
-// partial is the suffix of a new directory's name until it is complete.
-const partial = ".partial"
+// partialSuffix is the suffix of a new directory's name until it is complete.
+const partialSuffix = ".partial"
 
 // Options describe the sources and the expected content of the directory.
 type Options struct {
@@ -39,19 +44,25 @@ type Options struct {
 	// Now, if not nil, returns the time for the names of backups.
 	Now func() time.Time
 
-	private bool // a new directory belongs to this user alone
+	private bool // a new directory belongs to this user alone; for a repair's journal and backups
 }
 
 // Dir is an open directory to write to. It is for one goroutine.
 type Dir struct {
-	path    string // as the user gave it
-	fs      System
-	lock    *os.File
-	logDirs []rooted // log directories that no broker may use meanwhile
-	locks   Locks
-	own     func(name string) bool // see Options.Own
-	resumed bool
-	now     func() time.Time
+	path      string                 // as the user gave it
+	fs        System                 // the open directory
+	isOwnName func(name string) bool // see Options.Own
+	resumed   bool
+	now       func() time.Time
+
+	// runLock is the directory itself, opened as a file and locked with flock to keep other kafsck runs out.
+	runLock *os.File
+	// brokerLocks are locks on the .lock files of log directories, which keep a broker from starting while kafsck
+	// changes its files. Open takes none, because it refuses to write in a log directory.
+	brokerLocks Locks
+	// parentLogDirs is only set by OpenPartition: the log directories that contain the partition. They stay open so
+	// that Set.Commit can notice a broker that has started because its .lock couldn't be locked earlier.
+	parentLogDirs []dirHandle
 }
 
 // Open checks a directory, creates it if it doesn't exist, and opens it. If
@@ -64,13 +75,15 @@ func Open(path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	own := o.Own
+	// Refuse a directory that is inside a source, a log directory or a partition, or that has too little free space.
+	// A log directory is recognised by files such as checkpoints. Those that this command writes itself don't count,
+	// or it could never resume in its own output.
+	isOwnName := o.Own
 	if len(missing) > 0 {
-		own = nil // root is only a parent of the new directory, and the command writes no files there
+		isOwnName = nil // root is only a parent of the new directory, and the command writes no files there
 	}
-	// Refuse a directory that is inside a source or a directory of Kafka, or that has too little free space.
-	err = root.check(path, o.Sources, o.Needs, own)
-	access := ownAccess(0o600)
+	err = root.checkSafeToWrite(path, o.Sources, o.Needs, isOwnName)
+	access := privateAccess()
 	if err == nil && len(missing) > 0 && !o.private {
 		access, err = AccessOf(o.Sources...)
 	}
@@ -98,18 +111,18 @@ func Open(path string, o Options) (*Dir, error) {
 }
 
 // newDir locks an open directory for this run.
-func newDir(path string, root rooted, o Options) (_ *Dir, err error) {
-	d := &Dir{path: path, fs: root, own: o.Own, resumed: o.Resume, now: time.Now}
+func newDir(path string, root dirHandle, o Options) (_ *Dir, err error) {
+	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, now: time.Now}
 	if o.Now != nil {
 		d.now = o.Now
 	}
 	if o.System != nil {
 		d.fs = o.System(d.fs)
 	}
-	if d.lock, err = root.Root.Open("."); err != nil {
+	if d.runLock, err = root.Root.Open("."); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
-	if busy, err := lock(d.lock); err != nil || busy {
+	if busy, err := lockOutOtherRuns(d.runLock); err != nil || busy {
 		return nil, errors.Join(err, refuse(path, "another kafsck is writing there; wait until it ends, or name another directory"), d.Close())
 	}
 	return d, nil
@@ -125,7 +138,7 @@ func (d *Dir) checkExistingFiles() error {
 	slices.Sort(names)
 	for _, name := range names {
 		switch {
-		case !d.own(finalName(name)):
+		case !d.isOwnName(finalName(name)):
 			return refuse(d.path, "it is not empty, and holds %q; name a new or empty directory", name)
 		case !d.resumed:
 			return refuse(d.path, "it is not empty, and holds %q from an earlier run; continue that run with --resume, or name a new directory", name)
@@ -137,7 +150,7 @@ func (d *Dir) checkExistingFiles() error {
 // finalName returns the final name for a temporary one.
 func finalName(name string) string {
 	name, _ = logdir.CutTemp(name)
-	return strings.TrimSuffix(name, partial)
+	return strings.TrimSuffix(name, partialSuffix)
 }
 
 // removeUnfinished removes unfinished files of a killed run. The lock on the directory proves
@@ -149,7 +162,7 @@ func (d *Dir) removeUnfinished() error {
 	}
 	foundUnfinished := false
 	for _, name := range names {
-		if finalName(name) == name || !d.own(finalName(name)) {
+		if finalName(name) == name || !d.isOwnName(finalName(name)) {
 			continue
 		}
 		info, err := d.fs.Lstat(name)
@@ -171,8 +184,8 @@ func (d *Dir) removeUnfinished() error {
 	return d.fs.Sync()
 }
 
-// removeFolder removes a directory of plain files. Anything else in it doesn't come
-// from this package, and is kept.
+// removeFolder removes a directory of plain files. If it contains anything else, it doesn't come from this package,
+// and nothing is removed.
 func (d *Dir) removeFolder(name string) error {
 	folder, err := d.fs.Enter(name)
 	if err != nil {
@@ -196,21 +209,22 @@ func (d *Dir) removeFolder(name string) error {
 	return d.fs.Remove(name)
 }
 
-// Close closes and unlocks the directory. It commits nothing.
+// Close closes and unlocks the directory. It doesn't call Set.Commit, so the files of an unfinished Set keep their
+// temporary names.
 func (d *Dir) Close() error {
 	err := d.fs.Close()
-	if d.lock != nil {
-		err = errors.Join(err, d.lock.Close())
+	if d.runLock != nil {
+		err = errors.Join(err, d.runLock.Close())
 	}
-	for _, dir := range d.logDirs {
+	for _, dir := range d.parentLogDirs {
 		err = errors.Join(err, dir.Close())
 	}
-	return errors.Join(err, d.locks.Release())
+	return errors.Join(err, d.brokerLocks.Release())
 }
 
 // Room returns an error if the file system has no space for so many bytes. Use it
 // if the size isn't known before Open.
-func (d *Dir) Room(needs int64) error { return checkFreeSpace(d.lock, d.path, needs) }
+func (d *Dir) Room(needs int64) error { return checkFreeSpace(d.runLock, d.path, needs) }
 
 // Path returns the path of an entry, starting with the path that the user gave.
 func (d *Dir) Path(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }
@@ -233,9 +247,9 @@ func (d *Dir) Drop(name string) error {
 		return nil
 	case err != nil:
 		return err
-	case d.own(name) && info.IsDir():
+	case d.isOwnName(name) && info.IsDir():
 		return d.removeFolder(name)
-	case !d.own(name) || !info.Mode().IsRegular():
+	case !d.isOwnName(name) || !info.Mode().IsRegular():
 		return refuse(d.Path(name), "it was not written by kafsck; move it away, or name a new directory")
 	}
 	return d.fs.Remove(name)

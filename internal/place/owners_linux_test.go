@@ -73,7 +73,7 @@ func attribute(t *testing.T, path, name string) string {
 
 func TestLinkedFileGetsTheWantedAttributes(t *testing.T) {
 	e := newEdited(t)
-	log := e.in("t-0/0.log")
+	log := e.changeDir("t-0/0.log")
 	label(t, log, "old")
 	c := linkedCopy(t, log)
 	c.Tree[0].Attributes = xattr.Set{"user.label": []byte("new")}

@@ -22,12 +22,12 @@ func OpenPartition(path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	root := rooted{opened}
+	root := dirHandle{opened}
 	d, err := newDir(path, root, o)
 	if err != nil {
 		return nil, err
 	}
-	if d.logDirs, err = logDirsOf(root, path); err == nil {
+	if d.parentLogDirs, err = logDirsOf(root, path); err == nil {
 		err = d.lockOutBrokers()
 	}
 	if err == nil {
@@ -41,7 +41,7 @@ func OpenPartition(path string, o Options) (*Dir, error) {
 
 // logDirsOf opens the log directory that contains a partition and, if path is a
 // symbolic link, also the one that contains the link.
-func logDirsOf(partition rooted, path string) (dirs []rooted, err error) {
+func logDirsOf(partition dirHandle, path string) (dirs []dirHandle, err error) {
 	info, err := partition.Stat()
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func logDirsOf(partition rooted, path string) (dirs []rooted, err error) {
 		if err != nil {
 			return dirs, err
 		}
-		dirs = append(dirs, rooted{parent})
+		dirs = append(dirs, dirHandle{parent})
 	}
 	return dirs, dirs[0].checkSameEntry(filepath.Base(real), info)
 }
@@ -67,13 +67,13 @@ func logDirsOf(partition rooted, path string) (dirs []rooted, err error) {
 // lockOutBrokers locks the .lock file of each log directory, unless it is missing and can't be created. A broker may
 // create such a file later, so this is called again before the new files get their final names.
 func (d *Dir) lockOutBrokers() error {
-	for _, dir := range d.logDirs {
+	for _, dir := range d.parentLogDirs {
 		l, err := dir.holdLock()
 		if err != nil {
 			return err
 		}
 		if l != nil {
-			d.locks = append(d.locks, l)
+			d.brokerLocks = append(d.brokerLocks, l)
 		}
 	}
 	return nil
@@ -86,21 +86,21 @@ func (d *Dir) lockOutBrokers() error {
 // that file has an offset, because then a broker uses it too.
 func (s *Set) Replace(name string) (*File, error) {
 	dirFS := s.dir.fs
-	if !s.dir.own(name) {
+	if !s.dir.isOwnName(name) {
 		return nil, refuse(s.Path(name), "it is not a kind of file that this command replaces")
 	}
 	old, err := dirFS.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		access := s.access
 		access.exact = true // the broker must be able to use the file
-		// folders[0] is the partition directory itself.
-		return s.create(&File{in: s.folders[0], name: name}, access)
+		return s.create(&File{in: s.topFolder(), name: name}, access)
 	}
 	if err == nil && old.Mode()&fs.ModeSymlink != 0 {
 		to, readErr := dirFS.Readlink(name)
 		inSameDir := checkName(to) == nil
+		sameKind := filepath.Ext(to) == filepath.Ext(name) // or a new index could replace a log, for example
 		usedByBroker := logdir.ParseName(to).HasOffset
-		if readErr != nil || !inSameDir || filepath.Ext(to) != filepath.Ext(name) || usedByBroker {
+		if readErr != nil || !inSameDir || !sameKind || usedByBroker {
 			return nil, errors.Join(readErr, fmt.Errorf("%s: %w to %s; replace the link with a copy of that file first", s.Path(name), ErrLink, to))
 		}
 		name = to
@@ -112,7 +112,7 @@ func (s *Set) Replace(name string) (*File, error) {
 	if !old.Mode().IsRegular() {
 		return nil, refuse(s.Path(name), "it is not a regular file; move it away first")
 	}
-	return s.createLike(&File{in: s.folders[0], name: name, old: old, keep: true}, name, old)
+	return s.createLike(&File{in: s.topFolder(), name: name, old: old, keep: true}, name, old)
 }
 
 // createLike creates a file with the access of an existing one.

@@ -69,19 +69,19 @@ func (pathDisk) Names(dir string) (names []string, err error) {
 	return names, err
 }
 
-func (pathDisk) SyncDir(dir string) error { return within(dir, rooted.Sync) }
+func (pathDisk) SyncDir(dir string) error { return withDir(dir, dirHandle.Sync) }
 
 // Through returns a System that creates, lists, renames and removes the files of dir by calling
 // paths. Use it in Options.System. If dir isn't a real directory on disk, it is returned unchanged.
 func Through(paths PathFS, dir System) System {
-	if root, ok := dir.(rooted); ok {
+	if root, ok := dir.(dirHandle); ok {
 		return through{root, paths}
 	}
 	return dir
 }
 
 type through struct {
-	rooted
+	dirHandle
 	paths PathFS
 }
 
@@ -103,9 +103,9 @@ func (t through) Create(name string, access Access) (Handle, error) {
 	random := filepath.Base(f.Name())
 	err = t.grant(random, access)
 	if err == nil {
-		err = t.rooted.Link(random, name)
+		err = t.dirHandle.Link(random, name)
 	}
-	if err := errors.Join(err, t.rooted.Remove(random)); err != nil {
+	if err := errors.Join(err, t.dirHandle.Remove(random)); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return throughHandle{f}, nil

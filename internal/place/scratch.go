@@ -19,7 +19,7 @@ const (
 // Scratch is a private directory below the system's directory for temporary files, into which kafsck unpacks an
 // archive that it was given as input. Close removes it.
 type Scratch struct {
-	root           rooted
+	root           dirHandle
 	path           string
 	uncheckedBytes int64 // bytes written since the free space was checked
 }
@@ -34,7 +34,7 @@ func NewScratch() (*Scratch, error) {
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(path))
 	}
-	return &Scratch{root: rooted{root}, path: path}, nil
+	return &Scratch{root: dirHandle{root}, path: path}, nil
 }
 
 // Path returns the path of a file in the directory, or of the directory itself for "".
@@ -47,9 +47,9 @@ func (s *Scratch) Close() error { return errors.Join(s.root.Close(), os.RemoveAl
 // lead out of the scratch directory.
 func (s *Scratch) Mkdir(name string) error { return s.root.MkdirAll(filepath.FromSlash(name), 0o700) }
 
-// make calls create for a name, and once more after it has made the missing parents or
+// createOrReplace calls create for a name, and once more after it has made the missing parents or
 // removed an earlier file of that name.
-func (s *Scratch) make(name string, create func(name string) error) error {
+func (s *Scratch) createOrReplace(name string, create func(name string) error) error {
 	name = filepath.FromSlash(name)
 	err := create(name)
 	switch {
@@ -69,7 +69,7 @@ func (s *Scratch) make(name string, create func(name string) error) error {
 // Create creates a file, in place of an earlier one. Names are as for Mkdir.
 func (s *Scratch) Create(name string) (*ScratchFile, error) {
 	f := &ScratchFile{s: s, name: name}
-	return f, s.make(name, func(name string) (err error) {
+	return f, s.createOrReplace(name, func(name string) (err error) {
 		f.f, err = s.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		return err
 	})
@@ -77,7 +77,7 @@ func (s *Scratch) Create(name string) (*ScratchFile, error) {
 
 // Link gives a file a second name.
 func (s *Scratch) Link(first, name string) error {
-	return s.make(name, func(name string) error { return s.root.Root.Link(filepath.FromSlash(first), name) })
+	return s.createOrReplace(name, func(name string) error { return s.root.Root.Link(filepath.FromSlash(first), name) })
 }
 
 // Symlink creates a link to a file or directory that exists in the scratch directory.
@@ -89,7 +89,7 @@ func (s *Scratch) Symlink(target, name string) error {
 	if err != nil {
 		return err
 	}
-	return s.make(name, func(name string) error { return s.root.Root.Symlink(target, name) })
+	return s.createOrReplace(name, func(name string) error { return s.root.Root.Symlink(target, name) })
 }
 
 // ScratchFile is a new file of a Scratch. It is sparse, so that zeros, for example in a preallocated index, take
@@ -142,5 +142,5 @@ func (s *Scratch) checkSpaceAfter(n int64) error {
 		return nil
 	}
 	s.uncheckedBytes = 0
-	return s.root.with(func(dir *os.File) error { return checkFreeSpace(dir, s.path, minFreeBytes) })
+	return s.root.withFile(func(dir *os.File) error { return checkFreeSpace(dir, s.path, minFreeBytes) })
 }

@@ -55,12 +55,17 @@ func (d *Dir) begin(access Access) *Set {
 	return &Set{dir: d, access: access, folders: []*folder{{fs: d.fs}}}
 }
 
+// topFolder returns the output directory itself.
+func (s *Set) topFolder() *folder { return s.folders[0] }
+
+func (s *Set) newSubdirs() []*folder { return s.folders[1:] }
+
 // Create begins a new file: NAME, or DIRECTORY/NAME for a file in a new directory
 // of the set.
 func (s *Set) Create(name string) (*File, error) {
 	dir, base, nested := strings.Cut(name, "/")
 	if !nested {
-		return s.create(&File{in: s.folders[0], name: name}, s.access)
+		return s.create(&File{in: s.topFolder(), name: name}, s.access)
 	}
 	i := slices.IndexFunc(s.folders, func(f *folder) bool { return f.name == dir })
 	if i < 1 { // the subdirectory doesn't exist yet; folder 0 is the output directory
@@ -88,17 +93,17 @@ func (s *Set) WriteFile(name string, content []byte) error {
 	return err
 }
 
-// mkdir creates a subdirectory, whose name has the suffix partial until the commit.
+// mkdir creates a subdirectory, whose name ends in partialSuffix until the commit.
 func (s *Set) mkdir(name string) error {
 	if err := errors.Join(checkName(name), s.dir.checkAbsent(name)); err != nil {
 		return err
 	}
 	dirFS := s.dir.fs
-	if err := dirFS.Mkdir(name + partial); err != nil {
+	if err := dirFS.Mkdir(name + partialSuffix); err != nil {
 		return err
 	}
-	s.onRollback(nil, func() error { return dirFS.Remove(name + partial) })
-	inner, err := dirFS.Enter(name + partial)
+	s.onRollback(nil, func() error { return dirFS.Remove(name + partialSuffix) })
+	inner, err := dirFS.Enter(name + partialSuffix)
 	if err == nil {
 		s.folders = append(s.folders, &folder{fs: inner, name: name})
 	}
@@ -158,21 +163,21 @@ func (s *Set) forget(f *File) {
 func (s *Set) Path(name string) string { return s.dir.Path(name) }
 
 const (
-	// syncedFiles and syncedBytes limit what is written before it is synced.
-	syncedFiles = 400
-	syncedBytes = 32 << 20
+	// maxUnsyncedFiles and maxUnsyncedBytes limit what is written before it is synced.
+	maxUnsyncedFiles = 400
+	maxUnsyncedBytes = 32 << 20
 	// With at least manyFiles files, the whole file system is flushed before each file is synced. That
 	// takes one commit of its journal, instead of one for each file. It also writes what other
 	// programs wrote in the last half minute; the kernel has already written anything older.
 	manyFiles = 32
 )
 
-// closed registers a file that is completely written. Files are synced together, and
+// queueForSync registers a file that is completely written. Files are synced together, and
 // while further files are written.
-func (s *Set) closed(f *File) {
+func (s *Set) queueForSync(f *File) {
 	s.written = append(s.written, f)
 	s.unsynced += f.size
-	if len(s.written) >= syncedFiles || s.unsynced >= syncedBytes {
+	if len(s.written) >= maxUnsyncedFiles || s.unsynced >= maxUnsyncedBytes {
 		s.syncWritten()
 	}
 }
@@ -225,7 +230,7 @@ func (s *Set) commit(finalCheck func() error) error {
 	if err := s.sync(); err != nil {
 		return err
 	}
-	for _, d := range s.folders[1:] {
+	for _, d := range s.newSubdirs() {
 		if err := errors.Join(d.fs.SetAccess(s.access), d.fs.Sync()); err != nil {
 			return fmt.Errorf("%s: %w", s.Path(d.name), err)
 		}
@@ -253,38 +258,38 @@ func (s *Set) commit(finalCheck func() error) error {
 		}
 	}
 	for _, f := range s.files {
-		if err := f.place(); err != nil {
+		if err := f.moveToFinalName(); err != nil {
 			return fmt.Errorf("%s: %w", s.Path(f.name), err)
 		}
 	}
-	for _, d := range s.folders[1:] {
-		if err := s.place(d); err != nil {
+	for _, d := range s.newSubdirs() {
+		if err := s.moveToFinalName(d); err != nil {
 			return fmt.Errorf("%s: %w", s.Path(d.name), err)
 		}
 	}
 	return s.dir.fs.Sync()
 }
 
-// place gives a new directory its final name, after checking that its temporary
+// moveToFinalName gives a new directory its final name, after checking that its temporary
 // name still refers to it.
-func (s *Set) place(d *folder) error {
+func (s *Set) moveToFinalName(d *folder) error {
 	dirFS := s.dir.fs
 	opened, err := d.fs.Stat()
 	if err != nil {
 		return err
 	}
-	if named, err := dirFS.Lstat(d.name + partial); err != nil || !dirFS.SameFile(opened, named) {
+	if named, err := dirFS.Lstat(d.name + partialSuffix); err != nil || !dirFS.SameFile(opened, named) {
 		return errors.Join(err, errSwapped)
 	}
 	if err := s.dir.checkAbsent(d.name); err != nil {
 		return err
 	}
-	if err := dirFS.Rename(d.name+partial, d.name); err != nil {
+	if err := dirFS.Rename(d.name+partialSuffix, d.name); err != nil {
 		return err
 	}
 	d.placed = true
 	s.onRollback(nil, func() error {
-		err := dirFS.Rename(d.name, d.name+partial)
+		err := dirFS.Rename(d.name, d.name+partialSuffix)
 		d.placed = err != nil
 		return err
 	})
@@ -302,7 +307,7 @@ func (s *Set) Discard() error {
 
 func (s *Set) close() (err error) {
 	s.done = true
-	for _, d := range s.folders[1:] {
+	for _, d := range s.newSubdirs() {
 		err = errors.Join(err, d.fs.Close())
 	}
 	if s.ownsDir {

@@ -60,7 +60,7 @@ func filledSet(t *testing.T, files, size int) (*Set, *countingDir) {
 
 // A file stays open until it is synced, so the limit keeps a run within the usual 1024 descriptors.
 func TestManyFilesAreSyncedBeforeTheCommit(t *testing.T) {
-	for files, want := range map[int]bool{syncedFiles - 1: false, syncedFiles: true} {
+	for files, want := range map[int]bool{maxUnsyncedFiles - 1: false, maxUnsyncedFiles: true} {
 		if _, dir := filledSet(t, files, 0); dir.last.synced != want {
 			t.Errorf("%d files: synced: %t", files, dir.last.synced)
 		}
@@ -68,7 +68,7 @@ func TestManyFilesAreSyncedBeforeTheCommit(t *testing.T) {
 }
 
 func TestLargeFileIsSyncedBeforeTheCommit(t *testing.T) {
-	if _, dir := filledSet(t, 1, syncedBytes); !dir.last.synced {
+	if _, dir := filledSet(t, 1, maxUnsyncedBytes); !dir.last.synced {
 		t.Error("it wasn't synced")
 	}
 }

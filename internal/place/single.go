@@ -34,7 +34,7 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 		err = &fs.PathError{Op: "open", Path: parent, Err: fs.ErrNotExist}
 	}
 	if err == nil {
-		err = root.check(path, o.Sources, 0, nil) // 0: don't require any free space
+		err = root.checkSafeToWrite(path, o.Sources, 0, nil) // 0: don't require any free space
 	}
 	access, accessErr := AccessOf(o.Sources...)
 	access.file.UID = -1 // the file belongs to the user who runs kafsck, not to the owner of the sources
@@ -42,7 +42,7 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 	s.ownsDir = true // closing the set also closes the directory
 	var f *File
 	if err = errors.Join(err, accessErr, checkName(name)); err == nil {
-		f, err = s.single(name, o.Replace)
+		f, err = s.createSingle(name, o.Replace)
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Discard())
@@ -50,9 +50,9 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 	return s, f, nil
 }
 
-// single creates the only file of the set. It refuses an existing file of that name, unless replace allows replacing
-// it.
-func (s *Set) single(name string, replace bool) (*File, error) {
+// createSingle creates the only file of the set. It refuses an existing file of that name, unless replace allows
+// replacing it.
+func (s *Set) createSingle(name string, replace bool) (*File, error) {
 	old, err := s.dir.fs.Lstat(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -64,6 +64,6 @@ func (s *Set) single(name string, replace bool) (*File, error) {
 	case !old.Mode().IsRegular() || logdir.ParseName(name).Kind != logdir.KindUnknown:
 		return nil, refuse(s.Path(name), "it can't be replaced, because it is one of Kafka's files or not a regular file; choose another name")
 	}
-	// s.folders[0] is the set's own directory, and old is the file that Commit replaces.
-	return s.create(&File{in: s.folders[0], name: name, old: old}, s.access)
+	// old is the file that Commit replaces.
+	return s.create(&File{in: s.topFolder(), name: name, old: old}, s.access)
 }

@@ -31,9 +31,9 @@ func (d *Dir) WriteFile(name string, content []byte, mode fs.FileMode) error {
 	case !old.Mode().IsRegular():
 		return refuse(d.Path(name), "it is not a regular file; move it away first")
 	}
-	// A set writes its files under temporary names, and Commit renames them. Its first folder is d itself.
-	s := d.begin(ownAccess(mode))
-	f, err := s.create(&File{in: s.folders[0], name: name, old: old}, s.access)
+	// A set writes its files under temporary names, and Commit renames them.
+	s := d.begin(currentUserAccess(mode))
+	f, err := s.create(&File{in: s.topFolder(), name: name, old: old}, s.access)
 	if err == nil {
 		_, err = f.Write(content)
 	}

@@ -31,38 +31,38 @@ func owner(info fs.FileInfo) (uid, gid int) {
 	return -1, -1
 }
 
-// lock locks a directory against other runs of this program until dir is closed, which also happens
+// lockOutOtherRuns locks a directory against other runs of this program until dir is closed, which also happens
 // when the process ends.
-func lock(dir *os.File) (busy bool, err error) {
+func lockOutOtherRuns(dir *os.File) (busy bool, err error) {
 	err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	// Other errors mean that the file system has no locks, and the run continues without one.
 	return errors.Is(err, syscall.EWOULDBLOCK), nil
 }
 
-// entry describes what a name refers to.
-type entry = unix.Stat_t
+// fileStat describes what a name refers to.
+type fileStat = unix.Stat_t
 
-// entryAt looks up a path, starting at an open directory. If the last element is a
+// lstatAt looks up a path, starting at an open directory. If the last element is a
 // symbolic link, the result is the link itself.
-func entryAt(dir *os.File, path string) (e entry, err error) {
+func lstatAt(dir *os.File, path string) (e fileStat, err error) {
 	if err := unix.Fstatat(int(dir.Fd()), path, &e, unix.AT_SYMLINK_NOFOLLOW); err != nil {
 		return e, &fs.PathError{Op: "stat", Path: dir.Name() + "/" + path, Err: err}
 	}
 	return e, nil
 }
 
-func entryOf(path string) (entry, error) {
-	var e entry
+func statPath(path string) (fileStat, error) {
+	var e fileStat
 	err := unix.Stat(path, &e)
 	return e, err
 }
 
-func same(a, b entry) bool { return a.Dev == b.Dev && a.Ino == b.Ino }
+func sameFile(a, b fileStat) bool { return a.Dev == b.Dev && a.Ino == b.Ino }
 
 // onDisk reports whether the file system of e is on the block device disk. On Linux, that includes
 // the device's partitions, and volumes that are built on them, for example with LVM. kafsck refuses to write
 // to a disk that it is salvaging, because new files could overwrite the data to recover.
-func onDisk(e, disk entry) bool {
+func onDisk(e, disk fileStat) bool {
 	if disk.Mode&unix.S_IFMT != unix.S_IFBLK {
 		return false
 	}

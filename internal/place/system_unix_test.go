@@ -29,14 +29,14 @@ func TestWhichDevicesAreBuiltOnADisk(t *testing.T) {
 func TestOnlyTheBlockDeviceOfAFileSystemIsItsDisk(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		source entry
+		source fileStat
 		want   bool
 	}{
-		{"its block device", entry{Mode: syscall.S_IFBLK, Rdev: 7}, true},
-		{"another block device", entry{Mode: syscall.S_IFBLK, Rdev: 8}, false},
-		{"a character device with the same number", entry{Mode: syscall.S_IFCHR, Rdev: 7}, false},
+		{"its block device", fileStat{Mode: syscall.S_IFBLK, Rdev: 7}, true},
+		{"another block device", fileStat{Mode: syscall.S_IFBLK, Rdev: 8}, false},
+		{"a character device with the same number", fileStat{Mode: syscall.S_IFCHR, Rdev: 7}, false},
 	} {
-		if got := onDisk(entry{Dev: 7}, c.source); got != c.want {
+		if got := onDisk(fileStat{Dev: 7}, c.source); got != c.want {
 			t.Errorf("%s: got %t", c.name, got)
 		}
 	}
@@ -44,7 +44,7 @@ func TestOnlyTheBlockDeviceOfAFileSystemIsItsDisk(t *testing.T) {
 
 // The root of every ext4 file system has inode 2.
 func TestRootsOfTwoDisksAreDifferentDirectories(t *testing.T) {
-	if same(entry{Dev: 1, Ino: 2}, entry{Dev: 2, Ino: 2}) {
+	if sameFile(fileStat{Dev: 1, Ino: 2}, fileStat{Dev: 2, Ino: 2}) {
 		t.Error("they count as the same")
 	}
 }

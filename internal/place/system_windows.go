@@ -17,26 +17,26 @@ func owner(fs.FileInfo) (uid, gid int) { return -1, -1 }
 // directory.
 func (a Access) grant(*os.File) error { return nil }
 
-// lock would keep other runs of kafsck out of a directory. It does nothing:
+// lockOutOtherRuns would keep other runs of kafsck out of a directory. It does nothing:
 // Windows can't lock directories, but files that another run has open can't be removed there.
-func lock(*os.File) (busy bool, err error) { return false, nil }
+func lockOutOtherRuns(*os.File) (busy bool, err error) { return false, nil }
 
-// entry describes what a name refers to.
-type entry = fs.FileInfo
+// fileStat describes what a name refers to.
+type fileStat = fs.FileInfo
 
-// entryAt looks up a path, starting at a directory, which can't be renamed while it
+// lstatAt looks up a path, starting at a directory, which can't be renamed while it
 // is open.
-func entryAt(dir *os.File, path string) (entry, error) {
+func lstatAt(dir *os.File, path string) (fileStat, error) {
 	return os.Lstat(filepath.Join(dir.Name(), path))
 }
 
-func entryOf(path string) (entry, error) { return os.Stat(path) }
+func statPath(path string) (fileStat, error) { return os.Stat(path) }
 
-func same(a, b entry) bool { return os.SameFile(a, b) }
+func sameFile(a, b fileStat) bool { return os.SameFile(a, b) }
 
 // onDisk reports whether a file is stored on a block device. It is always false, because kafsck can't read
 // devices on Windows.
-func onDisk(_, _ entry) bool { return false }
+func onDisk(_, _ fileStat) bool { return false }
 
 // fileSystem identifies the file system of a file.
 func fileSystem(path string, _ fs.FileInfo) string { return filepath.VolumeName(path) }
