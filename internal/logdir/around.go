@@ -10,37 +10,38 @@ import (
 
 // A user may name a single file or partition, but checking it takes its surroundings: an index
 // needs its .log, and a partition needs the checkpoints of its log dir. This file leads from a file
-// (Entry) to its Segment and Partition, and from there to the log dir (Dir). The field "in" of an
+// (Entry) to its Segment and Partition, and from there to the log dir (Dir). The field "shared" of an
 // Entry or Partition remembers where it was listed, so that existing listings are reused.
 
 // Partition returns the listing of the directory that contains the file. If the user named several
 // files of one directory, they share the listing.
 func (e *Entry) Partition() *Partition {
-	in, dir := e.in.orNew(), filepath.Dir(e.Path)
+	shared, dir := e.shared.orNew(), filepath.Dir(e.Path)
 	list := func() *Partition {
-		p, _ := in.fs.Partition(dir) // if that fails, the file is read without its neighbours
+		p, _ := shared.fs.Partition(dir) // if that fails, the file is read without its neighbours
 		p.followLink()
 		return p
 	}
 	switch {
-	case in.partition != nil: // the file came from a listing
-		return in.partition
-	case in.fs == nil: // there is no cache
+	case shared.partition != nil: // the file came from a listing
+		return shared.partition
+	case shared.fs == nil: // there is no cache
 		return list()
-	case in.fs.isMount(e.Path): // a compressed file, which may be older than the plain files next to it
-		return newPartition(dir, listing{fs: in.fs, files: e.withUnpackedSiblings()})
+	case shared.fs.isPackedFile(e.Path): // a compressed file, which may be older than the plain files next to it
+		return newPartition(dir, listing{fs: shared.fs, files: e.withUnpackedSiblings()})
 	}
-	return in.fs.around.get(dir, list)
+	return shared.fs.dirsOfNamedFiles.get(dir, list)
 }
 
 // LogDir returns the log directory that contains the partition. It is nil if the parent directory
 // has none of a broker's own files, as with a copied partition.
 func (p *Partition) LogDir() *Dir {
-	in := p.in.orNew()
-	if in.logDir != nil || in.fs.isMount(p.Path) { // if p is an archive itself, the files next to it are unrelated
-		return in.logDir
+	shared := p.shared.orNew()
+	// If p is an archive itself, the files next to it are unrelated.
+	if shared.logDir != nil || shared.fs.isPackedFile(p.Path) {
+		return shared.logDir
 	}
-	if d := in.fs.dirAbove(p.Path); d.ofBroker { // it has a file that only brokers write
+	if d := shared.fs.dirAbove(p.Path); d.ofBroker { // it has a file that only brokers write
 		return d
 	}
 	return nil
@@ -59,7 +60,7 @@ func (p *Partition) followLink() {
 	target, _ := filepath.EvalSymlinks(link)
 	for _, path := range []string{link, cmp.Or(target, link)} {
 		if d := p.FS().dirAbove(path); d.ofBroker {
-			p.in.logDir = d
+			p.shared.logDir = d
 			p.Dir, p.HasName = ParsePartitionDir(baseName(path))
 			return
 		}
@@ -73,8 +74,8 @@ func (fsys *FS) dirAbove(path string) *Dir {
 	if fsys == nil {
 		return fsys.Dir(dir)
 	}
-	return fsys.above.get(dir, func() *Dir {
-		if d, ok := fsys.first.find(fsys.identity(dir)); ok { // it was already listed under another path
+	return fsys.parentDirs.get(dir, func() *Dir {
+		if d, ok := fsys.dirsByIdentity.find(fsys.identity(dir)); ok { // it was already listed under another path
 			return d
 		}
 		return fsys.Dir(dir)
@@ -90,7 +91,7 @@ func (fsys *FS) Dir(path string) *Dir {
 			return newDir(path, l)
 		}
 		l = listing{fs: fsys}
-		l.issue(path, Unreadable, withoutPath(err))
+		l.addIssue(path, Unreadable, withoutPath(err))
 		for _, kind := range table { // all kinds of file that Kafka writes
 			if info, err := fsys.Stat(filepath.Join(path, kind.Name)); kind.InLogDir && err == nil {
 				l.add(path, fs.FileInfoToDirEntry(info))
@@ -108,7 +109,7 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 	return fsys.dirs.get(filepath.Clean(path), func() *Dir {
 		d := list()
 		if at := fsys.identity(path); at != "" {
-			fsys.first.get(at, func() *Dir { return d })
+			fsys.dirsByIdentity.get(at, func() *Dir { return d })
 		}
 		return d
 	})
@@ -181,7 +182,7 @@ func (s Segment) In(p *Partition) Segment {
 	for _, slot := range []**Entry{&s.Log, &s.Index, &s.TimeIndex, &s.TxnIndex, &s.Snapshot} {
 		if *slot != nil {
 			*slot = new(**slot)
-			(*slot).in = p.in
+			(*slot).shared = p.shared
 		}
 	}
 	return s

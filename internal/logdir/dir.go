@@ -39,7 +39,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 		l, err = listing{fs: l.fs}, fmt.Errorf("%s: %w", r.Path, ErrInnerLogDir)
 	}
 	p := newPartition(r.Path, l)
-	p.Link, p.in.logDir = r.Link, r.logDir
+	p.Link, p.shared.logDir = r.Link, r.logDir
 	return p, l.fs.Listed(r.Path, err) // Listed turns "does not exist" into a GoneError while a broker runs
 }
 
@@ -51,7 +51,7 @@ func (r PartitionRef) Outline(names []string) *Partition {
 		l.files[i] = Entry{Name: name, Path: filepath.Join(r.Path, name), File: ParseName(name)}
 	}
 	p := newPartition(r.Path, l)
-	p.in.logDir = r.logDir
+	p.shared.logDir = r.logDir
 	return p
 }
 
@@ -79,12 +79,12 @@ type Dir struct {
 
 	Issues []Issue
 
-	in       *folder
+	shared   *sharedState
 	ofBroker bool // it has a file that only brokers write
 }
 
 func newDir(path string, l listing) *Dir {
-	d := &Dir{Path: path, in: l.folder()}
+	d := &Dir{Path: path, shared: l.shareState()}
 	for _, issue := range l.issues {
 		// A partition that can't be read must be in the list too, so that it is
 		// reported.
@@ -95,7 +95,7 @@ func newDir(path string, l listing) *Dir {
 		}
 	}
 	for i := range l.files {
-		d.sort(&l.files[i])
+		d.addFile(&l.files[i])
 	}
 	for i := range l.dirs {
 		e := &l.dirs[i]
@@ -131,8 +131,8 @@ func (e *Entry) Alone() *Dir {
 	return d
 }
 
-// sort adds a file to the list or field for its kind.
-func (d *Dir) sort(e *Entry) {
+// addFile adds a file to the list or field for its kind.
+func (d *Dir) addFile(e *Entry) {
 	if e.File.Suffix != NoSuffix {
 		d.Leftovers = append(d.Leftovers, *e)
 		return
@@ -178,7 +178,7 @@ func (d *Dir) Has(topic string, partition int32) bool {
 // Absent returns an empty listing for a partition that the log directory lacks.
 func (d *Dir) Absent(name PartitionDir) *Partition {
 	p := newPartition(filepath.Join(d.Path, name.String()), listing{fs: d.FS()})
-	p.in.logDir = d
+	p.shared.logDir = d
 	return p
 }
 

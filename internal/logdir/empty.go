@@ -17,9 +17,9 @@ type emptyError struct{ message string }
 func (e *emptyError) Error() string   { return e.message }
 func (e *emptyError) Unwrap() []error { return []error{ErrEmpty, ErrNotKafka} }
 
-// asEmpty returns an error if the directory has at most what a new file system and a failed startup
+// errIfEmpty returns an error if the directory has at most what a new file system and a failed startup
 // leave: lost+found and .lock.
-func (l *listing) asEmpty(path string) error {
+func (l *listing) errIfEmpty(path string) error {
 	hasFiles := slices.ContainsFunc(l.files, func(e Entry) bool { return e.File.Kind != KindLock })
 	hasDirs := slices.ContainsFunc(l.dirs, func(e Entry) bool { return e.Name != lostAndFound })
 	if hasFiles || hasDirs || len(l.issues) > 0 {

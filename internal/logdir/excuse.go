@@ -17,38 +17,38 @@ import (
 // MidWrite is the explanation for an incomplete end of a file that a running broker is using.
 const MidWrite = "a broker is running: it may be writing to the end of the file, or has preallocated it"
 
-// watcher lowers findings about logs to the severity info if the apparent damage is only a running
+// liveWriteFilter lowers findings about logs to the severity info if the apparent damage is only a running
 // broker's unfinished write. If in doubt, it rereads the log for up to a second.
-type watcher struct {
-	fs         *FS
-	noBrokerIn string   // a partition directory without a running broker
-	lastReread string   // the last log that was read again
-	patience   patience // retries a test with Until, for one second in total over all calls
+type liveWriteFilter struct {
+	fs          *FS
+	noBrokerIn  string      // a partition directory without a running broker
+	lastReread  string      // the last log that was read again
+	retryBudget retryBudget // retries a test with Until, for one second in total over all calls
 }
 
 // Excuse lowers a finding about a log of the partition to info if a running broker
 // explains it, and reports whether it is an info now.
 func (p *Partition) Excuse(f *finding.Finding) bool {
-	in := p.in.orNew()
-	in.watch.Lock()
-	defer in.watch.Unlock()
-	in.watcher.excuse(f)
+	shared := p.shared.orNew()
+	shared.liveWritesMutex.Lock()
+	defer shared.liveWritesMutex.Unlock()
+	shared.liveWrites.excuse(f)
 	return f.Severity == finding.Info
 }
 
 // Await polls a condition while a broker is running, and reports whether it became true. This is needed because a
 // broker writes related files one after the other. All calls for one listing wait about a second in total.
 func (p *Partition) Await(ctx context.Context, condition func() bool) bool {
-	in := p.in.orNew()
-	in.watch.Lock()
-	defer in.watch.Unlock()
-	return in.watcher.patience.Until(ctx, p.Running, condition)
+	shared := p.shared.orNew()
+	shared.liveWritesMutex.Lock()
+	defer shared.liveWritesMutex.Unlock()
+	return shared.liveWrites.retryBudget.Until(ctx, p.Running, condition)
 }
 
 // excuse lowers a finding if a broker is running on the log directory, and the finding is an
 // incomplete end, or zeros up to the end, of the newest segment. It also lowers it
 // if the damage is gone when the log is read again.
-func (w *watcher) excuse(f *finding.Finding) {
+func (w *liveWriteFilter) excuse(f *finding.Finding) {
 	// An unfinished write can only explain damage to a batch as a whole, not to a record inside it.
 	isBrokenBatch := f.Detail.Record == nil && f.Code.Class() == finding.BrokenBytes
 	if f.Severity == finding.Info || !isBrokenBatch {
@@ -73,19 +73,19 @@ func (w *watcher) excuse(f *finding.Finding) {
 }
 
 // isNewest reports whether a log belongs to the newest segment of its directory.
-func (w *watcher) isNewest(log string) bool {
+func (w *liveWriteFilter) isNewest(log string) bool {
 	p, err := w.fs.Partition(filepath.Dir(log))
 	return err == nil && p.NextBaseOffset(ParseName(filepath.Base(log)).BaseOffset) < 0 // no segment follows it
 }
 
 // excuseIfIntactNow reports whether the damage was only temporary, and lowers the finding
 // then. It reads each log again at least once.
-func (w *watcher) excuseIfIntactNow(f *finding.Finding) bool {
-	if w.lastReread == f.File && w.patience.Spent() {
+func (w *liveWriteFilter) excuseIfIntactNow(f *finding.Finding) bool {
+	if w.lastReread == f.File && w.retryBudget.Spent() {
 		return false
 	}
 	w.lastReread = f.File
-	if !w.patience.Until(context.Background(), always, func() bool { return w.isIntactNow(f) }) {
+	if !w.retryBudget.Until(context.Background(), always, func() bool { return w.isIntactNow(f) }) {
 		return false
 	}
 	f.Severity = finding.Info
@@ -94,7 +94,7 @@ func (w *watcher) excuseIfIntactNow(f *finding.Finding) bool {
 }
 
 // isIntactNow reads the damaged part again, and reports whether it is intact now.
-func (w *watcher) isIntactNow(f *finding.Finding) bool {
+func (w *liveWriteFilter) isIntactNow(f *finding.Finding) bool {
 	r, size, err := w.fs.OpenFile(f.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		// Deleted files remain for a while under another name.
@@ -126,7 +126,7 @@ func (w *watcher) isIntactNow(f *finding.Finding) bool {
 
 // isIntactBetween reports whether there are only intact batches from a position up
 // to the end of the damage, or up to where the broker is writing now.
-func (w *watcher) isIntactBetween(r Opened, size, from int64, f *finding.Finding) bool {
+func (w *liveWriteFilter) isIntactBetween(r Opened, size, from int64, f *finding.Finding) bool {
 	for batch, err := range recordbatch.NewScanner(r, size, recordbatch.Options{File: f.File, From: from}).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			found := finding.FromCorrupt(damage)

@@ -74,7 +74,7 @@ func TestDamageOfAMoment(t *testing.T) {
 			if found == nil || found.Code != x.code {
 				t.Fatalf("%s: %+v", x.name, found)
 			}
-			judge := watcher{patience: patience{maxRereadTime - 3*rereadPause}}
+			judge := liveWriteFilter{retryBudget: retryBudget{maxRereadTime - 3*rereadPause}}
 			if judge.excuse(found); (found.Severity == finding.Info) != (live && x.excused) {
 				t.Errorf("%s, broker %v: %s", x.name, live, found.AppendJSON(nil))
 			}

@@ -34,7 +34,7 @@ func (fsys *FS) Find(path string) ([]string, error) {
 	s := search{root: path}
 	l, err := fsys.readDir(path)
 	if err == nil {
-		s.in(path, &l, 0, false, false)
+		s.searchDir(path, &l, 0, false, false)
 	}
 	if s.read > maxSearchedDirs {
 		return nil, fmt.Errorf("%s: more than %d directories are in it: give its log directories one by one", path, maxSearchedDirs)
@@ -74,7 +74,7 @@ func (fsys *FS) Distinct(paths []string) []string {
 // readWithParent reports whether reading the parent directory also reads path.
 func (fsys *FS) readWithParent(path string) bool {
 	// Reading the parent skips archives, and directories that aren't named like a partition.
-	if fsys.isMount(path) || fsys.Foreign(path) {
+	if fsys.isPackedFile(path) || fsys.Foreign(path) {
 		return false
 	}
 	isLogDirInPartition := fsys.kindOf(path) == dirIsLogDir && fsys.kindOf(Parent(path)) == dirIsPartition
@@ -111,10 +111,10 @@ type search struct {
 	read  int
 }
 
-// in searches a directory at some depth below the root. It also descends into a directory that only
+// searchDir searches a directory at some depth below the root. It also descends into a directory that only
 // has partitions or segments, because these may be loose copies next to real log directories. Below
 // a directory with segments, it only looks for log directories.
-func (s *search) in(path string, l *listing, depth int, followedLink, belowSegments bool) {
+func (s *search) searchDir(path string, l *listing, depth int, followedLink, belowSegments bool) {
 	kind := kindOfDir(path, l)
 	switch {
 	case depth > 0 && slices.ContainsFunc(l.files, func(e Entry) bool { return e.Name == RepairJournal }):
@@ -148,7 +148,7 @@ func (s *search) in(path string, l *listing, depth int, followedLink, belowSegme
 		if inside, err := l.fs.readDir(d.Path); err != nil {
 			s.found = append(s.found, d.Path)
 		} else {
-			s.in(d.Path, &inside, depth+1, followedLink || isLink, belowSegments)
+			s.searchDir(d.Path, &inside, depth+1, followedLink || isLink, belowSegments)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestIgnoredLogs(t *testing.T) {
 			if slices.Contains(row.empty, name) {
 				e.Size = 0
 			}
-			p.sort(e, segments)
+			p.addFile(e, segments)
 		}
 		for _, segment := range segments {
 			p.Segments = append(p.Segments, *segment)

@@ -26,7 +26,7 @@ type Entry struct {
 	// otherwise "".
 	Link string
 
-	in *folder
+	shared *sharedState // the caches and open files of the listing that the entry comes from
 }
 
 // Issue is a problem with an entry that a listing must report.
@@ -111,16 +111,16 @@ func (fsys *FS) readDir(dir string) (listing, error) {
 	return l, withUserPath(dir, err)
 }
 
-// folder creates the state that the files of this listing share (caches and open files), and links each file to it.
-func (l *listing) folder() *folder {
-	in := newFolder(l.fs)
+// shareState creates the state that the files of this listing share (caches and open files), and links each file to it.
+func (l *listing) shareState() *sharedState {
+	shared := newSharedState(l.fs)
 	for i := range l.files {
-		l.files[i].in = in
+		l.files[i].shared = shared
 	}
-	return in
+	return shared
 }
 
-func (l *listing) issue(path string, kind IssueKind, err error) {
+func (l *listing) addIssue(path string, kind IssueKind, err error) {
 	l.issues = append(l.issues, Issue{Path: path, Kind: kind, Err: err})
 }
 
@@ -132,10 +132,10 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		l.issue(entry.Path, Vanished, withoutPath(err))
+		l.addIssue(entry.Path, Vanished, withoutPath(err))
 		return
 	case err != nil:
-		l.issue(entry.Path, Unreadable, withoutPath(err))
+		l.addIssue(entry.Path, Unreadable, withoutPath(err))
 		return
 	}
 	entry.Size = info.Size()
@@ -152,7 +152,7 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 	case info.Mode().IsRegular():
 		l.files = append(l.files, entry)
 	default:
-		l.issue(entry.Path, NotAFile, fmt.Errorf("is a %s, not a file", readonly.TypeName(info.Mode())))
+		l.addIssue(entry.Path, NotAFile, fmt.Errorf("is a %s, not a file", readonly.TypeName(info.Mode())))
 	}
 }
 
@@ -172,7 +172,8 @@ func (l *listing) follow(dir string, entry *Entry) (fs.FileInfo, error) {
 		return nil, err
 	}
 	if !leadsInside(dir, entry.Path) {
-		l.issue(entry.Path, LeadsOutside, fmt.Errorf("symbolic link to %q, outside of the directory; it is followed", link))
+		l.addIssue(entry.Path, LeadsOutside,
+			fmt.Errorf("symbolic link to %q, outside of the directory; it is followed", link))
 	}
 	return info, nil
 }

@@ -18,7 +18,7 @@ func (d *Dir) Running() bool { return d != nil && d.Path != "" && d.FS().running
 
 // Running is Dir.Running for the directory that contains the partition.
 func (p *Partition) Running() bool {
-	if d := p.in.orNew().logDir; d != nil {
+	if d := p.shared.orNew().logDir; d != nil {
 		return d.Running()
 	}
 	return !p.FS().InArchive(p.Path) && p.FS().running(Parent(p.Path))
@@ -82,6 +82,6 @@ func Named(err error) error {
 // has deleted it.
 func (p *Partition) Relist() (*Partition, error) {
 	now, err := p.FS().Partition(p.Path)
-	now.Dir, now.HasName, now.Link, now.in.logDir = p.Dir, p.HasName, p.Link, p.in.orNew().logDir
+	now.Dir, now.HasName, now.Link, now.shared.logDir = p.Dir, p.HasName, p.Link, p.shared.orNew().logDir
 	return now, p.FS().Listed(p.Path, err)
 }

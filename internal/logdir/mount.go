@@ -64,9 +64,9 @@ func (fsys *FS) Actual(path string) string {
 // InArchive reports whether path is an archive or in one: no command can change it.
 func (fsys *FS) InArchive(path string) bool { return fsys.Actual(path) != path }
 
-// isMount reports whether path is an archive itself. The files next to an archive are unrelated to
-// its content.
-func (fsys *FS) isMount(path string) bool {
+// isPackedFile reports whether path is itself an archive or a compressed file. The files next to an archive are
+// unrelated to its content.
+func (fsys *FS) isPackedFile(path string) bool {
 	if !fsys.InArchive(path) {
 		return false
 	}

@@ -31,8 +31,8 @@ func isLFSPointer(f io.ReaderAt, size int64) bool {
 	return string(head[:]) == firstWords
 }
 
-// transformed returns a TransformedError if one applies to the file at path.
-func (fsys *FS) transformed(path string, f io.ReaderAt, size int64) error {
+// checkKafkaFormat returns a TransformedError if one applies to the file at path.
+func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	if isLFSPointer(f, size) {
 		return errLFSPointer
 	}

@@ -43,7 +43,7 @@ func (t *Target) LogDir() *Dir {
 	switch {
 	case t.Partition != nil:
 		return t.Partition.LogDir()
-	case t.File == nil || t.File.FS().isMount(t.Path): // an archive is unrelated to its directory; t.Dir may be nil
+	case t.File == nil || t.File.FS().isPackedFile(t.Path): // an archive is unrelated to its directory; t.Dir may be nil
 		return t.Dir
 	case onlyInLogDir(*t.File):
 		return t.File.FS().dirAbove(t.Path)
@@ -82,7 +82,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	switch {
 	case info.Mode().IsRegular():
 		e := fsys.entryOf(path, info)
-		e.recognise() // infer the kind and the base offset if the file was renamed
+		e.identifyRenamed() // infer the kind and the base offset if the file was renamed
 		return &Target{Path: path, File: e}, nil
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s: is a %s, neither a file nor a directory", path, readonly.TypeName(info.Mode()))
@@ -105,7 +105,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 		p.followLink() // if path is a link, find the name and the log directory that the broker sees
 		return &Target{Path: path, Partition: p}, nil
 	}
-	if err := l.asEmpty(path); err != nil { // a practically empty directory gets an error of its own
+	if err := l.errIfEmpty(path); err != nil {
 		return nil, err
 	}
 	if baseName(path) == RemoteIndexCacheDir {
@@ -127,7 +127,7 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 	t, err := fsys.Open(path)
 	if err == nil && t.File != nil && t.File.File.Kind == KindUnknown {
 		t.File.File.Kind = KindLog
-		t.File.recognise()
+		t.File.identifyRenamed()
 	}
 	return t, err
 }
@@ -136,7 +136,7 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
 	name := baseName(fsys.Actual(path)) // Actual only differs for a file that was unpacked
 	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size(),
-		Stored: min(info.Size(), StatOnDisk(info).Bytes), in: newFolder(fsys)}
+		Stored: min(info.Size(), StatOnDisk(info).Bytes), shared: newSharedState(fsys)}
 	if link, err := os.Readlink(fsys.Actual(path)); err == nil {
 		e.Link = link
 	}
@@ -152,7 +152,7 @@ func (fsys *FS) Adopt(t *Target) *Target {
 		return t
 	case t.File != nil:
 		adopted.File = new(*t.File)
-		adopted.File.in = newFolder(fsys)
+		adopted.File.shared = newSharedState(fsys)
 	case t.Partition != nil:
 		from := t.Partition
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
@@ -182,6 +182,7 @@ const (
 func kindOfDir(path string, l *listing) dirKind {
 	hasPartitionFiles := slices.ContainsFunc(l.files, func(e Entry) bool {
 		n := &e.File
+		// The files of tiered storage don't count, or remote-log-index-cache would pass for a partition.
 		return n.RemoteID == "" && (n.HasOffset || n.Kind == KindLeaderEpochCheckpoint || n.Kind == KindPartitionMetadata)
 	})
 	_, hasPartitionName := ParsePartitionDir(baseName(path))
@@ -219,6 +220,7 @@ func (fsys *FS) isPartitionDir(d Entry) bool {
 		return false
 	}
 	l, err := fsys.readDir(d.Path)
+	// An empty directory proves nothing: an empty /etc/dbus-1 must not make /etc a log directory.
 	return err != nil || !l.isEmpty() && kindOfDir(d.Path, &l) == dirIsPartition
 }
 

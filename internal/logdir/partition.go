@@ -68,7 +68,7 @@ type Partition struct {
 
 	Issues []Issue // problems that the listing found, such as an unreadable entry or a subdirectory
 
-	in *folder // the caches and open files that all entries of this listing share
+	shared *sharedState // the caches and open files that all entries of this listing share
 }
 
 // Files returns all files of the partition, by name.
@@ -129,12 +129,12 @@ func (fsys *FS) Partition(path string) (*Partition, error) {
 }
 
 func newPartition(path string, l listing) *Partition {
-	p := &Partition{Path: path, Issues: l.issues, in: l.folder()}
-	p.in.partition = p
+	p := &Partition{Path: path, Issues: l.issues, shared: l.shareState()}
+	p.shared.partition = p
 	p.Dir, p.HasName = ParsePartitionDir(baseName(l.fs.Actual(path))) // orders-0.tgz is orders-0
 	segments := map[int64]*Segment{}
 	for i := range l.files {
-		p.sort(&l.files[i], segments)
+		p.addFile(&l.files[i], segments)
 	}
 	for i := range l.dirs {
 		d := &l.dirs[i]
@@ -150,8 +150,8 @@ func newPartition(path string, l listing) *Partition {
 	return p
 }
 
-// sort adds a file to the list or field for its kind.
-func (p *Partition) sort(e *Entry, segments map[int64]*Segment) {
+// addFile adds a file to the list or field for its kind.
+func (p *Partition) addFile(e *Entry, segments map[int64]*Segment) {
 	switch n := e.File; {
 	case n.Suffix != NoSuffix:
 		p.Leftovers = append(p.Leftovers, *e)
@@ -173,13 +173,13 @@ func (p *Partition) sort(e *Entry, segments map[int64]*Segment) {
 			s = &Segment{BaseOffset: n.BaseOffset}
 			segments[n.BaseOffset] = s
 		}
-		p.place(e, s.File(n.Kind))
+		p.setSegmentFile(e, s.File(n.Kind))
 	}
 }
 
-// place stores e in a field of a segment. If two names have the same offset, such as 7.log and
+// setSegmentFile stores e in a field of a segment. If two names have the same offset, such as 7.log and
 // 00000000000000000007.log, the broker uses the one with 20 digits, and the other is reported as an issue.
-func (p *Partition) place(e *Entry, slot **Entry) {
+func (p *Partition) setSegmentFile(e *Entry, slot **Entry) {
 	ignored := *slot
 	switch {
 	case ignored == nil:

@@ -29,6 +29,8 @@ func (fsys *FS) identity(path string) string {
 	}
 	return fsys.identities.get(at, func() string {
 		info, err := os.Stat(at)
+		// Only directories are identified by inode. Hard links to one file, as in a copy made with cp -l, stay
+		// distinct.
 		if err != nil || !info.IsDir() || StatOnDisk(info).inode.number == 0 {
 			return at
 		}

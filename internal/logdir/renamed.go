@@ -16,11 +16,11 @@ var (
 	extensionInName = regexp.MustCompile(`(?i)(\.(?:log|index|timeindex|txnindex|snapshot))(?:[^a-z]|$)`)
 )
 
-// recognise determines the kind and base offset of a file that the user named, if a browser or a
+// identifyRenamed determines the kind and base offset of a file that the user named, if a browser or a
 // person has renamed it. It only groups the file with files that were renamed in the same way,
 // because other files in a download folder may belong to any partition. Directory listings never do
 // this, since a broker identifies files by their names.
-func (e *Entry) recognise() {
+func (e *Entry) identifyRenamed() {
 	needsNoOffset := e.File.Kind != KindUnknown && !e.File.Kind.Numbered()
 	if e.File.HasOffset || needsNoOffset {
 		return
@@ -41,6 +41,7 @@ func (e *Entry) recognise() {
 		inferred = base != first
 		known = known || segment.Log != e // an index is compared even with a log without batches
 	}
+	// A KRaft snapshot belongs to no segment, so it would be missing from the partition that is built below.
 	if !known || e.File.Kind == KindKRaftCheckpoint {
 		return
 	}
@@ -55,7 +56,7 @@ func (e *Entry) recognise() {
 		}
 	}
 	// From now on, e belongs to a partition that has only these files.
-	e.in = newPartition(filepath.Dir(e.Path), listing{fs: e.FS(), files: files}).in
+	e.shared = newPartition(filepath.Dir(e.Path), listing{fs: e.FS(), files: files}).shared
 }
 
 // kindByExtension returns the kind of a name such as "00000000000000000450.index.txt". Without
@@ -120,7 +121,7 @@ func (e *Entry) renamedSiblingPath(kind Kind) string {
 	if !isUnpacked {
 		return plain
 	}
-	if _, err := fsys.Stat(plain); err == nil && !fsys.isMount(e.Path) { // isMount means that e is compressed
+	if _, err := fsys.Stat(plain); err == nil && !fsys.isPackedFile(e.Path) {
 		return plain
 	}
 	return compressed

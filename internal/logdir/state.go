@@ -75,7 +75,7 @@ type Offsets struct {
 
 // Offsets reads the file as one of the Checkpoints.
 func (e *Entry) Offsets() Parsed[Offsets] {
-	return parseOnce(&e.in.orNew().checkpoints, e, func(r io.ReaderAt, size int64) (Offsets, error) {
+	return parseOnce(&e.shared.orNew().checkpoints, e, func(r io.ReaderAt, size int64) (Offsets, error) {
 		c, err := statefile.ReadOffsetCheckpoint(r, size)
 		return Offsets{c.ByPartition(), c.Entries}, err
 	})
@@ -83,22 +83,22 @@ func (e *Entry) Offsets() Parsed[Offsets] {
 
 // Meta reads the file as a meta.properties.
 func (e *Entry) Meta() Parsed[statefile.MetaProperties] {
-	return parseOnce(&e.in.orNew().meta, e, statefile.ReadMetaProperties)
+	return parseOnce(&e.shared.orNew().meta, e, statefile.ReadMetaProperties)
 }
 
 // PartitionMetadata reads the file as a partition.metadata.
 func (e *Entry) PartitionMetadata() Parsed[statefile.PartitionMetadata] {
-	return parseOnce(&e.in.orNew().metadata, e, statefile.ReadPartitionMetadata)
+	return parseOnce(&e.shared.orNew().metadata, e, statefile.ReadPartitionMetadata)
 }
 
 // Epochs reads the file as a leader-epoch-checkpoint.
 func (e *Entry) Epochs() Parsed[statefile.LeaderEpochs] {
-	return parseOnce(&e.in.orNew().epochs, e, statefile.ReadLeaderEpochs)
+	return parseOnce(&e.shared.orNew().epochs, e, statefile.ReadLeaderEpochs)
 }
 
 // Quorum reads the file as a quorum-state.
 func (e *Entry) Quorum() Parsed[statefile.QuorumState] {
-	return parseOnce(&e.in.orNew().quorum, e, statefile.ReadQuorumState)
+	return parseOnce(&e.shared.orNew().quorum, e, statefile.ReadQuorumState)
 }
 
 // parseListed reads a file of a listing. One that could not even be listed, or is no regular file,
@@ -204,6 +204,8 @@ func (p *Partition) Quorum() Parsed[statefile.QuorumState] {
 func (p *Partition) Unhosted() bool {
 	_, hosted := p.Checkpointed(KindHighWatermarks)
 	watermarks := p.LogDir().Checkpoint(KindHighWatermarks)
+	// A missing entry only means something if the checkpoint lists other partitions. The metadata log never has an
+	// entry, because ReplicaManager doesn't manage it.
 	written := watermarks.OK() && len(watermarks.Value.Lines) > 0
 	return written && !hosted && !p.Dir.IsMetadata()
 }

@@ -78,6 +78,7 @@ func ParsePartitionDir(name string) (p PartitionDir, ok bool) {
 			return PartitionDir{}, false
 		}
 		front, p.UniqueID = rest[:dot], rest[dot+1:]
+		// Kafka's patterns for these names, such as LocalLog.DELETE_DIR_PATTERN, require \S+ for each part.
 		if p.UniqueID == "" || strings.ContainsAny(name, " \t\n\v\f\r") {
 			return PartitionDir{}, false
 		}

@@ -34,24 +34,24 @@ var ErrChanged = errors.New("the partition changed while it was read")
 // Nested calls get the same view, so that several readers see the same moment. Only the outermost
 // reader is called again: see Again.
 func (p *Partition) View(ctx context.Context, read func(*View) error) (err error) {
-	// The directory's shared state has its current view. enter(nil) joins that view, or returns nil if there is none,
-	// and enter(v) makes v the current one. The files stay open until the last user has called leave.
-	in := p.in.orNew()
-	switch outer := in.enter(nil); {
+	// The directory's shared state has its current view. enterView(nil) joins that view, or returns nil if there is
+	// none, and enterView(v) makes v the current one. The files stay open until the last user has called leaveView.
+	shared := p.shared.orNew()
+	switch outer := shared.enterView(nil); {
 	case outer != nil: // a nested call
-		defer in.leave()
+		defer shared.leaveView()
 		if err = read(outer); errors.Is(err, ErrChanged) {
 			outer.changed.Store(true)
 		}
 	case !p.Running():
-		defer in.leave()
-		err = read(in.enter(newView(ctx, p, false)))
+		defer shared.leaveView()
+		err = read(shared.enterView(newView(ctx, p, false)))
 	default: // a broker is running, so retry for up to a second
 		// Until(ctx, mayRetry, try) calls try until it succeeds, for as long as mayRetry and the time allow.
-		new(patience).Until(ctx, always, func() bool {
+		new(retryBudget).Until(ctx, always, func() bool {
 			var v *View
 			if v, err = p.openStableView(ctx); err == nil {
-				defer v.in.leave()
+				defer v.shared.leaveView()
 				err = read(v)
 			}
 			return !errors.Is(err, ErrChanged)
@@ -78,17 +78,17 @@ func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
 	if err != nil {
 		return nil, err
 	}
-	new(patience).Until(ctx, func() bool { return err == nil }, func() bool {
+	new(retryBudget).Until(ctx, func() bool { return err == nil }, func() bool {
 		if v != nil {
-			v.in.leave()
+			v.shared.leaveView()
 		}
-		v = now.in.enter(newView(ctx, now, true))
+		v = now.shared.enterView(newView(ctx, now, true))
 		allOpened := v.openAll()
 		now, err = p.Relist()
 		return allOpened && err == nil && slices.EqualFunc(v.Files(), now.Files(), func(a, b Entry) bool { return a.Name == b.Name })
 	})
 	if err != nil {
-		v.in.leave()
+		v.shared.leaveView()
 	}
 	return v, err
 }
@@ -116,10 +116,10 @@ func (v *View) openAll() bool {
 
 // Size returns the size that a listed file has in the view.
 func (v *View) Size(e *Entry) int64 {
-	in := v.in.orNew()
-	in.mutex.Lock()
-	defer in.mutex.Unlock()
-	if f := in.held[e.Path]; f != nil {
+	shared := v.shared.orNew()
+	shared.mutex.Lock()
+	defer shared.mutex.Unlock()
+	if f := shared.held[e.Path]; f != nil {
 		return f.size.Load()
 	}
 	return e.Size

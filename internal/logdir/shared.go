@@ -8,10 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// folder is the state that all entries of one directory listing share. It caches the parsed
+// sharedState is the state that all entries of one directory listing share. It caches the parsed
 // checkpoints and other small files. While a View (the partition's files at one moment) is in use,
 // it also keeps files open, so that they stay readable if a running broker renames or deletes them.
-type folder struct {
+type sharedState struct {
 	fs        *FS
 	partition *Partition // set if the listed directory is a partition
 	logDir    *Dir       // the log directory in which that partition was found, if known
@@ -27,17 +27,19 @@ type folder struct {
 	view    *View
 	held    map[string]*File // the files that view keeps open, by path
 
-	watch   sync.Mutex
-	watcher watcher // tells a running broker's unfinished writes from damage; guarded by watch
+	liveWritesMutex sync.Mutex
+	liveWrites      liveWriteFilter // tells a running broker's unfinished writes from damage
 }
 
-func newFolder(fsys *FS) *folder { return &folder{fs: fsys, watcher: watcher{fs: fsys}} }
+func newSharedState(fsys *FS) *sharedState {
+	return &sharedState{fs: fsys, liveWrites: liveWriteFilter{fs: fsys}}
+}
 
-// orNew returns f. If f is nil, because its owner didn't come from a listing, it returns a new folder
+// orNew returns f. If f is nil, because its owner didn't come from a listing, it returns a new sharedState
 // that reads directly from the disk.
-func (f *folder) orNew() *folder {
+func (f *sharedState) orNew() *sharedState {
 	if f == nil {
-		return newFolder(nil)
+		return newSharedState(nil)
 	}
 	return f
 }
@@ -50,7 +52,7 @@ var (
 	maxHeldFiles = min(4096, readonly.MostOpen()/2-32)
 )
 
-func (f *folder) open(path string) (*File, int64, error) {
+func (f *sharedState) open(path string) (*File, int64, error) {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	if file := f.held[path]; file != nil {
@@ -65,9 +67,9 @@ func (f *folder) open(path string) (*File, int64, error) {
 	return file, size, err
 }
 
-// enter returns the folder's current view, and adds a user to it. If there is no view, v becomes
-// the current one, unless it is nil. Call leave for each non-nil result.
-func (f *folder) enter(v *View) *View {
+// enterView returns the directory's current view, and adds a user to it. If there is no view, v becomes
+// the current one, unless it is nil. Call leaveView for each non-nil result.
+func (f *sharedState) enterView(v *View) *View {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	if f.viewers == 0 {
@@ -80,8 +82,8 @@ func (f *folder) enter(v *View) *View {
 	return f.view
 }
 
-// leave removes a user from the current view. The last user closes the files that the view kept open.
-func (f *folder) leave() {
+// leaveView removes a user from the current view. The last user closes the files that the view kept open.
+func (f *sharedState) leaveView() {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	if f.viewers--; f.viewers > 0 {
@@ -96,16 +98,16 @@ func (f *folder) leave() {
 
 // Open opens a listed file and returns its size. During a view of its partition, all
 // callers share one open file and its size.
-func (e *Entry) Open() (*File, int64, error) { return e.in.orNew().open(e.Path) }
+func (e *Entry) Open() (*File, int64, error) { return e.shared.orNew().open(e.Path) }
 
 // OpenFile is Entry.Open for the path of a file in the partition.
-func (p *Partition) OpenFile(path string) (*File, int64, error) { return p.in.orNew().open(path) }
+func (p *Partition) OpenFile(path string) (*File, int64, error) { return p.shared.orNew().open(path) }
 
 // FS returns the FS from which the entry comes.
-func (e *Entry) FS() *FS { return e.in.orNew().fs }
+func (e *Entry) FS() *FS { return e.shared.orNew().fs }
 
 // FS returns the FS from which the partition comes.
-func (p *Partition) FS() *FS { return p.in.orNew().fs }
+func (p *Partition) FS() *FS { return p.shared.orNew().fs }
 
 // FS returns the FS from which the log directory comes.
-func (d *Dir) FS() *FS { return d.in.orNew().fs }
+func (d *Dir) FS() *FS { return d.shared.orNew().fs }

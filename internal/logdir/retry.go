@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// patience limits the time spent rereading data that a running broker may be changing. It allows
+// retryBudget limits the time spent rereading data that a running broker may be changing. It allows
 // one second in total, so that permanent damage only causes that delay once, and a minimum number
 // of attempts even if they take longer. The zero value is ready to use, by one goroutine at a time.
-type patience struct{ spent time.Duration }
+type retryBudget struct{ spent time.Duration }
 
 const (
 	maxRereadTime = time.Second
@@ -18,7 +18,7 @@ const (
 
 // Until calls try, at least once, until it returns true. It gives up and returns false when the
 // time is used up, when ctx ends, or when live reports that no broker is running.
-func (p *patience) Until(ctx context.Context, live, try func() bool) bool {
+func (p *retryBudget) Until(ctx context.Context, live, try func() bool) bool {
 	if try() {
 		return true
 	}
@@ -42,4 +42,4 @@ func (p *patience) Until(ctx context.Context, live, try func() bool) bool {
 }
 
 // Spent reports whether the time is used up.
-func (p *patience) Spent() bool { return p.spent >= maxRereadTime }
+func (p *retryBudget) Spent() bool { return p.spent >= maxRereadTime }
