@@ -47,7 +47,7 @@ type Result struct {
 	Cause   error
 }
 
-func (r *Result) stop(position int64, caught *indexfile.KafkaError) {
+func (r *Result) recordStop(position int64, caught *indexfile.KafkaError) {
 	r.StopPosition = position
 	r.Caught = caught
 }

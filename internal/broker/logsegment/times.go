@@ -19,8 +19,8 @@ func (s *Recovery) largest(b *recordbatch.Batch) (Timestamp, error) {
 	if !appendedByOldLeader || !isDataBatch || !uncompressedCreateTime {
 		return whole, nil
 	}
-	// The records must be decoded. needData fails if the batch was too large to be read into memory.
-	if err := needData(b, s.options.File); err != nil {
+	// The records must be decoded. requireInMemory fails if the batch was too large to be read into memory.
+	if err := requireInMemory(b, s.options.File); err != nil {
 		return whole, err
 	}
 	s.decoder.Reset(b)

@@ -14,16 +14,16 @@ import (
 // partition. It changes only l.dir, an in-memory model of the partition directory, and never the disk.
 //
 // A file's origin is its name before startup, or "" if the simulated broker has created it. l.logs has one decision
-// for each .log, by its origin; p always stands for such a decision. p.raise sets the action and its reason, unless p
-// already has an action that comes later in this list:
+// for each .log, by its origin; p always stands for such a decision. p.escalate sets the action and its reason,
+// unless p already has an action that comes later in this list:
 //
 //	Keep, Recover, RebuildIndex, Rename, Split, Truncate, Empty, Remove, Delete
 //
 // Remove is for a file that isn't part of the log, or no longer, whereas Delete is for a segment of the log.
 
-// decide records what happens to a file that isn't a log. If the caller has left Lost or Position unset, they get
-// the values that mean "none".
-func (l *load) decide(d Decision) {
+// recordDecision records what happens to a file that isn't a log. If the caller has left Lost or Position unset, they
+// get the values that mean "none".
+func (l *load) recordDecision(d Decision) {
 	if d.Lost == (Loss{}) {
 		d.Lost = NoLoss()
 	}
@@ -44,10 +44,11 @@ func (l *load) removeFile(name, reason string) {
 		return // the simulated broker created it, so nothing on disk is affected
 	}
 	if p := l.logs[f.origin]; p != nil {
-		p.raise(Remove, reason)
+		p.escalate(Remove, reason)
 		return
 	}
-	l.decide(Decision{File: l.dir.abs(f.origin), BaseOffset: l.baseOf(name), Action: Remove, SizeBefore: f.size, Reason: reason})
+	l.recordDecision(Decision{File: l.dir.abs(f.origin), BaseOffset: l.baseOf(name), Action: Remove,
+		SizeBefore: f.size, Reason: reason})
 }
 
 // baseOf returns the offset in a file's name, or −1 if there is none.
@@ -64,8 +65,8 @@ func (l *load) renameFile(from, to, reason string) error {
 	f := l.dir.files[from]
 	if old := l.dir.files[to]; old != nil {
 		if p := l.logs[old.origin]; p != nil {
-			// Find the end of the new log. Only the old log's records from that offset on (p.above) count as lost: if
-			// the old log has 100 to 199 and the new one ends at 149, the loss is 150 to 199.
+			// Find the end of the new log. Only the old log's records from that offset on (p.lostFrom) count as lost:
+			// if the old log has 100 to 199 and the new one ends at 149, the loss is 150 to 199.
 			s := &segment{l: l, log: f}
 			end := int64(math.MinInt64)
 			err := s.walk(0, f.size, func(_ *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
@@ -76,37 +77,38 @@ func (l *load) renameFile(from, to, reason string) error {
 			if err != nil && !errors.As(err, &thrown) {
 				return err
 			}
-			p.raise(Remove, reasonReplaced)
-			p.above = end
+			p.escalate(Remove, reasonReplaced)
+			p.lostFrom = end
 			p.Text = "replaced by " + from
 		}
 	}
 	l.dir.rename(from, to)
 	if p := l.logs[f.origin]; p != nil {
-		p.raise(Rename, reason)
+		p.escalate(Rename, reason)
 	} else if f.origin != "" {
-		l.decide(Decision{File: l.dir.abs(f.origin), BaseOffset: l.baseOf(from), Action: Rename, SizeBefore: f.size, SizeAfter: f.size, Reason: reason})
+		l.recordDecision(Decision{File: l.dir.abs(f.origin), BaseOffset: l.baseOf(from), Action: Rename,
+			SizeBefore: f.size, SizeAfter: f.size, Reason: reason})
 	}
 	return nil
 }
 
-// removeReplaced deletes a file because a .swap file replaces it. by is the name of that .swap file, and below the
+// removeReplaced deletes a file because a .swap file replaces it. by is the name of that .swap file, and swapEnd the
 // offset after its last record. Only records from there on count as lost.
-func (l *load) removeReplaced(name, by string, below int64) {
+func (l *load) removeReplaced(name, by string, swapEnd int64) {
 	f := l.dir.files[name]
 	l.removeFile(name, reasonReplaced)
 	if p := l.logs[f.origin]; p != nil {
-		p.above = below
+		p.lostFrom = swapEnd
 		p.Text = "replaced by " + by
 	}
 }
 
 // recordReplaced records that a .swap file replaces a segment, for releases before
 // 3.0.
-func (l *load) recordReplaced(s *segment, by string, below int64) {
+func (l *load) recordReplaced(s *segment, by string, swapEnd int64) {
 	if p := l.logs[s.log.origin]; p != nil {
-		p.raise(Remove, reasonReplaced)
-		p.above = below
+		p.escalate(Remove, reasonReplaced)
+		p.lostFrom = swapEnd
 		p.Text = "replaced by " + by
 	}
 }
@@ -122,7 +124,7 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	switch {
 	case r.Failure != nil: // the caller handles the exception
 	case r.Truncated() > 0:
-		p.raise(Truncate, "")
+		p.escalate(Truncate, "")
 		// The log may be a piece of a file that the broker has split. s.log.from is its position in that file.
 		p.Position = s.log.from + r.ValidBytes
 		p.next = r.NextOffset
@@ -135,9 +137,9 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 		}
 	case reason != reasonUnflushed && reason != reasonSwap:
 		// Neither an unclean shutdown nor a .swap file caused the recovery, so a missing or bad index did.
-		p.raise(RebuildIndex, reason)
+		p.escalate(RebuildIndex, reason)
 	default:
-		p.raise(Recover, reason)
+		p.escalate(Recover, reason)
 	}
 }
 
@@ -145,7 +147,7 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 // a segment.
 func (l *load) recordEmptied(s *segment, caught *Failure) {
 	if p := l.logs[s.log.origin]; p != nil {
-		p.raise(Empty, "offset-not-increasing")
+		p.escalate(Empty, "offset-not-increasing")
 		p.Position = caught.Position
 		p.Text = caught.Error()
 	}
@@ -153,7 +155,7 @@ func (l *load) recordEmptied(s *segment, caught *Failure) {
 
 func (l *load) recordDeleted(s *segment, reason string) {
 	if p := l.logs[s.log.origin]; p != nil {
-		p.raise(Delete, reason)
+		p.escalate(Delete, reason)
 	}
 }
 
@@ -161,7 +163,7 @@ func (l *load) recordDeleted(s *segment, reason string) {
 // recorded position is where the first piece ends.
 func (l *load) recordSplit(s *segment, pieces []piece) {
 	if p := l.logs[s.log.origin]; p != nil {
-		p.raise(Split, "offset-overflow")
+		p.escalate(Split, "offset-overflow")
 		p.Position = s.log.from + pieces[0].to
 		p.Text = ""
 	}

@@ -3,8 +3,8 @@
 // names and sizes of a partition's files, and applies the steps of the loader to that copy. It
 // reads the same contents as a broker.
 //
-//	plan, err := startup.Partition(ctx, partition, options)
-//	plan.Loads, plan.Failure, plan.LogEnd, plan.Decisions, plan.Lost …
+//	prediction, err := startup.Partition(ctx, partition, options)
+//	prediction.Loads, prediction.Failure, prediction.LogEnd, prediction.Decisions, prediction.Lost …
 //
 // The result is a Prediction. It says whether the log loads or which exception prevents that, where the log ends
 // afterwards, what happens to its files (Decisions), and which records that destroys (Lost).

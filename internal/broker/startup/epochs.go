@@ -16,7 +16,7 @@ import (
 //
 // A load is the simulation for one partition. l.view reads the real files, and l.dir is an in-memory model of
 // the directory, so nothing on disk changes. A Java exception is an error of type *indexfile.KafkaError, and
-// l.at adds the file and the position (−1 for none) at which it is thrown. Version.Before(2, 7) means a release
+// l.locate adds the file and the position (−1 for none) at which it is thrown. Version.Before(2, 7) means a release
 // older than 2.7.
 
 // readEpochs reads leader-epoch-checkpoint. A broker creates it if it is
@@ -41,8 +41,8 @@ func (l *load) readEpochs() error {
 	}
 	path := l.dir.abs(f.name)
 	thrown := l.asMalformedLine(thrownBy(read.Err, path), f.name)
-	if err := l.asStorage(thrown, path); err != nil {
-		return l.at(err, f.name, -1)
+	if err := l.asStorageException(thrown, path); err != nil {
+		return l.locate(err, f.name, -1)
 	}
 	l.epochs = leaderepoch.NewCache(read.Value.Entries)
 	l.prediction.EpochsBefore = len(read.Value.Entries)
@@ -63,10 +63,10 @@ func (l *load) asMalformedLine(err error, name string) error {
 	return &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Malformed line in checkpoint file (%s)", l.dir.abs(name))}
 }
 
-// asStorage wraps an IOException from reading a checkpoint in a KafkaStorageException, for the releases from 1.0
-// to 3.1, in which it stops the broker. Since 3.2 the broker wraps it too, but treats it as a failure of the log
+// asStorageException wraps an IOException from reading a checkpoint in a KafkaStorageException, for the releases from
+// 1.0 to 3.1, in which it stops the broker. Since 3.2 the broker wraps it too, but treats it as a failure of the log
 // directory, so it stays an IOException here. Other errors, and nil, are returned unchanged.
-func (l *load) asStorage(err error, path string) error {
+func (l *load) asStorageException(err error, path string) error {
 	var thrown *indexfile.KafkaError
 	wrapsIOException := !l.options.Version.Before(1) && l.options.Version.Before(3, 2)
 	if errors.As(err, &thrown) && isIO(thrown) && wrapsIOException {

@@ -44,10 +44,10 @@ func (p *Prediction) FailsAt(f *finding.Finding) bool {
 	return f.File == p.Failure.File || misleads && inItsIndex
 }
 
-// at turns a Kafka exception into a Failure with a file and position. name and position refer to the model, in
-// which startup may already have renamed the file or split the segment, so at translates them back to the file on
+// locate turns a Kafka exception into a Failure with a file and position. name and position refer to the model, in
+// which startup may already have renamed the file or split the segment, so locate translates them back to the file on
 // disk. If err is already a Failure, is nil or is no Kafka exception, it is returned unchanged.
-func (l *load) at(err error, name string, position int64) error {
+func (l *load) locate(err error, name string, position int64) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
 	if _, hasFile := errors.AsType[*Failure](err); hasFile || !isThrown {
 		return err

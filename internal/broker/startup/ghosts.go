@@ -74,7 +74,7 @@ func (s ghostSearch) find(batchesFrom func(offset int64) iter.Seq2[*recordbatch.
 			return nil, err
 		}
 		if t := traces[b.ProducerID]; t != nil && b.BaseOffset() < s.snapshotOffset {
-			t.see(b)
+			t.addBatch(b)
 		}
 		if b.LastOffset()+1 >= s.snapshotOffset {
 			break
@@ -102,8 +102,8 @@ type transactionTrace struct {
 	hasBatch, hasMarker bool
 }
 
-// see takes the next batch of the transaction's producer.
-func (t *transactionTrace) see(b *recordbatch.Batch) {
+// addBatch takes the next batch of the transaction's producer.
+func (t *transactionTrace) addBatch(b *recordbatch.Batch) {
 	switch {
 	case b.BaseOffset() < t.firstOffset, !b.IsTransactional():
 	case b.IsControl():

@@ -13,7 +13,7 @@ import (
 //
 // A load (l, s.l) is the simulated startup of one partition, and l.dir its in-memory model of the directory. Files
 // are only created in that model, never on disk. throw returns the Java exception that the broker would throw, and
-// l.at adds a file name and a position to it.
+// l.locate adds a file name and a position to it.
 
 // builtIndex is an offset index that a recovery or a split wrote. If the index is
 // long and the offsets in the log rise from batch to batch, only the last entry
@@ -25,8 +25,8 @@ type builtIndex struct {
 	last    indexfile.OffsetEntry
 }
 
-// keepIndex is the size in bytes up to which a rebuilt index is kept whole.
-const keepIndex = 64 << 10
+// maxKeptIndexBytes is the size in bytes up to which a rebuilt index is kept whole.
+const maxKeptIndexBytes = 64 << 10
 
 // newBuiltIndex keeps the index that b has built for the segment with this base offset. rising means that the
 // offsets in the log are known to rise from batch to batch.
@@ -36,7 +36,7 @@ func newBuiltIndex(b *indexfile.OffsetBuilder, base int64, rising bool) *builtIn
 	if o.entries > 0 {
 		o.last, _ = indexfile.ParseOffsetEntry(data[len(data)-indexfile.OffsetEntrySize:], base)
 	}
-	if !rising || len(data) <= keepIndex {
+	if !rising || len(data) <= maxKeptIndexBytes {
 		o.bytes = bytes.Clone(data)
 	}
 	return o
@@ -87,7 +87,7 @@ func (s *segment) makeIndexes() error {
 // slots). A broker counts all of them as entries, even those that are only preallocated zeros.
 func (s *segment) read(f *file, use func(r *indexfile.OffsetReader, entries int) error) error {
 	if f.size > math.MaxInt32 {
-		return s.l.at(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, -1)
+		return s.l.locate(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, -1)
 	}
 	r, closeFile, err := s.l.open(f)
 	if err != nil {

@@ -21,8 +21,8 @@ import (
 // describes the broker: its Kafka release (Version), whether the log dir has a clean-shutdown marker (Clean),
 // the checkpointed log start offset (LogStart), and whether older segments may be in remote storage (Tiered).
 //
-// Java exceptions are modelled as errors. throw creates one, and l.at turns it into a Failure by adding the
-// file and the position that cause it (−1 for no position). A segment's translate method is Kafka's
+// Java exceptions are modelled as errors. throw creates one, and l.locate turns it into a Failure by adding the
+// file and the position that cause it (−1 for no position). A segment's translateOffset method is Kafka's
 // LogSegment.translateOffset: it returns the position of the batch that contains an offset, or else of the next
 // one.
 
@@ -73,15 +73,15 @@ func (l *load) run() error {
 	if l.logProducers, err = l.newProducers(); err == nil {
 		// Since 2.8, this manager lists the snapshots once, and doesn't notice what recoveries do to them
 		// later.
-		err = l.logProducers.listOnce()
+		err = l.logProducers.cacheSnapshotList()
 	}
 	if err != nil {
 		return err
 	}
 	if l.options.Version.Before(3) {
-		err = l.beginOld()
+		err = l.openLogBefore3()
 	} else {
-		err = l.begin()
+		err = l.openLog()
 	}
 	if err != nil {
 		return err
@@ -117,9 +117,9 @@ func (l *load) run() error {
 	return l.finish(end, recoveryPoint)
 }
 
-// begin handles leftover files and opens the segments, since 3.0.
-// beginOld does the same for earlier releases.
-func (l *load) begin() error {
+// openLog handles leftover files and opens the segments, since 3.0.
+// openLogBefore3 does the same for earlier releases.
+func (l *load) openLog() error {
 	swaps, err := l.removeTemporary()
 	if err != nil {
 		return err
@@ -202,7 +202,7 @@ func (l *load) readTopicID() error {
 		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", MetadataTopicID, l.partition, m.TopicID)
 	}
 	// Turn a fault into the exception that this release throws, and name the file in it.
-	return l.at(l.asStorage(thrownBy(err, path), path), f.name, -1)
+	return l.locate(l.asStorageException(thrownBy(err, path), path), f.name, -1)
 }
 
 // findBatch makes the read with which a broker finds the first unstable offset
@@ -212,7 +212,7 @@ func (l *load) findBatch(offset, end int64) (int64, error) {
 	s := floor(l.segments, offset)
 	if l.options.Version.Before(2, 4) { // Log.updateFirstUnstableOffset reads only that segment
 		if s != nil {
-			if _, found, err := s.translate(offset); err != nil || found {
+			if _, found, err := s.translateOffset(offset); err != nil || found {
 				return offset, err
 			}
 		}
@@ -228,7 +228,7 @@ func (l *load) findBatch(offset, end int64) (int64, error) {
 		return end, nil
 	}
 	for _, s := range l.segments[slices.Index(l.segments, s):] {
-		position, found, err := s.translate(offset)
+		position, found, err := s.translateOffset(offset)
 		if err != nil {
 			return 0, err
 		}
@@ -269,14 +269,14 @@ func (l *load) retryAfterSplits(step func() error) error {
 			return errEndless
 		}
 		if err := l.split(overflow.segment); err != nil {
-			return overflow.refused(err)
+			return overflow.splitFailure(err)
 		}
 	}
 }
 
-// refused returns the failure for a segment that has to be split, but whose split ended with err. If err is an
+// splitFailure returns the failure for a segment that has to be split, but whose split ended with err. If err is an
 // exception that names no file yet, it gets the file and position of the batch that made the split necessary.
-func (e errOverflow) refused(err error) error {
+func (e errOverflow) splitFailure(err error) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
 	if _, hasFile := errors.AsType[*Failure](err); hasFile || !isThrown {
 		return err

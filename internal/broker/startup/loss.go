@@ -22,17 +22,17 @@ import (
 // logDecision is what happens to a .log. Its Decision says what the broker does with it (Action), and why (Reason).
 type logDecision struct {
 	Decision
-	// above is nonzero if another file, normally a .swap file, replaces this log. It is the first offset that the new
-	// file doesn't cover. For example, if a .swap file with offsets 0-79 replaces a log with 0-99, above is 80, and
-	// only offsets 80-99 are lost.
-	above int64
-	kept  int64 // bytes of it that remain
-	next  int64 // the offset after the remaining records, if it was truncated
+	// lostFrom is nonzero if another file, normally a .swap file, replaces this log. It is the first offset that the
+	// new file doesn't cover. For example, if a .swap file with offsets 0-79 replaces a log with 0-99, lostFrom is
+	// 80, and only offsets 80-99 are lost.
+	lostFrom int64
+	kept     int64 // bytes of it that remain
+	next     int64 // the offset after the remaining records, if it was truncated
 }
 
-// raise sets the action, unless the previous one was more drastic. For example, a log that is truncated and then
+// escalate sets the action, unless the previous one was more drastic. For example, a log that is truncated and then
 // deleted counts as deleted.
-func (p *logDecision) raise(a Action, reason string) {
+func (p *logDecision) escalate(a Action, reason string) {
 	if a.rank() >= p.Action.rank() {
 		p.Action = a
 		p.Reason = reason
@@ -44,13 +44,13 @@ func (p *logDecision) raise(a Action, reason string) {
 // simulation for one partition. In its model, l.dir.files has the files after startup, and l.dir.before the sizes
 // of the files before it.
 func (l *load) listChanges() error {
-	plan := l.prediction
+	prediction := l.prediction
 	if l.epochs != nil && l.epochs.Written {
 		l.removeFile(epochsName+".tmp", reasonLeftover) // the broker writes the checkpoint under this name first
 	}
 	l.countKeptBytes()
-	others := plan.Decisions // so far it only has the decisions about files other than logs
-	plan.Decisions = nil
+	others := prediction.Decisions // so far it only has the decisions about files other than logs
+	prediction.Decisions = nil
 	for _, p := range slices.SortedFunc(maps.Values(l.logs), func(a, b *logDecision) int {
 		return cmp.Or(cmp.Compare(a.BaseOffset, b.BaseOffset), cmp.Compare(a.File, b.File))
 	}) {
@@ -58,23 +58,26 @@ func (l *load) listChanges() error {
 		if err := l.countLoss(p); err != nil {
 			return err
 		}
-		plan.Lost.Add(p.Lost)
-		plan.FormatTooNew = plan.FormatTooNew || p.FormatTooNew
-		plan.Decisions = append(plan.Decisions, p.Decision)
+		prediction.Lost.Add(p.Lost)
+		prediction.FormatTooNew = prediction.FormatTooNew || p.FormatTooNew
+		prediction.Decisions = append(prediction.Decisions, p.Decision)
 	}
 	for _, d := range others {
-		plan.Decisions = append(plan.Decisions, l.withFinalOutcome(d))
+		prediction.Decisions = append(prediction.Decisions, l.withFinalOutcome(d))
 	}
 	for _, s := range l.segments {
-		plan.Segments = append(plan.Segments, Segment{s.base, s.log.size})
+		prediction.Segments = append(prediction.Segments, Segment{s.base, s.log.size})
 	}
-	if !plan.Loads {
+	if !prediction.Loads {
 		l.filesAsSegments()
 	}
 	// The broker has dropped entries of leader-epoch-checkpoint that lie outside the log.
-	if gone := plan.EpochsBefore - len(plan.Epochs); plan.Loads && gone > 0 {
-		plan.Decisions = append(plan.Decisions, Decision{File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: NoLoss(),
-			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log", Text: fmt.Sprintf("%d of %d entries are removed", gone, plan.EpochsBefore)})
+	if gone := prediction.EpochsBefore - len(prediction.Epochs); prediction.Loads && gone > 0 {
+		prediction.Decisions = append(prediction.Decisions, Decision{
+			File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: NoLoss(),
+			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log",
+			Text: fmt.Sprintf("%d of %d entries are removed", gone, prediction.EpochsBefore),
+		})
 	}
 	l.listRemovedAndAdded()
 	return nil
@@ -110,19 +113,19 @@ func (l *load) withFinalOutcome(d Decision) Decision {
 
 // listRemovedAndAdded lists the file names that disappear during startup, and the new ones.
 func (l *load) listRemovedAndAdded() {
-	plan := l.prediction
+	prediction := l.prediction
 	for name := range l.dir.before {
 		if !l.dir.has(name) {
-			plan.Removed = append(plan.Removed, name)
+			prediction.Removed = append(prediction.Removed, name)
 		}
 	}
 	for name := range l.dir.files {
 		if _, known := l.dir.before[name]; !known {
-			plan.Added = append(plan.Added, name)
+			prediction.Added = append(prediction.Added, name)
 		}
 	}
-	slices.Sort(plan.Removed)
-	slices.Sort(plan.Added)
+	slices.Sort(prediction.Removed)
+	slices.Sort(prediction.Added)
 }
 
 // filesAsSegments lists every .log in the model as a segment. It is for a log that fails to load, whose list of
@@ -141,7 +144,7 @@ func (l *load) filesAsSegments() {
 func (l *load) countLoss(p *logDecision) error {
 	size := p.SizeBefore
 	switch {
-	case p.Action == Remove && p.above == 0, p.kept >= size:
+	case p.Action == Remove && p.lostFrom == 0, p.kept >= size:
 		// Either the file is a leftover that wasn't part of the log, or all of it remains. Remove is only for leftovers
 		// and for logs that a .swap file replaces; a segment that is dropped from the log has the action Delete.
 		return nil
@@ -156,14 +159,15 @@ func (l *load) countLoss(p *logDecision) error {
 	if now < size {
 		return fmt.Errorf("%s: %w", p.File, errShrunk)
 	}
-	c := lossCounter{lost: NoLoss(), from: p.kept, above: math.MinInt64, next: p.BaseOffset}
+	c := lossCounter{lost: NoLoss(), from: p.kept, lostFrom: math.MinInt64, next: p.BaseOffset}
 	switch p.Action {
 	case Remove:
-		c.above = p.above
+		c.lostFrom = p.lostFrom
 	case Truncate:
 		c.next = p.next
 	}
-	if err := c.scan(l.ctx, recordbatch.NewScanner(l.reading(r), size, recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}), size); err != nil {
+	lostPart := recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}
+	if err := c.scan(l.ctx, recordbatch.NewScanner(l.cancellable(r), size, lostPart), size); err != nil {
 		return err
 	}
 	// The simulation has truncated the log at a position where this later scan finds nothing wrong.
@@ -205,7 +209,7 @@ func NewestMagic(v kafkaversion.Version) int8 {
 // lossCounter counts the lost records of a log.
 type lossCounter struct {
 	from        int64 // the position at which the lost part begins
-	above       int64 // batches that end below this offset aren't counted; math.MinInt64 counts all
+	lostFrom    int64 // batches that end below this offset aren't counted; math.MinInt64 counts all
 	next        int64 // the offset that the next batch should have
 	lost        Loss
 	firstDamage finding.Code // the kind of damage at the position from, if there is any
@@ -237,14 +241,14 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 			zeroTail = size - damage.Position
 		case b == nil: // damaged bytes without a usable header
 			// Believe the offsets that the damaged bytes declare only if they continue the previous batch.
-			if damage.Offset == c.next && damage.Offset >= c.above {
+			if damage.Offset == c.next && damage.Offset >= c.lostFrom {
 				c.lost.offsets(damage.Offset, damage.LastOffset)
 			}
-		case b.LastOffset() >= c.above:
+		case b.LastOffset() >= c.lostFrom:
 			c.batch(b, !damaged)
 		}
 	}
-	if c.above == math.MinInt64 { // everything from the position on is lost
+	if c.lostFrom == math.MinInt64 { // everything from the position on is lost
 		c.lost.Bytes = size - c.from - zeroTail
 	}
 	return nil
@@ -293,7 +297,7 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 	c.next = b.LastOffset() + 1
 }
 
-func baseOf(path string) string {
+func dirName(path string) string {
 	if abs, err := filepath.Abs(path); err == nil {
 		return filepath.Base(abs)
 	}

@@ -13,10 +13,10 @@ import (
 // the partition directory, and l.segments, the segments that the broker has opened. An error from throw, or in a
 // variable named thrown, is the Java exception with which the broker fails.
 
-// beginOld handles leftover files and opens the segments, in releases before
+// openLogBefore3 handles leftover files and opens the segments, in releases before
 // 3.0 (Log.loadSegments). A .swap file is a compacted segment that was about to replace the old segments when the
 // broker stopped.
-func (l *load) beginOld() error {
+func (l *load) openLogBefore3() error {
 	if l.options.Version.Before(0, 8, 1) {
 		return l.loadSegments() // this release has no .swap, .cleaned or .deleted files
 	}
@@ -24,7 +24,7 @@ func (l *load) beginOld() error {
 	if err != nil {
 		return err
 	}
-	logs, err := l.takeSwapsOld(swaps)
+	logs, err := l.prepareSwapsBefore3(swaps)
 	if err != nil {
 		return err
 	}
@@ -33,18 +33,18 @@ func (l *load) beginOld() error {
 		return err
 	}
 	for _, name := range logs {
-		if err := l.completeSwapOld(name); err != nil {
+		if err := l.completeSwapBefore3(name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// takeSwapsOld deletes the indexes that .swap files are going to replace; they
-// are rebuilt. It returns the .log.swap files for completeSwapOld. Releases up to 0.8.2
+// prepareSwapsBefore3 deletes the indexes that .swap files are going to replace; they
+// are rebuilt. It returns the .log.swap files for completeSwapBefore3. Releases up to 0.8.2
 // rename these to .log at once instead. For an index with the suffix .swap, releases
 // up to 1.0 delete that file itself.
-func (l *load) takeSwapsOld(swaps []string) (logs []string, err error) {
+func (l *load) prepareSwapsBefore3(swaps []string) (logs []string, err error) {
 	v := l.options.Version
 	replaced := l.indexExts()
 	if v.Before(0, 11) {
@@ -79,9 +79,9 @@ func (l *load) takeSwapsOld(swaps []string) (logs []string, err error) {
 	return logs, nil
 }
 
-// completeSwapOld recovers a .log.swap and replaces the segments that it covers
+// completeSwapBefore3 recovers a .log.swap and replaces the segments that it covers
 // (Log.completeSwapOperations).
-func (l *load) completeSwapOld(name string) error {
+func (l *load) completeSwapBefore3(name string) error {
 	base, thrown := offsetOf(name)
 	if thrown != nil {
 		return thrown
@@ -102,14 +102,14 @@ func (l *load) completeSwapOld(name string) error {
 	if err != nil {
 		return err
 	}
-	old, err := l.segmentsReplacedOld(base, next)
+	old, err := l.replacedSegmentsBefore3(base, next)
 	if err != nil {
 		return err
 	}
 	for _, o := range old {
-		// drop removes a segment from l.segments. The one at base is overwritten by l.add below.
+		// The segment at base is overwritten by l.add below.
 		if o.base != base {
-			l.drop(o.base)
+			l.unloadSegment(o.base)
 		}
 		l.recordReplaced(o, name, next)
 		for _, ext := range l.exts() {
@@ -128,10 +128,10 @@ func (l *load) completeSwapOld(name string) error {
 	return nil
 }
 
-// segmentsReplacedOld returns the segments that a .log.swap replaces. base is its base offset, and next the offset
+// replacedSegmentsBefore3 returns the segments that a .log.swap replaces. base is its base offset, and next the offset
 // after its last batch. The broker looks for them from the last segment that begins at or before base (floor) up to
 // next.
-func (l *load) segmentsReplacedOld(base, next int64) (old []*segment, err error) {
+func (l *load) replacedSegmentsBefore3(base, next int64) (old []*segment, err error) {
 	if l.options.Version.Before(2) {
 		// These releases throw if that range ends before it begins.
 		if first := floor(l.segments, base); first != nil && first.base > next {
@@ -155,11 +155,11 @@ func (l *load) segmentsReplacedOld(base, next int64) (old []*segment, err error)
 	return old, nil
 }
 
-// checkIndexesOld checks the indexes like releases up to 2.2. Some releases
+// checkIndexesBefore23 checks the indexes like releases up to 2.2. Some releases
 // create a missing index before they look for it, so they never notice that it
 // was missing: 0.9 to 0.10.0, and 1.1 to 2.2. It returns a short code for why the broker recovers the segment, or "".
 // hadIndex and hadTimes say whether the .index and the .timeindex existed before the segment was opened.
-func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason string, err error) {
+func (l *load) checkIndexesBefore23(s *segment, hadIndex, hadTimes bool) (reason string, err error) {
 	v := l.options.Version
 	betweenThoseRanges := !v.Before(0, 10, 1) && v.Before(1, 1)
 	noticesMissingIndex := v.Before(0, 9) || betweenThoseRanges
@@ -172,7 +172,7 @@ func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason stri
 	if v.Before(0, 9) {
 		return "", nil // these releases only check the indexes at the end of the load, in checkIndexes08
 	}
-	reason, err = l.checkOffsetsOld(s)
+	reason, err = l.checkOffsetIndexBefore23(s)
 	if err != nil || reason != "" || v.Before(0, 10, 1) {
 		return reason, err
 	}
@@ -183,7 +183,7 @@ func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason stri
 			return "", err
 		}
 		f.size = 0
-	} else if reason, err := l.checkTimesOld(s); err != nil || reason != "" {
+	} else if reason, err := l.checkTimeIndexBefore23(s); err != nil || reason != "" {
 		return reason, err
 	}
 	if v.Before(0, 11) {
@@ -204,7 +204,7 @@ func (l *load) checkIndexes08() error {
 		if s == l.last() && !l.options.Version.Before(0, 8, 1) {
 			f.size -= f.size % indexfile.OffsetEntrySize
 		}
-		reason, err := l.checkOffsetsOld(s)
+		reason, err := l.checkOffsetIndexBefore23(s)
 		if err == nil && reason != "" {
 			err = throw(classIllegalArg, "requirement failed: Corrupt index found, index file (%s)", l.dir.abs(f.name))
 		}
@@ -215,9 +215,9 @@ func (l *load) checkIndexes08() error {
 	return nil
 }
 
-// checkOffsetsOld returns why a segment's .index fails the check of releases up to 2.2, or "". KafkaSanity is
+// checkOffsetIndexBefore23 returns why a segment's .index fails the check of releases up to 2.2, or "". KafkaSanity is
 // Kafka's own sanity check. Before 2.0, the last entry's offset must also be above the base offset.
-func (l *load) checkOffsetsOld(s *segment) (reason string, err error) {
+func (l *load) checkOffsetIndexBefore23(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extIndex)]
 	// Without a source on disk, the simulated broker has just created the file. f.index has the entries that a
 	// recovery wrote, if any.
@@ -240,8 +240,8 @@ func (l *load) checkOffsetsOld(s *segment) (reason string, err error) {
 	return corruptIndex(err, reason, "index-size")
 }
 
-// checkTimesOld does the same for the .timeindex.
-func (l *load) checkTimesOld(s *segment) (reason string, err error) {
+// checkTimeIndexBefore23 does the same for the .timeindex.
+func (l *load) checkTimeIndexBefore23(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extTime)]
 	if f.source == "" {
 		return "", nil

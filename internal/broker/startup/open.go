@@ -10,7 +10,7 @@ import (
 // This file simulates the step of startup that opens each segment and checks its indexes, for the Kafka release
 // l.options.Version. A segment that fails the check is recovered immediately, even after a clean shutdown. Only
 // l.dir, an in-memory model of the directory, is changed. throw creates the exception that the broker would throw,
-// and l.at adds the file and the position (or −1) that cause it.
+// and l.locate adds the file and the position (or −1) that cause it.
 
 // loadSegments opens all segments (LogLoader.loadSegmentFiles).
 func (l *load) loadSegments() error {
@@ -50,7 +50,9 @@ func (l *load) loadSegment(base int64) error {
 	}
 	// Kafka 0.8.0 refuses an .index that ends in the middle of an entry.
 	if f := l.dir.files[fileName(base, extIndex)]; f != nil && l.options.Version.Before(0, 8, 1) && f.size%indexfile.OffsetEntrySize != 0 {
-		return l.at(throw(classIllegalState, "Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.", f.name, f.size), f.name, -1)
+		return l.locate(throw(classIllegalState,
+			"Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.",
+			f.name, f.size), f.name, -1)
 	}
 	if l.options.Version.Before(2, 3) {
 		// These releases create missing index files as soon as they open a segment.
@@ -80,7 +82,7 @@ func (l *load) loadSegment(base int64) error {
 // checkIndexes returns why a segment has to be recovered at once, or "".
 func (l *load) checkIndexes(s *segment, hadIndex, hadTimes bool) (reason string, err error) {
 	if l.options.Version.Before(2, 3) {
-		return l.checkIndexesOld(s, hadIndex, hadTimes)
+		return l.checkIndexesBefore23(s, hadIndex, hadTimes)
 	}
 	if !hadIndex {
 		return "index-missing", nil
@@ -117,7 +119,7 @@ func (l *load) checkTxn(s *segment) (reason string, err error) {
 	if errors.As(err, &thrown) && l.options.Version.Before(4, 4) {
 		err = l.txnVersionErrorBefore44(reader, err)
 	}
-	return "", l.at(err, f.name, -1)
+	return "", l.locate(err, f.name, -1)
 }
 
 // txnVersionErrorBefore44 returns thrown, the exception for a wrong version in a .txnindex entry, if releases up
@@ -149,7 +151,7 @@ func (l *load) growIndexes(s *segment) error {
 		}
 		entry := int64(kind.EntrySize())
 		if used := f.size - f.size%entry; used > limit {
-			return l.at(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, limit), f.name, -1)
+			return l.locate(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, limit), f.name, -1)
 		}
 	}
 	return nil

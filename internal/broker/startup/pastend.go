@@ -29,7 +29,7 @@ func (l *load) findPastEnd() error {
 	}
 	defer closeFile()
 	// Scan the whole segment, and count the records whose offset is at least the log end offset.
-	c := lossCounter{lost: NoLoss(), above: l.prediction.LogEnd, next: s.base}
+	c := lossCounter{lost: NoLoss(), lostFrom: l.prediction.LogEnd, next: s.base}
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
 	l.prediction.PastEnd = c.lost
@@ -51,7 +51,7 @@ func (s *segment) mayHaveRecordsPastEnd() (bool, error) {
 		return false, err
 	}
 	// As in LogSegment.translateOffset, find the batch with the offset of the last index entry.
-	if _, found, err := s.translate(last); err != nil || !found {
+	if _, found, err := s.translateOffset(last); err != nil || !found {
 		return true, err
 	}
 	from, err := s.lookup(last) // the position that the index gives for that offset

@@ -206,18 +206,18 @@ const (
 //
 // It reads through a view, which keeps the files of one moment open even if a running broker renames or deletes
 // them. If the caller is already inside p.View, the prediction describes the same files as the caller's view.
-func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Prediction, err error) {
+func Partition(ctx context.Context, p *logdir.Partition, o Options) (prediction *Prediction, err error) {
 	// View calls the function again if it returns ErrChanged while a broker is running. View's own error means
 	// that the partition couldn't be listed again, as when the broker has deleted it.
 	gone := p.View(ctx, func(v *logdir.View) error {
-		plan, err = predict(ctx, v, o)
+		prediction, err = predict(ctx, v, o)
 		// These errors suggest that a running broker has changed the files during the simulation.
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errShrunk) || errors.As(err, new(*indexfile.KafkaError)) {
 			return logdir.ErrChanged
 		}
 		return nil
 	})
-	return plan, cmp.Or(gone, err)
+	return prediction, cmp.Or(gone, err)
 }
 
 func newPrediction(p *logdir.Partition, o Options) *Prediction {
@@ -239,7 +239,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	}
 	l := &load{
 		ctx: ctx, options: o, view: v, partition: partitionOf(p), dir: newDirectory(v), logs: make(map[string]*logDecision),
-		deleting:   strings.HasSuffix(baseOf(p.Path), "-delete"),
+		deleting:   strings.HasSuffix(dirName(p.Path), "-delete"),
 		prediction: newPrediction(p, o),
 	}
 	for _, name := range l.dir.names() {
@@ -255,19 +255,19 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	if o.replay {
 		l.dir.forgetSnapshots() // all producer snapshots above the first segment
 	}
-	// l.run is the simulated startup. l.at turns its exception into a *Failure, here without a file or a position.
-	err := l.at(l.run(), "", -1)
+	// l.run is the simulated startup. l.locate turns its exception into a *Failure, here without a file or a position.
+	err := l.locate(l.run(), "", -1)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err
 	}
 	l.prediction.Loads = err == nil
 	if err != nil {
-		l.failed(l.prediction.Failure)
+		l.recordFailure(l.prediction.Failure)
 	}
 	if l.epochs != nil {
 		l.prediction.Epochs = l.epochs.Entries
 	}
-	l.prediction.Snapshots = l.dir.written() // the producer snapshots that the simulated broker wrote
+	l.prediction.Snapshots = l.dir.writtenSnapshots()
 	if o.OnlyOutcome {
 		return l.prediction, nil
 	}
@@ -279,15 +279,15 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	return l.prediction, nil
 }
 
-// failed records an exception for the log that caused it. It also gives the exception the class name that it has
+// recordFailure records an exception for the log that caused it. It also gives the exception the class name that it has
 // in the simulated Kafka release.
-func (l *load) failed(f *Failure) {
+func (l *load) recordFailure(f *Failure) {
 	if p := l.logs[f.origin]; p != nil {
 		p.Position = f.Position
 		p.Text = f.Error()
 		p.Reason = f.Reason
 	}
-	f.KafkaError = renamed(f.KafkaError, l.options.Version)
+	f.KafkaError = withFormerName(f.KafkaError, l.options.Version)
 }
 
 // TakesLogDirOffline reports whether loading fails with an IOException, which takes the log directory

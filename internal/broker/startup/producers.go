@@ -45,10 +45,10 @@ func (l *load) newProducers() (p *producers, err error) {
 	return p, err
 }
 
-// listOnce gives the manager its own copy of the current list of snapshots. Since 2.8, Kafka's manager keeps
+// cacheSnapshotList gives the manager its own copy of the current list of snapshots. Since 2.8, Kafka's manager keeps
 // such a list, and doesn't notice the snapshots that recoveries write or delete later. Earlier releases list
 // the directory each time, so for them the manager goes on sharing the directory's list.
-func (p *producers) listOnce() error {
+func (p *producers) cacheSnapshotList() error {
 	if p.l.options.Version.Before(2, 8) {
 		return nil
 	}
@@ -166,7 +166,7 @@ func (p *producers) removeStray(segments []*segment) error {
 	if p.l.options.Version.Before(2, 8) {
 		return nil // this release keeps them all
 	}
-	if err := p.listOnce(); err != nil {
+	if err := p.cacheSnapshotList(); err != nil {
 		return err
 	}
 	bases := make(map[int64]bool, len(segments))
@@ -221,12 +221,12 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 			if before20 || slices.Contains(snapshotOffsets, s.base) {
 				p.takeSnapshot()
 			}
-			// Replay to the end of the file, or only up to the batch with the offset end. translate returns the
+			// Replay to the end of the file, or only up to the batch with the offset end. translateOffset returns the
 			// position of the batch that contains an offset, or else of the next one.
 			to := s.log.size
 			containsEnd := floor(segments, end) == s
 			if p.l.options.Version.Before(2, 8) || containsEnd { // older releases search every segment for end
-				position, found, err := s.translate(end)
+				position, found, err := s.translateOffset(end)
 				if err != nil {
 					return err
 				}
@@ -246,10 +246,10 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 	return nil
 }
 
-// rebuildOld updates the state to the start of a segment that is going to be
+// rebuildBefore2 updates the state to the start of a segment that is going to be
 // recovered, in releases before 2.0 (Log.recoverSegment). base is the base offset of that segment. If the state
 // begins in a later segment, as it does when the log start offset is there, Kafka throws "inconsistent range".
-func (p *producers) rebuildOld(segments []*segment, logStart, base int64) error {
+func (p *producers) rebuildBefore2(segments []*segment, logStart, base int64) error {
 	if err := p.truncateAndReload(logStart, base); err != nil {
 		return err
 	}
@@ -273,12 +273,12 @@ func (p *producers) rebuildOld(segments []*segment, logStart, base int64) error 
 // end is the offset up to which the caller is rebuilding the state; a transaction whose marker is at or past it
 // is noted in p.unreplicated. replay verifies no checksums, and leaves the state's end offset as it was.
 func (p *producers) replay(s *segment, offset, to, end int64) error {
-	from, found, err := s.translate(offset)
+	from, found, err := s.translateOffset(offset)
 	if err != nil || !found {
 		return err
 	}
 	if from > to {
-		return s.l.at(throw(classIllegalArg, "Invalid size: %d in read from %s", to-from, s), s.log.name, from)
+		return s.l.locate(throw(classIllegalArg, "Invalid size: %d in read from %s", to-from, s), s.log.name, from)
 	}
 	before := p.state.EndOffset()
 	err = s.walk(from, to, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {

@@ -16,13 +16,13 @@ import (
 //
 // A load is the simulated loading of one partition. Its methods change only l.dir, the in-memory model of the
 // partition directory. A file in that model has an origin, which is its name before startup, and a source, which
-// is the path on disk that has its content. Both are "" if the broker creates the file. l.decide and the
+// is the path on disk that has its content. Both are "" if the broker creates the file. The
 // l.record… methods add what happens to a file to the prediction, and a reason argument is the explanation given
 // there.
 //
 // A producers value models a ProducerStateManager. l.logProducers is the log's own, and each recovery of a
 // segment gets a temporary one. A *Failure is a Java exception together with the file and position that cause
-// it, which l.at adds.
+// it, which l.locate adds.
 
 // recoverSegment recovers a segment, with the producer state before it
 // (LogLoader.recoverSegment), and returns how many bytes were truncated. If the
@@ -35,7 +35,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 			return 0, err
 		}
 		if l.options.Version.Before(2) {
-			err = p.rebuildOld(l.segments, l.options.LogStart, s.base)
+			err = p.rebuildBefore2(l.segments, l.options.LogStart, s.base)
 		} else {
 			// false means "not after a clean shutdown", so the log is replayed even if there is no snapshot.
 			err = p.rebuild(l.segments, l.options.LogStart, s.base, false)
@@ -56,7 +56,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	}
 	l.recordRecovery(s, result, reason)
 	if f := result.Failure; f != nil {
-		err := l.at(f, s.log.name, result.StopPosition)
+		err := l.locate(f, s.log.name, result.StopPosition)
 		if failure, ok := errors.AsType[*Failure](err); ok && f.Class == classOffsetOverflow {
 			return 0, errOverflow{failure, s} // the loader splits the segment and starts again
 		}
@@ -245,7 +245,8 @@ func (l *load) markSnapshotDeleted(base int64) {
 	}
 	l.logProducers.snapshots.remove(base)
 	if f := l.dir.files[name]; f != nil && f.origin != "" {
-		l.decide(Decision{File: l.dir.abs(f.origin), BaseOffset: base, Action: Remove, SizeBefore: f.size, Reason: reasonOfSegment})
+		l.recordDecision(Decision{File: l.dir.abs(f.origin), BaseOffset: base, Action: Remove,
+			SizeBefore: f.size, Reason: reasonOfSegment})
 	}
 	l.dir.rename(name, name+sufDeleted)
 }

@@ -46,9 +46,9 @@ func (d *directory) forgetSnapshots() {
 	}
 }
 
-// written returns the snapshots that the simulated broker wrote and didn't delete again, by offset. Only those
+// writtenSnapshots returns the snapshots that the simulated broker wrote and didn't delete again, by offset. Only those
 // files have their content in the field producers.
-func (d *directory) written() (all []Snapshot) {
+func (d *directory) writtenSnapshots() (all []Snapshot) {
 	for _, f := range d.files {
 		if offset, thrown := offsetOf(f.name); thrown == nil && f.producers != nil && strings.HasSuffix(f.name, extSnapshot) {
 			all = append(all, Snapshot{offset, f.producers})

@@ -29,7 +29,8 @@ func (l *load) openSegment(base int64, suffix string) (*segment, error) {
 	s := &segment{l: l, base: base, suffix: suffix}
 	s.log = l.dir.create(s.name(extLog), 0)
 	if s.log.size > maxSegment {
-		return nil, l.at(throw(classKafka, "The size of segment %s (%d) is larger than the maximum allowed segment size of %d",
+		return nil, l.locate(throw(classKafka,
+			"The size of segment %s (%d) is larger than the maximum allowed segment size of %d",
 			l.dir.abs(s.log.name), s.log.size, maxSegment), s.log.name, -1)
 	}
 	return s, nil
@@ -45,7 +46,7 @@ type visitor = func(h *logsegment.Headers, b *recordbatch.Batch) (more bool, err
 
 // walkOrSearch implements walk. With search, it imitates a broker that looks for an offset. In Kafka 0.8.1 to
 // 0.10.1, such a search throws at a batch length that is too small, whereas other walks just end there. Kafka's
-// exceptions are returned with the file and position, which load.at adds.
+// exceptions are returned with the file and position, which load.locate adds.
 func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error {
 	r, closeFile, err := s.l.open(s.log)
 	if err != nil {
@@ -65,22 +66,22 @@ func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error
 		case err != nil:
 			return err
 		case thrown != nil && n == 0 && from > 0: // a wrong index entry may have led into the middle of a batch
-			return s.l.at(thrown, s.log.name, h.Position())
+			return s.l.locate(thrown, s.log.name, h.Position())
 		case thrown != nil:
-			return s.l.blameZeroTail(s.l.at(thrown, s.log.name, h.Position()), r, h.Position(), s.log.size)
+			return s.l.blameZeroTail(s.l.locate(thrown, s.log.name, h.Position()), r, h.Position(), s.log.size)
 		case b == nil:
 			return nil
 		}
 		if more, err := visit(h, b); err != nil || !more {
-			return s.l.at(err, s.log.name, b.Position)
+			return s.l.locate(err, s.log.name, b.Position)
 		}
 	}
 }
 
-// translate finds the position of the batch that contains an offset or follows
+// translateOffset finds the position of the batch that contains an offset or follows
 // it (LogSegment.translateOffset). Since 4.1 the search trusts base offsets and
 // reads a last offset only if necessary, which matters if offsets don't rise.
-func (s *segment) translate(target int64) (position int64, found bool, err error) {
+func (s *segment) translateOffset(target int64) (position int64, found bool, err error) {
 	// The offset index gives the position at which the search begins.
 	from, err := s.lookup(target)
 	if err != nil {
@@ -137,7 +138,7 @@ func (s *segment) nextOffset() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	from, found, err := s.translate(last)
+	from, found, err := s.translateOffset(last)
 	if err != nil || !found {
 		return s.base, err
 	}
@@ -166,7 +167,7 @@ func fits(base, offset int64) bool {
 // truncateTo truncates the segment to an offset (LogSegment.truncateTo) and
 // returns how many bytes it removed.
 func (s *segment) truncateTo(offset int64) (int64, error) {
-	position, found, err := s.translate(offset)
+	position, found, err := s.translateOffset(offset)
 	if err != nil {
 		return 0, err
 	}

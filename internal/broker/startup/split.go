@@ -95,7 +95,7 @@ func (l *load) pieces(s *segment) (all []piece, err error) {
 		err = throw(classNoSuchElement, "") // Kafka begins a piece at the remaining bytes, but finds no batch
 	}
 	if err != nil {
-		return nil, l.refused(err, p.base)
+		return nil, l.indexException(err, p.base)
 	}
 	return append(all, p.piece), nil
 }
@@ -159,8 +159,8 @@ func (p *pieceBuilder) entry(offset, position, size int64) error {
 	return nil
 }
 
-// refused returns the exception for an entry that an index refuses.
-func (l *load) refused(err error, base int64) error {
+// indexException returns the exception for an entry that an index refuses.
+func (l *load) indexException(err error, base int64) error {
 	var refused *indexfile.AppendError
 	if errors.As(err, &refused) {
 		return refused.Kafka(l.dir.abs(fileName(base, extIndex) + sufCleaned))
@@ -185,7 +185,7 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 			l.dir.rename(s.name(ext), s.name(ext)+sufDeleted)
 		}
 		if pieces[0].base != s.base {
-			l.drop(s.base)
+			l.unloadSegment(s.base)
 			l.markSnapshotDeleted(s.base)
 		}
 	}
@@ -201,8 +201,8 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 	}
 }
 
-// drop removes a segment from the list of loaded segments.
-func (l *load) drop(base int64) {
+// unloadSegment removes a segment from the list of loaded segments.
+func (l *load) unloadSegment(base int64) {
 	if i, found := search(l.segments, base); found {
 		l.segments = append(l.segments[:i:i], l.segments[i+1:]...)
 	}
