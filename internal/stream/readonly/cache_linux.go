@@ -33,8 +33,8 @@ const (
 // leftInCache is how much the process has left in the cache so far.
 var leftInCache atomic.Int64
 
-// guard tracks which blocks of a file this process brings into the cache.
-type guard struct {
+// pageCacheGuard tracks which blocks of a file this process brings into the cache.
+type pageCacheGuard struct {
 	file *os.File
 	size int64
 
@@ -45,16 +45,17 @@ type guard struct {
 	droppedEnd      int64           // all stretches below this were dropped
 }
 
-// newGuard returns nil for a file that is too small to be worth the queries. A nil guard does nothing.
-func newGuard(f *os.File, size int64) *guard {
+// newPageCacheGuard returns nil for a file that is too small to be worth the queries. A nil guard does nothing.
+func newPageCacheGuard(f *os.File, size int64) *pageCacheGuard {
 	if size < largeRead {
 		return nil
 	}
-	return &guard{file: f, size: size}
+	return &pageCacheGuard{file: f, size: size}
 }
 
-// before is called before a read of n bytes. It notes which blocks aren't cached yet, up to lookAhead past the read.
-func (g *guard) before(position int64, n int) {
+// beforeRead is called before a read of n bytes. It notes which blocks aren't cached yet, up to lookAhead past the
+// read.
+func (g *pageCacheGuard) beforeRead(position int64, n int) {
 	if g == nil {
 		return
 	}
@@ -85,8 +86,8 @@ func (g *guard) before(position int64, n int) {
 	}
 }
 
-// after is called after a read that ended at position. It drops the blocks more than keepBehind before that.
-func (g *guard) after(position int64) {
+// afterRead is called after a read that ended at position. It drops the blocks more than keepBehind before that.
+func (g *pageCacheGuard) afterRead(position int64) {
 	if g == nil || position < keepBehind {
 		return
 	}
@@ -96,7 +97,7 @@ func (g *guard) after(position int64) {
 }
 
 // end drops the remaining blocks.
-func (g *guard) end() {
+func (g *pageCacheGuard) end() {
 	if g == nil {
 		return
 	}
@@ -108,7 +109,7 @@ func (g *guard) end() {
 
 // drop drops the blocks that this process brought into the cache, in the stretches
 // below the given one.
-func (g *guard) drop(before int64) {
+func (g *pageCacheGuard) drop(before int64) {
 	for ; g.droppedEnd < min(before, g.queriedEnd); g.droppedEnd++ {
 		blocks, mine := g.notCachedBefore[g.droppedEnd]
 		if !mine {
@@ -121,13 +122,13 @@ func (g *guard) drop(before int64) {
 			first := bits.TrailingZeros8(blocks)
 			n := bits.TrailingZeros8(^(blocks >> first))
 			blocks &^= (1<<n - 1) << first
-			g.forget(g.droppedEnd*stretch+int64(first)*block, int64(n)*block)
+			g.evict(g.droppedEnd*stretch+int64(first)*block, int64(n)*block)
 		}
 	}
 }
 
-// forget drops n bytes from the cache, unless they still fit into the allowance.
-func (g *guard) forget(position, n int64) {
+// evict drops n bytes from the cache, unless they still fit into the allowance.
+func (g *pageCacheGuard) evict(position, n int64) {
 	n = min(n, g.size-position)
 	if leftInCache.Add(n) <= allowance {
 		return
@@ -138,7 +139,7 @@ func (g *guard) forget(position, n int64) {
 }
 
 // uncached returns a bit for each block of a stretch that is not cached at all.
-func (g *guard) uncached(n int64) (blocks uint8, ok bool) {
+func (g *pageCacheGuard) uncached(n int64) (blocks uint8, ok bool) {
 	cached, ok := g.cached(n*stretch, stretch)
 	switch {
 	case !ok:
@@ -157,18 +158,18 @@ func (g *guard) uncached(n int64) (blocks uint8, ok bool) {
 }
 
 // cached returns the number of pages of a range that are in the cache.
-func (g *guard) cached(position, n int64) (pages int64, ok bool) {
+func (g *pageCacheGuard) cached(position, n int64) (pages int64, ok bool) {
 	var stat unix.Cachestat_t
 	part := unix.CachestatRange{Off: uint64(position), Len: uint64(n)}
 	err := g.control(func(fd uintptr) error { return unix.Cachestat(uint(fd), &part, &stat, 0) })
 	return int64(stat.Cache), err == nil
 }
 
-func (g *guard) advise(position, n int64, advice int) error {
+func (g *pageCacheGuard) advise(position, n int64, advice int) error {
 	return g.control(func(fd uintptr) error { return unix.Fadvise(int(fd), position, n, advice) })
 }
 
-func (g *guard) control(call func(fd uintptr) error) error {
+func (g *pageCacheGuard) control(call func(fd uintptr) error) error {
 	conn, err := g.file.SyscallConn()
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 
 // cold creates a file of a size that isn't in the page cache, and a guard to query
 // it. It skips the test if the system can't report or drop cached pages.
-func cold(t *testing.T, size int64) (path string, ask *guard) {
+func cold(t *testing.T, size int64) (path string, ask *pageCacheGuard) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "file")
 	f, err := os.Create(path)
@@ -29,7 +29,7 @@ func cold(t *testing.T, size int64) (path string, ask *guard) {
 			t.Fatal(err)
 		}
 	}
-	ask = newGuard(f, size)
+	ask = newPageCacheGuard(f, size)
 	if err := errors.Join(f.Sync(), ask.advise(0, 0, unix.FADV_DONTNEED)); err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func scan(t *testing.T, path string) {
 }
 
 // touch reads a part of a file, like another process.
-func touch(t *testing.T, g *guard, from, to int64) {
+func touch(t *testing.T, g *pageCacheGuard, from, to int64) {
 	t.Helper()
 	if err := g.advise(0, 0, unix.FADV_RANDOM); err != nil { // no read-ahead
 		t.Fatal(err)
@@ -68,14 +68,14 @@ func touch(t *testing.T, g *guard, from, to int64) {
 	}
 }
 
-func bytesCached(g *guard, from, to int64) int64 {
+func bytesCached(g *pageCacheGuard, from, to int64) int64 {
 	pages, _ := g.cached(from, to-from)
 	return pages * int64(os.Getpagesize())
 }
 
 // bytesNotDropped returns how many bytes of a range are cached, or were cached until the kernel reclaimed them, which
 // it may do at any time. The kernel counts reclaimed pages as evicted, but not those that a process has dropped.
-func bytesNotDropped(t *testing.T, g *guard, from, to int64) int64 {
+func bytesNotDropped(t *testing.T, g *pageCacheGuard, from, to int64) int64 {
 	t.Helper()
 	var stat unix.Cachestat_t
 	part := unix.CachestatRange{Off: uint64(from), Len: uint64(to - from)}

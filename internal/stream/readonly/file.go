@@ -19,9 +19,9 @@ const largeRead = 64 << 10
 // several goroutines at once.
 type File struct {
 	file   *os.File
-	sparse bool   // whether less space is allocated than the size
-	guard  *guard // drops the pages that large reads bring into the page cache; may be nil
-	size   int64  // when the file was opened
+	sparse bool            // whether less space is allocated than the size
+	guard  *pageCacheGuard // drops the pages that large reads bring into the page cache; may be nil
+	size   int64           // when the file was opened
 
 	bytes, reads *atomic.Int64 // the counters given to Count; may be nil
 }
@@ -50,7 +50,7 @@ func Open(path string) (*File, int64, error) {
 		_ = f.Close()
 		return nil, 0, err
 	}
-	return &File{file: f, sparse: !disk && isSparse(info), guard: newGuard(f, size), size: size}, size, nil
+	return &File{file: f, sparse: !disk && isSparse(info), guard: newPageCacheGuard(f, size), size: size}, size, nil
 }
 
 // Count adds what is read from now on to two counters.
@@ -107,7 +107,7 @@ func (f *File) beforeFinalHole(position int64, n int) int {
 func (f *File) read(p []byte, position int64) (int, error) {
 	large := len(p) >= largeRead
 	if large {
-		f.guard.before(position, len(p))
+		f.guard.beforeRead(position, len(p))
 	}
 	n, err := f.file.ReadAt(p, position)
 	if f.bytes != nil {
@@ -115,7 +115,7 @@ func (f *File) read(p []byte, position int64) (int, error) {
 		f.reads.Add(1)
 	}
 	if large {
-		f.guard.after(position + int64(n))
+		f.guard.afterRead(position + int64(n))
 	}
 	return n, err
 }
