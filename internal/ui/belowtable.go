@@ -4,6 +4,6 @@ package ui
 // has only the table.
 func (p *Printer) noteBelowTable(sentences string) {
 	if !p.Quiet {
-		p.asideWrapped("", sentences)
+		p.stderrWrapped("", sentences)
 	}
 }

@@ -15,7 +15,7 @@ func (p *Printer) closeWith(step advice.Step) {
 	case p.Format == Text:
 		p.Next(step)
 	case !p.Quiet:
-		p.asideLines(p.nextLines(step))
+		p.stderrLines(p.nextLines(step))
 	}
 }
 

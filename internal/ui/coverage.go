@@ -24,7 +24,7 @@ func (p *Printer) conclude(s *store.Store, next func() advice.Step) {
 		return
 	}
 	if lines := p.nextLines(next()); len(lines) > 0 {
-		p.asideLines(lines)
+		p.stderrLines(lines)
 	}
 }
 
@@ -37,10 +37,10 @@ func nextAfterCheck(s *store.Store, findings []*finding.Finding, c store.Coverag
 }
 
 // ConcludeDump is Conclude for kafsck dump. It only suggests how to check the files that were left out if they are the
-// reason why the run fails. That is so if it fails although no error was printed (p.complained).
+// reason why the run fails. That is so if it fails although no error was printed.
 func (p *Printer) ConcludeDump(s *store.Store) {
 	p.conclude(s, func() advice.Step {
-		if p.hasFailed() && !p.complained {
+		if p.hasFailed() && !p.printedError {
 			return nextAfterCheck(s, p.faults, s.Coverage())
 		}
 		return triage.Next(s, p.faults)
@@ -50,7 +50,7 @@ func (p *Printer) ConcludeDump(s *store.Store) {
 // LeftOut reports on stderr which files weren't read, and sets the exit code accordingly. It is
 // called after every command, and does nothing if the output has already reported them.
 func (p *Printer) LeftOut(s *store.Store) {
-	if !p.reportedCoverage {
+	if !p.reportedLeftOut {
 		coverage := s.Coverage()
 		p.exitByCoverage(coverage)
 		p.noteLeftOut(coverage)
@@ -69,12 +69,12 @@ func (p *Printer) exitByCoverage(c store.Coverage) {
 // noteLeftOut writes a line for each reason why files were left out, unless the user chose
 // that. --quiet keeps only those that fail the run.
 func (p *Printer) noteLeftOut(c store.Coverage) {
-	p.reportedCoverage = true
+	p.reportedLeftOut = true
 	for _, t := range c.ForPeople() {
 		// A command that has failed leaves its files unread. The error says more than their number would.
-		followsFromFailure := p.complained && t.Reading == store.NotRead && t.Cause == ""
+		followsFromFailure := p.printedError && t.Reading == store.NotRead && t.Cause == ""
 		if p.notesOmission(t) && !followsFromFailure {
-			p.asideWrapped("kafsck: ", leftOutText(t))
+			p.stderrWrapped("kafsck: ", leftOutText(t))
 		}
 	}
 }

@@ -42,8 +42,8 @@ func (d *density) add(v int64) {
 const densityLevels = "▁▂▃▄▅▆▇█"
 
 // draw draws one line of cells, between a title and the labels of its two ends. Each cell stands for an equal part of
-// the range of values. It is a gold bar whose height shows how many entries are in it, or a grey dot (the colour
-// ground) if there are none.
+// the range of values. It is a gold bar whose height shows how many entries are in it, or a grey dot if
+// there are none.
 func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 	if len(d.values) < 2 {
 		return
@@ -76,7 +76,7 @@ func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 	marks := []rune(densityLevels)
 	for _, n := range cells {
 		if n == 0 {
-			line.WriteString(p.paint(ground, "·"))
+			line.WriteString(p.paint(grey, "·"))
 			continue
 		}
 		line.WriteString(p.paint(gold, string(marks[(n*len(marks)-1)/most])))

@@ -10,15 +10,15 @@ import (
 type style string
 
 const (
-	bold   style = "1"
-	faint  style = "2"
-	red    style = "31"
-	green  style = "32"
-	yellow style = "33"
-	gold   style = "38;5;178"
-	ink    style = "38;5;33"    // entries that a search compared
-	ground style = "38;5;240"   // cells that were not read
-	bright style = "1;38;5;220" // the result of a lookup
+	bold     style = "1"
+	faint    style = "2"
+	red      style = "31"
+	green    style = "32"
+	yellow   style = "33"
+	gold     style = "38;5;178"
+	blue     style = "38;5;33"    // entries that a search compared
+	grey     style = "38;5;240"   // cells that were not read
+	boldGold style = "1;38;5;220" // the result of a lookup
 )
 
 // coloured reports whether stdout gets colours, according to --color and NO_COLOR.

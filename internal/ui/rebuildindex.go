@@ -49,7 +49,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	p.exitByCoverage(v.coverage)
 	p.noteLeftOut(v.coverage)
 	if p.JSON() && o.Quick {
-		p.Object(rebuildQuickJSON{"rebuild-quick", v.segments, v.segments - v.unread})
+		p.Object(rebuildQuickJSON{"rebuild-quick", v.segments, v.segments - v.passedQuickCheck})
 	}
 	if p.JSON() {
 		return
@@ -72,7 +72,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		return
 	}
 	if step := v.next(s, flags); step.IsZero() {
-		v.allClear()
+		v.printNothingToRebuild()
 	} else {
 		p.Next(step)
 	}
@@ -99,18 +99,18 @@ type rebuildView struct {
 	partitions []string
 	byInterval map[int64][]string // partitions to rebuild, by the interval that their intact indexes suggest
 
-	segments int
-	compared int // segments whose files were compared with rebuilt ones
-	unread   int // segments that passed the check of --quick
-	spared   int // segments that kept their indexes, although their logs could not be read to the end
-	refused  int // segments that could not be rebuilt
-	skipped  int // refused segments whose files were not compared either
-	failed   int // errors that came without a plan for a segment
+	segments          int
+	compared          int // segments whose files were compared with rebuilt ones
+	passedQuickCheck  int // segments whose logs --quick didn't read
+	partlyChecked     int // segments that kept their indexes, although their logs could not be read to the end
+	refused           int // segments that could not be rebuilt
+	refusedUncompared int // refused segments whose files were not compared either
+	failed            int // errors that came without a plan for a segment
 
 	// Why segments were refused.
-	prefixHelps bool              // --damaged=prefix would give a segment new indexes
-	outDirUsed  bool              // --out-dir already has one of the files
-	tooSmall    *rebuild.Settings // the settings with which an index didn't fit, or nil
+	prefixHelps      bool              // --damaged=prefix would give a segment new indexes
+	outDirUsed       bool              // --out-dir already has one of the files
+	settingsTooSmall *rebuild.Settings // the settings with which an index didn't fit, or nil
 
 	// Each of the files is counted as one of correct, unverified, pastLog, optional and needed.
 	files      int
@@ -120,13 +120,13 @@ type rebuildView struct {
 	optional   int // there is no old file, and a broker needs none
 	needed     int // the old file must be replaced, or is missing
 
-	identical  int // the correct files that equal the rebuilt ones
-	written    int
-	unneeded   int // files that were written, or would be after a dry run, although the old ones were not damaged
-	replaced   int // the unneeded files that took the place of an old one
-	backups    bool
-	damagedLog string // the first partition with a damaged log
-	tooNew     bool   // the chosen release can't read the format of some log
+	identical        int // the correct files that equal the rebuilt ones
+	written          int
+	unneeded         int // files that were written, or would be after a dry run, although the old ones were not damaged
+	replacedUnneeded int // the unneeded files that took the place of an old one
+	backups          bool
+	damagedLog       string // the first partition with a damaged log
+	tooNew           bool   // the chosen release can't read the format of some log
 
 	neededFiles []string
 	neededExist bool     // some of the needed files exist; otherwise all are missing
@@ -152,10 +152,10 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.compared++
 	}
 	if plan.Unread {
-		v.unread++
+		v.passedQuickCheck++
 	}
 	if plan.Spared {
-		v.spared++
+		v.partlyChecked++
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
 	for _, note := range plan.Notes { // they come first, because they explain the settings
@@ -241,7 +241,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	if (x.Written != "" || wouldWrite) && !needed {
 		v.unneeded++
 		if x.Before != nil && !x.PastLog {
-			v.replaced++
+			v.replacedUnneeded++
 		}
 		v.printSuggestedInterval(x)
 	}
@@ -337,7 +337,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 	case plan.Err != nil:
 		v.refused++
 		if len(plan.Files) == 0 {
-			v.skipped++
+			v.refusedUncompared++
 		}
 		if v.JSON() {
 			v.Object(rebuildRefusedObject(plan))
@@ -350,7 +350,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 				v.prefixHelps = true
 			}
 		case errors.Is(plan.Err, rebuild.ErrFull):
-			v.tooSmall = &plan.Settings
+			v.settingsTooSmall = &plan.Settings
 		case errors.Is(plan.Err, fs.ErrExist) && v.options.OutDir != "":
 			v.outDirUsed = true
 		}

@@ -30,8 +30,8 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		TooNew:     v.tooNew,            // the chosen Kafka release can't read some log
 		LeftOut:    v.failsForLeftOut(), // the run fails because of files that it didn't check
 		LogMissing: v.coverage.Has(store.LogAbsent),
-		TooLarge:   v.tooSmall != nil, // a new index exceeds segment.index.bytes in the settings v.tooSmall
-		OutDirUsed: v.outDirUsed,      // --out-dir already has one of the files
+		TooLarge:   v.settingsTooSmall != nil, // a new index exceeds segment.index.bytes
+		OutDirUsed: v.outDirUsed,              // --out-dir already has one of the files
 		Sparse:     len(v.sparse) > 0,
 		ReadOnly:   v.readOnly,
 		Archived:   v.FromArchive || onlyInArchives,
@@ -90,7 +90,7 @@ func (v *rebuildView) examineLog() advice.Step {
 func (v *rebuildView) makeRoom() advice.Step {
 	// --only-damaged sets the option Fit, which builds an index even if its entries exceed the limit. If the run
 	// failed despite Fit, the limit has no room for a single entry, so only a larger one helps.
-	if v.tooSmall.MaxIndexSizeSource == store.FromFlag || v.options.Fit {
+	if v.settingsTooSmall.MaxIndexSizeSource == store.FromFlag || v.options.Fit {
 		step := advice.Do("repeat the command with a larger --max-index-size")
 		step.Why = "the flag --max-index-size sets segment.index.bytes for the rebuild"
 		return step
@@ -104,13 +104,13 @@ func (v *rebuildView) makeRoom() advice.Step {
 // isUnpacked reports whether a file is neither compressed nor in an archive.
 func (v *rebuildView) isUnpacked(path string) bool { return !v.fsys.InArchive(path) }
 
-// allClear reports that no index needs a rebuild, and how far that was checked.
-func (v *rebuildView) allClear() {
+// printNothingToRebuild reports that no index needs a rebuild, and how far that was checked.
+func (v *rebuildView) printNothingToRebuild() {
 	switch {
 	case v.Code() != ExitOK: // the errors have been printed
 	case v.segments == 0:
 		v.Line("nothing was checked: there is no log")
-	case v.unread > 0: // --quick didn't read these segments' logs, so it may have missed a wrong entry
+	case v.passedQuickCheck > 0: // --quick didn't read these segments' logs, so it may have missed a wrong entry
 		v.Line("no index looks damaged")
 	case v.coverage.Worst() >= store.Partial: // some files weren't checked completely
 		v.Line("no index is damaged among those that were checked")

@@ -11,7 +11,7 @@ import (
 
 // This file prints the totals with which kafsck rebuild-index ends. The fields of v count segments and files. A file
 // is "needed" if the old one is damaged or missing, and "unneeded" if the run writes it all the same. A segment is
-// "refused" if its indexes could not be rebuilt, and also "skipped" if they weren't compared with the log either.
+// "refused" if its indexes could not be rebuilt.
 
 func (v *rebuildView) summary() {
 	var sources []string // where each partition's index.interval.bytes came from
@@ -28,11 +28,13 @@ func (v *rebuildView) summary() {
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
 	}
-	if v.spared > 0 { // these segments keep their old indexes
-		v.Wrap("", "  ", fmt.Sprintf("checked in part: %s whose log can't be read to its end", text.Count(v.spared, "segment")))
+	if v.partlyChecked > 0 { // these segments keep their old indexes
+		v.Wrap("", "  ", fmt.Sprintf("checked in part: %s whose log can't be read to its end",
+			text.Count(v.partlyChecked, "segment")))
 	}
-	if v.unread > 0 {
-		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; for a full check, leave out --quick", v.unreadSegments()))
+	if v.passedQuickCheck > 0 {
+		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; "+
+			"for a full check, leave out --quick", v.quickCheckedSegments()))
 	}
 	if v.refused > 0 {
 		v.Wrap("", "  ", v.refusedSegments())
@@ -48,11 +50,11 @@ func (v *rebuildView) summary() {
 
 // refusedSegments says what could not be done, in words that don't contradict the count of the checked files.
 func (v *rebuildView) refusedSegments() string {
-	noneCompared := v.skipped == v.refused
+	noneCompared := v.refusedUncompared == v.refused
 	switch {
 	case v.onlySnapshots():
 		return fmt.Sprintf("could not rebuild the snapshots of %s, for the reason given above", text.Count(v.refused, "partition"))
-	case v.outDirUsed && v.skipped == 0: // --out-dir already has a file of the same name
+	case v.outDirUsed && v.refusedUncompared == 0: // --out-dir already has a file of the same name
 		return fmt.Sprintf("could not write the new indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
 	case noneCompared && v.compared > 0: // "other", because checkedFiles hasn't counted these segments
 		return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "other segment"))
@@ -60,12 +62,12 @@ func (v *rebuildView) refusedSegments() string {
 	return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
 }
 
-// unreadSegments counts the segments whose logs --quick didn't read.
-func (v *rebuildView) unreadSegments() string {
+// quickCheckedSegments counts the segments whose logs --quick didn't read.
+func (v *rebuildView) quickCheckedSegments() string {
 	if v.compared > 0 {
-		return text.Count(v.unread, "other segment")
+		return text.Count(v.passedQuickCheck, "other segment")
 	}
-	return text.Count(v.unread, "segment")
+	return text.Count(v.passedQuickCheck, "segment")
 }
 
 // checkedFiles says in what state the existing files were.
@@ -110,14 +112,13 @@ func countIs(n int, state string) string {
 // printWritten says which files the run has changed.
 func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
-	// v.replaced counts the unneeded files that took the place of an old one. That includes unverified files, whose
-	// log is too damaged to check them, so they can't be called undamaged.
-	if v.replaced > 0 && v.options.InPlace && v.unverified == 0 {
+	// The count includes unverified files, whose log is too damaged to check them, so they can't be called correct.
+	if v.replacedUnneeded > 0 && v.options.InPlace && v.unverified == 0 {
 		why := "a rebuild spaces the entries differently. To keep undamaged files, use --only-damaged"
 		if v.settings.IntervalSource == store.FromFlag {
 			why = "you asked for a different interval"
 		}
-		v.Fit("rewrote %s, because %s", text.Count(v.replaced, "correct file"), why)
+		v.Fit("rewrote %s, because %s", text.Count(v.replacedUnneeded, "correct file"), why)
 		files += " in all"
 	}
 	switch {

@@ -121,7 +121,7 @@ func (f forecastView) decisionText(d *startup.Decision, files int) string {
 		line += fmt.Sprintf(" at position %d", d.Position)
 	}
 	if d.FormatTooNew {
-		line += ": " + f.tooOldText()
+		line += ": " + f.unknownFormatText()
 	} else {
 		line += ": " + reasonText(d.Reason)
 	}
@@ -141,7 +141,7 @@ func (f forecastView) decisionText(d *startup.Decision, files int) string {
 	return line
 }
 
-// tooOldText says why the simulated release takes intact batches for damage.
-func (f forecastView) tooOldText() string {
+// unknownFormatText says why the simulated release takes intact batches for damage.
+func (f forecastView) unknownFormatText() string {
 	return "Kafka " + f.Options.Version.Name() + " is too old to read the format of these batches"
 }

@@ -21,7 +21,8 @@ import (
 // This file describes the forecast of kafsck recovery for one partition. A finding is a fault that a check has
 // reported, and f.Replica.Problem is the worst one, together with its effect on startup.
 
-const recoveryMetadataNote = "this is the metadata log: a node always loads it as after an unclean shutdown, and then loads its newest snapshot"
+const metadataLogNote = "this is the metadata log: a node always loads it as after an unclean shutdown, " +
+	"and then loads its newest snapshot"
 
 // exceptionLine returns the first line of a stack trace, without the package of its class.
 func exceptionLine(s string) string {
@@ -56,8 +57,8 @@ func (s *forecastSection) line(format string, args ...any) {
 // files, such as a truncation. Damage reports whether the partition is unavailable or lacks records after startup.
 type forecastView struct{ *facts.PartitionForecast }
 
-// harmless reports whether no records are lost, now or at startup.
-func (f forecastView) harmless() bool {
+// isUnaffected reports whether no records are lost, now or at startup.
+func (f forecastView) isUnaffected() bool {
 	return !f.Damage() && !f.Forgotten.Any() && len(f.After)+len(f.Findings) == 0
 }
 
@@ -71,7 +72,7 @@ func (f forecastView) fails() bool {
 // describe returns the text about one partition: a headline with the outcome, and then a row for each detail.
 func (r recoveryView) describe(f forecastView) forecastSection {
 	p := f.Prediction
-	s := forecastSection{quiet: f.harmless(), fails: f.fails(), stake: f.atStake()}
+	s := forecastSection{quiet: f.isUnaffected(), fails: f.fails(), stake: f.severityRank()}
 	name := f.Name()
 	if len(r.Dirs) > 1 && r.BrokerID < 0 {
 		name = p.Path // several brokers have the partition
@@ -81,12 +82,12 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	// no notice of it.
 	if cause := r.Cause(); cause != nil && cause.Replica == f.Replica {
 		s.quiet = false
-		if !f.shows(cause.Finding) {
-			f = f.with(cause.Finding)
+		if !f.describesFinding(cause.Finding) {
+			f = f.withFinding(cause.Finding)
 		}
 	}
 	s.line("%s: %s", s.name, text.Quote(f.outcomeLine()))
-	if f.deleted() {
+	if f.brokerDeletesIt() {
 		return s
 	}
 	if !p.Loads && p.Failure.File != p.Path {
@@ -110,7 +111,7 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 		return s
 	}
 	if p.Metadata {
-		s.row("note", recoveryMetadataNote)
+		s.row("note", metadataLogNote)
 	}
 	if f.ToRead() > 0 && f.Interval.Source != store.FromDefault {
 		s.row("note", fmt.Sprintf("the broker rebuilds indexes with an interval of %d bytes, from %s", f.Interval.Value, f.Interval.Source.Phrase()))
@@ -139,8 +140,8 @@ func (f forecastView) snapshotBeforeMissing() string {
 	return filepath.Base(newest.Path)
 }
 
-// shows reports whether the text about the partition already describes a finding and its effect.
-func (f forecastView) shows(x *finding.Finding) bool {
+// describesFinding reports whether the text about the partition already describes a finding and its effect.
+func (f forecastView) describesFinding(x *finding.Finding) bool {
 	sameCode := func(other *finding.Finding) bool { return other.Code == x.Code }
 	actsOnIt := func(d startup.Decision) bool {
 		listed := d.Lost.Any() || d.Action == startup.RebuildIndex
@@ -162,8 +163,8 @@ func (f forecastView) shows(x *finding.Finding) bool {
 	return f.Lost.Any() && fromSimulation
 }
 
-// with returns a copy of the forecast that has one more finding.
-func (f forecastView) with(x *finding.Finding) forecastView {
+// withFinding returns a copy of the forecast that has one more finding.
+func (f forecastView) withFinding(x *finding.Finding) forecastView {
 	copied := *f.PartitionForecast
 	copied.Findings = append(slices.Clip(copied.Findings), x)
 	return forecastView{&copied}
@@ -220,16 +221,16 @@ func (f forecastView) findingText(x *finding.Finding) string {
 	return findingWithEffect(x)
 }
 
-// deleted reports whether the broker deletes the directory. What it does with the
+// brokerDeletesIt reports whether the broker deletes the directory. What it does with the
 // files before doesn't matter then.
-func (f forecastView) deleted() bool {
+func (f forecastView) brokerDeletesIt() bool {
 	return f.Loads && len(f.After) > 0 && f.After[0].Action == string(evidence.Delete)
 }
 
 // outcomeLine returns the outcome for the partition, in one line.
 func (f forecastView) outcomeLine() string {
 	switch {
-	case f.deleted():
+	case f.brokerDeletesIt():
 		return f.afterText(f.After[0])
 	case f.TakesLogDirOffline():
 		return "can't be loaded, so the log dir would go offline with " + exceptionLine(f.Failure.Error())
@@ -267,9 +268,9 @@ func (f forecastView) outcome() string {
 	return "nothing would be lost"
 }
 
-// atStake counts the records that are lost or can't be read. A problem that keeps
+// severityRank orders the partitions by the number of records that are lost or can't be read. A problem that keeps
 // the broker from starting outranks any number.
-func (f forecastView) atStake() int64 {
+func (f forecastView) severityRank() int64 {
 	switch {
 	case !f.Loads:
 		return math.MaxInt64

@@ -49,8 +49,8 @@ func (v *SalvageView) End(r *salvage.Result) {
 // savedNothing reports whether the output directory has no batches. It is false for a resumed run,
 // because an earlier run may have saved some.
 func (v *SalvageView) savedNothing() bool {
-	// Each partition has a row, and v.empty counts the partitions without a batch.
-	return v.empty > 0 && v.empty == len(v.rows) && !v.request.Resume
+	partitions := len(v.rows)
+	return v.emptyPartitions > 0 && v.emptyPartitions == partitions && !v.request.Resume
 }
 
 // afterEmptyResult returns the next step if nothing was saved. It prefers --carve if intact batches were left out
@@ -81,10 +81,9 @@ func (v *SalvageView) nextStep(r *salvage.Result) advice.Step {
 	return step
 }
 
-// retry returns the step with which another run may save more, or the zero Step. v.shortfall is what the result
-// lacks, and v.again is the user's command without --out-dir.
+// retry returns the step with which another run may save more, or the zero Step. v.shortfall is what the result lacks.
 func (v *SalvageView) retry() advice.Step {
-	step := v.shortfall.Retry(v.again, v.FromArchive)
+	step := v.shortfall.Retry(v.userCommand, v.FromArchive)
 	switch {
 	case step.IsZero() && v.hasFailed():
 		step = advice.Do("fix those errors, and run salvage again with a new --out-dir")
@@ -108,7 +107,7 @@ func (v *SalvageView) install(commands []advice.Step) {
 	if v.shortfall.NeedsReplica() {
 		v.Fit("%s", asSentence(fromReplica, "."))
 	}
-	if retry := v.shortfall.Retry(v.again, v.FromArchive); retry.IsZero() {
+	if retry := v.shortfall.Retry(v.userCommand, v.FromArchive); retry.IsZero() {
 		v.Next(advice.Do("to install this result, carry out these steps in order"))
 	} else {
 		v.Next(retry)

@@ -71,24 +71,22 @@ func newBar(logs []Log) bar {
 		gap = 0
 	}
 	scale := barWidth / float64(total)
-	// begin is the number of bytes before the next log, drawn the x of the last log that was drawn, and troubled the
-	// number of logs with ranges.
-	begin, drawn, troubled := int64(0), -1.0, 0
+	bytesBefore, lastDrawnX, logsWithRanges := int64(0), -1.0, 0
 	for i := range logs {
 		l := &logs[i]
-		x, width := float64(begin)*scale, float64(l.Size)*scale
-		begin += max(l.Size, 0)
+		x, width := float64(bytesBefore)*scale, float64(l.Size)*scale
+		bytesBefore += max(l.Size, 0)
 		// If there are very many logs, skip a narrow one without ranges that begins less than one unit after
 		// the last log that was drawn.
-		invisible := width < barWidth/float64(maxBoxes*2) && x < drawn+1
+		invisible := width < barWidth/float64(maxBoxes*2) && x < lastDrawnX+1
 		if len(logs) > maxBoxes && len(l.Ranges) == 0 && invisible {
 			continue
 		}
-		drawn = x
+		lastDrawnX = x
 		// First draw the whole log as intact ("sound"): at least 0.6 wide, 18 high, and centred vertically.
 		b.Boxes = append(b.Boxes, box{x, max(width-gap, 0.6), 5, 18, "sound", fmt.Sprintf("%s, %s", l.Name, text.Size(l.Size))})
 		if len(l.Ranges) > 0 {
-			troubled++
+			logsWithRanges++
 		}
 		for _, r := range l.Ranges {
 			from, to := min(max(r.From, 0), l.Size), min(max(r.To, r.From), l.Size)
@@ -102,6 +100,7 @@ func newBar(logs []Log) bar {
 			b.Boxes = append(b.Boxes, box{at, w, h[0], h[1], string(r.Kind), fmt.Sprintf("%s, position %d to %d: %s", l.Name, from, to, r.Kind)})
 		}
 	}
-	b.Text = fmt.Sprintf("%s, %s in total; %d of them with damaged or removed parts.", text.Count(len(logs), "segment"), text.Size(total), troubled)
+	b.Text = fmt.Sprintf("%s, %s in total; %d of them with damaged or removed parts.",
+		text.Count(len(logs), "segment"), text.Size(total), logsWithRanges)
 	return b
 }

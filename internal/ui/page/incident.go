@@ -86,8 +86,8 @@ const (
 	maxNotes     = 2000 // notes of all parts; beyond that, each part keeps only its worst
 )
 
-// fold counts a harmless note together with similar ones, and reports whether it did.
-func (i *Incident) fold(n Note) bool {
+// countIfHarmless counts a harmless note together with similar ones, and reports whether it did.
+func (i *Incident) countIfHarmless(n Note) bool {
 	if n.State > Noted {
 		return false
 	}
@@ -103,7 +103,7 @@ func (i *Incident) fold(n Note) bool {
 // Add adds a part, which the incident then owns. The parts of each state are sorted by their records at stake, and
 // those beyond the limit are only counted.
 func (i *Incident) Add(p Part) {
-	p.Notes = slices.DeleteFunc(p.Notes, i.fold)
+	p.Notes = slices.DeleteFunc(p.Notes, i.countIfHarmless)
 	i.counts[p.State]++
 	limit := maxParts
 	if p.State <= Noted {

@@ -103,7 +103,7 @@ func encodeItems(items []item) []byte {
 		it := &items[i]
 		if i > 0 {
 			again := 0
-			for i+again < len(items) && same(&items[i+again-1], &items[i+again]) {
+			for i+again < len(items) && repeats(&items[i+again-1], &items[i+again]) {
 				again++
 			}
 			if again > 0 {
@@ -133,8 +133,8 @@ func encodeItems(items []item) []byte {
 	return out
 }
 
-// same reports whether b can be encoded as a repetition of a: it has as many bytes and offsets, and directly
+// repeats reports whether b can be encoded as a repetition of a: it has as many bytes and offsets, and directly
 // follows it.
-func same(a, b *item) bool {
+func repeats(a, b *item) bool {
 	return b.size == a.size && b.last-b.first == a.last-a.first && b.last >= b.first && b.first == a.last+1 && b.hole == 0 && a.hole == 0
 }

@@ -239,12 +239,14 @@ func fileURI(path string) string {
 	return (&url.URL{Path: slashed}).String()
 }
 
-// fingerprints identify a finding across runs. The versions differ only for several wrong index
-// entries: v1 has the offset of the first, and v2 the offset of the most harmful.
+// fingerprints identify a finding across runs. They must match those of earlier kafsck releases, or dismissed alerts
+// would come back. For several wrong index entries, one release hashed the offset of the first entry (v1), and another
+// the offset of the most harmful one (v2), so such a finding gets both.
 func fingerprints(f *finding.Finding) map[string]string {
 	if first := f.Detail.OffsetOfFirstEntry; first != nil {
 		return map[string]string{"kafsckFinding/v1": fingerprint(f, *first), "kafsckFinding/v2": fingerprint(f, f.Offset)}
 	}
+	// The garbage offset in the header of an incomplete batch isn't shown, but earlier releases hashed it.
 	offset := *cmp.Or(f.Detail.ImpossibleOffset, &f.Offset)
 	return map[string]string{"kafsckFinding/v1": fingerprint(f, offset)}
 }
