@@ -15,7 +15,7 @@ import (
 
 // logDamage finds the damage in one log while it is dumped, and afterwards repeats it in the
 // words of Kafka's tool, kafka-dump-log.sh. Package kafkatool is a model of that tool. A run is one dump with its
-// options, and r.deep() means that it decodes the records.
+// options.
 type logDamage struct {
 	run *run
 	log *logdir.Entry
@@ -87,7 +87,7 @@ func (d *logDamage) reported(f *finding.Finding) {
 // scan has ended.
 func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	r := d.run
-	if r.Format != Text || r.OnlyDamaged || r.searches() { // a search selects records by their content
+	if r.Format != Text || r.OnlyDamaged || r.filtersByContent() {
 		return nil
 	}
 	// Run the model of Kafka's tool only from the earliest place at which that tool would complain. Include the
@@ -102,7 +102,8 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	if from < 0 {
 		return nil
 	}
-	report, err := kafkatool.Log(ctx, d.file, kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.deep(), InvalidShown: d.invalidShown})
+	options := kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.readsRecords(), InvalidShown: d.invalidShown}
+	report, err := kafkatool.Log(ctx, d.file, options)
 	if callsIntactInvalid := d.lastIntact > d.file.Size-report.InvalidBytes; callsIntactInvalid {
 		r.sink.out.Note("note: kafka-dump-log.sh stops at the damage, so its message below also counts the intact batches after it. Don't truncate the log")
 	}
@@ -114,7 +115,7 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 func (d *logDamage) suspiciousGap() (position int64, ok bool) {
 	r := d.run
 	position, ok = d.walk.Gap()
-	if !ok || !r.deep() || r.onlyLogs() { // onlyLogs means that flags select among the records
+	if !ok || !r.readsRecords() || r.selectsRecords() {
 		return 0, false
 	}
 	return position, r.store.Compaction(d.log.Partition()).Policy != evidence.PolicyCompact

@@ -66,7 +66,7 @@ func TestDamageInALeftoverIsAnErrorOnlyIfItIsNamed(t *testing.T) {
 		{"4.index.deleted", ".", offsetEntries(-1, 1), 0},
 	} {
 		dir := sample(t, changes{c.file: c.content})
-		rows := dumpIn(t, dir, c.named, "").rows
+		rows := dumpIn(t, dir, c.named, "").summaries
 		i := slices.IndexFunc(rows, func(s Summary) bool { return s.File == fileIn(dir, c.file) })
 		if got := rows[i].Findings; got != c.want {
 			t.Errorf("%s in a dump of %s: %d errors", c.file, c.named, got)

@@ -29,24 +29,22 @@ type Output interface {
 	Flush()
 }
 
-// run is the state of one dump, which goes through log dirs, partitions and files in turn. The sink writes its output,
-// and rows has one summary for each dumped file.
+// run is the state of one dump, which goes through log dirs, partitions and files in turn. The sink writes its output.
 //
-// The Options are the flags. Their method searches reports whether records are chosen by their contents, and
-// filtersByRange whether they are chosen by offset, time or producer. onlyLogs is true for those and for all other
-// flags that only apply to records: Committed, Tail, and a format string (Formatted). A Limit of −1 means none.
+// The Options are the flags. filtersByRange means by offset, time or producer. selectsRecords is true for any filter,
+// and for Committed, Tail and a format string (Formatted). A Limit of −1 means none.
 type run struct {
 	*Options
-	ctx   context.Context
-	store *store.Store
-	sink  sink
-	rows  []Summary
+	ctx       context.Context
+	store     *store.Store
+	sink      sink
+	summaries []Summary // one for each dumped file
 
 	registries   registries
 	consumerPath string                // with Committed: the partition that the next two fields describe
 	served       map[string]bool       // the names of the logs that a broker serves in that partition
 	consumer     *consumer             // what a read_committed consumer gets from that partition
-	listed       map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
+	servedInDir  map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
 	obsolete     []string              // deleted or replaced files and directories that were skipped
 	tailStarts   map[string]*tailStart // where the dump of a log begins with Tail, by path
 	gaps         []offsets.Span        // gaps in the offsets of the current partition, where records may be lost
@@ -62,7 +60,7 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 	}
 	for _, t := range s.Targets() {
 		switch {
-		case r.ended() != nil:
+		case r.stopReason() != nil:
 		case t.File != nil:
 			r.reportError(r.dumpNamedFile(t.File))
 		case t.Partition != nil:
@@ -71,39 +69,39 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 			r.logDir(t.Dir)
 		}
 	}
-	searchedInVain := r.searches() && r.sink.matches == 0
-	printedNothing := len(r.rows) == 0 || searchedInVain
+	searchedInVain := r.filtersByContent() && r.sink.matches == 0
+	printedNothing := len(r.summaries) == 0 || searchedInVain
 	if !r.sink.failed || !printedNothing { // otherwise the note would only distract from the error
 		r.noteObsolete()
 	}
 	if n := r.sink.unverified; n > 0 {
 		out.Note("note: the output has %s that may have been aborted, because the transaction marker may be lost. To see which records, use --format json", text.Count(n, "record"))
 	}
-	if r.explainsEmptyOutput() && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
+	if r.explainsEmptyOutput() && r.sink.matches == 0 && !r.sink.failed && r.stopReason() == nil {
 		out.Note("no record matches")
 	}
-	return r.rows, r.ended()
+	return r.summaries, r.stopReason()
 }
 
 // explainsEmptyOutput reports whether the dump must say so if no record matches. That is the case if the flags filter
 // the records, and the output alone wouldn't show that they are the reason.
 func (r *run) explainsEmptyOutput() bool {
 	switch {
-	case r.searches():
+	case r.filtersByContent():
 		return true
 	case r.Format == Text: // "Dumping" lines without batches would look like an empty log
 		byTimeOrProducer := r.byTime() || r.HasProducerID
 		hasBatches := func(s Summary) bool { return logdir.ParseName(filepath.Base(s.File)).Kind.HasBatches() }
-		return byTimeOrProducer && !r.OnlyDamaged && r.Limit != 0 && slices.ContainsFunc(r.rows, hasBatches)
+		return byTimeOrProducer && !r.OnlyDamaged && r.Limit != 0 && slices.ContainsFunc(r.summaries, hasBatches)
 	}
 	return r.Format == Formatted && r.filtersByRange()
 }
 
-// ended returns why the dump must stop: the output has failed, or the user has interrupted it.
-func (r *run) ended() error { return cmp.Or(r.sink.err, r.ctx.Err()) }
+// stopReason returns why the dump must stop: the output has failed, or the user has interrupted it.
+func (r *run) stopReason() error { return cmp.Or(r.sink.err, r.ctx.Err()) }
 
 func (r *run) reportError(err error) {
-	if err != nil && r.ended() == nil {
+	if err != nil && r.stopReason() == nil {
 		r.sink.failed = true
 		r.sink.out.Failed(err)
 	}
@@ -134,7 +132,7 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 	case !hasBatches && r.Format == Formatted:
 		r.sink.out.Note("note: %s is left out, because a format string only prints records, and this file has none", e.Path)
 		return nil
-	case !hasBatches && r.Format != Overview && (r.onlyLogs() || r.Limit >= 0):
+	case !hasBatches && r.Format != Overview && (r.selectsRecords() || r.Limit >= 0):
 		r.sink.out.Note("note: %s is printed whole, because the filters apply only to batches and records", e.Path)
 	}
 	return r.file(e)
@@ -143,17 +141,17 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 // logDir dumps the files of a log dir itself, such as its checkpoints, and then its partitions.
 func (r *run) logDir(d *logdir.Dir) {
 	// Flags that select records leave out the log dir's own files, except for a mere range of offsets.
-	isPlainRange := r.byOffset() && !r.searches() && !r.Committed && r.Tail == 0 && r.Format != Formatted
-	if !r.onlyLogs() || isPlainRange {
+	isPlainRange := r.byOffset() && !r.filtersByContent() && !r.Committed && r.Tail == 0 && r.Format != Formatted
+	if !r.selectsRecords() || isPlainRange {
 		// Segment files directly in the log dir are separate targets, so they are skipped here.
 		r.files(slices.DeleteFunc(d.Files(), func(e logdir.Entry) bool { return e.File.Kind.IsSegment() && e.File.Suffix == logdir.NoSuffix }))
 	}
 	r.reportError(d.Unread())
 	for _, ref := range r.store.Filter().Select(d.Partitions) {
-		if r.ended() != nil {
+		if r.stopReason() != nil {
 			return
 		}
-		if r.onlyLogs() && ref.Dir.Marker != logdir.NoMarker { // the name ends in -delete, -future or -stray
+		if r.selectsRecords() && ref.Dir.Marker != logdir.NoMarker { // the name ends in -delete, -future or -stray
 			if !r.Committed {
 				r.obsolete = append(r.obsolete, ref.Path)
 			}
@@ -174,7 +172,7 @@ func (r *run) partition(p *logdir.Partition) error {
 				return err
 			}
 		}
-		if r.onlyLogs() {
+		if r.selectsRecords() {
 			if b := r.store.Bounds(v.Partition); b.Remote(r.FromOffset, r.ToOffset) { // some are in tiered storage
 				r.sink.out.Note("note: %s: %s. kafsck reads only local files, so fetch these offsets from a running broker", v.Path, b.RemoteNote())
 			}
@@ -185,10 +183,10 @@ func (r *run) partition(p *logdir.Partition) error {
 		if r.Tail > 0 {
 			files = r.lastRecords(files)
 		}
-		r.listed = servedNames(v)
+		r.servedInDir = servedNames(v)
 		r.files(files)
 		r.reportLosses(v.Partition)
-		r.listed = nil
+		r.servedInDir = nil
 		r.indexChecks = indexChecks{}
 		return v.Unread()
 	})
@@ -200,7 +198,7 @@ func (r *run) files(list []logdir.Entry) {
 	for i := range list {
 		e := &list[i]
 		misnamed := e.File.Kind.IsSegment() && !e.File.HasOffset
-		if r.ended() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
+		if r.stopReason() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
 			// Listed marks the error if a running broker has deleted the file since the listing.
 			r.reportError(e.FS().Listed(e.Path, r.file(e)))
 			// An .index is dumped before its .log, but only checked once that log has been read.
@@ -216,13 +214,13 @@ var errUnknownKind = errors.New("unknown kind of file: a broker writes no file w
 // file dumps one file of any kind.
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.File.Kind, e.Open
-	r.rows = append(r.rows, r.newSummary(e))
+	r.summaries = append(r.summaries, r.newSummary(e))
 	// Some flags print nothing for a file, not even its title, unless something in it matches.
 	silentUnlessMatch := r.OnlyDamaged
 	if kind.HasBatches() {
-		silentUnlessMatch = r.searches()
+		silentUnlessMatch = r.filtersByContent()
 	}
-	r.sink.begin(e, &r.rows[len(r.rows)-1], silentUnlessMatch)
+	r.sink.begin(e, &r.summaries[len(r.summaries)-1], silentUnlessMatch)
 	if kind == logdir.KindProducerSnapshot {
 		open = func() (*logdir.File, int64, error) { return e.OpenSnapshot(r.ctx) }
 	}

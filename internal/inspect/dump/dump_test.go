@@ -33,11 +33,11 @@ const logName = "00000000000000000000.log"
 type recorder struct {
 	io.Writer
 	fmt.Stringer
-	json     bool
-	messages []byte
-	failure  error
-	rows     []Summary
-	read     int64 // bytes
+	json      bool
+	messages  []byte
+	failure   error
+	summaries []Summary
+	read      int64 // bytes
 }
 
 func (r *recorder) Failed(err error) { r.failure = errors.Join(r.failure, err) }
@@ -73,7 +73,7 @@ func dumpOf(t testing.TB, o *Options, reading ratelimit.Reading, paths ...string
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.rows, r.read = rows, s.FS().Counts().Bytes
+	r.summaries, r.read = rows, s.FS().Counts().Bytes
 	return r
 }
 
@@ -91,8 +91,9 @@ func dumped(t testing.TB, data []byte, set func(*Options)) (out, errOut string, 
 		t.Fatal(r.failure)
 	}
 	// The path differs between runs.
-	r.rows[0].File, r.rows[0].Partition = logName, ""
-	return strings.ReplaceAll(r.String(), path, logName), strings.ReplaceAll(string(r.messages), path, logName), r.rows[0]
+	r.summaries[0].File, r.summaries[0].Partition = logName, ""
+	return strings.ReplaceAll(r.String(), path, logName), strings.ReplaceAll(string(r.messages), path, logName),
+		r.summaries[0]
 }
 
 // mixed returns a log with batches of all codecs, legacy messages and markers,

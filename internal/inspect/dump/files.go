@@ -9,7 +9,7 @@ import (
 
 // filesOf returns the files of a partition that may hold what is asked for.
 func (r *run) filesOf(v *logdir.View) []logdir.Entry {
-	if !r.onlyLogs() { // no flag selects records, so the dump includes indexes and snapshots
+	if !r.selectsRecords() { // the dump includes indexes and snapshots
 		// A backup is the damaged file that a repair has replaced, so it is only dumped if it is named.
 		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return e.File.Suffix == logdir.Backup })
 	}

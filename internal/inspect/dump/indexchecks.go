@@ -10,15 +10,15 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A run is one execution of dump. It writes through r.sink, and r.rows has a summary for each file that it has begun
-// to dump. "Kafka's tool" is kafka-dump-log.sh, whose text output dump reproduces.
+// A run is one execution of dump. It writes through r.sink.
+// "Kafka's tool" is kafka-dump-log.sh, whose text output dump reproduces.
 
 // indexChecks compares the indexes of a partition with their logs. An .index is dumped before
 // its log, but its check waits until the log is dumped, so that the log is read only once.
 type indexChecks struct {
 	view    *logdir.View  // the partition's files; nil for a file that was named by itself
 	waiting *logdir.Entry // the index whose check waits for the dump of its log, or nil
-	row     int           // the index in run.rows of the summary of the waiting index
+	row     int           // the index in run.summaries of the summary of the waiting index
 
 	log      *logdir.Entry     // the log of the segment that was checked last
 	findings []finding.Finding // about the indexes of that segment
@@ -37,7 +37,7 @@ func (r *run) checkIndexSoon(e *logdir.Entry) error {
 		// Files are dumped in the order of their names, so the .log is still to come only for an .index.
 		if log := checks.view.SegmentOf(e).Log; log != nil && e.Name < log.Name {
 			checks.waiting = e
-			checks.row = len(r.rows) - 1
+			checks.row = len(r.summaries) - 1
 			return nil
 		}
 	}
@@ -63,12 +63,13 @@ func (r *run) checkedChunks(yield func(*recordbatch.Chunk, error) bool) {
 // checkWaitingIndex reports the faults of the waiting index once its log has been dumped.
 func (r *run) checkWaitingIndex(dumped *logdir.Entry) error {
 	index := r.indexChecks.waiting
-	if !r.indexChecks.waitsFor(dumped) || r.ended() != nil {
+	if !r.indexChecks.waitsFor(dumped) || r.stopReason() != nil {
 		return nil
 	}
 	r.indexChecks.waiting = nil
-	const isSearch = false
-	r.sink.begin(index, &r.rows[r.indexChecks.row], isSearch) // so that the faults count in the summary of the index
+	// Go back to the index, so that the faults count in its summary.
+	const silentUnlessMatch = false
+	r.sink.begin(index, &r.summaries[r.indexChecks.row], silentUnlessMatch)
 	return r.checkIndexNow(index)
 }
 

@@ -26,8 +26,8 @@ func TestFileThatGoes(t *testing.T) {
 	for live, want := range map[bool]int{true: 3, false: 2} {
 		path, logs := locktest.Logs(t, live, log, log, log)
 		r := dumpOf(t, new(DefaultOptions()), storetest.AtFirstRead(func() { locktest.Remove(t, logs[1]) }), path)
-		if n := strings.Count(r.String(), "Dumping "); n != want || len(r.rows) != 3 {
-			t.Errorf("broker %v: %d files are dumped, in %d rows", live, n, len(r.rows))
+		if n := strings.Count(r.String(), "Dumping "); n != want || len(r.summaries) != 3 {
+			t.Errorf("broker %v: %d files are dumped, in %d rows", live, n, len(r.summaries))
 		}
 		if live && r.failure != nil || !live && (!errors.Is(r.failure, fs.ErrNotExist) || !strings.Contains(r.failure.Error(), logs[1])) {
 			t.Errorf("broker %v: %v", live, r.failure)
@@ -60,8 +60,8 @@ func TestSegmentThatIsRolled(t *testing.T) {
 		if err := r.failure; err != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
-		if excused := r.rows[0].Findings == 0; excused != (c.live && c.trimmed) {
-			t.Errorf("%+v: %+v\n%s", c, r.rows[0], r.messages)
+		if excused := r.summaries[0].Findings == 0; excused != (c.live && c.trimmed) {
+			t.Errorf("%+v: %+v\n%s", c, r.summaries[0], r.messages)
 		}
 	}
 }
@@ -102,8 +102,8 @@ func TestSnapshotThatIsWritten(t *testing.T) {
 		if err := r.failure; err != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
-		if r.rows[0].Findings != c.findings || strings.Contains(r.String(), "producerId: 7") != (c.findings == 0) {
-			t.Errorf("%+v: %d findings\n%s%s", c, r.rows[0].Findings, r.String(), r.messages)
+		if r.summaries[0].Findings != c.findings || strings.Contains(r.String(), "producerId: 7") != (c.findings == 0) {
+			t.Errorf("%+v: %d findings\n%s%s", c, r.summaries[0].Findings, r.String(), r.messages)
 		}
 	}
 }

@@ -31,8 +31,8 @@ type logDump struct {
 	consumer *consumer  // with --committed, it knows what a read_committed consumer gets; otherwise nil
 	start    *tailStart // nil unless Tail begins within the log
 
-	left   int64      // what is left of Limit
-	damage *logDamage // finds the faults of the batches
+	leftOfLimit int64
+	damage      *logDamage // finds the faults of the batches
 }
 
 // A log is dumped in a pipeline. One goroutine scans it in chunks of batches, and splits each chunk into
@@ -179,11 +179,11 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 // run dumps the chunks between two positions of a log of size bytes.
 func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, error], from, end, size int64) error {
 	workers := max(d.Workers, 1)
-	if d.Limit >= 0 || end-from < smallLog { // with a limit, the batches must count d.left down in order
+	if d.Limit >= 0 || end-from < smallLog { // batches must count towards a limit in order
 		workers = 1
 	}
 	renderers := make([]renderer, workers)
-	d.left = d.Limit
+	d.leftOfLimit = d.Limit
 	results := ordered.Stream(ctx, workers, d.sequence(chunks), func(ctx context.Context, worker int, w work, emit func(*rendered) bool) {
 		defer w.release()
 		renderers[worker].decoder.Within(ctx)
@@ -206,7 +206,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 	return d.damage.writeKafkaReport(ctx) // what Kafka's tool says about the damage
 }
 
-func (d *logDump) reachedLimit() bool { return d.Limit >= 0 && d.left <= 0 }
+func (d *logDump) reachedLimit() bool { return d.Limit >= 0 && d.leftOfLimit <= 0 }
 
 // write writes the text, with the findings in their places.
 func (d *logDump) write(result *rendered, end, size int64) error {
@@ -259,7 +259,7 @@ func (d *logDump) units(s *sharedChunk, yield func(work, error) bool) bool {
 	items := s.chunk.Items
 	for from := 0; from < len(items); {
 		to, size := from, int64(0)
-		for to < len(items) && (!d.deep() || size < unitSize) {
+		for to < len(items) && (!d.readsRecords() || size < unitSize) {
 			size += items[to].Batch.Size
 			to++
 		}

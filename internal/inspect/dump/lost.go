@@ -13,7 +13,7 @@ import (
 // noteGapsAround remembers the gaps around a log that was read up to its end. end is the offset after its
 // last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
 func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
-	if r.listed[log.Name] { // listed has the logs that a broker serves in the directory, and is nil for a named file
+	if r.servedInDir[log.Name] { // the map is nil for a named file
 		r.gaps = append(r.gaps, evidence.GapsAround(log.Partition(), log.File.BaseOffset, end)...)
 	}
 }
@@ -25,8 +25,7 @@ func (r *run) reportLosses(p *logdir.Partition) {
 	gaps := offsets.Union(r.gaps...).Within(wanted)
 	r.gaps = nil
 	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.
-	// r.ended returns an error if the dump has stopped early, because of an interrupt or a failed write.
-	if len(gaps) == 0 || p.Unread() != nil || r.ended() != nil {
+	if len(gaps) == 0 || p.Unread() != nil || r.stopReason() != nil {
 		return
 	}
 	for _, f := range r.store.LostRecords(p, wanted) {

@@ -75,11 +75,13 @@ func DefaultOptions() Options {
 	}
 }
 
-// deep reports whether the records inside each batch are read, and not just its header.
-func (o *Options) deep() bool { return o.Deep || o.PrintData || o.Committed || o.searches() }
+// readsRecords reports whether the records inside each batch are read, and not just its header.
+func (o *Options) readsRecords() bool {
+	return o.Deep || o.PrintData || o.Committed || o.filtersByContent()
+}
 
-// searches reports whether records are chosen by their contents.
-func (o *Options) searches() bool {
+// filtersByContent reports whether records are chosen by their contents.
+func (o *Options) filtersByContent() bool {
 	return o.Key != nil || o.Value != nil || o.Headers != nil || o.OnlyUndecodable
 }
 
@@ -96,10 +98,10 @@ func (o *Options) filtersByRange() bool { return o.byOffset() || o.byTime() || o
 // other files, such as KRaft snapshots, have no such place.
 func (o *Options) needsOffsets() bool { return o.byOffset() || o.Committed || o.Tail > 0 }
 
-// onlyLogs reports whether the flags select records. A dump of a directory then leaves out its
+// selectsRecords reports whether the flags select records. A dump of a directory then leaves out its
 // indexes, snapshots and checkpoints, which have no records.
-func (o *Options) onlyLogs() bool {
-	return o.searches() || o.filtersByRange() || o.needsOffsets() || o.Format == Formatted
+func (o *Options) selectsRecords() bool {
+	return o.filtersByContent() || o.filtersByRange() || o.needsOffsets() || o.Format == Formatted
 }
 
 // unfiltered returns the options with which an overview reads each log. It counts every batch, so it

@@ -54,10 +54,10 @@ func Groups(files []Summary) (groups []Group) {
 func (r *run) newSummary(e *logdir.Entry) Summary {
 	s := Summary{File: e.Path, Figures: noFigures()}
 	isSegment := e.File.Kind == logdir.KindLog && e.File.HasOffset
-	// r.listed has the logs that a broker serves in the directory. It is nil if the user named the file itself, which
-	// then counts as served unless it has a suffix such as .deleted.
-	isServed := r.listed[e.Name]
-	if r.listed == nil {
+	// If the user named the file itself, the map is nil, and the file counts as served unless it has a suffix such as
+	// .deleted.
+	isServed := r.servedInDir[e.Name]
+	if r.servedInDir == nil {
 		isServed = e.File.Suffix == logdir.NoSuffix
 	}
 	if isSegment && isServed {

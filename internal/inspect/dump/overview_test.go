@@ -18,7 +18,7 @@ func overviewOf(t *testing.T, set func(*Options), paths ...string) []Group {
 	o := DefaultOptions()
 	o.Format, o.Workers = Overview, 3
 	set(&o)
-	return Groups(dumpOf(t, &o, nil, paths...).rows)
+	return Groups(dumpOf(t, &o, nil, paths...).summaries)
 }
 
 func plainly(*Options) {}
@@ -158,7 +158,7 @@ func TestTotalKeepsTheCaveatsOfEachSegment(t *testing.T) {
 
 func TestOverviewLeavesOutMarkersAndSnapshots(t *testing.T) {
 	dir := sample(t, changes{"8-0000000001.checkpoint": logOf(batchAt(0))})
-	total := Groups(dumpIn(t, dir, "4.log 0.log 8-0000000001.checkpoint", "table").rows)[0].Total
+	total := Groups(dumpIn(t, dir, "4.log 0.log 8-0000000001.checkpoint", "table").summaries)[0].Total
 	if total.Records != 7 || total.ControlBatches != 1 || total.FirstOffset != 0 || total.CompressionRatio() != 1 {
 		t.Errorf("got %+v", total)
 	}
@@ -167,7 +167,7 @@ func TestOverviewLeavesOutMarkersAndSnapshots(t *testing.T) {
 func TestBatchThatDoesNotDecompressCountsWithItsStoredSize(t *testing.T) {
 	b := batchAt(0).WithCodec(batchtest.Gzip, batchtest.Compression{})
 	b.Payload = []byte("not gzip")
-	if got := dumpLog(t, logOf(b), "table").rows[0]; got.CompressionRatio() != 1 || !got.Estimated {
+	if got := dumpLog(t, logOf(b), "table").summaries[0]; got.CompressionRatio() != 1 || !got.Estimated {
 		t.Errorf("got %+v", got)
 	}
 }

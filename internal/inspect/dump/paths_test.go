@@ -42,7 +42,7 @@ func TestSmallFilesOfALogDirAreDumpedUnlessRecordsAreSelected(t *testing.T) {
 		"from=1 %s":        false,
 	} {
 		isMeta := func(s Summary) bool { return filepath.Base(s.File) == "meta.properties" }
-		if got := slices.ContainsFunc(dumpIn(t, dir, "..", settings).rows, isMeta); got != want {
+		if got := slices.ContainsFunc(dumpIn(t, dir, "..", settings).summaries, isMeta); got != want {
 			t.Errorf("%q: got %t", settings, got)
 		}
 	}
@@ -144,8 +144,8 @@ func TestReadErrorIsNotCountedAsDamage(t *testing.T) {
 	dir := sample(t, nil)
 	for _, name := range []string{"4.log", "4.index", "4.snapshot"} {
 		r := dumpOf(t, optionsOf(t, ""), func(io.ReaderAt) io.ReaderAt { return unreadable{} }, fileIn(dir, name))
-		if isReported := r.failure != nil || len(r.messages) > 0; !isReported || r.rows[0].Findings > 0 {
-			t.Errorf("%s: %d findings, %v: %s", name, r.rows[0].Findings, r.failure, r.messages)
+		if isReported := r.failure != nil || len(r.messages) > 0; !isReported || r.summaries[0].Findings > 0 {
+			t.Errorf("%s: %d findings, %v: %s", name, r.summaries[0].Findings, r.failure, r.messages)
 		}
 	}
 }

@@ -12,7 +12,7 @@ func (o *Options) Scope() store.Scope {
 		Logs:    true,
 		Indexes: store.IndexesListed, // printed, and compared with the log if it exists
 		// If the flags select records, the dump skips the segments that can't contain them.
-		Selects: o.onlyLogs(),
+		Selects: o.selectsRecords(),
 		Offsets: &offsets.Span{First: o.FromOffset, Last: o.ToOffset},
 		// A dump of committed records opens only the files that a broker would serve.
 		AsBroker: o.Committed,

@@ -9,7 +9,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// smallLog is the size up to which a search by time reads the whole log.
+// smallLog is the size up to which a search by time reads the whole log. A shorter dump also uses one worker.
 const smallLog = 256 << 10
 
 // seek returns the byte position from which to scan a log, so that the dump skips the batches before FromOffset

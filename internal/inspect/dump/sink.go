@@ -20,25 +20,25 @@ type sink struct {
 	// unverified counts the records whose transaction marker may be lost, if the format can't flag them.
 	unverified int64
 
-	entry   *logdir.Entry
-	summary *Summary
-	search  bool   // print nothing for this file, not even its title, unless something in it matches
-	titles  []byte // the lines that wait for the first match
+	entry             *logdir.Entry
+	summary           *Summary
+	silentUnlessMatch bool   // this includes the file's title
+	titles            []byte // the lines that wait for the first match
 	// isNamed reports whether the user has named a file.
 	isNamed func(*logdir.Entry) bool
 }
 
-func (s *sink) begin(e *logdir.Entry, summary *Summary, search bool) {
+func (s *sink) begin(e *logdir.Entry, summary *Summary, silentUnlessMatch bool) {
 	s.out.Flush() // show the output so far, because the next file may take a long time
 	s.entry = e
 	s.summary = summary
-	s.search = search
+	s.silentUnlessMatch = silentUnlessMatch
 	s.titles = nil
 }
 
 // title writes a line that introduces a file. It ignores a write error, which the next write returns.
 func (s *sink) title(format string, args ...any) {
-	if s.search {
+	if s.silentUnlessMatch {
 		s.titles = fmt.Appendf(s.titles, format, args...)
 	} else {
 		_ = s.printf(format, args...)

@@ -2,9 +2,9 @@ package schemas
 
 import "sync"
 
-// maxInUse is about how much memory the compiled schemas of a registry may take. A compiled
+// maxCacheBytes is about how much memory the compiled schemas of a registry may take. A compiled
 // schema is many times larger than its text, and has its own copy of all that it refers to.
-const maxInUse = 128 << 20
+const maxCacheBytes = 128 << 20
 
 // compiled is the result of compiling a schema.
 type compiled struct {
@@ -13,8 +13,8 @@ type compiled struct {
 	size  int // an estimate of its memory
 }
 
-// inUse is the cache of compiled schemas, oldest first.
-type inUse struct {
+// compiledCache holds the compiled schemas, oldest first.
+type compiledCache struct {
 	mutex   sync.Mutex
 	schemas []*stored
 	size    int
@@ -26,14 +26,14 @@ func (r *Registry) codecOf(s *stored) (codec, error) {
 	if c := s.compiled.Load(); c != nil {
 		return c.codec, c.err
 	}
-	u := &r.inUse
+	u := &r.compiledCache
 	u.mutex.Lock()
 	defer u.mutex.Unlock()
 	c := s.compiled.Load()
 	if c == nil {
 		c = r.compile(s)
 		u.size += c.size
-		for u.size > maxInUse && len(u.schemas) > 0 {
+		for u.size > maxCacheBytes && len(u.schemas) > 0 {
 			u.size -= u.schemas[0].compiled.Swap(nil).size
 			u.schemas = u.schemas[1:]
 		}

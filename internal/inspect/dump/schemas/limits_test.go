@@ -41,7 +41,7 @@ func TestAFullRegistryTakesNoMore(t *testing.T) {
 
 func TestDroppedSchemasAreCompiledAgain(t *testing.T) {
 	fixture.SkipIfShort(t)
-	const count = 3 * maxInUse / (8 << 20)
+	const count = 3 * maxCacheBytes / (8 << 20)
 	var entries []entry
 	for id := range count { // each counts as 8 MiB
 		entries = append(entries, registered("t-value", id, id, symbol(fmt.Sprint("S", id))+strings.Repeat(" ", 8<<20/avroGrowth), ""))
@@ -53,8 +53,8 @@ func TestDroppedSchemasAreCompiledAgain(t *testing.T) {
 		if got, want := shown(d, framed(uint32(id), "\x00")), fmt.Sprintf(`"S%d"`, id); got != want {
 			t.Fatalf("got %s, want %s", got, want)
 		}
-		if r.inUse.size > maxInUse || len(r.inUse.schemas) > count/3 {
-			t.Fatalf("%d schemas with %d bytes are in use", len(r.inUse.schemas), r.inUse.size)
+		if r.compiledCache.size > maxCacheBytes || len(r.compiledCache.schemas) > count/3 {
+			t.Fatalf("%d schemas with %d bytes are in use", len(r.compiledCache.schemas), r.compiledCache.size)
 		}
 	}
 }

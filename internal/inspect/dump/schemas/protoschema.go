@@ -22,11 +22,11 @@ import (
 
 // protoSchema is a compiled Protobuf schema from a Schema Registry. kafsck dump uses it to print records as JSON.
 type protoSchema struct {
-	top      []*protoMessage // the top-level messages of the file
-	messages map[protoreflect.FullName]*protoMessage
-	files    protoregistry.Files
-	types    *dynamicpb.Types
-	spelled  map[protoreflect.FullName]bool // the map entry types that the schema's text spells out as messages
+	top                []*protoMessage // the top-level messages of the file
+	messages           map[protoreflect.FullName]*protoMessage
+	files              protoregistry.Files
+	types              *dynamicpb.Types
+	declaredMapEntries map[protoreflect.FullName]bool // the schema's text has them as messages
 }
 
 // protoMessage is what decoding needs of a message's descriptor, looked up once.
@@ -38,7 +38,7 @@ type protoMessage struct {
 	numbers    []protowire.Number // ascending
 	byNumber   []*protoField      // in the order of numbers
 	nested     []*protoMessage    // the nested messages, including a generated entry type for each map<> field
-	written    []*protoMessage    // only those that the schema's text declares; choose needs both lists
+	declared   []*protoMessage    // only those that the schema's text declares; choose needs both lists
 }
 
 type protoField struct {
@@ -57,7 +57,10 @@ type protoField struct {
 
 // compileProtobuf compiles the last source, which may import the others.
 func compileProtobuf(sources []source) (codec, error) {
-	s := &protoSchema{messages: map[protoreflect.FullName]*protoMessage{}, spelled: map[protoreflect.FullName]bool{}}
+	s := &protoSchema{
+		messages:           map[protoreflect.FullName]*protoMessage{},
+		declaredMapEntries: map[protoreflect.FullName]bool{},
+	}
 	parsed := map[string]*descriptorpb.FileDescriptorProto{}
 	for _, src := range sources {
 		var err error
@@ -120,7 +123,7 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 				extensions.Options = nil
 			}
 			if entry {
-				d.Options.MapEntry, s.spelled[name] = new(true), true
+				d.Options.MapEntry, s.declaredMapEntries[name] = new(true), true
 			}
 		case *descriptorpb.FieldDescriptorProto:
 			d.Label = d.GetLabel().Enum() // a field without a label gets the default, optional
@@ -198,8 +201,8 @@ func (s *protoSchema) message(d protoreflect.MessageDescriptor) *protoMessage {
 		m.byNumber = append(m.byNumber, &m.fields[d.Fields().ByNumber(n).Index()])
 	}
 	m.nested = s.all(d.Messages())
-	m.written = slices.DeleteFunc(slices.Clone(m.nested), func(n *protoMessage) bool {
-		return n.descriptor.IsMapEntry() && !s.spelled[n.descriptor.FullName()]
+	m.declared = slices.DeleteFunc(slices.Clone(m.nested), func(n *protoMessage) bool {
+		return n.descriptor.IsMapEntry() && !s.declaredMapEntries[n.descriptor.FullName()]
 	})
 	return m
 }
@@ -243,7 +246,7 @@ func (s *protoSchema) choose(indexes []int64) (m *protoMessage) {
 		default:
 			m = nested[i]
 		}
-		written, nested = m.written, m.nested
+		written, nested = m.declared, m.nested
 	}
 	return m
 }

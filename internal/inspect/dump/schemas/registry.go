@@ -65,13 +65,13 @@ func parseSubject(s string) subject {
 // Registry holds the schemas of a registry. Once it is filled, several goroutines
 // may use it. A schema is compiled at its first use.
 type Registry struct {
-	versions map[subject]map[int32]*stored
-	byID     map[int32][]*stored // of all contexts, oldest first
-	byGUID   map[guid][]*stored
-	byName   map[string][]*stored // by the subject's name without its context
-	size     int64                // of all entries
-	err      error
-	inUse    inUse // the cache of compiled schemas
+	versions      map[subject]map[int32]*stored
+	byID          map[int32][]*stored // of all contexts, oldest first
+	byGUID        map[guid][]*stored
+	byName        map[string][]*stored // by the subject's name without its context
+	size          int64                // of all entries
+	err           error
+	compiledCache compiledCache
 }
 
 // NewRegistry returns an empty registry.
