@@ -15,9 +15,9 @@ import (
 // if it is valid. An item is a file to add, and it.shown is its name in the bundle. The spool collects the members
 // of the bundle.
 
-// leastText is a lower bound for four bytes of text that are read as a number. It is 0x20000000, because printable
-// characters begin at 0x20.
-const leastText = 1 << 29
+// smallestTextAsInt32 is a lower bound for four bytes of text that are read as a number. It is 0x20000000, because
+// printable characters begin at 0x20.
+const smallestTextAsInt32 = 1 << 29
 
 // errImplausible means that a file isn't copied, because it may contain data of another
 // file.
@@ -54,12 +54,12 @@ func (b *builder) usedBytes(it *item, r io.ReaderAt, size int64) (used int64, er
 	base := max(it.entry.File.BaseOffset, 0)
 	switch it.entry.File.Kind {
 	case logdir.KindOffsetIndex:
-		limit := max(b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)], leastText)
+		limit := max(b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)], smallestTextAsInt32)
 		x := indexfile.NewOffsetReader(r, size, base)
 		return plausibleBytes(&x.Reader, func(e *indexfile.OffsetEntry) bool {
 			relative := e.Offset - base
-			// A large segment has real numbers above leastText, so an entry only counts as text if both are that large.
-			looksLikeText := relative >= leastText && e.Position >= leastText
+			// A large segment has real numbers of that size, so an entry only counts as text if both are that large.
+			looksLikeText := relative >= smallestTextAsInt32 && e.Position >= smallestTextAsInt32
 			return e.Position >= 0 && int64(e.Position) <= limit && relative >= 0 && !looksLikeText
 		})
 	case logdir.KindTimeIndex:

@@ -205,7 +205,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	// The checksums only show a range of offsets, so read the logs there to find the first different record.
 	if result.verdict.Alarm() && result.first >= 0 && !result.byKeys {
 		var err error
-		if p.FirstDifference, err = result.confirm(ctx, files); err != nil {
+		if p.FirstDifference, err = result.narrowByReading(ctx, files); err != nil {
 			return nil, err
 		}
 	}
@@ -251,10 +251,10 @@ func (g *group) files() []*logdir.Partition {
 	return list
 }
 
-// confirm reads the files where digests differ, if two copies that contradict each
+// narrowByReading reads the files where digests differ, if two copies that contradict each
 // other have files. It narrows the offsets down to the batches that differ, and
 // returns the first one with a different record, or −1.
-func (result *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
+func (result *digestResult) narrowByReading(ctx context.Context, files []*logdir.Partition) (Offset, error) {
 	const (
 		minority = iota
 		majority

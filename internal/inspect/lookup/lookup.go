@@ -35,7 +35,7 @@ func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Resu
 	defer l.close()
 	var err error
 	if target.Special != NotSpecial {
-		err = l.resolve() // turns a special timestamp, such as earliest, into an offset or a time
+		err = l.resolveSpecial() // into an offset or a time
 	}
 	if err == nil {
 		err = l.run()

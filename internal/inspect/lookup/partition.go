@@ -96,7 +96,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	if err == nil {
 		p.markRemote(s, r)
 		// List the files that weren't read, such as a .log.gz, and may have offsets that the lookup has skipped.
-		r.Unread = s.Narrow(p.passedOver(r))
+		r.Unread = s.Narrow(p.offsetsThatMatter(r))
 		r.MissingLog = p.missingLog(r.Unread)
 		// Report the lost records that the answer skips, unless they may be in a file that wasn't read.
 		if in.File == nil && (len(r.Unread) == 0 || r.MissingLog != "") {

@@ -39,9 +39,9 @@ func SpecialByName(name string) Special {
 	return NotSpecial
 }
 
-// resolve replaces a special timestamp by the offset or the time that it stands for, so
+// resolveSpecial replaces a special timestamp by the offset or the time that it stands for, so
 // that an ordinary lookup can follow.
-func (l *lookup) resolve() (err error) {
+func (l *lookup) resolveSpecial() (err error) {
 	target := &l.result.Target
 	target.ByTime = target.Special == MaxTimestamp
 	switch target.Special {

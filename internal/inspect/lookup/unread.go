@@ -22,7 +22,7 @@ func (p *Partition) missingLog(unread []string) string {
 	return log
 }
 
-// passedOver returns the offsets at which a record would have changed the result of a lookup. The caller uses
+// offsetsThatMatter returns the offsets at which a record would have changed the result of a lookup. The caller uses
 // them to warn about files that kafsck didn't read, such as a .log.gz: if one of them may have such an offset,
 // the answer may be wrong.
 //
@@ -33,7 +33,7 @@ func (p *Partition) missingLog(unread []string) string {
 //
 // Target.Special is one of the special queries of ListOffsets, such as the earliest offset. p.LogStartFile is
 // the checkpoint from which p.LogStart comes, or "" if it comes from none.
-func (p *Partition) passedOver(r *Result) offsets.Span {
+func (p *Partition) offsetsThatMatter(r *Result) offsets.Span {
 	span := offsets.All
 	if !r.Target.ByTime {
 		span.First = r.Target.Offset

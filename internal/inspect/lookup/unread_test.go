@@ -29,7 +29,7 @@ func TestPassedOver(t *testing.T) {
 		{"the earliest offset by the checkpoint", Result{Target: Target{Special: Earliest, Offset: 100}}, checkpoint, 100, 99},
 	} {
 		p := &Partition{LogStart: 100, LogStartFile: c.logStartFile}
-		if got := p.passedOver(&c.result); got != (offsets.Span{First: c.first, Last: c.last}) {
+		if got := p.offsetsThatMatter(&c.result); got != (offsets.Span{First: c.first, Last: c.last}) {
 			t.Errorf("%s: %d to %d", c.name, got.First, got.Last)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 // directory, and otherwise nil.
 func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
-	case r == &lastWords && exceptionName.Match(e.text): // lastWords is the general message of a broker that gives up
+	case r == &exitMessage && exceptionName.Match(e.text): // such as "Exiting Kafka"
 		return nil // the real cause is that exception, which kafsck doesn't recognise
 	case r.recheckInContext == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // kafka-dump-log.sh uses the coordinator's decoder, and so prints the same errors
@@ -52,7 +52,7 @@ func foreignFileReason(e *entry, shown []byte) *Reason {
 	case hasAny(e.text, "/version-2/", `\version-2\`, "zookeeper.server.persistence.", "/zookeeper/data "):
 		return &zooKeeperFiles
 	case outsideFile.Match(shown), hasAny(e.text, "FileAppender", "FileOffsetBackingStore", "getPropsFromArgs", "dub path /etc/"):
-		return &outside
+		return &fileOutsideLogDirs
 	// The entry names another program, and nothing of Kafka's: no class, segment file or checkpoint.
 	case hasAny(e.text, otherPrograms...) && !hasAny(e.text, "kafka.", "/0000", "-checkpoint"):
 		return &notKafka
@@ -135,7 +135,7 @@ var openAtStart = Reason{
 		"run the broker on Linux, in WSL or in a container, with its log dirs on a Linux file system.",
 }
 
-var outside = Reason{
+var fileOutsideLogDirs = Reason{
 	Kind:  CauseOutsideLogDirs,
 	Title: "the broker can't use a file outside of its log dirs",
 	Why:   "Check that the file or its directory exists, and that the broker's user may use it.",

@@ -52,8 +52,8 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 		raw, err := in.ReadSlice('\n')
 		if !skip && len(raw) > 0 {
 			lines++
-			// One raw line can contain several, if it is JSON (unwrap) or has lost its line breaks (unjoin).
-			for line := range bytes.Lines(unjoin(unwrap(raw))) {
+			// One raw line can contain several, if it is JSON or has lost its line breaks.
+			for line := range bytes.Lines(restoreLineBreaks(textOfJSONLine(raw))) {
 				// Replace typographic characters, and translate the operating system's error messages.
 				line = inEnglish(plainCharacters(line))
 				if l, _ := levelOf(line); l != levelNone || !e.continuesWith(line) {

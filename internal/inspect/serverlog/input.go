@@ -85,7 +85,7 @@ func Is(path string) bool {
 	head := headOf(path)
 	beginsWithZero := bytes.HasPrefix(head, []byte{0})
 	isLogLine := func(line []byte) bool {
-		l, _ := levelOf(unwrap(line)) // unwrap extracts the text if the line is JSON
+		l, _ := levelOf(textOfJSONLine(line))
 		return l != levelNone || has(line, "Exception")
 	}
 	return !beginsWithZero && slices.ContainsFunc(bytes.Split(head, []byte("\n")), isLogLine)

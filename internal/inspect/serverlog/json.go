@@ -67,9 +67,9 @@ func (r *record) text() field {
 // mostObjects limits the nested objects in a line, because each level of nesting decodes its text again.
 const mostObjects = 32
 
-// unwrap returns the lines of text in a line of JSON, which may follow a prefix and hold
+// textOfJSONLine returns the lines of text in a line of JSON, which may follow a prefix and hold
 // JSON again. It returns any other line as it is.
-func unwrap(line []byte) []byte {
+func textOfJSONLine(line []byte) []byte {
 	from := bytes.Index(line, []byte(`{"`))
 	if from < 0 || bytes.Count(line, []byte(`:{`))+bytes.Count(line, []byte(` {`)) > mostObjects {
 		return line
@@ -80,7 +80,7 @@ func unwrap(line []byte) []byte {
 		return line
 	}
 	if text := strings.TrimRight(string(r.text()), "\r\n"); text != "" {
-		return unwrap([]byte(text + "\n"))
+		return textOfJSONLine([]byte(text + "\n"))
 	}
 	return line
 }

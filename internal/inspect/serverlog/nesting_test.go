@@ -74,13 +74,13 @@ func TestNoAnswerAsksForTheExceptionThatItWasGiven(t *testing.T) {
 // explain is for the disk. It keeps the other reasons that it has, and gets no more.
 func TestNoMoreReasonsOutsideOfTheDisk(t *testing.T) {
 	const most = 144
-	outside := 0
+	fileOutsideLogDirs := 0
 	for _, r := range allReasons() {
 		if r.Kind == CauseOutsideLogDirs || r.Kind == Routine {
-			outside++
+			fileOutsideLogDirs++
 		}
 	}
-	if outside > most {
-		t.Errorf("%d reasons aren't about the disk, want at most %d", outside, most)
+	if fileOutsideLogDirs > most {
+		t.Errorf("%d reasons aren't about the disk, want at most %d", fileOutsideLogDirs, most)
 	}
 }

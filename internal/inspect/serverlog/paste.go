@@ -97,8 +97,8 @@ var (
 	joinedCause = regexp.MustCompile(`(\w\)|\]| more)(?: +|\\n|#012)(Caused by: )`)
 )
 
-// unjoin separates the entries and the causes of a paste that has lost its line breaks.
-func unjoin(line []byte) []byte {
+// restoreLineBreaks separates the entries and the causes of a paste that has lost its line breaks.
+func restoreLineBreaks(line []byte) []byte {
 	if bytes.Count(line, []byte("[20")) > 1 {
 		line = joinedEntry.ReplaceAll(line, []byte("\n$1"))
 	}

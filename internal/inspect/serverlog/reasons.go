@@ -120,7 +120,8 @@ func allReasons() []*Reason {
 	for i := range others {
 		all = append(all, &others[i])
 	}
-	return append(all, &sentCorrupt, &fetchedCorrupt, &streamsState, &zooKeeperFiles, &dumpFailed, &openAtStart, &checkpointOnWindows, &recovering, &lastWords)
+	return append(all, &sentCorrupt, &fetchedCorrupt, &streamsState, &zooKeeperFiles, &dumpFailed,
+		&openAtStart, &checkpointOnWindows, &recovering, &exitMessage)
 }
 
 var unknown = Reason{

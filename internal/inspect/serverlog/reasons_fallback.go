@@ -104,9 +104,9 @@ var fallbackReasons = []Reason{
 	},
 }
 
-// lastWords is the reason for the generic message with which a broker exits. It isn't used if the entry names an
+// exitMessage is the reason for the generic message with which a broker exits. It isn't used if the entry names an
 // exception, because the text then does give the cause, even if kafsck doesn't know it.
-var lastWords = Reason{
+var exitMessage = Reason{
 	Kind:               ResultOfEarlierError,
 	Title:              "the broker exited, and the text doesn't say why",
 	Why:                "The cause is the exception below this line, or an earlier error. Give kafsck explain the whole log.",

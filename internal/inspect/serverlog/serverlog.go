@@ -120,9 +120,9 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	c := h.causeFor(reason)
 	severity := cmp.Or(e.level, levelError) // an entry without a level counts as an error
 	h.newest = c
-	loggerFails := reason == &outside && has(shown, ".log") // a file outside the log dirs, such as server.log
+	loggerFails := reason == &fileOutsideLogDirs && has(shown, ".log") // such as server.log
 	c.fixedByBroker = has(e.text, "rebuilding index")
-	if loggerFails || c.fixedByBroker || e.isAside(reason) {
+	if loggerFails || c.fixedByBroker || e.isScriptOrJVMRemark(reason) {
 		severity = levelWarning // logged as an error, but the broker goes on
 	}
 	fatal, now := e.fatal(), e.time()
@@ -155,8 +155,8 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	c.survived = false
 }
 
-// isAside reports whether an entry is a remark of a script or of the JVM, after which startup continues.
-func (e *entry) isAside(reason *Reason) bool {
+// isScriptOrJVMRemark reports whether an entry is only a remark, after which startup continues.
+func (e *entry) isScriptOrJVMRemark(reason *Reason) bool {
 	if e.level != levelNone || has(e.text, "Exception") {
 		return false
 	}
@@ -232,7 +232,7 @@ const (
 	rankSurvived
 	rankWarning
 	rankResult
-	rankLastWords
+	rankExitMessage
 	rankFixedByBroker
 	rankRoutine
 )
@@ -241,8 +241,8 @@ func (c *Cause) rank() int {
 	switch {
 	case c.Kind == Routine:
 		return rankRoutine
-	case c.Reason == &lastWords: // a message such as "Exiting Kafka", which gives no cause
-		return rankLastWords
+	case c.Reason == &exitMessage: // a message such as "Exiting Kafka", which gives no cause
+		return rankExitMessage
 	case c.Kind == ResultOfEarlierError:
 		return rankResult
 	case c.fixedByBroker:
