@@ -106,6 +106,7 @@ func (s *state) load(data []byte) (damaged int, err error) {
 			if r.Verified > now {
 				r.Verified = 0 // a time in the future can't be trusted, so verify the log again
 			}
+			// A run's quota grows with the time since the last run, which would be negative after the clock went back.
 			if r.Runs != nil && r.Runs.Last <= now {
 				s.runs = r.Runs
 			}

@@ -204,6 +204,7 @@ func (h *history) ranked() []*Cause {
 		if bothAreErrors && a.run != b.run {
 			return b.run - a.run
 		}
+		// Routine messages all have the same rank, so a minor one would otherwise hide a later, more severe one.
 		if a.Kind == Routine && b.Kind == Routine && a.level != b.level {
 			return cmp.Compare(b.level, a.level)
 		}
@@ -251,6 +252,8 @@ func (c *Cause) rank() int {
 		return rankSurvived
 	case c.level < levelError:
 		return rankWarning
+		// Even a vague error of kafka-storage.sh must rank before the startup that follows it, because that startup only
+	// reports the missing meta.properties.
 	case c.vague() && !c.brokerMayStillStart:
 		return rankVague
 	case c.fatal:
