@@ -184,6 +184,7 @@ func inline[T, R any](ctx context.Context, in iter.Seq2[T, error], work func(con
 			}
 			// work owns the value, so it is called even if ctx has ended
 			work(ctx, 0, value, out.deliver)
+			out.failIfCancelled() // work may have stopped halfway
 			if out.stopped {
 				return
 			}

@@ -215,3 +215,18 @@ func TestUnevenGoesPastASlowValue(t *testing.T) {
 		t.Errorf("%d results", next)
 	}
 }
+
+func TestCancelledWorkOnTheLastValueIsAnError(t *testing.T) {
+	for _, workers := range []int{1, 2} {
+		ctx, cancel := context.WithCancel(t.Context())
+		stopWithoutResult := func(context.Context, int, int, func(int) bool) { cancel() }
+		var last error
+		for _, err := range Stream(ctx, workers, numbers(1, nil), stopWithoutResult, nil) {
+			last = err
+		}
+		cancel()
+		if !errors.Is(last, context.Canceled) {
+			t.Errorf("%d workers: got %v", workers, last)
+		}
+	}
+}
