@@ -111,7 +111,8 @@ func (l *load) recoverFile(s *segment, p *producers) (result *logsegment.Result,
 // resetIndexes sets the index files to the sizes that a recovery leaves.
 func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *builtIndex) error {
 	sizes := map[indexfile.Kind]int{indexfile.Offset: len(result.Offset.Bytes())}
-	if !l.options.Version.Before(0, 10, 1) {
+	// Time is nil if segment.index.bytes has room for an offset entry (8 bytes), but not for a time entry (12).
+	if result.Time != nil && !l.options.Version.Before(0, 10, 1) {
 		sizes[indexfile.Time] = len(result.Time.Bytes())
 	}
 	for kind, size := range sizes {
