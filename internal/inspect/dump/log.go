@@ -217,7 +217,8 @@ func (d *logDump) write(result *rendered, end, size int64) error {
 			return err
 		}
 		at = f.at
-		if f.finding.EndPosition == end && end < size {
+		endsAtLimit := f.finding.EndPosition == end && end < size
+		if endsAtLimit && f.finding.Code.IsTail() {
 			continue // cut by --max-bytes, not by damage
 		}
 		if err := d.sink.finding(&f.finding); err != nil {
