@@ -155,8 +155,10 @@ func (p *Partition) addFile(e *Entry, segments map[int64]*Segment) {
 	switch n := e.File; {
 	case n.Suffix != NoSuffix:
 		p.Leftovers = append(p.Leftovers, *e)
-	case n.Kind == KindLeaderEpochCheckpoint && n.RemoteID == "":
+	case e.Name == KindLeaderEpochCheckpoint.String():
 		p.LeaderEpochs = e
+	case n.Kind == KindLeaderEpochCheckpoint: // it has the extension of tiered storage, so a broker doesn't read it
+		p.Other = append(p.Other, *e)
 	case n.Kind == KindPartitionMetadata:
 		p.Metadata = e
 	case n.Kind == KindQuorumState:
