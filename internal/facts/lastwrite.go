@@ -38,8 +38,9 @@ func writtenByBroker(file time.Time, checkpoints []time.Time) bool {
 }
 
 // RanUntil returns when a broker last wrote its high watermarks or recovery points, or the zero time. A repair
-// writes these files too. So if a file's time is rounded like a repair's, and is much later than the time of the oldest
-// checkpoint, the oldest checkpoint counts instead.
+// writes these files too, and rounds their times to two seconds so that any file system can store them. A time that is
+// rounded like that, and is much later than the oldest checkpoint, is taken to be a repair's. The oldest checkpoint
+// counts instead.
 func RanUntil(d *logdir.Dir) (last time.Time) {
 	for _, e := range []*logdir.Entry{d.HighWatermarks, d.RecoveryPoints} {
 		if e == nil {
