@@ -16,7 +16,7 @@ import (
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, plan.gainText()+". It gives up the "+plan.lossText()+", because kafsck found no intact copy of them. If you have a backup, add --from DIR")
+		costs = append(costs, plan.gainText()+". It gives up the "+plan.lossText()+" for lack of an intact copy. To use a backup, add --from DIR")
 	}
 	for _, s := range plan.Steps {
 		if s.cost != "" {
@@ -40,7 +40,7 @@ func (plan *Plan) gainText() string {
 	if len(restored) == 0 {
 		return keeps
 	}
-	line := keeps + ", and restores the damaged or missing ones in " + restored[0]
+	line := keeps + ", and restores the rest of " + restored[0]
 	if len(restored) > 1 {
 		line += " and " + text.Count(len(restored)-1, "more partition")
 	}
