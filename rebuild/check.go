@@ -153,7 +153,9 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	refused := errors.Is(plan.Err, ErrDamaged) || errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions)
 	lacksTxnIndex := s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
-	lacksTimeIndex := s.segment.TimeIndex == nil && s.result.Time.Entries() > 0 && run.options.wants(indexfile.Time)
+	// If an index is full, the reading may have stopped before the first time entry, or even before Time was created.
+	mayHaveTimeEntries := s.result.Full() || s.result.Time.Entries() > 0
+	lacksTimeIndex := s.segment.TimeIndex == nil && mayHaveTimeEntries && run.options.wants(indexfile.Time)
 	// Unknown transactions only prevent the .txnindex, so the plan has the new .timeindex in spite of them.
 	timeIndexStaysMissing := lacksTimeIndex && !errors.Is(plan.Err, ErrUnknownTransactions)
 	needsNewIndex := s.segment.Index == nil || timeIndexStaysMissing || lacksTxnIndex || len(plan.Findings) > 0

@@ -210,6 +210,7 @@ func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 		{"valid indexes with a transaction", "ta.", func(broker) {}, nil},
 		{"no offset index", "...", func(b broker) { b.remove("*.index") }, rebuild.ErrDamaged},
 		{"no time index", "...", func(b broker) { b.remove("*.timeindex") }, rebuild.ErrDamaged},
+		{"no time index, and no intact batch for it", ".", func(b broker) { b.remove("*.timeindex") }, nil},
 		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, rebuild.ErrDamaged},
 		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, rebuild.ErrDamaged},
 	} {
@@ -273,6 +274,30 @@ func TestOnlyDamagedReportsAMissingIndexThatWouldBeFull(t *testing.T) {
 		if err := b.plans(rebuild.Options{OnlyDamaged: true, MaxIndexSize: 36})[0].Err; !errors.Is(err, rebuild.ErrFull) {
 			t.Errorf("without %s: got %v", missing, err)
 		}
+	}
+}
+
+func TestAMissingTimeIndexIsReportedUnderAnyTinyLimit(t *testing.T) {
+	b := draw(t, ".......", "")
+	b.remove("*.timeindex")
+	for limit := 1; limit <= 36; limit++ {
+		if b.plans(rebuild.Options{OnlyDamaged: true, MaxIndexSize: limit})[0].Err == nil {
+			t.Errorf("no error with %d bytes", limit)
+		}
+	}
+	onlyOffsets := rebuild.Options{OnlyDamaged: true, MaxIndexSize: 36, Kinds: []indexfile.Kind{indexfile.Offset}}
+	if err := b.plans(onlyOffsets)[0].Err; err != nil {
+		t.Errorf("the time index wasn't asked for, but got %v", err)
+	}
+}
+
+func TestUnknownTransactionsDoNotPreventATimeIndex(t *testing.T) {
+	afterDamage := draw(t, "t.", "tc", "")
+	afterDamage.breakChecksum(0)
+	afterDamage.remove("*.snapshot")
+	afterDamage.remove("*.timeindex")
+	if err := afterDamage.plans(rebuild.Options{OnlyDamaged: true})[1].Err; err != nil {
+		t.Error(err)
 	}
 }
 
