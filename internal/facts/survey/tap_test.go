@@ -74,3 +74,15 @@ func TestChecksumsAreKeptOnlyForARepair(t *testing.T) {
 		{"a replica is like itself", "abcd", nil, "0123"},
 	})
 }
+
+func TestAQuickCheckDoesNotRereadTheEndsOfLaggingReplicas(t *testing.T) {
+	const shorter = 101 // it ends inside a cell
+	p := withSums(strings.Repeat("a", shorter), strings.Repeat("a", shorter+1))
+	if p.mayDiffer(p.On(0), p.On(1)) == nil {
+		t.Error("a full check skips the last cell")
+	}
+	p.cluster.Report = newSite(t, "a", quick).survey().Report
+	if spans := p.mayDiffer(p.On(0), p.On(1)); spans != nil {
+		t.Errorf("a quick check reads %s", spans)
+	}
+}
