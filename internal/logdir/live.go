@@ -82,6 +82,9 @@ func Named(err error) error {
 // has deleted it.
 func (p *Partition) Relist() (*Partition, error) {
 	now, err := p.FS().Partition(p.Path)
-	now.Dir, now.HasName, now.Link, now.shared.logDir = p.Dir, p.HasName, p.Link, p.shared.orNew().logDir
+	now.Dir = p.Dir
+	now.HasName = p.HasName
+	now.Link = p.Link
+	now.shared.logDir = p.shared.orNew().logDir
 	return now, p.FS().Listed(p.Path, err)
 }

@@ -239,7 +239,7 @@ func fileURI(path string) string {
 	return (&url.URL{Path: slashed}).String()
 }
 
-// fingerprints identify a finding across runs. They must match those of earlier kafsck releases, or dismissed alerts
+// fingerprints identify a finding across runs. They must not change between kafsck releases, or dismissed alerts
 // would come back. For several wrong index entries, one release hashed the offset of the first entry (v1), and another
 // the offset of the most harmful one (v2), so such a finding gets both.
 func fingerprints(f *finding.Finding) map[string]string {
