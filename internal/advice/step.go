@@ -190,9 +190,13 @@ func (s Step) WithInstruction(instruction string) Step {
 
 // OnlyInspects reports whether the step is a single kafsck command that shows the contents of files.
 func (s Step) OnlyInspects() bool {
-	if len(s.Commands) != 1 || len(s.Commands[0]) < 2 {
+	if len(s.Commands) != 1 {
 		return false
 	}
-	isCommand := func(name string) bool { return slices.Equal(s.Commands[0][:2], Kafsck(name)) }
+	isCommand := func(name string) bool { return s.Commands[0].beginsWith(Kafsck(name)) }
 	return slices.ContainsFunc([]string{"dump", "index", "lookup", "compare", "recovery", "transactions"}, isCommand)
+}
+
+func (c Command) beginsWith(prefix Command) bool {
+	return len(c) >= len(prefix) && slices.Equal(c[:len(prefix)], prefix)
 }

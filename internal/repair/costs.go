@@ -2,7 +2,6 @@ package repair
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/text"
@@ -29,10 +28,14 @@ func (plan *Plan) Costs() (costs []string) {
 // gainText says what a repair with losses saves. The worst problem, which the operator has just read about, may be in
 // a partition that loses nothing.
 func (plan *Plan) gainText() string {
+	mentioned := make(map[*partition]bool)
+	for _, l := range plan.Losses {
+		mentioned[l.partition] = true
+	}
 	var restored []string
 	for _, s := range plan.Steps {
-		loses := slices.ContainsFunc(plan.Losses, func(l *Loss) bool { return l.partition == s.partition })
-		if s.Restored > 0 && !loses && !slices.Contains(restored, s.partition.Name.String()) {
+		if s.Restored > 0 && !mentioned[s.partition] {
+			mentioned[s.partition] = true
 			restored = append(restored, s.partition.Name.String())
 		}
 	}

@@ -63,10 +63,11 @@ func (p *Printer) seeminglyStray(paths []string) {
 		"which would otherwise rename the directory to -stray, or delete it in Kafka 3.3 to 3.6.")
 }
 
-// sharedChoices are choices that have the same text for several replicas. Each has the commands for all of them.
+// sharedChoices are choices that have the same text for several replicas.
 type sharedChoices struct {
-	paths   []string
-	choices []advice.Step
+	paths    []string
+	choices  []advice.Step      // of the first replica
+	commands [][]advice.Command // of all replicas, for each choice
 }
 
 // fits reports whether the choices of another replica differ only in their commands.
@@ -74,17 +75,25 @@ func (s *sharedChoices) fits(choices []advice.Step) bool {
 	return slices.EqualFunc(s.choices, choices, func(a, b advice.Step) bool { return stepPhrase(a) == stepPhrase(b) })
 }
 
-// add adds the commands for another replica, except for those that are already there, such as a mkdir.
+// add adds the commands for another replica.
 func (s *sharedChoices) add(path string, choices []advice.Step) {
 	s.paths = append(s.paths, path)
 	for i, choice := range choices {
-		shared := &s.choices[i]
-		for _, command := range choice.Commands {
-			if !slices.ContainsFunc(shared.Commands, func(c advice.Command) bool { return slices.Equal(c, command) }) {
-				shared.Commands = append(slices.Clip(shared.Commands), command)
-			}
+		s.commands[i] = append(s.commands[i], choice.Commands...)
+	}
+}
+
+// distinctCommands returns the commands of one choice, without repeating those that several replicas need, such as a
+// mkdir.
+func (s *sharedChoices) distinctCommands(choice int) (distinct []advice.Command) {
+	seen := make(map[string]bool)
+	for _, command := range s.commands[choice] {
+		if line := command.Line(); !seen[line] {
+			seen[line] = true
+			distinct = append(distinct, command)
 		}
 	}
+	return distinct
 }
 
 // lastResorts prints the choices that remain if querying the running cluster doesn't resolve a decision without a
@@ -96,11 +105,12 @@ func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
 		if !d.IsAskedBy(question) || len(others) == 0 {
 			continue
 		}
-		if i := slices.IndexFunc(groups, func(g *sharedChoices) bool { return g.fits(others) }); i >= 0 {
-			groups[i].add(d.Path, others)
-		} else {
-			groups = append(groups, &sharedChoices{paths: []string{d.Path}, choices: others})
+		i := slices.IndexFunc(groups, func(g *sharedChoices) bool { return g.fits(others) })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, &sharedChoices{choices: others, commands: make([][]advice.Command, len(others))})
 		}
+		groups[i].add(d.Path, others)
 	}
 	for _, group := range groups {
 		heading := "Only if the steps above don't help with " + text.List(group.paths, "or")
@@ -109,7 +119,8 @@ func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
 		}
 		p.Line("")
 		p.Wrap("", "  ", heading+":")
-		for _, choice := range group.choices {
+		for i, choice := range group.choices {
+			choice.Commands = group.distinctCommands(i)
 			p.choice("  - ", choice)
 		}
 	}
