@@ -112,7 +112,7 @@ func (p *partitionCheck) directoryName() {
 	// The Kafka release that the user named may be too old to know the directory's suffix (its Marker).
 	switch release := p.checker.release; {
 	case release.refusesMarker(d.Marker):
-		p.report.add(release.refusedName(p.dir.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
+		p.report.add(refusedName(p.dir.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
 	case d.Marker != logdir.NoMarker:
 		f := finding.At(finding.FileLeftover, p.dir.Path)
 		switch d.Marker {

@@ -38,10 +38,10 @@ func (r *release) refusesMarker(m logdir.Marker) bool {
 
 // refusedName returns the finding for a directory whose name the release
 // refuses. what describes the unknown part of the name, and known are the releases that accept it.
-func (r *release) refusedName(path, what string, known kafkaversion.Range) finding.Finding {
+func refusedName(path, what string, known kafkaversion.Range) finding.Finding {
 	f := finding.At(finding.FileName, path)
 	f.Severity = finding.Error
-	f.Message = fmt.Sprintf("%s doesn't know %s (new in %s)", r.name(), what, known.From.Name())
+	f.Message = fmt.Sprintf("Kafka before %s doesn't know %s", known.From.Name(), what)
 	f.Broker = noPartition
 	return f
 }

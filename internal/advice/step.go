@@ -37,6 +37,8 @@ type Step struct {
 	More []Step
 	// Later are the steps for other problems, which remain to be done after this one. The output numbers them.
 	Later []Step
+
+	recheck bool // More has the reminder of WithRecheck
 }
 
 // Command is a program and its arguments.
@@ -185,6 +187,15 @@ func (s Step) Then(next Step) Step {
 // WithInstruction returns the step with another instruction.
 func (s Step) WithInstruction(instruction string) Step {
 	s.Instruction = instruction
+	return s
+}
+
+// WithRecheck returns the step with a reminder that it doesn't solve every problem.
+func (s Step) WithRecheck() Step {
+	if !s.recheck {
+		s.recheck = true
+		s.More = append(slices.Clip(s.More), Do("afterwards, repeat this check, because there is more than one problem"))
+	}
 	return s
 }
 

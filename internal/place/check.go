@@ -147,7 +147,7 @@ func refuseInsideKafkaDir(dir *os.File, path, up string, own func(name string) b
 		case holder.Held:
 			return refuse(path, "it is inside the log directory %s, which a broker is using (process %d); choose a path outside of it", real, holder.PID)
 		case marksPartition:
-			return refuse(path, "it is in the directory of a partition, %s (it has a %s); choose a path outside of it", real, kind)
+			return refuse(path, "%s is an existing partition directory (it has a %s); choose a path outside of it", real, kind)
 		}
 		return refuse(path, "it is inside the log directory %s (it has a %s): foreign files or directories there can keep a broker from starting; choose a path outside of that directory", real, kind)
 	}

@@ -43,7 +43,7 @@ func (plan *Plan) gainText() string {
 	if len(restored) == 0 {
 		return keeps
 	}
-	line := keeps + ", and restores the rest of " + restored[0]
+	line := keeps + ", and fully repairs " + restored[0]
 	if len(restored) > 1 {
 		line += " and " + text.Count(len(restored)-1, "more partition")
 	}

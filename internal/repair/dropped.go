@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -28,6 +29,7 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 		d.shortAdvice = "save it if you need it" // beside the long name of such a directory, the table has little room
 		return
 	}
+	d.Advice = cmp.Or(d.Advice, "carry out the two steps below in order")
 	d.Choices = []advice.Step{moveAfterSalvage(path, "then move the directory out of the log dir")}
 	d.recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
 	d.recommended.Instruction += ". Don't start the broker until you have moved the directory out of the log dir (kafsck repair prints that command)"

@@ -23,7 +23,7 @@ func (plan *Plan) moveDuplicate(r *replica) advice.Step {
 	case foundOnlyOne && r.Listing.Dir.Marker != logdir.NoMarker:
 		// This is a -future directory in the same log dir as the partition itself. duplicatesOf doesn't list the
 		// partition, because its name has no suffix.
-		step.Instruction = "move this second copy out of the log dir"
+		step.Instruction = "move this -future copy out of the log dir"
 	case foundOnlyOne:
 		// The other directory isn't among the selected paths, so the two log ends can't be compared.
 	case shortest.State.End == longest.State.End:

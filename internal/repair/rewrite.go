@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/merge"
+	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -47,6 +48,18 @@ func (p *partition) rewrite(r *replica) {
 	p.addStep(r, step)
 }
 
+// markersText says how the transactions end whose lost markers are written again.
+func markersText(markers []salvage.Marker) string {
+	var counts []string
+	for _, outcome := range []salvage.Outcome{salvage.Commit, salvage.Abort} {
+		others := func(m salvage.Marker) bool { return m.Outcome != outcome }
+		if n := len(slices.DeleteFunc(slices.Clone(markers), others)); n > 0 {
+			counts = append(counts, text.Count(n, strings.ToUpper(string(outcome))+" marker"))
+		}
+	}
+	return "write " + text.List(counts, "and") + " for " + text.Count(len(markers), "transaction") + " whose marker was lost"
+}
+
 // rewriteText says what the target changes. from names its sources.
 func (p *partition) rewriteText(r *replica, from []string) string {
 	t := r.target
@@ -75,7 +88,7 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 		does = append(does, change+lost.String())
 	}
 	if len(r.markers) > 0 {
-		does = append(does, "write "+text.Count(len(r.markers), "transaction marker")+" again")
+		does = append(does, markersText(r.markers))
 	}
 	// Earlier versions of kafsck marked a loss with an empty batch, on which Kafka before 4.0 can hang.
 	if r.Found(survey.HangsCoordinator) {

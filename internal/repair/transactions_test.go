@@ -14,7 +14,7 @@ func TestALostMarkerShowsItsRecordsInACopyThatHasThem(t *testing.T) {
 	equal(t, "commit", d.Choices[1].Instruction, "if it was committed, make its records visible to read_committed consumers")
 	mentions(t, d.Look.Line(), s.Replica(1), true)
 	s.options.Commit = []TransactionID{{"t-0", 0}}
-	mentions(t, firstOf(t, s.plan().Steps).Text, "1 transaction marker", true)
+	mentions(t, firstOf(t, s.plan().Steps).Text, "1 COMMIT marker", true)
 }
 
 func TestTheCoordinatorsNewestStateCounts(t *testing.T) {

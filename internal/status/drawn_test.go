@@ -36,7 +36,7 @@ func TestRecordsOfAnotherReplicaAreNotCalledLost(t *testing.T) {
 	c := drawn.New(t, "abcde", "abc")
 	c.Must(os.RemoveAll(c.Replica(0)))
 	report, err := status.Read(t.Context(), c.Open(), unasked, facts.Options{})
-	if c.Must(err); !strings.Contains(report.Reason, "lacks 2 records") {
+	if c.Must(err); !strings.Contains(report.Reason, "lacks at least 2 records") {
 		t.Error(report.Reason)
 	}
 }

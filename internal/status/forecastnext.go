@@ -32,11 +32,11 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 	case clean >= 0:
 		return advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[clean].Path))
 	case fetchesAgain:
-		return advice.Step{Why: "the broker handles the problem by itself: " + f.Problems[0].Why, Instruction: "start the broker"}
+		return advice.Step{Why: "the broker handles the problem by itself: " + f.Problems[0].Why, Instruction: f.startInstruction()}
 	case f.Lost.Any(): // startup removes bytes from a log
-		return advice.Step{Why: "startup would only remove damaged bytes, and would lose no intact records", Instruction: "start the broker"}
+		return advice.Step{Why: "startup would only remove damaged bytes, and would lose no intact records", Instruction: f.startInstruction()}
 	case len(paths) == 0:
-		return advice.Do("start the broker")
+		return advice.Do(f.startInstruction())
 	}
 	why := "startup would succeed, but a broker doesn't notice every kind of damage"
 	if f.Unchosen > 0 { // the log dirs have partitions that the user has left out, and the broker loads those too
@@ -49,6 +49,16 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
 	step.Why = why
 	return step
+}
+
+// startInstruction returns the instruction for a forecast that has nothing against startup. A broker loads all its
+// partitions, so a forecast for only some of them isn't enough.
+func (f *Forecast) startInstruction() string {
+	isPartial := f.Unchosen > 0 || slices.ContainsFunc(f.Dirs, func(d *facts.LogDir) bool { return d.OutsideLogDir })
+	if isPartial {
+		return checkOthersAndStart
+	}
+	return "start the broker"
 }
 
 // beforeStart returns the advice of recovery if the broker may not start yet.

@@ -116,9 +116,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	if p.Records >= 0 { // the number of records at stake is known
 		records = text.Count(p.Records, "record")
 	}
-	// Records counts offsets, and in a compacted topic some of them may have had no record any more.
-	if p.Records > 1 && p.Compacted && p.Code == finding.RecordsMissing {
-		records = "up to " + records
+	if p.Records > 0 && p.Code == finding.RecordsMissing {
+		records = missingAmount(p)
 	}
 	about, _ := finding.Explain(p.Code)
 	noIntactCopy := p.Holder < 0 // Holder is the broker that has one
@@ -155,6 +154,22 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}
 	return "in " + name + ", " + about.Title, false
+}
+
+// missingAmount says how many records are missing, without being more exact than the files are. p.Records counts
+// offsets, and in a compacted topic some of them may have had no record any more.
+func missingAmount(p *repair.Remedy) string {
+	mayBeFewer := p.Compacted && p.Records > 1
+	mayBeMore := p.Replica != nil && p.Replica.State.MayLackMore()
+	switch {
+	case mayBeFewer && mayBeMore:
+		return "the records of at least " + text.Count(p.Records, "offset")
+	case mayBeFewer:
+		return "up to " + text.Count(p.Records, "record")
+	case mayBeMore:
+		return "at least " + text.Count(p.Records, "record")
+	}
+	return text.Count(p.Records, "record")
 }
 
 // missingRecords calls records lost only if no replica is left that may have them.

@@ -39,6 +39,10 @@ func compacted(p *repair.Remedy)    { p.Compacted = true }
 func onlyAWarning(p *repair.Remedy) { p.Severity = finding.Warning }
 func ofLogDir(p *repair.Remedy)     { p.Replica, p.Partition = nil, "" }
 
+func endUnknown(p *repair.Remedy) {
+	p.Replica.State = &evidence.PartitionState{Missing: []evidence.Missing{{}, {MayBeMore: true}}}
+}
+
 // The answer is "no" only if startup fails, or loses records that no available copy has.
 func TestWhatAProblemMeansForStartup(t *testing.T) {
 	const damage = finding.BatchCRCMismatch
@@ -66,6 +70,8 @@ func TestWhatAProblemMeansForStartup(t *testing.T) {
 		"a gap that a known broker may fill": {problemWith(finding.RecordsMissing, func(p *repair.Remedy) { p.Unseen = []int32{2} }), "broker 2 may have", false},
 		"a gap in every replica":             {problemWith(finding.RecordsMissing, allSeen), "has lost 5 records", false},
 		"a gap in a compacted log":           {problemWith(finding.RecordsMissing, compacted), "up to 5 records", false},
+		"a gap whose end is unknown":         {problemWith(finding.RecordsMissing, endUnknown), "at least 5 records", false},
+		"such a gap in a compacted log":      {problemWith(finding.RecordsMissing, endUnknown, compacted), "records of at least 5 offsets", false},
 		"a gap that a given copy fills":      {problemWith(finding.RecordsMissing, allSeen, held), "in orders-0, ", false},
 		"startup truncates the only copy":    {problemWith(damage, lost, compacted), "would lose 5 records", true},
 		"startup truncates one of two":       {problemWith(damage, lost, held), "in orders-0, ", false},

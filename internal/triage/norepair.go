@@ -171,12 +171,16 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 	paths := partitionsOf(errs, f)
 	step := advice.Salvage(paths, SalvageFlags(errs)...)
 	step.Instruction = "don't start a broker on these files. Write a repaired copy with all intact records, and use that instead"
+	if p.Dir.Marker.SetAside() && len(paths) == 1 {
+		step.Instruction = "the broker no longer serves this directory. If you still need its records, copy the intact ones out"
+	}
 	if !hasNoIntactBatch(f) {
 		return step
 	}
 	step.Why = "there is no intact batch in " + f.File
-	if isOnlyLog := len(p.Logs()) == 1 && len(paths) == 1; isOnlyLog { // salvage then reports what --heal would recover
-		step.Instruction = "run salvage, which reports whether its option --heal can correct the damaged bytes"
+	if isOnlyLog := len(p.Logs()) == 1 && len(paths) == 1; isOnlyLog { // a plain copy would be empty
+		step.Commands = advice.Salvage(paths, SalvageFlags(errs).Args("--heal")...).Commands
+		step.Instruction = "try to correct the damaged bytes in a copy, which only works for small damage such as a flipped bit"
 	}
 	step.More = []advice.Step{advice.Do("if another replica or a backup has the damaged records, add --from with its directory to restore them")}
 	return step

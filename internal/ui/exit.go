@@ -37,12 +37,12 @@ func (p *Printer) Exit(code int) { p.code = WorseExit(p.code, code) }
 func (p *Printer) Code() int { return p.code }
 
 // exitCaveat returns a note for output that advises against startup although the exit code is 0, so that nobody writes
-// "kafsck status DIR && start". For any other code, it returns "".
-func (p *Printer) exitCaveat() string {
+// "kafsck status DIR && start". means is what this command's code 0 stands for. For any other code, it returns "".
+func (p *Printer) exitCaveat(means string) string {
 	if p.code != ExitOK {
 		return ""
 	}
-	return "note for scripts: exit code 0 doesn't mean that it is safe to start"
+	return `note for scripts: exit code 0 means "` + means + `", not "safe to start"`
 }
 
 // explainDamageExit prints what exit code 3 means for output that reads like a success. For any other code, it prints

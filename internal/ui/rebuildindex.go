@@ -71,6 +71,9 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	if p.Quiet {
 		return
 	}
+	if caveat := p.exitCaveat("no rebuild failed"); caveat != "" && v.damagedLog != "" {
+		p.Fit("%s", caveat)
+	}
 	if step := v.next(s, flags); step.IsZero() {
 		v.printNothingToRebuild()
 	} else {

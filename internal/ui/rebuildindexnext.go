@@ -95,9 +95,9 @@ func (v *rebuildView) makeRoom() advice.Step {
 		step.Why = "the flag --max-index-size sets segment.index.bytes for the rebuild"
 		return step
 	}
-	step := advice.Do("repeat the command with --only-damaged")
-	step.Why = "with --only-damaged, kafsck checks the existing indexes, and replaces any damaged one by a smaller index that fits this limit"
-	step.More = []advice.Step{advice.Do("to rebuild the valid indexes too, you must raise segment.index.bytes")}
+	step := advice.Do(advice.RaiseIndexSize + ", and repeat the command")
+	step.More = []advice.Step{advice.Do("if you can't change the setting, add --only-damaged. " +
+		"kafsck then keeps the valid indexes, and rebuilds damaged ones so that a broker can load them")}
 	return step
 }
 
@@ -116,6 +116,8 @@ func (v *rebuildView) printNothingToRebuild() {
 		v.Line("no index is damaged among those that were checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")
+	case v.written > 0 && v.options.OutDir != "":
+		v.Line("no index is damaged, so you don't need to install the new files")
 	case v.identical == v.files && v.settings.IntervalSource == store.FromFlag:
 		v.Line("no index is damaged, and all have this interval already, so there is nothing to do")
 	default:

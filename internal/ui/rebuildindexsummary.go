@@ -119,6 +119,9 @@ func (v *rebuildView) printWritten() {
 			why = "you asked for a different interval"
 		}
 		v.Fit("rewrote %s, because %s", text.Count(v.replacedUnneeded, "correct file"), why)
+		if unchanged := v.correct - v.replacedUnneeded; unchanged > 0 {
+			v.Fit("kept %s that the rebuild wouldn't change", text.Count(unchanged, "correct file"))
+		}
 		files += " in all"
 	}
 	switch {
@@ -131,8 +134,8 @@ func (v *rebuildView) printWritten() {
 	case !v.isDryRun():
 		v.Line("no file was written")
 	case v.unneeded > 0 && v.damagedLog == "" && !v.tooNew: // otherwise the next step is about the log, not a rebuild
+		v.Fit("a full rebuild with this interval would change %s; that is harmless, but not required", text.Count(v.unneeded, "undamaged index"))
 		v.Line("this was a dry run, so no file was changed")
-		v.Fit("without --only-damaged, --in-place would also write %s for which no repair is needed", text.Count(v.unneeded, "file"))
 	case v.needed+v.unneeded > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
 		v.Line("this was a dry run, so no file was changed")
 	}

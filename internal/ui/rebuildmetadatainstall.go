@@ -36,9 +36,6 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 	steps := []procedureStep{{text: "Stop all nodes."}}
 	nodes := "every node"
 	controllers := "every controller"
-	if ids := plan.Controllers(); len(ids) > 0 {
-		controllers += " (" + text.Plural(len(ids), "node") + " " + commaList(ids) + ")"
-	}
 	if commands := plan.Steps(); len(commands) > 0 {
 		prepare := "Replace the metadata in the log dirs that you gave. These commands delete nothing: they move the old files to the --out-dir."
 		if plan.Name() == metadata.Directory { // a bootstrap.checkpoint is copied directly
@@ -46,7 +43,10 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 		}
 		steps = append(steps, procedureStep{text: prepare, commands: commands})
 		nodes = "any other node"
-		controllers += ", unless step 2 has done that"
+		controllers = "each controller whose log dir isn't in step 2"
+	}
+	if ids := plan.Controllers(); len(ids) > 0 {
+		controllers += " (the cluster has the " + text.Plural(len(ids), "controller") + " " + commaList(ids) + ")"
 	}
 	properties := []string{"version=1", "cluster.id=" + plan.ClusterID, "node.id=<the controller's node.id>"}
 	steps = append(steps,

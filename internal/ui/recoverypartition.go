@@ -182,7 +182,7 @@ func (f forecastView) failureText() string {
 		code = problem.Code
 	}
 	if code == finding.LoadFails { // the exception says more than this code
-		return "the broker can't read " + where
+		return "the exception occurs while the broker loads " + where
 	}
 	return where + ": " + reasonText(string(code))
 }
@@ -205,7 +205,11 @@ func (f forecastView) remarks() (all []forecastRemark) {
 		all = append(all, forecastRemark{"warning", forgottenText(&f.Forgotten), page.Warned})
 	}
 	for _, m := range f.Replica.State.Missing {
-		all = append(all, forecastRemark{"missing", offsetRange(m.First, m.Last) + ", which existed according to " + m.FurthestEvidence(), page.Damaged})
+		missing := offsetRange(m.First, m.Last) + ", which existed according to " + m.FurthestEvidence()
+		if m.MayBeMore {
+			missing += ". The offsets after that may be missing too"
+		}
+		all = append(all, forecastRemark{"missing", missing, page.Damaged})
 	}
 	for _, a := range f.After {
 		all = append(all, forecastRemark{"then", f.afterText(a), page.Warned})

@@ -104,9 +104,8 @@ func (v *SalvageView) retry() advice.Step {
 // first, because the result also replaces the other replicas.
 func (v *SalvageView) install(commands []advice.Step) {
 	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", inQuotes(v.request.For))
-	if v.shortfall.NeedsReplica() {
-		v.Fit("%s", asSentence(fromReplica, "."))
-	}
+	v.Fit("The result will replace the partition on every broker. Any replica that salvage hasn't read may have more records, " +
+		"so first run salvage again with --from for each such replica.")
 	if retry := v.shortfall.Retry(v.userCommand, v.FromArchive); retry.IsZero() {
 		v.Next(advice.Do("to install this result, carry out these steps in order"))
 	} else {
@@ -115,11 +114,10 @@ func (v *SalvageView) install(commands []advice.Step) {
 	}
 	v.procedure([]procedureStep{
 		{text: "Stop all brokers that have a replica."},
-		{text: "If the partition has other replicas that you didn't give with --from, start over and add them, because they may have more records."},
-		{text: "Repeat the salvage for each other broker with a replica, with its log dir in --for and a new --out-dir. " +
+		{text: "For each other broker with a replica, repeat your salvage command with that broker's log dir in --for, and a new --out-dir. " +
 			"A replica that keeps the old log could become the leader, and undo the salvage."},
 		{
-			text: "Run the commands that each salvage has printed. They copy the result into the log dir, " +
+			text: "Run the commands below, and those that step 2 has printed. They copy the result into the log dir, " +
 				"and keep the old directory as NAME.replaced. " + whyDeleteSuffix,
 			commands: commands,
 		},

@@ -250,6 +250,13 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	if !a.limitToEvidence(m, maxOffset) {
 		return
 	}
+	// An index has no entry for the last batches, so it may only prove a part of the gap before the next log. At the
+	// end of the partition, only the recovery point of a clean shutdown shows exactly where the log ended.
+	atEnd := maxOffset == math.MaxInt64
+	m.MayBeMore = m.Last < maxOffset
+	if atEnd {
+		m.MayBeMore = !EndIsCheckpointed(a.logDir.Listing, a.partition.Dir)
+	}
 	a.Missing = append(a.Missing, *m)
 	// Proofs maps each file with evidence to the first offset that it proves missing.
 	if a.Proofs == nil {
@@ -275,12 +282,10 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	if n := f.Records(); n > 1 {
 		lost = fmt.Sprintf("%s offsets are %s", text.Number(n), state)
 	}
-	switch atEnd := maxOffset == math.MaxInt64; {
-	// Only the recovery point of a clean shutdown shows exactly where the log ended.
-	case atEnd && !EndIsCheckpointed(a.logDir.Listing, a.partition.Dir):
+	switch {
+	case m.MayBeMore && atEnd:
 		lost += ", and perhaps later ones"
-	// An index has no entry for the last batches, so it only proves a part of the gap before the next log.
-	case !atEnd && m.Last < maxOffset && unreadable == "":
+	case m.MayBeMore && unreadable == "":
 		lost = "at least " + lost
 	}
 	// If a file may still have the records, the message names that file instead of the evidence.

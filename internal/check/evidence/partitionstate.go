@@ -3,6 +3,7 @@ package evidence
 import (
 	"errors"
 	"io/fs"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -51,6 +52,8 @@ type Missing struct {
 	File     string
 	Position int64
 	Evidence []finding.Claim
+	// MayBeMore means that offsets after Last may be missing too, although no file proves that they existed.
+	MayBeMore bool
 }
 
 // PartitionState is what all files of a partition show together.
@@ -174,4 +177,10 @@ func (a *stateBuilder) hasBatches() bool {
 		}
 	}
 	return false
+}
+
+// MayLackMore reports whether the missing offsets are only a lower bound of the loss. a is nil if the partition
+// wasn't checked.
+func (a *PartitionState) MayLackMore() bool {
+	return a != nil && slices.ContainsFunc(a.Missing, func(m Missing) bool { return m.MayBeMore })
 }

@@ -203,7 +203,7 @@ func (x *Offsets) harmBeyond(h harm) string {
 	if others <= 0 {
 		return ""
 	}
-	return "; the other wrong entries of this file affect " + text.Count(others, "more offset")
+	return "; in all, the wrong entries of this file affect " + text.Count(x.misdirectedOffsets, "offset")
 }
 
 // failure describes a fetch that starts at the position of a wrong entry.

@@ -91,7 +91,7 @@ func TestConsequencesAreThoseOfABrokersSearch(t *testing.T) {
 			} else if named {
 				harmful++
 				others := int64(len(lost)) - (high - low + 1)
-				clause := "other wrong entries of this file affect " + text.Count(others, "more offset")
+				clause := "wrong entries of this file affect " + text.Count(len(lost), "offset")
 				if strings.Contains(f.Broker, clause) != (others > 0) {
 					t.Fatalf("%x: %q, but %d other offsets are lost", data, f.Broker, others)
 				}

@@ -105,7 +105,7 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	options := kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.readsRecords(), InvalidShown: d.invalidShown}
 	report, err := kafkatool.Log(ctx, d.file, options)
 	if callsIntactInvalid := d.lastIntact > d.file.Size-report.InvalidBytes; callsIntactInvalid {
-		r.sink.out.Note("note: kafka-dump-log.sh stops at the damage, so its message below also counts the intact batches after it. Don't truncate the log")
+		r.sink.out.Note("note: the next line is printed for compatibility with kafka-dump-log.sh, which also calls the intact batches after the damage invalid. Don't truncate the log")
 	}
 	return r.writeReport(report, d.log, err)
 }

@@ -44,8 +44,11 @@ func (r *Report) stepToSaveAndAbort(t *Transaction) advice.Step {
 		Flag("--from-offset", text.Int(t.FirstOffset)).
 		Paths(r.scan.partition.Path)
 	step := advice.Do("first save the records, so that you can produce them again", dump.With(advice.Into, advice.Placeholder("FILE")))
-	step.Why = "there is no other replica that could have the commit marker. An abort unblocks the consumers, but hides the committed records from them"
-	step.Later = []advice.Step{r.stepToAbort(t, "when the broker is running, abort the transaction")}
+	step.Why = "no other replica has the commit marker, so only an abort can unblock the consumers. That also hides the committed records from them"
+	step.Later = []advice.Step{
+		r.stepToAbort(t, "when the broker is running, abort the transaction"),
+		advice.Do("produce the records in FILE again"),
+	}
 	return step
 }
 
