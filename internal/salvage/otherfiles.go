@@ -32,11 +32,6 @@ func (r *run) writeEpochsAndTopicID() error {
 	} else {
 		id = r.topicIDOfReplicas()
 	}
-	// resetsEpochs means that the result goes into a topic that was created again, so all batches get epoch 0,
-	// and the old checkpoint doesn't matter.
-	if p := r.job.Replicas[0].partition; p != nil && len(r.job.Replicas) == 1 && !r.resetsEpochs() {
-		r.reportIfUnusable(0, p.LeaderEpochs, p.Epochs().Err)
-	}
 	sourceEpochs := r.job.aligned.Lineage.Epochs // from the source replicas
 	copiedEpochs := r.copiedEpochs.History()     // from the headers of the copied batches
 	if r.resetsEpochs() {
@@ -62,15 +57,32 @@ func (r *run) writeEpochsAndTopicID() error {
 // topicIDOfReplicas returns the first topic id that a source replica has, or zero.
 func (r *run) topicIDOfReplicas() statefile.UUID {
 	for i := range r.job.Replicas {
-		replica := &r.job.Replicas[i]
-		if p := replica.partition; p != nil {
-			r.reportIfUnusable(i, p.Metadata, p.TopicID().Err)
-		}
-		if id := replica.topicID(); id != statefile.ZeroUUID {
+		if id := r.job.Replicas[i].topicID(); id != statefile.ZeroUUID {
 			return id
 		}
 	}
 	return statefile.ZeroUUID
+}
+
+// reportUnusableEpochsAndTopicIDs reports each replica's leader-epoch-checkpoint and partition.metadata, if the
+// result depends on that file but it can't be used.
+func (r *run) reportUnusableEpochsAndTopicIDs() {
+	// Even if all batches get epoch 0, the old epochs decide the conflicts between replicas.
+	usesEpochs := !r.resetsEpochs() || r.job.replicaCount() > 1
+	// The ids also show whether the replicas belong to the same topic.
+	usesTopicIDs := r.job.Fit == nil || r.job.replicaCount() > 1
+	for i := range r.job.Replicas {
+		p := r.job.Replicas[i].partition
+		if p == nil {
+			continue
+		}
+		if usesTopicIDs {
+			r.reportIfUnusable(i, p.Metadata, p.TopicID().Err)
+		}
+		if usesEpochs {
+			r.reportIfUnusable(i, p.LeaderEpochs, p.Epochs().Err)
+		}
+	}
 }
 
 // reportIfUnusable reports a small file as left out if err, the result of reading it, isn't nil: as Malformed if
