@@ -139,7 +139,7 @@ func (s *search) searchDir(path string, l *listing, depth int, followedLink, bel
 			continue
 		}
 		// Follow at most one link on each path, so that links can't form a cycle.
-		if isLink && (followedLink || s.overlapsRoot(d.Path)) {
+		if isLink && (followedLink || s.overlapsRoot(l.fs, d.Path)) {
 			continue
 		}
 		if s.read++; s.read > maxSearchedDirs {
@@ -155,8 +155,8 @@ func (s *search) searchDir(path string, l *listing, depth int, followedLink, bel
 
 // overlapsRoot reports whether a link leads to a directory that the search reaches anyway,
 // or to a parent of it.
-func (s *search) overlapsRoot(link string) bool {
-	return leadsInside(s.root, link) || leadsInside(link, s.root)
+func (s *search) overlapsRoot(fsys *FS, link string) bool {
+	return fsys.leadsInside(s.root, link) || fsys.leadsInside(link, s.root)
 }
 
 // hasBrokerFile reports whether a file has exactly a name that brokers write in

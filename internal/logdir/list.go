@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -108,6 +107,7 @@ func (fsys *FS) readDir(dir string) (listing, error) {
 	for _, e := range entries {
 		l.add(dir, e)
 	}
+	l.addNotUnpacked(dir, entries)
 	return l, withUserPath(dir, err)
 }
 
@@ -159,19 +159,19 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 // follow follows a symbolic link, and records an issue if it leads out of the
 // directory.
 func (l *listing) follow(dir string, entry *Entry) (fs.FileInfo, error) {
-	link, err := os.Readlink(entry.Path)
+	link, err := l.fs.readLink(entry.Path)
 	if err != nil {
 		return nil, err
 	}
 	entry.Link = link
-	info, err := os.Stat(entry.Path)
+	info, err := l.fs.Stat(entry.Path)
 	if err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("symbolic link to %q, which does not exist; if that is on another disk, mount it and run this again", link)
 		}
 		return nil, err
 	}
-	if !leadsInside(dir, entry.Path) {
+	if !l.fs.leadsInside(dir, entry.Path) {
 		l.addIssue(entry.Path, LeadsOutside,
 			fmt.Errorf("symbolic link to %q, outside of the directory; it is followed", link))
 	}

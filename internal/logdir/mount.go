@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"cmp"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -22,6 +23,9 @@ type mounts struct {
 	// replacements lead from a compressed file to the path that listings show in its place.
 	replacements memo[string]
 	replacing    memo[bool] // the set of paths that are values in replacements
+	// notUnpacked has the names that an unpacked directory lacks. Unlike the other maps, it is keyed by the real
+	// path, because links can give a directory several paths.
+	notUnpacked memo[[]string]
 }
 
 // Mount shows the file or directory at actual under another path, such as the path of the archive
@@ -30,6 +34,50 @@ func (fsys *FS) Mount(path, actual string) {
 	path = filepath.Clean(path)
 	fsys.mounts.actual.get(path, func() string { return actual })
 	fsys.mounts.compressed.get(unpackedPath(path, actual), func() string { return path })
+}
+
+// ErrNotUnpacked is why a member that was passed to MarkNotUnpacked can't be read.
+var ErrNotUnpacked = errors.New("the target of this link isn't in the archive; create the archive again with tar -h, which follows links")
+
+// MarkNotUnpacked makes listings show these members of a mounted archive as unreadable. If they were simply
+// absent, their records would count as lost.
+func (fsys *FS) MarkNotUnpacked(archive string, members []string) {
+	byDir := map[string][]string{}
+	for _, member := range members {
+		path := fsys.Actual(filepath.Join(archive, member))
+		if dir := realPath(filepath.Dir(path)); dir != "" {
+			byDir[dir] = append(byDir[dir], filepath.Base(path))
+		}
+	}
+	for dir, names := range byDir {
+		slices.Sort(names)
+		fsys.mounts.notUnpacked.get(dir, func() []string { return slices.Compact(names) })
+	}
+}
+
+// addNotUnpacked adds an issue for each member of dir that wasn't unpacked, unless another member has its name.
+func (l *listing) addNotUnpacked(dir string, sorted []fs.DirEntry) {
+	if !l.fs.InArchive(dir) {
+		return
+	}
+	byName := func(e fs.DirEntry, name string) int { return cmp.Compare(e.Name(), name) }
+	names, _ := l.fs.mounts.notUnpacked.find(realPath(l.fs.Actual(dir)))
+	for _, name := range names {
+		if _, listed := slices.BinarySearchFunc(sorted, name, byName); !listed {
+			l.addIssue(filepath.Join(dir, name), Unreadable, ErrNotUnpacked)
+		}
+	}
+}
+
+// readLink is os.Readlink with the mounts applied. An unpacked link always leads to another member of its archive.
+// That target is made relative, so that it doesn't show the temporary directory.
+func (fsys *FS) readLink(path string) (string, error) {
+	actual := fsys.Actual(path)
+	target, err := os.Readlink(actual)
+	if err != nil || !fsys.InArchive(path) {
+		return target, err
+	}
+	return filepath.Rel(realPath(filepath.Dir(actual)), cmp.Or(realPath(target), target))
 }
 
 // Replace makes a directory look as if a compressed file in it had been decompressed there:

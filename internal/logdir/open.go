@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/stream/readonly"
@@ -99,7 +98,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 		return &Target{Path: path, Dir: fsys.cachedDir(path, func() *Dir { return newDir(path, l) })}, nil
 	case dirIsPartition:
 		p := newPartition(path, l)
-		if link, err := os.Readlink(fsys.Actual(path)); err == nil {
+		if link, err := fsys.readLink(path); err == nil {
 			p.Link = link
 		}
 		p.followLink() // if path is a link, find the name and the log directory that the broker sees
@@ -137,7 +136,7 @@ func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
 	name := baseName(fsys.Actual(path)) // Actual only differs for a file that was unpacked
 	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size(),
 		Stored: min(info.Size(), StatOnDisk(info).Bytes), shared: newSharedState(fsys)}
-	if link, err := os.Readlink(fsys.Actual(path)); err == nil {
+	if link, err := fsys.readLink(path); err == nil {
 		e.Link = link
 	}
 	return e

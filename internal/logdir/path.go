@@ -79,7 +79,7 @@ func baseName(path string) string {
 }
 
 // leadsInside reports whether path leads to dir, or below it.
-func leadsInside(dir, path string) bool {
-	rel, err := filepath.Rel(realPath(dir), realPath(path))
+func (fsys *FS) leadsInside(dir, path string) bool {
+	rel, err := filepath.Rel(realPath(fsys.Actual(dir)), realPath(fsys.Actual(path)))
 	return err == nil && filepath.IsLocal(rel)
 }

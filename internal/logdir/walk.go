@@ -27,7 +27,7 @@ func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir str
 				dirs = append(dirs, path)
 			case e.Type()&fs.ModeSymlink == 0 || !fsys.isDir(path):
 				files = append(files, e.Name())
-			case !followedLink && !s.overlapsRoot(path): // follow at most one link on each path, to avoid cycles
+			case !followedLink && !s.overlapsRoot(fsys, path): // follow at most one link on each path, to avoid cycles
 				links = append(links, path)
 			}
 		}

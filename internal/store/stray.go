@@ -328,8 +328,7 @@ func (s *straySearch) mount(file *stray) (isArchive bool) {
 		file.cause = causeOf(file.path, err)
 		return false
 	}
-	s.fs.Mount(file.path, unpacked.Path)
-	s.reportBrokenLinks(file.path, unpacked)
+	s.mountUnpacked(file.path, unpacked)
 	return unpacked.Archive
 }
 

@@ -26,9 +26,10 @@ var limits = struct {
 	members      int   // entries in the archive
 	depth        int   // of directories
 	zipDirectory int64 // bytes of the list of members, which is kept in memory
+	missingNames int   // bytes of the names in Unpacked.Missing
 }{
 	spare: budget.Default.Spare, ratio: budget.Default.Ratio,
-	preallocated: 256 << 30, members: 1_000_000, depth: 64, zipDirectory: 32 << 20,
+	preallocated: 256 << 30, members: 1_000_000, depth: 64, zipDirectory: 32 << 20, missingNames: 16 << 20,
 }
 
 // zerosPerByte is how many zeros count as one byte of data, if they can't be a broker's preallocation. They

@@ -58,6 +58,9 @@ func (u *unpacker) archive(name string, content io.Reader, members func(io.Reade
 			u.leaveOut(m)
 		}
 	}
+	if u.missingNames > limits.missingNames {
+		return beyondLimit("has too many links that lead out of it")
+	}
 	return nil
 }
 
@@ -135,13 +138,20 @@ func (u *unpacker) hardLink(name string, m member) error {
 
 // leaveOut counts a member that isn't unpacked, and records its name if it looks like Kafka's data.
 func (u *unpacker) leaveOut(m member) {
-	const mostNamed = 20
 	u.LeftOut++
 	// Canonical means that the name is exactly one that a broker gives to a file.
 	_, partition := logdir.ParsePartitionDir(path.Base(m.name))
-	if (partition || logdir.ParseName(path.Base(m.name)).Canonical) && len(u.Missing) < mostNamed {
-		u.Missing = append(u.Missing, path.Clean(m.name))
+	if !partition && !logdir.ParseName(path.Base(m.name)).Canonical {
+		return
 	}
+	u.missingNames += len(m.name)
+	if u.missingNames > limits.missingNames {
+		return // archive refuses the input
+	}
+	u.Missing = append(u.Missing, strings.Clone(path.Clean(m.name)))
+	// A listing can only report the member if its directory exists. Without one, Missing still names it.
+	name, _ := u.inside(m.name)
+	_ = u.scratch.Mkdir(path.Dir(name))
 }
 
 // write writes one file, with holes for its zeros.

@@ -148,6 +148,8 @@ type unpacker struct {
 	root    string // the directory of the members in the scratch directory
 	links   []member
 	buffer  []byte
+	// missingNames adds up the lengths of the names for Missing.
+	missingNames int
 }
 
 func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {

@@ -144,3 +144,16 @@ func TestLargeWindowIsNoDamage(t *testing.T) {
 		}
 	}
 }
+
+// Missing must be complete, so an archive is refused if that list would take too much memory.
+func TestLimitOfMissingNames(t *testing.T) {
+	was := limits
+	defer func() { limits = was }()
+	data := archive(t, link(tar.TypeSymlink, "t-0", "absent"), link(tar.TypeSymlink, "t-1", "absent"))
+	for limit, refused := range map[int]bool{5: true, 6: false} {
+		limits.missingNames = limit
+		if _, _, err := open(t, t.Context(), data); IsRefusal(err) != refused {
+			t.Errorf("limit %d: %v", limit, err)
+		}
+	}
+}
