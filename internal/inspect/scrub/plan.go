@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"iter"
+	"math"
 	"path/filepath"
 	"slices"
 	"time"
@@ -102,31 +104,86 @@ func (l *log) overdue(now time.Time, every time.Duration) bool {
 	return l.record == nil || now.UnixMilli()-l.record.Verified >= every.Milliseconds()
 }
 
-// due returns the logs to read: first those with unfixed errors, then those with appended data, and then
-// those that have gone longest without verification. New logs aren't preferred, because on a broker that
-// writes a lot, scrub would otherwise never get to the old data.
-func (s *scrub) due() []*log {
-	var list []*log
+// needsRecheck reports whether the log had errors or was unreadable the last time.
+func (l *log) needsRecheck() bool {
+	unreadable := l.record != nil && l.record.Segment == nil
+	return l.hasErrors() || unreadable
+}
+
+// due returns the logs to read. Each list begins with the log that has waited longest, so that the logs take turns
+// if a run can't read them all. New logs aren't preferred, because on a broker that writes a lot, scrub would
+// otherwise never get to the old data.
+func (s *scrub) due() (damaged, grown, overdue []*log) {
 	for _, p := range s.partitions {
 		for _, l := range p.logs {
-			if l.grown || l.hasErrors() || l.overdue(s.now, s.options.Every) {
-				list = append(list, l)
+			switch {
+			case l.needsRecheck():
+				damaged = append(damaged, l)
+			case l.overdue(s.now, s.options.Every):
+				overdue = append(overdue, l)
+			case l.grown:
+				grown = append(grown, l)
 			}
 		}
 	}
-	rank := func(l *log) int {
-		switch {
-		case l.hasErrors():
-			return 0
-		case !l.overdue(s.now, s.options.Every): // only listed because it has grown
-			return 1
-		}
-		return 2
+	byLastRead := func(a, b *log) int { return cmp.Compare(a.record.Read, b.record.Read) }
+	slices.SortStableFunc(damaged, byLastRead)
+	slices.SortStableFunc(grown, byLastRead)
+	slices.SortStableFunc(overdue, func(a, b *log) int { return cmp.Compare(a.intactSince(), b.intactSince()) })
+	return damaged, grown, overdue
+}
+
+// fromStart reports whether all of a log is due, and not only its appended part.
+func (s *scrub) fromStart(l *log) bool { return l.needsRecheck() || l.overdue(s.now, s.options.Every) }
+
+// schedule returns the logs of this run. It is lazy, because --for depends on how long the earlier logs took.
+func (s *scrub) schedule() iter.Seq[*log] {
+	if s.options.Bytes > 0 || s.options.For > 0 {
+		return s.withinLimits
 	}
-	slices.SortStableFunc(list, func(a, b *log) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.intactSince(), b.intactSince()))
-	})
-	return list
+	return slices.Values(s.withinQuota())
+}
+
+// withinQuota returns the logs of a run without limits. Only overdue logs count towards the quota, because a failing
+// disk could otherwise keep the rest from being verified.
+func (s *scrub) withinQuota() []*log {
+	damaged, grown, overdue := s.due()
+	n := 0
+	for left := s.quota(); left > 0 && n < len(overdue); n++ {
+		left -= overdue[n].Size
+	}
+	return slices.Concat(damaged, grown, overdue[:n])
+}
+
+// withinLimits yields the logs of a run with --bytes or --for. Damaged and growing logs are due again in every run.
+// So that they can't use up all runs, each list gets at least one turn, and the damaged logs get only half of the
+// limit until the others have had theirs.
+func (s *scrub) withinLimits(yield func(*log) bool) {
+	maxBytes := cmp.Or(s.options.Bytes, math.MaxInt64)
+	maxTime := cmp.Or(s.options.For, math.MaxInt64)
+	var used int64
+	stopped := false
+	take := func(logs []*log, atLeast int, byteLimit int64, timeLimit time.Duration) (rest []*log) {
+		for i, l := range logs {
+			bytes := l.bytesToRead(s.fromStart(l))
+			fits := used+bytes <= byteLimit && time.Since(s.now) < timeLimit
+			allowed := fits || i < atLeast
+			if stopped || !allowed {
+				return logs[i:]
+			}
+			used += bytes
+			stopped = !yield(l)
+		}
+		return nil
+	}
+	damaged, grown, overdue := s.due()
+	damaged = take(damaged, 1, maxBytes/2, maxTime/2)
+	excess := max(0, used-maxBytes/2) // of one large damaged log, which must not reduce the other half
+	used -= excess
+	take(grown, 1, maxBytes, maxTime)
+	take(overdue, 1, maxBytes, maxTime)
+	used += excess
+	take(damaged, 0, maxBytes, maxTime)
 }
 
 // passComplete reports whether all data that existed when the current pass began has been

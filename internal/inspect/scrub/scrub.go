@@ -162,30 +162,9 @@ func (s *scrub) failed(err error) {
 }
 
 // verify reads the logs that are due, until the run reaches --bytes or --for, or else its quota.
-// Rechecking logs with errors and reading appended data don't count towards the quota, because a failing
-// disk could otherwise keep the rest from being verified.
 func (s *scrub) verify(ctx context.Context) error {
-	o := &s.options
-	userLimits := o.Bytes > 0 || o.For > 0
-	quota := s.quota()
-	var counted int64 // bytes that count towards the limit or the quota
-	for _, l := range s.due() {
-		overdue := l.overdue(s.now, o.Every)
-		fromStart := overdue || l.hasErrors()
-		bytes := l.bytesToRead(fromStart)
-		if userLimits {
-			overBytes := o.Bytes > 0 && counted+bytes > o.Bytes
-			overTime := o.For > 0 && time.Since(s.now) >= o.For
-			if (overBytes || overTime) && s.summary.Segments > 0 { // every run verifies at least one segment
-				return nil
-			}
-		} else if counted >= quota {
-			return nil
-		}
-		if userLimits || overdue && !l.hasErrors() {
-			counted += bytes
-		}
-		if err := s.verifyLog(ctx, l, fromStart); err != nil {
+	for l := range s.schedule() {
+		if err := s.verifyLog(ctx, l, s.fromStart(l)); err != nil {
 			return err
 		}
 		if time.Since(s.saved) > savePeriod {
