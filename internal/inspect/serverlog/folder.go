@@ -2,6 +2,7 @@ package serverlog
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -16,15 +17,15 @@ import (
 //
 // In a folder with a server.log, only that log and log-cleaner.log are chosen; otherwise all logs are. If the folder
 // has no server.log but has logs in its subfolder "logs", as a Kafka installation does, that subfolder is used.
-func Logs(path string) ([][]string, error) {
+func Logs(ctx context.Context, path string) ([][]string, error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return [][]string{{path}}, nil //nolint:nilerr // the read reports it
 	}
-	byName, err := logsIn(path)
+	byName, err := logsIn(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	if below, _ := logsIn(filepath.Join(path, "logs")); byName["server"] == nil && len(below) > 0 {
+	if below, _ := logsIn(ctx, filepath.Join(path, "logs")); byName["server"] == nil && len(below) > 0 {
 		byName = below
 	}
 	names := slices.Sorted(maps.Keys(byName))
@@ -37,7 +38,7 @@ func Logs(path string) ([][]string, error) {
 	var logs [][]string
 	for _, name := range names {
 		if files := byName[name]; files != nil {
-			logs = append(logs, oldestFirst(files))
+			logs = append(logs, oldestFirst(ctx, files))
 		}
 	}
 	return logs, nil
@@ -48,25 +49,33 @@ func Logs(path string) ([][]string, error) {
 var rotation = regexp.MustCompile(`(?:[-.]20\d\d-?\d\d-?\d\d.*|\.(?:log|out|txt|json)\b.*)$`)
 
 // logsIn groups the paths of the text logs in a directory by their name without the rotation, such as "server".
-func logsIn(dir string) (map[string][]string, error) {
+func logsIn(ctx context.Context, dir string) (map[string][]string, error) {
 	entries, err := os.ReadDir(dir)
 	byName := map[string][]string{}
 	for _, e := range entries {
-		// Is checks the content. server.log counts even if it is unreadable, so that the user sees that error.
-		if path := filepath.Join(dir, e.Name()); e.Name() == "server.log" || Is(path) {
+		// server.log counts even if it is unreadable, so that the user sees that error.
+		if path := filepath.Join(dir, e.Name()); e.Name() == "server.log" || isLogInFolder(ctx, path) {
 			name := rotation.ReplaceAllString(e.Name(), "")
 			byName[name] = append(byName[name], path)
 		}
 	}
-	return byName, err
+	return byName, cmp.Or(err, ctx.Err())
+}
+
+// isLogInFolder is like Is, but looks past leading zeros if the file is named like a log.
+func isLogInFolder(ctx context.Context, path string) bool {
+	if !rotation.MatchString(filepath.Base(path)) {
+		return Is(path)
+	}
+	return hasLogLine(headOf(path, skipZeros(ctx)))
 }
 
 // oldestFirst sorts files by their first timestamps. Their names don't help, because loggers number rotated
 // files in either direction, and neither do modification times, which are lost in a copy.
-func oldestFirst(files []string) []string {
+func oldestFirst(ctx context.Context, files []string) []string {
 	began := map[string]string{}
 	for _, path := range files {
-		began[path] = string(timestamp.Find(headOf(path)))
+		began[path] = string(timestamp.Find(headOf(path, skipZeros(ctx))))
 	}
 	slices.SortFunc(files, func(a, b string) int { return cmp.Or(strings.Compare(began[a], began[b]), strings.Compare(b, a)) })
 	return files

@@ -58,7 +58,7 @@ func (h *history) readFile(ctx context.Context, path string, in io.Reader) error
 		defer func() { _ = file.Close() }()
 		in = file
 	}
-	plain, err := openText(in)
+	plain, err := openText(in, skipZeros(ctx))
 	if err == nil {
 		err = h.read(ctx, path, plain)
 	}
@@ -81,19 +81,20 @@ func ReadMessage(ctx context.Context, message string) (*Diagnosis, error) {
 
 // Is reports whether the file at path is a text log such as server.log: one of its first lines has a log level or
 // mentions an exception. It is false for a file named like a segment, because text in a segment is damage.
-func Is(path string) bool {
-	head := headOf(path)
-	beginsWithZero := bytes.HasPrefix(head, []byte{0})
+// It is also false for a file that begins with zeros, which may be a damaged segment or a huge disk image.
+func Is(path string) bool { return hasLogLine(headOf(path, nil)) }
+
+func hasLogLine(head []byte) bool {
 	isLogLine := func(line []byte) bool {
 		l, _ := levelOf(textOfJSONLine(line))
 		return l != levelNone || has(line, "Exception")
 	}
-	return !beginsWithZero && slices.ContainsFunc(bytes.Split(head, []byte("\n")), isLogLine)
+	return slices.ContainsFunc(bytes.Split(head, []byte("\n")), isLogLine)
 }
 
 // headOf returns the beginning of a file's text, at most mostText bytes. It returns nil if the file isn't a regular
 // one, has an offset in its name like the files of a segment, or can't be read as text.
-func headOf(path string) []byte {
+func headOf(path string, skip skipper) []byte {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || logdir.ParseName(filepath.Base(path)).HasOffset {
 		return nil
 	}
@@ -102,7 +103,7 @@ func headOf(path string) []byte {
 		return nil
 	}
 	defer func() { _ = file.Close() }()
-	plain, err := openText(file)
+	plain, err := openText(file, skip)
 	if err != nil {
 		return nil
 	}
@@ -110,16 +111,41 @@ func headOf(path string) []byte {
 	return head
 }
 
-// openText decompresses and decodes a log. It refuses segments and archives.
-func openText(r io.Reader) (io.Reader, error) {
+// skipper discards what precedes the text of a log.
+type skipper func(*bufio.Reader) error
+
+// skipZeros discards leading zeros. If a rotation truncates a log while it is open, as logrotate's copytruncate does,
+// the log can begin with as many zeros as it had bytes.
+func skipZeros(ctx context.Context) skipper {
+	return func(r *bufio.Reader) error {
+		for ctx.Err() == nil {
+			block, err := r.Peek(r.Size())
+			if err != nil && !errors.Is(err, io.EOF) {
+				return err
+			}
+			zeros := len(block) - len(bytes.TrimLeft(block, "\x00"))
+			if _, err := r.Discard(zeros); err != nil || zeros < r.Size() {
+				return err
+			}
+		}
+		return ctx.Err()
+	}
+}
+
+// openText decompresses and decodes a log. It refuses segments and archives. skip may be nil.
+func openText(r io.Reader, skip skipper) (io.Reader, error) {
 	content, err := packed.Decompressed(bufio.NewReader(r))
 	if err != nil {
 		return nil, err
 	}
 	plain := bufio.NewReader(text.Decode(content))
-	// Segments and archives have zeros among their first bytes, and a log's text doesn't. But a log can
-	// begin with nothing but zeros, if a rotation truncated it while it was open.
-	if head, _ := plain.Peek(32); bytes.IndexByte(head, 0) >= 0 && len(bytes.Trim(head, "\x00")) > 0 {
+	if skip != nil {
+		if err := skip(plain); err != nil {
+			return nil, err
+		}
+	}
+	// Segments and archives have zeros among their first bytes, and a log's text doesn't.
+	if head, _ := plain.Peek(32); bytes.IndexByte(head, 0) >= 0 {
 		return nil, errNoText
 	}
 	const tarMagicEnd = 262 // a tar archive has "ustar" at position 257
