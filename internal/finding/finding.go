@@ -74,6 +74,8 @@ type Detail struct {
 	// TooNew means that batches are intact, but that the named Kafka release can't read them.
 	TooNew bool   `json:"-"`
 	Topic  string `json:"topic,omitempty"`
+	// UnreadLog is for records-missing. It names a log that kafsck can't read, and that may have the records.
+	UnreadLog string `json:"-"`
 	// WrongSnapshot is for a transaction-ghost. It means that the producer snapshot never matched
 	// the log, rather than having become outdated.
 	WrongSnapshot bool `json:"-"`

@@ -52,7 +52,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	case inArchive:
 		return advice.Explain(string(worst.Code))
 	case worst.Code == finding.RecordsMissing && p != nil && p.Unread() != nil: // the records may be in an unreadable log
-		return makeReadable()
+		return advice.MakeReadable()
 	case onlyIndexes && renamedLog(s, worst.File) != "":
 		return RebuildIndex(s, renamedLog(s, worst.File))
 	case onlyIndexes && wasCopiedWithoutLogs(p, d):

@@ -27,7 +27,7 @@ func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
 	case f.Code == finding.IOError && isLogDir(s, f.File) && isLogDir(s, logdir.Parent(f.File)):
 		return advice.Do("check the inner log dir by itself", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(f.File))
 	case f.Code == finding.IOError:
-		return makeReadable()
+		return advice.MakeReadable()
 	}
 	return advice.Explain(string(f.Code))
 }
@@ -35,12 +35,6 @@ func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
 func isLogDir(s *store.Store, path string) bool {
 	t, err := s.FS().Open(path)
 	return err == nil && t.Dir != nil
-}
-
-func makeReadable() advice.Step {
-	step := advice.Do("fix the cause of the read error, and run this command again")
-	step.Why = "data that kafsck can't read may be intact or damaged. The usual causes are permissions, a missing mount and a failing disk"
-	return step
 }
 
 // forWarning returns the step for f, one of the warnings. p and d are its partition and its log dir, and may be nil.
@@ -243,7 +237,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		case t.Reading == store.IndexAbsent && p != nil:
 			return RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of " + filepath.Base(p.Path))
 		case needsLog && p != nil && p.Unread() != nil:
-			return makeReadable()
+			return advice.MakeReadable()
 		case isUsedByBroker(d): // a log may be missing there because the broker has deleted it
 		case needsLog, t.Reading == store.IndexAlone: // IndexAlone is an index without its log that fails no run
 			return addMissingLogs()

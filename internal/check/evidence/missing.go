@@ -271,6 +271,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	// The records may still be in a segment that somebody has compressed or renamed, such as a .log.gz.
 	ignored := a.partition.IgnoredLogs(m.First, m.Last)
 	unreadable := a.unreadableLog(m)
+	f.Detail.UnreadLog = unreadable
 	state := "lost"
 	switch {
 	case unreadable != "":
