@@ -146,8 +146,7 @@ func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 }
 
 // mayDiffer returns the ranges above the compacted part in which both replicas have intact batches, in cells with
-// different sums. The sums also differ if one replica merely ends earlier in a cell, so only the batches themselves can
-// prove a conflict. A quick check doesn't read them for such a cell, because replicas often end at different offsets.
+// different sums. A quick check leaves out the inconclusive cells, because replicas often end at different offsets.
 func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 	x, y, ok := p.cluster.batchTap.cellsOf(a, b)
 	if !ok {
@@ -159,16 +158,15 @@ func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 	inFull := p.InFull()
 	var spans []offsets.Span
 	for i := x.First; i < x.First+int64(len(x.Sums)); i++ {
-		if x.At(i) == y.At(i) {
-			continue
-		}
 		cell := offsets.Span{First: i << x.Shift, Last: (i+1)<<x.Shift - 1}
-		shouldBeEqual := cell.First >= cleanedTo && slices.Equal(heldA.Within(cell), heldB.Within(cell))
-		if !shouldBeEqual && !inFull {
-			continue
-		}
-		// One range bridges the gaps, because reading a range starts at the beginning of its segment.
-		if shared := heldA.Within(cell).Intersect(heldB.Within(cell)); shared != nil {
+		partA := digest.Part{Offsets: heldA.Within(cell), Sum: x.At(i)}
+		partB := digest.Part{Offsets: heldB.Within(cell), Sum: y.At(i)}
+		relation := partA.Compare(partB)
+		unexplained := relation == digest.Different && cell.First >= cleanedTo
+		worthReading := unexplained || inFull && relation != digest.NoConflict
+		if worthReading {
+			// One range bridges the gaps, because reading a range starts at the beginning of its segment.
+			shared := partA.Offsets.Intersect(partB.Offsets)
 			spans = append(spans, offsets.Span{First: shared[0].First, Last: shared.End() - 1})
 		}
 	}

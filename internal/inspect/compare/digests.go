@@ -59,10 +59,8 @@ type difference struct {
 	provesLoss  bool  // only missing batches can explain the difference
 }
 
-// compareDigests compares the digests of all copies; nil means that a copy doesn't exist. byKeys
-// are the differences that a comparison by record keys has found.
-func compareDigests(copies []*digest.Partition, byKeys []difference) digestResult {
-	var present, gone []int
+// presence returns the copies that exist, and those that don't, which are nil.
+func presence(copies []*digest.Partition) (present, gone []int) {
 	for i, c := range copies {
 		if c == nil {
 			gone = append(gone, i)
@@ -70,10 +68,17 @@ func compareDigests(copies []*digest.Partition, byKeys []difference) digestResul
 			present = append(present, i)
 		}
 	}
+	return present, gone
+}
+
+// compareDigests compares the digests of all copies, whose checksums are in cells. byKeys are the differences that a
+// comparison by record keys has found.
+func compareDigests(copies []*digest.Partition, cells []cell, byKeys []difference) digestResult {
+	present, gone := presence(copies)
 	if result, diverged := divergences(copies, present); diverged {
 		return result
 	}
-	list, differInCompacted := differences(copies, present)
+	list, differInCompacted := differences(copies, present, cells)
 	checksumsDiffer := len(list) > 0
 	list = append(list, byKeys...)
 	for _, i := range present {
@@ -139,12 +144,29 @@ func minority(differs []int, copies int) (odd []int) {
 
 // differences compares the cells of all copies. Differences in compacted parts of the log aren't listed,
 // because each broker compacts on its own schedule. They only set differInCompacted.
-func differences(copies []*digest.Partition, present []int) (list []difference, differInCompacted bool) {
-	var shift uint8     // cells are 1<<shift offsets wide, and all copies are converted to the widest cells
+func differences(copies []*digest.Partition, present []int, cells []cell) (list []difference, differInCompacted bool) {
 	var cleanedTo int64 // some copy has been compacted up to this offset
 	for _, i := range present {
-		shift = max(shift, copies[i].Cells.Shift)
 		cleanedTo = max(cleanedTo, copies[i].CleanedTo)
+	}
+	for _, c := range cells {
+		d, differ := c.compare()
+		switch {
+		case differ && c.first < cleanedTo:
+			differInCompacted = true
+		case differ:
+			list = append(list, d)
+		}
+	}
+	return list, differInCompacted
+}
+
+// cellsOf groups the checksums of all copies by cell.
+func cellsOf(copies []*digest.Partition) (list []cell) {
+	present, _ := presence(copies)
+	var shift uint8 // cells are 1<<shift offsets wide, and all copies are converted to the widest cells
+	for _, i := range present {
+		shift = max(shift, copies[i].Cells.Shift)
 	}
 	cells := make([]digest.Cells, len(copies))
 	for _, i := range present {
@@ -163,17 +185,9 @@ func differences(copies []*digest.Partition, present []int) (list []difference, 
 				c.copies = append(c.copies, member{i, begin, end, cells[i].At(n)})
 			}
 		}
-		// Only copies that cover the same offsets of the cell are compared, so a replica doesn't differ just
-		// because it lags.
-		d, differ := c.compare()
-		switch {
-		case differ && c.first < cleanedTo:
-			differInCompacted = true
-		case differ:
-			list = append(list, d)
-		}
+		list = append(list, c)
 	}
-	return list, differInCompacted
+	return list
 }
 
 // cellNumbers returns the numbers of the cells that any copy has, in order.

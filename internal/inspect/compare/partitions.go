@@ -189,8 +189,12 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		})
 	}
 	p.EndsApart = g.endsApart(copies)
-	result := compareDigests(copies, nil) // nil: no comparison by keys has been made yet
 	files := g.files()
+	cells, err := splitInconclusive(ctx, cellsOf(copies), files)
+	if err != nil {
+		return nil, err
+	}
+	result := compareDigests(copies, cells, nil) // nil: no comparison by keys has been made yet
 	// Checksums are inconclusive for a compacted topic, so compare it key by key. byKeys then means that only this
 	// comparison has found a difference.
 	if needsKeys(from, result, copies, files) {
@@ -198,14 +202,13 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		if err != nil {
 			return nil, err
 		}
-		result = keys.compareDigests(copies)
+		result = keys.compareDigests(copies, cells)
 		p.KeepDeleted = g.paths(keys.keepDeleted())
 		p.Unproved = result.byKeys && keys.unproved()
 	}
 	// The checksums only show a range of offsets, so read the logs there to find the first different record.
 	if result.verdict.Alarm() && result.first >= 0 && !result.byKeys {
-		var err error
-		if p.FirstDifference, err = result.narrowByReading(ctx, files); err != nil {
+		if p.FirstDifference, err = result.narrowByReading(ctx, copies, files); err != nil {
 			return nil, err
 		}
 	}
@@ -254,7 +257,7 @@ func (g *group) files() []*logdir.Partition {
 // narrowByReading reads the files where digests differ, if two copies that contradict each
 // other have files. It narrows the offsets down to the batches that differ, and
 // returns the first one with a different record, or −1.
-func (result *digestResult) narrowByReading(ctx context.Context, files []*logdir.Partition) (Offset, error) {
+func (result *digestResult) narrowByReading(ctx context.Context, copies []*digest.Partition, files []*logdir.Partition) (Offset, error) {
 	const (
 		minority = iota
 		majority
@@ -262,8 +265,15 @@ func (result *digestResult) narrowByReading(ctx context.Context, files []*logdir
 	var pair [2]*logdir.Partition // one copy of each
 	// result.odd has the indexes of the minority. It is empty if there is no majority.
 	for i, p := range files {
+		if p == nil {
+			continue
+		}
 		side := minority
 		if !slices.Contains(result.odd, i) {
+			// A copy whose log doesn't reach these offsets has taken no side.
+			if copies[i].End <= result.first || copies[i].Start > result.last {
+				continue
+			}
 			side = majority
 		}
 		if pair[side] != nil && len(result.odd) == 0 {

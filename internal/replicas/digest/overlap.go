@@ -1,0 +1,100 @@
+package digest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/stream/ratelimit"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Part is what one replica has of a cell.
+type Part struct {
+	Offsets offsets.Spans
+	Sum     Sum
+}
+
+// Relation is what the sums of a cell show about two replicas.
+type Relation int
+
+// The relations.
+const (
+	// NoConflict means that the sums are equal, or that the replicas share no offset of the cell.
+	NoConflict Relation = iota
+	// Different means that the replicas have different batches for the same offsets.
+	Different
+	// Inconclusive means that the sums cover different offsets, for example because one replica lags. Only the
+	// batches themselves can show whether the replicas agree at the offsets that they share.
+	Inconclusive
+)
+
+// Compare relates two replicas' parts of the same cell.
+func (p Part) Compare(o Part) Relation {
+	switch {
+	case p.Sum == o.Sum || p.Offsets.Intersect(o.Offsets) == nil:
+		return NoConflict
+	case slices.Equal(p.Offsets, o.Offsets):
+		return Different
+	}
+	return Inconclusive
+}
+
+// Split reads the batches behind the sum total again, and returns one sum for each pair of neighbouring bounds. The
+// bounds 8, 11 and 16 give the sums of the offsets 8-10 and 11-15. The result is nil if these don't add up to total,
+// for example because a running broker has since deleted a segment.
+func Split(ctx context.Context, p *logdir.Partition, total Sum, bounds []int64) (sums []Sum, err error) {
+	err = p.View(ctx, func(v *logdir.View) error {
+		if err := v.Unread(); err != nil {
+			return err
+		}
+		sums = make([]Sum, len(bounds)-1)
+		logs := v.Logs()
+		for i := range logs {
+			if err := addToSums(ctx, v, LogAt(logs, i), bounds, sums); err != nil {
+				return fmt.Errorf("%s: %w", logs[i].Path, err)
+			}
+		}
+		return nil
+	})
+	var read Sum
+	for _, sum := range sums {
+		read.Add(sum)
+	}
+	if err != nil || read != total {
+		return nil, err
+	}
+	return sums, nil
+}
+
+// addToSums does the work of Split for one segment.
+func addToSums(ctx context.Context, v *logdir.View, log Log, bounds []int64, sums []Sum) error {
+	begin := bounds[0]
+	end := bounds[len(bounds)-1]
+	if log.Next <= begin || log.Base >= end {
+		return nil
+	}
+	f, size, err := log.Open()
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	options := recordbatch.Options{File: log.Path, Base: log.Base, From: v.SegmentOf(log.Entry).Position(f, size, begin)}
+	for b, err := range recordbatch.NewScanner(ratelimit.Until(ctx, f), size, options).Batches() {
+		_, damaged := errors.AsType[*recordbatch.CorruptError](err)
+		switch {
+		case damaged: // the digest already lists the damage
+		case err != nil:
+			return err
+		case b.Offset >= end:
+			return nil
+		case b.Offset >= begin:
+			nextBound, _ := slices.BinarySearch(bounds, b.Offset+1)
+			sums[nextBound-1].Add(batchSum(b))
+		}
+	}
+	return nil
+}
