@@ -48,6 +48,8 @@ type digestResult struct {
 	exact bool
 	// byKeys means that the checksums show no difference, but comparing a compacted topic key by key does.
 	byKeys bool
+	// located are the differences whose offsets are known without reading the logs again.
+	located []difference
 }
 
 // difference is one place where copies differ.
@@ -80,19 +82,15 @@ func compareDigests(copies []*digest.Partition, cells []cell, byKeys []differenc
 	}
 	list, differInCompacted := differences(copies, present, cells)
 	checksumsDiffer := len(list) > 0
-	list = append(list, byKeys...)
-	for _, i := range present {
-		for _, r := range copies[i].Damaged {
-			// Damage below the log start doesn't count, because those records are deleted anyway.
-			if r.Last >= copies[i].LogStart {
-				list = append(list, difference{first: r.First, last: r.Last, exact: true, odd: []int{i}, lacks: true, provesLoss: true})
-			}
-		}
-	}
+	list = slices.Concat(list, byKeys, damage(copies, present))
 	switch {
 	case len(list) > 0:
 		result := combineDifferences(list)
 		result.byKeys = !checksumsDiffer && len(byKeys) > 0
+		if result.verdict == Lacks { // a copy that doesn't exist lacks those offsets too
+			result.odd = append(result.odd, gone...)
+			slices.Sort(result.odd)
+		}
 		return result
 	case len(gone) > 0:
 		return digestResult{verdict: Lacks, odd: gone, first: -1, last: -1}
@@ -102,6 +100,19 @@ func compareDigests(copies []*digest.Partition, cells []cell, byKeys []differenc
 		return digestResult{verdict: Equal, first: -1, last: -1}
 	}
 	return digestResult{verdict: Single, first: -1, last: -1}
+}
+
+// damage lists the damaged offsets of all copies.
+func damage(copies []*digest.Partition, present []int) (list []difference) {
+	for _, i := range present {
+		for _, r := range copies[i].Damaged {
+			// Damage below the log start doesn't count, because those records are deleted anyway.
+			if r.Last >= copies[i].LogStart {
+				list = append(list, difference{first: r.First, last: r.Last, exact: true, odd: []int{i}, lacks: true, provesLoss: true})
+			}
+		}
+	}
+	return list
 }
 
 // divergences compares the leader epochs of each pair.
@@ -212,6 +223,9 @@ func combineDifferences(list []difference) digestResult {
 		allLack = allLack && d.lacks
 		lossProved = lossProved || d.provesLoss
 		result.odd = append(result.odd, d.odd...)
+		if d.exact {
+			result.located = append(result.located, d)
+		}
 	}
 	// The verdict is only Lacks if the odd copies have fewer batches at every difference, and at least one
 	// difference can't be anything but a loss. Otherwise it stays Differs.

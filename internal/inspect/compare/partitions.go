@@ -204,7 +204,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		}
 		result = keys.compareDigests(copies, cells)
 		p.KeepDeleted = g.paths(keys.keepDeleted())
-		p.Unproved = result.byKeys && keys.unproved()
+		p.Unproved = result.byKeys && keys.unproved(copies)
 	}
 	// The checksums only show a range of offsets, so read the logs there to find the first different record.
 	if result.verdict.Alarm() && result.first >= 0 && !result.byKeys {
@@ -306,6 +306,13 @@ func (result *digestResult) narrowByReading(ctx context.Context, copies []*diges
 	if !result.exact { // otherwise the digests have already identified a single batch
 		result.first = int64(first)
 		result.last = int64(last)
+	}
+	// Only one odd copy was read, so the range must still include the faults of the others.
+	for _, d := range result.located {
+		if !slices.Contains(d.odd, slices.Index(files, pair[minority])) {
+			result.first = min(result.first, d.first)
+			result.last = max(result.last, d.last)
+		}
 	}
 	return s.FirstDifference, nil
 }
