@@ -50,6 +50,15 @@ func (v Version) Before(numbers ...int) bool {
 	return false
 }
 
+// ReadsTxnEntry reports whether v accepts this version in a .txnindex entry. The only valid one is 0, but releases up
+// to 4.3 read just the first of its two bytes, and accept it unless it is positive (AbortedTxn.version).
+func (v Version) ReadsTxnEntry(version int16) bool {
+	if v.Before(4, 4) {
+		return version>>8 <= 0
+	}
+	return version == 0
+}
+
 // String returns the version as Kafka writes it.
 func (v Version) String() string {
 	if v[0] == 0 {

@@ -1,7 +1,6 @@
 package startup
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -111,29 +110,19 @@ func (l *load) checkTxn(s *segment) (reason string, err error) {
 	defer closeFile()
 	reader := indexfile.NewTxnReader(r, f.size, s.base)
 	reader.File = f.source
-	err = reader.KafkaSanity(l.dir.abs(f.name))
-	var thrown *indexfile.KafkaError
-	if errors.As(err, &thrown) && thrown.Class == classCorruptIndex {
-		return "txnindex-mismatch", nil
-	}
-	if errors.As(err, &thrown) && l.options.Version.Before(4, 4) {
-		err = l.txnVersionErrorBefore44(reader, err)
-	}
-	return "", l.locate(err, f.name, -1)
-}
-
-// txnVersionErrorBefore44 returns thrown, the exception for a wrong version in a .txnindex entry, if releases up
-// to 4.3 throw it too, and otherwise nil. They check only the high byte of the two-byte version.
-func (l *load) txnVersionErrorBefore44(reader *indexfile.TxnReader, thrown error) error {
+	// TransactionIndex.sanityCheck stops at the first entry that it objects to.
 	for e, err := range reader.Entries() {
-		if err != nil {
-			return err
-		}
-		if e.Version>>8 > 0 {
-			return thrown
+		switch {
+		case err != nil:
+			return "", l.locate(err, f.name, -1)
+		case !l.options.Version.ReadsTxnEntry(e.Version):
+			unknown := indexfile.VersionError{Version: e.Version}
+			return "", l.locate(unknown.Kafka(l.dir.abs(f.name)), f.name, -1)
+		case e.LastOffset < s.base:
+			return "txnindex-mismatch", nil
 		}
 	}
-	return nil
+	return "", nil
 }
 
 // growIndexes simulates extending the .index and .timeindex of the active segment to segment.index.bytes

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -186,8 +187,23 @@ func TestTxnVersionByRelease(t *testing.T) {
 		{kafkaversion.Version{4, 3}, 1, "warning"},
 		{kafkaversion.Version{4, 3}, 256, "error"},
 	} {
-		x := txnsOf(t, 0, batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{Version: c.version}))
+		x := txnsOf(t, 0, batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{Version: c.version, ProducerID: 1, LastOffset: 2}))
 		x.Release = c.release
+		x.Batch(new(abortAt(2, Abort{After: -1, Known: true}))) // the entry is right, apart from its version
 		requireText(t, x.End(&End{}), c.want+" txnindex-version")
+	}
+}
+
+// An entry without an abort marker is an error, even if the broker ignores its wrong version.
+func TestAnIgnoredVersionHidesNoOtherFault(t *testing.T) {
+	for version, want := range map[int16]finding.Code{
+		-1: finding.TxnIndexMismatch, 1: finding.TxnIndexMismatch, 255: finding.TxnIndexMismatch, 256: finding.TxnIndexVersion,
+	} {
+		x := txnsOf(t, 10, batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{Version: version, FirstOffset: 10, LastOffset: 11}))
+		x.Release = kafkaversion.Version{4, 3}
+		x.Batch(&Batch{First: 10, Last: 11})
+		if got := x.End(&End{}); len(got) != 1 || got[0].Code != want || got[0].Severity != finding.Error {
+			t.Errorf("version %d: %+v", version, got)
+		}
 	}
 }
