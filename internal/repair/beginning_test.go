@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -68,4 +69,30 @@ func TestASegmentUnderTheNameBeforeItToo(t *testing.T) {
 	logs := c.Files(0, "*.log")
 	c.Must(os.WriteFile(logs[0], append(c.Read(logs[0]), c.Read(logs[1])...), 0o600))
 	c.gives(unasked, "1..234")
+}
+
+// Each broker rolls its own segments, so the log of one replica can begin inside a segment of another.
+func TestThePlanIsCompleteWhereverRetentionHasCutTheLogs(t *testing.T) {
+	rolledAt := func(offset int64) string { return "abcde"[:offset] + "|" + "abcde"[offset:] + "|f" }
+	for name, damage := range map[string]func(*scene){
+		"no directory":     func(s *scene) { s.remove("0/t-0") },
+		"an empty segment": func(s *scene) { s.remove("0/t-0/0*").write(segmentFile(0, 0, ".log"), "") },
+		"only zeros":       func(s *scene) { s.zero(0, 0, 1, 2, 3, 4, 5) },
+		"a lost segment": func(s *scene) {
+			s.remove("0/t-0/"+firstSegment).write("0/t-0/leader-epoch-checkpoint", "0\n1\n0 1\n")
+		},
+	} {
+		for _, roll := range []int64{2, 4} {
+			for start := int64(1); start < 4; start++ {
+				t.Run(fmt.Sprintf("%s, roll at %d, start at %d", name, roll, start), func(t *testing.T) {
+					s := kraft(t, rolledAt(3), rolledAt(roll), rolledAt(start)).setting("retention.ms", "-1")
+					s.remove("2/t-0/"+firstSegment).write("2/t-0/leader-epoch-checkpoint", fmt.Sprintf("0\n1\n0 %d\n", start))
+					damage(s)
+					planned := describe(s.plan().Plan)
+					equal(t, "steps", describe(s.repair().Plan), planned)
+					s.plans()
+				})
+			}
+		}
+	}
 }
