@@ -17,9 +17,6 @@ const (
 // reading that much takes as long as a seek of a disk.
 const sparseScan = 1 << 20
 
-// fewBatches is the number of batches up to which a log is never rated EveryBatch.
-const fewBatches = 8
-
 func (s *Simulation) advice() Advice {
 	switch {
 	// EarlyRolls counts the segments that rolled because an index was full. MaxIndexBytes is Kafka's default for
@@ -30,7 +27,9 @@ func (s *Simulation) advice() Advice {
 		return TooSparse
 	case s.Entries == 0:
 		return NoEntries
-	case s.Batches > fewBatches && s.Entries*10 > s.Batches*9: // more than 90 % of the batches have an entry
+	// More than 90 % of the batches have an entry. The first batch of a segment never has one, so a log needs at least
+	// 11 batches for this rating.
+	case s.Entries*10 > s.Batches*9:
 		return EveryBatch
 	}
 	return Balanced

@@ -266,3 +266,15 @@ func TestAdvice(t *testing.T) {
 		t.Errorf("a small log: advice %s", r.Advice)
 	}
 }
+
+func TestAShortLogIsNeverRatedEveryBatch(t *testing.T) {
+	for batches := range 13 {
+		s := New(Rule{Interval: 0})
+		for _, b := range ofSizes(slices.Repeat([]int64{100}, batches)...) {
+			s.Append(b)
+		}
+		if got := s.Result().Advice; (got == EveryBatch) != (batches >= 11) {
+			t.Errorf("%d batches: advice %s", batches, got)
+		}
+	}
+}
