@@ -1,0 +1,34 @@
+package salvage
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestAMarkerIsOnlyLostAtAnOffsetThatExisted(t *testing.T) {
+	for name, c := range map[string]struct {
+		log, gone          string
+		watermark, markers int64
+	}{
+		"no proof":                      {"2:x=1 2- 1:a=1 b=1 1+!", ".snapshot", 0, 0},
+		"a snapshot":                    {"2:x=1 2- 1:a=1 b=1 1+!", "none", 0, 1},
+		"an abort":                      {"2:x=1 1:a=1 b=1 2-! 1+!", ".snapshot", 0, 1},
+		"an abort and a high watermark": {"2:x=1 1:a=1 b=1 2-! 1+!", ".snapshot", 5, 2},
+	} {
+		dir := replicaOf(t, c.log, c.gone)
+		for file, content := range map[string]string{
+			"meta.properties":               "version=0\nbroker.id=1\n",
+			"replication-offset-checkpoint": fmt.Sprintf("0\n1\nt 0 %d\n", c.watermark),
+		} {
+			if err := os.WriteFile(filepath.Join(filepath.Dir(dir), file), []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r := salvage(t, call{Paths: []string{dir}, Request: Request{Options: Options{Undecided: Commit}}})
+		if got := r.summaries[0].Markers; got != c.markers {
+			t.Errorf("%s: %d markers, want %d", name, got, c.markers)
+		}
+	}
+}
