@@ -140,7 +140,7 @@ func checkSalvageFlags(r *request, o *salvage.Request, committed bool) error {
 	case printsRecords && o.Decode:
 		return errors.New("--records takes no --decode: it decodes every batch that it prints")
 	case !printsRecords && committed:
-		return errors.New("--committed needs --records; without --records, salvage writes all records, and consumers with isolation.level=read_committed get the committed ones")
+		return errors.New("--committed needs --records, which exports JSON. With --out-dir, salvage writes segments, in which read_committed consumers skip the aborted records")
 	case !printsRecords && o.OutDir == "":
 		return errors.New("salvage needs --out-dir DIR (or --records)")
 	}

@@ -102,6 +102,9 @@ func (f *Finding) Records() int64 {
 	return records
 }
 
+// OnlyUnchecked reports whether the finding says no more than that kafsck couldn't check some data.
+func OnlyUnchecked(f *Finding) bool { return f.Code.Unchecked() || f.Detail.UnreadLog != "" }
+
 // NeedsNewerRelease reports whether the finding is an error about intact batches that the named Kafka release can't
 // read. No repair helps then.
 func NeedsNewerRelease(f *Finding) bool { return f.Detail.TooNew && f.Severity == Error }

@@ -15,7 +15,7 @@ import (
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, plan.gainText()+". It gives up the "+plan.lossText()+" for lack of an intact copy. To use a backup, add --from DIR")
+		costs = append(costs, plan.gainText()+". It gives up "+plan.lossText()+", for lack of an intact copy. To use a backup, add --from DIR")
 	}
 	for _, s := range plan.Steps {
 		if s.cost != "" {
@@ -62,9 +62,9 @@ func (plan *Plan) lossText() string {
 			others++
 		}
 	}
-	line := fmt.Sprintf("records in %s (%s)", name, first)
+	line := fmt.Sprintf("%s in %s", first, name)
 	if others > 0 {
-		line += " and in " + text.Count(others, "more partition")
+		line += ", and records in " + text.Count(others, "more partition")
 	}
 	return line
 }

@@ -43,10 +43,10 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 		}
 		steps = append(steps, procedureStep{text: prepare, commands: commands})
 		nodes = "any other node"
-		controllers = "each controller whose log dir isn't in step 2"
+		controllers = "any controller whose log dir isn't in step 2"
 	}
 	if ids := plan.Controllers(); len(ids) > 0 {
-		controllers += " (the cluster has the " + text.Plural(len(ids), "controller") + " " + commaList(ids) + ")"
+		controllers += " (controller " + text.Plural(len(ids), "id") + ": " + commaList(ids) + ")"
 	}
 	properties := []string{"version=1", "cluster.id=" + plan.ClusterID, "node.id=<the controller's node.id>"}
 	steps = append(steps,

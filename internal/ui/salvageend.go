@@ -21,7 +21,7 @@ func (v *SalvageView) End(r *salvage.Result) {
 	case v.Format == Table:
 		v.Table([]string{
 			"partition", "segments", "batches", "records", "bytes",
-			"first offset", "log end", "parts not copied", "missing offsets", "conflicts",
+			"first offset", "log end", "ranges left out", "missing offsets", "conflicts",
 		}, v.rows)
 		v.noteBelowTable("Each row describes a salvaged copy. A conflict is a place where two sources have different records.")
 		v.closeWith(v.nextStep(r))
@@ -104,8 +104,6 @@ func (v *SalvageView) retry() advice.Step {
 // first, because the result also replaces the other replicas.
 func (v *SalvageView) install(commands []advice.Step) {
 	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", inQuotes(v.request.For))
-	v.Fit("The result will replace the partition on every broker. Any replica that salvage hasn't read may have more records, " +
-		"so first run salvage again with --from for each such replica.")
 	if retry := v.shortfall.Retry(v.userCommand, v.FromArchive); retry.IsZero() {
 		v.Next(advice.Do("to install this result, carry out these steps in order"))
 	} else {
@@ -113,11 +111,12 @@ func (v *SalvageView) install(commands []advice.Step) {
 		v.Line("\nOnly if you want to install this result as it is:")
 	}
 	v.procedure([]procedureStep{
-		{text: "Stop all brokers that have a replica."},
+		{text: "Stop all brokers that have a replica. If the partition has only the replica that you salvaged, continue with step 4."},
+		{text: "If there are replicas that this salvage hasn't read, start over and add them with --from, because they may have more records."},
 		{text: "For each other broker with a replica, repeat your salvage command with that broker's log dir in --for, and a new --out-dir. " +
 			"A replica that keeps the old log could become the leader, and undo the salvage."},
 		{
-			text: "Run the commands below, and those that step 2 has printed. They copy the result into the log dir, " +
+			text: "Run the commands below, and any that step 3 has printed. They copy the result into the log dir, " +
 				"and keep the old directory as NAME.replaced. " + whyDeleteSuffix,
 			commands: commands,
 		},

@@ -93,7 +93,7 @@ func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	case s.TailDamaged && s.Batches == 0:
 		v.Fit("  the log has no batch that salvage could use")
 	case s.TailDamaged:
-		v.Fit("  the end of the log is damaged; if it had records after offset %d, the result lacks them", s.LogEndOffset-1)
+		v.Fit("  the end of the log is damaged; the result ends at offset %d, and lacks anything that came after it", s.LogEndOffset-1)
 	}
 	if s.Unreadable > 0 {
 		v.Fit("  %s could not be read from disk", text.Size(s.Unreadable))

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -18,10 +19,12 @@ func (p *Printer) usageWaysOut(u Usage) {
 	if missing := missingSettings(u); missing != "" {
 		steps = append(steps, advice.Do(missing))
 	}
-	if deletingMaySuffice := u.Bytes >= u.Need; deletingMaySuffice {
-		steps = append(steps, growingSteps(u)...)
+	growing := growingSteps(u)
+	deletingMaySuffice := u.Bytes >= u.Need
+	if deletingMaySuffice {
+		steps = append(steps, growing...)
 	} else {
-		steps = append(growingSteps(u), steps...)
+		steps = slices.Concat(growing, steps)
 	}
 	if u.MayHaveOtherLeaders() {
 		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start for lack of space, move away replicas that other brokers lead. "+
@@ -37,6 +40,9 @@ func (p *Printer) usageWaysOut(u Usage) {
 	p.Line("#")
 	p.comment("To get more space, try these steps in order until you have enough:")
 	for i, step := range steps {
+		if i == len(growing) && !deletingMaySuffice {
+			p.comment("The remaining steps only help if less than " + text.Size(u.Bytes) + " is enough:")
+		}
 		p.commentStep(fmt.Sprintf("%d. ", i+1), step)
 	}
 	if more := len(obstacles) - shown; more > 0 {

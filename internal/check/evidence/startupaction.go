@@ -54,7 +54,7 @@ func (a *stateBuilder) reportDeleteDir() {
 func (a *stateBuilder) reportBecomesStray(why string) {
 	a.StartupAction = Stray
 	f := a.at(finding.PartitionStray)
-	f.Message = fmt.Sprintf("%s; it holds the offsets %d to %d", why, a.Start, a.End-1)
+	f.Message = fmt.Sprintf("%s; this directory holds the offsets %d to %d", why, a.Start, a.End-1)
 	f.Broker = "the broker renames the directory to " + filepath.Base(a.partition.Path) +
 		".ID-stray at the next startup; Kafka 3.3 to 3.6 delete it"
 	if a.logDir.Broker.Release.Before(3, 7) {

@@ -44,7 +44,7 @@ func (r *Report) stepToSaveAndAbort(t *Transaction) advice.Step {
 		Flag("--from-offset", text.Int(t.FirstOffset)).
 		Paths(r.scan.partition.Path)
 	step := advice.Do("first save the records, so that you can produce them again", dump.With(advice.Into, advice.Placeholder("FILE")))
-	step.Why = "no other replica has the commit marker, so only an abort can unblock the consumers. That also hides the committed records from them"
+	step.Why = "the commit marker is lost, and the partition has no other replica, so only an abort can unblock the consumers. That also hides the committed records from them"
 	step.Later = []advice.Step{
 		r.stepToAbort(t, "when the broker is running, abort the transaction"),
 		advice.Do("produce the records in FILE again"),

@@ -64,7 +64,7 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 		// A journal keeps replaced files in old/ROUND/N-LOGDIR, which looks like a log dir.
 		old := filepath.Dir(filepath.Dir(logDirs[i]))
 		if _, err := os.Stat(filepath.Join(old, "..", fileName)); err == nil && filepath.Base(old) == oldName {
-			return nil, fmt.Errorf("%s: %w: this is the --keep-in directory of an earlier repair, not a log dir; remove it from the list of paths", filepath.Dir(old), place.ErrRefused)
+			return nil, fmt.Errorf("%s: %w: this path holds the old files of an earlier repair, and isn't a log dir; remove it from the list of paths", filepath.Dir(old), place.ErrRefused)
 		}
 	}
 	slices.Sort(logDirs)
