@@ -54,7 +54,7 @@ func TestGarbageWithoutRecordsIsRemoved(t *testing.T) {
 func TestRecordsDamagedInAllReplicasAreLeftOut(t *testing.T) {
 	o := kraft(t, "abc|d").zero(0, 1).plans("write-log 0/t-0", "lose 1..1").advises(advice.ToSave, nobody, repairOne)
 	equal(t, "damage", o.LeavesDamage(), true)
-	mentions(t, firstOf(t, o.Costs()), "in t-0 (offset 1)", true)
+	mentions(t, firstOf(t, o.Costs()), "offset 1 in t-0", true)
 	mentions(t, o.Steps[0].Text, "offset 1", true)
 }
 

@@ -93,8 +93,6 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "not fully checked"
 	case r.Summary.Files == 0:
 		return "nothing was checked"
-	case s.atRisk:
-		return "not safe to start, because a broker would lose intact records"
 	case !r.Summary.Healthy(): // there is no error, but the check hasn't read everything
 		return "no damage in what was read"
 	}
@@ -105,7 +103,10 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	case leftOut == store.Asked || r.Tally.Hidden > 0: // flags excluded some files or findings
 		verdict += " within your selection"
 	}
-	if s.checked.Warnings > 0 && r.Tally.HiddenErrors == 0 {
+	switch {
+	case s.atRisk:
+		verdict += " on disk, but not safe to start, because a broker would lose intact records"
+	case s.checked.Warnings > 0 && r.Tally.HiddenErrors == 0:
 		verdict += ", with warnings"
 	}
 	return verdict
