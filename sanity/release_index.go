@@ -89,7 +89,8 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		if harmless || !slices.Contains(files, f.File) {
 			continue
 		}
-		// AtStartup says what harm a wrong last entry does at startup, but this release never uses that entry.
+		// An earlier check may have noted in AtStartup that the broker takes a wrong log end from the index's last
+		// entry. That can't happen here, because this release rebuilds the index or doesn't start.
 		f.Detail.AtStartup = ""
 		switch {
 		case preventsStartup:

@@ -17,7 +17,8 @@ import (
 // producers and indexes.
 //
 // The observers share partition.trust, which has the reasons not to draw conclusions from the log, such as damaged,
-// disordered or compacted. A zero set means that there is no reason.
+// disordered or compacted. It has one set of reasons each for the partition so far, for this segment, and for the bytes
+// since the last batch that was intact and in order. A zero set means that there is no reason.
 type segmentCheck struct {
 	partition     *partitionCheck
 	file          string
@@ -136,7 +137,8 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 		cur.base = s.rules.WrapperFirst(p.lastOffset, cur.last)
 	}
 	if next == nil {
-		// No batch follows that could reveal a wrong base offset, so look for other evidence of one.
+		// No batch follows that could reveal a wrong base offset. If cur ends the partition, and other evidence such as
+		// a producer snapshot shows that its offset is too high, report that and correct cur for the checks below.
 		s.correctLast(cur)
 	}
 	p.sawLegacy = p.sawLegacy || cur.magic < 2
@@ -144,7 +146,8 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 		p.trust.partition |= compacted
 	}
 	s.log.v2 = s.log.v2 || cur.magic >= 2
-	// A producer snapshot at offset N has the state before N, so check it before this batch changes that state.
+	// A producer snapshot at offset N has the state before N, so check it before this batch changes that state. The
+	// offset reached is cur.base, unless that is damaged and too high, which would check later snapshots too early.
 	if p.snapshotDue(cur.base) {
 		p.checkSnapshotsUpTo(s.offsetReachedAt(cur, next))
 	}
@@ -170,7 +173,8 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 // end finishes the check after the whole log was read.
 func (s *segmentCheck) end() {
 	s.releaseHeld(nil)
-	// If offsets are missing before the next segment, and no damage explains that, find out whether compaction may.
+	// If offsets are missing before the next segment, and no damage explains that, look up cleanup.policy, so that
+	// later checks know whether compaction may have removed them.
 	if p := s.partition; p.lastOffset+1 < s.nextBase && p.trust.sinceLastBatch == 0 {
 		p.checkPolicyForGap()
 	}

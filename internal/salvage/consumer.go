@@ -22,8 +22,7 @@ import (
 // This file reads a partition ahead to find those outcomes. A hole is a range of offsets without a batch.
 // If a marker may have been lost in one, the outcome of its transaction may be unknown.
 
-// Consumer says which batches of a partition a read_committed consumer gets. Both Records and the
-// dump command use it.
+// Consumer says which batches of a partition a read_committed consumer gets.
 type Consumer struct {
 	// Outcomes follows the transactions. Add gives it the next batch, and Hides then reports whether a batch is a
 	// marker or aborted.
@@ -87,7 +86,9 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	kept := map[*intact.Log][]offsets.Span{} // the byte positions of the valid batches
 	expected := int64(-1)                    // the next offset; −1 before the first batch
 	resumed := consumer.resume(p.job.Replicas[0].partition)
-	if p.job.replicaCount() == 1 { // no snapshot describes a merged log
+	// As in a broker, the newest producer snapshot decides which transactions are open at its offset. No snapshot
+	// describes a log that is merged from several replicas.
+	if p.job.replicaCount() == 1 {
 		consumer.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
 	}
 	// The walk reports each batch that it leaves out as a *Left. Collect those with valid checksums whose offsets
@@ -113,10 +114,10 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		if c.First > last && consumer.IsFinal(last) {
 			return errDecided
 		}
-		// A gap for which no hole was reported means that the walk has left out a batch before c. That doesn't hold if
-		// c is a marker that kafsck has made in place of a lost one. Nor does it hold in a merge, which leaves out the
-		// batches that another replica has compacted away. Such a gap inside a transaction must not make its outcome
-		// unknown.
+		// A gap for which no hole was reported means that the walk has left out a batch before c, possibly a marker.
+		// The gap is harmless if c is a marker that kafsck has made in place of a lost one. It is also harmless in a
+		// merge, which leaves out the batches that another source has compacted away. A replica's .swap files are such
+		// a source: they have their own entry in Replicas, although replicaCount doesn't count them.
 		afterGap := expected >= 0 && c.First > expected
 		afterLeftOut := afterGap && len(p.job.Replicas) == 1 && p.replacementMarker(c) == nil
 		// An Unproved batch is damaged, and its records merely parse.
@@ -152,14 +153,16 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 // mayHaveEndedIn reports whether the marker of a transaction may have been in a hole, and no file shows
 // its outcome.
 func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
-	// An earlier search for lost markers may have left its result in endings. It lists the transactions for which it
-	// found no outcome, each with the first hole that may have had its marker.
+	// When the walk first finds a transaction open at a hole that may have had a marker, it searches the whole log for
+	// lost markers; endings is nil until then. It lists the transactions for which no outcome was found, each with the
+	// first hole that may have had its marker.
 	undecidedHere := func(u Undecided) bool { return u.ProducerID == t.Producer && h.Has(u.Hole.First) }
 	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, undecidedHere) {
 		return true
 	}
-	// That search leaves two cases. The first is a hole without a visible cause (h.lost), such as damaged bytes or a
-	// missing file. In a compacted topic that is normal, but in any other topic batches have vanished.
+	// That search leaves two cases. The first is a hole without a visible cause; h.lost is only set if there is one,
+	// such as damaged bytes or a missing file. Compaction leaves such holes, but if the topic is known not to be
+	// compacted, batches have vanished.
 	vanished := !h.lost && p.job.Policy == evidence.PolicyDelete
 	// The second is a transaction of which no record was seen, because it is only known from a snapshot. Any loss may
 	// have had its marker, except in the tail, the endless hole after the last batch.

@@ -207,6 +207,8 @@ func badQuorumNumber(name string, raw json.RawMessage) *Error {
 	return quorumFault(ErrMalformed, fmt.Errorf("%s is not an integer: %s", name, quoted(string(raw))), "NumberFormatException", "")
 }
 
+// quorumFault returns a fault in the JSON object. kind and cause are kafsck's description of it, and class and message
+// describe the Java exception that a broker throws when it reads the file.
 func quorumFault(kind, cause error, class, message string) *Error {
 	return &Error{Line: 1, Position: 0, Kind: kind, Cause: cause, broker: javaException(class, message)}
 }

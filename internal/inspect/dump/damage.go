@@ -32,6 +32,7 @@ type logDamage struct {
 	firstReported int64
 }
 
+// newLogDamage prepares for a scan of the log e that begins at the byte position from.
 func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *logDamage {
 	p := e.Partition()
 	mayBeCompacted := func() bool { return r.store.Compaction(p).Possible() }
@@ -77,14 +78,15 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.F
 // reported remembers the position of the first damage that the dump has reported. An incomplete last
 // batch counts even if a running broker is still writing it, because Kafka's tool mentions it too.
 func (d *logDamage) reported(f *finding.Finding) {
+	// An Unchecked code only says that something could not be checked.
 	isDamage := f.Severity == finding.Error && !f.Code.Unchecked()
 	if d.firstReported < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {
 		d.firstReported = f.Position
 	}
 }
 
-// writeKafkaReport writes what Kafka's tool says about the damage. It must be called after the
-// scan has ended.
+// writeKafkaReport writes what Kafka's tool says about the damage. It must be called after the scan has ended. It only
+// writes in a text dump, and not if that shows only the damage, or selects records by their contents.
 func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	r := d.run
 	if r.Format != Text || r.OnlyDamaged || r.filtersByContent() {
@@ -104,14 +106,16 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	}
 	options := kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.readsRecords(), InvalidShown: d.invalidShown}
 	report, err := kafkatool.Log(ctx, d.file, options)
+	// Kafka's tool calls the last InvalidBytes of the file invalid, even if there are intact batches among them.
 	if callsIntactInvalid := d.lastIntact > d.file.Size-report.InvalidBytes; callsIntactInvalid {
 		r.sink.out.Note("note: the next line is printed for compatibility with kafka-dump-log.sh, which also calls the intact batches after the damage invalid. Don't truncate the log")
 	}
 	return r.writeReport(report, d.log, err)
 }
 
-// suspiciousGap returns the position of the batch before the first gap in the offsets, unless
-// compaction explains it. Kafka's tool only notices gaps if it decodes the records.
+// suspiciousGap returns the position of the batch before the first gap in the offsets, unless the topic is known to be
+// compacted. Kafka's tool only notices gaps if it decodes the records, so ok is false in a dump of batch headers. It is
+// also false if any flag selects records, whether by content or, for example, by offset or time.
 func (d *logDamage) suspiciousGap() (position int64, ok bool) {
 	r := d.run
 	position, ok = d.walk.Gap()
@@ -127,8 +131,8 @@ func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segmen
 	return f.Code == finding.IndexPreallocated && trimsIndexes(p, segment.BaseOffset)
 }
 
-// trimsIndexes reports whether a broker has closed a segment, and so has trimmed its indexes. A
-// shutdown doesn't trim the indexes of the metadata log, or of directories that were set aside.
+// trimsIndexes reports whether a broker has trimmed the indexes of a segment, which it does when it rolls the next one,
+// or at a clean shutdown. A shutdown doesn't trim those of the metadata log, or of -delete and -stray directories.
 func trimsIndexes(p *logdir.Partition, base int64) bool {
 	trimmedAtShutdown := p.Closed() && !p.Dir.IsMetadata() && !p.Dir.Marker.SetAside()
 	return p.NextBaseOffset(base) >= 0 || trimmedAtShutdown
