@@ -72,9 +72,9 @@ func (d *Damage) reason() string {
 	switch {
 	case d.cause != "":
 		return d.cause
-	case d.Thrown == nil:
+	case d.Thrown == nil: // only an incomplete batch ends recovery early without an exception
 		return "the last batch is incomplete"
-	case d.Consequence == logsegment.Emptied:
+	case d.Consequence == logsegment.Emptied: // a broker empties the segment after an InvalidOffsetException
 		return "the offsets there are out of order"
 	case d.Consequence == logsegment.Split:
 		return "the offsets there don't fit the segment's base offset"

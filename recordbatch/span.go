@@ -1,8 +1,8 @@
 package recordbatch
 
-// Span returns what a batch covers: its first and last offset, and the number
-// of records by its header. Only a legacy wrapper is decoded, to find the
-// offset of its first message. If that fails, its last offset is used for both.
+// Span returns the first and last offset of a batch, and its number of records. They come from the header, except for a
+// compressed message of format v0 or v1, which must be decoded because its header has only the last offset. If that
+// fails, first equals last, because BaseOffset returns the last offset for such a message.
 func (d *Decoder) Span(b *Batch) (first, last, records int64) {
 	first, last = b.BaseOffset(), b.LastOffset()
 	switch {

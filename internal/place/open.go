@@ -60,8 +60,9 @@ type Dir struct {
 	// brokerLocks are locks on the .lock files of log directories, which keep a broker from starting while kafsck
 	// changes its files. Open takes none, because it refuses to write in a log directory.
 	brokerLocks Locks
-	// parentLogDirs is only set by OpenPartition: the log directories that contain the partition. They stay open so
-	// that Set.Commit can notice a broker that has started because its .lock couldn't be locked earlier.
+	// parentLogDirs are the log directories that contain this directory, if it is a partition that is changed in place.
+	// If their .lock is missing and can't be created, nothing keeps a broker from starting. So they stay open, and
+	// locking is tried again before the new files get their final names.
 	parentLogDirs []dirHandle
 }
 

@@ -103,8 +103,8 @@ func (l *load) removeReplaced(name, by string, swapEnd int64) {
 	}
 }
 
-// recordReplaced records that a .swap file replaces a segment, for releases before
-// 3.0.
+// recordReplaced is like removeReplaced, but leaves the file in the model. It is for releases before 3.0, which rename
+// the replaced segment's files to .deleted.
 func (l *load) recordReplaced(s *segment, by string, swapEnd int64) {
 	if p := l.logs[s.log.origin]; p != nil {
 		p.escalate(Remove, reasonReplaced)
@@ -124,7 +124,7 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	switch {
 	case r.Failure != nil: // the caller handles the exception
 	case r.Truncated() > 0:
-		p.escalate(Truncate, "")
+		p.escalate(Truncate, "") // a later scan of the truncated bytes fills in an empty reason
 		// The log may be a piece of a file that the broker has split. s.log.from is its position in that file.
 		p.Position = s.log.from + r.ValidBytes
 		p.next = r.NextOffset

@@ -73,7 +73,7 @@ func reasonOf(thrown *indexfile.KafkaError, name string) string {
 	switch {
 	case thrown.Class == classOffsetOverflow:
 		return string(finding.OffsetOverflow)
-	case badNumberInName, thrown.Class == classStringIndex:
+	case badNumberInName, thrown.Class == classStringIndex: // Kafka throws the latter for a name without a dot
 		return string(finding.FileName)
 	case thrown.Class == classKafka && strings.HasSuffix(name, extLog) && strings.HasPrefix(thrown.Message, "The size of segment"):
 		return string(finding.LogTooLarge)

@@ -17,8 +17,9 @@ import (
 // bundle is made, and stores their JSON output. b.names removes private text from that output. b.lines begins a file in
 // the bundle, given its name and description. Its put method writes one JSON object as a line, and w.end closes it.
 
-// addCheckResults adds what sanity-check, recovery and status say about the target, which is a single File, a
-// Partition directory or a log dir (Dir).
+// addCheckResults adds the output of three kafsck commands: sanity-check (what is damaged), recovery (a forecast of the
+// next startup) and status (whether the broker may start). The target is a single File, a Partition directory or a log
+// dir (Dir).
 func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 	report, err := b.addFindings(ctx, t)
 	// The output of status is made from report, and the output of recovery from forecast. For a log dir, one reading
@@ -73,6 +74,7 @@ func (b *builder) addFindings(ctx context.Context, t *logdir.Target) (report *st
 	} else if report, err = status.Read(ctx, b.store, repair.Options{}, facts.Options{Depth: facts.Full, Forecast: true, Each: each}); err == nil {
 		*found = report.Checked
 	}
+	// The last line has the totals and the exit code. It is written even if the check has failed.
 	l.put(json.RawMessage(found.AppendJSON(nil, status.ExitFor(found.Unchecked > 0, found.Errors > 0))))
 	return report, cmp.Or(err, l.w.end())
 }
@@ -81,7 +83,7 @@ func (b *builder) addRecovery(f *status.Forecast) error {
 	l := b.lines(recoveryName, "what a broker does with the files at its next startup, as recovery's JSON")
 	f.Each(b.names, l.put)
 	b.recoveryExit = new(f.Exit())
-	for _, r := range f.Unknown {
+	for _, r := range f.Unknown { // the replicas whose startup can't be predicted
 		if r.Partition != nil { // a directory that can't be listed is among the failures already
 			b.result.Failures = append(b.result.Failures, r.Err)
 		}

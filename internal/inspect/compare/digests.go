@@ -18,7 +18,7 @@ import (
 // Agreement is the result of comparing all copies of a partition.
 type Agreement string
 
-// The verdicts. The last three are alarms.
+// These are the verdicts. The last three are alarms.
 const (
 	// Equal: wherever two copies both have records, the records are the same. One
 	// may begin later or end earlier.
@@ -44,7 +44,7 @@ type digestResult struct {
 	odd     []int // copies that differ from most others; empty if unknown
 	// first and last are the affected offsets, −1 for none.
 	first, last int64
-	// exact means that these offsets belong to a single batch.
+	// exact means that there is only one difference, and that its offsets are exact.
 	exact bool
 	// byKeys means that the checksums show no difference, but comparing a compacted topic key by key does.
 	byKeys bool
@@ -55,7 +55,7 @@ type digestResult struct {
 // difference is one place where copies differ.
 type difference struct {
 	first, last int64
-	exact       bool  // the offsets belong to a single batch
+	exact       bool  // first and last are the offsets of the affected batches, not just of their cell
 	odd         []int // the copies that differ from the majority
 	lacks       bool  // the odd copies have fewer batches there than the others
 	provesLoss  bool  // only missing batches can explain the difference
@@ -161,6 +161,7 @@ func differences(copies []*digest.Partition, present []int, cells []cell) (list 
 		cleanedTo = max(cleanedTo, copies[i].CleanedTo)
 	}
 	for _, c := range cells {
+		// Only copies that cover the same offsets of the cell are compared, so that lag isn't a difference.
 		d, differ := c.compare()
 		switch {
 		case differ && c.first < cleanedTo:

@@ -62,7 +62,9 @@ func logsIn(ctx context.Context, dir string) (map[string][]string, error) {
 	return byName, cmp.Or(err, ctx.Err())
 }
 
-// isLogInFolder is like Is, but looks past leading zeros if the file is named like a log.
+// isLogInFolder reports whether one of a file's first lines has a log level or mentions an exception. It skips leading
+// zeros, which logrotate's copytruncate can leave, but only if the file is named like a log. Any other file that begins
+// with zeros may be a damaged segment or a huge disk image.
 func isLogInFolder(ctx context.Context, path string) bool {
 	if !rotation.MatchString(filepath.Base(path)) {
 		return Is(path)
