@@ -15,9 +15,9 @@ const (
 	passBytes  = 128 << 10 // buffer of a pass over the file
 )
 
-// Reader is the common part of the readers of the three files: a file of slots
-// of one size. It is not safe for concurrent use, because it caches pages.
-// Several goroutines need a Reader each, and may share the io.ReaderAt.
+// Reader is the common part of the readers of .index, .timeindex and .txnindex files. Each file is a series of slots of
+// one size, which hold an entry of type E or preallocated zeros. A Reader is not safe for concurrent use, because it
+// caches pages. Several goroutines need a Reader each, and may share the io.ReaderAt.
 type Reader[E any] struct {
 	// File names the index in errors; it is never opened.
 	File string
@@ -63,7 +63,8 @@ func (r *Reader[E]) Remainder() int { return int(r.size % int64(r.kind.EntrySize
 // Position returns the position of a slot in the file, in bytes.
 func (r *Reader[E]) Position(slot int) int64 { return int64(slot) * int64(r.kind.EntrySize()) }
 
-// WarmFirstSlot is [Kind.WarmFirstSlot] of the reader's kind.
+// WarmFirstSlot returns the first slot of the warm section in an index with this many entries. That section is the last
+// 8 KiB of entries, which Kafka searches first.
 func (r *Reader[E]) WarmFirstSlot(entries int) int { return r.kind.WarmFirstSlot(entries) }
 
 // Entry returns the entry in a slot. It reads at most one page. Zero slots are

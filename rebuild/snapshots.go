@@ -34,8 +34,10 @@ func (run *partitionRun) snapshots(newest logdir.Segment) {
 }
 
 // replay simulates a broker's recovery of the whole partition, and adds the snapshots that it would
-// write to the plan of w.
+// write to the plan of w. It fails if the broker couldn't load the partition, or would lose batches.
 func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err error) {
+	// The simulation reads the logs itself. The newest .log is opened here to record its state, so that a later change,
+	// which would make the snapshots outdated, can be detected.
 	if w.source, err = openSource(run.ctx, newest, run.options); err != nil {
 		return err
 	}
@@ -84,6 +86,7 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 				x.Damaged = true
 			}
 		}
+		// writeFile does nothing unless the options ask for this file to be written.
 		if err := run.writeFile(w, x); err != nil {
 			return err
 		}

@@ -48,7 +48,7 @@ func (p *partition) rewrite(r *replica) {
 	p.addStep(r, step)
 }
 
-// markersText says how the transactions end whose lost markers are written again.
+// markersText describes the COMMIT and ABORT markers that the repair writes in place of lost ones.
 func markersText(markers []salvage.Marker) string {
 	var counts []string
 	for _, outcome := range []salvage.Outcome{salvage.Commit, salvage.Abort} {
@@ -106,6 +106,7 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 func (p *partition) losses(changed []*replica) (lost offsets.Spans) {
 	closesEnd := false
 	for _, r := range changed {
+		// Lost are the holes that count as a loss. This step only gives up those in the segments that it writes.
 		lost = lost.Plus(r.target.Lost.Intersect(offsets.Union(r.writtenHoles()...)))
 		// The old log may have continued after its last intact batch, and the new one ends at the highest known offset.
 		if r.EndLost() && r.target.End == p.Verdict.End {

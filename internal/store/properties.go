@@ -135,6 +135,7 @@ func (s *Store) configMatchFor(d *logdir.Dir) configMatch {
 	k := s.cache.Load()
 	return loadOrStore(k, k.configMatches, d, sync.OnceValue(func() configMatch {
 		f := s.matchProperties(d)
+		// The broker ignores the setting after a byte order mark, but kafsck reads it, so their values may differ.
 		if f.mismatch == "" && s.ignoredKey != "" {
 			f.mismatch = "a broker ignores " + s.ignoredKey + " after a byte order mark"
 		}

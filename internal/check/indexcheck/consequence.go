@@ -15,8 +15,9 @@ import (
 // that entry. Such a lookup fails if the entry leads past the wanted record or to a place where no
 // batch begins, but is only slower if it leads to an earlier batch.
 //
-// Offsets is the check of an .index, and Times the check of a .timeindex. Both embed slots. A slot is the number of
-// an entry in the file. Ranges of keys include both ends, and 0, -1 is the empty range.
+// Offsets is the check of an .index, and Times the check of a .timeindex. A slot is the number of an entry in the file.
+// Both checks embed slots, and have already compared the entries with the segment's .log: states has the verdict for
+// each slot, and logEnd describes that .log. Ranges of keys include both ends, and 0, -1 is the empty range.
 
 // keysEndingAt returns the range of keys whose lookup ends at a slot. The range is empty if low is above
 // high. It follows AbstractIndex.indexSlotRangeFor, which searches the "warm" entries at the end of the
@@ -60,8 +61,8 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 // file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
 	// Growing means that a broker is writing the index of the newest segment, or that a recovery will trim it, so
-	// its zeros aren't searched. states has the verdict on each entry that was checked. If the check didn't cover
-	// all entries before the zeros (Layout.Entries), only the checked ones are considered.
+	// its zeros aren't searched. If the check didn't cover all entries before the zeros (Layout.Entries), only the
+	// checked ones are considered.
 	if s.logEnd.Newest && s.logEnd.Growing || len(s.states) < s.Layout.Entries {
 		return len(s.states)
 	}
@@ -197,7 +198,8 @@ func (x *Offsets) countMisdirected() (total int64) {
 	return total
 }
 
-// harmBeyond returns a clause about the failing lookups that h doesn't cover, or "" if there are none.
+// harmBeyond returns a clause with the total from countMisdirected (x.misdirectedOffsets), or "" if h already covers
+// all failing lookups.
 func (x *Offsets) harmBeyond(h harm) string {
 	others := x.misdirectedOffsets - (h.high - h.low + 1)
 	if others <= 0 {

@@ -16,16 +16,18 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file checks that every partition that belongs to a broker is on its disks.
+// This file checks that every partition that belongs to a broker is on its disks. It works on a Cluster, which has the
+// given log dirs (Report.Dirs), and their replicas grouped by partition.
 //
 // A broker that starts without one of its partitions creates it again, empty. If that partition is
 // offline and waits for this broker, the empty replica becomes the leader, and the other replicas delete
 // their records. A disk on which the broker has run lists its partitions in the checkpoint files. A new
 // disk has no such list, even after partitions are restored to it, so the list must come from the cluster.
 //
-// A log dir's "census" names the source of that list. One source is the --leaders file, the saved output
-// of kafka-topics.sh --describe, which has one line per partition. d.Evidence is what the files of a log dir d
-// show, such as its broker's id (Node) and whether that broker is running (Live).
+// A log dir's Census names the source of that list. Without a source it stays Uncounted, and kafsck doesn't confirm
+// that startup is safe. One source is the --leaders file (c.Leaders, or nil), the saved output of kafka-topics.sh
+// --describe, which has one line per partition. d.Evidence is what the files of a log dir d show, such as its broker's
+// id (Node) and whether that broker is running (Live).
 
 // isNewDisk reports whether the log dir of a known, stopped broker has no "history": no checkpoints that list its
 // partitions. Usually the broker has never run on it. LogDir.New is stricter, and also requires that no other file
@@ -56,7 +58,8 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 
 // addOfflinePartitions adds an empty replica to a new disk for each partition that its broker lacks, but
 // may lead: the partition is offline, or an election can choose the broker before it has caught up. The empty replica
-// stands for the one that the broker would create, so that the comparison of replicas shows what would be lost.
+// stands for the one that the broker would create, so that the comparison of replicas shows what would be lost. It runs
+// while g is still grouping the Cluster's replicas by partition, and creates nothing on disk.
 func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) {
 		return
@@ -308,7 +311,8 @@ func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 // from the ISRs, so a majority without it has committed more metadata than this broker ever had.
 func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 	c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
-	// Withdraw removes findings that were reported as unverified.
+	// Problems are established faults. Findings that the files could neither confirm nor rule out (unverified) are in a
+	// separate list, from which Withdraw removes them.
 	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && lacksMetadataLog(d, f) })
 }
 
@@ -342,7 +346,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 }
 
 // checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs. If there are
-// any, it leaves a precondition of a safe startup open (unverified): that the broker has all its partitions.
+// any, it reports why kafsck can't confirm that startup is safe (LeaveOpen).
 func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	node := d.Evidence.Node()
 	for name, line := range c.linesOf(node) {

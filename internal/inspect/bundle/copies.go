@@ -19,8 +19,8 @@ import (
 // printable characters begin at 0x20.
 const smallestTextAsInt32 = 1 << 29
 
-// errImplausible means that a file isn't copied, because it may contain data of another
-// file.
+// errImplausible means that a file isn't copied, because it may contain data of another file. The bundle is still made,
+// and the file is reported as left out.
 var errImplausible = errors.New("has implausible bytes that may come from another file, as can happen in a file system repair")
 
 // addBinaryCopy adds a copy of an index or a producer snapshot, without preallocated zeros

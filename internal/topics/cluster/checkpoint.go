@@ -20,7 +20,8 @@ type checkpoint struct {
 
 // checkpoint reads a KRaft checkpoint and checks that it is complete: offsets from
 // 0 on without a gap, the epoch of its name in each batch, a header first and a
-// footer last.
+// footer last. Damage isn't returned as an error: it is reported as a finding and clears intact, so that the replay of
+// the metadata log won't start from this checkpoint.
 func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint, error) {
 	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.File.Epoch, Timestamp: -1}, state: replay{image: newImage()}, intact: true}
 	if entry.File.Kind == logdir.KindKRaftCheckpoint {

@@ -68,7 +68,8 @@ func Place(f *finding.Finding) string {
 	return strings.Join(parts, ", ")
 }
 
-// sentence describes a finding in one or two sentences, on one line.
+// sentence describes a finding in one or two sentences. Line breaks and control characters are escaped, but no
+// quotation marks are added.
 func sentence(f *finding.Finding) string {
 	s := f.Message
 	if at := Place(f); at != "" {
