@@ -27,7 +27,8 @@ func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir str
 				dirs = append(dirs, path)
 			case e.Type()&fs.ModeSymlink == 0 || !fsys.isDir(path):
 				files = append(files, e.Name())
-			case !followedLink && !s.overlapsRoot(fsys, path): // follow at most one link on each path, to avoid cycles
+			// To avoid cycles, follow at most one link on each path, and none that leads into or above root.
+			case !followedLink && !s.overlapsRoot(fsys, path):
 				links = append(links, path)
 			}
 		}

@@ -21,9 +21,9 @@ type FileOptions struct {
 // ErrThere means that the file exists already. The caller adds the remedy, which depends on its flags.
 var ErrThere = fmt.Errorf("%w: the output file already exists", ErrRefused)
 
-// NewFile begins a file in an existing directory, under a temporary name. Commit on the returned
-// Set gives the file its final name. The path is refused if it is in one of o.Sources, in a
-// partition, or inside a log directory. Until Commit, no existing file is changed.
+// NewFile begins a file in an existing directory, under a temporary name. The caller writes to the File, and then calls
+// Commit on the Set to sync it and give it its final name, or Discard to remove it. The path is refused if it is in one
+// of o.Sources, in a partition, or inside a log directory. Until Commit, no existing file is changed.
 func NewFile(path string, o FileOptions) (*Set, *File, error) {
 	name, parent := filepath.Base(path), filepath.Dir(path)
 	root, missing, err := openNearestExisting(parent)

@@ -98,7 +98,8 @@ func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) u
 
 // MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
 func (p *Partition) MayElectUncleanly() bool {
-	// If p.electionState comes from the output, its Unclean includes the result of mayBeOn.
+	// p.unclean combines the files of all given brokers with the output. p.electionState is the partition's leader and
+	// ISR, or nil if they are unknown. If it comes from the output, its Unclean is also set if the setting may be on.
 	mayBeOn := p.electionState != nil && p.electionState.Unclean
 	return p.unclean.isOn() || mayBeOn
 }

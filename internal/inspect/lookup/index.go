@@ -19,8 +19,7 @@ import (
 //
 // The type lookup is one search for an offset or a time. l.open is the segment that it is searching, and caches that
 // segment's opened indexes. An IndexState says whether an index can be used (IndexUsed, the zero value) or why not.
-// IndexLies means that the entry found contradicts the log. l.reportIndexFaults then runs the full check of the
-// segment's indexes (l.checkedIndexes), and reports its findings.
+// The full check of the segment's indexes is only run when an entry looks wrong.
 
 // index is an open index, with the number of slots that are entries.
 type index[E any] struct {
@@ -183,6 +182,7 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 	if fits(last) {
 		return
 	}
+	// Run the full check. If the index can't be checked, all its entries still count.
 	check := l.checkOf(x.kind)
 	if check == nil {
 		return
@@ -224,7 +224,7 @@ func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target 
 		t.Read = append(t.Read, Read[E]{int(slot), e})
 	}
 	if !x.inOrder(t.Read) {
-		l.reportIndexFaults()
+		l.reportIndexFaults() // reports the findings of the full check
 	}
 	return t
 }
@@ -263,14 +263,17 @@ func (l *lookup) startPosition(s *Search[indexfile.OffsetEntry], target int64) i
 	if s.Entry.Offset <= target && l.offsetFits(s.Entry) {
 		return int64(s.Entry.Position)
 	}
+	// The new state says whether the entry is wrong, or the log is damaged or truncated where the entry leads.
 	s.State = l.rejectEntry(indexfile.Offset, s.Slot)
 	return 0
 }
 
-// offsetFits reports whether an entry of the .index fits the log, so that a lookup can start at it.
+// offsetFits reports whether an entry of the .index fits the log, so that a lookup can start at it. The entry's offset
+// must belong to the batch at its position, or end an append of several batches that begins there.
 func (l *lookup) offsetFits(e indexfile.OffsetEntry) bool { return l.probe().OffsetFits(e) }
 
-// timeFits reports whether an entry of the .timeindex fits the log.
+// timeFits reports whether an entry of the .timeindex fits the log: the batch at its offset must have the entry's
+// timestamp as its largest, and be the first to reach it.
 func (l *lookup) timeFits(e indexfile.TimeEntry) bool {
 	s := l.searchOffset(e.Offset)
 	from := l.startPosition(&s, e.Offset)

@@ -53,7 +53,8 @@ func (l *lookup) compareWithBroker() error {
 	return nil
 }
 
-// trustsIndexes reports whether a broker uses the indexes of a segment as they are on disk.
+// trustsIndexes reports whether a broker uses the indexes of a segment as they are on disk. It doesn't if startup
+// rebuilds them, or if they belong to the newest segment and no clean shutdown has closed it.
 func (p *Partition) trustsIndexes(s *logdir.Segment) bool {
 	replacedAtStartup := s.Index == nil || s.Log.File.Suffix == logdir.Swap
 	state := indexcheck.StateOf(p.listing, p.listing.NextBaseOffset(s.BaseOffset), p.listing.Running())
@@ -72,6 +73,7 @@ func (l *lookup) reportMisled(c Considered) error {
 	// If the log is damaged, the check doesn't test whether the last entry has the segment's largest timestamp. But
 	// this lookup found a record with a larger one there, which proves that the index is wrong.
 	provedByRecord := c.Chosen && len(x.Damage) > 0
+	// x.Times is the check of the .timeindex. A file that exists but couldn't be checked isn't blamed.
 	isUnreadable := c.Segment.TimeIndex != nil && x.Times == nil
 	isAtFault := len(faults) > 0 || provedByRecord
 	if isUnreadable || !isAtFault {
@@ -83,7 +85,8 @@ func (l *lookup) reportMisled(c Considered) error {
 			l.report(f)
 			continue
 		}
-		// The search has already reported the missing file, as a warning about the log.
+		// The search has already reported the missing file, as a warning about the log. Make that an error, and add
+		// what the broker does.
 		for _, i := range l.reported[fault{f.Code, c.Segment.Log.Path}] {
 			l.result.Findings[i].Severity = finding.Error
 			l.result.Findings[i].Broker = f.Broker

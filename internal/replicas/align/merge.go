@@ -12,7 +12,8 @@ import (
 
 // This file merges the replicas of a partition batch by batch, and decides which batch wins where they differ. An
 // intact.Entry is a usable batch from a possibly damaged replica, with the offsets First to Last. The caller
-// releases the winners. Any other entry ends with Leave, which releases it and reports why it was left out.
+// releases the winners. Any other entry ends with Leave, which releases it and reports why it was left out. A stream's
+// overrule does the same, and also notes that a gap after that batch doesn't prove a loss in the replica.
 
 // Reasons for leaving out a batch, besides the reasons in package intact.
 const (
@@ -46,7 +47,7 @@ var overruledBy = map[string]string{
 type Decision struct {
 	FirstOffset jsonvalue.Offset `json:"firstOffset"`
 	LastOffset  jsonvalue.Offset `json:"lastOffset"`
-	Kept        string           `json:"kept"` // a file, or the replica whose history counts
+	Kept        string           `json:"kept"` // a file, the replica whose history counts, or "" if unknown
 	KeptEpoch   int32            `json:"keptEpoch"`
 	Left        string           `json:"left"`
 	LeftEpoch   int32            `json:"leftEpoch"`
@@ -74,8 +75,8 @@ type Merger struct {
 	streams  []*stream
 	expected int64         // the offset after the last merged batch
 	kept     intact.Recent // the most recently merged batches
-	// filling belongs to Compact, which salvage calls after Next to get the most compacted version of a batch instead.
-	// It tracks the records that were taken from other replicas to fill a compacted one's damage.
+	// filling is only used if the caller asks for the most compacted version of each batch instead (Compact). It tracks
+	// the records that were taken from other replicas to replace damaged parts of the compacted one.
 	filling filling
 }
 
@@ -245,13 +246,14 @@ func (m *Merger) votes(e *intact.Entry) (n int) {
 	return n
 }
 
-// mayVote reports whether the stream is a replica of its own, and its next batch needed no correction.
+// mayVote reports whether the stream's next batch counts towards a majority. It doesn't if it was damaged, or if the
+// stream only has additional files of another stream's replica, which would then vote twice.
 func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil && !s.replica.Further }
 
 // advance reads the next usable batch of a stream.
 func (m *Merger) advance(s *stream) error {
-	// Release the replica's own version of the last merged batch, if it had one. If an entry had to be corrected,
-	// GiveWay(nil) releases it, reports the original damage and returns true. Otherwise it does nothing.
+	// Release the replica's own version of the last merged batch, if it had one. GiveWay(nil) only drops a batch that
+	// is damaged on disk, even if reading has corrected it. It then reports the damage and returns true.
 	if e := s.atBatch.otherVersion; e != nil && !e.GiveWay(nil) {
 		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
@@ -333,7 +335,8 @@ func (m *Merger) dropBatchAtWrongOffset(best *stream) bool {
 // blameOffset returns which of two streams has its head at a wrong offset, and the other stream's copy of that
 // batch, which has the right offset. right is nil if neither head is suspect.
 //
-// A head is suspect if no neighbor confirms its offset, and the other stream has the same batch at a credible one.
+// A head is suspect if it adjoins neither of its neighbors, and the other stream has the same batch at a credible
+// offset between those neighbors, as its head or among the batches that it has read ahead.
 func (m *Merger) blameOffset(best, other *stream) (wrong *stream, right *intact.Entry) {
 	twinInOther := other.sameBatchAtOtherOffset(best.head)
 	otherIsSuspect := best.sameBatchAtOtherOffset(other.head) == best.head
@@ -353,6 +356,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 	for _, s := range m.streams { // before any head is dropped, so that all can vote
 		switch h := s.head; {
 		case h == nil || h.First > e.Last:
+			// The replica has a gap or damage here, or it shows nothing, as when its log ends earlier.
 			s.atBatch = presence{kind: s.whyLacks(e)}
 		case h == e || equal(h, e):
 			s.markHasBatch(nil) // the bytes are the same, so there is no other version to keep
@@ -391,8 +395,8 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 // of a compressed v0 or v1 message shrinks, because it is derived from its records.
 func (m *Merger) areVersions(a, b *intact.Entry) bool {
 	x, y := &a.Batch, &b.Batch
-	// The two levels from Rescued on match no checksum of a broker: the batch was rebuilt from some records of a
-	// damaged one, or is still damaged. So compaction isn't what makes it differ.
+	// A batch that is Rescued (rebuilt from some records of a damaged one) or even less reliable (still damaged) isn't
+	// what a broker wrote, so compaction isn't what makes it differ.
 	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.StandsIn() || b.StandsIn()
 	if madeByRepair || x.Magic != y.Magic {
 		return false

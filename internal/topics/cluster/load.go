@@ -136,6 +136,7 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 			newest = cmp.Or(newest, &c)
 		}
 	}
+	// The replay applies the log's records from the offset log.from on, and updates l.result.
 	log := logReplay{loader: l, state: replay{image: l.result.Image}}
 	if begin := newest; begin != nil {
 		l.result.Checkpoint = &begin.Checkpoint
@@ -161,7 +162,7 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 	}
 	if len(source.Logs) > 0 {
 		errs = append(errs, log.run(ctx, source.Logs))
-		log.checkCheckpointEpochs(intact)
+		log.checkCheckpointEpochs(intact) // reports a checkpoint if the log has another epoch at its last offset
 	}
 	return errors.Join(errs...)
 }
