@@ -32,8 +32,8 @@ func (p *partitionCheck) checkFileNames() {
 		if isSubfolder && !p.checker.isForBroker(p.dir.LogDir()) {
 			continue
 		}
-		// A broker ignores an entry that isn't a file, unless it has the name of an index that the broker will
-		// open.
+		// An entry that isn't a regular file is an error if it has the name of an index that the broker will open. All
+		// other issues get the general report.
 		if issue.Kind != logdir.NotAFile || !p.isIndexOfLog(issue.Path) {
 			p.report.issue(issue, p.env.brokerRunning)
 			continue

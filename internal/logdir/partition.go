@@ -58,7 +58,7 @@ type Partition struct {
 
 	Segments    []Segment // by base offset, as a number
 	Snapshots   []Entry   // all producer snapshots in use, by number
-	Checkpoints []Entry   // KRaft checkpoints in use, by offset and epoch
+	Checkpoints []Entry   // KRaft snapshots (.checkpoint files) in use, by offset and epoch
 	Leftovers   []Entry   // all files with a suffix such as .deleted or .swap, by name
 	Other       []Entry   // unknown names, names without an offset, duplicates, and files of tiered storage
 
@@ -105,9 +105,8 @@ func (p *Partition) DropMisnamed() {
 	p.Leftovers = slices.DeleteFunc(p.Leftovers, misnamed)
 }
 
-// Unread joins the errors of everything in the directory that could not be read;
-// nil if there are none. Unless it is nil, the files that were read are not the
-// whole partition. Files that a running broker deleted meanwhile don't count.
+// Unread joins the errors of everything in the directory that could not be read, or returns nil. An error means that
+// the listing may lack part of the partition. Files that a running broker deleted meanwhile don't count.
 func (p *Partition) Unread() error { return joined(p.UnreadIssues()) }
 
 // UnreadIssues returns the issues that Unread joins.
@@ -224,7 +223,8 @@ func (p *Partition) Interrupted(base int64) bool {
 	})
 }
 
-// Logs returns the logs of all segments, by base offset. Unlike View.Logs, it ignores .swap files.
+// Logs returns the logs of all segments as they are on disk now, by base offset. It ignores .swap files, although the
+// next startup may replace segments with them.
 func (p *Partition) Logs() []Entry { return Logs(p.Segments) }
 
 // Logs returns the logs of segments.

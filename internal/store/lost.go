@@ -34,9 +34,9 @@ func lossesIn(losses []finding.Finding, span offsets.Span) []finding.Finding {
 	return rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Offset > span.Last })]
 }
 
-// findLosses returns the losses of a partition in offset order. It lists the partition again to get a view of
-// its own. While a broker is running, View may call its function several times, and the caller's view must not
-// be repeated, because the caller may have printed output already. Files that can't be read prove no loss.
+// findLosses returns the losses of a partition in offset order. Files that can't be read prove no loss. View keeps the
+// files open while its function runs, and repeats the function if a running broker changes them. The caller may have
+// printed output already and must not be repeated, so findLosses uses a listing and a view of its own.
 func (s *Store) findLosses(path string) (lost []finding.Finding) {
 	p, err := s.fs.Partition(path)
 	if err != nil {

@@ -7,10 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
-// AppendJSON appends the record as an object with type, typeId, version, key, value
-// and error. Key and value are objects with the fields of Kafka's JSON, or null if
-// they are missing. If they can't be decoded, they are base64, and keyEncoding or
-// valueEncoding is added.
+// AppendJSON appends a record of one of Kafka's internal topics as an object with type, typeId, version, key, value and
+// error. Key and value are objects as kafka-dump-log.sh prints them, or null if they are missing. If they can't be
+// decoded, they are base64, and keyEncoding or valueEncoding is added. typeId and version are null if they are unknown.
 func (d *Decoded) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"type":"`...)
 	dst = append(dst, d.Type...)

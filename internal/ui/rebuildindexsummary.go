@@ -9,9 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file prints the totals with which kafsck rebuild-index ends. The fields of v count segments and files. A file
-// is "needed" if the old one is damaged or missing, and "unneeded" if the run writes it all the same. A segment is
-// "refused" if its indexes could not be rebuilt.
+// This file prints the totals with which kafsck rebuild-index ends. The fields of v count segments and files. A new
+// file is "needed" if the old one is damaged or missing. Any other file that the run writes, or that a dry run would
+// write, is "unneeded". A segment is "compared" if its old files were checked against rebuilt ones, and "refused" if an
+// error kept it from getting new indexes. It can be both, for example if only the writing failed.
 
 func (v *rebuildView) summary() {
 	var sources []string // where each partition's index.interval.bytes came from
@@ -112,7 +113,8 @@ func countIs(n int, state string) string {
 // printWritten says which files the run has changed.
 func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
-	// The count includes unverified files, whose log is too damaged to check them, so they can't be called correct.
+	// replacedUnneeded counts the old files that were replaced although no damage was found in them. They can only be
+	// called correct if no file is unverified, which means that its log is too damaged to check it.
 	if v.replacedUnneeded > 0 && v.options.InPlace && v.unverified == 0 {
 		why := "a rebuild spaces the entries differently. To keep undamaged files, use --only-damaged"
 		if v.settings.IntervalSource == store.FromFlag {
@@ -133,7 +135,8 @@ func (v *rebuildView) printWritten() {
 		v.Line("wrote %s", files)
 	case !v.isDryRun():
 		v.Line("no file was written")
-	case v.unneeded > 0 && v.damagedLog == "" && !v.tooNew: // otherwise the next step is about the log, not a rebuild
+	// Don't suggest a rebuild if a log is damaged, or if its format is too new for the chosen Kafka release.
+	case v.unneeded > 0 && v.damagedLog == "" && !v.tooNew:
 		v.Fit("a full rebuild with this interval would change %s; that is harmless, but not required", text.Count(v.unneeded, "undamaged index"))
 		v.Line("this was a dry run, so no file was changed")
 	case v.needed+v.unneeded > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries

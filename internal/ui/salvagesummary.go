@@ -44,7 +44,7 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 // sources says what the other replicas contributed, and which files weren't read.
 func (v *SalvageView) sources(s *salvage.Summary) {
 	why := ", because they are damaged or missing in the original"
-	if s.Conflicts > 0 { // they may also replace intact records
+	if s.Conflicts > 0 { // the replicas differed, so records from another one may have replaced intact ones
 		why = ""
 	}
 	for _, from := range s.Supplied {
@@ -85,11 +85,12 @@ func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 			v.Fit("  the topic is compacted, so there may be fewer missing records than offsets")
 		}
 	}
+	// LostOffsets only counts proven losses. Other offsets without a record may be due to compaction.
 	if unexplained := offsets - s.Records - s.LostOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
 		v.Fit("  %s", emptyOffsets(s, unexplained))
 	}
 	switch {
-	case s.Batches == 0 && len(s.OutOfPlaceLogs) > 0: // the log has intact batches, and the text has said how to save them
+	case s.Batches == 0 && len(s.OutOfPlaceLogs) > 0: // an earlier line has said how to save the misplaced batches
 	case s.TailDamaged && s.Batches == 0:
 		v.Fit("  the log has no batch that salvage could use")
 	case s.TailDamaged:

@@ -64,9 +64,8 @@ func (s *offsetSeries) credible() bool {
 	return s.offsets.step > 0 && s.positions.step > 0 && s.offsets.credible() && s.positions.credible()
 }
 
-// OffsetPast returns the offset of the last entry of an .index, if it proves
-// that the log went on after position end and offset next−1. log may be nil if
-// end is 0.
+// OffsetPast returns the offset of the last entry of an .index, if it proves that the log was once longer. The log now
+// ends at the byte position end, and next is the offset after its last batch. log may be nil if end is 0.
 //
 // Kafka preallocates an index with zeros, and trims it to its entries when it closes the segment. Only a trimmed file
 // is proof, because a preallocated one still has the entries that a follower truncated
@@ -79,7 +78,8 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 		return 0, false
 	}
 	var all offsetSeries
-	// The Screen compares single entries with the batch headers of the log.
+	// The Screen compares single entries with the batch headers of the log. Next is −1 so that no following segment
+	// limits their offsets.
 	screen := Screen{Log: log, LogSize: end, Next: -1}
 	// inLog means that some entry points into the remaining log, and matches means that such an entry fits its
 	// batch.
@@ -166,8 +166,9 @@ func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBa
 	return last.Offset, matched > 0 || last.Offset == nextBase-1
 }
 
-// Outlives reports whether the log was once longer: the index has entries past its end, and is otherwise
-// valid. Call it after End, when x.states has the result of comparing each entry with the log.
+// Outlives reports whether the log was once longer: the .index has entries past its end, and is otherwise valid. x
+// compares that index with the log batch by batch. Call Outlives after x.End has completed the comparison, when
+// x.states has the result for each entry.
 func (x *Offsets) Outlives() bool {
 	if !slices.Contains(x.states, pastLog) {
 		return false

@@ -9,7 +9,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// smallLog is the size up to which a search by time reads the whole log. A shorter dump also uses one worker.
+// smallLog is the size in bytes up to which a search by time reads the whole log instead of using the .timeindex. It is
+// also the size below which a dump uses only one worker.
 const smallLog = 256 << 10
 
 // seek returns the byte position from which to scan a log, so that the dump skips the batches before FromOffset

@@ -17,10 +17,11 @@ import (
 // kafsck scrub verifies a broker's logs over repeated runs, and remembers its progress in a state file. A pass
 // ends when all data that existed at its start has been verified.
 //
-// This file writes the two outputs: Prometheus metrics, and a digest, whose checksums let kafsck compare check
-// this broker against others. A "record" here is what the state file remembers about one .log file. Its Verified
-// is the time of the last full verification (0 if the file was unreadable), Read is the time at which its newest
-// part was read, Size is the size then, and Segment has its checksums.
+// This file writes the two outputs: Prometheus metrics, and a digest, whose checksums let kafsck compare check this
+// broker against others. A "record" here is what the state file remembers about one .log file, and is nil if the file
+// was never verified or has been replaced since. Its Verified is the time of the last full verification (0 if the file
+// was unreadable), Read is the time at which its newest part was read, Size is the size then, and Segment has its
+// checksums.
 
 // forgetDeletedLogs drops the records of logs that no longer exist in the listed log dirs.
 // Those of other log dirs, such as one on a disk that isn't mounted now, are kept.
@@ -107,8 +108,9 @@ func (s *scrub) metrics() []byte {
 	return out.Bytes()
 }
 
-// validChecksums returns the checksums in a log's record, or nil if they no longer apply. For example, the
-// broker may have truncated the log since, and appended other batches.
+// validChecksums returns the checksums in a log's record, or nil if they no longer apply, in which case the digest
+// lists the segment's offsets as unread. For example, the broker may have truncated the log since, and appended other
+// batches.
 func (l *log) validChecksums() *digest.Segment {
 	if !l.grown { // the broker hasn't appended to it since it was read
 		return l.record.Segment

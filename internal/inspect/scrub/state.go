@@ -69,8 +69,8 @@ type state struct {
 	runs    *runs
 }
 
-// openState opens the state directory, and fails if another run has it open. sources are the paths to be verified.
-// damaged is the number of records that were dropped because their lines are corrupt.
+// openState opens the state directory. It fails if another run has it open, or if it overlaps sources, the paths to be
+// verified. damaged is the number of records that were dropped because their lines are corrupt.
 func openState(path string, sources []string) (_ *state, damaged int, err error) {
 	dir, err := place.OpenState(path, sources...)
 	if err != nil {
@@ -106,7 +106,8 @@ func (s *state) load(data []byte) (damaged int, err error) {
 			if r.Verified > now {
 				r.Verified = 0 // a time in the future can't be trusted, so verify the log again
 			}
-			// A run's quota grows with the time since the last run, which would be negative after the clock went back.
+			// How many bytes a run verifies depends on the time since the last run, so forget the earlier runs if the
+			// clock has gone back.
 			if r.Runs != nil && r.Runs.Last <= now {
 				s.runs = r.Runs
 			}
