@@ -76,9 +76,8 @@ of its records.
   kafsck salvage orders-3 --records 100-200 --format ndjson`,
 		group:   groupRepair,
 		formats: []ui.Format{"ndjson"},
-		// A PATH is optional because --carve can be the only source, and it may be an archive. Nothing is salvaged
-		// unless all PATHs can be opened (needAll). The command replays the metadata log anyway, so the store needn't
-		// read it separately.
+		// A PATH is optional because --carve can be the only source. Nothing is salvaged unless all PATHs can be opened
+		// (needAll). Salvage replays the KRaft metadata log itself, so that log needn't be read separately (replays).
 		paths:  pathRules{optional: true, archives: true, replays: true, needAll: true, extensions: logExtensions},
 		shared: withSelection | withSettings | withAllowNewer,
 		flags: func(f *flagSet) {
@@ -106,6 +105,8 @@ of its records.
 			return checkSalvageFlags(r, &o, committed)
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) (err error) {
+			// This also connects o to the view, which then receives salvage's reports during the run. An error in one
+			// partition is reported through p, and doesn't stop the others.
 			view := p.Salvage(&o, again)
 			if printsRecords := o.OutDir == ""; printsRecords {
 				query := salvage.Query{First: records.First, Last: records.Last, Committed: committed, Visit: view.Records()}

@@ -32,8 +32,9 @@ const (
 
 func (s *snappyReader) reset() { s.started = false }
 
-// nextSnappy decodes the next block into p, or into d.pending if p is too small. It returns 0 and no error in that
-// case, and after a header. d.cut returns the error for a payload that ends too early.
+// nextSnappy decodes the block at d.pos of the compressed payload d.src into p, and returns its uncompressed size. If p
+// is too small, the bytes go to d.pending, from which Read returns them. The result is then 0 with no error, as it is
+// after a header. d.cut returns the error for a payload that ends too early.
 func (d *Decompressor) nextSnappy(p []byte) (int, error) {
 	if !d.snappy.started {
 		d.snappy.started = true

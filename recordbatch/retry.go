@@ -13,7 +13,7 @@ const classifyTries = 4
 
 // rereadCredit is how many bytes a scan may always read again, to make sure that
 // what looked like damage wasn't a batch being written. The limit grows by
-// directPerByte for each byte of the file before the position.
+// directPerByte (4) bytes for each byte of the file before the position.
 const rereadCredit = 64 << 20
 
 // classifyWithRetries finds out what is wrong at position, and takes into account that a broker
@@ -22,6 +22,9 @@ const rereadCredit = 64 << 20
 // be a whole batch a moment later. Batches are written in order
 // (FileRecords.append): the bytes after position have not changed unless those
 // at position have.
+//
+// The Item's Err describes the damage, and is nil if the batch is intact after all. The error result is for a failure
+// to read the file.
 func (insp *inspector) classifyWithRetries(position int64) (Item, error) {
 	var before, after [maxHeader]byte
 	n := min(insp.end-position, maxHeader)

@@ -41,7 +41,7 @@ func ParseCode(name string) (Code, bool) {
 func (c Code) Severity() Severity { return c.row().Severity }
 
 // Unchecked reports whether a finding with this code means "could not check":
-// the run then ends with exit code 1, not 3.
+// the run then ends with exit code 1 (the check is incomplete), not 3 (damage was found).
 func (c Code) Unchecked() bool { return c.row().area == AreaUnchecked }
 
 // IsTail reports whether the code is for what a crash leaves at the end of a log: an

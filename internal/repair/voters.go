@@ -14,13 +14,14 @@ import (
 // An advice.Step is an instruction with its commands, and a.Then(b) appends the commands of b to a. plan.Status returns
 // a kafsck status command. Its flag --quorum passes the saved output of kafka-metadata-quorum.sh to kafsck.
 
-// askNewController adds the choices to the decision about the new disk of a controller.
+// askNewController fills in d, a decision that the repair plan leaves to the operator, for a controller's new disk.
+// kafsck status prints the recommended choice, and puts shortAdvice in its table of problems.
 func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
 	q := plan.newControllerQuestion()
 	d.recommended = q.Ask.Then(q.Then).WithInstruction("if " + q.If + ", " + q.Ask.Instruction)
 	d.Choices = slices.Insert(q.Otherwise, 0, d.recommended)
 	d.shortAdvice = "find out whether a majority of the controllers is running"
-	d.newDisk = dir
+	d.newDisk = dir // makes the plan ask for the state of the running cluster
 }
 
 // newControllerQuestion returns the advice for a new disk: under the condition If, run Ask, and then run Then on
@@ -39,12 +40,13 @@ func (plan *Plan) newControllerQuestion() *advice.Question {
 
 // askBeforeRejoining recommends a choice for a controller whose directory id the quorum doesn't know.
 func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
-	// why says how the --quorum file speaks against starting this node without its metadata log.
+	// The --quorum file may show that this node can't safely fetch its metadata log from the other controllers.
 	if why := plan.cluster.AgainstRefetch(dir); why != "" {
 		d.Situation += "; " + why
 	}
 	ask, flags := plan.quorumCommands(dir, false) // false: ask for the topics' leaders only if they are needed
 	const reason = "find out whether a majority of the controllers is running without this node; then see how it gets its vote back"
+	// This becomes the first choice. Unclassified only means that the JSON output has no category for such advice.
 	d.recommend(advice.Unclassified, ask.Then(plan.Status(flags...)).WithInstruction(reason))
 }
 
@@ -67,7 +69,7 @@ func (plan *Plan) Rejoin() advice.Step {
 	switch controller.Listing {
 	case facts.ListedWithOldID:
 		commands = append(commands, tools.RemoveController(node, advice.Literal(controller.OldDirectoryID.String())))
-	case facts.ListingUnknown:
+	case facts.ListingUnknown: // the disk is new, and nothing shows the voters, so the operator supplies the id
 		commands = append(commands, tools.RemoveController(node, advice.Placeholder("OLD-DIRECTORY-ID")))
 	}
 	commands = append(commands, tools.AddController(config))

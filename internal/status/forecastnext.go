@@ -19,15 +19,15 @@ import (
 
 // Advice returns the "next:" line of recovery. paths are the PATHs that the user gave.
 func (f *Forecast) Advice(paths []string) advice.Step {
-	// A partition that is named without its log dir is always simulated as after a crash. clean is the index of a
-	// log dir for which that is misleading, because it was shut down cleanly, or −1.
+	// A partition that is named without its log dir (which is then not FullyChecked) is always simulated as after a
+	// crash. That is misleading if the log dir was shut down cleanly. clean is the index of such a log dir, or −1.
 	clean := slices.IndexFunc(f.Dirs, func(d *facts.LogDir) bool { return !d.FullyChecked && d.Clean })
 	// The worst problem is left to startup, but isn't harmless: the broker must fetch records again.
 	fetchesAgain := len(f.Problems) > 0 && f.Problems[0].Action == advice.ToStart && !f.Problems[0].Harmless
 	switch {
 	case f.Start != facts.Yes:
 		return f.beforeStart()
-	case len(f.NonVoters) > 0: // a controller must get its vote back
+	case len(f.NonVoters) > 0: // a controller may have to be added to the KRaft quorum again after it has started
 		return f.Next
 	case clean >= 0:
 		return advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[clean].Path))
@@ -35,7 +35,7 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 		return advice.Step{Why: "the broker handles the problem by itself: " + f.Problems[0].Why, Instruction: f.startInstruction()}
 	case f.Lost.Any(): // startup removes bytes from a log
 		return advice.Step{Why: "startup would only remove damaged bytes, and would lose no intact records", Instruction: f.startInstruction()}
-	case len(paths) == 0:
+	case len(paths) == 0: // there is no path to put into a sanity-check command
 		return advice.Do(f.startInstruction())
 	}
 	why := "startup would succeed, but a broker doesn't notice every kind of damage"
@@ -64,7 +64,7 @@ func (f *Forecast) startInstruction() string {
 // beforeStart returns the advice of recovery if the broker may not start yet.
 func (f *Forecast) beforeStart() advice.Step {
 	const notYet = "don't start the broker yet: "
-	if f.needsNewerRelease { // the step has its own reason
+	if f.needsNewerRelease { // the release in --kafka-version can't read the logs, and Next already says so
 		return f.Next
 	}
 	if f.waitsForUnread() {

@@ -46,7 +46,7 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 		return triage.NewerRelease(s)
 	case triage.ExamineLog:
 		return v.examineLog()
-	case triage.ExamineLeftOut:
+	case triage.ExamineLeftOut: // some files weren't checked, or a log is missing
 		return triage.ForLeftOutOfRebuild(s, v.coverage)
 	case triage.MakeRoom:
 		return v.makeRoom()
@@ -54,9 +54,9 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 		step := advice.Do("repeat the command with a new directory for --out-dir")
 		step.Why = "kafsck doesn't overwrite files in the output directory"
 		return step
-	case triage.WriteFiles:
+	case triage.WriteFiles: // after a dry run, --out-dir, or an attempt to write to a read-only partition
 		return v.writeStep(flags)
-	case triage.CheckAgain:
+	case triage.CheckAgain: // files were replaced in place
 		return advice.Do("check the result before you start the broker", v.checkAgain(s))
 	case triage.WriteDenser:
 		step := advice.RebuildSparseIndex()
@@ -138,9 +138,10 @@ func (v *rebuildView) copyBack() advice.Step {
 	return step
 }
 
-// writeStep returns the rebuild-index command that writes the files which this run found necessary.
+// writeStep returns the rebuild-index command that writes the files which this run found necessary. A step made with
+// advice.Change requires a stopped broker, whereas one made with advice.Do is safe while it runs.
 func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
-	step := advice.RebuildIndex()
+	step := advice.RebuildIndex() // rebuild-index --only-damaged --in-place
 	switch allSnapshots := v.options.Snapshots && !v.options.OnlyDamaged; {
 	case v.readOnly && allSnapshots:
 		step = advice.Do("write the files to another disk", advice.Kafsck("rebuild-index", "--out-dir").With(advice.Out))
@@ -163,7 +164,8 @@ func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
 // write to the same output directory.
 func (v *rebuildView) oneRunOnly() bool { return v.readOnly && len(v.partitions) > 1 }
 
-// addsInterval reports whether a suggested command has another interval than this run.
+// addsInterval reports whether a suggested command has another interval than this run. Partitions whose indexes suggest
+// no other interval are in byInterval under the key noSuggestion.
 func (v *rebuildView) addsInterval() bool {
 	isSuggestion := func(interval int64) bool { return interval != noSuggestion }
 	return !v.oneRunOnly() && slices.ContainsFunc(slices.Collect(maps.Keys(v.byInterval)), isSuggestion)

@@ -110,6 +110,7 @@ func (p *Partition) onAny(nodes []int32) bool {
 func (c *Cluster) hasEmptyDisk(node int32) bool {
 	return slices.ContainsFunc(c.Report.Dirs, func(d *facts.LogDir) bool {
 		mayBeItsDisk := d.Evidence.Node() == node || d.Evidence.Node() < 0
+		// IsEmpty also requires that there is no checkpoint of high watermarks or recovery points.
 		return mayBeItsDisk && len(d.Evidence.Listing.Partitions) == 0 && IsEmpty(d.Evidence.Listing)
 	})
 }

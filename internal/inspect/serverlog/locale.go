@@ -52,7 +52,8 @@ var toEnglish = sync.OnceValue(func() *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 })
 
-// inEnglish translates the system's error in an exception, so that each reason needs one language.
+// inEnglish translates the operating system's error message in a log line with an exception, so that the patterns that
+// recognize a broker's failures only need the English text.
 func inEnglish(line []byte) []byte {
 	if !has(line, "Exception: ") {
 		return line

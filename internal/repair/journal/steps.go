@@ -18,8 +18,8 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file turns the requested changes into steps, each of which is a single rename. It merges the changes into
-// one goal per path, and compares each goal with what is on disk.
+// A Journal carries out a repair so that it can be undone. This file turns the repair's changes into steps, each of
+// which is a single rename. It merges the changes into one goal per path, and compares each goal with what is on disk.
 //
 // A Change either moves a path away, or gives it new content: the bytes in data, or a copy of the file or
 // directory at the path c.from.
@@ -162,6 +162,8 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	// and all that is in it, as nodes with names, owners and modes. The first node is the root, named ".". An empty tree
 	// means that nothing is there.
 	s := step{location: at, sources: make(map[string]place.Source)}
+	// If the old log ends in records that a later leader has replaced, the new leader-epoch-checkpoint must be put in
+	// place after the segments. Otherwise a follower that starts in between wouldn't truncate those records.
 	s.diverged = g.file != nil && g.file.Diverged
 	if s.Before, err = restorable(full); err != nil {
 		return nil, err
@@ -224,6 +226,8 @@ func (j *Journal) addNodes(s *step, n place.Node, g *goal) error {
 	return nil
 }
 
+// addFile adds a file to the new tree of a step, and records where its content comes from. c is nil for a path that is
+// only to be removed.
 func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 	if c == nil {
 		return nil

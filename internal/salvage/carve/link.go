@@ -11,8 +11,9 @@ import (
 )
 
 // A scan of a disk image finds runs (series of consecutive batches), but no file names. This file groups the runs that
-// belong to one partition, by checksums, offsets and producer sequences. A run is torn if an incomplete batch follows
-// it. Its from and to are byte positions, and first and last are offsets.
+// belong to one partition, by checksums, offsets and producer sequences. A run's from and to are byte positions, first
+// and last are offsets, and number is its index in f.runs. A run is torn if an incomplete batch follows it. If such a
+// run ends a log, salvage reports that batch as lost.
 //
 // A source is one of the scanned images or files, and a sector has 512 bytes. A group is a set of runs that are known
 // to belong together. compareProducers returns producerContinues if a producer's sequence continues from one run into
@@ -31,7 +32,7 @@ func (f *finder) link(ctx context.Context) error {
 			return err
 		}
 		// The file system may have stored the batch after r in two pieces. joinCutBatch looks for the second piece
-		// just before another run, next.
+		// just before another run, next. If an incomplete batch follows r, it also marks r as torn.
 		joined, next, err := f.joinCutBatch(r)
 		if err != nil {
 			return err

@@ -19,7 +19,8 @@ import (
 // It uses the libraries only for well-known types, and for messages in which a later value of a field
 // replaces an earlier one.
 //
-// A writer reads the Protobuf bytes in w.data from position w.at, and appends their JSON to w.out.
+// A writer reads the Protobuf bytes in w.data from position w.at, and appends their JSON to w.out. A protoMessage
+// describes a message type of the schema, and a protoField one of its fields.
 
 const (
 	maxDynamic = 256 << 10 // the largest message for dynamicpb, which needs hundreds of times that much memory
@@ -136,8 +137,9 @@ func (w *writer) rewrite(m *protoMessage, data []byte, start int) {
 	}
 }
 
-// split returns the values of a message's known fields in the order of the schema,
-// and whether one may replace another.
+// split returns the values of a message's known fields in the order of the schema, and whether one may replace another.
+// It skips unknown fields, and notes them in w.hasExtraBytes: if kafsck only guessed that the data has a schema, it
+// then takes the guess to be wrong, and discards the JSON.
 func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool, err *Error) {
 	p := &w.protobuf
 	first, oneofs, sorted := len(p.spans), uint64(0), true
@@ -160,14 +162,15 @@ func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool
 		s.field, s.packed = int32(f.index), wire != f.wire
 		switch {
 		case err != nil:
-			return nil, false, err.in(f.name)
+			return nil, false, err.in(f.name) // adds the field to the path that the error reports
 		case s.packed && (wire != protowire.BytesType || !f.list || f.message != nil):
 			w.hasExtraBytes = true // a value of another wire type is an unknown field
 			continue
 		case len(p.spans) == maxSpans:
 			return nil, false, w.fail("it exceeds kafsck's limit of %d values", maxSpans)
 		}
-		replaced = replaced || oneofs&f.oneof != 0 // a second field of the same oneof replaces the first
+		// A second field of the same oneof replaces the first. Those fields share one bit in f.oneof; others have 0.
+		replaced = replaced || oneofs&f.oneof != 0
 		oneofs |= f.oneof
 		sorted = sorted && (len(p.spans) == first || p.spans[len(p.spans)-1].field <= s.field)
 		p.spans = append(p.spans, s)
