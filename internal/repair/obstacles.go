@@ -6,11 +6,13 @@ import (
 	"slices"
 )
 
-// This file finds what the operator must decide before a repair may rewrite the logs of a partition. A replica's target
-// describes its log after the repair.
+// This file finds what the operator must decide before a repair may rewrite the logs of a partition. A Decision is a
+// question in the repair plan, usually answered by running repair again with a flag such as --accept-loss
+// (p.lossAccepted) or --prefer (p.Prefer). Until then, no log of the partition changes. A copy is a replica or a
+// backup, and p.Verdict is the result of comparing all copies. A replica's target describes its log after the repair.
 
 // obstacle returns the decision that must be made before the logs of the changed replicas are rewritten, or nil. It
-// goes by the summaries of the copies. Obstacles that only show in the batches are left to the trial run, rehearse.
+// goes by the summaries of the copies. Obstacles that only show in the batches are left to a later trial run.
 func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision, error) {
 	if c := p.Conflict; c != nil { // intact batches differ, and the leader epochs don't decide
 		return p.conflict(c.Replica, c.Reason), nil
@@ -31,9 +33,9 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 		// Only a replica that was out of sync has these records, and a later leader may have overwritten them.
 		case r.target.Unconfirmed != nil:
 			return p.unconfirmedRecords(r, changed), nil
-		// Stale offsets are only in the compacted part of another copy. They aren't simply copied, because a mix of
-		// compacted logs can bring back deleted keys. In this first case, r shows no damage and may have lost nothing:
-		// the other copy may just have missed the tombstones.
+		// Stale are the offsets that r lacks, and that only the compacted part of another copy has. They aren't simply
+		// copied, because a mix of compacted logs can bring back deleted keys. In this first case, r shows no damage
+		// and may have lost nothing: the other copy may just have missed the tombstones.
 		case r.target.Stale != nil && p.onlyUnproved(r):
 			return p.unproved(r), nil
 		// The metadata names the brokers with a replica (Assigned), and one of them wasn't given. It may be complete,
@@ -55,7 +57,7 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 
 // unacceptedLoss returns the decision about a loss that may still be avoided, or nil.
 func (p *partition) unacceptedLoss(changed []*replica) *Decision {
-	lost := p.losses(changed)
+	lost := p.losses(changed) // the offset ranges that the rewrite would give up
 	// Some copy has each offset, so the loss only comes from basing the log on the copy that the operator prefers.
 	onlyByPreference := p.Prefer != nil && p.Verdict.Lost == nil
 	if lost == nil || p.lossAccepted || onlyByPreference {

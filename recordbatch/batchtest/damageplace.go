@@ -34,7 +34,8 @@ func zeroDamages() []Damage {
 	}
 }
 
-// tornDamages returns damages by incomplete writes.
+// tornDamages returns damages by incomplete writes. cutAt truncates the log within a batch: its function takes the size
+// of that batch, and returns how many of its bytes remain.
 func tornDamages() []Damage {
 	torn := []string{"log-torn-tail"}
 	last := Nth(-1)

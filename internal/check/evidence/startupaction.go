@@ -15,10 +15,13 @@ import (
 // This file predicts that. It is harmless if the partition was deleted or moved on purpose ("retired"), but not if the
 // metadata was lost.
 //
-// a.ID is the topic id in partition.metadata, and a.Topic is the metadata's entry for that topic, or nil.
+// The stateBuilder a collects the findings about one partition directory, whose logs have the offsets from a.Start to
+// a.End-1. a.ID is the topic id in its partition.metadata, or zero if there is none, and a.Topic is the metadata's
+// entry for that topic, or nil. A Dir is a log dir, with what is known about its broker and cluster; Live means that
+// the broker is running. A finding's field Broker tells the operator what the broker will do.
 
-// findStartupAction finds out what the next startup does with the directory
-// (LogManager.loadLog, isStrayReplica).
+// findStartupAction finds out what the next startup does with the directory (Kafka's LogManager.loadLog and
+// isStrayReplica). The action remains Stays unless the broker will delete the directory or treat it as a new stray.
 func (a *stateBuilder) findStartupAction() {
 	if !a.partition.HasName || a.partition.Dir.Topic == logdir.MetadataTopic || !a.hasBatches() {
 		return
@@ -70,8 +73,8 @@ func (a *stateBuilder) reportBecomesStray(why string) {
 	case finding.Warning:
 		f.Message += "; the broker's own metadata log would show whether the topic was deleted"
 	}
-	// The files also fit a broker that has gone back to ZooKeeper, to which none of this applies. So an error is
-	// lowered to a warning.
+	// If KRaft mode is only a guess, the broker may have gone back to ZooKeeper, where none of this applies. So an
+	// error is lowered to a warning.
 	if a.logDir.Broker.ModeGuessed {
 		f.Severity, f.Broker = min(f.Severity, finding.Warning), "unless the migration to KRaft was reverted (pass --config to check that), "+f.Broker
 	}
@@ -119,7 +122,7 @@ func (a *stateBuilder) strayReason() string {
 	d := a.logDir
 	node := d.Node()
 	switch {
-	// d.Cluster is the replayed metadata log that applies to this log dir. Live means that its broker is running.
+	// d.Cluster is the replayed metadata log that applies to this log dir. node is the broker's id, or −1 if unknown.
 	case d.Cluster == nil || d.Live || node < 0:
 		return ""
 	case a.partition.TopicID().Absent() && !d.Broker.Release.Before(3, 7):
@@ -173,7 +176,7 @@ func (d *Dir) emptiedVoter() bool {
 	// kafka-storage.sh format leaves no list of voters for a static quorum. So on a log dir that no broker has
 	// run on (no HasHistory), other controllers may exist even though none is known.
 	mayHavePeers := len(d.Broker.Voters) > 1 || !d.HasHistory()
-	isEmpty := c.Whole && !c.HasRun() // Whole means undamaged
+	isEmpty := c.Whole && !c.HasRun() // it is undamaged, but has no records or topics
 	return mayHavePeers && isEmpty && d.onlyOwnCopy()
 }
 

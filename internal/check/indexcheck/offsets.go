@@ -18,8 +18,8 @@ import (
 //	9, 12   500       mismatch
 //	14      510       insideBatch
 //
-// An entry is unchecked if the log itself is in doubt there, so that the index can't be blamed. The method why, at
-// the end of the file, describes the other faults.
+// An entry is unchecked, and isn't reported, if the log is damaged or inconsistent there, so that the index can't be
+// blamed. An entry with a fault is called wrong. The method why, at the end of the file, describes each fault.
 
 // leastDistance is the smallest distance between entries that EntryRequired assumes. It doesn't use the
 // topic's index.interval.bytes, which may have changed since the entries were written.
@@ -28,7 +28,7 @@ const leastDistance = 4096
 // Offsets compares the entries of an .index with the log. Call Batch or Damage for each part of
 // the log in order, and then End, which returns the findings.
 type Offsets struct {
-	slots
+	slots   // holds the states, and turns the wrong ones into findings
 	base    int64
 	entries []offsetEntry
 
@@ -48,8 +48,8 @@ type Offsets struct {
 	Convention   Convention // tracks whether the entries have the first or the last offset of their batches
 }
 
-// offsetEntry is an entry, with what the log has at its position. Offsets are
-// relative to the segment's base offset, and cut to 32 bits.
+// offsetEntry is an entry, with what the log has at its position. Offsets are relative to the segment's base offset,
+// and clamped to the range of an int32.
 type offsetEntry struct {
 	offset, position int32
 	first, last      int32 // of the batch that begins at position; 0, −1 if none does
@@ -68,6 +68,7 @@ const mostWaiting = 16
 // opened before the size of the log is determined.
 func NewOffsets(r *indexfile.OffsetReader) (*Offsets, error) {
 	x := &Offsets{base: r.BaseOffset(), last: -1}
+	// load allocates x.states, calls the function for each entry, and orders the slots by the returned position.
 	err := load(&x.slots, &r.Reader, func(slot int, e indexfile.OffsetEntry) int64 {
 		if x.entries == nil {
 			x.entries = make([]offsetEntry, len(x.states))
@@ -78,7 +79,8 @@ func NewOffsets(r *indexfile.OffsetReader) (*Offsets, error) {
 	return x, err
 }
 
-// intrinsicFault returns the fault of an entry that can't be right in any log, or else unchecked.
+// intrinsicFault returns the fault of an entry that can't be right in any log. Otherwise it returns unchecked, which
+// here only means that the entry must still be compared with the log.
 func (e *offsetEntry) intrinsicFault() state {
 	switch {
 	case e.offset == 0 && e.position == 0:
@@ -91,7 +93,9 @@ func (e *offsetEntry) intrinsicFault() state {
 	return unchecked
 }
 
-// Batch handles the next intact batch, which has the bytes from Position to End and the offsets from First to Last.
+// Batch handles the next intact batch, which has the bytes from Position to End and the offsets from First to Last. It
+// is Suspect if those offsets contradict its neighbours, and Unreliable if its content is wrong despite a valid
+// checksum, so that its header may be wrong too.
 func (x *Offsets) Batch(b *Batch) {
 	if len(x.waiting) > 0 {
 		x.resolve(b)
@@ -141,8 +145,7 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	// The entry points at b. mayBeIndexedAs accepts b's first and last offset, and any between if b is compacted or
 	// an undecoded v0 or v1 wrapper.
 	switch {
-	// A Suspect batch has offsets that contradict its neighbours. An Unreliable one has wrong content, so its header
-	// may be wrong too.
+	// The fault may be in b's header, so the entry isn't blamed.
 	case b.Suspect, b.Unreliable && !b.mayBeIndexedAs(offset):
 		return unchecked
 	case offset < b.First:
@@ -161,8 +164,9 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	return mismatch // resolve changes this if a later batch has the offset
 }
 
-// resolve checks the entries that wait for b. An entry whose offset can be the last one of an append that ends with
-// b is rightLater. Nothing can be said if b is in doubt, or the bytes before it are (AfterGap).
+// resolve checks the waiting entries against b. An entry whose offset can be the last one of an append that ends with b
+// becomes rightLater, and any other whose offset the log has now reached stays a mismatch. All become unchecked if b's
+// header can't be trusted, or if the bytes directly before b couldn't be read or trusted (AfterGap).
 func (x *Offsets) resolve(b *Batch) {
 	if b.Suspect || b.Unreliable || b.AfterGap {
 		x.giveUp()

@@ -97,11 +97,12 @@ func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 	if window.Next == nil && !w.afterDamage && !evidence.IsPlaceholder(b) {
 		allowsGaps := func() bool { return w.gapsLegal || w.gap >= 0 || w.mayBeCompacted() }
 		if f := w.segment.MisplacedLast(window, allowsGaps); f != nil {
-			w.previous = f.LastOffset
+			w.previous = f.LastOffset // the finding has the offsets at which the batch belongs
 			return f
 		}
 	}
 	var fault Fault
+	// Order doesn't advance previous to misplaced offsets, so that the following batches don't look wrong too.
 	fault, w.previous = w.segment.Order(window)
 	if fault != InOrder {
 		return new(w.segment.Describe(fault, window))
@@ -166,7 +167,7 @@ func (w *Walk) isIntact(header *recordbatch.Batch) bool {
 
 func (b *Batch) set(header *recordbatch.Batch, first, last int64) {
 	b.Position, b.End = header.Position, header.EndPosition()
-	b.First, b.Last, b.LastRecord = first, last, -1
+	b.First, b.Last, b.LastRecord = first, last, -1 // a header doesn't show the offset of the last record
 	b.CRC, b.Magic = header.CRC, header.Magic
 	b.ProducerID, b.ProducerEpoch, b.BaseSequence = header.ProducerID, header.ProducerEpoch, header.BaseSequence
 }

@@ -35,7 +35,7 @@ func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Resu
 	defer l.close()
 	var err error
 	if target.Special != NotSpecial {
-		err = l.resolveSpecial() // into an offset or a time
+		err = l.resolveSpecial() // turns a ListOffsets value such as earliest into an offset or a time
 	}
 	if err == nil {
 		err = l.run()
@@ -72,7 +72,8 @@ type lookup struct {
 	result    Result
 	reported  map[fault][]int // the indexes in result.Findings of each kind of finding; nil until needed
 
-	// overstated are the segments whose .timeindex exceeds every timestamp of the log. Only MaxTimestamp sets it.
+	// overstated are the segments whose last .timeindex entry exceeds every timestamp of the log, which can make a
+	// broker choose the wrong segment. Only a lookup of the largest timestamp sets it.
 	overstated []Considered
 
 	open    *segmentFiles // the segment that is being searched

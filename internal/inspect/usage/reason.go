@@ -38,7 +38,8 @@ func (l *log) countDue(n int, limits retention.Limits, at time.Time) int {
 }
 
 // reasons returns the reason why each segment is still there, and marks the segments that have only
-// expired by settings that the topic inherits from the broker.
+// expired by settings that the topic inherits from the broker. Deleting those is only safe if the broker really uses
+// the settings that kafsck has found.
 func (l *log) reasons() []Reason {
 	due := l.countDue(len(l.segments), l.limits, l.now)
 	for i := l.countDue(len(l.segments), l.ownLimits(), l.now); i < due; i++ {

@@ -16,8 +16,8 @@ import (
 // Before and After exchanged. Because those rounds are recorded too, an interrupted undo can be run
 // again.
 //
-// A step replaces one file or directory, its location. Before and After list the files there with their sizes,
-// owners and modes.
+// A step replaces one file or directory, its location. Before and After list the files there with their sizes, owners
+// and modes. A round is in effect if it has ended, and has finished steps that weren't undone.
 
 // Undo reverts all changes of the journal in dir, including those of a killed run, and returns the
 // number of paths that it restored. If a broker has written to a changed log directory since, it
