@@ -46,8 +46,8 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 		if i := slices.IndexFunc(plan.Findings, func(f finding.Finding) bool { return f.Code == finding.Unsupported }); i >= 0 {
 			return fmt.Errorf("%s: %s", plan.Findings[i].File, plan.Findings[i].Message)
 		}
-		// An index may look wrong only because its log was cut short, so look for lost records. If
-		// the log is visibly damaged, Plan.Damage reports that instead.
+		// A log that was cut between two batches looks intact, and only its index looks wrong. So look for lost
+		// records, which are shown to the user. If the log is visibly damaged, Plan.Damage reports that instead.
 		if plan.Damage == nil && len(plan.Findings) > 0 {
 			plan.Lost = run.store.LostRecords(run.partition, store.OffsetsOf(run.partition, plan.BaseOffset))
 		}
@@ -59,7 +59,8 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 	}
 	for i := range plan.Files {
 		x := &plan.Files[i]
-		// Sparse means that the old .index is intact, but has no entry for long parts of the log.
+		// Sparse means that the old .index is intact, but has no entry for long parts of the log. That is only
+		// reported, and doesn't count as damage.
 		x.Sparse = sparse && x.Kind == indexfile.Offset && x.Before != nil && x.Entries > x.Before.Entries
 		if err := run.markIfDamaged(plan, x); err != nil {
 			return err
@@ -68,7 +69,8 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 	return nil
 }
 
-// markPastLog marks the indexes whose last entries the check has skipped, because the log was cut before them.
+// markPastLog marks the indexes whose last entries the check has skipped, because the log was cut before them. That
+// alone doesn't count as damage, so Options.OnlyDamaged keeps these files as evidence of the loss.
 func markPastLog(plan *Plan, checked *sanity.Indexes) {
 	for i := range plan.Files {
 		switch x := &plan.Files[i]; {

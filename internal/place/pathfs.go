@@ -71,8 +71,9 @@ func (pathDisk) Names(dir string) (names []string, err error) {
 
 func (pathDisk) SyncDir(dir string) error { return withDir(dir, dirHandle.Sync) }
 
-// Through returns a System that creates, lists, renames and removes the files of dir by calling
-// paths. Use it in Options.System. If dir isn't a real directory on disk, it is returned unchanged.
+// Through returns a System that creates, lists, renames and removes the files of dir by calling paths. It opens
+// files and subdirectories through dir itself. If dir isn't a real directory on disk (a dirHandle), it is returned
+// unchanged.
 func Through(paths PathFS, dir System) System {
 	if root, ok := dir.(dirHandle); ok {
 		return through{root, paths}
@@ -111,6 +112,7 @@ func (t through) Create(name string, access Access) (Handle, error) {
 	return throughHandle{f}, nil
 }
 
+// grant gives a file the owner, mode and extended attributes in access, without calling the PathFS.
 func (t through) grant(name string, access Access) error {
 	f, err := t.open(name, os.O_RDONLY, 0)
 	if err != nil {

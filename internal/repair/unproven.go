@@ -35,6 +35,8 @@ func (plan *Plan) askAboutUnproven() {
 	if open[0].Gap != nil {
 		consequence = "Replication never fills such a gap, so consumers would skip these offsets whenever this broker leads"
 	}
+	// A replica that wasn't given (Unseen) may have more records. No damage is known, so this is only a warning, and
+	// the repair can succeed without an answer.
 	plan.Decisions = append(plan.Decisions, &Decision{
 		Kind: Unseen, Path: open[0].Replica.Dir.Path, RecordsAtStake: unknownCount, Warning: true,
 		Situation:   facts.UnprovenText(open) + ". " + consequence,

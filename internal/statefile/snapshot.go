@@ -79,9 +79,9 @@ type ProducerSnapshot struct {
 	Entries []ProducerEntry
 }
 
-// ReadProducerSnapshot reads a complete producer snapshot. It uses memory for the
-// entries that exist, not for the number in the header. See ScanProducerSnapshot
-// for the errors.
+// ReadProducerSnapshot reads a complete producer snapshot. It uses memory for the entries that exist, not for the
+// number in the header. A file above kafsck's own limit of 256 MiB is refused as unsupported, not as damaged. See
+// ScanProducerSnapshot for the other errors.
 func ReadProducerSnapshot(r io.ReaderAt, size int64) (ProducerSnapshot, error) {
 	var s ProducerSnapshot
 	if err := limit.ProducerSnapshot.Check(size); err != nil {
@@ -203,6 +203,8 @@ func shortSnapshot(count int32, end int64) *Error {
 	return snapshotFault(snapshotCRCStart, ErrSnapshotSize, cause, message)
 }
 
+// snapshotFault returns the error for a corrupt snapshot. cause is kafsck's description of the fault, and message is
+// the text of the exception that a broker throws for it.
 func snapshotFault(position int64, kind, cause error, message string) *Error {
 	return &Error{Position: position, Kind: kind, Cause: cause, broker: javaException("CorruptSnapshotException", message)}
 }

@@ -1,7 +1,8 @@
 package batchtest
 
-// Content is what a reader must find in one batch: every field of its header,
-// and its records with absolute offsets and timestamps.
+// Content is what a reader must find in one batch: every field of its header, and its records with absolute offsets and
+// timestamps. In v0 and v1, a batch is a single message, or a wrapper: a message whose value is other messages,
+// compressed.
 type Content struct {
 	Position int64 // of the first byte in the file
 	Size     int   // in bytes, base offset and length fields included
@@ -79,8 +80,8 @@ func (r Raw) Append(dst []byte) []byte { return append(dst, r...) }
 // Content returns false: the bytes aren't a batch.
 func (r Raw) Content() (Content, bool) { return Content{}, false }
 
-// Content returns what a reader must find in the batch. The content of raw
-// records and payloads is unknown here; Records describes the fields only.
+// Content returns what a reader must find in the batch. It is computed from the fields of b.Records, and ignores any
+// raw bytes that a test writes in their place.
 func (b Batch) Content() (Content, bool) {
 	c := Content{
 		Magic: overrideOr(b.Magic, 2), BaseOffset: b.BaseOffset, LastOffset: b.LastOffset(),

@@ -10,9 +10,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file writes batches and records as JSON lines for dump. A recordWriter has the options of the dump, and
-// fileJSON is the path of the log as a JSON string. A decoded value has a record's content in the format of an
-// internal topic or of a schema, and is zero if the record wasn't decoded.
+// This file writes batches and records as JSON lines for dump. A recordWriter embeds the logDump of one file, which has
+// the options, and the file's path as a JSON string (fileJSON). A decoded value has a record's content in the format of
+// an internal topic or of a schema, and is zero if the record wasn't decoded.
 //
 // w.content appends a key or a value. Its arguments are the JSON text before the field, the bytes, whether to show
 // them instead of null, their format, and the text before a second field that only appears with base64.
@@ -120,6 +120,7 @@ func (w *recordWriter) headers(dst []byte, r *recordbatch.Record) []byte {
 	for h := range r.Headers() {
 		dst = append(dst, comma...)
 		comma = ","
+		// A header's key is always shown as text (or base64 if it isn't UTF-8), even if values are hidden or redacted.
 		dst = w.content(dst, `{"key":`, h.Key, true, ValueDecoded, `,"keyEncoding":`)
 		dst = w.content(dst, `,"value":`, h.Value, h.HasValue && w.PrintData, w.ValueFormat, `,"encoding":`)
 		dst = w.flushIfFull(append(dst, '}'))

@@ -98,13 +98,16 @@ type step struct {
 	location
 	Before place.Tree `json:"before,omitempty"`
 	After  place.Tree `json:"after,omitempty"`
-	// Temp is the other name in the rename, in the same directory.
+	// Temp is a temporary name in the same directory. A new tree waits under it until the rename. A tree to remove is
+	// renamed to it first, so that it disappears at once.
 	Temp string `json:"temp,omitempty"`
 	// Access means that there is no rename: the nodes get other owners or modes.
 	Access bool `json:"access,omitempty"`
 
-	sources  map[string]place.Source // where the content of each file in After comes from
-	diverged bool                    // see Change.Diverged
+	sources map[string]place.Source // where the content of each file in After comes from
+	// diverged means that the partition's log ends in records that a later leader has replaced. Its leader epochs are
+	// then written after its segments, or else a follower wouldn't truncate those records after an interrupted repair.
+	diverged bool
 }
 
 // history is the state that results from replaying the records of a journal.
@@ -127,7 +130,7 @@ func readHistory(dir string) (h history, err error) {
 	for line := range bytes.Lines(data[:bytes.LastIndexByte(data, '\n')+1]) {
 		var r record
 		err := json.Unmarshal(line, &r)
-		// File names are stored in an escaped form.
+		// File names are stored with escapes, because JSON can't hold bytes that aren't valid UTF-8.
 		r = r.withNames(unescape)
 		if r.Version > Version {
 			return h, fmt.Errorf("%s: the journal has version %d, and this kafsck reads version %d; use the kafsck that wrote it", path, r.Version, Version)
@@ -235,7 +238,7 @@ func (h *history) path(l location) string {
 	return filepath.Join(h.logDirs[l.LogDir], filepath.FromSlash(l.Name))
 }
 
-// write makes a record durable.
+// write appends a record durably, in place of any torn last line, and adds it to the journal's history.
 func (j *Journal) write(r record) error {
 	line, err := json.Marshal(r.withNames(escape))
 	if err != nil {
