@@ -71,7 +71,8 @@ func NewOffsetReader(src io.ReaderAt, size, baseOffset int64) *OffsetReader {
 // OffsetIndex.lookup. A broker searches all [Reader.Slots] of a closed index,
 // and the used ones ([Layout].Entries) of the index that it is writing. Lookup
 // appends the compared slots to compared, which may be nil, and returns that in
-// the result.
+// the result. If no entry is small enough, the result has Slot -1, and an Entry
+// with the base offset and position 0.
 func (r *OffsetReader) Lookup(target int64, entries int, compared []int32) (Search[OffsetEntry], error) {
 	s, err := r.search(target, entries, largestLower, offsetKey, compared)
 	return r.finish(s, OffsetEntry{Offset: r.base}, err)

@@ -7,7 +7,8 @@ import (
 // When a batch has a wrong checksum or an impossible length, a scan must know where to continue. This
 // file decides where the damage ends. The result is either the whole batch with an error, or a region:
 // a range of bytes that isn't treated as a batch. A header is "plausible" if a broker could have written it,
-// and head is always the raw bytes of a header.
+// and head is always the raw bytes of a header. The inspector reads ahead of the scan in the same file, up to
+// position insp.end. A batch's Size is its length field plus the 12 bytes of LogOverhead.
 
 // badChecksum decides whether the length of a batch can be trusted although its
 // checksum is wrong. A damaged length may by chance lead to the start of
@@ -31,7 +32,8 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 			return damagedBatch, err
 		}
 	}
-	// Otherwise search for the next intact batch, and compare its position with the length.
+	// Otherwise search for the next intact batch, and compare its position with the length. If none is found, end is
+	// the end of the file.
 	garbage := !looksLikeHeader(b, head)
 	end, found, err := insp.endOfDamage(b.Position + 1)
 	if err != nil {
@@ -67,7 +69,7 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	return item, nil
 }
 
-// logContinuesAfter reports whether the log continues where b ends: with a likely header
+// logContinuesAfter reports whether the log continues where b ends: with a plausible header
 // whose offset is larger and possible in this segment, or with the end of the
 // file.
 func (insp *inspector) logContinuesAfter(b *Batch) (bool, error) {

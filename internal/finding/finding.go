@@ -17,7 +17,7 @@ const MostOfCode = 64
 // Positions, offsets and slots that don't apply are −1, which JSON shows as
 // null.
 type Finding struct {
-	Code        Code
+	Code        Code // the kind of fault, such as records-missing
 	Severity    Severity
 	File        string // begins with the PATH that the user gave
 	Position    int64  // first affected byte
@@ -33,9 +33,10 @@ type Finding struct {
 // Detail has the fields that only some findings have. Fields that don't apply
 // are omitted from JSON. They are sorted by name.
 type Detail struct {
-	// AtStartup is the part of Broker that says what a wrong last entry of an .index does at startup.
+	// AtStartup is set if the last entry of an .index would give the broker a wrong log end offset at startup. It
+	// repeats the part of Finding.Broker that says so.
 	AtStartup      string `json:"atStartup,omitempty"`
-	Baseline       bool   `json:"baseline,omitempty"`       // known from a baseline: the run doesn't fail because of it
+	Baseline       bool   `json:"baseline,omitempty"`       // an earlier run had it (--baseline), so it is tolerated
 	Bytes          *int64 `json:"bytes,omitempty"`          // size of a file
 	Count          int64  `json:"count,omitempty"`          // how many faults are in the finding; 0 also means one
 	EntryOffset    *int64 `json:"entryOffset,omitempty"`    // what an index entry says
@@ -54,30 +55,32 @@ type Detail struct {
 	LogTimestamp    *int64  `json:"logTimestamp,omitempty"`    // the largest one of a segment
 	LostBatches     *int64  `json:"lostBatches,omitempty"`     // intact ones that a recovery would cut off
 	LostRecords     *int64  `json:"lostRecords,omitempty"`     //
-	// NegativeEpoch means that a leader-epoch-checkpoint is only malformed by a number below 0.
+	// NegativeEpoch means that a leader-epoch-checkpoint is malformed only because it has a negative number, which
+	// brokers before 2.7 accept.
 	NegativeEpoch bool `json:"-"`
 	// ImpossibleOffset is the base offset in the header of an incomplete batch, if that must be garbage. It isn't
-	// shown, but baselines and fingerprints identify the finding by it.
+	// shown, but it helps to recognize the same finding in the saved output of an earlier run.
 	ImpossibleOffset *int64 `json:"-"`
 	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.
 	NotKafka bool `json:"-"`
 	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the
-	// finding. It is only set if a later entry does more harm, and so determines Offset.
+	// finding. It is only set if a later entry does more harm, and so determines Offset. It keeps the older form
+	// of the finding's fingerprint unchanged, by which other tools match findings between runs.
 	OffsetOfFirstEntry *int64 `json:"-"`
 	Partition          *int32 `json:"partition,omitempty"` // number, with Topic
 	ProducerID         *int64 `json:"producerId,omitempty"`
 	Record             *int   `json:"record,omitempty"` // within its batch, from 0
-	// RecordsAtRisk is for a warning. It means that a broker would delete or never serve intact records.
+	// RecordsAtRisk means that a broker would delete or never serve intact records, although this is only a warning.
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
 	// StoredRecords is the number of records in the directory that the finding is about, if they were counted.
 	StoredRecords *int64 `json:"-"`
-	// TooNew means that batches are intact, but that the named Kafka release can't read them.
+	// TooNew means that batches are intact, but that the Kafka release given by the user can't read them.
 	TooNew bool   `json:"-"`
 	Topic  string `json:"topic,omitempty"`
-	// UnreadLog is for records-missing. It names a log that kafsck can't read, and that may have the records.
+	// UnreadLog names a log that kafsck can't read. It may have the records that the finding reports as missing.
 	UnreadLog string `json:"-"`
-	// WrongSnapshot is for a transaction-ghost. It means that the producer snapshot never matched
-	// the log, rather than having become outdated.
+	// WrongSnapshot applies if a producer snapshot has an open transaction that no marker in the log will end. It means
+	// that the snapshot never matched the log, rather than having become outdated.
 	WrongSnapshot bool `json:"-"`
 }
 
@@ -105,7 +108,7 @@ func (f *Finding) Records() int64 {
 // OnlyUnchecked reports whether the finding says no more than that kafsck couldn't check some data.
 func OnlyUnchecked(f *Finding) bool { return f.Code.Unchecked() || f.Detail.UnreadLog != "" }
 
-// NeedsNewerRelease reports whether the finding is an error about intact batches that the named Kafka release can't
+// NeedsNewerRelease reports whether the finding is an error about intact batches that the user's Kafka release can't
 // read. No repair helps then.
 func NeedsNewerRelease(f *Finding) bool { return f.Detail.TooNew && f.Severity == Error }
 

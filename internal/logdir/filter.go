@@ -129,13 +129,14 @@ func (f *Filter) SetPartitions(ranges []typed.Range) error {
 	return nil
 }
 
-// Unmatched returns the parts of the filter that choose none of refs, as flags.
+// Unmatched returns the parts of the filter that choose none of the partition directories in refs, as flags.
 func (f *Filter) Unmatched(refs []PartitionRef) (flags []string) {
 	if !f.ChoosesPartitions() {
 		return nil
 	}
 	refs = f.Select(refs)
 	if f.Topic != "" {
+		// patterns are those that match no topic.
 		_, patterns := typed.Choose(typed.Split(f.Topic), refs, func(r PartitionRef) string { return r.Dir.Topic })
 		for _, pattern := range patterns {
 			if !slices.Contains(f.partitionPatterns, pattern) || !hasPartition(refs, pattern) {

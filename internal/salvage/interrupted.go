@@ -24,7 +24,7 @@ import (
 // batch. The transaction's marker may have been in one of the holes. If so, a replacement is built from last and
 // coordinatorEpoch.
 type stretch struct {
-	Transaction
+	Transaction                        // the producer, the offsets and the number of records of these batches
 	last             recordbatch.Batch // the header of its last batch
 	coordinatorEpoch int32             // of the producer's marker before it
 	holes            []hole
@@ -33,7 +33,8 @@ type stretch struct {
 	// spansHoles means that the producer's sequence numbers account for every offset of the holes. The
 	// holes then had only this producer's records, and no marker.
 	spansHoles bool
-	// abortsKnown means that all abort markers in the holes are known.
+	// abortsKnown means that the .txnindex files show all abort markers in the holes. If none is this producer's, the
+	// transaction was either committed there or continues afterwards.
 	abortsKnown bool
 
 	// coordinatorOutcome is the outcome in the coordinator's log, or "". It is only known with transaction version 2.
@@ -41,7 +42,7 @@ type stretch struct {
 	// epochContinues means that the producer's next batch belongs to the same transaction, if the producer uses
 	// transaction version 2. All data batches of a transaction then have one epoch, and its marker has the next.
 	epochContinues bool
-	reservedOffset *int64 // kept free for its marker, or nil
+	reservedOffset *int64 // an offset in the holes that is kept for the replacement marker, or nil
 }
 
 // interrupted is what looks like one transaction in a log with holes.

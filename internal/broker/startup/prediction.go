@@ -39,7 +39,7 @@ type Options struct {
 	// the small files.
 	OnlyOutcome bool
 
-	replay bool // ignore the existing producer snapshots; see Replay
+	replay bool // ignore the existing producer snapshots, to compute what they should contain
 }
 
 // Action is what a broker does with a file.
@@ -106,7 +106,7 @@ func widen(low, high *int64, first, last int64) {
 
 // Decision is what happens to one file.
 type Decision struct {
-	File       string // begins with the PATH that the user gave
+	File       string // its path, which begins with a path from the command line
 	BaseOffset int64  // of a segment's file; −1 for others
 	Action     Action
 	SizeBefore int64
@@ -145,13 +145,13 @@ type Prediction struct {
 	Options   Options
 
 	Loads   bool
-	Failure *Failure // nil if it loads
+	Failure *Failure // the uncaught exception, with the file that causes it; nil if the partition loads
 
 	LogStart, LogEnd int64
 	// LastStable is where read_committed consumers stop once all replicas have
 	// the log: at its end, or at the start of the oldest open transaction.
 	LastStable    int64
-	RecoveryPoint int64 // the new one
+	RecoveryPoint int64 // after startup
 	// Producers is the broker's producer state afterwards. It is empty if the
 	// log doesn't load. The expiry of producers is ignored.
 	Producers *producerstate.State
@@ -242,6 +242,8 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 		deleting:   strings.HasSuffix(dirName(p.Path), "-delete"),
 		prediction: newPrediction(p, o),
 	}
+	// Each .log and .log.swap begins as Keep. The simulation updates these decisions, which stay under the name that
+	// the file had before startup (its origin).
 	for _, name := range l.dir.names() {
 		if strings.HasSuffix(strings.TrimSuffix(name, sufSwap), extLog) {
 			base, thrown := offsetOf(name)
@@ -255,7 +257,8 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	if o.replay {
 		l.dir.forgetSnapshots() // all producer snapshots above the first segment
 	}
-	// l.run is the simulated startup. l.locate turns its exception into a *Failure, here without a file or a position.
+	// l.run is the simulated startup. If Kafka would throw an exception, that is a result and not an error: l.locate
+	// returns it as a *Failure, which names the directory unless a file is already known as the cause.
 	err := l.locate(l.run(), "", -1)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err

@@ -26,7 +26,8 @@ type Entry struct {
 	From, To int64
 	Rest     *Range
 
-	// Room is the range of offsets between the previous and the next batch.
+	// Room is the range of offsets between the previous and the next batch, excluding theirs. If there are no gaps,
+	// it equals Span.
 	Room offsets.Span
 	// AfterLoss means that damaged or misplaced bytes were skipped just before the batch, or at the
 	// end of the previous file.
@@ -75,7 +76,7 @@ func (e *Entry) MayHide(offset int64) bool {
 	return e.damagedBases == nil || e.damagedBases.Has(offset)
 }
 
-// Rewritten reports whether a batch shows traces of the cleaner: it has fewer records than
+// Rewritten reports whether a batch was changed by log compaction: it has fewer records than
 // offsets, or a delete horizon.
 func Rewritten(b *recordbatch.Batch) bool {
 	if b.IsLegacy() {
@@ -113,7 +114,7 @@ const (
 	Untouched Reliability = iota
 	Restored              // corrected, and its checksum proves that
 	Rescued               // rebuilt from some records of a damaged batch
-	Unproved              // damaged, but it is unknown which record is wrong
+	Unproved              // it is unknown which record is damaged, so the batch is never written to a segment
 )
 
 // Reliability returns how reliable the batch is.
@@ -158,15 +159,15 @@ func (e *Entry) Release() {
 	}
 }
 
-// Leave reports to its reader's OnLeft that the batch isn't kept, and releases it.
+// Leave reports the batch to the reader's caller as left out, and releases it. reason is a code such as "duplicate".
 func (e *Entry) Leave(reason, message string) {
 	e.reader.left(e.Left(reason, message))
 	e.Release()
 }
 
-// GiveWay drops e if it was damaged, and the batch to is more reliable. to may be nil, to drop any damaged
-// batch. GiveWay then reports the damaged bytes as left out, releases e and returns true. Otherwise it does
-// nothing.
+// GiveWay is used when replicas are merged, and another replica supplies the offsets of e with the batch to. If e is
+// damaged on disk (even if it was healed), and to is nil or more reliable, GiveWay reports the damaged bytes as left
+// out, releases e and returns true. Otherwise it does nothing.
 func (e *Entry) GiveWay(to *Entry) bool {
 	if to != nil && e.Reliability() <= to.Reliability() {
 		return false
