@@ -34,6 +34,7 @@ func (r *run) writeEpochsAndTopicID() error {
 	}
 	sourceEpochs := r.job.aligned.Lineage.Epochs // from the source replicas
 	copiedEpochs := r.copiedEpochs.History()     // from the headers of the copied batches
+	// If the result goes into a recreated topic, all batches get leader epoch 0, so the old epochs no longer apply.
 	if r.resetsEpochs() {
 		sourceEpochs = nil
 	}
@@ -93,7 +94,7 @@ func (r *run) reportIfUnusable(replica int, e *logdir.Entry, err error) {
 	case fault != nil:
 		r.reportFile(replica, e, Malformed, cmp.Or(fault.Cause, fault.Kind).Error())
 	default:
-		r.hasUnreadFile = true // this changes the exit code
+		r.hasUnreadFile = true // the exit code then reports that the work is incomplete
 		r.reportFile(replica, e, Unreadable, err.Error())
 	}
 }
@@ -206,6 +207,8 @@ func (r *run) reportOtherFiles() {
 func (r *run) reportFile(replica int, e *logdir.Entry, reason, message string) {
 	r.reported[e.Path] = true
 	l := Left{Left: intact.Left{File: e.Path, EndPosition: e.Size, FirstOffset: -1, LastOffset: -1, Reason: reason, Message: message}}
+	// A file with an unknown name, or a log that the broker ignores, may hold the lost records. It is reported as
+	// skipped (Unused). Only those that can be read as segments (UnusedLogs) go into a suggested --from command.
 	if l.MayHaveBatches() {
 		l.Message += "; to salvage any batches in it, run salvage again and add this path with --from"
 		summary := &r.report.summary

@@ -16,14 +16,14 @@ import (
 // This file looks up a topic setting in Kafka's order of precedence, and decides whether the value
 // is certain. For example, log.retention.hours from server.properties is only a guess if no
 // metadata log is available, because the topic may override it with retention.ms. A synonym is the
-// broker's key for a topic setting.
+// broker's key for a topic setting. kafsck still uses an uncertain value as its best guess.
 
 // layer is one source of settings.
 type layer struct {
 	source         Source
 	values         map[string]string
 	usesBrokerKeys bool // the keys are the broker's synonyms
-	complete       bool // values is known to be complete
+	complete       bool // a key that values lacks is certainly not set in this source
 }
 
 // layers are sources of settings in Kafka's order of precedence:
@@ -99,7 +99,8 @@ func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32,
 // staticLayers returns the settings that the broker of a log dir is started with.
 func (s *Store) staticLayers(d *logdir.Dir) layers {
 	file := layer{source: FromConfig, usesBrokerKeys: true}
-	// A mismatch is a reason why the broker may have other settings than those in the file of --config.
+	// The file of --config is used unless it certainly belongs to another node. Its values are only certain without a
+	// mismatch, which is any reason to doubt that this broker runs with them.
 	f := s.configMatchFor(d)
 	if f.settingsUsed {
 		file.values, file.complete = s.serverProperties.Settings, f.mismatch == ""

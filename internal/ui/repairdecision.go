@@ -23,13 +23,13 @@ var (
 	asProblem = decisionTitle{"problem", "with"} // no choices follow, or only one
 )
 
-// decisionChoices shows the recommendation, and then the choices to which it refers.
+// decisionChoices shows the recommendation, and then the choices to which it refers, the safest first.
 func (p *Printer) decisionChoices(d *repair.Decision) {
 	switch {
 	case d.AdviceIsLastChoice: // the recommendation would only repeat that choice
 	case d.Advice != "":
 		p.Wrap("  recommendation: ", "    ", d.Advice)
-	case d.RecommendsFirstChoice() && !p.FromArchive: // for an archive, that choice may not be shown
+	case d.RecommendsFirstChoice() && !p.FromArchive: // for an archive, choices that need a stopped broker are hidden
 		p.Line("  recommendation: take the first choice")
 	}
 	var inspections []advice.Step
@@ -167,6 +167,8 @@ func (p *Printer) copies(copies []repair.CopyState) {
 	}
 }
 
+// copyRow describes one replica or backup of a partition. A copy that isn't intact is shown as missing if it has no
+// record at all, and otherwise with the number of offsets that are damaged or gone, if there are any.
 func copyRow(c repair.CopyState) []string {
 	state, held, cleaned, epoch, inSync := "damaged", "none", "-", "unknown", "unknown"
 	switch {

@@ -78,7 +78,9 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	case open:
 		t.Records += int64(b.Count)
 		o.open[b.ProducerID] = t
-	case o.Snapshot.Opens(b): // false only for some batches that the cleaner has emptied
+	// A batch with records always opens a transaction. One that the cleaner has emptied only does if the snapshot lists
+	// a transaction that begins there, or if it comes after the snapshot, where the broker replays it.
+	case o.Snapshot.Opens(b):
 		o.begin(Open{Producer: b.ProducerID, First: b.BaseOffset(), Records: int64(b.Count), stopsAt: b.BaseOffset()})
 	}
 	o.advanceTo(b.LastOffset() + 1)

@@ -67,7 +67,8 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 		if b.Configured && d.newlyFormatted() {
 			d.Cluster = cmp.Or(d.PastMetadata(), d.Cluster)
 		}
-		// A metadata log suggests KRaft. That is only certain if the user named the log with --metadata.
+		// A metadata log suggests KRaft. Unless the user named the log with --metadata, that is only a guess, because
+		// it may be left over from a reverted migration.
 		if d.Cluster != nil && b.Mode == ZooKeeper {
 			b.Mode, b.ModeGuessed = KRaft, !d.Cluster.Named
 		}

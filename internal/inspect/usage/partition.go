@@ -92,12 +92,12 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	return err
 }
 
-// checkRetentionEvidence looks for a segment which shows that the broker runs with a longer retention than
-// kafsck assumes. One such segment per broker is enough.
-// The report calls it a disproof. A broker is identified by its first log dir.
+// checkRetentionEvidence looks for a segment that the broker should already have deleted, which disproves the retention
+// that kafsck assumes for that broker. One is enough: in all of the broker's partitions, the bytes that have only
+// expired by the broker's settings are then reported as having an unknown retention.
 func (s *scan) checkRetentionEvidence(u *Partition, p *logdir.Partition, l *log) {
 	dir := s.store.Evidence(p)
-	u.broker = dir.Broker.Dirs[0]
+	u.broker = dir.Broker.Dirs[0] // a broker is identified by its first log dir
 	if s.disproved[u.broker] {
 		return
 	}
@@ -113,7 +113,8 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	config := s.store.Config(p)
 	zooKeeper := p.LogDir().Meta().Value.BrokerID != nil // KRaft writes node.id instead of broker.id
 	l = log{policy: policyOf(p.Dir, config, zooKeeper), now: s.options.Now, firstUnstable: endOfLog}
-	// If the topic's settings are unknown, let the report say why.
+	// If the topic's settings are unknown, let the report say why: they are in ZooKeeper, or the metadata log is
+	// unavailable, damaged or has lost its end.
 	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
 		s.report.ZooKeeper = true
 	} else if l.unknown && (metadata == nil || !metadata.Current()) {
@@ -153,6 +154,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	if err == nil && l.compact && p.Dir.Marker == logdir.NoMarker {
 		l.firstUnstable, err = firstUnstable(p)
 	}
+	// Listed marks an error as harmless if the file is missing because a running broker has deleted it.
 	return l, p.FS().Listed(p.Path, err)
 }
 

@@ -18,7 +18,7 @@ type Image struct {
 	Topics      map[UUID]*Topic
 	Configs     map[Resource]map[string]string
 	ACLs        map[UUID]ACL
-	Quotas      map[string]*Quota  // by entity, see Quota.name
+	Quotas      map[string]*Quota  // by entity, such as `"user"="alice",`
 	Scram       map[ScramKey]int32 // the number of iterations of each credential
 	Tokens      map[string]Token
 	// NextProducerID is the start of the next block of producer ids, −1 if none was

@@ -31,12 +31,13 @@ var avroWriters = map[string]func(*writer, *avroType) *Error{
 }
 
 // decode reads one Avro value from w.data, beginning at w.at, and appends its JSON to w.out. It ignores the message
-// indexes, which only Protobuf has.
+// indexes, which only Protobuf has. It returns the name of the type.
 func (t *avroType) decode(w *writer, _ []int64) (string, *Error) {
 	if t.name == "bytes" { // Confluent's serializer writes these without a length
 		return t.name, w.logicalBytes(w.data[w.at:], t.logical)
 	}
 	err := t.write(w, t)
+	// Extra bytes are no error, but if kafsck only guessed that the data has a schema, it then discards the JSON.
 	w.hasExtraBytes = w.at < len(w.data)
 	return t.name, err
 }
@@ -62,7 +63,7 @@ func (w *writer) long() (int64, *Error) {
 	return int64(u>>1) ^ -int64(u&1), nil
 }
 
-// sized reads a length and that many bytes.
+// sized reads a length and that many bytes. For a wrong length it rewinds w.at, the position that the error reports.
 func (w *writer) sized() ([]byte, *Error) {
 	start := w.at
 	n, err := w.long()
@@ -178,7 +179,7 @@ func (w *writer) avroItem(t *avroType) *Error {
 	if err := t.write(w, t); err != nil {
 		return err
 	}
-	return w.next() // appends a comma, and checks the size limit of the JSON
+	return w.next() // checks the JSON's size limit, and appends a comma, which close drops after the last item
 }
 
 // avroBlocks writes an array or a map: blocks of items, up to an empty one.
