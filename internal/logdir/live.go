@@ -18,14 +18,16 @@ func (d *Dir) Running() bool { return d != nil && d.Path != "" && d.FS().running
 
 // Running is Dir.Running for the directory that contains the partition.
 func (p *Partition) Running() bool {
+	// If the partition's log directory wasn't listed, the lock is looked for in the parent directory.
 	if d := p.shared.orNew().logDir; d != nil {
 		return d.Running()
 	}
 	return !p.FS().InArchive(p.Path) && p.FS().running(Parent(p.Path))
 }
 
-// MayOutliveLog reports whether it is normal for an index to have no log. A broker renames and
-// deletes the files of a segment one by one, and its cache of remote indexes has no logs at all.
+// MayOutliveLog reports whether it is normal for an index to have no log. A broker renames and deletes the files of a
+// segment one by one, so that is normal while it runs, and for a name with a suffix such as .deleted. The cache of
+// remote indexes, whose names include a remote segment id, has no logs at all.
 func (e *Entry) MayOutliveLog() bool {
 	return e.File.Suffix != NoSuffix || e.File.RemoteID != "" || e.Partition().Running()
 }
@@ -38,6 +40,7 @@ func (fsys *FS) RunningNear(path string) bool {
 }
 
 func (fsys *FS) running(dir string) bool {
+	// Actual only changes the path of something that kafsck has unpacked, to where it really is on disk.
 	h, err := brokerlock.Of(fsys.Actual(dir))
 	return err == nil && h.Held
 }

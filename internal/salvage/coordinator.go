@@ -13,14 +13,16 @@ import (
 )
 
 // If a partition has lost the marker of a transaction, __transaction_state may still show the outcome. This file
-// looks it up for a stretch, which is a transaction's batches before a range of lost offsets (a hole).
+// looks it up for a stretch, which is a series of a transaction's batches with ranges of lost offsets (holes) between
+// it and the producer's next batch. The lookup needs transaction version 2 (KIP-890), in which every commit or abort
+// raises the producer epoch, so that the epoch identifies the transaction.
 
 // coordinatorLookup returns the outcome that a transaction coordinator has recorded for a stretch, or "".
 type coordinatorLookup func(*stretch) Outcome
 
-// coordinatorsOf returns a lookup in the store's log dirs, and in those of the replicas that haven't diverged. Producer
-// ids are only unique within a cluster, so only one cluster counts. If cluster is "", that is the first one that
-// a replica's log dir names. The logs are read at the first lookup.
+// coordinatorsOf returns a lookup in the log dirs that the user gave, and in those of the replicas that haven't
+// diverged from the salvaged log. Producer ids are only unique within a cluster, so only one cluster counts. If cluster
+// is "", that is the first one that a replica's log dir names. The logs are read at the first lookup.
 func coordinatorsOf(s *store.Store, cluster string, replicas []witness) coordinatorLookup {
 	read := sync.OnceValue(func() txnstate.Endings {
 		if len(replicas) == 0 && cluster == "" {
@@ -47,18 +49,20 @@ func coordinatorsOf(s *store.Store, cluster string, replicas []witness) coordina
 	}
 }
 
-// consultCoordinators sets the recorded outcome of each stretch, and reserves an offset for each marker that is then
-// known to be lost. The stretches whose holes end first choose first, so that none takes the only offset that
-// another one can use.
+// consultCoordinators looks up the outcome of each stretch of the transactions in found. If that proves a marker to be
+// lost, it reserves an unused offset in the stretch's holes, at which e later places the replacement marker. The
+// stretches whose holes end first choose first, so that none takes the only offset that another one can use.
 func (e *endings) consultCoordinators(found []*interrupted, lookup coordinatorLookup) {
 	var ended []*stretch
 	for _, t := range found {
 		for i := range t.stretches {
 			s := &t.stretches[i]
+			// If a .txnindex lists the transaction as aborted, the outcome and the marker's offset are already known.
 			if _, indexed := e.indexedAbort(s); indexed {
 				continue
 			}
 			s.coordinatorOutcome = lookup(s)
+			// If the producer's next batch continues the same transaction, its marker wasn't in these holes.
 			if s.coordinatorOutcome != "" && !s.epochContinues {
 				ended = append(ended, s)
 			}

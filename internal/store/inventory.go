@@ -166,8 +166,9 @@ func (s *Store) Unread() (files []Unread) {
 	return files
 }
 
-// Coverage compares the inventory with the files that were opened so far. The paths that could not be opened at all
-// (s.pathErrors) count as unreadable.
+// Coverage counts the files that the run should have read, but hasn't read completely so far. The command's last line
+// and exit code depend on it. The paths that could not be opened at all count as unreadable. The result is empty if the
+// command doesn't intend to read segments or indexes.
 func (s *Store) Coverage() Coverage {
 	return s.audited(func(a *audit) {
 		for _, err := range s.pathErrors {

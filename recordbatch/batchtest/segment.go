@@ -26,7 +26,8 @@ func NewSegment(baseOffset int64, entries ...Entry) *Segment {
 	return s
 }
 
-// Add appends entries to the log.
+// Add appends entries to the log. An entry is a v2 batch, a v0 or v1 message, or raw bytes. The Layout gets the header
+// fields and records (the Content) of each entry, except for raw bytes, which are no batch.
 func (s *Segment) Add(entries ...Entry) {
 	for _, e := range entries {
 		position := len(s.Data)

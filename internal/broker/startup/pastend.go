@@ -33,6 +33,7 @@ func (l *load) findPastEnd() error {
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
 	l.prediction.PastEnd = c.lost
+	// If this Kafka release doesn't know the format of the batches, blame the release instead of damage.
 	if c.newestMagic > NewestMagic(l.options.Version) {
 		l.prediction.FormatTooNew = true
 	}

@@ -50,6 +50,8 @@ type timeEntry struct {
 // NewTimes reads the entries of a .timeindex, so that they can be compared with the log.
 func NewTimes(r *indexfile.TimeReader) (*Times, error) {
 	x := &Times{base: r.BaseOffset(), last: -1, largest: math.MinInt64, due: -1, lastRightTime: -1}
+	// load creates a state for each entry, and calls the function with each one. The entries are later compared in the
+	// order of the offsets that it returns, even if the file has them in another order.
 	err := load(&x.slots, &r.Reader, func(slot int, e indexfile.TimeEntry) int64 {
 		if x.entries == nil {
 			x.entries = make([]timeEntry, len(x.states))
@@ -125,7 +127,8 @@ func (x *Times) checkEntry(slot int, b *Batch) state {
 // Damage handles a range of the log without an intact batch.
 func (x *Times) Damage(int64, int64) { x.gap = true }
 
-// End checks the remaining entries, and compares the entries with each other.
+// End checks the remaining entries, compares the entries with each other, and returns the findings. end describes the
+// whole log: its Size is negative if there is no .log, and Damaged means that its last offset is unknown.
 func (x *Times) End(end *End) []finding.Finding {
 	x.logEnd = *end
 	withoutLog := end.Size < 0
@@ -169,7 +172,8 @@ func (x *Times) End(end *End) []finding.Finding {
 			x.states[i] = notRising
 		}
 	}
-	// Wrong entries at the end of a preallocated index may be harmless leftovers of a truncation.
+	// Wrong entries at the end of the newest segment's preallocated index are reported as harmless leftovers of a
+	// truncation, unless the broker should have overwritten them by now.
 	x.markStaleTail(end, x.overdue())
 	all := x.report(end, x.describe)
 	// Add how the wrong entries affect consumers, and raise the severity of trailing zeros that make retention
