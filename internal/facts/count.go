@@ -21,7 +21,8 @@ func (s *Report) countDropped(ctx context.Context, r *Replica) {
 	if i < 0 {
 		return
 	}
-	// If the metadata is lost, every partition is stray, and a quick check must not read them all.
+	// If the metadata is lost, every partition is stray, and a quick check must not read them all. So only count a
+	// partition that is compacted, or whose logs the check reads in full anyway.
 	if !s.InFull(r.Name) && s.store.Compaction(r.Partition).Policy != evidence.PolicyCompact {
 		return
 	}
@@ -37,6 +38,7 @@ func (r *Replica) countRecordsFrom(ctx context.Context, from int64) (records int
 	err = r.Partition.View(ctx, func(v *logdir.View) error {
 		for b, err := range v.Batches(logdir.ScanOptions{From: from, Headers: true}) {
 			if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
+				// An incomplete batch or zeros at the end of a log, as a crash leaves them, don't affect the count.
 				exact = exact && finding.FromCorrupt(damage).Code.IsTail()
 			} else if err != nil {
 				return err

@@ -18,8 +18,8 @@ import (
 // in none of the usual categories, such as start or wait. plan.Status returns the step that runs status again with more
 // flags. dir.Evidence is what the log dir's files show.
 
-// askNewDisk adds the choices to the decision about such a log dir. Most of them ask for --leaders, the
-// saved output of kafka-topics.sh --describe.
+// askNewDisk extends or replaces the general choices that d already has for a missing log dir. Most of the new ones
+// ask for --leaders, the saved output of kafka-topics.sh --describe.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 	switch {
 	case dir.Evidence.Node() < 0:
@@ -79,7 +79,8 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 }
 
 // askNewBroker adds the choices for a broker's new log dir. The running cluster knows which partitions the
-// broker should have, so the main choice is to check again with --leaders.
+// broker should have, so the main choice is to check again with --leaders. kafsck status shows d.shortAdvice in its
+// table of problems, and d.recommended as the next step.
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
 	d.shortAdvice = "find out which partitions depend on this broker"

@@ -93,6 +93,7 @@ func (s *Store) strayNotes() (notes []string) {
 		if len(segments) > 0 {
 			notes = append(notes, fmt.Sprintf("%s has segment files outside any partition directory, which were skipped: %s", root, firstFew(segments)))
 		}
+		// Only suggest giving the path of an archive if this command can read archives.
 		if len(others) > 0 && s.options.Archives {
 			notes = append(notes, fmt.Sprintf("%s has archives or renamed logs, which were skipped (%s). To read such a file, give its path", root, firstFew(others)))
 		}

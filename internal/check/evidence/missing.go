@@ -18,9 +18,10 @@ import (
 // checkpoint that names an offset in it. The range is closed and reported at the next segment with a
 // .log, or at the end of the partition.
 //
-// a.Start and a.End are the first offset in the logs and the one after the last. a.Ends has the end of each log, by
-// base offset: Next is the offset after its last complete batch, and Position the byte after it. A proved loss is added
-// to a.Missing, and a merely possible one to a.Uncertain.
+// A stateBuilder collects what the replica's files show together. a.Start and a.End are the first offset in the logs
+// and the one after the last. a.Ends has the end of each log, by base offset: Next is the offset after its last
+// complete batch, and Position the byte after it. A proved loss is added to a.Missing, and a merely possible one to
+// a.Uncertain.
 
 // findMissingOffsets finds the offsets that existed and are gone.
 func (a *stateBuilder) findMissingOffsets() {
@@ -111,7 +112,8 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 }
 
 // gapAt returns a new missing range that begins at the offset next. If a log ends at next, and no segment was
-// rolled there, the range names the end of that log. Otherwise it names the log that should begin at next.
+// rolled there, the range's File and Position are the end of that log. Otherwise File is the log that should begin at
+// next, and Position is −1.
 func (a *stateBuilder) gapAt(next int64) *Missing {
 	m := &Missing{First: next, File: a.logAt(next), Position: -1}
 	if i := a.segmentFrom(next) - 1; i >= 0 && !a.rolledAt(next) {
@@ -258,7 +260,8 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		m.MayBeMore = !EndIsCheckpointed(a.logDir.Listing, a.partition.Dir)
 	}
 	a.Missing = append(a.Missing, *m)
-	// Proofs maps each file with evidence to the first offset that it proves missing.
+	// Remember the first offset that each file proves missing. Other findings about the file can then be recognised as
+	// symptoms of this loss.
 	if a.Proofs == nil {
 		a.Proofs = make(map[string]int64)
 	}
@@ -298,6 +301,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	default:
 		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
 	}
+	// f.Broker tells the operator how Kafka reacts. The default is for a loss at the end of the partition.
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
 	case unreadable != "":

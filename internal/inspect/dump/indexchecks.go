@@ -78,6 +78,8 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	checks, p := &r.indexChecks, e.Partition()
 	segment := p.SegmentOf(e)
 	if checks.view == nil {
+		// The user named this index, so skip the segment's other indexes. Its log may have a suffix such as .deleted,
+		// if the index does.
 		segment = p.SegmentOfNamed(e).Only(e.File.Kind)
 	}
 	alreadyChecked := checks.view != nil && segment.Log != nil && segment.Log == checks.log
@@ -113,8 +115,8 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	}
 	logIsDamaged := slices.ContainsFunc(checks.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
 	hasOddEntry := checks.mixesConventions && e.File.Kind == logdir.KindOffsetIndex
-	// Text output also shows what Kafka's tool says about the index. sameDamage and falseAlarm are the notes that
-	// introduce its report.
+	// Text output also shows what Kafka's tool says about the index, after a note that this is either the same problem
+	// again or a false alarm.
 	switch {
 	case r.Format != Text:
 	case len(faults) > 0, logIsDamaged:

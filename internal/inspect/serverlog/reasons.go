@@ -19,7 +19,8 @@ const (
 	Unknown              Kind = "unknown"
 )
 
-// Reason is what a message means.
+// Reason is what a message in a broker's server.log means. One entry of that log, which is a logged line with its
+// stack trace, can match several reasons.
 type Reason struct {
 	Kind  Kind
 	Code  finding.Code // the finding of its commonest cause, or "" if there is none
@@ -44,7 +45,8 @@ type Reason struct {
 	recognisedBy        []finding.Message        // the texts by which the message is recognised
 }
 
-// subject says what a message is about, so that inContext can look for signs that it means something else.
+// subject says what a message is about. It decides which signs of a different meaning are looked for in the rest of
+// the entry.
 type subject uint8
 
 const (

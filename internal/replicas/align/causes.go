@@ -20,6 +20,10 @@ import (
 
 // seamCause says why a replica lacks the records of a seam. The constants go from the weakest evidence of a loss
 // to the strongest.
+//
+// A merge of the replicas into one log drops the records for the first three causes, and keeps them for the others. A
+// comparison reports likelyLost and lost as the replica's loss. For deleted and likelyDeleted, it reports that the
+// holder still has deleted records.
 type seamCause uint8
 
 const (
@@ -29,7 +33,7 @@ const (
 	mayBeDeleted
 	// deleted: the holder was offline, and has missed the tombstones for the records.
 	deleted
-	// likelyDeleted: like deleted, but a loss would look the same, so a merge keeps the records.
+	// likelyDeleted: like deleted, but a loss would look the same.
 	likelyDeleted
 	// mayHaveExpired: the missing records are tombstones, which may have expired. It is unknown which
 	// broker's cleaner has processed them.
@@ -153,8 +157,9 @@ func (v *seamCauses) pastOwnCleaner(at *seam) bool {
 }
 
 // cleanerKnown reports whether a seam can only have been compacted by the replica's own cleaner,
-// and that cleaner's checkpoint is up to date. The leader's cleaner may have made the seam if the replica has later
-// batches that were already compacted when it fetched them (fetchedCleanedAfter).
+// and that cleaner's checkpoint is up to date. A running or interrupted cleaner may be ahead of its checkpoint. The
+// leader's cleaner may have made the seam if the replica has later batches that were already compacted when it fetched
+// them.
 func (v *seamCauses) cleanerKnown(at *seam) bool {
 	r := &v.partition.Replicas[at.id.replica]
 	return r.Compaction.Checkpointed && !MayBeCleaning(r.Dir) && !v.cleaners.fetchedCleanedAfter(at.id.replica, at.First)
