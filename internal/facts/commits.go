@@ -76,7 +76,7 @@ func (s *Report) canAffordReplay(size int64) bool {
 	return s.options.Depth == Full || size <= mostReplayed
 }
 
-// storedSize returns the size of a partition's logs in bytes.
+// storedSize returns the size of a partition's logs in bytes, without the holes of sparse files.
 func storedSize(p *logdir.Partition) (size int64) {
 	for _, log := range p.Logs() {
 		size += log.Stored

@@ -23,11 +23,10 @@ const (
 // files that are not from a broker.
 var skippedDirs = []string{".git", ".hg", ".svn", ".snapshot", ".zfs", "lost+found", "node_modules", RemoteIndexCacheDir}
 
-// Find returns the paths to read for a path from the user: path itself if Open
-// accepts it, and for a parent directory all log directories below it, by name. It
-// also finds partition directories that were copied without their log directory,
-// and directories that can't be read: the error is reported when they are opened.
-// If nothing is found, the result is path, and Open returns the reason.
+// Find returns the paths to read for a path from the user: path itself if it is a file, a partition or a log
+// directory, and for a parent directory all log directories below it, by name. It also finds partition directories
+// that were copied without their log directory, and directories that can't be read: the error is reported when they
+// are opened. If nothing is found, the result is path, so that opening it reports the reason.
 //
 // Each symbolic link that leads out of path is followed once.
 func (fsys *FS) Find(path string) ([]string, error) {
@@ -66,6 +65,7 @@ func (fsys *FS) Distinct(paths []string) []string {
 		if parent == "" || parent == at {
 			return false
 		}
+		// Try the parent as it was typed, and the parent on disk, which differs for a link or an unpacked archive.
 		inGiven := given[parent] || given[fsys.identity(filepath.Dir(realPath(fsys.Actual(path))))]
 		return inGiven && fsys.readWithParent(path)
 	})
@@ -81,6 +81,8 @@ func (fsys *FS) readWithParent(path string) bool {
 	return !isLogDirInPartition
 }
 
+// kindOf classifies a directory by its contents. It is a log directory if it has a file such as meta.properties, or
+// just partition directories. One with only segments is a partition, whatever its name.
 func (fsys *FS) kindOf(path string) dirKind {
 	l, err := fsys.readDir(path)
 	if err != nil {

@@ -111,7 +111,7 @@ type explanationJSON struct {
 	Type      string            `json:"type"`
 	Code      finding.Code      `json:"code"`
 	Severity  string            `json:"severity"`
-	Unchecked bool              `json:"unchecked"`
+	Unchecked bool              `json:"unchecked"` // the code means "could not check", not damage
 	Title     string            `json:"title"`
 	Meaning   string            `json:"meaning"`
 	Cause     string            `json:"cause"`

@@ -11,9 +11,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A gap between two segments can come from compaction or from a lost file. This file decides which,
-// for one replica. Its weigh functions return no evidence if the gap is normal, evidence with a caveat
-// if a loss is possible, and evidence alone if a loss is proved.
+// A gap between two segments can come from compaction or from a lost file. This file decides which for one replica,
+// whose files and log dir the stateBuilder holds. The weigh functions return no evidence if the gap is normal. With
+// evidence alone, the offsets are reported as missing. With a caveat too, the loss is only reported as unverified.
 //
 // A piece of evidence is a finding.Claim: a file, what it says, and the highest offset that existed according to it.
 
@@ -48,6 +48,7 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	if g.first > g.last() {
 		return 0, nil, ""
 	}
+	// A topic whose cleanup.policy is unknown is treated as compacted.
 	if c.Policy == PolicyDelete {
 		evidence, caveat = a.weighUncompacted(g)
 	} else {

@@ -33,12 +33,14 @@ type state uint8
 const (
 	unchecked state = iota
 	right
-	rightLater // right, with the offset of a later batch than the one at its position
+	// rightLater is an .index entry with the offset of a later batch than the one at its position. That is valid,
+	// because Kafka 2.0 to 4.0.0 index an append of several batches by its first position and its last offset.
+	rightLater
 	stale
 	// The faults.
 	zero        // all bytes are zero, and used slots follow
-	offsetRange // no offset of the segment
-	outsideLog  // no position in the log
+	offsetRange // the offset is outside the segment
+	outsideLog  // the position is outside the .log
 	insideBatch // a position where no batch begins
 	mismatch    // differs from the log
 	notRising   // not above the previous entry
@@ -183,8 +185,8 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 			for next < limit && !isCompared(next) {
 				next++
 			}
-			// The later entry matches its batch exactly, whereas the earlier one is only valid if one append had
-			// several batches. An entry inside that append disproves this, because an append gets only one.
+			// The later entry matches its batch exactly. The earlier one implies a single append that includes that
+			// batch, which is impossible because a broker writes at most one entry per append.
 			earlierIsWeaker := s.states[before] == rightLater && s.states[i] == right
 			// For example, of the offsets 10, 90, 30, 40, the wrong one is 90.
 			nextSidesWithLater := next < limit && conflict(before, next) && !conflict(i, next)

@@ -64,11 +64,13 @@ type builder struct {
 // ManifestPath is the name of the manifest in the archive.
 const ManifestPath = topDir + manifestName
 
-// Write writes a support bundle of the store's only target to the new file out, which only appears once it
-// is complete. An error means that no bundle was written. If just some files could not be read, their
-// errors are in Result.Failures.
+// Write writes a support bundle of the store's only target, which is the log dir, partition or file that the user
+// named. The new file out only appears once it is complete. An error means that no bundle was written. If just some
+// files could not be read, their errors are in Result.Failures.
 func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result, error) {
 	target := st.Targets()[0]
+	// Commit gives the files of set their final names, so the spool is discarded before that. The archive must
+	// not be inside the Sources, and gives other users no more access than they do.
 	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().Actual(target.Path)}})
 	if err != nil {
 		return nil, explainBadOutput(out, err)
@@ -167,7 +169,7 @@ func (b *builder) omit(it *item, err error) {
 	var pathErr *fs.PathError
 	why := "it is malformed, so it may contain record data"
 	switch {
-	case errors.Is(err, errImplausible):
+	case errors.Is(err, errImplausible): // its bytes may come from another file, and so may be record data
 		why = errImplausible.Error()
 	case b.isGone(it.entry.Path, err):
 		why = goneSince

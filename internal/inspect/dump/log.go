@@ -14,7 +14,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// logDump writes one log or KRaft checkpoint.
+// logDump prints one log or KRaft checkpoint for kafsck dump. Options are the command's flags, and sink is its output.
+// Both come from the run, which is the state that the dumps of all files share.
 type logDump struct {
 	*Options
 	sink     *sink
@@ -27,11 +28,11 @@ type logDump struct {
 	// plainJSON means that objects have keys and values as they are, and no further fields.
 	plainJSON bool
 
-	decoding
+	decoding            // the internal topic or the schemas by which keys and values are decoded
 	consumer *consumer  // with --committed, it knows what a read_committed consumer gets; otherwise nil
-	start    *tailStart // nil unless Tail begins within the log
+	start    *tailStart // where the last records that --tail asks for begin, if within this log; otherwise nil
 
-	leftOfLimit int64
+	leftOfLimit int64      // how many more batches (records with --deep-iteration) --limit allows
 	damage      *logDamage // finds the faults of the batches
 }
 
@@ -113,10 +114,10 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 	}
 	d.plainJSON = r.PrintData && r.ValueFormat == ValueDecoded && d.consumer == nil
 	switch r.Format {
-	case Overview:
+	case Overview: // prints only totals and findings, and counts every batch whatever the filters say
 		d.Options = r.unfiltered()
 		return d, nil
-	case Formatted:
+	case Formatted: // prints each record with the user's format string
 		if d.template, err = r.bindTemplate(e.Partition()); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Partition().Path, err)
 		}
@@ -158,7 +159,8 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 		return nil
 	}
 	d.damage = r.newLogDamage(e, f, size, from)
-	// If an index waits to be checked against this log, the check and the dump share one scan.
+	// If the check of one of the segment's indexes was put off until now, checkedChunks scans the log and checks the
+	// indexes on the way, so that one read serves both. Otherwise a plain scan is enough.
 	chunks := r.checkedChunks
 	if !r.indexChecks.waitsFor(e) {
 		chunks = recordbatch.NewScanner(f, size, recordbatch.Options{File: d.file, From: from, To: end, Base: max(d.base, 0)}).Chunks()
@@ -186,6 +188,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 	d.leftOfLimit = d.Limit
 	results := ordered.Stream(ctx, workers, d.sequence(chunks), func(ctx context.Context, worker int, w work, emit func(*rendered) bool) {
 		defer w.release()
+		// Within makes them share the run's budget for memory and decompression, which ctx carries.
 		renderers[worker].decoder.Within(ctx)
 		renderers[worker].inspector.Within(ctx)
 		renderers[worker].render(d, w, emit)
@@ -203,7 +206,8 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 			return nil
 		}
 	}
-	return d.damage.writeKafkaReport(ctx) // what Kafka's tool says about the damage
+	// A text dump ends with the lines that kafka-dump-log.sh would print about the damage.
+	return d.damage.writeKafkaReport(ctx)
 }
 
 func (d *logDump) reachedLimit() bool { return d.Limit >= 0 && d.leftOfLimit <= 0 }
@@ -224,7 +228,7 @@ func (d *logDump) write(result *rendered, end, size int64) error {
 		if err := d.sink.finding(&f.finding); err != nil {
 			return err
 		}
-		d.damage.reported(&f.finding)
+		d.damage.reported(&f.finding) // remembers where the damage begins, for writeKafkaReport
 	}
 	return d.sink.write(result.text[at:])
 }

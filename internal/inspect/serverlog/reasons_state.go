@@ -7,8 +7,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
 //
-// A finding code is what a check of the files would report for that cause. Some messages only say what failed
-// (causeIsInException), or in which part of Kafka (namesOnlyComponent), so one that names the cause takes precedence.
+// A finding code is what a check of the files would report for that cause. Possible lists the causes of a message that
+// has several, the commonest first. Some messages only say what failed (causeIsInException), or in which part of Kafka
+// (namesOnlyComponent). If the entry also matches a reason that names the cause, that reason takes precedence.
 var stateReasons = []Reason{
 	{
 		Kind:               CauseInLogDirs,

@@ -58,8 +58,8 @@ func (t *checker) noteRecordsAndGaps(s *row, logs []*log, afterPreviousRow int64
 	}
 }
 
-// checkConflict refuses a result that has a different batch than an input at the same offsets. If
-// the replica had that batch before, the repair isn't the cause; the rest of that input is then
+// checkConflict refuses a result that has a different batch than an input at the same offsets. If the replica already
+// had the result's batch, the repair isn't the cause. The input then counts as diverged, and the rest of it is
 // ignored.
 func (t *checker) checkConflict(s *row, input *log) error {
 	mine := s.heads[t.result.index]
@@ -147,8 +147,8 @@ func (t *checker) mayBeCleaned(s *row, b *batch, resultRecords int64) bool {
 	if !t.Compacted {
 		return false
 	}
-	// It also can if the replica was compacted past b (CleanedTo is its cleaner offset), but is damaged there,
-	// so that it is unknown what its cleaner had left. The later check of the keys decides that case.
+	// It also can if the replica was compacted past b (CleanedTo is its cleaner offset), but is damaged there, so that
+	// it is unknown what its cleaner had left. A later check compares the logs key by key, and decides that case.
 	ownCompactionUnknown := b.last < t.beforeRepair.CleanedTo && !t.beforeRepair.isIntactAt(b.first, b.last)
 	lacksThemToo := func(l *log) bool { return l.isIntactAt(b.first, b.last) && s.records(l) <= resultRecords }
 	return ownCompactionUnknown || slices.ContainsFunc(t.inputs, lacksThemToo)
@@ -165,8 +165,8 @@ func (s *row) records(l *log) int64 {
 // canFetch reports whether the repair may drop the replica's batch b. It may if the replica will be a follower,
 // and another input that may lead has those offsets. It also may if the operator has preferred another copy.
 //
-// A log's Standing is InSync if it may lead at the next startup, and Behind if it can't. It is Unknown for a backup, or
-// without metadata. The first input is the replica itself.
+// A log's Standing is InSync if it may lead at the next startup, Behind if it can't, and Preferred if the operator
+// chose it with --prefer. It is Unknown for a backup, or without metadata. The first input is the replica itself.
 func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
 		mayLead := l.Standing != Behind

@@ -15,7 +15,8 @@ import (
 // and a row has each log's batch that ends at one offset, s.last. A Refusal is the error that rejects the repair,
 // and its Witness is the log or decision that contradicts the result.
 
-// An Outcome is Committed, Aborted or Open. These two names for Open say why there is no commit or abort.
+// An Outcome is Committed, Aborted or Open. Both of these names equal Open, so the code can't tell them apart. They
+// only show the reader why there is no commit or abort.
 const (
 	noMarker        = Open // the batch isn't a transaction marker
 	markerMayBeLost = Open // damage may hide the marker of the transaction
@@ -52,7 +53,8 @@ func (l *ledger) outcome(b *batch) Outcome {
 	return Committed
 }
 
-// transactions fills the ledgers, and compares the result's ledger with the inputs.
+// transactions fills the ledgers, and compares the result's ledger with the inputs. The embedded checker has the logs,
+// the partition's log start offset, whether the topic is compacted, and the repair plan's decisions.
 type transactions struct {
 	*checker
 	all     []*log
@@ -141,7 +143,7 @@ func (l *ledger) close(producer int64, outcome Outcome) {
 }
 
 // checkMarker checks that, where any log has a marker, the result ends its open transaction with
-// the same outcome. Otherwise it returns a Refusal of the kind Ending.
+// the same outcome. Otherwise it returns a Refusal of the kind Ending, which means that the outcomes differ.
 func (x *transactions) checkMarker(s *row) error {
 	mine := x.marker(s.batch(x.result))
 	for _, input := range x.inputs {
@@ -151,8 +153,8 @@ func (x *transactions) checkMarker(s *row) error {
 		if theirs == noMarker || theirs == mine || isSubstituteMarker(b) {
 			continue
 		}
-		// b is overruled if the operator prefers another copy here. It then only counts if the result has no record
-		// in its place, and compaction may be the reason.
+		// b is overruled if the operator has chosen another copy for this offset (--prefer). The marker is then
+		// ignored, unless the result has no record here and compaction may have removed the same marker from it.
 		mayBeCompactedAway := x.Compacted && s.records(x.result) == 0
 		if b.overruled && !mayBeCompactedAway {
 			continue
@@ -175,7 +177,7 @@ func (x *transactions) checkResultMarker(s *row, mine Outcome) error {
 	if !open {
 		return nil
 	}
-	// Decided has the outcomes that the plan gives to transactions whose markers may be lost.
+	// If a transaction's marker may be lost, the repair plan decides its outcome. Decided has those by first offset.
 	if decided, ok := x.Decided[t.first]; ok && decided != Open && decided != mine {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: "the decision"}
 	}
@@ -240,7 +242,7 @@ func (x *transactions) indexedAbort(producer, first, last int64) *log {
 		all := input.abortsByProducer[producer] // an entry's LastOffset is the offset of the abort marker
 		next := sort.Search(len(all), func(i int) bool { return all[i].LastOffset > first })
 		for _, e := range all[next:] {
-			// An input proves nothing where it has diverged from the partition's leader epochs.
+			// From divergedFrom on, the input's log has diverged from the partition's history, and proves nothing.
 			if e.LastOffset > min(last, input.divergedFrom-1) {
 				break
 			}
@@ -288,7 +290,8 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 	// highest of those. For example, if t has the offsets 10-12 and the last gap is at 40, only damage between
 	// 10 and 40 could hide the marker.
 	lastPossibleMarker := max(t.last, min(x.result.endOrDivergence()-1, x.lastGap))
-	// The transaction is really open if an input has it open too, and has no damage that could hide the marker.
+	// The transaction is really open if an input has it open too, and has no damage that could hide the marker. A
+	// damaged batch hides nothing if it can be corrected to match its checksum (healed).
 	hangsToo := func(l *log) bool {
 		theirs, open := l.ledger.open[producer]
 		return open && theirs.first == t.first && l.isIntactOrHealedAt(t.first, lastPossibleMarker)
