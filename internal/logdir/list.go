@@ -20,7 +20,7 @@ type Entry struct {
 	Sparse  bool  // whether less space is allocated than Size
 	Stored  int64 // about how many bytes are not in holes
 	ModTime time.Time
-	Access  Access
+	Access  Access // owner, group and permissions
 	// Link is the target if the entry is a symbolic link, as written in the link;
 	// otherwise "".
 	Link string
@@ -77,7 +77,8 @@ const (
 	// LeadsOutside: a symbolic link whose target is not below the directory. It is
 	// followed, as a broker does, so the data is stored elsewhere.
 	LeadsOutside
-	// SecondName: another file with the same meaning is in use.
+	// SecondName: the file is ignored because another has the same offset and extension. For example, a broker
+	// uses 00000000000000000007.log, and not 7.log.
 	SecondName
 )
 
@@ -107,7 +108,7 @@ func (fsys *FS) readDir(dir string) (listing, error) {
 	for _, e := range entries {
 		l.add(dir, e)
 	}
-	l.addNotUnpacked(dir, entries)
+	l.addNotUnpacked(dir, entries) // in an archive, a link whose target wasn't archived is Unreadable
 	return l, withUserPath(dir, err)
 }
 

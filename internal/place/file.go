@@ -23,7 +23,7 @@ type File struct {
 	in      *folder // the output directory, or a new subdirectory that is renamed as a whole
 	name    string
 	temp    string  // its temporary name
-	stream  *stream // nil when the content is durable
+	stream  *stream // buffers and hashes the writes to the open file; nil once that is synced or removed
 	written bool    // whether Close was called
 	size    int64
 	sum     []byte
@@ -201,7 +201,7 @@ func (f *File) copyOld() error {
 	if err != nil {
 		return errors.Join(err, copied.Discard())
 	}
-	f.set.forget(copied)
+	f.set.forget(copied) // the copy stays on disk, and backUpOld registers its rollback
 	return nil
 }
 

@@ -30,7 +30,8 @@ type stray struct {
 type strayFacts struct {
 	index  bool
 	packed bool // it is compressed, or an archive
-	// backup means that it has a segment's file name with something appended, such as .orig.
+	// backup means that it has a segment's file name with something appended, such as .orig, and that the segment's
+	// .log is still beside it.
 	backup bool
 	// duplicate means that its partition has a log with the same base offset.
 	duplicate   bool
@@ -45,8 +46,8 @@ type strayFacts struct {
 //	Whole        it is read
 //	NotChosen    the user's selection of partitions excludes it
 //	NotNeeded    the command's result doesn't depend on it
-//	OnlyIfNamed  it is only read if the user gives it as a PATH of its own
-//	NotRead      it is left out, although it may matter
+//	OnlyIfNamed  the output calls it unchecked, and the user can give it as a PATH of its own
+//	NotRead      it may matter, so skipping it fails even a run that finds no damage, unless the user accepts that
 //
 // AsBroker is set for a command that must answer as a broker would. Such a command opens no stray, and only a log that
 // may have offsets which its partition lacks matters to it. InPlace is set for a command that writes beside the files
@@ -88,8 +89,8 @@ type straySearch struct {
 	realPaths map[string]bool
 	// seen has the real paths of the strays found so far, because one PATH may be below another.
 	seen  map[string]bool
-	root  string
-	depth int // how many nested archives the search is in
+	root  string // the PATH that is being searched
+	depth int    // how many nested archives the search is in
 }
 
 func (s *Store) newStraySearch() *straySearch {
@@ -227,6 +228,7 @@ func (s *straySearch) adoptBelow(root string) {
 	}
 }
 
+// search opens the strays in and below a directory, except in the partitions that the user has excluded.
 func (s *straySearch) search(top string) {
 	isUnchosen := func(dir string) bool { return s.unchosen[filepath.Clean(dir)] }
 	s.fs.Walk(top, isUnchosen, func(dir string, names []string) {
@@ -379,7 +381,7 @@ func (s *straySearch) adopt(path string) {
 		s.pathErrors = append(s.pathErrors, &PathError{path, err})
 		return
 	}
-	t.Stray = true
+	t.Stray = true // a log dir around it may be a backup, so it doesn't count as one of the run's log dirs
 	s.targets = append(s.targets, t)
 	s.cover(t)
 }

@@ -2,6 +2,8 @@ package batchtest
 
 import "math"
 
+// A Damage is a named test case. It makes a damaged copy of an intact file, and says what a checker must report.
+
 // targetBatch selects the batch that most damages change: the fourth data batch with at least two records.
 var targetBatch = Data(3)
 
@@ -64,14 +66,14 @@ func atAnyPosition(d Damage) Damage {
 	apply := d.Apply
 	d.Apply = func(data []byte, l *Layout) ([]byte, Expect) {
 		out, what := apply(data, l)
-		what.At = -1
+		what.At = -1 // the finding may have any byte position
 		return out, what
 	}
 	return d
 }
 
-// contentDamages change what the checksum covers. Some of them correct the
-// checksum.
+// contentDamages change what the checksum covers. Some of them correct the checksum. The functions that edit a batch in
+// place return the range of its bytes that they may have changed.
 func contentDamages() []Damage {
 	crc := []string{"batch-crc-mismatch"}
 	flip := func(b []byte) { b[len(b)/2] ^= 0x10 }

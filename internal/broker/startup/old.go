@@ -20,6 +20,7 @@ func (l *load) openLogBefore3() error {
 	if l.options.Version.Before(0, 8, 1) {
 		return l.loadSegments() // this release has no .swap, .cleaned or .deleted files
 	}
+	// Delete the .deleted and .cleaned files, and collect the .swap files that are ready to replace segments.
 	swaps, err := l.removeTemporary()
 	if err != nil {
 		return err
@@ -28,7 +29,7 @@ func (l *load) openLogBefore3() error {
 	if err != nil {
 		return err
 	}
-	// If the broker has to split a segment, it opens all segments again.
+	// The broker splits a segment whose offsets are too far above its base offset, and then opens all segments again.
 	if err := l.retryAfterSplits(l.loadSegments); err != nil {
 		return err
 	}
@@ -111,7 +112,7 @@ func (l *load) completeSwapBefore3(name string) error {
 		if o.base != base {
 			l.unloadSegment(o.base)
 		}
-		l.recordReplaced(o, name, next)
+		l.recordReplaced(o, name, next) // reports o as removed, with the loss of any records from next on
 		for _, ext := range l.exts() {
 			l.dir.rename(o.name(ext), o.name(ext)+sufDeleted)
 		}

@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
+// A cell is a range of offsets for which each copy of a partition has one checksum. A member is one copy's part of a
+// cell, from begin up to but not including end. A digest is a file with these checksums, but without the batches.
+//
 // The checksums of a cell can't be compared if the copies begin or end at different offsets in it. This file splits
 // such a cell at those offsets, and reads the logs again to get the checksums of the smaller cells:
 //
@@ -34,6 +37,7 @@ func splitInconclusive(ctx context.Context, cells []cell, files []*logdir.Partit
 	return list, nil
 }
 
+// inconclusive reports whether two copies have different checksums for ranges that overlap, but aren't equal.
 func (c *cell) inconclusive() bool {
 	for i, a := range c.copies {
 		for _, b := range c.copies[i+1:] {
@@ -81,7 +85,8 @@ func (c *cell) split(ctx context.Context, files []*logdir.Partition) ([]cell, er
 	return cells, nil
 }
 
-// split returns the copy's checksums between the bounds, or nil if they aren't available.
+// split returns the copy's checksums between neighbouring bounds. It returns nil if the batches would have to be read
+// again, but the copy is only a digest, or its batches have changed since they were first read.
 func (m member) split(ctx context.Context, dir *logdir.Partition, bounds []int64) ([]digest.Sum, error) {
 	switch {
 	case len(bounds) == 2:

@@ -8,7 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// missingLog returns the value of Result.MissingLog for the files that weren't read.
+// missingLog returns the path of a .log that no longer exists, if its orphaned index is the only unread file that
+// could affect a lookup. The lookup can then report lost records, because no unread log can have them. Otherwise it
+// returns "".
 func (p *Partition) missingLog(unread []string) string {
 	if len(unread) != 1 || !logdir.ParseName(filepath.Base(unread[0])).Kind.IsIndex() {
 		return ""

@@ -20,8 +20,8 @@ import (
 
 // log is a log in a listing, with its recorded state.
 type log struct {
-	digest.Log
-	key string // absolute path
+	digest.Log        // the file as it is now
+	key        string // absolute path
 	// record is nil if the log was never verified, or if the file has been replaced since.
 	record *record
 	// grown means that the broker has appended to it since it was read.
@@ -106,7 +106,7 @@ func (l *log) overdue(now time.Time, every time.Duration) bool {
 
 // needsRecheck reports whether the log had errors or was unreadable the last time.
 func (l *log) needsRecheck() bool {
-	unreadable := l.record != nil && l.record.Segment == nil
+	unreadable := l.record != nil && l.record.Segment == nil // the last read produced no checksums
 	return l.hasErrors() || unreadable
 }
 
@@ -126,6 +126,7 @@ func (s *scrub) due() (damaged, grown, overdue []*log) {
 			}
 		}
 	}
+	// Reading just the appended part updates the time Read, whereas only a read from the start updates Verified.
 	byLastRead := func(a, b *log) int { return cmp.Compare(a.record.Read, b.record.Read) }
 	slices.SortStableFunc(damaged, byLastRead)
 	slices.SortStableFunc(grown, byLastRead)
@@ -144,7 +145,8 @@ func (s *scrub) schedule() iter.Seq[*log] {
 	return slices.Values(s.withinQuota())
 }
 
-// withinQuota returns the logs of a run without limits. Only overdue logs count towards the quota, because a failing
+// withinQuota returns the logs of a run without limits. The quota is the number of bytes that keeps scrub on schedule:
+// with a period of 28 days, a daily run reads 1/28 of all data. Only overdue logs count towards it, because a failing
 // disk could otherwise keep the rest from being verified.
 func (s *scrub) withinQuota() []*log {
 	damaged, grown, overdue := s.due()

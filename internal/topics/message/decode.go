@@ -1,5 +1,9 @@
 package message
 
+// A Schema is one of Kafka's JSON message definitions. For each field, it has the versions in which the field exists
+// (In), may be null, and is tagged. Decoding gives a tree of Values. The embedded Nested of an array has its elements
+// as Items, and that of an Object (a struct) has one item per field, with the default for an absent field.
+
 // Read reads a message of this version from the start of b and returns its size in
 // bytes. The message aliases b. Unknown versions are read by the rules of the
 // nearest known one, as Kafka's readers do; the caller must decide whether that
@@ -38,11 +42,11 @@ func (s *Schema) read(m *Message, b []byte, version int16, items []Value, nested
 // decoder interprets a schema. It recurses only as deep as the schema: no message
 // can nest further.
 type decoder struct {
-	reader
+	reader      // keeps the first error in err, after which every read returns zero
 	version     int16
 	flexible    bool
 	lastVersion int16 // the last version that the schema knows
-	values      int   // number read so far
+	values      int   // number read so far; limited because a value is far larger in memory than on disk
 
 	// Buffers for objects and their fields, allocated in blocks.
 	items  []Value
