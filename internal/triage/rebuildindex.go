@@ -12,8 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file builds the kafsck rebuild-index commands that other commands suggest. Each names as few logs as it can,
-// so that the rebuild reads no others, and gets as flags any index settings that it wouldn't find by itself.
+// This file builds the kafsck rebuild-index commands that other commands suggest. Each names as few logs as it can, so
+// that the rebuild reads no others. It repeats this run's --config, --metadata and --kafka-version (SettingFlags), and
+// gets as flags any index settings that it still wouldn't find by itself.
 
 // denserIndexes returns the step that rebuilds sparse indexes, which are intact but have too few entries. It returns
 // the zero Step if there are none outside archives, or if one of them is read-only. It skips the findings that the
@@ -181,20 +182,23 @@ func rebuildIn(s *store.Store, paths ...string) advice.Step {
 	return advice.RebuildIndex()
 }
 
-// settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a
-// digest or from the intact indexes. A command that gets only the partition would not find them.
+// settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a digest (a file
+// that summarizes another broker's logs) or from the intact indexes. A command that gets only the partition would not
+// find them.
 func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 	p, d := partitionAndLogDir(s, path)
+	// An interval is only suggested if index.interval.bytes was guessed, and the intact indexes contradict the guess.
 	if interval, ok := s.SuggestedInterval(p); ok {
 		return flags.Flag("--interval", text.Int(interval))
 	}
 	ownMetadata, _ := s.OwnMetadata(d) // the check has reported its errors
-	used := s.Cluster(d)
+	used := s.Cluster(d)               // the newest cluster metadata that this run has seen, or nil
 	// The suggested command reads the log dir's own metadata again, or the copy that was Named with --metadata.
 	foundAgain := used == nil || used == ownMetadata || used.Named
 	if p == nil || foundAgain {
 		return nil
 	}
+	// Kafka's defaults and the values from server.properties need no flag, because the command sees them too.
 	add := func(flag string, setting store.Setting[int64]) {
 		if setting.Source != store.FromDefault && setting.Source != store.FromConfig {
 			flags = flags.Flag(flag, text.Int(setting.Value))

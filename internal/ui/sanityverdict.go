@@ -28,7 +28,7 @@ func (s *shownFindings) add(f *finding.Finding) {
 	s.all.Count(f)
 	if !f.Code.Unchecked() {
 		s.checked.Count(f)
-		isNewRisk := f.Detail.RecordsAtRisk && !f.Detail.Baseline
+		isNewRisk := f.Detail.RecordsAtRisk && !f.Detail.Baseline // not yet accepted with --baseline
 		s.atRisk = s.atRisk || isNewRisk
 		if finding.NeedsNewerRelease(f) {
 			s.tooNew++
@@ -81,7 +81,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "interrupted; checked so far"
 	case s.hasNoResult(r):
 		return "nothing was checked"
-	case exit == ExitFailed:
+	case exit == ExitFailed: // the check itself failed, or couldn't check everything
 		return "not fully checked"
 	case hasErrors && exit == ExitOK: // the user has accepted all the errors with --baseline
 		return "nothing new"

@@ -122,10 +122,12 @@ func (c *timeCheck) entry(e indexfile.TimeEntry) (*indexfile.KafkaError, error) 
 		c.notFound.add(e.Offset, b.LastOffset())
 		return nil, nil
 	}
-	if _, err := c.headers.Verify(); err != nil { // so far only the header of b was read
+	// So far only the header of b was read. Verify is called to load its records, so the checksum is ignored.
+	if _, err := c.headers.Verify(); err != nil {
 		return nil, err
 	}
-	// The largest timestamp comes from the records, and only from the header if their bytes aren't available.
+	// The largest timestamp comes from the records, or from the header if they weren't loaded, as in a very large
+	// batch.
 	largest := b.MaxTimestamp
 	if b.HasContent() {
 		largest = indexfile.NoTimestamp
