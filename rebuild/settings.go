@@ -24,7 +24,8 @@ type Settings struct {
 	// Interval, because either value gives valid indexes.
 	Suggested *int64
 	// Fitted is the larger interval that was used instead of Interval, so that the entries fit into
-	// MaxIndexSize; else 0. That only happens with Options.Fit.
+	// MaxIndexSize; else 0. That only happens to the active segment, and only with Options.Fit, which a repair sets
+	// because segment.index.bytes may have been lowered since the segment was written.
 	Fitted int64
 }
 

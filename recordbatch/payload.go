@@ -11,6 +11,9 @@ import (
 // intact batch finds the inner ones. They must not be mistaken for batches of
 // the log: otherwise any producer could plant records that way. Their offsets
 // may fit, so only the bytes around them can decide.
+//
+// The inspector makes that search when a scan meets damage. It reads one .log, or a disk image if insp.image is set,
+// up to the byte position insp.end.
 
 // maxPayload is the largest record, in bytes, that is expected to contain
 // batches.
@@ -46,8 +49,9 @@ func (insp *inspector) endIfInsideRecord(from, found int64) (int64, error) {
 	if err != nil || after < 0 {
 		return -1, err
 	}
-	// Continue after the inner batches, not at the record's end: if bytes are missing, batches of
-	// the log may begin before the end that the record declares.
+	// Look for a record around the whole series: first by following the record lengths from a batch header at from,
+	// and then by trying every byte. Continue after the inner batches, not at the record's end: if bytes are missing,
+	// batches of the log may begin before the end that the record declares.
 	if end, err := insp.endOfRecordByWalk(from, found); err != nil || end >= after {
 		return after, err
 	}
@@ -75,7 +79,7 @@ func (insp *inspector) seriesEnd(position int64) (int64, error) {
 			parseHeader(&b, ahead, end)
 		}
 		if len(ahead) < maxHeader || b.Size > int64(len(ahead)) {
-			// Read ahead in proportion to the series, so that a short one stays cheap.
+			// Read ahead in proportion to the series, so that a short one stays cheap. The window is a reused buffer.
 			ahead = insp.searchWindow(min(insp.end-end, maxHeader+3*(end-position), blocks.Size))
 			if err := blocks.ReadFull(insp.r, ahead, end); err != nil || len(ahead) < minHeader {
 				return end, err
@@ -176,7 +180,7 @@ func (insp *inspector) endOfRecordBySearch(from, found int64) (int64, error) {
 			}
 		}
 		e.to += n
-		if zeros(part) == len(part) { // no record begins with a zero
+		if zeros(part) == len(part) { // no record begins with a zero, so skip any hole of a sparse file
 			next, err := insp.afterHole(e.to)
 			if err != nil {
 				return 0, err
@@ -203,7 +207,7 @@ const minRecord = 6
 type recordHead struct {
 	size        int64 // of the record, with its length
 	value       int64 // position of the value's length within the record
-	offsetDelta int32 // the offset delta
+	offsetDelta int32 // relative to the base offset of its batch
 }
 
 // parseRecordHead parses the start of a v2 record, up to its key. ok is false

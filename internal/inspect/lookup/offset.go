@@ -49,11 +49,12 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 		return 0, err
 	}
 	w := Walk{Segment: s, LogSize: f.size, FromOffset: target, FetchPosition: -1}
-	w.Offset = l.searchOffset(target) // the result of the search in the .index
-	w.StartPosition = l.startPosition(&w.Offset, target)
+	w.Offset = l.searchOffset(target)                    // the result of the search in the .index
+	w.StartPosition = l.startPosition(&w.Offset, target) // 0 if the search found no entry, or a wrong one
 	w.EndPosition = w.StartPosition
 	w.lastSkipped = w.StartPosition
 	last = s.BaseOffset - 1
+	// The scan reports damage and continues after it. It stops when the callback returns false.
 	err = l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
 		w.countBatch(b)
 		last = max(last, b.LastOffset())

@@ -8,6 +8,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 // kafsck explain prints a reason if an entry of a server.log contains one of its texts. In a text, " … " separates
 // parts that must all occur in the entry. An Exception is only searched for if it has no Text.
 // Entries below the level WARN only match a text that begins with "INFO ".
+//
+// If several routine reasons match a line, the text with the most parts wins, and then the longest. So a bare
+// ClosedChannelException only applies if none of its longer forms does.
 var routineReasons = []Reason{
 	{
 		Kind:  Routine,

@@ -62,7 +62,7 @@ func (j *Journal) keptDir(round int) string {
 	return filepath.Join(j.dir, oldName, strconv.Itoa(round))
 }
 
-// keptPath returns where a round keeps what was at a location.
+// keptPath returns where a round keeps, for an undo, what was at a location, which is a path within a log dir.
 func (j *Journal) keptPath(round int, l location) string {
 	logDir := fmt.Sprintf("%d-%s", l.LogDir+1, filepath.Base(j.logDirs[l.LogDir]))
 	return filepath.Join(j.keptDir(round), logDir, filepath.FromSlash(l.Name))
@@ -80,7 +80,7 @@ func linksTo(top string, t place.Tree) map[string]place.Source {
 	return sources
 }
 
-// run records a round, prepares it and takes its steps.
+// run records a round, prepares it and takes its steps. Writing the record makes r the unfinished round.
 func (j *Journal) run(ctx context.Context, r *round) (err error) {
 	first := rand.Uint32()
 	for i, s := range r.Steps {
@@ -251,7 +251,7 @@ func (j *Journal) countTakenSteps() (taken int, err error) {
 	return taken, j.verify(r, taken)
 }
 
-// end ends the unfinished round.
+// end records that the unfinished round is over, with the number of steps that were taken, and cleans up.
 func (j *Journal) end(taken int) error {
 	if err := j.write(record{Type: typeEnd, Taken: taken}); err != nil {
 		return err
@@ -260,13 +260,13 @@ func (j *Journal) end(taken int) error {
 }
 
 // removeLeftovers removes the temporary and waiting files of all runs. It also removes the kept files of
-// rounds that aren't in effect, because their originals are in the log directories.
+// rounds that took no step or were undone completely, because their originals are in the log directories.
 func (j *Journal) removeLeftovers() (err error) {
 	for number := 1; number <= j.rounds; number++ {
 		if !slices.ContainsFunc(j.roundsInEffect, func(r *round) bool { return r.number == number }) {
 			err = errors.Join(err, j.editor.RemoveAll(j.keptDir(number)))
 		}
-		err = errors.Join(err, j.editor.RemoveAll(filepath.Join(j.keptDir(number), newName)))
+		err = errors.Join(err, j.editor.RemoveAll(filepath.Join(j.keptDir(number), newName))) // the waiting files
 	}
 	for _, dir := range j.logDirs {
 		err = errors.Join(err, j.removeTempsIn(dir, true))
