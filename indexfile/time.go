@@ -58,10 +58,10 @@ func NewTimeReader(src io.ReaderAt, size, baseOffset int64) *TimeReader {
 	return &TimeReader{newReader(Time, src, size, baseOffset, parseTime)}
 }
 
-// Lookup finds the largest timestamp ≤ target among the first entries slots,
-// like TimeIndex.lookup. A broker searches all slots of a closed index, and the
-// used ones of the index that it is writing. Lookup appends the compared slots
-// to compared, which may be nil, and returns that in the result.
+// Lookup finds the largest timestamp ≤ target among the first entries slots, like TimeIndex.lookup. A broker searches
+// all slots of a closed index, and the used ones of the index that it is writing. Lookup appends the compared slots to
+// compared, which may be nil, and returns that in the result. If no entry is early enough, the result has NoTimestamp
+// and the segment's base offset.
 func (r *TimeReader) Lookup(target int64, entries int, compared []int32) (Search[TimeEntry], error) {
 	s, err := r.search(target, entries, largestLower, timestampKey, compared)
 	return r.finish(s, TimeEntry{Timestamp: NoTimestamp, Offset: r.base}, err)

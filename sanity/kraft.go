@@ -53,8 +53,8 @@ var (
 	snapshotID     = regexp.MustCompile(`^\d{20}.\d{10}`)
 )
 
-// misnamedSnapshot reports whether a node treats a file as a snapshot, but finds no numbers
-// at their fixed positions in its name (Snapshots.parse).
+// misnamedSnapshot reports whether a node treats a file as a snapshot, but finds no numbers at their fixed positions in
+// its name (Snapshots.parse). It skips a directory with a suffix such as -delete (a marker).
 func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
 	return p.dir.Dir.IsMetadata() && p.env.dirSuffix == logdir.NoMarker &&
 		snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)

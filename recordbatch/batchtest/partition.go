@@ -10,8 +10,8 @@ import (
 type Partition struct {
 	Topic    string
 	Number   int
-	TopicID  [16]byte // no partition.metadata if zero
-	Segments []*Segment
+	TopicID  [16]byte   // no partition.metadata if zero
+	Segments []*Segment // each has the bytes of a .log (Data) and a description of its batches (Layout)
 
 	// IndexInterval is index.interval.bytes; 0 is Kafka's default. A negative
 	// value means an interval of 0: every batch but the first gets an entry.

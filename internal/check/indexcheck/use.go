@@ -48,7 +48,7 @@ func (s SegmentState) Use() Use {
 // one, and running means that a broker is using the partition.
 func StateOf(p *logdir.Partition, next int64, running bool) SegmentState {
 	state := SegmentState{Newest: next < 0, Growing: Growing(p, running), InLogDir: p.LogDir() != nil}
-	crashed := !running && !p.Closed()
+	crashed := !running && !p.Closed() // only a clean shutdown leaves a partition Closed
 	if crashed && state.InLogDir && p.LogDir().RecoveryPoints != nil {
 		recoveryPoint, _ := p.Checkpointed(logdir.KindRecoveryPoints)
 		state.Unflushed = state.Newest || next > recoveryPoint

@@ -59,7 +59,8 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 				continue
 			}
 			if s.sums {
-				seen.cells.AddBatch(b, 0) // a log size of 0 sets the lowest limit on the number of cells
+				// The 0 stands for the log's size, which limits the number of cells. It selects the lowest limit.
+				seen.cells.AddBatch(b, 0)
 			}
 			if intact.StandsIn(b) { // a repair wrote b at the end of a lost range
 				seen.givenUp = append(seen.givenUp, offsets.Span{First: max(0, min(expected, b.Offset)), Last: b.Offset})
@@ -145,8 +146,8 @@ func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	return offsets.Union(cells...).Intersect(offsets.Between(0, min(a.Limit, b.Limit)))
 }
 
-// mayDiffer returns the ranges above the compacted part in which both replicas have intact batches, in cells with
-// different sums. A quick check leaves out the inconclusive cells, because replicas often end at different offsets.
+// mayDiffer returns the ranges that must be read again to see whether two replicas contradict each other. These are the
+// ranges above the compacted part in which both have intact batches, in cells with different sums.
 func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 	x, y, ok := p.cluster.batchTap.cellsOf(a, b)
 	if !ok {
@@ -161,6 +162,9 @@ func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 		cell := offsets.Span{First: i << x.Shift, Last: (i+1)<<x.Shift - 1}
 		partA := digest.Part{Offsets: heldA.Within(cell), Sum: x.At(i)}
 		partB := digest.Part{Offsets: heldB.Within(cell), Sum: y.At(i)}
+		// There is NoConflict if the sums are equal, or if the replicas share no offset of the cell. Otherwise they are
+		// Different if both hold the same offsets. The remaining cells are inconclusive, and only a full check reads
+		// them, because replicas often end at different offsets.
 		relation := partA.Compare(partB)
 		unexplained := relation == digest.Different && cell.First >= cleanedTo
 		worthReading := unexplained || inFull && relation != digest.NoConflict

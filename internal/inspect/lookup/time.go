@@ -42,6 +42,7 @@ func (l *lookup) byTime() error {
 			l.result.Why = NoTimeInside // the chosen segment has no such record, and a broker tries no other
 			return l.findMissed(p.Segments[i+1:])
 		}
+		// Note in the result if a wrong .timeindex would keep a broker from finding this record.
 		return l.compareWithBroker()
 	}
 	l.result.Why, l.result.LargestTimestamp = NoSuchTime, largest
@@ -86,10 +87,13 @@ func (l *lookup) lowestOffset() int64 {
 // the file's modification time. The result's Source says which of the three it was.
 func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, error) {
 	c := Considered{Segment: s, Timestamp: -1, Source: FromLog, end: s.BaseOffset}
+	// The index searches and scans below work on the segment that was opened last.
 	if _, err := l.openSegment(s); err != nil {
 		return c, err
 	}
 	from, indexed := int64(0), false
+	// Also note the timestamp that a broker would use, since it trusts the .timeindex. If that differs, the broker may
+	// choose another segment.
 	c.brokerTimestamp = l.brokerTimestamp(indexfile.NoTimestamp)
 	if x := l.timeIndex(); x.state == IndexUsed {
 		e, err := x.reader.Entry(x.entries - 1)
@@ -145,6 +149,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	// An entry below the log start offset doesn't decide where the scan begins, so it isn't checked.
 	startsAtEntry := search.Used() && search.Entry.Offset >= l.lowestOffset()
 	if startsAtEntry && !l.probe().TimeFits(search.Entry, w.StartPosition) {
+		// Record whether the entry is wrong or leads to damage in the log, and scan the whole segment instead.
 		search.State = l.rejectEntry(indexfile.Time, search.Slot)
 		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
 	}
@@ -163,7 +168,7 @@ func (l *lookup) scanTime(w *Walk, target int64) error {
 	err := l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
 		w.countBatch(b)
 		if b.MaxTimestamp < target {
-			w.lastSkipped = b.Position
+			w.lastSkipped = b.Position // damage after this position may hide the record
 			n, err := l.countRecords(b)
 			w.Records += n
 			return true, err

@@ -201,9 +201,9 @@ func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
 	// a node doesn't start if its metadata log begins at offset 500 and no snapshot has the earlier records.
 	case isTopicID, writesMetadataSnapshot:
 		r.turn = turnIdentity
-	// Epochs can precede their records, because startup drops the entries past the log end. But they must not describe
-	// records that the repair is about to replace or drop. If "epoch 2 begins at 80" were written while 80-99 still are
-	// from epoch 1, the follower wouldn't truncate them. In that case the epochs follow the segments, in turnDerived.
+	// Epochs can precede their records, because startup drops the entries past the log end. But they must follow the
+	// segments (turnDerived) if a log shrinks, or ends in records that a later leader has replaced (diverged). If
+	// "epoch 2 begins at 80" were written while 80-99 still are from epoch 1, the follower wouldn't truncate them.
 	case isEpochs && !s.diverged && !anyLogShrinks:
 		r.turn = turnIdentity
 	case kind == logdir.KindLog:

@@ -26,8 +26,9 @@ const (
 type Block struct {
 	Position int64
 	Data     []byte
-	Buffer   *Buffer
-	err      error
+	// Buffer is the pooled memory that holds Data. Its first room bytes are kept free for the previous block's end.
+	Buffer *Buffer
+	err    error
 }
 
 // Reader reads a file from one position on. If there is more than one block, it
