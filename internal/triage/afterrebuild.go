@@ -90,9 +90,10 @@ func (r RebuildRun) FollowUp() FollowUp {
 // ForLeftOutOfRebuild returns the step that checks the files which rebuild-index has left out, or the zero Step. If an
 // index has lost its .log, it suggests kafsck status, because rebuild-index doesn't find out whether records are lost.
 func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
-	if step := ForLeftOut(s, c); !step.IsZero() {
+	if step := ForLeftOut(s, c); !step.IsZero() { // for example, create missing indexes or make files readable
 		return step
 	}
+	// Each t counts the files that were skipped for one reason (Reading), and First is the path of one of them.
 	for _, t := range c.LeftOut() {
 		if t.Reading == store.LogAbsent && !s.FS().InArchive(t.First) {
 			if log := ignoredLogOf(s, t.First); log != "" {

@@ -45,7 +45,7 @@ func (s deletedSegment) expiredEarly(limits retention.Limits, lastWrite, now tim
 // reportEarlyRetention reports the records that retention deleted by mistake, and whose files are still there.
 func (a *stateBuilder) reportEarlyRetention() {
 	segments := a.deletedSegments()
-	if len(segments) == 0 || !a.servedAfterStartup() {
+	if len(segments) == 0 || !a.servedAfterStartup() { // the broker must be stopped, and keep this partition
 		return
 	}
 	settings := a.logDir.setup.Settings(a.partition).Retention

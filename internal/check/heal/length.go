@@ -54,7 +54,8 @@ func checksumMatches(data []byte, size int, work *budget) bool {
 	return work.spend(int64(size)) && crc32.Checksum(data[crcStart:size], castagnoli) == stored
 }
 
-// withSize returns a copy of the batch at the start of data, with the length for this size and with the magic 2.
+// withSize returns a copy of the batch at the start of data, with the length for this size and with the magic 2. The
+// copy replaces data[:To], and is reported as a correction of flipped bits.
 func withSize(data []byte, size, declared int) Batch {
 	length := size - recordbatch.LogOverhead
 	fixed := append([]byte(nil), data[:size]...)

@@ -14,7 +14,7 @@ import (
 // Some replicas may have lost records although their own files look intact: the next leader of an offline
 // partition after a crash, and a replica with an unexplained gap between segments. This file lists these
 // "unproven" replicas, each with the evidence that it is complete: another copy, a recent repair, or the
-// operator's --assume-complete.
+// operator's --assume-complete. Without any of these, kafsck asks for a comparison before the broker is started.
 //
 // A Partition has all known copies (Replicas), and p.Local() those in the given log dirs. The others have no Dir:
 // they are on another machine, or were given with --from (Backup).
@@ -60,6 +60,7 @@ func (c *Cluster) reportUnproven() {
 			continue
 		}
 		for _, r := range p.Local() {
+			// A gap is unverified if the topic isn't compacted now, but the files can't show whether it once was.
 			if gap := p.unverifiedGap(r); gap != nil || p.isUnprovenLeader(r) {
 				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
 					Partition: p.Name.String(),
@@ -107,7 +108,8 @@ func (p *Partition) othersThan(r *Replica) []int32 {
 }
 
 // tailOnlyInBackups returns the offsets past the end of an unproven replica that a copy in --from has.
-// Such a copy comes without a high watermark, so any of its records may be committed.
+// Such a copy comes without a high watermark, so any of its records may be committed, and they all count as missing
+// from the replica.
 func (p *Partition) tailOnlyInBackups(r *Replica) (lacks offsets.Spans) {
 	if !p.isUnprovenLeader(r) {
 		return nil

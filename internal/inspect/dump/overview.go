@@ -54,8 +54,8 @@ func Groups(files []Summary) (groups []Group) {
 func (r *run) newSummary(e *logdir.Entry) Summary {
 	s := Summary{File: e.Path, Figures: noFigures()}
 	isSegment := e.File.Kind == logdir.KindLog && e.File.HasOffset
-	// If the user named the file itself, the map is nil, and the file counts as served unless it has a suffix such as
-	// .deleted.
+	// A log only counts toward its partition if the broker serves it after its next startup. If the user named the file
+	// itself, the map is nil, and the file counts as served unless it has a suffix such as .deleted.
 	isServed := r.servedInDir[e.Name]
 	if r.servedInDir == nil {
 		isServed = e.File.Suffix == logdir.NoSuffix

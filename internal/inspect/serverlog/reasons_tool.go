@@ -4,8 +4,10 @@ import "github.com/kafsck/kafsck/internal/finding"
 
 // toolReasons are what kafka-dump-log.sh, kafka-storage.sh and kafka-metadata-shell.sh report.
 //
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts. In a text, " … " separates parts
+// that must all occur in the entry. For CauseInLogDirs, it also suggests a command that examines the files. Each
+// Possible cause names the finding that a check would then report, if any, and Code is the finding of the commonest
+// cause. A Routine message is common in a healthy cluster, and is ranked last.
 var toolReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
@@ -95,7 +97,8 @@ var toolReasons = []Reason{
 		Title: "kafka-storage.sh needs to know the quorum",
 		Why: "For a new disk or a new controller of an existing cluster, add --no-initial-controllers. " +
 			"Use --standalone or --initial-controllers only to create a new cluster.",
-		brokerMayStillStart: true, // a script may ignore this error, so it belongs to the startup that follows
+		// A script may ignore this error and start the broker, so it is reported as a cause of that startup's failure.
+		brokerMayStillStart: true,
 		recognisedBy:        anyText("you must specify one of the following: --standalone"),
 	},
 	{
@@ -161,7 +164,7 @@ var toolReasons = []Reason{
 			{Text: "The disk is full or read-only."},
 		},
 		causeIsInException:  true,
-		nextCommand:         showOwner,
+		nextCommand:         showOwner, // suggest ls, because kafsck status doesn't recognise an empty log dir
 		brokerMayStillStart: true,
 		recognisedBy: anyText(
 			"Error while writing meta.properties file … bootstrap.checkpoint.tmp",

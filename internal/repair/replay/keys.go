@@ -36,8 +36,8 @@ type memoryLimits struct {
 // defaultMemoryLimits is about 100 MiB.
 var defaultMemoryLimits = memoryLimits{suspects: 1 << 21, histories: 1 << 18, pile: 1 << 13}
 
-// ErrTooManyKeys means that all other checks have passed, but checking the keys needs
-// Repair.Scratch.
+// ErrTooManyKeys means that all other checks have passed, but checking the keys needs a scratch file, which a read-only
+// run can't create.
 var ErrTooManyKeys = errors.New("the keys to check don't fit into memory")
 
 // record is a committed record with a key, and the logs that have it.
@@ -62,10 +62,11 @@ type keyHistory struct {
 	tombstoneSkipped bool
 }
 
-// keys follows the keys of a compacted log.
+// keys is the state of the check. The checker supplies the logs, each of which is one copy of the partition, and
+// k.fetchesFrom, the offset from which the broker will fetch the rest from its leader after the repair.
 type keys struct {
 	*checker
-	all     []*log
+	all     []*log // the result and the inputs
 	seed    maphash.Seed
 	decoder recordbatch.Decoder
 }
@@ -101,7 +102,8 @@ func earlier(a, b *Refusal) *Refusal {
 	return a
 }
 
-// suspects returns the keys that may be wrong in the result, or ErrTooManyKeys.
+// suspects returns the hashes of the keys that may be wrong in the result, or ErrTooManyKeys. It sees the records of
+// all logs in offset order, and each record only once.
 func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
 	keysWithValue := newGrowingBloomFilter(k.recordCount)
@@ -286,7 +288,7 @@ func (k *keys) checkKey(h keyHistory) *Refusal {
 		return k.checkUntilFetched(h)
 	case latest.holders.has(k.result):
 		return k.checkKept(latest)
-	case k.planGivesUpAny(latest.offset, latest.offset):
+	case k.planGivesUpAny(latest.offset, latest.offset): // the repair plan already declares this offset lost
 		return nil
 	case latest.tombstone:
 		// The result lacks the tombstone. That is fine if it has no value to delete. It may also inherit the flaw
@@ -313,7 +315,8 @@ func (k *keys) checkUntilFetched(h keyHistory) *Refusal {
 	}
 	notLonger := func(l *log) bool { return l.endOrDivergence() <= k.fetchesFrom }
 	// If an undamaged input that ends at or before k.fetchesFrom lacks the value too, it may have been deleted. A
-	// longer input proves nothing, because the key's later record lets its cleaner remove the value.
+	// longer input proves nothing, because the key's later record lets its cleaner remove the value. A log only counts
+	// up to where it diverges from the partition's leader epochs.
 	if k.inputLacking(h.beforeRepair, notLonger) != nil {
 		return nil
 	}

@@ -65,8 +65,8 @@ type presence struct {
 	records     int64
 	afterDamage bool
 	healed      bool
-	// otherVersion is the replica's batch if compaction has made it differ from the merged one. The
-	// merger releases it.
+	// otherVersion is the replica's batch if compaction has made it differ from the merged one. The merge owns it, and
+	// must release it.
 	otherVersion *intact.Entry
 	// overruledBy is set if the replica has a conflicting batch, and names the rule by which that
 	// batch lost.
@@ -106,7 +106,7 @@ func (s *stream) markHasBatch(version *intact.Entry) {
 	s.misplaced = false
 }
 
-// overrule leaves out a batch that other replicas contradict.
+// overrule drops a batch that other replicas contradict, and reports it as left out, with a reason code and a message.
 func (s *stream) overrule(e *intact.Entry, reason, message string) {
 	s.overruled = true
 	e.Leave(reason, message)
@@ -151,9 +151,9 @@ func (s *stream) whyLacks(e *intact.Entry) presenceKind {
 }
 
 // sameBatchAtOtherOffset returns the batch of this stream that has the same content as e, another replica's batch, but
-// at another offset, or nil. No checksum covers the base offset, so it is damaged in one of the two. A producer may
-// also send the same bytes twice, but then both fit between their neighbors. So it only searches if e adjoins neither
-// of its neighbors (OffsetUnconfirmed).
+// at another offset, or nil. No checksum covers the base offset, so such a batch suggests that e's is damaged, and the
+// merge may drop e. A producer may also send the same bytes twice, but then both fit between their neighbors. So it
+// only searches if e adjoins neither of its neighbors (OffsetUnconfirmed).
 func (s *stream) sameBatchAtOtherOffset(e *intact.Entry) *intact.Entry {
 	if !e.OffsetUnconfirmed() || e.Batch.IsLegacy() {
 		return nil
