@@ -63,9 +63,9 @@ func (all *suspects) consider(h hole) {
 func (all *suspects) of(s *stretch) (holes []hole, covered bool) {
 	from := all.before[s.holesBefore]
 	to := all.before[s.holesBefore+len(s.holes)]
-	// mayHaveEndedBy is false if the first snapshot after suspect i still has this transaction open. first is
-	// where the producer's open transaction begins in that snapshot: −1 if there is none, and above s.LastOffset
-	// if it is a later transaction.
+	// mayHaveEndedBy is false if the first snapshot after suspect i still has this transaction open. first is where the
+	// producer's open transaction begins in that snapshot: −1 if there is no such transaction or no snapshot, and above
+	// s.LastOffset if it is a later transaction.
 	mayHaveEndedBy := func(i int) bool {
 		_, first, _ := all.witnesses.openAt(s.ProducerID, all.holes[i].Last+1)
 		return first < 0 || first > s.LastOffset

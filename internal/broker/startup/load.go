@@ -71,8 +71,8 @@ func (l *load) run() error {
 	}
 	var err error
 	if l.logProducers, err = l.newProducers(); err == nil {
-		// Since 2.8, this manager lists the snapshots once, and doesn't notice what recoveries do to them
-		// later.
+		// Since Kafka 2.8, the log's ProducerStateManager lists the snapshot files once, and doesn't notice those that
+		// the recovery of a segment later writes or deletes.
 		err = l.logProducers.cacheSnapshotList()
 	}
 	if err != nil {
@@ -135,6 +135,7 @@ func (l *load) openLog() error {
 func (l *load) finish(end, recoveryPoint int64) error {
 	first := l.segments[0].base
 	start := max(l.options.LogStart, first)
+	// With remote storage, the log can begin before its first local segment.
 	if l.options.Tiered {
 		start = l.options.LogStart
 	}

@@ -16,8 +16,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file compares the model of a partition directory after the simulated startup with the real
-// directory, and counts the records that startup would remove.
+// This file compares the model of a partition directory after the simulated startup with the real directory, and counts
+// the records that startup would remove. A load is the simulation for one partition: l.dir.files has the files after
+// startup, and l.dir.before the sizes of the files before it. Its result is l.prediction, where Loads is false if the
+// broker fails to load the log.
 
 // logDecision is what happens to a .log. Its Decision says what the broker does with it (Action), and why (Reason).
 type logDecision struct {
@@ -39,12 +41,11 @@ func (p *logDecision) escalate(a Action, reason string) {
 	}
 }
 
-// listChanges completes the prediction after the simulation. It lists a decision for each .log and then those
-// for other files, the lost records, the remaining segments, and the names that disappear or are new. A load is the
-// simulation for one partition. In its model, l.dir.files has the files after startup, and l.dir.before the sizes
-// of the files before it.
+// listChanges completes the prediction after the simulation. It lists a decision for each .log and then those for other
+// files, the lost records, the remaining segments, and the names that disappear or are new.
 func (l *load) listChanges() error {
 	prediction := l.prediction
+	// Written means that startup has rewritten leader-epoch-checkpoint. There are no epochs before Kafka 0.11.
 	if l.epochs != nil && l.epochs.Written {
 		l.removeFile(epochsName+".tmp", reasonLeftover) // the broker writes the checkpoint under this name first
 	}
@@ -139,8 +140,8 @@ func (l *load) filesAsSegments() {
 	}
 }
 
-// countLoss counts the records that startup removes from one .log, and stores the result in p.Lost. For
-// a truncation without a reason, it also sets the reason from the damage at that position.
+// countLoss counts the records that startup removes from one .log, and stores the result in p.Lost. If the simulation
+// has only recorded where the log is truncated, the damage found at that position becomes the reason.
 func (l *load) countLoss(p *logDecision) error {
 	size := p.SizeBefore
 	switch {
@@ -254,8 +255,8 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 	return nil
 }
 
-// batch counts a batch. The header of a damaged batch is used if it is
-// plausible.
+// batch counts a lost batch, and widens the ranges of lost offsets and timestamps to include it. Of a damaged batch,
+// the record count and the offsets are only used if they are plausible.
 func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 	x := &c.lost
 	x.Batches++

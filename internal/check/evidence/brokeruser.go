@@ -27,9 +27,11 @@ type brokerUser struct {
 	allGroups bool
 	// gid is the group that its files should have.
 	gid uint32
-	// certain means that --user named the user, or that the user owns a checkpoint.
+	// certain means that --user named the user, or that the user owns a checkpoint. Only then can a missing permission
+	// be reported as an error.
 	certain bool
-	// readOnly means that nobody may write the log dir: it is a protected copy.
+	// readOnly means that nobody may write the log dir. It is taken to be a protected copy, so its free space and the
+	// write permissions in its partitions aren't checked.
 	readOnly bool
 }
 

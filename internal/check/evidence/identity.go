@@ -17,8 +17,9 @@ import (
 // missing. It compares the ids in meta.properties with the configuration, the other log dirs and the cluster's
 // metadata.
 //
-// f.Listing is the log dir being checked. f.setup.Dirs are all log dirs that the user passed to kafsck (the "given"
-// ones), and f.Broker.Dirs those among them that belong to the same broker.
+// A Dir is one log dir, with its files (Listing), its broker, and the replayed KRaft metadata log (Cluster, nil if
+// there is none). A startupCheck embeds the Dir to check, and collects the findings. f.setup.Dirs are all log dirs that
+// the user passed to kafsck (the "given" ones), and f.Broker.Dirs those among them that belong to the same broker.
 
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
@@ -53,9 +54,9 @@ func (f *startupCheck) reportUnformatted() {
 // with the registrations (ClusterControlManager.registerBroker).
 func (f *startupCheck) checkNodeID() {
 	node := f.Node()
-	// This log dir has no node id in a meta.properties (f.Meta). That is harmful if a broker with partitions is about
-	// to get a new id, which only its first log dir reports. It is certain if server.properties names this log dir
-	// (Configured), because all of the broker's log dirs are known then.
+	// Without a node id from meta.properties (f.Meta), the only risk is that a broker with partitions gets a new id.
+	// That is reported once per broker. It is certain if server.properties names this log dir (Configured), because all
+	// of the broker's log dirs are known then.
 	if b := &f.Broker; f.Meta == nil || node < 0 {
 		if b.generatesID() && f.isFirstLogDir() && len(b.partitionNames()) > 0 {
 			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
@@ -75,14 +76,14 @@ func (b *Broker) generatesID() bool {
 	if b.Mode != ZooKeeper || b.Config == nil {
 		return false
 	}
+	// A log dir counts as written with ZooKeeper if its meta.properties has a broker.id.
 	return !b.Config.NamesID() && !slices.ContainsFunc(b.Dirs, writtenWithZooKeeper)
 }
 
 // Registered reports whether a broker has registered the directory as one of its log.dirs.
 func (d *Dir) Registered() bool { return d.Cluster.ownerOf(d.Listing.Meta().Value.DirectoryID) >= 0 }
 
-// ownerOf returns the broker that has registered a directory id, or −1. c is the replayed KRaft metadata log. c and
-// id may be nil.
+// ownerOf returns the broker that has registered a directory id, or −1. c and id may be nil.
 func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	if c != nil && id != nil {
 		for _, b := range c.SortedBrokers() {
@@ -132,7 +133,8 @@ func (f *startupCheck) checkClusterID() {
 		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.Node()) || !f.setup.isMoreCommon(other, own) {
 			continue
 		}
-		// The nodes should be one cluster if they share a topic id, or if the metadata of one knows the other.
+		// A shared topic id proves that the nodes belong to one cluster. If the metadata of one merely lists the
+		// other's node id, the mismatch is reported as unverified.
 		same := shareTopic(f.Listing, o)
 		if same || f.setup.expects(other, f.Node()) || f.setup.expects(own, o.Node()) {
 			f.report(same, finding.ClusterIDMismatch, f.metaPath(), "the node can't join the cluster: INCONSISTENT_CLUSTER_ID",
@@ -283,8 +285,8 @@ func (f *startupCheck) reportWipedLogDir() {
 		if len(p.Replicas) != 1 || onBroker[name] {
 			continue
 		}
-		// Assigned also yields the broker's partitions for which the metadata names no log dir. Those can't have
-		// been here if this directory is only meant for the metadata log.
+		// Assigned yields the partitions that the metadata places in this log dir, and also those of the broker for
+		// which it names no log dir. The latter can't have been here if this directory is only for the metadata log.
 		if f.hasAssignedDir(p) || !f.OnlyMetadata() {
 			lost = append(lost, name)
 		}

@@ -86,9 +86,9 @@ func (b *Broker) reaches(other *logdir.Dir) bool {
 	return theirs.OK()
 }
 
-// nested adds a finding for each log dir inside f's log dir, and lists their subdirectories in f.Nested. It
-// returns false if there is one and the outer log dir has no topics, because the inner one is then the real log
-// dir.
+// nested adds a finding for each subdirectory of f's log dir that holds another log dir, and lists it in f.Nested. It
+// reports whether the startup checks should continue. They shouldn't if there is an inner log dir and the outer one has
+// no topics, because the inner one is then the real log dir.
 func (f *startupCheck) nested() bool {
 	// Subdirectories do no harm if the broker is already running, or if this is only a metadata directory, from
 	// which no partitions are loaded. Without meta.properties, these are just files that somebody collected.

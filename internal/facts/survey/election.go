@@ -67,7 +67,8 @@ func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) boo
 // clean-shutdown marker has a broker epoch, which keeps it in the ELR.
 //
 // That is only known if the partition is Described: --leaders lists it, and was saved after the given brokers stopped.
-// stateSinceShutdownOf then returns the leader, ISR and ELR from that file.
+// stateSinceShutdownOf then returns the leader, ISR and ELR from that file. The result is false for a backup or a
+// replica on another machine, which has no log dir (Dir) with a marker to read.
 func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.stateSinceShutdownOf(r), r.Node)
 }
@@ -86,9 +87,10 @@ func (p *Partition) Reassigned(r *Replica) bool {
 	return p.Described && !slices.Contains(p.electionState.Replicas, r.Node)
 }
 
-// NeedingEpoch returns a partition that may need the broker of a log dir to stay in the ELR, or nil if
-// --leaders shows that none does. If the broker registers as after a crash, it leaves the ELR of all its
-// partitions, including those on its other disks and those that this run doesn't read.
+// NeedingEpoch returns a partition that may need the broker of a log dir to stay in the ELR, or nil if --leaders shows
+// that none does. Without the broker, such a partition might stay offline or elect a replica with fewer records. If the
+// broker registers as after a crash, it leaves the ELR of all its partitions, including those on its other disks and
+// those that this run doesn't read.
 func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 	node := d.Evidence.Node()
 	for _, name := range c.partitionsOf(d) {

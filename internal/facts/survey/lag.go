@@ -53,5 +53,7 @@ func (c *Cluster) reportLag() {
 			}
 		}
 	}
+	// The order is nil if none is safe or none is needed. Its first StartTogether brokers must start at the same time,
+	// because they are also controllers, and the others follow one by one.
 	c.Report.StartOrder, c.Report.StartTogether = c.startOrder(risky)
 }

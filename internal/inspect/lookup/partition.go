@@ -81,7 +81,8 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		for i := range r.Findings {
 			f := &r.Findings[i]
 			explainedByBroker := v.Excuse(f) // for example, a batch that is still being written
-			// Unchecked means that something could not be checked, which is worth another try too.
+			// Excuse has lowered such a finding to info. If it says that something could not be checked, another try is
+			// still worthwhile.
 			if !explainedByBroker || f.Code.Unchecked() {
 				hasProblem = true
 			}
@@ -95,8 +96,11 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	err = cmp.Or(logdir.Named(viewErr), err)
 	if err == nil {
 		p.markRemote(s, r)
-		// List the files that weren't read, such as a .log.gz, and may have offsets that the lookup has skipped.
+		// Files that weren't read, such as a .log.gz, fail the run only if their offsets could change the answer.
+		// Narrow restricts the run to those offsets, and returns such files.
 		r.Unread = s.Narrow(p.offsetsThatMatter(r))
+		// If the only one is an index whose .log is gone, MissingLog names that .log, and no unread log can have the
+		// records.
 		r.MissingLog = p.missingLog(r.Unread)
 		// Report the lost records that the answer skips, unless they may be in a file that wasn't read.
 		if in.File == nil && (len(r.Unread) == 0 || r.MissingLog != "") {

@@ -54,7 +54,8 @@ type Loader struct {
 	groups map[string]*group
 }
 
-// Replay applies a record, and returns an error if the coordinator fails at it.
+// Replay applies a record, and returns an error if the coordinator fails at it. It ignores a record that could not be
+// decoded (r.Err), and types that don't describe a group, such as offset commits.
 func (l *Loader) Replay(r *topiclog.Record) error {
 	if r.Err != nil {
 		return nil
