@@ -30,7 +30,8 @@ func (g gapContext) needsEvidence() bool {
 	return unexplained && g.otherReplicas > 0
 }
 
-// unverifiedGap returns the offsets between the segments of a local replica that need such evidence.
+// unverifiedGap returns the offsets between the segments of a local replica that need such evidence, or nil. Without
+// the evidence or the operator's confirmation, kafsck status doesn't call the broker safe to start.
 func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
 	// If the --leaders file has the partition, that is either Described (the file is current) or Outdated (it was saved
 	// before the brokers stopped). Both show the topic's settings. A replica that the file gives to another broker
