@@ -19,12 +19,13 @@ type Target struct {
 	Partition *Partition
 	Dir       *Dir
 
-	// Stray means that kafsck found the target below a PATH, outside of any log directory's or
-	// partition's regular files. This is unrelated to Kafka's -stray directories.
+	// Stray means that kafsck found the target by searching below a given path, and that it isn't one of the usual
+	// files of a log directory or partition. A log directory around it may be a backup, so it doesn't count as one of
+	// the run's log directories. This is unrelated to Kafka's -stray directories.
 	Stray bool
 }
 
-// FS returns the FS from which the target comes.
+// FS returns the file system through which the target's files are read, whether from a disk or an unpacked archive.
 func (t *Target) FS() *FS {
 	switch {
 	case t.File != nil:
@@ -42,8 +43,8 @@ func (t *Target) LogDir() *Dir {
 	switch {
 	case t.Partition != nil:
 		return t.Partition.LogDir()
-	case t.File == nil || t.File.FS().isPackedFile(t.Path): // an archive is unrelated to its directory; t.Dir may be nil
-		return t.Dir
+	case t.File == nil || t.File.FS().isPackedFile(t.Path):
+		return t.Dir // nil for an archive or a compressed file, which is unrelated to the directory that holds it
 	case onlyInLogDir(*t.File):
 		return t.File.FS().dirAbove(t.Path)
 	}
@@ -64,8 +65,8 @@ var ErrNotKafka = errors.New("not a directory of a Kafka broker")
 //   - It is a partition directory if it contains segment files, a
 //     leader-epoch-checkpoint or a partition.metadata, or if it is empty and has
 //     the name of a partition.
-//   - Otherwise the result is an error. errors.Is(err, ErrNotKafka) is true for
-//     it, or it names the log directories below path. Find returns these.
+//   - Otherwise the result is an error. If there are log directories further down,
+//     the error names them. If not, it wraps ErrNotKafka.
 //
 // If path is a symbolic link, it is followed.
 func (fsys *FS) Open(path string) (*Target, error) {
@@ -133,7 +134,7 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 
 // entryOf returns an Entry for a file that was found by its path, not by listing its directory.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
-	name := baseName(fsys.Actual(path)) // Actual only differs for a file that was unpacked
+	name := baseName(fsys.Actual(path)) // for a file that was unpacked, this is the name of the unpacked copy
 	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size(),
 		Stored: min(info.Size(), StatOnDisk(info).Bytes), shared: newSharedState(fsys)}
 	if link, err := fsys.readLink(path); err == nil {
@@ -178,9 +179,10 @@ const (
 )
 
 // kindOfDir classifies a directory by the rules that FS.Open describes. The strongest evidence is tested first.
+// l has the directory's files and subdirectories. An entry that is neither, or can't be read, is among its issues.
 func kindOfDir(path string, l *listing) dirKind {
 	hasPartitionFiles := slices.ContainsFunc(l.files, func(e Entry) bool {
-		n := &e.File
+		n := &e.File // the parsed file name
 		// The files of tiered storage don't count, or remote-log-index-cache would pass for a partition.
 		return n.RemoteID == "" && (n.HasOffset || n.Kind == KindLeaderEpochCheckpoint || n.Kind == KindPartitionMetadata)
 	})

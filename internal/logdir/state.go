@@ -101,8 +101,9 @@ func (e *Entry) Quorum() Parsed[statefile.QuorumState] {
 	return parseOnce(&e.shared.orNew().quorum, e, statefile.ReadQuorumState)
 }
 
-// parseListed reads a file of a listing. One that could not even be listed, or is no regular file,
-// is among the issues, and must not be mistaken for an absent one.
+// parseListed reads e, which is nil if listing the directory found no regular file of this kind. issues are the
+// problems that the listing met. If one says that the name exists but can't be read as a file, the result is
+// unreadable instead of absent.
 func parseListed[T any](e *Entry, kind Kind, issues []Issue, read func(*Entry) Parsed[T]) Parsed[T] {
 	if e != nil {
 		return read(e)

@@ -8,7 +8,8 @@ import (
 )
 
 // A run's Coverage says which files it has read, and which it has left out. A Tally counts the files that were left
-// out for one reason (its Reading), and the Weight of that reason says how serious the omission is.
+// out for one reason (its Reading), and the Weight of that reason says how serious the omission is. From the weight
+// Incomplete up, the output must say that something is unchecked. p.faults are the faults reported so far.
 
 // Conclude ends the output of a command that prints data. It reports the files that weren't
 // checked, and suggests the same next step as sanity-check.
@@ -84,7 +85,7 @@ func (p *Printer) notesOmission(t store.Tally) bool {
 	switch t.Reading.Weight() {
 	case store.Asked: // the user excluded these files
 		return false
-	case store.Unproven: // they fail the run
+	case store.Unproven: // they fail a run that finds no damage, unless the user has accepted the omission
 		return true
 	}
 	return !p.Quiet

@@ -25,7 +25,8 @@ import (
 // recovery would stop reading the log. That is no fault if a running broker is writing there (InUse), or if it is an
 // incomplete last batch after a crash (Tail).
 //
-// The coverage says which files the run has left out, and v.Paths are the paths that the user typed.
+// The coverage says which files the run has left out. The Printer's methods Failed and Exit don't stop the run. They
+// record an exit code, and the worst one counts.
 
 // RebuildIndex prints the result of rebuild-index for each segment, then a summary and the next
 // step. flags are the flags that a suggested command must repeat.
@@ -71,6 +72,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	if p.Quiet {
 		return
 	}
+	// A damaged log may leave the exit code at 0, so warn that this doesn't mean "safe to start".
 	if caveat := p.exitCaveat("no rebuild failed"); caveat != "" && v.damagedLog != "" {
 		p.Fit("%s", caveat)
 	}
@@ -98,7 +100,7 @@ type rebuildView struct {
 	settingsPrinted bool
 	intervalPrinted bool
 
-	sources    map[rebuild.Source]int // partitions by the source of their interval
+	sources    map[rebuild.Source]int // counts partitions by where their index.interval.bytes comes from
 	partitions []string
 	byInterval map[int64][]string // partitions to rebuild, by the interval that their intact indexes suggest
 
@@ -133,12 +135,13 @@ type rebuildView struct {
 
 	neededFiles []string
 	neededExist bool     // some of the needed files exist; otherwise all are missing
-	sparse      []string // the partitions with an .index that is intact, but sparse
+	sparse      []string // the partitions with an .index that is intact, but skips long parts of the log
 
 	readOnly bool                // one of the partitions is read-only
 	outFiles map[string][]string // what was written to --out-dir, by partition
 }
 
+// printPlan prints the result for one segment, and counts it for the summary.
 func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if dir := filepath.Dir(plan.Log); dir != v.partition {
 		v.partition = dir
@@ -171,12 +174,12 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if v.JSON() || v.Format == Table && !v.Quiet {
 		v.Show(plan.Findings...)
 	}
-	if plan.OffsetFault != nil {
+	if plan.OffsetFault != nil { // a batch has misplaced offsets that recovery accepts, so new indexes repeat them
 		v.Show(*plan.OffsetFault)
 		v.Exit(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
-	if len(plan.Lost) > 0 {
+	if len(plan.Lost) > 0 { // the log looks intact but lacks records, which no rebuild brings back
 		v.Show(plan.Lost...)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
@@ -189,8 +192,9 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 // noSuggestion is the key in byInterval for the partitions whose indexes suggest no other interval than their settings.
 const noSuggestion = -1
 
-// printSuggestedInterval names the interval that fits the intact indexes, once for each partition. x is a file that
-// the run writes.
+// printSuggestedInterval names the index.interval.bytes that fits the intact indexes, once for each partition. There
+// is only a suggestion if kafsck had to guess the setting and the guess doesn't fit them. The rebuild still uses the
+// guess. x is a file that the run writes.
 func (v *rebuildView) printSuggestedInterval(x *rebuild.Index) {
 	hasInterval := !x.Snapshot && x.Kind != indexfile.Txn
 	if !hasInterval || v.settings.Suggested == nil || v.intervalPrinted || v.Format != Text {
@@ -211,6 +215,8 @@ func (v *rebuildView) countNeeded() {
 	}
 }
 
+// addFile counts and prints one rebuilt file. x.Damaged means that the old file fails a check, or is missing although
+// a broker needs it. An old index that merely differs from the rebuilt one needn't be replaced.
 func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	// Snapshots are only checked for damage with --only-damaged. Otherwise any difference counts.
 	snapshotDiffers := x.Snapshot && !x.Identical && !v.options.OnlyDamaged
@@ -290,6 +296,7 @@ func (v *rebuildView) printSettings() {
 	v.settingsPrinted = true
 }
 
+// printFault says what is wrong with the old file of x, and what a broker does if it isn't rebuilt.
 func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	verb := "is "
 	if x.Written != "" && v.options.InPlace {

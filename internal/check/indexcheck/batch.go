@@ -18,8 +18,8 @@ type Batch struct {
 	MaxTimestamp    int64
 	Magic           int8
 	AllowsAnyOffset bool   // an index entry may have any of its offsets: it is compacted, or an undecoded wrapper
-	Suspect         bool   // its offsets contradict the surrounding batches
-	Unreliable      bool   // its content is wrong, and its header may be wrong too
+	Suspect         bool   // its offsets contradict the surrounding batches, so its index entries stay unchecked
+	Unreliable      bool   // its content is wrong despite a valid checksum, so its header can't refute an entry
 	AfterGap        bool   // bytes directly before it could not be read or trusted
 	Incomplete      bool   // records or markers may be missing in the log up to here
 	Abort           *Abort // nil unless the batch is an abort marker

@@ -11,8 +11,8 @@ import (
 )
 
 // This file prints records in the shape of a kcat format string such as '%k %s\n' (a Template). A Decoder turns bytes
-// into text, and is verbatim if that text is just the bytes. The argument d is zero unless the record was
-// decoded with a schema, or as a record of one of Kafka's internal topics.
+// into text, and is verbatim if that text is just the bytes. The ValueFormat is ValueDecoded unless the user asked for
+// UTF-8, hex, base64 or redacted output, which then takes the place of the decoder.
 
 // rawText prints bytes as they are. A long value is split only between characters, because on a
 // terminal each part is escaped separately.
@@ -28,14 +28,14 @@ type boundTemplate struct {
 	raw         bool // keys and values that no decoder understands are printed as they are
 }
 
-// bindTemplate prepares the format string for the records of a partition.
+// bindTemplate prepares the format string for the records of a partition. It fails if the string has %t or %p, and
+// the directory's name gives no topic and partition.
 func (o *Options) bindTemplate(p *logdir.Partition) (t boundTemplate, err error) {
 	t.plain = o.templateText(ValueDecoded, StringText)
 	t.key = o.templateText(o.ValueFormat, o.KeyText)
 	t.value = o.templateText(o.ValueFormat, o.ValueText)
 	t.headerValue = o.templateText(o.ValueFormat, StringText)
-	// The output only imitates kcat if it needs no escaping for a terminal, and the user hasn't asked for another
-	// form of the values than the decoded one.
+	// The output only imitates kcat if it needs no escaping for a terminal, and no format such as hex was chosen.
 	likeKcat := !o.Terminal && o.ValueFormat == ValueDecoded
 	t.cutsHeaders = likeKcat
 	t.raw = likeKcat && o.KeyText.verbatim && o.ValueText.verbatim
@@ -50,7 +50,7 @@ func (o *Options) templateText(format ValueFormat, class Decoder) Decoder {
 		class = rawText
 	}
 	if o.Terminal {
-		return quoted(format.text(class))
+		return quoted(format.text(class)) // escapes control and other invisible characters
 	}
 	return format.text(class)
 }
@@ -84,7 +84,8 @@ func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
 }
 
 // formatted appends a record in the shape of the format string. Each part is a literal text followed by a token.
-// A raw key or value is appended directly, unless it is longer than longValue and must be written in parts.
+// d is zero unless the record was decoded with a schema, or as a record of one of Kafka's internal topics. A raw key
+// or value is appended directly, unless it is so long that it must be written in pieces. w.part is a scratch buffer.
 func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) []byte {
 	t := &w.template
 	for i := range t.parts {
@@ -103,7 +104,7 @@ func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) [
 			dst = appendNumber(dst, int64(r.KeySize()))
 		case valueSizeToken:
 			dst = appendNumber(dst, int64(r.ValueSize()))
-		case binarySizeToken:
+		case binarySizeToken: // %R
 			w.part = binary.BigEndian.AppendUint32(w.part[:0], uint32(r.ValueSize()))
 			dst = t.plain.append(dst, w.part)
 		case keyToken:

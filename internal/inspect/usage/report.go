@@ -70,6 +70,7 @@ type Partition struct {
 	BytesADay jsonvalue.Offset `json:"bytesPerDay"`
 	Why       []Share          `json:"why"`
 	Segments  int              `json:"segments"`
+	// Settings are the retention.ms and retention.bytes that apply to the partition.
 	Settings
 	Codecs []string `json:"codecs"` // of the batches at the start of each log, by name
 	// CodecsSampled means that a log has more batches than were read, so Codecs may be incomplete.
@@ -78,7 +79,7 @@ type Partition struct {
 	name logdir.PartitionDir
 	why  shares
 	free []Proposal // the files that could be deleted
-	// mayHaveOtherLeader means that its broker is stopped, and another one may have the partition.
+	// mayHaveOtherLeader means that its broker is stopped, and another broker may lead the partition.
 	mayHaveOtherLeader bool
 	// broker identifies the partition's broker by that broker's first log dir.
 	broker *logdir.Dir

@@ -56,7 +56,7 @@ func stream[T, R any](ctx context.Context, workers, ahead int, in iter.Seq2[T, e
 	if drop == nil {
 		drop = func(R) {}
 	}
-	ctx = budget.With(ctx, budget.Default)
+	ctx = budget.With(ctx, budget.Default) // keeps the budget that ctx already has, if any
 	if workers <= 1 {
 		return inline(ctx, in, work, drop)
 	}

@@ -20,7 +20,7 @@ type GitHub struct {
 // NewGitHub returns a GitHub that writes to w.
 func NewGitHub(w io.Writer) *GitHub { return &GitHub{lines{w: w}} }
 
-// Finding writes an annotation. Findings in the baseline are notices.
+// Finding writes an annotation. A finding that is already known from an earlier check (the baseline) is only a notice.
 func (g *GitHub) Finding(f *finding.Finding) error {
 	command := "notice"
 	switch {
