@@ -49,13 +49,14 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 		return nil, err
 	}
 	if err = e.LockRest(); err == nil {
-		// The directory must be separate from the Sources. Resume allows it to have the files of an earlier run.
+		// Open refuses a directory inside a log directory. Resume allows it to have the files of an earlier
+		// run.
 		e.ownDir, err = Open(dir, Options{Sources: logDirs, Own: o.Own, Resume: true, private: true})
 	}
 	if err != nil {
 		return nil, errors.Join(err, e.releaseCreatedLocks(), locks.Release())
 	}
-	e.ownDir.brokerLocks = locks
+	e.ownDir.brokerLocks = locks // closing ownDir releases them
 	return e, nil
 }
 
@@ -199,7 +200,7 @@ func (e *Editor) Record(name string, position int64, content []byte) error {
 }
 
 // SetAccess gives files and directories in dir the owners and modes that nodes lists for them, in this order.
-// It skips those that don't exist.
+// Each node names its file by a path relative to dir. Files that don't exist are skipped.
 func (e *Editor) SetAccess(dir string, nodes []Node) error {
 	return e.changeDir(dir, func(r dirHandle) error {
 		for _, n := range nodes {

@@ -18,12 +18,13 @@ import (
 // .snapshot, replays the later batches, and writes new snapshots. Files are only written and
 // deleted in l.dir, the in-memory model of the partition directory, and the result goes into l.prediction.
 // The end offset of a state is the offset up to which it reflects the log (Kafka's mapEndOffset).
+// An error from throw is a Java exception that the broker would throw, as opposed to a failure of kafsck.
 
 // producers models Kafka's ProducerStateManager: the state, and the snapshots that it knows. The
 // loader has one for the log and creates another for each recovery of a segment. They delete each
 // other's files.
 type producers struct {
-	l         *load
+	l         *load // the simulated loading of the partition
 	state     *producerstate.State
 	snapshots *snapshots
 	lastSnap  int64 // offset of the last snapshot loaded or taken
@@ -38,8 +39,8 @@ type producers struct {
 func (l *load) newProducers() (p *producers, err error) {
 	p = &producers{l: l, state: producerstate.New(l.options.Version, 0), unreplicated: math.MaxInt64}
 	p.state.Partition = l.partition
-	// If the caller wants the state that the log implies (Replay), and not a broker's, a batch that compaction has
-	// emptied opens no transaction.
+	// In a broker, even a batch that compaction has emptied opens a transaction. The replay option turns that off, for
+	// callers that want the state that the log implies instead of a prediction of the broker's.
 	p.state.IgnoresEmptied = l.options.replay
 	p.snapshots, err = l.listSnapshots()
 	return p, err
@@ -127,8 +128,8 @@ func (p *producers) loadSnapshot(logStart int64) error {
 	return nil
 }
 
-// truncateAndReload deletes the snapshots out of range and loads the newest
-// one.
+// truncateAndReload deletes the snapshots at or below logStart and those above logEnd, and loads the newest one that
+// is left. Before a segment is recovered, logEnd is its base offset, so all later snapshots are deleted.
 func (p *producers) truncateAndReload(logStart, logEnd int64) error {
 	for _, f := range p.snapshots.upTo(min(logStart, logEnd)) {
 		p.remove(f, "snapshot-at-log-start")

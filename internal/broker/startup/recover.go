@@ -48,7 +48,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	if err != nil {
 		return 0, err
 	}
-	s.disordered = !rising
+	s.disordered = !rising    // if so, there may be records past the log end offset that the broker computes
 	if result.Offset != nil { // the rebuilt .index; nil if not even an empty one could be created
 		if err := l.resetIndexes(s, result, newBuiltIndex(result.Offset, s.base, rising)); err != nil {
 			return 0, err
@@ -71,8 +71,9 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	return truncated, nil
 }
 
-// recoverFile runs LogSegment.recover. rising reports whether the base offsets
-// rise from batch to batch, as in every intact log.
+// recoverFile runs LogSegment.recover, which also updates the producer state and the leader epoch cache. An exception
+// that Kafka would throw is in result.Failure, not in err. rising reports whether the offsets rise from batch to
+// batch, as in every intact log.
 func (l *load) recoverFile(s *segment, p *producers) (result *logsegment.Result, rising bool, err error) {
 	r, closeFile, err := l.open(s.log)
 	if err != nil {
@@ -108,7 +109,8 @@ func (l *load) recoverFile(s *segment, p *producers) (result *logsegment.Result,
 	return result, rising, nil
 }
 
-// resetIndexes sets the index files to the sizes that a recovery leaves.
+// resetIndexes sets the index files to the sizes that a recovery leaves. Only the .index also gets its new content,
+// index, which later offset lookups use.
 func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *builtIndex) error {
 	sizes := map[indexfile.Kind]int{indexfile.Offset: len(result.Offset.Bytes())}
 	// Time is nil if segment.index.bytes has room for an offset entry (8 bytes), but not for a time entry (12).
@@ -187,6 +189,7 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 // recoverUnflushed recovers segment by segment until one is truncated; then it
 // deletes all later ones.
 func (l *load) recoverUnflushed() error {
+	// These are the segment that contains the recovery point, and all later ones.
 	unflushed := between(l.segments, l.options.RecoveryPoint, math.MaxInt64)
 	for i, s := range unflushed {
 		if l.options.Version.Before(0, 8, 1) && i+1 < len(unflushed) {

@@ -16,8 +16,9 @@ type segment struct {
 	l      *load // the simulated loading of the partition; l.dir is the model of its directory
 	base   int64
 	suffix string // suffix of all its files, such as ".swap"
-	log    *file
-	// disordered means that its recovery found offsets that don't rise.
+	log    *file  // the .log in the model, whose size reflects any simulated truncation
+	// disordered means that its recovery found offsets that don't rise, so it may have records past the end offset
+	// that the broker computes.
 	disordered bool
 }
 
@@ -67,7 +68,7 @@ func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error
 			return err
 		case thrown != nil && n == 0 && from > 0: // a wrong index entry may have led into the middle of a batch
 			return s.l.locate(thrown, s.log.name, h.Position())
-		case thrown != nil:
+		case thrown != nil: // a batch should begin here; if only zeros follow, they are reported as the cause
 			return s.l.blameZeroTail(s.l.locate(thrown, s.log.name, h.Position()), r, h.Position(), s.log.size)
 		case b == nil:
 			return nil
@@ -122,6 +123,7 @@ func (s *segment) translateOffset(target int64) (position int64, found bool, err
 
 // baseOffset returns the offset of the first record in the current batch of h.
 func (s *segment) baseOffset(h *logsegment.Headers, b *recordbatch.Batch) (int64, error) {
+	// The header of a compressed v0 or v1 message has only the last offset, so its content must be read too.
 	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone {
 		if err := h.Load(); err != nil {
 			return 0, err

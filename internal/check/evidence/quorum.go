@@ -16,6 +16,10 @@ import (
 //
 // A static quorum takes its voters from controller.quorum.voters, and a dynamic one records them in the metadata
 // log (Cluster.Voters).
+//
+// A startupCheck collects the findings about one log dir (Dir), and a stateBuilder those about one partition. Each
+// report gives the consequence for the node, and then the message. An unverified finding is only a warning, because
+// the files can neither confirm it nor rule it out.
 
 // ownMetadataLog returns the metadata log in this log dir, nil if there is none in use.
 func (d *Dir) ownMetadataLog() *Cluster {
@@ -27,13 +31,14 @@ func (d *Dir) ownMetadataLog() *Cluster {
 	return nil
 }
 
-// reportChangedStaticVoters compares controller.quorum.voters with the voters of the last run. Only releases up
-// to 3.7 compare them (QuorumState.initialize).
+// reportChangedStaticVoters compares controller.quorum.voters with the voters that quorum-state has from the last run.
+// Releases up to 3.7 refuse to start if they differ (QuorumState.initialize), and later ones don't compare them.
 func (f *startupCheck) reportChangedStaticVoters() {
 	b, own := &f.Broker, f.ownMetadataLog()
 	if own == nil || b.Config == nil || own.QuorumState == nil {
 		return
 	}
+	// Only a dynamic quorum writes version 1 of quorum-state.
 	if isDynamic := len(own.Voters) > 0 || own.QuorumState.DataVersion > 0; isDynamic {
 		return
 	}

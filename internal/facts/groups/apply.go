@@ -19,7 +19,7 @@ const (
 )
 
 // kinds describes the records of consumer, share and streams groups, by Kafka's number for the record type. apply
-// stores a record's value, and drop handles a tombstone.
+// stores a record's value, and drop handles a tombstone. m is nil if the record's key names no member.
 var kinds = map[int16]struct {
 	kind  Type
 	apply func(im *image, s *state, m *Member, v *message.Message)

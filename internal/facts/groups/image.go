@@ -31,7 +31,7 @@ type image struct {
 	unfinished []pendingOffset
 	// topicNames are the names of topic ids, as far as the records contain them.
 	topicNames map[statefile.UUID]string
-	// historyOf is the group whose commits are collected in history.
+	// historyOf is the group whose commits are collected in history, or "" for none.
 	historyOf string
 	history   []Offset
 	// laterCommits has the partitions of each group with commits after the requested time.
@@ -53,10 +53,11 @@ type partition struct {
 	number int32
 }
 
-// state is a group while records are applied. Its lists are empty until the end.
+// state is a group during the replay. The embedded Group is the result for the caller, whose lists of members and
+// offsets stay empty until image.list fills them in a copy.
 type state struct {
-	Group       // Type is "" until a record shows it
-	hasTopology bool
+	Group            // Type is "" until a record shows it
+	hasTopology bool // the topology record of a streams group was seen
 	// The maps are nil while they are empty, since there may be many groups.
 	members map[string]*Member
 	shares  map[sharePartition]ShareOffset
@@ -164,7 +165,7 @@ func (s *state) member(id string) *Member {
 	return m
 }
 
-// addToHistory adds an offset that took effect to the history of its group.
+// addToHistory records a commit or a deletion of an offset, if the history of this group was requested.
 func (im *image) addToHistory(group string, o Offset) {
 	if im.historyOf == group && group != "" {
 		im.history = append(im.history, o)
@@ -319,6 +320,8 @@ func (s *state) stateName() string {
 	default: // classic and share groups with members
 		return "Stable"
 	}
+	// The group epoch rises first, then the coordinator computes a target assignment for it, and then each member
+	// catches up with that assignment.
 	if s.Epoch > s.AssignmentEpoch {
 		return "Assigning"
 	}

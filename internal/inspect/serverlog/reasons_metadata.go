@@ -6,13 +6,16 @@ import "github.com/kafsck/kafsck/internal/finding"
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
+//
+// If a message has several causes, Possible lists them, the commonest first, each with the finding that a check of the
+// files would report. If the message doesn't give the cause, askUserFor names the part of server.log that does.
 var metadataReasons = []Reason{
 	{
 		Kind:        CauseInLogDirs,
 		Code:        finding.ReplicaDiverged, // what a check of the files reports for the commonest cause
 		Title:       "this node's metadata log differs from the leader's",
 		Why:         "The controllers lost records that this node had fetched, and wrote others at the same offsets. Each file may be intact. A node that is only a broker fetches the log again once its copy is moved away.",
-		nextCommand: checkAllNodes,
+		nextCommand: checkAllNodes, // suggests kafsck status on this node's and the controllers' log dirs
 		recognisedBy: anyText(
 			"Unexpected offset in append to __cluster_metadata",
 			"The leader requested truncation to offset",
@@ -130,7 +133,7 @@ var metadataReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Routine,
+		Kind:  Routine, // the message is common in a healthy cluster
 		Title: "the node writes no snapshot of its metadata",
 		Why: "The node has this snapshot already, or an earlier fault has turned snapshots off. In that case the metadata log grows: " +
 			"give the earlier error to kafsck explain, and restart the node.",

@@ -143,12 +143,12 @@ type unpacker struct {
 	*Unpacked
 	meter
 	name    string            // of the input; "" for a pipe
-	file    *io.SectionReader // nil for a pipe
+	file    *io.SectionReader // random access to the input; nil for a pipe or compressed input
 	modTime time.Time
-	root    string // the directory of the members in the scratch directory
-	links   []member
+	root    string   // the directory of the members in the scratch directory
+	links   []member // symbolic links, which are created last so that no member is written through one
 	buffer  []byte
-	// missingNames adds up the lengths of the names for Missing.
+	// missingNames adds up the lengths of the names for Missing. Above a limit, the archive is refused.
 	missingNames int
 }
 
@@ -194,7 +194,7 @@ func (u *unpacker) unpack(in io.Reader) error {
 		return err
 	}
 	stem, namedArchive := cutExtensions(u.name)
-	// The input was compressed, so there is no random access to its content.
+	// Decompressed returns raw itself unless the input is compressed, in which case there is no random access.
 	if content != raw {
 		u.file = nil
 	}
@@ -236,6 +236,7 @@ func (u *unpacker) single(name string, content *bufio.Reader) error {
 // batch, if the log begins with it. If the first batch is damaged or longer than head, the first 8 bytes may
 // still be its base offset. They are used if they are plausible, and not above the first intact batch.
 func baseOffsetOf(head []byte) int64 {
+	// If head has no intact batch, offset is 0 and position is −1.
 	offset, position := logdir.FirstBatch(io.NewSectionReader(bytes.NewReader(head), 0, int64(len(head))))
 	if position == 0 || len(head) < 8 {
 		return offset

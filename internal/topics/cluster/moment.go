@@ -16,7 +16,8 @@ import (
 // ErrTooEarly means that the metadata log has no record at or before the requested time.
 var ErrTooEarly = errors.New("the metadata log begins after that time")
 
-// ReadAt is Read up to an offset or a time. It also explains a missing metadata log.
+// ReadAt replays the KRaft metadata log in target up to an offset or a time, and calls finding for any damage. If the
+// log is missing because the broker uses ZooKeeper, the error says so.
 func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, finding func(finding.Finding)) (*Result, error) {
 	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
 	switch {

@@ -12,18 +12,20 @@ import (
 
 // LogOptions describe the dump of a log.
 type LogOptions struct {
-	// From is the position of a batch before which nothing is damaged.
+	// From is the position of the batch at which reading begins. Nothing before it may be damaged.
 	From int64
 	// MaxBytes is the value of --max-bytes, or −1.
 	MaxBytes int64
 	// Deep is set by --deep-iteration.
 	Deep bool
-	// InvalidShown means that the output has a batch with "isvalid: false" already.
+	// InvalidShown means that kafsck's dump has already printed a batch with "isvalid: false", so Log adds no line
+	// about one.
 	InvalidShown bool
 }
 
-// Log returns what Kafka's tool says about a log. The tool trusts the length of each batch, so
-// after a wrong length it takes arbitrary bytes for the next header.
+// Log returns the lines about damage that kafka-dump-log.sh would print for a log, including any exception that it
+// would throw. The tool trusts the length of each batch, so after a wrong length it takes arbitrary bytes for the next
+// header.
 func Log(ctx context.Context, log File, o LogOptions) (Report, error) {
 	end := log.Size
 	if o.MaxBytes >= 0 {

@@ -16,7 +16,7 @@ type writer struct {
 	at            int // the read position in data, which an error reports as the place of the fault
 	out           []byte
 	depth         int
-	hasExtraBytes bool // the data has bytes that the schema doesn't explain
+	hasExtraBytes bool // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
 
 	protobuf protobufState
 }
