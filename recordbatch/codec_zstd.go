@@ -51,6 +51,8 @@ func (z *zstdReader) reset() {
 	z.frames, z.streaming, z.frame = 0, false, zstdFrame{}
 }
 
+// nextZstd decodes more of the current frame into p, or begins the next frame. It returns 0 and no error if it has only
+// consumed input, and must then be called again.
 func (d *Decompressor) nextZstd(p []byte) (int, error) {
 	if d.zstd.streaming {
 		return d.zstdStream(p)
@@ -99,6 +101,8 @@ func (d *Decompressor) zstdFrameAt() error {
 	if err != nil {
 		return err
 	}
+	// blocks is the position of the first block. This sets f.end to the end of the frame or, if the frame is cut, to
+	// the end of its last complete block.
 	d.zstdBlocks(&f, blocks)
 	z := &d.zstd
 	head := zstdPlainHeader(&f)

@@ -17,6 +17,8 @@ type legacyState struct {
 	rebased bool  // whether base applies
 }
 
+// resetLegacy prepares the decoding of d.batch, which is a v0 or v1 entry. Like the other methods here, it stores a
+// failure in d.err, which ends the decoding.
 func (d *Decoder) resetLegacy() {
 	d.legacy = legacyState{}
 	b := d.batch

@@ -13,6 +13,8 @@ import (
 // stepsText describes how a lookup chose its segments, and how it searched each of them (a Walk). A slot is the
 // number of an index entry. lookupStep writes one line, after a label that is empty if the line continues a step.
 func stepsText(p *Printer, in *lookup.Partition, r *lookup.Result) {
+	// Considered has the segments whose largest timestamp was compared with the target, so it is empty in a lookup by
+	// offset.
 	hasSteps := len(r.Considered) > 0 || len(r.Walks) > 0
 	if !hasSteps || r.Why == lookup.Remote { // a broker answers from remote storage without these steps
 		return
@@ -30,6 +32,8 @@ func stepsText(p *Printer, in *lookup.Partition, r *lookup.Result) {
 				why = "the only segment"
 			case i > 0:
 				why = "searched next, because the previous segment has no record at or after the target"
+			// Unread names segments that weren't read and may have a better answer. If MissingLog is set, Unread only
+			// names an index whose .log no longer exists, so no log was skipped.
 			case len(r.Unread) > 0 && r.MissingLog == "":
 				why = fmt.Sprintf("the last segment with a base offset ≤ %d, apart from those that kafsck didn't read", r.Target.Offset)
 			}
@@ -75,7 +79,7 @@ func consideredText(p *Printer, in *lookup.Partition, list []lookup.Considered) 
 
 // walkText describes the search in one segment: its indexes, and then the scan of its log.
 func walkText(p *Printer, in *lookup.Partition, r *lookup.Result, w *lookup.Walk) {
-	if w.Time != nil {
+	if w.Time != nil { // only a lookup by time searches the .timeindex
 		searchText(p, "timeindex", "the target time", w.Time, func(t indexfile.TimeEntry) string {
 			return fmt.Sprintf("timestamp %s, offset %d", text.Timestamp(t.Timestamp), t.Offset)
 		})
@@ -89,6 +93,8 @@ func walkText(p *Printer, in *lookup.Partition, r *lookup.Result, w *lookup.Walk
 	} else {
 		lookupStep(p, "scan", "reads %s of the log from position %d (%s), and stops after %s", text.Count(w.Batches, "batch"), w.StartPosition, text.Count(w.Bytes(), "byte"), text.Count(w.Records, "record"))
 	}
+	// A fetch begins at the first batch that doesn't end below the target (−1 if there is none). If compaction removed
+	// the last records of that batch, the record that was found is in a later one.
 	if f := r.Found; f != nil && !r.Target.ByTime && w.FetchPosition >= 0 && w.FetchPosition != f.BatchPosition {
 		lookupStep(p, "", "a fetch begins with the batch at position %d, which has no record left at or after the target", w.FetchPosition)
 	}

@@ -11,7 +11,7 @@ import (
 // An index stores offsets in 32 bits, relative to the segment's base offset. If a starting broker
 // finds an offset that doesn't fit into that range, it tries to split the segment into several.
 // This file simulates the split on an in-memory model of the directory, including the exceptions
-// with which it fails.
+// with which it fails. A load is the simulated loading of one partition, and it retries after a successful split.
 //
 // fits(base, offset) reports whether an offset is in that range. throw creates the exception that the broker
 // would throw, and Version.Before(4, 1) means that the simulated release is older than 4.1.
@@ -190,6 +190,8 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 		}
 	}
 	for _, p := range pieces {
+		// No bytes are copied. The new .log refers to a range of the real file (source), and remembers the name that
+		// this file had before startup (origin).
 		l.dir.put(&file{
 			name: fileName(p.base, extLog), size: p.to - p.from, source: old.source, from: old.from + p.from, origin: old.origin,
 		})

@@ -31,8 +31,9 @@ type Output interface {
 
 // run is the state of one dump, which goes through log dirs, partitions and files in turn. The sink writes its output.
 //
-// The Options are the flags. filtersByRange means by offset, time or producer. selectsRecords is true for any filter,
-// and for Committed, Tail and a format string (Formatted). A Limit of −1 means none.
+// The Options are the flags. They filter records by range (offset, time or producer) or by content (key, value, headers
+// or being undecodable). Any such filter "selects records", as do --committed, --tail and a format string (Formatted).
+// The dump of a partition then leaves out indexes and other files without records. A Limit of −1 means none.
 type run struct {
 	*Options
 	ctx       context.Context
@@ -64,6 +65,7 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 		case t.File != nil:
 			r.reportError(r.dumpNamedFile(t.File))
 		case t.Partition != nil:
+			// The user named this partition, so it is an error even if a running broker has just deleted it.
 			r.reportError(logdir.Named(r.partition(t.Partition)))
 		default:
 			r.logDir(t.Dir)
@@ -124,7 +126,7 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 		}
 	}
 	if e.File.Kind == logdir.KindLog {
-		r.noteUncheckedIndexes(e)
+		r.noteUncheckedIndexes(e) // flags such as --verify-index-only check nothing if only the .log is named
 	}
 	switch hasBatches := e.File.Kind.HasBatches(); {
 	case hasBatches && r.Tail > 0:
@@ -146,12 +148,13 @@ func (r *run) logDir(d *logdir.Dir) {
 		// Segment files directly in the log dir are separate targets, so they are skipped here.
 		r.files(slices.DeleteFunc(d.Files(), func(e logdir.Entry) bool { return e.File.Kind.IsSegment() && e.File.Suffix == logdir.NoSuffix }))
 	}
-	r.reportError(d.Unread())
+	r.reportError(d.Unread()) // the errors for entries of the log dir that couldn't be read
 	for _, ref := range r.store.Filter().Select(d.Partitions) {
 		if r.stopReason() != nil {
 			return
 		}
 		if r.selectsRecords() && ref.Dir.Marker != logdir.NoMarker { // the name ends in -delete, -future or -stray
+			// --committed asks only for what a consumer gets, so leaving this out needs no note.
 			if !r.Committed {
 				r.obsolete = append(r.obsolete, ref.Path)
 			}
@@ -183,6 +186,7 @@ func (r *run) partition(p *logdir.Partition) error {
 		if r.Tail > 0 {
 			files = r.lastRecords(files)
 		}
+		// Only logs that a broker serves count toward the partition's totals, and have the gaps around them checked.
 		r.servedInDir = servedNames(v)
 		r.files(files)
 		r.reportLosses(v.Partition)
@@ -199,7 +203,7 @@ func (r *run) files(list []logdir.Entry) {
 		e := &list[i]
 		misnamed := e.File.Kind.IsSegment() && !e.File.HasOffset
 		if r.stopReason() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
-			// Listed marks the error if a running broker has deleted the file since the listing.
+			// If a running broker has deleted the file since it was listed, Listed reduces the error to a note.
 			r.reportError(e.FS().Listed(e.Path, r.file(e)))
 			// An .index is dumped before its .log, but only checked once that log has been read.
 			r.reportError(r.checkWaitingIndex(e))

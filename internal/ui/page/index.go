@@ -73,6 +73,7 @@ func (s *Segment) isUsable(e indexfile.OffsetEntry, i int, ok bool) bool {
 	if s.batches.group > 1 { // the positions of the batches within a group aren't kept
 		return true
 	}
+	// An item's offsets are relative to the segment's base offset, like those of the index.
 	return it.position == int64(e.Position) && it.first <= int64(e.RelativeOffset)
 }
 
