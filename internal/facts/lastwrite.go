@@ -9,7 +9,8 @@ import (
 )
 
 // This file finds Report.LastWrite, the time at which a broker last wrote a segment. It uses modification
-// times, and ignores segments that were changed after the broker had stopped.
+// times, and ignores segments that were changed after the broker had stopped. kafsck status shows this time for a
+// broker that didn't shut down cleanly.
 
 // checkpointPeriod is how long a broker may have run after it wrote a checkpoint. By default it
 // writes each of the periodic ones at least once a minute.

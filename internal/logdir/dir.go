@@ -14,8 +14,8 @@ var ErrInnerLogDir = errors.New("is a log directory inside of another one; check
 // PartitionRef is a partition directory in a log directory, before it is listed.
 type PartitionRef struct {
 	Path string
-	Dir  PartitionDir
-	Link string // target if the directory is a symbolic link
+	Dir  PartitionDir // the parsed name of the directory
+	Link string       // target if the directory is a symbolic link
 
 	unread error // why it could not be accessed
 	logDir *Dir
@@ -77,10 +77,11 @@ type Dir struct {
 	Leftovers      []Entry // files with a suffix such as .tmp
 	Other          []Entry // files that a broker ignores here
 
+	// Issues are problems with single entries, such as a file that is unreadable or vanished during the listing.
 	Issues []Issue
 
-	shared   *sharedState
-	ofBroker bool // it has a file that only brokers write
+	shared   *sharedState // the file system, and a cache of the parsed checkpoints and meta.properties
+	ofBroker bool         // it has a file that only brokers write
 }
 
 func newDir(path string, l listing) *Dir {

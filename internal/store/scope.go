@@ -8,6 +8,10 @@ import (
 // This file has the rules that decide whether a run has read enough of each log and index. For example, a log that was
 // never opened is NotRead, which fails the run, if the command reads all logs. It is NotNeeded if the command only
 // selects some segments. "The answer" is the command's result.
+//
+// A file that the answer needs, but that wasn't read, is "left out", and the output counts it. The run fails if such a
+// file is unreadable, and usually if an index lacks the .log or .index needed to verify it. A file that was only
+// checked in part, such as the index of a damaged log, doesn't fail the run for that reason.
 
 // Scope says which files a command is going to read. The store compares it with the files that are
 // actually opened, and gives each file a Reading, which says whether it was read and why not. With
@@ -83,7 +87,7 @@ type logFacts struct {
 func (sc *Scope) logReading(log logFacts) Reading {
 	switch {
 	case !sc.Logs && log.lacksIndex: // a command that only reads indexes has nothing to read for this log
-		return IndexAbsent
+		return IndexAbsent // the output mentions it, but the run doesn't fail
 	case !sc.Logs:
 		return NotNeeded
 	case log.state == unreadable:

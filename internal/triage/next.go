@@ -30,7 +30,7 @@ func WorstFirst(a, b *finding.Finding) int {
 func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	findings := needingAction(s, all)
 	if len(findings) == 0 {
-		return denserIndexes(s, all)
+		return denserIndexes(s, all) // advises rebuilding indexes with too few entries, or else nothing
 	}
 	if slices.ContainsFunc(findings, finding.NeedsNewerRelease) {
 		return NewerRelease(s)
@@ -53,13 +53,14 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		return advice.Explain(string(worst.Code))
 	case worst.Code == finding.RecordsMissing && p != nil && p.Unread() != nil: // the records may be in an unreadable log
 		return advice.MakeReadable()
-	case onlyIndexes && renamedLog(s, worst.File) != "":
+	case onlyIndexes && renamedLog(s, worst.File) != "": // a renamed copy, such as capture.index with capture.log
 		return RebuildIndex(s, renamedLog(s, worst.File))
 	case onlyIndexes && wasCopiedWithoutLogs(p, d):
 		step := addMissingLogs()
 		step.Why = "a damaged index can only be rebuilt from its .log"
 		return step
 	case onlyIndexes && p != nil:
+		// These partitions need a new .txnindex, and have a producer snapshot that contradicts the log.
 		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
 			return advice.RebuildSnapshots(paths...).WithInstruction("rebuild the producer snapshots first, because a .txnindex is built from them")
 		}

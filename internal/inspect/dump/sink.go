@@ -17,12 +17,13 @@ type sink struct {
 	err      error // of the first write that failed
 	failed   bool  // something could not be read
 	matches  int64 // records that were shown
-	// unverified counts the records whose transaction marker may be lost, if the format can't flag them.
+	// unverified counts the shown records that may have been aborted, because their transaction marker may be lost.
+	// It is only for formats that can't flag such a record, where a note at the end gives the number instead.
 	unverified int64
 
 	entry             *logdir.Entry
 	summary           *Summary
-	silentUnlessMatch bool   // this includes the file's title
+	silentUnlessMatch bool   // a search prints the file's title only once there is output for it
 	titles            []byte // the lines that wait for the first match
 	// isNamed reports whether the user has named a file.
 	isNamed func(*logdir.Entry) bool

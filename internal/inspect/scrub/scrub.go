@@ -21,9 +21,7 @@ import (
 // publishes metrics there, and a digest: a file of checksums with which replicas can be compared.
 //
 // A log here is one .log file. l.record is its record from an earlier run, or nil, and l.grown means that the
-// broker has appended to it since. A log is overdue if it wasn't verified within the period. s.due() lists the
-// logs to read: first those with errors, then those that have grown, and then the overdue ones. A record's
-// Segment has the log's checksums, and the Position up to which it was read.
+// broker has appended to it since. A record's Segment has the log's checksums and the Position up to which it was read.
 
 // Options configure a run.
 type Options struct {
@@ -161,7 +159,9 @@ func (s *scrub) failed(err error) {
 	}
 }
 
-// verify reads the logs that are due, until the run reaches --bytes or --for, or else its quota.
+// verify reads the logs that had errors, then what was appended to the logs that have grown, and then the overdue
+// logs, which weren't verified within the period. --bytes and --for limit all three groups. Without those flags, only
+// the overdue logs are limited, by the quota.
 func (s *scrub) verify(ctx context.Context) error {
 	for l := range s.schedule() {
 		if err := s.verifyLog(ctx, l, s.fromStart(l)); err != nil {
@@ -211,10 +211,10 @@ func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 	if _, gone := errors.AsType[*logdir.GoneError](err); gone {
 		return nil
 	}
-	r.Read = time.Now().UnixMilli()
+	r.Read = time.Now().UnixMilli() // damaged and growing logs take turns in the order of this time
 	read := r.Size - from
 	if err != nil { // the disk may be failing; reportFindings reads the file again and reports the details
-		r.Verified = 0
+		r.Verified = 0 // the log counts as never verified, so it stays due
 		r.Segment = nil
 		damaged = true
 		read = 0

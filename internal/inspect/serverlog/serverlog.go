@@ -19,12 +19,12 @@ import (
 // stops. A Reason is vague if its message is unknown, or only says what failed and not why.
 type Cause struct {
 	*Reason
-	Place
+	Place // the log dir, partition and file that the message names
 	// Why is the reason's explanation, adapted to the exception in the entry.
 	Why     string
 	Source  string // the file that has the line; "" for a pasted message
 	Line    int64
-	Message string // the line that shows the reason, without prefixes; not quoted
+	Message string // the line that shows the reason, without its timestamp and level; not escaped for output
 	Count   int64  // of entries in that run
 	// Restarted means that the broker was started again afterwards, and came up.
 	Restarted     bool
@@ -61,9 +61,10 @@ type history struct {
 	run     int    // counts the broker's startups
 	started int    // the newest run that came up
 	up      bool   // the current run is known to have come up
-	// pasted means that the user asks about exactly this text, so INFO messages count too.
+	// pasted means that the user asks about exactly this text, so INFO messages count too. If a short excerpt
+	// shows no root cause, conclude reads it again in this mode.
 	pasted bool
-	paste  paste  // keeps a short input, which conclude may read again with pasted set
+	paste  paste  // a copy of the input for that purpose, unless it is too long
 	source string // the file being read
 	lines  int64  // of the files before it
 }
@@ -120,7 +121,7 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	c := h.causeFor(reason)
 	severity := cmp.Or(e.level, levelError) // an entry without a level counts as an error
 	h.newest = c
-	loggerFails := reason == &fileOutsideLogDirs && has(shown, ".log") // such as server.log
+	loggerFails := reason == &fileOutsideLogDirs && has(shown, ".log") // it can't use a file such as server.log
 	c.fixedByBroker = has(e.text, "rebuilding index")
 	if loggerFails || c.fixedByBroker || e.isScriptOrJVMRemark(reason) {
 		severity = levelWarning // logged as an error, but the broker goes on
@@ -155,7 +156,8 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	c.survived = false
 }
 
-// isScriptOrJVMRemark reports whether an entry is only a remark, after which startup continues.
+// isScriptOrJVMRemark reports whether an entry is only a remark, after which startup continues. Such a line has no log
+// level and no exception. It is either a JVM warning, or only shows which part of Kafka it is about.
 func (e *entry) isScriptOrJVMRemark(reason *Reason) bool {
 	if e.level != levelNone || has(e.text, "Exception") {
 		return false
@@ -240,7 +242,7 @@ const (
 
 func (c *Cause) rank() int {
 	switch {
-	case c.Kind == Routine:
+	case c.Kind == Routine: // the message is common in a healthy cluster
 		return rankRoutine
 	case c.Reason == &exitMessage: // a message such as "Exiting Kafka", which gives no cause
 		return rankExitMessage

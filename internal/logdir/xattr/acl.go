@@ -26,7 +26,8 @@ type ACL struct {
 	Users, Groups        map[uint32]Permissions
 }
 
-// The format of the attribute: a version, and entries that are sorted by tag and id.
+// Linux stores an ACL in the extended attribute system.posix_acl_access (AccessACL). Its value is a version, followed
+// by entries that are sorted by tag and id.
 const (
 	aclVersion = 2
 	headerSize = 4

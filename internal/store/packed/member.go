@@ -136,7 +136,8 @@ func (u *unpacker) hardLink(name string, m member) error {
 	return u.addData(logdir.StatOnDisk(info).Bytes) // it takes no space, but counts because it will be read again
 }
 
-// leaveOut counts a member that isn't unpacked, and records its name if it looks like Kafka's data.
+// leaveOut counts a member that isn't unpacked, and records its name if it looks like Kafka's data. The run
+// reports those names as errors. They are kept in memory, so their total length (missingNames) is limited.
 func (u *unpacker) leaveOut(m member) {
 	u.LeftOut++
 	// Canonical means that the name is exactly one that a broker gives to a file.
@@ -146,7 +147,7 @@ func (u *unpacker) leaveOut(m member) {
 	}
 	u.missingNames += len(m.name)
 	if u.missingNames > limits.missingNames {
-		return // archive refuses the input
+		return // the whole archive is refused after its last member
 	}
 	u.Missing = append(u.Missing, strings.Clone(path.Clean(m.name)))
 	// A listing can only report the member if its directory exists. Without one, Missing still names it.
