@@ -83,7 +83,7 @@ func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) e
 			default: // a symbolic link
 				err = e.do("symlink", path, func() error { return r.Symlink(n.Target, name) })
 				if err == nil && !c.Private {
-					_ = r.Lchown(name, n.UID, n.GID) // the owner of a link decides nothing
+					_ = r.Lchown(name, n.UID, n.GID) // a link's owner doesn't affect access to its target
 				}
 			}
 			if err != nil {
@@ -107,6 +107,8 @@ func (c Copy) makeDir(r dirHandle, n Node) error {
 		return r.Mkdir(n.In(top))
 	}
 	n.Mode |= 0o700
+	// A broker fails on a directory that it can't write, but ignores those inside a partition. So if possible, the
+	// directory is created in a partition under the temporary name top, and moved once it has its access.
 	return r.createDir(n.In(top), top, exactAccess(n))
 }
 

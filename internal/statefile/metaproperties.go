@@ -99,7 +99,8 @@ func (b *metaBuilder) take(key string) (Property, bool) {
 	return p, ok
 }
 
-// fault records a fault unless there is an earlier one. message is the text of the broker's exception.
+// fault records a fault unless there is an earlier one. cause is kafsck's description of it, and message is the text of
+// the broker's exception, or "" if kafsck doesn't reproduce that text.
 func (b *metaBuilder) fault(p Property, kind, cause error, message string) {
 	if b.firstFault == nil {
 		b.firstFault = &Error{Line: p.Line, Position: -1, Kind: kind, Cause: cause, broker: javaException("RuntimeException", message)}

@@ -21,8 +21,8 @@ import (
 // of producer 2 at offset 15. The leader's entry has the last stable offset 11, and the follower's has 15.
 //
 // Txns checks one .txnindex while the log is read. A slot is the number of an entry, and x.states has the result
-// for each: right, mismatch (it differs from the log) or unchecked. x.ahead has the slots of the entries that
-// are ahead and wait for confirmation, by producer.
+// for each: right, mismatch (it differs from the log) or unchecked (the log can't show which, so it is no fault).
+// x.ahead has the slots of the entries that are ahead and wait for confirmation, by producer.
 
 func isAhead(e indexfile.TxnEntry) bool { return e.LastStableOffset > e.LastOffset+1 }
 

@@ -14,7 +14,8 @@ import (
 // Screen is a quick check of the indexes of a segment. It reads all their entries, compares them with each other, and
 // tests whether a sample "fits", which means that the batch headers of the log confirm it. The sample has the first
 // and the last entry, and one from each 4 KiB page of the file that may have been overwritten. An index that fails
-// needs the whole check: only that can tell a wrong entry from a damaged log. An index that can't be read fails too.
+// must be compared with the whole log, because only that can tell a wrong entry from a damaged log. An index that
+// can't be read fails too.
 type Screen struct {
 	Log     io.ReaderAt
 	LogSize int64
@@ -23,10 +24,11 @@ type Screen struct {
 	// Growing means that the indexes of the newest segment aren't final: a broker is writing them, or the
 	// recovery after a crash will rebuild them.
 	Growing bool
-	// Compacted means that the log may have been compacted.
+	// Compacted means that the log may have been compacted. An abort marker may then have no records left, in which
+	// case it needs no entry in the .txnindex.
 	Compacted bool
-	// Aborts is what the other segments show about aborted transactions. lacksAbort uses it to decide how
-	// far to search the log for an abort marker that the .txnindex should list.
+	// Aborts is what the other segments show about aborted transactions. The more likely they make an abort in this
+	// segment, the more of the log is searched for abort markers.
 	Aborts Aborts
 	// The indexes; nil if there is no such file.
 	Offsets *indexfile.OffsetReader
@@ -43,7 +45,7 @@ type Screen struct {
 	preallocated bool      // an active index ends in zeros, so the segment was not closed
 
 	// These describe the batches that were looked at so far.
-	largest       int64 // their largest timestamp
+	largest       int64 // the largest timestamp that the .timeindex must cover
 	transactional bool  // one is transactional, so lacksAbort may have to search the log
 }
 
@@ -61,7 +63,8 @@ const screenReach = 1 << 20
 // larger timestamp. If there are more, the search begins at the last entry of the .index.
 const smallTail = 256 << 10
 
-// Passes reports whether nothing looks wrong.
+// Passes reports whether the entries are in order, the sample fits, and a search of the log finds no abort marker that
+// the .txnindex lacks.
 func (s *Screen) Passes() bool {
 	buffer := indexBuffers.Get().(*[]indexed)
 	defer func() {
@@ -179,8 +182,8 @@ func (s *Screen) timesFit() bool {
 	return sampleFits(&s.Times.Reader, s.searchable(&s.times), s.timeFits) && !s.timesCut()
 }
 
-// hasTimestamps reports whether a broker surely gave the log a time index entry when it
-// closed the segment. It asks the first batch, and the last one that the .index has.
+// hasTimestamps reports whether the first batch, or the last one that the .index points at, has a timestamp. If so, the
+// broker must have written a .timeindex entry by the time it closed the segment.
 func (s *Screen) hasTimestamps() bool {
 	return s.hasTimestampAt(0) || s.hasTimestampAt(s.lastIndexedPosition())
 }

@@ -19,7 +19,7 @@ type place struct {
 	position, offset int64
 }
 
-// tailStart is where the last records begin in a log.
+// tailStart is where the output of kafsck dump --tail begins in a .log file. A nil tailStart skips nothing.
 type tailStart struct {
 	first place
 	// scanFrom is the position at which the dump begins to read: 0, or one that the index confirms. It may be before
@@ -61,8 +61,8 @@ func (r *run) lastRecords(logs []logdir.Entry) []logdir.Entry {
 // tailSearch counts records from the end of a partition backwards.
 type tailSearch struct {
 	*run
-	renderer renderer
-	missing  int64 // records that are still to be found
+	renderer renderer // only decodes records and applies the dump's filters; the search prints nothing
+	missing  int64    // records that are still to be found
 }
 
 // window is a range of positions in an open log. It begins with a batch.

@@ -89,6 +89,8 @@ func (k *keys) holders(s *row) (holders logSet) {
 // includes the timestamp, because the check uses it to recognize the same record at a wrong offset in another copy.
 func (k *keys) decode(records []record, b *batch, holders logSet) ([]record, error) {
 	for r, err := range k.decoder.Records(b.Batch) {
+		// A batch that exceeds kafsck's decompression limit or can't be read from the file may still be valid, so its
+		// records can't be skipped like malformed ones.
 		if errors.Is(err, recordbatch.ErrDecompressLimit) || errors.Is(err, recordbatch.ErrUnread) {
 			return nil, err
 		}

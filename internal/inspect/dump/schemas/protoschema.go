@@ -26,7 +26,7 @@ type protoSchema struct {
 	messages           map[protoreflect.FullName]*protoMessage
 	files              protoregistry.Files
 	types              *dynamicpb.Types
-	declaredMapEntries map[protoreflect.FullName]bool // the schema's text has them as messages
+	declaredMapEntries map[protoreflect.FullName]bool // map entry types that the text declares as messages
 }
 
 // protoMessage is what decoding needs of a message's descriptor, looked up once.
@@ -73,6 +73,7 @@ func compileProtobuf(sources []source) (codec, error) {
 			if file := parsed[path]; file != nil {
 				return protocompile.SearchResult{Proto: file}, nil
 			}
+			// A schema needs no reference to import one of the files that the registry has built in.
 			if text, ok := knownImport(path); ok {
 				return protocompile.SearchResult{Source: strings.NewReader(text)}, nil
 			}
@@ -104,6 +105,7 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 		}
 	}()
 	handler := reporter.NewHandler(nil)
+	// The registry allows a list as the value of an option, as in tags = ["PII"], but this parser doesn't.
 	tree, err := parser.Parse(src.name, strings.NewReader(withoutOptionLists(src.text)), handler)
 	if err != nil {
 		return nil, err
