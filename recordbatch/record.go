@@ -215,8 +215,8 @@ func measureShortRecord(b []byte) shortRecord {
 	return shortRecord{size, timestampDelta, offsetDelta, shortContent{keyAt, keySize, valueSize}}
 }
 
-// parseShortRecord decodes the v2 record at the start of b as parseRecord does, if it is
-// of the usual kind. It returns the size with the length field, or 0 for any other record.
+// parseShortRecord is the fast path for the v2 record at the start of b. It returns the size with the length field. It
+// returns 0 if the record is damaged or isn't a shortRecord, and the caller must then use parseRecord.
 func parseShortRecord(r *Record, b []byte, batch *Batch) (size int) {
 	s := measureShortRecord(b)
 	if s.size == 0 {
@@ -266,7 +266,7 @@ func parseMessage(r *Record, message []byte) error {
 		Offset: r.Offset, Timestamp: -1, Sequence: -1,
 		Legacy: true, Magic: int8(message[4]),
 		CRC:         binary.BigEndian.Uint32(message),
-		ComputedCRC: crc32.ChecksumIEEE(message[legacyCRCStart-LogOverhead:]),
+		ComputedCRC: crc32.ChecksumIEEE(message[legacyCRCStart-LogOverhead:]), // from the magic on
 	}
 	at := 6
 	if r.Magic == 1 {

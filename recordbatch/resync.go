@@ -82,7 +82,8 @@ func (insp *inspector) afterHole(position int64) (int64, error) {
 	return max(position, min(next, insp.end-1)), nil
 }
 
-// header reads the header at position.
+// header reads the header at position. If the file ends before the magic byte, the result has Magic −1, which
+// validLength rejects.
 func (insp *inspector) header(position int64) (Batch, error) {
 	var header [maxHeader]byte
 	var b Batch
@@ -116,9 +117,9 @@ func (insp *inspector) validLength(b *Batch) bool {
 	return b.hasValidFormat() && b.Size <= insp.end-b.Position
 }
 
-// nextIntact returns the first position from from on at which a plausible header
-// has a matching checksum, or −1. Unlike nextLogBatch, it may return a batch
-// that is only the value of a record. It reuses the last result if that covers from.
+// nextIntact returns the first position, at or after from, at which a plausible header has a matching checksum, or −1.
+// That batch may be inside the value of a record, as in a topic that stores segment files. The last result is reused if
+// it covers from.
 func (insp *inspector) nextIntact(from int64) (int64, error) {
 	// The last search began at intactFrom (−1 if there was none), and its result was intactAt.
 	if insp.intactFrom >= 0 && from >= insp.intactFrom && (insp.intactAt < 0 || from <= insp.intactAt) {
@@ -132,8 +133,8 @@ func (insp *inspector) nextIntact(from int64) (int64, error) {
 	return found, nil
 }
 
-// endOfDamage returns the position of the log's next intact batch, at or after from. If there is none, it returns the
-// end of the file, and found is false.
+// endOfDamage returns the position of the log's next intact batch, at or after from. Unlike nextIntact, it skips
+// batches inside the value of a record. If there is none, it returns the end of the file, and found is false.
 func (insp *inspector) endOfDamage(from int64) (end int64, found bool, err error) {
 	intact, err := insp.nextLogBatch(from)
 	if intact < 0 {
@@ -142,7 +143,7 @@ func (insp *inspector) endOfDamage(from int64) (end int64, found bool, err error
 	return intact, true, err
 }
 
-// searchWindow returns a search window of n bytes.
+// searchWindow returns a buffer of n bytes. It isn't insp.buffer, because a search uses that to compute checksums.
 func (insp *inspector) searchWindow(n int64) []byte {
 	if int64(len(insp.window)) < n {
 		insp.window = make([]byte, n)

@@ -20,14 +20,14 @@ type Options struct {
 	// Base is the base offset of the segment. It helps to recognize batches
 	// after the framing was lost. 0 is always allowed.
 	Base int64
-	// FramingOnly skips checksums if the framing is beyond doubt: if a
-	// plausible header is followed by another one that begins with the next
-	// offset. Such a batch has Checked false, so Valid returns false.
-	// Everywhere else, as at gaps in the offsets, at the end of a file and
-	// around damage, checksums are still verified.
+	// FramingOnly skips the checksum of a batch whose length is certainly right: its header is plausible (a broker
+	// could have written it), and is followed by another such header with the next offset. Such a batch has Checked
+	// false, so Valid returns false. Checksums are still verified everywhere else, such as at gaps in the offsets, at
+	// the end of a file and around damage.
 	FramingOnly bool
-	// Image means that the file is not a log but contains several files, like a
-	// disk image: another file may begin at each sector.
+	// Image means that the file is not a log but contains several files, like a disk image. Another file may begin at
+	// each sector, so after damage the scan needs more evidence before it skips an intact batch as part of a record's
+	// value.
 	Image bool
 }
 
@@ -146,6 +146,7 @@ func (s *Scanner) Chunks() iter.Seq2[*Chunk, error] {
 			var err error
 			at := blocks.Block{Position: position, Data: carry, Buffer: carried}
 			if need != inMemory {
+				// The new block begins with a copy of carry, so the buffer that holds carry can be released.
 				at, err = reader.Next(carry, position, need)
 				carried.Release()
 			}
@@ -230,6 +231,8 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 			chunk.Items = chunk.Items[:n]
 			return position, data, needs, nil
 		}
+		// The inspector reads the entry from the file again, and retries if a running broker changes it meanwhile.
+		// item.Err is nil if the batch is intact after all.
 		if *item, err = s.inspector.classifyWithRetries(position); err != nil {
 			chunk.Items = chunk.Items[:n]
 			return position, nil, 0, err
@@ -244,7 +247,7 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 		case step <= int64(len(data)): // a batch that is completely in memory
 			item.Batch.Data = data[:step:step]
 			if item.Err == nil && checksum(item.Batch.Magic, item.Batch.Data) != item.Batch.CRC {
-				// The batch was written since data was read.
+				// The batch is intact in the file but not in data, so a broker has written it since data was read.
 				if err := blocks.ReadFull(s.r, item.Batch.Data, position); err != nil {
 					chunk.Items = chunk.Items[:n]
 					return position, nil, 0, err
@@ -264,16 +267,17 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 	}
 }
 
-// parseIntact parses the entry at the start of data and reports whether it is
-// complete and intact: by its checksum, or by its framing if that is enough. If
-// data is too short to decide, it returns how many bytes it needs.
+// parseIntact parses the entry at the start of data and reports whether it is complete and intact: by its checksum, or
+// by its framing if that is enough. If data is too short to decide, it returns how many bytes it needs. A result of
+// false and 0 leaves the decision to the inspector.
 func (s *Scanner) parseIntact(b *Batch, data []byte, position int64) (intact bool, needs int64) {
 	if len(data) < minHeader {
 		return false, 0
 	}
 	parseHeader(b, data[:min(len(data), maxHeader)], position)
-	// Leave an impossible or very large batch to the inspector. After many wrong checksums have used up the read
-	// budget, also avoid loading a batch unless a cheaper test suggests that it is valid.
+	// Don't load a batch with an impossible length, or one above 2 MiB. Damaged lengths could also make the scan read
+	// the same bytes many times, so wrong checksums count against a read budget that grows with the position. Once that
+	// is spent, a batch is only loaded if a cheaper test suggests that it is valid.
 	if !s.inspector.validLength(b) || b.Size > maxLoaded || (s.inspector.overReadBudget(b) && !s.looksValid(b, data)) {
 		return false, 0
 	}
@@ -298,15 +302,16 @@ func (s *Scanner) parseIntact(b *Batch, data []byte, position int64) (intact boo
 	return true, 0
 }
 
-// looksValid reports whether the entry at the start of data is likely valid,
-// without loading it.
+// looksValid reports whether the entry at the start of data is likely valid, without loading it. That is cheaper
+// because the inspector caches the checksums of ranges that it has read. After a read error it returns true, so that
+// the scan tries to load the entry as usual.
 func (s *Scanner) looksValid(b *Batch, data []byte) bool {
 	var next [maxHeader]byte
 	if s.options.FramingOnly && plausible(b, data[:min(len(data), maxHeader)]) && s.end-b.EndPosition() >= maxHeader &&
 		(blocks.ReadFull(s.r, next[:], b.EndPosition()) != nil || follows(b, next[:])) {
 		return true
 	}
-	s.inspector.position = b.Position
+	s.inspector.position = b.Position // nothing before this position is read again
 	intact, err := s.inspector.intactAtPosition(b.Position)
 	return intact || err != nil
 }

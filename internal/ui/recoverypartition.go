@@ -49,20 +49,23 @@ func (s *forecastSection) line(format string, args ...any) {
 	s.lines = append(s.lines, fmt.Sprintf(format, args...))
 }
 
-// forecastView describes what broker startup would do to one partition. Lost is what startup removes, and
-// Missing counts the offsets that are lost already. PastEnd are batches that stay in the file after the log end
-// offset. After is what the broker does to the partition once it has loaded it, and Findings are further
-// reasons against startup. Forgotten are the producers that the broker forgets for lack of a snapshot, and
-// ExpiredEarly counts the records that retention has deleted too early. Decisions are the broker's actions on single
-// files, such as a truncation. Damage reports whether the partition is unavailable or lacks records after startup.
+// forecastView describes what broker startup would do to one partition. It has the fields of f.Prediction, which is the
+// result of simulating how the broker loads the log, and adds what the check of the files has found.
+//
+// Records can be lost in four ways. Loading removes them (Lost), or leaves them in the file after the log end offset
+// (PastEnd). They can also be gone before startup (Missing), or retention has deleted them too early because of a
+// damaged .timeindex, and startup removes their .log.deleted files (ExpiredEarly).
 type forecastView struct{ *facts.PartitionForecast }
 
-// isUnaffected reports whether no records are lost, now or at startup.
+// isUnaffected reports whether there is nothing to warn about. The partition is available with all its records (no
+// Damage), and the broker neither forgets a producer nor deletes, renames or truncates the log after loading it. There
+// are also no f.Findings, which are only those problems that the simulation doesn't show.
 func (f forecastView) isUnaffected() bool {
 	return !f.Damage() && !f.Forgotten.Any() && len(f.After)+len(f.Findings) == 0
 }
 
-// fails reports whether startup fails at this partition, before, while or after it loads the log.
+// fails reports whether startup fails at this partition. Either loading the log throws an exception (f.Loads is false,
+// and f.Failure has it), or another problem keeps the broker, the log dir or the partition from coming up.
 func (f forecastView) fails() bool {
 	problem := f.Replica.Problem()
 	stops := problem != nil && problem.Stops
@@ -75,7 +78,7 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	s := forecastSection{quiet: f.isUnaffected(), fails: f.fails(), stake: f.severityRank()}
 	name := f.Name()
 	if len(r.Dirs) > 1 && r.BrokerID < 0 {
-		name = p.Path // several brokers have the partition
+		name = p.Path // the log dirs belong to several brokers, so the name may not be unique
 	}
 	s.name = text.Quote(name)
 	// r.Cause is the problem on which the final advice is based. Its partition must show it, even if startup takes
@@ -90,7 +93,7 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	if f.brokerDeletesIt() {
 		return s
 	}
-	if !p.Loads && p.Failure.File != p.Path {
+	if !p.Loads && p.Failure.File != p.Path { // File is the directory if no single file causes the failure
 		s.row("cause", f.failureText())
 	}
 	for _, x := range f.remarks() {
@@ -100,7 +103,7 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 		s.row("note", fmt.Sprintf("the log ends at offset %d, but the metadata snapshot %s still covers %s",
 			f.LogEnd, snapshot, offsetRange(f.LogEnd, f.Replica.State.Missing[0].First-1)))
 	}
-	s.decisions(f, r.all)
+	s.decisions(f, r.all) // lists what the broker does to each file, such as truncating it; r.all is --all
 	if p.Lost.IntactBatches > 0 {
 		s.line("  the loss includes intact data: %s with %s%s", text.Count(p.Lost.IntactBatches, "batch"), text.Count(p.Lost.IntactRecords, "record"), lossTimes(&p.Lost))
 	}
@@ -113,9 +116,11 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	if p.Metadata {
 		s.row("note", metadataLogNote)
 	}
+	// index.interval.bytes only matters if the broker has segments to recover or reindex.
 	if f.ToRead() > 0 && f.Interval.Source != store.FromDefault {
 		s.row("note", fmt.Sprintf("the broker rebuilds indexes with an interval of %d bytes, from %s", f.Interval.Value, f.Interval.Source.Phrase()))
 	}
+	// Expires is set if retention deletes all records right after startup.
 	if expires := f.Replica.Expires; expires != nil {
 		s.row("note", expires.Message)
 	}
@@ -134,6 +139,7 @@ func (f forecastView) snapshotBeforeMissing() string {
 		return ""
 	}
 	newest := &snapshots[len(snapshots)-1]
+	// For a KRaft snapshot, the offset in the file name is its end offset.
 	if end := newest.File.BaseOffset; end <= f.LogEnd || end != missing[0].First {
 		return ""
 	}
@@ -144,7 +150,7 @@ func (f forecastView) snapshotBeforeMissing() string {
 func (f forecastView) describesFinding(x *finding.Finding) bool {
 	sameCode := func(other *finding.Finding) bool { return other.Code == x.Code }
 	actsOnIt := func(d startup.Decision) bool {
-		listed := d.Lost.Any() || d.Action == startup.RebuildIndex
+		listed := d.Lost.Any() || d.Action == startup.RebuildIndex // such an action on a file gets a row
 		return listed && startup.Code(d.Reason) == x.Code
 	}
 	switch {
@@ -157,8 +163,8 @@ func (f forecastView) describesFinding(x *finding.Finding) bool {
 	case x.Code == finding.PartitionDelete, x.Code == finding.PartitionStray:
 		return len(f.After) > 0
 	}
-	// If x comes from the simulated startup, and not from the check of the files, it describes the loss that is
-	// shown anyway.
+	// Unlike f.Findings, f.Replica.Findings has every result of the check of the files. Any other finding comes from
+	// the simulated startup, and describes the loss that is shown anyway.
 	fromSimulation := !slices.Contains(f.Replica.Findings, x)
 	return f.Lost.Any() && fromSimulation
 }
@@ -187,11 +193,10 @@ func (f forecastView) failureText() string {
 	return where + ": " + reasonText(string(code))
 }
 
-// forecastRemark describes records that are affected by something other than a decision
-// about a file.
+// forecastRemark is a row about a problem or a loss that the broker's actions on single files don't show.
 type forecastRemark struct {
 	word, text string
-	state      page.State
+	state      page.State // how the HTML page marks the row
 }
 
 func (f forecastView) remarks() (all []forecastRemark) {
@@ -219,7 +224,9 @@ func (f forecastView) remarks() (all []forecastRemark) {
 
 // findingText describes a finding about the partition, and what it means for the broker.
 func (f forecastView) findingText(x *finding.Finding) string {
-	if x.File == f.Path && x.Broker == "" { // the simulation has made it, and only its code says what is wrong
+	// x.Broker describes the effect on the broker. A finding about the whole directory without that text comes from the
+	// simulation, and only its code says what is wrong.
+	if x.File == f.Path && x.Broker == "" {
 		return reasonText(string(x.Code))
 	}
 	return findingWithEffect(x)
@@ -284,6 +291,7 @@ func (f forecastView) severityRank() int64 {
 	return f.Lost.Records + f.PastEnd.Records + f.Missing + f.ExpiredEarly
 }
 
+// afterText describes what the broker does to the partition after it has loaded the log.
 func (f forecastView) afterText(a facts.AfterStart) string {
 	switch a.Action {
 	case string(evidence.Delete):

@@ -9,13 +9,12 @@ import (
 )
 
 // This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is listed twice, and
-// one that is left out. Broker.Configured means that the broker's configuration is available, and names this log dir.
-// f.Listing has the files of the log dir, and Meta() is the meta.properties of a directory. f.setup.isConfigured
-// reports whether the configuration names a directory. The second and third arguments of f.reportError are the path and
-// what the broker will do about the mistake.
+// one that is left out. A startupCheck examines one log dir, whose files are in f.Listing. A directory is "configured"
+// if the broker's configuration is available and names it, which f.Broker.Configured says for this log dir. Each error
+// is reported with two texts: what the broker will do, and then the mistake.
 
 // isAtRightLevel checks that a path in log.dirs is the log dir itself, and not a directory above or below
-// it. It returns false after reporting a wrong path.
+// it. It returns false after reporting a wrong path, and the other startup checks are then skipped.
 func (f *startupCheck) isAtRightLevel() bool {
 	d := f.Listing
 	// A path with meta.properties or partitions is a log dir, so only a configured path with neither is suspect.
@@ -65,11 +64,12 @@ func (f *startupCheck) reportListedTwice() {
 // (f.Registered), because the check of those ids covers it. It also skips one that shares partitions with a
 // configured log dir, because that is only a copy.
 func (f *startupCheck) reportNotInLogDirs() {
+	// For a log dir that isn't configured, f.Broker.Dirs has the log dirs of the same broker that the user gave.
 	i := slices.IndexFunc(f.Broker.Dirs, f.setup.isConfigured)
 	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {
 		return
 	}
-	configured := f.setup.brokerOf(f.Broker.Dirs[i])
+	configured := f.setup.brokerOf(f.Broker.Dirs[i]) // the same broker, with the log dirs in its configuration
 	// A Marker is a suffix such as -delete or -stray, which means that the directory isn't in use.
 	isCopy := slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)

@@ -14,7 +14,8 @@ import (
 // wasCommitted reports whether the coordinator's log shows a commit.
 func (t *Transaction) wasCommitted() bool { return t.Decided != nil && *t.Decided == Committed }
 
-// stepToEnd returns the advice for an open transaction. It is the zero step if the directory isn't a topic's partition.
+// stepToEnd returns the advice for a transaction that is open in the partition that r describes. It returns no advice
+// (the zero step) if the directory isn't a topic's partition, or is marked for deletion.
 func (r *Report) stepToEnd(t *Transaction) advice.Step {
 	switch dir := r.scan.partition.Dir; {
 	case logdir.CheckTopic(dir.Topic) != nil || dir.Marker == logdir.Delete:
@@ -52,6 +53,7 @@ func (r *Report) stepToSaveAndAbort(t *Transaction) advice.Step {
 	return step
 }
 
+// stepToAbort returns the instruction together with the command of Kafka's tool that aborts the transaction.
 func (r *Report) stepToAbort(t *Transaction, instruction string) advice.Step {
 	dir := r.scan.partition.Dir
 	return r.scan.store.Tools().Abort(instruction, advice.OpenTransaction{

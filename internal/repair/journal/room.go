@@ -23,8 +23,8 @@ import (
 // into place. In a OneByOne round they wait in the journal's directory instead, and are copied to that temporary name
 // just before their step.
 
-// planSpace chooses the safest way to carry out r for which the disks have room: with all new files
-// prepared at once, one by one, or one by one after directories have been moved away.
+// planSpace changes r to the safest order for which the disks have room: all new files prepared at once, one by one, or
+// one by one after directories have been moved away. If none fits, it returns place.ErrRefused.
 func (j *Journal) planSpace(r *round) error {
 	// The meter adds up the space on each disk. For an undo as root, it also counts the blocks that are reserved for
 	// root (Reserve), because the files that come back may have been in them.
@@ -42,9 +42,9 @@ func (j *Journal) planSpace(r *round) error {
 		}
 		return err
 	}
-	// Free space by moving directories away before the other steps. Try the replicas first, and the other directories
-	// only if that isn't enough. A directory that isn't named like a partition, for example, makes startup fail. While
-	// it is there, no broker can start on the half-repaired log dir and truncate a damaged log.
+	// Free space by running the steps that move a directory away first. Try that with the replicas alone, because the
+	// other directories should stay as long as possible. One that isn't named like a partition, for example, makes
+	// startup fail, and so keeps a broker from starting on the half-repaired log dir and truncating a damaged log.
 	for _, goesFirst := range []func(step) bool{step.removesReplica, step.removesDir} {
 		if err == nil {
 			break
@@ -67,7 +67,7 @@ func (j *Journal) mayYieldLock(m *place.Meter, last step) bool {
 	return len(last.After) > 0 && j.editor.MadeLock(j.logDirs[last.LogDir]) && !j.keptOnSameDisk(m, last)
 }
 
-// removesDir reports whether a step takes a whole directory out of a log directory.
+// removesDir reports whether a step removes a whole directory from the top level of a log dir.
 func (s step) removesDir() bool {
 	return s.location == s.logDirEntry() && s.Before.IsDir() && len(s.After) == 0
 }
@@ -86,7 +86,8 @@ func (j *Journal) keptOnSameDisk(m *place.Meter, s step) bool {
 
 // uses returns the space and inodes that the round r takes and frees, in the order in which that happens.
 func (j *Journal) uses(m *place.Meter, r *round) (uses []place.Use) {
-	// These copies must exist before the first step.
+	// Before the first step, the old files are linked or copied into the journal's directory, and the new ones are
+	// prepared. The margin is one block for each file, for the file system's own use.
 	for _, c := range j.copiesFor(r) {
 		uses = append(uses, m.Takes(c).WithMargin())
 	}
@@ -111,7 +112,7 @@ func (j *Journal) uses(m *place.Meter, r *round) (uses []place.Use) {
 	return uses
 }
 
-// waitingPath returns where the new tree of a step waits for room.
+// waitingPath returns where in the journal's directory the new files of a step wait for room.
 func (j *Journal) waitingPath(round, step int) string {
 	return filepath.Join(j.keptDir(round), newName, strconv.Itoa(step))
 }
@@ -161,7 +162,7 @@ func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(byt
 		}
 	}
 	c := j.tempCopy(r.Steps[i])
-	if len(c.Tree) == 0 {
+	if len(c.Tree) == 0 { // the step has no new files
 		return nil
 	}
 	if !r.Undo { // an undo needs no waiting copy, because the files that it restores are kept in j.dir already

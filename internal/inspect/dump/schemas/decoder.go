@@ -66,7 +66,9 @@ func (d *Decoder) Decode(r *recordbatch.Record) *Record {
 	return &d.record
 }
 
-// decode decodes data, whose frame is in header if that has a value.
+// decode decodes a key or value, whose frame is in header if that has a value. The result is empty if the data has no
+// schema and needs none. After a permanent deletion of the schema it sets both JSON and Err, because kafsck can still
+// decode the data, but consumers can't.
 func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) {
 	guess := !d.expected && !header.HasValue
 	// If nothing says that the data has a schema, skip data that can't be a frame. Also skip 8 bytes: a
@@ -94,7 +96,7 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 	}
 }
 
-// begin reads the frame, and leaves the writer at the start of the encoded data.
+// begin reads the frame and returns the schema that it names. It leaves d.at at the start of the encoded data.
 func (d *sideDecoder) begin(data []byte, header *recordbatch.Header) (*stored, *Error) {
 	if !header.HasValue {
 		d.reset(data)
@@ -122,13 +124,14 @@ func (d *sideDecoder) frame() (s *stored, err *Error) {
 			d.last = d.registry.find(id, d.subject)
 		}
 		s = d.last
-		d.at = 1
+		d.at = 1 // an error reports d.at as its position
 		if s == nil {
 			return nil, d.fail("schema %d is not among the schemas", id)
 		}
 		d.at += 4
 	case b[0] == magicGUID && len(b) > len(guid{}):
 		id := guid(b[1:])
+		// Any subject with this GUID will do, but pick prefers a version that wasn't deleted permanently.
 		s = pick(d.registry.byGUID[id], func(*stored) bool { return true })
 		d.at = 1
 		if s == nil {
@@ -164,6 +167,7 @@ func (d *sideDecoder) messageIndexes() *Error {
 	return nil
 }
 
+// body converts the data after the frame to JSON in d.out. It returns the name of the record or message type, if any.
 func (d *sideDecoder) body(s *stored) (name string, err *Error) {
 	c, invalid := d.registry.codecOf(s)
 	if invalid != nil {
