@@ -65,6 +65,8 @@ func (g *gzipReader) begin(deflate []byte) error {
 	return r.Reset(&g.in, nil)
 }
 
+// nextGzip decompresses more of the payload d.src into p, and returns io.EOF after the last member. Errors name a
+// position in the payload: d.cut reports that it is truncated, and d.corrupt that its bytes are invalid.
 func (d *Decompressor) nextGzip(p []byte) (int, error) {
 	g := &d.gzip
 	if !g.inMember {

@@ -46,7 +46,8 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)
 	if f == nil {
-		p.trust.addEverywhere(damaged) // so that later checks raise no false alarms
+		// Mark the segment and its partition as damaged, so that the unread batches cause no false alarms later.
+		p.trust.addEverywhere(damaged)
 		return s
 	}
 	defer f.close()

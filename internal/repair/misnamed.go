@@ -31,7 +31,8 @@ type misnamedLog struct {
 	rightName string
 }
 
-// inMisnamedLogs returns the decision about lost records that may be in such a file, or nil if there is none.
+// inMisnamedLogs searches the replicas that the repair would change for such a file that may have the lost offsets.
+// It returns the decision that the operator must then make, or nil if there is no such file.
 func (p *partition) inMisnamedLogs(changed []*replica, lost offsets.Spans) *Decision {
 	sought := slices.Clone(lost)
 	for i, span := range sought {

@@ -13,7 +13,8 @@ import (
 // proves that. After a crash, the checkpoint may predate a truncation, or refer to a "namesake": a deleted topic
 // of the same name.
 //
-// A finding.Claim is one file's statement that offsets existed.
+// A stateBuilder collects what is known about one replica. A finding.Claim is one file's statement that offsets
+// existed.
 
 // checkpointLine is a partition's entry in a checkpoint of its log dir.
 type checkpointLine struct {
@@ -46,7 +47,7 @@ func evidencePast(end int64, lines ...checkpointLine) (evidence []finding.Claim)
 }
 
 // checkpointed returns the evidence in the checkpoints for offsets past the end of the log. If it
-// doesn't prove a loss, caveat says why.
+// doesn't prove a loss, caveat says why, and without other evidence the loss is only reported as unverified.
 //
 // A clean shutdown rewrites the recovery points and the high watermarks. After a crash they are
 // seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.

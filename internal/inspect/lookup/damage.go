@@ -15,7 +15,7 @@ type Damage uint8
 const (
 	NoDamage       Damage = iota
 	DamageOnTheWay        // the result is right, but a broker has to read past damage to get there
-	DamageAtTarget        // the target is where no batch is readable; Found, if any, comes after that
+	DamageAtTarget        // the target is where no batch is readable; any record that was found comes later
 	DamageInFound         // the search has ended at a damaged batch
 )
 
@@ -26,8 +26,9 @@ func (d Damage) AffectsResult() bool { return d >= DamageAtTarget }
 // some of them may turn out after the search to be a running broker's unfinished work.
 func (r *Result) Damage() Damage {
 	worst := NoDamage
-	// A lookup by time skips a segment if no readable batch reaches the target time. If the timestamp that a broker
-	// takes from the .timeindex does reach it, and that index isn't at fault (Misled), the record may be in the damage.
+	// A lookup by time considers the segments in order, and chooses the first whose readable batches reach the target
+	// time. If the .timeindex of a skipped segment does reach it (brokerTimestamp), the record may be in the damage.
+	// That doesn't apply if Misled is set, which means that a wrong .timeindex sends a broker to the wrong place.
 	for _, c := range r.Considered {
 		timeIsUnreadable := !c.Chosen && c.brokerTimestamp >= r.Target.Timestamp
 		if timeIsUnreadable && r.Misled == nil && r.damagedBetween(c.Segment, 0, math.MaxInt64) {
@@ -68,6 +69,7 @@ func (r *Result) damageIn(w *Walk, found *Found) Damage {
 // damagedBetween reports whether the lookup found an error between two positions of a segment's log.
 func (r *Result) damagedBetween(s *logdir.Segment, from, to int64) bool {
 	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+		// An Unchecked code only says that something could not be checked.
 		isDamage := f.Severity == finding.Error && f.Position >= 0 && !f.Code.Unchecked()
 		overlaps := f.Position < to && f.EndPosition > from
 		return f.File == s.Log.Path && isDamage && overlaps

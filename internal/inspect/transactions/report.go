@@ -81,7 +81,8 @@ type Summary struct {
 	Committed int64  `json:"committed"`
 	Aborted   int64  `json:"aborted"`
 	Ghosts    int64  `json:"ghosts"`
-	// Forgotten is the number of transactions that are open in the log, but unknown to a broker after startup.
+	// Forgotten is the number of transactions that are open in the log, but unknown to a broker after startup, as
+	// after a clean shutdown without producer snapshots. They block no consumer, and aren't counted in Open.
 	Forgotten        int64 `json:"forgotten"`
 	Producers        int64 `json:"producers"`
 	LargestTimestamp int64 `json:"largestTimestamp"`

@@ -81,7 +81,8 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 // them.
 func listMovable(from *store.Store) advice.Step {
 	status := advice.Kafsck("status").With(from.SettingFlags()...)
-	if from.IgnoresProperties() { // status would take the other node's file for this broker's, and report the mismatch
+	// If the server.properties in --config applies to none of the log dirs, kafsck status would report the mismatch.
+	if from.IgnoresProperties() {
 		status = status.WithoutFlag("--config")
 	}
 	return advice.Do("",

@@ -12,7 +12,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Part is what one replica has of a cell.
+// Replicas are compared by checksums, one for each fixed range of offsets (a cell). A Sum is the checksum of a set of
+// batches, and adding the sums of two separate sets gives the sum of all their batches.
+
+// Part is the offsets that one replica has within a cell, and the sum of its batches there.
 type Part struct {
 	Offsets offsets.Spans
 	Sum     Sum
@@ -43,7 +46,7 @@ func (p Part) Compare(o Part) Relation {
 	return Inconclusive
 }
 
-// Split reads the batches behind the sum total again, and returns one sum for each pair of neighbouring bounds. The
+// Split rereads the batches whose sum was total, and returns one sum for each pair of neighbouring bounds. The
 // bounds 8, 11 and 16 give the sums of the offsets 8-10 and 11-15. The result is nil if these don't add up to total,
 // for example because a running broker has since deleted a segment.
 func Split(ctx context.Context, p *logdir.Partition, total Sum, bounds []int64) (sums []Sum, err error) {
@@ -74,7 +77,7 @@ func Split(ctx context.Context, p *logdir.Partition, total Sum, bounds []int64) 
 func addToSums(ctx context.Context, v *logdir.View, log Log, bounds []int64, sums []Sum) error {
 	begin := bounds[0]
 	end := bounds[len(bounds)-1]
-	if log.Next <= begin || log.Base >= end {
+	if log.Next <= begin || log.Base >= end { // the base offsets of the next segment and of this one
 		return nil
 	}
 	f, size, err := log.Open()

@@ -30,10 +30,11 @@ type scanner struct {
 	held   *batch // the newest batch, not yet in a run
 	// If damaged batches follow the newest one, these are the position and the offset after them.
 	damageEnd, offsetAfterDamage int64
-	previousRunEnd               int64 // a position
+	previousRunEnd               int64 // the byte position at which the previous run ends
 }
 
-// scan searches a source from a place on.
+// scan searches a source from the position at.from on. It saves its progress between runs, so that an interrupted
+// search can resume there.
 func (f *finder) scan(ctx context.Context, source int, at resumePoint) error {
 	s := scanner{finder: f, source: source, previousRunEnd: at.ended}
 	defer s.flush()
