@@ -102,7 +102,7 @@ func (b *TimeBuilder) MaybeAppend(timestamp, offset int64, skipFullCheck bool) (
 		return false, &AppendError{Kind: Time, Entries: n, Field: "timestamp", Value: timestamp, Last: b.last.Timestamp, Err: ErrNotIncreasing}
 	case timestamp <= b.last.Timestamp:
 		return false, nil
-	case n >= b.capacity: // skipFullCheck, and the reserved slot is used
+	case n >= b.capacity: // skipFullCheck, and even the reserved slot is used: Kafka's buffer would overflow
 		return false, &AppendError{Kind: Time, Entries: n, Err: ErrFull, bufferOverflow: true}
 	}
 	e, err := NewTimeEntry(b.base, timestamp, offset)

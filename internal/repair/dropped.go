@@ -35,8 +35,8 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	d.recommended.Instruction += ". Don't start the broker until you have moved the directory out of the log dir (kafsck repair prints that command)"
 }
 
-// moveAfterSalvage moves a directory away whose records were salvaged. It can't go to OUT, where the salvaged copy
-// has the same name.
+// moveAfterSalvage moves a directory away whose records were salvaged. The command has its own placeholder for the
+// target, because salvage's output directory (OUT) already has a copy with the same name.
 func moveAfterSalvage(path, instruction string) advice.Step {
 	return advice.MoveInto(advice.Placeholder("SAVED"), path).WithInstruction(instruction)
 }
@@ -84,6 +84,6 @@ func (plan *Plan) moveDeleted(like *Decision) advice.Step {
 	for _, d := range deleted {
 		paths = append(paths, d.Path)
 	}
-	paths, which := advice.LimitDirectories(paths)
+	paths, which := advice.LimitDirectories(paths) // shortens a long list; which is a phrase like "the 3 directories"
 	return advice.MoveAway(paths...).WithInstruction("if you still need the records, move " + which + " out of the log dir")
 }

@@ -12,7 +12,7 @@ type Fit struct {
 	// Faults are the mismatches that the files prove.
 	Faults []finding.Finding
 	// Unverified findings apply only if the broker starts with just the given files. They mean nothing
-	// for a partial copy, or for one disk of several.
+	// for a partial copy, or for one disk of several, so they stay out of the check's report.
 	Unverified []finding.Finding
 	// NoLogDir means that the configured path isn't the real log dir, but a directory above or below it. Its
 	// content isn't reported then.

@@ -33,6 +33,7 @@ func applyGroupEpoch(_ *image, s *state, _ *Member, v *message.Message) {
 	s.Epoch = int32(v.Get("epoch").Int)
 }
 
+// dropGroup clears a group's type, members and epochs. Its committed offsets stay, as they have their own tombstones.
 func dropGroup(s *state, _ string) { s.resetKeepingOffsets("") }
 
 func applyAssignmentEpoch(_ *image, s *state, _ *Member, v *message.Message) {

@@ -20,7 +20,8 @@ import (
 // A copy (Replica) is a replica in one of the given log dirs (Local; it has a Dir), a Backup that only supplies
 // batches, or a replica on another machine, which is known from a digest: a file that summarises its segments.
 
-// Leadership is what is known about who has a partition, and who may lead it.
+// Leadership is what is known about who has a partition, and who may lead it. It is embedded in Partition, which
+// collects the copies of one partition to compare them.
 type Leadership struct {
 	// Assigned are the brokers with a replica. Eligible are those in the ISR, among the eligible leader replicas
 	// (ELR) or in the last known ELR. Both are nil if unknown, as with ZooKeeper.
@@ -34,7 +35,8 @@ type Leadership struct {
 	// StillInSync means that the --leaders file is outdated because it still has a stopped broker in the ISR: the
 	// cluster hadn't noticed the shutdown yet.
 	StillInSync bool
-	// Superseded means that the --leaders file has a later topic of this name.
+	// Superseded means that the topic was deleted and created again according to the --leaders file, so its old
+	// records needn't be restored.
 	Superseded bool
 
 	// assignedAt is the epoch and the offset at which the newest copy of the metadata log ends. Assigned and
@@ -76,9 +78,9 @@ func (p *Partition) takeAssignmentIfNewer(r *Replica, epoch int32, offset int64)
 	}
 }
 
-// ledLast reports whether a replica's broker was the last leader. That needs the broker's own, undamaged copy of
-// the metadata log (hasIntactMetadataOf): after the end of an older copy, the broker might have followed another
-// leader, and truncated its log.
+// ledLast reports whether a replica's broker was the last leader. If so, the replica must have every record that
+// a follower fetched in that epoch. Only the broker's own, undamaged copy of the metadata log can prove this: after
+// the end of an older copy, the broker might have followed another leader, and truncated its log.
 func (p *Partition) ledLast(r *Replica) bool {
 	// A -future directory is only the unfinished target of a move between log dirs.
 	isOwnLog := !r.Backup && !r.Future() && r.Node == p.lastLeader
@@ -86,10 +88,10 @@ func (p *Partition) ledLast(r *Replica) bool {
 	return isOwnLog && !ledByOther && p.cluster.hasIntactMetadataOf(p, r.Node) && p.metadataIsCurrent()
 }
 
-// learnLeader adds what is newer than the metadata of a stopped broker: a log dir that is in
-// use, and the --leaders file.
+// learnLeader looks for a running leader in two sources that can be newer than a stopped broker's metadata: the
+// log dirs that are in use, and the --leaders file.
 func (p *Partition) learnLeader() {
-	for _, r := range p.InDirs {
+	for _, r := range p.InDirs { // unlike p.Replicas, this includes the replicas of running brokers
 		p.unclean.add(r.Config.UncleanElection)
 		// A running (Live) broker that is in sync counts as the leader, unless the check of its own files (Seen)
 		// has found a problem with this replica.
@@ -101,7 +103,7 @@ func (p *Partition) learnLeader() {
 		p.electionState.Unclean = p.unclean.isOn()
 	}
 	if p.cluster.Leaders != nil {
-		p.learnDescribed()
+		p.learnDescribed() // unless the file is outdated, its leader and ISR replace those found so far
 	}
 }
 
@@ -134,7 +136,7 @@ func (p *Partition) assignRoles() {
 			uncleanElected: p.unclean.isOn() && p.endOf(r).mayBeUncleanLeader(),
 		}.role()
 		// LastInSync means that the partition is offline until this replica returns, and that its broker has
-		// crashed (isUnprovenLeader), so its log may have lost its end.
+		// crashed (isUnprovenLeader). Its log may have lost its end, and the other replicas would truncate to match it.
 		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.isUnprovenLeader(r)
 	}
 }
@@ -199,8 +201,8 @@ func (e logEnd) mayBeUncleanLeader() bool {
 	return yetToLead && showsNoLoss && e.furthest > e.end
 }
 
-// stateSinceShutdownOf returns the controller's state if that is newer than the shutdown of a replica's broker,
-// or else nil. Older metadata proves nothing: the broker may have joined the ISR afterwards.
+// stateSinceShutdownOf returns the controller's state if that is newer than the shutdown of a replica's broker.
+// Otherwise it returns nil, which counts as "may lead", because the broker may have joined the ISR afterwards.
 func (p *Partition) stateSinceShutdownOf(r *Replica) *election.State {
 	if r.Node < 0 {
 		return nil
@@ -270,7 +272,7 @@ func (p *Partition) assignVoterRoles() {
 		mayBeController := r.Dir != nil && r.MayVote()
 		votes := mayBeController || slices.Contains(voters, r.Node)
 		r.Role = verdict.Follower
-		r.WatermarkLost = true // no file has the high watermark of the metadata log
+		r.WatermarkLost = true // no file has this log's high watermark, so any record may be committed
 		// Raft may elect a voter with whatever it has left if it is the only one, or if its log itself is damaged
 		// (SpoilsMetadata; wrong indexes don't count). Such a voter is treated like an in-sync replica.
 		unprotected := len(voters) == 1 || r.Found(SpoilsMetadata)

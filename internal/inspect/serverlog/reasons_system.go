@@ -81,12 +81,12 @@ var systemReasons = []Reason{
 		Code:       finding.OwnerMismatch,
 		Title:      "the broker can't create or open the .lock of a log dir",
 		Why:        "The .lock file is the first file that a broker writes in a log dir.",
-		askUserFor: theStackTrace,
+		askUserFor: theStackTrace, // added to Why if the entry comes without its exception
 		Possible: []Possibility{
 			{finding.OwnerMismatch, "The directory or its .lock belongs to root, as a new volume does. " + giveVolume},
 			{Text: "The volume is read-only or full, or its file system has no locks."},
 		},
-		causeIsInException: true, // the message says what failed, and the exception below it says why
+		causeIsInException: true, // the message only says what failed, so a match on its exception takes precedence
 		nextCommand:        showOwner,
 		recognisedBy:       anyText("Disk error while locking directory"),
 	},

@@ -28,7 +28,8 @@ type Source struct {
 
 // View calls read with the files of the source as they are now, even if a broker compacts
 // and deletes them: a replayed state is wrong if a part of the log is missing. The error
-// is a logdir.GoneError if the partition was deleted.
+// is a logdir.GoneError if the partition was deleted. If a broker is running, read can return logdir.ErrChanged
+// to be called again with a new listing.
 func (s *Source) View(ctx context.Context, read func(*logdir.View) error) error {
 	if s.partition == nil {
 		return nil // the path belongs to another topic, and Sources has already reported that
@@ -110,7 +111,7 @@ func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
 		s.Name, s.Partition = p.Dir.String(), p.Dir.Partition
 	}
 	s.list(p)
-	return s, p.Unread()
+	return s, p.Unread() // an error means that the listing may lack some of the partition's files
 }
 
 func fileSource(e logdir.Entry, topic topics.Topic) (Source, error) {

@@ -23,7 +23,7 @@ const suiteLimit = 5000
 // findings are in the suite's system-out. Files that were not read are an error, or
 // skipped if they don't fail the check. Any other suite has one testcase that passed.
 type JUnit struct {
-	lines
+	lines  // writes the output, and keeps the first write error in err
 	fails  Fails
 	opened bool
 	suite  suite

@@ -161,7 +161,7 @@ func (r *Registry) add(s *stored, size int64) {
 }
 
 // pick returns the first schema that fits and wasn't deleted permanently. If all that fit were, it
-// returns the last of them.
+// returns the last of them, so that a record can still be decoded, with an error that consumers can't get its schema.
 func pick(list []*stored, fits func(*stored) bool) (found *stored) {
 	for _, s := range list {
 		if fits(s) {
