@@ -22,8 +22,8 @@ type inspector struct {
 	// A chain of plausible headers, in which each length leads to the next header, was already followed up to here.
 	trustedUpTo int64
 	chains      []brokenChain // chains of headers that broke off too early to be trusted, so as not to reread them
-	// Like intactFrom and intactAt, but for the last search that ignored batches inside the value of a record, as a
-	// topic that stores segments has them (nextLogBatch).
+	// Like intactFrom and intactAt, but for the last search that only accepted the log's own batches (nextLogBatch).
+	// If a topic stores segments, the value of a record can contain intact batches, at which the scan must not resume.
 	logBatchFrom, logBatchAt int64
 	// enclosed and walk cache where the records of damaged batches are, to recognize a batch inside such a value.
 	enclosed enclosed
@@ -46,8 +46,8 @@ func (insp *inspector) forget() {
 	insp.ranges = ranges{}
 }
 
-// classify finds out what is wrong at position. If the extent of a damaged batch can be trusted, the
-// item's batch is set, without Data.
+// classify finds out what is wrong at position. The item's Err describes the damage, and is nil if the batch turns out
+// to be intact. If the extent of the batch can be trusted, the item's Batch is set, without Data.
 func (insp *inspector) classify(position int64) (Item, error) {
 	insp.position = position
 	var header [maxHeader]byte
@@ -98,7 +98,8 @@ func (insp *inspector) zeroRun(position int64) (Item, error) {
 	return region(position, from, ErrZeroHole, "%d bytes are zeros", from-position), nil
 }
 
-// lostFraming classifies a header whose length can't be right.
+// lostFraming classifies a header with an impossible length or magic. If all fields but the length look right, it is a
+// batch with a wrong length. Otherwise the bytes up to the next intact batch, or to the end of the file, are garbage.
 func (insp *inspector) lostFraming(b *Batch, head []byte) (Item, error) {
 	length := b.Size - LogOverhead
 	if !looksLikeHeader(b, head) {

@@ -28,7 +28,7 @@ type batchSummary struct {
 	count            int32
 	coordinator      int32 // coordinator epoch of an end-of-transaction marker
 	marker           recordbatch.ControlType
-	aborted          *indexcheck.Abort // of an abort marker
+	aborted          *indexcheck.Abort // for an abort marker, what the .txnindex must say about its transaction
 	producerEpoch    int16
 	magic            int8
 	transactional    bool

@@ -50,7 +50,9 @@ func (plan *Plan) adviseStray(d *Decision, dir *facts.LogDir) {
 	}
 }
 
-// awaitMetadata recommends leaving a stray partition alone until the step next has restored the metadata.
+// awaitMetadata recommends leaving a stray partition alone until the operator has followed the advice next, which
+// restores the metadata. action is the category of that advice in the JSON output of kafsck status. The printed plan
+// lists such partitions together, instead of asking about each.
 func (d *Decision) awaitMetadata(action advice.Action, next advice.Step) {
 	d.Advice = "restore the metadata log first, and leave this directory until then, because it may only look stray while the metadata is damaged"
 	d.AwaitsMetadata = true

@@ -29,7 +29,8 @@ func (l layer) keys(topics string, synonyms []string) []string {
 
 // mayBeRefused reports whether a broker may run without its dynamic settings. Controllers
 // store them unchecked. The broker validates them all together, and applies none if one is
-// wrong (DynamicBrokerConfig.processReconfiguration).
+// wrong (DynamicBrokerConfig.processReconfiguration). kafsck then treats the dynamic values as guesses, and never
+// bases a deletion on them.
 func (l layers) mayBeRefused() bool {
 	for _, layer := range l {
 		for key, value := range layer.values {

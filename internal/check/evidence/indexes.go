@@ -12,7 +12,7 @@ import (
 
 // When a .log is truncated or deleted, its indexes may still name the offsets that it had. This file
 // turns such entries into evidence of a loss, unless other files confirm that the log ends where it
-// should.
+// should. The receiver a collects what the files of one partition show.
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
 // an index that is otherwise valid is evidence. end.Position is the byte position at which the log ends, and

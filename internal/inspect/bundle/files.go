@@ -32,7 +32,8 @@ type fileObject struct {
 	Link       bool   `json:"link"`
 }
 
-// listFiles returns the files of the target, and registers the names that --redact-names must replace.
+// listFiles returns the files of a path on the command line, which is a file, a partition or a log dir. It also
+// registers the names that --redact-names must replace.
 func (b *builder) listFiles(t *logdir.Target) []item {
 	var entries []logdir.Entry
 	if t.File == nil && b.options.RedactNames {
@@ -67,6 +68,8 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 		for _, ref := range b.store.Filter().Select(t.Dir.Partitions) {
 			p, err := ref.Open()
 			if err != nil {
+				// The bundle is written without this partition. That isn't a failure if a running broker has deleted
+				// the partition since it was listed.
 				why := goneSince
 				if !b.isGone(ref.Path, err) {
 					why = b.names.Text(err.Error())

@@ -23,7 +23,8 @@ func (l *lookup) reportIndexFaults() {
 }
 
 // rejectEntry reports why entry number slot doesn't fit the log. It returns IndexLies if the entry is wrong, and
-// IndexAtDamage if the log is damaged or truncated where the entry leads.
+// IndexAtDamage if the log is damaged or truncated where the entry leads. In both cases, the lookup then ignores the
+// entry, and scans the segment from its beginning.
 func (l *lookup) rejectEntry(kind indexfile.Kind, slot int) IndexState {
 	l.reportIndexFaults()
 	check := l.checkOf(kind)

@@ -26,7 +26,7 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	case r.recheckInContext == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // kafka-dump-log.sh uses the coordinator's decoder, and so prints the same errors
 	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):
-		return &openAtStart
+		return &openAtStart // Windows refused to replace an open file, and did so during startup
 	case r.Kind != CauseInLogDirs: // the remaining corrections are for reasons that blame the log dirs
 		return cmp.Or(narrowFailure(r, e), r)
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, producing...):
@@ -91,8 +91,8 @@ var fetching = []string{"invalid messages during fetch", "Error for partition"}
 var loadingLogs = []string{"deleting the clean shutdown file", "Error while loading log dir", "logs loading", "LogLoader", "loadSegment"}
 
 // inContext returns the following reasons in place of those that the context rules out. Those with recognisedBy are
-// also matched directly by these texts, in which " … " stands for a gap. causeIsInException marks a message that
-// only says what failed, so that a more specific match is preferred.
+// also matched directly by these texts, in which " … " separates parts that must all occur in the entry.
+// causeIsInException marks a message that only says what failed, so that a more specific match is preferred.
 
 var sentCorrupt = Reason{
 	Kind:  CauseOutsideLogDirs,

@@ -6,14 +6,16 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// failuresOfLogDir are the usual reasons why a broker takes a log dir offline.
+// failuresOfLogDir are the usual reasons why a broker takes a log dir offline. The code of a cause is the
+// finding that a check of the files then reports. A cause without a code produces no finding.
 var failuresOfLogDir = []Possibility{
 	{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
 	{finding.OwnerMismatch, "The broker's user isn't allowed to write a file, or has reached its limit of open files or memory maps."},
 	{finding.IOError, "The disk fails or is gone, or another program deletes files. Windows and its shares also refuse to rename an open file."},
 }
 
-// offlineReasons say that a log dir failed, and not why.
+// offlineReasons explain the messages that say that a log dir failed, but not why. askUserFor names the part of the
+// server.log that has the cause.
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
@@ -160,6 +162,7 @@ var offlineReasons = []Reason{
 			{finding.IOError, "Its disk fails, or its user isn't allowed to write a file."},
 			{Text: "It runs on Windows or a Windows share, and renamed a file that was open."},
 		},
+		// The failure is on another broker, so suggest a check of that broker's files.
 		nextCommand: checkLeader,
 		recognisedBy: anyText(
 			"Disk error when trying to access log file",
@@ -209,8 +212,9 @@ var (
 	temporaryPath = regexp.MustCompile(`\s/tmp/`)
 )
 
-// narrowFailure returns the reason for a log dir that failed, with the causes that fit its path.
-// It returns nil if the entry doesn't narrow them down.
+// narrowFailure returns a more specific reason than r if the entry, a message with its stack trace, has a path on
+// Windows or in /tmp. It returns nil for other entries, and if r is about neither a failed write of a checkpoint
+// (writeFailed) nor another failure in a log dir (operationFailed).
 func narrowFailure(r *Reason, e *entry) *Reason {
 	switch {
 	case r.recheckInContext != operationFailed && r.recheckInContext != writeFailed:

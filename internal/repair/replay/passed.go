@@ -21,7 +21,8 @@ type fingerprint struct {
 }
 
 func (l *log) fingerprint() fingerprint {
-	// A misplaced batch has an implausible base offset.
+	// The log is intact if no damage follows its last batch, there are no offsets at which damage may hide a batch,
+	// and no batch has an implausible base offset.
 	intact := !l.endsDamaged && l.mayHideBatches == nil && len(l.misplaced) == 0
 	return fingerprint{batches: l.batchHash, start: l.start, end: l.end, cleanerOffset: l.cleanerOffset(), intact: intact}
 }

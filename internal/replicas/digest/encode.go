@@ -35,6 +35,8 @@ func appendHeader(dst []byte, h *Header) []byte {
 	return dst
 }
 
+// appendPartition appends the summary of one replica. Its six numbers are offsets, except for ReadAt, a time in epoch
+// milliseconds. Damaged and Unread are ranges of offsets.
 func appendPartition(dst []byte, p *Partition) []byte {
 	dst = appendName(dst, &p.Name)
 	for _, n := range []int64{p.Start, p.End, p.LogStart, p.HighWatermark, p.CleanedTo, p.ReadAt} {
