@@ -46,7 +46,8 @@ func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) 
 	return after, nil
 }
 
-// setAsideInVain moves the steps that appear again in a later plan from Steps to InVain.
+// setAsideInVain moves the steps that appear again in a later plan from Steps to InVain. Any such step makes
+// the repair exit with the code for damage.
 func (a *Applied) setAsideInVain(later []*Step) {
 	again := make(map[stepKey]bool)
 	for _, step := range later {

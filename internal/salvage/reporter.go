@@ -18,9 +18,9 @@ import (
 // stored it in two. Its Island is the series of intact batches that it belongs to. A Left event is about bytes
 // that are left out of the result.
 type reporter struct {
-	name    string
-	tell    func(Event) error
-	err     error
+	name    string            // of the partition
+	tell    func(Event) error // gets each event; may be nil
+	err     error             // the first error of tell, after which only the totals are kept
 	summary Summary
 
 	// These events aren't reported yet, because the next batch may extend them.
@@ -147,12 +147,13 @@ func (r *reporter) flushLeft(replica int) {
 		r.summary.OutOfPlaceLogs = append(r.summary.OutOfPlaceLogs, l.File)
 	}
 	if l.Reason == Unreadable && logdir.ParseName(filepath.Base(l.File)).Kind == logdir.KindLog {
-		r.summary.UnreadLog = true
+		r.summary.UnreadLog = true // the summary then warns that missing offsets may be in this file
 	}
 	r.say(l)
 }
 
-// Decided records how a difference between replicas was resolved.
+// Decided records how a difference between replicas was resolved. They have different batches at the same offsets,
+// and d names the copy that was kept, the one that was left out, their leader epochs, and the rule that decided.
 func (r *reporter) Decided(d *align.Decision) {
 	r.summary.Conflicts++
 	if open := r.openDecision; open != nil && open.continuesWith(d) {

@@ -18,7 +18,7 @@ func (p *Printer) metadataNext(plan *metadata.NewMetadata) {
 	p.Line("\nwritten: %s\n", text.Quote(plan.Written()))
 	install := advice.Do("to install it, carry out these steps in order")
 	install.Why = "the new metadata isn't installed yet"
-	if plan.Need() != metadata.Needed {
+	if plan.Need() != metadata.Needed { // a majority of the controllers has, or may have, an intact copy
 		install.Why += ". Only install it if a majority of the controllers is lost"
 	}
 	p.Next(install)
@@ -57,7 +57,7 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 			text:      "If a controller has a new disk, create a meta.properties in its metadata.log.dir:",
 			fileLines: append(properties, voterDirs(plan)...),
 		})
-	if fromScratch := plan.Base == nil; fromScratch {
+	if fromScratch := plan.Base == nil; fromScratch { // no surviving copy of the metadata log was used
 		steps = append(steps, procedureStep{text: "Set controller.quorum.voters in the configuration of every node. " +
 			"controller.quorum.bootstrap.servers isn't enough, because the new metadata lists no controllers."})
 	}
@@ -69,6 +69,7 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 }
 
 // voterDirs returns the directory.id line that a dynamic quorum expects in the meta.properties of each member.
+// The ids come from the surviving copy of the metadata log (p.Base), so there are no lines without one.
 func voterDirs(p *metadata.NewMetadata) (lines []string) {
 	if p.Base == nil {
 		return nil

@@ -39,9 +39,10 @@ type Proposal struct {
 	Command string `json:"command"`
 	// Assumed means that the records have only expired under an assumption: that the topic has no
 	// settings of its own or, if Disproved is set too, that the broker's retention was just lowered.
+	Assumed bool `json:"assumed"`
 	// Disproved means that the broker has kept a segment for longer than the settings that kafsck sees allow.
-	Assumed   bool `json:"assumed"`
 	Disproved bool `json:"disproved"`
+	// Settings are the partition's retention.ms and retention.bytes, and where each value comes from.
 	Settings
 
 	// inherited means that the records have only expired by settings that the topic inherits from the broker.
@@ -114,6 +115,8 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	return list, freed, nil
 }
 
+// command returns the command that deletes the proposal's data. Leftover files are named one by one, while the files
+// of a segment may be shortened to a pattern that matches everything with its base offset.
 func (p *Proposal) command(tools advice.Tools) advice.Command {
 	switch {
 	case p.running:
@@ -175,8 +178,8 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 			g := &segments[i]
 			c.Records += g.offsets()
 			c.Oldest = earlier(c.Oldest, jsonvalue.Offset(g.oldest))
-			c.Newest = max(c.Newest, jsonvalue.Offset(g.largest))
-			c.newLogStart = g.end
+			c.Newest = max(c.Newest, jsonvalue.Offset(g.largest)) // the segment's largest timestamp
+			c.newLogStart = g.end                                 // the next segment's base offset
 			c.inherited = g.inherited
 		}
 		if rank != rankUnused {
@@ -212,7 +215,8 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		g := &l.segments[i]
 		files := paths(g.files())
 		switch {
-		case reasons[i] == Due && l.assumed && g.end > l.limits.LogStart: // below the log start, no guess is needed
+		// A segment below the log start offset is deleted whatever the retention is, so it never counts as assumed.
+		case reasons[i] == Due && l.assumed && g.end > l.limits.LogStart:
 			add(rankAssumed, Due, files, *g)
 		case reasons[i] == Due:
 			add(rankDue, Due, files, *g)

@@ -26,7 +26,7 @@ const (
 // byteOffset and byteLength. It also has startLine 1, which is meaningless for
 // these files, but GitHub refuses results without a line.
 type SARIF struct {
-	lines
+	lines    // writes to w, and stops at the first error, which it keeps in err
 	version  string
 	baseline bool
 	opened   bool
@@ -104,10 +104,11 @@ func (s *SARIF) Finding(f *finding.Finding) error {
 	}
 	if s.baseline {
 		r.BaselineState = "new"
-		if f.Detail.Baseline {
+		if f.Detail.Baseline { // the earlier run had this finding too
 			r.BaselineState = "unchanged"
 		}
 	}
+	// A slot is the number of an index entry, counted from 0. A negative value means that the finding has none.
 	for _, p := range []struct {
 		name  string
 		value int64

@@ -37,8 +37,8 @@ const (
 //
 // Undo is for naming the cause of damage, and only UndoIn is reliable enough to restore records. Both find up to
 // two lost CRs by inserting them before line feeds until the checksum matches, which can also happen by chance. So
-// UndoIn only looks for two CRs in a batch with at most mostEndsToProve line feeds, while Undo accepts the higher
-// limit mostEndsToName.
+// UndoIn only looks for two CRs in a batch with at most mostEndsToProve line feeds, where the chance of a wrong match
+// is 1 in 16,000. Undo accepts the higher limit mostEndsToName, where it is 1 in 128.
 func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change Change, err error) {
 	head := make([]byte, min(size-position, headBytes))
 	if err := readFull(r, head, position); err != nil {
@@ -71,14 +71,15 @@ func follows(batch, rest []byte) bool {
 	return len(rest) > magic && rest[magic] == batch[magic] && bytes.Compare(rest[:offsetSize], batch[:offsetSize]) > 0
 }
 
-// UndoIn is Undo for the start of data. It subtracts from credit how many bytes it
-// reads, and stops if there is no credit left.
+// UndoIn is like Undo for the batch at the start of data, but without the wider search. credit is how many bytes it
+// may still read. It subtracts what it reads, and returns a nil batch once the credit is used up.
 func UndoIn(data []byte, credit *int64) (batch []byte, next int, change Change) {
 	return undo(data, search{credit: credit, endsForTwo: mostEndsToProve})
 }
 
-// undo tries both conversions on the batch at the start of data. s.spend subtracts bytes from the credit, and
-// reports whether it sufficed.
+// undo tries both conversions on the batch at the start of data. s limits the search: in a batch with more than
+// s.endsForTwo line feeds, it looks for only one lost CR. s.spend subtracts bytes from the credit, and reports whether
+// it sufficed.
 func undo(data []byte, s search) (batch []byte, next int, change Change) {
 	// A conversion at most doubles the size of a batch.
 	data = data[:min(int64(len(data)), 2*maxOriginalSize(data[:min(len(data), headBytes)]))]
@@ -170,7 +171,7 @@ func consumed(data []byte, want, kept int) int {
 }
 
 // undoRemoved reverses the conversion from CR LF to LF, by inserting a CR before one or two of the first mostEnds
-// line feeds. Its results are the same as for undoAdded.
+// line feeds. That limit keeps accidental matches of the checksum rare. The results mean the same as for undoAdded.
 func (s search) undoRemoved(data []byte) ([]byte, int) {
 	var ends []int
 	for at := 0; len(ends) < mostEnds; at++ {
