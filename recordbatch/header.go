@@ -59,13 +59,13 @@ type Batch struct {
 	Count                int32 // v2: number of records as stored; legacy: −1
 
 	// ComputedCRC is the checksum of the bytes in the file. It is set only if
-	// the scan computed it.
+	// the scan computed it, in which case Checked is true.
 	ComputedCRC uint32
 	Checked     bool
 
 	// Data holds all bytes of the batch. They belong to the scanner and are
 	// valid until its next step (or the release of the chunk). Data is nil if
-	// only the header was read, and for a large batch, see HasContent.
+	// only the header was read, and for a large batch, which is read from the open file on demand.
 	Data   []byte
 	source io.ReaderAt // the source of the batch if Data is nil
 }
@@ -226,8 +226,8 @@ func (b *Batch) hasValidFormat() bool {
 }
 
 // plausible reports whether a broker could have written the header. A scan uses it to find the boundaries of
-// batches around damage, and with Options.FramingOnly to decide whether it can skip a checksum. It is never the
-// reason to reject a batch that is in its expected place and has a valid checksum.
+// batches around damage, and, if only the boundaries are wanted, to decide whether it can skip a checksum. It is never
+// the reason to reject a batch that is in its expected place and has a valid checksum.
 func plausible(b *Batch, data []byte) bool {
 	if b.Size-LogOverhead < smallestLength(b.Magic) || b.Offset < 0 {
 		return false

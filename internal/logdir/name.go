@@ -94,6 +94,8 @@ func ParseName(name string) Name {
 	n := Name{Epoch: -1}
 	stem, backup := cutSuffixes(name, &n)
 	n.BackupTime = backup
+	// A Numbered kind is named by an offset and an extension, such as ".log". The others have fixed names, such as
+	// "meta.properties". kindsByName has both the extensions and the fixed names.
 	if kind, ok := kindsByName[stem]; ok && !kind.Numbered() {
 		n.Kind, n.Canonical = kind, true
 		return n
@@ -104,7 +106,7 @@ func ParseName(name string) Name {
 	}
 	kind, ok := kindsByName[stem[dot:]]
 	ok = ok && kind.Numbered()
-	if !ok && stem[dot:] == remoteEpochsExtension {
+	if !ok && stem[dot:] == remoteEpochsExtension { // the leader epochs of a segment in tiered storage
 		kind, ok = KindLeaderEpochCheckpoint, true
 	}
 	if !ok {

@@ -26,8 +26,8 @@ func WorseExit(a, b int) int {
 	return a
 }
 
-// ExitFor returns the exit code of work that could not be done or checked completely,
-// or that found damage.
+// ExitFor returns ExitFailed if something could not be done or checked, even if damage was found too. Otherwise it
+// returns ExitDamage or ExitOK.
 func ExitFor(unchecked, damage bool) int { return status.ExitFor(unchecked, damage) }
 
 // Exit adds the outcome of a part of the run; the worst one counts.

@@ -17,7 +17,8 @@ import (
 
 // retirement returns the severity for a directory that the metadata doesn't assign to its broker.
 // It is a note if the cluster has retired the replica (deleted or reassigned it on purpose), an
-// error if the metadata rules that out, and a warning if it is unknown.
+// error if the metadata rules that out, and a warning if it is unknown. The receiver has what is known about that
+// directory, including its topic id (a.ID).
 func (a *stateBuilder) retirement() finding.Severity {
 	d, newest := a.logDir, a.logDir.Cluster
 	replica := cluster.Replica{Topic: a.ID, Partition: a.partition.Dir.Partition, Node: d.Node()}

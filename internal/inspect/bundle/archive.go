@@ -19,7 +19,7 @@ import (
 // checksum of every other member, so those are collected in a temporary file first.
 
 // spool is the temporary file that holds the members (the files of the archive) until all are known.
-// Each member is a separate gzip stream.
+// Each member is a separate gzip stream, whose position and compressed size are its fields at and len.
 type spool struct {
 	file    *place.File
 	zip     *gzip.Writer
@@ -40,6 +40,7 @@ type memberWriter struct {
 	sum    hash.Hash
 }
 
+// begin starts a member. what describes it in the manifest.
 func (s *spool) begin(name, what string) *memberWriter {
 	s.zip.Reset(s.file)
 	return &memberWriter{spool: s, sum: sha256.New(), member: Member{Name: name, What: what, at: s.file.Size()}}

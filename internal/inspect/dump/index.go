@@ -10,7 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// indexDump writes an index file.
+// indexDump prints an index file as kafka-dump-log.sh ("Kafka's tool") does, or as JSON. Options are the flags of
+// kafsck dump, and sink receives the output and the findings.
 type indexDump struct {
 	*Options
 	sink     *sink
@@ -147,7 +148,7 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	if d.IndexSanityCheck && layout.Kind != indexfile.Txn {
 		return checkEnds(d, kind, &layout)
 	}
-	if d.OnlyDamaged {
+	if d.OnlyDamaged { // the user only wants to see damage, which the caller checks for afterwards
 		return nil
 	}
 	// The zeros at the end of a preallocated file are not entries. But if a file has only zeros, Kafka's

@@ -57,6 +57,7 @@ func (r *Report) stepToRebuildIndex() advice.Step {
 	}
 	if end := r.stepToEnd(r.OpenList[0]); !end.IsZero() {
 		end.Why = strings.TrimSuffix("the open transaction is a separate problem: "+end.Why, ": ")
+		// More is printed below the step, and end.Later has the steps that remain to be done after end.
 		step.More = slices.Concat(step.More, []advice.Step{end}, end.Later)
 	}
 	return step

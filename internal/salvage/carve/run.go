@@ -28,12 +28,13 @@ type run struct {
 	number         int32 // among all runs
 	source         int   // the index of the file in which it was found
 	from, to       int64 // positions
-	previousRunEnd int64 // a position in the same source
+	previousRunEnd int64 // the position at which the preceding run in the same source ends
 	batches        int64
 	records        int64
 	firstProducers []producer // each producer's first batch among the run's first producerBatches batches
 	lastProducers  []producer // each producer's last batch among the run's last producerBatches batches
-	// torn means that the run is followed by the beginning of a batch that isn't complete there.
+	// torn means that the run is followed by the beginning of a batch that isn't complete there. If its rest
+	// isn't found and the log ends here, salvage reports that batch as lost.
 	torn bool
 }
 
