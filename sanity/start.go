@@ -19,20 +19,22 @@ func (p *partitionCheck) predictStartup() {
 	// onDisk is false if the caller supplies the files, so that their neighbours can't be found. SetAside means a
 	// -delete or -stray directory.
 	ofStoppedBroker := p.checker.onDisk && !p.env.brokerRunning && !p.env.dirSuffix.SetAside()
-	// A survey is a check for status, recovery or repair. A Quick one reads little more than startup does, and reports
-	// a failed load even if it hasn't read the logs.
+	// surveying means that the check runs for kafsck status, recovery or repair, and survey has that command's options.
+	// A Quick survey reads little more than startup does, and reports a failed load even if it hasn't read the logs.
 	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.checker.survey.Quick)
 	if !reportsFailure && !p.checker.surveying { // a survey uses the plan even if a failed load isn't a finding
 		return
 	}
 	o := p.checker.store.StartupOptions(p.dir)
 	o.OnlyOutcome = !p.checker.surveying // a plain check doesn't need the details of the prediction
+	// o starts with the log dir's real clean-shutdown marker (Clean) and recovery point. A survey can discard both to
+	// simulate a crash after which every segment is recovered.
 	o.Clean = o.Clean && !p.unclean()
 	if p.assumeCrash || p.checker.survey.NoRecoveryPoint {
 		o.RecoveryPoint = 0
 	}
 	// After a crash, the model reads the logs a second time to recover them. Skip it if the check already shows that
-	// the partition loads, unless the survey wants a plan for every partition (Plans).
+	// the partition loads, unless the survey wants a plan for every partition (Plans). p.plan then stays nil.
 	if !o.Clean && !p.checker.survey.Plans && p.recoversUnchanged(o) {
 		return
 	}
@@ -74,7 +76,8 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	})
 }
 
-// planShowsProblems reports whether the model has found more than an incomplete last batch.
+// planShowsProblems reports whether the model couldn't run, or predicts a failed load or a loss of records. An
+// incomplete last batch, which is normal after a crash, doesn't count.
 func (p *partitionCheck) planShowsProblems() bool {
 	if p.planErr != nil {
 		return true

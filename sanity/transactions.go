@@ -12,7 +12,7 @@ import (
 )
 
 // At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks an open transaction
-// (p.forgetfulSnapshots), aborted records can become visible. If it has a transaction whose end the broker will never
+// that is later aborted, its records become visible. If it has a transaction whose end the broker will never
 // see (a "ghost"), read_committed consumers stop there. The plan is the prediction of what startup does with the
 // partition. Its TrustedSnapshot is the file that the broker would load.
 
@@ -29,6 +29,8 @@ func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	if err != nil || !plan.Loads {
 		return // predictStartup has reported it
 	}
+	// These findings were already reported, for snapshots that lack an open transaction. Only the snapshot that the
+	// broker loads does harm, so its finding becomes an error.
 	for _, f := range p.forgetfulSnapshots {
 		if f.File == plan.TrustedSnapshot.Path {
 			f.Severity = finding.Error
@@ -77,7 +79,7 @@ func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Prediction) {
 		f.Message = fmt.Sprintf("the transaction of producer %d from offset %d has ended, but it is open in this snapshot, so read_committed consumers will stop there", e.ProducerID, f.Offset)
 		f.Broker = "the next startup loads the snapshot and finds no marker for the transaction; compaction stops too"
 		f.Detail.ProducerID = new(e.ProducerID)
-		f.Detail.WrongSnapshot = e.WrongSnapshot
+		f.Detail.WrongSnapshot = e.WrongSnapshot // true if the transaction ended before the snapshot's offset
 		p.report.add(f)
 	}
 }

@@ -38,7 +38,7 @@ func (p *Partition) Swapped() []Entry {
 
 // AfterSwaps returns the partition as the broker's next startup will leave it (LogLoader.load):
 // complete .swap files are in its segments, and the segments and snapshots that they cover are not.
-// Leftovers stay as they were listed.
+// Leftovers, the list of files with a suffix such as .swap or .cleaned, stays unchanged.
 func (p *Partition) AfterSwaps() *Partition {
 	swaps := p.completeSwaps()
 	if len(swaps) == 0 {
@@ -61,7 +61,7 @@ func (p *Partition) AfterSwaps() *Partition {
 		}
 		*after.Segments[at].File(swaps[i].File.Kind) = &swaps[i]
 	}
-	after.attachSnapshots()
+	after.attachSnapshots() // link each segment to the producer snapshot at its base offset
 	return &after
 }
 

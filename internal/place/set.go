@@ -19,8 +19,8 @@ import (
 // They are written under temporary names, or into a new directory with a temporary name. Commit
 // syncs and renames them. Each step records how to undo it, so that a failure can be rolled back.
 type Set struct {
-	dir      *Dir
-	access   Access
+	dir      *Dir   // the output directory
+	access   Access // the owner, mode and extended attributes of the new files
 	files    []*File
 	folders  []*folder // the folder of dir comes first
 	steps    []step
@@ -28,7 +28,7 @@ type Set struct {
 	unsynced int64   // their bytes
 	syncing  sync.WaitGroup
 	ownsDir  bool // whether dir is closed with the set
-	done     bool
+	done     bool // whether the set has been committed or discarded
 }
 
 // folder is an open directory: the set's output directory, or a new subdirectory of it.
@@ -44,8 +44,8 @@ type step struct {
 	undo func() error
 }
 
-// Begin begins a set of files that are made from these sources. None of them is
-// more public than its sources, and all get the owner of the first.
+// Begin begins a set of files that are made from the files at the paths in sources. The new files have no wider
+// permissions than those sources, and get the owner of the first source.
 func (d *Dir) Begin(sources ...string) (*Set, error) {
 	access, err := AccessOf(sources...)
 	return d.begin(access), err
@@ -182,6 +182,8 @@ func (s *Set) queueForSync(f *File) {
 	}
 }
 
+// syncWritten waits for the previous group of files, and starts to sync the queued ones in the background. Each file
+// keeps its own error, which fails the commit.
 func (s *Set) syncWritten() {
 	s.syncing.Wait()
 	files := s.written
@@ -240,11 +242,12 @@ func (s *Set) commit(finalCheck func() error) error {
 			return err
 		}
 	}
+	// If the output is inside a log dir, hold Kafka's .lock file, so that no broker runs during the renames.
 	if err := s.dir.lockOutBrokers(); err != nil {
 		return err
 	}
-	// The backup names of old files must be durable before the first file is
-	// replaced.
+	// A file that is to be replaced must not have changed meanwhile. If the caller wants to keep it, it gets a hard
+	// link or a copy as a backup. All backups must be durable before the first file is replaced.
 	hasBackups := false
 	for _, f := range s.files {
 		if err := f.backUpOld(); err != nil {

@@ -21,7 +21,7 @@ import (
 const mostFollowUps = 3
 
 // followUp takes further steps until a new plan has none. If that last plan still contains a step that was already
-// taken, the step hasn't helped, and setAsideInVain moves it from a.Steps to a.InVain.
+// taken, the step hasn't helped, and is set aside so that the operator sees it as "not repaired".
 func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journal) error {
 	for round := 0; ; round++ {
 		// planAgain reads the changed partitions and plans their repair. It returns nil if there is nothing to

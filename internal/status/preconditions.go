@@ -14,7 +14,9 @@ import (
 // This file finds the evidence for each precondition of a safe startup. It isn't enough that nothing objects:
 // a newly formatted disk has no damage, but starting a broker on it can empty other replicas.
 //
-// Each show method returns the evidence for one precondition.
+// A Report has the results of checking a broker's log dirs. Each of its show methods returns the evidence for one
+// precondition, which only says that the necessary check was possible. Faults that the check found are weighed
+// separately, as objections. A precondition is Shown if it has enough evidence and no objection.
 
 // Standing is how far a precondition is known to hold.
 type Standing uint8
@@ -29,7 +31,8 @@ const (
 // String returns the word that JSON has.
 func (s Standing) String() string { return [...]string{"open", "shown", "refuted"}[s] }
 
-// Precondition is one entry of the list from which the verdict follows.
+// Precondition is a condition for starting the broker safely. kafsck status approves the startup only if all are
+// Shown. It advises against it if one is Refuted, and otherwise says that another step must come first.
 type Precondition struct {
 	Name     finding.Precondition
 	Standing Standing
@@ -38,8 +41,8 @@ type Precondition struct {
 	// Next is what would show it, as far as that is known.
 	Next advice.Step
 
-	// strongestObjection is the strongest objection to the precondition, or the first of several equally strong ones. An
-	// objection is a reason not to start the broker.
+	// strongestObjection is the first objection that refutes the precondition, or else the first that leaves it open,
+	// or nil. An objection is a reason not to start the broker.
 	strongestObjection *objection
 }
 
@@ -79,7 +82,7 @@ func (s *Report) groundsFor(show func(*Report) grounds) grounds {
 	return show(s)
 }
 
-// showLoads returns the evidence that the broker can load its files.
+// showLoads returns the evidence that the broker can load its files: startup could be simulated for every replica.
 func (s *Report) showLoads() grounds {
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
@@ -96,7 +99,9 @@ func (s *Report) showOwnLogDir() grounds {
 	var all []string
 	for _, d := range s.Dirs {
 		switch mode := d.Evidence.Broker.Mode; {
-		case d.OutsideLogDir && !s.Forecasts(): // a mere forecast of startup needs no real log dir
+		// d is merely the parent directory of a partition that the user named. That is only acceptable if the user
+		// asked for a forecast of what startup would do with the files.
+		case d.OutsideLogDir && !s.Forecasts():
 			return lacking("no broker has used " + d.Path + " as its log dir")
 		case d.Evidence.Meta != nil: // Evidence is what the log dir's own files show
 			all = append(all, "the ids in meta.properties")

@@ -11,7 +11,9 @@ import (
 
 // decodeFramed decodes a record of a topic such as __cluster_metadata. It has no key, and its value is uvarint 1
 // (the version of this frame), uvarint type, uvarint version and the message (AbstractApiMessageSerde).
-// d.fail records a fault twice: as kafsck's error, and in the words of Kafka's dump tool.
+//
+// It reads d.RawValue, and sets either d.Value or d.Err. d.fail marks the record as damaged, and saves the error text
+// of kafka-dump-log.sh, which kafsck dump reproduces. An unknown type or message version is an error, but not damage.
 func (d *Decoded) decodeFramed() {
 	if d.RawValue == nil {
 		d.fail("value", errNoValue, "%s", d.nullValueError())
@@ -54,6 +56,8 @@ func AppendFramed(dst []byte, m *message.Message) []byte {
 	return m.Append(dst)
 }
 
+// framedValue decodes the message after the frame with the schema t.value. If that schema doesn't have the message's
+// version, this is reported instead of any decoding error.
 func (d *Decoded) framedValue(t recordType, rest []byte) {
 	m := &d.buffers[1].Message // buffer 0 is for keys, and 1 for values
 	n, err := t.value.ReadInto(&d.buffers[1], rest, d.Version)

@@ -173,7 +173,7 @@ func (h History) completedBy(other History) History {
 	all := slices.Concat(h, other[:shared])
 	slices.SortFunc(all, compareEntries)
 	all = slices.CompactFunc(all, func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
-	if !Consistent(all) {
+	if !Consistent(all) { // the merged start offsets are out of order, so the histories contradict each other
 		return h
 	}
 	return all

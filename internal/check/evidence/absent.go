@@ -50,9 +50,8 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		t := known.Topic
 		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.Node()) && !slices.Contains(t.Partitions[n].ISR, d.Node())
 		if !beingAdded {
-			// There is no log, so all offsets that the checkpoints prove to have existed are missing. findLostEnd
-			// records them in known. Its arguments mean that neither a gap (nil) nor the end of a log (−1) has been
-			// found.
+			// Record in known that all offsets which the checkpoints prove to have existed are missing. Without a log,
+			// there is no gap (nil) and no log end offset (−1) to pass.
 			a.findLostEnd(nil, -1)
 		}
 		absent = append(absent, &known)
@@ -115,7 +114,9 @@ func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 	case allDisks:
 		return assignedHere || len(d.Broker.Dirs) == 1
 	default:
-		return assignedHere && !wasUsedByBroker(d.Listing) // the log dir has lost its checkpoints too
+		// The partition may be on a disk that wasn't given. Trust the metadata only if this log dir has neither
+		// checkpoints nor a clean-shutdown marker, because they may then have been lost along with the partition.
+		return assignedHere && !wasUsedByBroker(d.Listing)
 	}
 }
 

@@ -42,14 +42,16 @@ func (d *Dir) Room(path string) *finding.Finding {
 	return nil
 }
 
-// checkDiskSpace reports each disk that is too full for startup.
+// checkDiskSpace checks each disk of the log dir f. It adds an error to f.Faults for a completely full disk. A disk
+// with less room than the demand only gets a warning in f.Unverified, because the demand is an upper bound.
 func (f *startupCheck) checkDiskSpace() {
 	for _, volume := range f.Listing.Volumes() {
 		f.roomOn(volume)
 	}
 }
 
-// roomOn checks one disk. It skips a read-only copy, because the broker won't start on that.
+// roomOn checks one disk. It skips a read-only mount, and a log dir whose mode lets nobody write
+// (brokerUser.readOnly), because those are taken to be protected copies on which no broker will start.
 func (f *startupCheck) roomOn(volume logdir.Volume) {
 	space, path := volume.Space, volume.Path
 	if space.Size == 0 || space.ReadOnly || f.brokerUser.readOnly {
@@ -59,7 +61,7 @@ func (f *startupCheck) roomOn(volume logdir.Volume) {
 		space.Free += space.Reserved
 	}
 	const fails, mayFail = "the broker fails at its first write, and the log dir goes offline", "the broker may fail during startup"
-	need, limitsFiles := f.demand(volume, space), space.Inodes > 0
+	need, limitsFiles := f.demand(volume, space), space.Inodes > 0 // Inodes is 0 if their number isn't fixed
 	switch {
 	case space.Free < space.Block:
 		f.reportError(finding.DiskFull, path, fails, "the disk of %s is full: none of its %s are free", path, text.Size(space.Size))

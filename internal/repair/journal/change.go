@@ -21,6 +21,8 @@ type Change struct {
 	Op   Op
 	Path string
 	// Diverged means that the log of the partition, before the repair, ends in records that a later leader has replaced.
+	// The new leader-epoch-checkpoint is then put in place after the segments. Otherwise a follower that starts after
+	// an interrupted repair wouldn't truncate those records.
 	Diverged bool
 
 	from     string
