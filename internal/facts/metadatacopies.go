@@ -43,7 +43,8 @@ func (s *Report) findDivergedMetadataLogs(ctx context.Context) {
 	}
 }
 
-// loadedAsPartition reports whether the broker loads this directory as the partition.
+// loadedAsPartition reports whether the broker loads this directory as the partition: it has no suffix such as -delete,
+// and startup neither deletes it nor renames it to -stray.
 func (r *Replica) loadedAsPartition() bool {
 	wasRead := r.Partition != nil && r.State != nil
 	return wasRead && r.Name.Marker == logdir.NoMarker && r.State.StartupAction == evidence.Stays

@@ -117,6 +117,7 @@ func (e *Entry) renamedSibling(kind Kind) string {
 func (e *Entry) renamedSiblingPath(kind Kind) string {
 	fsys := e.FS()
 	plain := filepath.Join(filepath.Dir(e.Path), e.renamedSibling(kind))
+	// A compressed file only counts if this run has already unpacked it.
 	compressed, isUnpacked := fsys.compressedForm(plain)
 	if !isUnpacked {
 		return plain

@@ -42,9 +42,9 @@ func (a *audit) addWithCause(path string, r Reading, cause string) {
 	if r.Weight() == Harmless || interrupted {
 		return
 	}
-	// A file with the weight Unproven fails the run, with two exceptions. An index without a log (LogAbsent) or a
-	// partition without any (NoLog) doesn't fail a command that writes a file for each log. And the user can accept a
-	// file with a baseline or --ignore.
+	// Unproven means that the file may hide damage, as an unopened or missing log does. That fails the run, unless the
+	// user has accepted it with a baseline or --ignore. Also, an index without a log (LogAbsent) or a partition without
+	// any (NoLog) doesn't fail a command that writes a file for each log.
 	nothingToWrite := a.scope.Writes && (r == LogAbsent || r == NoLog)
 	fails := r.Weight() == Unproven && !nothingToWrite && !a.inventory.isAccepted(path)
 	a.coverage.tallies[r].add(Tally{Reading: r, Count: 1, First: path, Cause: cause, Fails: fails})
@@ -103,8 +103,9 @@ func (a *audit) partition(listed *logdir.Partition) {
 		}
 	}
 	for i := range p.Other {
-		// p.Other are the files that are no part of any segment. A log among them, such as a 450.log next to the
-		// log with the full name, must be counted here, because the search for stray files skips it.
+		// p.Other are the files that are no part of any segment. A log among them, such as a 450.log next to the log
+		// with the full name, must be counted here, because the search for stray files skips it. The output tells the
+		// user to name it, but the run doesn't fail.
 		e := &p.Other[i]
 		isSecondLog := e.File.Kind == logdir.KindLog && e.File.HasOffset
 		if isSecondLog && !a.scope.Selects && a.inventory.state(e) == unopened {
@@ -150,7 +151,8 @@ func (a *audit) indexesOfNamedLog(p *logdir.Partition, segment *logdir.Segment) 
 	}
 }
 
-// log audits a .log. The inventory's state says whether the run has opened it.
+// log audits a .log. An unreadable log fails a command that reads logs, and so does an unopened one that it needed. A
+// missing index is only mentioned in the output.
 func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
 	state := a.inventory.state(segment.Log)
 	a.add(segment.Log.Path, a.scope.logReading(logFacts{
@@ -160,7 +162,8 @@ func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
 	}))
 }
 
-// index audits an index that has a log. besideNamedLog means that the log is named, but the index isn't.
+// index audits an index that has a log. besideNamedLog means that the user named only the log, so the run doesn't have
+// to open the index.
 func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.Entry, besideNamedLog bool) {
 	state := a.inventory.state(e)
 	a.add(e.Path, a.scope.indexReading(indexFacts{
@@ -174,8 +177,9 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 	}))
 }
 
-// orphan audits an index without a log. That can be normal, because a broker renames and deletes the files of a
-// segment one by one (MayOutliveLog). Interrupted means that a .deleted or .swap file explains the missing log.
+// orphan audits an index without a log. If the command needs that log, the run fails, unless a broker may have deleted
+// it. A broker renames and deletes the files of a segment one by one (MayOutliveLog). Interrupted means that a
+// .deleted or .swap file explains the missing log.
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	base := e.File.BaseOffset
 	firstLogBase := p.NextBaseOffset(-1) // the lowest base offset of any .log, or −1
@@ -189,14 +193,14 @@ func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	}))
 }
 
-// isExpendable reports whether an unopened file may simply have been deleted by a broker. It checks
-// for a running broker last, because that takes a system call.
+// isExpendable reports whether an unopened file may simply have been deleted by a broker, and so doesn't count as left
+// out. It checks for a running broker last, because that takes a system call.
 func (a *audit) isExpendable(p *logdir.Partition, state fileState) bool {
 	return state == unopened && !a.scope.Selects && (p.Dir.Marker == logdir.Delete || p.Running())
 }
 
-// stray audits a segment file or an archive that belongs to no target. Unless the filter leaves it out, it only
-// counts if the offsets that it may have matter to the command's answer.
+// stray audits a segment file or an archive that belongs to no target, which is unrelated to Kafka's -stray. Unless the
+// filter leaves it out, it only counts if the offsets that it may have matter to the command's answer.
 func (a *audit) stray(file *stray) {
 	if file.reading == NotChosen || a.scope.dependsOn(file.offsets) {
 		a.addWithCause(file.path, file.reading, file.cause)

@@ -15,7 +15,8 @@ import (
 // checked, warnings, and errors in copied partitions, which are in no broker's log dir. The store gives access
 // to the files, and its SettingFlags make a suggested command see the same settings as this run.
 //
-// A step has an instruction, commands, and a reason (Why).
+// A step is printed as its reason (Why), its instruction and its commands. Below it come alternatives and further hints
+// (More), and the steps for other problems (Later). OUT is the placeholder for the output directory of kafsck salvage.
 
 // forUnchecked returns the step for a finding which says that something could not be checked.
 func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
@@ -37,7 +38,8 @@ func isLogDir(s *store.Store, path string) bool {
 	return err == nil && t.Dir != nil
 }
 
-// forWarning returns the step for f, one of the warnings. p and d are its partition and its log dir, and may be nil.
+// forWarning returns the step for f, the worst of the warnings. p and d are its partition and its log dir, and may be
+// nil. A log dir counts as used by a broker, running or not, if it has a meta.properties or is Graylog's journal.
 func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*finding.Finding, f *finding.Finding) advice.Step {
 	status := func(paths ...string) advice.Step {
 		return advice.Do("before you start the broker, check whether startup is safe (this changes nothing)",
@@ -55,7 +57,7 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 	case f.Code.IsTail() && isUsedByBroker(d):
 		return status(logDirsWith(s, d)...)
 	case f.Code.IsTail() && p != nil && p.HasName: // the directory is named like orders-0
-		// partitionsOf returns the directories with findings in the same kind of file as f: in logs, or in other files.
+		// One command checks all partitions that have a warning in a log.
 		return status(partitionsOf(warnings, f)...)
 	case f.Code == finding.PartitionDelete:
 		return saveDeleted(warnings)
@@ -111,8 +113,8 @@ func addMissingLogs() advice.Step {
 	return step
 }
 
-// forCopy returns the step for the error f, which is one of errs. It is in no broker's log dir, and p is its
-// partition or nil.
+// forCopy returns the step for errors in files that were copied out of a broker's log dir. f is the worst of errs, and
+// p is its partition or nil.
 func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
 	step := remedyForCopy(s, p, errs, f)
 	// The step covers the partitions and the logs. If there is another kind of error outside any partition, such as in
@@ -143,7 +145,8 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	case p == nil: // the remedies below need a partition
 	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
 		return salvageCopies(p, errs, f)
-	// IgnoredLogs are compressed or renamed segments that may still have the records.
+	// Suggest another replica only if no compressed or renamed segment here, which a broker ignores, may still have the
+	// missing records.
 	case f.Code == finding.RecordsMissing && p.HasName && !p.Dir.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
 		step := advice.SalvageWithOtherCopy(p.Path)
 		step.Why = "only another replica or a backup of this partition can have the lost records"
@@ -165,7 +168,7 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 	paths := partitionsOf(errs, f)
 	step := advice.Salvage(paths, SalvageFlags(errs)...)
 	step.Instruction = "don't start a broker on these files. Write a repaired copy with all intact records, and use that instead"
-	if p.Dir.Marker.SetAside() && len(paths) == 1 {
+	if p.Dir.Marker.SetAside() && len(paths) == 1 { // a -delete or -stray directory
 		step.Instruction = "the broker no longer serves this directory. If you still need its records, copy the intact ones out"
 	}
 	if !hasNoIntactBatch(f) {
@@ -236,7 +239,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		switch {
 		case t.Reading == store.IndexAbsent && p != nil:
 			return RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of " + filepath.Base(p.Path))
-		case needsLog && p != nil && p.Unread() != nil:
+		case needsLog && p != nil && p.Unread() != nil: // the log may be among the files that could not be read
 			return advice.MakeReadable()
 		case isUsedByBroker(d): // a log may be missing there because the broker has deleted it
 		case needsLog, t.Reading == store.IndexAlone: // IndexAlone is an index without its log that fails no run
@@ -246,7 +249,8 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 	return advice.Step{}
 }
 
-// allEmpty reports whether the partitions at paths are known to have only empty logs.
+// allEmpty reports whether the partitions at paths are known to have only empty logs, and no .log.swap that would
+// replace one at startup. There is nothing to salvage from them.
 func allEmpty(s *store.Store, paths []string) bool {
 	for _, path := range paths {
 		p, _ := partitionAndLogDir(s, path)

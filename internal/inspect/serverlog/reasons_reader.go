@@ -8,8 +8,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 // In a text, " … " separates parts that must all occur in the entry. The prefix "INFO " isn't matched: it marks a
 // text that is also looked for in entries below the level WARN, which are normally skipped.
 //
-// A finding code is what a check of the files would report for that cause. A message with causeIsInException only
-// says what failed, so a reason that matches the exception below it takes precedence.
+// For a cause in the log dirs, explain suggests a check of the files, unless nextCommand names another command. A
+// finding code is what that check would report, and Code belongs to the most common cause. A message with
+// causeIsInException only says what failed, so a reason that matches the exception below it takes precedence.
 var readerReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
@@ -57,7 +58,7 @@ var readerReasons = []Reason{
 		Kind:       CauseInLogDirs,
 		Title:      "a consumer can't read the next batch",
 		Why:        "Don't seek past the batch yet: another replica may have it intact.",
-		askUserFor: theStackTrace,
+		askUserFor: theStackTrace, // only if the entry has no exception
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "The batch is corrupt on the leader."},
 			{Text: "The consumer lacks the library of the batch's codec, or got damaged bytes over the network. In that case, the check of the files finds nothing."},

@@ -16,8 +16,8 @@ import (
 )
 
 // A journal records a repair as rounds. A round is a list of steps that Apply takes together, and a step is one rename,
-// or one change of owners or modes (Access). The journal is in the directory that the user names with --keep-in, which
-// has:
+// or one change of owners or modes (Access). A round is in effect if it has ended, and took steps that haven't been
+// undone. The journal is in the directory that the user names with --keep-in, which has:
 //
 //	fileName    the journal file
 //	oldName     the files that the steps replaced
@@ -142,7 +142,7 @@ func (j *Journal) Changed() bool {
 func (j *Journal) Resume(ctx context.Context) (int, error) {
 	r := j.unfinishedRound
 	if r == nil {
-		return 0, j.removeLeftovers()
+		return 0, j.removeLeftovers() // temporary files, and old files that no undo needs
 	}
 	j.resumed = r
 	// The files may show one more step than the journal's r.finishedSteps, because the run may have been killed between
@@ -151,7 +151,8 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	// End the round where it is if it can't be continued, or if it was an undo, which a repair doesn't finish.
+	// End the round where it is if it can't be continued, or if it was an undo, which a repair doesn't finish. The
+	// steps that were already taken aren't rolled back.
 	if !r.prepared || r.Undo || j.lacksNewFiles(taken) {
 		return 0, j.end(taken)
 	}

@@ -16,9 +16,9 @@ import (
 
 // logReplay applies the log from an offset on, and checks the whole log.
 type logReplay struct {
-	*loader // has the result, and last, the last offset to apply
-	state   replay
-	from    int64 // first offset to apply
+	*loader        // has the result, the open files (view), and the last offset to apply (last)
+	state   replay // the image, and the records that are held back until their metadata transaction ends
+	from    int64  // first offset to apply
 
 	file    string
 	segment int64 // base offset of the file
@@ -78,7 +78,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 }
 
 // applyLastElection applies the newest leader election if it is before p.from, in the part of the log that is skipped.
-// Checkpoints don't say who the leader was, nor who the voters of a static quorum are.
+// Checkpoints don't say who the leader was. The election is at the start of the last entry in leader-epoch-checkpoint.
 func (p *logReplay) applyLastElection(ctx context.Context, logs []logdir.Entry) error {
 	epochs := p.view.ValidEpochs()
 	if len(epochs) == 0 || epochs[len(epochs)-1].StartOffset >= p.from {

@@ -47,6 +47,8 @@ type writer struct {
 	flexible bool
 }
 
+// object appends a struct. v.Fields are its fields in all versions of the schema, and v.Items their values in the same
+// order. In a flexible version (KIP-482), the tagged fields follow the others, sorted by tag.
 func (w writer) object(dst []byte, v *Value) []byte {
 	tagged := slices.Clone(v.Unknown) // tagged fields that the schema doesn't know are written back
 	for i := range v.Fields {
@@ -102,7 +104,7 @@ func (w writer) value(dst []byte, v *Value) []byte {
 		return binary.BigEndian.AppendUint16(dst, uint16(v.Int))
 	case Int32, Uint32:
 		return binary.BigEndian.AppendUint32(dst, uint32(v.Int))
-	case Int64, Float64:
+	case Int64, Float64: // Int has the bits of a float
 		return binary.BigEndian.AppendUint64(dst, uint64(v.Int))
 	case UUID:
 		return append(dst, v.Bytes...)
