@@ -11,7 +11,8 @@ import (
 // A user may name a single file or partition, but checking it takes its surroundings: an index
 // needs its .log, and a partition needs the checkpoints of its log dir. This file leads from a file
 // (Entry) to its Segment and Partition, and from there to the log dir (Dir). The field "shared" of an
-// Entry or Partition remembers where it was listed, so that existing listings are reused.
+// Entry or Partition remembers where it was listed, so that existing listings are reused. They are cached in the
+// FS, through which kafsck reads disks and archives. A nil FS is valid too, but caches nothing.
 
 // Partition returns the listing of the directory that contains the file. If the user named several
 // files of one directory, they share the listing.
@@ -27,7 +28,9 @@ func (e *Entry) Partition() *Partition {
 		return shared.partition
 	case shared.fs == nil: // there is no cache
 		return list()
-	case shared.fs.isPackedFile(e.Path): // a compressed file, which may be older than the plain files next to it
+	case shared.fs.isPackedFile(e.Path):
+		// A compressed file, such as a .log.gz, may be older than the plain files next to it. So the listing only has
+		// the compressed files of its segment that kafsck has unpacked.
 		return newPartition(dir, listing{fs: shared.fs, files: e.withUnpackedSiblings()})
 	}
 	return shared.fs.dirsOfNamedFiles.get(dir, list)
@@ -116,7 +119,7 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 }
 
 // SegmentOf returns the files of the segment to which a file of the partition
-// belongs.
+// belongs. If its name (e.File) has a suffix such as .deleted, or no offset, the segment gets no other files.
 func (p *Partition) SegmentOf(e *Entry) Segment {
 	s := Segment{BaseOffset: e.File.BaseOffset}
 	if e.File.Suffix == NoSuffix && e.File.HasOffset {
@@ -124,7 +127,7 @@ func (p *Partition) SegmentOf(e *Entry) Segment {
 			s = p.Segments[i]
 		}
 	}
-	if slot := s.File(e.File.Kind); slot != nil {
+	if slot := s.File(e.File.Kind); slot != nil { // the segment's field for this kind of file, such as &s.Log
 		*slot = e // if two names have the same offset, use the one that was asked for
 	}
 	return s
@@ -138,7 +141,7 @@ func (e *Entry) Segment() Segment { return e.Partition().SegmentOfNamed(e) }
 func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 	s := p.SegmentOf(e)
 	if e.File.Suffix == Swap && e.File.Kind.IsIndex() { // the broker may already have renamed the .log.swap to .log
-		after := p.AfterSwaps()
+		after := p.AfterSwaps() // the listing as it will be once startup has put the .swap files in place
 		i, found := after.FindSegment(s.BaseOffset)
 		if found && slices.ContainsFunc(after.Segments[i].Indexes(), func(x *Entry) bool { return x.Name == e.Name }) {
 			s.Log = after.Segments[i].Log
@@ -153,7 +156,7 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 	if !hasMatchingSiblings {
 		return s
 	}
-	for _, other := range slices.Concat(p.Leftovers, p.Other) {
+	for _, other := range slices.Concat(p.Leftovers, p.Other) { // files with a suffix, and remote or unknown ones
 		slot := s.File(other.File.Kind)
 		if slot != nil && *slot == nil && other.Name == e.Sibling(other.File.Kind) {
 			*slot = &other

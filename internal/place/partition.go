@@ -31,7 +31,7 @@ func OpenPartition(path string, o Options) (*Dir, error) {
 		err = d.lockOutBrokers()
 	}
 	if err == nil {
-		err = d.removeUnfinished()
+		err = d.removeUnfinished() // the temporary files of a run that was killed
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -61,6 +61,7 @@ func logDirsOf(partition dirHandle, path string) (dirs []dirHandle, err error) {
 		}
 		dirs = append(dirs, dirHandle{parent})
 	}
+	// Fail if the partition was replaced since it was opened, because these may then be the wrong log directories.
 	return dirs, dirs[0].checkSameEntry(filepath.Base(real), info)
 }
 
@@ -92,7 +93,7 @@ func (s *Set) Replace(name string) (*File, error) {
 	old, err := dirFS.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		access := s.access
-		access.exact = true // the broker must be able to use the file
+		access.exact = true // best-effort permissions are not enough, because the broker must use the file
 		return s.create(&File{in: s.topFolder(), name: name}, access)
 	}
 	if err == nil && old.Mode()&fs.ModeSymlink != 0 {

@@ -10,6 +10,9 @@ import (
 	"strings"
 )
 
+// This file reads and writes Kafka's line-based checkpoints. An Error describes a fault twice: Cause is kafsck's
+// explanation, and the field broker has the exception that Kafka throws, in which pathArg stands for the file's path.
+
 // checkpointVersion is the only version of the line-based checkpoints.
 const checkpointVersion = 0
 
@@ -68,7 +71,7 @@ func (o PartitionOffsets) Sorted() []CheckpointEntry {
 	return entries
 }
 
-// ReadOffsetCheckpoint reads an offset checkpoint (CheckpointFile,
+// ReadOffsetCheckpoint reads an offset checkpoint (Kafka's CheckpointFile and
 // OffsetCheckpointFile):
 //
 //	0              version
@@ -78,8 +81,8 @@ func (o PartitionOffsets) Sorted() []CheckpointEntry {
 //
 // Tokens are separated by any white space; white space at the beginning of a line
 // makes an empty first token. A file that ends before its second line is empty, not
-// damaged. Entries after a malformed line are read too, although a broker ignores
-// the whole file; the error describes the first fault. Non-ASCII digits, which Java
+// damaged. Entries after a malformed line are read too, although a broker uses
+// none of the file; the error describes the first fault. Non-ASCII digits, which Java
 // accepts, are malformed here.
 func ReadOffsetCheckpoint(r io.ReaderAt, size int64) (OffsetCheckpoint, error) {
 	var c OffsetCheckpoint
@@ -124,8 +127,8 @@ type LeaderEpochs struct {
 }
 
 // OutOfOrder returns the index of the first entry whose epoch isn't higher than the
-// previous one, or whose start offset is lower, or -1. A broker loads such a file
-// without a warning (LeaderEpochFileCache).
+// previous one, or whose start offset is lower. A broker loads such a file without a
+// warning (LeaderEpochFileCache). The result is -1 if all entries are in order.
 func (e LeaderEpochs) OutOfOrder() int {
 	for i := 1; i < len(e.Entries); i++ {
 		a, b := &e.Entries[i-1], &e.Entries[i]

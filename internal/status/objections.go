@@ -17,7 +17,8 @@ import (
 
 // This file collects the objections to the preconditions of a safe startup, such as that the broker can load its
 // files, or that it has all its partitions. An objection either refutes a precondition, or leaves it open because
-// it can't be verified. The reason of an objection may become the "start?" line in the output of kafsck status,
+// it can't be verified. The Report, which is the result of kafsck status, then answers "may the broker start?" with no
+// or with later, respectively. The reason of an objection may become the "start?" line of the output,
 // and people act on that line alone. So no reason may permit a startup, not even under a condition.
 
 // objection is a facts.Objection with its origin.
@@ -44,13 +45,13 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	for _, p := range s.Problems {
 		all = append(all, objectionsOf(p)...)
 	}
-	for _, o := range s.Objections {
+	for _, o := range s.Objections { // those that aren't about a single replica
 		all = append(all, &objection{Objection: o})
 	}
 	for _, o := range ofPlan {
 		all = append(all, &objection{Objection: o.Objection, next: o.Next})
 	}
-	for i := range s.Unverified {
+	for i := range s.Unverified { // faults that the given files can neither confirm nor rule out
 		f := &s.Unverified[i]
 		o := leavesOpen(f.Code.Claim(), f.Message) // Claim is the precondition that this kind of fault puts in question
 		o.unverified = f
@@ -120,9 +121,9 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		records = missingAmount(p)
 	}
 	about, _ := finding.Explain(p.Code)
-	noIntactCopy := p.Holder < 0 // Holder is the broker that has one
+	noIntactCopy := p.Holder < 0 // Holder is the id of a broker with an intact replica
 	switch {
-	// The message about Graylog's read offset only has two offsets, so add Broker, which says what harm they do.
+	// The message about Graylog's read offset only has two offsets, so add their effect (Finding.Broker).
 	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "":
 		return p.Finding.Message + ". " + p.Finding.Broker, true
 	// OfBroker means that the log dir doesn't suit its broker, for example because of a wrong id.
@@ -142,7 +143,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return "", false
 	case p.Finding.Detail.UnreadLog != "":
 		return fmt.Sprintf("kafsck can't read %s in %s", p.Finding.Detail.UnreadLog, name), false
-	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // it has left no offsets to count
+	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // the directory and its offsets are gone
 		return p.Finding.Message, p.Lost
 	case p.Code == finding.RecordsMissing && noIntactCopy:
 		return missingRecords(p, name, records), false

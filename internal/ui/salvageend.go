@@ -6,6 +6,8 @@ import (
 )
 
 // This file ends the output of kafsck salvage: it says how to recover missing records, or how to use the result.
+// By now, the SalvageView has collected one row for each salvaged partition, and what the results lack (shortfall).
+// v.Fit prints a paragraph, and v.Next prints a step, which is an instruction with its reason and its commands.
 
 const fromReplica = "if another replica has the missing records, run salvage again with a new --out-dir, and add --from with the path of that replica"
 
@@ -54,7 +56,8 @@ func (v *SalvageView) savedNothing() bool {
 }
 
 // afterEmptyResult returns the next step if nothing was saved. It prefers --carve if intact batches were left out
-// because their offsets don't fit their segment's name, since --carve ignores file names.
+// because their offsets don't fit their segment's name, since --carve ignores file names. That isn't offered
+// if the source is an archive, because the command can't name a file inside it.
 func (v *SalvageView) afterEmptyResult() advice.Step {
 	if carve := v.shortfall.Carve(); !carve.IsZero() && !v.FromArchive {
 		return carve
@@ -81,7 +84,8 @@ func (v *SalvageView) nextStep(r *salvage.Result) advice.Step {
 	return step
 }
 
-// retry returns the step with which another run may save more, or the zero Step. v.shortfall is what the result lacks.
+// retry returns the step with which another run may save more, or the zero Step. If possible, that is the user's
+// command with --heal for correctable batches, or with --from for skipped files. Any other step has no command.
 func (v *SalvageView) retry() advice.Step {
 	step := v.shortfall.Retry(v.userCommand, v.FromArchive)
 	switch {

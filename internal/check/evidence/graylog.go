@@ -24,7 +24,7 @@ func (f *startupCheck) checkGraylogJournal() {
 }
 
 // readOffset compares the offset that Graylog has processed, which it keeps in a small file, with the end of its
-// log. Each report has two texts: the effect on Graylog, and then the message.
+// log. Each reportError call gives the effect on Graylog first, and then the message that describes the fault.
 func (f *startupCheck) readOffset() {
 	file := f.Listing.ReadOffset()
 	switch {

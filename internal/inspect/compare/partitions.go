@@ -22,7 +22,7 @@ import (
 // doesn't exist) or Diverged (the leader epochs diverge). The harmless ones are Equal, Single (there is only one
 // copy) and Compacted (the copies were compacted at different times, but don't contradict each other).
 
-// Partition describes how the copies of one partition relate.
+// Partition describes how the copies of one partition relate. An Offset of −1 means none, and is null in JSON.
 type Partition struct {
 	Type      string          `json:"type"` // compare-partition
 	Partition string          `json:"partition"`
@@ -190,13 +190,15 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	}
 	p.EndsApart = g.endsApart(copies)
 	files := g.files()
+	// A cell is a range of offsets with each copy's checksum for it. If a log begins or ends inside a cell, the
+	// checksums cover different offsets, so the cell is split there and they are computed again from the files.
 	cells, err := splitInconclusive(ctx, cellsOf(copies), files)
 	if err != nil {
 		return nil, err
 	}
 	result := compareDigests(copies, cells, nil) // nil: no comparison by keys has been made yet
-	// Checksums are inconclusive for a compacted topic, so compare it key by key. byKeys then means that only this
-	// comparison has found a difference.
+	// Each broker compacts its copy independently, so checksums are inconclusive for a compacted topic. Compare it key
+	// by key, and evaluate the checksums again with that result. byKeys means that only the keys show a difference.
 	if needsKeys(from, result, copies, files) {
 		keys, err := checkKeys(ctx, from, files)
 		if err != nil {
@@ -255,8 +257,8 @@ func (g *group) files() []*logdir.Partition {
 }
 
 // narrowByReading reads the files where digests differ, if two copies that contradict each
-// other have files. It narrows the offsets down to the batches that differ, and
-// returns the first one with a different record, or −1.
+// other have files. It narrows result.first and result.last down to the batches that differ, and
+// returns the first offset with a different record, or −1.
 func (result *digestResult) narrowByReading(ctx context.Context, copies []*digest.Partition, files []*logdir.Partition) (Offset, error) {
 	const (
 		minority = iota
@@ -299,6 +301,7 @@ func (result *digestResult) narrowByReading(ctx context.Context, copies []*diges
 		last = r.LastOffset
 		return nil
 	}}
+	// Replicas compares the two logs, and passes the result for each range of offsets to Tell.
 	s, err := Replicas(ctx, &logdir.Target{Partition: pair[minority]}, &logdir.Target{Partition: pair[majority]}, o)
 	if err != nil || first < 0 {
 		return -1, err
@@ -307,7 +310,8 @@ func (result *digestResult) narrowByReading(ctx context.Context, copies []*diges
 		result.first = int64(first)
 		result.last = int64(last)
 	}
-	// Only one odd copy was read, so the range must still include the faults of the others.
+	// Only one odd copy was read, so the range must still include the faults of the others. located has the
+	// differences whose offsets are known from the digests alone, each with its own odd copies.
 	for _, d := range result.located {
 		if !slices.Contains(d.odd, slices.Index(files, pair[minority])) {
 			result.first = min(result.first, d.first)

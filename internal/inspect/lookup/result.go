@@ -62,8 +62,8 @@ type Result struct {
 	// Tiered has the start offsets of a partition with tiered storage, if the lookup ended at or before its
 	// first local record; else nil.
 	Tiered *store.Bounds
-	// Truthful says whether the indexes match the log. It is nil unless Options.Verify asked for all their
-	// entries to be checked, or if no index was used.
+	// Truthful says whether the indexes match the log. Only --verify checks all their entries, so it is nil
+	// without that flag, and also if there was no index to check.
 	Truthful *bool
 	// Verified names the indexes that Truthful is about.
 	Verified []string
@@ -135,7 +135,7 @@ const (
 	IndexMissing               // no such file
 	IndexUnreadable            // it could not be read, or is larger than a broker can map
 	IndexLies                  // its entry is wrong: the scan started at 0
-	IndexIgnored               // Options.NoIndex
+	IndexIgnored               // the lookup was told not to use indexes
 	IndexAtDamage              // the log is damaged where its entry leads: the scan started at 0
 )
 
@@ -171,7 +171,8 @@ type Walk struct {
 
 	// Time is the search in the .timeindex, nil in a lookup by offset.
 	Time *Search[indexfile.TimeEntry]
-	// Offset is the search in the .index, for FromOffset.
+	// Offset is the search in the .index for FromOffset. That is the target offset or, in a lookup by time, the offset
+	// that the .timeindex gave, but normally at least the log start offset.
 	Offset     Search[indexfile.OffsetEntry]
 	FromOffset int64
 
@@ -206,6 +207,6 @@ type Found struct {
 	HasRecord bool
 	Offset    int64
 	Timestamp int64
-	// Control means that it is a marker, which consumers don't see.
+	// Control means that it is a control record, such as a transaction marker, which consumers don't see.
 	Control bool
 }

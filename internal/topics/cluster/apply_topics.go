@@ -8,7 +8,8 @@ import (
 )
 
 // This file applies the metadata log's records about topics and partitions to an Image, which is the state of
-// a controller. Each method that takes a message.Value handles one type of record, such as TopicRecord.
+// a controller. Each method that takes a message.Value handles one type of record, such as TopicRecord. An error
+// means that the record contradicts the image, for example because its topic doesn't exist.
 
 func (im *Image) topic(v *message.Value) error {
 	t := &Topic{Name: v.Get("name").Text(), ID: v.Get("topicId").UUID(), Partitions: map[int32]*Partition{}}
