@@ -92,22 +92,34 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	}
 	// Files of the same partition and rank share one command. at has the index of that proposal in list.
 	at := map[place]int{}
+	add := func(c *Proposal) {
+		key := place{c.path, c.order.rank}
+		if n, ok := at[key]; ok && len(list[n].Files) < filesPerCommand {
+			list[n].join(c)
+			return
+		}
+		at[key] = len(list)
+		list = append(list, *c)
+	}
+	// A segment frees nothing if a backup has hard links to it. It waits here, by partition, and is only deleted
+	// together with a later segment, because the log would otherwise have a gap.
+	waiting := map[string][]*Proposal{}
 	for i := 0; i < len(all) && freed < need; i++ {
 		c := &all[i]
 		if c.Bytes, err = freedBy(c.Files); err != nil {
 			return list, freed, err
 		}
-		if c.Bytes == 0 {
-			continue
+		switch isSegment := c.order.rank != rankUnused; {
+		case c.Bytes > 0:
+			for _, earlier := range waiting[c.path] {
+				add(earlier)
+			}
+			delete(waiting, c.path)
+			add(c)
+			freed += c.Bytes
+		case isSegment:
+			waiting[c.path] = append(waiting[c.path], c)
 		}
-		freed += c.Bytes
-		key := place{c.path, c.order.rank}
-		if n, ok := at[key]; ok && len(list[n].Files) < filesPerCommand {
-			list[n].join(c)
-			continue
-		}
-		at[key] = len(list)
-		list = append(list, *c)
 	}
 	for i := range list {
 		list[i].Command = list[i].command(r.tools).Line()
