@@ -78,8 +78,8 @@ func (c *comparison) compareRecords() error {
 	}
 	for {
 		// A cursor without a record either needs its next one, or has reached the end of the group. That end can
-		// still move, because a batch that one side adds may overlap more batches of the other. So the loop only
-		// stops when neither side has a record and the end has stayed where it was.
+		// still move, because a batch that one side adds may overlap more batches of the other. So records are only
+		// compared once the end has stayed where it was.
 		before := end
 		if b.record == nil {
 			if err := b.next(&end); err != nil {
@@ -91,11 +91,11 @@ func (c *comparison) compareRecords() error {
 				return err
 			}
 		}
-		if a.record == nil && b.record == nil {
-			if end == before {
-				break
-			}
+		if end != before {
 			continue
+		}
+		if a.record == nil && b.record == nil {
+			break
 		}
 		bothHaveRecords := a.record != nil && b.record != nil
 		aComesFirst := bothHaveRecords && a.record.Offset < b.record.Offset
