@@ -207,3 +207,15 @@ func TestAnIgnoredVersionHidesNoOtherFault(t *testing.T) {
 		}
 	}
 }
+
+// A follower may write a later last stable offset than its leader, so that offset must not get the blame.
+func TestAWrongFirstOffsetIsNamedInAFollowersEntry(t *testing.T) {
+	for _, stable := range []int64{11, 15} {
+		entry := batchtest.AbortedTxn{ProducerID: 1, FirstOffset: 6, LastOffset: 10, LastStableOffset: stable}
+		x := txnsOf(t, 0, batchtest.AppendTxnIndex(nil, entry))
+		x.Batch(new(abortAt(10, Abort{After: -1, FirstOffset: 5, Stable: 11, Known: true})))
+		if got := x.End(&End{}); len(got) != 1 || !strings.Contains(got[0].Message, "has first offset 6") {
+			t.Errorf("last stable offset %d: %+v", stable, got)
+		}
+	}
+}
