@@ -103,8 +103,9 @@ func (s *state) load(data []byte) (damaged int, err error) {
 		case !valid:
 			damaged++
 		default:
-			if r.Verified > now {
-				r.Verified = 0 // a time in the future can't be trusted, so verify the log again
+			if max(r.Verified, r.Read) > now { // a time in the future can't be trusted, so verify the log again
+				r.Verified = 0
+				r.Read = 0
 			}
 			// How many bytes a run verifies depends on the time since the last run, so forget the earlier runs if the
 			// clock has gone back.

@@ -20,3 +20,15 @@ func TestRunInTheFutureIsForgotten(t *testing.T) {
 		}
 	}
 }
+
+// Logs take turns by the time of their last read, so one with a time in the future would always come last.
+func TestReadInTheFutureIsForgotten(t *testing.T) {
+	line, err := (&record{Path: "log", Read: time.Now().Add(time.Hour).UnixMilli()}).line()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &state{records: map[string]*record{}, runs: &runs{}}
+	if _, err := s.load(line); err != nil || s.records["log"].Read != 0 {
+		t.Errorf("%+v, %v", s.records["log"], err)
+	}
+}
