@@ -67,7 +67,7 @@ func logsIn(ctx context.Context, dir string) (map[string][]string, error) {
 // with zeros may be a damaged segment or a huge disk image.
 func isLogInFolder(ctx context.Context, path string) bool {
 	if !rotation.MatchString(filepath.Base(path)) {
-		return Is(path)
+		return IsTextLog(path)
 	}
 	return hasLogLine(headOf(path, skipZeros(ctx)))
 }

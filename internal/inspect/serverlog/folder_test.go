@@ -39,7 +39,7 @@ func TestLeadingZerosAreIgnored(t *testing.T) {
 			if err != nil || len(got.Causes) != 1 || !reflect.DeepEqual(got, want) {
 				t.Errorf("%s after %d zeros: %+v, %v", name, zeros, got, err)
 			}
-			if Is(files[1]) != (zeros == 0) {
+			if IsTextLog(files[1]) != (zeros == 0) {
 				t.Errorf("%s after %d zeros: Is must reject exactly what may be a damaged segment", name, zeros)
 			}
 		}

@@ -40,7 +40,8 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 		f.Position, f.Message = position, fmt.Sprintf(format, args...)
 		reportDamage(f)
 	}
-	next, footers, headers := int64(0), 0, 0
+	var next int64
+	footers := 0
 	checkPosition := func(b *recordbatch.Batch, offset int64, isHeader, isFooter bool) {
 		switch {
 		case offset != next:
@@ -51,7 +52,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 			malformed(b.Position, "the header is not the first record")
 		}
 		next = offset + 1
-		headers, footers = headers+oneIf(isHeader), footers+oneIf(isFooter)
+		footers += oneIf(isFooter)
 	}
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: topiclog.All, Visitor: topiclog.Visitor{
 		Finding: reportDamage,
@@ -76,9 +77,6 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 	err := reader.Read(ctx, l.view, []logdir.Entry{entry})
 	if err == nil && footers == 0 {
 		malformed(entry.Size, "the footer is missing")
-	}
-	if err == nil && headers == 0 && next == 0 {
-		malformed(0, "the header is missing")
 	}
 	return c, err
 }
