@@ -78,6 +78,7 @@ func consideredText(p *Printer, in *lookup.Partition, list []lookup.Considered) 
 }
 
 // walkText describes the search in one segment: its indexes, and then the scan of its log.
+// w.Offset is the search in the .index, and w.FromOffset the offset that it looks for.
 func walkText(p *Printer, in *lookup.Partition, r *lookup.Result, w *lookup.Walk) {
 	if w.Time != nil { // only a lookup by time searches the .timeindex
 		searchText(p, "timeindex", "the target time", w.Time, func(t indexfile.TimeEntry) string {
@@ -111,7 +112,8 @@ func firstOffsetToScan(w *lookup.Walk) string {
 	return fmt.Sprintf("the log start offset %d, because the records before it are deleted", w.FromOffset)
 }
 
-// searchText describes a search for a target in an index of any kind.
+// searchText describes a search for a target in an index of any kind. s.Read are the entries that the binary search
+// compared, and s.Slot is the one that it chose, or negative if all are past the target.
 func searchText[E any](p *Printer, label, target string, s *lookup.Search[E], entry func(E) string) {
 	file := text.Quote(filepath.Base(s.File))
 	switch s.State {

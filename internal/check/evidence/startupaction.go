@@ -45,6 +45,7 @@ func (a *stateBuilder) reportDeleteDir() {
 	a.StartupAction = Delete
 	f := a.at(finding.PartitionDelete)
 	f.Message = fmt.Sprintf("the partition was deleted, but still holds the offsets %d to %d", a.Start, a.End-1)
+	// If the topic still exists and the partition is served elsewhere, this is only what a move has left behind.
 	a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere()
 	if a.Retired {
 		f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.Start, a.End-1)
@@ -149,7 +150,7 @@ func (d *Dir) knowsTopics() bool {
 	if c == nil {
 		return false
 	}
-	if !c.Whole {
+	if !c.Whole { // the replay has met damage
 		// A damaged copy of the metadata log only counts if it belongs to the only controller, and its only damage is
 		// what a crash leaves at the end of a .log. That controller truncates the end and continues with what is
 		// before it, so this is the metadata that the cluster will have.

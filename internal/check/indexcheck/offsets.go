@@ -43,7 +43,7 @@ type Offsets struct {
 	misdirectedOffsets int64 // how many offsets have a failing lookup; set by End
 
 	Batches      int        // intact ones
-	Displaced    int64      // entries that are wrong because of damage of the log
+	Displaced    int64      // entries whose batches were shifted by damage of the log; they are left unchecked
 	LargestBatch int64      // bytes
 	Convention   Convention // tracks whether the entries have the first or the last offset of their batches
 }
@@ -231,15 +231,16 @@ func (x *Offsets) End(end *End) []finding.Finding {
 			x.states[i] = unchecked
 		}
 	}
-	// The function says whether entry b can't follow entry a. One of two such entries becomes notRising.
+	// Entries that each match the log may still be out of order. The function says whether entry b can't follow entry
+	// a, and one of two such entries becomes notRising. Without a .log, the unchecked entries are compared too.
 	x.compareNeighbours(end.Size < 0, func(a, b int) bool {
 		ea, eb := &x.entries[a], &x.entries[b]
 		// For example, a has offset 19, so its append includes the batch 15-19, but b says that one began there.
 		appendsOverlap := x.states[a] == rightLater && eb.atBatch() && ea.offset > eb.before
 		return eb.offset <= ea.offset || eb.position <= ea.position || appendsOverlap
 	})
-	// Wrong entries at the end of a preallocated index are harmless leftovers of a truncation, unless the broker
-	// should have overwritten them by now.
+	// Wrong entries at the end of the newest segment's preallocated index are harmless leftovers of a truncation. They
+	// become stale instead of wrong, unless the broker should have overwritten them by now.
 	x.markStaleTail(end, x.overdue())
 	x.markShiftedSeries(end)
 	all := x.report(end, x.describe)

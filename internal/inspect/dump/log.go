@@ -44,7 +44,8 @@ type rendered struct {
 	text     []byte
 	findings []placedFinding
 	shown    int64 // records that passed the filters
-	// unverified counts the records whose transaction marker may be lost, if the format can't flag them.
+	// unverified counts the records that --committed shows although they may have been aborted, because their
+	// transaction marker may be lost. It is only used with a format string, which can't flag them.
 	unverified int64
 }
 
@@ -152,8 +153,10 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	if d.MaxBytes >= 0 {
 		end = min(end, d.MaxBytes)
 	}
+	// A lost segment leaves no damaged bytes to report. So noteGapsAround remembers the offsets that are missing before
+	// and after each log, and the dump of the partition later reports those that were lost.
 	if size == 0 {
-		r.noteGapsAround(e, d.base) // remembers the offsets that are missing before and after this log
+		r.noteGapsAround(e, d.base)
 	}
 	if from >= end {
 		return nil
@@ -172,6 +175,7 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	if err := d.run(r.ctx, chunks, from, end, size); err != nil {
 		return err
 	}
+	// The search for damage has followed the offsets of the batches, so it may know where the log ends.
 	if endOffset, ok := d.damage.walk.EndOffset(); ok && !d.reachedLimit() {
 		r.noteGapsAround(e, endOffset)
 	}
@@ -257,7 +261,7 @@ func (s *sharedChunk) isAfter(offset int64) bool {
 	return len(s.faults) == 0 && len(items) > 0 && items[0].Batch.BaseOffset() > offset
 }
 
-// units splits a chunk into units of work.
+// units splits a chunk into units of work. If only the headers of its batches are read, the whole chunk is one unit.
 func (d *logDump) units(s *sharedChunk, yield func(work, error) bool) bool {
 	defer s.release()
 	s.users.Store(1) // this function is a user too, so that the chunk isn't released before its last unit exists

@@ -96,8 +96,8 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	err = cmp.Or(logdir.Named(viewErr), err)
 	if err == nil {
 		p.markRemote(s, r)
-		// Files that weren't read, such as a .log.gz, fail the run only if their offsets could change the answer.
-		// Narrow restricts the run to those offsets, and returns such files.
+		// Files that weren't read, such as a .log.gz, only fail the command if their offsets could change the answer.
+		// Narrow makes the store disregard all others, and returns the first of each kind that matters.
 		r.Unread = s.Narrow(p.offsetsThatMatter(r))
 		// If the only one is an index whose .log is gone, MissingLog names that .log, and no unread log can have the
 		// records.
@@ -171,7 +171,7 @@ func (p *Partition) MayDifferInWhole(r *Result) bool {
 }
 
 // MayBeInOtherSegment reports whether nothing was found in a named segment, for a reason that need not hold for the
-// segments beside it.
+// segments beside it. An offset below the checkpointed log start offset is deleted whichever segment has it.
 func (p *Partition) MayBeInOtherSegment(r *Result) bool {
 	deleted := r.Why == BeforeStart && p.LogStartFile != ""
 	return p.Whole != "" && r.Found == nil && r.Why != Remote && !deleted

@@ -94,7 +94,7 @@ func Run(ctx context.Context, from *store.Store, o Options) (_ *Summary, err err
 		runs.Began = s.now.UnixMilli()
 	}
 	err = s.verify(ctx)
-	if s.passComplete() {
+	if s.passComplete() { // all logs were verified since the pass began, and this run had no read error
 		runs.Passed = time.Now().UnixMilli()
 		runs.Began = runs.Passed
 	}
@@ -164,6 +164,7 @@ func (s *scrub) failed(err error) {
 // the overdue logs are limited, by the quota.
 func (s *scrub) verify(ctx context.Context) error {
 	for l := range s.schedule() {
+		// A log is read from its start if it had errors, was unreadable or is overdue.
 		if err := s.verifyLog(ctx, l, s.fromStart(l)); err != nil {
 			return err
 		}
