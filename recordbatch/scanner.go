@@ -196,9 +196,8 @@ const (
 	maxItems = 2048
 )
 
-// frame cuts data, which starts at position, into items. It returns the
-// position of the next entry, the part of data from there on, and how many
-// bytes that entry needs.
+// frame cuts data, which starts at position, into items. It returns the position of the next entry, the part of data
+// from there on, and how many bytes that entry needs, or inMemory if it stopped because the chunk is full.
 func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, rest []byte, need int64, err error) {
 	damaged := 0
 	for {
@@ -271,6 +270,7 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 // by its framing if that is enough. If data is too short to decide, it returns how many bytes it needs. A result of
 // false and 0 leaves the decision to the inspector.
 func (s *Scanner) parseIntact(b *Batch, data []byte, position int64) (intact bool, needs int64) {
+	// minHeader bytes reach up to the magic byte, and maxHeader bytes hold the complete header of any format.
 	if len(data) < minHeader {
 		return false, 0
 	}

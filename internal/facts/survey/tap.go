@@ -33,7 +33,8 @@ type tappedReplica struct {
 	givenUp []offsets.Span
 }
 
-// tap returns the callback through which the first check hands over the batches of a replica.
+// tap returns the callback through which the first check hands over the batches of a replica. The callback always
+// returns true, which lets the check continue.
 func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 	seen := new(tappedReplica)
 	// expected is the offset at which the next batch should begin.
@@ -124,8 +125,8 @@ func (s *batchTap) cellsOf(a, b *Replica) (x, y *digest.Cells, ok bool) {
 	return x, y, true
 }
 
-// Alike returns the offsets at which the sums show that two replicas have the same batches. They end
-// at a replica's Limit, where it diverges from the partition's leader epochs.
+// Alike returns the offsets at which the sums show that two replicas have the same batches, so that a repair needn't
+// compare them there. The offsets end at a replica's Limit, where it diverges from the partition's leader epochs.
 func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	if a == b {
 		return offsets.Between(0, a.Limit)

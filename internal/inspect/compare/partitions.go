@@ -14,9 +14,9 @@ import (
 
 // This file compares all partitions of several brokers. It first compares their digests, which are checksums over
 // ranges of offsets, computed here or read from a file made on the broker. Where those differ and the logs are
-// available, it reads them to find the exact offsets. A set is the partitions at one given path, and a group is
-// all copies of one partition. A replica r in a group is the partition with the index r.at in r.set. That index is
-// absent if the partition is assigned to the set's broker, but has no copy there.
+// available, it reads them to find the exact offsets. A set is the partitions at one given path, and a group is all
+// copies of one partition. A replica r in a group is the partition with the index r.at in r.set. r.at has the special
+// value absent if the partition is assigned to the set's broker, but has no copy there.
 //
 // A verdict is an Alarm if it is Differs (other records under the same leader epochs), Lacks (a copy has a gap, or
 // doesn't exist) or Diverged (the leader epochs diverge). The harmless ones are Equal, Single (there is only one
@@ -196,7 +196,9 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	if err != nil {
 		return nil, err
 	}
-	result := compareDigests(copies, cells, nil) // nil: no comparison by keys has been made yet
+	// The result has the verdict, the indexes of the copies in the minority (odd), and the affected offsets from first
+	// to last, or −1. The nil means that no comparison by keys has been made yet.
+	result := compareDigests(copies, cells, nil)
 	// Each broker compacts its copy independently, so checksums are inconclusive for a compacted topic. Compare it key
 	// by key, and evaluate the checksums again with that result. byKeys means that only the keys show a difference.
 	if needsKeys(from, result, copies, files) {

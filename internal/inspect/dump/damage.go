@@ -199,8 +199,9 @@ func (r *run) writeKafkaIndexReport(e *logdir.Entry, introduction string) error 
 	return r.writeReport(report, e, err)
 }
 
-// writeReport writes the lines of Kafka's tool about a file to the streams on which that tool
-// prints them. err is the error of reading the file for them.
+// writeReport writes the lines of Kafka's tool about a file to the streams on which that tool prints them. On a
+// terminal, sink.path escapes unsafe characters in them. If reading the file for the report has failed with err,
+// nothing is written.
 func (r *run) writeReport(report kafkatool.Report, e *logdir.Entry, err error) error {
 	if err != nil && e.Partition().Running() {
 		return r.ctx.Err() // the broker has truncated the file since it was dumped

@@ -6,10 +6,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The type lookup is one search in a partition, and l.result records its steps for the user: the segments whose
-// largest timestamps were Considered, a Walk for each segment that was searched, and then the record that was Found,
-// or else Why there is none. Target.Special is MaxTimestamp if the user asks for the record with the largest
-// timestamp (−3 in ListOffsets).
+// The type lookup is one search in a partition, and l.result records its steps for the user: the segments whose largest
+// timestamps were Considered, a Walk for each segment that was searched, and then the record that was Found, or else
+// Why there is none. Target.Special is MaxTimestamp if the user asks for the record with the largest timestamp (−3 in
+// ListOffsets). That timestamp has then already been determined, and is the target time.
 //
 // Unlike a broker, the lookup tests each index entry that it relies on against the log (timeFits, TimeFits). If one
 // is wrong, it scans the log instead, and reportIndexFaults reports what is wrong with the segment's indexes.
@@ -95,6 +95,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 	// Also note the timestamp that a broker would use, since it trusts the .timeindex. If that differs, the broker may
 	// choose another segment.
 	c.brokerTimestamp = l.brokerTimestamp(indexfile.NoTimestamp)
+	// If the .timeindex has no usable entry, the scan below begins at position 0.
 	if x := l.timeIndex(); x.state == IndexUsed {
 		e, err := x.reader.Entry(x.entries - 1)
 		c.brokerTimestamp = l.brokerTimestamp(e.Timestamp)
@@ -141,6 +142,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	if err != nil {
 		return err
 	}
+	// If no entry of the .timeindex applies, search.Used is false, and search.Entry has the segment's base offset.
 	search := l.searchTime(target)
 	w := Walk{Segment: s, LogSize: f.size, Time: &search}
 	w.FromOffset = max(search.Entry.Offset, l.lowestOffset())

@@ -17,8 +17,9 @@ var failuresOfLogDir = []Possibility{
 // offlineReasons explain the messages that say that a log dir failed, but not why. askUserFor names the part of the
 // server.log that has the cause.
 //
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts. In a text, " … " separates parts
+// that must all occur in the entry. A reason of the kind ResultOfEarlierError is left out if the log also shows a real
+// cause.
 var offlineReasons = []Reason{
 	{
 		Kind:               CauseInLogDirs,

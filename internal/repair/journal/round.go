@@ -19,9 +19,9 @@ import (
 // records in a directory of its own. Each step is recorded there before it is taken, so that a killed run can be
 // continued.
 //
-// A step changes one tree, which is a file or a directory with its content. It renames the new tree (After) from a
-// temporary name over the old one (Before). An empty After means that the step only removes. An Access step
-// renames nothing, and only changes owners or modes.
+// A step changes one tree, which is a file or a directory with its content, at a location (a path within a log dir). It
+// renames the new tree (After) from a temporary name over the old one (Before). An empty After means that the step only
+// removes. An Access step renames nothing, and only changes owners or modes.
 
 // A broker ignores unknown files, but an unknown directory keeps it from starting. So
 // a temporary directory has the name of a partition that is being deleted.
@@ -62,7 +62,7 @@ func (j *Journal) keptDir(round int) string {
 	return filepath.Join(j.dir, oldName, strconv.Itoa(round))
 }
 
-// keptPath returns where a round keeps, for an undo, what was at a location, which is a path within a log dir.
+// keptPath returns where a round keeps, for an undo, what was at a location.
 func (j *Journal) keptPath(round int, l location) string {
 	logDir := fmt.Sprintf("%d-%s", l.LogDir+1, filepath.Base(j.logDirs[l.LogDir]))
 	return filepath.Join(j.keptDir(round), logDir, filepath.FromSlash(l.Name))
@@ -220,8 +220,8 @@ func (j *Journal) take(s step) error {
 	return j.editor.RemoveAll(j.tempPath(s))
 }
 
-// countTakenSteps returns how many steps of the unfinished round were taken, after checking that
-// nobody else has written since.
+// countTakenSteps returns how many steps of the unfinished round were taken. If a step was recorded, it also verifies
+// that the log dirs are still as those steps left them, and fails if another program has written there.
 func (j *Journal) countTakenSteps() (taken int, err error) {
 	r := j.unfinishedRound
 	// prepared means that the journal has the record of at least one step. The steps before the last recorded one are

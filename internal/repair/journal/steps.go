@@ -66,8 +66,9 @@ func (j *Journal) locate(name string) (location, error) {
 	return location{}, fmt.Errorf("%s: %w: it is neither in a log dir of this repair nor in one of its partitions", name, place.ErrRefused)
 }
 
-// fileSteps returns the renames that make the changes. They are ordered so that a broker that starts between two
-// of them loses no more than it would have lost before the first.
+// fileSteps returns the renames that make the changes. They are ordered so that a broker that starts between two of
+// them loses no more than it would have lost before the first. For that, an index may get an extra step that empties it
+// before its log is shortened.
 func (j *Journal) fileSteps(changes []Change) (steps []step, err error) {
 	// The accessFinder chooses the owners and modes of new files. It caches listings, so each plan needs a new
 	// one.
