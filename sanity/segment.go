@@ -38,7 +38,7 @@ type segmentCheck struct {
 
 	indexes   indexes // compares the index entries with the batches
 	log       logFacts
-	misplaced []indexcheck.Span // offsets of batches that are in the wrong place
+	misplaced []indexcheck.Span // offsets of out-of-order batches, whose index entries aren't reported as well
 
 	// These are only used if the user has named a Kafka release that is going to read the log.
 	refused        map[*batchRule]refusal // the batches that break each rule of that release

@@ -152,7 +152,7 @@ func (fsys *FS) Adopt(t *Target) *Target {
 		return t
 	case t.File != nil:
 		adopted.File = new(*t.File)
-		adopted.File.shared = newSharedState(fsys)
+		adopted.File.shared = newSharedState(fsys) // binds the copy to fsys, with an empty cache of parsed files
 	case t.Partition != nil:
 		from := t.Partition
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})

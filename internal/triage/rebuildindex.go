@@ -26,7 +26,7 @@ func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
 	if len(sparse) == 0 {
 		return advice.Step{}
 	}
-	paths := partitionsOf(sparse, sparse[0])
+	paths := partitionsOf(sparse, sparse[0]) // their partition directories, each once
 	if slices.ContainsFunc(paths, s.FS().ReadOnly) {
 		return advice.Step{}
 	}
@@ -204,6 +204,7 @@ func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 			flags = flags.Flag(flag, text.Int(setting.Value))
 		}
 	}
+	// These are the topic's settings, with the index size capped at what the broker accepts when it loads the log.
 	config := s.ConfigForNewFiles(p)
 	add("--interval", config.IndexInterval)
 	add("--max-index-size", config.MaxIndexSize)

@@ -93,7 +93,8 @@ func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, 
 // between adds the evidence of a gap between two logs to open, the missing range so far, which may be nil. g has
 // the segments before and after the gap, and the first offset that is absent.
 func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
-	// There is no evidence if compaction explains the gap. A caveat says why the evidence doesn't prove a loss.
+	// first is the first offset of the gap that neither compaction nor the log start offset explains, and evidence is
+	// nil if the whole gap is normal. A caveat says why the evidence doesn't prove a loss.
 	first, evidence, caveat := a.weigh(g, c)
 	switch {
 	case evidence == nil:
@@ -306,7 +307,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	switch {
 	case unreadable != "":
 		f.Broker = "kafsck can't tell whether they are lost"
-	case maxOffset < a.Start: // before the first log
+	case maxOffset < a.Start: // before the first log; once this replica leads, its followers delete the offsets too
 		f.Broker = followersDeleteToo
 	case maxOffset < math.MaxInt64 && m.Position >= 0: // a log is cut short, perhaps in a batch, where recovery truncates it
 		f.Broker = "replication never fills the gap; consumers skip it, unless damage stops them first"

@@ -30,8 +30,8 @@ import (
 // id (Node) and whether that broker is running (Live).
 
 // isNewDisk reports whether the log dir of a known, stopped broker has no "history": no checkpoints that list its
-// partitions. Usually the broker has never run on it. LogDir.New is stricter, and also requires that no other file
-// shows an earlier run.
+// partitions. Usually the broker has never run on it. d.New, which checkNewDisk sets, is stricter: it also requires
+// that no other file shows an earlier run.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
 	// IsTarget means that the user gave the log dir itself, and not just a partition in it.
 	ofStoppedBroker := d.Evidence.Node() >= 0 && !d.Evidence.Live && c.Store.IsTarget(d.Evidence.Listing)
@@ -342,7 +342,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	f.Message = state + ", and " + unknown
 	c.Report.Withdraw(func(earlier finding.Finding) bool { return saysEmpty(d, earlier) })
 	c.Report.AddUnverified(d, f)
-	c.Report.NewDisk = true
+	c.Report.NewDisk = true // for the JSON output
 }
 
 // checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs. If there are

@@ -29,7 +29,7 @@ type seamCause uint8
 const (
 	// cleaned: compaction has removed the records, or may have.
 	cleaned seamCause = iota
-	// mayBeDeleted: the holder is damaged where tombstones for the records may have been.
+	// mayBeDeleted: tombstones for the records may be where the holder is damaged, or past the end of all given logs.
 	mayBeDeleted
 	// deleted: the holder was offline, and has missed the tombstones for the records.
 	deleted
@@ -91,7 +91,8 @@ func classifySeams(s *survey) *seamCauses {
 func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	replica := at.id.replica
 	count := &at.byHolder[holder]
-	// missing counts the records that the holder has, and that the replica should have too.
+	// missing counts the records that the holder has, and that the replica should have too: the latest values of their
+	// keys, and older records that no cleaner can have removed yet.
 	missing := count.values + v.removedEarly(at, count)
 	// If another broker's cleaner may have processed the seam, its tombstones may simply have expired.
 	tombstonesProveLoss := v.cleanerKnown(at)
