@@ -46,7 +46,8 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 			advice.Kafsck("status").With(s.SettingFlags()...).Paths(paths...))
 	}
 	// A tail is an incomplete batch or zeros at the end of a log. RecordsAtRisk means that a broker would delete or
-	// never serve intact records.
+	// never serve intact records. logDirsWith adds the user's other log dirs to d, because they may have copies of the
+	// records.
 	switch {
 	case f.Code == finding.FileName && f.Detail.RecordsAtRisk && p != nil && !s.FS().ReadOnly(p.Path):
 		if step := renameSegments(s, p); len(step.Commands) > 0 {
@@ -118,7 +119,7 @@ func addMissingLogs() advice.Step {
 func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
 	step := remedyForCopy(s, p, errs, f)
 	// The step covers the partitions and the logs. If there is another kind of error outside any partition, such as in
-	// a log dir's checkpoint, say that it remains. AreaOther leaves out, among others, errors in logs and indexes.
+	// a log dir's checkpoint, say that it remains. Errors in logs and indexes are never in AreaOther.
 	elsewhere := slices.IndexFunc(errs, func(o *finding.Finding) bool {
 		other, _ := partitionAndLogDir(s, o.File)
 		return other == nil && o.Code != f.Code && o.Code.Area() == finding.AreaOther
@@ -165,6 +166,8 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 
 // salvageCopies returns the step for the partitions with damaged logs. f is the worst of the errors, and is in p.
 func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
+	// One command covers all directories with an error in a log. If an error is in the content of a batch, SalvageFlags
+	// adds --decode, because salvage would otherwise copy that batch as it is.
 	paths := partitionsOf(errs, f)
 	step := advice.Salvage(paths, SalvageFlags(errs)...)
 	step.Instruction = "don't start a broker on these files. Write a repaired copy with all intact records, and use that instead"

@@ -188,8 +188,8 @@ func (x *Times) End(end *End) []finding.Finding {
 // adds entries to both indexes together, so none is expected if the .index has no entries for that
 // part of the log either.
 func (x *Times) overdue() bool {
-	// Unindexed is one past the log position of the last .index entry, or 0 if that is unknown. So it is 1 for an
-	// .index without entries, which must count as having none after x.due even if x.due is 0.
+	// The .index has no entries from the log position Unindexed on. That is one past the position of its last entry, 1
+	// if it has no entries, and 0 if it is unknown. The max makes an empty .index count even if x.due is 0.
 	neitherIndexed := x.logEnd.Unindexed > 0 && x.logEnd.Unindexed <= max(x.due, 1)
 	// EntryRequired reports whether so many bytes of log must have an entry, given the largest distance between
 	// entries of the .index (Interval) and the largest batch.

@@ -77,6 +77,7 @@ func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
 	separator, onlyValues := w.template.separator()
 	inRange := b.BaseOffset() >= w.FromOffset && b.LastOffset() <= w.ToOffset && !w.byTime()
 	unlimited := w.Limit < 0 // the dump doesn't stop after a number of records
+	// selectsOnlyByRanges is false if records must be decoded, or filtered by more than their offset and time.
 	if onlyValues && inRange && unlimited && w.selectsOnlyByRanges() {
 		w.out.text, done = b.AppendValues(w.out.text, separator)
 	}
