@@ -35,8 +35,9 @@ func (s *Store) audited(list func(*audit)) Coverage {
 
 func (a *audit) add(path string, r Reading) { a.addWithCause(path, r, "") }
 
-// addWithCause counts a file under its reading, unless that is harmless. A reading's Weight says how much it limits
-// the result. cause is an explanation for the user, or "".
+// addWithCause counts a file under its reading, unless the result doesn't depend on that file (Harmless). A counted
+// file fails the run only if it is unreadable or may hide damage. Others, such as those that the user's filter leaves
+// out, only limit what the result covers. cause is an explanation for the user, or "".
 func (a *audit) addWithCause(path string, r Reading, cause string) {
 	interrupted := r == NotRead && a.store.ctx.Err() != nil // the exit code already reports the interruption
 	if r.Weight() == Harmless || interrupted {

@@ -170,7 +170,7 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 		if l.options.Version.Before(2, 2, 1) {
 			base = 0
 		}
-		s, err := l.openSegment(base, "")
+		s, err := l.openSegment(base, "") // creates an empty .log, without a suffix such as .swap
 		if err != nil {
 			return 0, 0, err
 		}

@@ -40,7 +40,8 @@ type Proposal struct {
 	// Assumed means that the records have only expired under an assumption: that the topic has no
 	// settings of its own or, if Disproved is set too, that the broker's retention was just lowered.
 	Assumed bool `json:"assumed"`
-	// Disproved means that the broker has kept a segment for longer than the settings that kafsck sees allow.
+	// Disproved means that the broker has kept a segment for longer than the settings that kafsck sees allow. Its real
+	// retention may be longer, so a later step sets this, Assumed and Loses on proposals that rely on those settings.
 	Disproved bool `json:"disproved"`
 	// Settings are the partition's retention.ms and retention.bytes, and where each value comes from.
 	Settings
