@@ -60,7 +60,7 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 	return e, nil
 }
 
-// Close releases all locks.
+// Close releases all locks, and removes the .lock files that the editor has created.
 func (e *Editor) Close() error { return errors.Join(e.ownDir.Close(), e.releaseCreatedLocks()) }
 
 // LockRest creates and locks each missing .lock. It is no error if a disk is too full for the file, so a repair calls

@@ -172,7 +172,7 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.addFile(plan, &plan.Files[i])
 	}
 	if v.JSON() || v.Format == Table && !v.Quiet {
-		v.Show(plan.Findings...)
+		v.Show(plan.Findings...) // the faults of the old files, which printFault describes in the text format
 	}
 	if plan.OffsetFault != nil { // a batch has misplaced offsets that recovery accepts, so new indexes repeat them
 		v.Show(*plan.OffsetFault)
@@ -338,7 +338,8 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	}
 }
 
-// printLogProblem reports a segment that was refused, or indexed only in part.
+// printLogProblem reports a segment that was refused, or indexed only in part. plan.Err says why the rebuild
+// was refused or has failed. Damage without an error means that the new indexes end where the damage begins.
 func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 	_, gone := errors.AsType[*logdir.GoneError](plan.Err)
 	switch d := plan.Damage; {

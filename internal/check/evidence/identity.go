@@ -211,8 +211,8 @@ func (d *Dir) Elsewhere() []statefile.UUID {
 	})
 }
 
-// Unseen returns how many of the broker's log dirs weren't given. A given log dir that has
-// partitions but has lost its directory.id counts as one of the registered ones.
+// Unseen returns how many of the broker's log dirs weren't given. That can be fewer than Elsewhere lists, because a
+// given log dir that has partitions but has lost its directory.id counts as one of the registered ones.
 func (d *Dir) Unseen() int {
 	unseen := len(d.Elsewhere())
 	for _, o := range d.Broker.Dirs {
@@ -226,7 +226,8 @@ func (d *Dir) Unseen() int {
 // reportMissingDisk reports partitions on a disk that isn't in log.dirs. The broker creates them again
 // in another log dir (Partition.createLogInAssignedDirectoryId).
 func (f *startupCheck) reportMissingDisk() {
-	// Only the configuration proves that a disk is missing. Report it once, for the log dir with the metadata log.
+	// Without the broker's server.properties, the user may just have left a log dir out. Report a missing disk once,
+	// for the log dir with the metadata log.
 	if !f.Broker.Configured || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
 		return
 	}

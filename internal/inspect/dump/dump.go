@@ -116,6 +116,7 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 		p := e.Partition()
 		isLoaded := r.consumer != nil && r.consumerPath == p.Path
 		if mayBeServed && !isLoaded {
+			// Which records are committed depends on the whole partition. This sets r.consumer and r.served for it.
 			if err := p.View(r.ctx, r.loadConsumer); err != nil {
 				return err
 			}
@@ -168,6 +169,8 @@ func (r *run) logDir(d *logdir.Dir) {
 	}
 }
 
+// partition dumps the selected files of a partition, and then reports lost records in the gaps that it has met. The
+// view keeps the files open, so that a running broker can rename or delete them without affecting the dump.
 func (r *run) partition(p *logdir.Partition) error {
 	return p.View(r.ctx, func(v *logdir.View) error {
 		if r.Committed {
@@ -184,7 +187,7 @@ func (r *run) partition(p *logdir.Partition) error {
 		r.indexChecks = indexChecks{view: v}
 		files := slices.DeleteFunc(r.filesOf(v), func(e logdir.Entry) bool { return !chosen(e) })
 		if r.Tail > 0 {
-			files = r.lastRecords(files)
+			files = r.lastRecords(files) // keeps only the logs that hold the last records
 		}
 		// Only logs that a broker serves count toward the partition's totals, and have the gaps around them checked.
 		r.servedInDir = servedNames(v)

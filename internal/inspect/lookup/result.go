@@ -50,7 +50,7 @@ type Result struct {
 	// Missed is set only if Why is NoTimeInside. It is the first record at or after the target time,
 	// which a broker doesn't find because it searches only one segment.
 	Missed *Missed
-	// Misled is set if a broker doesn't get to Found, because a .timeindex makes it choose wrongly.
+	// Misled is set if a broker doesn't get to Found, because a .timeindex makes it search the wrong segment.
 	Misled *Misled
 
 	// LogEnd is the offset after the last batch, if it was needed for Why; else −1.

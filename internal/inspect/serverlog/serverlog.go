@@ -79,6 +79,8 @@ func (h *history) read(ctx context.Context, source string, r io.Reader) error {
 
 func (h *history) diagnosis() *Diagnosis { return &Diagnosis{h.lines, h.ranked()} }
 
+// add counts a known message or an unknown error toward its cause, and uses other entries to follow the broker's
+// startups. An entry has levelNone if it was pasted without its header, or printed outside of the logger.
 func (h *history) add(e *entry) {
 	reason, shown := match(e, h.pasted)
 	switch {
@@ -254,7 +256,7 @@ func (c *Cause) rank() int {
 		return rankSurvived
 	case c.level < levelError:
 		return rankWarning
-		// Even a vague error of kafka-storage.sh must rank before the startup that follows it, because that startup only
+	// Even a vague error of kafka-storage.sh must rank before the startup that follows it, because that startup only
 	// reports the missing meta.properties.
 	case c.vague() && !c.brokerMayStillStart:
 		return rankVague
