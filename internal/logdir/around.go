@@ -148,8 +148,9 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 		}
 		return s
 	}
-	// Look for siblings with the same suffix or remote id. An index with a suffix other than .deleted
-	// gets no log: the index of a .cleaned log may be unfinished, and a backup is outdated.
+	// Look for siblings with the same suffix, or with the same segment id from tiered storage in their names. An index
+	// with a suffix other than .deleted gets no log: the index of a .cleaned log may be unfinished, and a backup is
+	// outdated.
 	isRemote := e.File.RemoteID != ""
 	isLogWithSuffix := e.File.Suffix != NoSuffix && e.File.Kind == KindLog
 	hasMatchingSiblings := e.File.Suffix == Deleted || isRemote || isLogWithSuffix

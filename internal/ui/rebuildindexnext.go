@@ -24,7 +24,7 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		ToOutDir:   v.options.OutDir != "",
 		Needed:     v.needed > 0,
 		Written:    v.written > 0,
-		Refused:    v.refused+v.failed > 0,
+		Refused:    v.refused+v.failed > 0, // some segment or path couldn't be rebuilt
 		Failed:     v.Code() != ExitOK,
 		LogDamaged: v.damagedLog != "",
 		TooNew:     v.tooNew,            // the chosen Kafka release can't read some log
@@ -86,7 +86,8 @@ func (v *rebuildView) examineLog() advice.Step {
 	return step
 }
 
-// makeRoom returns the step after a new index didn't fit into segment.index.bytes.
+// makeRoom returns the step after a new index didn't fit into segment.index.bytes. v.settingsTooSmall has the settings
+// of that attempt, and where each of them came from.
 func (v *rebuildView) makeRoom() advice.Step {
 	// --only-damaged sets the option Fit, which builds an index even if its entries exceed the limit. If the run
 	// failed despite Fit, the limit has no room for a single entry, so only a larger one helps.
@@ -118,7 +119,7 @@ func (v *rebuildView) printNothingToRebuild() {
 		v.Line("no index of these kinds is damaged")
 	case v.written > 0 && v.options.OutDir != "":
 		v.Line("no index is damaged, so you don't need to install the new files")
-	case v.identical == v.files && v.settings.IntervalSource == store.FromFlag:
+	case v.identical == v.files && v.settings.IntervalSource == store.FromFlag: // --interval would change no file
 		v.Line("no index is damaged, and all have this interval already, so there is nothing to do")
 	default:
 		v.Line("no index is damaged, so there is nothing to do")
@@ -149,7 +150,7 @@ func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
 		step = advice.RebuildIndexElsewhere()
 	case allSnapshots:
 		step = advice.Change("write the rebuilt files", advice.Kafsck("rebuild-index", "--in-place"))
-	case v.needed > 0 && !v.neededExist && !v.options.Snapshots:
+	case v.needed > 0 && !v.neededExist && !v.options.Snapshots: // all needed files are missing, none is damaged
 		step = step.WithInstruction("create the missing indexes")
 	}
 	if v.addsInterval() {
@@ -221,7 +222,7 @@ func (v *rebuildView) checkAgain(s *store.Store) advice.Command {
 		paths = v.partitions
 		v.Paths = slices.Concat(v.Paths, paths) // paths in v.Paths are printed as they are spelled there
 	} else if len(paths) == 0 { // the log dirs came from --config
-		paths = []string{logdir.Parent(v.partition)}
+		paths = []string{logdir.Parent(v.partition)} // v.partition is the last one of the run
 	}
 	return status.Paths(paths...)
 }

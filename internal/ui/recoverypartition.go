@@ -58,8 +58,8 @@ func (s *forecastSection) line(format string, args ...any) {
 type forecastView struct{ *facts.PartitionForecast }
 
 // isUnaffected reports whether there is nothing to warn about. The partition is available with all its records (no
-// Damage), and the broker neither forgets a producer nor deletes, renames or truncates the log after loading it. There
-// are also no f.Findings, which are only those problems that the simulation doesn't show.
+// Damage). The broker forgets no producer (Forgotten), and doesn't delete, rename or truncate the log after loading it
+// (After). f.Findings, the reasons not to start the broker that the simulation doesn't show, is empty too.
 func (f forecastView) isUnaffected() bool {
 	return !f.Damage() && !f.Forgotten.Any() && len(f.After)+len(f.Findings) == 0
 }
@@ -72,7 +72,8 @@ func (f forecastView) fails() bool {
 	return stops || !f.Loads
 }
 
-// describe returns the text about one partition: a headline with the outcome, and then a row for each detail.
+// describe returns the text about one partition: a headline with the outcome, and then a row for each detail. r is the
+// forecast for all given log dirs.
 func (r recoveryView) describe(f forecastView) forecastSection {
 	p := f.Prediction
 	s := forecastSection{quiet: f.isUnaffected(), fails: f.fails(), stake: f.severityRank()}
@@ -127,8 +128,9 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	return s
 }
 
-// snapshotBeforeMissing returns the name of the KRaft snapshot that reaches from the end of a metadata log up to
-// its missing offsets, or "". It explains why the offsets in between don't count as missing.
+// snapshotBeforeMissing returns the name of the KRaft snapshot that reaches from the end of a metadata log up to its
+// missing offsets, or "". It explains why the offsets in between don't count as missing. State.Missing has the ranges
+// of the offsets that f.Missing counts.
 func (f forecastView) snapshotBeforeMissing() string {
 	if f.Replica.Partition == nil { // its directory is gone
 		return ""

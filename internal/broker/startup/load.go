@@ -37,9 +37,9 @@ type load struct {
 	deleting  bool         // the directory is marked for deletion
 
 	dir          *directory
-	segments     []*segment // by base offset
-	epochs       *leaderepoch.Cache
-	logProducers *producers // the log's ProducerStateManager; each recovery of a segment has its own
+	segments     []*segment         // by base offset
+	epochs       *leaderepoch.Cache // nil before Kafka 0.11
+	logProducers *producers         // the log's ProducerStateManager; each recovery of a segment has its own
 	// lastRecovered is the state after the last recovery of a segment. The next
 	// recovery continues from it, through the snapshot written in between.
 	lastRecovered *producerstate.State
@@ -89,13 +89,14 @@ func (l *load) run() error {
 	var end, recoveryPoint int64
 	if l.deleting { // a log that is marked for deletion isn't recovered
 		if len(l.segments) == 0 {
-			s, err := l.openSegment(0, "")
+			s, err := l.openSegment(0, "") // creates an empty .log at offset 0, without a suffix such as .swap
 			if err != nil {
 				return err
 			}
 			l.add(s)
 		}
 	} else {
+		// After an unclean shutdown, this recovers the unflushed segments. It always leaves at least one segment.
 		recoverLog := func() (err error) {
 			end, recoveryPoint, err = l.recoverLog()
 			return err

@@ -264,13 +264,12 @@ func (s *slots) at(code finding.Code, first, last int) finding.Finding {
 	return f
 }
 
-// report turns the verdicts into findings, in the order of the slots. describe
-// adds the details of a fault; for a series of faults it is called only for the
-// first.
+// report turns the verdicts into findings, in the order of the slots. describe adds the details of a fault; for a
+// series of faults it is called only for the first. end describes the segment, whose log has now been read.
 func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []finding.Finding {
 	all := s.sizeFindings(end)
-	// Faults with one code form a series, and share a finding, if only wrong slots are between them. After
-	// finding.MostOfCode series, all further faults are folded into the last finding.
+	// Faults with one code form a series, and share a finding, if only wrong slots are between them. Once a code has
+	// the maximum number of findings (MostOfCode), its further faults extend the last one.
 	type series struct {
 		finding  int // the index in all of the finding for the latest series
 		lastSlot int // of that series

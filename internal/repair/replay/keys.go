@@ -148,8 +148,8 @@ func (k *keys) isSuspect(r record) bool {
 	return k.inputLacking(r, everyInput) != nil
 }
 
-// cleanerOffset returns where the next cleaning begins to look for keys. A cleaner ignores a
-// checkpoint past the end of the log.
+// cleanerOffset returns where the next cleaning begins to look for keys. That is the log's entry in
+// cleaner-offset-checkpoint (CleanedTo), which a cleaner ignores if it is past the end of the log.
 func (l *log) cleanerOffset() int64 {
 	if l.CleanedTo > l.end {
 		return 0
@@ -159,8 +159,8 @@ func (l *log) cleanerOffset() int64 {
 
 func everyInput(*log) bool { return true }
 
-// inputLacking returns an input for which chosen is true, and which lacks r although it has no damage
-// there, or nil.
+// inputLacking returns an input for which chosen is true, and which lacks r although it covers that offset without
+// damage, or nil. Such an input suggests that compaction has removed r.
 func (k *keys) inputLacking(r record, chosen func(*log) bool) *log {
 	for _, l := range k.inputs {
 		if !r.holders.has(l) && l.isIntactAt(r.offset, r.offset) && chosen(l) {
@@ -291,9 +291,9 @@ func (k *keys) checkKey(h keyHistory) *Refusal {
 	case k.planGivesUpAny(latest.offset, latest.offset): // the repair plan already declares this offset lost
 		return nil
 	case latest.tombstone:
-		// The result lacks the tombstone. That is fine if it has no value to delete. It may also inherit the flaw
-		// from the replica itself or from the copy that the operator prefers, if that has the value and, although
-		// undamaged, lacks the tombstone too.
+		// The result lacks the tombstone. That is fine if it has no value to delete. It is also accepted if the replica
+		// itself or the copy that the operator prefers (mayInheritFrom) has the value and, although undamaged, lacks
+		// the tombstone too, because the repair then isn't the cause.
 		passesFlawOn := func(l *log) bool { return k.mayInheritFrom(l) && h.inResult.holders.has(l) }
 		if !h.resultHasValue() || k.inputLacking(latest, passesFlawOn) != nil {
 			return nil
@@ -338,7 +338,8 @@ func (k *keys) checkKept(r record) *Refusal {
 		return nil
 	}
 	rulesOutTombstone := func(l *log) bool { return r.holders.has(l) && l.isIntactOrHealedAt(r.offset, last) }
-	// Healed are the offsets of damaged batches that can be corrected so that their checksums match.
+	// Healed are the offsets of damaged batches that can be corrected so that their checksums match. Unlike other
+	// damage, they can't hide a tombstone.
 	had := r.holders.has(k.beforeRepair) || touches(k.beforeRepair.Healed, r.offset, r.offset)
 	stays := had && slices.ContainsFunc(k.inputs, rulesOutTombstone)
 	// A record that no input has, such as one from a healed batch, passes too.
