@@ -53,7 +53,7 @@ var trials = []struct {
 	}},
 	{"lost disk", lostDiskTrial, []string{"with KRaft, you can also restore the partitions onto another disk"}},
 	{"controller", controllerTrial, []string{"if a majority of the controllers is running without this node"}},
-	{"go on", goOnTrial, []string{"if there is no intact copy, move the consumers past", "move the consumers past"}},
+	{"go on", goOnTrial, []string{"to unblock the consumers for now, move them past", "move the consumers past"}},
 	{"owner", ownerTrial, []string{"make the broker's user the owner"}},
 	{"abort", abortTrial, []string{"kafka-transactions.sh --bootstrap-server HOST:9092 abort --"}},
 }
