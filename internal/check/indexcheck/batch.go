@@ -3,6 +3,8 @@ package indexcheck
 import (
 	"fmt"
 	"math"
+
+	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 // The caller reads a segment's log and describes each batch as a Batch, and finally the whole log as an End. This
@@ -45,6 +47,9 @@ type Abort struct {
 	// Known means that FirstOffset and Stable are certain: the log is neither damaged nor compacted, and was read
 	// from its first record or from a producer snapshot on.
 	Known bool
+	// Gaps reaches from the first gap in the log's offsets to the last one read so far. A transaction may have
+	// begun in a gap, and so earlier than its remaining batches show.
+	Gaps offsets.Spans
 	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
 	// may have compacted. It returns the first offset if that record is still there, or else −1.
 	LookBack func() int64
