@@ -11,7 +11,7 @@ import (
 // replica's leader epochs, and one checksum (sum) for each fixed range of offsets (cell). Copies are
 // identified by their index in the list, and "present" lists those that exist.
 //
-// In a digest, Start is the base offset of the first segment, LogStart the log start offset, and End the offset
+// In a digest, Start is the first offset that the sums cover, LogStart the log start offset, and End the offset
 // after the last batch. Damaged has the offsets that can't be read. The "odd" copies are those that differ from
 // the majority.
 

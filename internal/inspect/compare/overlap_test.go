@@ -108,3 +108,26 @@ func TestACopyThatCannotBeReadAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestAGapBeforeTheFirstBatchOnlyCountsFromTheLogStartOn(t *testing.T) {
+	for logStart := int64(7); logStart <= 17; logStart++ {
+		write := func(log []entry) string {
+			dir := writeLog(t, log, 0)
+			starts := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: logStart})
+			if err := os.WriteFile(filepath.Join(dir, "log-start-offset-checkpoint"), starts, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			return dir
+		}
+		whole := write(uniqueKeys(0, 200))
+		for first := int64(1); first <= logStart+1; first++ {
+			want := Equal
+			if first > logStart {
+				want = Lacks
+			}
+			if p := only(t, []string{whole, write(uniqueKeys(first, 200))}); p.Verdict != want {
+				t.Errorf("log start %d, first batch at %d: want %s, got %+v", logStart, first, want, p)
+			}
+		}
+	}
+}
