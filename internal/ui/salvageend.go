@@ -30,11 +30,7 @@ func (v *SalvageView) End(r *salvage.Result) {
 	case r.Steps != nil:
 		v.install(r.Steps)
 	case r.Broker != nil && v.savedNothing():
-		why := "No records were saved"
-		if v.Code() == ExitOK {
-			why = "Salvage found no damage, but also no records to copy"
-		}
-		v.Fit("%s, so the result is empty. Keep the original files.", why)
+		v.warnOfEmptyResult()
 		v.Next(v.afterEmptyResult())
 	default:
 		carvedWithoutName := len(v.request.Carve) > 0 && v.request.As == ""
@@ -53,6 +49,14 @@ func (v *SalvageView) End(r *salvage.Result) {
 func (v *SalvageView) savedNothing() bool {
 	partitions := len(v.rows)
 	return v.emptyPartitions > 0 && v.emptyPartitions == partitions && !v.request.Resume
+}
+
+func (v *SalvageView) warnOfEmptyResult() {
+	why := "No records were saved"
+	if v.Code() == ExitOK {
+		why = "Salvage found no damage, but also no records to copy"
+	}
+	v.Fit("%s, so the result is empty. Keep the original files.", why)
 }
 
 // afterEmptyResult returns the next step if nothing was saved. It prefers --carve if intact batches were left out
@@ -108,7 +112,12 @@ func (v *SalvageView) retry() advice.Step {
 // first, because the result also replaces the other replicas.
 func (v *SalvageView) install(commands []advice.Step) {
 	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", inQuotes(v.request.For))
-	if retry := v.shortfall.Retry(v.userCommand, v.FromArchive); retry.IsZero() {
+	retry := v.shortfall.Retry(v.userCommand, v.FromArchive)
+	if v.savedNothing() {
+		v.warnOfEmptyResult()
+		retry = v.afterEmptyResult()
+	}
+	if retry.IsZero() {
 		v.Next(advice.Do("to install this result, carry out these steps in order"))
 	} else {
 		v.Next(retry)
