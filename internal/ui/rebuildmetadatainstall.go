@@ -35,7 +35,6 @@ func (p *Printer) metadataNext(plan *metadata.NewMetadata) {
 func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 	steps := []procedureStep{{text: "Stop all nodes."}}
 	nodes := "every node"
-	controllers := "every controller"
 	if commands := plan.Steps(); len(commands) > 0 {
 		prepare := "Replace the metadata in the log dirs that you gave. These commands delete nothing: they move the old files to the --out-dir."
 		if plan.Name() == metadata.Directory { // a bootstrap.checkpoint is copied directly
@@ -43,15 +42,11 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 		}
 		steps = append(steps, procedureStep{text: prepare, commands: commands})
 		nodes = "any other node"
-		controllers = "any controller whose log dir isn't in step 2"
-	}
-	if ids := plan.Controllers(); len(ids) > 0 {
-		controllers += " (controller " + text.Plural(len(ids), "id") + ": " + commaList(ids) + ")"
 	}
 	properties := []string{"version=1", "cluster.id=" + plan.ClusterID, "node.id=<the controller's node.id>"}
 	steps = append(steps,
 		procedureStep{text: "On " + nodes + ", move the old " + metadata.Directory + " out of its log dirs."},
-		procedureStep{text: "Copy " + plan.Written() + " to " + controllers + ". It belongs in metadata.log.dir, " +
+		procedureStep{text: copyToControllers(plan) + ". It belongs in metadata.log.dir, " +
 			"which by default is the first directory in log.dirs. The brokers fetch their copies at startup."},
 		procedureStep{
 			text:      "If a controller has a new disk, create a meta.properties in its metadata.log.dir:",
@@ -66,6 +61,23 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 		steps = append(steps, procedureStep{text: "Set everything again that is listed as lost above."})
 	}
 	return steps
+}
+
+// copyToControllers says which controllers still need the new metadata after the printed commands. The files may not
+// name every controller.
+func copyToControllers(plan *metadata.NewMetadata) string {
+	known := plan.Controllers()
+	remaining := plan.RemainingControllers()
+	nodes := func(ids []int32) string { return text.Plural(len(ids), "node") + " " + commaList(ids) }
+	switch {
+	case len(known) == 0:
+		return "Copy " + plan.Written() + " to every controller"
+	case len(remaining) == 0:
+		return "If the cluster has a controller other than " + nodes(known) + ", copy " + plan.Written() + " to it"
+	case len(remaining) < len(known):
+		return "Copy " + plan.Written() + " to every remaining controller (" + nodes(remaining) + ")"
+	}
+	return "Copy " + plan.Written() + " to every controller (" + nodes(remaining) + ")"
 }
 
 // voterDirs returns the directory.id line that a dynamic quorum expects in the meta.properties of each member.

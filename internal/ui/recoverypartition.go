@@ -107,6 +107,10 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	s.decisions(f, r.all) // lists what the broker does to each file, such as truncating it; r.all is --all
 	if p.Lost.IntactBatches > 0 {
 		s.line("  the loss includes intact data: %s with %s%s", text.Count(p.Lost.IntactBatches, "batch"), text.Count(p.Lost.IntactRecords, "record"), lossTimes(&p.Lost))
+		// Otherwise equal record counts would suggest that everything can be saved.
+		if damaged := p.Lost.Batches - p.Lost.IntactBatches; damaged > 0 && p.Lost.Records == p.Lost.IntactRecords {
+			s.line("  the record counts leave out %s", text.Count(damaged, "damaged batch"))
+		}
 	}
 	if p.Marker == logdir.Future && !s.fails {
 		s.row("note", "the broker was moving this replica here from another log dir, and continues the move after startup")

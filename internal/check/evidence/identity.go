@@ -46,7 +46,7 @@ func (f *startupCheck) reportUnformatted() {
 		f.reportUnverified(finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
 		f.reportUnverified(finding.LogDirUnformatted, f.Path, brokerDoesNotStart,
-			`the log dir "%s" has no meta.properties. Only a KRaft broker needs that file, but kafsck can't tell whether this broker uses KRaft`, f.Path)
+			`the log dir "%s" has no meta.properties. If this broker uses KRaft, it will refuse to start`, f.Path)
 	}
 }
 
