@@ -194,7 +194,7 @@ func (s Step) WithInstruction(instruction string) Step {
 func (s Step) WithRecheck() Step {
 	if !s.recheck {
 		s.recheck = true
-		s.More = append(slices.Clip(s.More), Do("afterwards, repeat this check, because there is more than one problem"))
+		s.More = append(slices.Clip(s.More), Do("afterwards, repeat this check to get advice on the remaining problems"))
 	}
 	return s
 }

@@ -74,7 +74,7 @@ type Detail struct {
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
 	// StoredRecords is the number of records in the directory that the finding is about, if they were counted.
 	StoredRecords *int64 `json:"-"`
-	// TooNew means that batches are intact, but that the Kafka release given by the user can't read them.
+	// TooNew means that the data is intact, but that the Kafka release given by the user can't read it.
 	TooNew bool   `json:"-"`
 	Topic  string `json:"topic,omitempty"`
 	// UnreadLog names a log that kafsck can't read. It may have the records that the finding reports as missing.
@@ -108,7 +108,7 @@ func (f *Finding) Records() int64 {
 // OnlyUnchecked reports whether the finding says no more than that kafsck couldn't check some data.
 func OnlyUnchecked(f *Finding) bool { return f.Code.Unchecked() || f.Detail.UnreadLog != "" }
 
-// NeedsNewerRelease reports whether the finding is an error about intact batches that the user's Kafka release can't
+// NeedsNewerRelease reports whether the finding is an error about intact data that the user's Kafka release can't
 // read. No repair helps then.
 func NeedsNewerRelease(f *Finding) bool { return f.Detail.TooNew && f.Severity == Error }
 

@@ -80,7 +80,7 @@ func (f *Forecast) beforeStart() advice.Step {
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
 	case cause != nil && cause.Action == advice.ToWait:
 		step.Why = "the broker is running now, but its next startup wouldn't be safe: " + f.Reason +
-			". kafsck can only plan a repair while the broker is stopped, so make sure that nothing restarts it automatically"
+			". To repair that, first turn off automatic restarts, and then shut the broker down cleanly"
 	case ofPartition && rebuildsMissingIndex(cause):
 		step.Why = f.Reason + ". Kafka 2.3 or newer rebuilds it at startup, but an older broker may use an empty index, so it is safer to rebuild it first"
 	case ofPartition && cause.Code == finding.PartitionDelete: // this is usually intended

@@ -141,6 +141,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
 	case p.Harmless, p.Action == advice.ToStart: // startup repairs the damage, or never reads it
 		return "", false
+	case p.Finding.Detail.UnreadLog != "" && provesDamage(p):
+		return fmt.Sprintf("kafsck can't read %s in %s, and another file there is damaged", p.Finding.Detail.UnreadLog, name), false
 	case p.Finding.Detail.UnreadLog != "":
 		return fmt.Sprintf("kafsck can't read %s in %s", p.Finding.Detail.UnreadLog, name), false
 	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // the directory and its offsets are gone

@@ -82,7 +82,7 @@ func wasCopiedWithoutLogs(p *logdir.Partition, d *logdir.Dir) bool {
 // because such a release also makes intact files look damaged.
 func NewerRelease(s *store.Store) advice.Step {
 	return advice.Step{
-		Why:         "don't start Kafka " + s.Version().Name() + " on these logs: they have intact batches in a format that is too new for it",
+		Why:         "don't start Kafka " + s.Version().Name() + " on these logs: they have intact data in a format that is too new for it",
 		Instruction: "install the Kafka release that wrote these logs, or a newer one",
 	}
 }

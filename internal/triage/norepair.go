@@ -180,7 +180,7 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 	step.Why = "there is no intact batch in " + f.File
 	if isOnlyLog := len(p.Logs()) == 1 && len(paths) == 1; isOnlyLog { // a plain copy would be empty
 		step.Commands = advice.Salvage(paths, SalvageFlags(errs).Args("--heal")...).Commands
-		step.Instruction = "try to correct the damaged bytes in a copy, which only works for small damage such as a flipped bit"
+		step.Instruction = "let kafsck try to correct the damage in a copy. That only works for small damage such as a flipped bit"
 	}
 	step.More = []advice.Step{advice.Do("if another replica or a backup has the damaged records, add --from with its directory to restore them")}
 	return step

@@ -85,7 +85,7 @@ func (v *rebuildView) checkedFiles() string {
 		states = append(states, text.Number(v.unverified)+" could only be checked as far as the log is readable")
 	}
 	if v.pastLog > 0 {
-		states = append(states, countIs(v.pastLog, "pointing past the end of the log"))
+		states = append(states, countIs(v.pastLog, "valid except for entries past the end of the log"))
 	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))

@@ -9,7 +9,7 @@ import (
 // By now, the SalvageView has collected one row for each salvaged partition, and what the results lack (shortfall).
 // v.Fit prints a paragraph, and v.Next prints a step, which is an instruction with its reason and its commands.
 
-const fromReplica = "if another replica has the missing records, run salvage again with a new --out-dir, and add --from with the path of that replica"
+const fromReplica = "if another replica has records that this result lacks, run salvage again with a new --out-dir, and add --from with the path of that replica"
 
 // End says what to do with the result. With --for, r.Steps install it in an existing log dir. Otherwise r.Broker
 // describes the output directory as a log dir of its own, and is nil if Kafka can't start on it.
@@ -121,7 +121,7 @@ func (v *SalvageView) install(commands []advice.Step) {
 		v.Next(advice.Do("to install this result, carry out these steps in order"))
 	} else {
 		v.Next(retry)
-		v.Line("\nOnly if you want to install this result as it is:")
+		v.Line("\nOnly if you want to replace the broker's copy with this result as it is:")
 	}
 	v.procedure([]procedureStep{
 		{text: "Stop all brokers that have a replica. If the partition has only the replica that you salvaged, continue with step 4."},

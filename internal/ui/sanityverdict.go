@@ -21,7 +21,7 @@ type shownFindings struct {
 	unchecked []string // the paths that could not be checked
 	inPart    bool     // an unchecked finding has a position, so it is only about a part of its file
 	atRisk    bool     // a warning says that a broker would drop intact records
-	tooNew    int64    // the errors about intact batches that the chosen Kafka release can't read
+	tooNew    int64    // the errors about intact data that the chosen Kafka release can't read
 }
 
 func (s *shownFindings) add(f *finding.Finding) {

@@ -30,7 +30,7 @@ func (p *Printer) usageWaysOut(u Usage) {
 		steps = slices.Concat(growing, steps)
 	}
 	if u.MayHaveOtherLeaders() {
-		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start for lack of space, move away replicas that other brokers lead. "+
+		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start for lack of space, move the directories of some follower replicas to another disk, outside of every log dir. "+
 			"This helps only for a short time, because the broker fetches them again. To list the replicas that are safe to move"))
 	}
 	obstacles := u.Obstacles()
@@ -44,7 +44,7 @@ func (p *Printer) usageWaysOut(u Usage) {
 	p.comment("To get more space, try these steps in order until you have enough:")
 	for i, step := range steps {
 		if i == len(growing) && !deletingMaySuffice {
-			p.comment("The remaining steps only help if less than " + text.Size(u.Bytes) + " is enough:")
+			p.comment("The remaining steps free at most " + text.Size(u.Bytes) + " in total:")
 		}
 		p.commentStep(fmt.Sprintf("%d. ", i+1), step)
 	}
