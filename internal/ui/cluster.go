@@ -20,7 +20,7 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 		p.complain(ExitNotFound, fmt.Errorf("%w; give a later time, or leave out --at to see the newest metadata", err))
 		return
 	}
-	p.Failed(err)
+	p.ReportIfError(err)
 	if result == nil {
 		return
 	}

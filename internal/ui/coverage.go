@@ -63,7 +63,7 @@ func (p *Printer) LeftOut(s *store.Store) {
 // ExitDamage.
 func (p *Printer) exitByCoverage(c store.Coverage) {
 	if foundDamage := p.code == ExitDamage; c.Fails(foundDamage) {
-		p.Exit(ExitFailed)
+		p.RaiseExitCode(ExitFailed)
 	}
 }
 

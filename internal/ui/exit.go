@@ -30,8 +30,8 @@ func WorseExit(a, b int) int {
 // returns ExitDamage or ExitOK.
 func ExitFor(unchecked, damage bool) int { return status.ExitFor(unchecked, damage) }
 
-// Exit adds the outcome of a part of the run; the worst one counts.
-func (p *Printer) Exit(code int) { p.code = WorseExit(p.code, code) }
+// RaiseExitCode adds the outcome of a part of the run; the worst one counts.
+func (p *Printer) RaiseExitCode(code int) { p.code = WorseExit(p.code, code) }
 
 // Code returns the exit code so far.
 func (p *Printer) Code() int { return p.code }

@@ -25,8 +25,7 @@ import (
 // recovery would stop reading the log. That is no fault if a running broker is writing there (InUse), or if it is an
 // incomplete last batch after a crash (Tail).
 //
-// The coverage says which files the run has left out. The Printer's methods Failed and Exit don't stop the run. They
-// record an exit code, and the worst one counts.
+// The coverage says which files the run has left out.
 
 // RebuildIndex prints the result of rebuild-index for each segment, then a summary and the next
 // step. flags are the flags that a suggested command must repeat.
@@ -40,7 +39,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 			return
 		case err != nil:
 			v.failed++
-			p.Failed(err)
+			p.ReportIfError(err)
 		default:
 			v.printPlan(plan)
 		}
@@ -176,7 +175,7 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	}
 	if plan.OffsetFault != nil { // a batch has misplaced offsets that recovery accepts, so new indexes repeat them
 		v.Show(*plan.OffsetFault)
-		v.Exit(ExitDamage)
+		v.RaiseExitCode(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
 	if len(plan.Lost) > 0 { // the log looks intact but lacks records, which no rebuild brings back
@@ -344,7 +343,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 	_, gone := errors.AsType[*logdir.GoneError](plan.Err)
 	switch d := plan.Damage; {
 	case gone: // a running broker has deleted the segment
-		v.Failed(plan.Err)
+		v.ReportIfError(plan.Err)
 	case plan.Err != nil:
 		v.refused++
 		if len(plan.Files) == 0 {
@@ -353,7 +352,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 		if v.JSON() {
 			v.Object(rebuildRefusedObject(plan))
 		}
-		v.Failed(plan.Err)
+		v.ReportIfError(plan.Err)
 		switch {
 		case errors.Is(plan.Err, rebuild.ErrDamaged):
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
@@ -370,10 +369,10 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 	case d != nil && d.Tail:
 		v.Note("note: %s: the last %s are not a complete batch, which is common after a crash, so they are not indexed", plan.Log, text.Count(d.Left, "byte"))
 	case d != nil && d.TooNew:
-		v.Exit(ExitDamage)
+		v.RaiseExitCode(ExitDamage)
 		v.Note("note: %s: the last %s are not indexed, from %v", plan.Log, text.Count(d.Left, "byte"), d)
 	case d != nil:
-		v.Exit(ExitDamage)
+		v.RaiseExitCode(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 		v.Note("note: %s: the last %s are not indexed, because the log is damaged at %v", plan.Log, text.Count(d.Left, "byte"), d)
 	}

@@ -18,7 +18,7 @@ func (p *Printer) Finding(f finding.Finding) { p.Findings(f) }
 // for a group that doesn't exist. Without errors, it leaves the exit code alone.
 func (p *Printer) complain(code int, errs ...error) {
 	for _, err := range errs {
-		p.Exit(code)
+		p.RaiseExitCode(code)
 		p.Flush()
 		Complain(p.stderr, err)
 	}

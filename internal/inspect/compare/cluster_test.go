@@ -172,7 +172,7 @@ func TestSimulatedCluster(t *testing.T) {
 		sets = append(sets, path(i))
 	}
 	began := time.Now()
-	totals, err := Sets(t.Context(), storetest.With(t, store.Options{Workers: 2}, sets...), SetOptions{Failed: func(err error) { t.Error(err) }, Tell: func(p *Partition) error {
+	totals, err := Sets(t.Context(), storetest.With(t, store.Options{Workers: 2}, sets...), SetOptions{ReportIfError: func(err error) { t.Error(err) }, Tell: func(p *Partition) error {
 		w, planted := want[p.Partition]
 		delete(want, p.Partition)
 		switch {

@@ -117,14 +117,14 @@ func (t *Totals) count(p *Partition) {
 type SetOptions struct {
 	// Tell is called for each partition, in the order of their names.
 	Tell func(*Partition) error
-	// Failed is called instead of Tell for a partition that could not be read.
-	Failed func(error)
+	// ReportIfError is called instead of Tell for a partition that could not be read.
+	ReportIfError func(error)
 }
 
 // Sets compares all partitions of log dirs, partition directories and digests, matched by topic id
 // and number. If fewer than two of them can be read, the result is nil.
 func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
-	sets := openSets(ctx, s, o.Failed)
+	sets := openSets(ctx, s, o.ReportIfError)
 	defer closeSets(sets)
 	if len(sets) < 2 {
 		return nil, nil
@@ -155,7 +155,7 @@ func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
 			return totals, err
 		}
 		if r.err != nil {
-			o.Failed(r.err)
+			o.ReportIfError(r.err)
 			continue
 		}
 		totals.count(r.p)

@@ -115,7 +115,7 @@ func TestSurvivors(t *testing.T) {
 
 func only(t *testing.T, sets []string) (only *Partition) {
 	t.Helper()
-	_, err := Sets(t.Context(), storetest.Open(t, sets...), SetOptions{Failed: func(err error) { t.Fatal(err) }, Tell: func(p *Partition) error { only = p; return nil }})
+	_, err := Sets(t.Context(), storetest.Open(t, sets...), SetOptions{ReportIfError: func(err error) { t.Fatal(err) }, Tell: func(p *Partition) error { only = p; return nil }})
 	if err != nil {
 		t.Fatal(err)
 	}

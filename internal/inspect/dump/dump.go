@@ -25,7 +25,7 @@ type Output interface {
 	Note(format string, args ...any)
 	// Stderr writes lines to stderr as they are.
 	Stderr(lines ...string)
-	Failed(error)
+	ReportIfError(error)
 	Flush()
 }
 
@@ -105,7 +105,7 @@ func (r *run) stopReason() error { return cmp.Or(r.sink.err, r.ctx.Err()) }
 func (r *run) reportError(err error) {
 	if err != nil && r.stopReason() == nil {
 		r.sink.failed = true
-		r.sink.out.Failed(err)
+		r.sink.out.ReportIfError(err)
 	}
 }
 

@@ -40,7 +40,7 @@ type recorder struct {
 	read      int64 // bytes
 }
 
-func (r *recorder) Failed(err error) { r.failure = errors.Join(r.failure, err) }
+func (r *recorder) ReportIfError(err error) { r.failure = errors.Join(r.failure, err) }
 
 func (r *recorder) Note(format string, args ...any) {
 	r.messages = fmt.Appendf(r.messages, format+"\n", args...)

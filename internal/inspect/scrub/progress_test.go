@@ -49,7 +49,7 @@ func TestEveryLimitedRunMakesProgress(t *testing.T) {
 				byTopic = map[byte]int{}
 				o.State = state
 				o.Every = time.Hour
-				o.Failed = func(err error) { t.Error(err) }
+				o.ReportIfError = func(err error) { t.Error(err) }
 				o.Finding = func(*finding.Finding) error { return nil }
 				o.Verified = func(v *Verified) error {
 					seen[v.File] = true

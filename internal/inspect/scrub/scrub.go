@@ -36,8 +36,8 @@ type Options struct {
 	// finding in it.
 	Verified func(*Verified) error
 	Finding  func(*finding.Finding) error
-	// Failed is called for each error; the run continues.
-	Failed func(error)
+	// ReportIfError is called for each error; the run continues.
+	ReportIfError func(error)
 }
 
 // Verified is a log that was read.
@@ -155,7 +155,7 @@ func DigestPath(state string) string { return filepath.Join(state, digestFile) }
 func (s *scrub) failed(err error) {
 	if err != nil {
 		s.hadReadError = true
-		s.options.Failed(err)
+		s.options.ReportIfError(err)
 	}
 }
 

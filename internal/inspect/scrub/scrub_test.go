@@ -109,7 +109,7 @@ func run(t *testing.T, dir, state string, o Options) (*Summary, []string) {
 	o.State = state
 	o.Verified = func(v *Verified) error { files = append(files, filepath.Base(v.File)); return nil }
 	o.Finding = func(f *finding.Finding) error { t.Errorf("%+v", *f); return nil }
-	o.Failed = func(err error) { t.Error(err) }
+	o.ReportIfError = func(err error) { t.Error(err) }
 	s, err := Run(t.Context(), storetest.Open(t, dir), o)
 	if err != nil {
 		t.Fatal(err)
@@ -297,7 +297,7 @@ func TestFindsFlippedBits(t *testing.T) {
 		b.write(filepath.Join(partition, batchtest.FileName(next, ".log")), nil)
 		want[partition] = true
 	}
-	o := Options{State: t.TempDir(), Every: time.Hour, Bytes: 1 << 30, Verified: func(*Verified) error { return nil }, Failed: func(err error) { t.Error(err) }}
+	o := Options{State: t.TempDir(), Every: time.Hour, Bytes: 1 << 30, Verified: func(*Verified) error { return nil }, ReportIfError: func(err error) { t.Error(err) }}
 	o.Finding = func(f *finding.Finding) error { delete(want, filepath.Base(filepath.Dir(f.File))); return nil }
 	if s, err := Run(t.Context(), storetest.Open(t, b.dir), o); err != nil || s.OpenErrors < 57 || len(want) > 0 {
 		t.Errorf("%+v, %v, not found: %v", s, err, want)
