@@ -20,7 +20,7 @@ import (
 //	blocks: u32 size (bit 31: stored plain), data, u32 xxhash32 of the data if flagged
 //	end:    u32 0, u32 content checksum if flagged; read, not verified
 //
-// Clients of magic 0 computed HC over the magic too; it is not verified there.
+// Clients of message format v0 computed HC over the frame's magic too, so HC isn't verified in that format.
 // The end mark is required; bytes after it are ignored. Inside a block this
 // decoder is less strict than Kafka's: it accepts a block that doesn't end with
 // five literals, which no encoder writes.
@@ -45,7 +45,8 @@ const (
 func (l *lz4Reader) reset() { *l = lz4Reader{} }
 
 // nextLZ4 decodes the next block of the payload d.src, at d.pos. It either decodes into p and returns the size, or
-// leaves the bytes in d.pending for Read and returns 0. d.cut, d.corrupt and d.unsupported build errors.
+// leaves the bytes in d.pending for Read and returns 0. d.cut, d.corrupt and d.unsupported build errors, and take a
+// position in d.src first.
 func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 	l := &d.lz4
 	if !l.started {
@@ -142,7 +143,7 @@ func (d *Decompressor) lz4Header() error {
 	if len(b) <= end {
 		return d.cut(0, "the frame header is incomplete")
 	}
-	if d.magic > 0 {
+	if messageFormat := d.magic; messageFormat > 0 {
 		if want := byte(xxhash32(b[4:end]) >> 8); b[end] != want {
 			return d.corrupt(end, "the frame header's checksum is %#02x, but the computed one is %#02x", b[end], want)
 		}

@@ -16,8 +16,14 @@ import (
 // up to the byte position insp.end.
 
 // maxPayload is the largest record, in bytes, that is expected to contain
-// batches.
+// batches. A longer series of intact batches counts as part of the log.
 const maxPayload = 16 << 20
+
+// Values for allowEOF, which says whether the end of the file confirms that a record ends there.
+const (
+	eofAllowed  = true
+	eofRejected = false
+)
 
 // nextLogBatch returns the position of the first intact batch from position from on
 // that belongs to the log and isn't part of a record, or −1. The caller knows
@@ -63,7 +69,7 @@ func (insp *inspector) endIfInsideRecord(from, found int64) (int64, error) {
 	}
 	// The damage may include everything before the value. The value is then
 	// followed by one byte, the header count 0, and the next record or batch.
-	if ok, err := insp.valueEndsAt(after, false); err != nil || !ok {
+	if ok, err := insp.valueEndsAt(after, eofRejected); err != nil || !ok {
 		return -1, err
 	}
 	return after, nil
@@ -125,7 +131,7 @@ func (insp *inspector) endOfValueByLength(from, found, after int64) (int64, erro
 	for i := len(b) - 1; i >= 0 && (i == len(b)-1 || b[i] >= 0x80); i-- {
 		size, next := varint(b, i)
 		if end := found + int64(size); next == len(b) && end >= after && end <= nextBatchAt {
-			if ok, err := insp.valueEndsAt(end, true); err != nil || ok {
+			if ok, err := insp.valueEndsAt(end, eofAllowed); err != nil || ok {
 				return end, err
 			}
 		}
@@ -138,7 +144,7 @@ func (insp *inspector) endOfValueByLength(from, found, after int64) (int64, erro
 	if end < after || end > nextBatchAt {
 		return -1, nil
 	}
-	if ok, err := insp.recordOrBatchBeginsAt(end, true); err != nil || !ok {
+	if ok, err := insp.recordOrBatchBeginsAt(end, eofAllowed); err != nil || !ok {
 		return -1, err
 	}
 	return end, nil
@@ -251,7 +257,7 @@ func (insp *inspector) recordLengthsAddUp(position int64, h *recordHead) (bool, 
 	if end, err = insp.headersEnd(end); err != nil || end != position+h.size {
 		return false, err
 	}
-	return insp.recordOrBatchBeginsAt(end, true)
+	return insp.recordOrBatchBeginsAt(end, eofAllowed)
 }
 
 // sector is the smallest unit, in bytes, in which a file system stores files.

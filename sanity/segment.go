@@ -99,30 +99,30 @@ func (s *segmentCheck) reportIfTooLarge() {
 	s.partition.report.add(f)
 }
 
-// item handles the next batch or damaged range of the scan. p is the result of decoding its records.
-func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
+// item handles the next batch or damaged range of the scan. decoded is the result of decoding its records.
+func (s *segmentCheck) item(item *recordbatch.Item, decoded *probe) {
 	if item.Err != nil {
 		s.damage(&item.Batch, item.Err)
 		return
 	}
-	f := s.spare
-	f.set(&item.Batch, p)
-	s.releaseHeld(f)
-	for i := range p.faults {
-		s.fault(p.faults[i])
-		if p.faults[i].Code == finding.ControlMalformed {
+	next := s.spare
+	next.set(&item.Batch, decoded)
+	s.releaseHeld(next)
+	for i := range decoded.faults {
+		s.fault(decoded.faults[i])
+		if decoded.faults[i].Code == finding.ControlMalformed {
 			s.partition.trust.partition |= damaged // it may have ended a transaction
 		}
 	}
 	if release := s.partition.checker.release; release != nil {
-		release.checkBatch(s, &item.Batch, p)
+		release.checkBatch(s, &item.Batch, decoded)
 	}
 	s.log.batches++
-	s.log.largestBatch = max(s.log.largestBatch, f.end-f.position)
+	s.log.largestBatch = max(s.log.largestBatch, next.end-next.position)
 	s.partition.report.summary.Batches++
-	s.partition.report.summary.Records += p.records
+	s.partition.report.summary.Records += decoded.records
 	// Hold the new batch back until its successor is known.
-	s.held, s.spare, s.isHolding = f, s.held, true
+	s.held, s.spare, s.isHolding = next, s.held, true
 }
 
 // releaseHeld passes the batch held back to the observers. next is its successor, or

@@ -15,9 +15,9 @@ import (
 type Target struct {
 	Path string // as given
 
-	File      *Entry
+	File      *Entry // its own File field is the parsed file name
 	Partition *Partition
-	Dir       *Dir
+	Dir       *Dir // a log directory
 
 	// Stray means that kafsck found the target by searching below a given path, and that it isn't one of the usual
 	// files of a log directory or partition. A log directory around it may be a backup, so it doesn't count as one of
@@ -135,8 +135,9 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 // entryOf returns an Entry for a file that was found by its path, not by listing its directory.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
 	name := baseName(fsys.Actual(path)) // for a file that was unpacked, this is the name of the unpacked copy
-	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size(),
-		Stored: min(info.Size(), StatOnDisk(info).Bytes), shared: newSharedState(fsys)}
+	allocated := StatOnDisk(info).Bytes
+	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: allocated < info.Size(),
+		Stored: min(info.Size(), allocated), shared: newSharedState(fsys)}
 	if link, err := fsys.readLink(path); err == nil {
 		e.Link = link
 	}
@@ -156,7 +157,8 @@ func (fsys *FS) Adopt(t *Target) *Target {
 	case t.Partition != nil:
 		from := t.Partition
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
-		p.Dir, p.HasName, p.Link, p.Issues = from.Dir, from.HasName, from.Link, from.Issues
+		p.Dir, p.HasName = from.Dir, from.HasName // a partition's Dir is its parsed name, not a log directory
+		p.Link, p.Issues = from.Link, from.Issues
 		adopted.Partition = p
 	case t.Dir != nil:
 		from := t.Dir
@@ -182,7 +184,7 @@ const (
 // l has the directory's files and subdirectories. An entry that is neither, or can't be read, is among its issues.
 func kindOfDir(path string, l *listing) dirKind {
 	hasPartitionFiles := slices.ContainsFunc(l.files, func(e Entry) bool {
-		n := &e.File // the parsed file name
+		n := &e.File
 		// The files of tiered storage don't count, or remote-log-index-cache would pass for a partition.
 		return n.RemoteID == "" && (n.HasOffset || n.Kind == KindLeaderEpochCheckpoint || n.Kind == KindPartitionMetadata)
 	})

@@ -26,7 +26,8 @@ func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
 	if len(sparse) == 0 {
 		return advice.Step{}
 	}
-	paths := partitionsOf(sparse, sparse[0]) // their partition directories, each once
+	ofSameFileKind := sparse[0] // all are about indexes, so this excludes none
+	paths := partitionsOf(sparse, ofSameFileKind)
 	if slices.ContainsFunc(paths, s.FS().ReadOnly) {
 		return advice.Step{}
 	}
@@ -115,7 +116,7 @@ func pathsFor(s *store.Store, path string, findings []*finding.Finding) []string
 	return PathsToIndex(p, path, names)
 }
 
-// MostNamed is how many paths a printed command names one by one.
+// MostNamed is how many paths a printed command names one by one. With more, it names their directory.
 const MostNamed = 4
 
 // PathsToIndex returns the paths to give rebuild-index for the index files with these names, which must be

@@ -132,7 +132,7 @@ func (m Message) header() Content {
 // Content returns what a reader must find in the wrapper: its inner messages.
 func (w Wrapper) Content() (Content, bool) {
 	c := w.header()
-	base := w.absoluteBase()
+	base := w.absoluteBase() // 0 in v0, whose inner offsets are already absolute
 	for _, m := range w.Inner {
 		r := ContentRecord{
 			Offset: base + m.Offset, Timestamp: -1, Sequence: -1,

@@ -124,10 +124,11 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	switch {
 	case r.Failure != nil: // the caller handles the exception
 	case r.Truncated() > 0:
-		p.escalate(Truncate, "") // a later scan of the truncated bytes fills in an empty reason
+		const reasonPending = "" // a later scan of the truncated bytes fills it in
+		p.escalate(Truncate, reasonPending)
 		// The log may be a piece of a file that the broker has split. s.log.from is its position in that file.
 		p.Position = s.log.from + r.ValidBytes
-		p.next = r.NextOffset
+		p.next = r.NextOffset // the loss is counted from this offset on
 		if r.Caught != nil {
 			p.Text = r.Caught.Error()
 		}

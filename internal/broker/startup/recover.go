@@ -37,8 +37,8 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 		if l.options.Version.Before(2) {
 			err = p.rebuildBefore2(l.segments, l.options.LogStart, s.base)
 		} else {
-			// false means "not after a clean shutdown", so the log is replayed even if there is no snapshot.
-			err = p.rebuild(l.segments, l.options.LogStart, s.base, false)
+			const cleanShutdown = false // so the log is replayed even if there is no snapshot
+			err = p.rebuild(l.segments, l.options.LogStart, s.base, cleanShutdown)
 		}
 		if err != nil {
 			return 0, err
@@ -128,11 +128,11 @@ func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *builtI
 			f.index = index
 		}
 	}
-	txn := int64(len(result.Txn.Bytes()))
+	txnSize := int64(len(result.Txn.Bytes()))
 	name := s.name(extTxn)
-	if txn > 0 || l.dir.has(name) {
-		f := l.dir.create(name, 0)
-		f.size = txn
+	if txnSize > 0 || l.dir.has(name) {
+		f := l.dir.create(name, txnSize) // returns the existing file, if there is one
+		f.size = txnSize
 		f.source = ""
 	}
 	return nil
@@ -170,7 +170,8 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 		if l.options.Version.Before(2, 2, 1) {
 			base = 0
 		}
-		s, err := l.openSegment(base, "") // creates an empty .log, without a suffix such as .swap
+		const noSuffix = ""
+		s, err := l.openSegment(base, noSuffix) // creates an empty .log
 		if err != nil {
 			return 0, 0, err
 		}

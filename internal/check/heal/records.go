@@ -9,7 +9,7 @@ import (
 )
 
 // This file rescues the undamaged records of a damaged batch. So that hostile input can't make the search slow,
-// each attempt is charged against a budget, which is measured in bytes read.
+// each attempt is charged against a budget, which is measured in bytes read. If it runs out, the search gives up.
 //
 // The result is a Batch, whose Data is a new batch with a valid checksum. It was made from the damaged bytes up
 // to position To, How names the method, and Lost counts the records that couldn't be kept. The lower-case batch
@@ -52,7 +52,8 @@ func rescueRecords(data []byte, work *budget) (Batch, bool) {
 		return Batch{}, false
 	}
 	b := batch{data: data[:size], work: work}
-	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() {
+	const position = 0
+	if !recordbatch.LikelyHeader(&b.Batch, b.data, position) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() {
 		return Batch{}, false
 	}
 	// The records are recognized by their consecutive offset deltas and by timestamps that fit the header, so

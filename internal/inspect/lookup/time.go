@@ -114,11 +114,12 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 		}
 	}
 	err := l.scanHeaders(from, func(b *recordbatch.Batch) (bool, error) {
-		c.end = b.LastOffset() + 1
+		c.end = b.LastOffset() + 1 // in the newest segment, a failed lookup checks whether this offset was lost
 		if b.MaxTimestamp > c.Timestamp {
 			c.Timestamp, c.Source = b.MaxTimestamp, FromLog
 		}
-		return c.Timestamp < target, nil
+		keepScanning := c.Timestamp < target
+		return keepScanning, nil
 	})
 	listing := l.partition.listing
 	// The segment is closed if another one follows it, or if the broker was shut down cleanly.
@@ -163,7 +164,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 }
 
 // scanTime scans from w.StartPosition until it finds the record. It counts the batches and records that it passes in
-// w, and sets w.FetchPosition to the first batch whose largest timestamp reaches the target.
+// w, and sets w.FetchPosition to the first batch whose largest timestamp reaches the target, or to −1 if none does.
 func (l *lookup) scanTime(w *Walk, target int64) error {
 	w.EndPosition, w.FetchPosition = w.StartPosition, -1
 	w.lastSkipped = w.StartPosition

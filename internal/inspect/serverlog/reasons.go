@@ -32,14 +32,16 @@ type Reason struct {
 
 	// askUserFor is set if the message doesn't give the cause. It names the part of the log that does.
 	askUserFor request
-	// recheckInContext is set if the rest of an entry can change what the message means.
+	// recheckInContext is set if the rest of an entry can select another reason. For example, a diskFull
+	// message gets one if it names a file that isn't in a log dir.
 	recheckInContext subject
 	// causeIsInException means that the message says what failed, and the exception below it says why.
 	causeIsInException bool
 	// namesOnlyComponent means that the message only shows which part of Kafka failed. Such a reason is a
 	// fallback, because every other reason says more.
 	namesOnlyComponent bool
-	// brokerMayStillStart means that a script logs the message, and may start the broker nevertheless.
+	// brokerMayStillStart means that a script logs the message, and may start the broker nevertheless. The
+	// message then counts as a part of the startup that follows it.
 	brokerMayStillStart bool
 	nextCommand         func(*Place) advice.Step // the command to suggest; nil for the default of its Kind and Code
 	recognisedBy        []finding.Message        // the texts by which the message is recognised

@@ -137,10 +137,12 @@ func (p *parser) name() (n Name) {
 func (p *parser) header() (h Header) {
 	h.ClusterID = p.text()
 	h.BrokerID = int32(p.signed())
-	for range p.count(1) {
+	const minTextSize = 1
+	const minNameSize = 18 // 16 bytes of topic id, and two varints
+	for range p.count(minTextSize) {
 		h.Dirs = append(h.Dirs, p.text())
 	}
-	for range p.count(18) { // 16 bytes of topic id, and two varints
+	for range p.count(minNameSize) {
 		h.Absent = append(h.Absent, p.name())
 	}
 	return h
@@ -158,15 +160,17 @@ func (p *parser) partition() *Partition {
 	return d
 }
 
+const minVarintPairSize = 2
+
 func (p *parser) epochs() (h leaderepoch.History) {
-	for range p.count(2) {
+	for range p.count(minVarintPairSize) {
 		h = append(h, statefile.EpochEntry{Epoch: int32(p.signed()), StartOffset: p.signed()})
 	}
 	return h
 }
 
 func (p *parser) ranges() (list []Range) {
-	for range p.count(2) {
+	for range p.count(minVarintPairSize) {
 		first := p.signed()
 		list = append(list, Range{first, first + p.signed()})
 	}
@@ -178,7 +182,8 @@ func (p *parser) cells() (c Cells) {
 		c.Shift = shift[0]
 	}
 	c.First = p.signed()
-	n := p.count(1)
+	const emptyCellSize = 1
+	n := p.count(emptyCellSize)
 	// The first cell must not begin far above the offset 2^62, so that computing offsets from it can't overflow.
 	offsetOutOfRange := c.First < 0 || c.First > (1<<62)>>min(c.Shift, 62)+1
 	p.bad = p.bad || c.Shift > 63 || offsetOutOfRange

@@ -99,7 +99,7 @@ func (t *quorumTable) addLine(s string) error {
 	if t.header == nil || len(cells) == 0 {
 		return nil
 	}
-	// A prefix may differ in more than its digits, as when it names the container.
+	// withoutPrefix only allows for other digits, as in a timestamp. It leaves a prefix that names another container.
 	hasOtherPrefix := t.prefix != "" && len(cells) > len(t.header) && quorumStatus.MatchString(s)
 	if hasOtherPrefix {
 		cells = cells[len(cells)-len(t.header):]

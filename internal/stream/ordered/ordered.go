@@ -106,7 +106,7 @@ func stream[T, R any](ctx context.Context, workers, ahead int, in iter.Seq2[T, e
 type job[T, R any] struct {
 	value   T
 	ctx     context.Context // with its share in the budget
-	turn    func()          // called when all previous values are done
+	turn    func()          // tells the budget that all previous values are done, which wakes waiting work
 	err     error
 	results chan R
 }

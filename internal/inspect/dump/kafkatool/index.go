@@ -67,7 +67,7 @@ func TimeIndex(ctx context.Context, index, offsetIndex, log File, base int64) (r
 		outOfOrder: summary{title: "Found out of order timestamp in :" + index.absolute(), format: "  Index timestamp: %d, Previously indexed timestamp: %d"},
 		notFound:   summary{title: "The following indexed offsets are not found in the log.", format: "Indexed offset: %d, found log offset: %d"},
 	}
-	check.decoder.Within(ctx)
+	check.decoder.Within(ctx) // applies the run's limits on memory and decompression
 	slot := 0
 	for e, err := range indexfile.NewTimeReader(index, index.Size, base).Entries() {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -116,7 +116,8 @@ func (c *timeCheck) entry(e indexfile.TimeEntry) (*indexfile.KafkaError, error) 
 	case thrown != nil || err != nil:
 		return thrown, err
 	case b == nil:
-		c.notFound.add(e.Offset, -1)
+		const noLogOffset = -1
+		c.notFound.add(e.Offset, noLogOffset)
 		return nil, nil
 	case b.LastOffset() != e.Offset:
 		c.notFound.add(e.Offset, b.LastOffset())
@@ -144,7 +145,9 @@ func (c *timeCheck) entry(e indexfile.TimeEntry) (*indexfile.KafkaError, error) 
 
 // batchWith returns the first batch that doesn't end before an offset, or nil.
 func (c *timeCheck) batchWith(offset int64) (*recordbatch.Batch, *indexfile.KafkaError, error) {
-	search, err := c.offsets.Lookup(offset, c.offsets.Slots(), nil)
+	// If the .index has no entry at or below the offset, the result has position 0.
+	var comparedSlots []int32
+	search, err := c.offsets.Lookup(offset, c.offsets.Slots(), comparedSlots)
 	if err != nil {
 		return nil, nil, err
 	}
