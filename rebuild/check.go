@@ -114,7 +114,10 @@ func (run *partitionRun) markIfDamaged(plan *Plan, x *Index) error {
 }
 
 // isActive reports whether a segment is the newest of its partition.
-func (run *partitionRun) isActive(base int64) bool { return run.partition.NextBaseOffset(base) < 0 }
+func (run *partitionRun) isActive(base int64) bool {
+	hasNextSegment := run.partition.NextBaseOffset(base) >= 0
+	return !hasNextSegment
+}
 
 // stillOpen reports whether a segment is the active one in a log dir that was not shut down
 // cleanly.

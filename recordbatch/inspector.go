@@ -31,7 +31,8 @@ type inspector struct {
 	// The position classified last. Nothing before it is read again.
 	position int64
 	// The bytes read to compute checksums, and the bytes read to check whether a running broker has completed a
-	// batch. Both are limited, so that a log with much damage can't make the scan slow.
+	// batch. Both are limited, so that a log with much damage can't make the scan slow. Past the limits,
+	// checksums are derived from ranges, and a batch whose header is unchanged counts as still damaged.
 	checksumBytesRead, bytesReread int64
 	ranges                         ranges // caches checksums, so that each byte is read only once
 	buffer                         []byte // for computing checksums
@@ -41,7 +42,8 @@ type inspector struct {
 // forget drops everything remembered about the file, after its bytes have
 // changed.
 func (insp *inspector) forget() {
-	insp.intactFrom, insp.intactAt, insp.logBatchFrom, insp.logBatchAt = -1, 0, -1, 0
+	const notSearched = -1
+	insp.intactFrom, insp.intactAt, insp.logBatchFrom, insp.logBatchAt = notSearched, 0, notSearched, 0
 	insp.trustedUpTo, insp.chains, insp.enclosed, insp.walk = 0, nil, enclosed{}, walk{}
 	insp.ranges = ranges{}
 }
@@ -56,7 +58,8 @@ func (insp *inspector) classify(position int64) (Item, error) {
 	if err := blocks.ReadFull(insp.r, head, position); err != nil {
 		return Item{}, err
 	}
-	if zeros(head[:min(len(head), minHeader)]) == min(len(head), minHeader) {
+	upToMagic := head[:min(len(head), minHeader)]
+	if allZeros := zeros(upToMagic) == len(upToMagic); allZeros {
 		return insp.zeroRun(position)
 	}
 	if left < LogOverhead+minMessageV0 {

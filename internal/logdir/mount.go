@@ -15,7 +15,7 @@ import (
 
 // mounts maps archives and compressed files to the temporary copies into which they were unpacked.
 // Each map is keyed by the path that the user sees. A memo's get stores a value if the path has none yet,
-// whereas find only looks it up.
+// whereas find only looks it up. Its flag used is false while it is empty.
 type mounts struct {
 	actual memo[string] // the real path of the content
 	// compressed leads from 0.index to the mounted 0.index.gz, so that 0.log.gz can find its segment's other files.

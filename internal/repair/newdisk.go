@@ -16,13 +16,13 @@ import (
 // A Decision is a question for the operator, and its Choices are steps: instructions, perhaps with commands.
 // d.recommend adds a first choice, which kafsck status prints. Its argument advice.Unclassified means that the step is
 // in none of the usual categories, such as start or wait. plan.Status returns the step that runs status again with more
-// flags. dir.Evidence is what the log dir's files show.
+// flags, whose words advice.Run makes. dir.Evidence is what the log dir's files show.
 
 // askNewDisk extends or replaces the general choices that d already has for a missing log dir. Most of the new ones
 // ask for --leaders, the saved output of kafka-topics.sh --describe.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
-	switch {
-	case dir.Evidence.Node() < 0:
+	switch nodeUnknown := dir.Evidence.Node() < 0; {
+	case nodeUnknown:
 		plan.askWhoseDisk(d, dir)
 	case dir.Evidence.OnlyController():
 		plan.askNewController(d, dir)

@@ -208,7 +208,7 @@ func badQuorumNumber(name string, raw json.RawMessage) *Error {
 }
 
 // quorumFault returns a fault in the JSON object. kind and cause are kafsck's description of it, and class and message
-// describe the Java exception that a broker throws when it reads the file.
+// describe the Java exception that a broker throws when it reads the file. message is "" if only the class is modelled.
 func quorumFault(kind, cause error, class, message string) *Error {
 	return &Error{Line: 1, Position: 0, Kind: kind, Cause: cause, broker: javaException(class, message)}
 }

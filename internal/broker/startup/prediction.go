@@ -32,7 +32,7 @@ type Options struct {
 	Clean bool
 	// RecoveryPoint and LogStart are the checkpointed offsets, or 0.
 	RecoveryPoint, LogStart int64
-	// Tiered means that older segments may be in remote storage.
+	// Tiered means that older segments may be in remote storage, so LogStart isn't raised to the first base offset.
 	Tiered bool
 	// OnlyOutcome limits the Prediction to Loads, Failure, offsets, epochs and producers. It then only
 	// reads what a broker reads, which after a clean shutdown is the end of the last segment and
@@ -221,9 +221,10 @@ func Partition(ctx context.Context, p *logdir.Partition, o Options) (prediction 
 }
 
 func newPrediction(p *logdir.Partition, o Options) *Prediction {
+	const endOffset = 0
 	return &Prediction{
 		Path: p.Path, Partition: partitionOf(p), Marker: p.Dir.Marker, Metadata: p.HasName && p.Dir.Topic == logdir.MetadataTopic,
-		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, 0),
+		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, endOffset),
 	}
 }
 
@@ -259,7 +260,8 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	}
 	// l.run is the simulated startup. If Kafka would throw an exception, that is a result and not an error: l.locate
 	// returns it as a *Failure, which names the directory unless a file is already known as the cause.
-	err := l.locate(l.run(), "", -1)
+	const noFile, noPosition = "", -1
+	err := l.locate(l.run(), noFile, noPosition)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err
 	}

@@ -101,8 +101,9 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 	if err := s.assemble(ctx, archive, encoded); err != nil {
 		return nil, err
 	}
-	b.result.Bytes, b.result.Members = archive.Size(), len(s.members)+1
-	return &b.result, errors.Join(file.Discard(), set.Commit(nil))
+	b.result.Bytes, b.result.Members = archive.Size(), len(s.members)+1 // with the manifest
+	var noFinalCheck func() error
+	return &b.result, errors.Join(file.Discard(), set.Commit(noFinalCheck))
 }
 
 func targetKind(t *logdir.Target) string {

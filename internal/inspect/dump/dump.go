@@ -49,7 +49,7 @@ type run struct {
 	obsolete     []string              // deleted or replaced files and directories that were skipped
 	tailStarts   map[string]*tailStart // where the dump of a log begins with Tail, by path
 	gaps         []offsets.Span        // gaps in the offsets of the current partition, where records may be lost
-	indexChecks  indexChecks
+	indexChecks  indexChecks           // compares the indexes of the current partition with their logs
 }
 
 // Run dumps the targets of a store. What can't be read is reported to out, and the

@@ -24,7 +24,7 @@ type recordWriter struct {
 	object *numbers    // the start of an object in JSON
 	part   []byte      // a scratch buffer for the text of a value
 
-	markerMayBeLost bool // damage hides whether the current batch was committed
+	markerMayBeLost bool // the current batch may be aborted, so its records are flagged or counted as unverified
 }
 
 // line returns the start of a line, up to the keys of the headers.
@@ -144,7 +144,8 @@ func (r *RecordJSON) Write(file string, b *recordbatch.Batch, record *recordbatc
 		d.fileJSON = appendText(nil, file)
 		r.writer.object = nil // it contains the name of the previous file
 	}
-	line := bytes.TrimSuffix(r.writer.json(r.line, b, record, decoded{}), []byte("}\n"))
+	var notDecoded decoded // neither with a schema nor as a record of an internal topic
+	line := bytes.TrimSuffix(r.writer.json(r.line, b, record, notDecoded), []byte("}\n"))
 	r.line = r.writer.full(append(append(line, more...), "}\n"...))
 	return r.err
 }

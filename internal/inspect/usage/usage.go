@@ -85,9 +85,11 @@ func listMovable(from *store.Store) advice.Step {
 	if from.IgnoresProperties() {
 		status = status.WithoutFlag("--config")
 	}
-	return advice.Do("",
-		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile),
-		status.Args("--leaders", advice.LeadersFile).Paths(from.Named()...))
+	givenPaths := from.Named()
+	const noInstruction = ""
+	return advice.Do(noInstruction,
+		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile), // Into is the shell's >
+		status.Args("--leaders", advice.LeadersFile).Paths(givenPaths...))
 }
 
 // fail records an error, if there is one. The scan goes on.

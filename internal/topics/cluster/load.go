@@ -77,6 +77,8 @@ func (l *loader) read(ctx context.Context, target *logdir.Target) (*Result, erro
 	}))
 }
 
+// properties takes the node and cluster ids from meta.properties. If the target isn't a log dir, dir is nil, and the
+// ids stay nil.
 func (l *loader) properties(dir *logdir.Dir) error {
 	m := dir.Meta()
 	if m.OK() {

@@ -13,7 +13,7 @@ import (
 // Generator generates random messages.
 type Generator struct {
 	*rand.Rand
-	// Blobs, if not nil, returns the values of Bytes fields.
+	// Blobs, if not nil, returns three in four values of Bytes fields. The others are a few random bytes.
 	Blobs func(Generator) []byte
 }
 
@@ -47,7 +47,8 @@ func (g Generator) object(dst []byte, fields []message.Field, version int16, fle
 		return dst
 	}
 	if g.IntN(4) == 0 {
-		add(1000+g.Uint32N(1000), g.bytes())
+		unknownTag := 1000 + g.Uint32N(1000)
+		add(unknownTag, g.bytes())
 	}
 	return append(binary.AppendUvarint(dst, count), tagged...)
 }
@@ -61,12 +62,12 @@ func (g Generator) field(dst []byte, f *message.Field, version int16, flexible b
 			return dst
 		}
 	case null && f.Kind == message.String && !f.Array:
-		return appendLength(dst, -1, 2, flexible)
+		return appendLength(dst, nullLength, int16Size, flexible)
 	case null:
-		return appendLength(dst, -1, 4, flexible)
+		return appendLength(dst, nullLength, int32Size, flexible)
 	case f.Array:
 		n := g.IntN(4)
-		dst = appendLength(dst, n, 4, flexible)
+		dst = appendLength(dst, n, int32Size, flexible)
 		for range n {
 			dst = g.value(dst, f, version, flexible)
 		}
@@ -86,12 +87,18 @@ func presence(dst []byte, null, tagged bool) []byte {
 	return append(dst, 1)
 }
 
+const (
+	nullLength = -1
+	int16Size  = 2
+	int32Size  = 4
+)
+
 // appendLength appends a length, compact or in size bytes.
 func appendLength(dst []byte, n, size int, flexible bool) []byte {
 	switch {
 	case flexible:
 		return binary.AppendUvarint(dst, uint64(n+1))
-	case size == 2:
+	case size == int16Size:
 		return binary.BigEndian.AppendUint16(dst, uint16(n))
 	}
 	return binary.BigEndian.AppendUint32(dst, uint32(n))
@@ -121,10 +128,10 @@ func (g Generator) value(dst []byte, f *message.Field, version int16, flexible b
 		return append(dst, id[:]...)
 	case message.String:
 		text := texts[g.IntN(len(texts))]
-		return append(appendLength(dst, len(text), 2, flexible), text...)
+		return append(appendLength(dst, len(text), int16Size, flexible), text...)
 	case message.Bytes:
 		b := g.bytes()
-		return append(appendLength(dst, len(b), 4, flexible), b...)
+		return append(appendLength(dst, len(b), int32Size, flexible), b...)
 	}
 	return g.object(dst, f.Fields, version, flexible)
 }
