@@ -58,10 +58,10 @@ func NewScanner(r io.ReaderAt, size int64, options Options) *Scanner {
 	if options.To > 0 && options.To < size {
 		end = options.To
 	}
-	// The two values of -1 mean that the inspector has no search result cached yet.
+	const noCachedSearch = -1
 	return &Scanner{
 		r: r, options: options, end: end,
-		inspector: &inspector{r: r, end: end, base: options.Base, image: options.Image, intactFrom: -1, logBatchFrom: -1},
+		inspector: &inspector{r: r, end: end, base: options.Base, image: options.Image, intactFrom: noCachedSearch, logBatchFrom: noCachedSearch},
 	}
 }
 

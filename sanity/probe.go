@@ -19,12 +19,12 @@ import (
 
 // probe is the result of checking one batch by itself.
 type probe struct {
-	records        int64 // how many were decoded, or the header's count if the batch isn't decoded
+	records        int64 // how many were decoded, or the header's count (1 in v0 and v1) if the batch isn't decoded
 	first          int64 // offset of the first record, −1 unknown
 	last           int64 // offset of the last record, −1 unknown
 	marker         recordbatch.ControlType
 	hasMarker      bool              // the batch holds an end-of-transaction marker
-	hasKRaftRecord bool              // the batch has a KRAFT_VERSION or KRAFT_VOTERS control record
+	hasKRaftRecord bool              // it has a KRAFT_VERSION or KRAFT_VOTERS record, on which Kafka 3.5 to 3.7 fail
 	coordinator    int32             // the coordinator epoch in the end-of-transaction marker
 	faults         []finding.Finding // nil for a healthy batch
 	lastDisproved  bool              // the header's last offset is smaller than a record's

@@ -58,7 +58,8 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 			s.stop()
 			return s
 		}
-		p.report.unreadable(s.file, -1, err)
+		const unknownPosition = -1
+		p.report.unreadable(s.file, unknownPosition, err)
 		p.trust.addEverywhere(damaged)
 	}
 	s.end() // the checks that need the whole log
@@ -106,7 +107,7 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 		}
 	}()
 	work := func(ctx context.Context, worker int, chunk *recordbatch.Chunk) *probed {
-		probers[worker].decoder.Within(ctx)
+		probers[worker].decoder.Within(ctx) // shares the run's limits on memory and decompression
 		r := probedPool.Get().(*probed)
 		r.chunk = chunk
 		if cap(r.probes) < len(chunk.Items) {

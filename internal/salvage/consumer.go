@@ -43,7 +43,8 @@ func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*
 	// list of logs, here with those that a broker serves after startup.
 	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: intact.Served(v)}}}
 	setupErr := errors.Join(job.configure(s), job.alignReplicas(ctx))
-	p := newPass(ctx, job, new(Options), nil)
+	var noReporter *reporter
+	p := newPass(ctx, job, new(Options), noReporter)
 	c, err := p.consume(last)
 	if err = cmp.Or(err, p.readErrors()); err != nil {
 		return nil, err
@@ -102,7 +103,7 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	// walk goes through the log in order. It calls the first function for each hole, and the second for each usable
 	// batch, which has the offsets c.First to c.Last, and the positions c.From up to c.To.
 	err := p.walk(func(h hole) {
-		// Lose marks the outcome of an open transaction as unknown if the function returns true.
+		// Lose marks the outcome of an open transaction as unknown if the function is nil or returns true.
 		consumer.Lose(h.First, func(t isolation.Open) bool {
 			// A transaction without records so far is only known from the snapshot at the offset resumed. If that is
 			// 100, the transaction was still open at 100, so it can't have ended in a hole from 80 to 99.
@@ -122,7 +123,7 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		afterLeftOut := afterGap && len(p.job.Replicas) == 1 && p.replacementMarker(c) == nil
 		// An Unproved batch is damaged, and its records merely parse.
 		if c.Reliability() == intact.Unproved || afterLeftOut {
-			consumer.Lose(c.First, nil) // a marker may have been missed, so the outcomes of all open transactions are unknown
+			consumer.Lose(c.First, nil) // any open transaction's marker may have been missed
 		}
 		consumer.Add(&c.Batch)
 		expected = c.Last + 1

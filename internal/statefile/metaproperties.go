@@ -73,7 +73,7 @@ func ReadMetaProperties(r io.ReaderAt, size int64) (MetaProperties, error) {
 	}
 	properties, err := ParseProperties(data)
 	b := metaBuilder{byKey: map[string]Property{}}
-	errors.As(err, &b.firstFault)
+	b.firstFault, _ = errors.AsType[*Error](err)
 	for _, p := range properties {
 		b.byKey[p.Key] = p
 	}
@@ -103,7 +103,8 @@ func (b *metaBuilder) take(key string) (Property, bool) {
 // the broker's exception, or "" if kafsck doesn't reproduce that text.
 func (b *metaBuilder) fault(p Property, kind, cause error, message string) {
 	if b.firstFault == nil {
-		b.firstFault = &Error{Line: p.Line, Position: -1, Kind: kind, Cause: cause, broker: javaException("RuntimeException", message)}
+		const noBytePosition = -1
+		b.firstFault = &Error{Line: p.Line, Position: noBytePosition, Kind: kind, Cause: cause, broker: javaException("RuntimeException", message)}
 	}
 }
 
@@ -120,10 +121,11 @@ func (b *metaBuilder) build(m *MetaProperties) {
 		}
 		m.Version = int32(v)
 	}
+	const optional, required = false, true
 	if m.Version == 0 {
-		m.BrokerID = b.number("broker.id", false)
+		m.BrokerID = b.number("broker.id", optional)
 	} else {
-		m.NodeID = b.number("node.id", true)
+		m.NodeID = b.number("node.id", required)
 	}
 	if p, ok := b.take("directory.id"); ok {
 		id, err := ParseUUID(p.Value)

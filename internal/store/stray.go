@@ -74,7 +74,7 @@ func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	return Whole, ""
 }
 
-// deepestArchive is how many archives may be nested below a PATH.
+// deepestArchive is how many archives may be nested below a PATH. A deeper one is reported as NotRead.
 const deepestArchive = 4
 
 // straySearch looks for strays below the PATHs.

@@ -34,10 +34,10 @@ func (g *generator) batch(n int) Batch {
 	return b.WithCodec(pick(g.r, g.p.Codecs), g.compression())
 }
 
-func (g *generator) record(batchSize int) Record {
+func (g *generator) record(recordsInBatch int) Record {
 	r := Record{Key: g.bytes(20), Value: g.bytes(g.p.MaxValue), TimestampDelta: g.r.Int64N(50)}
 	switch {
-	case batchSize > 1000:
+	case recordsInBatch > 1000:
 		r.Value = g.bytes(10) // many tiny ones
 	case g.p.Huge > 0 && chance(g.r, 300):
 		r.Value = text(g.r, g.p.Huge)
@@ -85,10 +85,10 @@ func (g *generator) compression() Compression {
 		return Compression{}
 	}
 	return pick(g.r, []Compression{
-		{Stored: true},
+		{Stored: true}, // frames with uncompressed blocks
 		{SnappyRaw: true, Lz4ContentSize: true, ZstdContentSize: true}, // librdkafka
 		{SnappyRaw: true, Lz4BlockID: 7, Lz4ContentChecksum: true, ZstdChecksum: true},
-		{SnappyBlock: 1 << 10, Lz4BlockChecksum: true, Parts: 2},
+		{SnappyBlock: 1 << 10, Lz4BlockChecksum: true, Parts: 2}, // Parts are gzip members or zstd frames
 		{SnappyLittleEndian: true, Parts: 3},
 	})
 }
@@ -142,7 +142,8 @@ func (g *generator) compacted(b Batch) Batch {
 		}
 		// A delete horizon changes the timestamp deltas, which is impossible in a record that is already encoded (Raw).
 		if chance(g.r, 3) && b.BaseTimestamp >= 0 && b.Records[0].Raw == nil {
-			b = b.WithDeleteHorizon(g.now + 86_400_000)
+			const deleteRetentionMs = 86_400_000
+			b = b.WithDeleteHorizon(g.now + deleteRetentionMs)
 		}
 	}
 	return b

@@ -74,8 +74,9 @@ func (l *load) listChanges() error {
 	}
 	// The broker has dropped entries of leader-epoch-checkpoint that lie outside the log.
 	if gone := prediction.EpochsBefore - len(prediction.Epochs); prediction.Loads && gone > 0 {
+		const notApplicable = -1
 		prediction.Decisions = append(prediction.Decisions, Decision{
-			File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: NoLoss(),
+			File: l.dir.abs(epochsName), BaseOffset: notApplicable, Action: Rewrite, Position: notApplicable, Lost: NoLoss(),
 			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log",
 			Text: fmt.Sprintf("%d of %d entries are removed", gone, prediction.EpochsBefore),
 		})
@@ -152,12 +153,12 @@ func (l *load) countLoss(p *logDecision) error {
 	case size > maxSegment && !l.prediction.Loads: // the broker refuses to open such a large log
 		return nil
 	}
-	r, now, err := l.view.OpenFile(p.File)
+	r, sizeNow, err := l.view.OpenFile(p.File)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	if now < size {
+	if sizeNow < size {
 		return fmt.Errorf("%s: %w", p.File, errShrunk)
 	}
 	c := lossCounter{lost: NoLoss(), from: p.kept, lostFrom: math.MinInt64, next: p.BaseOffset}
@@ -215,12 +216,12 @@ type lossCounter struct {
 	lost        Loss
 	firstDamage finding.Code // the kind of damage at the position from, if there is any
 	firstMagic  int8         // the format of the batch at that position, if it is intact
-	newestMagic int8         // the newest format among the intact batches that were counted
+	newestMagic int8         // the newest format of the intact lost batches, to detect a release that is too old
 	decoder     recordbatch.Decoder
 }
 
 func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int64) error {
-	c.decoder.Within(ctx)
+	c.decoder.Within(ctx) // shares the run's limits on memory and decompression
 	zeroTail := int64(0)
 	n := 0
 	for b, err := range s.Batches() {

@@ -16,7 +16,7 @@ import (
 // The "given" log dirs are those that the user passed to kafsck, which may not be all that the broker has. For a
 // Dir d, d.Listing has its files, d.Node() is its broker's id, and d.Broker.Dirs are the given log dirs of that
 // broker. d.Cluster is the replayed KRaft metadata log, or nil. d.Offsets returns a partition's entries in the
-// checkpoints of d, with −1 for no entry.
+// checkpoints of d, with −1 for no entry. A partition's field Dir is no log dir, but its parsed directory name.
 
 // Absent returns the state of each partition that belongs in this log dir, but that the broker
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
@@ -36,7 +36,8 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	}
 	// add lists a partition as absent, unless the broker has it, the filter excludes it, or its name is invalid.
 	add := func(topic string, n int32, known PartitionState) {
-		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: true}
+		const spelledAsKafkaDoes = true
+		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: spelledAsKafkaDoes}
 		if here[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {
 			return
 		}
@@ -50,9 +51,10 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		t := known.Topic
 		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.Node()) && !slices.Contains(t.Partitions[n].ISR, d.Node())
 		if !beingAdded {
-			// Record in known that all offsets which the checkpoints prove to have existed are missing. Without a log,
-			// there is no gap (nil) and no log end offset (−1) to pass.
-			a.findLostEnd(nil, -1)
+			// Record in known that all offsets which the checkpoints prove to have existed are missing.
+			var noOpenGap *Missing
+			const noLogEnd = -1
+			a.findLostEnd(noOpenGap, noLogEnd)
 		}
 		absent = append(absent, &known)
 	}

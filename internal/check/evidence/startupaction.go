@@ -18,7 +18,8 @@ import (
 // The stateBuilder a collects the findings about one partition directory, whose logs have the offsets from a.Start to
 // a.End-1. a.ID is the topic id in its partition.metadata, or zero if there is none, and a.Topic is the metadata's
 // entry for that topic, or nil. A Dir is a log dir, with what is known about its broker and cluster; Live means that
-// the broker is running. A finding's field Broker tells the operator what the broker will do.
+// the broker is running. A finding's field Broker tells the operator what the broker will do. A partition's field Dir
+// is no log dir, but its parsed directory name.
 
 // findStartupAction finds out what the next startup does with the directory (Kafka's LogManager.loadLog and
 // isStrayReplica). The action remains Stays unless the broker will delete the directory or treat it as a new stray.
@@ -110,7 +111,8 @@ func (a *stateBuilder) reportMisnamed() {
 	a.Findings = append(a.Findings, f)
 }
 
-// at returns a new finding about the whole directory.
+// at returns a new finding about the whole directory, with its code's default severity: for example, Error for
+// PartitionStray and Info for StrayRecords.
 func (a *stateBuilder) at(code finding.Code) finding.Finding {
 	f := finding.At(code, a.partition.Path)
 	f.Offset, f.LastOffset = a.Start, a.End-1

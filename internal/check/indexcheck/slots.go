@@ -82,8 +82,8 @@ var codes = [...]kindCodes{
 	}},
 }
 
-// MostEntries is how many entries of an index are compared with the log. A broker's
-// index of the default size, 10 MiB, has 1.3 million.
+// MostEntries is how many entries of an index are compared with the log. The rest are reported as unchecked.
+// A broker's index of the default size, 10 MiB, has 1.3 million.
 const MostEntries = 1 << 21
 
 // slots holds the state of each entry of one index, and turns the states into findings. The
@@ -292,7 +292,9 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 		}
 		continuesSeries := r.count > 0 && s.allWrongBetween(r.lastSlot, i)
 		if continuesSeries || r.count == finding.MostOfCode {
-			all[r.finding].Fold(1, int64(i), int64(i+1)*int64(s.Kind.EntrySize()), -1) // extend the finding by this slot
+			const addedFaults, noOffset = 1, -1
+			slotEnd := int64(i+1) * int64(s.Kind.EntrySize())
+			all[r.finding].Fold(addedFaults, int64(i), slotEnd, noOffset)
 			r.lastSlot = i
 			continue
 		}

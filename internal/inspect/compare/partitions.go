@@ -122,7 +122,7 @@ type SetOptions struct {
 }
 
 // Sets compares all partitions of log dirs, partition directories and digests, matched by topic id
-// and number. If fewer than two of them can be read, the result is nil.
+// and number. If fewer than two of the given paths can be read, the result is nil.
 func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
 	sets := openSets(ctx, s, o.ReportIfError)
 	defer closeSets(sets)
@@ -150,7 +150,8 @@ func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
 		p, err := g.compareInUse(ctx, s)
 		return result{p, err}
 	}
-	for r, err := range ordered.Map(ctx, s.Workers(), iter.Seq2[*group, error](eachGroup), work, nil) {
+	var noCleanup func(result)
+	for r, err := range ordered.Map(ctx, s.Workers(), iter.Seq2[*group, error](eachGroup), work, noCleanup) {
 		if err != nil {
 			return totals, err
 		}

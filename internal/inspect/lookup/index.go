@@ -198,15 +198,17 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 // search runs find, which is a binary search from package indexfile, and records the entries that it
 // compared. fallback is what a broker uses if no entry is at or before the target. The result describes the search
 // for the user, including whether it was in the "warm" entries at the end of the index, which Kafka tries first.
-func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target int64, entries int, compared []int32) (indexfile.Search[E], error)) Search[E] {
-	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: -1, Entry: fallback}
+func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target int64, entries int, buffer []int32) (indexfile.Search[E], error)) Search[E] {
+	const noSlot = -1
+	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: noSlot, Entry: fallback}
 	if x.file != nil {
 		t.File = x.file.Path
 	}
 	if x.state != IndexUsed {
 		return t
 	}
-	s, err := find(target, x.entries, nil)
+	var noBuffer []int32
+	s, err := find(target, x.entries, noBuffer)
 	if err != nil {
 		x.reportUnreadable(l, err)
 		t.State = x.state

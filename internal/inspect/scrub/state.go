@@ -40,7 +40,7 @@ type record struct {
 	// Read is when the file was last read. That may be later, because a run can read just what was appended since.
 	Verified int64 `json:"Verified"`
 	Read     int64 `json:"Read"`
-	// Active means that the broker was writing to it.
+	// Active means that the broker was writing to it, so a later run takes growth of the file for an append.
 	Active bool `json:"Active"`
 	// Errors and Warnings count the findings of the last read. Segment has the checksums of the batches read so
 	// far, by which replicas are compared, and the position at which the next read continues.
@@ -77,7 +77,7 @@ func openState(path string, sources []string) (_ *state, damaged int, err error)
 		return nil, 0, err
 	}
 	s := &state{dir: dir, records: map[string]*record{}, runs: &runs{}}
-	data, err := limit.ScrubState.ReadFile(dir.Path(stateFile))
+	data, err := limit.ScrubState.ReadFile(dir.Path(stateFile)) // fails if the file is too large
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		damaged, err = s.load(data)
 	}

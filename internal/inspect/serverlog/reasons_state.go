@@ -6,6 +6,7 @@ import "github.com/kafsck/kafsck/internal/finding"
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
+// For CauseInLogDirs, kafsck also suggests a command: nextCommand if there is one, or else a check of the files.
 //
 // A finding code is what a check of the files would report for that cause. Possible lists the causes of a message that
 // has several, the commonest first. Some messages only say what failed (causeIsInException), or in which part of Kafka
@@ -67,7 +68,7 @@ var stateReasons = []Reason{
 		Title:            "a coordinator can't load its partition",
 		recheckInContext: coordinatorFails, // kafka-dump-log.sh prints the same errors, and gets another reason
 		Why:              "The groups or transactions of that partition don't work on this broker.",
-		askUserFor:       theStackTrace,
+		askUserFor:       theStackTrace, // only if the entry has no exception
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch of the partition is damaged."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic, so a record can't be decoded."},

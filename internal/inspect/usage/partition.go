@@ -22,8 +22,9 @@ import (
 
 // measurePartition measures a partition directory.
 func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
+	const unknown = -1
 	u := &Partition{
-		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: -1, BytesADay: -1,
+		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: unknown, BytesADay: unknown,
 		Codecs: []string{}, name: p.Dir, why: shares{},
 	}
 	sizes := s.sizes(p.Path, nil) // nil excludes no file

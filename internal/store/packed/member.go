@@ -19,8 +19,8 @@ import (
 )
 
 // This file writes the members of an archive into the scratch directory, a private temporary one.
-// The archive isn't trusted: no name or link may lead outside of it, and the number and size of its
-// members are limited.
+// The archive isn't trusted: no name or link may lead outside of that directory. It is refused if its
+// members are too many or too large.
 //
 // An unpacker handles one input, and counts what it writes. addData and addZeros add to that count, and checkRoom
 // tests whether more would fit. All three fail once the archive has unpacked to more than its limit, which grows
@@ -78,7 +78,7 @@ func (u *unpacker) inside(name string) (string, error) {
 
 // add unpacks one member. It replaces an earlier one of the same name, as tar does.
 func (u *unpacker) add(m member) error {
-	const mostLinks, longestLink = 50_000, 1024 // links are kept in memory until the end
+	const mostLinks, longestLink = 50_000, 1024 // links wait in memory, so further or longer ones are left out
 	u.members++
 	if u.members > limits.members {
 		return beyondLimit("has more than %s", text.Count(limits.members, "member"))
@@ -156,12 +156,12 @@ func (u *unpacker) leaveOut(m member) {
 }
 
 // write writes one file, with holes for its zeros.
-func (u *unpacker) write(name string, from io.Reader, written time.Time) (err error) {
+func (u *unpacker) write(name string, from io.Reader, modTime time.Time) (err error) {
 	f, err := u.scratch.Create(name)
 	if err != nil {
 		return err
 	}
-	defer func() { err = cmp.Or(err, f.Close(written)) }()
+	defer func() { err = cmp.Or(err, f.Close(modTime)) }()
 	inSegment, position := isSegmentFile(name), int64(0)
 	for {
 		n, end := from.Read(u.buffer) // end is io.EOF or a read error

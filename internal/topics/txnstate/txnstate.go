@@ -70,7 +70,7 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 	logs = slices.DeleteFunc(logs, func(l topiclog.Log) bool { return len(l.Source.Logs) == 0 })
 	result := &Result{}
 	states := map[string]State{} // of one partition
-	partition := 0
+	logIndex := 0
 	done, readErr := topiclog.Replay(ctx, logs, at.Offset, topiclog.Visitor{
 		Finding: finding,
 		Record: func(r *topiclog.Record) {
@@ -82,14 +82,14 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 				delete(states, r.Key.Get("transactionalId").Text())
 			default:
 				s := stateOf(r)
-				s.Partition = logs[partition].Source.Name
+				s.Partition = logs[logIndex].Source.Name
 				states[s.ID] = s
 			}
 		},
-		End: func() {
+		End: func() { // called after each of the logs, in order
 			result.States = slices.AppendSeq(result.States, maps.Values(states))
 			clear(states)
-			partition++
+			logIndex++
 		},
 	})
 	if errors.Is(readErr, topiclog.ErrManyPartitions) { // an offset was given, but it only has a meaning in one partition

@@ -23,8 +23,8 @@ import (
 // describes a message type of the schema, and a protoField one of its fields.
 
 const (
-	maxDynamic = 256 << 10 // the largest message for dynamicpb, which needs hundreds of times that much memory
-	maxSpans   = 1 << 20   // values that wait to be written
+	maxDynamic = 256 << 10 // larger messages keep their plain fields: dynamicpb needs hundreds of times their size
+	maxSpans   = 1 << 20   // decoding fails if more values wait to be written
 )
 
 // protobufState is the part of a writer for Protobuf.
@@ -252,7 +252,8 @@ func (w *writer) field(f *protoField, spans []span) (err *Error) {
 	case f.isMap:
 		return w.collection(f, spans, '{', '}')
 	case len(spans) == 0:
-		return w.item(f, span{})
+		var zeroValue span
+		return w.item(f, zeroValue)
 	}
 	for err = w.item(f, spans[0]); err == nil && len(spans) > 1; spans = spans[1:] {
 		w.literal(f.label) // in JSON too, the last value of a name counts
@@ -283,9 +284,10 @@ func (w *writer) collection(f *protoField, spans []span, opening, closing byte) 
 }
 
 func (w *writer) packed(f *protoField, whole span) (err *Error) {
+	const noFieldNumber = 0 // only a group needs one
 	for w.at = int(whole.start); err == nil && w.at < int(whole.end); {
 		var s span
-		if s, err = w.wireValue(0, f.wire, whole.end); err == nil {
+		if s, err = w.wireValue(noFieldNumber, f.wire, whole.end); err == nil {
 			err = w.item(f, s)
 		}
 	}

@@ -23,12 +23,13 @@ func (w *writer) write() error {
 	if w.valid, err = versions(w.ValidVersions); err != nil {
 		return err
 	}
-	key := int16(-1)
+	const noAPIKey = -1
+	key := int16(noAPIKey)
 	if w.APIKey != nil {
 		key = *w.APIKey
 	}
 	fmt.Fprintf(w, "{Name: %q, Key: %d, Valid: Versions{%d, %d}", w.Name, key, w.valid[0], w.valid[1]+1)
-	if r, err := w.versions(w.FlexibleVersions); err != nil {
+	if r, err := w.versionsSource(w.FlexibleVersions); err != nil {
 		return err
 	} else if r != "" {
 		fmt.Fprintf(w, ", Flexible: %s", r)
@@ -73,7 +74,7 @@ func (w *writer) field(f field) error {
 		in = f.TaggedVersions
 	}
 	for _, v := range []struct{ name, set string }{{"In", in}, {"Nullable", f.NullableVersions}, {"Tagged", f.TaggedVersions}} {
-		r, err := w.versions(v.set)
+		r, err := w.versionsSource(v.set)
 		if err != nil {
 			return err
 		}
@@ -142,9 +143,9 @@ func (w *writer) defaultOf(f field, kind string, array bool) error {
 	return nil
 }
 
-// versions returns a range as Go source, "" for none. A range that reaches the first or the last valid version is
-// open at that end, as in Kafka's readers.
-func (w *writer) versions(s string) (string, error) {
+// versionsSource returns a range as Go source, "" for none. A range that reaches the first or the last valid version is
+// open at that end, as in Kafka's readers. Package message declares first, last and all for such ranges.
+func (w *writer) versionsSource(s string) (string, error) {
 	r, err := versions(s)
 	if err != nil || r[0] > r[1] {
 		return "", err
