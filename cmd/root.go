@@ -26,7 +26,8 @@ const maxWorkers = 1024
 func (g *globalOptions) declare(f *flagSet) {
 	o := &g.printing
 	o.Format, o.Color, o.Progress, g.workers = ui.Text, ui.Auto, ui.Auto, int64(min(runtime.GOMAXPROCS(0), maxWorkers))
-	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json (one object per line); some commands have more", "choice",
+	const pflagType = "choice"
+	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json (one object per line); some commands have more", pflagType,
 		withoutNote(parseFormat)).
 		shows(string(o.Format)).completes(g.completeFormat)
 	choice(f, &o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
@@ -133,14 +134,14 @@ Examples:
 		newReportCommand(global),
 		newVersionCommand(global),
 	)
-	strictHelp(root)
-	usageErrors(root)
+	strictHelp(root) // makes cobra's own commands, such as help, refuse unknown arguments
+	markArgErrorsAsUsage(root)
 	return root
 }
 
-// usageErrors makes cobra's own errors about arguments and commands exit with 2,
+// markArgErrorsAsUsage makes cobra's own errors about arguments and commands exit with 2,
 // for every command.
-func usageErrors(cmd *cobra.Command) {
+func markArgErrorsAsUsage(cmd *cobra.Command) {
 	if check := cmd.Args; check != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			err := check(cmd, args)
@@ -152,6 +153,6 @@ func usageErrors(cmd *cobra.Command) {
 		}
 	}
 	for _, sub := range cmd.Commands() {
-		usageErrors(sub)
+		markArgErrorsAsUsage(sub)
 	}
 }

@@ -95,6 +95,7 @@ func (d *Decompressor) zstdHeader(f *zstdFrame) (int, error) {
 // 0), type (1–2: uncompressed, one repeated byte, compressed, reserved), size. It
 // stops at a header that makes no sense; the decoder will report it.
 func (d *Decompressor) zstdBlocks(f *zstdFrame, pos int) {
+	const uncompressed, repeatedByte, compressed = 0, 1, 2
 	most := min(f.window, zstdMaxBlock)
 	f.end, f.rawTail = pos, -1
 	damaged := func() { f.end, f.whole = len(d.src), true } // so that the decoder reports corruption, not an early end
@@ -111,23 +112,23 @@ func (d *Decompressor) zstdBlocks(f *zstdFrame, pos int) {
 		}
 		stored := size
 		switch kind {
-		case 0: // uncompressed
+		case uncompressed:
 			f.bound += uint64(size)
-		case 1: // one repeated byte
+		case repeatedByte:
 			stored = 1
 			if most == 0 {
 				damaged()
 				return
 			}
 			f.bound += uint64(size)
-		case 2: // compressed
+		case compressed:
 			f.bound += most
 		default:
 			damaged()
 			return
 		}
 		if len(d.src)-pos < stored {
-			if kind == 0 {
+			if kind == uncompressed {
 				f.rawTail = pos
 			}
 			return
@@ -150,13 +151,14 @@ func (d *Decompressor) zstdBlocks(f *zstdFrame, pos int) {
 
 // zstdPlainHeader returns a header for the blocks of f without the claimed
 // content size, and with a window no larger than the blocks can fill, because a
-// decoder allocates the window in advance.
+// decoder allocates the window in advance. It lowers f.window accordingly.
 func zstdPlainHeader(f *zstdFrame) (head [6]byte) {
 	f.window = min(f.window, max(f.bound, zstdMaxBlock))
 	window := f.window
 	binary.LittleEndian.PutUint32(head[:], zstdMagic)
 	if f.checksum && f.whole {
-		head[4] = 1 << 2
+		const checksumFlag = 1 << 2
+		head[4] = checksumFlag
 	}
 	// The format stores a window as 2^exp plus 0 to 7 eighths of that, with exp at least 10. Round it up.
 	exp := max(bits.Len64(window)-1, 10)

@@ -257,7 +257,7 @@ func (r *Record) setOffsetAndTime(b *Batch, timestampDelta int64, offsetDelta in
 //	crc (4), magic (1), attributes (1), [timestamp (8), v1],
 //	key length (4) and key, value length (4) and value
 //
-// A negative length is null. Source: LegacyRecord.
+// A negative length is null. r.Offset stays as it is, because the body has no offset. Source: LegacyRecord.
 func parseMessage(r *Record, message []byte) error {
 	if len(message) < minMessageV0 {
 		return errRecordCut

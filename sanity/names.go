@@ -19,13 +19,13 @@ import (
 func (p *partitionCheck) checkFileNames() {
 	// A combiner adds findings to the report, and normally merges consecutive ones with the same code.
 	fold := newCombiner(p.report)
-	each := func(f finding.Finding) {
+	addSeparately := func(f finding.Finding) {
 		// Every file is a fault of its own, so don't merge it with the previous one.
 		fold.endAllSeries()
 		fold.add(f)
 	}
 	p.directoryName()
-	p.snapshotNames()
+	p.snapshotNames() // reports misnamed snapshots
 	for _, issue := range p.dir.Issues {
 		isSubfolder := issue.Kind == logdir.NotAFile && logdir.ParseName(baseName(issue.Path)).Kind == logdir.KindUnknown
 		// Outside of a broker's log dir, as among test fixtures, a subfolder is no fault.
@@ -40,14 +40,14 @@ func (p *partitionCheck) checkFileNames() {
 		}
 		f := finding.At(finding.FileName, issue.Path)
 		f.Severity, f.Message, f.Broker = finding.Error, issue.Err.Error(), "the broker fails when it opens this index"
-		each(f)
+		addSeparately(f)
 	}
 	for i := range p.dir.Leftovers {
 		e := &p.dir.Leftovers[i]
 		f := finding.At(finding.FileLeftover, e.Path)
 		f.Message, f.Broker = leftover(e.File.Suffix)
 		f.Detail.Bytes = new(e.Size)
-		each(f)
+		addSeparately(f)
 	}
 	// Other has unknown names, names without an offset, files of tiered storage (with a RemoteID), and duplicates,
 	// such as 7.log beside 00000000000000000007.log.
@@ -55,7 +55,7 @@ func (p *partitionCheck) checkFileNames() {
 		e := &p.dir.Other[i]
 		hasOffsetButIsNoSegment := e.File.HasOffset && !e.File.Kind.IsSegment()
 		harmless := e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || hasOffsetButIsNoSegment
-		if harmless || p.misnamedSnapshot(e) { // snapshotNames has reported a misnamed snapshot
+		if harmless || p.misnamedSnapshot(e) { // the latter was reported above
 			continue
 		}
 		f := finding.At(finding.FileName, e.Path)
@@ -70,7 +70,7 @@ func (p *partitionCheck) checkFileNames() {
 			f.Message = "the broker uses another file with the same offset"
 			f.Broker = "the broker doesn't read this file"
 		}
-		each(f)
+		addSeparately(f)
 	}
 	for i := range p.dir.Segments {
 		s := &p.dir.Segments[i]
@@ -90,7 +90,7 @@ func (p *partitionCheck) checkFileNames() {
 					f.Detail.RecordsAtRisk = true
 				}
 			}
-			each(f)
+			addSeparately(f)
 		}
 	}
 }
@@ -108,14 +108,14 @@ func (p *partitionCheck) directoryName() {
 	if !p.dir.HasName {
 		return
 	}
-	d := p.dir.Dir
+	name := p.dir.Dir
 	// The Kafka release that the user named may be too old to know the directory's suffix (its Marker).
 	switch release := p.checker.release; {
-	case release.refusesMarker(d.Marker):
-		p.report.add(refusedName(p.dir.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
-	case d.Marker != logdir.NoMarker:
+	case release.refusesMarker(name.Marker):
+		p.report.add(refusedName(p.dir.Path, "the ending -"+string(name.Marker), markerReleases[name.Marker]))
+	case name.Marker != logdir.NoMarker:
 		f := finding.At(finding.FileLeftover, p.dir.Path)
-		switch d.Marker {
+		switch name.Marker {
 		case logdir.Delete:
 			f.Message, f.Broker = "the partition is marked for deletion", "the broker loads it as an empty log, and deletes it after log.segment.delete.delay.ms"
 		case logdir.Future:
@@ -125,13 +125,13 @@ func (p *partitionCheck) directoryName() {
 		}
 		p.report.add(f)
 	}
-	if err := logdir.CheckTopic(d.Topic); err != nil || d.Partition < 0 || !d.Canonical {
+	if err := logdir.CheckTopic(name.Topic); err != nil || name.Partition < 0 || !name.Canonical {
 		f := finding.At(finding.FileName, p.dir.Path)
 		switch {
 		case err != nil:
 			f.Message = err.Error()
 		default:
-			f.Message = fmt.Sprintf("a broker writes the partition number as %d", d.Partition)
+			f.Message = fmt.Sprintf("a broker writes the partition number as %d", name.Partition)
 		}
 		f.Broker = "the broker loads the partition, but no client can reach it"
 		p.report.add(f)
@@ -162,13 +162,14 @@ func leftover(s logdir.Suffix) (message, broker string) {
 // issue reports a directory entry that can't be read or isn't a regular file. An entry that has vanished is no fault
 // while a broker is running (live).
 func (r *report) issue(issue logdir.Issue, live bool) {
+	const noPosition = -1
 	switch issue.Kind {
 	case logdir.Vanished:
 		if !live {
-			r.unreadable(issue.Path, -1, issue.Err)
+			r.unreadable(issue.Path, noPosition, issue.Err)
 		}
 	case logdir.Unreadable:
-		r.unreadable(issue.Path, -1, issue.Err)
+		r.unreadable(issue.Path, noPosition, issue.Err)
 	case logdir.NotAFile:
 		f := finding.At(finding.FileName, issue.Path)
 		f.Message, f.Broker = issue.Err.Error(), "the broker ignores it"

@@ -90,7 +90,7 @@ func hasPartition(refs []PartitionRef, name string) bool {
 
 // Match reports whether a partition directory is chosen. The pattern is compared
 // with the topic in the directory's name. In a -delete or -stray directory, Kafka may have shortened that topic to keep
-// the name within 255 characters.
+// the name within 255 characters, and the topic's full name then doesn't match.
 func (f *Filter) Match(dir PartitionDir) bool {
 	if !f.ChoosesPartitions() {
 		return true
@@ -136,9 +136,8 @@ func (f *Filter) Unmatched(refs []PartitionRef) (flags []string) {
 	}
 	refs = f.Select(refs)
 	if f.Topic != "" {
-		// patterns are those that match no topic.
-		_, patterns := typed.Choose(typed.Split(f.Topic), refs, func(r PartitionRef) string { return r.Dir.Topic })
-		for _, pattern := range patterns {
+		_, matchingNoTopic := typed.Choose(typed.Split(f.Topic), refs, func(r PartitionRef) string { return r.Dir.Topic })
+		for _, pattern := range matchingNoTopic {
 			if !slices.Contains(f.partitionPatterns, pattern) || !hasPartition(refs, pattern) {
 				flags = append(flags, "--topic "+pattern)
 			}

@@ -19,7 +19,7 @@ var (
 // identifyRenamed determines the kind and base offset of a file that the user named, if a browser or a
 // person has renamed it. It only groups the file with files that were renamed in the same way,
 // because other files in a download folder may belong to any partition. Directory listings never do
-// this, since a broker identifies files by their names.
+// this, since a broker identifies files by their names. The result goes into e.File, the parsed name.
 func (e *Entry) identifyRenamed() {
 	needsNoOffset := e.File.Kind != KindUnknown && !e.File.Kind.Numbered()
 	if e.File.HasOffset || needsNoOffset {
@@ -48,10 +48,11 @@ func (e *Entry) identifyRenamed() {
 	if segment.Log == e {
 		e.File.Kind = KindLog
 	}
+	const noEpoch = -1 // only the name of a KRaft snapshot has one
 	var files []Entry
 	for _, file := range []*Entry{segment.Log, segment.Index, segment.TimeIndex, segment.TxnIndex, segment.Snapshot} {
 		if file != nil {
-			file.File = Name{Kind: file.File.Kind, BaseOffset: base, HasOffset: true, Epoch: -1, Renamed: true, Inferred: inferred}
+			file.File = Name{Kind: file.File.Kind, BaseOffset: base, HasOffset: true, Epoch: noEpoch, Renamed: true, Inferred: inferred}
 			files = append(files, *file)
 		}
 	}
@@ -108,7 +109,8 @@ func (e *Entry) renamedSibling(kind Kind) string {
 		return ""
 	}
 	at := all[len(all)-1]
-	return e.Name[:at[2]] + kind.String() + e.Name[at[3]:]
+	extensionStart, extensionEnd := at[2], at[3]
+	return e.Name[:extensionStart] + kind.String() + e.Name[extensionEnd:]
 }
 
 // renamedSiblingPath returns where the segment's file of another kind is, if it exists. Often

@@ -10,6 +10,11 @@ import "math"
 // damagedSlot is the number of the entry, counted from 0, that a damage changes unless it names another.
 const damagedSlot = 3
 
+const (
+	finalSlot        = -1 // for oneEntry, which counts a negative slot from the end
+	noParticularSlot = -1
+)
+
 // indexKind describes how entries of an index are read and written.
 type indexKind[E any] struct {
 	file   string
@@ -56,8 +61,7 @@ func (k indexKind[E]) entries(name string, change func(e []E, l *Layout) ([]E, i
 	}, codes...)
 }
 
-// bytes is like entries, but change works on the bytes of the index. It returns -1 for both slots if no particular
-// slot is damaged.
+// bytes is like entries, but change works on the bytes of the index.
 func (k indexKind[E]) bytes(name string, change func(data []byte, l *Layout) ([]byte, int, int), codes ...string) Damage {
 	return Damage{Name: name, File: k.file, Apply: func(data []byte, l *Layout) ([]byte, Expect) {
 		out, from, to := change(append([]byte{}, data...), l)
@@ -76,8 +80,7 @@ func (k indexKind[E]) bytes(name string, change func(data []byte, l *Layout) ([]
 	}}
 }
 
-// oneEntry returns a damage of the entry in one slot; a negative slot counts from
-// the end.
+// oneEntry returns a damage of the entry in one slot.
 func (k indexKind[E]) oneEntry(name string, slot int, change func(e []E, i int), codes ...string) Damage {
 	return k.entries(name, func(e []E, _ *Layout) ([]E, int, int) {
 		i := slot
@@ -138,13 +141,13 @@ func IndexDamages() []Damage {
 		offsetKind.preallocationDamages([]string{"index-zero-hole", order}, []string{"index-preallocated"}),
 		[]Damage{
 			oneEntry("position inside a batch", damagedSlot, func(e []IndexEntry, i int) { e[i].Position += 7 }, notABatch),
-			oneEntry("position past the end", -1, func(e []IndexEntry, i int) { e[i].Position = 0x7ffffff0 }, pastEnd...),
+			oneEntry("position past the end", finalSlot, func(e []IndexEntry, i int) { e[i].Position = 0x7ffffff0 }, pastEnd...),
 			oneEntry("position negative", damagedSlot, func(e []IndexEntry, i int) { e[i].Position = -8 }, "index-position-out-of-range", order),
 			oneEntry("position of the entry before", damagedSlot, func(e []IndexEntry, i int) { e[i].Position = e[i-1].Position }, order, mismatch),
 			oneEntry("entry twice", damagedSlot, func(e []IndexEntry, i int) { e[i] = e[i-1] }, order),
 			oneEntry("offset overflowed to below the base", damagedSlot, func(e []IndexEntry, i int) { e[i].Offset = e[0].Offset - math.MaxInt32 },
 				"index-offset-out-of-range", order),
-			oneEntry("offset past the log", -1, func(e []IndexEntry, i int) { e[i].Offset += 1 << 20 }, "index-offset-out-of-range", "index-beyond-log", mismatch),
+			oneEntry("offset past the log", finalSlot, func(e []IndexEntry, i int) { e[i].Offset += 1 << 20 }, "index-offset-out-of-range", "index-beyond-log", mismatch),
 			offsetKind.entries("position of the batch before", func(e []IndexEntry, l *Layout) ([]IndexEntry, int, int) {
 				e[damagedSlot].Position = l.Batches[l.Covering(e[damagedSlot].Position)-1].Position
 				return e, damagedSlot, damagedSlot
@@ -163,7 +166,7 @@ func IndexDamages() []Damage {
 				return e, 0, len(e) - 1
 			}, notABatch, mismatch, "index-position-out-of-range", "index-offset-out-of-range", "index-beyond-log"),
 			offsetKind.bytes("stale tail after a truncation", staleIndexTail, "index-stale-tail"),
-			offsetKind.bytes("empty", func([]byte, *Layout) ([]byte, int, int) { return []byte{}, -1, -1 }),
+			offsetKind.bytes("empty", func([]byte, *Layout) ([]byte, int, int) { return []byte{}, noParticularSlot, noParticularSlot }),
 		})
 }
 
@@ -186,7 +189,7 @@ func TimeIndexDamages() []Damage {
 			oneEntry("timestamp goes back", damagedSlot, func(e []TimeEntry, i int) { e[i].Timestamp -= 1e12 }, order, mismatch),
 			oneEntry("timestamp a millisecond late", damagedSlot, func(e []TimeEntry, i int) { e[i].Timestamp++ }, mismatch, order),
 			oneEntry("entry twice", damagedSlot, func(e []TimeEntry, i int) { e[i] = e[i-1] }, order),
-			oneEntry("offset past the log", -1, func(e []TimeEntry, i int) { e[i].Offset += 1 << 30 }, rangeCode, mismatch),
+			oneEntry("offset past the log", finalSlot, func(e []TimeEntry, i int) { e[i].Offset += 1 << 30 }, rangeCode, mismatch),
 			oneEntry("offset below the base", 0, func(e []TimeEntry, i int) { e[i].Offset -= math.MaxInt32 }, rangeCode, mismatch),
 			oneEntry("offset of the batch before", damagedSlot, func(e []TimeEntry, i int) { e[i].Offset = e[i-1].Offset }, mismatch),
 			timeKind.entries("all a millisecond late", func(e []TimeEntry, _ *Layout) ([]TimeEntry, int, int) {
@@ -196,7 +199,7 @@ func TimeIndexDamages() []Damage {
 				return e, 0, len(e) - 1
 			}, mismatch),
 			timeKind.entries("last entry missing", func(e []TimeEntry, _ *Layout) ([]TimeEntry, int, int) {
-				return e[:len(e)-1], -1, -1
+				return e[:len(e)-1], noParticularSlot, noParticularSlot
 			}, "timeindex-last-entry-missing"),
 		})
 }
@@ -209,9 +212,9 @@ func TxnIndexDamages() []Damage {
 		txnKind.commonDamages([]string{"txnindex-size"}, []string{"txnindex-not-increasing"}),
 		[]Damage{
 			txnKind.entries("entry missing", func(e []AbortedTxn, _ *Layout) ([]AbortedTxn, int, int) {
-				return append(e[:damagedSlot:damagedSlot], e[damagedSlot+1:]...), -1, -1
+				return append(e[:damagedSlot:damagedSlot], e[damagedSlot+1:]...), noParticularSlot, noParticularSlot
 			}, missing),
-			txnKind.entries("emptied", func([]AbortedTxn, *Layout) ([]AbortedTxn, int, int) { return nil, -1, -1 }, missing),
+			txnKind.entries("emptied", func([]AbortedTxn, *Layout) ([]AbortedTxn, int, int) { return nil, noParticularSlot, noParticularSlot }, missing),
 			oneEntry("another producer", damagedSlot, func(e []AbortedTxn, i int) { e[i].ProducerID += 77 }, mismatch, missing),
 			oneEntry("first offset changed", damagedSlot, func(e []AbortedTxn, i int) { e[i].FirstOffset++ }, mismatch),
 			oneEntry("last offset names no marker", damagedSlot, func(e []AbortedTxn, i int) { e[i].LastOffset-- }, mismatch, missing, "txnindex-not-increasing"),

@@ -87,7 +87,8 @@ func (s *segment) makeIndexes() error {
 // slots). A broker counts all of them as entries, even those that are only preallocated zeros.
 func (s *segment) read(f *file, use func(r *indexfile.OffsetReader, entries int) error) error {
 	if f.size > math.MaxInt32 {
-		return s.l.locate(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, -1)
+		const noPosition = -1
+		return s.l.locate(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, noPosition)
 	}
 	r, closeFile, err := s.l.open(f)
 	if err != nil {
@@ -121,7 +122,7 @@ func (s *segment) lastIndexed() (offset int64, err error) {
 	return offset, err
 }
 
-// lookup returns the position from which a search for an offset begins.
+// lookup returns the position from which a search for an offset begins, or 0 if no entry is low enough.
 func (s *segment) lookup(target int64) (position int64, err error) {
 	f, err := s.index(indexfile.Offset)
 	if err != nil {
@@ -131,7 +132,7 @@ func (s *segment) lookup(target int64) (position int64, err error) {
 		return f.index.lookup(target, s.base)
 	}
 	err = s.read(f, func(r *indexfile.OffsetReader, entries int) error {
-		found, err := r.Lookup(target, entries, nil)
+		found, err := r.Lookup(target, entries, nil /* no buffer for the compared slots */)
 		position = int64(found.Entry.Position)
 		return err
 	})
@@ -147,7 +148,7 @@ func (o *builtIndex) lookup(target, base int64) (position int64, err error) {
 		return 0, nil
 	}
 	r := indexfile.NewOffsetReader(bytes.NewReader(o.bytes), int64(len(o.bytes)), base)
-	found, err := r.Lookup(target, r.Slots(), nil)
+	found, err := r.Lookup(target, r.Slots(), nil /* no buffer for the compared slots */)
 	return int64(found.Entry.Position), err
 }
 

@@ -106,9 +106,9 @@ func present(files []snapshot) (there []snapshot) {
 }
 
 // trackSnapshot updates the directory's list of snapshots when the simulated broker adds or removes a file.
-// there is true if the file was added. A snapshot with a nonstandard name, such as 7.snapshot without the
-// leading zeros, sets a flag, so that listSnapshots parses all names again.
-func (d *directory) trackSnapshot(name string, there bool) {
+// A snapshot with a nonstandard name, such as 7.snapshot without the leading zeros, sets a flag, so that listSnapshots
+// parses all names again.
+func (d *directory) trackSnapshot(name string, added bool) {
 	if !strings.HasSuffix(name, extSnapshot) {
 		return
 	}
@@ -117,7 +117,7 @@ func (d *directory) trackSnapshot(name string, there bool) {
 	switch {
 	case thrown != nil || fileName(offset, extSnapshot) != name:
 		d.hasOddSnapshotName = true
-	case there:
+	case added:
 		d.snapshots.put(offset, name)
 	default:
 		d.snapshots.remove(offset)
@@ -125,7 +125,7 @@ func (d *directory) trackSnapshot(name string, there bool) {
 }
 
 // listSnapshots finds the snapshots (ProducerStateManager.loadSnapshots). If
-// several names have the same offset, the last one is used.
+// several names have the same offset, the one that sorts last is used.
 func (l *load) listSnapshots() (*snapshots, error) {
 	d := l.dir
 	found := &d.snapshots

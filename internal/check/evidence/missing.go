@@ -35,7 +35,8 @@ func (a *stateBuilder) findMissingOffsets() {
 		if n := len(a.partition.Checkpoints); n > 0 {
 			next = max(next, a.partition.Checkpoints[n-1].File.BaseOffset)
 		}
-		a.findLostEnd(nil, next)
+		var noOpenRange *Missing
+		a.findLostEnd(noOpenRange, next)
 		return
 	}
 	compaction := a.logDir.setup.Compaction(a.partition)
@@ -230,7 +231,7 @@ func (a *stateBuilder) firstOffset() int64 {
 }
 
 // logStart returns the offset below which records were deleted on purpose,
-// according to the log dir.
+// according to the log dir's checkpoint, or 0 if that doesn't list the partition.
 func (a *stateBuilder) logStart() int64 {
 	starts := a.logDir.Listing.Checkpoint(logdir.KindLogStarts).Value
 	start, _ := starts.Lookup(a.partition.Dir.Topic, a.partition.Dir.Partition)

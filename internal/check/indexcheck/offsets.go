@@ -61,7 +61,7 @@ type offsetEntry struct {
 func (e *offsetEntry) atBatch() bool { return e.last >= e.first }
 
 // mostWaiting is how many entries may have the offset of a later batch at the
-// same time. In a healthy index it is one.
+// same time. In a healthy index it is one. Beyond the limit, the oldest stays a mismatch.
 const mostWaiting = 16
 
 // NewOffsets reads the entries. If a broker may be appending, the index must be
@@ -156,7 +156,7 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	case offset <= b.Last:
 		return mismatch
 	}
-	// The offset is past b, so the entry waits for a later batch. If too many wait, the oldest stays a mismatch.
+	// The offset is past b, so the entry waits for a later batch.
 	if len(x.waiting) == mostWaiting {
 		x.waiting = append(x.waiting[:0], x.waiting[1:]...)
 	}
@@ -233,7 +233,8 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	}
 	// Entries that each match the log may still be out of order. The function says whether entry b can't follow entry
 	// a, and one of two such entries becomes notRising. Without a .log, the unchecked entries are compared too.
-	x.compareNeighbours(end.Size < 0, func(a, b int) bool {
+	noLog := end.Size < 0
+	x.compareNeighbours(noLog, func(a, b int) bool {
 		ea, eb := &x.entries[a], &x.entries[b]
 		// For example, a has offset 19, so its append includes the batch 15-19, but b says that one began there.
 		appendsOverlap := x.states[a] == rightLater && eb.atBatch() && ea.offset > eb.before

@@ -8,8 +8,12 @@ import (
 )
 
 // This file applies records of __consumer_offsets and __share_group_state to the image, which is the state of all
-// groups so far in the replay. A state is one group in it. Where a function takes the type of group that a record is
-// for, "" means any type.
+// groups so far in the replay. A state is one group in it.
+
+const (
+	anyGroupType = "" // for a record that applies to groups of every type
+	noGroupType  = "" // of a group without metadata, which is deleted unless it has offsets
+)
 
 // Kafka's numbers for the record types of offset commits and classic groups. The newer types are in kinds.
 const (
@@ -93,7 +97,7 @@ func (im *image) applyCommit(r *topiclog.Record) {
 		o.Offset = -1
 		o.CommitTimestamp = r.Timestamp
 		im.addToHistory(name, o)
-		im.applyTombstone(name, "", func(s *state) { im.deleteOffset(s, key) })
+		im.applyTombstone(name, anyGroupType, func(s *state) { im.deleteOffset(s, key) })
 		return
 	}
 	o.Offset, o.Metadata = jsonvalue.Offset(r.Value.Get("offset").Int), r.Value.Get("metadata").Text()
@@ -121,7 +125,7 @@ func (im *image) applyCommit(r *topiclog.Record) {
 func (im *image) applyClassicGroup(r *topiclog.Record) {
 	name := r.Key.Get("group").Text()
 	if r.Value == nil {
-		im.applyTombstone(name, Classic, func(s *state) { s.resetKeepingOffsets("") })
+		im.applyTombstone(name, Classic, func(s *state) { s.resetKeepingOffsets(noGroupType) })
 		return
 	}
 	s := im.ensureGroup(name, Classic)
@@ -159,10 +163,10 @@ func (im *image) applyShareState(r *topiclog.Record) {
 	name := r.Key.Get("groupId").Text()
 	key := sharePartition{uuidOf(r.Key.Get("topicId")), int32(r.Key.Get("partition").Int)}
 	if r.Value == nil {
-		im.applyTombstone(name, "", func(s *state) { delete(s.shares, key) })
+		im.applyTombstone(name, anyGroupType, func(s *state) { delete(s.shares, key) })
 		return
 	}
-	s := im.ensureGroup(name, "")
+	s := im.ensureGroup(name, anyGroupType)
 	o, known := s.shares[key]
 	if !known || r.TypeID == snapshot {
 		o = ShareOffset{TopicID: key.topicID, Partition: key.number, StateEpoch: -1, StartOffset: -1, DeliveryComplete: -1}

@@ -44,7 +44,7 @@ func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *electi
 	}
 }
 
-// nameOf returns the name of the directory of a line's partition.
+// nameOf returns the name of the directory of a line's partition, spelled as Kafka writes it (Canonical).
 func nameOf(line *described.Partition) logdir.PartitionDir {
 	return logdir.PartitionDir{Topic: line.Topic, Partition: line.Number, Canonical: true}
 }
@@ -112,8 +112,8 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 	}
 	for _, disk := range d.Evidence.Broker.Dirs {
 		for _, ref := range disk.Partitions {
-			if !ref.Dir.IsMetadata() && !ref.Dir.Marker.SetAside() { // neither -delete nor -stray
-				add(ref.Dir.Topic, ref.Dir.Partition)
+			if name := ref.Dir; !name.IsMetadata() && !name.Marker.SetAside() { // neither -delete nor -stray
+				add(name.Topic, name.Partition)
 			}
 		}
 	}

@@ -16,8 +16,8 @@ import (
 // them. Replicas with equal checksums then needn't be read again to compare them.
 //
 // Each checksum (a sum) covers a cell of 2^Shift offsets: with Shift 10, cell 3 has the offsets 3072 to 4095.
-// In a digest.Cells, First is the number of the first cell, At(i) is the sum of cell i, and the sum's N counts
-// its batches. A replica's Held offsets are the ones in its intact batches.
+// In a digest.Cells, First is the number of the first cell, At(i) is the sum of cell i (zero if it has no such cell),
+// and the sum's N counts its batches. A replica's Held offsets are the ones in its intact batches.
 type batchTap struct {
 	sums  bool // whether to compute sums, which is only useful with several log dirs
 	mutex sync.Mutex
@@ -60,8 +60,8 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 				continue
 			}
 			if s.sums {
-				// The 0 stands for the log's size, which limits the number of cells. It selects the lowest limit.
-				seen.cells.AddBatch(b, 0)
+				const logBytes = 0 // allows the fewest cells; if they don't suffice, AddBatch widens them
+				seen.cells.AddBatch(b, logBytes)
 			}
 			if intact.StandsIn(b) { // a repair wrote b at the end of a lost range
 				seen.givenUp = append(seen.givenUp, offsets.Span{First: max(0, min(expected, b.Offset)), Last: b.Offset})

@@ -71,7 +71,7 @@ func age(since time.Duration) string {
 }
 
 // metrics returns the text for the node exporter's textfile collector, which
-// doesn't accept timestamps after values. It also completes the summary.
+// doesn't accept timestamps after values. It also sets the totals in s.summary, so it must run before digest.
 func (s *scrub) metrics() []byte {
 	verified := map[string]int64{}
 	var errors, warnings, total int64
@@ -148,12 +148,13 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 			}
 		}
 		d, err := s.partitionDigest(p.Partition, entries, segments)
-		s.failed(err)
-		if err == nil {
-			d.ReadAt = lastRead
-			present[d.Name] = true
-			list = append(list, d)
+		if err != nil {
+			s.failed(err) // reports it
+			continue
 		}
+		d.ReadAt = lastRead
+		present[d.Name] = true
+		list = append(list, d)
 	}
 	h := *s.header
 	// kafsck compare relies on the log end offsets in the digest of a stopped broker. If some bytes were never

@@ -49,7 +49,8 @@ type scan struct {
 }
 
 func newScan(from source) *scan {
-	s := &scan{source: from, state: producerstate.New(kafkaversion.Latest, 0), open: map[int64]txn{}, first: -1}
+	const startOffset = 0
+	s := &scan{source: from, state: producerstate.New(kafkaversion.Latest, startOffset), open: map[int64]txn{}, first: -1}
 	s.report = Report{Summary: Summary{Type: "transactions-summary", Partition: from.name(), LargestTimestamp: -1}, scan: s}
 	s.state.Partition = s.report.Partition
 	return s
@@ -72,6 +73,7 @@ func (s *scan) replayView(v *logdir.View, end int64) {
 }
 
 // replayChunk replays batches that the check for damage has read, so that the log is only read once.
+// It returns false after a read error.
 func (s *scan) replayChunk(file string, chunk *recordbatch.Chunk, err error) bool {
 	if err != nil {
 		s.err = fmt.Errorf("%s: %w", file, err)
@@ -97,7 +99,7 @@ func (s *scan) noteDamage(file string, err error) {
 	}
 }
 
-// mostRefused limits the length of Report.Refused.
+// mostRefused limits the length of Report.Refused. Later refusals aren't listed.
 const mostRefused = 100
 
 func (s *scan) replayBatch(file string, b *recordbatch.Batch) {

@@ -220,7 +220,7 @@ func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
 	return r
 }
 
-// turnOf returns the turn of a segment from the step for its log.
+// turnOf returns the turn of a segment from the step for its log. An unchanged log (the zero step) is turnGrowing.
 func turnOf(log step) turn {
 	switch {
 	case len(log.Before) > 0 && len(log.After) == 0:

@@ -231,7 +231,8 @@ func (r row) configs() map[string]string {
 		if i+1 < len(keys) {
 			end = keys[i+1][0]
 		}
-		configs[list[at[2]:at[3]]] = list[at[1]:end]
+		key, valueStart := list[at[2]:at[3]], at[1]
+		configs[key] = list[valueStart:end]
 	}
 	return configs
 }

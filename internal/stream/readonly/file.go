@@ -95,7 +95,7 @@ func (f *File) beforeFinalHole(position int64, n int) int {
 	if onlyZerosFrom(position) {
 		return 0
 	}
-	// The search for a hole may walk through all extents of a large file, so it is made only once.
+	// The search for a hole may walk through all extents of a large file, so only a read from 0 makes it.
 	if position == 0 {
 		if hole := f.nextHole(0); hole < end && onlyZerosFrom(hole) {
 			return int(hole)
@@ -142,7 +142,7 @@ func (f *File) NextData(position int64) (int64, error) {
 	return max(next, position), nil
 }
 
-// mostExtents limits the work of counting the stored bytes of a file.
+// mostExtents limits the work of counting the stored bytes of a file. After that many, the rest counts as data.
 const mostExtents = 1000
 
 // Stored returns how much of the file is data, not holes.

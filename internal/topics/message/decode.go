@@ -12,7 +12,7 @@ package message
 // After an error, which is an *Error, the message holds the values read before.
 func (s *Schema) Read(b []byte, version int16) (Message, int, error) {
 	var m Message
-	n, err := s.read(&m, b, version, nil, nil)
+	n, err := s.read(&m, b, version, nil, nil) // without buffers, the decoder allocates its own
 	return m, n, err
 }
 
@@ -46,7 +46,7 @@ type decoder struct {
 	version     int16
 	flexible    bool
 	lastVersion int16 // the last version that the schema knows
-	values      int   // number read so far; limited because a value is far larger in memory than on disk
+	values      int   // number read so far; more than maxValues is an error, which limits the memory used
 
 	// Buffers for objects and their fields, allocated in blocks.
 	items  []Value
@@ -75,7 +75,8 @@ func (d *decoder) object(v *Value, fields []Field) {
 	for i := range fields {
 		f := &fields[i]
 		if d.err == nil && f.In.Has(d.version) && !f.Tagged.Has(d.version) {
-			d.field(&v.Items[i], f, false)
+			const tagged = false
+			d.field(&v.Items[i], f, tagged)
 		} else {
 			v.Items[i].setDefault(f)
 		}
@@ -106,7 +107,8 @@ func (d *decoder) tagged(v *Value) {
 		} else if f := &v.Fields[i]; !f.Tagged.Has(d.version) {
 			d.fail("Tag %d is not valid for version %d", tag, d.version)
 		} else {
-			d.field(&v.Items[i], f, true)
+			const tagged = true
+			d.field(&v.Items[i], f, tagged)
 		}
 	}
 }
@@ -127,7 +129,7 @@ func (d *decoder) field(v *Value, f *Field, tagged bool) {
 	case f.Kind == Object && f.Nullable.Has(d.version) && d.isNull(tagged):
 		*v = Value{Kind: Object, Null: true, Nested: &Nested{Fields: f.Fields}}
 	default:
-		d.value(v, f, "")
+		d.value(v, f, wholeField)
 	}
 }
 
@@ -148,7 +150,7 @@ func (d *decoder) array(f *Field) Value {
 		return v
 	case n < 0:
 		v.Null = true
-		d.checkNullAllowed(f, "")
+		d.checkNullAllowed(f, wholeField)
 		return v
 	case int64(n) > int64(d.remaining()):
 		d.fail("Tried to allocate a collection of size %d, but there are only %d bytes remaining.", n, d.remaining())
@@ -162,14 +164,16 @@ func (d *decoder) array(f *Field) Value {
 	v.Items = make([]Value, 0, min(n, 16))
 	for ; n > 0 && d.err == nil; n-- {
 		v.Items = append(v.Items, Value{})
-		d.value(&v.Items[len(v.Items)-1], f, " element")
+		d.value(&v.Items[len(v.Items)-1], f, arrayElement)
 	}
 	return v
 }
 
-// value reads a field, or one element of an array. For an element, the parameter element is " element", which Kafka's
-// error messages add to the field's name.
-func (d *decoder) value(v *Value, f *Field, element string) {
+// Kafka's error messages add one of these suffixes to a field's name.
+const wholeField, arrayElement = "", " element"
+
+// value reads a wholeField or an arrayElement, as suffix says.
+func (d *decoder) value(v *Value, f *Field, suffix string) {
 	*v = Value{}
 	v.Kind = f.Kind
 	if d.values++; d.values > maxValues {
@@ -201,16 +205,16 @@ func (d *decoder) value(v *Value, f *Field, element string) {
 		v.Null = n < 0
 		switch {
 		case n < 0:
-			d.checkNullAllowed(f, element)
+			d.checkNullAllowed(f, suffix)
 		case n > maxString:
-			d.fail("string field %s%s had invalid length %d", f.Name, element, n)
+			d.fail("string field %s%s had invalid length %d", f.Name, suffix, n)
 		default:
 			v.Bytes = d.bytes(n)
 		}
 	case Bytes:
 		n := d.length(d.int32)
 		if v.Null = n < 0; v.Null {
-			d.checkNullAllowed(f, element)
+			d.checkNullAllowed(f, suffix)
 		} else {
 			v.Bytes = d.bytes(n)
 		}
@@ -233,8 +237,8 @@ func (d *decoder) length(fixed func() int32) int32 {
 }
 
 // checkNullAllowed reports an error for a null that isn't allowed.
-func (d *decoder) checkNullAllowed(f *Field, element string) {
-	if element != "" || !f.Nullable.Has(d.version) {
-		d.fail("non-nullable field %s%s was serialized as null", f.Name, element)
+func (d *decoder) checkNullAllowed(f *Field, suffix string) {
+	if suffix != wholeField || !f.Nullable.Has(d.version) {
+		d.fail("non-nullable field %s%s was serialized as null", f.Name, suffix)
 	}
 }

@@ -32,7 +32,7 @@ type Nested struct {
 }
 
 // maxValues limits the nested values of a message, because a value takes far more
-// space in memory than on disk.
+// space in memory than on disk. Reading a message with more fails with an error.
 const maxValues = 1_000_000
 
 // Tagged is a tagged field as stored in a message. Data aliases the input.

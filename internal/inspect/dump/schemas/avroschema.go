@@ -45,7 +45,7 @@ func compileAvro(sources []source) (codec, error) {
 		dropUnusedAttributes(tree)
 		text, err := json.Marshal(tree)
 		if err == nil {
-			schema, err = cache.Parse(string(text), avro.WithLaxNames(nil))
+			schema, err = cache.Parse(string(text), avro.WithLaxNames(nil)) // accepts any name that isn't empty
 		}
 		if err != nil {
 			return nil, err
@@ -53,7 +53,8 @@ func compileAvro(sources []source) (codec, error) {
 	}
 	types := avroTypes{named: map[string]*avroType{}}
 	var root *avroType
-	types.build(&root, schema.Root(), "")
+	const noNamespace = ""
+	types.build(&root, schema.Root(), noNamespace)
 	for _, use := range types.uses {
 		if *use.to = cmp.Or(types.named[use.namespace+"."+use.name], types.named[use.name]); *use.to == nil {
 			return nil, fmt.Errorf("unknown type %q", use.name)
