@@ -181,7 +181,8 @@ func (insp *inspector) checksumMatchesAsV2(b *Batch, head []byte) (bool, error) 
 	}
 	probe := *b
 	probe.CRC = uint32(head[17])<<24 | uint32(head[18])<<16 | uint32(head[19])<<8 | uint32(head[20])
-	if err := insp.computeChecksum(&probe, 2); err != nil {
+	const assumedMagic = 2
+	if err := insp.computeChecksum(&probe, assumedMagic); err != nil {
 		return false, err
 	}
 	if probe.CRC != probe.ComputedCRC {

@@ -45,7 +45,8 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 		}
 	case !p.Running():
 		defer shared.leaveView()
-		err = read(shared.enterView(newView(ctx, p, false)))
+		const live = false
+		err = read(shared.enterView(newView(ctx, p, live)))
 	default: // a broker is running, so retry for up to a second
 		// Until(ctx, mayRetry, try) calls try until it succeeds, for as long as mayRetry and the time allow.
 		new(retryBudget).Until(ctx, always, func() bool {
@@ -72,7 +73,8 @@ func newView(ctx context.Context, p *Partition, live bool) *View {
 }
 
 // openStableView lists the partition, opens its files, and lists it again. It repeats that for up to a second until
-// both listings have the same names, which shows that the broker didn't add or remove a file in between.
+// both listings have the same names, which shows that the broker didn't add or remove a file in between. If they
+// never do, it returns the last view anyway.
 func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
 	now, err := p.Relist()
 	if err != nil {
@@ -82,7 +84,8 @@ func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
 		if v != nil {
 			v.shared.leaveView()
 		}
-		v = now.shared.enterView(newView(ctx, now, true))
+		const live = true
+		v = now.shared.enterView(newView(ctx, now, live))
 		allOpened := v.openAll()
 		now, err = p.Relist()
 		return allOpened && err == nil && slices.EqualFunc(v.Files(), now.Files(), func(a, b Entry) bool { return a.Name == b.Name })
@@ -101,7 +104,7 @@ func (v *View) openAll() bool {
 	older := max(0, len(logs)-1)
 	others := slices.DeleteFunc(v.Files(), func(e Entry) bool { return e.File.Kind == KindLog && e.File.Suffix == NoSuffix })
 	for _, e := range slices.Concat(logs[:older], others, logs[older:]) {
-		if heldFiles.Load() >= maxHeldFiles { // stay below the process's limit of open files
+		if heldFiles.Load() >= maxHeldFiles { // to save file descriptors, the rest are opened each time they are read
 			break
 		}
 		if f, _, err := e.Open(); err == nil {

@@ -63,7 +63,8 @@ type propertyScanner struct {
 
 // next returns a logical line with its escapes, and where it begins.
 func (s *propertyScanner) next() (text []byte, number, position int, ok bool) {
-	for s.skipSpace(true); s.at < len(s.data); s.skipSpace(true) {
+	const acrossLines, withinLine = true, false
+	for s.skipSpace(acrossLines); s.at < len(s.data); s.skipSpace(acrossLines) {
 		if c := s.data[s.at]; c == '#' || c == '!' {
 			s.skipComment()
 			continue
@@ -79,7 +80,7 @@ func (s *propertyScanner) next() (text []byte, number, position int, ok bool) {
 				return text, number, position, true
 			}
 			s.skipLineEnd()
-			s.skipSpace(false)
+			s.skipSpace(withinLine)
 			if len(text) == 0 {
 				// The line is still empty, so the next text is treated like its
 				// beginning.
@@ -214,10 +215,11 @@ func unescape(text []byte) (string, error) {
 // white space and control characters are escaped, and non-ASCII characters are
 // written as \uXXXX.
 func AppendProperties(dst []byte, properties []Property) []byte {
+	const asKey, asValue = true, false
 	for _, p := range properties {
-		dst = appendEscaped(dst, p.Key, true)
+		dst = appendEscaped(dst, p.Key, asKey)
 		dst = append(dst, '=')
-		dst = appendEscaped(dst, p.Value, false)
+		dst = appendEscaped(dst, p.Value, asValue)
 		dst = append(dst, '\n')
 	}
 	return dst

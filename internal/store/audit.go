@@ -58,8 +58,9 @@ func (a *audit) target(t *logdir.Target) {
 	case t.Partition != nil:
 		a.partition(t.Partition)
 	default:
-		for _, ref := range t.Dir.Partitions {
-			if a.store.Filter().Match(ref.Dir) {
+		logDir := t.Dir
+		for _, ref := range logDir.Partitions {
+			if partitionName := ref.Dir; a.store.Filter().Match(partitionName) {
 				a.partition(a.listing(ref))
 			} else {
 				a.add(ref.Path, PartitionNotChosen) // a filter such as --topic leaves it out
@@ -97,9 +98,11 @@ func (a *audit) partition(listed *logdir.Partition) {
 			case e == segment.Log:
 				a.log(p, segment)
 			case segment.Log == nil:
-				a.orphan(p, e, false) // false: it isn't named
+				const named = false
+				a.orphan(p, e, named)
 			default:
-				a.index(p, segment, e, false) // false: its log isn't named
+				const besideNamedLog = false
+				a.index(p, segment, e, besideNamedLog)
 			}
 		}
 	}
@@ -133,7 +136,8 @@ func (a *audit) file(t *logdir.Target) {
 	case segment.Log == nil:
 		a.orphan(p, e, !t.Stray) // a Stray target was found by a search, so it isn't named
 	default:
-		a.index(p, &segment, e, false)
+		const besideNamedLog = false
+		a.index(p, &segment, e, besideNamedLog)
 		if a.scope.LogDepth == HeadersOnly && !a.store.IsNamed(segment.Log) {
 			a.add(segment.Log.Path, HeadersOnly) // the index was compared with batches whose checksums weren't verified
 		}
@@ -144,7 +148,8 @@ func (a *audit) file(t *logdir.Target) {
 func (a *audit) indexesOfNamedLog(p *logdir.Partition, segment *logdir.Segment) {
 	unnamed := slices.DeleteFunc(segment.Indexes(), a.store.IsNamed)
 	for _, e := range unnamed {
-		a.index(p, segment, e, true)
+		const besideNamedLog = true
+		a.index(p, segment, e, besideNamedLog)
 	}
 	checksAllIndexes := a.scope.Indexes == IndexesChecked && !a.scope.Selects
 	if checksAllIndexes && len(unnamed) > 0 {

@@ -100,7 +100,8 @@ func (b *Baseline) read(r io.Reader) error {
 	if objects == 0 {
 		return errors.New("this isn't a baseline; create one by saving the output of sanity-check --format json")
 	}
-	return b.endOutput(0) // an output without a summary has no version
+	const noVersion = 0 // an output without a summary counts as an old release's
+	return b.endOutput(noVersion)
 }
 
 // line has the fields of an output object that are used.
@@ -118,8 +119,8 @@ type line struct {
 	Detail      finding.Detail `json:"detail"`
 }
 
-// add adds one line of the output, and returns its type. The summary is the last line of a run, and has the format
-// version. endOutput then decides whether the findings that noteFormer has kept in b.pending are an old release's.
+// add adds one line of the output, and returns its type. The summary is the last line of a run, at which endOutput
+// empties b.pending. It keeps the findings that noteFormer has put there only if the summary has no version.
 func (b *Baseline) add(text []byte) (kind string, err error) {
 	var l line
 	decoder := json.NewDecoder(bytes.NewReader(text))

@@ -39,7 +39,7 @@ type forecastSection struct {
 	lines []string
 	quiet bool  // no records are lost, now or at startup
 	fails bool  // startup fails at this partition
-	stake int64 // records at stake
+	stake int64 // see severityRank; the highest is printed first
 }
 
 // row adds a line with a word, such as "truncate", in a column of its own.

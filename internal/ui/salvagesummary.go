@@ -20,7 +20,7 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 			text.Size(s.Bytes), lossOffsets(s.FirstOffset, s.LogEndOffset-1), text.Count(s.Segments, "segment"))
 	}
 	switch {
-	case s.Directory == "":
+	case s.Directory == "": // no partition directory was written
 	case s.Batches == 0:
 		v.Fit("  created an empty partition in %s", text.Quote(s.Directory))
 	default:

@@ -13,7 +13,12 @@ import (
 // their first offsets, s.end is the offset after the last applied batch, and s.version is the Kafka release whose
 // behaviour is simulated.
 
-const noSequence = -1
+const (
+	noSequence  = -1
+	noOffset    = -1
+	noTimestamp = -1
+	noEpoch     = -1
+)
 
 // Outcome is the effect of a batch on transactions.
 type Outcome struct {
@@ -148,14 +153,14 @@ func (s *State) appendMarker(b *recordbatch.Batch, m marker) (Outcome, error) {
 		e.ProducerEpoch = b.ProducerEpoch
 		e.LastSequence = noSequence
 		e.FirstSequence = noSequence
-		e.LastOffset = -1
+		e.LastOffset = noOffset
 		e.OffsetDelta = 0
 		if s.onlyDataSetsTimestamp() {
-			e.LastTimestamp = -1
+			e.LastTimestamp = noTimestamp
 		}
 	}
 	e.CoordinatorEpoch = m.CoordinatorEpoch
-	e.CurrentTxnFirstOffset = -1
+	e.CurrentTxnFirstOffset = noOffset
 	if !s.onlyDataSetsTimestamp() {
 		e.LastTimestamp = m.Timestamp
 	}
@@ -173,8 +178,8 @@ func (s *State) entry(id int64) statefile.ProducerEntry {
 		return *e
 	}
 	return statefile.ProducerEntry{
-		ProducerID: id, ProducerEpoch: -1, CoordinatorEpoch: -1, CurrentTxnFirstOffset: -1,
-		LastTimestamp: -1, FirstSequence: noSequence, LastSequence: noSequence, LastOffset: -1,
+		ProducerID: id, ProducerEpoch: noEpoch, CoordinatorEpoch: noEpoch, CurrentTxnFirstOffset: noOffset,
+		LastTimestamp: noTimestamp, FirstSequence: noSequence, LastSequence: noSequence, LastOffset: noOffset,
 	}
 }
 

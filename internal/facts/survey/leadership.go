@@ -206,7 +206,7 @@ func (e logEnd) mayBeUncleanLeader() bool {
 // stateSinceShutdownOf returns the controller's state if that is newer than the shutdown of a replica's broker.
 // Otherwise it returns nil, which counts as "may lead", because the broker may have joined the ISR afterwards.
 func (p *Partition) stateSinceShutdownOf(r *Replica) *election.State {
-	if r.Node < 0 {
+	if brokerUnknown := r.Node < 0; brokerUnknown {
 		return nil
 	}
 	sources := metadataSources{
@@ -263,7 +263,9 @@ func (c *Cluster) hasMetadataOf(node int32) bool {
 	if b := c.Digest(node); b != nil {
 		return b.Metadata != nil
 	}
-	return slices.ContainsFunc(c.Store.Dirs(), func(d *logdir.Dir) bool { return d.Node() == node && d.Has(logdir.MetadataTopic, 0) })
+	const onlyPartition = 0
+	hasItsCopy := func(d *logdir.Dir) bool { return d.Node() == node && d.Has(logdir.MetadataTopic, onlyPartition) }
+	return slices.ContainsFunc(c.Store.Dirs(), hasItsCopy)
 }
 
 // assignVoterRoles gives the copies of the metadata log their roles. Raft never elects a voter that

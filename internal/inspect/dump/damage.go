@@ -49,16 +49,17 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.F
 	for i := range chunk.Items {
 		item := &chunk.Items[i]
 		var f *finding.Finding
-		switch {
-		case item.Err != nil:
+		if item.Err != nil {
 			f = new(d.walk.Damage(item.Err))
 			if item.IsBatch() && !item.Batch.Valid() {
 				d.invalidShown = true
 			}
-		case i+1 < len(chunk.Items):
-			f = d.walk.Batch(&item.Batch, &chunk.Items[i+1])
-		default:
-			f = d.walk.Batch(&item.Batch, nil)
+		} else {
+			var next *recordbatch.Item
+			if i+1 < len(chunk.Items) {
+				next = &chunk.Items[i+1]
+			}
+			f = d.walk.Batch(&item.Batch, next)
 		}
 		if f == nil {
 			d.lastIntact = item.Batch.Position
@@ -135,7 +136,8 @@ func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segmen
 // or at a clean shutdown. A shutdown doesn't trim those of the metadata log, or of -delete and -stray directories.
 func trimsIndexes(p *logdir.Partition, base int64) bool {
 	trimmedAtShutdown := p.Closed() && !p.Dir.IsMetadata() && !p.Dir.Marker.SetAside()
-	return p.NextBaseOffset(base) >= 0 || trimmedAtShutdown
+	hasNextSegment := p.NextBaseOffset(base) >= 0
+	return hasNextSegment || trimmedAtShutdown
 }
 
 // noteUncheckedIndexes says that a flag for indexes does nothing if the user gave only a .log. Kafka's tool

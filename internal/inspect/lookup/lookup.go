@@ -47,8 +47,10 @@ func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Resu
 }
 
 func (p *Partition) newLookup(ctx context.Context, target Target, o Options) *lookup {
-	l := &lookup{ctx: ctx, partition: p, options: o, result: Result{Target: target, LogEnd: -1, LargestTimestamp: -1}}
-	l.decoder.Within(ctx)
+	const unknown = -1
+	result := Result{Target: target, LogEnd: unknown, LargestTimestamp: unknown}
+	l := &lookup{ctx: ctx, partition: p, options: o, result: result}
+	l.decoder.Within(ctx) // decoding fails if it exceeds the run's budget for memory and decompression
 	return l
 }
 
@@ -176,6 +178,7 @@ func (l *lookup) scanHeaders(from int64, visit func(b *recordbatch.Batch) (bool,
 	mayBeCompacted := func() bool { return l.partition.store.Compaction(listing).Possible() }
 	// The walk turns damage into findings, and checks each batch's offsets against the batches before it.
 	walk := logcheck.NewWalk(logcheck.SegmentOf(f.segment.Log, listing), f.log, f.size, from, mayBeCompacted)
+	var noLookahead *recordbatch.Item
 	n := 0
 	for b, err := range scanner.Headers() {
 		n++
@@ -186,10 +189,10 @@ func (l *lookup) scanHeaders(from int64, visit func(b *recordbatch.Batch) (bool,
 			l.reportLogDamage(walk.Damage(e))
 		} else if err != nil {
 			return err
-		} else if misplaced := walk.Batch(b, nil); misplaced != nil {
+		} else if misplaced := walk.Batch(b, noLookahead); misplaced != nil {
 			l.report(*misplaced)
 		}
-		if b == nil {
+		if b == nil { // the damaged bytes aren't a batch
 			continue
 		}
 		more, err := visit(b)

@@ -10,7 +10,7 @@ const giveVolume = "Give it to the broker's user with chown -R (1001 for Bitnami
 // In a text, " … " separates parts that must all occur in the entry.
 //
 // A code is the finding that a check of the files reports for a cause, and Code belongs to the commonest cause.
-// A reason without a nextCommand suggests the default command for its Kind and Code.
+// A reason without a nextCommand suggests a check of the files with kafsck status.
 var systemReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

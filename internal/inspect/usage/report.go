@@ -79,12 +79,13 @@ type Partition struct {
 	name logdir.PartitionDir
 	why  shares
 	free []Proposal // the files that could be deleted
-	// mayHaveOtherLeader means that its broker is stopped, and another broker may lead the partition.
+	// mayHaveOtherLeader means that its broker is stopped, and another broker may lead the partition. The advice
+	// then includes Report.ListMovable.
 	mayHaveOtherLeader bool
 	// broker identifies the partition's broker by that broker's first log dir.
 	broker *logdir.Dir
 	// inheritedBytes are the bytes that have expired only by a retention that the topic inherits from the
-	// broker's settings, and doesn't set itself.
+	// broker's settings, and doesn't set itself. A Disproof moves them from Due to RetentionUnknown.
 	inheritedBytes int64
 	// futureSegment is the segment whose future timestamp stops retention.
 	futureSegment segment

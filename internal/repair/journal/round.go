@@ -88,7 +88,8 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 			r.Steps[i].Temp = tempName(s, first+uint32(i))
 		}
 	}
-	if err := j.planSpace(r); err != nil { // checks the free space, and may set r.OneByOne
+	// If space is short, planSpace sets r.OneByOne. If that isn't enough, a repair first moves directories away.
+	if err := j.planSpace(r); err != nil {
 		return err
 	}
 	copies := j.copiesFor(r)
@@ -102,14 +103,15 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 	if err := j.write(record{Type: typeRound, Round: r}); err != nil {
 		return err
 	}
+	const stepsTaken = 0
 	if err := j.prepare(ctx, copies); err != nil {
 		// Remove the prepared files first, to make room for the end record. If either call fails, the next
 		// run repeats it.
 		_ = j.removeLeftovers()
-		_ = j.end(0)
+		_ = j.end(stepsTaken)
 		return err
 	}
-	return j.takeSteps(ctx, 0)
+	return j.takeSteps(ctx, stepsTaken)
 }
 
 // copiesFor returns the copies that must exist before the first step of the next round. The old trees are kept for an

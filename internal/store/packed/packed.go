@@ -2,7 +2,7 @@
 // zstd, bzip2 and xz, from disk or from a pipe. It recognises them by their content.
 //
 // Readers of Kafka's files need random access, so everything is unpacked into a private directory,
-// which is deleted afterwards. What is unpacked is limited, whatever the archive claims.
+// which is deleted afterwards. An archive is refused if it unpacks to too much data for its size.
 package packed
 
 import (

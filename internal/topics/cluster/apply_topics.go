@@ -11,6 +11,8 @@ import (
 // a controller. Each method that takes a message.Value handles one type of record, such as TopicRecord. An error
 // means that the record contradicts the image, for example because its topic doesn't exist.
 
+const leaderRecovering = 1 // Kafka's LeaderRecoveryState.RECOVERING
+
 func (im *Image) topic(v *message.Value) error {
 	t := &Topic{Name: v.Get("name").Text(), ID: v.Get("topicId").UUID(), Partitions: map[int32]*Partition{}}
 	old, exists := im.topicIDs[t.Name]
@@ -36,7 +38,8 @@ func (im *Image) removeTopic(v *message.Value) error {
 		return err
 	}
 	for number, p := range t.Partitions {
-		im.retire(t.ID, number, p, nil) // records that its replicas were removed on purpose
+		var noReplicaStays []int32
+		im.retire(t.ID, number, p, noReplicaStays) // records that its replicas were removed on purpose
 	}
 	delete(im.Topics, t.ID)
 	if im.topicIDs[t.Name] == t.ID {
@@ -56,7 +59,7 @@ func (im *Image) partition(v *message.Value) error {
 		Replicas: v.Get("replicas").Ints(), ISR: v.Get("isr").Ints(),
 		Adding: v.Get("addingReplicas").Ints(), Removing: v.Get("removingReplicas").Ints(),
 		ELR: v.Get("eligibleLeaderReplicas").Ints(), LastKnownELR: v.Get("lastKnownElr").Ints(),
-		Directories: uuids(v.Get("directories")), Recovering: v.Get("leaderRecoveryState").Int == 1,
+		Directories: uuids(v.Get("directories")), Recovering: v.Get("leaderRecoveryState").Int == leaderRecovering,
 	}
 	t.Partitions[int32(v.Get("partitionId").Int)] = p
 	im.trackELR(t.ID, p)
@@ -104,7 +107,7 @@ func (im *Image) changePartition(v *message.Value) error {
 		im.trackELR(t.ID, p)
 	}
 	if state := v.Get("leaderRecoveryState").Int; state != sameState {
-		p.Recovering = state == 1
+		p.Recovering = state == leaderRecovering
 	}
 	if list := v.Get("directories"); !list.Null {
 		p.Directories = uuids(list)

@@ -91,7 +91,7 @@ func compileProtobuf(sources []source) (codec, error) {
 	for file.Messages().Len() == 0 && file.Imports().Len() == 1 && file.Imports().Get(0).IsPublic {
 		file = file.Imports().Get(0)
 	}
-	s.top, s.types = s.all(file.Messages()), dynamicpb.NewTypes(&s.files)
+	s.top, s.types = s.cacheMessages(file.Messages()), dynamicpb.NewTypes(&s.files)
 	return s, nil
 }
 
@@ -110,7 +110,8 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 	if err != nil {
 		return nil, err
 	}
-	result, err := parser.ResultFromAST(tree, false, handler)
+	const validate = false
+	result, err := parser.ResultFromAST(tree, validate, handler)
 	if err != nil {
 		return nil, err
 	}
@@ -118,13 +119,13 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 	file.Service = nil
 	dropOptions(file)
 	return file, walk.DescriptorProtos(file, func(name protoreflect.FullName, d proto.Message) error {
-		entry := dropOptions(d)
+		isMapEntry := dropOptions(d)
 		switch d := d.(type) {
 		case *descriptorpb.DescriptorProto:
 			for _, extensions := range d.GetExtensionRange() {
 				extensions.Options = nil
 			}
-			if entry {
+			if isMapEntry {
 				d.Options.MapEntry, s.declaredMapEntries[name] = new(true), true
 			}
 		case *descriptorpb.FieldDescriptorProto:
@@ -176,11 +177,11 @@ func (s *protoSchema) register(linked protoreflect.FileDescriptor) (protoreflect
 	if err != nil {
 		return nil, err
 	}
-	s.all(file.Messages())
+	s.cacheMessages(file.Messages())
 	return file, s.files.RegisterFile(file)
 }
 
-func (s *protoSchema) all(list protoreflect.MessageDescriptors) []*protoMessage {
+func (s *protoSchema) cacheMessages(list protoreflect.MessageDescriptors) []*protoMessage {
 	messages := make([]*protoMessage, list.Len())
 	for i := range messages {
 		messages[i] = s.message(list.Get(i))
@@ -202,7 +203,7 @@ func (s *protoSchema) message(d protoreflect.MessageDescriptor) *protoMessage {
 	for _, n := range m.numbers {
 		m.byNumber = append(m.byNumber, &m.fields[d.Fields().ByNumber(n).Index()])
 	}
-	m.nested = s.all(d.Messages())
+	m.nested = s.cacheMessages(d.Messages())
 	m.declared = slices.DeleteFunc(slices.Clone(m.nested), func(n *protoMessage) bool {
 		return n.descriptor.IsMapEntry() && !s.declaredMapEntries[n.descriptor.FullName()]
 	})
