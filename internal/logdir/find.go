@@ -15,7 +15,7 @@ const (
 	// maxSearchDepth is how many levels below a directory are searched for log
 	// directories.
 	maxSearchDepth = 12
-	// maxSearchedDirs is the maximum number of directories to read in a search.
+	// maxSearchedDirs is the maximum number of directories to read in a search. Find fails if there are more.
 	maxSearchedDirs = 50_000
 )
 
@@ -33,7 +33,8 @@ func (fsys *FS) Find(path string) ([]string, error) {
 	s := search{root: path}
 	l, err := fsys.readDir(path)
 	if err == nil {
-		s.searchDir(path, &l, 0, false, false)
+		const depth, followedLink, belowSegments = 0, false, false
+		s.searchDir(path, &l, depth, followedLink, belowSegments)
 	}
 	if s.read > maxSearchedDirs {
 		return nil, fmt.Errorf("%s: more than %d directories are in it: give its log directories one by one", path, maxSearchedDirs)

@@ -14,7 +14,8 @@ import (
 // an unreadable file, because a file that kafsck can't read may still be valid for the broker.
 //
 // The type Dir is a log directory, which p.LogDir() returns for a partition. The field p.Dir is the parsed name of
-// the partition's own directory, and is only valid if p.HasName is set.
+// the partition's own directory, and is only valid if p.HasName is set. An Entry is a listed file. e.shared has the
+// caches, and is nil if the entry didn't come from a listing, in which case every call reads the file again.
 
 // Parsed is the content of a small file, or why there is none. The caller decides whether that is a
 // fault.
@@ -188,7 +189,8 @@ func (p *Partition) Epochs() Parsed[statefile.LeaderEpochs] {
 
 // ValidEpochs returns the leader epochs, or none if they are damaged or out of order.
 func (p *Partition) ValidEpochs() []statefile.EpochEntry {
-	if epochs := p.Epochs().Value; epochs.OutOfOrder() < 0 {
+	epochs := p.Epochs().Value
+	if inOrder := epochs.OutOfOrder() < 0; inOrder {
 		return epochs.Entries
 	}
 	return nil

@@ -32,7 +32,7 @@ type File struct {
 	old    fs.FileInfo // the file that it replaces; nil if none
 	keep   bool        // whether to keep the old file as a backup
 	backup string
-	placed bool
+	placed bool // it was renamed from temp to name
 }
 
 // Write appends p. The error may come from an earlier call.
@@ -190,7 +190,7 @@ func (f *File) copyOld() error {
 		return err
 	}
 	defer func() { _ = old.Close() }()
-	copied, err := f.set.createLike(&File{in: f.in, name: f.backup}, f.name, f.old)
+	copied, err := f.set.createLike(&File{in: f.in, name: f.backup}, f.name, f.old) // with the old owner and mode
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,8 @@ func (r *run) writeEpochsAndTopicID() error {
 	if len(copiedEpochs) > 0 || len(sourceEpochs) > 0 {
 		// checkpointFor prefers sourceEpochs, unless the batches contradict them, and cuts them to the offsets that were
 		// written.
-		entries := checkpointFor(sourceEpochs, copiedEpochs, max(r.writer.start, 0), r.writer.end)
+		start := max(r.writer.start, 0) // writer.start is negative if the result has no segment
+		entries := checkpointFor(sourceEpochs, copiedEpochs, start, r.writer.end)
 		if err := r.writer.file(logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, entries)); err != nil {
 			return err
 		}
@@ -102,7 +103,8 @@ func (r *run) reportIfUnusable(replica int, e *logdir.Entry, err error) {
 // copyControllerFiles copies the KRaft checkpoints and the quorum-state of a metadata log, which can't be
 // loaded without its checkpoints. It leaves out a damaged file, which would prevent a controller from starting.
 func (r *run) copyControllerFiles() error {
-	p := r.job.Replicas[0].partition
+	const firstReplica = 0
+	p := r.job.Replicas[firstReplica].partition
 	if p == nil {
 		return nil
 	}
@@ -120,12 +122,12 @@ func (r *run) copyControllerFiles() error {
 			if err := r.copyFile(e); err != nil {
 				return err
 			}
-			r.reportFile(0, e, Rebuilt, "copied unchanged")
+			r.reportFile(firstReplica, e, Rebuilt, "copied unchanged")
 		case fault.Code.Unchecked(): // the file couldn't be checked, so it isn't known to be damaged
 			r.hasUnreadFile = true
-			r.reportFile(0, e, Unreadable, fault.Message)
+			r.reportFile(firstReplica, e, Unreadable, fault.Message)
 		default:
-			r.reportFile(0, e, Malformed, fault.Message)
+			r.reportFile(firstReplica, e, Malformed, fault.Message)
 		}
 	}
 	return nil

@@ -142,7 +142,7 @@ func (s *Store) targetNote(t *logdir.Target) string {
 	f, p := s.Filter(), t.Partition
 	switch {
 	case t.Stray: // a loose file or an archive that the search found, and the user didn't name
-	case t.Dir != nil:
+	case t.Dir != nil: // a log dir
 		mayHaveNewSegment := func(ref logdir.PartitionRef) bool {
 			p, err := ref.Open()
 			return err != nil || len(f.Segments(p.Segments)) > 0
@@ -158,7 +158,7 @@ func (s *Store) targetNote(t *logdir.Target) string {
 		return "the directory is empty, so there is nothing to read"
 	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
 		return nothingNew
-	case p.HasName && !f.Match(p.Dir): // HasName: the directory is named like topic-0
+	case p.HasName && !f.Match(p.Dir): // the directory is named like topic-0, and p.Dir is that name, parsed
 		return "this partition is read because you named it; --topic and --partition choose only within a log dir"
 	}
 	return ""

@@ -29,7 +29,8 @@ func GeneratePartition(seed uint64, p Profile, segments int) *Partition {
 		if p.Compacted && chance(g.r, 8) {
 			// The last offset that a segment may hold.
 			g.next = g.seg.Layout.BaseOffset + math.MaxInt32
-			g.add(g.batch(1))
+			const records = 1
+			g.add(g.batch(records))
 		}
 		partition.Segments = append(partition.Segments, g.seg)
 	}
@@ -44,7 +45,7 @@ type generator struct {
 	seg         *Segment
 	next        int64       // offset
 	now         int64       // timestamp
-	epoch       int32       // of the partition's leader
+	epoch       int32       // of the partition's leader; stays −1 if the profile has none
 	coordinator int32       // epoch of the transaction coordinator
 	producers   []*producer // idempotent, without transactions
 	txns        []*producer // transactional
@@ -132,6 +133,7 @@ func (g *generator) advance() {
 	}
 }
 
+// count chooses the number of records for a batch.
 func (g *generator) count() int {
 	if g.p.Huge > 0 && chance(g.r, 60) {
 		return 1 + g.p.Huge/100
@@ -161,7 +163,8 @@ func (g *generator) end(p *producer) {
 	if chance(g.r, 10) {
 		g.coordinator++
 	}
-	b := Marker(g.next, g.now, p.id, p.epoch, g.r.IntN(3) > 0, g.coordinator).WithEpoch(g.epoch)
+	commit := g.r.IntN(3) > 0
+	b := Marker(g.next, g.now, p.id, p.epoch, commit, g.coordinator).WithEpoch(g.epoch)
 	if g.p.Compacted && chance(g.r, 4) {
 		b = b.WithDeleteHorizon(g.now + 86_400_000)
 	}
@@ -170,7 +173,8 @@ func (g *generator) end(p *producer) {
 
 // unknownControl writes a control record of a later Kafka, which readers skip.
 func (g *generator) unknownControl() {
-	g.add(ControlBatch(g.next, g.now, ControlRecord(int16(100+g.r.IntN(100)), g.bytes(20))).WithEpoch(g.epoch))
+	unknownType := int16(100 + g.r.IntN(100))
+	g.add(ControlBatch(g.next, g.now, ControlRecord(unknownType, g.bytes(20))).WithEpoch(g.epoch))
 }
 
 // sequenced assigns a batch to a producer. The sequence counts all records that

@@ -87,9 +87,10 @@ func (l *load) run() error {
 		return err
 	}
 	var end, recoveryPoint int64
-	if l.deleting { // a log that is marked for deletion isn't recovered
+	if l.deleting { // a log that is marked for deletion isn't recovered, so both stay 0
 		if len(l.segments) == 0 {
-			s, err := l.openSegment(0, "") // creates an empty .log at offset 0, without a suffix such as .swap
+			const baseOffset, noSuffix = 0, ""
+			s, err := l.openSegment(baseOffset, noSuffix) // creates an empty .log
 			if err != nil {
 				return err
 			}

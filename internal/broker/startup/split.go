@@ -196,8 +196,8 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 			name: fileName(p.base, extLog), size: p.to - p.from, source: old.source, from: old.from + p.from, origin: old.origin,
 		})
 		size := int64(len(p.index.Bytes()))
-		// false means that the offsets aren't known to rise, so the model keeps all entries of the index.
-		l.dir.put(&file{name: fileName(p.base, extIndex), size: size, index: newBuiltIndex(p.index, p.base, false)})
+		const offsetsKnownToRise = false // so the model keeps all entries of the index
+		l.dir.put(&file{name: fileName(p.base, extIndex), size: size, index: newBuiltIndex(p.index, p.base, offsetsKnownToRise)})
 		l.dir.put(&file{name: fileName(p.base, extTime), size: indexfile.TimeEntrySize})
 		l.add(&segment{l: l, base: p.base, log: l.dir.files[fileName(p.base, extLog)]})
 	}

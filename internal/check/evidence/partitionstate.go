@@ -68,8 +68,7 @@ type PartitionState struct {
 	// Retired means that the cluster has deleted or moved the partition on purpose, so its
 	// StartupAction loses nothing.
 	Retired bool
-	// Start and End are the first offset in the logs, and the one after the
-	// last.
+	// Start and End are the first offset in the logs, and the one after the last. Both are −1 without a .log.
 	Start, End int64
 	// Ends are the ends of the logs, by the base offsets of their segments.
 	Ends map[int64]End
@@ -127,7 +126,8 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	var errs []error
 	a.ID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {
-		a.Topic = d.Cluster.Topic(p.Dir.Topic, a.ID)
+		parsedName := p.Dir
+		a.Topic = d.Cluster.Topic(parsedName.Topic, a.ID)
 	}
 	a.Epochs = p.ValidEpochs()
 	for i := range p.Segments {

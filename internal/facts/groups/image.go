@@ -82,7 +82,7 @@ func (im *image) setOffset(group string, o *Offset) {
 	to := im.last.next
 	guessedRight := to != nil && to.group != nil && to.Partition == o.Partition && to.Topic == o.Topic && to.group.Name == group
 	if !guessedRight {
-		key := offsetKey{im.ensureGroup(group, ""), partition{o.Topic, o.Partition}}
+		key := offsetKey{im.ensureGroup(group, anyKind), partition{o.Topic, o.Partition}}
 		to = im.offsets[key]
 		if to == nil {
 			to = &slot{group: key.group}
@@ -116,16 +116,20 @@ func newImage() *image {
 	}
 }
 
+// anyKind makes ensureGroup and applyTombstone accept a group of any kind.
+const anyKind = ""
+
 // ensureGroup returns the group with that name, and creates it if necessary. If the group has another kind, it is
-// converted. The kind "" accepts any group.
+// converted, and keeps only its offsets.
 func (im *image) ensureGroup(name string, kind Type) *state {
 	s := im.groups[name]
 	if s == nil {
 		s = &state{Group: Group{Name: name}}
-		s.resetKeepingOffsets("")
+		const kindNotYetKnown = ""
+		s.resetKeepingOffsets(kindNotYetKnown)
 		im.groups[name] = s
 	}
-	if kind != "" && s.Type != kind {
+	if kind != anyKind && s.Type != kind {
 		s.resetKeepingOffsets(kind)
 	}
 	return s
@@ -138,10 +142,10 @@ func (s *state) resetKeepingOffsets(kind Type) {
 }
 
 // applyTombstone applies a tombstone by calling remove, and deletes the group if nothing is left of it. It ignores a
-// tombstone for another kind of group, unless kind is "".
+// tombstone for another kind of group.
 func (im *image) applyTombstone(name string, kind Type, remove func(s *state)) {
 	s := im.groups[name]
-	if s == nil || kind != "" && s.Type != kind {
+	if s == nil || kind != anyKind && s.Type != kind {
 		return
 	}
 	remove(s)
@@ -219,7 +223,7 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 	for _, p := range pending {
 		im.addToHistory(p.group, p.Offset)
 		key := partition{p.Topic, p.Partition}
-		s := im.ensureGroup(p.group, "")
+		s := im.ensureGroup(p.group, anyKind)
 		if old := im.offsets[offsetKey{s, key}]; old == nil || p.RecordOffset > old.RecordOffset {
 			im.setOffset(p.group, &p.Offset)
 		}
@@ -239,7 +243,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 	for _, p := range im.unfinished {
 		p.Pending = true
 		im.addToHistory(p.group, p.Offset)
-		im.ensureGroup(p.group, "") // a group may consist of only pending offsets
+		im.ensureGroup(p.group, anyKind) // a group may consist of only pending offsets
 		open[p.group] = append(open[p.group], p.Offset)
 	}
 	committed := make(map[*state][]Offset, len(im.groups))

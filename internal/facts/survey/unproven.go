@@ -79,7 +79,8 @@ func (c *Cluster) reportUnproven() {
 // no gap, because it evidently didn't fill this one.
 func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence {
 	saved := p.cluster.Leaders.Saved // when the --leaders file was saved
-	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.End() >= gap.End() }
+	gapEnd := gap.End()              // 0 without a gap
+	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.End() >= gapEnd }
 	// AllSeen means that the copies include every replica of the partition.
 	compared := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
 	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.Dir)

@@ -142,7 +142,7 @@ func (s *scrub) open() (err error) {
 func (s *scrub) sameBrokerAsBefore() error {
 	path := DigestPath(s.options.State)
 	if old, err := digest.Open(s.store.FS(), path); err == nil {
-		old.Dirs = []string{path}
+		old.Dirs = []string{path} // the error of SameBroker names this path
 		return errors.Join(s.header.SameBroker(&old.Header), old.Close())
 	}
 	return nil
@@ -196,8 +196,8 @@ func (s *scrub) quota() int64 {
 // verifyLog reads one log and records the result. Unless fromStart is set, it only reads what was appended
 // since the last run. An error that it returns ends the run.
 func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
-	// l.Next is the base offset of the next segment, or math.MaxInt64 for the active one.
-	r := &record{Path: l.key, Size: l.Size, Modified: l.ModTime.UnixNano(), Verified: time.Now().UnixMilli(), Active: l.Next == math.MaxInt64, Segment: &digest.Segment{}}
+	isActive := l.Next == math.MaxInt64 // otherwise Next is the base offset of the next segment
+	r := &record{Path: l.key, Size: l.Size, Modified: l.ModTime.UnixNano(), Verified: time.Now().UnixMilli(), Active: isActive, Segment: &digest.Segment{}}
 	if !fromStart {
 		// The start of the log isn't read again, so it keeps the time of its last full verification.
 		r.Verified = l.record.Verified

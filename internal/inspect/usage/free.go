@@ -146,7 +146,7 @@ func (p *Proposal) command(tools advice.Tools) advice.Command {
 // kafsck found in its settings or in Kafka's defaults.
 func (p *Proposal) TrustsBroker() bool { return p.inherited && !p.Loses }
 
-// filesPerCommand keeps a command within the operating system's limit on arguments.
+// filesPerCommand keeps a command within the operating system's limit on arguments. Further files get a new command.
 const filesPerCommand = 1000
 
 // join adds the next files of the same partition.
@@ -170,7 +170,7 @@ func freedBy(files []string) (bytes int64, err error) {
 		if err != nil {
 			return bytes, err
 		}
-		if d := logdir.StatOnDisk(info); d.Shared == nil {
+		if d := logdir.StatOnDisk(info); d.Shared == nil { // no other hard link
 			bytes += d.Bytes
 		}
 	}
@@ -293,12 +293,13 @@ func paths(entries []logdir.Entry) []string {
 }
 
 // offsets returns how many offsets a segment holds. g.end is the next segment's base offset. The active segment has
-// the placeholder endOfLog instead, so its batch headers are read.
+// the placeholder endOfLog instead, so its batch headers are read, up to the first damage or read error.
 func (g *segment) offsets() int64 {
 	if g.end != endOfLog {
 		return g.end - g.BaseOffset
 	}
 	end := g.BaseOffset
-	_ = headers(g.Log, endOfLog, func(b *recordbatch.Batch) { end = max(end, b.LastOffset()+1) })
+	const wholeFile = endOfLog
+	_ = headers(g.Log, wholeFile, func(b *recordbatch.Batch) { end = max(end, b.LastOffset()+1) })
 	return end - g.BaseOffset
 }

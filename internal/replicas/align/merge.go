@@ -277,7 +277,8 @@ func (m *Merger) advance(s *stream) error {
 		case m.kept.Has(&e.Batch):
 			e.Leave(intact.Duplicate, "another replica has the same batch")
 		default:
-			m.reportDecision(e, "", epoch, byOrder)
+			const unknownFile = ""
+			m.reportDecision(e, unknownFile, epoch, byOrder)
 			s.overrule(e, Conflict, fmt.Sprintf("another replica has the offsets up to %d in other batches", m.expected-1))
 		}
 	}

@@ -33,7 +33,8 @@ func NameOf(p *logdir.Partition) (Name, error) {
 	if id.Damaged() && id.Size > 0 {
 		id.Value = Unreadable
 	}
-	return Name{p.Dir.Topic, id.Value, p.Dir.Partition}, id.Unread()
+	parsedName := p.Dir
+	return Name{parsedName.Topic, id.Value, parsedName.Partition}, id.Unread()
 }
 
 // HeaderOf returns the header for the log dirs of one broker. It fails if they belong
@@ -87,7 +88,7 @@ func Of(ctx context.Context, s *store.Store, p *logdir.Partition) (d *Partition,
 			if err != nil {
 				return err
 			}
-			_, err = segments[i].Read(ctx, f, size, LogAt(logs, i))
+			_, err = segments[i].Read(ctx, f, size, LogAt(logs, i)) // damage is recorded in the digest, and is no error
 			if err := errors.Join(err, f.Close()); err != nil {
 				return fmt.Errorf("%s: %w", logs[i].Path, err)
 			}

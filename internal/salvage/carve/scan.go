@@ -40,7 +40,9 @@ func (f *finder) scan(ctx context.Context, source int, at resumePoint) error {
 	defer s.flush()
 	var decoder recordbatch.Decoder
 	in := &f.sources[source]
-	for chunk, err := range recordbatch.NewScanner(in.Reader, in.Size, recordbatch.Options{Image: true, From: at.from}).Chunks() {
+	const mayHoldSeveralFiles = true
+	options := recordbatch.Options{Image: mayHoldSeveralFiles, From: at.from}
+	for chunk, err := range recordbatch.NewScanner(in.Reader, in.Size, options).Chunks() {
 		if err == nil {
 			err = ctx.Err()
 		}
@@ -91,7 +93,7 @@ const zerosAtEnds = 7
 // batch, the first zeros of the next file on the disk complete that batch, and the scan misses the next one.
 func (f *finder) overlappedBatch(source int, position int64) (*recordbatch.Batch, error) {
 	from := position - position%sector
-	if in := position - from; in == 0 || in > zerosAtEnds {
+	if overlap := position - from; overlap == 0 || overlap > zerosAtEnds {
 		return nil, nil
 	}
 	head, err := f.read(source, from, recordbatch.HeaderSize)

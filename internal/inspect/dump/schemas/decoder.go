@@ -11,6 +11,8 @@ import (
 const (
 	magicID   = 0
 	magicGUID = 1
+
+	idFrameSize = 5 // the magic byte and a 32-bit id
 )
 
 // Decoder decodes the records of one topic. It is for one goroutine.
@@ -26,7 +28,7 @@ type sideDecoder struct {
 	expected bool    // whether data without a schema is an error
 	last     *stored // the schema that was last found by id, which the next record usually has too
 	indexes  []int64 // for Protobuf, the path to the message type in the schema
-	writer           // holds the input (data), the position in it (at), and the JSON (out)
+	writer           // holds the input (data), the position in it (at), which errors report, and the JSON (out)
 }
 
 // Decoder returns a decoder for a topic, whose name is "" if it is unknown. Keys or
@@ -73,7 +75,7 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 	guess := !d.expected && !header.HasValue
 	// If nothing says that the data has a schema, skip data that can't be a frame. Also skip 8 bytes: a
 	// plain 64-bit integer often looks like a frame with a small record.
-	if guess && (len(data) < 5 || len(data) == 8 || data[0] > magicGUID) {
+	if guess && (len(data) < idFrameSize || len(data) == 8 || data[0] > magicGUID) {
 		return
 	}
 	s, err := d.begin(data, header)
@@ -118,17 +120,17 @@ func (d *sideDecoder) frame() (s *stored, err *Error) {
 		return nil, d.fail("no schema id: it is empty")
 	case b[0] > magicGUID:
 		return nil, d.fail("no schema id: unknown magic byte 0x%02x", b[0])
-	case b[0] == magicID && len(b) >= 5:
+	case b[0] == magicID && len(b) >= idFrameSize:
 		id := int32(binary.BigEndian.Uint32(b[1:]))
 		if d.last == nil || d.last.ID != id {
 			d.last = d.registry.find(id, d.subject)
 		}
 		s = d.last
-		d.at = 1 // an error reports d.at as its position
+		d.at = 1
 		if s == nil {
 			return nil, d.fail("schema %d is not among the schemas", id)
 		}
-		d.at += 4
+		d.at = idFrameSize
 	case b[0] == magicGUID && len(b) > len(guid{}):
 		id := guid(b[1:])
 		// Any subject with this GUID will do, but pick prefers a version that wasn't deleted permanently.

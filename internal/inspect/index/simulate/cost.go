@@ -79,7 +79,7 @@ func (s *Simulator) Append(b Batch) {
 		s.addBetween(offsets - 1)
 		s.equal, s.between = append(s.equal, 1), append(s.between, 0)
 		s.position, s.batches = p.Position, 0
-		s.addScans(1, b.Size, 1)
+		s.addScans(1, b.Size, 1) // the lookup of the last offset scans only this batch
 	} else {
 		s.addScans(offsets, p.Position+b.Size-s.position, s.batches+1)
 		s.addBetween(offsets)
@@ -127,13 +127,14 @@ func (s *Simulator) endSegment() {
 // compares the target with the first entry of the warm section (the last 8 KiB). If the target is later,
 // it does a binary search there. Otherwise it compares entry 0, and then searches the earlier entries.
 func (s *Simulator) searches(n int) int64 {
+	const skipLo, countLo = true, false
 	firstWarm := indexfile.Offset.WarmFirstSlot(n)
 	// Lookups of offsets after the entry firstWarm have made one comparison, with that entry.
-	warm := s.comparisons(firstWarm, n-1, 1, true, n)
+	warm := s.comparisons(firstWarm, n-1, 1, skipLo, n)
 	// All others have made two. That ends the lookups of offsets before entry 0, and the rest search the entries from
 	// 0 to firstWarm.
 	beforeFirstEntry := 2 * s.before
-	cold := s.comparisons(0, firstWarm, 2, false, firstWarm)
+	cold := s.comparisons(0, firstWarm, 2, countLo, firstWarm)
 	return warm + cold + beforeFirstEntry
 }
 
@@ -156,7 +157,8 @@ func (s *Simulator) comparisons(lo, hi int, compared int64, loDone bool, end int
 	mid := (lo + hi + 1) / 2
 	below := s.comparisons(lo, mid-1, compared, loDone, end)
 	atMid := s.equal[mid] * compared // a lookup of an entry's own offset ends when that entry is compared
-	above := s.comparisons(mid, hi, compared, true, end)
+	const midDone = true
+	above := s.comparisons(mid, hi, compared, midDone, end)
 	return below + atMid + above
 }
 
