@@ -64,13 +64,13 @@ var alwaysWriting = map[string]string{
 	"report":  "it writes only the bundle",
 }
 
-// synonym declares a hidden flag that sets another one.
+// synonym declares a hidden flag that sets another one. A name such as "output,o" includes a short form.
 func (f *flagSet) synonym(name, of string) *flagValue {
 	v := f.add(name, "the same as --"+of, "synonym", func(value string) (string, error) {
 		return "", setFlag(f.set.Lookup(of), value)
 	})
 	v.flag.Hidden, v.flag.NoOptDefVal = true, f.set.Lookup(of).NoOptDefVal
-	return v.repeatable() // the other flag notes a repetition
+	return v.repeatable() // the other flag keeps track of whether it was given twice
 }
 
 // shortcut declares a hidden switch that gives another flag a value.
@@ -134,7 +134,8 @@ func flagHint(cmd *cobra.Command, name string) string {
 	owners := commandsWithFlag(cmd.Root(), name)
 	switch {
 	case len(meant) > 0:
-		return similar.Question(meant, "")
+		const noFallback = ""
+		return similar.Question(meant, noFallback)
 	case !cmd.HasParent() && len(owners) == 1:
 		return fmt.Sprintf("; it is a flag of kafsck %s", owners[0])
 	case slices.Contains(dryRunGuesses, name):
@@ -211,7 +212,8 @@ func commandsWithFlag(root *cobra.Command, flag string) (names []string) {
 // formatsOf returns the values of a command's --format.
 func formatsOf(cmd *cobra.Command) []string {
 	format := cmd.Flag("format").Value.(*flagValue)
-	names, _ := format.complete(cmd, nil, "")
+	const typedSoFar = "" // so that shell completion offers every value
+	names, _ := format.complete(cmd, nil, typedSoFar)
 	return names
 }
 

@@ -25,12 +25,13 @@ type gzipReader struct {
 }
 
 const (
-	gzipTrailerSize = 8 // u32 CRC-32, u32 length
+	gzipHeaderSize  = 10 // without optional fields
+	gzipTrailerSize = 8  // u32 CRC-32, u32 length
 
 	// gzipMinRest is the fewest bytes after a trailer for which GZIPInputStream
-	// looks for another member: the sizes of a header and a trailer. It ignores
+	// looks for another member: one more than a header and a trailer. It ignores
 	// a shorter rest, even if that is the beginning of a member.
-	gzipMinRest = 10 + gzipTrailerSize + 1
+	gzipMinRest = gzipHeaderSize + gzipTrailerSize + 1
 )
 
 // gzipResetBlock is an empty deflate block with its own codes. When a block uses
@@ -142,7 +143,7 @@ const (
 //	4  u32  mtime; u8 extra flags; u8 operating system
 //	10      extra field (u16 length), name and comment (to a zero byte), u16 header CRC
 func (d *Decompressor) gzipHeader(b []byte) (int, error) {
-	if len(b) < 10 {
+	if len(b) < gzipHeaderSize {
 		return 0, d.cut(d.pos, "the member's header is incomplete")
 	}
 	if b[0] != 0x1f || b[1] != 0x8b {
@@ -151,7 +152,7 @@ func (d *Decompressor) gzipHeader(b []byte) (int, error) {
 	if b[2] != 8 {
 		return 0, d.corrupt(d.pos+2, "compression method %d instead of deflate", b[2])
 	}
-	flags, n := b[3], 10
+	flags, n := b[3], gzipHeaderSize
 	if flags&gzipExtra != 0 {
 		if len(b)-n < 2 {
 			return 0, d.cut(d.pos, "the member's header is incomplete")

@@ -64,7 +64,7 @@ func (d *Decoder) resetLegacy() {
 // openWrapper starts reading the wrapper's value.
 func (d *Decoder) openWrapper() bool {
 	b := d.batch
-	d.close()
+	d.close() // ends an earlier walk
 	data := d.data()
 	if d.err != nil {
 		return false

@@ -55,7 +55,7 @@ func (r *report) add(f finding.Finding) *finding.Finding {
 // drop removes findings.
 func (r *report) drop(gone func(*finding.Finding) bool) {
 	r.findings = slices.DeleteFunc(r.findings, gone)
-	r.placed = 0
+	r.placed = 0 // invalidates r.places
 }
 
 // unreadable reports that a file or a part of it could not be checked.
@@ -99,7 +99,7 @@ func (r *report) finish() []*finding.Finding {
 	}
 	for _, f := range r.findings {
 		// If a finding stands for several faults, its message describes the first. Others appends how many more
-		// there are. For index entries, the message is also kept without that addition.
+		// there are. For index entries, FirstMessage keeps the plain message, to be quoted as an example.
 		if f.Slot >= 0 && f.Count() > 1 {
 			f.Detail.FirstMessage = f.Message
 		}

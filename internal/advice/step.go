@@ -19,9 +19,9 @@ type Step struct {
 	// Why is a statement that explains the step, or "": "no partition is assigned to this broker".
 	// It is printed as a sentence before the instruction, and never after "next:".
 	Why string
-	// Stopped is set if the broker must be stopped first.
+	// Stopped is set if the broker must be stopped first, which the printer adds to the instruction.
 	Stopped bool
-	// SeveralBrokers is set if the commands change the log dirs of more than one broker.
+	// SeveralBrokers is set if the commands change the log dirs of more than one broker, so all must be stopped.
 	SeveralBrokers bool
 	// ReadOnly is set if the files are read-only, so that the step says how to get writable ones instead of
 	// changing them.
@@ -119,7 +119,7 @@ func (c Command) Args(words ...string) Command { return c.withEach(words, Litera
 func (c Command) Paths(paths ...string) Command { return c.withEach(paths, Path) }
 
 func (c Command) withEach(texts []string, word func(string) Word) Command {
-	c = c.With()
+	c = slices.Clip(c)
 	for _, s := range texts {
 		c = append(c, word(s))
 	}

@@ -64,7 +64,7 @@ func (p *Partition) followLink() {
 	for _, path := range []string{link, cmp.Or(target, link)} {
 		if d := p.FS().dirAbove(path); d.ofBroker {
 			p.shared.logDir = d
-			p.Dir, p.HasName = ParsePartitionDir(baseName(path))
+			p.Dir, p.HasName = ParsePartitionDir(baseName(path)) // p.Dir is the parsed name, not a log dir
 			return
 		}
 	}
@@ -112,7 +112,7 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 	return fsys.dirs.get(filepath.Clean(path), func() *Dir {
 		d := list()
 		if at := fsys.identity(path); at != "" {
-			fsys.dirsByIdentity.get(at, func() *Dir { return d })
+			fsys.dirsByIdentity.get(at, func() *Dir { return d }) // stores d, unless another path came first
 		}
 		return d
 	})

@@ -86,7 +86,8 @@ func (o PartitionOffsets) Sorted() []CheckpointEntry {
 // accepts, are malformed here.
 func ReadOffsetCheckpoint(r io.ReaderAt, size int64) (OffsetCheckpoint, error) {
 	var c OffsetCheckpoint
-	err := readCheckpoint(r, size, 3, func(l line, fields []string) *Error {
+	const tokensPerEntry = 3
+	err := readCheckpoint(r, size, tokensPerEntry, func(l line, fields []string) *Error {
 		partition, err := strconv.ParseInt(fields[1], 10, 32)
 		if err != nil {
 			return badNumber(l, fields[1], "partition")
@@ -146,7 +147,8 @@ func (e LeaderEpochs) OutOfOrder() int {
 // 2.7; earlier releases don't check for them.
 func ReadLeaderEpochs(r io.ReaderAt, size int64) (LeaderEpochs, error) {
 	var c LeaderEpochs
-	err := readCheckpoint(r, size, 2, func(l line, fields []string) *Error {
+	const tokensPerEntry = 2
+	err := readCheckpoint(r, size, tokensPerEntry, func(l line, fields []string) *Error {
 		epoch, err := strconv.ParseInt(fields[0], 10, 32)
 		if err != nil {
 			return badNumber(l, fields[0], "epoch")

@@ -17,10 +17,11 @@ import (
 
 // Layout of a producer snapshot. All integers are big-endian.
 const (
-	snapshotVersion    = 1
-	snapshotCRCStart   = 6  // the CRC-32C covers everything from here on
-	snapshotHeaderSize = 10 // i16 version, u32 CRC-32C, i32 number of entries
-	snapshotEntrySize  = 46
+	snapshotVersion     = 1
+	snapshotCRCPosition = 2
+	snapshotCRCStart    = 6  // the CRC-32C covers everything from here on
+	snapshotHeaderSize  = 10 // i16 version, u32 CRC-32C, i32 number of entries
+	snapshotEntrySize   = 46
 )
 
 // ProducerEntry is a broker's state of one producer id in a partition. Byte layout
@@ -149,7 +150,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 	if n < snapshotHeaderSize {
 		return info, snapshotFault(int64(n), ErrSnapshotSize, fmt.Errorf("the file has %d bytes, but its header alone needs %d", n, snapshotHeaderSize), bufferUnderflow)
 	}
-	info.StoredCRC = binary.BigEndian.Uint32(head[2:])
+	info.StoredCRC = binary.BigEndian.Uint32(head[snapshotCRCPosition:])
 	info.Count = int32(binary.BigEndian.Uint32(head[snapshotCRCStart:]))
 	in.crc = crc32.Update(0, castagnoli, head[snapshotCRCStart:])
 
@@ -178,7 +179,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 			cause = fmt.Errorf("%w (the checksum matches without them)", cause)
 		}
 	}
-	return info, snapshotFault(2, ErrSnapshotCRC, cause,
+	return info, snapshotFault(snapshotCRCPosition, ErrSnapshotCRC, cause,
 		fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", info.StoredCRC, info.ComputedCRC))
 }
 
@@ -294,7 +295,7 @@ func AppendProducers(dst []byte, n int, entries iter.Seq[ProducerEntry]) []byte 
 	start := len(dst)
 	dst = slices.Grow(dst, snapshotHeaderSize+n*snapshotEntrySize)
 	dst = binary.BigEndian.AppendUint16(dst, snapshotVersion)
-	dst = binary.BigEndian.AppendUint32(dst, 0)
+	dst = binary.BigEndian.AppendUint32(dst, 0) // the CRC, filled in below
 	dst = binary.BigEndian.AppendUint32(dst, uint32(n))
 	for e := range entries {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(e.ProducerID))
@@ -307,6 +308,6 @@ func AppendProducers(dst []byte, n int, entries iter.Seq[ProducerEntry]) []byte 
 		dst = binary.BigEndian.AppendUint64(dst, uint64(e.CurrentTxnFirstOffset))
 	}
 	crc := crc32.Checksum(dst[start+snapshotCRCStart:], castagnoli)
-	binary.BigEndian.PutUint32(dst[start+2:], crc)
+	binary.BigEndian.PutUint32(dst[start+snapshotCRCPosition:], crc)
 	return dst
 }

@@ -81,10 +81,10 @@ func saveDeleted(warnings []*finding.Finding) advice.Step {
 			dirs = append(dirs, f.File)
 		}
 	}
-	named, which := advice.LimitDirectories(dirs)
+	named, namedPhrase := advice.LimitDirectories(dirs)
 	step := advice.Salvage(named).WithInstruction("if you still need the records, copy them before the broker starts")
 	if len(named) < len(dirs) {
-		step.Instruction = "if you still need the records, copy them out of " + which
+		step.Instruction = "if you still need the records, copy them out of " + namedPhrase
 		step.More = []advice.Step{advice.Do("before the broker starts, repeat that for the other -delete directories, with another OUT")}
 	}
 	step.Why = "if the deletion was intended, there is nothing to do"
@@ -217,7 +217,8 @@ func salvageLooseLog(s *store.Store, errs []*finding.Finding, f *finding.Finding
 	}
 	step := advice.Salvage([]string{f.File}, SalvageFlags(errs)...)
 	if !strings.EqualFold(filepath.Ext(f.File), logdir.KindLog.String()) { // salvage may not take it for a log
-		step = advice.Salvage(nil, SalvageFlags(errs).Args("--carve").Paths(f.File)...)
+		var noPaths []string
+		step = advice.Salvage(noPaths, SalvageFlags(errs).Args("--carve").Paths(f.File)...)
 	}
 	if len(errs) == 1 && f.Code.IsTail() && f.Position > 0 {
 		step.Why = "the damage is at the end of the log, and doesn't affect the batches before it"

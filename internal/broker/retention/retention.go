@@ -144,15 +144,15 @@ func Size(s *logdir.Segment) (int64, error) {
 	return end, err
 }
 
-// walk reads the batch headers from about an offset on, up to the first damage. It returns the position
-// after the last batch, and the largest timestamp or −1.
+// walk reads the batch headers from the .index entry for the offset from, up to the first damage. It returns the
+// position after the last batch, and the largest timestamp or −1.
 func walk(s *logdir.Segment, from int64) (end, largest int64, err error) {
 	f, size, err := s.Log.Open()
 	if err != nil {
 		return 0, -1, err
 	}
 	defer f.Close()
-	end = s.Position(f, size, from) // from the .index, or 0
+	end = s.Position(f, size, from) // 0 without a usable entry
 	largest = -1
 	for b, err := range recordbatch.Headers(f, size, end) {
 		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {

@@ -21,8 +21,8 @@ import (
 // An error from throw is a Java exception that the broker would throw, as opposed to a failure of kafsck.
 
 // producers models Kafka's ProducerStateManager: the state, and the snapshots that it knows. The
-// loader has one for the log and creates another for each recovery of a segment. They delete each
-// other's files.
+// loader has one for the log and creates another for each recovery of a segment. They share the
+// directory, so one can delete a snapshot that another still lists.
 type producers struct {
 	l         *load // the simulated loading of the partition
 	state     *producerstate.State
@@ -37,7 +37,8 @@ type producers struct {
 // newProducers returns the manager for one recovery. Nobody else changes the
 // snapshots meanwhile, so it uses the directory's current list.
 func (l *load) newProducers() (p *producers, err error) {
-	p = &producers{l: l, state: producerstate.New(l.options.Version, 0), unreplicated: math.MaxInt64}
+	const endOffset = 0
+	p = &producers{l: l, state: producerstate.New(l.options.Version, endOffset), unreplicated: math.MaxInt64}
 	p.state.Partition = l.partition
 	// In a broker, even a batch that compaction has emptied opens a transaction. The replay option turns that off, for
 	// callers that want the state that the log implies instead of a prediction of the broker's.

@@ -54,7 +54,8 @@ func (r *brokerUser) may(need xattr.Permissions, o object) bool {
 	case need == 0 || !o.Known || r.UID == 0:
 		return true
 	case o.UID == r.UID: // for the owner the mode decides, so the ACL needn't be read
-		return xattr.ParseACL(nil, o.Mode).Allows(need, o.owners(), r.UID, nil)
+		modeOnly := xattr.ParseACL(nil, o.Mode)
+		return modeOnly.Allows(need, o.owners(), r.UID, nil)
 	}
 	return o.acl().Allows(need, o.owners(), r.UID, r.Groups)
 }
@@ -117,9 +118,9 @@ func brokerUserOf(d *logdir.Dir, named *User) brokerUser {
 	if len(writers) > 0 && new(ownerOf(writers[0], dir)).may(mayWrite, dir) {
 		owners = slices.Insert(owners, 0, writers[0])
 	}
-	// Take the first candidate that isn't root. If all are root, prefer a user to whom the ACL gives the
-	// directory.
-	r := ownerOf(owners[max(0, slices.IndexFunc(owners, func(a logdir.Access) bool { return a.UID != 0 }))], dir)
+	// If all candidates are root, prefer a user to whom the ACL gives the directory.
+	firstNonRoot := slices.IndexFunc(owners, func(a logdir.Access) bool { return a.UID != 0 })
+	r := ownerOf(owners[max(0, firstNonRoot)], dir)
 	if uid, ok := grantee(dir); ok && r.UID == 0 {
 		r.UID = uid
 	}

@@ -71,16 +71,16 @@ func (s *offsetSeries) credible() bool {
 // is proof, because a preallocated one still has the entries that a follower truncated
 // (AbstractIndex.truncateToEntries).
 func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (offset int64, ok bool) {
-	last, err := r.Entry(r.Slots() - 1)
+	last, err := r.Entry(r.Slots() - 1) // fails for an empty index
 	// The file must be trimmed: it has no partial entry (Remainder), and its last entry isn't zero. That entry must
 	// be past the end of the log in both position and offset.
 	if err != nil || r.Remainder() != 0 || last.Position == 0 || int64(last.Position) < end || last.Offset < next {
 		return 0, false
 	}
 	var all offsetSeries
-	// The Screen compares single entries with the batch headers of the log. Next is −1 so that no following segment
-	// limits their offsets.
-	screen := Screen{Log: log, LogSize: end, Next: -1}
+	// The Screen compares single entries with the batch headers of the log.
+	const noNextSegment = -1
+	screen := Screen{Log: log, LogSize: end, Next: noNextSegment}
 	// inLog means that some entry points into the remaining log, and matches means that such an entry fits its
 	// batch.
 	inLog, matches := false, false
@@ -101,7 +101,8 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 			// The position is in the log, but the offset isn't. Kafka 2.0 to 4.0.0 index an append of several
 			// batches with its first position and its last offset, so the end of such an append may be lost. The
 			// entry then fits if batches lead from its position to the end of the log.
-			inLog, matches = true, screen.batchFits(int64(e.Position), next-1, func(*recordbatch.Batch) bool { return true })
+			anyBatch := func(*recordbatch.Batch) bool { return true }
+			inLog, matches = true, screen.batchFits(int64(e.Position), next-1, anyBatch)
 		}
 	}
 	mayBelongToLog := !inLog || matches
@@ -134,7 +135,7 @@ func LastTimedOffset(r *indexfile.TimeReader) (offset int64, ok bool) {
 // To rule out the index of another segment, all earlier entries must match their batches. If there
 // are none, the last entry must name the offset just before the following segment.
 func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBase int64) (offset int64, ok bool) {
-	last, err := r.Entry(r.Slots() - 1)
+	last, err := r.Entry(r.Slots() - 1) // fails for an empty index
 	inNextSegment := nextBase >= 0 && last.Offset >= nextBase
 	if err != nil || last.Offset < next || inNextSegment {
 		return 0, false
@@ -145,7 +146,8 @@ func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBa
 	// Walk the batches and the entries side by side. entry is the next one that has to match its batch.
 	matched := 0
 	entry, _ := r.Entry(matched) // LastTimedOffset has read all entries
-	for b, err := range recordbatch.Headers(log, end, 0) {
+	const fromStart = 0
+	for b, err := range recordbatch.Headers(log, end, fromStart) {
 		if err != nil || b.MaxTimestamp > entry.Timestamp {
 			return 0, false
 		}
@@ -161,7 +163,7 @@ func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBa
 			return 0, false
 		}
 		matched++
-		entry, _ = r.Entry(matched)
+		entry, _ = r.Entry(matched) // it exists, because the last entry is past the log and never matches
 	}
 	return last.Offset, matched > 0 || last.Offset == nextBase-1
 }

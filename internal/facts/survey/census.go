@@ -191,7 +191,7 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 	}
 	for _, topic := range metadata.Topics {
 		for number, state := range topic.Partitions {
-			name := logdir.PartitionDir{Topic: topic.Name, Partition: number, Canonical: true}
+			name := logdir.PartitionDir{Topic: topic.Name, Partition: number}
 			lacks := slices.Contains(state.Replicas, d.Evidence.Node()) && !d.Evidence.Broker.Has(topic.Name, number)
 			if lacks && !c.knowsEffectOfMissing(d, name) {
 				return false

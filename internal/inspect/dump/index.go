@@ -15,8 +15,8 @@ import (
 type indexDump struct {
 	*Options
 	sink     *sink
-	file     string
-	fileJSON []byte
+	file     string // the name that Kafka's tool shows
+	fileJSON []byte // the path, as a JSON string
 	base     int64
 	trimmed  bool // a broker has closed the segment, so zeros at the end are not preallocated space
 }
@@ -39,7 +39,7 @@ func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (e
 	if r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
 		return nil // --index-sanity-check asks only for Kafka's own check, which dumpIndex has run
 	}
-	return r.checkIndexSoon(e) // kafsck's own check of the index, now or after the dump of its log
+	return r.checkIndexSoon(e) // kafsck's own check, which compares the index with its log
 }
 
 // indexKind describes the differences between the three kinds of index.
@@ -136,7 +136,7 @@ var objectTypes = map[indexfile.Kind]string{
 
 // dumpIndex prints the entries of an index or, with --index-sanity-check, the result of Kafka's check.
 func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
-	kind.reader.File = d.file
+	kind.reader.File = d.file // for its error messages
 	layout, err := kind.reader.Layout()
 	if err != nil {
 		return err

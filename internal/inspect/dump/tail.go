@@ -43,7 +43,7 @@ func (t *tailStart) skipsRecord(b *recordbatch.Batch, r *recordbatch.Record) boo
 func (r *run) lastRecords(logs []logdir.Entry) []logdir.Entry {
 	r.tailStarts = map[string]*tailStart{}
 	search := tailSearch{run: r, missing: r.Tail}
-	search.renderer.decoder.Within(r.ctx)
+	search.renderer.decoder.Within(r.ctx) // share the run's limits on memory and decompression
 	for i := range slices.Backward(logs) {
 		start, err := search.inLog(&logs[i])
 		if err != nil {
@@ -130,21 +130,21 @@ func (s *tailSearch) after(w window, n int64) (place, error) {
 }
 
 // selected yields the records of a window that the dump would print.
-func (s *tailSearch) selected(in window) iter.Seq2[place, error] {
+func (s *tailSearch) selected(w window) iter.Seq2[place, error] {
 	return func(yield func(place, error) bool) {
-		w := &s.renderer
-		options := recordbatch.Options{From: in.from, Base: max(w.base, 0)}
-		for b, err := range recordbatch.NewScanner(in.log, in.to, options).Batches() {
+		filter := &s.renderer
+		options := recordbatch.Options{From: w.from, Base: max(filter.base, 0)}
+		for b, err := range recordbatch.NewScanner(w.log, w.to, options).Batches() {
 			if _, damage := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damage {
 				yield(place{}, cmp.Or(s.ctx.Err(), err))
 				return
 			}
-			if b == nil || b.IsControl() || !b.HasContent() || !w.selectsBatch(b) {
+			if b == nil || b.IsControl() || !b.HasContent() || !filter.selectsBatch(b) {
 				continue
 			}
-			for w.decoder.Reset(b); w.decoder.Next(); {
-				r := w.decoder.Record()
-				if _, selected := w.selects(b, r); selected && !yield(place{b.Position, r.Offset}, nil) {
+			for filter.decoder.Reset(b); filter.decoder.Next(); {
+				r := filter.decoder.Record()
+				if _, selected := filter.selects(b, r); selected && !yield(place{b.Position, r.Offset}, nil) {
 					return
 				}
 			}

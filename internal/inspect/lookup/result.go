@@ -172,7 +172,7 @@ type Walk struct {
 	// Time is the search in the .timeindex, nil in a lookup by offset.
 	Time *Search[indexfile.TimeEntry]
 	// Offset is the search in the .index for FromOffset. That is the target offset or, in a lookup by time, the offset
-	// that the .timeindex gave, but normally at least the log start offset.
+	// that the .timeindex gave, raised to the log start offset unless the target is the special MaxTimestamp.
 	Offset     Search[indexfile.OffsetEntry]
 	FromOffset int64
 
@@ -187,7 +187,9 @@ type Walk struct {
 	// records in between. −1 means that there is no such batch.
 	FetchPosition int64
 
-	lastSkipped int64 // the position of the last batch that was before the target, or else StartPosition
+	// lastSkipped is the position of the last batch before the target, or else StartPosition. Damage from there on
+	// may hide the target.
+	lastSkipped int64
 }
 
 // maxScanned is how many positions a walk stores.

@@ -82,7 +82,10 @@ func ReadMessage(ctx context.Context, message string) (*Diagnosis, error) {
 // IsTextLog reports whether the file at path is a text log such as server.log: one of its first lines has a log level or
 // mentions an exception. It is false for a file named like a segment, because text in a segment is damage.
 // It is also false for a file that begins with zeros, which may be a damaged segment or a huge disk image.
-func IsTextLog(path string) bool { return hasLogLine(headOf(path, nil)) }
+func IsTextLog(path string) bool {
+	var skipNothing skipper
+	return hasLogLine(headOf(path, skipNothing))
+}
 
 func hasLogLine(head []byte) bool {
 	isLogLine := func(line []byte) bool {

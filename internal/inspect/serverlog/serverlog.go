@@ -48,7 +48,8 @@ type Diagnosis struct {
 // Read reads a broker's log or a pasted message. Its memory doesn't grow with the input.
 func Read(ctx context.Context, r io.Reader) (*Diagnosis, error) {
 	var h history
-	if err := h.read(ctx, "", r); err != nil {
+	const noSourceFile = ""
+	if err := h.read(ctx, noSourceFile, r); err != nil {
 		return nil, err
 	}
 	return h.conclude(ctx)
@@ -173,7 +174,8 @@ func (h *history) causeFor(reason *Reason) *Cause {
 	i := slices.IndexFunc(h.causes, func(c *Cause) bool { return c.Reason == reason })
 	if i < 0 {
 		i = len(h.causes)
-		h.causes = append(h.causes, &Cause{run: -1})
+		const beforeAnyRun = -1
+		h.causes = append(h.causes, &Cause{run: beforeAnyRun})
 	}
 	c := h.causes[i]
 	if c.run != h.run {
@@ -266,7 +268,7 @@ func (c *Cause) rank() int {
 	return rankError
 }
 
-// mostQuoted limits the bytes of Cause.Message.
+// mostQuoted is the number of bytes after which Cause.Message is cut off.
 const mostQuoted = 500
 
 var exceptionName = regexp.MustCompile(`(?:[a-z]\w*\.)+[A-Z][\w$]*(?:Exception|Error)\b`)

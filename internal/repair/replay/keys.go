@@ -24,7 +24,7 @@ import (
 //
 // Such a tombstone needs an offset at which no log has a record, and k.lastGap is the highest of these (here 11).
 
-// memoryLimits limits the memory for keys.
+// memoryLimits limits the memory for keys. With more suspects or histories, the check needs a scratch file.
 type memoryLimits struct {
 	suspects  int // the number of key hashes
 	histories int // the number of keyHistory values
@@ -76,7 +76,7 @@ type keys struct {
 // of a refusal.
 func (t *checker) checkKeys(ctx context.Context) error {
 	k := &keys{checker: t, all: t.logs(), seed: maphash.MakeSeed()}
-	k.decoder.Within(ctx)
+	k.decoder.Within(ctx) // share the run's limits on memory and decompression
 	var first *Refusal
 	suspects, err := k.suspects(ctx)
 	switch {
@@ -193,7 +193,8 @@ func (k *keys) followAll(ctx context.Context) (first *Refusal, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	spilled := newSpill(file, k.recordCount/int64(k.memoryLimits.pile)+1)
+	pileCount := k.recordCount/int64(k.memoryLimits.pile) + 1
+	spilled := newSpill(file, pileCount)
 	if err := k.records(ctx, spilled.add); err != nil {
 		return nil, err
 	}

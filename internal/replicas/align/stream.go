@@ -152,8 +152,8 @@ func (s *stream) whyLacks(e *intact.Entry) presenceKind {
 
 // sameBatchAtOtherOffset returns the batch of this stream that has the same content as e, another replica's batch, but
 // at another offset, or nil. No checksum covers the base offset, so such a batch suggests that e's is damaged, and the
-// merge may drop e. A producer may also send the same bytes twice, but then both fit between their neighbors. So it
-// only searches if e adjoins neither of its neighbors (OffsetUnconfirmed).
+// merge drops e unless another replica confirms it. A producer may also send the same bytes twice, but then both fit
+// between their neighbors. So it only searches if e adjoins neither of its neighbors (OffsetUnconfirmed).
 func (s *stream) sameBatchAtOtherOffset(e *intact.Entry) *intact.Entry {
 	if !e.OffsetUnconfirmed() || e.Batch.IsLegacy() {
 		return nil

@@ -21,12 +21,12 @@ type logReplay struct {
 	from    int64  // first offset to apply
 
 	file    string
-	segment int64 // base offset of the file
-	damaged bool  // whether there was damage since the last batch
-	sawGap  bool  // whether offsets after from are missing
-	first   int64 // base offset of the first batch, −1 before that
-	next    int64 // offset after the last batch
-	epoch   int32
+	segment int64        // base offset of the file
+	damaged bool         // whether there was damage since the last batch
+	sawGap  bool         // whether offsets after from are missing
+	first   int64        // base offset of the first batch, −1 before that
+	next    int64        // offset after the last batch
+	epoch   int32        // the highest leader epoch so far, or −1
 	epochs  []epochStart // in rising order
 }
 
@@ -59,11 +59,12 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		reader.From = p.from
 	}
 	err := reader.Read(ctx, p.view, logs)
+	const startOfFile = 0
 	switch {
 	case p.first < 0 && p.from == 0 && logs[0].File.BaseOffset > 0: // no checkpoint, and an empty log that begins later
-		p.reportGap(logs[0].Path, 0, 0, logs[0].File.BaseOffset)
+		p.reportGap(logs[0].Path, startOfFile, p.from, logs[0].File.BaseOffset)
 	case p.first > p.from: // the log begins after the offset from which it is needed
-		p.reportGap(logs[0].Path, 0, p.from, p.first)
+		p.reportGap(logs[0].Path, startOfFile, p.from, p.first)
 	}
 	p.result.Records += p.state.records
 	p.result.Skipped += p.state.skipped

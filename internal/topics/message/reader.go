@@ -37,11 +37,11 @@ func (e *UnknownVersionError) Error() string {
 	return fmt.Sprintf("version %d of %s is not known", e.Version, e.Type)
 }
 
-// Limits of Kafka's readers.
+// Limits of Kafka's readers. A message that exceeds one fails to decode.
 const (
-	maxString = math.MaxInt16
-	maxItems  = 1_000_000
-	maxTagged = 10_000
+	maxString = math.MaxInt16 // bytes of a string
+	maxItems  = 1_000_000     // elements of an array
+	maxTagged = 10_000        // tagged fields of a struct
 )
 
 // reader reads values from a message. It keeps the first error; all later values

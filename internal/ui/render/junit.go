@@ -13,8 +13,8 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// suiteLimit is how many findings of one suite are written individually. A suite
-// begins with their number, so it is kept in memory until it is complete.
+// suiteLimit is how many findings of one suite are written individually; of the rest, only the failing ones are
+// counted. A suite begins with its counts, so it is kept in memory until it is complete.
 const suiteLimit = 5000
 
 // JUnit writes JUnit XML, which CI systems show as test results. Each partition
@@ -32,7 +32,7 @@ type JUnit struct {
 type suite struct {
 	cases            strings.Builder
 	notes            strings.Builder
-	count            int // all findings, including those left out
+	count            int // all findings, including those beyond suiteLimit
 	written          int
 	failures, errors int
 	skipped          int

@@ -25,9 +25,9 @@ const (
 )
 
 const (
-	// mostBytes limits the size of the batches that are tried.
+	// mostBytes is the size of the largest batch that can be restored.
 	mostBytes = 64 << 20
-	// mostRead limits how many bytes Undo reads, many of them several times.
+	// mostRead is how many bytes each search of Undo examines, counting repeats, before it gives up.
 	mostRead = 3 * mostBytes
 )
 
@@ -138,7 +138,8 @@ func (s search) undoAdded(data []byte) ([]byte, int) {
 		return nil, 0
 	}
 	if want <= len(plain) && s.intact(plain[:want]) {
-		return plain[:want], consumed(data, want, 0)
+		const keptPairs = 0
+		return plain[:want], consumed(data, want, keptPairs)
 	}
 	// Find the positions in plain of the line feeds that had a CR. taken counts the CRs removed so far.
 	var ends []int // the line feeds of pairs
@@ -204,7 +205,8 @@ func LackPairs(data []byte) bool {
 // be truncated.
 func Shortened(data []byte) bool {
 	var b recordbatch.Batch
-	recordbatch.ParseHeader(&b, data, 0)
+	const positionInFile = 0 // not needed here
+	recordbatch.ParseHeader(&b, data, positionInFile)
 	// Find where the batch really ends by searching for the base offset of the next one.
 	nextOffset := binary.BigEndian.AppendUint64(nil, uint64(b.LastOffset()+1))
 	end := bytes.LastIndex(data[:min(int64(len(data)), sizeOf(data)+int64(len(nextOffset)))], nextOffset)
