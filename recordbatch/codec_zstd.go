@@ -97,17 +97,16 @@ func (d *Decompressor) zstdFrameAt() error {
 		return d.zstdSkip(rest)
 	}
 	f := zstdFrame{start: d.pos}
-	blocks, err := d.zstdHeader(&f)
+	firstBlockAt, err := d.zstdHeader(&f)
 	if err != nil {
 		return err
 	}
-	// blocks is the position of the first block. This sets f.end to the end of the frame or, if the frame is cut, to
-	// the end of its last complete block.
-	d.zstdBlocks(&f, blocks)
+	// This sets f.end to the end of the frame or, if the frame is cut, to the end of its last complete block.
+	d.zstdBlocks(&f, firstBlockAt)
 	z := &d.zstd
 	head := zstdPlainHeader(&f)
 	if window := int64(f.window); window > zstdKeptWindow && f.window > z.window {
-		if err := d.hold(window); err != nil { // a large window counts against the memory budget
+		if err := d.hold(window); err != nil { // fails if the window exceeds the memory budget
 			return err
 		}
 	}
@@ -116,7 +115,7 @@ func (d *Decompressor) zstdFrameAt() error {
 			return err
 		}
 	}
-	z.in = zstdSource{head: head, body: d.src[blocks:f.end]}
+	z.in = zstdSource{head: head, body: d.src[firstBlockAt:f.end]}
 	// Supply a last block if the frame is cut (not whole). If it has ended, its own last block is present, and only
 	// the checksum after it is cut.
 	if !f.whole && !f.ended {
@@ -131,14 +130,15 @@ func (d *Decompressor) zstdFrameAt() error {
 }
 
 func (d *Decompressor) zstdSkip(rest []byte) error {
-	if len(rest) < 8 {
+	const magicSize, headerSize = 4, 8
+	if len(rest) < headerSize {
 		return errZstdCut
 	}
-	size := int64(binary.LittleEndian.Uint32(rest[4:]))
-	if size > int64(len(rest)-8) {
+	size := int64(binary.LittleEndian.Uint32(rest[magicSize:]))
+	if size > int64(len(rest)-headerSize) {
 		return errZstdCut
 	}
-	d.pos += 8 + int(size)
+	d.pos += headerSize + int(size)
 	d.zstd.frames++
 	return nil
 }

@@ -20,7 +20,7 @@ const (
 	directPerByte = 4
 
 	// The distance between two stored prefix checksums is at least smallestStep bytes. It is doubled for a large file,
-	// to keep their number near maxSums.
+	// to keep their number near maxSums, until it reaches the size of the read buffer (inspectorBuffer).
 	smallestStep = 1 << 10
 	maxSums      = 1 << 18
 
@@ -76,7 +76,8 @@ func (insp *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 	}
 	if len(s.sums) == 0 || insp.position > s.end() {
 		// Start again at the position that the scan has reached, because later requests only concern bytes after it.
-		s.start, s.sums = insp.position, append(s.sums[:0], 0)
+		const checksumOfNoBytes = 0
+		s.start, s.sums = insp.position, append(s.sums[:0], checksumOfNoBytes)
 		for s.step = smallestStep; s.step < inspectorBuffer && (insp.end-s.start)/s.step > maxSums; {
 			s.step *= 2
 		}
@@ -98,7 +99,7 @@ func (insp *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 
 // checksumByReading computes a checksum by reading all bytes that it covers.
 func (insp *inspector) checksumByReading(p *polynomial, from, to int64) (crc uint32, err error) {
-	insp.allocate()
+	insp.allocate() // creates insp.buffer on first use
 	for from < to {
 		part := insp.buffer[:min(to-from, int64(len(insp.buffer)))]
 		if err := blocks.ReadFull(insp.r, part, from); err != nil {
@@ -112,7 +113,7 @@ func (insp *inspector) checksumByReading(p *polynomial, from, to int64) (crc uin
 
 // extendSums extends the sums until their end is less than a step before to.
 func (insp *inspector) extendSums(p *polynomial, s *sums, to int64) error {
-	insp.allocate()
+	insp.allocate() // creates insp.buffer on first use
 	for at := s.end(); at+s.step <= to; at = s.end() {
 		whole := (insp.end - at) / s.step * s.step
 		part := insp.buffer[:min(whole, int64(len(insp.buffer))/s.step*s.step)]
@@ -120,12 +121,12 @@ func (insp *inspector) extendSums(p *polynomial, s *sums, to int64) error {
 			return err
 		}
 		crc := s.sums[len(s.sums)-1]
-		hole := zeros(part) == len(part)
+		allZeros := zeros(part) == len(part)
 		for ; len(part) > 0; part = part[s.step:] {
 			crc = crc32.Update(crc, p.table, part[:s.step])
 			s.sums = append(s.sums, crc)
 		}
-		if !hole {
+		if !allZeros {
 			continue
 		}
 		// The zeros may begin a hole of a sparse file, whose checksums can be computed without reading it.
@@ -134,7 +135,7 @@ func (insp *inspector) extendSums(p *polynomial, s *sums, to int64) error {
 			return err
 		}
 		for s.end()+s.step <= after {
-			crc = p.zeros(crc, s.step)
+			crc = p.zeros(crc, s.step) // as if s.step zero bytes had been read
 			s.sums = append(s.sums, crc)
 		}
 	}
@@ -181,7 +182,7 @@ func (insp *inspector) page(position int64) ([]byte, error) {
 }
 
 // overReadBudget reports whether the read budget is spent, so that a scan should only load b if a
-// cheaper test suggests that it is valid.
+// cheaper test suggests that it is valid. A batch below pageSize may always be loaded.
 func (insp *inspector) overReadBudget(b *Batch) bool {
 	return b.Size >= pageSize && !insp.withinReadBudget(b.Position, b.Size)
 }

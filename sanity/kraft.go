@@ -14,9 +14,9 @@ import (
 // each snapshot must be complete, and the records must replay. "Checkpoint" here means a KRaft snapshot, whose name
 // ends in .checkpoint.
 //
-// In p.dir, Checkpoints are the KRaft snapshots, Leftovers the files with a suffix such as .deleted, and Other the
-// unknown names. The BaseOffset in a snapshot's name is the offset up to which it covers the log. In a finding, Message
-// describes the fault, and Broker what a node does because of it.
+// p.dir lists the partition: Dir is its parsed name, Leftovers are the files with a suffix such as .deleted, and Other
+// the unknown names. The BaseOffset in a snapshot's name is the offset up to which it covers the log. In a finding,
+// Message describes the fault, and Broker what a node does because of it.
 
 // metadataStart reports a metadata log that begins after offset 0 and after
 // every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log
@@ -114,7 +114,8 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 		}
 		if err != nil {
 			if p.ctx.Err() == nil {
-				p.report.unreadable(e.Path, -1, err)
+				const noPosition = -1
+				p.report.unreadable(e.Path, noPosition, err)
 			}
 			return
 		}
@@ -158,7 +159,8 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 		bad(b.Position, "the base offset is %d, but should be %d", b.Offset, k.next)
 	}
 	k.next = b.LastOffset() + 1
-	if e.File.Epoch >= 0 && b.PartitionLeaderEpoch != e.File.Epoch {
+	nameHasEpoch := e.File.Epoch >= 0
+	if nameHasEpoch && b.PartitionLeaderEpoch != e.File.Epoch {
 		bad(b.Position, "the epoch is %d, but the file's name has %d", b.PartitionLeaderEpoch, e.File.Epoch)
 	}
 	k.endsWithFooter = false

@@ -14,7 +14,7 @@ var ErrInnerLogDir = errors.New("is a log directory inside of another one; check
 // PartitionRef is a partition directory in a log directory, before it is listed.
 type PartitionRef struct {
 	Path string
-	Dir  PartitionDir // the parsed name of the directory
+	Dir  PartitionDir // its parsed name, such as orders-0; the log directory (type Dir) is logDir
 	Link string       // target if the directory is a symbolic link
 
 	unread error // why it could not be accessed
@@ -89,8 +89,8 @@ func newDir(path string, l listing) *Dir {
 	for _, issue := range l.issues {
 		// A partition that can't be read must be in the list too, so that it is
 		// reported.
-		if dir, ok := ParsePartitionDir(baseName(issue.Path)); ok && issue.Kind == Unreadable {
-			d.Partitions = append(d.Partitions, PartitionRef{Path: issue.Path, Dir: dir, unread: issue, logDir: d})
+		if name, ok := ParsePartitionDir(baseName(issue.Path)); ok && issue.Kind == Unreadable {
+			d.Partitions = append(d.Partitions, PartitionRef{Path: issue.Path, Dir: name, unread: issue, logDir: d})
 		} else {
 			d.Issues = append(d.Issues, issue)
 		}
@@ -100,8 +100,8 @@ func newDir(path string, l listing) *Dir {
 	}
 	for i := range l.dirs {
 		e := &l.dirs[i]
-		if dir, ok := ParsePartitionDir(e.Name); ok {
-			d.Partitions = append(d.Partitions, PartitionRef{Path: e.Path, Dir: dir, Link: e.Link, logDir: d})
+		if name, ok := ParsePartitionDir(e.Name); ok {
+			d.Partitions = append(d.Partitions, PartitionRef{Path: e.Path, Dir: name, Link: e.Link, logDir: d})
 		} else if e.Name == RemoteIndexCacheDir {
 			d.RemoteIndexCache = e
 		} else {
@@ -115,7 +115,8 @@ func newDir(path string, l listing) *Dir {
 			cmp.Compare(a.Dir.Marker, b.Dir.Marker),
 			cmp.Compare(a.Path, b.Path))
 	})
-	d.ofBroker = d.Lock != nil || l.namesLogDirFile() || d.Has(MetadataTopic, 0)
+	const metadataPartition = 0
+	d.ofBroker = d.Lock != nil || l.namesLogDirFile() || d.Has(MetadataTopic, metadataPartition)
 	return d
 }
 

@@ -179,7 +179,7 @@ func (p *Partition) addFile(e *Entry, segments map[int64]*Segment) {
 }
 
 // setSegmentFile stores e in a field of a segment. If two names have the same offset, such as 7.log and
-// 00000000000000000007.log, the broker uses the one with 20 digits, and the other is reported as an issue.
+// 00000000000000000007.log, the broker uses the one with 20 digits (Canonical), and the other becomes an issue.
 func (p *Partition) setSegmentFile(e *Entry, slot **Entry) {
 	ignored := *slot
 	switch {
@@ -195,6 +195,7 @@ func (p *Partition) setSegmentFile(e *Entry, slot **Entry) {
 	p.Issues = append(p.Issues, Issue{Path: ignored.Path, Kind: SecondName, Err: fmt.Errorf("means the same as %s, which is in use", (*slot).Name)})
 }
 
+// attachSnapshots sets each segment's Snapshot. Of two names for one offset, the one with 20 digits wins.
 func (p *Partition) attachSnapshots() {
 	at := map[int64]*Entry{}
 	for i := range p.Snapshots {

@@ -131,7 +131,8 @@ func (e *Editor) setTime(r dirHandle, c Copy, n Node) error {
 		if c.Private || NodeOf(info).Modified == n.Modified {
 			return nil
 		}
-		return r.Chtimes(name, time.Time{}, time.Unix(0, n.Modified))
+		var keepAccessTime time.Time
+		return r.Chtimes(name, keepAccessTime, time.Unix(0, n.Modified))
 	})
 }
 
@@ -191,7 +192,8 @@ func (e *Editor) makeFile(ctx context.Context, r dirHandle, c Copy, n Node, prog
 		return err
 	}
 	err = source.Read(func(from io.ReaderAt) error {
-		buffer := make([]byte, min(n.Size, 64*block))
+		const maxBuffer = 64 * block // 256 KiB
+		buffer := make([]byte, min(n.Size, maxBuffer))
 		for position := int64(0); position < n.Size && ctx.Err() == nil; position += int64(len(buffer)) {
 			part := buffer[:min(int64(len(buffer)), n.Size-position)]
 			if read, err := from.ReadAt(part, position); read < len(part) {

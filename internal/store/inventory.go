@@ -40,7 +40,7 @@ func (s *Store) takeInventory() {
 	s.inventory.names = map[string][]string{}
 	search := s.newStraySearch()
 	for _, root := range s.searched {
-		search.adoptBelow(root) // adds each stray file below this PATH to the targets, or to inventory.strays
+		search.adoptBelow(root) // the stray files below this PATH that don't become targets go to inventory.strays
 	}
 	// SkipForeign leaves out the given paths that aren't Kafka's.
 	if s.options.SkipForeign {
@@ -136,11 +136,11 @@ func (v *inventory) isAccepted(path string) bool {
 // were not read. No other goroutine may use the store meanwhile.
 func (s *Store) Narrow(span offsets.Span) (unread []string) {
 	s.options.Scope.Offsets = &span
-	for _, t := range s.Coverage().LeftOut() {
-		// t counts the files that were left out for one reason (their Reading), and names only the first. NotRead
+	for _, group := range s.Coverage().LeftOut() {
+		// A group counts the files that were left out for one reason (their Reading), and names only the first. NotRead
 		// is a file that wasn't opened, and LogAbsent an index without its .log.
-		if t.Reading == NotRead || t.Reading == LogAbsent {
-			unread = append(unread, t.First)
+		if group.Reading == NotRead || group.Reading == LogAbsent {
+			unread = append(unread, group.First)
 		}
 	}
 	return unread

@@ -64,7 +64,8 @@ type configs = map[cluster.Resource]map[string]string
 // (DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot). nil means unknown.
 func (s *Store) dynamicConfigsAtLoad(b *evidence.Broker) *configs {
 	if b.Release.Before(4, 1) {
-		return new(configs)
+		noSettings := new(configs)
+		return noSettings
 	}
 	for _, d := range b.Dirs {
 		// own is the metadata log in this log dir, and BrokerConfigs are the settings in its newest snapshot. An
@@ -113,14 +114,14 @@ func (s *Store) staticLayers(d *logdir.Dir) layers {
 	// for it, so that the missing file doesn't make every value uncertain.
 	file.complete = file.complete || !f.settingsUsed
 	ms := retention.Milliseconds()
-	if *retention < 0 {
+	if unlimited := *retention < 0; unlimited {
 		ms = -1
 	}
 	ofFlag := map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}
 	return layers{{source: FromFlag, values: ofFlag, usesBrokerKeys: true, complete: true}, file}
 }
 
-// resolver looks up settings, and keeps the values that it can't parse.
+// resolver looks up settings, and keeps the values that it can't parse for Store.Unparsed to list.
 type resolver struct {
 	layers   layers
 	unparsed []statefile.Property
@@ -130,10 +131,10 @@ type resolver struct {
 // Kafka's default. The value is only certain if every layer down to its source is complete. A value that can't be
 // parsed, such as one from a config provider, is skipped, and makes the result uncertain too.
 func resolve[T any](r *resolver, fallback T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
-	known := true
+	certain := true
 	for _, layer := range r.layers {
 		for _, key := range layer.keys(key, synonyms) {
-			known = known && layer.complete
+			certain = certain && layer.complete
 			text, ok := layer.values[key]
 			if !ok {
 				continue
@@ -141,13 +142,13 @@ func resolve[T any](r *resolver, fallback T, parse func(key, text string) (T, bo
 			if value, ok := parse(key, strings.TrimSpace(text)); ok {
 				// A broker applies none of its dynamic settings if one of them is invalid.
 				refusable := layer.dynamic() && r.layers.mayBeRefused()
-				return Setting[T]{value, layer.source, known && !refusable}
+				return Setting[T]{value, layer.source, certain && !refusable}
 			}
-			known = false
+			certain = false
 			r.unparsed = append(r.unparsed, statefile.Property{Key: key, Value: text})
 		}
 	}
-	return Setting[T]{fallback, FromDefault, known}
+	return Setting[T]{fallback, FromDefault, certain}
 }
 
 // between returns a parser for an integer from least to most.

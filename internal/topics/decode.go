@@ -28,7 +28,7 @@ type Decoded struct {
 	Err error
 
 	kafkaError string             // Err in the words of kafka-dump-log.sh, whose output kafsck dump reproduces
-	printed    *message.Message   // the value that this tool prints: Value, or a message of an unknown version
+	printed    *message.Message   // what kafka-dump-log.sh prints: Value, or a message of an unknown version
 	buffers    *[2]message.Buffer // for the key and the value
 }
 
@@ -84,7 +84,7 @@ func (dec *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
 	return d
 }
 
-// fail records that a part of the record is damaged, both in kafsck's words (cause) and in the words of Kafka's dump tool.
+// fail records that a part of the record is damaged, both in kafsck's words (cause) and in those of Kafka's dump tool.
 func (d *Decoded) fail(part string, cause error, kafkaFormat string, args ...any) {
 	d.Err = &Error{part, cause}
 	d.kafkaError = fmt.Sprintf(kafkaFormat, args...)
@@ -110,12 +110,13 @@ func (d *Decoded) decodeKeyed() {
 		return
 	}
 	d.Type = t.name
-	m := &d.buffers[0]
-	if _, err := t.key.ReadInto(m, rest, 0); err != nil {
+	keyBuffer := &d.buffers[0]
+	const keyVersion = 0
+	if _, err := t.key.ReadInto(keyBuffer, rest, keyVersion); err != nil {
 		d.fail("key", err, "Could not read record with version %d from key's buffer due to: %s.", id, kafkaText(err))
 		return
 	}
-	d.Key = &m.Message
+	d.Key = &keyBuffer.Message
 	if d.RawValue != nil {
 		d.keyedValue(t)
 	}
@@ -133,12 +134,12 @@ func (d *Decoded) keyedValue(t recordType) {
 		d.kafkaError = fmt.Sprintf("Found an unknown record version %d for %d type", version, t.id)
 		return
 	}
-	m := &d.buffers[1]
-	if _, err := t.value.ReadInto(m, rest, version); err != nil {
+	valueBuffer := &d.buffers[1]
+	if _, err := t.value.ReadInto(valueBuffer, rest, version); err != nil {
 		d.fail("value", err, "Could not read record with version %d from value's buffer due to: %s.", version, kafkaText(err))
 		return
 	}
-	d.Value, d.printed = &m.Message, &m.Message
+	d.Value, d.printed = &valueBuffer.Message, &valueBuffer.Message
 }
 
 func cutInt16(b []byte) (int16, []byte, bool) {

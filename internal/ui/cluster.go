@@ -37,7 +37,8 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 		p.Note("the metadata transaction %q is unfinished, so the output leaves out its %s", *result.OpenTransaction, text.Count(result.Pending, "record"))
 	}
 	p.noteSkipped(result.Skipped)
-	p.closeWith(p.afterDamagedReplay("this metadata may be incomplete"))
+	adviceIfDamaged := p.afterDamagedReplay("this metadata may be incomplete")
+	p.closeWith(adviceIfDamaged)
 }
 
 // clusterTopicRows returns a row for each topic, which counts its offline and under-replicated partitions.
@@ -99,7 +100,7 @@ func (p *Printer) clusterText(r *cluster.Result) {
 	var configs [][]string
 	for _, c := range r.SortedConfigs() {
 		value := "<redacted>"
-		if c.Value != nil {
+		if isSecret := c.Value == nil; !isSecret {
 			value = *c.Value
 		}
 		configs = append(configs, []string{resourceText(c.Resource), c.Name, value})

@@ -43,7 +43,7 @@ type Expect struct {
 	ChecksumRight bool
 
 	// Codes are finding codes, one of which has to be reported. If there are
-	// none, the change is legal or cannot be seen.
+	// none, the change is legal, cannot be seen, or has no predictable code.
 	Codes []string
 }
 
@@ -54,6 +54,9 @@ type Intact struct {
 }
 
 const logFile = ".log"
+
+// noRequiredCodes is for the general edits below, whose finding depends on the bytes that they hit.
+var noRequiredCodes []string
 
 // logDamage returns a damage of a log. The function returns which bytes to
 // replace with what; the rest is derived from that.
@@ -129,7 +132,8 @@ func (e edit) expect(l *Layout) Expect {
 
 // FlipBit changes one bit of any file.
 func FlipBit(file string, position int64, bit int) Damage {
-	d := overwrite(fmt.Sprintf("bit %d flipped at %d", bit, position), position, func(b []byte) { b[0] ^= 1 << bit }, 1)
+	const oneByte = 1
+	d := overwrite(fmt.Sprintf("bit %d flipped at %d", bit, position), position, func(b []byte) { b[0] ^= 1 << bit }, oneByte)
 	d.File = file
 	return d
 }
@@ -150,7 +154,7 @@ func ZeroRange(file string, from, to int64) Damage {
 }
 
 func overwrite(name string, position int64, change func([]byte), n int64) Damage {
-	return logDamage(name, nil, func(data []byte, _ *Layout) edit {
+	return logDamage(name, noRequiredCodes, func(data []byte, _ *Layout) edit {
 		b := append([]byte(nil), data[position:position+n]...)
 		change(b)
 		return edit{position: position, removed: n, inserted: b}
@@ -159,7 +163,7 @@ func overwrite(name string, position int64, change func([]byte), n int64) Damage
 
 // Truncate shortens any file to a size.
 func Truncate(file string, size int64) Damage {
-	d := logDamage(fmt.Sprintf("cut at %d", size), nil, func(data []byte, _ *Layout) edit {
+	d := logDamage(fmt.Sprintf("cut at %d", size), noRequiredCodes, func(data []byte, _ *Layout) edit {
 		return edit{position: size, removed: int64(len(data)) - size}
 	})
 	d.File = file
@@ -168,7 +172,7 @@ func Truncate(file string, size int64) Damage {
 
 // Insert adds bytes to any file.
 func Insert(file string, position int64, bytes []byte) Damage {
-	d := logDamage(fmt.Sprintf("%d bytes inserted at %d", len(bytes), position), nil, func([]byte, *Layout) edit {
+	d := logDamage(fmt.Sprintf("%d bytes inserted at %d", len(bytes), position), noRequiredCodes, func([]byte, *Layout) edit {
 		return edit{position: position, inserted: bytes}
 	})
 	d.File = file
@@ -177,7 +181,7 @@ func Insert(file string, position int64, bytes []byte) Damage {
 
 // Delete removes bytes from any file.
 func Delete(file string, position, n int64) Damage {
-	d := logDamage(fmt.Sprintf("%d bytes lost at %d", n, position), nil, func([]byte, *Layout) edit {
+	d := logDamage(fmt.Sprintf("%d bytes lost at %d", n, position), noRequiredCodes, func([]byte, *Layout) edit {
 		return edit{position: position, removed: n}
 	})
 	d.File = file

@@ -11,7 +11,7 @@ import (
 // After a leader change, replicas can have different records at the same offsets. This file picks
 // the replica whose history counts (the authority), and finds the offset at which each other
 // replica diverges from it (that replica's limit). A History lists leader epochs with their start
-// offsets, as leader-epoch-checkpoint does.
+// offsets, as leader-epoch-checkpoint does. Its Latest epoch is −1 if it is empty.
 
 // NoLimit is the limit of a log that doesn't diverge from the partition's history.
 const NoLimit = math.MaxInt64
@@ -211,7 +211,8 @@ func (l Log) limit(leader Log) int64 {
 func (l Log) endOf(run Run) int64 {
 	// EndOffset is a leader's reply to a follower: the latest epoch up to the given one, and where it ends. For
 	// an epoch below all known ones it returns the given epoch, so has must confirm it.
-	if found, end, _ := l.Epochs.EndOffset(run.Epoch, NoLimit); found == run.Epoch && l.Epochs.has(found) {
+	const endOfLatestEpoch = NoLimit
+	if found, end, _ := l.Epochs.EndOffset(run.Epoch, endOfLatestEpoch); found == run.Epoch && l.Epochs.has(found) {
 		return end
 	}
 	if l.mayHaveLost(run) {
@@ -224,7 +225,7 @@ func (l Log) endOf(run Run) int64 {
 // would show it. For example, l has no checkpoint, has epoch 1 up to offset 9, and is damaged from 10 to 19. A run
 // with epoch 2 at the offsets 12 to 15 may then belong to the history of l too.
 func (l Log) mayHaveLost(run Run) bool {
-	lastSeenEpoch, _ := l.Epochs.At(run.Last)
+	lastSeenEpoch, _ := l.Epochs.At(run.Last) // −1 before the first epoch
 	overlaps := func(own Run) bool { return own.First <= run.Last && run.First <= own.Last }
 	return l.Inferred && run.Epoch > lastSeenEpoch && !slices.ContainsFunc(l.Runs, overlaps)
 }

@@ -28,11 +28,12 @@ func (s *segment) name(ext string) string { return fileName(s.base, ext) + s.suf
 // it is missing. Indexes are opened when they are first used.
 func (l *load) openSegment(base int64, suffix string) (*segment, error) {
 	s := &segment{l: l, base: base, suffix: suffix}
-	s.log = l.dir.create(s.name(extLog), 0)
+	const sizeIfMissing, noPosition = 0, -1
+	s.log = l.dir.create(s.name(extLog), sizeIfMissing)
 	if s.log.size > maxSegment {
 		return nil, l.locate(throw(classKafka,
 			"The size of segment %s (%d) is larger than the maximum allowed segment size of %d",
-			l.dir.abs(s.log.name), s.log.size, maxSegment), s.log.name, -1)
+			l.dir.abs(s.log.name), s.log.size, maxSegment), s.log.name, noPosition)
 	}
 	return s, nil
 }
@@ -40,14 +41,15 @@ func (l *load) openSegment(base int64, suffix string) (*segment, error) {
 // walk passes the batches from position from up to position to to visit, until visit returns false. It reads only
 // their headers, and verifies no checksums.
 func (s *segment) walk(from, to int64, visit visitor) error {
-	return s.walkOrSearch(false, from, to, visit)
+	const search = false
+	return s.walkOrSearch(search, from, to, visit)
 }
 
 type visitor = func(h *logsegment.Headers, b *recordbatch.Batch) (more bool, err error)
 
 // walkOrSearch implements walk. With search, it imitates a broker that looks for an offset. In Kafka 0.8.1 to
 // 0.10.1, such a search throws at a batch length that is too small, whereas other walks just end there. Kafka's
-// exceptions are returned with the file and position, which load.locate adds.
+// exceptions are returned with the file and position, which load.locate adds. It leaves nil and other errors alone.
 func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error {
 	r, closeFile, err := s.l.open(s.log)
 	if err != nil {
@@ -56,7 +58,7 @@ func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error
 	defer closeFile()
 	h := logsegment.NewHeaders(r, s.log.size, from, to, s.l.dir.abs(s.log.name), s.l.options.Version)
 	if search {
-		h.Search()
+		h.Search() // only switches the mode of h.Next
 	}
 	for n := 0; ; n++ {
 		if n%4096 == 0 && s.l.ctx.Err() != nil {
@@ -92,7 +94,8 @@ func (s *segment) translateOffset(target int64) (position int64, found bool, err
 	byBase := !s.l.options.Version.Before(4, 1)
 	previous := int64(-1) // the position of the previous batch
 	var previousLast int64
-	err = s.walkOrSearch(true, from, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
+	const search = true
+	err = s.walkOrSearch(search, from, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
 		if !byBase {
 			position = b.Position
 			found = b.LastOffset() >= target

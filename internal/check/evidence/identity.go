@@ -39,7 +39,8 @@ func (f *startupCheck) reportUnformatted() {
 	switch b := &f.Broker; {
 	case !f.Listing.Meta().Absent(): // the file exists
 	case b.Mode == KRaft: // without a server.properties (Config) or signs of use, the directory may only hold copies
-		f.report(b.Config != nil || wasUsedByBroker(f.Listing), finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
+		certain := b.Config != nil || wasUsedByBroker(f.Listing)
+		f.report(certain, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
 	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft): // another log dir suggests KRaft
 		f.reportError(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
 	case empty:
@@ -187,10 +188,12 @@ func shareTopic(a, b *logdir.Dir) bool {
 	}
 	topics := make(map[string]logdir.PartitionRef)
 	for _, ref := range b.Partitions {
-		topics[ref.Dir.Topic] = ref
+		name := ref.Dir
+		topics[name.Topic] = ref
 	}
 	for _, ref := range a.Partitions {
-		if other, ok := topics[ref.Dir.Topic]; ok && !ref.Dir.IsMetadata() {
+		name := ref.Dir
+		if other, ok := topics[name.Topic]; ok && !name.IsMetadata() {
 			id := topicID(ref)
 			return id != statefile.ZeroUUID && id == topicID(other)
 		}

@@ -17,7 +17,9 @@ import (
 //
 // Offsets is the check of an .index, and Times the check of a .timeindex. A slot is the number of an entry in the file.
 // Both checks embed slots, and have already compared the entries with the segment's .log: states has the verdict for
-// each slot, and logEnd describes that .log. Ranges of keys include both ends, and 0, -1 is the empty range.
+// each slot, and logEnd describes that .log. Ranges of keys include both ends.
+
+func emptyKeyRange() (low, high int64) { return 0, -1 }
 
 // keysEndingAt returns the range of keys whose lookup ends at a slot. The range is empty if low is above
 // high. It follows AbstractIndex.indexSlotRangeFor, which searches the "warm" entries at the end of the
@@ -124,7 +126,7 @@ func (x *Offsets) key(slot int) int64 {
 func (x *Offsets) misdirected(slot int) (low, high int64) {
 	e := &x.entries[slot]
 	if e.position <= 0 { // LogSegment.translateOffset begins at 0 then
-		return 0, -1
+		return emptyKeyRange()
 	}
 	low, high = x.keysEndingAt(slot, x.key)
 	if e.atBatch() { // a batch begins at the position, and e.before is the last relative offset before it
@@ -137,7 +139,7 @@ func (x *Offsets) misdirected(slot int) (low, high int64) {
 // position. Unlike a fetch, LogSegment.findOffsetByTimestamp doesn't raise such a position to 0.
 func (x *Offsets) beforeLog(slot int) (low, high int64) {
 	if x.entries[slot].position >= 0 {
-		return 0, -1
+		return emptyKeyRange()
 	}
 	low, high = x.keysEndingAt(slot, x.key)
 	return max(low, x.base), min(high, x.logEnd.LastOffset)
@@ -232,7 +234,7 @@ func (x *Offsets) losesLogEnd() bool {
 	// past means that the lookup of target ends at a wrong entry that points at or past the end of the log.
 	_, past := x.worstHarm(0, len(x.states)-1, func(slot int) (low, high int64) {
 		if int64(x.entries[slot].position) < end.Size {
-			return 0, -1
+			return emptyKeyRange()
 		}
 		low, high = x.keysEndingAt(slot, x.key)
 		return max(low, target), min(high, target)
@@ -240,6 +242,7 @@ func (x *Offsets) losesLogEnd() bool {
 	return past || target > end.LastOffset
 }
 
+// key returns the timestamp that a broker reads at a slot, which is 0 in the zeros after the last entry.
 func (x *Times) key(slot int) int64 {
 	if slot >= len(x.entries) {
 		return 0

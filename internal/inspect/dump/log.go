@@ -134,7 +134,7 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 		return err
 	}
 	d.start = r.tailStarts[e.Path]
-	r.sink.summary.Read = true
+	r.sink.summary.Read = true // marks this as a file whose batches are counted
 	heading := "KRaft bootstrap snapshot"
 	switch e.File.Kind {
 	case logdir.KindLog:
@@ -185,7 +185,8 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 // run dumps the chunks between two positions of a log of size bytes.
 func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, error], from, end, size int64) error {
 	workers := max(d.Workers, 1)
-	if d.Limit >= 0 || end-from < smallLog { // batches must count towards a limit in order
+	hasLimit := d.Limit >= 0
+	if hasLimit || end-from < smallLog { // batches must count towards a limit in order
 		workers = 1
 	}
 	renderers := make([]renderer, workers)
@@ -216,7 +217,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 
 func (d *logDump) reachedLimit() bool { return d.Limit >= 0 && d.leftOfLimit <= 0 }
 
-// write writes the text, with the findings in their places.
+// write writes the text, with the findings in their places. end is below the log's size if --max-bytes cuts it.
 func (d *logDump) write(result *rendered, end, size int64) error {
 	at := 0
 	for i := range result.findings {
@@ -225,8 +226,8 @@ func (d *logDump) write(result *rendered, end, size int64) error {
 			return err
 		}
 		at = f.at
-		endsAtLimit := f.finding.EndPosition == end && end < size
-		if endsAtLimit && f.finding.Code.IsTail() {
+		endsAtMaxBytes := f.finding.EndPosition == end && end < size
+		if endsAtMaxBytes && f.finding.Code.IsTail() {
 			continue // cut by --max-bytes, not by damage
 		}
 		if err := d.sink.finding(&f.finding); err != nil {

@@ -30,11 +30,11 @@ type Decoder struct {
 }
 
 // StringText is Kafka's StringDecoder.
-var StringText = Decoder{javatext.AppendUTF8, javatext.Boundary, true}
+var StringText = Decoder{append: javatext.AppendUTF8, cut: javatext.Boundary, verbatim: true}
 
 var (
-	hexText    = Decoder{hex.AppendEncode, func(_ []byte, at int) int { return at }, false}
-	base64Text = Decoder{base64.StdEncoding.AppendEncode, func(_ []byte, at int) int { return at - at%3 }, false}
+	hexText    = Decoder{append: hex.AppendEncode, cut: func(_ []byte, at int) int { return at }}
+	base64Text = Decoder{append: base64.StdEncoding.AppendEncode, cut: func(_ []byte, at int) int { return at - at%3 }}
 )
 
 func integerText(dst, b []byte) []byte {
@@ -95,10 +95,11 @@ func DecoderNames() []string {
 		"org.apache.kafka.tools.api.LongDecoder",
 		"org.apache.kafka.tools.api.DefaultDecoder",
 	}
+	firstShortName := len(names)
 	for name := range decoders {
 		names = append(names, name)
 	}
-	sort.Strings(names[4:])
+	sort.Strings(names[firstShortName:])
 	return names
 }
 

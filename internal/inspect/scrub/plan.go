@@ -179,13 +179,14 @@ func (s *scrub) withinLimits(yield func(*log) bool) {
 		return nil
 	}
 	damaged, grown, overdue := s.due()
-	damaged = take(damaged, 1, maxBytes/2, maxTime/2)
+	const atLeastOne, onlyIfTheyFit = 1, 0
+	damaged = take(damaged, atLeastOne, maxBytes/2, maxTime/2)
 	excess := max(0, used-maxBytes/2) // of one large damaged log, which must not reduce the other half
 	used -= excess
-	take(grown, 1, maxBytes, maxTime)
-	take(overdue, 1, maxBytes, maxTime)
+	take(grown, atLeastOne, maxBytes, maxTime)
+	take(overdue, atLeastOne, maxBytes, maxTime)
 	used += excess
-	take(damaged, 0, maxBytes, maxTime)
+	take(damaged, onlyIfTheyFit, maxBytes, maxTime)
 }
 
 // passComplete reports whether all data that existed when the current pass began has been

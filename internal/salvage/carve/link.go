@@ -85,11 +85,12 @@ func (f *finder) damagedBetween(a, b *run) (bool, error) {
 	return fileGoesOn && compareProducers(a, b) == producerContinues, err
 }
 
-// onlyLengthWrong reports whether all bytes between the runs a and b are one batch, whose header is between. That
+// onlyLengthWrong reports whether all bytes between the runs a and b are one batch, with the given header. That
 // is so if its offsets fit between the runs, and its checksum matches these bytes, whatever length it declares.
-func (f *finder) onlyLengthWrong(a *run, between *recordbatch.Batch, b *run) (bool, error) {
+// Once the budget for such extra reads is used up, it reports false.
+func (f *finder) onlyLengthWrong(a *run, header *recordbatch.Batch, b *run) (bool, error) {
 	size := b.from - a.to
-	offsetsFit := between.Offset >= a.nextOffset() && between.LastOffset() < b.first
+	offsetsFit := header.Offset >= a.nextOffset() && header.LastOffset() < b.first
 	if !offsetsFit || !f.spendReadBudget(size) {
 		return false, nil
 	}
@@ -97,8 +98,8 @@ func (f *finder) onlyLengthWrong(a *run, between *recordbatch.Batch, b *run) (bo
 	if err != nil || int64(len(data)) < size {
 		return false, err
 	}
-	s := sumOf(between) // the CRC table for the batch's format, and the position at which the checksum starts
-	return crc32.Checksum(data[s.start:], s.table) == between.CRC, nil
+	s := sumOf(header) // the CRC table for the batch's format, and the position at which the checksum starts
+	return crc32.Checksum(data[s.start:], s.table) == header.CRC, nil
 }
 
 // joinDamagedLogs joins the runs of each source that is itself a damaged log, not

@@ -39,7 +39,7 @@ type pageCacheGuard struct {
 	size int64
 
 	mu              sync.Mutex
-	disabled        bool            // the kernel doesn't support the query
+	disabled        bool            // the kernel doesn't support the query, or end was called
 	notCachedBefore map[int64]uint8 // by stretch: a bit for each block that wasn't cached before
 	queriedEnd      int64           // all stretches below this were queried
 	droppedEnd      int64           // all stretches below this were dropped
@@ -68,7 +68,8 @@ func (g *pageCacheGuard) beforeRead(position int64, n int) {
 	}
 	if g.notCachedBefore == nil {
 		g.notCachedBefore = make(map[int64]uint8)
-		_ = g.advise(0, 0, unix.FADV_SEQUENTIAL)
+		const fromStart, toEndOfFile = 0, 0
+		_ = g.advise(fromStart, toEndOfFile, unix.FADV_SEQUENTIAL)
 	}
 	if first < g.droppedEnd || first > g.queriedEnd {
 		// The read is outside of the scan so far.
@@ -139,18 +140,18 @@ func (g *pageCacheGuard) evict(position, n int64) {
 }
 
 // uncached returns a bit for each block of a stretch that is not cached at all.
-func (g *pageCacheGuard) uncached(n int64) (blocks uint8, ok bool) {
-	cached, ok := g.cached(n*stretch, stretch)
+func (g *pageCacheGuard) uncached(index int64) (blocks uint8, ok bool) {
+	cached, ok := g.cached(index*stretch, stretch)
 	switch {
 	case !ok:
 		return 0, false
 	case cached == 0:
 		return 1<<(stretch/block) - 1, true
-	case cached*int64(os.Getpagesize()) >= min(stretch, g.size-n*stretch):
+	case cached*int64(os.Getpagesize()) >= min(stretch, g.size-index*stretch):
 		return 0, true
 	}
 	for i := range int64(stretch / block) {
-		if cached, ok = g.cached(n*stretch+i*block, block); ok && cached == 0 {
+		if cached, ok = g.cached(index*stretch+i*block, block); ok && cached == 0 {
 			blocks |= 1 << i
 		}
 	}

@@ -11,7 +11,8 @@ import (
 // it failed, and is much slower.
 //
 // The members of an avroType are its fields, branches or symbols, or the one type of an array's or map's items. A
-// member's label is its ready-made JSON: a quoted symbol, or a field's quoted name with the colon.
+// member's label is its ready-made JSON: a quoted symbol, or a field's quoted name with the colon. A type's write
+// function is its entry in this map.
 var avroWriters = map[string]func(*writer, *avroType) *Error{
 	"null":    func(w *writer, _ *avroType) *Error { w.literal("null"); return nil },
 	"boolean": (*writer).avroBoolean,
@@ -179,7 +180,7 @@ func (w *writer) avroItem(t *avroType) *Error {
 	if err := t.write(w, t); err != nil {
 		return err
 	}
-	return w.next() // checks the JSON's size limit, and appends a comma, which close drops after the last item
+	return w.next() // fails if the JSON is too large; appends a comma, which close drops after the last item
 }
 
 // avroBlocks writes an array or a map: blocks of items, up to an empty one.
@@ -194,8 +195,8 @@ func (w *writer) avroBlocks(t *avroType, opening, closing byte) *Error {
 			return err
 		}
 		for end := i + count; i < end; i++ {
-			if opening == '{' {
-				if err := w.avroString(nil); err != nil {
+			if isMap := opening == '{'; isMap {
+				if err := w.avroString(nil); err != nil { // the key; a string needs no type
 					return err.inItem(i)
 				}
 				w.literal(":")
