@@ -114,7 +114,6 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 		}
 		if err != nil {
 			if p.ctx.Err() == nil {
-				const noPosition = -1
 				p.report.unreadable(e.Path, noPosition, err)
 			}
 			return

@@ -162,7 +162,6 @@ func leftover(s logdir.Suffix) (message, broker string) {
 // issue reports a directory entry that can't be read or isn't a regular file. An entry that has vanished is no fault
 // while a broker is running (live).
 func (r *report) issue(issue logdir.Issue, live bool) {
-	const noPosition = -1
 	switch issue.Kind {
 	case logdir.Vanished:
 		if !live {

@@ -58,6 +58,9 @@ func (r *report) drop(gone func(*finding.Finding) bool) {
 	r.placed = 0 // invalidates r.places
 }
 
+// noPosition is the position of a finding about a whole file.
+const noPosition = -1
+
 // unreadable reports that a file or a part of it could not be checked.
 func (r *report) unreadable(file string, position int64, err error) {
 	if readonly.IsInterruption(err) {

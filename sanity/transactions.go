@@ -71,7 +71,7 @@ func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Prediction) {
 	}
 	ghosts, err := plan.Ghosts(v, maxBytes)
 	if err != nil {
-		p.report.unreadable(p.dir.Path, -1, err)
+		p.report.unreadable(p.dir.Path, noPosition, err)
 	}
 	for _, e := range ghosts {
 		f := finding.At(finding.TransactionGhost, plan.TrustedSnapshot.Path)

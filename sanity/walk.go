@@ -58,8 +58,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 			s.stop()
 			return s
 		}
-		const unknownPosition = -1
-		p.report.unreadable(s.file, unknownPosition, err)
+		p.report.unreadable(s.file, noPosition, err)
 		p.trust.addEverywhere(damaged)
 	}
 	s.end() // the checks that need the whole log

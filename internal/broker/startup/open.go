@@ -114,10 +114,10 @@ func (l *load) checkTxn(s *segment) (reason string, err error) {
 	for e, err := range reader.Entries() {
 		switch {
 		case err != nil:
-			return "", l.locate(err, f.name, -1)
+			return "", l.locate(err, f.name, noPosition)
 		case !l.options.Version.ReadsTxnEntry(e.Version):
 			unknown := indexfile.VersionError{Version: e.Version}
-			return "", l.locate(unknown.Kafka(l.dir.abs(f.name)), f.name, -1)
+			return "", l.locate(unknown.Kafka(l.dir.abs(f.name)), f.name, noPosition)
 		case e.LastOffset < s.base:
 			return "txnindex-mismatch", nil
 		}
@@ -140,7 +140,7 @@ func (l *load) growIndexes(s *segment) error {
 		}
 		entry := int64(kind.EntrySize())
 		if used := f.size - f.size%entry; used > limit {
-			return l.locate(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, limit), f.name, -1)
+			return l.locate(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, limit), f.name, noPosition)
 		}
 	}
 	return nil

@@ -260,7 +260,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	}
 	// l.run is the simulated startup. If Kafka would throw an exception, that is a result and not an error: l.locate
 	// returns it as a *Failure, which names the directory unless a file is already known as the cause.
-	const noFile, noPosition = "", -1
+	const noFile = ""
 	err := l.locate(l.run(), noFile, noPosition)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err

@@ -28,7 +28,7 @@ func (s *segment) name(ext string) string { return fileName(s.base, ext) + s.suf
 // it is missing. Indexes are opened when they are first used.
 func (l *load) openSegment(base int64, suffix string) (*segment, error) {
 	s := &segment{l: l, base: base, suffix: suffix}
-	const sizeIfMissing, noPosition = 0, -1
+	const sizeIfMissing = 0
 	s.log = l.dir.create(s.name(extLog), sizeIfMissing)
 	if s.log.size > maxSegment {
 		return nil, l.locate(throw(classKafka,
