@@ -50,6 +50,8 @@ type Abort struct {
 	// Gaps reaches from the first gap in the log's offsets to the last one read so far. A transaction may have
 	// begun in a gap, and so earlier than its remaining batches show.
 	Gaps offsets.Spans
+	// GapsBetweenSegments has the first offset of each such gap, in order. A transaction may have ended in one.
+	GapsBetweenSegments []int64
 	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
 	// may have compacted. It returns the first offset if that record is still there, or else −1.
 	LookBack func() int64

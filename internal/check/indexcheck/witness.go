@@ -172,7 +172,9 @@ func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBa
 // compares that index with the log batch by batch. Call Outlives after x.End has completed the comparison, when
 // x.states has the result for each entry.
 func (x *Offsets) Outlives() bool {
-	if !slices.Contains(x.states, pastLog) {
+	// If the next segment continues the log, nothing was lost. The index may come from a replica that rolled later.
+	reachesNextSegment := x.Batches > 0 && x.logEnd.LastOffset+1 == x.logEnd.Next
+	if reachesNextSegment || !slices.Contains(x.states, pastLog) {
 		return false
 	}
 	var all offsetSeries

@@ -1,0 +1,163 @@
+package rebuild_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/rebuild"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+const (
+	segmentOffsets = 6
+	lostBase       = segmentOffsets
+	baseAfterLoss  = 2 * segmentOffsets
+)
+
+// withoutSecondSegment writes four segments of random transactions, and deletes the second. Like the producers of
+// Kafka 3, these keep their epoch, so a batch doesn't show to which transaction it belongs. It returns the producer
+// of each remaining record, by offset.
+func withoutSecondSegment(t *testing.T, seed uint64, keepSnapshots bool) (dir string, producerAt map[int64]int64) {
+	t.Helper()
+	dice := rand.New(rand.NewPCG(seed, 0))
+	p := &batchtest.Partition{Topic: "t", Files: map[string][]byte{}}
+	producerAt = map[int64]int64{}
+	var sequence [2]int32
+	var open [2]bool
+	for offset := range int64(4 * segmentOffsets) {
+		if offset%segmentOffsets == 0 {
+			p.Segments = append(p.Segments, batchtest.NewSegment(offset))
+		}
+		segment := p.Segments[len(p.Segments)-1]
+		id := dice.Int64N(2)
+		if open[id] && dice.IntN(2) == 0 {
+			commit := dice.IntN(2) == 0
+			segment.Add(batchtest.Marker(offset, 1000, id, 0, commit, 0))
+			open[id] = false
+			continue
+		}
+		batch := batchtest.NewBatch(offset, 1000, batchtest.Record{Value: []byte("v")})
+		segment.Add(batch.WithProducer(id, 0, sequence[id]).WithAttributes(batchtest.AttrTransactional))
+		sequence[id]++
+		open[id] = true
+		if offset < lostBase || offset >= baseAfterLoss {
+			producerAt[offset] = id
+		}
+	}
+	for _, extension := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot"} {
+		p.Files[batchtest.FileName(lostBase, extension)] = nil
+	}
+	if !keepSnapshots {
+		p.Files[batchtest.FileName(baseAfterLoss, ".snapshot")] = nil
+		p.Files[batchtest.FileName(baseAfterLoss+segmentOffsets, ".snapshot")] = nil
+	}
+	dir, err := p.Write(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir, producerAt
+}
+
+// hides reports whether a .txnindex keeps a record from read_committed consumers.
+func hides(index []byte, producer, offset int64) bool {
+	for e := range indexfile.NewTxnReader(bytes.NewReader(index), int64(len(index)), 0).Entries() {
+		if e.ProducerID == producer && e.FirstOffset <= offset && offset <= e.LastOffset {
+			return true
+		}
+	}
+	return false
+}
+
+func eachLostSegment(t *testing.T, test func(t *testing.T, s *store.Store, producerAt map[int64]int64, hasSnapshots bool)) {
+	for seed := range uint64(60) {
+		for _, snapshots := range []bool{true, false} {
+			t.Run(fmt.Sprintf("seed %d, snapshots %v", seed, snapshots), func(t *testing.T) {
+				dir, producerAt := withoutSecondSegment(t, seed, snapshots)
+				s := storetest.With(t, store.Options{Typed: store.Typed{Policy: sanity.PolicyDelete}}, dir)
+				test(t, s, producerAt, snapshots)
+			})
+		}
+	}
+}
+
+func TestALostSegmentDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
+	eachLostSegment(t, func(t *testing.T, s *store.Store, producerAt map[int64]int64, hasSnapshots bool) {
+		p := s.Targets()[0].Partition
+		o := rebuild.Options{Kinds: []indexfile.Kind{indexfile.Txn}, Content: true}
+		for plan, err := range rebuild.ForStore(s, o).Partition(t.Context(), p, p.Segments, 0) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !hasSnapshots && errors.Is(plan.Err, rebuild.ErrUnknownTransactions) {
+				continue
+			}
+			if plan.Err != nil {
+				t.Fatal(plan.Err)
+			}
+			for _, x := range plan.Files {
+				original, _ := os.ReadFile(x.File) // a segment without aborts has none
+				for offset, producer := range producerAt {
+					if got := hides(x.Content(), producer, offset); got != hides(original, producer, offset) {
+						t.Errorf("%s: offset %d is hidden: %v", filepath.Base(x.File), offset, got)
+					}
+				}
+			}
+		}
+	})
+}
+
+func TestALostSegmentDoesNotMakeLaterTxnIndexesWrong(t *testing.T) {
+	eachLostSegment(t, func(t *testing.T, s *store.Store, _ map[int64]int64, _ bool) {
+		_, err := sanity.CheckStore(t.Context(), s, sanity.Options{}, func(f *finding.Finding) error {
+			if filepath.Ext(f.File) == ".txnindex" {
+				t.Errorf("%s: %s", f.Code, f.Message)
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// A replica that rolled later has entries past the end of this log, although the next segment has those records.
+func TestOneRebuildReplacesTheIndexesOfAReplicaThatRolledLater(t *testing.T) {
+	rolledAt := func(roll int64) *batchtest.Partition {
+		p := &batchtest.Partition{Topic: "t", IndexInterval: -1}
+		for offset := range int64(12) {
+			if offset == 0 || offset == roll {
+				p.Segments = append(p.Segments, batchtest.NewSegment(offset))
+			}
+			p.Segments[len(p.Segments)-1].Add(batchtest.NewBatch(offset, 1000+offset, batchtest.Record{Value: []byte("v")}))
+		}
+		return p
+	}
+	foreign := rolledAt(10).Build()
+	index := batchtest.FileName(0, ".index")
+	timeIndex := batchtest.FileName(0, ".timeindex")
+	for roll := int64(1); roll < 10; roll++ {
+		p := rolledAt(roll)
+		p.Files = map[string][]byte{index: foreign[index], timeIndex: foreign[timeIndex]}
+		dir, err := p.Write(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := defaults()
+		o.InPlace = true
+		o.OnlyDamaged = true
+		notes := notesOf(mustRun(t, dir, o))
+		if left := faulty(t, dir); len(left)+len(notes) > 0 {
+			t.Errorf("rolled at %d: still faulty: %v, notes: %v", roll, left, notes)
+		}
+	}
+}
