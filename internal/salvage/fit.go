@@ -54,7 +54,7 @@ func (n *session) fit() error {
 		if topics[name.Topic] {
 			n.listener.Note("%s: has no partition %s, so salvage skips it; either it is on another broker, or the topic was created with too few partitions", n.For, name)
 		} else {
-			n.listener.ReportIfError(fmt.Errorf("%s: has no partition %s, which --for needs; first create the topic in that broker's cluster, with as many partitions as it had", n.For, name))
+			n.listener.ReportIfError(fmt.Errorf("%s: has no partition %s, which --for needs; first create the topic in that broker's cluster, with as many partitions as it had. If the topic exists and only this directory is gone, use kafsck repair with --from instead", n.For, name))
 		}
 	}
 	n.jobs = slices.DeleteFunc(n.jobs, func(job *Job) bool { return job.Fit == nil })

@@ -36,9 +36,9 @@ func (n nextLeader) needsEvidence() bool {
 }
 
 // endEvidence returns the strongest evidence that there is.
-func endEvidence(compared, repaired, assumed bool) facts.EndEvidence {
+func endEvidence(confirmed, repaired, assumed bool) facts.EndEvidence {
 	switch {
-	case compared:
+	case confirmed:
 		return facts.ByOtherCopy
 	case repaired:
 		return facts.ByRepair
@@ -51,10 +51,15 @@ func endEvidence(compared, repaired, assumed bool) facts.EndEvidence {
 // reportUnproven adds the replicas that need evidence to the report. A replica whose directory is missing
 // is reported separately, as a problem.
 func (c *Cluster) reportUnproven() {
-	// wasCompared means that the copies were compared without an error, and Described that the --leaders file is
-	// current for the partition.
+	// Only the --leaders file shows who leads next, and whether a gap is suspicious. A replica is never unproven unless
+	// that file lists its partition.
+	if c.Leaders == nil {
+		return
+	}
+	// wasCompared is true even for a single copy, unless it is unreadable or the metadata log. Described means that
+	// the file is current for the partition.
 	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.Described }
-	c.Report.LeadersKnown = c.Leaders != nil && !slices.ContainsFunc(c.Partitions, leaderUnknown)
+	c.Report.LeadersKnown = !slices.ContainsFunc(c.Partitions, leaderUnknown)
 	for _, p := range c.Partitions {
 		if !p.wasCompared() {
 			continue
@@ -82,10 +87,10 @@ func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence
 	gapEnd := gap.End()              // 0 without a gap
 	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.End() >= gapEnd }
 	// AllSeen means that the copies include every replica of the partition.
-	compared := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
+	confirmed := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
 	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.Dir)
 	assumed := matchesAny(p.cluster.AssumeComplete, p.Name.String())
-	return endEvidence(compared, repaired, assumed)
+	return endEvidence(confirmed, repaired, assumed)
 }
 
 // isUnprovenLeader reports whether a copy is a local replica that crashed, and that may become the leader of
