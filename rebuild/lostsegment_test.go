@@ -7,10 +7,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
@@ -110,6 +112,27 @@ func TestALostSegmentDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
 					if got := hides(x.Content(), producer, offset); got != hides(original, producer, offset) {
 						t.Errorf("%s: offset %d is hidden: %v", filepath.Base(x.File), offset, got)
 					}
+				}
+			}
+		}
+	})
+}
+
+func TestARebuiltSnapshotHasNoTransactionThatEndedInALostSegment(t *testing.T) {
+	eachLostSegment(t, func(t *testing.T, s *store.Store, _ map[int64]int64, _ bool) {
+		p := s.Targets()[0].Partition
+		for plan, err := range rebuild.ForStore(s, rebuild.Options{Snapshots: true, Content: true}).Partition(t.Context(), p, p.Segments, 0) {
+			if err := errors.Join(err, plan.Err); err != nil && !errors.Is(err, rebuild.ErrUnknownTransactions) {
+				t.Fatal(err)
+			}
+			for _, x := range plan.Files {
+				if x.Identical || filepath.Base(x.File) < batchtest.FileName(baseAfterLoss, ".snapshot") {
+					continue
+				}
+				snapshot, err := statefile.ReadProducerSnapshot(bytes.NewReader(x.Content()), x.Bytes)
+				spansLoss := func(e statefile.ProducerEntry) bool { return e.InTransaction() && e.CurrentTxnFirstOffset < lostBase }
+				if err != nil || slices.ContainsFunc(snapshot.Entries, spansLoss) {
+					t.Errorf("%s: %+v, %v", filepath.Base(x.File), snapshot.Entries, err)
 				}
 			}
 		}

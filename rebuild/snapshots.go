@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -84,6 +85,13 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 			isNeeded := x.Entries > 0 && i == len(start.Snapshots)-1
 			if isMissing := x.Before == nil; isNeeded && isMissing {
 				x.Damaged = true
+			}
+		}
+		// A broker would later build a wrong .txnindex from a snapshot in which an ended transaction is still open.
+		if isReplaced := !x.Identical && (x.Damaged || !run.options.OnlyDamaged); isReplaced {
+			if loss := run.lossInOpenTransaction(&logsegment.Before{State: state}, s.Offset); loss != nil {
+				w.plan.Files = w.plan.Files[:i]
+				return fmt.Errorf("%s: %w", x.File, markerLossError(loss))
 			}
 		}
 		// writeFile does nothing unless the options ask for this file to be written.
