@@ -47,8 +47,8 @@ func TestNextStepForReadOnlyFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	for why, report := range map[string]Report{
-		"trusts the wrong producer snapshot": {Summary: Summary{Ghosts: 1}},
-		"a transaction index is wrong":       {Findings: wrongIndex},
+		"the producer snapshot is wrong": {Summary: Summary{Ghosts: 1}},
+		"a transaction index is wrong":   {Findings: wrongIndex},
 	} {
 		report.scan = &scan{source: source{partition: partition}}
 		step := report.NextStep(false)
