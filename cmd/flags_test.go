@@ -135,7 +135,7 @@ func TestTotalBytes(t *testing.T) {
 	last := partition.Segments[len(partition.Segments)-1].BaseOffset
 	for _, e := range partition.Files() {
 		all += e.Size
-		if !e.File.Kind.IsSegment() || e.File.BaseOffset == last {
+		if !e.ParsedName.Kind.IsSegment() || e.ParsedName.BaseOffset == last {
 			newest += e.Size
 		}
 	}

@@ -31,10 +31,10 @@ func (f *flagSet) retyped(names ...string) (words advice.Command) {
 // forPlan records the user's flags that the suggested commands of a repair plan must repeat. Choosing has the
 // flags that select partitions, Reading the others that status accepts too, and Deciding the flags only repair has.
 func (f *flagSet) forPlan(o *repair.Options) {
-	o.Choosing = f.retyped("topic", "partition")
-	o.Reading = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")
-	o.Deciding = f.retyped("from", "accept-loss", "ignore-log-start", "prefer", "catch-up", "fill", "abort", "commit")
+	o.SelectionFlags = f.retyped("topic", "partition")
+	o.ReadingFlags = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")
+	o.DecisionFlags = f.retyped("from", "accept-loss", "ignore-log-start", "prefer", "catch-up", "fill", "abort", "commit")
 	if f.changed("allow-newer") { // retyped skips boolean flags, which have no flagValue
-		o.Deciding = o.Deciding.Args("--allow-newer")
+		o.DecisionFlags = o.DecisionFlags.Args("--allow-newer")
 	}
 }

@@ -97,7 +97,7 @@ of its records.
 		},
 		check: func(r *request) error {
 			// Typed has the settings that were given as flags. If this one is nil, the topic's own value applies.
-			r.Typed.SegmentBytes = segmentBytes
+			r.TopicFlags.SegmentBytes = segmentBytes
 			again = retypedSalvage(r)
 			if r.format == "ndjson" {
 				r.format = ui.JSON

@@ -40,7 +40,7 @@ func TestBrokerServesRebuiltLogDir(t *testing.T) {
 		t.Fatal(err)
 	}
 	deleted := 0
-	for _, ref := range target.Dir.Partitions {
+	for _, ref := range target.LogDir.Partitions {
 		for _, name := range indexes(t, ref.Path) {
 			if err := os.Remove(filepath.Join(ref.Path, name)); err != nil {
 				t.Fatal(err)

@@ -85,7 +85,7 @@ func eachLostSegment(t *testing.T, test func(t *testing.T, s *store.Store, produ
 		for _, snapshots := range []bool{true, false} {
 			t.Run(fmt.Sprintf("seed %d, snapshots %v", seed, snapshots), func(t *testing.T) {
 				dir, producerAt := withoutSecondSegment(t, seed, snapshots)
-				s := storetest.With(t, store.Options{Typed: store.Typed{Policy: sanity.PolicyDelete}}, dir)
+				s := storetest.With(t, store.Options{TopicFlags: store.TopicFlags{Policy: sanity.PolicyDelete}}, dir)
 				test(t, s, producerAt, snapshots)
 			})
 		}

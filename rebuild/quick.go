@@ -18,7 +18,7 @@ func (run *partitionRun) quickCheck(segments []logdir.Segment) []logdir.Segment 
 	for _, s := range segments {
 		if len(rest) > 0 && rest[0].BaseOffset == s.BaseOffset {
 			// Tell the progress display that this log is read twice: to build new indexes, and to check the old.
-			run.partition.FS().Expect(2 * s.Log.Stored)
+			run.partition.FS().Expect(2 * s.Log.AllocatedBytes)
 			rest = rest[1:]
 		} else {
 			run.unread = append(run.unread, s)

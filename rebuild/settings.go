@@ -56,7 +56,7 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 func (run *partitionRun) whySettingsMayBeMissing() string {
 	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case run.settings.IntervalSource == store.FromTopic: // the topic's settings were found
-	case c != nil && !c.Whole: // c is the replayed metadata log, and Whole means that it has no damage
+	case c != nil && !c.Undamaged: // c is the replayed metadata log, and Whole means that it has no damage
 		return "the topic's own settings are unknown: " + c.Path + " is damaged"
 	case c != nil && run.store.Config(run.partition).Topic == nil:
 		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"
@@ -75,7 +75,7 @@ func (run *partitionRun) suggestInterval(plan *Plan) {
 	}
 	// There is nothing to guess for the metadata log, which has no topic settings, or if the user gave the
 	// interval.
-	intervalIsCertain := run.partition.Dir.IsMetadata() || run.settings.IntervalSource == store.FromFlag
+	intervalIsCertain := run.partition.ParsedName.IsMetadata() || run.settings.IntervalSource == store.FromFlag
 	if run.intervalSampled || intervalIsCertain || !slices.ContainsFunc(plan.Files, differs) {
 		return
 	}

@@ -58,7 +58,7 @@ func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base 
 // check opens it through the Open option in verify, so the path never has to exist.
 func pendingEntry(base int64, suffix string) *logdir.Entry {
 	name := fmt.Sprintf("%020d%s", base, suffix)
-	return &logdir.Entry{Name: name, Path: filepath.Join("new", "partition-0", name), File: logdir.ParseName(name)}
+	return &logdir.Entry{Name: name, Path: filepath.Join("new", "partition-0", name), ParsedName: logdir.ParseName(name)}
 }
 
 // borrowedFile reads a file that its owner will close.

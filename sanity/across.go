@@ -71,13 +71,13 @@ func (a *crossCheck) see(r *unitResult) {
 func (a *crossCheck) topic(r *unitResult) {
 	p := r.partition
 	// HasName means that the directory is named TOPIC-PARTITION.
-	hasTopicID := p.dir.HasName && p.topicID != statefile.ZeroUUID && p.dir.Metadata != nil
-	deletedOrStray := p.env.dirSuffix.SetAside()
+	hasTopicID := p.listing.HasName && p.topicID != statefile.ZeroUUID && p.listing.Metadata != nil
+	deletedOrStray := p.env.dirSuffix.IsDeleteOrStray()
 	if !hasTopicID || deletedOrStray {
 		return
 	}
-	k := topicKey{ownerOf(p.dir.LogDir()).cluster, p.dir.Dir.Topic}
-	own := seenTopic{p.topicID, p.dir.Metadata.Path}
+	k := topicKey{ownerOf(p.listing.LogDir()).cluster, p.listing.ParsedName.Topic}
+	own := seenTopic{p.topicID, p.listing.Metadata.Path}
 	if state := p.partitionState; state != nil && state.Topic != nil && state.Topic.Name == k.topic {
 		// The cluster's metadata has this id, so it is the right one. Make it the id with which later partitions
 		// are compared.
@@ -87,25 +87,25 @@ func (a *crossCheck) topic(r *unitResult) {
 	if !r.viaLogDir {
 		// The user has named the partition by itself. It is only compared with the partitions in the same directory, so
 		// that path takes the place of the cluster id.
-		k.cluster = filepath.Join(p.dir.Path, "..")
+		k.cluster = filepath.Join(p.listing.Path, "..")
 	}
 	first, ok := a.topics[k]
 	if !ok {
 		first = own
 		// If only some partitions of the log dir are checked, compare with the id that a check of all would use,
 		// so that the result doesn't depend on the selection.
-		if d := p.dir.LogDir(); d != nil && !p.checker.store.SelectsAllOf(d) {
-			first = cmp.Or(firstOfTopic(d, p.dir.Dir.Topic), first)
+		if d := p.listing.LogDir(); d != nil && !p.checker.store.SelectsAllOf(d) {
+			first = cmp.Or(firstOfTopic(d, p.listing.ParsedName.Topic), first)
 		}
 		a.topics[k] = first
 	}
 	if first.id == p.topicID {
 		return
 	}
-	f := finding.At(finding.TopicIDMismatch, p.dir.Metadata.Path)
+	f := finding.At(finding.TopicIDMismatch, p.listing.Metadata.Path)
 	f.Message = fmt.Sprintf("the topic id is %s, but %s has %s", p.topicID, first.path, first.id)
 	f.Broker = "the broker assumes that the partition belongs to another topic with the same name, so it renames it to -stray or fails to load it"
-	if p.checker.store.Evidence(p.dir).Broker.Mode == evidence.ZooKeeper {
+	if p.checker.store.Evidence(p.listing).Broker.Mode == evidence.ZooKeeper {
 		f.Broker = "the broker starts, but refuses each partition whose topic id differs from the id in ZooKeeper; the files don't show which id is right"
 	}
 	r.report.add(f)
@@ -114,7 +114,7 @@ func (a *crossCheck) topic(r *unitResult) {
 // firstOfTopic returns the id that a check of the whole log dir meets first.
 func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
 	for _, ref := range d.Partitions {
-		if ref.Dir.Topic != topic || ref.Dir.Marker.SetAside() {
+		if ref.ParsedName.Topic != topic || ref.ParsedName.Marker.IsDeleteOrStray() {
 			continue
 		}
 		if p, err := ref.Open(); err == nil && p.TopicID().Value != statefile.ZeroUUID {
@@ -128,17 +128,17 @@ func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
 func (a *crossCheck) duplicate(r *unitResult) {
 	p := r.partition
 	// Partitions that were named one by one may be a copy and its original.
-	if !p.dir.HasName || !r.viaLogDir || p.env.dirSuffix != logdir.NoMarker {
+	if !p.listing.HasName || !r.viaLogDir || p.env.dirSuffix != logdir.NoMarker {
 		return
 	}
-	k := partitionKey{ownerOf(p.dir.LogDir()), p.dir.Dir.String()}
+	k := partitionKey{ownerOf(p.listing.LogDir()), p.listing.ParsedName.String()}
 	first, ok := a.partitions[k]
 	if !ok {
-		a.partitions[k] = p.dir.Path
+		a.partitions[k] = p.listing.Path
 		return
 	}
-	f := finding.At(finding.PartitionDuplicate, p.dir.Path)
-	f.Message = fmt.Sprintf("%s is also in %s", p.dir.Dir, first)
+	f := finding.At(finding.PartitionDuplicate, p.listing.Path)
+	f.Message = fmt.Sprintf("%s is also in %s", p.listing.ParsedName, first)
 	f.Broker = "the broker does not start: duplicate log directories for one partition"
 	r.report.add(f)
 }

@@ -37,7 +37,7 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 			CleanShutdown: p.env.closedCleanly,
 			Deletes:       p.env.dirSuffix == logdir.Delete,
 		})
-	case isNewest && p.env.brokerRunning && p.dir.Excuse(&f):
+	case isNewest && p.env.brokerRunning && p.listing.DowngradeIfInUse(&f):
 		// A running broker was writing over preallocated zeros in the newest segment. Excuse has lowered f to a note.
 	case recoveryKeeps:
 		f.Broker = "recovery keeps the batch; consumers fail with UnsupportedVersionException and can't continue"

@@ -24,17 +24,17 @@ import (
 // ignores log-start-offset-checkpoint. As in Kafka, only the names of the
 // snapshots matter.
 func (p *partitionCheck) metadataStart() {
-	if !p.dir.Dir.IsMetadata() {
+	if !p.listing.ParsedName.IsMetadata() {
 		return
 	}
-	i := slices.IndexFunc(p.dir.Segments, func(s logdir.Segment) bool { return s.Log != nil })
+	i := slices.IndexFunc(p.listing.Segments, func(s logdir.Segment) bool { return s.Log != nil })
 	if i < 0 {
 		return
 	}
-	log := &p.dir.Segments[i]
+	log := &p.listing.Segments[i]
 	reached := int64(0)
-	for _, e := range p.dir.Checkpoints {
-		reached = max(reached, e.File.BaseOffset)
+	for _, e := range p.listing.Checkpoints {
+		reached = max(reached, e.ParsedName.BaseOffset)
 	}
 	if reached >= log.BaseOffset {
 		return
@@ -56,12 +56,12 @@ var (
 // misnamedSnapshot reports whether a node treats a file as a snapshot, but finds no numbers at their fixed positions in
 // its name (Snapshots.parse). It skips a directory with a suffix such as -delete (a marker).
 func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
-	return p.dir.Dir.IsMetadata() && p.env.dirSuffix == logdir.NoMarker &&
+	return p.listing.ParsedName.IsMetadata() && p.env.dirSuffix == logdir.NoMarker &&
 		snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)
 }
 
 func (p *partitionCheck) snapshotNames() {
-	for _, e := range slices.Concat(p.dir.Checkpoints, p.dir.Leftovers, p.dir.Other) {
+	for _, e := range slices.Concat(p.listing.Checkpoints, p.listing.Leftovers, p.listing.OtherFiles) {
 		if p.misnamedSnapshot(&e) {
 			f := finding.At(finding.FileName, e.Path)
 			f.Severity, f.Message, f.Broker = finding.Error, "the name of a snapshot must begin with OFFSET-EPOCH, in 20 and 10 digits", "the node does not start"
@@ -72,11 +72,11 @@ func (p *partitionCheck) snapshotNames() {
 
 // kraftCheckpoints checks the KRaft snapshots of the metadata log.
 func (p *partitionCheck) kraftCheckpoints() {
-	for i := range p.dir.Checkpoints {
+	for i := range p.listing.Checkpoints {
 		if p.ctx.Err() != nil {
 			return
 		}
-		p.kraftCheckpoint(&p.dir.Checkpoints[i])
+		p.kraftCheckpoint(&p.listing.Checkpoints[i])
 	}
 }
 
@@ -158,9 +158,9 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 		bad(b.Position, "the base offset is %d, but should be %d", b.Offset, k.next)
 	}
 	k.next = b.LastOffset() + 1
-	nameHasEpoch := e.File.Epoch >= 0
-	if nameHasEpoch && b.PartitionLeaderEpoch != e.File.Epoch {
-		bad(b.Position, "the epoch is %d, but the file's name has %d", b.PartitionLeaderEpoch, e.File.Epoch)
+	nameHasEpoch := e.ParsedName.Epoch >= 0
+	if nameHasEpoch && b.PartitionLeaderEpoch != e.ParsedName.Epoch {
+		bad(b.Position, "the epoch is %d, but the file's name has %d", b.PartitionLeaderEpoch, e.ParsedName.Epoch)
 	}
 	k.endsWithFooter = false
 	for r, err := range prober.decoder.Records(b) {
@@ -191,12 +191,12 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 func (p *partitionCheck) checkMetadataReplay() {
 	// Only replay a metadata log that a stopped node is going to load, and only if the check is asked to decode
 	// records.
-	if !p.dir.Dir.IsMetadata() || p.env.dirSuffix != logdir.NoMarker ||
+	if !p.listing.ParsedName.IsMetadata() || p.env.dirSuffix != logdir.NoMarker ||
 		p.env.brokerRunning || p.checker.options.Depth != Records {
 		return
 	}
 	// OwnMetadata replays this log dir's metadata log, and Damage has the faults that the replay met.
-	own, _ := p.checker.store.OwnMetadata(p.dir.LogDir()) // the check of the files reports the same errors
+	own, _ := p.checker.store.OwnMetadata(p.listing.LogDir()) // the check of the files reports the same errors
 	if own == nil || len(own.Damage) == 0 {
 		return
 	}

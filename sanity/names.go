@@ -26,10 +26,10 @@ func (p *partitionCheck) checkFileNames() {
 	}
 	p.directoryName()
 	p.snapshotNames() // reports misnamed snapshots
-	for _, issue := range p.dir.Issues {
+	for _, issue := range p.listing.Issues {
 		isSubfolder := issue.Kind == logdir.NotAFile && logdir.ParseName(baseName(issue.Path)).Kind == logdir.KindUnknown
 		// Outside of a broker's log dir, as among test fixtures, a subfolder is no fault.
-		if isSubfolder && !p.checker.isForBroker(p.dir.LogDir()) {
+		if isSubfolder && !p.checker.isForBroker(p.listing.LogDir()) {
 			continue
 		}
 		// An entry that isn't a regular file is an error if it has the name of an index that the broker will open. All
@@ -42,28 +42,28 @@ func (p *partitionCheck) checkFileNames() {
 		f.Severity, f.Message, f.Broker = finding.Error, issue.Err.Error(), "the broker fails when it opens this index"
 		addSeparately(f)
 	}
-	for i := range p.dir.Leftovers {
-		e := &p.dir.Leftovers[i]
+	for i := range p.listing.Leftovers {
+		e := &p.listing.Leftovers[i]
 		f := finding.At(finding.FileLeftover, e.Path)
-		f.Message, f.Broker = leftover(e.File.Suffix)
+		f.Message, f.Broker = leftover(e.ParsedName.Suffix)
 		f.Detail.Bytes = new(e.Size)
 		addSeparately(f)
 	}
 	// Other has unknown names, names without an offset, files of tiered storage (with a RemoteID), and duplicates,
 	// such as 7.log beside 00000000000000000007.log.
-	for i := range p.dir.Other {
-		e := &p.dir.Other[i]
-		hasOffsetButIsNoSegment := e.File.HasOffset && !e.File.Kind.IsSegment()
-		harmless := e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || hasOffsetButIsNoSegment
+	for i := range p.listing.OtherFiles {
+		e := &p.listing.OtherFiles[i]
+		hasOffsetButIsNoSegment := e.ParsedName.HasOffset && !e.ParsedName.Kind.IsSegment()
+		harmless := e.ParsedName.Kind == logdir.KindUnknown || e.ParsedName.RemoteID != "" || hasOffsetButIsNoSegment
 		if harmless || p.misnamedSnapshot(e) { // the latter was reported above
 			continue
 		}
 		f := finding.At(finding.FileName, e.Path)
 		switch {
 		// A kind of file is Numbered if its name normally begins with an offset.
-		case !e.File.Kind.Numbered(), e.File.Kind == logdir.KindKRaftCheckpoint:
+		case !e.ParsedName.Kind.Numbered(), e.ParsedName.Kind == logdir.KindKRaftCheckpoint:
 			f.Message, f.Broker = "the file doesn't belong in this directory", "the broker ignores it"
-		case !e.File.HasOffset:
+		case !e.ParsedName.HasOffset:
 			f.Message = "the name doesn't begin with an offset"
 			f.Broker = "the partition does not load: NumberFormatException"
 		default:
@@ -72,19 +72,19 @@ func (p *partitionCheck) checkFileNames() {
 		}
 		addSeparately(f)
 	}
-	for i := range p.dir.Segments {
-		s := &p.dir.Segments[i]
+	for i := range p.listing.Segments {
+		s := &p.listing.Segments[i]
 		for _, e := range []*logdir.Entry{s.Log, s.Index, s.TimeIndex, s.TxnIndex} {
-			if e == nil || e.File.Canonical {
+			if e == nil || e.ParsedName.Canonical {
 				continue
 			}
 			f := finding.At(finding.FileName, e.Path)
-			f.Message = fmt.Sprintf("the offset in the name must have 20 digits: %020d", e.File.BaseOffset)
+			f.Message = fmt.Sprintf("the offset in the name must have 20 digits: %020d", e.ParsedName.BaseOffset)
 			f.Broker = "the broker doesn't read this file: it opens the one with the right name, and creates it if it is missing"
 			if hidesRecords := e == s.Log && e.Size > 0; hidesRecords {
 				f.Broker = "until it is renamed, the broker uses a new, empty log instead, and consumers never get the records of this file"
 				// That only happens in a broker's log dir. Elsewhere the finding stays a warning, marked as a risk.
-				if p.checker.isForBroker(p.dir.LogDir()) {
+				if p.checker.isForBroker(p.listing.LogDir()) {
 					f.Severity = finding.Error
 				} else {
 					f.Detail.RecordsAtRisk = true
@@ -100,21 +100,21 @@ func (p *partitionCheck) isIndexOfLog(path string) bool {
 	name := logdir.ParseName(baseName(path))
 	isIndexName := name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix
 	// NextBaseOffset returns the base offset of the first .log after an offset.
-	return isIndexName && p.dir.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
+	return isIndexName && p.listing.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
 }
 
 // directoryName reports a directory that ends in -delete, -future or -stray, or whose name is invalid.
 func (p *partitionCheck) directoryName() {
-	if !p.dir.HasName {
+	if !p.listing.HasName {
 		return
 	}
-	name := p.dir.Dir
+	name := p.listing.ParsedName
 	// The Kafka release that the user named may be too old to know the directory's suffix (its Marker).
 	switch release := p.checker.release; {
 	case release.refusesMarker(name.Marker):
-		p.report.add(refusedName(p.dir.Path, "the ending -"+string(name.Marker), markerReleases[name.Marker]))
+		p.report.add(refusedName(p.listing.Path, "the ending -"+string(name.Marker), markerReleases[name.Marker]))
 	case name.Marker != logdir.NoMarker:
-		f := finding.At(finding.FileLeftover, p.dir.Path)
+		f := finding.At(finding.FileLeftover, p.listing.Path)
 		switch name.Marker {
 		case logdir.Delete:
 			f.Message, f.Broker = "the partition is marked for deletion", "the broker loads it as an empty log, and deletes it after log.segment.delete.delay.ms"
@@ -126,7 +126,7 @@ func (p *partitionCheck) directoryName() {
 		p.report.add(f)
 	}
 	if err := logdir.CheckTopic(name.Topic); err != nil || name.Partition < 0 || !name.Canonical {
-		f := finding.At(finding.FileName, p.dir.Path)
+		f := finding.At(finding.FileName, p.listing.Path)
 		switch {
 		case err != nil:
 			f.Message = err.Error()
@@ -178,11 +178,11 @@ func (r *report) issue(issue logdir.Issue, live bool) {
 
 // reportOrphanIndexes reports indexes without their log.
 func (p *partitionCheck) reportOrphanIndexes() {
-	for i := range p.dir.Segments {
-		s := &p.dir.Segments[i]
+	for i := range p.listing.Segments {
+		s := &p.listing.Segments[i]
 		// Interrupted means that the .log is only missing because a broker was about to delete or replace the
 		// segment.
-		if s.Log != nil || p.dir.Interrupted(s.BaseOffset) {
+		if s.Log != nil || p.listing.WasBeingRemoved(s.BaseOffset) {
 			continue
 		}
 		for _, e := range s.Indexes() {
@@ -195,8 +195,8 @@ func (p *partitionCheck) orphan(e *logdir.Entry) {
 	f := finding.At(finding.FileOrphan, e.Path)
 	f.Message = "there is no " + cmp.Or(e.Sibling(logdir.KindLog), ".log") + " beside it"
 	f.Broker = "the broker deletes it at the next startup; if the log was lost, its records are gone"
-	if e.File.HasOffset {
-		f.Broker += ", from offset " + decimal(e.File.BaseOffset) + " on"
+	if e.ParsedName.HasOffset {
+		f.Broker += ", from offset " + decimal(e.ParsedName.BaseOffset) + " on"
 	}
 	p.report.add(f)
 }

@@ -73,7 +73,7 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 	recoveredAnyway := isNewest && !env.closedCleanly
 	// The failing check has no effect of its own if the broker is already running, if it recovers the segment anyway,
 	// or if the directory ends in -delete or -stray (SetAside) and is never served.
-	checkMatters := !env.brokerRunning && !recoveredAnyway && !env.dirSuffix.SetAside()
+	checkMatters := !env.brokerRunning && !recoveredAnyway && !env.dirSuffix.IsDeleteOrStray()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failingIndexes, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated

@@ -18,14 +18,14 @@ import (
 func (p *partitionCheck) predictStartup() {
 	// onDisk is false if the caller supplies the files, so that their neighbours can't be found. SetAside means a
 	// -delete or -stray directory.
-	ofStoppedBroker := p.checker.onDisk && !p.env.brokerRunning && !p.env.dirSuffix.SetAside()
+	ofStoppedBroker := p.checker.onDisk && !p.env.brokerRunning && !p.env.dirSuffix.IsDeleteOrStray()
 	// surveying means that the check runs for kafsck status, recovery or repair, and survey has that command's options.
 	// A Quick survey reads little more than startup does, and reports a failed load even if it hasn't read the logs.
 	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.checker.survey.Quick)
 	if !reportsFailure && !p.checker.surveying { // a survey uses the plan even if a failed load isn't a finding
 		return
 	}
-	o := p.checker.store.StartupOptions(p.dir)
+	o := p.checker.store.StartupOptions(p.listing)
 	o.OnlyOutcome = !p.checker.surveying // a plain check doesn't need the details of the prediction
 	// o starts with the log dir's real clean-shutdown marker (Clean) and recovery point. A survey can discard both to
 	// simulate a crash after which every segment is recovered.
@@ -39,9 +39,9 @@ func (p *partitionCheck) predictStartup() {
 		return
 	}
 	// Unreadable files are reported where they were read.
-	p.plan, p.planErr = startup.Partition(p.ctx, p.dir, o)
-	if reportsFailure && p.planErr == nil && !p.plan.Loads {
-		p.loadFails(p.plan)
+	p.prediction, p.planErr = startup.Partition(p.ctx, p.listing, o)
+	if reportsFailure && p.planErr == nil && !p.prediction.Loads {
+		p.loadFails(p.prediction)
 	}
 }
 
@@ -52,18 +52,18 @@ func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.checker.surv
 // recoversUnchanged reports whether the check has seen every batch, and nothing at which
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
-	allSegmentsChosen := len(p.checker.store.Filter().Segments(p.dir.Segments)) == len(p.dir.Segments)
+	allSegmentsChosen := len(p.checker.store.Filter().Segments(p.listing.Segments)) == len(p.listing.Segments)
 	// endOffset is −1 if the check hasn't found the log end. The depth Headers verifies no checksums.
 	sawEveryBatch := p.endOffset >= o.LogStart && p.checker.options.Depth != Headers && allSegmentsChosen
 	// The partition has no leftover or unknown files, and no v0 or v1 messages.
-	plainFiles := len(p.dir.Leftovers)+len(p.dir.Other) == 0 && !p.sawLegacy
+	plainFiles := len(p.listing.Leftovers)+len(p.listing.OtherFiles) == 0 && !p.sawLegacy
 	// Nothing suggests that a broker's replay of the producers would differ from the check's, and there weren't too
 	// many producers for the check to follow.
 	plainProducers := !p.producers.replayMayDiffer && !p.trust.partition.any(tooManyProducers)
 	// Two more cases are left to the model. Releases before 3.8 have further ways to fail, such as a first unstable
 	// offset outside the log. And the metadata log doesn't load with another topic id than its fixed one.
 	oldRelease := o.Version.Before(3, 8)
-	lacksMetadataID := p.dir.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID
+	lacksMetadataID := p.listing.ParsedName.IsMetadata() && p.topicID != startup.MetadataTopicID
 	if !sawEveryBatch || !plainFiles || !plainProducers || p.report.hasProblems() || oldRelease || lacksMetadataID {
 		return false
 	}
@@ -71,7 +71,7 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	// entries, so it holds fewer. A log needs at most one for each index interval, and for each batch.
 	const margin = 2 // a .timeindex already counts as full while its last slot is free, so stay below that
 	slots := int64(o.MaxIndexSize/indexfile.TimeEntrySize) - margin
-	return !slices.ContainsFunc(p.dir.Logs(), func(log logdir.Entry) bool {
+	return !slices.ContainsFunc(p.listing.Logs(), func(log logdir.Entry) bool {
 		return log.Size/max(o.Interval, recordbatch.HeaderSize) >= slots
 	})
 }
@@ -82,11 +82,11 @@ func (p *partitionCheck) planShowsProblems() bool {
 	if p.planErr != nil {
 		return true
 	}
-	if p.plan == nil {
+	if p.prediction == nil {
 		return false
 	}
 	// Lost is what startup deletes. PastEnd is what stays in the newest segment beyond the broker's log end offset.
-	return !p.plan.Loads || p.plan.Lost.Records > 0 || p.plan.PastEnd.Any()
+	return !p.prediction.Loads || p.prediction.Lost.Records > 0 || p.prediction.PastEnd.Any()
 }
 
 // loadFails reports the cause of a failed load as an error. If there is already a finding about

@@ -91,11 +91,11 @@ func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 		"lost records":          func(p *startup.Prediction) { p.Lost.Records = 1 },
 		"records after the end": func(p *startup.Prediction) { p.PastEnd.Records, p.PastEnd.Bytes = 1, 70 },
 	} {
-		p := partitionCheck{plan: &startup.Prediction{Loads: true}}
+		p := partitionCheck{prediction: &startup.Prediction{Loads: true}}
 		if p.planShowsProblems() {
 			t.Fatal("an intact log raises an alarm")
 		}
-		if change(p.plan); !p.planShowsProblems() {
+		if change(p.prediction); !p.planShowsProblems() {
 			t.Errorf("%s raises none", name)
 		}
 	}

@@ -36,9 +36,9 @@ func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Co
 func (p *partitionCheck) checkNamesAndTextFiles() {
 	p.checkFileNames()
 	p.reportOrphanIndexes()
-	p.partitionMetadata(p.dir.PartitionMetadata())
-	p.leaderEpochs(p.dir.Epochs())
-	p.quorum(p.dir.Quorum())
+	p.partitionMetadata(p.listing.PartitionMetadata())
+	p.leaderEpochs(p.listing.Epochs())
+	p.quorum(p.listing.Quorum())
 }
 
 func (p *partitionCheck) partitionMetadata(m logdir.Parsed[statefile.PartitionMetadata]) {
@@ -76,7 +76,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 func (p *partitionCheck) epochsPastEnd() {
 	entries := p.epochs.checkpoint
 	endUnknown := p.endOffset < 0 || p.trust.partition.any(damaged) // damaged bytes may hide batches
-	if endUnknown || len(entries) == 0 || p.dir.LeaderEpochs == nil {
+	if endUnknown || len(entries) == 0 || p.listing.LeaderEpochs == nil {
 		return
 	}
 	var first *finding.Finding
@@ -88,7 +88,7 @@ func (p *partitionCheck) epochsPastEnd() {
 			first.Detail.Count = first.Count() + 1
 			continue
 		}
-		f := finding.At(finding.CheckpointOffsetOutOfRange, p.dir.LeaderEpochs.Path)
+		f := finding.At(finding.CheckpointOffsetOutOfRange, p.listing.LeaderEpochs.Path)
 		f.Detail.Line = e.Line
 		f.Position = e.Position
 		f.Offset, f.LastOffset = e.StartOffset, e.StartOffset
@@ -104,7 +104,7 @@ func (p *partitionCheck) epochsPastEnd() {
 // mayAwaitBatchAfterGap reports whether a follower may have been stopped between noting an epoch
 // and appending its first batch. In a compacted log, that batch can begin past the log's end.
 func (p *partitionCheck) mayAwaitBatchAfterGap() bool {
-	return !p.env.closedCleanly && p.checker.store.Compaction(p.dir).Policy == evidence.PolicyCompact
+	return !p.env.closedCleanly && p.checker.store.Compaction(p.listing).Policy == evidence.PolicyCompact
 }
 
 func (p *partitionCheck) quorum(q logdir.Parsed[statefile.QuorumState]) {

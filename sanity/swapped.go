@@ -11,10 +11,10 @@ import (
 // compaction by putting complete .swap files in place of the old segments, so the old segments aren't read. p.dir is
 // replaced while check runs.
 func (p *partitionCheck) afterSwaps(check func()) {
-	listed := p.dir
-	p.dir = listed.AfterSwaps()
+	listed := p.listing
+	p.listing = listed.AfterSwaps()
 	check()
-	p.dir = listed
+	p.listing = listed
 	// f.Broker says what a broker does about a finding. For a warning or an error in a .swap file, add why that
 	// file matters. Unchecked findings only say that a file couldn't be checked.
 	for _, f := range p.report.findings {

@@ -24,21 +24,21 @@ func (p *partitionCheck) checkRemoteOffsets() {
 		return
 	}
 	s := p.checker.store
-	bounds, config, epochs := s.Bounds(p.dir), s.Evidence(p.dir).Broker.Config, p.dir.Epochs()
-	f := finding.At(finding.RemoteUnreachable, p.dir.Path)
+	bounds, config, epochs := s.Bounds(p.listing), s.Evidence(p.listing).Broker.Config, p.listing.Epochs()
+	f := finding.At(finding.RemoteUnreachable, p.listing.Path)
 	if bounds.Tiered() {
 		f.Offset, f.LastOffset = bounds.LogStart, bounds.LocalStart-1
 	}
 	// The epochs are only compared with a log start that a clean shutdown has checkpointed. After a crash, that
 	// offset may be older than the epochs.
-	_, checkpointed := p.dir.Checkpointed(logdir.KindLogStarts)
+	_, checkpointed := p.listing.Checkpointed(logdir.KindLogStarts)
 	logStartIsCurrent := checkpointed && p.env.closedCleanly
 	epochsDamaged := !epochs.OK() && !epochs.Absent()
 	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
 	switch entries := epochs.Value.Entries; {
 	// Remote is the topic's remote.storage.enable.
-	case tieringIsOff && (bounds.Tiered() || s.Config(p.dir).Remote.Value):
-		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.dir.Dir)
+	case tieringIsOff && (bounds.Tiered() || s.Config(p.listing).RemoteStorage.Value):
+		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.listing.ParsedName)
 		f.Broker = "the broker moves the log start past the remote offsets"
 	case !bounds.Tiered(), epochsDamaged: // nothing is remote, or the damaged file has its own finding
 		return
@@ -47,9 +47,9 @@ func (p *partitionCheck) checkRemoteOffsets() {
 		if len(entries) > 0 {
 			f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)
 		}
-		f.File = filepath.Join(p.dir.Path, logdir.KindLeaderEpochCheckpoint.String())
+		f.File = filepath.Join(p.listing.Path, logdir.KindLeaderEpochCheckpoint.String())
 		f.Message = fmt.Sprintf("%s lacks the leader epochs of its remote offsets %d to %d",
-			p.dir.Dir, f.Offset, f.LastOffset)
+			p.listing.ParsedName, f.Offset, f.LastOffset)
 		f.Broker = "as the leader, the broker can't find these offsets, and deletes the remote segments of earlier epochs"
 	default:
 		return

@@ -21,8 +21,8 @@ import (
 func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	// This only matters if the broker is stopped, and its next startup will serve the directory: it has no
 	// suffix -delete or -stray (SetAside), and startup won't delete or rename it.
-	willBeServed := !p.env.brokerRunning && !p.env.dirSuffix.SetAside() && p.partitionState.StartupAction == evidence.Stays
-	if !willBeServed || p.plan == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
+	willBeServed := !p.env.brokerRunning && !p.env.dirSuffix.IsDeleteOrStray() && p.partitionState.StartupAction == evidence.Stays
+	if !willBeServed || p.prediction == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
 		return
 	}
 	plan, err := p.planAtCheckpoint()
@@ -50,14 +50,14 @@ func hidesBatches(f *finding.Finding) bool {
 // that one: for a partition that the user named by itself, the check can assume a crash without a recovery
 // point (p.assumeCrash). Such a startup recovers all segments, and so loads no snapshot.
 func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
-	o := p.checker.store.StartupOptions(p.dir)
+	o := p.checker.store.StartupOptions(p.listing)
 	// p.plan already fits, unless it assumed a crash without a recovery point. It also fits if the user asked for
 	// that, or if the real startup recovers all segments too.
 	if !p.assumeCrash || p.checker.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
-		return p.plan, nil
+		return p.prediction, nil
 	}
 	o.OnlyOutcome = true // predict only whether and how the log loads
-	return startup.Partition(p.ctx, p.dir, o)
+	return startup.Partition(p.ctx, p.listing, o)
 }
 
 // quickGhostSearch is how many bytes of a log a quick check searches for the end of a transaction.
@@ -71,7 +71,7 @@ func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Prediction) {
 	}
 	ghosts, err := plan.Ghosts(v, maxBytes)
 	if err != nil {
-		p.report.unreadable(p.dir.Path, noPosition, err)
+		p.report.unreadable(p.listing.Path, noPosition, err)
 	}
 	for _, e := range ghosts {
 		f := finding.At(finding.TransactionGhost, plan.TrustedSnapshot.Path)

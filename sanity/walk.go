@@ -40,8 +40,8 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	s := newSegmentCheck(p, segment.Log.Path, segment.BaseOffset, next)
 	// Given the partition, the rules about offsets can check the end of its log against the other files. That
 	// only makes sense for a log that the broker may append to, and so not for one with a suffix such as .swap.
-	if segment.Log.File.Suffix == logdir.NoSuffix {
-		s.rules.Partition = p.dir
+	if segment.Log.ParsedName.Suffix == logdir.NoSuffix {
+		s.rules.Partition = p.listing
 	}
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)

@@ -19,8 +19,8 @@ type Step struct {
 	// Why is a statement that explains the step, or "": "no partition is assigned to this broker".
 	// It is printed as a sentence before the instruction, and never after "next:".
 	Why string
-	// Stopped is set if the broker must be stopped first, which the printer adds to the instruction.
-	Stopped bool
+	// StopBrokerFirst is set if the broker must be stopped first, which the printer adds to the instruction.
+	StopBrokerFirst bool
 	// SeveralBrokers is set if the commands change the log dirs of more than one broker, so all must be stopped.
 	SeveralBrokers bool
 	// ReadOnly is set if the files are read-only, so that the step says how to get writable ones instead of
@@ -57,8 +57,8 @@ var Out = Placeholder("OUT")
 // Pipe connects two programs within a Command.
 var Pipe = Word{syntax: "|"}
 
-// Into sends the output of a Command to the file that follows.
-var Into = Word{syntax: ">"}
+// RedirectTo sends the output of a Command to the file that follows.
+var RedirectTo = Word{syntax: ">"}
 
 // and runs the program that follows within a Command, if the one before succeeded.
 var and = Word{syntax: "&&"}

@@ -38,7 +38,7 @@ func (s *Report) findCommitsPastEnd(ctx context.Context) {
 		}
 	}
 	// Live means that a broker is running, so the logs may still grow.
-	if s.Live || len(complete) == 0 || offsetsSize == 0 || !s.canAffordReplay(offsetsSize) {
+	if s.BrokerRunning || len(complete) == 0 || offsetsSize == 0 || !s.canAffordReplay(offsetsSize) {
 		return
 	}
 	damaged := false
@@ -79,7 +79,7 @@ func (s *Report) canAffordReplay(size int64) bool {
 // storedSize returns the size of a partition's logs in bytes, without the holes of sparse files.
 func storedSize(p *logdir.Partition) (size int64) {
 	for _, log := range p.Logs() {
-		size += log.Stored
+		size += log.AllocatedBytes
 	}
 	return size
 }

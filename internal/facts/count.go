@@ -62,7 +62,7 @@ func (s *Report) DamagedSetAside() (count int) {
 	}
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
-			if r.Name.Marker.SetAside() && slices.ContainsFunc(r.Findings, isDamage) {
+			if r.Name.Marker.IsDeleteOrStray() && slices.ContainsFunc(r.Findings, isDamage) {
 				count++
 			}
 		}

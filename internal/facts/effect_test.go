@@ -22,7 +22,7 @@ func TestWhichBrokersStartWithAnUnwritablePartitionDirectory(t *testing.T) {
 		{evidence.KRaft, kafkaversion.Version{4, 4}, true, false},
 	} {
 		files := &evidence.Dir{Broker: evidence.Broker{Mode: c.mode, Release: c.release}}
-		r := &Replica{Path: "orders-0", Dir: &LogDir{Clean: c.clean, Evidence: files}}
+		r := &Replica{Path: "orders-0", LogDir: &LogDir{Clean: c.clean, Evidence: files}}
 		if got := r.onlyWrittenAfterStartup(&finding.Finding{File: r.Path}); got != c.starts {
 			t.Errorf("%+v: got %v", c, got)
 		}

@@ -65,7 +65,7 @@ func (s *Report) advanceLastWrite(d *LogDir, segment *logdir.Segment) {
 		return
 	}
 	// Live means that a broker is running on the log dir now, and Listing has the log dir's files.
-	if d.Evidence.Live || writtenByBroker(written, periodicCheckpoints(d.Evidence.Listing)) {
+	if d.Evidence.BrokerRunning || writtenByBroker(written, periodicCheckpoints(d.Evidence.Listing)) {
 		s.LastWrite = written
 	}
 }

@@ -36,7 +36,7 @@ func (s *Report) findDivergedMetadataLogs(ctx context.Context) {
 		// Compare the copy of each other stopped node with the one that is most likely the leader's.
 		leader := slices.MaxFunc(copies, likelierLeader)
 		for _, r := range copies {
-			if r.Dir.Evidence.Node() != leader.Dir.Evidence.Node() && !r.Dir.Evidence.Live {
+			if r.LogDir.Evidence.NodeID() != leader.LogDir.Evidence.NodeID() && !r.LogDir.Evidence.BrokerRunning {
 				s.compareWithLeader(ctx, r, leader)
 			}
 		}
@@ -57,18 +57,18 @@ func damagesLog(f *finding.Finding) bool {
 
 // likelierLeader prefers a controller, and then the copy that wins an election.
 func likelierLeader(a, b *Replica) int {
-	votes := func(r *Replica) bool { return r.Dir.Evidence.Broker.Role == evidence.RoleController }
+	votes := func(r *Replica) bool { return r.LogDir.Evidence.Broker.Role == evidence.RoleController }
 	return cmp.Or(order.TrueFirst(votes(b), votes(a)), compareEpochThenEnd(a, b))
 }
 
 // compareEpochThenEnd orders replicas by the epoch of their last record, and then by their end.
 func compareEpochThenEnd(a, b *Replica) int {
-	return cmp.Or(cmp.Compare(a.lastEpoch(), b.lastEpoch()), cmp.Compare(a.State.End, b.State.End))
+	return cmp.Or(cmp.Compare(a.lastEpoch(), b.lastEpoch()), cmp.Compare(a.State.EndOffset, b.State.EndOffset))
 }
 
 func (r *Replica) lastEpoch() int32 {
 	for _, e := range slices.Backward(r.State.Epochs) {
-		if e.StartOffset < r.State.End {
+		if e.StartOffset < r.State.EndOffset {
 			return e.Epoch
 		}
 	}
@@ -78,7 +78,7 @@ func (r *Replica) lastEpoch() int32 {
 // compareWithLeader compares the offsets that both copies have. A quick check takes only
 // the last one: that is where the node's next fetch fails.
 func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
-	from, end := max(r.State.Start, leader.State.Start), min(r.State.End, leader.State.End)
+	from, end := max(r.State.StartOffset, leader.State.StartOffset), min(r.State.EndOffset, leader.State.EndOffset)
 	if from < 0 || from >= end {
 		return
 	}
@@ -93,18 +93,18 @@ func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
 		return // equal, or the node truncates its log where the epochs part
 	}
 	f := finding.At(finding.ReplicaDiverged, r.Path)
-	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.State.End-1
-	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.Dir.Evidence.Node(), f.Offset, own[0].epoch)
+	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.State.EndOffset-1
+	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.LogDir.Evidence.NodeID(), f.Offset, own[0].epoch)
 	f.Broker = "the node keeps metadata that the cluster doesn't have"
 	// If the node's log ends in the middle of one of the leader's batches, it can't continue from there.
 	// f.Broker says what the node will do, and Stops means that it doesn't come up.
-	endsInsideBatch := led[len(led)-1].last >= r.State.End
+	endsInsideBatch := led[len(led)-1].last >= r.State.EndOffset
 	if endsInsideBatch {
 		f.Broker = "the node crashes at its first fetch"
 	}
 	r.Findings = append(r.Findings, &f)
 	p := r.NewProblem(&f)
-	p.Stops = endsInsideBatch
+	p.FailsStartup = endsInsideBatch
 	s.Add(p)
 }
 

@@ -64,7 +64,7 @@ func (p *Partition) followLink() {
 	for _, path := range []string{link, cmp.Or(target, link)} {
 		if d := p.FS().dirAbove(path); d.ofBroker {
 			p.shared.logDir = d
-			p.Dir, p.HasName = ParsePartitionDir(baseName(path)) // p.Dir is the parsed name, not a log dir
+			p.ParsedName, p.HasName = ParsePartitionDir(baseName(path)) // p.Dir is the parsed name, not a log dir
 			return
 		}
 	}
@@ -75,19 +75,19 @@ func (p *Partition) followLink() {
 func (fsys *FS) dirAbove(path string) *Dir {
 	dir := Parent(path)
 	if fsys == nil {
-		return fsys.Dir(dir)
+		return fsys.ListLogDir(dir)
 	}
 	return fsys.parentDirs.get(dir, func() *Dir {
 		if d, ok := fsys.dirsByIdentity.find(fsys.identity(dir)); ok { // it was already listed under another path
 			return d
 		}
-		return fsys.Dir(dir)
+		return fsys.ListLogDir(dir)
 	})
 }
 
-// Dir lists any directory as a log directory, and caches the result. If listing fails, Dir.Unread
+// ListLogDir lists any directory as a log directory, and caches the result. If listing fails, Dir.Unread
 // returns the error, and the result has the files that can still be opened by name.
-func (fsys *FS) Dir(path string) *Dir {
+func (fsys *FS) ListLogDir(path string) *Dir {
 	return fsys.cachedDir(path, func() *Dir {
 		l, err := fsys.readDir(path)
 		if err == nil {
@@ -121,13 +121,13 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 // SegmentOf returns the files of the segment to which a file of the partition
 // belongs. If its name (e.File) has a suffix such as .deleted, or no offset, the segment gets no other files.
 func (p *Partition) SegmentOf(e *Entry) Segment {
-	s := Segment{BaseOffset: e.File.BaseOffset}
-	if e.File.Suffix == NoSuffix && e.File.HasOffset {
+	s := Segment{BaseOffset: e.ParsedName.BaseOffset}
+	if e.ParsedName.Suffix == NoSuffix && e.ParsedName.HasOffset {
 		if i, found := p.FindSegment(s.BaseOffset); found {
 			s = p.Segments[i]
 		}
 	}
-	if slot := s.File(e.File.Kind); slot != nil { // the segment's field for this kind of file, such as &s.Log
+	if slot := s.File(e.ParsedName.Kind); slot != nil { // the segment's field for this kind of file, such as &s.Log
 		*slot = e // if two names have the same offset, use the one that was asked for
 	}
 	return s
@@ -140,7 +140,7 @@ func (e *Entry) Segment() Segment { return e.Partition().SegmentOfNamed(e) }
 // SegmentOfNamed is like Entry.Segment, but looks for the segment's other files in p.
 func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 	s := p.SegmentOf(e)
-	if e.File.Suffix == Swap && e.File.Kind.IsIndex() { // the broker may already have renamed the .log.swap to .log
+	if e.ParsedName.Suffix == Swap && e.ParsedName.Kind.IsIndex() { // the broker may already have renamed the .log.swap to .log
 		after := p.AfterSwaps() // the listing as it will be once startup has put the .swap files in place
 		i, found := after.FindSegment(s.BaseOffset)
 		if found && slices.ContainsFunc(after.Segments[i].Indexes(), func(x *Entry) bool { return x.Name == e.Name }) {
@@ -151,15 +151,15 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 	// Look for siblings with the same suffix, or with the same segment id from tiered storage in their names. An index
 	// with a suffix other than .deleted gets no log: the index of a .cleaned log may be unfinished, and a backup is
 	// outdated.
-	isRemote := e.File.RemoteID != ""
-	isLogWithSuffix := e.File.Suffix != NoSuffix && e.File.Kind == KindLog
-	hasMatchingSiblings := e.File.Suffix == Deleted || isRemote || isLogWithSuffix
+	isRemote := e.ParsedName.RemoteID != ""
+	isLogWithSuffix := e.ParsedName.Suffix != NoSuffix && e.ParsedName.Kind == KindLog
+	hasMatchingSiblings := e.ParsedName.Suffix == Deleted || isRemote || isLogWithSuffix
 	if !hasMatchingSiblings {
 		return s
 	}
-	for _, other := range slices.Concat(p.Leftovers, p.Other) { // files with a suffix, and remote or unknown ones
-		slot := s.File(other.File.Kind)
-		if slot != nil && *slot == nil && other.Name == e.Sibling(other.File.Kind) {
+	for _, other := range slices.Concat(p.Leftovers, p.OtherFiles) { // files with a suffix, and remote or unknown ones
+		slot := s.File(other.ParsedName.Kind)
+		if slot != nil && *slot == nil && other.Name == e.Sibling(other.ParsedName.Kind) {
 			*slot = &other
 		}
 	}

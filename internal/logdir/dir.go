@@ -13,9 +13,9 @@ var ErrInnerLogDir = errors.New("is a log directory inside of another one; check
 
 // PartitionRef is a partition directory in a log directory, before it is listed.
 type PartitionRef struct {
-	Path string
-	Dir  PartitionDir // its parsed name, such as orders-0; the log directory (type Dir) is logDir
-	Link string       // target if the directory is a symbolic link
+	Path       string
+	ParsedName PartitionDir // its parsed name, such as orders-0; the log directory (type Dir) is logDir
+	Link       string       // target if the directory is a symbolic link
 
 	unread error // why it could not be accessed
 	logDir *Dir
@@ -40,7 +40,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 	}
 	p := newPartition(r.Path, l)
 	p.Link, p.shared.logDir = r.Link, r.logDir
-	return p, l.fs.Listed(r.Path, err) // Listed turns "does not exist" into a GoneError while a broker runs
+	return p, l.fs.MarkIfDeletedByBroker(r.Path, err) // Listed turns "does not exist" into a GoneError while a broker runs
 }
 
 // Outline is Open for a caller that already has the names of the partition's files. It doesn't
@@ -48,7 +48,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 func (r PartitionRef) Outline(names []string) *Partition {
 	l := listing{fs: r.logDir.FS(), files: make([]Entry, len(names))}
 	for i, name := range names {
-		l.files[i] = Entry{Name: name, Path: filepath.Join(r.Path, name), File: ParseName(name)}
+		l.files[i] = Entry{Name: name, Path: filepath.Join(r.Path, name), ParsedName: ParseName(name)}
 	}
 	p := newPartition(r.Path, l)
 	p.shared.logDir = r.logDir
@@ -90,7 +90,7 @@ func newDir(path string, l listing) *Dir {
 		// A partition that can't be read must be in the list too, so that it is
 		// reported.
 		if name, ok := ParsePartitionDir(baseName(issue.Path)); ok && issue.Kind == Unreadable {
-			d.Partitions = append(d.Partitions, PartitionRef{Path: issue.Path, Dir: name, unread: issue, logDir: d})
+			d.Partitions = append(d.Partitions, PartitionRef{Path: issue.Path, ParsedName: name, unread: issue, logDir: d})
 		} else {
 			d.Issues = append(d.Issues, issue)
 		}
@@ -101,7 +101,7 @@ func newDir(path string, l listing) *Dir {
 	for i := range l.dirs {
 		e := &l.dirs[i]
 		if name, ok := ParsePartitionDir(e.Name); ok {
-			d.Partitions = append(d.Partitions, PartitionRef{Path: e.Path, Dir: name, Link: e.Link, logDir: d})
+			d.Partitions = append(d.Partitions, PartitionRef{Path: e.Path, ParsedName: name, Link: e.Link, logDir: d})
 		} else if e.Name == RemoteIndexCacheDir {
 			d.RemoteIndexCache = e
 		} else {
@@ -110,9 +110,9 @@ func newDir(path string, l listing) *Dir {
 	}
 	slices.SortStableFunc(d.Partitions, func(a, b PartitionRef) int {
 		return cmp.Or(
-			cmp.Compare(a.Dir.Topic, b.Dir.Topic),
-			cmp.Compare(a.Dir.Partition, b.Dir.Partition),
-			cmp.Compare(a.Dir.Marker, b.Dir.Marker),
+			cmp.Compare(a.ParsedName.Topic, b.ParsedName.Topic),
+			cmp.Compare(a.ParsedName.Partition, b.ParsedName.Partition),
+			cmp.Compare(a.ParsedName.Marker, b.ParsedName.Marker),
 			cmp.Compare(a.Path, b.Path))
 	})
 	const metadataPartition = 0
@@ -127,7 +127,7 @@ func (d *Dir) OfBroker() bool { return d != nil && d.ofBroker }
 // Alone returns a Dir that contains only this file, such as a checkpoint that the user named.
 func (e *Entry) Alone() *Dir {
 	d := &Dir{Path: filepath.Dir(e.Path)}
-	if slot := d.file(e.File.Kind); slot != nil {
+	if slot := d.file(e.ParsedName.Kind); slot != nil {
 		*slot = e
 	}
 	return d
@@ -135,11 +135,11 @@ func (e *Entry) Alone() *Dir {
 
 // addFile adds a file to the list or field for its kind.
 func (d *Dir) addFile(e *Entry) {
-	if e.File.Suffix != NoSuffix {
+	if e.ParsedName.Suffix != NoSuffix {
 		d.Leftovers = append(d.Leftovers, *e)
 		return
 	}
-	if slot := d.file(e.File.Kind); slot != nil {
+	if slot := d.file(e.ParsedName.Kind); slot != nil {
 		*slot = e
 	} else {
 		d.Other = append(d.Other, *e)
@@ -163,7 +163,7 @@ func (d *Dir) Ref(topic string, partition int32) (ref PartitionRef, ok bool) {
 		return ref, false
 	}
 	i, ok := slices.BinarySearchFunc(d.Partitions, topic, func(r PartitionRef, topic string) int {
-		return cmp.Or(cmp.Compare(r.Dir.Topic, topic), cmp.Compare(r.Dir.Partition, partition), cmp.Compare(r.Dir.Marker, NoMarker))
+		return cmp.Or(cmp.Compare(r.ParsedName.Topic, topic), cmp.Compare(r.ParsedName.Partition, partition), cmp.Compare(r.ParsedName.Marker, NoMarker))
 	})
 	if ok {
 		ref = d.Partitions[i]

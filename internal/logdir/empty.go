@@ -20,7 +20,7 @@ func (e *emptyError) Unwrap() []error { return []error{ErrEmpty, ErrNotKafka} }
 // errIfEmpty returns an error if the directory has at most what a new file system and a failed startup
 // leave: lost+found and .lock.
 func (l *listing) errIfEmpty(path string) error {
-	hasFiles := slices.ContainsFunc(l.files, func(e Entry) bool { return e.File.Kind != KindLock })
+	hasFiles := slices.ContainsFunc(l.files, func(e Entry) bool { return e.ParsedName.Kind != KindLock })
 	hasDirs := slices.ContainsFunc(l.dirs, func(e Entry) bool { return e.Name != lostAndFound })
 	if hasFiles || hasDirs || len(l.issues) > 0 {
 		return nil

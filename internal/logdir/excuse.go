@@ -26,9 +26,9 @@ type liveWriteFilter struct {
 	retryBudget retryBudget // retries a test with Until, for one second in total over all calls
 }
 
-// Excuse lowers a finding about a log of the partition to info if a running broker
+// DowngradeIfInUse lowers a finding about a log of the partition to info if a running broker
 // explains it, and reports whether it is an info now.
-func (p *Partition) Excuse(f *finding.Finding) bool {
+func (p *Partition) DowngradeIfInUse(f *finding.Finding) bool {
 	shared := p.shared.orNew()
 	shared.liveWritesMutex.Lock()
 	defer shared.liveWritesMutex.Unlock()

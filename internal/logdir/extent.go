@@ -11,8 +11,8 @@ import (
 // the .swap files, which startup renames to logs.
 func (p *Partition) FirstBase() (first int64) {
 	for i, log := range append(p.Logs(), p.Swapped()...) {
-		if i == 0 || log.File.BaseOffset < first {
-			first = log.File.BaseOffset
+		if i == 0 || log.ParsedName.BaseOffset < first {
+			first = log.ParsedName.BaseOffset
 		}
 	}
 	return first
@@ -23,7 +23,7 @@ func (p *Partition) FirstBase() (first int64) {
 func (v *View) End() (end int64, err error) {
 	// The largest offset makes the scan skip as much as it can. Begin is called for the log that is read, so that an
 	// empty log ends at its base offset. Damaged batches are skipped.
-	for b, err := range v.Batches(ScanOptions{From: math.MaxInt64, Begin: func(log *Entry) { end = log.File.BaseOffset }}) {
+	for b, err := range v.Batches(ScanOptions{From: math.MaxInt64, Begin: func(log *Entry) { end = log.ParsedName.BaseOffset }}) {
 		if err == nil {
 			end = b.LastOffset() + 1
 		} else if _, damage := errors.AsType[*recordbatch.CorruptError](err); !damage {

@@ -76,7 +76,7 @@ func nameOf(dir PartitionDir) string { return fmt.Sprintf("%s-%d", dir.Topic, di
 func (f *Filter) ReadTopicsAsPartitions(refs []PartitionRef) []string {
 	f.partitionPatterns = nil
 	for _, name := range typed.Split(f.Topic) {
-		isTopic := slices.ContainsFunc(refs, func(r PartitionRef) bool { return r.Dir.Topic == name })
+		isTopic := slices.ContainsFunc(refs, func(r PartitionRef) bool { return r.ParsedName.Topic == name })
 		if !isTopic && hasPartition(refs, name) {
 			f.partitionPatterns = append(f.partitionPatterns, name)
 		}
@@ -85,7 +85,7 @@ func (f *Filter) ReadTopicsAsPartitions(refs []PartitionRef) []string {
 }
 
 func hasPartition(refs []PartitionRef, name string) bool {
-	return slices.ContainsFunc(refs, func(r PartitionRef) bool { return nameOf(r.Dir) == name })
+	return slices.ContainsFunc(refs, func(r PartitionRef) bool { return nameOf(r.ParsedName) == name })
 }
 
 // Match reports whether a partition directory is chosen. The pattern is compared
@@ -136,7 +136,7 @@ func (f *Filter) Unmatched(refs []PartitionRef) (flags []string) {
 	}
 	refs = f.Select(refs)
 	if f.Topic != "" {
-		_, matchingNoTopic := typed.Choose(typed.Split(f.Topic), refs, func(r PartitionRef) string { return r.Dir.Topic })
+		_, matchingNoTopic := typed.Choose(typed.Split(f.Topic), refs, func(r PartitionRef) string { return r.ParsedName.Topic })
 		for _, pattern := range matchingNoTopic {
 			if !slices.Contains(f.partitionPatterns, pattern) || !hasPartition(refs, pattern) {
 				flags = append(flags, "--topic "+pattern)
@@ -145,7 +145,7 @@ func (f *Filter) Unmatched(refs []PartitionRef) (flags []string) {
 	}
 	var numbers []string
 	for _, n := range f.Partitions {
-		if !slices.ContainsFunc(refs, func(r PartitionRef) bool { return r.Dir.Partition == n }) {
+		if !slices.ContainsFunc(refs, func(r PartitionRef) bool { return r.ParsedName.Partition == n }) {
 			numbers = append(numbers, text.Int(n))
 		}
 	}
@@ -164,7 +164,7 @@ func (f *Filter) Unmatched(refs []PartitionRef) (flags []string) {
 func (f *Filter) Select(refs []PartitionRef) []PartitionRef {
 	var chosen []PartitionRef
 	for _, r := range refs {
-		if f.Match(r.Dir) {
+		if f.Match(r.ParsedName) {
 			chosen = append(chosen, r)
 		}
 	}
@@ -210,7 +210,7 @@ func (f *Filter) Chosen(p *Partition) func(Entry) bool {
 		bases[s.BaseOffset] = true
 	}
 	return func(e Entry) bool {
-		return !e.File.Kind.IsSegment() || e.File.Suffix != NoSuffix || !e.File.HasOffset || bases[e.File.BaseOffset]
+		return !e.ParsedName.Kind.IsSegment() || e.ParsedName.Suffix != NoSuffix || !e.ParsedName.HasOffset || bases[e.ParsedName.BaseOffset]
 	}
 }
 

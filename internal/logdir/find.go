@@ -67,7 +67,7 @@ func (fsys *FS) Distinct(paths []string) []string {
 			return false
 		}
 		// Try the parent as it was typed, and the parent on disk, which differs for a link or an unpacked archive.
-		inGiven := given[parent] || given[fsys.identity(filepath.Dir(realPath(fsys.Actual(path))))]
+		inGiven := given[parent] || given[fsys.identity(filepath.Dir(realPath(fsys.RealPath(path))))]
 		return inGiven && fsys.readWithParent(path)
 	})
 }
@@ -95,7 +95,7 @@ func (fsys *FS) kindOf(path string) dirKind {
 // Foreign reports whether path is a directory with Kafka's files under a name that no partition
 // has. It is not read as part of its parent directory.
 func (fsys *FS) Foreign(path string) bool {
-	if _, named := ParsePartitionDir(filepath.Base(realPath(fsys.Actual(path)))); named {
+	if _, named := ParsePartitionDir(filepath.Base(realPath(fsys.RealPath(path)))); named {
 		return false
 	}
 	if _, named := ParsePartitionDir(baseName(path)); named {
@@ -165,7 +165,7 @@ func (s *search) overlapsRoot(fsys *FS, link string) bool {
 // hasBrokerFile reports whether a file has exactly a name that brokers write in
 // partitions: outside of Kafka's directories, "7.log" may be anything.
 func hasBrokerFile(l *listing) bool {
-	return slices.ContainsFunc(l.files, func(e Entry) bool { return e.File.Canonical && e.File.Kind != KindLock })
+	return slices.ContainsFunc(l.files, func(e Entry) bool { return e.ParsedName.Canonical && e.ParsedName.Kind != KindLock })
 }
 
 // ParentDirError returns the error for a path that is the parent of log directories, if a

@@ -53,7 +53,7 @@ func TestFind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		inner := d.Partitions[slices.IndexFunc(d.Partitions, func(r logdir.PartitionRef) bool { return r.Dir.Topic == "kafka-logs" })]
+		inner := d.Partitions[slices.IndexFunc(d.Partitions, func(r logdir.PartitionRef) bool { return r.ParsedName.Topic == "kafka-logs" })]
 		if p, err := inner.Open(); err == nil || !strings.Contains(err.Error(), "inside of another one") || len(p.Files()) > 0 {
 			t.Errorf("%s: a log directory is taken for a partition: %v", inner.Path, err)
 		}

@@ -37,7 +37,7 @@ func TestIgnoredLogs(t *testing.T) {
 		p := &Partition{}
 		segments := map[int64]*Segment{}
 		for _, name := range slices.Compact(names) {
-			e := &Entry{Name: name, File: ParseName(name), Size: 1}
+			e := &Entry{Name: name, ParsedName: ParseName(name), Size: 1}
 			if slices.Contains(row.empty, name) {
 				e.Size = 0
 			}

@@ -13,14 +13,14 @@ import (
 
 // Entry is one file, or in a log directory one partition directory.
 type Entry struct {
-	Name    string // last element of Path
-	Path    string // path, starting with the argument
-	File    Name   // parsed from the name; empty for a directory without a meaning
-	Size    int64
-	Sparse  bool  // whether less space is allocated than Size
-	Stored  int64 // about how many bytes are not in holes
-	ModTime time.Time
-	Access  Access // owner, group and permissions
+	Name           string // last element of Path
+	Path           string // path, starting with the argument
+	ParsedName     Name   // parsed from the name; empty for a directory without a meaning
+	Size           int64
+	Sparse         bool  // whether less space is allocated than Size
+	AllocatedBytes int64 // about how many bytes are not in holes
+	ModTime        time.Time
+	Access         Access // owner, group and permissions
 	// Link is the target if the entry is a symbolic link, as written in the link;
 	// otherwise "".
 	Link string
@@ -126,7 +126,7 @@ func (l *listing) addIssue(path string, kind IssueKind, err error) {
 }
 
 func (l *listing) add(dir string, d fs.DirEntry) {
-	entry := Entry{Name: d.Name(), Path: filepath.Join(dir, d.Name()), File: ParseName(d.Name())}
+	entry := Entry{Name: d.Name(), Path: filepath.Join(dir, d.Name()), ParsedName: ParseName(d.Name())}
 	info, err := d.Info()
 	if err == nil && info.Mode()&fs.ModeSymlink != 0 {
 		info, err = l.follow(dir, &entry)
@@ -145,8 +145,8 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 	if l.fs.InArchive(entry.Path) {
 		entry.Access = Access{} // the file is in an archive, and the owner of its temporary copy is meaningless
 	}
-	entry.Stored = min(entry.Size, StatOnDisk(info).Bytes)
-	entry.Sparse = entry.Stored < entry.Size
+	entry.AllocatedBytes = min(entry.Size, StatOnDisk(info).Bytes)
+	entry.Sparse = entry.AllocatedBytes < entry.Size
 	switch {
 	case info.IsDir():
 		l.dirs = append(l.dirs, entry)

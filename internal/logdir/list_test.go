@@ -45,7 +45,7 @@ func segmentsOf(p *logdir.Partition) string {
 		fmt.Fprintf(&b, "%d:", s.BaseOffset)
 		for _, e := range []*logdir.Entry{s.Log, s.Index, s.TimeIndex, s.TxnIndex, s.Snapshot} {
 			if e != nil {
-				b.WriteString(" " + e.File.Kind.String())
+				b.WriteString(" " + e.ParsedName.Kind.String())
 			}
 		}
 		b.WriteByte('\n')
@@ -70,10 +70,10 @@ func TestRealStates(t *testing.T) {
 		for _, path := range fixture.LogDirs(t, fixture.State(t, state)) {
 			dirs++
 			target, err := logdir.Disk.Open(path)
-			if err != nil || target.Dir == nil {
+			if err != nil || target.LogDir == nil {
 				t.Fatalf("%s: %+v %v", path, target, err)
 			}
-			d := target.Dir
+			d := target.LogDir
 			if len(d.Partitions) == 0 || d.MetaProperties == nil || d.RecoveryPoints == nil || d.HighWatermarks == nil || d.LogStarts == nil || d.CleanerOffsets == nil {
 				t.Errorf("%s: %+v", path, d)
 			}
@@ -97,11 +97,11 @@ func checkRealPartition(t *testing.T, ref logdir.PartitionRef) {
 		t.Error(err)
 		return
 	}
-	if !p.HasName || p.Dir != ref.Dir || !p.Dir.Canonical || logdir.CheckTopic(p.Dir.Topic) != nil {
-		t.Errorf("%s: %+v", p.Path, p.Dir)
+	if !p.HasName || p.ParsedName != ref.ParsedName || !p.ParsedName.Canonical || logdir.CheckTopic(p.ParsedName.Topic) != nil {
+		t.Errorf("%s: %+v", p.Path, p.ParsedName)
 	}
-	if p.Issues != nil || p.Other != nil {
-		t.Errorf("%s: issues %v, files %v", p.Path, p.Issues, p.Other)
+	if p.Issues != nil || p.OtherFiles != nil {
+		t.Errorf("%s: issues %v, files %v", p.Path, p.Issues, p.OtherFiles)
 	}
 	var listed, there []string
 	for _, e := range p.Files() {
@@ -109,7 +109,7 @@ func checkRealPartition(t *testing.T, ref logdir.PartitionRef) {
 		if info, err := os.Stat(e.Path); err != nil || info.Size() != e.Size || !info.ModTime().Equal(e.ModTime) {
 			t.Errorf("%s: %v", e.Path, err)
 		}
-		if !e.File.Canonical {
+		if !e.ParsedName.Canonical {
 			t.Errorf("%s is not canonical", e.Path)
 		}
 	}
@@ -148,7 +148,7 @@ func TestPartitionListing(t *testing.T) {
 		names(p.Snapshots):   "00000000000000000010.snapshot 00000000000000000011.snapshot",
 		names(p.Checkpoints): "00000000000000000005-0000000001.checkpoint",
 		names(p.Leftovers):   "00000000000000000010.index.bak-20260102T030405Z 00000000000000000010.log.deleted partition.metadata.tmp",
-		names(p.Other):       "10.log notes x.log",
+		names(p.OtherFiles):  "10.log notes x.log",
 		p.LeaderEpochs.Name:  "leader-epoch-checkpoint",
 		p.Metadata.Path:      filepath.Join(dir, "partition.metadata"),
 	} {
@@ -177,7 +177,7 @@ func openDir(path string) (*logdir.Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	return target.Dir, nil
+	return target.LogDir, nil
 }
 
 func TestDirListing(t *testing.T) {
@@ -230,15 +230,15 @@ func TestOpen(t *testing.T) {
 		}
 		var got string
 		switch {
-		case target.Dir != nil:
+		case target.LogDir != nil:
 			got = "dir " + target.Path
 			if path == "kafka-logs-1" {
-				got += " first t-0=" + target.Dir.Partitions[0].Dir.Topic + "-3"
+				got += " first t-0=" + target.LogDir.Partitions[0].ParsedName.Topic + "-3"
 			}
 		case target.Partition != nil:
 			got = "partition -"
 			if target.Partition.HasName {
-				got = "partition " + target.Partition.Dir.String()
+				got = "partition " + target.Partition.ParsedName.String()
 			}
 			for _, s := range target.Partition.Segments {
 				got += " " + filepath.ToSlash(s.Log.Path)
@@ -259,7 +259,7 @@ func TestOpen(t *testing.T) {
 		t.Errorf("the log directory below is not named: %v", err)
 	}
 	t.Chdir("kafka-logs-1/t-0")
-	if target, err := logdir.Disk.Open("."); err != nil || target.Partition == nil || target.Partition.Dir.Topic != "t" || target.Partition.Segments[0].Log.Path != "00000000000000000000.log" {
+	if target, err := logdir.Disk.Open("."); err != nil || target.Partition == nil || target.Partition.ParsedName.Topic != "t" || target.Partition.Segments[0].Log.Path != "00000000000000000000.log" {
 		t.Errorf(".: %+v %v", target, err)
 	}
 }
@@ -368,7 +368,7 @@ func TestFilter(t *testing.T) {
 			t.Errorf("%+v: %v", c.filter, got)
 		}
 	}
-	refs := []logdir.PartitionRef{{Dir: logdir.PartitionDir{Topic: "orders.eu"}}, {Dir: logdir.PartitionDir{Topic: "orders.us", Partition: 3}}, {Dir: logdir.PartitionDir{Topic: "x", Partition: 3}}}
+	refs := []logdir.PartitionRef{{ParsedName: logdir.PartitionDir{Topic: "orders.eu"}}, {ParsedName: logdir.PartitionDir{Topic: "orders.us", Partition: 3}}, {ParsedName: logdir.PartitionDir{Topic: "x", Partition: 3}}}
 	for _, c := range []struct {
 		filter logdir.Filter
 		want   int

@@ -29,7 +29,7 @@ func (p *Partition) Running() bool {
 // segment one by one, so that is normal while it runs, and for a name with a suffix such as .deleted. The cache of
 // remote indexes, whose names include a remote segment id, has no logs at all.
 func (e *Entry) MayOutliveLog() bool {
-	return e.File.Suffix != NoSuffix || e.File.RemoteID != "" || e.Partition().Running()
+	return e.ParsedName.Suffix != NoSuffix || e.ParsedName.RemoteID != "" || e.Partition().Running()
 }
 
 // RunningNear is Dir.Running for any path: a log directory, a partition directory, a
@@ -41,7 +41,7 @@ func (fsys *FS) RunningNear(path string) bool {
 
 func (fsys *FS) running(dir string) bool {
 	// Actual only changes the path of something that kafsck has unpacked, to where it really is on disk.
-	h, err := brokerlock.Of(fsys.Actual(dir))
+	h, err := brokerlock.Of(fsys.RealPath(dir))
 	return err == nil && h.Held
 }
 
@@ -61,10 +61,10 @@ func (e *GoneError) Error() string {
 // Unwrap returns the cause.
 func (e *GoneError) Unwrap() error { return e.Err }
 
-// Listed returns the error of opening a listed path: a GoneError if it no longer
+// MarkIfDeletedByBroker returns the error of opening a listed path: a GoneError if it no longer
 // exists and a broker holds the log directory, otherwise err. Don't use this for a
 // path the user named: there, a missing file is an error.
-func (fsys *FS) Listed(path string, err error) error {
+func (fsys *FS) MarkIfDeletedByBroker(path string, err error) error {
 	var gone *GoneError
 	if errors.Is(err, fs.ErrNotExist) && !errors.As(err, &gone) && fsys.RunningNear(path) {
 		return &GoneError{path, err}
@@ -85,9 +85,9 @@ func Named(err error) error {
 // has deleted it.
 func (p *Partition) Relist() (*Partition, error) {
 	now, err := p.FS().Partition(p.Path)
-	now.Dir = p.Dir
+	now.ParsedName = p.ParsedName
 	now.HasName = p.HasName
 	now.Link = p.Link
 	now.shared.logDir = p.shared.orNew().logDir
-	return now, p.FS().Listed(p.Path, err)
+	return now, p.FS().MarkIfDeletedByBroker(p.Path, err)
 }

@@ -48,14 +48,14 @@ func TestListed(t *testing.T) {
 	dir := filepath.Dir(path)
 	_, _, missing := Disk.OpenFile(filepath.Join(path, log0))
 	isGone := func(path string, err error) bool {
-		_, gone := errors.AsType[*GoneError](Disk.Listed(path, err))
+		_, gone := errors.AsType[*GoneError](Disk.MarkIfDeletedByBroker(path, err))
 		return gone
 	}
 	check := func(want bool) {
 		t.Helper()
 		for _, path := range []string{path, filepath.Join(path, log0), filepath.Join(dir, "recovery-point-offset-checkpoint")} {
-			if isGone(path, missing) != want || !errors.Is(Disk.Listed(path, missing), fs.ErrNotExist) {
-				t.Errorf("%s: %v", path, Disk.Listed(path, missing))
+			if isGone(path, missing) != want || !errors.Is(Disk.MarkIfDeletedByBroker(path, missing), fs.ErrNotExist) {
+				t.Errorf("%s: %v", path, Disk.MarkIfDeletedByBroker(path, missing))
 			}
 		}
 		_, err := PartitionRef{Path: filepath.Join(dir, "u-0")}.Open()
@@ -66,7 +66,7 @@ func TestListed(t *testing.T) {
 	check(false)
 	locktest.Hold(t, dir)
 	check(true)
-	if isGone(path, fs.ErrPermission) || Disk.Listed(path, nil) != nil {
+	if isGone(path, fs.ErrPermission) || Disk.MarkIfDeletedByBroker(path, nil) != nil {
 		t.Error("something else is taken for gone")
 	}
 }

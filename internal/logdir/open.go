@@ -17,12 +17,12 @@ type Target struct {
 
 	File      *Entry // its own File field is the parsed file name
 	Partition *Partition
-	Dir       *Dir // a log directory
+	LogDir    *Dir // a log directory
 
-	// Stray means that kafsck found the target by searching below a given path, and that it isn't one of the usual
+	// FoundBySearch means that kafsck found the target by searching below a given path, and that it isn't one of the usual
 	// files of a log directory or partition. A log directory around it may be a backup, so it doesn't count as one of
 	// the run's log directories. This is unrelated to Kafka's -stray directories.
-	Stray bool
+	FoundBySearch bool
 }
 
 // FS returns the file system through which the target's files are read, whether from a disk or an unpacked archive.
@@ -32,19 +32,19 @@ func (t *Target) FS() *FS {
 		return t.File.FS()
 	case t.Partition != nil:
 		return t.Partition.FS()
-	case t.Dir != nil:
-		return t.Dir.FS()
+	case t.LogDir != nil:
+		return t.LogDir.FS()
 	}
 	return nil
 }
 
-// LogDir returns the log directory that the target is, or is in; nil if there is none.
-func (t *Target) LogDir() *Dir {
+// EnclosingLogDir returns the log directory that the target is, or is in; nil if there is none.
+func (t *Target) EnclosingLogDir() *Dir {
 	switch {
 	case t.Partition != nil:
 		return t.Partition.LogDir()
 	case t.File == nil || t.File.FS().isPackedFile(t.Path):
-		return t.Dir // nil for an archive or a compressed file, which is unrelated to the directory that holds it
+		return t.LogDir // nil for an archive or a compressed file, which is unrelated to the directory that holds it
 	case onlyInLogDir(*t.File):
 		return t.File.FS().dirAbove(t.Path)
 	}
@@ -96,7 +96,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	}
 	switch kindOfDir(path, &l) {
 	case dirIsLogDir:
-		return &Target{Path: path, Dir: fsys.cachedDir(path, func() *Dir { return newDir(path, l) })}, nil
+		return &Target{Path: path, LogDir: fsys.cachedDir(path, func() *Dir { return newDir(path, l) })}, nil
 	case dirIsPartition:
 		p := newPartition(path, l)
 		if link, err := fsys.readLink(path); err == nil {
@@ -125,8 +125,8 @@ func (fsys *FS) Open(path string) (*Target, error) {
 // file such as seg.bin as a log if its first batch is intact.
 func (fsys *FS) OpenLog(path string) (*Target, error) {
 	t, err := fsys.Open(path)
-	if err == nil && t.File != nil && t.File.File.Kind == KindUnknown {
-		t.File.File.Kind = KindLog
+	if err == nil && t.File != nil && t.File.ParsedName.Kind == KindUnknown {
+		t.File.ParsedName.Kind = KindLog
 		t.File.identifyRenamed()
 	}
 	return t, err
@@ -134,10 +134,10 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 
 // entryOf returns an Entry for a file that was found by its path, not by listing its directory.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
-	name := baseName(fsys.Actual(path)) // for a file that was unpacked, this is the name of the unpacked copy
+	name := baseName(fsys.RealPath(path)) // for a file that was unpacked, this is the name of the unpacked copy
 	allocated := StatOnDisk(info).Bytes
-	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: allocated < info.Size(),
-		Stored: min(info.Size(), allocated), shared: newSharedState(fsys)}
+	e := &Entry{Name: name, Path: path, ParsedName: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: allocated < info.Size(),
+		AllocatedBytes: min(info.Size(), allocated), shared: newSharedState(fsys)}
 	if link, err := fsys.readLink(path); err == nil {
 		e.Link = link
 	}
@@ -157,17 +157,17 @@ func (fsys *FS) Adopt(t *Target) *Target {
 	case t.Partition != nil:
 		from := t.Partition
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
-		p.Dir, p.HasName = from.Dir, from.HasName // a partition's Dir is its parsed name, not a log directory
+		p.ParsedName, p.HasName = from.ParsedName, from.HasName // a partition's Dir is its parsed name, not a log directory
 		p.Link, p.Issues = from.Link, from.Issues
 		adopted.Partition = p
-	case t.Dir != nil:
-		from := t.Dir
+	case t.LogDir != nil:
+		from := t.LogDir
 		d := newDir(from.Path, listing{fs: fsys, files: from.Files()})
 		d.Partitions, d.UnknownDirs, d.RemoteIndexCache, d.Issues = slices.Clone(from.Partitions), from.UnknownDirs, from.RemoteIndexCache, from.Issues
 		for i := range d.Partitions {
 			d.Partitions[i].logDir = d
 		}
-		adopted.Dir = fsys.cachedDir(d.Path, func() *Dir { return d })
+		adopted.LogDir = fsys.cachedDir(d.Path, func() *Dir { return d })
 	}
 	return adopted
 }
@@ -184,7 +184,7 @@ const (
 // l has the directory's files and subdirectories. An entry that is neither, or can't be read, is among its issues.
 func kindOfDir(path string, l *listing) dirKind {
 	hasPartitionFiles := slices.ContainsFunc(l.files, func(e Entry) bool {
-		n := &e.File
+		n := &e.ParsedName
 		// The files of tiered storage don't count, or remote-log-index-cache would pass for a partition.
 		return n.RemoteID == "" && (n.HasOffset || n.Kind == KindLeaderEpochCheckpoint || n.Kind == KindPartitionMetadata)
 	})
@@ -204,10 +204,12 @@ func kindOfDir(path string, l *listing) dirKind {
 
 // onlyInLogDir reports whether a file exists only in log directories. A .lock doesn't
 // count, since other programs write one too.
-func onlyInLogDir(e Entry) bool { return e.File.Kind.About().InLogDir && e.File.Kind != KindLock }
+func onlyInLogDir(e Entry) bool {
+	return e.ParsedName.Kind.About().InLogDir && e.ParsedName.Kind != KindLock
+}
 
 // IsLogDirFile reports whether a file with this name exists only in log directories.
-func IsLogDirFile(name string) bool { return onlyInLogDir(Entry{File: ParseName(name)}) }
+func IsLogDirFile(name string) bool { return onlyInLogDir(Entry{ParsedName: ParseName(name)}) }
 
 // namesLogDirFile reports whether IsLogDirFile is true for any entry, even an unreadable one.
 func (l *listing) namesLogDirFile() bool {
@@ -231,7 +233,7 @@ func (fsys *FS) isPartitionDir(d Entry) bool {
 // partition directories, with or without an offset.
 func hasKafkaFile(l *listing) bool {
 	isKafkaName := func(n Name) bool { return n.Kind != KindUnknown && n.Kind != KindLock }
-	return slices.ContainsFunc(l.files, func(e Entry) bool { return isKafkaName(e.File) }) ||
+	return slices.ContainsFunc(l.files, func(e Entry) bool { return isKafkaName(e.ParsedName) }) ||
 		slices.ContainsFunc(l.issues, func(i Issue) bool { return isKafkaName(ParseName(baseName(i.Path))) })
 }
 

@@ -50,17 +50,17 @@ func (s *Segment) File(kind Kind) **Entry {
 // Partition is the listing of a partition directory.
 type Partition struct {
 	Path string
-	// Dir is the parsed name; it is empty if HasName is false, such as for files
+	// ParsedName is the parsed name; it is empty if HasName is false, such as for files
 	// copied into a directory of another name.
-	Dir     PartitionDir
-	HasName bool
-	Link    string // target if the directory is a symbolic link
+	ParsedName PartitionDir
+	HasName    bool
+	Link       string // target if the directory is a symbolic link
 
 	Segments    []Segment // by base offset, as a number
 	Snapshots   []Entry   // all producer snapshots in use, by number
 	Checkpoints []Entry   // KRaft snapshots (.checkpoint files) in use, by offset and epoch
 	Leftovers   []Entry   // all files with a suffix such as .deleted or .swap, by name
-	Other       []Entry   // unknown names, names without an offset, duplicates, and files of tiered storage
+	OtherFiles  []Entry   // unknown names, names without an offset, duplicates, and files of tiered storage
 
 	LeaderEpochs *Entry
 	Metadata     *Entry // partition.metadata
@@ -89,7 +89,7 @@ func (p *Partition) Files() []Entry {
 	for _, e := range []*Entry{p.LeaderEpochs, p.Metadata, p.QuorumState} {
 		add(e)
 	}
-	all = slices.Concat(all, p.Snapshots, p.Checkpoints, p.Leftovers, p.Other)
+	all = slices.Concat(all, p.Snapshots, p.Checkpoints, p.Leftovers, p.OtherFiles)
 	slices.SortFunc(all, byName)
 	return all
 }
@@ -98,10 +98,10 @@ func (p *Partition) Files() []Entry {
 // server.log. They only matter in a directory that a broker is going to load.
 func (p *Partition) DropMisnamed() {
 	misnamed := func(e Entry) bool {
-		kind := e.File.Kind
-		return !e.File.HasOffset && (kind == KindUnknown || kind.Numbered())
+		kind := e.ParsedName.Kind
+		return !e.ParsedName.HasOffset && (kind == KindUnknown || kind.Numbered())
 	}
-	p.Other = slices.DeleteFunc(p.Other, misnamed)
+	p.OtherFiles = slices.DeleteFunc(p.OtherFiles, misnamed)
 	p.Leftovers = slices.DeleteFunc(p.Leftovers, misnamed)
 }
 
@@ -117,7 +117,7 @@ func (p *Partition) UnreadIssues() []Issue {
 func byName(a, b Entry) int { return cmp.Compare(a.Name, b.Name) }
 
 func byOffset(a, b Entry) int {
-	return cmp.Or(cmp.Compare(a.File.BaseOffset, b.File.BaseOffset), cmp.Compare(a.File.Epoch, b.File.Epoch), byName(a, b))
+	return cmp.Or(cmp.Compare(a.ParsedName.BaseOffset, b.ParsedName.BaseOffset), cmp.Compare(a.ParsedName.Epoch, b.ParsedName.Epoch), byName(a, b))
 }
 
 // Partition lists a partition directory by reading it once. If that fails
@@ -130,7 +130,7 @@ func (fsys *FS) Partition(path string) (*Partition, error) {
 func newPartition(path string, l listing) *Partition {
 	p := &Partition{Path: path, Issues: l.issues, shared: l.shareState()}
 	p.shared.partition = p
-	p.Dir, p.HasName = ParsePartitionDir(baseName(l.fs.Actual(path))) // orders-0.tgz is orders-0
+	p.ParsedName, p.HasName = ParsePartitionDir(baseName(l.fs.RealPath(path))) // orders-0.tgz is orders-0
 	segments := map[int64]*Segment{}
 	for i := range l.files {
 		p.addFile(&l.files[i], segments)
@@ -151,19 +151,19 @@ func newPartition(path string, l listing) *Partition {
 
 // addFile adds a file to the list or field for its kind.
 func (p *Partition) addFile(e *Entry, segments map[int64]*Segment) {
-	switch n := e.File; {
+	switch n := e.ParsedName; {
 	case n.Suffix != NoSuffix:
 		p.Leftovers = append(p.Leftovers, *e)
 	case e.Name == KindLeaderEpochCheckpoint.String():
 		p.LeaderEpochs = e
 	case n.Kind == KindLeaderEpochCheckpoint: // it has the extension of tiered storage, so a broker doesn't read it
-		p.Other = append(p.Other, *e)
+		p.OtherFiles = append(p.OtherFiles, *e)
 	case n.Kind == KindPartitionMetadata:
 		p.Metadata = e
 	case n.Kind == KindQuorumState:
 		p.QuorumState = e
 	case !n.HasOffset || n.RemoteID != "": // only the files of tiered storage have a RemoteID
-		p.Other = append(p.Other, *e)
+		p.OtherFiles = append(p.OtherFiles, *e)
 	case n.Kind == KindProducerSnapshot:
 		p.Snapshots = append(p.Snapshots, *e)
 	case n.Kind == KindKRaftCheckpoint:
@@ -186,12 +186,12 @@ func (p *Partition) setSegmentFile(e *Entry, slot **Entry) {
 	case ignored == nil:
 		*slot = e
 		return
-	case e.File.Canonical:
+	case e.ParsedName.Canonical:
 		*slot = e
 	default:
 		ignored = e
 	}
-	p.Other = append(p.Other, *ignored)
+	p.OtherFiles = append(p.OtherFiles, *ignored)
 	p.Issues = append(p.Issues, Issue{Path: ignored.Path, Kind: SecondName, Err: fmt.Errorf("means the same as %s, which is in use", (*slot).Name)})
 }
 
@@ -199,8 +199,8 @@ func (p *Partition) setSegmentFile(e *Entry, slot **Entry) {
 func (p *Partition) attachSnapshots() {
 	at := map[int64]*Entry{}
 	for i := range p.Snapshots {
-		if s := &p.Snapshots[i]; at[s.File.BaseOffset] == nil || s.File.Canonical {
-			at[s.File.BaseOffset] = s
+		if s := &p.Snapshots[i]; at[s.ParsedName.BaseOffset] == nil || s.ParsedName.Canonical {
+			at[s.ParsedName.BaseOffset] = s
 		}
 	}
 	for i := range p.Segments {
@@ -208,11 +208,11 @@ func (p *Partition) attachSnapshots() {
 	}
 }
 
-// Interrupted reports whether the log with this base offset is missing because a
+// WasBeingRemoved reports whether the log with this base offset is missing because a
 // broker was about to delete the segment, or to replace it.
-func (p *Partition) Interrupted(base int64) bool {
+func (p *Partition) WasBeingRemoved(base int64) bool {
 	return slices.ContainsFunc(p.Leftovers, func(e Entry) bool {
-		n := &e.File
+		n := &e.ParsedName
 		switch {
 		case n.Kind != KindLog, !n.HasOffset, n.BaseOffset > base:
 			return false
@@ -260,5 +260,5 @@ func (p *Partition) NextBaseOffset(base int64) int64 {
 // it has left files.
 func (p *Partition) Cleaned() bool {
 	_, listed := p.Checkpointed(KindCleanerOffsets)
-	return listed || slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.File.Suffix == Swap || e.File.Suffix == Cleaned })
+	return listed || slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.ParsedName.Suffix == Swap || e.ParsedName.Suffix == Cleaned })
 }

@@ -20,7 +20,7 @@ func TestABindMountIsTheSameLogDir(t *testing.T) {
 	if got := fsys.Distinct([]string{partition, dir, again}); !slices.Equal(got, []string{dir}) {
 		t.Errorf("distinct: %v", got)
 	}
-	want := fsys.Dir(dir)
+	want := fsys.ListLogDir(dir)
 	if p, err := fsys.Partition(partition); err != nil || p.LogDir() != want {
 		t.Errorf("the partition is in another log dir: %v", err)
 	}

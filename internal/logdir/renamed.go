@@ -21,12 +21,12 @@ var (
 // because other files in a download folder may belong to any partition. Directory listings never do
 // this, since a broker identifies files by their names. The result goes into e.File, the parsed name.
 func (e *Entry) identifyRenamed() {
-	needsNoOffset := e.File.Kind != KindUnknown && !e.File.Kind.Numbered()
-	if e.File.HasOffset || needsNoOffset {
+	needsNoOffset := e.ParsedName.Kind != KindUnknown && !e.ParsedName.Kind.Numbered()
+	if e.ParsedName.HasOffset || needsNoOffset {
 		return
 	}
-	if e.File.Kind == KindUnknown {
-		e.File.Kind = e.kindByExtension()
+	if e.ParsedName.Kind == KindUnknown {
+		e.ParsedName.Kind = e.kindByExtension()
 	}
 	segment := e.renamedSegment()
 	base, known := e.offsetInName()
@@ -42,17 +42,17 @@ func (e *Entry) identifyRenamed() {
 		known = known || segment.Log != e // an index is compared even with a log without batches
 	}
 	// A KRaft snapshot belongs to no segment, so it would be missing from the partition that is built below.
-	if !known || e.File.Kind == KindKRaftCheckpoint {
+	if !known || e.ParsedName.Kind == KindKRaftCheckpoint {
 		return
 	}
 	if segment.Log == e {
-		e.File.Kind = KindLog
+		e.ParsedName.Kind = KindLog
 	}
 	const noEpoch = -1 // only the name of a KRaft snapshot has one
 	var files []Entry
 	for _, file := range []*Entry{segment.Log, segment.Index, segment.TimeIndex, segment.TxnIndex, segment.Snapshot} {
 		if file != nil {
-			file.File = Name{Kind: file.File.Kind, BaseOffset: base, HasOffset: true, Epoch: noEpoch, Renamed: true, Inferred: inferred}
+			file.ParsedName = Name{Kind: file.ParsedName.Kind, BaseOffset: base, HasOffset: true, Epoch: noEpoch, Renamed: true, Inferred: inferred}
 			files = append(files, *file)
 		}
 	}
@@ -81,7 +81,7 @@ func (e *Entry) offsetInName() (int64, bool) {
 // renamedSegment returns the file, and the other files of its segment that were renamed in the same
 // way. A file of an unknown kind may be a log.
 func (e *Entry) renamedSegment() (s Segment) {
-	switch kind := e.File.Kind; {
+	switch kind := e.ParsedName.Kind; {
 	case kind == KindUnknown:
 		return Segment{Log: e}
 	case kind == KindProducerSnapshot:
@@ -89,13 +89,13 @@ func (e *Entry) renamedSegment() (s Segment) {
 	case !kind.IsSegment():
 		return s
 	}
-	*s.File(e.File.Kind) = e
+	*s.File(e.ParsedName.Kind) = e
 	for _, kind := range []Kind{KindLog, KindOffsetIndex, KindTimeIndex, KindTxnIndex} {
 		path := e.renamedSiblingPath(kind)
 		info, err := e.FS().Stat(path)
-		if err == nil && info.Mode().IsRegular() && kind != e.File.Kind {
+		if err == nil && info.Mode().IsRegular() && kind != e.ParsedName.Kind {
 			sibling := e.FS().entryOf(path, info)
-			sibling.File.Kind = kind
+			sibling.ParsedName.Kind = kind
 			*s.File(kind) = sibling
 		}
 	}
@@ -133,7 +133,7 @@ func (e *Entry) renamedSiblingPath(kind Kind) string {
 // Sibling returns the name of the segment's file of another kind. For a renamed file it only replaces the extension,
 // so the index of "copy (1).log" is "copy (1).index".
 func (e *Entry) Sibling(kind Kind) string {
-	if e.File.Renamed {
+	if e.ParsedName.Renamed {
 		return e.renamedSibling(kind)
 	}
 	return Sibling(e.Name, kind)
@@ -152,7 +152,7 @@ func (e *Entry) FirstOffset() (int64, bool) {
 	defer f.Close()
 	first, position := FirstBatch(io.NewSectionReader(f, 0, min(size, HeadOfLog)))
 	// An archive or a disk has batches too, but not at its start.
-	logWithDamagedHead := position > 0 && e.File.Kind == KindLog
+	logWithDamagedHead := position > 0 && e.ParsedName.Kind == KindLog
 	return first, position == 0 || logWithDamagedHead
 }
 

@@ -156,7 +156,7 @@ func (d *Dir) Clean() bool { return d != nil && d.CleanShutdown != nil }
 
 // Closed reports whether a clean shutdown has closed the partition's files, and the next startup
 // trusts that. A broker neither closes nor reads a log that waits for its deletion.
-func (p *Partition) Closed() bool { return p.LogDir().Clean() && p.Dir.Marker != Delete }
+func (p *Partition) Closed() bool { return p.LogDir().Clean() && p.ParsedName.Marker != Delete }
 
 // LeftOpen reports whether the segment with a base offset is the newest, and no clean shutdown has
 // closed it. It may then end with a torn batch, or with preallocated zeros.
@@ -168,7 +168,7 @@ func (p *Partition) Checkpointed(kind Kind) (offset int64, ok bool) {
 	if !p.HasName {
 		return 0, false
 	}
-	return p.LogDir().Checkpoint(kind).Value.Lookup(p.Dir.Topic, p.Dir.Partition)
+	return p.LogDir().Checkpoint(kind).Value.Lookup(p.ParsedName.Topic, p.ParsedName.Partition)
 }
 
 // PartitionMetadata returns the content of partition.metadata.
@@ -210,5 +210,5 @@ func (p *Partition) Unhosted() bool {
 	// A missing entry only means something if the checkpoint lists other partitions. The metadata log never has an
 	// entry, because ReplicaManager doesn't manage it.
 	written := watermarks.OK() && len(watermarks.Value.Lines) > 0
-	return written && !hosted && !p.Dir.IsMetadata()
+	return written && !hosted && !p.ParsedName.IsMetadata()
 }

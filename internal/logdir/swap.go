@@ -18,7 +18,7 @@ func (p *Partition) completeSwaps() []Entry {
 	var swaps []Entry
 	firstCleaned := int64(math.MaxInt64)
 	for _, e := range p.Leftovers {
-		switch n := &e.File; {
+		switch n := &e.ParsedName; {
 		case !n.HasOffset:
 		case n.Suffix == Cleaned:
 			firstCleaned = min(firstCleaned, n.BaseOffset)
@@ -26,14 +26,14 @@ func (p *Partition) completeSwaps() []Entry {
 			swaps = append(swaps, e)
 		}
 	}
-	swaps = slices.DeleteFunc(swaps, func(e Entry) bool { return e.File.BaseOffset >= firstCleaned })
+	swaps = slices.DeleteFunc(swaps, func(e Entry) bool { return e.ParsedName.BaseOffset >= firstCleaned })
 	slices.SortFunc(swaps, byOffset)
 	return swaps
 }
 
 // Swapped returns the logs that replace others at the broker's next startup, by offset.
 func (p *Partition) Swapped() []Entry {
-	return slices.DeleteFunc(p.completeSwaps(), func(e Entry) bool { return e.File.Kind != KindLog })
+	return slices.DeleteFunc(p.completeSwaps(), func(e Entry) bool { return e.ParsedName.Kind != KindLog })
 }
 
 // AfterSwaps returns the partition as the broker's next startup will leave it (LogLoader.load):
@@ -47,19 +47,19 @@ func (p *Partition) AfterSwaps() *Partition {
 	after := *p
 	after.Segments, after.Snapshots = slices.Clone(p.Segments), slices.Clone(p.Snapshots)
 	for _, log := range p.Swapped() {
-		base, end := log.File.BaseOffset, endOffset(&log)
+		base, end := log.ParsedName.BaseOffset, endOffset(&log)
 		covered := func(offset int64) bool { return base <= offset && offset < end }
 		// Even an empty .swap file replaces the segment with its own base offset.
 		after.Segments = slices.DeleteFunc(after.Segments, func(s Segment) bool { return s.BaseOffset == base || covered(s.BaseOffset) })
-		after.Snapshots = slices.DeleteFunc(after.Snapshots, func(e Entry) bool { return covered(e.File.BaseOffset) })
+		after.Snapshots = slices.DeleteFunc(after.Snapshots, func(e Entry) bool { return covered(e.ParsedName.BaseOffset) })
 	}
 	for i := range swaps {
-		base := swaps[i].File.BaseOffset
+		base := swaps[i].ParsedName.BaseOffset
 		at, found := after.FindSegment(base)
 		if !found {
 			after.Segments = slices.Insert(after.Segments, at, Segment{BaseOffset: base})
 		}
-		*after.Segments[at].File(swaps[i].File.Kind) = &swaps[i]
+		*after.Segments[at].File(swaps[i].ParsedName.Kind) = &swaps[i]
 	}
 	after.attachSnapshots() // link each segment to the producer snapshot at its base offset
 	return &after
@@ -76,7 +76,7 @@ func endOffset(log *Entry) (end int64) {
 	if known := f.endOffset.Load(); known != 0 { // cached, because readers of the partition share f
 		return known
 	}
-	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: log.File.BaseOffset}).Headers() {
+	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: log.ParsedName.BaseOffset}).Headers() {
 		if err == nil {
 			end = b.LastOffset() + 1
 		}

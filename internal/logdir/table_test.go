@@ -54,8 +54,8 @@ func TestTable(t *testing.T) {
 // listed checks that a listing has a place for files of the kind.
 func listed(t *testing.T, kind Kind, name string) {
 	t.Helper()
-	file := listing{files: []Entry{{Name: name, File: ParseName(name)}}}
-	other := newPartition("t-0", file).Other
+	file := listing{files: []Entry{{Name: name, ParsedName: ParseName(name)}}}
+	other := newPartition("t-0", file).OtherFiles
 	if kind.About().InLogDir {
 		other = newDir("data", file).Other
 	}

@@ -17,8 +17,8 @@ const (
 	Stray    Marker = "stray"  // no longer assigned to this broker; kept, not deleted
 )
 
-// SetAside reports whether a broker loads the directory, but never serves it.
-func (m Marker) SetAside() bool { return m == Delete || m == Stray }
+// IsDeleteOrStray reports whether a broker loads the directory, but never serves it.
+func (m Marker) IsDeleteOrStray() bool { return m == Delete || m == Stray }
 
 // PartitionDir is the parsed name of a partition directory.
 type PartitionDir struct {
@@ -46,7 +46,7 @@ func (p PartitionDir) IsMetadata() bool { return p.Topic == MetadataTopic && p.M
 
 // MaybeTruncated reports whether the topic may have been shortened.
 func (p PartitionDir) MaybeTruncated() bool {
-	if !p.Marker.SetAside() {
+	if !p.Marker.IsDeleteOrStray() {
 		return false
 	}
 	return len(p.String())+1+len(p.UniqueID)+1+len(p.Marker) >= maxDirName

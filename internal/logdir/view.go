@@ -102,7 +102,7 @@ func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
 func (v *View) openAll() bool {
 	logs := v.Partition.Logs()
 	older := max(0, len(logs)-1)
-	others := slices.DeleteFunc(v.Files(), func(e Entry) bool { return e.File.Kind == KindLog && e.File.Suffix == NoSuffix })
+	others := slices.DeleteFunc(v.Files(), func(e Entry) bool { return e.ParsedName.Kind == KindLog && e.ParsedName.Suffix == NoSuffix })
 	for _, e := range slices.Concat(logs[:older], others, logs[older:]) {
 		if heldFiles.Load() >= maxHeldFiles { // to save file descriptors, the rest are opened each time they are read
 			break
@@ -159,7 +159,7 @@ func (v *View) Confirm() error {
 	}
 	same := func(a, b Entry) bool {
 		// Appending to the active segment doesn't count as a change.
-		wasAppendedTo := a.File.Kind.IsSegment() && a.File.BaseOffset == newest && a.Size < b.Size
+		wasAppendedTo := a.ParsedName.Kind.IsSegment() && a.ParsedName.BaseOffset == newest && a.Size < b.Size
 		return a.Name == b.Name && (a.Size == b.Size || wasAppendedTo)
 	}
 	if err != nil || !slices.EqualFunc(v.Files(), now.Files(), same) {

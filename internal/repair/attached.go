@@ -39,9 +39,9 @@ func (p *partition) removalChanges(r *replica) []journal.Change {
 // partition.metadata, because a broker renames a directory without a topic id to -stray. If there is no topic id,
 // it is an empty first segment.
 func (p *partition) emptyReplica(r *replica) journal.Change {
-	if p.ID == statefile.ZeroUUID { // before Kafka 2.8
+	if p.TopicID == statefile.ZeroUUID { // before Kafka 2.8
 		return journal.Write(filepath.Join(r.Path, logdir.FileName(0, logdir.KindLog)), []byte{})
 	}
-	content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.ID})
+	content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.TopicID})
 	return journal.Write(filepath.Join(r.Path, logdir.KindPartitionMetadata.String()), content)
 }

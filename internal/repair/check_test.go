@@ -54,7 +54,7 @@ func TestTheReplayOnlySeesFetchedSegments(t *testing.T) {
 
 func TestACorrectedBatchIsComparedWithTheOtherCopies(t *testing.T) {
 	p, r := zooKeeper(t, "ab").plan().replica(0)
-	piece := merge.Piece{From: &r.Copy}
+	piece := merge.Piece{Source: &r.Copy}
 	compared := func() int64 {
 		target := merge.Target{Writes: []merge.Segment{{Pieces: []merge.Piece{piece}}}}
 		return p.mayContradict(r.Replica, &target).Count()
@@ -84,14 +84,14 @@ func TestDisplacedBatchesThatAnotherReplicaHasNeedNoDecision(t *testing.T) {
 
 func TestThePlanReplaysACompactedLogBeforeItIsWritten(t *testing.T) {
 	p, r := zooKeeper(t, ".1|23|4", ".1|23|4").zero(0, 2).plan().replica(0)
-	r.target.Pieces = slices.DeleteFunc(r.target.Pieces, func(piece merge.Piece) bool { return piece.Has(2) })
+	r.repairedLog.Pieces = slices.DeleteFunc(r.repairedLog.Pieces, func(piece merge.Piece) bool { return piece.Has(2) })
 	_, refused := errors.AsType[*refusal](p.replayPlanned(t.Context(), r))
 	equal(t, "a log that lacks a key is refused", refused, true)
 }
 
 func TestThePlanReplaysALogWithALossBeforeItIsWritten(t *testing.T) {
 	p, r := zooKeeper(t, "abc|d", "abc|d").zero(0, 1).zero(1, 1).acceptLoss().plan().replica(0)
-	r.target.Pieces = slices.DeleteFunc(r.target.Pieces, func(piece merge.Piece) bool { return piece.Has(2) })
+	r.repairedLog.Pieces = slices.DeleteFunc(r.repairedLog.Pieces, func(piece merge.Piece) bool { return piece.Has(2) })
 	_, refused := errors.AsType[*refusal](p.replayPlanned(t.Context(), r))
 	equal(t, "a log that lacks one more record is refused", refused, true)
 }

@@ -23,7 +23,7 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 		d.Advice = "if the partition was deleted or reassigned on purpose, do nothing"
 	}
 	alreadyRenamed := d.Code != finding.PartitionStray
-	if alreadyRenamed && !dir.Evidence.Live {
+	if alreadyRenamed && !dir.Evidence.BrokerRunning {
 		d.Choices = []advice.Step{copyOut.WithInstruction("or copy only its intact records, and leave the directory where it is")}
 		d.recommend(advice.ToSave, move.WithInstruction("if you still need the records, move the directory out of the log dir"))
 		d.shortAdvice = "save it if you need it" // beside the long name of such a directory, the table has little room
@@ -44,20 +44,20 @@ func moveAfterSalvage(path, instruction string) advice.Step {
 // isDamageSetAside reports whether a finding is about a log or an index in a -delete or -stray directory.
 func (p *partition) isDamageSetAside(f *finding.Finding) bool {
 	area := f.Code.Area()
-	return p.Name.Marker.SetAside() && (area == finding.AreaLog || area == finding.AreaIndex || f.Code.Class().HarmsLog())
+	return p.Name.Marker.IsDeleteOrStray() && (area == finding.AreaLog || area == finding.AreaIndex || f.Code.Class().HarmsLog())
 }
 
 // adviseSetAside gives such damage the same choices as its directory. The usual advice is about consumers and
 // elections, and doesn't apply because a broker never serves the directory.
 func (p *partition) adviseSetAside(d *Decision, r *replica) {
-	p.plan.offerToSave(d, r.Dir, r.Path)
+	p.plan.offerToSave(d, r.LogDir, r.Path)
 	d.Situation = d.Cause.Message + " → no consumer is affected, because the broker doesn't serve this directory"
 	d.Advice = "if you don't need the records in this directory, the damage needs no repair"
 }
 
 // setAsideFailsToLoad reports whether startup fails at a -delete or -stray directory.
 func (p *partition) setAsideFailsToLoad(r *replica) bool {
-	return p.Name.Marker.SetAside() && r.Seen.Prediction != nil && !r.Seen.Prediction.Loads
+	return p.Name.Marker.IsDeleteOrStray() && r.CheckResult.Prediction != nil && !r.CheckResult.Prediction.Loads
 }
 
 // requireMove leaves only one choice for such a directory, because it can't stay where it is.
@@ -70,7 +70,7 @@ func (d *Decision) requireMove() {
 // movesDeleted reports whether the recommended choice moves a -delete directory away. Of the two
 // steps that offerToSave can recommend, only the move requires a stopped broker (Stopped).
 func (d *Decision) movesDeleted() bool {
-	return d.Code == finding.PartitionDelete && d.recommended.Stopped
+	return d.Code == finding.PartitionDelete && d.recommended.StopBrokerFirst
 }
 
 // moveDeleted returns one step that moves all -delete directories for which a move is recommended. like is the

@@ -20,17 +20,17 @@ func (plan *Plan) moveDuplicate(r *replica) advice.Step {
 	step := advice.MoveAway(shortest.Path).WithInstruction("move the shorter of the two copies out of its log dir")
 	foundOnlyOne := len(copies) == 1
 	switch {
-	case foundOnlyOne && r.Listing.Dir.Marker != logdir.NoMarker:
+	case foundOnlyOne && r.Listing.ParsedName.Marker != logdir.NoMarker:
 		// This is a -future directory in the same log dir as the partition itself. duplicatesOf doesn't list the
 		// partition, because its name has no suffix.
 		step.Instruction = "move this -future copy out of the log dir"
 	case foundOnlyOne:
 		// The other directory isn't among the selected paths, so the two log ends can't be compared.
-	case shortest.State.End == longest.State.End:
-		step.Why = fmt.Sprintf("both copies of %s end at offset %d", r.Listing.Dir, shortest.State.End)
+	case shortest.State.EndOffset == longest.State.EndOffset:
+		step.Why = fmt.Sprintf("both copies of %s end at offset %d", r.Listing.ParsedName, shortest.State.EndOffset)
 		step.Instruction = "move one of the two copies out of its log dir"
 	default:
-		step.Why = fmt.Sprintf("%s ends at offset %d, and %s at offset %d", shortest.Path, shortest.State.End, longest.Path, longest.State.End)
+		step.Why = fmt.Sprintf("%s ends at offset %d, and %s at offset %d", shortest.Path, shortest.State.EndOffset, longest.Path, longest.State.EndOffset)
 		if shortest != r { // the table of status shows this advice beside r's path
 			step.Instruction = "move the shorter copy, " + shortest.Path + ", out of its log dir"
 		}
@@ -43,18 +43,18 @@ func (plan *Plan) moveDuplicate(r *replica) advice.Step {
 func (plan *Plan) duplicatesOf(r *replica) []*replica {
 	copies := []*replica{r}
 	for _, p := range plan.partitions {
-		if p.Name.String() != r.Listing.Dir.String() {
+		if p.Name.String() != r.Listing.ParsedName.String() {
 			continue
 		}
 		for _, o := range slices.Concat(p.givenReplicas, p.local()) { // its copies in the given log dirs; the lists overlap
-			duplicate := o.Node == r.Node && o.Listing.Dir.Marker == r.Listing.Dir.Marker
+			duplicate := o.Node == r.Node && o.Listing.ParsedName.Marker == r.Listing.ParsedName.Marker
 			if duplicate && !slices.Contains(copies, o) {
 				copies = append(copies, o)
 			}
 		}
 	}
 	slices.SortFunc(copies, func(a, b *replica) int {
-		return cmp.Or(cmp.Compare(a.State.End, b.State.End), cmp.Compare(b.Path, a.Path))
+		return cmp.Or(cmp.Compare(a.State.EndOffset, b.State.EndOffset), cmp.Compare(b.Path, a.Path))
 	})
 	return copies
 }

@@ -79,7 +79,7 @@ func TestContinuedHistory(t *testing.T) {
 // holding returns one copy with the offsets from first up to end, all in epoch 1.
 func holding(first, end int64) []*verdict.Copy {
 	run := inventory.Run{Span: offsets.Span{First: first, Last: end - 1}, Epoch: 1}
-	return []*verdict.Copy{{Limit: leaderepoch.NoLimit, Replica: &inventory.Replica{
+	return []*verdict.Copy{{DivergesAt: leaderepoch.NoLimit, Replica: &inventory.Replica{
 		Segments: []inventory.Segment{{Base: first, End: end, Runs: []inventory.Run{run}}},
 		Epochs:   leaderepoch.History{{Epoch: 1, StartOffset: first}},
 	}}}

@@ -34,13 +34,13 @@ func (p *partition) offerToKeepOne(d *Decision) {
 	var elsewhere offsets.Spans
 	moved := slices.Clone(p.Spares) // directories such as orders-0.bak
 	for _, r := range others {
-		elsewhere = elsewhere.Plus(r.Held())
-		if r.Dir != nil && !slices.Contains(moved, r.Path) {
+		elsewhere = elsewhere.Plus(r.PresentOffsets())
+		if r.LogDir != nil && !slices.Contains(moved, r.Path) {
 			moved = append(moved, r.Path)
 		}
 	}
 	reason := "as a last resort, keep only the copy of " + kept.Title() + ", and rebuild the other replicas from it"
-	if lost := elsewhere.Minus(kept.Known()); lost != nil {
+	if lost := elsewhere.Minus(kept.PresentOrCompacted()); lost != nil {
 		reason += fmt.Sprintf(". This loses %s, which only other copies have", lost)
 	}
 	if p.Compacted() {
@@ -53,17 +53,17 @@ func (p *partition) offerToKeepOne(d *Decision) {
 // most offsets of the partition's history. It returns nil if no replica can be kept.
 func (p *partition) replicaToKeep() *replica {
 	// Pending .swap files would block the next repair too.
-	unfit := func(r *replica) bool { return r.Held() == nil || len(r.Listing.Swapped()) > 0 }
+	unfit := func(r *replica) bool { return r.PresentOffsets() == nil || len(r.Listing.Swapped()) > 0 }
 	candidates := slices.DeleteFunc(p.local(), unfit)
 	if len(candidates) == 0 {
 		return nil
 	}
 	for _, r := range candidates {
-		if r.Replica == p.Prefer {
+		if r.Replica == p.Preferred {
 			return r
 		}
 	}
-	covered := func(r *replica) int64 { return r.Known().Count() }
+	covered := func(r *replica) int64 { return r.PresentOrCompacted().Count() }
 	return slices.MaxFunc(candidates, func(a, b *replica) int { return cmp.Compare(covered(a), covered(b)) })
 }
 
@@ -89,6 +89,6 @@ func moveApart(dirs []string) []advice.Command {
 func (p *partition) repairFromOnly(kept *replica) advice.Step {
 	plan := p.plan
 	only := advice.Run().Flag("--partition", p.Name.String())
-	flags := slices.Concat(advice.Command(plan.store.SettingFlags()), only, plan.options.Reading, p.acceptFlags(), preferFlags(kept.Replica))
+	flags := slices.Concat(advice.Command(plan.store.SettingFlags()), only, plan.options.ReadingFlags, p.acceptFlags(), preferFlags(kept.Replica))
 	return advice.Repair(plan.stoppedLogDirs(), flags...)
 }

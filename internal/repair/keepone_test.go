@@ -41,7 +41,7 @@ func TestTheLastResortIgnoresTheTailOfAFormerLeader(t *testing.T) {
 
 func TestTheLastResortLeavesABackupWhereItIs(t *testing.T) {
 	s := zooKeeper(t, "ab", "abc").from("1")
-	s.options.Deciding = advice.Run("--from", "1")
+	s.options.DecisionFlags = advice.Run("--from", "1")
 	s.lastResortIs(keep0)
 }
 

@@ -40,6 +40,6 @@ func TestOutsideDamage(t *testing.T) {
 func TestAnEmptyLogDirSharesNoOtherDecision(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	_, r := o.replica(0)
-	o.Decisions = []*Decision{{Kind: EmptyLogDir, Path: "other"}, {Kind: Manual, Path: r.Dir.Path}}
+	o.Decisions = []*Decision{{Kind: EmptyLogDir, Path: "other"}, {Kind: Manual, Path: r.LogDir.Path}}
 	equal(t, "shared", slices.Contains(o.Decisions, o.emptyLogDir(r)), false)
 }

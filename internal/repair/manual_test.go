@@ -98,7 +98,7 @@ func TestTheRecommendationForAFindingWithoutAStep(t *testing.T) {
 		"an epoch past the end":                   {at{finding.CheckpointOffsetOutOfRange, "0" + leaderEpochs}, "explain"},
 	}.check(t, func(in at) string {
 		f := newFinding(in.code, finding.Error, o.s.at(in.file))
-		d := o.manualDecision(f, r.Dir, r.Path)
+		d := o.manualDecision(f, r.LogDir, r.Path)
 		p.refine(d, r, f)
 		equal(t, "only a warning", d.Warning, false)
 		return o.gist(d.Recommended())

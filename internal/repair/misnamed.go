@@ -116,12 +116,12 @@ func (r *replica) misreadLogs(lost offsets.Spans) (found []misnamedLog) {
 // rightNameOf returns the name under which a log would supply lost offsets from below its base offset, or "".
 func (r *replica) rightNameOf(log *logdir.Entry, lost offsets.Spans) string {
 	first, confirmed := confirmedFirstBatch(log)
-	if !confirmed || first.First >= log.File.BaseOffset {
+	if !confirmed || first.First >= log.ParsedName.BaseOffset {
 		return ""
 	}
 	// Held are the replica's intact offsets. A batch that repeats some of them is a stray copy, and fills no gap.
-	fillsGap := lost.Touches(first) && !r.Held().Touches(first)
-	nameIsTaken := slices.ContainsFunc(r.Listing.Logs(), func(other logdir.Entry) bool { return other.File.BaseOffset == first.First })
+	fillsGap := lost.Touches(first) && !r.PresentOffsets().Touches(first)
+	nameIsTaken := slices.ContainsFunc(r.Listing.Logs(), func(other logdir.Entry) bool { return other.ParsedName.BaseOffset == first.First })
 	if !fillsGap || nameIsTaken {
 		return ""
 	}

@@ -21,7 +21,7 @@ import (
 // askNewDisk extends or replaces the general choices that d already has for a missing log dir. Most of the new ones
 // ask for --leaders, the saved output of kafka-topics.sh --describe.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
-	switch nodeUnknown := dir.Evidence.Node() < 0; {
+	switch nodeUnknown := dir.Evidence.NodeID() < 0; {
 	case nodeUnknown:
 		plan.askWhoseDisk(d, dir)
 	case dir.Evidence.OnlyController():
@@ -48,8 +48,8 @@ var startUnlisted = advice.Step{
 // ZooKeeper, only the configuration has the broker's id then.
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 	step := plan.statusWithConfig("if the disk is new, give the broker's configuration, which has its id")
-	if dir.Evidence.Broker.Configured { // the given server.properties names this log dir, but has no id either
-		step = plan.Status().WithInstruction("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
+	if dir.Evidence.Broker.HasAllDirsFromConfig { // the given server.properties names this log dir, but has no id either
+		step = plan.StatusAdvice().WithInstruction("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
 		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
 	}
 	d.recommend(advice.Unclassified, step)
@@ -58,7 +58,7 @@ func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 // mayBeOnlyController reports whether a node's role is unknown, and the saved output of Kafka's tools suggests a
 // controller: the --leaders file gives it no partition or, without that file, the --quorum file lists it as a voter.
 func (plan *Plan) mayBeOnlyController(dir *facts.LogDir) bool {
-	node, broker := dir.Evidence.Node(), &dir.Evidence.Broker
+	node, broker := dir.Evidence.NodeID(), &dir.Evidence.Broker
 	if broker.Mode != evidence.KRaft || broker.Config != nil || broker.Role == evidence.RoleBroker || dir.HasRecords() {
 		return false
 	}
@@ -75,7 +75,7 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 	if plan.store.ConfigPath() != "" {
 		return advice.Do(reason + "; the log.dirs of the one that you gave don't include this log dir")
 	}
-	return plan.Status(advice.Run("--config", "server.properties")...).WithInstruction(reason)
+	return plan.StatusAdvice(advice.Run("--config", "server.properties")...).WithInstruction(reason)
 }
 
 // askNewBroker adds the choices for a broker's new log dir. The running cluster knows which partitions the
@@ -85,7 +85,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
 	d.shortAdvice = "find out which partitions depend on this broker"
 	answered := plan.options.Leaders != nil
-	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
+	if answered && !plan.cluster.Lists(dir.Evidence.NodeID()) {
 		// The --leaders file assigns no partition to the broker, and asking for it again would change nothing.
 		d.Choices = nil
 		d.recommend(advice.Unclassified, startUnlisted)
@@ -116,7 +116,7 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 	}
 	stopped := advice.Do("if all brokers are stopped, start the other brokers first, and then run this check again")
 	// PastMetadata is the metadata of a cluster that has run, from the other log dirs with the same cluster id.
-	if dir.Evidence.PastMetadata() != nil && !dir.Evidence.Broker.Configured {
+	if dir.Evidence.PastMetadata() != nil && !dir.Evidence.Broker.HasAllDirsFromConfig {
 		stopped = plan.statusWithConfig("if all brokers are stopped, give the log dirs of all brokers, and this broker's configuration")
 	}
 	return []advice.Step{first, stopped}
@@ -126,9 +126,9 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 // the flag is only added if it wasn't given.
 func (plan *Plan) statusWithLeaders() advice.Step {
 	if plan.options.LeadersFile != "" {
-		return plan.Status()
+		return plan.StatusAdvice()
 	}
-	return plan.Status(advice.Run("--leaders", leadersFile)...)
+	return plan.StatusAdvice(advice.Run("--leaders", leadersFile)...)
 }
 
 // newDiskQuestion returns the question to the running cluster whose answer shows which partitions belong on a

@@ -31,18 +31,18 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 	for _, r := range changed {
 		switch {
 		// Only a replica that was out of sync has these records, and a later leader may have overwritten them.
-		case r.target.Unconfirmed != nil:
+		case r.repairedLog.Unconfirmed != nil:
 			return p.unconfirmedRecords(r, changed), nil
 		// Stale are the offsets that r lacks, and that only the compacted part of another copy has. They aren't simply
 		// copied, because a mix of compacted logs can bring back deleted keys. In this first case, r shows no damage
 		// and may have lost nothing: the other copy may just have missed the tombstones.
-		case r.target.Stale != nil && p.onlyUnproved(r):
+		case r.repairedLog.Stale != nil && p.onlyUnproved(r):
 			return p.unproved(r), nil
 		// The metadata names the brokers with a replica (Assigned), and one of them wasn't given. It may be complete,
 		// which would avoid mixing compacted logs.
-		case r.target.Stale != nil && !p.AllSeen() && p.Assigned != nil:
-			return p.unseenReplica(r, r.target.Stale), nil
-		case r.target.Stale != nil: // the operator must choose whose compacted part to use
+		case r.repairedLog.Stale != nil && !p.AllSeen() && p.Assigned != nil:
+			return p.unseenReplica(r, r.repairedLog.Stale), nil
+		case r.repairedLog.Stale != nil: // the operator must choose whose compacted part to use
 			return p.baseDecision(ctx, r)
 		case len(r.Listing.Swapped()) > 0:
 			return p.refused(r, &refusal{kind: CheckFailed, reason: "the log cleaner was interrupted, and its .swap files would replace the repaired segments"}), nil
@@ -59,7 +59,7 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 func (p *partition) unacceptedLoss(changed []*replica) *Decision {
 	lost := p.losses(changed) // the offset ranges that the rewrite would give up
 	// Some copy has each offset, so the loss only comes from basing the log on the copy that the operator prefers.
-	onlyByPreference := p.Prefer != nil && p.Verdict.Lost == nil
+	onlyByPreference := p.Preferred != nil && p.Verdict.Lost == nil
 	if lost == nil || p.lossAccepted || onlyByPreference {
 		return nil
 	}

@@ -33,7 +33,7 @@ func TestFlagsThatMatchNothingAreErrors(t *testing.T) {
 
 func TestStatusDoesNotChooseAPartitionThatWasMovedAway(t *testing.T) {
 	s := zooKeeper(t, "a", "a").from("1")
-	s.options.Choosing = advice.Run("--topic", "t")
+	s.options.SelectionFlags = advice.Run("--topic", "t")
 	o := s.plan()
 	rows[*Step, string]{
 		"the directory moves": {&Step{Kind: MoveAway}, "status"},
@@ -41,6 +41,6 @@ func TestStatusDoesNotChooseAPartitionThatWasMovedAway(t *testing.T) {
 		"nothing moves":       {&Step{Kind: WriteCheckpoint}, "status --topic"},
 	}.check(t, func(step *Step) string {
 		o.Steps = []*Step{step}
-		return o.gist(o.Status())
+		return o.gist(o.StatusAdvice())
 	})
 }

@@ -70,14 +70,14 @@ func TestTheConfigurationShowsThatAMetadataLogIsLost(t *testing.T) {
 }
 
 func TestAPipeIsReplacedByAFileInCommands(t *testing.T) {
-	o := Options{Reading: advice.Run("--leaders", "-", "--quorum", "-")}
+	o := Options{ReadingFlags: advice.Run("--leaders", "-", "--quorum", "-")}
 	o.ReplaceLeadersPipe()
 	o.ReplaceQuorumPipe()
-	equal(t, "flags", o.Reading.Line(), "--leaders topics.txt --quorum quorum.txt")
+	equal(t, "flags", o.ReadingFlags.Line(), "--leaders topics.txt --quorum quorum.txt")
 	for _, flags := range []advice.Command{advice.Run("--user", "kafka"), advice.Run("--quorum")} {
-		o = Options{Reading: slices.Clone(flags)}
+		o = Options{ReadingFlags: slices.Clone(flags)}
 		o.ReplaceQuorumPipe()
-		equal(t, "flags without a pipe", o.Reading.Line(), flags.Line())
+		equal(t, "flags without a pipe", o.ReadingFlags.Line(), flags.Line())
 	}
 }
 

@@ -24,7 +24,7 @@ func (o outline) heeds(step advice.Step, want string) outline {
 func TestAReadOnlyLogDirIsNotRepaired(t *testing.T) {
 	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).readOnly("0")
 	o := s.plans("write-log 0/t-0").nextIs("make writable").heeds(advice.Repair(nil), "make writable").heeds(advice.Explain("x"), "explain")
-	o.runs(o.Command("repair"), byHand)
+	o.runs(o.ApplyAdvice("repair"), byHand)
 	remedy := o.remedy()
 	o.HeedDisks(First{}, []*Remedy{remedy})
 	o.runs(remedy.Step, "make writable")
@@ -55,7 +55,7 @@ func TestOnlyARepairNeedsAllLogDirsWritable(t *testing.T) {
 	o := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).readOnly("0").plan()
 	rows[advice.Step, bool]{
 		"a repair":                           {advice.Repair(nil), true},
-		"a repair whose command is withheld": {o.Command("repair"), true},
+		"a repair whose command is withheld": {o.ApplyAdvice("repair"), true},
 		"a move on the writable disk":        {advice.MoveAway("x"), false},
 	}.check(t, func(step advice.Step) bool { return o.mustFail(step, o.s.Replica(1)) })
 }

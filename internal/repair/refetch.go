@@ -31,14 +31,14 @@ func (p *partition) staysFollower(r *replica) bool {
 	switch {
 	// A repair of the metadata log may change the record of who was in sync. Only a current --leaders file (Described),
 	// the saved output of kafka-topics.sh --describe, would still show who can be elected.
-	case p.plan.isrMayChange && !p.Described:
+	case p.plan.isrMayChange && !p.InCurrentLeadersFile:
 		return false
 	case !r.MayLead():
 		return true
 	}
 	// The replica can be elected. Emptying the marker prevents that if another broker leads, and only the broker
 	// epoch in the marker keeps this one electable.
-	return p.LeadsOnlyByEpoch(r.Replica) && p.plan.partitionNeedingEpoch(r.Dir) == nil
+	return p.LeadsOnlyByEpoch(r.Replica) && p.plan.partitionNeedingEpoch(r.LogDir) == nil
 }
 
 // refetch notes that the broker will fetch records of a replica again. Call it only if staysFollower is true.
@@ -79,7 +79,7 @@ func markerOf(d *facts.LogDir) string {
 func (plan *Plan) planLeavingELR() {
 	for _, d := range plan.report.Dirs {
 		if p := plan.leavingELR(d); p != nil {
-			does := fmt.Sprintf("empty it, so that broker %d leaves the eligible leaders, and can't lead %s before it has caught up", d.Evidence.Node(), p.Name)
+			does := fmt.Sprintf("empty it, so that broker %d leaves the eligible leaders, and can't lead %s before it has caught up", d.Evidence.NodeID(), p.Name)
 			plan.Steps = append(plan.Steps, &Step{Kind: LeaveELR, Path: markerOf(d), Text: does})
 		}
 	}
@@ -101,9 +101,9 @@ func (plan *Plan) markerChanges() (changes []journal.Change) {
 func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
-			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Evidence.Node(), p.Name)
+			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Evidence.NodeID(), p.Name)
 			// Record that "no leader lacks records", a precondition of a safe startup, isn't shown yet.
-			a.leaveOpen(finding.NeedsNoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
+			a.leaveOpen(finding.NeedsNoShortLeader, reason, a.ApplyAdvice("take the broker out of the eligible leaders"))
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (p *partition) whyElectable(r *replica) (why string, preventElection advice
 		return "the --leaders file lists this broker as in sync", again("save the output again, once the cluster has noticed that the broker is down")
 	}
 	// Emptying the marker would help this partition, but another one may need the broker to stay in its ELR.
-	needing := p.plan.partitionNeedingEpoch(r.Dir)
+	needing := p.plan.partitionNeedingEpoch(r.LogDir)
 	if p.plan.options.Leaders.Partition(needing.Topic, needing.Partition) == nil {
 		return "the broker is an eligible leader, and the --leaders file lacks " + needing.String(),
 			again(saveWhole)

@@ -25,8 +25,8 @@ func (plan *Plan) NewerRelease() advice.Step {
 // is one. The partition must then get no repair steps.
 func (p *partition) askForNewerRelease() (asked bool) {
 	for _, r := range p.givenReplicas {
-		problem := r.Seen.Problem() // the worst result of checking this replica
-		if problem == nil || !r.Seen.NeedsNewerRelease() {
+		problem := r.CheckResult.Problem() // the worst result of checking this replica
+		if problem == nil || !r.CheckResult.NeedsNewerRelease() {
 			continue
 		}
 		d := &Decision{

@@ -97,7 +97,7 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 			from = r.firstOffsetHad()
 			f.Moved += size
 		}
-		bytes, known := estimateBytes(r.Segments, max(0, r.Reached()-from))
+		bytes, known := estimateBytes(r.Segments, max(0, r.HighestKnownEnd()-from))
 		if r.dirReplaced {
 			bytes = max(bytes, size)
 		}
@@ -111,7 +111,7 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 // firstOffsetHad returns where the log began before any of its segments were deleted by hand. A loss
 // that isn't proved (State.Uncertain) counts too, because the leader probably still has those records.
 func (r *replica) firstOffsetHad() int64 {
-	first := min(r.Start(), r.Reached())
+	first := min(r.Start(), r.HighestKnownEnd())
 	if r.State != nil {
 		for _, m := range r.State.Uncertain {
 			first = min(first, m.First)

@@ -20,20 +20,20 @@ import (
 
 // rewrite adds the step of the repair plan that replaces a replica's log with its target.
 func (p *partition) rewrite(r *replica) {
-	t := r.target
-	step := &Step{Kind: WriteLog, Restored: t.Gains.Count()} // Gains are the offsets that the replica gets back
+	t := r.repairedLog
+	step := &Step{Kind: WriteLog, Restored: t.Restored.Count()} // Gains are the offsets that the replica gets back
 	var from []string
 	for _, s := range t.Writes {
 		step.Files = append(step.Files, logdir.FileName(s.Base, logdir.KindLog))
 		for _, piece := range s.Pieces {
-			if piece.From == nil {
+			if piece.Source == nil {
 				continue
 			}
 			source := piece.Segment
 			// Estimate the size of the piece from its share of the offsets in its source segment.
 			step.Bytes += int64(float64(source.Size) * float64(piece.Count()) / float64(source.End-source.Base))
-			if title := p.ReplicaOf(piece.From).Title(); piece.From != &r.Copy && !slices.Contains(from, title) {
-				step.Sources = append(step.Sources, piece.From.Path)
+			if title := p.ReplicaOf(piece.Source).Title(); piece.Source != &r.Copy && !slices.Contains(from, title) {
+				step.Sources = append(step.Sources, piece.Source.Path)
 				from = append(from, title)
 			}
 		}
@@ -66,7 +66,7 @@ func markersText(markers []salvage.Marker) string {
 
 // rewriteText says what the target changes. from names its sources.
 func (p *partition) rewriteText(r *replica, from []string) string {
-	t := r.target
+	t := r.repairedLog
 	var does []string
 	if t.Dropped != nil { // the replica's diverged records
 		does = append(does, fmt.Sprintf("drop %s of another leader", t.Dropped))
@@ -79,14 +79,14 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 		does = append(does, "copy the log of "+base.Title())
 	}
 	switch {
-	case t.Gains != nil && len(from) > 0:
-		does = append(does, fmt.Sprintf("restore %s from %s", t.Gains, text.List(from, "and")))
-	case t.Gains != nil:
-		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", t.Gains))
+	case t.Restored != nil && len(from) > 0:
+		does = append(does, fmt.Sprintf("restore %s from %s", t.Restored, text.List(from, "and")))
+	case t.Restored != nil:
+		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", t.Restored))
 	}
 	if lost := p.losses([]*replica{r}); lost != nil {
 		change := "rewrite the log without "
-		if r.Absent() {
+		if r.DirectoryMissing() {
 			change = "create the missing directory again, and give up "
 		}
 		does = append(does, change+lost.String())
@@ -107,9 +107,9 @@ func (p *partition) losses(changed []*replica) (lost offsets.Spans) {
 	closesEnd := false
 	for _, r := range changed {
 		// Lost are the holes that count as a loss. This step only gives up those in the segments that it writes.
-		lost = lost.Plus(r.target.Lost.Intersect(offsets.Union(r.writtenHoles()...)))
+		lost = lost.Plus(r.repairedLog.Lost.Intersect(offsets.Union(r.writtenHoles()...)))
 		// The old log may have continued after its last intact batch, and the new one ends at the highest known offset.
-		if r.EndLost() && r.target.End == p.Verdict.End {
+		if r.EndLost() && r.repairedLog.End == p.Verdict.End {
 			closesEnd = true
 		}
 	}
@@ -123,7 +123,7 @@ func (p *partition) losses(changed []*replica) (lost offsets.Spans) {
 
 // writtenHoles returns the holes in the segments that are written for a replica.
 func (r *replica) writtenHoles() (spans []offsets.Span) {
-	for _, s := range r.target.Writes {
+	for _, s := range r.repairedLog.Writes {
 		spans = append(spans, holes(s.Pieces)...)
 	}
 	return spans
@@ -131,7 +131,7 @@ func (r *replica) writtenHoles() (spans []offsets.Span) {
 
 func holes(pieces []merge.Piece) (spans []offsets.Span) {
 	for _, piece := range pieces {
-		if piece.From == nil {
+		if piece.Source == nil {
 			spans = append(spans, piece.Span)
 		}
 	}

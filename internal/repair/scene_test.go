@@ -337,7 +337,7 @@ func (s *scene) config(settings ...string) *scene {
 // assume changes what the survey has found about a broker's t-0.
 func (s *scene) assume(node int32, change func(*survey.Replica)) *scene {
 	s.assumed = append(s.assumed, func(c *survey.Cluster) {
-		change(c.Partitions[len(c.Partitions)-1].On(node))
+		change(c.Partitions[len(c.Partitions)-1].OnBroker(node))
 	})
 	return s
 }

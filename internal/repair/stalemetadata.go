@@ -29,7 +29,7 @@ func (plan *Plan) adviseStray(d *Decision, dir *facts.LogDir) {
 	aboutMetadata := slices.IndexFunc(plan.Decisions, func(other *Decision) bool { return other.Kind == Metadata })
 	switch {
 	case notRenamedYet && plan.repairsMetadata():
-		d.awaitMetadata(advice.ToRepair, plan.Command("apply the plan, which repairs the metadata log, and then checks this partition again"))
+		d.awaitMetadata(advice.ToRepair, plan.ApplyAdvice("apply the plan, which repairs the metadata log, and then checks this partition again"))
 		d.Choices = []advice.Step{d.recommended}
 	case noTopics: // the metadata is lost altogether, so every partition looks stray
 		step := plan.rebuildMetadata()

@@ -10,10 +10,10 @@ import (
 func (p *partition) planSuperseded() {
 	for _, r := range p.local() {
 		r.markHandledIf(func(*finding.Finding) bool { return true })
-		problem := r.Seen.Problem() // what the check found in the replica
+		problem := r.CheckResult.Problem() // what the check found in the replica
 		// Nothing needs to move if the directory is gone or undamaged, or if startup copes with its damage
 		// (Harmless).
-		if r.Absent() || problem == nil || problem.Harmless {
+		if r.DirectoryMissing() || problem == nil || problem.Harmless {
 			continue
 		}
 		r.dirReplaced = true

@@ -24,7 +24,7 @@ func (plan *Plan) askAboutUnproven() {
 	dealtWith := make(map[*facts.Replica]bool)
 	for _, p := range plan.partitions {
 		for _, r := range p.givenReplicas { // r.Seen is the replica's entry in the report
-			dealtWith[r.Seen] = p.pendingDecision != nil || r.logRewritten || r.dirReplaced
+			dealtWith[r.CheckResult] = p.pendingDecision != nil || r.logRewritten || r.dirReplaced
 		}
 	}
 	open := slices.DeleteFunc(plan.report.UnprovenWith(facts.NoEvidence), func(a facts.UnprovenReplica) bool { return dealtWith[a.Replica] })
@@ -38,7 +38,7 @@ func (plan *Plan) askAboutUnproven() {
 	// A replica that wasn't given (Unseen) may have more records. No damage is known, so this is only a warning, and
 	// the repair can succeed without an answer.
 	plan.Decisions = append(plan.Decisions, &Decision{
-		Kind: Unseen, Path: open[0].Replica.Dir.Path, RecordsAtStake: unknownCount, Warning: true,
+		Kind: Unseen, Path: open[0].Replica.LogDir.Path, RecordsAtStake: unknownCount, Warning: true,
 		Situation:   facts.UnprovenText(open) + ". " + consequence,
 		Choices:     plan.evidenceChoices(open),
 		Advice:      "compare it with the other replicas before you start it",
@@ -75,13 +75,13 @@ func (plan *Plan) evidenceChoices(open []facts.UnprovenReplica) []advice.Step {
 		assume = advice.Run("--assume-complete", "*")
 	}
 	const risk = "skip the comparison only if no other replica is left, or if you accept losing the records that only other replicas have"
-	return append(choices, plan.Status(assume...).WithInstruction(risk))
+	return append(choices, plan.StatusAdvice(assume...).WithInstruction(risk))
 }
 
 // compareByCopy returns the step that copies the other replicas into a directory, shown as FETCHED, and runs
 // status with it.
 func (plan *Plan) compareByCopy(sources wantedReplicas) advice.Step {
-	compare := plan.Status(advice.Literal("--from"), advice.Placeholder("FETCHED"))
+	compare := plan.StatusAdvice(advice.Literal("--from"), advice.Placeholder("FETCHED"))
 	return sources.copyStep("compare the copies").Then(compare)
 }
 
@@ -89,7 +89,7 @@ func (plan *Plan) compareByCopy(sources wantedReplicas) advice.Step {
 // with all digests.
 func (plan *Plan) compareByDigest(nodes []int32) advice.Step {
 	step := advice.Do("compare it with a digest of each broker that has another replica. BROKERn is the host of broker n, which must be stopped while its digest is made")
-	status := plan.Status().Commands[0]
+	status := plan.StatusAdvice().Commands[0]
 	for _, node := range nodes {
 		file := fmt.Sprintf("broker%d.kfd", node)
 		step.Commands = append(step.Commands,

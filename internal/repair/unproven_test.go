@@ -13,7 +13,7 @@ func TestACrashedNextLeaderIsComparedFirst(t *testing.T) {
 	o.runs(o.AskForEvidence(), "mkdir, scp, status --from")
 	equal(t, "damage", o.LeavesDamage(), false)
 	o = s.from("1").plans()
-	o.runs(o.Status(), "status --from")
+	o.runs(o.StatusAdvice(), "status --from")
 }
 
 func TestARewrittenNextLeaderNeedsNoComparison(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) {
 	// If the user named a partition directory rather than a log dir (Dir is nil), and the repair has moved it
 	// away, the paths can't be opened again.
-	movedAway := func(t *logdir.Target) bool { return isGone(s, t.Path) && t.Dir == nil }
+	movedAway := func(t *logdir.Target) bool { return isGone(s, t.Path) && t.LogDir == nil }
 	if len(a.Steps) == 0 || slices.ContainsFunc(s.Targets(), movedAway) {
 		return nil, nil
 	}

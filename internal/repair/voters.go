@@ -30,7 +30,7 @@ func (plan *Plan) newControllerQuestion() *advice.Question {
 	return &advice.Question{
 		If:   "this disk replaces another one",
 		Ask:  advice.Do("find out which controllers are running", plan.describeQuorumCommand()),
-		Then: plan.Status(plan.quorumFlag()...).WithInstruction("check whether this controller may start, and how it becomes a voter again"),
+		Then: plan.StatusAdvice(plan.quorumFlag()...).WithInstruction("check whether this controller may start, and how it becomes a voter again"),
 		Otherwise: []advice.Step{
 			advice.Do("if this is a new controller or cluster that has never run, start it"),
 			advice.Do("if no majority of the controllers is running, start the other controllers first"),
@@ -47,7 +47,7 @@ func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
 	ask, flags := plan.quorumCommands(dir, false) // false: ask for the topics' leaders only if they are needed
 	const reason = "find out whether a majority of the controllers is running without this node; then see how it gets its vote back"
 	// This becomes the first choice. Unclassified only means that the JSON output has no category for such advice.
-	d.recommend(advice.Unclassified, ask.Then(plan.Status(flags...)).WithInstruction(reason))
+	d.recommend(advice.Unclassified, ask.Then(plan.StatusAdvice(flags...)).WithInstruction(reason))
 }
 
 // Rejoin returns the step that gives a controller its vote back after it has started. It is the
@@ -59,9 +59,9 @@ func (plan *Plan) Rejoin() advice.Step {
 	// A quorum changes one voter at a time, so the others come in later runs.
 	// NonVoters are the controllers that the quorum doesn't count as voters, or may not.
 	controller := plan.report.NonVoters[0]
-	node, tools := controller.Dir.Evidence.Node(), plan.store.Tools()
+	node, tools := controller.LogDir.Evidence.NodeID(), plan.store.Tools()
 	config := advice.Literal("server.properties")
-	if controller.Dir.Evidence.Broker.Config != nil {
+	if controller.LogDir.Evidence.Broker.Config != nil {
 		config = advice.Input(plan.store.ConfigPath())
 	}
 	var commands []advice.Command
@@ -75,7 +75,7 @@ func (plan *Plan) Rejoin() advice.Step {
 	commands = append(commands, tools.AddController(config))
 
 	wait := fmt.Sprintf("start node %d, and wait until this shows it as an Observer with a Lag of 0", node)
-	if controller.Dir.Evidence.Live { // the node is already running
+	if controller.LogDir.Evidence.BrokerRunning { // the node is already running
 		wait = fmt.Sprintf("check that this shows node %d as an Observer with a Lag of 0", node)
 	}
 	step := advice.Do(wait, tools.DescribeQuorum())

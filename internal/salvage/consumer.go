@@ -128,10 +128,10 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		consumer.Add(&c.Batch)
 		expected = c.Last + 1
 		// Note the bytes of the batch as valid, and join them with the previous range if the two are adjacent.
-		if all := kept[c.Log]; len(all) > 0 && all[len(all)-1].Last+1 == c.From {
-			all[len(all)-1].Last = c.To - 1
+		if all := kept[c.Log]; len(all) > 0 && all[len(all)-1].Last+1 == c.FromPosition {
+			all[len(all)-1].Last = c.ToPosition - 1
 		} else {
-			kept[c.Log] = append(all, offsets.Span{First: c.From, Last: c.To - 1})
+			kept[c.Log] = append(all, offsets.Span{First: c.FromPosition, Last: c.ToPosition - 1})
 		}
 		return nil
 	})
@@ -202,7 +202,7 @@ func newestSnapshot(p *logdir.Partition) isolation.Snapshot {
 	if p != nil {
 		for _, e := range slices.Backward(p.Snapshots) {
 			if s := logdir.Parse(&e, statefile.ReadProducerSnapshot); s.OK() {
-				return isolation.NewSnapshot(e.File.BaseOffset, s.Value.Entries)
+				return isolation.NewSnapshot(e.ParsedName.BaseOffset, s.Value.Entries)
 			}
 		}
 	}

@@ -28,7 +28,7 @@ type Fit struct {
 // fit matches each job with its partition in the --for log dir, and drops the jobs that have none there.
 func (n *session) fit() error {
 	targets, err := n.store.OpenFlagPath(n.For)
-	if err != nil || len(targets) != 1 || targets[0].Dir == nil {
+	if err != nil || len(targets) != 1 || targets[0].LogDir == nil {
 		return cmp.Or(err, fmt.Errorf("%s: is not a log dir", n.For))
 	}
 	// topics lists each topic for which the log dir has at least one matching partition.
@@ -36,7 +36,7 @@ func (n *session) fit() error {
 	var absent []logdir.PartitionDir
 	for _, job := range n.jobs {
 		name, _ := logdir.ParsePartitionDir(job.Name)
-		ref, ok := targets[0].Dir.Ref(name.Topic, name.Partition)
+		ref, ok := targets[0].LogDir.Ref(name.Topic, name.Partition)
 		if !ok || name.Marker != logdir.NoMarker { // a Marker is a suffix such as -stray
 			absent = append(absent, name)
 			continue

@@ -170,25 +170,25 @@ func (r *run) reportOtherFiles() {
 		// The filter has the user's selection of segments. An empty one chooses all files.
 		chosen := cmp.Or(r.job.Replicas[i].filter, new(logdir.Filter)).Chosen(p)
 		for _, e := range p.Files() {
-			isControllerFile := e.File.Kind == logdir.KindKRaftCheckpoint || e.File.Kind == logdir.KindQuorumState
+			isControllerFile := e.ParsedName.Kind == logdir.KindKRaftCheckpoint || e.ParsedName.Kind == logdir.KindQuorumState
 			switch {
 			case !chosen(e):
 				// The user selected only other segments.
 			case readAsLog[e.Path]:
 				// Its batches are reported elsewhere.
-			case e.File.Suffix != logdir.NoSuffix: // such as .deleted or .cleaned
+			case e.ParsedName.Suffix != logdir.NoSuffix: // such as .deleted or .cleaned
 				r.reportFile(i, &e, NotInUse, "the broker doesn't use this file as part of the log")
-			case e.File.Kind == logdir.KindLeaderEpochCheckpoint || e.File.Kind == logdir.KindPartitionMetadata:
+			case e.ParsedName.Kind == logdir.KindLeaderEpochCheckpoint || e.ParsedName.Kind == logdir.KindPartitionMetadata:
 				if !r.reported[e.Path] {
 					r.reportFile(i, &e, Rebuilt, "copied, as far as it matches the kept batches")
 				}
-			case e.File.Kind.IsIndex() || e.File.Kind == logdir.KindProducerSnapshot:
+			case e.ParsedName.Kind.IsIndex() || e.ParsedName.Kind == logdir.KindProducerSnapshot:
 				r.reportFile(i, &e, Rebuilt, "rebuilt from the kept batches")
-			case e.File.Kind == logdir.KindLog:
+			case e.ParsedName.Kind == logdir.KindLog:
 				r.reportFile(i, &e, NotInUse, "the broker doesn't read a file with this name")
 			case isControllerFile && i > 0:
 				r.reportFile(i, &e, NotInUse, "a controller's file is taken from the first replica only")
-			case e.File.Kind == logdir.KindUnknown:
+			case e.ParsedName.Kind == logdir.KindUnknown:
 				r.reportFile(i, &e, Unknown, "not a file that a broker writes")
 			}
 		}

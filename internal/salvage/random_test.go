@@ -70,7 +70,7 @@ func TestRandomDamage(t *testing.T) {
 					request.From = append(request.From, dir)
 				}
 			}
-			request.Store.Typed.SegmentBytes = new(1 + r.Int64N(100_000))
+			request.Store.TopicFlags.SegmentBytes = new(1 + r.Int64N(100_000))
 			result := salvage(t, request)
 			kept := map[string]bool{}
 			for _, b := range result.copied(t) {

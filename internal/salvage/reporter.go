@@ -51,7 +51,7 @@ func (r *reporter) salvaged(c *intact.Entry, written string, position int64) {
 		r.summary.FirstOffset = Offset(c.First)
 	}
 	if n := r.openSalvaged; n != nil && n.continuesWith(c, written, position) {
-		n.EndPosition = c.To
+		n.EndPosition = c.ToPosition
 		n.LastOffset = Offset(c.Last)
 		n.Batches++
 		n.Records += c.Records
@@ -59,7 +59,7 @@ func (r *reporter) salvaged(c *intact.Entry, written string, position int64) {
 	}
 	r.flushSalvaged()
 	r.openSalvaged = &Salvaged{
-		Type: "salvaged", Partition: r.name, File: c.Log.Path, Position: c.From, EndPosition: c.To, Rest: c.Rest,
+		Type: "salvaged", Partition: r.name, File: c.Log.Path, Position: c.FromPosition, EndPosition: c.ToPosition, Rest: c.Rest,
 		FirstOffset: Offset(c.First), LastOffset: Offset(c.Last), Batches: 1, Records: c.Records,
 		Written: written, WrittenPosition: position, Moved: c.Moved, island: c.Island,
 	}
@@ -68,8 +68,8 @@ func (r *reporter) salvaged(c *intact.Entry, written string, position int64) {
 // continuesWith reports whether a batch directly follows the batches of s in the source, and was copied in
 // the same way to the same file.
 func (s *Salvaged) continuesWith(c *intact.Entry, written string, position int64) bool {
-	follows := s.File == c.Log.Path && s.EndPosition == c.From
-	sameDistance := position-s.WrittenPosition == c.From-s.Position // not after a batch that changed its size
+	follows := s.File == c.Log.Path && s.EndPosition == c.FromPosition
+	sameDistance := position-s.WrittenPosition == c.FromPosition-s.Position // not after a batch that changed its size
 	copiedAlike := s.Written == written && s.Moved == c.Moved && sameDistance
 	inOnePiece := s.Rest == nil && c.Rest == nil
 	return follows && copiedAlike && inOnePiece

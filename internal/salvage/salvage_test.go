@@ -71,7 +71,7 @@ func (c call) run(ctx context.Context, q *Query, tell func(Event) error) error {
 	} else {
 		_, err = Save(ctx, s, c.Request, &f)
 	}
-	return errors.Join(err, f.err, errors.Join(s.Failed()...))
+	return errors.Join(err, f.err, errors.Join(s.PathErrors()...))
 }
 
 func (r *result) tell(e Event) error {

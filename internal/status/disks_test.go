@@ -176,7 +176,7 @@ func TestReadOnlyLogDir(t *testing.T) {
 				all = append(append(all, decision.Choices...), decision.Recommended())
 			}
 			for _, step := range all {
-				if step.Stopped && len(step.Commands) > 0 {
+				if step.StopBrokerFirst && len(step.Commands) > 0 {
 					t.Error(step.Line())
 				}
 			}

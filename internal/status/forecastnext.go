@@ -85,7 +85,7 @@ func (f *Forecast) beforeStart() advice.Step {
 		step.Why = f.Reason + ". Kafka 2.3 or newer rebuilds it at startup, but an older broker may use an empty index, so it is safer to rebuild it first"
 	case ofPartition && cause.Code == finding.PartitionDelete: // this is usually intended
 		step.Why = "startup would finish deleting each directory that ends in -delete. Don't start the broker until you know that this is intended"
-	case ofPartition && cause.Stops && cause.Code == finding.LoadFails: // the title of this code gives no reason
+	case ofPartition && cause.FailsStartup && cause.Code == finding.LoadFails: // the title of this code gives no reason
 		step.Why = notYet + "startup would fail at " + cause.Partition + " with the exception shown above"
 	case loadsWithoutLoss && !ofPartition:
 		step.Why = "although the logs would load, " + step.Why

@@ -74,7 +74,7 @@ func (s *Report) runningReason() string {
 // allRunning reports whether no broker is left that could be started. It is false for a forecast, which asks about
 // the next startup even if the broker is running now.
 func (s *Report) allRunning() bool {
-	return s.Live && !s.Forecasts() && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
+	return s.BrokerRunning && !s.Forecasts() && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
 }
 
 // onlyRunning reports whether the only reason against startup is that the broker is already running.
@@ -94,13 +94,13 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	case p.Absent(): // the partition's directory is missing
 		precondition = finding.NeedsAllPartitions
 	// Stops means that startup fails. That counts against loading the files, unless the log dir itself is wrong.
-	case p.Stops && precondition != finding.NeedsOwnLogDir:
+	case p.FailsStartup && precondition != finding.NeedsOwnLogDir:
 		precondition = finding.NeedsLoadableFiles
 	}
 	all := []*objection{{Objection: facts.Objection{Precondition: precondition, Refutes: refutes, Reason: reason}, problem: p}}
 	// A replica lacks records if startup truncates its log (Cut) or the log is damaged, so it must not become the
 	// leader. That is a second precondition, which the same problem leaves open.
-	isShort := p.Cut || p.Code.Class().HarmsLog()
+	isShort := p.TruncatedAtStartup || p.Code.Class().HarmsLog()
 	if isShort {
 		mayLead := leavesOpen(finding.NeedsNoShortLeader, reason)
 		mayLead.problem = p
@@ -130,14 +130,14 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true
 	case p.Code == finding.OwnerMismatch:
-		return p.Finding.Message, p.Stops
+		return p.Finding.Message, p.FailsStartup
 	case p.Code == finding.ReplicaBehind:
 		return p.Finding.Message, false
-	case p.Stops && p.Code == finding.MetaPropertiesMalformed:
+	case p.FailsStartup && p.Code == finding.MetaPropertiesMalformed:
 		return fmt.Sprintf("startup would fail at %s: %s", name, p.Finding.Message), true
-	case p.Stops && p.Code == finding.FileName:
+	case p.FailsStartup && p.Code == finding.FileName:
 		return fmt.Sprintf("startup would fail at %s, because %s", p.Finding.File, about.Title), true
-	case p.Stops:
+	case p.FailsStartup:
 		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
 	case p.Harmless, p.Action == advice.ToStart: // startup repairs the damage, or never reads it
 		return "", false

@@ -103,9 +103,9 @@ func (s *Report) showOwnLogDir() grounds {
 		// asked for a forecast of what startup would do with the files.
 		case d.OutsideLogDir && !s.Forecasts():
 			return lacking("no broker has used " + d.Path + " as its log dir")
-		case d.Evidence.Meta != nil: // Evidence is what the log dir's own files show
+		case d.Evidence.MetaProperties != nil: // Evidence is what the log dir's own files show
 			all = append(all, "the ids in meta.properties")
-		case d.Evidence.Live:
+		case d.Evidence.BrokerRunning:
 			all = append(all, "the lock of a running broker")
 		// Graylog is a log management product that stores its journal in Kafka's log format.
 		case mode == evidence.Graylog, mode == evidence.ZooKeeper:

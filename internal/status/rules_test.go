@@ -20,7 +20,7 @@ const ownMessage = "the message of the finding"
 func problemWith(code finding.Code, changes ...func(*repair.Remedy)) *repair.Remedy {
 	p := repair.NoRemedy(&facts.Problem{
 		Partition: "orders-0", Code: code, Severity: finding.Error, Records: 5,
-		Replica: &facts.Replica{Dir: new(facts.LogDir), Partition: new(logdir.Partition)},
+		Replica: &facts.Replica{LogDir: new(facts.LogDir), Partition: new(logdir.Partition)},
 		Finding: &finding.Finding{Code: code, File: "the-file", Message: ownMessage},
 	})
 	for _, change := range changes {
@@ -29,7 +29,7 @@ func problemWith(code finding.Code, changes ...func(*repair.Remedy)) *repair.Rem
 	return p
 }
 
-func stops(p *repair.Remedy)        { p.Stops = true }
+func stops(p *repair.Remedy)        { p.FailsStartup = true }
 func lost(p *repair.Remedy)         { p.Lost = true }
 func held(p *repair.Remedy)         { p.Holder = 0 }
 func absent(p *repair.Remedy)       { p.Replica.Partition = nil }
@@ -98,7 +98,7 @@ func TestWhichClaimsAProblemSpeaksAgainst(t *testing.T) {
 		"startup repairs it":      {problemWith(finding.LogTornTail, leftToStartup), nil},
 		"a missing directory":     {problemWith(finding.RecordsMissing, absent), claims{finding.NeedsAllPartitions, finding.NeedsNoShortLeader}},
 		"another node's log dir":  {problemWith(finding.NodeIDMismatch, ofLogDir, stops), claims{finding.NeedsOwnLogDir}},
-		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, func(p *repair.Remedy) { p.Cut = true }), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
+		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, func(p *repair.Remedy) { p.TruncatedAtStartup = true }), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
 	} {
 		var got claims
 		for _, o := range objectionsOf(c.problem) {
@@ -152,14 +152,14 @@ func TestVerdictOf(t *testing.T) {
 
 func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 	withMode := func(mode evidence.Mode) *evidence.Dir { return &evidence.Dir{Broker: evidence.Broker{Mode: mode}} }
-	formatted := &evidence.Dir{Meta: new(statefile.MetaProperties)}
+	formatted := &evidence.Dir{MetaProperties: new(statefile.MetaProperties)}
 	for name, c := range map[string]struct {
 		dir  facts.LogDir
 		want bool
 	}{
 		"meta.properties":                  {facts.LogDir{FullyChecked: true, Evidence: formatted}, true},
 		"a partition outside of a log dir": {facts.LogDir{OutsideLogDir: true, Evidence: formatted}, false},
-		"a running broker":                 {facts.LogDir{FullyChecked: true, Evidence: &evidence.Dir{Live: true}}, true},
+		"a running broker":                 {facts.LogDir{FullyChecked: true, Evidence: &evidence.Dir{BrokerRunning: true}}, true},
 		"ZooKeeper":                        {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.ZooKeeper)}, true},
 		"Graylog":                          {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.Graylog)}, true},
 		"KRaft without meta.properties":    {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.KRaft)}, false},
@@ -173,7 +173,7 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 }
 
 func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
-	replica := &facts.Replica{Dir: &facts.LogDir{Evidence: new(evidence.Dir)}}
+	replica := &facts.Replica{LogDir: &facts.LogDir{Evidence: new(evidence.Dir)}}
 	unproven := func(all ...facts.EndEvidence) facts.Compared {
 		compared := facts.Compared{Complete: true}
 		for _, evidence := range all {
@@ -247,9 +247,9 @@ func TestWhenARunningBrokerIsTheOnlyObjection(t *testing.T) {
 		Report
 		want bool
 	}{
-		"it runs":                   {Report{Report: facts.Report{Live: true}}, true},
-		"it has damage too":         {Report{Report: facts.Report{Live: true}, State: Damaged}, false},
-		"another broker is stopped": {Report{Report: facts.Report{Live: true, Dirs: stopped}}, false},
+		"it runs":                   {Report{Report: facts.Report{BrokerRunning: true}}, true},
+		"it has damage too":         {Report{Report: facts.Report{BrokerRunning: true}, State: Damaged}, false},
+		"another broker is stopped": {Report{Report: facts.Report{BrokerRunning: true, Dirs: stopped}}, false},
 		"no log dir was read":       {Report{}, false},
 	} {
 		if c.onlyRunning() != c.want || c.runsOrMayStart() != c.want {

@@ -58,9 +58,9 @@ func (a *audit) target(t *logdir.Target) {
 	case t.Partition != nil:
 		a.partition(t.Partition)
 	default:
-		logDir := t.Dir
+		logDir := t.LogDir
 		for _, ref := range logDir.Partitions {
-			if partitionName := ref.Dir; a.store.Filter().Match(partitionName) {
+			if partitionName := ref.ParsedName; a.store.Filter().Match(partitionName) {
 				a.partition(a.listing(ref))
 			} else {
 				a.add(ref.Path, PartitionNotChosen) // a filter such as --topic leaves it out
@@ -106,12 +106,12 @@ func (a *audit) partition(listed *logdir.Partition) {
 			}
 		}
 	}
-	for i := range p.Other {
+	for i := range p.OtherFiles {
 		// p.Other are the files that are no part of any segment. A log among them, such as a 450.log next to the log
 		// with the full name, must be counted here, because the search for stray files skips it. The output tells the
 		// user to name it, but the run doesn't fail.
-		e := &p.Other[i]
-		isSecondLog := e.File.Kind == logdir.KindLog && e.File.HasOffset
+		e := &p.OtherFiles[i]
+		isSecondLog := e.ParsedName.Kind == logdir.KindLog && e.ParsedName.HasOffset
 		if isSecondLog && !a.scope.Selects && a.inventory.state(e) == unopened {
 			a.addWithCause(e.Path, OnlyIfNamed, "a broker doesn't load it")
 		}
@@ -124,17 +124,17 @@ func (a *audit) partition(listed *logdir.Partition) {
 // file audits a file that is a target by itself.
 func (a *audit) file(t *logdir.Target) {
 	e := t.File
-	if !e.File.Kind.IsSegment() {
+	if !e.ParsedName.Kind.IsSegment() {
 		return
 	}
 	p := e.Partition()
 	segment := p.SegmentOfNamed(e)
 	switch {
-	case e.File.Kind == logdir.KindLog:
+	case e.ParsedName.Kind == logdir.KindLog:
 		a.log(p, &segment)
 		a.indexesOfNamedLog(p, &segment)
 	case segment.Log == nil:
-		a.orphan(p, e, !t.Stray) // a Stray target was found by a search, so it isn't named
+		a.orphan(p, e, !t.FoundBySearch) // a Stray target was found by a search, so it isn't named
 	default:
 		const besideNamedLog = false
 		a.index(p, &segment, e, besideNamedLog)
@@ -173,12 +173,12 @@ func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
 func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.Entry, besideNamedLog bool) {
 	state := a.inventory.state(e)
 	a.add(e.Path, a.scope.indexReading(indexFacts{
-		kind:           e.File.Kind,
+		kind:           e.ParsedName.Kind,
 		state:          state,
 		log:            a.inventory.state(segment.Log),
 		expendable:     a.isExpendable(p, state),
 		besideNamedLog: besideNamedLog,
-		baseInferred:   e.File.Inferred, // the file was renamed, and only the indexes show its base offset
+		baseInferred:   e.ParsedName.Inferred, // the file was renamed, and only the indexes show its base offset
 		noOffsetIndex:  segment.Index == nil,
 	}))
 }
@@ -187,14 +187,14 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 // it. A broker renames and deletes the files of a segment one by one (MayOutliveLog). Interrupted means that a
 // .deleted or .swap file explains the missing log.
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
-	base := e.File.BaseOffset
+	base := e.ParsedName.BaseOffset
 	firstLogBase := p.NextBaseOffset(-1) // the lowest base offset of any .log, or −1
 	olderThanAllLogs := !named && base < firstLogBase
 	a.add(e.Path, a.scope.orphanReading(orphanFacts{
-		kind:          e.File.Kind,
+		kind:          e.ParsedName.Kind,
 		offsets:       OffsetsOf(p, base),
 		named:         named,
-		beingDeleted:  p.Interrupted(base) || p.Dir.Marker == logdir.Delete,
+		beingDeleted:  p.WasBeingRemoved(base) || p.ParsedName.Marker == logdir.Delete,
 		mayBeLeftOver: olderThanAllLogs || e.MayOutliveLog(),
 	}))
 }
@@ -202,7 +202,7 @@ func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 // isExpendable reports whether an unopened file may simply have been deleted by a broker, and so doesn't count as left
 // out. It checks for a running broker last, because that takes a system call.
 func (a *audit) isExpendable(p *logdir.Partition, state fileState) bool {
-	return state == unopened && !a.scope.Selects && (p.Dir.Marker == logdir.Delete || p.Running())
+	return state == unopened && !a.scope.Selects && (p.ParsedName.Marker == logdir.Delete || p.Running())
 }
 
 // stray audits a segment file or an archive that belongs to no target, which is unrelated to Kafka's -stray. Unless the
@@ -225,7 +225,7 @@ func OffsetsOf(p *logdir.Partition, base int64) offsets.Span {
 // only needs a .timeindex if its broker writes time indexes, and has closed the segment.
 func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
 	hasBoth := segment.Index != nil && segment.TimeIndex != nil
-	if hasBoth || segment.Log.File.Suffix == logdir.Swap {
+	if hasBoth || segment.Log.ParsedName.Suffix == logdir.Swap {
 		return false
 	}
 	if info, err := p.FS().Stat(segment.Log.Path); err != nil || info.Size() == 0 {
@@ -245,6 +245,6 @@ func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
 // .deleted, and a Marker is a directory's suffix such as -delete.
 func lacksSegments(p *logdir.Partition) bool {
 	hasSmallFiles := p.LeaderEpochs != nil || p.Metadata != nil || len(p.Snapshots) > 0
-	inUse := p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata()
+	inUse := p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata()
 	return hasSmallFiles && inUse && len(p.Segments)+len(p.Leftovers) == 0 && !p.Running()
 }

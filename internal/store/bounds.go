@@ -32,7 +32,7 @@ func (b Bounds) RemoteNote() string {
 func (s *Store) Bounds(p *logdir.Partition) Bounds {
 	start, listed := p.Checkpointed(logdir.KindLogStarts)
 	// SetAside means that this is a -delete or -stray directory.
-	if p.Dir.Marker.SetAside() {
+	if p.ParsedName.Marker.IsDeleteOrStray() {
 		start, listed = 0, false // the entry belongs to another directory of that name
 	}
 	start = max(start, 0)
@@ -50,7 +50,7 @@ func (s *Store) Bounds(p *logdir.Partition) Bounds {
 // has an entry for the partition (listed). The caller has checked that this entry is below the first segment.
 func (s *Store) tiered(p *logdir.Partition, listed bool) bool {
 	if c := s.Config(p); c.Topic != nil {
-		return c.Remote.Value
+		return c.RemoteStorage.Value
 	}
 	return listed && p.LogDir().RemoteIndexCache != nil
 }

@@ -34,10 +34,10 @@ func TestBoundsAreTheBrokers(t *testing.T) {
 				t.Fatal(err)
 			}
 			for p := range s.Partitions() {
-				if p.Dir.IsMetadata() {
+				if p.ParsedName.IsMetadata() {
 					continue
 				}
-				want, got, end := truth.Topics[p.Dir.Topic].Partitions[p.Dir.Partition], s.Bounds(p), int64(0)
+				want, got, end := truth.Topics[p.ParsedName.Topic].Partitions[p.ParsedName.Partition], s.Bounds(p), int64(0)
 				err := p.View(t.Context(), func(v *logdir.View) (err error) { end, err = v.End(); return err })
 				if err != nil || end != want.End || got != (store.Bounds{LogStart: want.Start, LocalStart: max(want.Start, want.Local)}) ||
 					got.Remote(0, want.Start) != (want.Local > want.Start) || got.Remote(want.Local, end) {

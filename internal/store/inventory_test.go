@@ -74,7 +74,7 @@ func openFixtures(t *testing.T, scope Scope, path string, more files) *Store {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	if err := errors.Join(s.Failed()...); err != nil {
+	if err := errors.Join(s.PathErrors()...); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -88,7 +88,7 @@ func readAll(t *testing.T, s *Store) (strays []string) {
 		if target.File != nil {
 			entries = append(entries, *target.File)
 		}
-		if target.Stray {
+		if target.FoundBySearch {
 			strays = append(strays, strings.TrimPrefix(filepath.ToSlash(target.Path), "top/"))
 		}
 	}
@@ -210,8 +210,8 @@ func TestOnePathBelowAnother(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strays := readAll(t, s); len(strays) != 1 || len(s.Unread()) != 1 || len(s.Failed()) > 0 {
-			t.Errorf("%v: read %v, unread %v, failed %v", paths, strays, s.Unread(), s.Failed())
+		if strays := readAll(t, s); len(strays) != 1 || len(s.Unread()) != 1 || len(s.PathErrors()) > 0 {
+			t.Errorf("%v: read %v, unread %v, failed %v", paths, strays, s.Unread(), s.PathErrors())
 		}
 		s.Close()
 	}

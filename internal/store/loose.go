@@ -21,7 +21,7 @@ func (s *Store) isFolderOfLogDirs(folder *logdir.Target) bool {
 	}
 	return slices.ContainsFunc(s.targets, func(t *logdir.Target) bool {
 		below, err := filepath.Rel(folder.Path, t.Path)
-		return t.Dir != nil && err == nil && filepath.IsLocal(below)
+		return t.LogDir != nil && err == nil && filepath.IsLocal(below)
 	})
 }
 
@@ -34,7 +34,7 @@ func (s *Store) isLooseFolder(folder *logdir.Target) bool {
 	if p == nil || p.HasName || slices.Contains(s.givenPaths, folder.Path) {
 		return s.isFolderOfLogDirs(folder)
 	}
-	besideLogDir := slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.Dir != nil })
+	besideLogDir := slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.LogDir != nil })
 	return besideLogDir && p.Metadata == nil && p.LeaderEpochs == nil
 }
 
@@ -48,6 +48,6 @@ func (s *Store) IsLogDirOfBroker(d *logdir.Dir) bool {
 // isStrayDir reports whether a log dir was only found by the search for stray files, for example in
 // a backup archive. Stray files are segments and archives that belong to no partition.
 func (s *Store) isStrayDir(d *logdir.Dir) bool {
-	leadsThere := func(t *logdir.Target) bool { return t.Stray && t.LogDir() == d }
+	leadsThere := func(t *logdir.Target) bool { return t.FoundBySearch && t.EnclosingLogDir() == d }
 	return d != nil && slices.ContainsFunc(s.targets, leadsThere) && !slices.Contains(s.Dirs(), d)
 }

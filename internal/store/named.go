@@ -26,7 +26,7 @@ func (s *Store) logFor(path string) string {
 		}
 	}
 	// t.File.File is the parsed name of the file.
-	if err != nil || t.File == nil || !t.File.File.Kind.IsIndex() {
+	if err != nil || t.File == nil || !t.File.ParsedName.Kind.IsIndex() {
 		return path
 	}
 	if log := t.File.Segment().Log; log != nil {
@@ -63,7 +63,7 @@ func (s *Store) skipForeignFolders() {
 			return false
 		}
 		besideFixture := slices.ContainsFunc(s.targets, func(t *logdir.Target) bool {
-			isFixture := t.Dir == nil && !s.IsLogDirOfBroker(t.LogDir())
+			isFixture := t.LogDir == nil && !s.IsLogDirOfBroker(t.EnclosingLogDir())
 			return isFixture && logdir.Parent(t.Path) == logdir.Parent(failed.Path)
 		})
 		if besideFixture {
@@ -91,8 +91,8 @@ func (s *Store) isForeign(e *logdir.Entry) bool {
 	if e == nil {
 		return false
 	}
-	likeServerLog := e.File.Kind == logdir.KindLog && !e.File.HasOffset && e.Size > 0 // a .log without an offset
-	if e.File.Kind != logdir.KindUnknown && !likeServerLog {
+	likeServerLog := e.ParsedName.Kind == logdir.KindLog && !e.ParsedName.HasOffset && e.Size > 0 // a .log without an offset
+	if e.ParsedName.Kind != logdir.KindUnknown && !likeServerLog {
 		return false
 	}
 	if slices.Contains(documents, strings.ToLower(filepath.Ext(e.Name))) {

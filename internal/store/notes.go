@@ -40,11 +40,11 @@ func (s *Store) Notes() (notes []string) {
 		for _, t := range s.targets {
 			// If the file's settings are used although it may be another broker's, that only limits the advice on
 			// deleting records. A command that gives no such advice (IgnoresRetention) needs no note.
-			if s.options.IgnoresRetention && s.configMatchFor(t.LogDir()).settingsUsed {
+			if s.options.IgnoresRetention && s.configMatchFor(t.EnclosingLogDir()).settingsUsed {
 				continue
 			}
 			// Misfit says why the server.properties may not belong to this log dir's broker.
-			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {
+			if why := s.Misfit(t.EnclosingLogDir()); why != "" && !slices.Contains(notes, why) {
 				notes = append(notes, why)
 			}
 		}
@@ -129,8 +129,8 @@ func (s *Store) fileNotes() (notes []string) {
 // allPartitions returns the partitions of the log dirs among the targets, chosen or not.
 func (s *Store) allPartitions() (all []logdir.PartitionRef) {
 	for _, t := range s.targets {
-		if t.Dir != nil {
-			all = append(all, t.Dir.Partitions...)
+		if t.LogDir != nil {
+			all = append(all, t.LogDir.Partitions...)
 		}
 	}
 	return all
@@ -141,13 +141,13 @@ func (s *Store) targetNote(t *logdir.Target) string {
 	const nothingNew = "all segments were skipped, because they are older than --modified-since (other files are read whatever their age)"
 	f, p := s.Filter(), t.Partition
 	switch {
-	case t.Stray: // a loose file or an archive that the search found, and the user didn't name
-	case t.Dir != nil: // a log dir
+	case t.FoundBySearch: // a loose file or an archive that the search found, and the user didn't name
+	case t.LogDir != nil: // a log dir
 		mayHaveNewSegment := func(ref logdir.PartitionRef) bool {
 			p, err := ref.Open()
 			return err != nil || len(f.Segments(p.Segments)) > 0
 		}
-		if !f.ModifiedSince.IsZero() && !slices.ContainsFunc(f.Select(t.Dir.Partitions), mayHaveNewSegment) {
+		if !f.ModifiedSince.IsZero() && !slices.ContainsFunc(f.Select(t.LogDir.Partitions), mayHaveNewSegment) {
 			return nothingNew
 		}
 	case p == nil, p.Unread() != nil: // reported when it is read
@@ -158,7 +158,7 @@ func (s *Store) targetNote(t *logdir.Target) string {
 		return "the directory is empty, so there is nothing to read"
 	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
 		return nothingNew
-	case p.HasName && !f.Match(p.Dir): // the directory is named like topic-0, and p.Dir is that name, parsed
+	case p.HasName && !f.Match(p.ParsedName): // the directory is named like topic-0, and p.Dir is that name, parsed
 		return "this partition is read because you named it; --topic and --partition choose only within a log dir"
 	}
 	return ""

@@ -57,7 +57,7 @@ func TestShortReplayEqualsTheWholeOne(t *testing.T) {
 			continue
 		}
 		shortened++
-		whole, wholeErr := cluster.Read(t.Context(), &logdir.Target{Path: d.Path, Dir: d}, topiclog.All, func(finding.Finding) {})
+		whole, wholeErr := cluster.Read(t.Context(), &logdir.Target{Path: d.Path, LogDir: d}, topiclog.All, func(finding.Finding) {})
 		if err != nil || wholeErr != nil || !reflect.DeepEqual(short.Result, whole) {
 			t.Errorf("%s: %v, %v:\n%+v\n%+v", d.Path, err, wholeErr, short.Result, whole)
 		}

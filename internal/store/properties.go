@@ -155,7 +155,7 @@ func (s *Store) matchProperties(d *logdir.Dir) configMatch {
 	if node >= 0 && p.NodeID >= 0 && node != p.NodeID {
 		return ofAnotherNode("it is for node %d, and %s belongs to node %d", p.NodeID, d.Path, node)
 	}
-	if p.OnlyController() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
+	if p.OnlyController() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.ParsedName.IsMetadata() }) {
 		return ofAnotherNode("it is a controller's, and %s has a broker's partitions", d.Path)
 	}
 	if s.isConfigured(d) {
@@ -176,7 +176,7 @@ func (s *Store) matchProperties(d *logdir.Dir) configMatch {
 	// d.
 	own := d.Meta().Value
 	for _, path := range p.Dirs() {
-		other := s.fs.Dir(path).Meta().Value
+		other := s.fs.ListLogDir(path).Meta().Value
 		switch {
 		case own.ClusterID == nil || other.ClusterID == nil:
 		case *own.ClusterID != *other.ClusterID || own.ID() != other.ID():

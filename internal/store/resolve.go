@@ -37,7 +37,7 @@ type layer struct {
 type layers []layer
 
 // values returns the settings from flags under a topic's keys.
-func (t *Typed) values() map[string]string {
+func (t *TopicFlags) values() map[string]string {
 	values := map[string]string{}
 	set := func(key string, value *int64) {
 		if value != nil {
@@ -106,7 +106,7 @@ func (s *Store) staticLayers(d *logdir.Dir) layers {
 	if f.settingsUsed {
 		file.values, file.complete = s.serverProperties.Settings, f.mismatch == ""
 	}
-	retention := s.options.Typed.BrokerRetention
+	retention := s.options.TopicFlags.BrokerRetention
 	if retention == nil {
 		return layers{file}
 	}

@@ -105,10 +105,10 @@ func (s *Store) newStraySearch() *straySearch {
 // that includes its partitions.
 func (s *straySearch) cover(t *logdir.Target) {
 	paths := []string{t.Path}
-	if t.Dir != nil {
-		for _, ref := range t.Dir.Partitions {
+	if t.LogDir != nil {
+		for _, ref := range t.LogDir.Partitions {
 			paths = append(paths, ref.Path)
-			s.unchosen[filepath.Clean(ref.Path)] = !s.Filter().Match(ref.Dir)
+			s.unchosen[filepath.Clean(ref.Path)] = !s.Filter().Match(ref.ParsedName)
 		}
 	}
 	for _, path := range paths {
@@ -125,7 +125,7 @@ func (s *straySearch) isPartition(dir string) bool {
 	if t == nil {
 		return false
 	}
-	isInLogDir := t.Dir != nil && dir != filepath.Clean(t.Path)
+	isInLogDir := t.LogDir != nil && dir != filepath.Clean(t.Path)
 	return t.Partition != nil || isInLogDir
 }
 
@@ -274,14 +274,14 @@ func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 	plainIndex := file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex()
 	facts := strayFacts{
 		index:        plainIndex || file.form == renamedOrPackedIndex,
-		packed:       packed.Is(s.fs.Actual(file.path)), // within an archive, Actual is the temporary copy
+		packed:       packed.Is(s.fs.RealPath(file.path)), // within an archive, Actual is the temporary copy
 		backup:       isBackupName(name, names),
 		topicsChosen: s.Filter().ChoosesPartitions(),
 	}
 	dir := s.enclosing(file.path)
 	if t := s.covered[dir]; t != nil {
 		facts.inPartition = s.isPartition(dir)
-		facts.inLogDir = s.IsLogDirOfBroker(t.LogDir())
+		facts.inLogDir = s.IsLogDirOfBroker(t.EnclosingLogDir())
 	}
 	if s.options.Scope.AsBroker && facts.inPartition && !facts.index {
 		facts.duplicate = s.narrowToGap(file, dir)
@@ -292,7 +292,7 @@ func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 // enclosing returns the nearest partition or log dir around a path that the run reads, or "".
 func (s *straySearch) enclosing(path string) string {
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
-		if t := s.covered[dir]; t != nil && (t.Partition != nil || t.Dir != nil) {
+		if t := s.covered[dir]; t != nil && (t.Partition != nil || t.LogDir != nil) {
 			return dir
 		}
 		if dir == filepath.Dir(dir) {
@@ -306,11 +306,11 @@ func (s *straySearch) enclosing(path string) string {
 // with the same base offset.
 func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool) {
 	t, err := s.fs.OpenLog(file.path) // unlike Open, this takes a file of unknown kind for a log
-	if err != nil || t.File == nil || !t.File.File.HasOffset {
+	if err != nil || t.File == nil || !t.File.ParsedName.HasOffset {
 		return false
 	}
 	p, _ := s.fs.Partition(partition) // its reader reports the error
-	base := t.File.File.BaseOffset
+	base := t.File.ParsedName.BaseOffset
 	file.offsets = OffsetsOf(p, base)
 	return p.NextBaseOffset(base-1) == base // the first base offset above base-1
 }
@@ -381,7 +381,7 @@ func (s *straySearch) adopt(path string) {
 		s.pathErrors = append(s.pathErrors, &PathError{path, err})
 		return
 	}
-	t.Stray = true // a log dir around it may be a backup, so it doesn't count as one of the run's log dirs
+	t.FoundBySearch = true // a log dir around it may be a backup, so it doesn't count as one of the run's log dirs
 	s.targets = append(s.targets, t)
 	s.cover(t)
 }

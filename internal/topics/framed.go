@@ -50,7 +50,7 @@ func (d *Decoded) decodeFramed() {
 // AppendFramed appends a message as the value of a record of such a topic
 // (AbstractApiMessageSerde.write).
 func AppendFramed(dst []byte, m *message.Message) []byte {
-	for _, n := range []int16{1, m.Schema.Key, m.Version} {
+	for _, n := range []int16{1, m.Schema.APIKey, m.Version} {
 		dst = binary.AppendUvarint(dst, uint64(n))
 	}
 	return m.Append(dst)

@@ -144,11 +144,11 @@ func schemas(topic topics.Topic) []recordSchemas {
 
 func (r recordSchemas) encode(g messagetest.Generator, version int16) batchtest.Record {
 	if r.key == nil {
-		value := binary.AppendUvarint([]byte{1}, uint64(r.value.Key))
+		value := binary.AppendUvarint([]byte{1}, uint64(r.value.APIKey))
 		value = binary.AppendUvarint(value, uint64(version))
 		return batchtest.Record{Value: g.Message(value, r.value, version)}
 	}
-	key := g.Message(binary.BigEndian.AppendUint16(nil, uint16(r.key.Key)), r.key, 0)
+	key := g.Message(binary.BigEndian.AppendUint16(nil, uint16(r.key.APIKey)), r.key, 0)
 	value := binary.BigEndian.AppendUint16(nil, uint16(version))
 	if r.value.Name == "GroupMetadataValue" {
 		g.Blobs = consumerBlobs

@@ -70,14 +70,14 @@ func keyedTypes(table []message.Schema) map[int16]recordType {
 	m := map[int16]recordType{}
 	for i := range table {
 		s := &table[i]
-		t := m[s.Key]
-		t.id = s.Key
+		t := m[s.APIKey]
+		t.id = s.APIKey
 		if name, ok := strings.CutSuffix(s.Name, "Key"); ok {
 			t.name, t.key = upperSnake(name), s
 		} else {
 			t.value = s
 		}
-		m[s.Key] = t
+		m[s.APIKey] = t
 	}
 	return m
 }
@@ -87,7 +87,7 @@ func framedTypes(table []message.Schema) map[int16]recordType {
 	m := map[int16]recordType{}
 	for i := range table {
 		s := &table[i]
-		m[s.Key] = recordType{id: s.Key, name: upperSnake(s.Name), value: s}
+		m[s.APIKey] = recordType{id: s.APIKey, name: upperSnake(s.Name), value: s}
 	}
 	return m
 }

@@ -100,7 +100,7 @@ func repairPlan(s *store.Store, d *logdir.Dir) advice.Step {
 		owner = "Graylog"
 	}
 	plan := "the repair plan"
-	if !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.Dir == d }) { // only a part of it was checked
+	if !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.LogDir == d }) { // only a part of it was checked
 		plan += " for the whole log dir"
 	}
 	// With SettingFlags, the suggested command sees the same settings as this run.
@@ -131,7 +131,7 @@ func SalvageFlags(findings []*finding.Finding) advice.Command {
 func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 	findings := slices.DeleteFunc(slices.Clone(all), func(f *finding.Finding) bool {
 		if f.Code == finding.IOError {
-			_, err := os.Lstat(s.FS().Actual(f.File)) // a dangling link exists, and its disk may only be unmounted
+			_, err := os.Lstat(s.FS().RealPath(f.File)) // a dangling link exists, and its disk may only be unmounted
 			return errors.Is(err, fs.ErrNotExist)
 		}
 		return f.Detail.Baseline || f.Severity == finding.Info
@@ -155,7 +155,7 @@ func partitionAndLogDir(s *store.Store, path string) (*logdir.Partition, *logdir
 	if err != nil {
 		return nil, nil
 	}
-	return t.Partition, t.LogDir()
+	return t.Partition, t.EnclosingLogDir()
 }
 
 func kindOf(f *finding.Finding) logdir.Kind { return logdir.ParseName(filepath.Base(f.File)).Kind }

@@ -21,7 +21,7 @@ import (
 // forUnchecked returns the step for a finding which says that something could not be checked.
 func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
 	switch {
-	case f.Detail.NotKafka && len(s.Named()) > 1: // one of several given paths isn't Kafka's
+	case f.Detail.NotKafka && len(s.GivenPaths()) > 1: // one of several given paths isn't Kafka's
 		return advice.Do("correct the path " + f.File + ", or leave it out")
 	case f.Detail.NotKafka:
 		return advice.Do("correct the path: it must be a log dir, a partition directory, or one of Kafka's files in them")
@@ -35,7 +35,7 @@ func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
 
 func isLogDir(s *store.Store, path string) bool {
 	t, err := s.FS().Open(path)
-	return err == nil && t.Dir != nil
+	return err == nil && t.LogDir != nil
 }
 
 // forWarning returns the step for f, the worst of the warnings. p and d are its partition and its log dir, and may be
@@ -98,10 +98,10 @@ func renameSegments(s *store.Store, p *logdir.Partition) advice.Step {
 	step := advice.Change("rename the segment, so that the broker loads it")
 	for _, segment := range p.Segments {
 		for _, e := range append(segment.Indexes(), segment.Log) {
-			if e == nil || e.File.Canonical || e.File.Suffix != logdir.NoSuffix || s.FS().InArchive(e.Path) {
+			if e == nil || e.ParsedName.Canonical || e.ParsedName.Suffix != logdir.NoSuffix || s.FS().InArchive(e.Path) {
 				continue
 			}
-			right := filepath.Join(p.Path, logdir.FileName(segment.BaseOffset, e.File.Kind))
+			right := filepath.Join(p.Path, logdir.FileName(segment.BaseOffset, e.ParsedName.Kind))
 			step.Commands = append(step.Commands, advice.Run("mv", "-n").Paths(e.Path, right))
 		}
 	}
@@ -148,7 +148,7 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 		return salvageCopies(p, errs, f)
 	// Suggest another replica only if no compressed or renamed segment here, which a broker ignores, may still have the
 	// missing records.
-	case f.Code == finding.RecordsMissing && p.HasName && !p.Dir.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
+	case f.Code == finding.RecordsMissing && p.HasName && !p.ParsedName.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
 		step := advice.SalvageWithOtherCopy(p.Path)
 		step.Why = "only another replica or a backup of this partition can have the lost records"
 		return step
@@ -171,7 +171,7 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 	paths := partitionsOf(errs, f)
 	step := advice.Salvage(paths, SalvageFlags(errs)...)
 	step.Instruction = "don't start a broker on these files. Write a repaired copy with all intact records, and use that instead"
-	if p.Dir.Marker.SetAside() && len(paths) == 1 { // a -delete or -stray directory
+	if p.ParsedName.Marker.IsDeleteOrStray() && len(paths) == 1 { // a -delete or -stray directory
 		step.Instruction = "the broker no longer serves this directory. If you still need its records, copy the intact ones out"
 	}
 	if !hasNoIntactBatch(f) {

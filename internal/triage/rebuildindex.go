@@ -74,7 +74,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 	}
 	step := RebuildIndex(s, named...)
 	// Only a rebuild in place needs a Stopped broker.
-	if inPlace := step.Stopped; inPlace && allMissing(findings) {
+	if inPlace := step.StopBrokerFirst; inPlace && allMissing(findings) {
 		step.Instruction = "create the missing indexes"
 	}
 	// A command for the whole log dir would miss this partition, or use the wrong settings for it.
@@ -129,7 +129,7 @@ func PathsToIndex(p *logdir.Partition, path string, names []string) (logs []stri
 		if file.Kind == logdir.KindLog { // the finding about a missing index may name its log
 			file.Kind = logdir.KindOffsetIndex
 		}
-		log := p.SegmentOf(&logdir.Entry{File: file}).Log
+		log := p.SegmentOf(&logdir.Entry{ParsedName: file}).Log
 		if log == nil || len(p.Swapped()) > 0 {
 			return []string{path}
 		}
@@ -146,7 +146,7 @@ func PathsToIndex(p *logdir.Partition, path string, names []string) (logs []stri
 // partition and renamed. It returns "" for any other index.
 func renamedLog(s *store.Store, index string) string {
 	t, err := s.FS().Open(index)
-	if err != nil || t.File == nil || !t.File.File.Renamed {
+	if err != nil || t.File == nil || !t.File.ParsedName.Renamed {
 		return ""
 	}
 	log := t.File.Segment().Log

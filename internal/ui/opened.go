@@ -11,7 +11,7 @@ import (
 func (p *Printer) Opened(s *store.Store) {
 	// From now on, the printer shows a fault as "unsupported" if it may only be a format of a newer Kafka.
 	p.unsupported = s.MarkUnsupported
-	p.ReportIfError(errors.Join(s.Failed()...))
+	p.ReportIfError(errors.Join(s.PathErrors()...))
 	if !p.Quiet {
 		for _, note := range s.Notes() {
 			p.Note("note: %s", note)

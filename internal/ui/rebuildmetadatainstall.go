@@ -52,7 +52,7 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 			text:      "If a controller has a new disk, create a meta.properties in its metadata.log.dir:",
 			fileLines: append(properties, voterDirs(plan)...),
 		})
-	if fromScratch := plan.Base == nil; fromScratch { // no surviving copy of the metadata log was used
+	if fromScratch := plan.BaseCopy == nil; fromScratch { // no surviving copy of the metadata log was used
 		steps = append(steps, procedureStep{text: "Set controller.quorum.voters in the configuration of every node. " +
 			"controller.quorum.bootstrap.servers isn't enough, because the new metadata lists no controllers."})
 	}
@@ -83,10 +83,10 @@ func copyToControllers(plan *metadata.NewMetadata) string {
 // voterDirs returns the directory.id line that a dynamic quorum expects in the meta.properties of each member.
 // The ids come from the surviving copy of the metadata log (p.Base), so there are no lines without one.
 func voterDirs(p *metadata.NewMetadata) (lines []string) {
-	if p.Base == nil {
+	if p.BaseCopy == nil {
 		return nil
 	}
-	for _, v := range p.Base.Voters {
+	for _, v := range p.BaseCopy.Voters {
 		if v.DirectoryID != (cluster.UUID{}) {
 			lines = append(lines, fmt.Sprintf("directory.id=%s  (only on node %d)", v.DirectoryID, v.ID))
 		}

@@ -68,7 +68,7 @@ func (f forecastView) isUnaffected() bool {
 // and f.Failure has it), or another problem keeps the broker, the log dir or the partition from coming up.
 func (f forecastView) fails() bool {
 	problem := f.Replica.Problem()
-	stops := problem != nil && problem.Stops
+	stops := problem != nil && problem.FailsStartup
 	return stops || !f.Loads
 }
 
@@ -146,7 +146,7 @@ func (f forecastView) snapshotBeforeMissing() string {
 	}
 	newest := &snapshots[len(snapshots)-1]
 	// For a KRaft snapshot, the offset in the file name is its end offset.
-	if end := newest.File.BaseOffset; end <= f.LogEnd || end != missing[0].First {
+	if end := newest.ParsedName.BaseOffset; end <= f.LogEnd || end != missing[0].First {
 		return ""
 	}
 	return filepath.Base(newest.Path)

@@ -139,7 +139,7 @@ func (p *Printer) decisionSituation(d *repair.Decision, title decisionTitle) {
 
 // choice shows one of the things that the operator can do, and what to fill in.
 func (p *Printer) choice(label string, step advice.Step) {
-	step.Stopped = false // don't repeat for each choice that the broker must be stopped first
+	step.StopBrokerFirst = false // don't repeat for each choice that the broker must be stopped first
 	p.Step(label, step)
 	p.Lines(p.placeholderLines(strings.Repeat(" ", len(label)), step)...)
 }

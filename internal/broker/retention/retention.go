@@ -75,7 +75,7 @@ func LastSlot(index *logdir.Entry) (int64, error) {
 		return -1, err
 	}
 	defer f.Close()
-	r := indexfile.NewTimeReader(f, size, index.File.BaseOffset)
+	r := indexfile.NewTimeReader(f, size, index.ParsedName.BaseOffset)
 	if r.Slots() == 0 {
 		return -1, nil
 	}
@@ -121,7 +121,7 @@ func lastIndexed(e *logdir.Entry) (indexfile.TimeEntry, error) {
 		return noEntry, err
 	}
 	defer f.Close()
-	r := indexfile.NewTimeReader(f, size, e.File.BaseOffset)
+	r := indexfile.NewTimeReader(f, size, e.ParsedName.BaseOffset)
 	if r.Slots() == 0 {
 		return noEntry, nil
 	}

@@ -42,7 +42,7 @@ func (l *load) readEpochs() error {
 	path := l.dir.abs(f.name)
 	thrown := l.asMalformedLine(thrownBy(read.Err, path), f.name)
 	if err := l.asStorageException(thrown, path); err != nil {
-		return l.locate(err, f.name, noPosition)
+		return l.failureOnDisk(err, f.name, noPosition)
 	}
 	l.epochs = leaderepoch.NewCache(read.Value.Entries)
 	l.prediction.EpochsBefore = len(read.Value.Entries)

@@ -36,7 +36,7 @@ func (p *Prediction) Ghosts(v *logdir.View, maxBytes int64) ([]Ghost, error) {
 	if len(p.Open) == 0 || len(v.Logs()) == 0 {
 		return nil, nil
 	}
-	search := ghostSearch{open: p.Open, logBegin: v.Logs()[0].File.BaseOffset, snapshotOffset: p.TrustedSnapshot.Offset, maxBytes: maxBytes}
+	search := ghostSearch{open: p.Open, logBegin: v.Logs()[0].ParsedName.BaseOffset, snapshotOffset: p.TrustedSnapshot.Offset, maxBytes: maxBytes}
 	return search.find(func(from int64) iter.Seq2[*recordbatch.Batch, error] {
 		return v.Batches(logdir.ScanOptions{From: from, Headers: true})
 	})

@@ -87,7 +87,7 @@ func (s *segment) makeIndexes() error {
 // slots). A broker counts all of them as entries, even those that are only preallocated zeros.
 func (s *segment) read(f *file, use func(r *indexfile.OffsetReader, entries int) error) error {
 	if f.size > math.MaxInt32 {
-		return s.l.locate(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, noPosition)
+		return s.l.failureOnDisk(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, noPosition)
 	}
 	r, closeFile, err := s.l.open(f)
 	if err != nil {

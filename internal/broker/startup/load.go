@@ -205,7 +205,7 @@ func (l *load) readTopicID() error {
 		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", MetadataTopicID, l.partition, m.TopicID)
 	}
 	// Turn a fault into the exception that this release throws, and name the file in it.
-	return l.locate(l.asStorageException(thrownBy(err, path), path), f.name, noPosition)
+	return l.failureOnDisk(l.asStorageException(thrownBy(err, path), path), f.name, noPosition)
 }
 
 // findBatch makes the read with which a broker finds the first unstable offset
@@ -293,7 +293,7 @@ func (e errOverflow) splitFailure(err error) error {
 // directory.
 func partitionOf(p *logdir.Partition) string {
 	if p.HasName {
-		return p.Dir.String()
+		return p.ParsedName.String()
 	}
 	return filepath.Base(p.Path)
 }

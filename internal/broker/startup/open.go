@@ -49,7 +49,7 @@ func (l *load) loadSegment(base int64) error {
 	}
 	// Kafka 0.8.0 refuses an .index that ends in the middle of an entry.
 	if f := l.dir.files[fileName(base, extIndex)]; f != nil && l.options.Version.Before(0, 8, 1) && f.size%indexfile.OffsetEntrySize != 0 {
-		return l.locate(throw(classIllegalState,
+		return l.failureOnDisk(throw(classIllegalState,
 			"Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.",
 			f.name, f.size), f.name, -1)
 	}
@@ -114,10 +114,10 @@ func (l *load) checkTxn(s *segment) (reason string, err error) {
 	for e, err := range reader.Entries() {
 		switch {
 		case err != nil:
-			return "", l.locate(err, f.name, noPosition)
+			return "", l.failureOnDisk(err, f.name, noPosition)
 		case !l.options.Version.ReadsTxnEntry(e.Version):
 			unknown := indexfile.VersionError{Version: e.Version}
-			return "", l.locate(unknown.Kafka(l.dir.abs(f.name)), f.name, noPosition)
+			return "", l.failureOnDisk(unknown.Kafka(l.dir.abs(f.name)), f.name, noPosition)
 		case e.LastOffset < s.base:
 			return "txnindex-mismatch", nil
 		}
@@ -140,7 +140,7 @@ func (l *load) growIndexes(s *segment) error {
 		}
 		entry := int64(kind.EntrySize())
 		if used := f.size - f.size%entry; used > limit {
-			return l.locate(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, limit), f.name, noPosition)
+			return l.failureOnDisk(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, limit), f.name, noPosition)
 		}
 	}
 	return nil

@@ -223,7 +223,7 @@ func Partition(ctx context.Context, p *logdir.Partition, o Options) (prediction 
 func newPrediction(p *logdir.Partition, o Options) *Prediction {
 	const endOffset = 0
 	return &Prediction{
-		Path: p.Path, Partition: partitionOf(p), Marker: p.Dir.Marker, Metadata: p.HasName && p.Dir.Topic == logdir.MetadataTopic,
+		Path: p.Path, Partition: partitionOf(p), Marker: p.ParsedName.Marker, Metadata: p.HasName && p.ParsedName.Topic == logdir.MetadataTopic,
 		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, endOffset),
 	}
 }
@@ -261,7 +261,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	// l.run is the simulated startup. If Kafka would throw an exception, that is a result and not an error: l.locate
 	// returns it as a *Failure, which names the directory unless a file is already known as the cause.
 	const noFile = ""
-	err := l.locate(l.run(), noFile, noPosition)
+	err := l.failureOnDisk(l.run(), noFile, noPosition)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err
 	}

@@ -280,7 +280,7 @@ func (p *producers) replay(s *segment, offset, to, end int64) error {
 		return err
 	}
 	if from > to {
-		return s.l.locate(throw(classIllegalArg, "Invalid size: %d in read from %s", to-from, s), s.log.name, from)
+		return s.l.failureOnDisk(throw(classIllegalArg, "Invalid size: %d in read from %s", to-from, s), s.log.name, from)
 	}
 	before := p.state.EndOffset()
 	err = s.walk(from, to, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {

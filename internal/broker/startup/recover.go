@@ -56,7 +56,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	}
 	l.recordRecovery(s, result, reason)
 	if f := result.Failure; f != nil {
-		err := l.locate(f, s.log.name, result.StopPosition)
+		err := l.failureOnDisk(f, s.log.name, result.StopPosition)
 		if failure, ok := errors.AsType[*Failure](err); ok && f.Class == classOffsetOverflow {
 			return 0, errOverflow{failure, s} // the loader splits the segment and starts again
 		}

@@ -31,7 +31,7 @@ func (l *load) openSegment(base int64, suffix string) (*segment, error) {
 	const sizeIfMissing = 0
 	s.log = l.dir.create(s.name(extLog), sizeIfMissing)
 	if s.log.size > maxSegment {
-		return nil, l.locate(throw(classKafka,
+		return nil, l.failureOnDisk(throw(classKafka,
 			"The size of segment %s (%d) is larger than the maximum allowed segment size of %d",
 			l.dir.abs(s.log.name), s.log.size, maxSegment), s.log.name, noPosition)
 	}
@@ -69,14 +69,14 @@ func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error
 		case err != nil:
 			return err
 		case thrown != nil && n == 0 && from > 0: // a wrong index entry may have led into the middle of a batch
-			return s.l.locate(thrown, s.log.name, h.Position())
+			return s.l.failureOnDisk(thrown, s.log.name, h.Position())
 		case thrown != nil: // a batch should begin here; if only zeros follow, they are reported as the cause
-			return s.l.blameZeroTail(s.l.locate(thrown, s.log.name, h.Position()), r, h.Position(), s.log.size)
+			return s.l.blameZeroTail(s.l.failureOnDisk(thrown, s.log.name, h.Position()), r, h.Position(), s.log.size)
 		case b == nil:
 			return nil
 		}
 		if more, err := visit(h, b); err != nil || !more {
-			return s.l.locate(err, s.log.name, b.Position)
+			return s.l.failureOnDisk(err, s.log.name, b.Position)
 		}
 	}
 }

@@ -22,7 +22,7 @@ import (
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
 // had records, its state lists them as missing.
 func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
-	if d.Live { // a broker is running
+	if d.BrokerRunning { // a broker is running
 		return nil
 	}
 	// here has the partitions that the broker does have, in any of its log dirs.
@@ -30,7 +30,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	for _, o := range d.Broker.Dirs {
 		for _, ref := range o.Partitions {
 			if d.standsForPartition(ref, o) {
-				here[ref.Dir.String()] = true
+				here[ref.ParsedName.String()] = true
 			}
 		}
 	}
@@ -45,11 +45,11 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		a := &stateBuilder{
 			PartitionState: &known,
 			logDir:         d,
-			partition:      &logdir.Partition{Path: known.Path, Dir: name, HasName: true},
+			partition:      &logdir.Partition{Path: known.Path, ParsedName: name, HasName: true},
 		}
 		// The checkpoints of a replica that is being added may be from before it was moved away.
 		t := known.Topic
-		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.Node()) && !slices.Contains(t.Partitions[n].ISR, d.Node())
+		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.NodeID()) && !slices.Contains(t.Partitions[n].ISR, d.NodeID())
 		if !beingAdded {
 			// Record in known that all offsets which the checkpoints prove to have existed are missing.
 			var noOpenGap *Missing
@@ -61,7 +61,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	allDisks := d.seesAllDisks()
 	for topic, n := range d.Assigned() {
 		if d.shouldHave(topic, n, allDisks) {
-			add(topic.Name, n, PartitionState{ID: topic.ID, Topic: topic})
+			add(topic.Name, n, PartitionState{TopicID: topic.ID, Topic: topic})
 		}
 	}
 	if d.Broker.Mode == ZooKeeper {
@@ -79,7 +79,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 // standsForPartition reports whether a directory in one of the broker's log dirs counts as the
 // partition, so that the partition isn't reported as absent from this log dir.
 func (d *Dir) standsForPartition(ref logdir.PartitionRef, in *logdir.Dir) bool {
-	switch ref.Dir.Marker { // the suffix of the directory's name
+	switch ref.ParsedName.Marker { // the suffix of the directory's name
 	case logdir.Future:
 		// Startup keeps a -future directory only if the partition is now assigned to that log dir
 		// (LogManager.recoverAbandonedFutureLogs). Otherwise it becomes a copy of the new, empty log.
@@ -98,11 +98,11 @@ func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 	if err != nil || d.Cluster == nil {
 		return true
 	}
-	topic := d.Cluster.Topic(p.Dir.Topic, p.TopicID().Value)
-	if topic == nil || topic.Partitions[p.Dir.Partition] == nil {
+	topic := d.Cluster.Topic(p.ParsedName.Topic, p.TopicID().Value)
+	if topic == nil || topic.Partitions[p.ParsedName.Partition] == nil {
 		return false
 	}
-	return len(topic.Partitions[p.Dir.Partition].Replicas) == 1
+	return len(topic.Partitions[p.ParsedName.Partition].Replicas) == 1
 }
 
 // shouldHave reports whether a partition that the broker lacks belongs in this log dir. The metadata may name the
@@ -124,7 +124,7 @@ func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 
 // seesAllDisks reports whether the given log dirs seem to be all that the broker has.
 func (d *Dir) seesAllDisks() bool {
-	if d.Broker.Configured { // the broker's configuration lists its log dirs
+	if d.Broker.HasAllDirsFromConfig { // the broker's configuration lists its log dirs
 		return true
 	}
 	// The only given directory holds just the metadata log, and no broker has registered it as a log dir. So the
@@ -140,8 +140,8 @@ func (b *Broker) partitionNames() map[string]bool {
 	names := make(map[string]bool)
 	for _, d := range b.Dirs {
 		for _, ref := range d.Partitions {
-			if ref.Dir.Marker != logdir.Stray {
-				names[ref.Dir.String()] = true
+			if ref.ParsedName.Marker != logdir.Stray {
+				names[ref.ParsedName.String()] = true
 			}
 		}
 	}
@@ -152,7 +152,7 @@ func (b *Broker) partitionNames() map[string]bool {
 // cluster's metadata, in order.
 func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 	return func(yield func(*cluster.Topic, int32) bool) {
-		if d.Cluster == nil || d.Node() < 0 {
+		if d.Cluster == nil || d.NodeID() < 0 {
 			return
 		}
 		for _, topic := range d.Cluster.SortedTopics() {
@@ -168,13 +168,13 @@ func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 // belongsHere reports whether the metadata assigns a partition to this log dir. It is also true if the
 // metadata names the broker but no directory, because then only the checkpoints can show the disk.
 func (d *Dir) belongsHere(p *cluster.Partition) bool {
-	at := slices.Index(p.Replicas, d.Node())
-	return at >= 0 && (!d.hasAssignedDir(p) || p.Directories[at] == *d.Meta.DirectoryID)
+	at := slices.Index(p.Replicas, d.NodeID())
+	return at >= 0 && (!d.hasAssignedDir(p) || p.Directories[at] == *d.MetaProperties.DirectoryID)
 }
 
 // hasAssignedDir reports whether the metadata names the log dir of this broker's replica. A reserved directory id,
 // such as UNASSIGNED, names none.
 func (d *Dir) hasAssignedDir(p *cluster.Partition) bool {
-	at := slices.Index(p.Replicas, d.Node())
-	return at >= 0 && d.Meta.DirectoryID != nil && at < len(p.Directories) && !p.Directories[at].ReservedDirectory()
+	at := slices.Index(p.Replicas, d.NodeID())
+	return at >= 0 && d.MetaProperties.DirectoryID != nil && at < len(p.Directories) && !p.Directories[at].ReservedDirectory()
 }

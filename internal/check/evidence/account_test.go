@@ -160,7 +160,7 @@ func TestOwner(t *testing.T) {
 		{".lock", 0, 0, 0o644, true}, {"notes.txt", 0, 0, 0o644, false}, {"notes.txt", 0, 0, 0o600, true}, {"old", 0, 0, fs.ModeDir | 0o700, false},
 	} {
 		d := evidence.NewDir(new(logdir.Dir), evidence.Setup{User: &evidence.User{1000, []uint32{1000, 2000}}})
-		f := evidence.Denied(d, "", []logdir.Entry{{File: logdir.ParseName(c.name), Access: logdir.Access{UID: c.uid, GID: c.gid, Mode: c.mode, Known: true}}}, evidence.NeedsInPartition, 0)
+		f := evidence.Denied(d, "", []logdir.Entry{{ParsedName: logdir.ParseName(c.name), Access: logdir.Access{UID: c.uid, GID: c.gid, Mode: c.mode, Known: true}}}, evidence.NeedsInPartition, 0)
 		if (f != nil) != c.denied || f != nil && (f.Code != finding.OwnerMismatch || f.Severity != finding.Error) {
 			t.Errorf("%+v: %+v", c, f)
 		}
@@ -195,7 +195,7 @@ func TestAReplicaThatIsBeingAddedHasLostNothing(t *testing.T) {
 		t.Fatal("a replica in sync has lost nothing")
 	}
 	p := d.Cluster.Topic("many", statefile.ZeroUUID).Partitions[0]
-	if p.Adding, p.ISR = []int32{d.Node()}, []int32{7}; lost() {
+	if p.Adding, p.ISR = []int32{d.NodeID()}, []int32{7}; lost() {
 		t.Error("a replica that is being added has lost records")
 	}
 }

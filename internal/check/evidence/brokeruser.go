@@ -106,7 +106,7 @@ func brokerUserOf(d *logdir.Dir, named *User) brokerUser {
 	// other files.
 	owners := append([]logdir.Access{dir.Access}, writers...)
 	for _, e := range d.Files() {
-		if e.File.Kind != logdir.KindUnknown {
+		if e.ParsedName.Kind != logdir.KindUnknown {
 			owners = append(owners, e.Access)
 		}
 	}

@@ -19,9 +19,9 @@ import (
 // offset of the last record before the first gap, so it is lower if the log continues after damage.
 type Cluster struct {
 	*cluster.Result
-	// Whole means that the copy has no damage. Only then does it prove that a
+	// Undamaged means that the copy has no damage. Only then does it prove that a
 	// topic doesn't exist.
-	Whole bool
+	Undamaged bool
 	// Named means that the user gave this copy with --metadata, so it applies to every log dir.
 	Named bool
 	// Damage is what is wrong with the newest checkpoint, the log after it, and quorum-state.
@@ -70,9 +70,9 @@ func (c *Cluster) isClusterOf(logDir string, m *statefile.MetaProperties) bool {
 // offset 80 is newer than one that ends at 100, but is only intact up to 80.
 func (c *Cluster) NewerThan(o *Cluster) bool {
 	switch {
-	case c.Whole && !o.Whole:
+	case c.Undamaged && !o.Undamaged:
 		return c.LastOffset >= o.IntactOffset
-	case o.Whole && !c.Whole:
+	case o.Undamaged && !c.Undamaged:
 		return c.IntactOffset > o.LastOffset
 	case c.LastEpoch != o.LastEpoch:
 		return c.LastEpoch > o.LastEpoch
@@ -89,11 +89,11 @@ const mostDamage = 100
 // Replay reads a copy of the metadata log. If a part can't be read, it returns the rest
 // together with the error.
 func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
-	c := &Cluster{Whole: true, topicsByName: make(map[string]*cluster.Topic)}
+	c := &Cluster{Undamaged: true, topicsByName: make(map[string]*cluster.Topic)}
 	var err error
 	c.Result, err = cluster.Newest(ctx, p, func(f finding.Finding) {
 		// quorum-state has no metadata records, so its damage doesn't make the replayed content incomplete.
-		c.Whole = c.Whole && (f.Severity < finding.Error || f.Code == finding.QuorumStateMalformed)
+		c.Undamaged = c.Undamaged && (f.Severity < finding.Error || f.Code == finding.QuorumStateMalformed)
 		if len(c.Damage) < mostDamage {
 			c.Damage = append(c.Damage, f)
 		}
@@ -101,7 +101,7 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if c.Result == nil {
 		return nil, err
 	}
-	c.Whole = c.Whole && err == nil
+	c.Undamaged = c.Undamaged && err == nil
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
@@ -115,15 +115,15 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 // hasLostEnd reports whether other files of a metadata log, such as the leader epochs, prove that it had offsets
 // after lastOffset. It reuses the search for missing offsets in ordinary partitions.
 func hasLostEnd(p *logdir.Partition, lastOffset int64) bool {
-	state := &PartitionState{End: lastOffset + 1, Epochs: p.ValidEpochs()}
-	builder := &stateBuilder{PartitionState: state, logDir: &Dir{Listing: p.LogDir(), Live: p.Running()}, partition: p}
+	state := &PartitionState{EndOffset: lastOffset + 1, Epochs: p.ValidEpochs()}
+	builder := &stateBuilder{PartitionState: state, logDir: &Dir{Listing: p.LogDir(), BrokerRunning: p.Running()}, partition: p}
 	builder.findMissingOffsets()
 	return len(state.Missing) > 0
 }
 
 // Current reports whether the copy has no damage, and no other file shows that it was
 // longer. Otherwise it may lack the last change of a setting.
-func (c *Cluster) Current() bool { return c.Whole && !c.lostEnd }
+func (c *Cluster) Current() bool { return c.Undamaged && !c.lostEnd }
 
 // Topic returns the topic with the id or, if the id is zero, with the name. It
 // returns nil if the cluster has no such topic.

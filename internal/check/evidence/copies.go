@@ -31,7 +31,7 @@ type Copies struct {
 func (d *Dir) Copies(topic string, id statefile.UUID, partition int32) Copies {
 	none := Copies{Leader: -1}
 	// Without this broker's id, it can't be told from the others, and its own replica would be taken for another copy.
-	if d.Cluster == nil || d.Node() < 0 {
+	if d.Cluster == nil || d.NodeID() < 0 {
 		return none
 	}
 	t := d.Cluster.Topic(topic, id)
@@ -40,7 +40,7 @@ func (d *Dir) Copies(topic string, id statefile.UUID, partition int32) Copies {
 	}
 	p := t.Partitions[partition]
 	c := Copies{Known: true, Leader: p.Leader, InSync: Election(p).LastInSync()}
-	c.Others = slices.DeleteFunc(slices.Clone(p.Replicas), func(node int32) bool { return node == d.Node() })
+	c.Others = slices.DeleteFunc(slices.Clone(p.Replicas), func(node int32) bool { return node == d.NodeID() })
 	return c
 }
 
@@ -50,12 +50,12 @@ func Election(p *cluster.Partition) *election.State {
 	return &election.State{Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR, LastKnownELR: p.LastKnownELR}
 }
 
-// Node returns the id of the broker that the log dir belongs to, −1 if it is unknown.
-func (d *Dir) Node() int32 {
+// NodeID returns the id of the broker that the log dir belongs to, −1 if it is unknown.
+func (d *Dir) NodeID() int32 {
 	switch {
-	case d.Meta != nil:
-		return d.Meta.ID()
-	case d.Broker.Mode == ZooKeeper && d.Broker.Configured && d.Listing.Meta().Absent():
+	case d.MetaProperties != nil:
+		return d.MetaProperties.ID()
+	case d.Broker.Mode == ZooKeeper && d.Broker.HasAllDirsFromConfig && d.Listing.Meta().Absent():
 		// There is no meta.properties, but the broker's server.properties names this log dir (Configured).
 		return d.Broker.configuredID()
 	}

@@ -15,11 +15,11 @@ type Dir struct {
 	// Listing is the log dir. For a partition outside of a log dir, it has no files.
 	Listing *logdir.Dir
 	Path    string
-	// Clean means that there is a clean-shutdown marker, Live that a broker is
+	// CleanShutdown means that there is a clean-shutdown marker, Live that a broker is
 	// running.
-	Clean, Live bool
-	// Meta is the content of meta.properties, nil if it is missing or damaged.
-	Meta *statefile.MetaProperties
+	CleanShutdown, BrokerRunning bool
+	// MetaProperties is the content of meta.properties, nil if it is missing or damaged.
+	MetaProperties *statefile.MetaProperties
 	// Cluster is the content of the metadata log, nil if none is available.
 	Cluster *Cluster
 	// Broker is the process that uses the log dir.
@@ -36,35 +36,35 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 		s.Dirs = append(slices.Clip(s.Dirs), listing)
 	}
 	d := &Dir{
-		Listing:    listing,
-		Path:       listing.Path,
-		Clean:      listing.Clean(),
-		Live:       listing.Running(),
-		Broker:     s.brokerOf(listing),
-		setup:      s,
-		brokerUser: brokerUserOf(listing, s.User),
+		Listing:       listing,
+		Path:          listing.Path,
+		CleanShutdown: listing.Clean(),
+		BrokerRunning: listing.Running(),
+		Broker:        s.brokerOf(listing),
+		setup:         s,
+		brokerUser:    brokerUserOf(listing, s.User),
 	}
 	if m := listing.Meta(); m.OK() {
-		d.Meta = &m.Value
+		d.MetaProperties = &m.Value
 	}
 	// Find the metadata, unless the broker doesn't use any. After a reverted migration to KRaft, the metadata
 	// log remains although the broker is back on ZooKeeper. Graylog writes a log dir without any cluster.
 	b := &d.Broker
 	configuredForZooKeeper := b.Config != nil && b.Config.UsesZooKeeper()
 	if b.Mode != Graylog && !configuredForZooKeeper {
-		d.Cluster = s.Clusters.Of(d.Path, d.Meta)
+		d.Cluster = s.Clusters.Of(d.Path, d.MetaProperties)
 		// The metadata doesn't know a new disk yet, so try the broker's other log dirs. Configured means that
 		// its server.properties names this log dir, so that b.Dirs is complete. ofOneBroker verifies that both
 		// log dirs have the same node id, and don't contradict each other.
 		for _, o := range b.Dirs {
-			anotherOfItsDirs := b.Configured && o != listing
+			anotherOfItsDirs := b.HasAllDirsFromConfig && o != listing
 			if d.Cluster == nil && anotherOfItsDirs && ofOneBroker(listing, o) {
 				d.Cluster = s.Clusters.Of(o.Path, new(o.Meta().Value))
 			}
 		}
 		// A freshly formatted disk may replace the broker's only one. Prefer metadata which shows that the
 		// cluster has run (PastMetadata), even if it comes from another node's log dir.
-		if b.Configured && d.newlyFormatted() {
+		if b.HasAllDirsFromConfig && d.newlyFormatted() {
 			d.Cluster = cmp.Or(d.PastMetadata(), d.Cluster)
 		}
 		// A metadata log suggests KRaft. Unless the user named the log with --metadata, that is only a guess, because

@@ -15,9 +15,9 @@ import (
 
 // End describes the end of a log.
 type End struct {
-	// Next is the offset after the last complete batch in the file, intact or
+	// NextOffset is the offset after the last complete batch in the file, intact or
 	// damaged, or the segment's base offset if there is none.
-	Next int64
+	NextOffset int64
 	// Position is the first byte after that batch.
 	Position int64
 	// Producers means that the first batch, or one of the last ones, has a producer id. Only then does it matter
@@ -34,7 +34,7 @@ type End struct {
 // readEnd reads the end of a log: from the batch that the last matching entry
 // of its index points to. If no entry matches, it reads all headers.
 func readEnd(s *logdir.Segment) (End, error) {
-	end := End{Next: s.BaseOffset}
+	end := End{NextOffset: s.BaseOffset}
 	log, size, err := s.Log.Open()
 	if err != nil {
 		return end, err
@@ -80,11 +80,11 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 	delta := b.LastOffset() - b.BaseOffset()
 	// The header of a damaged batch is only believed if the batch begins at the expected offset, and has no more
 	// records than offsets.
-	continuesLog := b.BaseOffset() == e.Next && delta >= 0 && int64(b.Count) <= delta+1
+	continuesLog := b.BaseOffset() == e.NextOffset && delta >= 0 && int64(b.Count) <= delta+1
 	if damaged && !continuesLog {
 		return
 	}
-	e.Next, e.Position = max(e.Next, b.LastOffset()+1), b.EndPosition()
+	e.NextOffset, e.Position = max(e.NextOffset, b.LastOffset()+1), b.EndPosition()
 	e.emptyPlaceholder = !damaged && isEmptyPlaceholder(b)
 	e.Producers = e.Producers || b.ProducerID >= 0
 }

@@ -25,7 +25,7 @@ func TestReadEnd(t *testing.T) {
 				continue
 			}
 			segments++
-			want := End{Next: s.BaseOffset}
+			want := End{NextOffset: s.BaseOffset}
 			data, err := os.ReadFile(s.Log.Path)
 			if err != nil {
 				t.Fatal(err)
@@ -39,8 +39,8 @@ func TestReadEnd(t *testing.T) {
 			}
 			_ = f.Close()
 			got, err := readEnd(s)
-			if err != nil || got.Next != want.Next || got.Position != want.Position {
-				t.Errorf("%s: ends at offset %d, position %d (%v), should at %d, %d of %d bytes", s.Log.Path, got.Next, got.Position, err, want.Next, want.Position, len(data))
+			if err != nil || got.NextOffset != want.NextOffset || got.Position != want.Position {
+				t.Errorf("%s: ends at offset %d, position %d (%v), should at %d, %d of %d bytes", s.Log.Path, got.NextOffset, got.Position, err, want.NextOffset, want.Position, len(data))
 			}
 		}
 	}
@@ -62,7 +62,7 @@ func TestReadEndWithWrongIndex(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if end, err := readEnd(&p.Segments[0]); err != nil || end.Next != 3201 || len(end.Damage) > 0 {
+		if end, err := readEnd(&p.Segments[0]); err != nil || end.NextOffset != 3201 || len(end.Damage) > 0 {
 			t.Errorf("%s: %+v, %v", other, end, err)
 		}
 	}

@@ -59,7 +59,7 @@ func (a *stateBuilder) reportEarlyRetention() {
 	f := finding.At(finding.ExpiredEarly, a.partition.Path)
 	for i, files := range segments {
 		s, err := describeDeleted(files)
-		s.logBegin, s.isNewest = a.Start, i == len(segments)-1
+		s.logBegin, s.isNewest = a.StartOffset, i == len(segments)-1
 		if err != nil || !s.expiredEarly(retention.Limits{Ms: settings.Ms}, a.newestSegment().Log.ModTime, time.Now()) {
 			continue
 		}
@@ -85,13 +85,13 @@ func (a *stateBuilder) deletedSegments() []*logdir.Segment {
 	byOffset := make(map[int64]*logdir.Segment)
 	for i := range a.partition.Leftovers {
 		e := &a.partition.Leftovers[i]
-		base := e.File.BaseOffset
-		if e.File.Suffix != logdir.Deleted || !e.File.HasOffset || base >= a.Start {
+		base := e.ParsedName.BaseOffset
+		if e.ParsedName.Suffix != logdir.Deleted || !e.ParsedName.HasOffset || base >= a.StartOffset {
 			continue
 		}
 		s := cmp.Or(byOffset[base], &logdir.Segment{BaseOffset: base})
 		byOffset[base] = s
-		switch e.File.Kind {
+		switch e.ParsedName.Kind {
 		case logdir.KindLog:
 			s.Log = e
 		case logdir.KindOffsetIndex:
@@ -111,7 +111,7 @@ func describeDeleted(files *logdir.Segment) (s deletedSegment, err error) {
 	if err != nil || end.Position == 0 {
 		return deletedSegment{indexed: -1}, err
 	}
-	s.end = end.Next
+	s.end = end.NextOffset
 	if s.indexed, err = retention.LastSlot(files.TimeIndex); err != nil {
 		return s, err
 	}

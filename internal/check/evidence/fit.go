@@ -46,7 +46,7 @@ func (d *Dir) Fit() Fit {
 	if f.NoLogDir {
 		return f.Fit
 	}
-	if !d.Live {
+	if !d.BrokerRunning {
 		f.reportListedTwice()
 		f.reportNotInLogDirs()
 		f.checkPermissions()
@@ -64,7 +64,7 @@ func (d *Dir) Fit() Fit {
 		f.reportMisplacedMetadataLog()
 		f.reportUnknownMetadataRecords()
 	}
-	if f.modeMatches() && !d.Live { // the log dir and the broker agree on ZooKeeper or KRaft
+	if f.modeMatches() && !d.BrokerRunning { // the log dir and the broker agree on ZooKeeper or KRaft
 		f.reportMissingMetadataLog()
 	}
 	f.checkKafkaRelease()

@@ -64,7 +64,7 @@ func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	// to which a transaction has ended, although the log has no marker for it. That proves nothing while a broker
 	// is running (Live), or while the cleaner's .swap files are waiting to replace segments.
 	for _, evidence := range a.known.Unended {
-		if evidence.LastOffset == g.last() && !a.logDir.Live && len(a.swaps) == 0 {
+		if evidence.LastOffset == g.last() && !a.logDir.BrokerRunning && len(a.swaps) == 0 {
 			return evidence, true
 		}
 	}
@@ -96,7 +96,7 @@ func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat
 func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []finding.Claim, caveat string) {
 	// The cleaner writes its checkpoint only after it has replaced the segments. So the gap counts as normal if
 	// the cleaner may be at work, was interrupted, or has visibly got further than the checkpoint says.
-	if a.logDir.Live || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
+	if a.logDir.BrokerRunning || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
 		return nil, ""
 	}
 	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
@@ -123,9 +123,9 @@ func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 		// Leftovers are files with a suffix such as .deleted. A .cleaned log is the cleaner's output. A .deleted
 		// log that is neither below the checkpoint nor below the first segment (a.Start) is one that it has
 		// replaced.
-		replaced := e.File.Suffix == logdir.Deleted && e.File.BaseOffset >= max(cleanedTo, a.Start)
-		ofThePass := replaced || e.File.Suffix == logdir.Cleaned
-		return e.File.Kind == logdir.KindLog && ofThePass
+		replaced := e.ParsedName.Suffix == logdir.Deleted && e.ParsedName.BaseOffset >= max(cleanedTo, a.StartOffset)
+		ofThePass := replaced || e.ParsedName.Suffix == logdir.Cleaned
+		return e.ParsedName.Kind == logdir.KindLog && ofThePass
 	})
 }
 
@@ -143,7 +143,7 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	t.gapped = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
 		// Next is the offset after the segment's last batch.
-		if a.Ends[s.BaseOffset].Next > from && !t.compacted {
+		if a.SegmentEnds[s.BaseOffset].NextOffset > from && !t.compacted {
 			a.withFile(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
 		}
 	}
@@ -200,23 +200,23 @@ func (a *stateBuilder) sequenceJumps(g gap) bool {
 // cleanedElsewhere reports whether the cleaner of another available log dir has reached the gap.
 func (a *stateBuilder) cleanedElsewhere(g gap) bool {
 	return slices.ContainsFunc(a.logDir.logDirsOfCluster(), func(d *logdir.Dir) bool {
-		cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.partition.Dir.Topic, a.partition.Dir.Partition)
+		cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
 		return d != a.logDir.Listing && cleanedTo > g.first
 	})
 }
 
 // allCleanersSeen reports whether the cleaner's checkpoint of every replica is available.
 func (a *stateBuilder) allCleanersSeen() bool {
-	copies := a.logDir.Copies(a.partition.Dir.Topic, a.ID, a.partition.Dir.Partition)
+	copies := a.logDir.Copies(a.partition.ParsedName.Topic, a.TopicID, a.partition.ParsedName.Partition)
 	// Known means that the KRaft metadata lists the partition's replicas, and Others are the brokers with the
 	// other ones. A Marker is the directory suffix -delete, -future or -stray.
-	if !copies.Known || a.partition.Dir.Marker != logdir.NoMarker {
+	if !copies.Known || a.partition.ParsedName.Marker != logdir.NoMarker {
 		return false
 	}
 	unseen := func(node int32) bool {
 		return !slices.ContainsFunc(a.logDir.logDirsOfCluster(), func(d *logdir.Dir) bool {
 			upToDate := d.Checkpoint(logdir.KindCleanerOffsets).OK() && !d.Running()
-			return d.Node() == node && d.Has(a.partition.Dir.Topic, a.partition.Dir.Partition) && upToDate
+			return d.Node() == node && d.Has(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition) && upToDate
 		})
 	}
 	return !slices.ContainsFunc(copies.Others, unseen)

@@ -17,7 +17,7 @@ var GraylogRelease = kafkaversion.Version{0, 9, 0, 1}
 // checkGraylogJournal checks a stopped Graylog's journal: the permissions of its files, and the read offset. Unlike a
 // broker's log dir, it has no ids and no cluster to check.
 func (f *startupCheck) checkGraylogJournal() {
-	if !f.Live {
+	if !f.BrokerRunning {
 		f.checkPermissions()
 		f.readOffset()
 	}
@@ -58,5 +58,5 @@ func (f *startupCheck) journalEnd() (end int64, known bool) {
 	}
 	// Partition works out the log end offset. The empty Known gives it no results of earlier checks.
 	state, err := f.Partition(p, Known{})
-	return max(0, state.End), err == nil
+	return max(0, state.EndOffset), err == nil
 }

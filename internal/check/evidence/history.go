@@ -46,12 +46,12 @@ func (d *Dir) HasOwnPast() bool {
 func (d *Dir) BootstrapsTopics() bool { return bootstrapsTopics(d.Listing) }
 
 func hasTopics(d *logdir.Dir) bool {
-	return slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() })
+	return slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.ParsedName.IsMetadata() })
 }
 
 // newlyFormatted reports whether a log dir has an id that no broker has registered, and no history.
 func (d *Dir) newlyFormatted() bool {
-	hasID := d.Meta != nil && d.Meta.DirectoryID != nil
+	hasID := d.MetaProperties != nil && d.MetaProperties.DirectoryID != nil
 	return hasID && !d.HasHistory() && !d.Registered()
 }
 

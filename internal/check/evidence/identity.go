@@ -54,19 +54,19 @@ func (f *startupCheck) reportUnformatted() {
 // checkNodeID compares the log dir's node id with the configuration (MetaPropertiesEnsemble.verify) and
 // with the registrations (ClusterControlManager.registerBroker).
 func (f *startupCheck) checkNodeID() {
-	node := f.Node()
+	node := f.NodeID()
 	// Without a node id from meta.properties (f.Meta), the only risk is that a broker with partitions gets a new id.
 	// That is reported once per broker. It is certain if server.properties names this log dir (Configured), because all
 	// of the broker's log dirs are known then.
-	if b := &f.Broker; f.Meta == nil || node < 0 {
+	if b := &f.Broker; f.MetaProperties == nil || node < 0 {
 		if b.generatesID() && f.isFirstLogDir() && len(b.partitionNames()) > 0 {
-			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
+			f.report(b.HasAllDirsFromConfig, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
 		}
 		return
 	}
 	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
 		f.reportError(finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
-	} else if owner := f.Cluster.ownerOf(f.Meta.DirectoryID); owner >= 0 && owner != node {
+	} else if owner := f.Cluster.ownerOf(f.MetaProperties.DirectoryID); owner >= 0 && owner != node {
 		f.reportError(finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
 	}
 }
@@ -101,12 +101,12 @@ func (f *startupCheck) reportMetaPropertiesConflict() {
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
 		// conflict returns why no broker can use both meta.properties files, or "".
 		why := conflict(f.Listing, o)
-		otherNodeID := f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node()
+		otherNodeID := f.MetaProperties != nil && min(o.Node(), f.NodeID()) >= 0 && o.Node() != f.NodeID()
 		// Two log dirs of one broker must also have the same node id. If the configuration has a node id, that is
 		// skipped here, because checkNodeID already reports the log dir that differs from it. Config isn't nil then:
 		// only a configuration can put log dirs with different node ids into f.Broker.Dirs.
 		if why == "" && otherNodeID && slices.Contains(f.Broker.Dirs, o) && f.Broker.Config.NodeID < 0 {
-			why = f.Meta.String()
+			why = f.MetaProperties.String()
 		}
 		if why != "" {
 			// Log dirs that were found by searching a directory may be copies of each other, so this is uncertain.
@@ -131,15 +131,15 @@ func (f *startupCheck) checkClusterID() {
 	for _, o := range f.setup.Dirs {
 		other := ClusterID(o)
 		// If a given log dir of the other cluster has this node id too, that cluster isn't missing this node.
-		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.Node()) || !f.setup.isMoreCommon(other, own) {
+		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.NodeID()) || !f.setup.isMoreCommon(other, own) {
 			continue
 		}
 		// A shared topic id proves that the nodes belong to one cluster. If the metadata of one merely lists the
 		// other's node id, the mismatch is reported as unverified.
 		same := shareTopic(f.Listing, o)
-		if same || f.setup.expects(other, f.Node()) || f.setup.expects(own, o.Node()) {
+		if same || f.setup.expects(other, f.NodeID()) || f.setup.expects(own, o.Node()) {
 			f.report(same, finding.ClusterIDMismatch, f.metaPath(), "the node can't join the cluster: INCONSISTENT_CLUSTER_ID",
-				"node %d has the cluster id %s, but node %d has %s", f.Node(), own, o.Node(), other)
+				"node %d has the cluster id %s, but node %d has %s", f.NodeID(), own, o.Node(), other)
 			return
 		}
 	}
@@ -188,11 +188,11 @@ func shareTopic(a, b *logdir.Dir) bool {
 	}
 	topics := make(map[string]logdir.PartitionRef)
 	for _, ref := range b.Partitions {
-		name := ref.Dir
+		name := ref.ParsedName
 		topics[name.Topic] = ref
 	}
 	for _, ref := range a.Partitions {
-		name := ref.Dir
+		name := ref.ParsedName
 		if other, ok := topics[name.Topic]; ok && !name.IsMetadata() {
 			id := topicID(ref)
 			return id != statefile.ZeroUUID && id == topicID(other)
@@ -203,10 +203,10 @@ func shareTopic(a, b *logdir.Dir) bool {
 
 // Elsewhere returns the ids of the log dirs that the broker has registered, but that weren't given.
 func (d *Dir) Elsewhere() []statefile.UUID {
-	if d.Cluster == nil || d.Cluster.Brokers[d.Node()] == nil {
+	if d.Cluster == nil || d.Cluster.Brokers[d.NodeID()] == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(d.Cluster.Brokers[d.Node()].LogDirs), func(id statefile.UUID) bool {
+	return slices.DeleteFunc(slices.Clone(d.Cluster.Brokers[d.NodeID()].LogDirs), func(id statefile.UUID) bool {
 		return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool {
 			own := o.Meta().Value.DirectoryID
 			return own != nil && *own == id
@@ -231,7 +231,7 @@ func (d *Dir) Unseen() int {
 func (f *startupCheck) reportMissingDisk() {
 	// Without the broker's server.properties, the user may just have left a log dir out. Report a missing disk once,
 	// for the log dir with the metadata log.
-	if !f.Broker.Configured || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
+	if !f.Broker.HasAllDirsFromConfig || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
 		return
 	}
 	// These are the partitions that the metadata assigns to the log dirs in Elsewhere.
@@ -263,7 +263,7 @@ func (c *Cluster) partitionsOn(disk statefile.UUID) iter.Seq2[string, *cluster.P
 // controller treats the old one as a failed disk, so that the replicas on it can't lead. The old id is recognised as a
 // registered one that no given log dir has, and to which the metadata assigns a partition that is in this log dir.
 func (f *startupCheck) reportLostDirectoryID() {
-	if f.Meta == nil || f.Meta.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
+	if f.MetaProperties == nil || f.MetaProperties.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
 		return
 	}
 	for _, id := range f.Elsewhere() {

@@ -19,7 +19,7 @@ import (
 // end.Next the offset after its last batch. A Claim is one file's statement that an offset existed.
 func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim {
 	// The broker stopped cleanly with the partition ending at this empty segment, so the segment has lost nothing.
-	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.Next) {
+	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.NextOffset) {
 		return nil
 	}
 	var evidence []finding.Claim
@@ -38,9 +38,9 @@ func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim
 // timeIndexPastEnd returns the offset of the last entry of a .timeindex, if its batch is past the end
 // of the log.
 func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end End) (offset int64, ok bool) {
-	hasBatches := end.Next > s.BaseOffset
+	hasBatches := end.NextOffset > s.BaseOffset
 	nextBase := a.partition.NextBaseOffset(s.BaseOffset)
-	endsAsExpected := end.Next == nextBase || a.closedAt(end.Next)
+	endsAsExpected := end.NextOffset == nextBase || a.closedAt(end.NextOffset)
 	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next segment
 	// nor a clean shutdown confirms that end. After a damaged end, the entry may just name the damaged batch, which has
 	// its own finding. A last batch that a crash has torn would otherwise turn from a warning into an error.
@@ -56,7 +56,7 @@ func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end End) (offset int6
 			return
 		}
 		a.withFile(s.Log, func(log io.ReaderAt, _ int64) {
-			offset, ok = indexcheck.TimedOffsetPast(entries, log, end.Position, end.Next, nextBase)
+			offset, ok = indexcheck.TimedOffsetPast(entries, log, end.Position, end.NextOffset, nextBase)
 		})
 	})
 	return offset, ok
@@ -68,7 +68,7 @@ func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end End) (offset in
 	a.withFile(s.Index, func(r io.ReaderAt, size int64) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
 		compareWithLog := func(log io.ReaderAt, _ int64) {
-			offset, ok = indexcheck.OffsetPast(entries, log, end.Position, end.Next)
+			offset, ok = indexcheck.OffsetPast(entries, log, end.Position, end.NextOffset)
 		}
 		if end.Position == 0 { // the log is empty or missing, so withFile would skip it
 			compareWithLog(nil, 0)
@@ -88,7 +88,7 @@ func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end End) (offset in
 // endIsConfirmed reports whether other files agree with the end of a segment's log. They are then more credible
 // than an .index whose entries all point past that end, which may belong to another segment.
 func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
-	if end.Position > 0 && a.closedAt(end.Next) {
+	if end.Position > 0 && a.closedAt(end.NextOffset) {
 		return true
 	}
 	// A broker gives both indexes their first entry together, and trims them together. So the .timeindex shows
@@ -107,7 +107,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 		untrimmed, _ := times.IsZero(times.Slots() - 1)
 		// The broker rolled the segment where the log ends now: the time index ends within the log, and there is a
 		// producer snapshot at the log's end offset (rolledAt).
-		rolledAtEnd := ok && offset < end.Next && a.rolledAt(end.Next)
+		rolledAtEnd := ok && offset < end.NextOffset && a.rolledAt(end.NextOffset)
 		// Or the segment was the active one at a crash, so its own .index would be untrimmed like its time index.
 		// OffsetPast only accepts a trimmed .index, which must then be another segment's.
 		activeAtCrash := untrimmed && newest && !a.partition.LogDir().Clean()
@@ -120,7 +120,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 // the recovery point and the end of the whole partition (a.End).
 func (a *stateBuilder) closedAt(next int64) bool {
 	flushed, ok := a.partition.Checkpointed(logdir.KindRecoveryPoints)
-	return ok && flushed == next && next == a.End && a.partition.LogDir().Clean()
+	return ok && flushed == next && next == a.EndOffset && a.partition.LogDir().Clean()
 }
 
 // withFile calls read with a listed file. It does nothing if the file is missing, is empty or can't be opened.

@@ -26,7 +26,7 @@ type checkpointLine struct {
 
 func (a *stateBuilder) line(kind logdir.Kind, says string) checkpointLine {
 	checkpoint := a.logDir.Listing.Checkpoint(kind)
-	offset, listed := checkpoint.Value.Lookup(a.partition.Dir.Topic, a.partition.Dir.Partition)
+	offset, listed := checkpoint.Value.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
 	return checkpointLine{checkpoint.Path, says, offset, listed}
 }
 
@@ -53,7 +53,7 @@ func evidencePast(end int64, lines ...checkpointLine) (evidence []finding.Claim)
 // seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.
 func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
 	// Without a TOPIC-PARTITION name there is no line to look up, and a running broker keeps changing the files.
-	if !a.partition.HasName || a.logDir.Live {
+	if !a.partition.HasName || a.logDir.BrokerRunning {
 		return nil, ""
 	}
 	flushed := a.line(logdir.KindRecoveryPoints, "the log was flushed up to offset %d")
@@ -66,7 +66,7 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 	switch {
 	case evidence == nil:
 		return nil, ""
-	case a.logDir.Clean, a.endsInDamage(): // the lines are current after a clean shutdown, and damage confirms them
+	case a.logDir.CleanShutdown, a.endsInDamage(): // the lines are current after a clean shutdown, and damage confirms them
 		return evidence, ""
 	case a.mayHaveHadNamesake(flushed):
 		return evidence, namesakesLine
@@ -82,12 +82,12 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
 // before a crash. A truncation rewrites the recovery points at once, but not the high watermarks.
 func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end int64) bool {
-	if a.partition.Dir.IsMetadata() || a.newestSegment() == nil || flushed.past(end) {
+	if a.partition.ParsedName.IsMetadata() || a.newestSegment() == nil || flushed.past(end) {
 		return false
 	}
 	// A truncation leaves a file that ends with a batch. a.Ends says where the last complete batch of each .log ends.
 	newest := a.newestSegment()
-	if a.Ends[newest.BaseOffset].Position != newest.Log.Size {
+	if a.SegmentEnds[newest.BaseOffset].Position != newest.Log.Size {
 		return false
 	}
 	return !a.followsNobody() && a.logDir.setup.Settings(a.partition).UncleanElections
@@ -96,11 +96,11 @@ func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end 
 // followsNobody reports whether the replica is the only one, or has led in the newest epoch of its
 // leader-epoch-checkpoint (a.Epochs). It returns false if the cluster's metadata (a.Topic) lacks the partition.
 func (a *stateBuilder) followsNobody() bool {
-	if a.Topic == nil || a.Topic.Partitions[a.partition.Dir.Partition] == nil {
+	if a.Topic == nil || a.Topic.Partitions[a.partition.ParsedName.Partition] == nil {
 		return false
 	}
-	state := a.Topic.Partitions[a.partition.Dir.Partition]
-	leads := state.Leader == a.logDir.Node() && state.LeaderEpoch == leaderepoch.History(a.Epochs).Latest()
+	state := a.Topic.Partitions[a.partition.ParsedName.Partition]
+	leads := state.Leader == a.logDir.NodeID() && state.LeaderEpoch == leaderepoch.History(a.Epochs).Latest()
 	return len(state.Replicas) == 1 || leads
 }
 
@@ -124,8 +124,8 @@ func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
 		return false // it is old enough to have rolled
 	}
 	setAside := slices.ContainsFunc(a.logDir.Listing.Partitions, func(ref logdir.PartitionRef) bool {
-		return ref.Dir.Marker.SetAside() && ref.Dir.Topic == a.partition.Dir.Topic &&
-			ref.Dir.Partition == a.partition.Dir.Partition
+		return ref.ParsedName.Marker.IsDeleteOrStray() && ref.ParsedName.Topic == a.partition.ParsedName.Topic &&
+			ref.ParsedName.Partition == a.partition.ParsedName.Partition
 	})
 	if setAside || a.newestSegment() == nil {
 		return setAside

@@ -18,16 +18,16 @@ import (
 func (f *startupCheck) isAtRightLevel() bool {
 	d := f.Listing
 	// A path with meta.properties or partitions is a log dir, so only a configured path with neither is suspect.
-	if !f.Broker.Configured || !d.Meta().Absent() || len(d.Partitions) > 0 {
+	if !f.Broker.HasAllDirsFromConfig || !d.Meta().Absent() || len(d.Partitions) > 0 {
 		return true
 	}
 	near, _ := d.FS().Find(d.Path) // candidates below the path; an error here is reported separately
 	// Segment files directly in the path mean that it is a partition, so the log dir is its parent.
-	if slices.ContainsFunc(d.Other, func(e logdir.Entry) bool { return e.File.HasOffset }) {
+	if slices.ContainsFunc(d.Other, func(e logdir.Entry) bool { return e.ParsedName.HasOffset }) {
 		near = []string{logdir.Parent(d.Path)}
 	}
 	for _, path := range near {
-		if o := d.FS().Dir(path); o.Meta().OK() && !f.setup.isConfigured(o) {
+		if o := d.FS().ListLogDir(path); o.Meta().OK() && !f.setup.isConfigured(o) {
 			f.reportError(finding.LogDirsWrong, f.Path, "the broker finds none of its partitions", "the configuration names %s, but the log dir is %s", f.Path, path)
 			return false
 		}
@@ -39,7 +39,7 @@ func (f *startupCheck) isAtRightLevel() bool {
 // only by a slash (MetaPropertiesEnsemble.verify, LogManager.createAndValidateLogDirs).
 func (f *startupCheck) reportListedTwice() {
 	b := &f.Broker
-	if !b.Configured {
+	if !b.HasAllDirsFromConfig {
 		return
 	}
 	// Dirs is log.dirs plus metadata.log.dir, which only KRaft uses. Neither Dirs nor LogDirs has exact
@@ -66,13 +66,13 @@ func (f *startupCheck) reportListedTwice() {
 func (f *startupCheck) reportNotInLogDirs() {
 	// For a log dir that isn't configured, f.Broker.Dirs has the log dirs of the same broker that the user gave.
 	i := slices.IndexFunc(f.Broker.Dirs, f.setup.isConfigured)
-	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {
+	if f.Broker.HasAllDirsFromConfig || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {
 		return
 	}
 	configured := f.setup.brokerOf(f.Broker.Dirs[i]) // the same broker, with the log dirs in its configuration
 	// A Marker is a suffix such as -delete or -stray, which means that the directory isn't in use.
 	isCopy := slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
-		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)
+		return ref.ParsedName.Marker == logdir.NoMarker && configured.Has(ref.ParsedName.Topic, ref.ParsedName.Partition)
 	})
 	if !isCopy {
 		f.reportError(finding.LogDirsWrong, f.Path, "the broker recreates these partitions without any records", "log.dirs doesn't list %s, which holds %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))

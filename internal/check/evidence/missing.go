@@ -25,15 +25,15 @@ import (
 
 // findMissingOffsets finds the offsets that existed and are gone.
 func (a *stateBuilder) findMissingOffsets() {
-	if a.partition.Dir.Marker.SetAside() { // a -delete or -stray directory, which is never served
+	if a.partition.ParsedName.Marker.IsDeleteOrStray() { // a -delete or -stray directory, which is never served
 		return
 	}
-	if a.partition.Dir.IsMetadata() {
+	if a.partition.ParsedName.IsMetadata() {
 		// In the KRaft metadata log, only look for a lost end. Its snapshots (Checkpoints) contain all records
 		// before their offset, so nothing below the newest one counts as lost.
-		next := a.End
+		next := a.EndOffset
 		if n := len(a.partition.Checkpoints); n > 0 {
-			next = max(next, a.partition.Checkpoints[n-1].File.BaseOffset)
+			next = max(next, a.partition.Checkpoints[n-1].ParsedName.BaseOffset)
 		}
 		var noOpenRange *Missing
 		a.findLostEnd(noOpenRange, next)
@@ -59,13 +59,13 @@ func (a *stateBuilder) findMissingOffsets() {
 		if open != nil {
 			a.reportMissing(open, s.BaseOffset-1)
 		}
-		end := a.Ends[s.BaseOffset]
+		end := a.SegmentEnds[s.BaseOffset]
 		before = s
-		next = max(next, end.Next)
+		next = max(next, end.NextOffset)
 		open = nil
 		// Index entries past the end of this log open a new range.
 		if evidence := a.indexEvidence(s, end); len(evidence) > 0 {
-			open = a.gapAt(end.Next)
+			open = a.gapAt(end.NextOffset)
 			open.Evidence = evidence
 		}
 	}
@@ -75,9 +75,9 @@ func (a *stateBuilder) findMissingOffsets() {
 // withoutLog handles a segment that has indexes but no log. It adds their evidence to open, the
 // missing range so far, which may be nil.
 func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
-	evidence := a.indexEvidence(s, End{Next: s.BaseOffset})
+	evidence := a.indexEvidence(s, End{NextOffset: s.BaseOffset})
 	// Interrupted means that the .log is missing only because a broker was deleting or replacing the segment.
-	if len(evidence) == 0 || a.partition.Interrupted(s.BaseOffset) {
+	if len(evidence) == 0 || a.partition.WasBeingRemoved(s.BaseOffset) {
 		return open
 	}
 	if open == nil {
@@ -119,8 +119,8 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 func (a *stateBuilder) gapAt(next int64) *Missing {
 	m := &Missing{First: next, File: a.logAt(next), Position: -1}
 	if i := a.segmentFrom(next) - 1; i >= 0 && !a.rolledAt(next) {
-		if s := &a.partition.Segments[i]; s.Log != nil && a.Ends[s.BaseOffset].Next == next {
-			m.File, m.Position = s.Log.Path, a.Ends[s.BaseOffset].Position
+		if s := &a.partition.Segments[i]; s.Log != nil && a.SegmentEnds[s.BaseOffset].NextOffset == next {
+			m.File, m.Position = s.Log.Path, a.SegmentEnds[s.BaseOffset].Position
 		}
 	}
 	return m
@@ -130,7 +130,7 @@ func (a *stateBuilder) gapAt(next int64) *Missing {
 // producer snapshot when it starts a segment.
 func (a *stateBuilder) rolledAt(offset int64) bool {
 	_, found := slices.BinarySearchFunc(a.partition.Snapshots, offset, func(e logdir.Entry, at int64) int {
-		return cmp.Compare(e.File.BaseOffset, at)
+		return cmp.Compare(e.ParsedName.BaseOffset, at)
 	})
 	return found
 }
@@ -165,7 +165,7 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 	if m == nil {
 		m = a.gapAt(next)
 		if newest := a.newestSegment(); newest != nil {
-			m.File, m.Position = newest.Log.Path, a.Ends[newest.BaseOffset].Position
+			m.File, m.Position = newest.Log.Path, a.SegmentEnds[newest.BaseOffset].Position
 		}
 	}
 	// addIfPastEnd adds a file to the evidence if the log end offset that it implies is past the actual end.
@@ -176,7 +176,7 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 	}
 	for i := range a.partition.Snapshots {
 		s := &a.partition.Snapshots[i]
-		addIfPastEnd(s.Path, "it was written when the log had reached offset %d", s.File.BaseOffset)
+		addIfPastEnd(s.Path, "it was written when the log had reached offset %d", s.ParsedName.BaseOffset)
 	}
 	provedWithoutEpochs := m.Evidence != nil
 	for _, e := range a.Epochs {
@@ -207,7 +207,7 @@ func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	// This needs a crash (no clean-shutdown marker) and a topic that may be compacted. Damage at the end of the log
 	// would confirm a loss. The caller has found no high watermark past the end, which only shows something if the
 	// checkpoint lists the partition.
-	crashed := !a.logDir.Clean && !a.endsInDamage() && watermarkEntry.listed
+	crashed := !a.logDir.CleanShutdown && !a.endsInDamage() && watermarkEntry.listed
 	return crashed && a.newestSegment() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
 }
 
@@ -234,7 +234,7 @@ func (a *stateBuilder) firstOffset() int64 {
 // according to the log dir's checkpoint, or 0 if that doesn't list the partition.
 func (a *stateBuilder) logStart() int64 {
 	starts := a.logDir.Listing.Checkpoint(logdir.KindLogStarts).Value
-	start, _ := starts.Lookup(a.partition.Dir.Topic, a.partition.Dir.Partition)
+	start, _ := starts.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
 	return max(0, start)
 }
 
@@ -259,7 +259,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	atEnd := maxOffset == math.MaxInt64
 	m.MayBeMore = m.Last < maxOffset
 	if atEnd {
-		m.MayBeMore = !EndIsCheckpointed(a.logDir.Listing, a.partition.Dir)
+		m.MayBeMore = !EndIsCheckpointed(a.logDir.Listing, a.partition.ParsedName)
 	}
 	a.Missing = append(a.Missing, *m)
 	// Remember the first offset that each file proves missing. Other findings about the file can then be recognised as
@@ -308,7 +308,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	switch {
 	case unreadable != "":
 		f.Broker = "kafsck can't tell whether they are lost"
-	case maxOffset < a.Start: // before the first log; once this replica leads, its followers delete the offsets too
+	case maxOffset < a.StartOffset: // before the first log; once this replica leads, its followers delete the offsets too
 		f.Broker = followersDeleteToo
 	case maxOffset < math.MaxInt64 && m.Position >= 0: // a log is cut short, perhaps in a batch, where recovery truncates it
 		f.Broker = "replication never fills the gap; consumers skip it, unless damage stops them first"

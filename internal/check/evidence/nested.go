@@ -43,17 +43,17 @@ func (d *Dir) LookInto(path string) (inside Inside) {
 	found, err := fsys.Find(path)
 	inside.Err = err
 	for _, at := range found {
-		inner := fsys.Dir(at)
+		inner := fsys.ListLogDir(at)
 		inside.Err = cmp.Or(inside.Err, inner.Unread())
 		names := inner.Partitions
 		// If what was found is itself a partition directory, that is the partition to look at.
 		if name, ok := logdir.ParsePartitionDir(filepath.Base(at)); ok && at != path && len(names) == 0 {
-			names = []logdir.PartitionRef{{Dir: name}}
+			names = []logdir.PartitionRef{{ParsedName: name}}
 		}
 		for _, ref := range names {
-			inUse := ref.Dir.Marker == logdir.NoMarker // its name has no suffix such as -delete
-			if inUse && !d.Broker.Has(ref.Dir.Topic, ref.Dir.Partition) {
-				inside.OnlyHere = ref.Dir.String()
+			inUse := ref.ParsedName.Marker == logdir.NoMarker // its name has no suffix such as -delete
+			if inUse && !d.Broker.Has(ref.ParsedName.Topic, ref.ParsedName.Partition) {
+				inside.OnlyHere = ref.ParsedName.String()
 			}
 		}
 		// A directory with only partitions, and no meta.properties or checkpoints, counts as a log dir too if
@@ -92,7 +92,7 @@ func (b *Broker) reaches(other *logdir.Dir) bool {
 func (f *startupCheck) nested() bool {
 	// Subdirectories do no harm if the broker is already running, or if this is only a metadata directory, from
 	// which no partitions are loaded. Without meta.properties, these are just files that somebody collected.
-	if f.Live || f.Meta == nil || f.OnlyMetadata() {
+	if f.BrokerRunning || f.MetaProperties == nil || f.OnlyMetadata() {
 		return true
 	}
 	var paths []string
@@ -114,7 +114,7 @@ func (f *startupCheck) nested() bool {
 		}
 	}
 	isOwnTopic := func(ref logdir.PartitionRef) bool {
-		return !ref.Dir.IsMetadata() && !slices.Contains(f.Nested, ref.Path)
+		return !ref.ParsedName.IsMetadata() && !slices.Contains(f.Nested, ref.Path)
 	}
 	return f.Nested == nil || slices.ContainsFunc(f.Listing.Partitions, isOwnTopic)
 }

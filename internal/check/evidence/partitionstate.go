@@ -69,11 +69,11 @@ type PartitionState struct {
 	// StartupAction loses nothing.
 	Retired bool
 	// Start and End are the first offset in the logs, and the one after the last. Both are −1 without a .log.
-	Start, End int64
-	// Ends are the ends of the logs, by the base offsets of their segments.
-	Ends map[int64]End
-	// ID is the topic's id, zero if partition.metadata doesn't have it.
-	ID statefile.UUID
+	StartOffset, EndOffset int64
+	// SegmentEnds are the ends of the logs, by the base offsets of their segments.
+	SegmentEnds map[int64]End
+	// TopicID is the topic's id, zero if partition.metadata doesn't have it.
+	TopicID statefile.UUID
 	// Topic is what the cluster knows about the topic, nil if it is unknown.
 	Topic *cluster.Topic
 	// Epochs are the leader epochs, none if they can't be trusted.
@@ -116,7 +116,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	swaps := p.Swapped()
 	p = p.AfterSwaps()
 	a := &stateBuilder{
-		PartitionState: &PartitionState{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)},
+		PartitionState: &PartitionState{Path: p.Path, StartOffset: -1, EndOffset: -1, SegmentEnds: make(map[int64]End)},
 		logDir:         d,
 		partition:      p,
 		known:          known,
@@ -124,10 +124,10 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 		swaps:          swaps,
 	}
 	var errs []error
-	a.ID = p.TopicID().Value
+	a.TopicID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {
-		parsedName := p.Dir
-		a.Topic = d.Cluster.Topic(parsedName.Topic, a.ID)
+		parsedName := p.ParsedName
+		a.Topic = d.Cluster.Topic(parsedName.Topic, a.TopicID)
 	}
 	a.Epochs = p.ValidEpochs()
 	for i := range p.Segments {
@@ -137,18 +137,18 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 		}
 		end, err := readEnd(s)
 		// A running broker may have deleted the segment since it was listed.
-		if err != nil && !(d.Live && errors.Is(err, fs.ErrNotExist)) {
+		if err != nil && !(d.BrokerRunning && errors.Is(err, fs.ErrNotExist)) {
 			errs = append(errs, err)
 		}
 		for _, damage := range end.Damage {
 			a.Damage = append(a.Damage, new(finding.FromCorrupt(damage)))
 		}
-		a.Ends[s.BaseOffset] = end
+		a.SegmentEnds[s.BaseOffset] = end
 		a.producers = a.producers || end.Producers
-		if a.Start < 0 {
-			a.Start = s.BaseOffset
+		if a.StartOffset < 0 {
+			a.StartOffset = s.BaseOffset
 		}
-		a.End = max(a.End, end.Next)
+		a.EndOffset = max(a.EndOffset, end.NextOffset)
 	}
 	// Find the missing offsets, but only if the end of every log is known.
 	if len(errs) == 0 {
@@ -156,7 +156,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	}
 	// If the caller has passed no damage, use what was found at the ends of the logs, unless a broker is still
 	// writing there.
-	if a.known.Damage == nil && !d.Live {
+	if a.known.Damage == nil && !d.BrokerRunning {
 		a.known.Damage = a.Damage
 	}
 	a.reportConvertedLineEndings()
@@ -171,8 +171,8 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 
 // hasBatches reports whether a log has a batch.
 func (a *stateBuilder) hasBatches() bool {
-	for base, end := range a.Ends {
-		if end.Next > base {
+	for base, end := range a.SegmentEnds {
+		if end.NextOffset > base {
 			return true
 		}
 	}

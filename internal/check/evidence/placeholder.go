@@ -83,18 +83,18 @@ func (a *stateBuilder) reportCoordinatorHangs() {
 		metadataLevel = c.Features[kafkaversion.MetadataVersion]
 	}
 	// No coordinator reads a -delete or -stray directory (SetAside).
-	loaded := !a.partition.Dir.Marker.SetAside() && needsRecordInPlaceholder(a.partition.Dir.String())
+	loaded := !a.partition.ParsedName.Marker.IsDeleteOrStray() && needsRecordInPlaceholder(a.partition.ParsedName.String())
 	if !loaded || !mayHangOnEmptyBatch(a.logDir.setup.Version, metadataLevel) {
 		return
 	}
 	for _, log := range a.partition.Logs() {
-		end := a.Ends[log.File.BaseOffset]
+		end := a.SegmentEnds[log.ParsedName.BaseOffset]
 		if !end.emptyPlaceholder {
 			continue
 		}
 		f := finding.At(finding.CoordinatorHangs, log.Path)
 		f.Position, f.EndPosition = end.Position-recordbatch.HeaderSize, end.Position
-		f.Message = fmt.Sprintf("the segment ends with an empty batch at offset %d, which an earlier repair wrote", end.Next-1)
+		f.Message = fmt.Sprintf("the segment ends with an empty batch at offset %d, which an earlier repair wrote", end.NextOffset-1)
 		f.Broker = "before Kafka 4, the transaction coordinator never finishes loading this partition, and its transactional producers time out"
 		a.Findings = append(a.Findings, f)
 	}

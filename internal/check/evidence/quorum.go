@@ -67,20 +67,20 @@ func (f *startupCheck) reportChangedStaticVoters() {
 func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 	own := d.ownMetadataLog()
 	// This only concerns a stopped controller that has been in a quorum (LastEpoch), and so must have had the file.
-	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.Live || d.Broker.Role != RoleController {
+	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.BrokerRunning || d.Broker.Role != RoleController {
 		return -1, false
 	}
 	for _, id := range d.Broker.Voters {
 		// Find this voter's metadata log. A node of another cluster may have the same id.
 		i := slices.IndexFunc(d.setup.Clusters, func(c *Cluster) bool {
-			return c.NodeID != nil && *c.NodeID == id && c.isClusterOf(d.Path, d.Meta)
+			return c.NodeID != nil && *c.NodeID == id && c.isClusterOf(d.Path, d.MetaProperties)
 		})
 		if i < 0 {
-			unseen = unseen || id != d.Node()
+			unseen = unseen || id != d.NodeID()
 			continue
 		}
 		q := d.setup.Clusters[i].QuorumState
-		namesThisNode := q != nil && id != d.Node() && q.LeaderID == d.Node()
+		namesThisNode := q != nil && id != d.NodeID() && q.LeaderID == d.NodeID()
 		// The voter's memory only counts if the metadata log shows no later epoch. d.Cluster is the log that is used
 		// for this log dir, and may be another node's.
 		if namesThisNode && q.LeaderEpoch >= d.Cluster.LastEpoch {
@@ -96,14 +96,14 @@ const endsAsLeader = "the node exits as soon as another voter names it as the le
 // them may still name this node as the leader. It says nothing if the node's metadata log is damaged.
 func (f *startupCheck) reportLostQuorumState() {
 	if _, unseen := f.forgottenLeadership(); unseen && len(f.ownMetadataLog().Damage) == 0 {
-		f.reportUnverified(finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
+		f.reportUnverified(finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.NodeID())
 	}
 }
 
 // reportLostQuorumState reports a lost quorum-state file if another voter is known to name this node as the leader.
 func (a *stateBuilder) reportLostQuorumState() {
 	// Only the metadata partition has this file. A Marker is a suffix such as -delete on its directory.
-	if !a.partition.Dir.IsMetadata() || a.partition.Dir.Marker != logdir.NoMarker || !a.partition.Quorum().Absent() {
+	if !a.partition.ParsedName.IsMetadata() || a.partition.ParsedName.Marker != logdir.NoMarker || !a.partition.Quorum().Absent() {
 		return
 	}
 	if witness, _ := a.logDir.forgottenLeadership(); witness >= 0 {
@@ -116,14 +116,14 @@ func (a *stateBuilder) reportLostQuorumState() {
 // checkVoterDirectoryID reports a controller that a dynamic quorum knows by another directory id
 // (VoterSet.isVoter).
 func (f *startupCheck) checkVoterDirectoryID() {
-	if f.Cluster == nil || f.Meta == nil || f.Meta.DirectoryID == nil || !f.Listing.Has(logdir.MetadataTopic, 0) {
+	if f.Cluster == nil || f.MetaProperties == nil || f.MetaProperties.DirectoryID == nil || !f.Listing.Has(logdir.MetadataTopic, 0) {
 		return
 	}
 	voters := f.Cluster.Voters
-	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.Node() })
-	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.Meta.DirectoryID {
+	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.NodeID() })
+	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.MetaProperties.DirectoryID {
 		isError := len(voters) == 1 // without its only voter the quorum can't work; otherwise this is a warning
 		f.report(isError, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
-			"the quorum knows node %d by the directory.id %s, but %s has %s", f.Node(), voters[i].DirectoryID, f.Path, f.Meta.DirectoryID)
+			"the quorum knows node %d by the directory.id %s, but %s has %s", f.NodeID(), voters[i].DirectoryID, f.Path, f.MetaProperties.DirectoryID)
 	}
 }

@@ -21,7 +21,7 @@ import (
 // directory, including its topic id (a.ID).
 func (a *stateBuilder) retirement() finding.Severity {
 	d, newest := a.logDir, a.logDir.Cluster
-	replica := cluster.Replica{Topic: a.ID, Partition: a.partition.Dir.Partition, Node: d.Node()}
+	replica := cluster.Replica{Topic: a.TopicID, Partition: a.partition.ParsedName.Partition, Node: d.NodeID()}
 	own := d.brokersCopy()
 	// Retired reports whether a replayed record has deleted or reassigned the replica.
 	seenBeforeStop := own != nil && own.Retired(replica)
@@ -50,7 +50,7 @@ func (a *stateBuilder) retirement() finding.Severity {
 // brokersCopy returns the broker's own copy of the metadata log, nil if it isn't available.
 func (d *Dir) brokersCopy() *Cluster {
 	for _, c := range d.setup.Clusters {
-		sameNode := c.NodeID != nil && *c.NodeID == d.Node()
+		sameNode := c.NodeID != nil && *c.NodeID == d.NodeID()
 		sameCluster := c.ClusterID != nil && *c.ClusterID == ClusterID(d.Listing)
 		if sameNode && sameCluster {
 			return c
@@ -83,7 +83,7 @@ func (c *Cluster) assigns(r cluster.Replica) bool {
 // broker's directories, which shows that the broker ran with this metadata.
 func (d *Dir) knowsOtherPartitions() bool {
 	known := func(ref logdir.PartitionRef) bool {
-		if d.Cluster.topicsByName[ref.Dir.Topic] == nil {
+		if d.Cluster.topicsByName[ref.ParsedName.Topic] == nil {
 			return false
 		}
 		p, err := ref.Open()

@@ -82,7 +82,7 @@ func (f *startupCheck) demand(volume logdir.Volume, space logdir.Space) demand {
 	block, partitions := min(space.Block, 4096), int64(len(volume.Partitions))
 	need := demand{(nodeBlocks + partitions*partitionBlocks) * block, nodeFiles + partitions*partitionFiles}
 	for _, e := range f.Listing.Files() {
-		if e.File.Kind != logdir.KindUnknown && volume.Path == f.Listing.Path {
+		if e.ParsedName.Kind != logdir.KindUnknown && volume.Path == f.Listing.Path {
 			need.bytes += e.Size // a new checkpoint is written beside the old one
 		}
 	}
@@ -100,7 +100,7 @@ func (f *startupCheck) demand(volume logdir.Volume, space logdir.Space) demand {
 		for _, s := range p.Segments {
 			if s.Log != nil && s.Index == nil { // people delete indexes to make room
 				// Stored is the size of the log without the holes of a sparse file.
-				need.bytes += s.Log.Stored/logPerIndex + segmentFiles*block
+				need.bytes += s.Log.AllocatedBytes/logPerIndex + segmentFiles*block
 				need.files += segmentFiles
 			}
 		}

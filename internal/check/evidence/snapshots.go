@@ -26,11 +26,11 @@ func (f producerFiles) forgetsProducers() bool {
 // reportForgottenProducers reports that the broker will forget the producers.
 func (a *stateBuilder) reportForgottenProducers() {
 	files := producerFiles{
-		cleanShutdown: a.logDir.Clean && !a.known.Unclean, // Unclean asks to assume a crash
+		cleanShutdown: a.logDir.CleanShutdown && !a.known.Unclean, // Unclean asks to assume a crash
 		hasSnapshot:   len(a.partition.Snapshots) > 0,
 		hasProducers:  a.producers,
 		logStart:      a.logStart(),
-		logEnd:        a.End,
+		logEnd:        a.EndOffset,
 	}
 	// This only matters for a topic's partition that a stopped broker is going to serve. That excludes the
 	// metadata log, and directories that are or will be renamed to -delete or -stray, or that end in -future.

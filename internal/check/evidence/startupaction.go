@@ -24,10 +24,10 @@ import (
 // findStartupAction finds out what the next startup does with the directory (Kafka's LogManager.loadLog and
 // isStrayReplica). The action remains Stays unless the broker will delete the directory or treat it as a new stray.
 func (a *stateBuilder) findStartupAction() {
-	if !a.partition.HasName || a.partition.Dir.Topic == logdir.MetadataTopic || !a.hasBatches() {
+	if !a.partition.HasName || a.partition.ParsedName.Topic == logdir.MetadataTopic || !a.hasBatches() {
 		return
 	}
-	switch a.partition.Dir.Marker { // the suffix of the directory's name
+	switch a.partition.ParsedName.Marker { // the suffix of the directory's name
 	case logdir.Stray:
 		a.reportStrayDir()
 	case logdir.Delete:
@@ -45,11 +45,11 @@ func (a *stateBuilder) findStartupAction() {
 func (a *stateBuilder) reportDeleteDir() {
 	a.StartupAction = Delete
 	f := a.at(finding.PartitionDelete)
-	f.Message = fmt.Sprintf("the partition was deleted, but still holds the offsets %d to %d", a.Start, a.End-1)
+	f.Message = fmt.Sprintf("the partition was deleted, but still holds the offsets %d to %d", a.StartOffset, a.EndOffset-1)
 	// If the topic still exists and the partition is served elsewhere, this is only what a move has left behind.
-	a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere()
+	a.Retired = a.Topic != nil && a.TopicID != statefile.ZeroUUID && a.servedElsewhere()
 	if a.Retired {
-		f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.Start, a.End-1)
+		f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.StartOffset, a.EndOffset-1)
 	}
 	f.Broker = "the broker deletes the directory about a minute after the next startup"
 	a.Findings = append(a.Findings, f)
@@ -59,13 +59,13 @@ func (a *stateBuilder) reportDeleteDir() {
 func (a *stateBuilder) reportBecomesStray(why string) {
 	a.StartupAction = Stray
 	f := a.at(finding.PartitionStray)
-	f.Message = fmt.Sprintf("%s; this directory holds the offsets %d to %d", why, a.Start, a.End-1)
+	f.Message = fmt.Sprintf("%s; this directory holds the offsets %d to %d", why, a.StartOffset, a.EndOffset-1)
 	f.Broker = "the broker renames the directory to " + filepath.Base(a.partition.Path) +
 		".ID-stray at the next startup; Kafka 3.3 to 3.6 delete it"
 	if a.logDir.Broker.Release.Before(3, 7) {
 		f.Broker = "the broker deletes the directory about a minute after the next startup"
 	}
-	if a.ID != statefile.ZeroUUID {
+	if a.TopicID != statefile.ZeroUUID {
 		f.Severity = a.retirement() // Info if it was retired, Error if it wasn't, Warning if that is unknown
 	}
 	switch f.Severity {
@@ -85,28 +85,28 @@ func (a *stateBuilder) reportBecomesStray(why string) {
 
 // servedAfterStartup reports whether this is a partition of a topic that its stopped broker will serve.
 func (a *stateBuilder) servedAfterStartup() bool {
-	return !a.logDir.Live && !a.partition.Dir.IsMetadata() &&
-		a.StartupAction == Stays && a.partition.Dir.Marker == logdir.NoMarker
+	return !a.logDir.BrokerRunning && !a.partition.ParsedName.IsMetadata() &&
+		a.StartupAction == Stays && a.partition.ParsedName.Marker == logdir.NoMarker
 }
 
 // servedElsewhere reports whether another directory of this broker, or another broker, has
 // taken the partition over.
 func (a *stateBuilder) servedElsewhere() bool {
-	name := a.partition.Dir
+	name := a.partition.ParsedName
 	return a.logDir.Broker.Has(name.Topic, name.Partition) ||
-		len(a.logDir.Copies(name.Topic, a.ID, name.Partition).Others) > 0
+		len(a.logDir.Copies(name.Topic, a.TopicID, name.Partition).Others) > 0
 }
 
 // reportMisnamed reports a directory that has the id of another topic, such as a copy under
 // a wrong name (InconsistentTopicIdException in ReplicaManager.applyDelta).
 func (a *stateBuilder) reportMisnamed() {
-	hasOtherTopicsID := a.Topic != nil && a.Topic.Name != a.partition.Dir.Topic
-	hasMetaProperties := a.logDir.Meta != nil
-	if !hasOtherTopicsID || a.logDir.Live || !hasMetaProperties || a.partition.Dir.Marker != logdir.NoMarker {
+	hasOtherTopicsID := a.Topic != nil && a.Topic.Name != a.partition.ParsedName.Topic
+	hasMetaProperties := a.logDir.MetaProperties != nil
+	if !hasOtherTopicsID || a.logDir.BrokerRunning || !hasMetaProperties || a.partition.ParsedName.Marker != logdir.NoMarker {
 		return
 	}
 	f := finding.At(finding.TopicIDMismatch, a.partition.Metadata.Path)
-	f.Message = fmt.Sprintf("the topic id %s belongs to the topic %s", a.ID, a.Topic.Name)
+	f.Message = fmt.Sprintf("the topic id %s belongs to the topic %s", a.TopicID, a.Topic.Name)
 	f.Broker = "the broker can't apply the cluster's metadata: this partition and others stay offline"
 	a.Findings = append(a.Findings, f)
 }
@@ -115,7 +115,7 @@ func (a *stateBuilder) reportMisnamed() {
 // PartitionStray and Info for StrayRecords.
 func (a *stateBuilder) at(code finding.Code) finding.Finding {
 	f := finding.At(code, a.partition.Path)
-	f.Offset, f.LastOffset = a.Start, a.End-1
+	f.Offset, f.LastOffset = a.StartOffset, a.EndOffset-1
 	return f
 }
 
@@ -123,19 +123,19 @@ func (a *stateBuilder) at(code finding.Code) finding.Finding {
 // keeps the partition, or if the metadata doesn't show that.
 func (a *stateBuilder) strayReason() string {
 	d := a.logDir
-	node := d.Node()
+	node := d.NodeID()
 	switch {
 	// d.Cluster is the replayed metadata log that applies to this log dir. node is the broker's id, or −1 if unknown.
-	case d.Cluster == nil || d.Live || node < 0:
+	case d.Cluster == nil || d.BrokerRunning || node < 0:
 		return ""
 	case a.partition.TopicID().Absent() && !d.Broker.Release.Before(3, 7):
 		return "partition.metadata is missing, so the broker doesn't know the topic id"
-	case !d.knowsTopics() || a.ID == statefile.ZeroUUID:
+	case !d.knowsTopics() || a.TopicID == statefile.ZeroUUID:
 		return ""
 	case a.Topic == nil:
-		return "the cluster has no topic with the id " + a.ID.String()
+		return "the cluster has no topic with the id " + a.TopicID.String()
 	}
-	p := a.Topic.Partitions[a.partition.Dir.Partition]
+	p := a.Topic.Partitions[a.partition.ParsedName.Partition]
 	switch {
 	case p == nil:
 		return "the topic has no partition of this number"
@@ -152,7 +152,7 @@ func (d *Dir) knowsTopics() bool {
 	if c == nil {
 		return false
 	}
-	if !c.Whole { // the replay has met damage
+	if !c.Undamaged { // the replay has met damage
 		// A damaged copy of the metadata log only counts if it belongs to the only controller, and its only damage is
 		// what a crash leaves at the end of a .log. That controller truncates the end and continues with what is
 		// before it, so this is the metadata that the cluster will have.
@@ -166,7 +166,7 @@ func (d *Dir) knowsTopics() bool {
 	}
 	// A broker's own copy may have been emptied. If no other node confirms it, it only counts if it still has
 	// the broker's registration.
-	return !d.onlyOwnCopy() || d.Broker.Role != RoleBroker || c.Brokers[d.Node()] != nil
+	return !d.onlyOwnCopy() || d.Broker.Role != RoleBroker || c.Brokers[d.NodeID()] != nil
 }
 
 // emptiedVoter reports whether the node may be one of several controllers, and the only available
@@ -179,17 +179,17 @@ func (d *Dir) emptiedVoter() bool {
 	// kafka-storage.sh format leaves no list of voters for a static quorum. So on a log dir that no broker has
 	// run on (no HasHistory), other controllers may exist even though none is known.
 	mayHavePeers := len(d.Broker.Voters) > 1 || !d.HasHistory()
-	isEmpty := c.Whole && !c.HasRun() // it is undamaged, but has no records or topics
+	isEmpty := c.Undamaged && !c.HasRun() // it is undamaged, but has no records or topics
 	return mayHavePeers && isEmpty && d.onlyOwnCopy()
 }
 
 // onlyOwnCopy reports whether the newest metadata is the broker's own, and no other node has
 // a copy that is as new. Which of two equal copies is d.Cluster depends on their order.
 func (d *Dir) onlyOwnCopy() bool {
-	own := func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == d.Node() }
+	own := func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == d.NodeID() }
 	confirms := func(c *Cluster) bool {
-		ofSameCluster := c.isClusterOf(d.Path, d.Meta)
-		return !own(c) && c.Whole && ofSameCluster && !d.Cluster.NewerThan(c)
+		ofSameCluster := c.isClusterOf(d.Path, d.MetaProperties)
+		return !own(c) && c.Undamaged && ofSameCluster && !d.Cluster.NewerThan(c)
 	}
 	return own(d.Cluster) && !slices.ContainsFunc(d.setup.Clusters, confirms)
 }
@@ -199,14 +199,14 @@ func (d *Dir) onlyOwnCopy() bool {
 // cluster has lost its metadata. Otherwise somebody may have deleted the topic on purpose.
 func (a *stateBuilder) reportStrayDir() {
 	f := a.at(finding.StrayRecords)
-	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.Start, a.End-1)
+	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.StartOffset, a.EndOffset-1)
 	f.Broker = "the broker keeps the directory, but consumers can't read its records"
 	var replicas []int32
-	if a.Topic != nil && a.Topic.Partitions[a.partition.Dir.Partition] != nil {
-		replicas = a.Topic.Partitions[a.partition.Dir.Partition].Replicas
+	if a.Topic != nil && a.Topic.Partitions[a.partition.ParsedName.Partition] != nil {
+		replicas = a.Topic.Partitions[a.partition.ParsedName.Partition].Replicas
 	}
 	switch {
-	case slices.ContainsFunc(replicas, func(node int32) bool { return node != a.logDir.Node() }):
+	case slices.ContainsFunc(replicas, func(node int32) bool { return node != a.logDir.NodeID() }):
 		return
 	case len(replicas) > 0:
 		f.Severity, f.Message = finding.Error, f.Message+"; this was the only replica"
@@ -221,6 +221,6 @@ func (a *stateBuilder) reportStrayDir() {
 // such a topic on purpose, so it must have been created again after the loss.
 func (d *Dir) lostTopics() bool {
 	return len(d.Cluster.Topics) == 0 || slices.ContainsFunc(d.Listing.Partitions, func(ref logdir.PartitionRef) bool {
-		return ref.Dir.Marker == logdir.Stray && topics.IsInternal(ref.Dir.Topic) && d.Listing.Has(ref.Dir.Topic, ref.Dir.Partition)
+		return ref.ParsedName.Marker == logdir.Stray && topics.IsInternal(ref.ParsedName.Topic) && d.Listing.Has(ref.ParsedName.Topic, ref.ParsedName.Partition)
 	})
 }

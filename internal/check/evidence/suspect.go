@@ -59,7 +59,7 @@ func recordedEnd(p *logdir.Partition) int64 {
 	recoveryPoint, _ := p.Checkpointed(logdir.KindRecoveryPoints)
 	end := max(watermark, recoveryPoint)
 	for i := range p.Snapshots {
-		end = max(end, p.Snapshots[i].File.BaseOffset)
+		end = max(end, p.Snapshots[i].ParsedName.BaseOffset)
 	}
 	for _, epoch := range p.ValidEpochs() {
 		end = max(end, epoch.StartOffset)

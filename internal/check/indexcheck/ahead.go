@@ -48,11 +48,11 @@ func (x *Txns) confirmAhead(b *Batch) {
 		}
 		for _, slot := range slots {
 			switch stable := x.entries[slot].LastStableOffset; {
-			case stable == b.First:
+			case stable == b.FirstOffset:
 				x.states[slot] = right
 			// If batches may be missing before b (Incomplete), one of them may have begun a transaction at a
 			// lower offset. Such an entry stays unchecked.
-			case !b.Incomplete || stable > b.First:
+			case !b.Incomplete || stable > b.FirstOffset:
 				x.states[slot] = mismatch
 			}
 		}

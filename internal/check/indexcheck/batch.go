@@ -15,18 +15,18 @@ import (
 
 // Batch is what the checks need to know about a batch of the log.
 type Batch struct {
-	Position, End   int64 // bytes
-	First, Last     int64 // offsets
-	MaxTimestamp    int64
-	Magic           int8
-	AllowsAnyOffset bool   // an index entry may have any of its offsets: it is compacted, or an undecoded wrapper
-	Suspect         bool   // its offsets contradict the surrounding batches, so its index entries stay unchecked
-	Unreliable      bool   // its content is wrong despite a valid checksum, so its header can't refute an entry
-	AfterGap        bool   // bytes directly before it could not be read or trusted
-	Incomplete      bool   // records or markers may be missing in the log up to here
-	Abort           *Abort // nil unless the batch is an abort marker
-	Begins          bool   // it is the first batch of a transaction
-	ProducerID      int64
+	Position, End           int64 // bytes
+	FirstOffset, LastOffset int64 // offsets
+	MaxTimestamp            int64
+	Magic                   int8
+	AllowsAnyOffset         bool   // an index entry may have any of its offsets: it is compacted, or an undecoded wrapper
+	Suspect                 bool   // its offsets contradict the surrounding batches, so its index entries stay unchecked
+	Unreliable              bool   // its content is wrong despite a valid checksum, so its header can't refute an entry
+	AfterGap                bool   // bytes directly before it could not be read or trusted
+	Incomplete              bool   // records or markers may be missing in the log up to here
+	Abort                   *Abort // nil unless the batch is an abort marker
+	Begins                  bool   // it is the first batch of a transaction
+	ProducerID              int64
 }
 
 // Abort describes an aborted transaction, as the log shows it at its marker.

@@ -16,10 +16,10 @@ func (c *Convention) observe(b *Batch, offset int64) {
 	// Only a v2 batch with several offsets shows the convention. AllowsAnyOffset marks a batch that the log
 	// cleaner may have indexed. The cleaner writes the offset of the last record that it kept, which may be the
 	// first one.
-	showsConvention := b.Magic >= 2 && b.First < b.Last && !b.AllowsAnyOffset
+	showsConvention := b.Magic >= 2 && b.FirstOffset < b.LastOffset && !b.AllowsAnyOffset
 	switch {
 	case !showsConvention:
-	case offset == b.Last:
+	case offset == b.LastOffset:
 		c.sawLast = true
 	case c.sawLast:
 		c.Reverts = true

@@ -7,7 +7,7 @@ func TestConventionReverts(t *testing.T) {
 		batch  Batch
 		offset int64
 	}
-	several := Batch{Magic: 2, First: 10, Last: 11}
+	several := Batch{Magic: 2, FirstOffset: 10, LastOffset: 11}
 	first := entry{several, 10}
 	last := entry{several, 11}
 	for _, c := range []struct {
@@ -19,9 +19,9 @@ func TestConventionReverts(t *testing.T) {
 		{"Kafka 2.0", []entry{last, last}, false},
 		{"an upgrade", []entry{first, last}, false},
 		{"a first offset after a last one", []entry{last, first, last}, true},
-		{"a batch of one record shows nothing", []entry{{Batch{Magic: 2, First: 9, Last: 9}, 9}, first}, false},
-		{"compaction kept only the first record", []entry{last, {Batch{Magic: 2, First: 12, Last: 13, AllowsAnyOffset: true}, 12}}, false},
-		{"an old format", []entry{last, {Batch{Magic: 1, First: 12, Last: 13}, 12}}, false},
+		{"a batch of one record shows nothing", []entry{{Batch{Magic: 2, FirstOffset: 9, LastOffset: 9}, 9}, first}, false},
+		{"compaction kept only the first record", []entry{last, {Batch{Magic: 2, FirstOffset: 12, LastOffset: 13, AllowsAnyOffset: true}, 12}}, false},
+		{"an old format", []entry{last, {Batch{Magic: 1, FirstOffset: 12, LastOffset: 13}, 12}}, false},
 	} {
 		var convention Convention
 		for _, e := range c.entries {

@@ -54,7 +54,7 @@ func (d drawnLog) check(x logChecker, end End) []finding.Finding {
 	for i, letter := range d {
 		n := int64(i)
 		b := Batch{
-			Position: 100 * n, End: 100*n + 100, First: 10 * n, Last: 10*n + 9, MaxTimestamp: 1000 * (n + 1), Magic: 2,
+			Position: 100 * n, End: 100*n + 100, FirstOffset: 10 * n, LastOffset: 10*n + 9, MaxTimestamp: 1000 * (n + 1), Magic: 2,
 			Suspect: letter == 's', Unreliable: letter == 'u', AfterGap: letter == 'g',
 		}
 		end.Size = b.End
@@ -64,12 +64,12 @@ func (d drawnLog) check(x logChecker, end End) []finding.Finding {
 			x.Damage(b.Position, b.End)
 			continue
 		case '1':
-			b.First = b.Last
+			b.FirstOffset = b.LastOffset
 		case '=':
 			b.MaxTimestamp = 1000
 		}
 		x.Batch(&b)
-		end.LastOffset = b.Last
+		end.LastOffset = b.LastOffset
 	}
 	return x.End(&end)
 }

@@ -110,10 +110,10 @@ func (x *Offsets) Batch(b *Batch) {
 	for ; x.nextByOffset < len(x.states); x.nextByOffset++ {
 		e := &x.entries[x.nextByOffset]
 		offset := x.base + int64(e.offset)
-		if offset > b.Last {
+		if offset > b.LastOffset {
 			break
 		}
-		if offset < b.First {
+		if offset < b.FirstOffset {
 			continue
 		}
 		if b.Suspect || !b.mayBeIndexedAs(offset) {
@@ -123,7 +123,7 @@ func (x *Offsets) Batch(b *Batch) {
 	}
 	x.Batches++
 	x.LargestBatch = max(x.LargestBatch, b.End-b.Position)
-	x.last = max(x.last, clamp(b.Last-x.base))
+	x.last = max(x.last, clamp(b.LastOffset-x.base))
 	x.size = clamp(b.End - b.Position)
 	x.end = b.End
 }
@@ -132,7 +132,7 @@ func (x *Offsets) Batch(b *Batch) {
 func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	offset := x.base + int64(e.offset)
 	if int64(e.position) == b.Position {
-		e.first, e.last, e.before, e.sizeBefore = clamp(b.First-x.base), clamp(b.Last-x.base), x.last, x.size
+		e.first, e.last, e.before, e.sizeBefore = clamp(b.FirstOffset-x.base), clamp(b.LastOffset-x.base), x.last, x.size
 	}
 	switch fault := e.intrinsicFault(); {
 	case fault != unchecked:
@@ -148,12 +148,12 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	// The fault may be in b's header, so the entry isn't blamed.
 	case b.Suspect, b.Unreliable && !b.mayBeIndexedAs(offset):
 		return unchecked
-	case offset < b.First:
+	case offset < b.FirstOffset:
 		return mismatch
 	case b.mayBeIndexedAs(offset):
 		x.Convention.observe(b, offset)
 		return right
-	case offset <= b.Last:
+	case offset <= b.LastOffset:
 		return mismatch
 	}
 	// The offset is past b, so the entry waits for a later batch.
@@ -175,7 +175,7 @@ func (x *Offsets) resolve(b *Batch) {
 	kept := x.waiting[:0]
 	for _, slot := range x.waiting {
 		switch offset := x.base + int64(x.entries[slot].offset); {
-		case offset > b.Last:
+		case offset > b.LastOffset:
 			kept = append(kept, slot)
 		case b.endsAppend(offset):
 			x.states[slot] = rightLater

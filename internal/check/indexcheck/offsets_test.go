@@ -27,7 +27,7 @@ func TestOffsetsInADamagedLog(t *testing.T) {
 
 func TestOffsetsInALogThatWasNotReadToItsEnd(t *testing.T) {
 	x := offsetsOf(t, pairs{{9, 99}, {19, 100}}.offsets())
-	x.Batch(&Batch{End: 100, Last: 9})
+	x.Batch(&Batch{End: 100, LastOffset: 9})
 	x.End(&End{Size: 500, LastOffset: 9, Damaged: true})
 	if got := statuses(x); got != "position-not-a-batch ?" {
 		t.Error(got)

@@ -44,7 +44,7 @@ func (p *Probe) OffsetFits(e indexfile.OffsetEntry) bool {
 // timestamp already (confirmsTime).
 func (p *Probe) TimeFits(e indexfile.TimeEntry, from int64) bool {
 	return p.batchFits(from, e.Offset, func(header *recordbatch.Batch, largestBefore int64) bool {
-		b := Batch{First: header.Offset, MaxTimestamp: header.MaxTimestamp, Magic: header.Magic}
+		b := Batch{FirstOffset: header.Offset, MaxTimestamp: header.MaxTimestamp, Magic: header.Magic}
 		hasNoTimestamp := b.Magic == 0
 		return hasNoTimestamp || b.confirmsTime(e.Offset, e.Timestamp, largestBefore)
 	})
@@ -53,15 +53,15 @@ func (p *Probe) TimeFits(e indexfile.TimeEntry, from int64) bool {
 // batchOf returns the offsets of a batch. An entry may have any of them if the batch was compacted, so that it has
 // fewer records than offsets, or if it is a compressed message of format v0 or v1.
 func (p *Probe) batchOf(header *recordbatch.Batch) Batch {
-	b := Batch{First: header.Offset, Last: header.LastOffset()}
+	b := Batch{FirstOffset: header.Offset, LastOffset: header.LastOffset()}
 	switch {
 	case !header.IsLegacy():
 		b.AllowsAnyOffset = header.Count <= header.LastOffsetDelta
 	case header.Codec() == recordbatch.CodecNone: // a single message with one offset
 	case p.WrapperFirst != nil:
-		b.First, b.AllowsAnyOffset = p.WrapperFirst(header), true
+		b.FirstOffset, b.AllowsAnyOffset = p.WrapperFirst(header), true
 	default: // the header of a compressed message has only its last offset
-		b.First, b.AllowsAnyOffset = math.MinInt64, true
+		b.FirstOffset, b.AllowsAnyOffset = math.MinInt64, true
 	}
 	return b
 }

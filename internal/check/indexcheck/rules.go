@@ -10,7 +10,7 @@ package indexcheck
 // mayBeIndexedAs reports whether an .index of any Kafka release may have offset in an entry that points
 // at this batch.
 func (b *Batch) mayBeIndexedAs(offset int64) bool {
-	return offset == b.First || b.endsAppend(offset)
+	return offset == b.FirstOffset || b.endsAppend(offset)
 }
 
 // endsAppend reports whether offset can be the last offset of an append that ends with this batch. An entry with
@@ -18,7 +18,7 @@ func (b *Batch) mayBeIndexedAs(offset int64) bool {
 // batches with its first position and its last offset. For example, if the batches 10-14 and 15-19 are appended
 // together, the entry has offset 19 and the position of the batch 10-14.
 func (b *Batch) endsAppend(offset int64) bool {
-	return offset == b.Last || b.AllowsAnyOffset && b.First <= offset && offset < b.Last
+	return offset == b.LastOffset || b.AllowsAnyOffset && b.FirstOffset <= offset && offset < b.LastOffset
 }
 
 // confirmsTime reports whether an entry of a .timeindex is right, given that this is the first
@@ -30,5 +30,5 @@ func (b *Batch) confirmsTime(offset, timestamp, largestBefore int64) bool {
 		// later message of an append.
 		return timestamp == b.MaxTimestamp && timestamp >= largestBefore
 	}
-	return offset >= b.First && timestamp == b.MaxTimestamp && timestamp > largestBefore
+	return offset >= b.FirstOffset && timestamp == b.MaxTimestamp && timestamp > largestBefore
 }

@@ -27,7 +27,7 @@ var (
 func feed(check interface{ Batch(*Batch) }, magic int8, timestamps []int64) *End {
 	for i, timestamp := range timestamps {
 		n := int64(i)
-		check.Batch(&Batch{Position: n * ruleSize, End: (n + 1) * ruleSize, First: 10 * n, Last: 10*n + 9, MaxTimestamp: timestamp, Magic: magic})
+		check.Batch(&Batch{Position: n * ruleSize, End: (n + 1) * ruleSize, FirstOffset: 10 * n, LastOffset: 10*n + 9, MaxTimestamp: timestamp, Magic: magic})
 	}
 	count := int64(len(timestamps))
 	return &End{Size: count * ruleSize, LastOffset: 10*count - 1, Next: 10 * count}
@@ -84,7 +84,7 @@ func TestOffsetEntry(t *testing.T) {
 }
 
 func TestCompactedBatchHasAnyOfItsOffsets(t *testing.T) {
-	b := Batch{First: 10, Last: 19, AllowsAnyOffset: true}
+	b := Batch{FirstOffset: 10, LastOffset: 19, AllowsAnyOffset: true}
 	for offset, want := range map[int64]bool{9: false, 10: true, 15: true, 19: true, 20: false} {
 		if b.mayBeIndexedAs(offset) != want || b.endsAppend(offset) != want {
 			t.Errorf("offset %d: names %v, endsAppend %v, want %v", offset, b.mayBeIndexedAs(offset), b.endsAppend(offset), want)
@@ -120,7 +120,7 @@ func TestTimeEntry(t *testing.T) {
 }
 
 func TestTimeEntryOfOldFormat(t *testing.T) {
-	b := Batch{First: 10, Last: 19, MaxTimestamp: 2000, Magic: 1}
+	b := Batch{FirstOffset: 10, LastOffset: 19, MaxTimestamp: 2000, Magic: 1}
 	for _, c := range []struct {
 		timestamp, largestBefore int64
 		want                     bool

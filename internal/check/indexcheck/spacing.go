@@ -78,11 +78,11 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 		if _, more := x.nextSlot(); err != nil || !more {
 			break
 		}
-		batch := Batch{Position: b.Position, End: b.EndPosition(), First: b.Offset, Last: b.LastOffset()}
+		batch := Batch{Position: b.Position, End: b.EndPosition(), FirstOffset: b.Offset, LastOffset: b.LastOffset()}
 		// The header of a compressed v0 or v1 message lacks its first offset, so assume that it continues the
 		// previous batch. x.last is the last offset of that batch, relative to base.
 		if b.IsLegacy() {
-			batch.First, batch.AllowsAnyOffset = base+int64(x.last)+1, true
+			batch.FirstOffset, batch.AllowsAnyOffset = base+int64(x.last)+1, true
 		}
 		x.Batch(&batch)
 	}

@@ -65,14 +65,14 @@ func NewTimes(r *indexfile.TimeReader) (*Times, error) {
 // Batch handles the next intact batch.
 func (x *Times) Batch(b *Batch) {
 	x.gap = x.gap || b.AfterGap // the bytes before b couldn't be read or trusted
-	if b.Position == 0 && b.MaxTimestamp == 0 && b.First == x.base {
+	if b.Position == 0 && b.MaxTimestamp == 0 && b.FirstOffset == x.base {
 		x.acceptZeroEntry()
 	}
 	if b.Suspect { // its offsets contradict its neighbours, so no entry can be compared with it
 		x.gap = true
 		return
 	}
-	for slot, ok := x.nextSlot(); ok && x.base+int64(x.entries[slot].offset) <= b.Last; slot, ok = x.nextSlot() {
+	for slot, ok := x.nextSlot(); ok && x.base+int64(x.entries[slot].offset) <= b.LastOffset; slot, ok = x.nextSlot() {
 		x.next++
 		x.states[slot] = x.checkEntry(slot, b)
 		if x.states[slot] == right {
@@ -82,7 +82,7 @@ func (x *Times) Batch(b *Batch) {
 	if x.due < 0 && b.MaxTimestamp > x.lastRightTime {
 		x.due = b.Position
 	}
-	x.last = b.Last
+	x.last = b.LastOffset
 	x.gap = b.Unreliable // its content is wrong despite a valid checksum, so its header may be wrong too
 	x.v2 = b.Magic == 2
 	x.largest = max(x.largest, b.MaxTimestamp)
@@ -106,7 +106,7 @@ func (x *Times) acceptZeroEntry() {
 func (x *Times) checkEntry(slot int, b *Batch) state {
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
-	e.first, e.last, e.before, e.largest = clamp(b.First-x.base), clamp(b.Last-x.base), x.largest, b.MaxTimestamp
+	e.first, e.last, e.before, e.largest = clamp(b.FirstOffset-x.base), clamp(b.LastOffset-x.base), x.largest, b.MaxTimestamp
 	switch {
 	// An entry of only zero bytes is a fault, unless it is the first one and its batch really has timestamp 0.
 	case e.timestamp == 0 && e.offset == 0 && (slot > 0 || b.MaxTimestamp != 0):
@@ -115,7 +115,7 @@ func (x *Times) checkEntry(slot int, b *Batch) state {
 		return offsetRange
 	// The entry can't be judged if its batch may have been in the untrusted bytes before b, if b has format v0
 	// and so no timestamp, or if b's own timestamp may be the wrong one.
-	case x.gap && offset < b.First, b.Magic < 1, b.Unreliable && e.timestamp != b.MaxTimestamp:
+	case x.gap && offset < b.FirstOffset, b.Magic < 1, b.Unreliable && e.timestamp != b.MaxTimestamp:
 		return unchecked
 	// The offset is in an earlier batch, or b breaks the rule at the top of this file.
 	case offset <= x.last, !b.confirmsTime(offset, e.timestamp, x.largest):

@@ -67,7 +67,7 @@ func runTxnRows(t *testing.T, rows []txnRow) {
 // abortAt returns an abort marker of producer 1.
 func abortAt(offset int64, a Abort) Batch {
 	a.ProducerID = 1
-	return Batch{First: offset, Last: offset, Abort: &a}
+	return Batch{FirstOffset: offset, LastOffset: offset, Abort: &a}
 }
 
 func incomplete(b Batch) Batch {
@@ -103,14 +103,14 @@ func TestTxnEntryWithoutAMarker(t *testing.T) {
 	belowBase := aborts{{1, 5, 9, 10}}
 	compacted := End{Compacted: true, Next: 30}
 	runTxnRows(t, []txnRow{
-		{"a gap in a complete log", entry, []Batch{{First: 11, Last: 11}}, rolled, "mismatch", "!CorruptIndexException"},
-		{"a gap in a compacted log", entry, []Batch{{First: 11, Last: 11, Incomplete: true}}, rolled, "?", ""},
-		{"below the segment", belowBase, []Batch{{First: 11, Last: 11, Incomplete: true}}, rolled, "mismatch", "CorruptIndexException"},
-		{"a record", entry, []Batch{{First: 10, Last: 10, Incomplete: true}}, rolled, "mismatch", ""},
-		{"an emptied marker", entry, []Batch{{First: 10, Last: 10, Incomplete: true, AllowsAnyOffset: true}}, rolled, "?", ""},
-		{"a compacted batch", entry, []Batch{{First: 10, Last: 12, Incomplete: true, AllowsAnyOffset: true}}, rolled, "mismatch", ""},
-		{"a misplaced batch", entry, []Batch{{First: 10, Last: 12, Incomplete: true, Suspect: true}}, rolled, "?", ""},
-		{"wrong content", entry, []Batch{{First: 10, Last: 12, Incomplete: true, Unreliable: true}}, rolled, "?", ""},
+		{"a gap in a complete log", entry, []Batch{{FirstOffset: 11, LastOffset: 11}}, rolled, "mismatch", "!CorruptIndexException"},
+		{"a gap in a compacted log", entry, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "?", ""},
+		{"below the segment", belowBase, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "mismatch", "CorruptIndexException"},
+		{"a record", entry, []Batch{{FirstOffset: 10, LastOffset: 10, Incomplete: true}}, rolled, "mismatch", ""},
+		{"an emptied marker", entry, []Batch{{FirstOffset: 10, LastOffset: 10, Incomplete: true, AllowsAnyOffset: true}}, rolled, "?", ""},
+		{"a compacted batch", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, AllowsAnyOffset: true}}, rolled, "mismatch", ""},
+		{"a misplaced batch", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, Suspect: true}}, rolled, "?", ""},
+		{"wrong content", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, Unreliable: true}}, rolled, "?", ""},
 		{"after the log", entry, nil, End{Next: 30}, "mismatch", ""},
 		{"after a damaged end", entry, nil, End{Damaged: true}, "?", ""},
 		{"after a compacted end", entry, nil, compacted, "?", ""},
@@ -147,10 +147,10 @@ func TestStableOffsetAheadOfItsMarker(t *testing.T) {
 	entry := aborts{{1, 15, 20, 25}}
 	marker := abortAt(20, Abort{FirstOffset: 15})
 	begins := func(producer, offset int64) Batch {
-		return Batch{First: offset, Last: offset, Begins: true, ProducerID: producer}
+		return Batch{FirstOffset: offset, LastOffset: offset, Begins: true, ProducerID: producer}
 	}
 	runTxnRows(t, []txnRow{
-		{"another producer begins there", entry, []Batch{marker, {First: 21, Last: 21}, begins(1, 22), begins(2, 25)}, rolled, "ok", ""},
+		{"another producer begins there", entry, []Batch{marker, {FirstOffset: 21, LastOffset: 21}, begins(1, 22), begins(2, 25)}, rolled, "ok", ""},
 		{"the entry is wrong anyway", aborts{{3, 15, 20, 25}}, []Batch{marker, begins(2, 25)}, rolled, "mismatch", ""},
 		{"it begins later", entry, []Batch{marker, begins(2, 26)}, rolled, "mismatch", ""},
 		{"later, in a compacted log", entry, []Batch{marker, incomplete(begins(2, 26))}, rolled, "?", ""},
@@ -201,7 +201,7 @@ func TestAnIgnoredVersionHidesNoOtherFault(t *testing.T) {
 	} {
 		x := txnsOf(t, 10, batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{Version: version, FirstOffset: 10, LastOffset: 11}))
 		x.Release = kafkaversion.Version{4, 3}
-		x.Batch(&Batch{First: 10, Last: 11})
+		x.Batch(&Batch{FirstOffset: 10, LastOffset: 11})
 		if got := x.End(&End{}); len(got) != 1 || got[0].Code != want || got[0].Severity != finding.Error {
 			t.Errorf("version %d: %+v", version, got)
 		}

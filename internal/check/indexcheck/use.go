@@ -60,6 +60,6 @@ func StateOf(p *logdir.Partition, next int64, running bool) SegmentState {
 // the next recovery has yet to trim them.
 func Growing(p *logdir.Partition, running bool) bool {
 	// A clean shutdown trims neither the metadata log nor a directory whose name ends in -delete or -stray.
-	neverTrimmed := p.Dir.Topic == logdir.MetadataTopic || p.Dir.Marker.SetAside()
+	neverTrimmed := p.ParsedName.Topic == logdir.MetadataTopic || p.ParsedName.Marker.IsDeleteOrStray()
 	return running || !p.Closed() || neverTrimmed
 }

@@ -22,9 +22,9 @@ type Entry struct {
 
 	// From and To are the positions of its source bytes in Log. Rest has the bytes that
 	// follow, if the file system stored the batch in two pieces.
-	Log      *Log
-	From, To int64
-	Rest     *Range
+	Log                      *Log
+	FromPosition, ToPosition int64
+	Rest                     *Range
 
 	// Room is the range of offsets between the previous and the next batch, excluding theirs. If there are no gaps,
 	// it equals Span.
@@ -89,13 +89,13 @@ func Rewritten(b *recordbatch.Batch) bool {
 // MarkerSize is the size of a batch with a commit or abort marker.
 const MarkerSize = 78
 
-// StandsIn reports whether an earlier repair wrote the batch as a substitute for lost data. It is then either a
+// SubstitutesLostData reports whether an earlier repair wrote the batch as a substitute for lost data. It is then either a
 // transaction marker that replaces a lost one, or a placeholder: a batch without data that occupies the last
 // offset of a lost range, so that no offset is used twice. Any real batch at these offsets takes precedence.
 //
 // kafsck's markers are recognised by a record timestamp one millisecond after the batch's base timestamp. In a
 // broker's marker the two are equal, except with LogAppendTime.
-func (e *Entry) StandsIn() bool { return StandsIn(&e.Batch) }
+func (e *Entry) SubstitutesLostData() bool { return StandsIn(&e.Batch) }
 
 // StandsIn is Entry.StandsIn for a batch.
 func StandsIn(b *recordbatch.Batch) bool {
@@ -159,8 +159,8 @@ func (e *Entry) Release() {
 	}
 }
 
-// Leave reports the batch to the reader's caller as left out, and releases it. reason is a code such as "duplicate".
-func (e *Entry) Leave(reason, message string) {
+// LeaveOut reports the batch to the reader's caller as left out, and releases it. reason is a code such as "duplicate".
+func (e *Entry) LeaveOut(reason, message string) {
 	e.reader.left(e.Left(reason, message))
 	e.Release()
 }
@@ -185,7 +185,7 @@ func (e *Entry) GiveWay(to *Entry) bool {
 // Left describes the batch as one that is left out.
 func (e *Entry) Left(reason, message string) *Left {
 	return &Left{
-		File: e.Log.Path, Position: e.From, EndPosition: e.To,
+		File: e.Log.Path, Position: e.FromPosition, EndPosition: e.ToPosition,
 		FirstOffset: jsonvalue.Offset(e.First), LastOffset: jsonvalue.Offset(e.Last), Batches: 1, Records: e.Records,
 		Reason: reason, Message: message,
 	}

@@ -10,15 +10,15 @@ import (
 // Log is a file of batches, usually a segment's .log. It can also be "carved": a range of batches that was found
 // by searching a file of any kind, such as a disk image.
 type Log struct {
-	Path string
-	Base int64 // from its name
-	Next int64 // the base of the next segment; −1 if there is none
+	Path       string
+	BaseOffset int64 // from its name
+	Next       int64 // the base of the next segment; −1 if there is none
 	// Named means that the file has the name of a segment. Otherwise Base is 0.
 	Named bool
 
-	entry *logdir.Entry     // nil if it is carved
-	dir   *logdir.Partition // nil unless it is known to be a segment of that partition
-	fs    *logdir.FS
+	entry     *logdir.Entry     // nil if it is carved
+	partition *logdir.Partition // nil unless it is known to be a segment of that partition
+	fs        *logdir.FS
 	// parts are the ranges of files that a carved log consists of. If there are two, they
 	// hold one batch.
 	parts []Range
@@ -40,21 +40,21 @@ func Served(v *logdir.View) []*Log { return Logs(v.Logs(), v.Loaded()) }
 // checkpoints are used to confirm their offsets; otherwise dir is nil.
 func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 	files = slices.Clone(files)
-	slices.SortStableFunc(files, func(a, b logdir.Entry) int { return cmp.Compare(a.File.BaseOffset, b.File.BaseOffset) })
+	slices.SortStableFunc(files, func(a, b logdir.Entry) int { return cmp.Compare(a.ParsedName.BaseOffset, b.ParsedName.BaseOffset) })
 	logs := make([]*Log, len(files))
 	for i := range files {
 		e := &files[i]
-		logs[i] = &Log{Path: e.Path, Next: -1, Named: namesSegment(e), entry: e, dir: dir, fs: e.FS()}
+		logs[i] = &Log{Path: e.Path, Next: -1, Named: namesSegment(e), entry: e, partition: dir, fs: e.FS()}
 		if !logs[i].Named {
 			continue
 		}
-		logs[i].Base = e.File.BaseOffset
+		logs[i].BaseOffset = e.ParsedName.BaseOffset
 		if i > 0 {
-			logs[i-1].Next = logs[i].Base
+			logs[i-1].Next = logs[i].BaseOffset
 		}
 	}
 	if n := len(logs); n > 0 && dir != nil { // the partition may have later segments that aren't among the files
-		logs[n-1].Next = dir.NextBaseOffset(logs[n-1].Base)
+		logs[n-1].Next = dir.NextBaseOffset(logs[n-1].BaseOffset)
 	}
 	return logs
 }
@@ -63,8 +63,8 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 // count, although a broker parses it.
 func namesSegment(e *logdir.Entry) bool {
 	// RemoteID is the segment id in a name from tiered storage, as in OFFSET-ID.log.
-	isLocalLog := e.File.Kind == logdir.KindLog && e.File.RemoteID == ""
-	return isLocalLog && e.File.HasOffset && e.File.BaseOffset >= 0
+	isLocalLog := e.ParsedName.Kind == logdir.KindLog && e.ParsedName.RemoteID == ""
+	return isLocalLog && e.ParsedName.HasOffset && e.ParsedName.BaseOffset >= 0
 }
 
 // Carved returns a log that was found in other files. It is one range of batches, or the two
@@ -79,7 +79,7 @@ func (l *Log) Entry() *logdir.Entry { return l.entry }
 // Stored returns about how many bytes of the log are stored on the disk. The holes of a sparse file don't count.
 func (l *Log) Stored() (n int64) {
 	if l.entry != nil {
-		return l.entry.Stored
+		return l.entry.AllocatedBytes
 	}
 	for _, p := range l.parts {
 		n += p.EndPosition - p.Position

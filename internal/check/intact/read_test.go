@@ -101,11 +101,11 @@ func TestGapBeforeTheLastBatch(t *testing.T) {
 // With LogAppendTime, a broker changes one of the two timestamps of a marker.
 func TestABrokersMarkerStandsInForNothing(t *testing.T) {
 	marker := Entry{Batch: recordbatch.Batch{Magic: 2, Size: MarkerSize, Attributes: recordbatch.ControlBatch, BaseTimestamp: 999, MaxTimestamp: 1000}}
-	if !marker.StandsIn() {
+	if !marker.SubstitutesLostData() {
 		t.Error("a marker of a repair passes for a broker's")
 	}
 	const logAppendTime = 1 << 3
-	if marker.Batch.Attributes |= logAppendTime; marker.StandsIn() {
+	if marker.Batch.Attributes |= logAppendTime; marker.SubstitutesLostData() {
 		t.Error("a broker's marker passes for one of a repair")
 	}
 }

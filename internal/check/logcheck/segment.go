@@ -18,7 +18,7 @@ type Segment struct {
 // SegmentOf derives the Segment of a file with batches from its name and the names of the other segments in p.
 func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 	s := Segment{File: log.Path, Next: -1}
-	name := log.File
+	name := log.ParsedName
 	if name.Kind != logdir.KindLog {
 		return s
 	}

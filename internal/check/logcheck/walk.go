@@ -47,7 +47,7 @@ func (w *Walk) Damage(e *recordbatch.CorruptError) finding.Finding {
 	f := finding.FromCorrupt(e)
 	p := w.segment.Partition
 	// RateTail sets the severity of such an end. Zeros are harmless in a -delete directory.
-	w.segment.RateTail(&f, Broker{Deletes: p != nil && p.Dir.Marker == logdir.Delete})
+	w.segment.RateTail(&f, Broker{Deletes: p != nil && p.ParsedName.Marker == logdir.Delete})
 	if f.Severity == finding.Warning {
 		f.Severity = finding.Error
 	}

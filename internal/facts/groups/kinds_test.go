@@ -15,12 +15,12 @@ func TestEveryGroupRecordIsAppliedOrLeftOut(t *testing.T) {
 		"ConsumerGroupRegularExpressionKey", "ConsumerGroupRegularExpressionValue",
 	}
 	for _, schema := range message.Offsets() {
-		_, applied := kinds[schema.Key]
-		if slices.Contains([]int16{legacyOffsetCommit, offsetCommit, groupMetadata}, schema.Key) {
+		_, applied := kinds[schema.APIKey]
+		if slices.Contains([]int16{legacyOffsetCommit, offsetCommit, groupMetadata}, schema.APIKey) {
 			applied = true
 		}
 		if applied == slices.Contains(leftOut, schema.Name) {
-			t.Errorf("%s (%d) must either have a row in kinds, or be left out", schema.Name, schema.Key)
+			t.Errorf("%s (%d) must either have a row in kinds, or be left out", schema.Name, schema.APIKey)
 		}
 	}
 }

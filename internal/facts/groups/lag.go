@@ -54,8 +54,8 @@ func newConsumedTopics(s *store.Store) *consumedTopics {
 	t := &consumedTopics{store: s, replicas: map[partition][]logdir.PartitionRef{}, furthestCache: map[partition]replica{}}
 	for _, d := range s.Dirs() {
 		for _, ref := range d.Partitions {
-			if ref.Dir.Marker == logdir.NoMarker { // not a -delete, -stray or -future directory
-				key := partition{ref.Dir.Topic, ref.Dir.Partition}
+			if ref.ParsedName.Marker == logdir.NoMarker { // not a -delete, -stray or -future directory
+				key := partition{ref.ParsedName.Topic, ref.ParsedName.Partition}
 				t.replicas[key] = append(t.replicas[key], ref)
 			}
 		}

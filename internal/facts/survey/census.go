@@ -34,7 +34,7 @@ import (
 // that no other file shows an earlier run.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
 	// IsTarget means that the user gave the log dir itself, and not just a partition in it.
-	ofStoppedBroker := d.Evidence.Node() >= 0 && !d.Evidence.Live && c.Store.IsTarget(d.Evidence.Listing)
+	ofStoppedBroker := d.Evidence.NodeID() >= 0 && !d.Evidence.BrokerRunning && c.Store.IsTarget(d.Evidence.Listing)
 	return ofStoppedBroker && !d.Evidence.HasHistory()
 }
 
@@ -64,18 +64,18 @@ func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) {
 		return
 	}
-	for dir, line := range g.linesOf(d.Evidence.Node()) {
+	for dir, line := range g.linesOf(d.Evidence.NodeID()) {
 		// A line that still has the stopped broker in its ISR may be older than the shutdown. And without the
 		// topic's settings, the rules of the election are unknown. Neither shows that the broker is electable.
-		usable := !line.InSync(d.Evidence.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
+		usable := !line.InSync(d.Evidence.NodeID()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
 		const countsFuture = false // a -future directory doesn't count as having the partition
 		if !mayLead || g.hasPartition(d, dir, countsFuture) || !g.Store.Filter().Match(dir) {
 			continue
 		}
-		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, State: new(evidence.PartitionState)})
-		p.ID = cmp.Or(p.ID, g.Leaders.Topics[dir.Topic].ID) // the topic id, if no other copy has shown it
+		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), LogDir: d, Name: dir, State: new(evidence.PartitionState)})
+		p.TopicID = cmp.Or(p.TopicID, g.Leaders.Topics[dir.Topic].ID) // the topic id, if no other copy has shown it
 	}
 }
 
@@ -100,7 +100,7 @@ func (c *Cluster) checkBrokersHaveAllPartitions() {
 			d.Census = facts.OnlyChosen // the user asked about some partitions, and not about the log dir
 		case c.isNewDisk(d):
 			counter.checkNewDisk(d)
-		case d.Evidence.Live, d.Evidence.HasHistory(), d.Evidence.Broker.Mode == evidence.Graylog:
+		case d.Evidence.BrokerRunning, d.Evidence.HasHistory(), d.Evidence.Broker.Mode == evidence.Graylog:
 			// A broker has run here. Or this is the journal of Graylog, which has Kafka's file format, but no
 			// cluster that could assign other partitions.
 			d.Census = facts.ByCheckpoints
@@ -192,7 +192,7 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 	for _, topic := range metadata.Topics {
 		for number, state := range topic.Partitions {
 			name := logdir.PartitionDir{Topic: topic.Name, Partition: number}
-			lacks := slices.Contains(state.Replicas, d.Evidence.Node()) && !d.Evidence.Broker.Has(topic.Name, number)
+			lacks := slices.Contains(state.Replicas, d.Evidence.NodeID()) && !d.Evidence.Broker.Has(topic.Name, number)
 			if lacks && !c.knowsEffectOfMissing(d, name) {
 				return false
 			}
@@ -204,16 +204,16 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 // knowsEffectOfMissing reports whether it is known what follows if the broker starts without a partition.
 func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) bool {
 	return slices.ContainsFunc(c.partitionsByName[name.String()], func(p *Partition) bool {
-		r := p.On(d.Evidence.Node())
+		r := p.OnBroker(d.Evidence.NodeID())
 		// r is the empty replica that stands for the missing one. Nothing is known unless it is in a given log dir
 		// (Dir), and was compared with the other copies (Verdict).
-		if r == nil || r.Dir == nil || p.Verdict == nil {
+		if r == nil || r.LogDir == nil || p.Verdict == nil {
 			return false
 		}
 		// The comparison suffices if no other replica is unknown. An empty replica that can't be elected before it has
 		// caught up (MayLead) does no harm in any case.
-		othersKnown := p.AllSeen() || p.Described // all replicas were given, or --leaders is current
-		alreadyReported := r.Seen.Problem() != nil
+		othersKnown := p.AllSeen() || p.InCurrentLeadersFile // all replicas were given, or --leaders is current
+		alreadyReported := r.CheckResult.Problem() != nil
 		return othersKnown || !r.MayLead() || alreadyReported
 	})
 }
@@ -233,7 +233,7 @@ type leadersOutput struct {
 }
 
 func (c *Cluster) leadersOutput(d *facts.LogDir) leadersOutput {
-	output := leadersOutput{node: d.Evidence.Node(), given: c.Leaders != nil}
+	output := leadersOutput{node: d.Evidence.NodeID(), given: c.Leaders != nil}
 	if !output.given {
 		return output
 	}
@@ -292,7 +292,7 @@ func (c *Cluster) Lists(node int32) bool {
 
 // isDiskProblem reports whether a problem says that a disk of a log dir's broker is gone.
 func (c *Cluster) isDiskProblem(d *facts.LogDir, p *facts.Problem) bool {
-	return p.Code == finding.LogDirMissing && slices.Contains(c.disksOf(d), p.Dir)
+	return p.Code == finding.LogDirMissing && slices.Contains(c.disksOf(d), p.LogDir)
 }
 
 func (c *Cluster) lacksKnownDisk(d *facts.LogDir) bool {
@@ -301,7 +301,7 @@ func (c *Cluster) lacksKnownDisk(d *facts.LogDir) bool {
 
 // isAtWrongLevel reports whether log.dirs is known to be wrong for a log dir, such as by naming its parent.
 func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
-	return slices.ContainsFunc(c.Report.Problems, func(p *facts.Problem) bool { return p.Dir == d && p.Code == finding.LogDirsWrong })
+	return slices.ContainsFunc(c.Report.Problems, func(p *facts.Problem) bool { return p.LogDir == d && p.Code == finding.LogDirsWrong })
 }
 
 // acceptReplacement withdraws the objections that a new disk only had because its partitions were unknown.
@@ -329,7 +329,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	switch {
 	case !d.New || d.HasRecords():
 		state = `the log dir "` + d.Path + `" has no checkpoint files, as if its disk were new`
-	case d.Evidence.Meta == nil: // there is no meta.properties
+	case d.Evidence.MetaProperties == nil: // there is no meta.properties
 		state = d.Path + " is a new disk or isn't mounted"
 	case d.Evidence.OnlyController():
 		state = "no controller has run on " + d.Path
@@ -348,7 +348,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 // checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs. If there are
 // any, it reports why kafsck can't confirm that startup is safe (LeaveOpen).
 func (c census) checkBrokerPartitions(d *facts.LogDir) {
-	node := d.Evidence.Node()
+	node := d.Evidence.NodeID()
 	for name, line := range c.linesOf(node) {
 		const knowsBrokerEpoch = true // assume that the broker still knows its last one, as after a clean shutdown
 		// A partition waits for this broker if it is offline, and the broker can be elected.
@@ -362,7 +362,7 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	// one, the operator could never give it, and checkNewDisk checks its partitions instead. If the configuration lists
 	// all log dirs (Configured), any other one has already been reported as missing.
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
-	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.Configured {
+	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.HasAllDirsFromConfig {
 		c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
 	}
 }

@@ -128,7 +128,7 @@ func TestCensusOfAMetadataDisk(t *testing.T) {
 }
 
 func TestWhatCountsAsANewDisk(t *testing.T) {
-	isNew := func(p *Partition, r *Replica) bool { return p.cluster.isNewDisk(r.Dir) }
+	isNew := func(p *Partition, r *Replica) bool { return p.cluster.isNewDisk(r.LogDir) }
 	restored := remove("0/*-checkpoint")
 	checkVariants(t, newSite(t, "a", restored).partition, isNew, []variant{
 		{"no checkpoints", unchanged, true},
@@ -179,7 +179,7 @@ func TestAcceptingANewDiskWithdrawsOnlyItsOwnFindings(t *testing.T) {
 		d, f := c.Report.Dirs[0], finding.At(row.code, s.at(row.file))
 		d.New = row.isNew
 		c.Report.Unverified = []finding.Finding{f}
-		c.Report.Problems = []*facts.Problem{{Code: finding.LogDirMissing, Dir: c.Report.Dirs[1]}}
+		c.Report.Problems = []*facts.Problem{{Code: finding.LogDirMissing, LogDir: c.Report.Dirs[1]}}
 		c.acceptReplacement(d)
 		withdrawn := len(c.Report.Unverified) == 0
 		if withdrawn != row.byLeaders || LacksVote(d, f) != row.aboutItsVote || len(c.Report.Problems) != 1 {

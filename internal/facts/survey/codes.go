@@ -22,9 +22,9 @@ func SpoilsRecords(f *finding.Finding) bool {
 	return f.Severity == finding.Error && f.Code.Class() == finding.BadContent
 }
 
-// SpoilsMetadata reports whether a finding is an error in the KRaft metadata itself, and not just in a
+// DamagesMetadata reports whether a finding is an error in the KRaft metadata itself, and not just in a
 // file that can be rebuilt from the log, such as an index.
-func SpoilsMetadata(f *finding.Finding) bool {
+func DamagesMetadata(f *finding.Finding) bool {
 	// HarmsLog covers missing, damaged and misplaced batches. BadMetadataLog is a fault that only the metadata
 	// log can have, and BadContent a fault inside a batch whose checksum is valid.
 	spoils := f.Code.Class().HarmsLog() || f.Code.Class() == finding.BadMetadataLog || f.Code.Class() == finding.BadContent

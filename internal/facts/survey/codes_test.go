@@ -19,8 +19,8 @@ func TestWhatAFindingSpoils(t *testing.T) {
 		{finding.IndexNotIncreasing, finding.Error, false, false},
 	} {
 		f := &finding.Finding{Code: c.code, Severity: c.severity}
-		if SpoilsRecords(f) != c.records || SpoilsMetadata(f) != c.metadata {
-			t.Errorf("%+v: got %v and %v", c, SpoilsRecords(f), SpoilsMetadata(f))
+		if SpoilsRecords(f) != c.records || DamagesMetadata(f) != c.metadata {
+			t.Errorf("%+v: got %v and %v", c, SpoilsRecords(f), DamagesMetadata(f))
 		}
 	}
 }

@@ -65,8 +65,8 @@ func TestWhenTheCoordinatorMayNotLoadAReplica(t *testing.T) {
 	mayNotLoad := func(_ *Partition, r *Replica) bool { return r.MayNotLoad() }
 	checkVariants(t, func() *Partition { return partitionOf("a") }, mayNotLoad, []variant{
 		{"a replica in a digest", unchanged, false},
-		{"an intact replica", func(_ *Partition, r *Replica) { r.Seen = new(facts.Replica) }, false},
-		{"loading fails after damage", func(_ *Partition, r *Replica) { r.Seen = &facts.Replica{MayNotLoad: true} }, true},
+		{"an intact replica", func(_ *Partition, r *Replica) { r.CheckResult = new(facts.Replica) }, false},
+		{"loading fails after damage", func(_ *Partition, r *Replica) { r.CheckResult = &facts.Replica{MayNotLoad: true} }, true},
 		{"loading fails anyway", withFinding(finding.CoordinatorFails), true},
 	})
 }

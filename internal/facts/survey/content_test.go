@@ -40,7 +40,7 @@ func TestWhenTwoBatchesAgree(t *testing.T) {
 func TestContradiction(t *testing.T) {
 	contradicts := func(c *Cluster) string {
 		p, all := drawnPartition(c), offsets.Span{Last: 9}
-		reason, err := p.Contradiction(t.Context(), p.On(0), all, p.On(1).Within(t.Context(), all))
+		reason, err := p.Contradiction(t.Context(), p.OnBroker(0), all, p.OnBroker(1).Within(t.Context(), all))
 		return flags{"differs": reason != "", "error": err != nil}.String()
 	}
 	checkExamples(t, contradicts, []example{

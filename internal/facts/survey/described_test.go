@@ -65,7 +65,7 @@ func TestIsLongAfter(t *testing.T) {
 
 func leadersState(c *Cluster) string {
 	p := drawnPartition(c)
-	return flags{"current": p.Described, "outdated": p.Outdated, "omitted": p.Omitted, "superseded": p.Superseded, "all": c.Report.LeadersKnown}.String()
+	return flags{"current": p.InCurrentLeadersFile, "outdated": p.LeadersFileOutdated, "omitted": p.OmittedFromLeadersFile, "superseded": p.Superseded, "all": c.Report.LeadersKnown}.String()
 }
 
 // secondTopic adds u-0 to broker 0, and to the --leaders file.
@@ -108,11 +108,11 @@ func TestWhenAPartitionWaitsForAnEmptyReplica(t *testing.T) {
 	waits := func(p *Partition, _ *Replica) bool { return p.WaitsForEmpty() }
 	checkVariants(t, newSite(t, "a", replaceDisk(0), leaders(-1, 0)).partition, waits, []variant{
 		{"its disk was replaced", unchanged, true},
-		{"nothing shows that it is offline", func(p *Partition, _ *Replica) { p.Described = false }, false},
+		{"nothing shows that it is offline", func(p *Partition, _ *Replica) { p.InCurrentLeadersFile = false }, false},
 		{"it has a leader", func(p *Partition, _ *Replica) { p.RunningLeader = 0 }, false},
 		{"there is no other replica", func(p *Partition, _ *Replica) { p.Assigned = nodes(0) }, false},
 		{"a copy shows what is missing", func(p *Partition, _ *Replica) { p.Verdict.End = 1 }, false},
-		{"the directory exists", func(_ *Partition, r *Replica) { r.Seen.Partition = r.Listing }, false},
+		{"the directory exists", func(_ *Partition, r *Replica) { r.CheckResult.Partition = r.Listing }, false},
 	})
 }
 

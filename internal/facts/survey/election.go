@@ -24,7 +24,7 @@ import (
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
 func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
-	return c.electionIn(line, d).MayLead(d.Evidence.Node(), c.mayKnowBrokerEpoch(d))
+	return c.electionIn(line, d).MayLead(d.Evidence.NodeID(), c.mayKnowBrokerEpoch(d))
 }
 
 // electionIn returns the controller's state of a partition, from its line in --leaders and the settings in
@@ -70,7 +70,7 @@ func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) boo
 // stateSinceShutdownOf then returns the leader, ISR and ELR from that file. The result is false for a backup or a
 // replica on another machine, which has no log dir (Dir) with a marker to read.
 func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
-	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.stateSinceShutdownOf(r), r.Node)
+	return p.InCurrentLeadersFile && r.LogDir != nil && r.MayLead() && leadsOnlyByEpoch(p.stateSinceShutdownOf(r), r.Node)
 }
 
 // leadsOnlyByEpoch reports whether making a broker register as after a crash is a safe way to keep it from being
@@ -84,7 +84,7 @@ func leadsOnlyByEpoch(state *election.State, node int32) bool {
 // Reassigned reports whether a current --leaders file no longer gives the partition to a replica's broker. If the
 // partition is Described, p.electionState comes from that file.
 func (p *Partition) Reassigned(r *Replica) bool {
-	return p.Described && !slices.Contains(p.electionState.Replicas, r.Node)
+	return p.InCurrentLeadersFile && !slices.Contains(p.electionState.Replicas, r.Node)
 }
 
 // NeedingEpoch returns a partition that may need the broker of a log dir to stay in the ELR, or nil if --leaders shows
@@ -92,7 +92,7 @@ func (p *Partition) Reassigned(r *Replica) bool {
 // broker registers as after a crash, it leaves the ELR of all its partitions, including those on its other disks and
 // those that this run doesn't read.
 func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
-	node := d.Evidence.Node()
+	node := d.Evidence.NodeID()
 	for _, name := range c.partitionsOf(d) {
 		line := c.Leaders.Partition(name.Topic, name.Partition)
 		// A partition that --leaders doesn't list may need the broker too.
@@ -105,14 +105,14 @@ func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 
 // partitionsOf returns the partitions that any source gives to the broker of a log dir, in order.
 func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
-	node := d.Evidence.Node()
+	node := d.Evidence.NodeID()
 	names := make(map[logdir.PartitionDir]bool)
 	add := func(topic string, number int32) {
 		names[logdir.PartitionDir{Topic: topic, Partition: number, Canonical: true}] = true
 	}
 	for _, disk := range d.Evidence.Broker.Dirs {
 		for _, ref := range disk.Partitions {
-			if name := ref.Dir; !name.IsMetadata() && !name.Marker.SetAside() { // neither -delete nor -stray
+			if name := ref.ParsedName; !name.IsMetadata() && !name.Marker.IsDeleteOrStray() { // neither -delete nor -stray
 				add(name.Topic, name.Partition)
 			}
 		}

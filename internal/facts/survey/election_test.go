@@ -54,7 +54,7 @@ func TestIsCurrentCopyOf(t *testing.T) {
 		"an unknown node":           {new("a"), nil, true, 1, false},
 		"no leader, and no node id": {new("a"), new(int32(-1)), true, -1, false},
 	} {
-		copied := &evidence.Cluster{Result: &cluster.Result{ClusterID: c.clusterID, NodeID: c.nodeID}, Whole: c.whole}
+		copied := &evidence.Cluster{Result: &cluster.Result{ClusterID: c.clusterID, NodeID: c.nodeID}, Undamaged: c.whole}
 		if got := isCurrentCopyOf(copied, "a", c.askedAbout); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
@@ -168,6 +168,6 @@ func TestWhichReplicaLeadsOnlyByItsBrokerEpoch(t *testing.T) {
 		{"it is in the ELR", unchanged, true},
 		{"it is in the ISR", func(p *Partition, _ *Replica) { p.electionState.ISR = nodes(0, 1) }, false},
 		{"it can't lead at all", func(_ *Partition, r *Replica) { r.Role = verdict.Follower }, false},
-		{"it is on another machine", func(_ *Partition, r *Replica) { r.Dir = nil }, false},
+		{"it is on another machine", func(_ *Partition, r *Replica) { r.LogDir = nil }, false},
 	})
 }

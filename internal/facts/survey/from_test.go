@@ -18,7 +18,7 @@ func TestWhatFromAccepts(t *testing.T) {
 }
 
 func TestOnlyALostDirectoryTakesTheTopicIDOfABackup(t *testing.T) {
-	hasID := func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).ID == topicID) }
+	hasID := func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).TopicID == topicID) }
 	checkExamples(t, hasID, []example{
 		{"the directory is lost", "a a a", after(only("0"), remove("0/t-0"), from("1"), from("2")), "true"},
 		{"it has no id", "a a", after(only("0"), remove("0/t-0/partition.metadata"), from("1")), "false"},

@@ -36,7 +36,7 @@ func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
 	// If the --leaders file has the partition, that is either Described (the file is current) or Outdated (it was saved
 	// before the brokers stopped). Both show the topic's settings. A replica that the file gives to another broker
 	// (Reassigned) no longer matters.
-	listed := p.Described || p.Outdated
+	listed := p.InCurrentLeadersFile || p.LeadersFileOutdated
 	if !listed || p.Reassigned(r) {
 		return nil
 	}
@@ -55,5 +55,5 @@ func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
 	// Only the offsets within the replica's own log count, and only from Verdict.Start on, because some replica has
 	// deliberately deleted the records below that. For example, with the gap 100-199 and a Verdict.Start of 150, the
 	// result is 150-199.
-	return gap.Intersect(offsets.Between(max(r.State.Start, p.Verdict.Start), r.State.End))
+	return gap.Intersect(offsets.Between(max(r.State.StartOffset, p.Verdict.Start), r.State.EndOffset))
 }

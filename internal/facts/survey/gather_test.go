@@ -93,7 +93,7 @@ func TestAControllerNeedsItsMetadataLog(t *testing.T) {
 }
 
 func TestPrefer(t *testing.T) {
-	preferred := func(c *Cluster) string { return text.Int(drawnPartition(c).Prefer.Node) }
+	preferred := func(c *Cluster) string { return text.Int(drawnPartition(c).Preferred.Node) }
 	checkExamples(t, preferred, []example{
 		{"a replica", "a a", after(prefer("1/t-0")), "1"},
 		{"the same one twice", "a a", after(prefer("1/t-0"), prefer("1/t-0")), "1"},
@@ -107,7 +107,7 @@ func TestPrefer(t *testing.T) {
 
 func TestAPredictedProblemIsAddedOnceWithItsFile(t *testing.T) {
 	s := newSite(t, "a|b")
-	r := s.partition().On(0)
+	r := s.partition().OnBroker(0)
 	older, newest := s.at(logAt(0, 0)), s.at(logAt(0, 1))
 	r.Findings = []*finding.Finding{
 		{File: newest, Code: finding.BatchCRCMismatch, Severity: finding.Error},

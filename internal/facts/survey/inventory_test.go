@@ -8,8 +8,8 @@ import (
 func TestWhatADigestSaysAboutTheMetadataLog(t *testing.T) {
 	state := func(c *Cluster) string {
 		p := c.Partitions[0]
-		r := p.On(1)
-		return flags{"spoiled": p.Spoiled(1), "image": p.IntactImage(r) != nil, "quorum-state": p.QuorumState(r) != ""}.String()
+		r := p.OnBroker(1)
+		return flags{"spoiled": p.MetadataDamagedOn(1), "image": p.IntactImage(r) != nil, "quorum-state": p.QuorumState(r) != ""}.String()
 	}
 	// The answers must be the same for a log dir and for its digest.
 	for _, given := range []step{only("0", "1"), digested("1")} {
@@ -19,7 +19,7 @@ func TestWhatADigestSaysAboutTheMetadataLog(t *testing.T) {
 			{"a damaged derived file", "a a", after(kraft(0, 0), write("1"+metadataDir+"/leader-epoch-checkpoint", "?"), given), ""},
 		})
 	}
-	checkExamples(t, func(c *Cluster) string { return fmt.Sprint(c.Partitions[0].Spoiled(1)) }, []example{
+	checkExamples(t, func(c *Cluster) string { return fmt.Sprint(c.Partitions[0].MetadataDamagedOn(1)) }, []example{
 		{"a controller's log is missing", "a a", after(kraft(0, 0), voters(0, 1), remove("1"+metadataDir)), "true"},
 		{"a broker's log is missing", "a a", after(kraft(0, 0), voters(0), remove("1"+metadataDir)), "true"},
 	})
@@ -39,7 +39,7 @@ func TestWhenADigestProvesThatAReplicaIsGone(t *testing.T) {
 
 func TestWhatADigestHasOfAReplica(t *testing.T) {
 	summary := func(c *Cluster) string {
-		r := drawnPartition(c).On(1)
+		r := drawnPartition(c).OnBroker(1)
 		return fmt.Sprintf("spare %q, compacted to %d, unusable %v", digits(r.Spare), r.CleanedTo, c.Digest(1).Unusable)
 	}
 	checkExamples(t, summary, []example{

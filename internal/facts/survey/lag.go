@@ -20,8 +20,8 @@ import (
 // replica has then left the ISR, so only an unclean election could choose it. This matters with ZooKeeper,
 // where no file of a broker shows the ISR.
 func (p *Partition) leftISRCleanly(r *Replica) bool {
-	stoppedCleanly := func(o *Replica) bool { return o.Dir != nil && o.Dir.Clean && !o.Absent() }
-	stoppedComplete := func(o *Replica) bool { return stoppedCleanly(o) && p.Verdict.Behind(&o.Copy) == nil }
+	stoppedCleanly := func(o *Replica) bool { return o.LogDir != nil && o.LogDir.Clean && !o.DirectoryMissing() }
+	stoppedComplete := func(o *Replica) bool { return stoppedCleanly(o) && p.Verdict.CommittedPastEnd(&o.Copy) == nil }
 	return !p.MayElectUncleanly() && stoppedCleanly(r) && slices.ContainsFunc(p.Replicas, stoppedComplete)
 }
 
@@ -48,7 +48,7 @@ func (c *Cluster) reportLag() {
 		for _, r := range lagging {
 			// A replica on another machine has no entry of its own in the report. So record for the
 			// whole report that "no leader lacks records", a precondition of startup, is unverified.
-			if r.Dir == nil {
+			if r.LogDir == nil {
 				c.Report.LeaveOpen(finding.NeedsNoShortLeader, p.RiskText(r))
 			}
 		}

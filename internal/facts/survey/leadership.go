@@ -31,7 +31,7 @@ type Leadership struct {
 	// Described means that the --leaders file has the partition, and was saved after the given brokers stopped.
 	// Outdated means that it was saved before. Omitted means that it lacks the partition, although it has other
 	// partitions of these brokers.
-	Described, Outdated, Omitted bool
+	InCurrentLeadersFile, LeadersFileOutdated, OmittedFromLeadersFile bool
 	// StillInSync means that the --leaders file is outdated because it still has a stopped broker in the ISR: the
 	// cluster hadn't noticed the shutdown yet.
 	StillInSync bool
@@ -66,7 +66,7 @@ func (p *Partition) takeAssignmentIfNewer(r *Replica, epoch int32, offset int64)
 	p.assignedAt = at
 	p.electionState = nil // stays nil for a replica on another machine, of which only those two lists are known
 	p.lastLeader = election.NoLeader
-	if r.Dir != nil {
+	if r.LogDir != nil {
 		state := r.Config.Topic.Partitions[r.Partition]
 		p.leaderEpoch = state.LeaderEpoch
 		p.electionState = evidence.Election(state)
@@ -91,11 +91,11 @@ func (p *Partition) ledLast(r *Replica) bool {
 // learnLeader looks for a running leader in two sources that can be newer than a stopped broker's metadata: the
 // log dirs that are in use, and the --leaders file.
 func (p *Partition) learnLeader() {
-	for _, r := range p.InDirs { // unlike p.Replicas, this includes the replicas of running brokers
+	for _, r := range p.InGivenLogDirs { // unlike p.Replicas, this includes the replicas of running brokers
 		p.unclean.add(r.Config.UncleanElection)
 		// A running (Live) broker that is in sync counts as the leader, unless the check of its own files (Seen)
 		// has found a problem with this replica.
-		if r.Dir.Evidence.Live && slices.Contains(p.Eligible, r.Node) && r.Seen.Problem() == nil {
+		if r.LogDir.Evidence.BrokerRunning && slices.Contains(p.Eligible, r.Node) && r.CheckResult.Problem() == nil {
 			p.RunningLeader = r.Node
 		}
 	}
@@ -109,7 +109,7 @@ func (p *Partition) learnLeader() {
 
 // Stopped reports whether a broker's log dirs or digest are available, and it isn't running.
 func (c *Cluster) Stopped(node int32) bool {
-	isStopped := func(d *facts.LogDir) bool { return d.Evidence.Node() == node && !d.Evidence.Live }
+	isStopped := func(d *facts.LogDir) bool { return d.Evidence.NodeID() == node && !d.Evidence.BrokerRunning }
 	return c.Digest(node) != nil || slices.ContainsFunc(c.Report.Dirs, isStopped)
 }
 
@@ -119,14 +119,14 @@ func (p *Partition) assignRoles() {
 		p.assignVoterRoles()
 		return
 	}
-	current := p.Described || p.metadataIsCurrent()
+	current := p.InCurrentLeadersFile || p.metadataIsCurrent()
 	offline := p.RunningLeader < 0
 	for _, r := range p.Replicas {
 		// A broker whose clean-shutdown marker lacks its last broker epoch registers as crashed, and the
 		// controller removes it from the ELR. kafsck can't rely on that removal in two cases. If the partition is
 		// offline, all brokers may have died at once, and the controller may elect one that it hasn't fenced yet. If
 		// the replica is on another machine, its marker can't be read.
-		mayStayInELR := offline || r.Dir == nil || p.cluster.mayKnowBrokerEpoch(r.Dir)
+		mayStayInELR := offline || r.LogDir == nil || p.cluster.mayKnowBrokerEpoch(r.LogDir)
 		r.Role = candidacy{
 			neverElected:   r.Backup || r.Future(),
 			mayLead:        p.stateSinceShutdownOf(r).MayLead(r.Node, mayStayInELR),
@@ -182,12 +182,12 @@ type logEnd struct {
 
 func (p *Partition) endOf(r *Replica) logEnd {
 	e := logEnd{
-		end: r.End(), highWatermark: r.HighWatermark, endLost: r.EndLost(),
+		end: r.IntactEnd(), highWatermark: r.HighWatermark, endLost: r.EndLost(),
 		latestEpoch: r.Epochs.Latest(), leaderEpoch: p.leaderEpoch, eligibleReplicas: len(p.Eligible),
 	}
 	for _, o := range p.Replicas {
 		if !o.Backup {
-			e.furthest = max(e.furthest, o.Reached())
+			e.furthest = max(e.furthest, o.HighestKnownEnd())
 		}
 	}
 	return e
@@ -212,10 +212,10 @@ func (p *Partition) stateSinceShutdownOf(r *Replica) *election.State {
 	sources := metadataSources{
 		runningLeader: p.RunningLeader,
 		replicas:      p.Assigned,
-		voters:        p.Local()[0].Dir.Evidence.Broker.Voters,
+		voters:        p.Local()[0].LogDir.Evidence.Broker.Voters,
 		available:     func(node int32) bool { return p.cluster.hasIntactMetadataOf(p, node) },
 	}
-	if p.Described || sources.coverShutdownOf(r.Node) {
+	if p.InCurrentLeadersFile || sources.coverShutdownOf(r.Node) {
 		return p.electionState
 	}
 	return nil
@@ -252,7 +252,7 @@ func (p *Partition) metadataIsCurrent() bool {
 			furthest = r
 		}
 	}
-	voters := p.Local()[0].Dir.Evidence.Broker.Voters
+	voters := p.Local()[0].LogDir.Evidence.Broker.Voters
 	ofOnlyVoter := len(voters) == 1 && p.cluster.hasMetadataOf(voters[0])
 	return ofOnlyVoter || p.cluster.hasMetadataOf(furthest.Node)
 }
@@ -271,15 +271,15 @@ func (c *Cluster) hasMetadataOf(node int32) bool {
 // assignVoterRoles gives the copies of the metadata log their roles. Raft never elects a voter that
 // lacks committed records, unless it is the only one or has lost them.
 func (p *Partition) assignVoterRoles() {
-	voters := p.Local()[0].Dir.Evidence.Broker.Voters
+	voters := p.Local()[0].LogDir.Evidence.Broker.Voters
 	for _, r := range p.Replicas {
-		mayBeController := r.Dir != nil && r.MayVote()
+		mayBeController := r.LogDir != nil && r.MayVote()
 		votes := mayBeController || slices.Contains(voters, r.Node)
 		r.Role = verdict.Follower
 		r.WatermarkLost = true // no file has this log's high watermark, so any record may be committed
 		// Raft may elect a voter with whatever it has left if it is the only one, or if its log itself is damaged
 		// (SpoilsMetadata; wrong indexes don't count). Such a voter is treated like an in-sync replica.
-		unprotected := len(voters) == 1 || r.Found(SpoilsMetadata)
+		unprotected := len(voters) == 1 || r.Found(DamagesMetadata)
 		if votes && unprotected {
 			r.Role = verdict.InSync
 		}

@@ -82,9 +82,9 @@ func TestWhoLedLast(t *testing.T) {
 	checkVariants(t, s.partition, (*Partition).ledLast, []variant{
 		{"the leader in the metadata", unchanged, true},
 		{"a backup", func(_ *Partition, r *Replica) { r.Backup = true }, false},
-		{"the target of a move", func(_ *Partition, r *Replica) { r.Listing.Dir.Marker = logdir.Future }, false},
+		{"the target of a move", func(_ *Partition, r *Replica) { r.Listing.ParsedName.Marker = logdir.Future }, false},
 		{"a running broker leads now", func(p *Partition, _ *Replica) { p.RunningLeader = 0 }, false},
-		{"a broker without metadata went further", func(p *Partition, _ *Replica) { p.On(1).HighWatermark = 9 }, false},
+		{"a broker without metadata went further", func(p *Partition, _ *Replica) { p.OnBroker(1).HighWatermark = 9 }, false},
 		{"the leader's own metadata is unknown", func(p *Partition, _ *Replica) { p.ClusterID = "another" }, false},
 	})
 }

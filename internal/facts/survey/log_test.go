@@ -13,7 +13,7 @@ func TestWithinYieldsExactlyTheBatchesOfASpan(t *testing.T) {
 		for last := first; last < 6; last++ {
 			span := offsets.Span{First: first, Last: last}
 			var got offsets.Spans
-			for b, err := range p.On(0).Within(t.Context(), span) {
+			for b, err := range p.OnBroker(0).Within(t.Context(), span) {
 				s.Must(err)
 				got = append(got, b.Span)
 			}
@@ -22,13 +22,13 @@ func TestWithinYieldsExactlyTheBatchesOfASpan(t *testing.T) {
 			}
 		}
 	}
-	for range p.On(1).Within(t.Context(), offsets.Span{Last: 2}) {
+	for range p.OnBroker(1).Within(t.Context(), offsets.Span{Last: 2}) {
 		t.Error("a digest has no batches")
 	}
 }
 
 func TestACursorContinuesWhereItStopped(t *testing.T) {
-	cursor := NewCursor(newSite(t, "abcde").partition().On(0).Within(t.Context(), offsets.Span{Last: 9}))
+	cursor := NewCursor(newSite(t, "abcde").partition().OnBroker(0).Within(t.Context(), offsets.Span{Last: 9}))
 	defer cursor.Stop()
 	for range cursor.UpTo(9) {
 		break

@@ -23,7 +23,7 @@ func (s *inventoryBuilder) repeatsNext(ctx context.Context, log *Log, position i
 	// holder is the segment to which that offset belongs once startup has completed the pending swaps.
 	var holder *logdir.Entry
 	for _, e := range s.Listing.AfterSwaps().Logs() {
-		if e.File.BaseOffset <= repeated.Offset {
+		if e.ParsedName.BaseOffset <= repeated.Offset {
 			holder = &e
 		}
 	}

@@ -26,7 +26,7 @@ func TestWhenALogRepeatsABatchOfTheNextSegment(t *testing.T) {
 		"past its end":           {compacted(6), false},
 		"a batch of its own":     {compacted(0), false},
 	} {
-		r := newSite(t, "ab|c", write(logAt(0, 0), string(c.batch.Encode())), write(logAt(0, 2), next)).partition().On(0)
+		r := newSite(t, "ab|c", write(logAt(0, 0), string(c.batch.Encode())), write(logAt(0, 2), next)).partition().OnBroker(0)
 		s := inventoryBuilder{Replica: r}
 		if got := s.repeatsNext(t.Context(), r.Logs[0], 0); got != c.want {
 			t.Errorf("%s: got %v", name, got)

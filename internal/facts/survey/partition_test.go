@@ -75,7 +75,7 @@ func checkVariants(t *testing.T, build func() *Partition, rule func(*Partition, 
 
 func (s *site) partition() *Partition { return drawnPartition(s.survey()) }
 
-func brokerRuns(_ *Partition, r *Replica) { r.Dir.Evidence.Live = true }
+func brokerRuns(_ *Partition, r *Replica) { r.LogDir.Evidence.BrokerRunning = true }
 
 func withFinding(code finding.Code) func(*Partition, *Replica) {
 	return func(_ *Partition, r *Replica) { r.Findings = append(r.Findings, new(finding.At(code, r.Path))) }
@@ -86,14 +86,14 @@ func TestWhichCopiesAreCompared(t *testing.T) {
 		{"the assignment is unknown", unchanged, true},
 		{"it is assigned to another broker", func(p *Partition, _ *Replica) { p.Assigned = nodes(1) }, false},
 		{"its broker is running", brokerRuns, false},
-		{"startup can't be predicted", func(_ *Partition, r *Replica) { r.Seen.Err = os.ErrPermission }, false},
+		{"startup can't be predicted", func(_ *Partition, r *Replica) { r.CheckResult.Err = os.ErrPermission }, false},
 		{"a file can't be read", withFinding(finding.IOError), false},
 		{"a stray", withFinding(finding.PartitionStray), false},
 		{"a stray that is assigned here", func(p *Partition, r *Replica) {
 			withFinding(finding.PartitionStray)(p, r)
 			p.Assigned = nodes(0)
 		}, true},
-		{"the metadata log of a reverted migration", func(_ *Partition, r *Replica) { r.Listing.Dir.Topic = logdir.MetadataTopic }, false},
+		{"the metadata log of a reverted migration", func(_ *Partition, r *Replica) { r.Listing.ParsedName.Topic = logdir.MetadataTopic }, false},
 	})
 }
 
@@ -147,8 +147,8 @@ func TestWhenARepairNeedsAllBatches(t *testing.T) {
 		{"a candidate is complete", func(p *Partition, r *Replica) { r.Role, p.Verdict.Committed = verdict.Candidate, 2 }, false},
 		{"damage", func(_ *Partition, r *Replica) { r.Segments[0].Damaged = true }, true},
 		{"lost keys", func(_ *Partition, r *Replica) { r.keyComparison.Lost = offsets.Between(0, 1) }, true},
-		{"the preferred copy", func(p *Partition, r *Replica) { p.Prefer = r }, true},
-		{"the same without compaction", func(p *Partition, r *Replica) { p.Prefer, p.Replicas[1].CleanedTo = r, 0 }, false},
+		{"the preferred copy", func(p *Partition, r *Replica) { p.Preferred = r }, true},
+		{"the same without compaction", func(p *Partition, r *Replica) { p.Preferred, p.Replicas[1].CleanedTo = r, 0 }, false},
 	})
 }
 
@@ -168,12 +168,12 @@ func TestWhenAPartitionHasVanished(t *testing.T) {
 func TestPreferringLeavesThePartitionUnchanged(t *testing.T) {
 	s := newSite(t, "abc axc abc")
 	p := s.partition()
-	other, err := p.Preferring(t.Context(), p.On(0))
+	other, err := p.Preferring(t.Context(), p.OnBroker(0))
 	s.Must(err)
-	if other.Conflict != nil || other.Verdict.Prefer != &other.On(0).Copy || !other.On(1).Differs || other.On(2).Differs {
+	if other.Conflict != nil || other.Verdict.Preferred != &other.OnBroker(0).Copy || !other.OnBroker(1).Differs || other.OnBroker(2).Differs {
 		t.Errorf("the preferred copy doesn't decide: %+v", other)
 	}
-	if p.Conflict == nil || p.On(1).Differs {
+	if p.Conflict == nil || p.OnBroker(1).Differs {
 		t.Error("the original has changed")
 	}
 }
@@ -183,12 +183,12 @@ func TestAllSeenAndTiered(t *testing.T) {
 	checkVariants(t, s.partition, func(p *Partition, _ *Replica) bool { return p.cluster.Unassigned() }, []variant{
 		{"ZooKeeper may know more replicas", unchanged, true},
 		{"the replicas are known", func(p *Partition, _ *Replica) { p.Assigned = nodes(0, 1) }, false},
-		{"Graylog has only one", func(_ *Partition, r *Replica) { r.Dir.Evidence.Broker.Mode = evidence.Graylog }, false},
+		{"Graylog has only one", func(_ *Partition, r *Replica) { r.LogDir.Evidence.Broker.Mode = evidence.Graylog }, false},
 		{"the metadata log has no assignment", func(p *Partition, _ *Replica) { p.Name.Topic = logdir.MetadataTopic }, false},
 		{"a directory that isn't in use", func(p *Partition, _ *Replica) { p.Verdict = nil }, false},
 	})
 	checkVariants(t, s.partition, func(p *Partition, _ *Replica) bool { return p.Tiered() }, []variant{
 		{"a local topic", unchanged, false},
-		{"remote.storage.enable", func(_ *Partition, r *Replica) { r.Config.Remote.Value = true }, true},
+		{"remote.storage.enable", func(_ *Partition, r *Replica) { r.Config.RemoteStorage.Value = true }, true},
 	})
 }

@@ -141,7 +141,7 @@ func TestWhichNodeMayHaveLostItsVote(t *testing.T) {
 }
 
 func TestOnlyANodesOwnTopicsNeedConfirming(t *testing.T) {
-	confirmed := func(p *Partition, r *Replica) bool { return p.cluster.TopicsConfirmed(r.Dir) }
+	confirmed := func(p *Partition, r *Replica) bool { return p.cluster.TopicsConfirmed(r.LogDir) }
 	checkVariants(t, newSite(t, "a", kraft(0, 0)).partition, confirmed, []variant{
 		{"it has a partition", unchanged, false},
 		{"only another node has one", func(_ *Partition, r *Replica) { r.Node = 1 }, true},

@@ -10,7 +10,7 @@ import (
 func TestOnlyABrokersCurrentLogIsNamedAfterIt(t *testing.T) {
 	p := newSite(t, "a a", copyDir("0/t-0", marked("0", "future")), only("0"), from("1")).partition()
 	for _, r := range p.Replicas[1:] {
-		if r.Title() != r.Path || p.On(r.Node) == r {
+		if r.Title() != r.Path || p.OnBroker(r.Node) == r {
 			t.Errorf("%s counts as %s", r.Path, r.Title())
 		}
 	}
@@ -22,7 +22,7 @@ func TestWhenACopyMayBeCompacted(t *testing.T) {
 		{"the cleaner's checkpoint is gone", unchanged, true},
 		{"a backup never has one", func(_ *Partition, r *Replica) { r.Backup = true }, false},
 		{"a backup of a compacted topic", func(_ *Partition, r *Replica) { r.Backup, r.Config.Cleaned = true, true }, true},
-		{"the metadata log", func(_ *Partition, r *Replica) { r.Listing.Dir.Topic = logdir.MetadataTopic }, false},
+		{"the metadata log", func(_ *Partition, r *Replica) { r.Listing.ParsedName.Topic = logdir.MetadataTopic }, false},
 	})
 }
 

@@ -75,14 +75,14 @@ func TestWhenAnEmptyReplicaMayLead(t *testing.T) {
 	checkVariants(t, s.partition, (*Partition).MayLeadEmpty, []variant{
 		{"broker 0 is a leader too", func(p *Partition, _ *Replica) { p.RunningLeader = 0 }, true},
 		{"no other broker runs", func(p *Partition, _ *Replica) { p.RunningLeader = -1 }, false},
-		{"others may run", func(p *Partition, _ *Replica) { p.RunningLeader, p.Outdated = -1, true }, true},
+		{"others may run", func(p *Partition, _ *Replica) { p.RunningLeader, p.LeadersFileOutdated = -1, true }, true},
 		{"there are no others", func(p *Partition, _ *Replica) {
-			p.Leadership = Leadership{RunningLeader: -1, Outdated: true, Assigned: nodes(0)}
+			p.Leadership = Leadership{RunningLeader: -1, LeadersFileOutdated: true, Assigned: nodes(0)}
 		}, false},
 		{"it can't be elected", func(_ *Partition, r *Replica) { r.Role = verdict.Follower }, false},
-		{"it has a directory", func(_ *Partition, r *Replica) { r.Seen.Partition = r.Listing }, false},
+		{"it has a directory", func(_ *Partition, r *Replica) { r.CheckResult.Partition = r.Listing }, false},
 		{"its checkpoints show the loss", func(_ *Partition, r *Replica) { r.Missing = offsets.Between(0, 1) }, false},
-		{"it is in a digest", func(_ *Partition, r *Replica) { r.Dir = nil }, false},
+		{"it is in a digest", func(_ *Partition, r *Replica) { r.LogDir = nil }, false},
 	})
 }
 
@@ -92,13 +92,13 @@ func TestWhenTheElectionOfAReplicaIsARisk(t *testing.T) {
 		{"the metadata has it out of sync", unchanged, false},
 		{"the metadata has it in sync", func(p *Partition, _ *Replica) { p.Eligible = nodes(0, 1) }, true},
 		{"the metadata has nobody in sync", func(p *Partition, _ *Replica) { p.Eligible = nil }, true},
-		{"--leaders has made it a candidate", func(p *Partition, _ *Replica) { p.Described = true }, true},
-		{"it needs a repair anyway", func(p *Partition, r *Replica) { p.Described, r.Missing = true, offsets.Between(0, 1) }, false},
+		{"--leaders has made it a candidate", func(p *Partition, _ *Replica) { p.InCurrentLeadersFile = true }, true},
+		{"it needs a repair anyway", func(p *Partition, r *Replica) { p.InCurrentLeadersFile, r.Missing = true, offsets.Between(0, 1) }, false},
 	})
 }
 
 func TestOnlyAProvedLossIsAnError(t *testing.T) {
-	r := newSite(t, "a").partition().On(0)
+	r := newSite(t, "a").partition().OnBroker(0)
 	r.keyComparison.Unproved = offsets.Between(0, 2)
 	for end, want := range map[int64]finding.Severity{2: finding.Warning, 3: finding.Error} {
 		if got := r.incomplete(offsets.Between(0, end)); got.Severity != want || got.Records != end {
@@ -119,16 +119,16 @@ func TestDamageKeepsAnUncleanTruncationDisputed(t *testing.T) {
 	s := newSite(t, "ab a", write("1"+epochsFile, "0\n2\n0 0\n1 1\n"), leaders(-1, 1), uncleanOn)
 	checkVariants(t, s.partition, (*Partition).Disputed, []variant{
 		{"the leader is intact", unchanged, false},
-		{"its end is damaged", func(p *Partition, _ *Replica) { p.On(1).TailDamaged = true }, true},
-		{"it has lost records", func(p *Partition, _ *Replica) { p.On(1).Missing = offsets.Between(0, 1) }, true},
-		{"nothing is left to truncate", func(p *Partition, r *Replica) { p.On(1).TailDamaged, r.Segments = true, nil }, false},
+		{"its end is damaged", func(p *Partition, _ *Replica) { p.OnBroker(1).TailDamaged = true }, true},
+		{"it has lost records", func(p *Partition, _ *Replica) { p.OnBroker(1).Missing = offsets.Between(0, 1) }, true},
+		{"nothing is left to truncate", func(p *Partition, r *Replica) { p.OnBroker(1).TailDamaged, r.Segments = true, nil }, false},
 	})
 }
 
 func TestMinorDamageDoesNotHideALoss(t *testing.T) {
 	reported := func(c *Cluster) string {
 		p := drawnPartition(c)
-		return string(p.On(0).Seen.Problem().Code)
+		return string(p.OnBroker(0).CheckResult.Problem().Code)
 	}
 	checkExamples(t, reported, []example{
 		{"an interrupted write", "a ab", after(leaders(-1, 0), appendTo(logAt(0, 0), string(batchtest.OneRecord(1)[:65]))), "replica-incomplete"},

@@ -138,7 +138,7 @@ func digits(spans offsets.Spans) string {
 func problems(c *Cluster) string {
 	all := flags{}
 	for _, p := range c.Report.Problems {
-		all[fmt.Sprintf("%d:%s", p.Dir.Evidence.Node(), p.Code)] = true
+		all[fmt.Sprintf("%d:%s", p.LogDir.Evidence.NodeID(), p.Code)] = true
 	}
 	return all.String()
 }

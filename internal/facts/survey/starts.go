@@ -46,7 +46,7 @@ func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int)
 // ok is false if no safe set of them exists. If the voters or the metadata are unknown, none is required.
 func (c *Cluster) majority(waiting []*Partition) (brokers []int32, ok bool) {
 	// Take the voters and the metadata from the log dir of any local replica.
-	files := waiting[0].Local()[0].Dir.Evidence
+	files := waiting[0].Local()[0].LogDir.Evidence
 	if len(files.Broker.Voters) == 0 || files.Cluster == nil {
 		return nil, true
 	}
@@ -76,12 +76,12 @@ func brokersForMajority(voters []int32, isBroker, mayStart func(node int32) bool
 // mayStartFirst reports whether a broker has all records of each waiting partition that it may lead.
 func (c *Cluster) mayStartFirst(node int32, waiting []*Partition) bool {
 	mayLag := func(p *Partition) bool {
-		r := p.On(node)
+		r := p.OnBroker(node)
 		if r == nil {
 			return slices.Contains(p.Assigned, node) // its replica wasn't given
 		}
 		// The replica lacks committed offsets, either past its end (Behind) or inside its log (Holes).
-		return p.Verdict.Behind(&r.Copy).Plus(p.Verdict.Holes(&r.Copy)) != nil
+		return p.Verdict.CommittedPastEnd(&r.Copy).Plus(p.Verdict.Holes(&r.Copy)) != nil
 	}
 	return !slices.ContainsFunc(waiting, mayLag) && !c.hasEmptyDisk(node)
 }
@@ -91,7 +91,7 @@ func brokersOf(partitions []*Partition) (nodes []int32) {
 	for _, p := range partitions {
 		for _, r := range p.Replicas {
 			// On never returns a backup or a -future directory, so this skips them.
-			if r.Node >= 0 && p.On(r.Node) == r {
+			if r.Node >= 0 && p.OnBroker(r.Node) == r {
 				nodes = append(nodes, r.Node)
 			}
 		}
@@ -102,14 +102,14 @@ func brokersOf(partitions []*Partition) (nodes []int32) {
 
 // onAny reports whether one of these brokers has a replica of the partition.
 func (p *Partition) onAny(nodes []int32) bool {
-	return slices.ContainsFunc(nodes, func(node int32) bool { return p.On(node) != nil })
+	return slices.ContainsFunc(nodes, func(node int32) bool { return p.OnBroker(node) != nil })
 }
 
 // hasEmptyDisk reports whether a broker may have lost partitions without a trace. If it started
 // first, it would lead them without records. A log dir without an id may be any broker's.
 func (c *Cluster) hasEmptyDisk(node int32) bool {
 	return slices.ContainsFunc(c.Report.Dirs, func(d *facts.LogDir) bool {
-		mayBeItsDisk := d.Evidence.Node() == node || d.Evidence.Node() < 0
+		mayBeItsDisk := d.Evidence.NodeID() == node || d.Evidence.NodeID() < 0
 		// IsEmpty also requires that there is no checkpoint of high watermarks or recovery points.
 		return mayBeItsDisk && len(d.Evidence.Listing.Partitions) == 0 && IsEmpty(d.Evidence.Listing)
 	})

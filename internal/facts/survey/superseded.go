@@ -20,9 +20,9 @@ func (c *Cluster) markSuperseded() {
 	// A partition is Described if the file lists it and was saved after its brokers stopped, and Outdated if the file
 	// was saved before. p.ID is the topic id that the copies on disk have.
 	knowsID := func(p *Partition) bool {
-		return p.Described && p.ID != statefile.ZeroUUID && c.Leaders.Topics[p.Name.Topic].ID == p.ID
+		return p.InCurrentLeadersFile && p.TopicID != statefile.ZeroUUID && c.Leaders.Topics[p.Name.Topic].ID == p.TopicID
 	}
-	isOutdated := func(p *Partition) bool { return p.Outdated }
+	isOutdated := func(p *Partition) bool { return p.LeadersFileOutdated }
 	if !slices.ContainsFunc(c.Partitions, knowsID) || slices.ContainsFunc(c.Partitions, isOutdated) {
 		return
 	}
@@ -31,10 +31,10 @@ func (c *Cluster) markSuperseded() {
 		if !p.Superseded {
 			continue
 		}
-		for _, r := range p.InDirs {
+		for _, r := range p.InGivenLogDirs {
 			// The missing (Absent) directory of a deleted topic is no problem. r.Seen is the replica in the report.
-			if r.Absent() {
-				c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(problem *facts.Problem) bool { return problem.Replica == r.Seen })
+			if r.DirectoryMissing() {
+				c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(problem *facts.Problem) bool { return problem.Replica == r.CheckResult })
 			}
 		}
 	}
@@ -46,7 +46,7 @@ func (c *Cluster) markSuperseded() {
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
 	// Whole means that the file has all lines of the topic.
-	if topic == nil || equalOrUnknown(topic.ID, p.ID) || !topic.Whole() {
+	if topic == nil || equalOrUnknown(topic.ID, p.TopicID) || !topic.Whole() {
 		return false
 	}
 	for _, line := range topic.Partitions {
@@ -54,9 +54,9 @@ func (p *Partition) hasSuccessor() bool {
 		// place among the eligible leader replicas (ELR), so that is the cautious assumption.
 		const knowsBrokerEpoch = true
 		mayLead := func(r *Replica) bool {
-			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.Dir).MayLead(r.Node, knowsBrokerEpoch)
+			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.LogDir).MayLead(r.Node, knowsBrokerEpoch)
 		}
-		if p.isOutdatedLine(line) || slices.ContainsFunc(p.InDirs, mayLead) {
+		if p.isOutdatedLine(line) || slices.ContainsFunc(p.InGivenLogDirs, mayLead) {
 			return false
 		}
 	}

@@ -9,7 +9,9 @@ import (
 
 func TestIsEmpty(t *testing.T) {
 	with := func(topic string) func(*logdir.Dir) {
-		return func(d *logdir.Dir) { d.Partitions = []logdir.PartitionRef{{Dir: logdir.PartitionDir{Topic: topic}}} }
+		return func(d *logdir.Dir) {
+			d.Partitions = []logdir.PartitionRef{{ParsedName: logdir.PartitionDir{Topic: topic}}}
+		}
 	}
 	for _, r := range []row[logdir.Dir, bool]{
 		{"only the metadata log", with(logdir.MetadataTopic), true},

@@ -40,7 +40,7 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 	// expected is the offset at which the next batch should begin.
 	var expected int64
 	if logs := p.Logs(); len(logs) > 0 {
-		expected = logs[0].File.BaseOffset
+		expected = logs[0].ParsedName.BaseOffset
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -87,7 +87,7 @@ func (p *Partition) forgetSums() {
 	if slices.ContainsFunc(p.Replicas, damaged) {
 		return
 	}
-	for _, r := range p.InDirs {
+	for _, r := range p.InGivenLogDirs {
 		delete(p.cluster.batchTap.of, r.Path)
 	}
 }
@@ -101,7 +101,7 @@ func (s *batchTap) sameWhenClosed(a, b *Replica) bool {
 		return false
 	}
 	closed := max(a.Segments[len(a.Segments)-1].Base, b.Segments[len(b.Segments)-1].Base)
-	last := (min(closed, a.End(), b.End()) - 1) >> x.Shift
+	last := (min(closed, a.IntactEnd(), b.IntactEnd()) - 1) >> x.Shift
 	for _, cells := range []*digest.Cells{x, y} {
 		for i := cells.First; i <= last && i < cells.First+int64(len(cells.Sums)); i++ {
 			if x.At(i) != y.At(i) {
@@ -129,7 +129,7 @@ func (s *batchTap) cellsOf(a, b *Replica) (x, y *digest.Cells, ok bool) {
 // compare them there. The offsets end at a replica's Limit, where it diverges from the partition's leader epochs.
 func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	if a == b {
-		return offsets.Between(0, a.Limit)
+		return offsets.Between(0, a.DivergesAt)
 	}
 	x, y, ok := p.cluster.batchTap.cellsOf(a, b)
 	// The sums are only complete if the check has read all logs of the partition.
@@ -144,7 +144,7 @@ func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 			cells = append(cells, offsets.Span{First: i << x.Shift, Last: (i+1)<<x.Shift - 1})
 		}
 	}
-	return offsets.Union(cells...).Intersect(offsets.Between(0, min(a.Limit, b.Limit)))
+	return offsets.Union(cells...).Intersect(offsets.Between(0, min(a.DivergesAt, b.DivergesAt)))
 }
 
 // mayDiffer returns the ranges that must be read again to see whether two replicas contradict each other. These are the
@@ -154,8 +154,8 @@ func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 	if !ok {
 		return nil
 	}
-	heldA := a.Held()
-	heldB := b.Held()
+	heldA := a.PresentOffsets()
+	heldB := b.PresentOffsets()
 	cleanedTo := p.CleanedTo()
 	inFull := p.InFull()
 	var spans []offsets.Span
@@ -175,6 +175,6 @@ func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 			spans = append(spans, offsets.Span{First: shared[0].First, Last: shared.End() - 1})
 		}
 	}
-	comparable := offsets.Between(cleanedTo, min(a.Limit, b.Limit))
+	comparable := offsets.Between(cleanedTo, min(a.DivergesAt, b.DivergesAt))
 	return offsets.Union(spans...).Intersect(comparable)
 }

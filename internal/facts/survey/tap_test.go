@@ -41,7 +41,7 @@ func TestWhatTheChecksumsShow(t *testing.T) {
 		{"both have a gap", "a.c|d", "a.c|d", "023", "", true},
 	} {
 		p := withSums(c.a, c.b)
-		a, b, sums := p.On(0), p.On(1), &p.cluster.batchTap
+		a, b, sums := p.OnBroker(0), p.OnBroker(1), &p.cluster.batchTap
 		a.CleanedTo = 1
 		alike, different := digits(p.Alike(a, b)), digits(p.mayDiffer(a, b))
 		if same := sums.sameWhenClosed(a, b); alike != c.alike || different != c.different || same != c.sameClosed {
@@ -53,7 +53,7 @@ func TestWhatTheChecksumsShow(t *testing.T) {
 func TestWithoutChecksumsNoCopiesAreEqual(t *testing.T) {
 	equal := func(p *Partition, r *Replica) bool {
 		sums := &p.cluster.batchTap
-		return sums.sameWhenClosed(r, p.On(1)) || sums.sameWhenClosed(p.On(1), r)
+		return sums.sameWhenClosed(r, p.OnBroker(1)) || sums.sameWhenClosed(p.OnBroker(1), r)
 	}
 	checkVariants(t, func() *Partition { return withSums("a|b", "a|b") }, equal, []variant{
 		{"both have checksums", unchanged, true},
@@ -66,7 +66,7 @@ func TestWithoutChecksumsNoCopiesAreEqual(t *testing.T) {
 func TestChecksumsAreKeptOnlyForARepair(t *testing.T) {
 	alike := func(c *Cluster) string {
 		p := drawnPartition(c)
-		return digits(p.Alike(p.On(0), p.Replicas[len(p.Replicas)-1]).Intersect(offsets.Between(0, 4)))
+		return digits(p.Alike(p.OnBroker(0), p.Replicas[len(p.Replicas)-1]).Intersect(offsets.Between(0, 4)))
 	}
 	checkExamples(t, alike, []example{
 		{"intact replicas", "abcd abcd", nil, ""},
@@ -78,11 +78,11 @@ func TestChecksumsAreKeptOnlyForARepair(t *testing.T) {
 func TestAQuickCheckDoesNotRereadTheEndsOfLaggingReplicas(t *testing.T) {
 	const shorter = 101 // it ends inside a cell
 	p := withSums(strings.Repeat("a", shorter), strings.Repeat("a", shorter+1))
-	if p.mayDiffer(p.On(0), p.On(1)) == nil {
+	if p.mayDiffer(p.OnBroker(0), p.OnBroker(1)) == nil {
 		t.Error("a full check skips the last cell")
 	}
 	p.cluster.Report = newSite(t, "a", quick).survey().Report
-	if spans := p.mayDiffer(p.On(0), p.On(1)); spans != nil {
+	if spans := p.mayDiffer(p.OnBroker(0), p.OnBroker(1)); spans != nil {
 		t.Errorf("a quick check reads %s", spans)
 	}
 }

@@ -58,7 +58,7 @@ func (c *Cluster) reportUnproven() {
 	}
 	// wasCompared is true even for a single copy, unless it is unreadable or the metadata log. Described means that
 	// the file is current for the partition.
-	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.Described }
+	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.InCurrentLeadersFile }
 	c.Report.LeadersKnown = !slices.ContainsFunc(c.Partitions, leaderUnknown)
 	for _, p := range c.Partitions {
 		if !p.wasCompared() {
@@ -69,7 +69,7 @@ func (c *Cluster) reportUnproven() {
 			if gap := p.unverifiedGap(r); gap != nil || p.isUnprovenLeader(r) {
 				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
 					Partition: p.Name.String(),
-					Replica:   r.Seen, // the result of checking it by itself
+					Replica:   r.CheckResult, // the result of checking it by itself
 					Others:    p.othersThan(r),
 					Evidence:  p.evidenceFor(r, gap),
 					Gap:       gap,
@@ -85,10 +85,10 @@ func (c *Cluster) reportUnproven() {
 func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence {
 	saved := p.cluster.Leaders.Saved // when the --leaders file was saved
 	gapEnd := gap.End()              // 0 without a gap
-	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.End() >= gapEnd }
+	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.IntactEnd() >= gapEnd }
 	// AllSeen means that the copies include every replica of the partition.
 	confirmed := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
-	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.Dir)
+	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.LogDir)
 	assumed := matchesAny(p.cluster.AssumeComplete, p.Name.String())
 	return endEvidence(confirmed, repaired, assumed)
 }
@@ -96,13 +96,13 @@ func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence
 // isUnprovenLeader reports whether a copy is a local replica that crashed, and that may become the leader of
 // an offline partition. The other replicas would then truncate their logs to its end.
 func (p *Partition) isUnprovenLeader(r *Replica) bool {
-	if !p.Described || r.Dir == nil {
+	if !p.InCurrentLeadersFile || r.LogDir == nil {
 		return false
 	}
 	return nextLeader{
 		offline:       p.RunningLeader < 0,
-		mayLead:       r.MayLead() && !r.Absent(),
-		cleanShutdown: r.Dir.Evidence.Clean,
+		mayLead:       r.MayLead() && !r.DirectoryMissing(),
+		cleanShutdown: r.LogDir.Evidence.CleanShutdown,
 		otherReplicas: len(p.othersThan(r)),
 	}.needsEvidence()
 }
@@ -124,10 +124,10 @@ func (p *Partition) tailOnlyInBackups(r *Replica) (lacks offsets.Spans) {
 		if o.Backup {
 			// Reached is the log end that r is known to have had. Offsets below Verdict.Start don't count, because a
 			// replica has already deleted them.
-			from := max(p.Verdict.Start, r.Reached())
+			from := max(p.Verdict.Start, r.HighestKnownEnd())
 			// Held are the offsets of o's intact batches, and History the offsets at which o agrees with the
 			// partition's leader epochs.
-			usable := o.Held().Intersect(o.History())
+			usable := o.PresentOffsets().Intersect(o.BeforeDivergence())
 			lacks = lacks.Plus(offsets.Between(from, usable.End()))
 		}
 	}

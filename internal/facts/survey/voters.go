@@ -56,7 +56,7 @@ func (c *Cluster) reportNonVoters() {
 	for _, d := range c.Report.Dirs {
 		// d.Evidence is what the log dir's files show. Meta is its meta.properties, and broker.Configured means
 		// that a server.properties was given that names this log dir.
-		meta := d.Evidence.Meta
+		meta := d.Evidence.MetaProperties
 		broker := &d.Evidence.Broker
 		if meta == nil || meta.DirectoryID == nil || !holdsMetadataLog(d) {
 			continue
@@ -64,21 +64,21 @@ func (c *Cluster) reportNonVoters() {
 		// d.New means that no file shows that a node has run on this log dir. BootstrapsTopics means that kafsck
 		// rebuild-metadata has prepared it to begin a new metadata log, so it doesn't count as a replaced disk.
 		disk := controllerDisk{
-			node:          d.Evidence.Node(),
+			node:          d.Evidence.NodeID(),
 			directoryID:   *meta.DirectoryID,
-			newController: d.New && broker.Configured && broker.Role == evidence.RoleController && !d.Evidence.BootstrapsTopics(),
-			staticConfig:  broker.Configured && len(broker.Config.Voters()) > 0,
+			newController: d.New && broker.HasAllDirsFromConfig && broker.Role == evidence.RoleController && !d.Evidence.BootstrapsTopics(),
+			staticConfig:  broker.HasAllDirsFromConfig && len(broker.Config.Voters()) > 0,
 			voters:        c.voterDirectories(d),
 		}
 		if listing := disk.listing(); listing != facts.ListedAsIs {
-			c.Report.NonVoters = append(c.Report.NonVoters, facts.NonVoter{Dir: d, Listing: listing, OldDirectoryID: disk.voters[disk.node]})
+			c.Report.NonVoters = append(c.Report.NonVoters, facts.NonVoter{LogDir: d, Listing: listing, OldDirectoryID: disk.voters[disk.node]})
 		}
 	}
 }
 
 // holdsMetadataLog reports whether a log dir has the metadata log, or gets it by the configuration.
 func holdsMetadataLog(d *facts.LogDir) bool {
-	if broker := &d.Evidence.Broker; broker.Configured {
+	if broker := &d.Evidence.Broker; broker.HasAllDirsFromConfig {
 		return logdir.Same(d.Path, broker.Config.MetadataLogDir)
 	}
 	return d.Evidence.Listing.Has(logdir.MetadataTopic, 0)

@@ -27,7 +27,7 @@ func TestWhenKafkaMayOmitAHighWatermark(t *testing.T) {
 }
 
 func TestWhichCheckpointsMayLackAHighWatermark(t *testing.T) {
-	optional := func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).On(0).WatermarkOptional) }
+	optional := func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).OnBroker(0).WatermarkOptional) }
 	empty, arrived := write("0/"+watermarks, ""), checkpoint(0, recoveryPoints, 0)
 	checkExamples(t, optional, []example{
 		{"an empty file", "a", after(empty), "false"},

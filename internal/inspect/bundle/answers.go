@@ -69,7 +69,7 @@ func (b *builder) addFindings(ctx context.Context, t *logdir.Target) (report *st
 		return err
 	}
 	found := &b.result.Findings
-	if t.Dir == nil {
+	if t.LogDir == nil {
 		*found, err = sanity.CheckStore(ctx, b.store, sanity.Options{}, each)
 	} else if report, err = status.Read(ctx, b.store, repair.Options{}, facts.Options{Depth: facts.Full, Forecast: true, Each: each}); err == nil {
 		*found = report.Checked

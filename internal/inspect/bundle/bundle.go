@@ -71,7 +71,7 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 	target := st.Targets()[0]
 	// Commit gives the files of set their final names, so the spool is discarded before that. The archive must
 	// not be inside the Sources, and gives other users no more access than they do.
-	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().Actual(target.Path)}})
+	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().RealPath(target.Path)}})
 	if err != nil {
 		return nil, explainBadOutput(out, err)
 	}
@@ -108,7 +108,7 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 
 func targetKind(t *logdir.Target) string {
 	switch {
-	case t.Dir != nil:
+	case t.LogDir != nil:
 		return "log-dir"
 	case t.Partition != nil:
 		return "partition"
@@ -141,7 +141,7 @@ func (b *builder) addMembers(ctx context.Context, t *logdir.Target) error {
 
 // addContent adds the content of one file, in a form that reveals no record data.
 func (b *builder) addContent(ctx context.Context, it *item) error {
-	switch kind := it.entry.File.Kind; kind {
+	switch kind := it.entry.ParsedName.Kind; kind {
 	case logdir.KindLog, logdir.KindKRaftCheckpoint, logdir.KindBootstrapCheckpoint:
 		return b.addHeaders(ctx, it)
 	case logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot:
@@ -185,7 +185,7 @@ func (b *builder) omit(it *item, err error) {
 const goneSince = "the broker that was running has removed or renamed it since it was listed"
 
 func (b *builder) isGone(path string, err error) bool {
-	_, gone := errors.AsType[*logdir.GoneError](b.store.FS().Listed(path, err))
+	_, gone := errors.AsType[*logdir.GoneError](b.store.FS().MarkIfDeletedByBroker(path, err))
 	return gone
 }
 

@@ -84,7 +84,7 @@ func TestALogDirWhoseNameIsAWord(t *testing.T) {
 		false: "orders-0/00.log: the data has another checksum",
 		true:  "orders-0/00.log: the . has another checksum", // the name may be private
 	} {
-		n := newNamer(&logdir.Target{Path: "data", Dir: &logdir.Dir{}}, redact)
+		n := newNamer(&logdir.Target{Path: "data", LogDir: &logdir.Dir{}}, redact)
 		if got := n.Text(message); got != want {
 			t.Errorf("redact %v: got %q, want %q", redact, got, want)
 		}
@@ -92,7 +92,7 @@ func TestALogDirWhoseNameIsAWord(t *testing.T) {
 }
 
 func TestTexts(t *testing.T) {
-	n := newNamer(&logdir.Target{Path: "/srv/kafka/data", Dir: &logdir.Dir{}}, true)
+	n := newNamer(&logdir.Target{Path: "/srv/kafka/data", LogDir: &logdir.Dir{}}, true)
 	n.registerTopic("orders")
 	n.registerTopic("a")
 	n.registerTopic("__consumer_offsets")

@@ -51,8 +51,8 @@ func (b *builder) addBinaryCopy(it *item) error {
 // usedBytes returns how many bytes of the file hold entries, or errImplausible if one of them looks like
 // foreign data. The limits are chosen so that bytes of text, read as a number, exceed them.
 func (b *builder) usedBytes(it *item, r io.ReaderAt, size int64) (used int64, err error) {
-	base := max(it.entry.File.BaseOffset, 0)
-	switch it.entry.File.Kind {
+	base := max(it.entry.ParsedName.BaseOffset, 0)
+	switch it.entry.ParsedName.Kind {
 	case logdir.KindOffsetIndex:
 		limit := max(b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)], smallestTextAsInt32)
 		x := indexfile.NewOffsetReader(r, size, base)

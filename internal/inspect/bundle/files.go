@@ -37,7 +37,7 @@ type fileObject struct {
 func (b *builder) listFiles(t *logdir.Target) []item {
 	var entries []logdir.Entry
 	if t.File == nil && b.options.RedactNames {
-		if c := b.store.Cluster(t.LogDir()); c != nil { // findings may name any of its topics
+		if c := b.store.Cluster(t.EnclosingLogDir()); c != nil { // findings may name any of its topics
 			for _, topic := range c.Topics {
 				b.names.registerTopic(topic.Name)
 			}
@@ -45,7 +45,7 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 	}
 	partition := func(p *logdir.Partition) {
 		if p.HasName {
-			b.names.registerTopic(p.Dir.Topic)
+			b.names.registerTopic(p.ParsedName.Topic)
 		}
 		chosen := b.store.Filter().Chosen(p)
 		for _, e := range p.Files() {
@@ -59,13 +59,13 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 		entries = append(entries, *t.File)
 	case t.Partition != nil:
 		partition(t.Partition)
-		if d := t.LogDir(); d != nil { // the stored status of a partition may mention other names in its log dir
+		if d := t.EnclosingLogDir(); d != nil { // the stored status of a partition may mention other names in its log dir
 			b.registerNames(d)
 		}
-	case t.Dir != nil:
-		entries = append(entries, t.Dir.Files()...)
-		b.registerNames(t.Dir)
-		for _, ref := range b.store.Filter().Select(t.Dir.Partitions) {
+	case t.LogDir != nil:
+		entries = append(entries, t.LogDir.Files()...)
+		b.registerNames(t.LogDir)
+		for _, ref := range b.store.Filter().Select(t.LogDir.Partitions) {
 			p, err := ref.Open()
 			if err != nil {
 				// The bundle is written without this partition. That isn't a failure if a running broker has deleted
@@ -80,14 +80,14 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 			}
 			partition(p)
 		}
-		b.noteUnreadParts(t.Dir)
+		b.noteUnreadParts(t.LogDir)
 	}
 	items := make([]item, len(entries))
 	for i, e := range entries {
-		if e.File.Kind == logdir.KindUnknown {
+		if e.ParsedName.Kind == logdir.KindUnknown {
 			b.names.registerName(e.Name)
 		}
-		if e.File.Kind == logdir.KindLog {
+		if e.ParsedName.Kind == logdir.KindLog {
 			b.logSizes[e.Path] = e.Size
 		}
 		items[i] = item{e, b.names.Path(e.Path)}
@@ -98,7 +98,7 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 // registerNames registers all names that messages about a log directory may contain.
 func (b *builder) registerNames(d *logdir.Dir) {
 	for _, ref := range d.Partitions {
-		b.names.registerTopic(ref.Dir.Topic)
+		b.names.registerTopic(ref.ParsedName.Topic)
 	}
 	for _, e := range d.UnknownDirs {
 		b.names.registerName(e.Name)
@@ -128,7 +128,7 @@ func (b *builder) addFileList(list []item) error {
 	l := b.lines("files.ndjson", "the files: sizes, modes, times")
 	for i := range list {
 		e := &list[i].entry
-		o := fileObject{Type: "file", File: list[i].shown, Kind: e.File.Kind.String(), Size: e.Size, ModifiedMs: e.ModTime.UnixMilli(), Link: e.Link != ""}
+		o := fileObject{Type: "file", File: list[i].shown, Kind: e.ParsedName.Kind.String(), Size: e.Size, ModifiedMs: e.ModTime.UnixMilli(), Link: e.Link != ""}
 		if info, err := e.FS().Stat(e.Path); err == nil {
 			o.Mode = info.Mode().String()
 			if d := logdir.StatOnDisk(info); d.Known {

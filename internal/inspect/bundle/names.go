@@ -41,7 +41,7 @@ func newNamer(t *logdir.Target, redact bool) *namer {
 		real = absolute
 	}
 	forms := []string{real, absolute, filepath.Clean(t.Path)}
-	if t.Dir == nil {
+	if t.LogDir == nil {
 		// The target is a file or a partition, not a log dir. Its own name is kept, so the base is its parent.
 		n.base = filepath.Join(t.Path, "..")
 		if clean := filepath.Clean(t.Path); clean == "." || clean == ".." || clean == string(filepath.Separator) {

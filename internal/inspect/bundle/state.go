@@ -21,7 +21,7 @@ func (b *builder) addStateFile(it *item) error {
 	}
 	// it.shown is the file's path as the bundle shows it, in which names may be redacted.
 	name, what := "files/"+it.shown, "the content of "+it.shown+", rewritten from its parsed values"
-	if it.entry.File.Kind == logdir.KindQuorumState {
+	if it.entry.ParsedName.Kind == logdir.KindQuorumState {
 		name += ".json"
 	}
 	w := b.spool.begin(name, what)
@@ -31,7 +31,7 @@ func (b *builder) addStateFile(it *item) error {
 }
 
 func (b *builder) reencode(e *logdir.Entry) ([]byte, error) {
-	switch kind := e.File.Kind; {
+	switch kind := e.ParsedName.Kind; {
 	case kind.IsOffsetCheckpoint():
 		c := e.Offsets()
 		lines := slices.Clone(c.Value.Lines)
@@ -62,7 +62,7 @@ func (b *builder) reencode(e *logdir.Entry) ([]byte, error) {
 		text, err := json.Marshal(q.Value)
 		return text, cmp.Or(q.Err, err)
 	}
-	return nil, fmt.Errorf("no decoder for files of the kind %s", e.File.Kind)
+	return nil, fmt.Errorf("no decoder for files of the kind %s", e.ParsedName.Kind)
 }
 
 // identifier matches a well-formed cluster id. The id is parsed as free text, so any other value is left out, because

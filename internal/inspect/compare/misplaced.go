@@ -226,14 +226,14 @@ func (s *sweep) read(ctx context.Context, p *piece, visit func(*recordbatch.Batc
 	if err != nil {
 		// Listed returns a GoneError if a running broker has deleted the file since it was listed, which is no
 		// failure.
-		err = p.log.FS().Listed(p.log.Path, err)
+		err = p.log.FS().MarkIfDeletedByBroker(p.log.Path, err)
 		if _, gone := errors.AsType[*logdir.GoneError](err); !gone {
 			s.failed(err)
 		}
 		return nil
 	}
 	defer func() { _ = f.Close() }()
-	options := recordbatch.Options{File: p.log.Path, Base: p.log.File.BaseOffset, From: p.from, To: p.to}
+	options := recordbatch.Options{File: p.log.Path, Base: p.log.ParsedName.BaseOffset, From: p.from, To: p.to}
 	for b, err := range recordbatch.NewScanner(f, size, options).Headers() {
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -244,7 +244,7 @@ func (s *sweep) read(ctx context.Context, p *piece, visit func(*recordbatch.Batc
 		case err == nil:
 			visit(b)
 		case !firstPass:
-		case ok && p.log.Partition().Excuse(new(finding.FromCorrupt(corrupt))): // a running broker is still writing here
+		case ok && p.log.Partition().DowngradeIfInUse(new(finding.FromCorrupt(corrupt))): // a running broker is still writing here
 		default:
 			s.failed(err)
 		}

@@ -59,7 +59,7 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 		return &set{File: f}, nil
 	}
 	// The header describes the broker. A partition outside of any log dir gets the header of an empty one.
-	header, err := digest.HeaderOf(cmp.Or(t.LogDir(), new(logdir.Dir)))
+	header, err := digest.HeaderOf(cmp.Or(t.EnclosingLogDir(), new(logdir.Dir)))
 	if err != nil {
 		return nil, err
 	}
@@ -74,19 +74,19 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 		}
 		return err
 	}
-	if t.Dir == nil {
+	if t.LogDir == nil {
 		return opened, add(t.Partition, nil)
 	}
 	// Collect the errors of the log dir's own files that can't be read (Unread).
-	_, err = s.OwnMetadata(t.Dir) // reads the log dir's copy of the cluster metadata
-	errs := []error{err, t.Dir.Unread(), s.DirEvidence(t.Dir).Unread()}
-	for _, ref := range t.Dir.Partitions {
-		if ref.Dir.Marker == logdir.NoMarker { // not a -delete, -stray or -future directory
+	_, err = s.OwnMetadata(t.LogDir) // reads the log dir's copy of the cluster metadata
+	errs := []error{err, t.LogDir.Unread(), s.DirEvidence(t.LogDir).Unread()}
+	for _, ref := range t.LogDir.Partitions {
+		if ref.ParsedName.Marker == logdir.NoMarker { // not a -delete, -stray or -future directory
 			errs = append(errs, add(ref.Open()))
 		}
 	}
 	// Absent are the partitions that the cluster's metadata assigns to this log dir, but that it doesn't have.
-	opened.Absent = digest.Absent(ctx, s, t.Dir, present)
+	opened.Absent = digest.Absent(ctx, s, t.LogDir, present)
 	return opened, errors.Join(errs...)
 }
 

@@ -135,7 +135,7 @@ func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segmen
 // trimsIndexes reports whether a broker has trimmed the indexes of a segment, which it does when it rolls the next one,
 // or at a clean shutdown. A shutdown doesn't trim those of the metadata log, or of -delete and -stray directories.
 func trimsIndexes(p *logdir.Partition, base int64) bool {
-	trimmedAtShutdown := p.Closed() && !p.Dir.IsMetadata() && !p.Dir.Marker.SetAside()
+	trimmedAtShutdown := p.Closed() && !p.ParsedName.IsMetadata() && !p.ParsedName.Marker.IsDeleteOrStray()
 	hasNextSegment := p.NextBaseOffset(base) >= 0
 	return hasNextSegment || trimmedAtShutdown
 }
@@ -163,7 +163,7 @@ const (
 
 // writeKafkaIndexReport writes what Kafka's tool says about an index, after an introduction.
 func (r *run) writeKafkaIndexReport(e *logdir.Entry, introduction string) error {
-	kind, segment := e.File.Kind, e.Segment()
+	kind, segment := e.ParsedName.Kind, e.Segment()
 	// The files are opened in this order, as far as this kind of index needs them.
 	const thisIndex, log, offsetIndex = 0, 1, 2
 	needed := []*logdir.Entry{e}

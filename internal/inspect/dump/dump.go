@@ -68,7 +68,7 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 			// The user named this partition, so it is an error even if a running broker has just deleted it.
 			r.reportError(logdir.Named(r.partition(t.Partition)))
 		default:
-			r.logDir(t.Dir)
+			r.logDir(t.LogDir)
 		}
 	}
 	searchedInVain := r.filtersByContent() && r.sink.matches == 0
@@ -111,8 +111,8 @@ func (r *run) reportError(err error) {
 
 // dumpNamedFile dumps a file that the user has named, with a note if a flag doesn't apply to it.
 func (r *run) dumpNamedFile(e *logdir.Entry) error {
-	if r.Committed && e.File.Kind == logdir.KindLog {
-		mayBeServed := e.File.Suffix == logdir.NoSuffix || e.File.Suffix == logdir.Swap
+	if r.Committed && e.ParsedName.Kind == logdir.KindLog {
+		mayBeServed := e.ParsedName.Suffix == logdir.NoSuffix || e.ParsedName.Suffix == logdir.Swap
 		p := e.Partition()
 		isLoaded := r.consumer != nil && r.consumerPath == p.Path
 		if mayBeServed && !isLoaded {
@@ -126,10 +126,10 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 			return nil
 		}
 	}
-	if e.File.Kind == logdir.KindLog {
+	if e.ParsedName.Kind == logdir.KindLog {
 		r.noteUncheckedIndexes(e) // flags such as --verify-index-only check nothing if only the .log is named
 	}
-	switch hasBatches := e.File.Kind.HasBatches(); {
+	switch hasBatches := e.ParsedName.Kind.HasBatches(); {
 	case hasBatches && r.Tail > 0:
 		r.lastRecords([]logdir.Entry{*e}) // stores where the dump begins in r.tailStarts
 	case !hasBatches && r.Format == Formatted:
@@ -147,14 +147,16 @@ func (r *run) logDir(d *logdir.Dir) {
 	isPlainRange := r.byOffset() && !r.filtersByContent() && !r.Committed && r.Tail == 0 && r.Format != Formatted
 	if !r.selectsRecords() || isPlainRange {
 		// Segment files directly in the log dir are separate targets, so they are skipped here.
-		r.files(slices.DeleteFunc(d.Files(), func(e logdir.Entry) bool { return e.File.Kind.IsSegment() && e.File.Suffix == logdir.NoSuffix }))
+		r.files(slices.DeleteFunc(d.Files(), func(e logdir.Entry) bool {
+			return e.ParsedName.Kind.IsSegment() && e.ParsedName.Suffix == logdir.NoSuffix
+		}))
 	}
 	r.reportError(d.Unread()) // the errors for entries of the log dir that couldn't be read
 	for _, ref := range r.store.Filter().Select(d.Partitions) {
 		if r.stopReason() != nil {
 			return
 		}
-		if r.selectsRecords() && ref.Dir.Marker != logdir.NoMarker { // the name ends in -delete, -future or -stray
+		if r.selectsRecords() && ref.ParsedName.Marker != logdir.NoMarker { // the name ends in -delete, -future or -stray
 			// --committed asks only for what a consumer gets, so leaving this out needs no note.
 			if !r.Committed {
 				r.obsolete = append(r.obsolete, ref.Path)
@@ -204,10 +206,10 @@ func (r *run) partition(p *logdir.Partition) error {
 func (r *run) files(list []logdir.Entry) {
 	for i := range list {
 		e := &list[i]
-		misnamed := e.File.Kind.IsSegment() && !e.File.HasOffset
-		if r.stopReason() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
+		misnamed := e.ParsedName.Kind.IsSegment() && !e.ParsedName.HasOffset
+		if r.stopReason() == nil && !misnamed && e.ParsedName.Kind != logdir.KindUnknown && e.ParsedName.Kind != logdir.KindLock {
 			// If a running broker has deleted the file since it was listed, Listed reduces the error to a note.
-			r.reportError(e.FS().Listed(e.Path, r.file(e)))
+			r.reportError(e.FS().MarkIfDeletedByBroker(e.Path, r.file(e)))
 			// An .index is dumped before its .log, but only checked once that log has been read.
 			r.reportError(r.checkWaitingIndex(e))
 		}
@@ -220,7 +222,7 @@ var errUnknownKind = errors.New("unknown kind of file: a broker writes no file w
 
 // file dumps one file of any kind.
 func (r *run) file(e *logdir.Entry) error {
-	kind, open := e.File.Kind, e.Open
+	kind, open := e.ParsedName.Kind, e.Open
 	r.summaries = append(r.summaries, r.newSummary(e))
 	// Some flags print nothing for a file, not even its title, unless something in it matches.
 	silentUnlessMatch := r.OnlyDamaged
@@ -236,7 +238,7 @@ func (r *run) file(e *logdir.Entry) error {
 		return err
 	}
 	defer f.Close()
-	if kind.IsIndex() && !e.File.HasOffset {
+	if kind.IsIndex() && !e.ParsedName.HasOffset {
 		r.sink.out.Note("note: %s: the offsets below are relative to the segment's base offset, which neither the file name nor a .log shows", e.Path)
 	}
 	r.sink.summary.Bytes = size
@@ -245,7 +247,7 @@ func (r *run) file(e *logdir.Entry) error {
 		r.sink.title("Dumping %s\n", r.sink.path(shown))
 	}
 	switch {
-	case kind.HasBatches() && !e.File.HasOffset && packed.Sniff(e.FS(), e.Path) == packed.Text:
+	case kind.HasBatches() && !e.ParsedName.HasOffset && packed.Sniff(e.FS(), e.Path) == packed.Text:
 		err = errors.New("this is not a Kafka segment: it contains text, and its name has no offset")
 	case kind == logdir.KindUnknown:
 		err = errUnknownKind

@@ -12,13 +12,13 @@ import (
 func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 	if !r.selectsRecords() { // the dump includes indexes and snapshots
 		// A backup is the damaged file that a repair has replaced, so it is only dumped if it is named.
-		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return e.File.Suffix == logdir.Backup })
+		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return e.ParsedName.Suffix == logdir.Backup })
 	}
 	served, others := v.Logs(), unservedLogs(v)
 	var files []logdir.Entry
 	for i, log := range served {
-		endsBeforeRange := i+1 < len(served) && served[i+1].File.BaseOffset <= r.FromOffset
-		if log.File.BaseOffset <= r.ToOffset && !endsBeforeRange {
+		endsBeforeRange := i+1 < len(served) && served[i+1].ParsedName.BaseOffset <= r.FromOffset
+		if log.ParsedName.BaseOffset <= r.ToOffset && !endsBeforeRange {
 			files = append(files, log)
 		}
 	}
@@ -26,7 +26,7 @@ func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 		switch {
 		// Backups are left out without a note. So are all of these files if the dump shows only what a read_committed
 		// consumer receives (r.Committed).
-		case e.File.Suffix == logdir.Backup, r.Committed:
+		case e.ParsedName.Suffix == logdir.Backup, r.Committed:
 		case isObsolete(v, &e):
 			r.obsolete = append(r.obsolete, e.Path)
 		// What remains, such as a KRaft snapshot, has no place in the partition's log. So it is left out if records
@@ -41,7 +41,7 @@ func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 // unservedLogs returns the files with batches from which a broker serves no records.
 func unservedLogs(v *logdir.View) []logdir.Entry {
 	served := servedNames(v)
-	return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return !e.File.Kind.HasBatches() || served[e.Name] })
+	return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return !e.ParsedName.Kind.HasBatches() || served[e.Name] })
 }
 
 // servedNames returns the names of the logs that a broker serves after its next startup.
@@ -58,7 +58,7 @@ func servedNames(v *logdir.View) map[string]bool {
 // .deleted, and for a segment that a .swap file replaces. It is false for a KRaft snapshot,
 // and for a log under a name that a broker doesn't know.
 func isObsolete(v *logdir.View, e *logdir.Entry) bool {
-	return e.File.Suffix != logdir.NoSuffix || slices.ContainsFunc(v.Segments, func(s logdir.Segment) bool {
+	return e.ParsedName.Suffix != logdir.NoSuffix || slices.ContainsFunc(v.Segments, func(s logdir.Segment) bool {
 		return s.Log != nil && s.Log.Name == e.Name
 	})
 }

@@ -23,9 +23,9 @@ type indexDump struct {
 
 // index dumps one of the three indexes, under the name that Kafka's tool shows.
 func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (err error) {
-	d := indexDump{Options: r.Options, sink: &r.sink, file: shown, fileJSON: appendText(nil, e.Path), base: e.File.BaseOffset}
+	d := indexDump{Options: r.Options, sink: &r.sink, file: shown, fileJSON: appendText(nil, e.Path), base: e.ParsedName.BaseOffset}
 	d.trimmed = r.IndexSanityCheck && trimsIndexes(e.Partition(), d.base)
-	switch e.File.Kind {
+	switch e.ParsedName.Kind {
 	case logdir.KindOffsetIndex:
 		err = d.offsets(f, size)
 	case logdir.KindTimeIndex:
@@ -36,7 +36,7 @@ func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (e
 	if err != nil {
 		return err
 	}
-	if r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
+	if r.IndexSanityCheck && e.ParsedName.Kind != logdir.KindTxnIndex {
 		return nil // --index-sanity-check asks only for Kafka's own check, which dumpIndex has run
 	}
 	return r.checkIndexSoon(e) // kafsck's own check, which compares the index with its log

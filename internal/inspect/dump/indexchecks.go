@@ -80,12 +80,12 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	if checks.view == nil {
 		// The user named this index, so skip the segment's other indexes. Its log may have a suffix such as .deleted,
 		// if the index does.
-		segment = p.SegmentOfNamed(e).Only(e.File.Kind)
+		segment = p.SegmentOfNamed(e).Only(e.ParsedName.Kind)
 	}
 	alreadyChecked := checks.view != nil && segment.Log != nil && segment.Log == checks.log
 	if !alreadyChecked {
 		check := sanity.CheckSegment
-		if checks.view != nil && e.File.Suffix == logdir.NoSuffix {
+		if checks.view != nil && e.ParsedName.Suffix == logdir.NoSuffix {
 			check = sanity.CheckWholeSegment // it also reports the indexes that are missing
 		}
 		x, err := check(r.ctx, r.store, p, &segment, r.Workers)
@@ -109,12 +109,12 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	logIsDumped := checks.view != nil || r.store.IsNamed(segment.Log)
 	if r.VerifyIndexOnly && !logIsDumped {
 		for i := range checks.damage {
-			p.Excuse(&checks.damage[i]) // lowers the severity if a running broker is still writing there
+			p.DowngradeIfInUse(&checks.damage[i]) // lowers the severity if a running broker is still writing there
 		}
 		r.sink.out.Findings(checks.damage...)
 	}
 	logIsDamaged := slices.ContainsFunc(checks.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
-	hasOddEntry := checks.mixesConventions && e.File.Kind == logdir.KindOffsetIndex
+	hasOddEntry := checks.mixesConventions && e.ParsedName.Kind == logdir.KindOffsetIndex
 	// Text output also shows what Kafka's tool says about the index, after a note that this is either the same problem
 	// again or a false alarm.
 	switch {

@@ -109,8 +109,8 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 	if r.Terminal {
 		d.keyText, d.valueText, d.headerText = quoted(d.keyText), quoted(d.valueText), quoted(d.headerText)
 	}
-	if e.File.Kind == logdir.KindLog {
-		d.base, d.consumer = e.File.BaseOffset, r.consumer
+	if e.ParsedName.Kind == logdir.KindLog {
+		d.base, d.consumer = e.ParsedName.BaseOffset, r.consumer
 		d.consumer.In(e.Path) // tells the consumer from which file the next batches come
 	}
 	d.plainJSON = r.PrintData && r.ValueFormat == ValueDecoded && d.consumer == nil
@@ -136,12 +136,12 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	d.start = r.tailStarts[e.Path]
 	r.sink.summary.Read = true // marks this as a file whose batches are counted
 	heading := "KRaft bootstrap snapshot"
-	switch e.File.Kind {
+	switch e.ParsedName.Kind {
 	case logdir.KindLog:
 		heading = fmt.Sprintf("Log starting offset: %d", d.base)
 	case logdir.KindKRaftCheckpoint:
-		heading = fmt.Sprintf("Snapshot end offset: %d, epoch: %d", e.File.BaseOffset, e.File.Epoch)
-		if !e.File.HasOffset {
+		heading = fmt.Sprintf("Snapshot end offset: %d, epoch: %d", e.ParsedName.BaseOffset, e.ParsedName.Epoch)
+		if !e.ParsedName.HasOffset {
 			heading = "KRaft snapshot; its name has no end offset"
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
 func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
 	if r.servedInDir[log.Name] { // the map is nil for a named file
-		r.gaps = append(r.gaps, evidence.GapsAround(log.Partition(), log.File.BaseOffset, end)...)
+		r.gaps = append(r.gaps, evidence.GapsAround(log.Partition(), log.ParsedName.BaseOffset, end)...)
 	}
 }
 

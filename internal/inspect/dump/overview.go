@@ -53,16 +53,16 @@ func Groups(files []Summary) (groups []Group) {
 // newSummary returns the summary of a file that is about to be dumped.
 func (r *run) newSummary(e *logdir.Entry) Summary {
 	s := Summary{File: e.Path, Figures: noFigures()}
-	isSegment := e.File.Kind == logdir.KindLog && e.File.HasOffset
+	isSegment := e.ParsedName.Kind == logdir.KindLog && e.ParsedName.HasOffset
 	// A log only counts toward its partition if the broker serves it after its next startup. If the user named the file
 	// itself, the map is nil, and the file counts as served unless it has a suffix such as .deleted.
 	isServed := r.servedInDir[e.Name]
 	if r.servedInDir == nil {
-		isServed = e.File.Suffix == logdir.NoSuffix
+		isServed = e.ParsedName.Suffix == logdir.NoSuffix
 	}
 	if isSegment && isServed {
 		s.Partition = e.Partition().Path
-		s.BaseOffset = e.File.BaseOffset
+		s.BaseOffset = e.ParsedName.BaseOffset
 	}
 	return s
 }

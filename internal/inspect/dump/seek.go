@@ -21,9 +21,9 @@ func (d *logDump) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position i
 		return d.start.scanFrom
 	}
 	byTime := d.FromTime > 0 && size > smallLog
-	byOffset := d.FromOffset > e.File.BaseOffset
+	byOffset := d.FromOffset > e.ParsedName.BaseOffset
 	canSkip := byTime || byOffset
-	if e.File.Kind != logdir.KindLog || !canSkip {
+	if e.ParsedName.Kind != logdir.KindLog || !canSkip {
 		return 0
 	}
 	segment := e.Partition().SegmentOf(e)

@@ -79,7 +79,7 @@ func (s *sink) count(r *rendered) {
 // file that a crash has cut short. sanity-check doesn't read these either, unless they are named. An Unchecked code,
 // which means that kafsck couldn't check the file, stays an error.
 func (s *sink) excuseLeftover(f *finding.Finding) {
-	suffix := s.entry.File.Suffix
+	suffix := s.entry.ParsedName.Suffix
 	isLeftover := suffix != logdir.NoSuffix && suffix != logdir.Swap
 	if isLeftover && f.Severity == finding.Error && !f.Code.Unchecked() && !s.isNamed(s.entry) {
 		f.Severity = finding.Warning
@@ -100,8 +100,8 @@ func (s *sink) faults(list []finding.Finding) {
 // finding reports a finding about the file. If a running broker explains it, as with a batch
 // that is still being written, it only appears in JSON.
 func (s *sink) finding(f *finding.Finding) error {
-	if s.entry.File.Kind.HasBatches() {
-		s.entry.Partition().Excuse(f)
+	if s.entry.ParsedName.Kind.HasBatches() {
+		s.entry.Partition().DowngradeIfInUse(f)
 	}
 	s.excuseLeftover(f)
 	if f.Severity == finding.Error && !f.Code.Unchecked() {

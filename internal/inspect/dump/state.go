@@ -17,7 +17,7 @@ import (
 // Of these, Kafka's tool can only read .snapshot files.
 func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	// parser reads this kind of file. Its field Entry is the "type" that the entries get in JSON.
-	parser := e.File.Kind.About().Content
+	parser := e.ParsedName.Kind.About().Content
 	sink := &r.sink
 	err := parser.Scan(f, size, func(entry any) error {
 		switch {

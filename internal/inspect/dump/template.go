@@ -167,9 +167,9 @@ func (t *Template) partsFor(p *logdir.Partition, topicText Decoder) (parts []tem
 		case !p.HasName:
 			return nil, errNoPartitionName
 		case part.token == topicToken:
-			pending = topicText.append(pending, []byte(p.Dir.Topic))
+			pending = topicText.append(pending, []byte(p.ParsedName.Topic))
 		default:
-			pending = appendNumber(pending, int64(p.Dir.Partition))
+			pending = appendNumber(pending, int64(p.ParsedName.Partition))
 		}
 	}
 	if pending != nil {

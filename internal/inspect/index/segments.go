@@ -44,8 +44,8 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 			return
 		case t.Partition != nil && !view(t, t.Partition, nil):
 			return
-		case t.Dir != nil:
-			for _, ref := range s.Filter().Select(t.Dir.Partitions) {
+		case t.LogDir != nil:
+			for _, ref := range s.Filter().Select(t.LogDir.Partitions) {
 				if p, err := ref.Open(); !view(t, p, err) {
 					return
 				}
@@ -60,7 +60,7 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 func Drawn(s *store.Store, t *logdir.Target, faults []finding.Finding) (segment logdir.Segment, candidates int, err error) {
 	var segments []logdir.Segment
 	switch {
-	case t.Dir != nil:
+	case t.LogDir != nil:
 		return segment, 0, fmt.Errorf("%s is a log dir, but --html draws one segment: name a partition directory or a .log", t.Path)
 	case t.File != nil:
 		segments = []logdir.Segment{t.File.Segment()}
@@ -105,7 +105,7 @@ type Files struct {
 // WithFiles calls use with the log and the .index of a segment. If the index can't be opened, it
 // calls use without an index, and then returns the error.
 func WithFiles(s logdir.Segment, use func(*Files) error) error {
-	if !s.Log.File.HasOffset {
+	if !s.Log.ParsedName.HasOffset {
 		return fmt.Errorf("%s: --html needs a .log named by its base offset", s.Log.Path)
 	}
 	log, size, err := s.Log.Open()

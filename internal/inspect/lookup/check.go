@@ -74,7 +74,7 @@ func (l *lookup) checkIndexes() *sanity.Indexes {
 	// A .swap file has the same offsets as the segments that it replaces. Leave those out of the listing,
 	// so that the check doesn't report an overlap when the user has named the .swap file.
 	// listing is the whole directory, and l.partition.Segments has only the segments that the lookup searches.
-	if segment.Log.File.Suffix == logdir.Swap {
+	if segment.Log.ParsedName.Suffix == logdir.Swap {
 		listing = new(*listing)
 		listing.Segments = l.partition.Segments
 	}

@@ -49,7 +49,7 @@ func newMemory() *memory {
 func (m *memory) add(base int64, log io.ReaderAt, size int64, index, times []byte) {
 	entry := func(suffix string, r io.ReaderAt, size int64) *logdir.Entry {
 		name := batchtest.FileName(base, suffix)
-		e := &logdir.Entry{Name: name, Path: filepath.Join(m.Path, name), File: logdir.ParseName(name), ModTime: time.UnixMilli(1_700_000_000_000)}
+		e := &logdir.Entry{Name: name, Path: filepath.Join(m.Path, name), ParsedName: logdir.ParseName(name), ModTime: time.UnixMilli(1_700_000_000_000)}
 		m.files[e.Path] = io.NewSectionReader(r, 0, size)
 		return e
 	}

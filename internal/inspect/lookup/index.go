@@ -116,7 +116,7 @@ func (x *index[E]) openFile(l *lookup) bool {
 
 // reportMissing reports a missing index.
 func (l *lookup) reportMissing(kind indexfile.Kind) {
-	if l.open.segment.Log.File.Suffix == logdir.Swap {
+	if l.open.segment.Log.ParsedName.Suffix == logdir.Swap {
 		return // the log cleaner renames the files of a segment one by one, so the index may still have its old name
 	}
 	f := finding.At(missingCodes[kind], l.open.segment.Log.Path)

@@ -56,7 +56,7 @@ func (l *lookup) compareWithBroker() error {
 // trustsIndexes reports whether a broker uses the indexes of a segment as they are on disk. It doesn't if startup
 // rebuilds them, or if they belong to the newest segment and no clean shutdown has closed it.
 func (p *Partition) trustsIndexes(s *logdir.Segment) bool {
-	replacedAtStartup := s.Index == nil || s.Log.File.Suffix == logdir.Swap
+	replacedAtStartup := s.Index == nil || s.Log.ParsedName.Suffix == logdir.Swap
 	state := indexcheck.StateOf(p.listing, p.listing.NextBaseOffset(s.BaseOffset), p.listing.Running())
 	return !replacedAtStartup && state.Use() == indexcheck.Trusted
 }

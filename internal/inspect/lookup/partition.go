@@ -45,10 +45,10 @@ type Partition struct {
 func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o Options) (p *Partition, r *Result, err error) {
 	listing := in.Partition
 	switch {
-	case in.Dir != nil:
-		chosen := s.Filter().Select(in.Dir.Partitions)
+	case in.LogDir != nil:
+		chosen := s.Filter().Select(in.LogDir.Partitions)
 		// Prefer the directory that a broker serves to one that ends in -delete, -future or -stray.
-		hasMarker := func(ref logdir.PartitionRef) bool { return ref.Dir.Marker != logdir.NoMarker }
+		hasMarker := func(ref logdir.PartitionRef) bool { return ref.ParsedName.Marker != logdir.NoMarker }
 		if served := slices.DeleteFunc(slices.Clone(chosen), hasMarker); len(served) > 0 {
 			chosen = served
 		}
@@ -62,9 +62,9 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 			return nil, nil, err
 		}
 	case in.File == nil: // a partition directory
-	case in.File.File.Kind.IsIndex():
+	case in.File.ParsedName.Kind.IsIndex():
 		return nil, nil, fmt.Errorf("%s: lookup needs the .log of this index, and that file isn't in the same directory", in.Path)
-	case in.File.File.Kind != logdir.KindLog || !in.File.File.HasOffset:
+	case in.File.ParsedName.Kind != logdir.KindLog || !in.File.ParsedName.HasOffset:
 		return nil, nil, fmt.Errorf("%s: lookup needs a partition directory or a .log named by its base offset", in.Path)
 	default:
 		listing = in.File.Partition()
@@ -80,7 +80,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		hasProblem := err != nil
 		for i := range r.Findings {
 			f := &r.Findings[i]
-			explainedByBroker := v.Excuse(f) // for example, a batch that is still being written
+			explainedByBroker := v.DowngradeIfInUse(f) // for example, a batch that is still being written
 			// Excuse has lowered such a finding to info. If it says that something could not be checked, another try is
 			// still worthwhile.
 			if !explainedByBroker || f.Code.Unchecked() {
@@ -119,7 +119,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 	}
 	if named != nil {
 		p.Path, p.Segments = named.Path, []logdir.Segment{v.SegmentOfNamed(named)}
-		isOther := func(s logdir.Segment) bool { return s.Log != nil && s.BaseOffset != named.File.BaseOffset }
+		isOther := func(s logdir.Segment) bool { return s.Log != nil && s.BaseOffset != named.ParsedName.BaseOffset }
 		if slices.ContainsFunc(v.Segments, isOther) {
 			p.Whole = v.Path
 		}

@@ -40,7 +40,7 @@ func (s *scrub) list(ctx context.Context) error {
 	for _, d := range s.dirs {
 		errs = append(errs, d.Unread())
 		for _, ref := range d.Partitions {
-			if ref.Dir.Marker == logdir.Delete {
+			if ref.ParsedName.Marker == logdir.Delete {
 				continue
 			}
 			p, err := ref.Open()

@@ -135,7 +135,7 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 	var list []*digest.Partition
 	present := map[digest.Name]bool{}
 	for _, p := range s.partitions {
-		if p.Dir.Marker != logdir.NoMarker { // a -delete, -stray or -future directory
+		if p.ParsedName.Marker != logdir.NoMarker { // a -delete, -stray or -future directory
 			continue
 		}
 		entries, segments := make([]logdir.Entry, len(p.logs)), make([]*digest.Segment, len(p.logs))

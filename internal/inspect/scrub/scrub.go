@@ -80,7 +80,7 @@ const savePeriod = time.Minute
 // Run verifies a part of the log dirs of one broker. If ctx ends, the results until
 // then are kept.
 func Run(ctx context.Context, from *store.Store, o Options) (_ *Summary, err error) {
-	s := &scrub{store: from, hadReadError: len(from.Failed()) > 0, options: o, now: time.Now(), saved: time.Now(), summary: Summary{Type: "scrub-summary"}}
+	s := &scrub{store: from, hadReadError: len(from.PathErrors()) > 0, options: o, now: time.Now(), saved: time.Now(), summary: Summary{Type: "scrub-summary"}}
 	if err := s.open(); err != nil {
 		return nil, err
 	}
@@ -110,14 +110,14 @@ func Run(ctx context.Context, from *store.Store, o Options) (_ *Summary, err err
 func (s *scrub) open() (err error) {
 	var sources []string
 	for _, t := range s.store.Targets() {
-		if t.Dir == nil {
+		if t.LogDir == nil {
 			err = errors.Join(err, fmt.Errorf("%s: isn't a log dir. scrub only works on whole log dirs, which contain the partition directories", t.Path))
 			continue
 		}
-		s.dirs = append(s.dirs, t.Dir)
-		sources = append(sources, s.store.FS().Actual(t.Path))
+		s.dirs = append(s.dirs, t.LogDir)
+		sources = append(sources, s.store.FS().RealPath(t.Path))
 		// Unread is the error, if any, from reading the log dir's own files.
-		s.failed(s.store.DirEvidence(t.Dir).Unread())
+		s.failed(s.store.DirEvidence(t.LogDir).Unread())
 	}
 	if len(s.dirs) == 0 {
 		return cmp.Or(err, errors.New("there is no log dir to scrub"))
@@ -241,7 +241,7 @@ func (s *scrub) read(ctx context.Context, l *log, r *record) (damaged bool, err 
 	f, size, err := l.Open()
 	if err != nil {
 		// Listed returns a GoneError if the broker has deleted the file in the meantime.
-		return false, l.FS().Listed(l.Path, err)
+		return false, l.FS().MarkIfDeletedByBroker(l.Path, err)
 	}
 	info, err := f.Stat()
 	if err == nil {

@@ -98,7 +98,7 @@ var sentCorrupt = Reason{
 	Kind:  CauseOutsideLogDirs,
 	Title: "a producer sent a corrupt batch",
 	Why:   "The broker refused the batch, so it isn't in the log.",
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{Text: "The client or a proxy built or compressed the batch wrongly. Upgrade it, or try another compression.type."},
 		{Text: "Before 2.4: the topic is compacted, and the record has no key."},
 		{Text: "All clients fail with this codec: the broker's compression library is faulty on this machine. Replace it."},
@@ -117,7 +117,7 @@ var fetchedCorrupt = Reason{
 	Code:  finding.BatchCRCMismatch,
 	Title: "a follower got a corrupt batch from its leader",
 	Why:   "This broker only fetches the batch, and stays out of sync. Check the broker that the log names as the leader.",
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{finding.BatchCRCMismatch, "The leader's log is damaged, and the error repeats at the same offset."},
 		{Text: "The leader truncated or compacted the log during the fetch. The check finds nothing, and the follower continues."},
 		{Text: "It happens with several leaders, at changing offsets: this machine's memory or network changes the bytes. Replace the machine."},
@@ -158,7 +158,7 @@ var streamsState = Reason{
 	Kind:  CauseOutsideLogDirs,
 	Title: "Kafka Streams can't use its state directory",
 	Why:   "These are the application's files, and not a broker's. Streams restores them from the changelog topics if you move them away while it is stopped.",
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{Text: "state.dir is missing or not writable, or it is in /tmp and was cleaned. Set it to a permanent directory that the application's user can write."},
 		{Text: "Two instances share state.dir, or a thread still holds its lock. Give each instance its own."},
 		{Text: "A store is damaged, or Windows can't delete an open file."},
@@ -181,7 +181,7 @@ var zooKeeperFiles = Reason{
 	Kind:  CauseOutsideLogDirs,
 	Title: "ZooKeeper can't load its own files",
 	Why:   "These are not Kafka's files, and kafsck doesn't read them. Copy dataDir before you change it: only ZooKeeper knows the topics. If a majority of the ensemble is running, this member can fetch their data again.",
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{Text: "A full disk or a crash left the newest log or snapshot in version-2 empty or short. Free space, and move an empty file away."},
 		{Text: "ZooKeeper's user isn't allowed to write dataDir or dataLogDir."},
 		{Text: "There are logs and no snapshot: dataDir wasn't kept together with dataLogDir, or this is an upgrade from 3.4, which needs snapshot.trust.empty=true."},

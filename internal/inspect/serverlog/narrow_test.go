@@ -8,7 +8,7 @@ import (
 // answer returns all that explain says about a cause.
 func answer(c *Cause) string {
 	parts := append([]string{c.Title, c.Why, c.Next().Line()}, c.Remedies()...)
-	for _, p := range c.Possible {
+	for _, p := range c.PossibleCauses {
 		parts = append(parts, p.Text)
 	}
 	return strings.Join(parts, "\n")

@@ -26,9 +26,9 @@ type Reason struct {
 	Code  finding.Code // the finding of its commonest cause, or "" if there is none
 	Title string
 	Why   string
-	// Possible lists the causes of a message that has several, the commonest first. The
+	// PossibleCauses lists the causes of a message that has several, the commonest first. The
 	// next step tells them apart.
-	Possible []Possibility
+	PossibleCauses []Possibility
 
 	// askUserFor is set if the message doesn't give the cause. It names the part of the log that does.
 	askUserFor request

@@ -14,7 +14,7 @@ var cleanerReasons = []Reason{
 		Title:      "the log cleaner has stopped compacting a partition",
 		Why:        "The partition isn't compacted until the broker restarts, so it keeps growing.",
 		askUserFor: theStackTrace,
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchCRCMismatch, "A batch is corrupt."},
 			{finding.IndexMissing, "A file of a segment has vanished."},
 			{Text: "The cleaner hit a bug in Kafka. If the check of the files finds nothing, restart the broker."},
@@ -99,7 +99,7 @@ var cleanerReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "the log cleaner found a batch that is larger than the topic allows",
 		Why:   "Compaction stops, so the topic grows.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "max.message.bytes was lowered after the batch was written, or compression made it larger. If the check of the files finds nothing, raise the limit, and restart the broker."},
 			{finding.BatchBadSize, "The size of a batch is damaged."},
 		},
@@ -110,7 +110,7 @@ var cleanerReasons = []Reason{
 		Title:      "the log cleaner's thread has died",
 		Why:        "No topic is compacted until the broker restarts, so __consumer_offsets grows.",
 		askUserFor: theStackTrace,
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchCRCMismatch, "A batch is corrupt, and the cleaner dies there again after a restart."},
 			{Text: "The cleaner hit a bug in Kafka. If the check of the files finds nothing, restart the broker, and upgrade: since 2.1 it only skips the partition."},
 		},
@@ -135,7 +135,7 @@ var cleanerReasons = []Reason{
 		Code:  finding.TimeIndexPreallocated,
 		Title: "retention treats segments as decades old",
 		Why:   "The largest timestamp of these segments is 0, so retention deletes them at once. Set retention.ms of the topic to -1 until you know why.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.TimeIndexPreallocated, "It happens after a restart: the .timeindex ends with zeros, because a crash or the file system left it untrimmed. Rebuild the indexes while the broker is stopped."},
 			{Text: "A producer writes the timestamp 0. Correct it, or set message.timestamp.type=LogAppendTime."},
 		},

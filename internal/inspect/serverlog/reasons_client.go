@@ -25,7 +25,7 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "a group has no coordinator",
 		Why:   "That is normal for a moment after a broker starts or stops. If it persists, describe the topic __consumer_offsets.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The topic can't be created: offsets.topic.replication.factor exceeds the number of brokers."},
 			{Text: "The leader of the group's partition is down, or its advertised address is wrong."},
 			{Text: "The leader is still loading a huge partition, because the cleaner has died. kafsck usage LOGDIR shows that."},

@@ -13,7 +13,7 @@ var fallbackReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "Kafka's log storage code threw an exception",
 		Why:   "kafsck doesn't know this exception.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A segment, an index or a checkpoint is damaged. The check of the files names it."},
 			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the broker, and look for the message in Kafka's issues."},
 		},
@@ -33,7 +33,7 @@ var fallbackReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "Kafka's metadata code threw an exception",
 		Why:   "kafsck doesn't know the exception, or the text lacks it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the node, and upgrade if it fails again."},
 			{Text: "This node's metadata log is damaged, or differs from the controllers' log."},
 		},
@@ -87,7 +87,7 @@ var fallbackReasons = []Reason{
 		Kind:       CauseInLogDirs,
 		Title:      "a leader didn't append a producer's batch",
 		askUserFor: theStackTrace, // requested only if the entry has no exception
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "Too few replicas are in sync, or the batch or its sequence is invalid. The files are intact."},
 			{Text: "The disk is full, or the log dir is offline."},
 		},

@@ -35,7 +35,7 @@ var fileReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "a file of the log dir has vanished",
 		Why:   "The broker expected the file or its directory, and didn't find it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "Another program deletes files while the broker runs, such as a job that cleans /tmp or a rotation of *.log, or a disk was unmounted. Keep log.dirs out of /tmp. In a test: the temporary directory was deleted before the broker stopped."},
 			{Text: "The log dir is on a Windows share, such as Azure Files, which can't make a file again while its old version is open. Use a block device."},
 			{Text: "The broker itself deleted, compacted or moved the segment at that moment, which is a bug in Kafka. If the check of the files finds nothing, restart the broker."},
@@ -59,7 +59,7 @@ var fileReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "another process has locked the log dir",
 		Why:   "To find that process, run lsof or fuser on the log dir's .lock file. Don't delete .lock: two brokers would then write the same files.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A broker is still running on the log dir, or is still stopping. Stop that process, or wait for it."},
 			{Text: "Two brokers or pods have the same log.dirs or volume. Give each its own."},
 			{Text: "An NFS server keeps the lock of a machine that died, or an earlier start in the same JVM failed and kept the lock."},
@@ -78,7 +78,7 @@ var fileReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "Graylog can't lock its journal",
 		Why:   "Graylog tries again after a failed startup, and then finds the lock that it took itself. So this message often hides the first error of the log.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.FileName, "The journal's directory has a foreign directory, such as lost+found. Set message_journal_dir to a subdirectory."},
 			{Text: "A full disk or a crash has damaged a file of the journal, or Graylog's user isn't allowed to write it."},
 			{Text: "Another Graylog is still running. If the check of the files finds nothing, stop that process."},
@@ -109,7 +109,7 @@ var fileReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "the broker isn't allowed to rename or resize one of its files",
 		Why:   "The broker has opened the file or its log dir before, so the owner is seldom the cause.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The log dir is on a Windows disk or share, such as Azure Files or a folder of Docker Desktop, which refuses that while a file is open. Use a block device or a Docker volume."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory."},
 		},
@@ -143,7 +143,7 @@ var fileReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "Windows refuses access to a file",
 		Why:   "Windows gives this error for several reasons.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The file is open or mapped, in the broker itself or in a virus scanner. Resource Monitor shows who has it."},
 			{Text: "The broker's user isn't allowed to write it, or it is read-only. icacls and attrib show that."},
 			{Text: "The message names a directory, and Kafka is 3.0.0: that release syncs directories, which Windows refuses. Upgrade."},
@@ -215,7 +215,7 @@ var fileReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "a file or a directory is busy",
 		Why:   "The system refuses to rename or delete it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "It is a mount point, such as a single file that a container mounts. Mount its directory instead."},
 			{Text: "It is on NFS or another share, and still open. Restart the broker, and put the log dir on a block device."},
 		},
@@ -256,7 +256,7 @@ var fileReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "the JVM crashed",
 		Why:   "Its report, hs_err_pid*.log, names the signal. Keep that file out of the log dirs.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "SIGBUS, or a segfault of the native image: the disk of a mapped index or of /tmp is full or gone."},
 			{Text: "SIGSEGV: a bug in Kafka, in a compression library or in the JVM. If the check of the files finds nothing, upgrade them, and start the broker again."},
 		},
@@ -301,7 +301,7 @@ var fileReasons = []Reason{
 		Code:  finding.CheckpointMalformed,
 		Title: "a text file isn't UTF-8",
 		Why:   "The stack trace shows what Java was reading.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.CheckpointMalformed, "A power loss or a disk fault left other bytes in a checkpoint of the log dir."},
 			{Text: "A configuration or an input file has another encoding. If the check of the files finds nothing, convert the file."},
 		},
@@ -326,7 +326,7 @@ var fileReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "a file is in the way of a roll, a rename or a deletion",
 		Why:   "A restart of the broker often clears this error.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The log dir is on NFS or Windows, which keep a deleted file while it is open. Use a block device on Linux."},
 			{Text: "The broker was stopped while it changed its segments, and left the file."},
 			{Text: "Two brokers share the directory."},

@@ -100,7 +100,7 @@ var launchReasons = []Reason{
 		Title: "the broker is down or not ready",
 		Why: "This message comes from the broker's supervisor, such as systemd or Kubernetes. Give kafsck explain the broker's own log, " +
 			"for example from kubectl logs --previous.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The broker fails, and its own log says why."},
 			{Text: "It is recovering its logs after an unclean shutdown, and a probe or a timeout kills it. Give it more time."},
 			{Text: "The exit code is 137, and the kernel killed it for using too much memory."},

@@ -16,7 +16,7 @@ var logReasons = []Reason{
 		Code:  finding.BatchCRCMismatch,
 		Title: "a batch is corrupt, but the message doesn't say how",
 		Why:   "The cause depends on who got the message.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchCRCMismatch, "A consumer or a follower got this: the batch is damaged in the log of the partition's leader. Check that broker."},
 			{Text: "A producer got this: the broker refused its batch, and the log is intact. The record has no key and the topic is compacted, or the client has a bug."},
 		},
@@ -38,7 +38,7 @@ var logReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "a reader can't decode a batch",
 		Why:   "Read the partition with Kafka's console consumer too. If that works, the log is intact.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The client is too old for the batch's format or codec, or is set to an old protocol version. If the check of the files finds nothing, upgrade the client."},
 			{finding.BatchCRCMismatch, "The batch is damaged on the leader."},
 		},
@@ -57,7 +57,7 @@ var logReasons = []Reason{
 		Code:  finding.BatchDecompressFailed,
 		Title: "a batch can't be decompressed",
 		Why:   "Read the partition with a current client too. If that works, the log is intact.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchDecompressFailed, "A producer compressed it wrongly, or it is damaged on the leader."},
 			{Text: "The reader's compression library has a bug. If the check of the files finds nothing, upgrade the client or the broker."},
 		},
@@ -81,7 +81,7 @@ var logReasons = []Reason{
 		Code:  finding.LogZeroTail,
 		Title: "a log has zeros where a batch should begin",
 		Why:   "A size of 0 means that nothing was written there, or that the file system lost it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.LogZeroTail, "The zeros are at the end of the log. A power loss can leave them there. They are also normal in a preallocated log that is in use or whose broker was killed. Such a log isn't damaged, but run Kafka's tools on a copy of it."},
 			{finding.LogZeroHole, "The zeros are in the middle of the log. Log recovery would delete the intact records after them."},
 		},
@@ -100,7 +100,7 @@ var logReasons = []Reason{
 		Code:  finding.LogZeroTail,
 		Title: "startup truncated a log at a batch without a valid size",
 		Why:   "The broker wasn't stopped cleanly, so it recovers its logs. Let it finish. It also rebuilds the indexes that it calls corrupt, which is harmless.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A kill, often for lack of memory, or a crash left zeros after the last batch. Cutting them off is harmless. Find out what killed the broker: dmesg, or kubectl describe pod."},
 			{finding.RecordsMissing, "The position is in the middle of the log, and the records after it are gone from this replica. A follower fetches them again."},
 		},
@@ -114,7 +114,7 @@ var logReasons = []Reason{
 		Code:  finding.LogTornTail,
 		Title: "startup truncated a log at an invalid batch",
 		Why:   "A recovery deletes everything from the first invalid batch on. A follower fetches the deleted records again.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A crash interrupted the last write. That is harmless."},
 			{finding.RecordsMissing, "The damage was in the middle of the log, and the records after it are gone from this replica."},
 		},
@@ -129,7 +129,7 @@ var logReasons = []Reason{
 		Code:  finding.IndexPositionOutOfRange,
 		Title: "a read finds no batch where it expects one",
 		Why:   "The broker went to a position from the index, or followed the sizes of the batches, and found no valid batch there.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.IndexPositionOutOfRange, "The index points past the end of the log, or into a batch."},
 			{finding.BatchBadSize, "The size of a batch is damaged, or a full disk interrupted its write."},
 			{Text: "A follower truncated the log during the read, or a network file system such as GlusterFS showed an old size. In that case, the check of the files finds nothing."},
@@ -160,7 +160,7 @@ var logReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "the JVM ran out of memory while it read a batch",
 		Why:   "Kafka trusts the sizes in a batch, and allocates that much memory.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The heap is too small for the topic's batches. If the check of the files finds nothing, raise -Xmx in KAFKA_HEAP_OPTS."},
 			{finding.RecordMalformed, "A record claims an absurd size."},
 			{finding.BatchBadSize, "The size of a batch is damaged."},
@@ -176,7 +176,7 @@ var logReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "Kafka asks for segments in a range that ends before it begins",
 		Why:   "That is a bug in old releases; upgrade.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "At startup: a kill interrupted a compaction, and left a .swap file below the start of the log (KAFKA-7401)."},
 			{Text: "While it runs: the log was truncated meanwhile. If the check of the files finds nothing, restart the broker."},
 		},
@@ -187,7 +187,7 @@ var logReasons = []Reason{
 		Code:  finding.OffsetNotIncreasing,
 		Title: "the broker refuses to append offsets that don't increase",
 		Why:   "A follower stays out of sync until that is fixed.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.OffsetNotIncreasing, "The leader's log repeats offsets, or one of them is damaged. Check the leader too."},
 			{finding.ReplicaDiverged, "This replica ends after the batch that the leader sent: the two differ since a crash or an unclean election."},
 		},
@@ -200,7 +200,7 @@ var logReasons = []Reason{
 		Code:  finding.BatchBadSize,
 		Title: "a batch has an impossible size",
 		Why:   "The message doesn't say which size.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.LogZeroTail, "A power loss or a full disk left zeros in the log. If a consumer or a follower got this, check the leader."},
 			{finding.BatchBadSize, "The size of a batch is damaged."},
 			{finding.IndexPositionNotABatch, "An index points into a batch, or the log was truncated during the read."},
@@ -215,7 +215,7 @@ var logReasons = []Reason{
 		Code:  finding.BatchBadSize,
 		Title: "a read finds a batch with a wrong size",
 		Why:   "If a consumer or a follower got this, check the partition's leader. Don't delete the segment: intact records may follow.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchBadSize, "A crash, a full disk or a failing disk damaged the segment."},
 			{finding.IndexPositionNotABatch, "An index points into a batch. The log is intact; rebuild the index."},
 		},

@@ -45,7 +45,7 @@ var machineReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "the JVM is out of memory",
 		Why:   "The stack trace shows what asked for the memory.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The heap is too small. Raise -Xmx in KAFKA_HEAP_OPTS."},
 			{Text: "The trace has NetworkReceive: one side speaks TLS and the other doesn't. Correct the client's security.protocol or port."},
 		},
@@ -66,7 +66,7 @@ var machineReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "the JVM is out of direct memory",
 		Why:   "Reads and writes of sockets and files use it, in buffers as large as the request.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The limit is too low for the requests. Raise -XX:MaxDirectMemorySize, which is -Xmx by default, or lower the sizes of fetches."},
 			{Text: "The size is about 369 million bytes: a client speaks TLS to a plain listener. Correct the client, and don't raise socket.request.max.bytes."},
 		},
@@ -225,7 +225,7 @@ var machineReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "Java lacks an algorithm that Kafka needs",
 		Why:   "The message names the algorithm.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "It is MD5: the cleaner needs that, and the FIPS mode forbids it. Turn that mode off for the broker."},
 			{Text: "It is one of TLS or SASL: an ssl or sasl setting is wrong, a key store can't be read, or this Java is too old for it."},
 		},

@@ -31,7 +31,7 @@ var metadataReasons = []Reason{
 		Code:  finding.ReplicaDiverged,
 		Title: "a metadata record contradicts the records before it",
 		Why:   "The node replays the metadata log at every startup, and fails at the same record.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.ReplicaDiverged, "This node's log begins with a different history than the leader's: controllers were added to a static quorum, " +
 				"or formatted again, and formed a second quorum."},
 			{finding.MetadataReference, "Earlier records are missing or damaged, or a controller has a bug."},
@@ -83,7 +83,7 @@ var metadataReasons = []Reason{
 		Title:      "the node can't replay a metadata record",
 		Why:        "The node fails at the same record at every startup.",
 		askUserFor: theStackTrace,
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.MetadataReference, "Earlier records or the snapshot are missing or damaged, or a controller has a bug."},
 			{finding.ReplicaDiverged, "This node's log differs from the controllers'. A node that is only a broker fetches it again once its copy is moved away."},
 			{Text: "A newer release wrote the record. Run that release."},
@@ -114,7 +114,7 @@ var metadataReasons = []Reason{
 		Title:      "the broker can't apply a change of the metadata",
 		Why:        "The broker may serve stale leaders until it restarts.",
 		askUserFor: theStackTrace,
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A log dir is offline, or a partition can't be created or opened."},
 			{finding.TopicIDMismatch, "A directory has the id of an earlier topic of its name."},
 			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the broker."},
@@ -149,7 +149,7 @@ var metadataReasons = []Reason{
 		Code:  finding.KRaftCheckpointMalformed,
 		Title: "a file of the metadata log has no batch where one should begin",
 		Why:   "The node can't start. Don't delete __cluster_metadata-0 of the only controller, or of a majority: only it knows the topics.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.KRaftCheckpointMalformed, "A power loss or a full disk damaged the newest snapshot."},
 			{finding.LogZeroTail, "A power loss or a full disk left zeros in a segment of the metadata log."},
 		},

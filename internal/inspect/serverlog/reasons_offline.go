@@ -26,7 +26,7 @@ var offlineReasons = []Reason{
 		Title:              "an operation on a file of the log dir failed",
 		recheckInContext:   operationFailed, // lets narrowFailure replace this reason
 		askUserFor:         theStackTrace,
-		Possible:           failuresOfLogDir,
+		PossibleCauses:     failuresOfLogDir,
 		causeIsInException: true, // so a reason that recognises the exception wins over this one
 		recognisedBy: anyText(
 			"Error while appending records to … in dir",
@@ -77,7 +77,7 @@ var offlineReasons = []Reason{
 		recheckInContext: writeFailed,
 		Why:              "The broker writes its checkpoints every few seconds, so they are often the first sign that a log dir fails.",
 		askUserFor:       theWholeLog,
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
 			{Text: syncsDirectory},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the log dir or open more files, or the directory or its disk is gone."},
@@ -109,7 +109,7 @@ var offlineReasons = []Reason{
 		Title:            "a log dir went offline",
 		recheckInContext: operationFailed,
 		Why:              "This follows from an earlier error of that broker. Give kafsck explain its whole log, from the beginning.",
-		Possible:         failuresOfLogDir,
+		PossibleCauses:   failuresOfLogDir,
 		recognisedBy: []finding.Message{
 			{Exception: "KafkaStorageException"},
 			{Text: "all log dirs in … have failed"},
@@ -158,7 +158,7 @@ var offlineReasons = []Reason{
 		Kind:  ResultOfEarlierError,
 		Title: "the log dir of the partition's leader is offline",
 		Why:   "A client or a follower got this answer from the leader. The first exception in the leader's log says why.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The leader's disk is full."},
 			{finding.IOError, "Its disk fails, or its user isn't allowed to write a file."},
 			{Text: "It runs on Windows or a Windows share, and renamed a file that was open."},
@@ -177,7 +177,7 @@ var offlineReasons = []Reason{
 		Title:            "the broker can't rename or delete a file",
 		recheckInContext: operationFailed,
 		askUserFor:       theStackTrace,
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "On Windows or a Windows share: Kafka has the file open. The records are intact. Run the broker on Linux, with a block device."},
 			{Text: "Another program, such as a job that cleans /tmp, has deleted the file."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory, or the disk is full or read-only."},
@@ -252,7 +252,7 @@ func (n *narrowed) like(r *Reason) *Reason {
 var onWindows = newNarrowed(Reason{
 	Title:      "a log dir on Windows went offline",
 	askUserFor: theWholeLog,
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{Text: "Retention, compaction or the deletion of a topic renamed a file that Kafka had open, which Windows refuses. The records are intact. Run the broker on Linux, in WSL or in a container."},
 		{Text: "The disk is full, or the broker's user isn't allowed to write it."},
 	},
@@ -264,7 +264,7 @@ var checkpointOnWindows = Reason{
 	Kind:       CauseInLogDirs,
 	Title:      "the broker can't write a checkpoint on Windows",
 	askUserFor: theWholeLog,
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{Text: syncsDirectory},
 		{Text: "A virus scanner or a second broker has the file open."},
 		{Text: "The disk is full, or the broker's user isn't allowed to write it."},
@@ -275,7 +275,7 @@ var checkpointOnWindows = Reason{
 var inTmp = newNarrowed(Reason{
 	Title:      "a log dir in /tmp went offline",
 	askUserFor: theWholeLog,
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{Text: "A job that cleans /tmp, or the end of a test, deleted files while the broker ran. Keep log.dirs out of /tmp."},
 		{Text: "The disk is full."},
 		{finding.OwnerMismatch, "The broker once ran as another user, who now owns the files."},

@@ -186,7 +186,7 @@ var raftReasons = []Reason{
 		Kind:  ResultOfEarlierError,
 		Title: "the broker was stopped during startup",
 		Why:   "Something sent the broker a signal before it had finished starting.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A liveness probe or a timeout killed it while it recovered its logs. Give it more time, and raise num.recovery.threads.per.data.dir."},
 			{Text: "An earlier error ended it. Give kafsck explain the whole log."},
 		},
@@ -197,7 +197,7 @@ var raftReasons = []Reason{
 		Kind:  ResultOfEarlierError,
 		Title: "the broker didn't join the cluster",
 		Why:   "No controller accepted the broker in time. The lines before this one, or the controllers' logs, say why.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The broker can't reach the controllers. Check controller.quorum.voters, the controller listener, DNS and TLS."},
 			{Text: "A majority of the controllers is down. Run kafsck explain on their logs."},
 			{finding.ClusterIDMismatch, "The nodes were formatted with different cluster ids."},
@@ -220,7 +220,7 @@ var raftReasons = []Reason{
 		Kind:  Routine,
 		Title: "the node knows no leader of the quorum",
 		Why:   "That is normal for some seconds after startup. If it persists, there is one of these causes.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The controllers don't reach each other. Check controller.quorum.voters, their listeners, DNS and TLS."},
 			{Text: "A majority of the controllers is down. Run kafsck explain on their logs."},
 			{Text: "A controller was formatted again, and has another cluster.id or directory.id."},

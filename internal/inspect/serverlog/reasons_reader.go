@@ -48,7 +48,7 @@ var readerReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "Graylog skips offsets of its journal",
 		Why:   "Graylog finds no message at an offset before the journal's end, and tries the next one.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A full disk or a power loss has damaged a segment, or one is missing."},
 			{Text: "The committed read offset is older than the journal's start. The segments are intact, and the warnings end when Graylog gets there."},
 		},
@@ -59,7 +59,7 @@ var readerReasons = []Reason{
 		Title:      "a consumer can't read the next batch",
 		Why:        "Don't seek past the batch yet: another replica may have it intact.",
 		askUserFor: theStackTrace, // only if the entry has no exception
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchCRCMismatch, "The batch is corrupt on the leader."},
 			{Text: "The consumer lacks the library of the batch's codec, or got damaged bytes over the network. In that case, the check of the files finds nothing."},
 		},
@@ -70,7 +70,7 @@ var readerReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "a consumer can't decode a record",
 		Why:   "The consumer stops at this record until it can decode it, or skips it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A producer wrote the record in another format than the consumer expects. Correct the deserializer, or skip the record."},
 			{Text: "The deserializer can't get the schema or the class. Check the schema registry, and its own settings."},
 			{finding.BatchCRCMismatch, "The record is damaged. Clients of 0.9 report that with this message."},
@@ -87,7 +87,7 @@ var readerReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "a transaction holds back consumers",
 		Why:   "An open transaction has an offset commit of the group, or records of the partition.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "Its producer is still running, or has just died. It ends within transaction.timeout.ms."},
 			{Text: "The transaction hangs: its marker was lost, or its coordinator has forgotten it. It stays open until you abort it."},
 		},
@@ -120,7 +120,7 @@ var readerReasons = []Reason{
 		Code:  finding.BatchCRCMismatch,
 		Title: "a consumer got a batch with a wrong checksum",
 		Why:   "Read that offset with Kafka's console consumer too. Don't seek past it yet: another replica may have it intact.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchCRCMismatch, "The consumer fails at the same offset every time: the batch is damaged in the log of the leader. Check that broker."},
 			{Text: "The read works at the next try: the network or the client's memory changed the bytes, or the log was truncated during the fetch. In that case, the check of the files finds nothing."},
 		},
@@ -130,7 +130,7 @@ var readerReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "Graylog can't use the file with its read offset",
 		Why:   "Without graylog2-committed-read-offset, it processes messages again.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The disk is full."},
 			{finding.OwnerMismatch, "Graylog's user isn't allowed to write the journal."},
 		},
@@ -145,7 +145,7 @@ var readerReasons = []Reason{
 		Code:  finding.JournalReadOffset,
 		Title: "Graylog shows the offsets of its journal",
 		Why:   "The committed read offset must be between the log's start and its end.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.JournalReadOffset, "The read offset is past the end: a crash or a deletion shortened the journal, and Graylog processes nothing until the log gets there."},
 			{Text: "The read offset is within the log. The journal is fine."},
 		},

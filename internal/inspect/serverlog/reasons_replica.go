@@ -34,7 +34,7 @@ var replicaReasons = []Reason{
 		Code:  finding.ReplicaDiverged,
 		Title: "this replica's log differs from the leader's",
 		Why:   "The leader sent a batch that begins before the end of this log. Each file may be intact.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.ReplicaDiverged, "The leader lost records, and wrote others at the same offsets."},
 			{Text: "A truncation or a move of the partition raced with the fetch. The replicas are equal; restart the broker."},
 		},
@@ -130,7 +130,7 @@ var replicaReasons = []Reason{
 		Code:  finding.TopicIDMismatch,
 		Title: "a follower and its leader have different ids for a topic",
 		Why:   "That is harmless for a moment while the topic is created or deleted.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.TopicIDMismatch, "If it persists: the topic was recreated, or a tool from before 2.8 changed its id in ZooKeeper, and partition.metadata has the old id."},
 			{Text: "One broker has stale metadata. If the check of the files finds nothing, restart that broker."},
 		},
@@ -140,7 +140,7 @@ var replicaReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "the broker lacks a partition that is assigned to it",
 		Why:   "The broker creates the partition empty, and a follower then fetches the records.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The partition was just added to the topic, or moved to this broker. That is harmless."},
 			{finding.LogDirMissing, "The disk is new, was emptied, or isn't mounted. If it had the only replica, stop the broker and restore it."},
 		},
@@ -150,7 +150,7 @@ var replicaReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "a replica's high watermark went back",
 		Why:   "The broker only warns, and continues.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The leader changed or restarted, and knows an older high watermark for a moment. That is harmless."},
 			{finding.ReplicaDiverged, "The replica also truncated its log: the leader lacks committed records, after an unclean election or a lost disk."},
 		},

@@ -63,7 +63,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "a producer gets no metadata for its topic",
 		Why:   "kafka-topics.sh --describe, with the producer's address and settings, shows which cause it is.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The producer reaches no broker. Check bootstrap.servers, advertised.listeners and security.protocol."},
 			{Text: "The topic or the partition doesn't exist, and the cluster doesn't create it."},
 		},
@@ -234,7 +234,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "a partition has no leader",
 		Why:   "That is normal for a moment after a topic is created. If it persists, kafka-topics.sh --describe shows the replicas.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The broker's advertised.listeners is wrong."},
 			{Text: "The brokers with the replicas are down, or their log dir is offline. Run kafsck explain on their logs."},
 			{Text: "The broker came back with another id, because its log dir wasn't kept."},

@@ -54,7 +54,7 @@ var stateReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "leader epochs are out of order",
 		Why:   "The broker corrects its leader-epoch-checkpoint, and continues.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A leader wrote nothing in its epoch, or the topic has an old message format. That is harmless."},
 			{finding.CheckpointEpochOrder, "The file is damaged, or belongs to an earlier topic of this name."},
 		},
@@ -69,7 +69,7 @@ var stateReasons = []Reason{
 		recheckInContext: coordinatorFails, // kafka-dump-log.sh prints the same errors, and gets another reason
 		Why:              "The groups or transactions of that partition don't work on this broker.",
 		askUserFor:       theStackTrace, // only if the entry has no exception
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.BatchCRCMismatch, "A batch of the partition is damaged."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic, so a record can't be decoded."},
 			{Text: "Kafka has a bug, or a newer release wrote the records. If the check of the files finds nothing, restart the broker, and then try a newer release."},
@@ -96,7 +96,7 @@ var stateReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "a coordinator skips records that it doesn't know",
 		Why:   "The coordinator loads the rest of the partition.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A newer release wrote them, and the broker was downgraded. That is harmless unless groups need that release's features."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic."},
 		},
@@ -122,7 +122,7 @@ var stateReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "a coordinator can't write to its partition",
 		Why:   "Groups of that partition can't join or commit. The rest of the line says why.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "RecordTooLargeException: the group's assignment exceeds max.message.bytes of __consumer_offsets. Raise it."},
 			{Text: "Too few replicas are in sync, or a log dir is offline. Run kafsck explain on the earlier errors."},
 		},
@@ -143,7 +143,7 @@ var stateReasons = []Reason{
 		Code:  finding.CoordinatorFails,
 		Title: "a record of a coordinator contradicts the records before it",
 		Why:   "The groups of that partition don't work while this broker leads it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.CoordinatorFails, "Compaction removed a record that a later one needs, or this replica missed tombstones. That is a bug in Kafka: upgrade, or let another replica lead."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic."},
 		},

@@ -17,7 +17,7 @@ var systemReasons = []Reason{
 		Code:  finding.IOError,
 		Title: "the disk or its file system reports an error",
 		Why:   "Look at dmesg first. Copy what you need before you repair the file system or replace the disk.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.IOError, "The disk fails, or the file system is damaged."},
 			{Text: "A network or cloud volume was detached or didn't answer. Mount it again; the check then finds nothing."},
 		},
@@ -39,7 +39,7 @@ var systemReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "the broker can't write a mapped index",
 		Why:   "Java reports that as an InternalError, often a little later and in other code.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The disk is full. Grow the volume, or free space; don't delete segments by hand."},
 			{Text: "The disk fails, or a network volume was lost. dmesg shows that."},
 		},
@@ -53,7 +53,7 @@ var systemReasons = []Reason{
 		Code:  finding.OwnerMismatch,
 		Title: "the broker can't create a log dir",
 		Why:   "Check the path in log.dirs, and who owns its parent.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the parent, so create the log dir yourself. " + giveVolume},
 			{finding.LogDirMissing, "The disk isn't mounted, or the path is wrong."},
 		},
@@ -69,7 +69,7 @@ var systemReasons = []Reason{
 		Code:  finding.OwnerMismatch,
 		Title: "the broker can't enter a log dir",
 		Why:   "Check the path in log.dirs, and who owns it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.OwnerMismatch, "The broker's user isn't allowed to read it. " + giveVolume},
 			{finding.LogDirMissing, "The path is wrong, and names a file."},
 		},
@@ -82,7 +82,7 @@ var systemReasons = []Reason{
 		Title:      "the broker can't create or open the .lock of a log dir",
 		Why:        "The .lock file is the first file that a broker writes in a log dir.",
 		askUserFor: theStackTrace, // added to Why if the entry comes without its exception
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.OwnerMismatch, "The directory or its .lock belongs to root, as a new volume does. " + giveVolume},
 			{Text: "The volume is read-only or full, or its file system has no locks."},
 		},
@@ -111,7 +111,7 @@ var systemReasons = []Reason{
 		Code:  finding.MetaPropertiesMalformed,
 		Title: "the broker can't read a meta.properties",
 		Why:   "The broker takes that log dir offline. The first error about the file says why.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.MetaPropertiesMalformed, "The file is empty or malformed, often after a full disk."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to read it."},
 			{finding.IOError, "The disk fails, or isn't mounted."},
@@ -129,7 +129,7 @@ var systemReasons = []Reason{
 		Code:  finding.FileName,
 		Title: "the log dir has a directory that is not a partition",
 		Why:   "Kafka treats every directory in a log dir as a partition, and doesn't start.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.FileName, "It is lost+found, a backup or another program's directory. Move it out of the log dir. For a new volume, set log.dirs to a subdirectory."},
 			{finding.LogDirsWrong, "That directory contains the partitions: log.dirs names the parent of the real log dir. Correct log.dirs, and move nothing."},
 		},
@@ -140,7 +140,7 @@ var systemReasons = []Reason{
 		Code:  finding.PartitionMetadataMalformed,
 		Title: "a partition has no topic id",
 		Why:   "KRaft needs the id from its partition.metadata, and doesn't start without it.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.PartitionMetadataMalformed, "A crash or a full disk left the file empty or missing, or a copy left it out."},
 			{finding.ModeMismatch, "The partition is from a broker with ZooKeeper, and was never migrated or belongs to a deleted topic."},
 		},
@@ -151,7 +151,7 @@ var systemReasons = []Reason{
 		Code:  finding.LogDirUnformatted,
 		Title: "the broker doesn't find a meta.properties",
 		Why:   "With ZooKeeper, a new log dir has none, and the broker writes it. KRaft needs the file.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.LogDirUnformatted, "The log dir is new, its disk isn't mounted, or a job that cleans /tmp deleted the file. Don't format a log dir that has partitions."},
 			{Text: "An embedded broker fails at its first startup: kafka-clients has another version than the server's jar. Use the same for both."},
 		},
@@ -165,7 +165,7 @@ var systemReasons = []Reason{
 		Code:  finding.MetaPropertiesConflict,
 		Title: "the log dirs have different meta.properties",
 		Why:   "The message lists them. Compare the values.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "Only directory.id differs: this release is older than 3.7, and a newer one wrote the files. Run the newer release, or remove that line from each file."},
 			{finding.MetaPropertiesConflict, "node.id or cluster.id differs: a disk of another broker or cluster is mounted."},
 		},

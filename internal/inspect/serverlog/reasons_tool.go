@@ -13,7 +13,7 @@ var toolReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh finds a time index that differs from its log",
 		Why:   "The tool reads every entry of the file, including those that the broker has not used yet.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The segment is active, or the broker was killed: the index is preallocated, and the tool reads its zeros as entries. " +
 				"That is harmless, and the index timestamp is then 0."},
 			{finding.TimeIndexMismatch, "The time index is damaged."},
@@ -30,7 +30,7 @@ var toolReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh finds an index that differs from its log",
 		Why:   "The tool expects each entry at the last offset of the batch to which it points.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A follower or the cleaner wrote one entry for several batches, or the index is preallocated and empty. That is harmless."},
 			{finding.IndexOffsetMismatch, "The index is damaged."},
 		},
@@ -43,7 +43,7 @@ var toolReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh finds a gap between offsets",
 		Why:   "The tool reports every gap, also a legal one.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The topic is compacted. That is harmless."},
 			{finding.RecordsMissing, "Records are missing."},
 		},
@@ -56,7 +56,7 @@ var toolReasons = []Reason{
 		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh stops before the end of a log",
 		Why:   "The rest of the file is not a complete batch.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "The broker was writing, or --max-bytes ended the read. That is harmless."},
 			{finding.LogTornTail, "A crash or a full disk interrupted the last write."},
 			{finding.BatchBadSize, "The size of a batch is damaged, and intact records may follow."},
@@ -142,7 +142,7 @@ var toolReasons = []Reason{
 		Code:  finding.LogDirUnformatted,
 		Title: "kafka-storage.sh info finds a problem in the log dirs",
 		Why:   "Don't format a disk that had partitions.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.LogDirUnformatted, "A log dir is new, or its disk isn't mounted."},
 			{finding.MetaPropertiesConflict, "The log dirs belong to different nodes or clusters."},
 			{finding.ModeMismatch, "The configuration is for KRaft and the log dirs are for ZooKeeper, or the reverse."},
@@ -159,7 +159,7 @@ var toolReasons = []Reason{
 		Code:  finding.OwnerMismatch,
 		Title: "kafka-storage.sh can't write into a log dir",
 		Why:   "The message names the file, and often leaves out the system's reason.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{finding.OwnerMismatch, "The volume belongs to root. " + giveVolume},
 			{Text: "The disk is full or read-only."},
 		},
@@ -209,7 +209,7 @@ var dumpFailed = Reason{
 	Kind:  CauseInLogDirs,
 	Title: "kafka-dump-log.sh can't decode a record",
 	Why:   "The tool stops at that record. kafsck dump chooses the decoder itself, and continues after damage.",
-	Possible: []Possibility{
+	PossibleCauses: []Possibility{
 		{Text: "The decoder is for another topic, or the tool is older than the broker that wrote the file. In that case, the check of the files finds nothing."},
 		{finding.BatchCRCMismatch, "The segment is damaged."},
 	},

@@ -92,7 +92,7 @@ var zooKeeperReasons = []Reason{
 		Kind:  CauseOutsideLogDirs,
 		Title: "ZooKeeper can't read a record of its own files",
 		Why:   "These are not Kafka's files. Copy dataDir before you change it. If a majority of the ensemble is running, this member can fetch their data again.",
-		Possible: []Possibility{
+		PossibleCauses: []Possibility{
 			{Text: "A crash, a full disk or a network file system damaged the newest log or snapshot in version-2."},
 			{Text: "The length is a few million: a transaction exceeds jute.maxbuffer. Raise it."},
 		},

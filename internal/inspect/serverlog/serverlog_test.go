@@ -181,7 +181,7 @@ func TestMessagesThatProveNoCauseListSeveral(t *testing.T) {
 		"InternalError: a fault occurred in a recent unsafe memory access operation",
 		"Shutdown broker because all log dirs in /data have failed",
 	} {
-		if got := diagnose(t, message); len(got.Possible) < 2 {
+		if got := diagnose(t, message); len(got.PossibleCauses) < 2 {
 			t.Errorf("%s: only %q", message, got.Title)
 		}
 	}
@@ -211,7 +211,7 @@ func TestRecoveryIsACauseOnlyUntilItEnds(t *testing.T) {
 func TestReasonsAreComplete(t *testing.T) {
 	for _, r := range allReasons() {
 		c := &Cause{Reason: r}
-		if r.Title == "" || !strings.HasSuffix(r.whyWith(""), ".") || len(r.Possible) == 1 {
+		if r.Title == "" || !strings.HasSuffix(r.whyWith(""), ".") || len(r.PossibleCauses) == 1 {
 			t.Errorf("incomplete: %+v", r)
 		}
 		if r.Kind == CauseInLogDirs && c.Next().IsZero() {
@@ -222,8 +222,8 @@ func TestReasonsAreComplete(t *testing.T) {
 
 func TestNoAnswerListsMoreThanThreeCauses(t *testing.T) {
 	for _, r := range append(allReasons(), &onWindows.echo, &inTmp.echo) {
-		if len(r.Possible) > 3 {
-			t.Errorf("%s: %d causes", r.Title, len(r.Possible))
+		if len(r.PossibleCauses) > 3 {
+			t.Errorf("%s: %d causes", r.Title, len(r.PossibleCauses))
 		}
 	}
 }

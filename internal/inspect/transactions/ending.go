@@ -17,7 +17,7 @@ func (t *Transaction) wasCommitted() bool { return t.Decided != nil && *t.Decide
 // stepToEnd returns the advice for a transaction that is open in the partition that r describes. It returns no advice
 // (the zero step) if the directory isn't a topic's partition, or is marked for deletion.
 func (r *Report) stepToEnd(t *Transaction) advice.Step {
-	switch dir := r.scan.partition.Dir; {
+	switch dir := r.scan.partition.ParsedName; {
 	case logdir.CheckTopic(dir.Topic) != nil || dir.Marker == logdir.Delete:
 		return advice.Step{}
 	case t.Decided == nil: // the coordinator has no outcome, or its log isn't available
@@ -44,7 +44,7 @@ func (r *Report) stepToSaveAndAbort(t *Transaction) advice.Step {
 		Flag("--producer-id", text.Int(t.ProducerID)).
 		Flag("--from-offset", text.Int(t.FirstOffset)).
 		Paths(r.scan.partition.Path)
-	step := advice.Do("first save the records, so that you can produce them again", dump.With(advice.Into, advice.Placeholder("FILE")))
+	step := advice.Do("first save the records, so that you can produce them again", dump.With(advice.RedirectTo, advice.Placeholder("FILE")))
 	step.Why = "the commit marker is lost, and the partition has no other replica, so only an abort can unblock the consumers. That also hides the committed records from them"
 	step.Later = []advice.Step{
 		r.stepToAbort(t, "when the broker is running, abort the transaction"),
@@ -55,7 +55,7 @@ func (r *Report) stepToSaveAndAbort(t *Transaction) advice.Step {
 
 // stepToAbort returns the instruction together with the command of Kafka's tool that aborts the transaction.
 func (r *Report) stepToAbort(t *Transaction, instruction string) advice.Step {
-	dir := r.scan.partition.Dir
+	dir := r.scan.partition.ParsedName
 	return r.scan.store.Tools().Abort(instruction, advice.OpenTransaction{
 		Topic:            dir.Topic,
 		Partition:        dir.Partition,
@@ -72,6 +72,6 @@ func (s *scan) isOnlyReplica() bool {
 	if topic == nil { // no metadata log has the topic, as with ZooKeeper
 		return false
 	}
-	assigned := topic.Partitions[s.partition.Dir.Partition]
+	assigned := topic.Partitions[s.partition.ParsedName.Partition]
 	return assigned != nil && len(assigned.Replicas) == 1
 }

@@ -14,7 +14,7 @@ var wrongIndex = []finding.Finding{{Code: finding.TxnIndexEntryMissing, Severity
 
 // Files in an archive can't be repaired, but a transaction can still be ended in the running cluster.
 func TestNextStepForAnArchive(t *testing.T) {
-	partition := &logdir.Partition{Path: "data.tar/orders-0", Dir: logdir.PartitionDir{Topic: "orders"}}
+	partition := &logdir.Partition{Path: "data.tar/orders-0", ParsedName: logdir.PartitionDir{Topic: "orders"}}
 	committed := []*Transaction{{Decided: new(Committed)}}
 	for _, c := range []struct {
 		name   string
@@ -42,7 +42,7 @@ func TestNextStepForReadOnlyFiles(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no read-only directories")
 	}
-	partition := &logdir.Partition{Path: t.TempDir(), Dir: logdir.PartitionDir{Topic: "orders"}}
+	partition := &logdir.Partition{Path: t.TempDir(), ParsedName: logdir.PartitionDir{Topic: "orders"}}
 	if err := os.Chmod(partition.Path, 0o500); err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func TestNextStepForReadOnlyFiles(t *testing.T) {
 
 // Damage may hide a commit marker, so it must be repaired first, unless the coordinator already knows the outcome.
 func TestNextStepForADamagedLog(t *testing.T) {
-	partition := &logdir.Partition{Path: "orders-0", Dir: logdir.PartitionDir{Topic: "orders"}}
+	partition := &logdir.Partition{Path: "orders-0", ParsedName: logdir.PartitionDir{Topic: "orders"}}
 	for _, c := range []struct {
 		name    string
 		open    []*Transaction

@@ -46,10 +46,10 @@ func disksOf(fsys *logdir.FS, targets []*logdir.Target) (disks []Disk) {
 func pathsOnDisks(targets []*logdir.Target) (paths []string) {
 	for _, t := range targets {
 		paths = append(paths, t.Path)
-		if t.Dir == nil {
+		if t.LogDir == nil {
 			continue
 		}
-		for _, volume := range t.Dir.Volumes() {
+		for _, volume := range t.LogDir.Volumes() {
 			paths = append(paths, volume.Path)
 		}
 	}

@@ -181,11 +181,11 @@ func freedBy(files []string) (bytes int64, err error) {
 // still on the disk. u is the partition's entry in the report, and gets the proposals in u.free; p lists its files.
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := p.Running()
-	u.mayHaveOtherLeader = !running && p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata() && mayHaveCopy(p, l.config.Topic)
+	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
 	add := func(rank int, reason Reason, files []string, segments ...segment) {
 		c := Proposal{
 			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= rankAssumed, Assumed: rank == rankAssumed,
-			path: p.Path, name: p.Dir, running: running, Settings: u.Settings, Oldest: -1, Newest: -1, order: order{rank: rank},
+			path: p.Path, name: p.ParsedName, running: running, Settings: u.Settings, Oldest: -1, Newest: -1, order: order{rank: rank},
 		}
 		for i := range segments {
 			g := &segments[i]
@@ -204,13 +204,13 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		}
 		u.free = append(u.free, c)
 	}
-	if p.Dir.Marker == logdir.Delete && !running {
+	if p.ParsedName.Marker == logdir.Delete && !running {
 		add(rankUnused, Deleting, paths(p.Files()), l.segments...)
 		u.free[0].wholeDir = true
 		return
 	}
 	// Nothing is proposed for any other directory with a suffix, or for the metadata log of a running node.
-	if p.Dir.Marker != logdir.NoMarker || running && p.Dir.Topic == logdir.MetadataTopic {
+	if p.ParsedName.Marker != logdir.NoMarker || running && p.ParsedName.Topic == logdir.MetadataTopic {
 		return // a stray directory may be the last copy of a topic
 	}
 	if files := unusedFiles(p); len(files) > 0 && !running {
@@ -221,7 +221,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	}
 	// Unexpired segments are only proposed for a user's topic that is known to be neither compacted nor tiered
 	// (Remote), and only if another broker is in sync.
-	onlyDeletes := !l.compact && !l.unknown && !l.config.Remote.Value
+	onlyDeletes := !l.compact && !l.unknown && !l.config.RemoteStorage.Value
 	internal := strings.HasPrefix(u.name.Topic, "__")
 	mayProposeLoss := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
 	for i := range len(l.segments) - 1 { // all but the active segment
@@ -242,9 +242,9 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 // unusedFiles returns the files that a broker deletes at its next startup. If there are .swap files,
 // it leaves out the .cleaned files, because those tell the broker whether to complete or discard the swap.
 func unusedFiles(p *logdir.Partition) (files []string) {
-	swaps := slices.ContainsFunc(p.Leftovers, func(e logdir.Entry) bool { return e.File.Suffix == logdir.Swap })
+	swaps := slices.ContainsFunc(p.Leftovers, func(e logdir.Entry) bool { return e.ParsedName.Suffix == logdir.Swap })
 	for _, e := range p.Leftovers {
-		if e.File.Suffix == logdir.Deleted || e.File.Suffix == logdir.Cleaned && !swaps {
+		if e.ParsedName.Suffix == logdir.Deleted || e.ParsedName.Suffix == logdir.Cleaned && !swaps {
 			files = append(files, e.Path)
 		}
 	}
@@ -255,10 +255,10 @@ func unusedFiles(p *logdir.Partition) (files []string) {
 // according to the cluster's metadata.
 func hasCopy(p *logdir.Partition, t *cluster.Topic) bool {
 	broker := p.LogDir().Node()
-	if t == nil || t.Partitions[p.Dir.Partition] == nil || broker < 0 {
+	if t == nil || t.Partitions[p.ParsedName.Partition] == nil || broker < 0 {
 		return false
 	}
-	r := t.Partitions[p.Dir.Partition]
+	r := t.Partitions[p.ParsedName.Partition]
 	return slices.ContainsFunc(slices.Concat(r.ISR, r.ELR), func(id int32) bool { return id != broker })
 }
 

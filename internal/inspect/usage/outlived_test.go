@@ -52,7 +52,7 @@ func TestOutlivedRetention(t *testing.T) {
 				delete(clusters[0].Configs, resource)
 			}
 		}
-		s := storetest.With(t, store.Options{Clusters: clusters, Typed: store.Typed{BrokerRetention: new(time.Hour)}}, dir)
+		s := storetest.With(t, store.Options{Clusters: clusters, TopicFlags: store.TopicFlags{BrokerRetention: new(time.Hour)}}, dir)
 		r, err := Scan(t.Context(), s, Options{Now: captured, Propose: true})
 		if err != nil || (len(r.Disproofs) > 0) != c.disproved {
 			t.Fatalf("%s: %+v, %v", name, r.Disproofs, err)

@@ -24,8 +24,8 @@ import (
 func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 	const unknown = -1
 	u := &Partition{
-		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: unknown, BytesADay: unknown,
-		Codecs: []string{}, name: p.Dir, why: shares{},
+		Type: "usage-partition", Path: p.Path, Partition: p.ParsedName.String(), Segments: len(p.Logs()), Oldest: unknown, BytesADay: unknown,
+		Codecs: []string{}, name: p.ParsedName, why: shares{},
 	}
 	sizes := s.sizes(p.Path, nil) // nil excludes no file
 	for _, bytes := range sizes {
@@ -41,10 +41,10 @@ func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 // size of each of its files, by name.
 func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, sizes map[string]int64) error {
 	// The suffix -delete, -stray or -future explains the whole directory. dirReason is "" for a normal one.
-	dirReason := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.Dir.Marker]
+	dirReason := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.ParsedName.Marker]
 	for i := range p.Leftovers {
 		reason := Leftover
-		if p.Leftovers[i].File.Suffix == logdir.Deleted {
+		if p.Leftovers[i].ParsedName.Suffix == logdir.Deleted {
 			reason = Deleting
 		} else if dirReason != "" {
 			reason = dirReason
@@ -113,7 +113,7 @@ func (s *scan) checkRetentionEvidence(u *Partition, p *logdir.Partition, l *log)
 func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err error) {
 	config := s.store.Config(p)
 	zooKeeper := p.LogDir().Meta().Value.BrokerID != nil // KRaft writes node.id instead of broker.id
-	l = log{policy: policyOf(p.Dir, config, zooKeeper), now: s.options.Now, firstUnstable: endOfLog}
+	l = log{policy: policyOf(p.ParsedName, config, zooKeeper), now: s.options.Now, firstUnstable: endOfLog}
 	// If the topic's settings are unknown, let the report say why: they are in ZooKeeper, or the metadata log is
 	// unavailable, damaged or has lost its end.
 	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
@@ -132,7 +132,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 		if err == nil && s.options.Propose && l.limits.Expired(g.largest, l.now) {
 			g.largest, err = retention.Newest(g.Segment) // confirm it, so that a damaged time index can't cause a deletion
 		}
-		if _, gone := errors.AsType[*logdir.GoneError](p.FS().Listed(p.Path, err)); gone {
+		if _, gone := errors.AsType[*logdir.GoneError](p.FS().MarkIfDeletedByBroker(p.Path, err)); gone {
 			continue // a running broker has deleted the segment since it was listed
 		}
 		if err != nil {
@@ -152,11 +152,11 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 		err = s.applyStartupTruncation(ctx, p, &l)
 	}
 	l.limits.LogStart, _ = p.Checkpointed(logdir.KindLogStarts)
-	if err == nil && l.compact && p.Dir.Marker == logdir.NoMarker {
+	if err == nil && l.compact && p.ParsedName.Marker == logdir.NoMarker {
 		l.firstUnstable, err = firstUnstable(p)
 	}
 	// Listed marks an error as harmless if the file is missing because a running broker has deleted it.
-	return l, p.FS().Listed(p.Path, err)
+	return l, p.FS().MarkIfDeletedByBroker(p.Path, err)
 }
 
 // applyStartupTruncation subtracts the bytes that the next startup truncates, because retention.bytes
@@ -192,7 +192,7 @@ func growth(segments []segment) jsonvalue.Offset {
 	}
 	bytes := int64(0)
 	for _, s := range segments[1:] {
-		bytes += min(s.size, s.Log.Stored) // Stored excludes the holes of a sparse file
+		bytes += min(s.size, s.Log.AllocatedBytes) // Stored excludes the holes of a sparse file
 	}
 	return jsonvalue.Offset(float64(bytes) / took.Hours() * 24)
 }

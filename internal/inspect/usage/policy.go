@@ -64,7 +64,7 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 	p.delete = c.Cleanup.Value.Delete
 	limit := func(s store.Setting[int64]) int64 {
 		// With tiered storage, no limit is applied, because the log dir doesn't show which segments were uploaded.
-		if p.delete && !c.Remote.Value && (s.Known || p.assumed) {
+		if p.delete && !c.RemoteStorage.Value && (s.Known || p.assumed) {
 			return s.Value
 		}
 		return -1

@@ -58,7 +58,7 @@ func (l *log) reasons() []Reason {
 			reasons[i] = l.compactionReason(i)
 		case !l.delete && !l.unknown: // cleanup.policy is empty
 			reasons[i] = Forever
-		case l.config.Remote.Value || l.unknown: // tiered storage, or an unknown cleanup.policy
+		case l.config.RemoteStorage.Value || l.unknown: // tiered storage, or an unknown cleanup.policy
 			reasons[i] = RetentionUnknown
 		// This is the segment with the future time, or a later one that would otherwise have been deleted.
 		case blockedByFuture && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
@@ -103,12 +103,12 @@ func firstUnstable(p *logdir.Partition) (int64, error) {
 	open := slices.DeleteFunc(snapshot.Value.Entries, func(e statefile.ProducerEntry) bool { return !e.InTransaction() })
 	logs := p.Logs()
 	for i := range logs {
-		endsAfterSnapshot := i+1 == len(logs) || logs[i+1].File.BaseOffset > newest.File.BaseOffset
+		endsAfterSnapshot := i+1 == len(logs) || logs[i+1].ParsedName.BaseOffset > newest.ParsedName.BaseOffset
 		if len(open) > 0 && endsAfterSnapshot {
 			// Visit all batch headers of the log, up to any damage. A marker after the snapshot ends a
 			// transaction.
 			err := headers(&logs[i], endOfLog, func(b *recordbatch.Batch) {
-				if b.IsControl() && b.BaseOffset() >= newest.File.BaseOffset {
+				if b.IsControl() && b.BaseOffset() >= newest.ParsedName.BaseOffset {
 					open = slices.DeleteFunc(open, func(e statefile.ProducerEntry) bool { return e.ProducerID == b.ProducerID })
 				}
 			})

@@ -57,8 +57,8 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	for _, t := range from.Targets() {
 		if t.File != nil {
 			s.fail(fmt.Errorf("%s: is a file: usage takes log dirs and partition directories", t.Path))
-		} else if t.Dir != nil {
-			s.measureOtherFiles(t.Dir)
+		} else if t.LogDir != nil {
+			s.measureOtherFiles(t.LogDir)
 		}
 	}
 	// If kafsck has the wrong retention settings for a broker, data that has only expired by those isn't safe to
@@ -85,10 +85,10 @@ func listMovable(from *store.Store) advice.Step {
 	if from.IgnoresProperties() {
 		status = status.WithoutFlag("--config")
 	}
-	givenPaths := from.Named()
+	givenPaths := from.GivenPaths()
 	const noInstruction = ""
 	return advice.Do(noInstruction,
-		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile), // Into is the shell's >
+		from.Tools().DescribeTopics().With(advice.RedirectTo).Args(advice.LeadersFile), // Into is the shell's >
 		status.Args("--leaders", advice.LeadersFile).Paths(givenPaths...))
 }
 
@@ -113,7 +113,7 @@ func (s *scan) measureOtherFiles(d *logdir.Dir) {
 // sizes measures the entries of a directory by name, also those that aren't Kafka's.
 func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
 	// Actual differs from dir if the directory was unpacked from an archive.
-	entries, err := os.ReadDir(s.store.FS().Actual(dir))
+	entries, err := os.ReadDir(s.store.FS().RealPath(dir))
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.fail(err)
 	}

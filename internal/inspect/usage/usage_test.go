@@ -129,9 +129,9 @@ func TestUnknownIsNeverDelete(t *testing.T) {
 			return store.FromDefault
 		}
 		c := store.TopicConfig{
-			RetentionMs: store.Setting[int64]{Value: 1, Source: source(), Known: next()},
-			Cleanup:     store.Setting[store.Cleanup]{Value: store.Cleanup{Delete: next(), Compact: next()}, Source: source(), Known: next()},
-			Remote:      store.Setting[bool]{Value: next()}, BrokerKnown: next(), Cleaned: next(),
+			RetentionMs:   store.Setting[int64]{Value: 1, Source: source(), Known: next()},
+			Cleanup:       store.Setting[store.Cleanup]{Value: store.Cleanup{Delete: next(), Compact: next()}, Source: source(), Known: next()},
+			RemoteStorage: store.Setting[bool]{Value: next()}, BrokerKnown: next(), Cleaned: next(),
 		}
 		p := policyOf(logdir.PartitionDir{Topic: "t"}, c, next())
 		if p.limits.Ms < 0 || p.assumed {
@@ -139,7 +139,7 @@ func TestUnknownIsNeverDelete(t *testing.T) {
 		}
 		deleting++
 		policyShown := c.Cleanup.Known || c.RetentionMs.Source == store.FromTopic && !c.Cleaned
-		if !c.RetentionMs.Known || !c.Cleanup.Value.Delete || c.Remote.Value || !policyShown || p.limits.Bytes >= 0 {
+		if !c.RetentionMs.Known || !c.Cleanup.Value.Delete || c.RemoteStorage.Value || !policyShown || p.limits.Bytes >= 0 {
 			t.Errorf("%+v deletes by %+v", c, p.limits)
 		}
 	}

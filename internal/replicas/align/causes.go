@@ -163,7 +163,7 @@ func (v *seamCauses) pastOwnCleaner(at *seam) bool {
 // them.
 func (v *seamCauses) cleanerKnown(at *seam) bool {
 	r := &v.partition.Replicas[at.id.replica]
-	return r.Compaction.Checkpointed && !MayBeCleaning(r.Dir) && !v.cleaners.fetchedCleanedAfter(at.id.replica, at.First)
+	return r.Compaction.Checkpointed && !MayBeCleaning(r.Listing) && !v.cleaners.fetchedCleanedAfter(at.id.replica, at.First)
 }
 
 // catchesUp reports whether a replica is still fetching the compacted part of a leader that wasn't

@@ -177,8 +177,8 @@ func (m *Merger) TailDamaged() (damaged bool) {
 // before reports whether a should be merged before b, because it has the smaller offset or wins at
 // the same offset. A batch that an earlier repair wrote in place of lost ones (StandsIn) never wins over a real one.
 func (m *Merger) before(a, b *intact.Entry) bool {
-	if a.StandsIn() != b.StandsIn() && a.Overlaps(b.Span) {
-		return b.StandsIn()
+	if a.SubstitutesLostData() != b.SubstitutesLostData() && a.Overlaps(b.Span) {
+		return b.SubstitutesLostData()
 	}
 	if a.First != b.First {
 		return a.First < b.First
@@ -255,7 +255,7 @@ func (m *Merger) advance(s *stream) error {
 	// Release the replica's own version of the last merged batch, if it had one. GiveWay(nil) only drops a batch that
 	// is damaged on disk, even if reading has corrected it. It then reports the damage and returns true.
 	if e := s.atBatch.otherVersion; e != nil && !e.GiveWay(nil) {
-		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
+		e.LeaveOut(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
 	s.atBatch.otherVersion = nil
 	for s.head == nil {
@@ -275,7 +275,7 @@ func (m *Merger) advance(s *stream) error {
 		// In the remaining cases, the offsets of e have already been merged from another replica.
 		case e.GiveWay(nil): // e was damaged, and GiveWay has dropped it
 		case m.kept.Has(&e.Batch):
-			e.Leave(intact.Duplicate, "another replica has the same batch")
+			e.LeaveOut(intact.Duplicate, "another replica has the same batch")
 		default:
 			const unknownFile = ""
 			m.reportDecision(e, unknownFile, epoch, byOrder)
@@ -378,8 +378,8 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 		case s.atBatch.otherVersion != nil: // advance releases it later
 		case h.GiveWay(e): // h was damaged and is less reliable than e, so GiveWay has dropped it
 		case s.atBatch.kind == hasBatch:
-			h.Leave(intact.Duplicate, "another replica has the same batch")
-		case h.StandsIn(): // an earlier repair wrote h
+			h.LeaveOut(intact.Duplicate, "another replica has the same batch")
+		case h.SubstitutesLostData(): // an earlier repair wrote h
 			s.overrule(h, intact.Duplicate, "it is a placeholder for lost records, and another replica has the original batch")
 		default:
 			if m.onConflict != nil {
@@ -398,7 +398,7 @@ func (m *Merger) areVersions(a, b *intact.Entry) bool {
 	x, y := &a.Batch, &b.Batch
 	// A batch that is Rescued (rebuilt from some records of a damaged one) or even less reliable (still damaged) isn't
 	// what a broker wrote, so compaction isn't what makes it differ.
-	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.StandsIn() || b.StandsIn()
+	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.SubstitutesLostData() || b.SubstitutesLostData()
 	if madeByRepair || x.Magic != y.Magic {
 		return false
 	}

@@ -109,7 +109,7 @@ func (s *stream) markHasBatch(version *intact.Entry) {
 // overrule drops a batch that other replicas contradict, and reports it as left out, with a reason code and a message.
 func (s *stream) overrule(e *intact.Entry, reason, message string) {
 	s.overruled = true
-	e.Leave(reason, message)
+	e.LeaveOut(reason, message)
 }
 
 // whyLacks classifies how the replica lacks the merged batch e: it has a gap there, or damage, or it says nothing
@@ -133,18 +133,18 @@ func (s *stream) whyLacks(e *intact.Entry) presenceKind {
 		}
 	case h.MayHide(e.First):
 		return damaged // e may have been in the damaged bytes before h
-	case h.StandsIn():
+	case h.SubstitutesLostData():
 		return absent // a repair has marked these offsets as lost
-	case e.First >= h.Log.Base: // the segment that has h begins at or before e
+	case e.First >= h.Log.BaseOffset: // the segment that has h begins at or before e
 		return gapInsideFile
 	}
 	// The offsets of e are between two files of this replica.
 	switch {
-	case r.Dir == nil || r.swappedAt(e.First):
+	case r.Listing == nil || r.swappedAt(e.First):
 		return absent // only single files were given, or a .swap file replaces the segment
 	case !r.lostLogAt(e.First):
 		return gapBetweenFiles
-	case r.Dir.Interrupted(r.segmentAt(e.First).BaseOffset):
+	case r.Listing.WasBeingRemoved(r.segmentAt(e.First).BaseOffset):
 		return absent // the broker was about to delete or replace the segment
 	}
 	return damaged // the segment's .log is lost, and only its indexes remain

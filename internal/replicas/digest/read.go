@@ -33,7 +33,7 @@ func NameOf(p *logdir.Partition) (Name, error) {
 	if id.Damaged() && id.Size > 0 {
 		id.Value = Unreadable
 	}
-	parsedName := p.Dir
+	parsedName := p.ParsedName
 	return Name{parsedName.Topic, id.Value, parsedName.Partition}, id.Unread()
 }
 
@@ -119,7 +119,7 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, found map[Name]b
 	// Await polls the condition for about a second, and only while a broker is running.
 	allAppeared := partition(list[0]).Await(ctx, func() bool {
 		list = slices.DeleteFunc(list, func(n Name) bool {
-			_, err := os.Lstat(s.FS().Actual(partition(n).Path))
+			_, err := os.Lstat(s.FS().RealPath(partition(n).Path))
 			return !errors.Is(err, fs.ErrNotExist) // it may be unreadable, or a link to a failed disk
 		})
 		return len(list) == 0

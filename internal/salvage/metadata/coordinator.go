@@ -26,9 +26,9 @@ func (d *LogDir) readCoordinator(ctx context.Context, p *logdir.Partition) error
 	seen := map[string]bool{}
 	// The reader decodes all records of the topic, and calls reader.Record for each.
 	reader := topiclog.Reader{Topic: topics.ConsumerOffsets, Last: topiclog.All}
-	if p.Dir.Topic == topics.TransactionState.String() {
+	if p.ParsedName.Topic == topics.TransactionState.String() {
 		reader.Topic = topics.TransactionState
-	} else if p.Dir.Topic != reader.Topic.String() {
+	} else if p.ParsedName.Topic != reader.Topic.String() {
 		return nil
 	}
 	reader.Record = func(r *topiclog.Record) {
@@ -38,7 +38,7 @@ func (d *LogDir) readCoordinator(ctx context.Context, p *logdir.Partition) error
 		for _, field := range []string{"group", "groupId", "transactionalId"} {
 			if name := r.Key.Find(field); name != nil && !seen[name.Text()] {
 				seen[name.Text()] = true
-				d.Keys[p.Dir.Topic] = append(d.Keys[p.Dir.Topic], Key{hashOf(name.Text()), p.Dir.Partition})
+				d.Keys[p.ParsedName.Topic] = append(d.Keys[p.ParsedName.Topic], Key{hashOf(name.Text()), p.ParsedName.Partition})
 			}
 		}
 		if r.Value == nil {

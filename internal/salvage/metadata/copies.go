@@ -81,12 +81,12 @@ func (c *Copy) SameHistory(o *Copy) bool {
 // Dropped returns how many records a damaged copy had after the end of the copy in use, and that
 // copy. The result lacks them, because the records after a gap can't be replayed.
 func (p *NewMetadata) Dropped() (records int64, from *Copy) {
-	if p.Base == nil {
+	if p.BaseCopy == nil {
 		return 0, nil
 	}
 	for _, c := range p.Copies {
-		beyond := c.LastReadable - p.Base.LastOffset
-		if len(c.Damage) > 0 && c.SameHistory(p.Base) && beyond > records {
+		beyond := c.LastReadable - p.BaseCopy.LastOffset
+		if len(c.Damage) > 0 && c.SameHistory(p.BaseCopy) && beyond > records {
 			records = beyond
 			from = c
 		}

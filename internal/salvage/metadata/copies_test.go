@@ -31,7 +31,7 @@ func TestDropped(t *testing.T) {
 		{"uncommitted records of a former leader", []*Copy{copyOf(1, 50, 50, false), copyOf(1, 60, 60, false)}, 0},
 		{"a log that began again", []*Copy{copyOf(1, 50, 50, false), copyOf(2, 10, 70, true)}, 0},
 	} {
-		p := &NewMetadata{Base: c.copies[0], Copies: c.copies}
+		p := &NewMetadata{BaseCopy: c.copies[0], Copies: c.copies}
 		if got, from := p.Dropped(); got != c.want || (from == nil) != (c.want == 0) {
 			t.Errorf("%s: got %d from %v", c.name, got, from)
 		}
@@ -66,7 +66,7 @@ func TestTheRecordsAfterAGapAreCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if records, _ := p.Dropped(); records == 0 || p.Base.LastOffset+records != intact.Base.LastOffset {
-		t.Errorf("%d records are dropped after offset %d of %d", records, p.Base.LastOffset, intact.Base.LastOffset)
+	if records, _ := p.Dropped(); records == 0 || p.BaseCopy.LastOffset+records != intact.BaseCopy.LastOffset {
+		t.Errorf("%d records are dropped after offset %d of %d", records, p.BaseCopy.LastOffset, intact.BaseCopy.LastOffset)
 	}
 }

@@ -167,10 +167,10 @@ func TestPlanOfQuorum(t *testing.T) {
 	root := filepath.Join(fixture.State(t, "kraft"), "a", "clean")
 	paths := []string{filepath.Join(root, "n1"), filepath.Join(root, "n2"), filepath.Join(root, "n3")}
 	p := planOf(t, paths)
-	if p.Base == nil || len(p.Copies) != 3 || p.ClusterID == "" || !slices.Equal(p.Controllers(), []int32{1, 2, 3}) {
+	if p.BaseCopy == nil || len(p.Copies) != 3 || p.ClusterID == "" || !slices.Equal(p.Controllers(), []int32{1, 2, 3}) {
 		t.Fatalf("%+v", p)
 	}
-	was := p.Base.Result
+	was := p.BaseCopy.Result
 	got := written(t, p)
 	if got.NextProducerID < was.NextProducerID+1_000_000 || got.LastEpoch != was.LastEpoch+1 || got.LastOffset != was.LastOffset+1 {
 		t.Errorf("%+v", got)
@@ -188,7 +188,7 @@ func TestPlanOfQuorum(t *testing.T) {
 		}
 	}
 	rebuilt := planOf(t, paths)
-	if rebuilt.Base != nil || len(rebuilt.Missing()) == 0 {
+	if rebuilt.BaseCopy != nil || len(rebuilt.Missing()) == 0 {
 		t.Fatalf("%+v", rebuilt)
 	}
 	got = written(t, rebuilt)
@@ -216,7 +216,7 @@ func TestPlanOfQuorum(t *testing.T) {
 func open(t *testing.T, paths ...string) *store.Store {
 	t.Helper()
 	s, err := store.Open(t.Context(), paths, store.Options{})
-	if err != nil || s.Failed() != nil {
+	if err != nil || s.PathErrors() != nil {
 		t.Fatal(paths, err)
 	}
 	return s

@@ -22,7 +22,7 @@ func With(t testing.TB, o store.Options, paths ...string) *store.Store {
 	s, err := store.Open(t.Context(), paths, o)
 	if err == nil {
 		t.Cleanup(func() { _ = s.Close() })
-		err = errors.Join(s.Failed()...)
+		err = errors.Join(s.PathErrors()...)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -23,9 +23,9 @@ type checkpoint struct {
 // footer last. Damage isn't returned as an error: it is reported as a finding and clears intact, so that the replay of
 // the metadata log won't start from this checkpoint.
 func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint, error) {
-	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.File.Epoch, Timestamp: -1}, state: replay{image: newImage()}, intact: true}
-	if entry.File.Kind == logdir.KindKRaftCheckpoint {
-		c.EndOffset = entry.File.BaseOffset
+	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.ParsedName.Epoch, Timestamp: -1}, state: replay{image: newImage()}, intact: true}
+	if entry.ParsedName.Kind == logdir.KindKRaftCheckpoint {
+		c.EndOffset = entry.ParsedName.BaseOffset
 	}
 	reportDamage := func(f finding.Finding) {
 		c.intact = false

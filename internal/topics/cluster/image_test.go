@@ -122,7 +122,7 @@ func FuzzLoad(f *testing.F) {
 	var all []byte
 	for i := range message.Metadata() {
 		s := &message.Metadata()[i]
-		v := g.Message([]byte{1, byte(s.Key), 0}, s, 0)
+		v := g.Message([]byte{1, byte(s.APIKey), 0}, s, 0)
 		all = append(binary.AppendUvarint(all, uint64(len(v))), v...)
 	}
 	f.Add(all)

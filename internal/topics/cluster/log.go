@@ -39,7 +39,7 @@ type epochStart struct {
 func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	p.first, p.epoch = -1, -1
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.last, Visitor: topiclog.Visitor{
-		File: func(e logdir.Entry) { p.file, p.segment = e.Path, e.File.BaseOffset }, Batch: p.batch,
+		File: func(e logdir.Entry) { p.file, p.segment = e.Path, e.ParsedName.BaseOffset }, Batch: p.batch,
 		Finding: func(f finding.Finding) {
 			p.damaged = true
 			p.finding(f)
@@ -61,8 +61,8 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	err := reader.Read(ctx, p.view, logs)
 	const startOfFile = 0
 	switch {
-	case p.first < 0 && p.from == 0 && logs[0].File.BaseOffset > 0: // no checkpoint, and an empty log that begins later
-		p.reportGap(logs[0].Path, startOfFile, p.from, logs[0].File.BaseOffset)
+	case p.first < 0 && p.from == 0 && logs[0].ParsedName.BaseOffset > 0: // no checkpoint, and an empty log that begins later
+		p.reportGap(logs[0].Path, startOfFile, p.from, logs[0].ParsedName.BaseOffset)
 	case p.first > p.from: // the log begins after the offset from which it is needed
 		p.reportGap(logs[0].Path, startOfFile, p.from, p.first)
 	}

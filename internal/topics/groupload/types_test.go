@@ -12,12 +12,12 @@ import (
 func TestEveryGroupRecordHasAType(t *testing.T) {
 	byPrefix := map[string]groupType{"ConsumerGroup": consumer, "ShareGroup": share, "StreamsGroup": streams}
 	for _, schema := range message.Offsets() {
-		if schema.Key <= classicGroupRecord {
+		if schema.APIKey <= classicGroupRecord {
 			continue // committed offsets and classic groups
 		}
-		row, known := recordTypes[schema.Key]
+		row, known := recordTypes[schema.APIKey]
 		if !known {
-			t.Errorf("%s (%d) has no row in recordTypes", schema.Name, schema.Key)
+			t.Errorf("%s (%d) has no row in recordTypes", schema.Name, schema.APIKey)
 			continue
 		}
 		for prefix, group := range byPrefix {

@@ -74,7 +74,7 @@ func (d *decoder) object(v *Value, fields []Field) {
 	v.Nested = d.newNested(fields)
 	for i := range fields {
 		f := &fields[i]
-		if d.err == nil && f.In.Has(d.version) && !f.Tagged.Has(d.version) {
+		if d.err == nil && f.InVersions.Has(d.version) && !f.Tagged.Has(d.version) {
 			const tagged = false
 			d.field(&v.Items[i], f, tagged)
 		} else {

@@ -33,7 +33,7 @@ func (w *jsonWriter) object(dst []byte, v *Value) []byte {
 	comma := false
 	for i := range v.Fields {
 		f, item := &v.Fields[i], &v.Items[i]
-		inThisVersion := f.In.Has(w.version)
+		inThisVersion := f.InVersions.Has(w.version)
 		if !inThisVersion || f.Tagged.Has(w.version) && item.isDefault(f) {
 			continue
 		}

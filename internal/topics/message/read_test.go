@@ -54,7 +54,7 @@ func checkFields(t *testing.T, s *message.Schema, fields []message.Field) {
 	tags := map[uint32]bool{}
 	for i := range fields {
 		f := &fields[i]
-		if f.Kind == 0 || f.In == (message.Versions{}) || (f.Kind == message.Object) != (len(f.Fields) > 0) {
+		if f.Kind == 0 || f.InVersions == (message.Versions{}) || (f.Kind == message.Object) != (len(f.Fields) > 0) {
 			t.Errorf("%s.%s: %+v", s.Name, f.Name, f)
 		}
 		if f.Tagged != (message.Versions{}) {

@@ -47,7 +47,7 @@ var all = Versions{first, last}
 // Schema describes the layout of a message type.
 type Schema struct {
 	Name     string // Kafka's, such as "OffsetCommitValue"
-	Key      int16  // apiKey; -1 for types without one
+	APIKey   int16  // apiKey; -1 for types without one
 	Valid    Versions
 	Flexible Versions // versions with compact lengths and tagged fields
 	Fields   []Field  // in the order of Kafka's schema file
@@ -59,8 +59,8 @@ type Field struct {
 	Name  string // as in Kafka's JSON
 	Kind  Kind
 	Array bool // a length and elements of Kind
-	// In holds the versions that have the field.
-	In Versions
+	// InVersions holds the versions that have the field.
+	InVersions Versions
 	// Nullable holds the versions in which the value may be null.
 	Nullable Versions
 	// Tagged holds the versions in which the field is in the tagged section, with

@@ -7,59 +7,59 @@ package message
 
 // common are control records of the metadata quorum, and what consumers put into a group's metadata.
 var common = []Schema{
-	{Name: "ConsumerProtocolAssignment", Key: -1, Valid: Versions{0, 4}, Fields: []Field{
-		{Name: "assignedPartitions", Kind: Object, Array: true, In: all, Closed: "TopicPartition", Fields: []Field{
-			{Name: "topic", Kind: String, In: all, MapKey: true},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
+	{Name: "ConsumerProtocolAssignment", APIKey: -1, Valid: Versions{0, 4}, Fields: []Field{
+		{Name: "assignedPartitions", Kind: Object, Array: true, InVersions: all, Closed: "TopicPartition", Fields: []Field{
+			{Name: "topic", Kind: String, InVersions: all, MapKey: true},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
 		}},
-		{Name: "userData", Kind: Bytes, In: all, Nullable: all, DefaultNull: true},
+		{Name: "userData", Kind: Bytes, InVersions: all, Nullable: all, DefaultNull: true},
 	}},
-	{Name: "ConsumerProtocolSubscription", Key: -1, Valid: Versions{0, 4}, Fields: []Field{
-		{Name: "topics", Kind: String, Array: true, In: all},
-		{Name: "userData", Kind: Bytes, In: all, Nullable: all, DefaultNull: true},
-		{Name: "ownedPartitions", Kind: Object, Array: true, In: Versions{1, last}, Closed: "TopicPartition", Fields: []Field{
-			{Name: "topic", Kind: String, In: Versions{1, last}, MapKey: true},
-			{Name: "partitions", Kind: Int32, Array: true, In: Versions{1, last}},
+	{Name: "ConsumerProtocolSubscription", APIKey: -1, Valid: Versions{0, 4}, Fields: []Field{
+		{Name: "topics", Kind: String, Array: true, InVersions: all},
+		{Name: "userData", Kind: Bytes, InVersions: all, Nullable: all, DefaultNull: true},
+		{Name: "ownedPartitions", Kind: Object, Array: true, InVersions: Versions{1, last}, Closed: "TopicPartition", Fields: []Field{
+			{Name: "topic", Kind: String, InVersions: Versions{1, last}, MapKey: true},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: Versions{1, last}},
 		}},
-		{Name: "generationId", Kind: Int32, In: Versions{2, last}, Default: -1},
-		{Name: "rackId", Kind: String, In: Versions{3, last}, Nullable: Versions{3, last}, DefaultNull: true},
+		{Name: "generationId", Kind: Int32, InVersions: Versions{2, last}, Default: -1},
+		{Name: "rackId", Kind: String, InVersions: Versions{3, last}, Nullable: Versions{3, last}, DefaultNull: true},
 	}},
-	{Name: "KRaftVersionRecord", Key: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "version", Kind: Int16, In: all},
-		{Name: "kRaftVersion", Kind: Int16, In: all},
+	{Name: "KRaftVersionRecord", APIKey: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "version", Kind: Int16, InVersions: all},
+		{Name: "kRaftVersion", Kind: Int16, InVersions: all},
 	}},
-	{Name: "LeaderChangeMessage", Key: -1, Valid: Versions{0, 2}, Flexible: all, Fields: []Field{
-		{Name: "version", Kind: Int16, In: all},
-		{Name: "leaderId", Kind: Int32, In: all},
-		{Name: "voters", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "voterId", Kind: Int32, In: all},
-			{Name: "voterDirectoryId", Kind: UUID, In: Versions{1, last}},
+	{Name: "LeaderChangeMessage", APIKey: -1, Valid: Versions{0, 2}, Flexible: all, Fields: []Field{
+		{Name: "version", Kind: Int16, InVersions: all},
+		{Name: "leaderId", Kind: Int32, InVersions: all},
+		{Name: "voters", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "voterId", Kind: Int32, InVersions: all},
+			{Name: "voterDirectoryId", Kind: UUID, InVersions: Versions{1, last}},
 		}},
-		{Name: "grantingVoters", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "voterId", Kind: Int32, In: all},
-			{Name: "voterDirectoryId", Kind: UUID, In: Versions{1, last}},
+		{Name: "grantingVoters", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "voterId", Kind: Int32, InVersions: all},
+			{Name: "voterDirectoryId", Kind: UUID, InVersions: Versions{1, last}},
 		}},
 	}},
-	{Name: "SnapshotFooterRecord", Key: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "version", Kind: Int16, In: all},
+	{Name: "SnapshotFooterRecord", APIKey: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "version", Kind: Int16, InVersions: all},
 	}},
-	{Name: "SnapshotHeaderRecord", Key: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "version", Kind: Int16, In: all},
-		{Name: "lastContainedLogTimestamp", Kind: Int64, In: all},
+	{Name: "SnapshotHeaderRecord", APIKey: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "version", Kind: Int16, InVersions: all},
+		{Name: "lastContainedLogTimestamp", Kind: Int64, InVersions: all},
 	}},
-	{Name: "VotersRecord", Key: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "version", Kind: Int16, In: all},
-		{Name: "voters", Kind: Object, Array: true, In: all, Closed: "Voter", Fields: []Field{
-			{Name: "voterId", Kind: Int32, In: all},
-			{Name: "voterDirectoryId", Kind: UUID, In: all},
-			{Name: "endpoints", Kind: Object, Array: true, In: all, Closed: "Endpoint", Fields: []Field{
-				{Name: "name", Kind: String, In: all, MapKey: true},
-				{Name: "host", Kind: String, In: all},
-				{Name: "port", Kind: Uint16, In: all},
+	{Name: "VotersRecord", APIKey: -1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "version", Kind: Int16, InVersions: all},
+		{Name: "voters", Kind: Object, Array: true, InVersions: all, Closed: "Voter", Fields: []Field{
+			{Name: "voterId", Kind: Int32, InVersions: all},
+			{Name: "voterDirectoryId", Kind: UUID, InVersions: all},
+			{Name: "endpoints", Kind: Object, Array: true, InVersions: all, Closed: "Endpoint", Fields: []Field{
+				{Name: "name", Kind: String, InVersions: all, MapKey: true},
+				{Name: "host", Kind: String, InVersions: all},
+				{Name: "port", Kind: Uint16, InVersions: all},
 			}},
-			{Name: "kRaftVersionFeature", Kind: Object, In: all, Closed: "KRaftVersionFeature", Fields: []Field{
-				{Name: "minSupportedVersion", Kind: Int16, In: all},
-				{Name: "maxSupportedVersion", Kind: Int16, In: all},
+			{Name: "kRaftVersionFeature", Kind: Object, InVersions: all, Closed: "KRaftVersionFeature", Fields: []Field{
+				{Name: "minSupportedVersion", Kind: Int16, InVersions: all},
+				{Name: "maxSupportedVersion", Kind: Int16, InVersions: all},
 			}},
 		}},
 	}},

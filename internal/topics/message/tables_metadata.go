@@ -7,175 +7,175 @@ package message
 
 // metadata are the records of __cluster_metadata.
 var metadata = []Schema{
-	{Name: "RegisterBrokerRecord", Key: 0, Valid: Versions{0, 5}, Flexible: all, Fields: []Field{
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "isMigratingZkBroker", Kind: Bool, In: Versions{2, last}},
-		{Name: "incarnationId", Kind: UUID, In: all},
-		{Name: "brokerEpoch", Kind: Int64, In: all},
-		{Name: "endPoints", Kind: Object, Array: true, In: all, Closed: "BrokerEndpoint", Fields: []Field{
-			{Name: "name", Kind: String, In: all, MapKey: true},
-			{Name: "host", Kind: String, In: all},
-			{Name: "port", Kind: Uint16, In: all},
-			{Name: "securityProtocol", Kind: Int16, In: all},
+	{Name: "RegisterBrokerRecord", APIKey: 0, Valid: Versions{0, 5}, Flexible: all, Fields: []Field{
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "isMigratingZkBroker", Kind: Bool, InVersions: Versions{2, last}},
+		{Name: "incarnationId", Kind: UUID, InVersions: all},
+		{Name: "brokerEpoch", Kind: Int64, InVersions: all},
+		{Name: "endPoints", Kind: Object, Array: true, InVersions: all, Closed: "BrokerEndpoint", Fields: []Field{
+			{Name: "name", Kind: String, InVersions: all, MapKey: true},
+			{Name: "host", Kind: String, InVersions: all},
+			{Name: "port", Kind: Uint16, InVersions: all},
+			{Name: "securityProtocol", Kind: Int16, InVersions: all},
 		}},
-		{Name: "features", Kind: Object, Array: true, In: all, Closed: "BrokerFeature", Fields: []Field{
-			{Name: "name", Kind: String, In: all, MapKey: true},
-			{Name: "minSupportedVersion", Kind: Int16, In: all},
-			{Name: "maxSupportedVersion", Kind: Int16, In: all},
+		{Name: "features", Kind: Object, Array: true, InVersions: all, Closed: "BrokerFeature", Fields: []Field{
+			{Name: "name", Kind: String, InVersions: all, MapKey: true},
+			{Name: "minSupportedVersion", Kind: Int16, InVersions: all},
+			{Name: "maxSupportedVersion", Kind: Int16, InVersions: all},
 		}},
-		{Name: "rack", Kind: String, In: all, Nullable: all},
-		{Name: "fenced", Kind: Bool, In: all, Default: 1},
-		{Name: "inControlledShutdown", Kind: Bool, In: Versions{1, last}},
-		{Name: "logDirs", Kind: UUID, Array: true, In: Versions{3, last}, Tagged: Versions{3, last}, Tag: 0},
-		{Name: "cordonedLogDirs", Kind: UUID, Array: true, In: Versions{4, last}, Nullable: Versions{4, last}, Tagged: Versions{4, last}, Tag: 1, DefaultNull: true},
+		{Name: "rack", Kind: String, InVersions: all, Nullable: all},
+		{Name: "fenced", Kind: Bool, InVersions: all, Default: 1},
+		{Name: "inControlledShutdown", Kind: Bool, InVersions: Versions{1, last}},
+		{Name: "logDirs", Kind: UUID, Array: true, InVersions: Versions{3, last}, Tagged: Versions{3, last}, Tag: 0},
+		{Name: "cordonedLogDirs", Kind: UUID, Array: true, InVersions: Versions{4, last}, Nullable: Versions{4, last}, Tagged: Versions{4, last}, Tag: 1, DefaultNull: true},
 	}},
-	{Name: "UnregisterBrokerRecord", Key: 1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "brokerEpoch", Kind: Int64, In: all},
+	{Name: "UnregisterBrokerRecord", APIKey: 1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "brokerEpoch", Kind: Int64, InVersions: all},
 	}},
-	{Name: "TopicRecord", Key: 2, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "name", Kind: String, In: all},
-		{Name: "topicId", Kind: UUID, In: all},
+	{Name: "TopicRecord", APIKey: 2, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "name", Kind: String, InVersions: all},
+		{Name: "topicId", Kind: UUID, InVersions: all},
 	}},
-	{Name: "PartitionRecord", Key: 3, Valid: Versions{0, 3}, Flexible: all, Fields: []Field{
-		{Name: "partitionId", Kind: Int32, In: all, Default: -1},
-		{Name: "topicId", Kind: UUID, In: all},
-		{Name: "replicas", Kind: Int32, Array: true, In: all},
-		{Name: "isr", Kind: Int32, Array: true, In: all},
-		{Name: "removingReplicas", Kind: Int32, Array: true, In: all},
-		{Name: "addingReplicas", Kind: Int32, Array: true, In: all},
-		{Name: "leader", Kind: Int32, In: all, Default: -1},
-		{Name: "leaderRecoveryState", Kind: Int8, In: all, Tagged: all, Tag: 0},
-		{Name: "leaderEpoch", Kind: Int32, In: all, Default: -1},
-		{Name: "partitionEpoch", Kind: Int32, In: all, Default: -1},
-		{Name: "directories", Kind: UUID, Array: true, In: Versions{1, last}},
-		{Name: "eligibleLeaderReplicas", Kind: Int32, Array: true, In: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 1, DefaultNull: true},
-		{Name: "lastKnownElr", Kind: Int32, Array: true, In: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 2, DefaultNull: true},
+	{Name: "PartitionRecord", APIKey: 3, Valid: Versions{0, 3}, Flexible: all, Fields: []Field{
+		{Name: "partitionId", Kind: Int32, InVersions: all, Default: -1},
+		{Name: "topicId", Kind: UUID, InVersions: all},
+		{Name: "replicas", Kind: Int32, Array: true, InVersions: all},
+		{Name: "isr", Kind: Int32, Array: true, InVersions: all},
+		{Name: "removingReplicas", Kind: Int32, Array: true, InVersions: all},
+		{Name: "addingReplicas", Kind: Int32, Array: true, InVersions: all},
+		{Name: "leader", Kind: Int32, InVersions: all, Default: -1},
+		{Name: "leaderRecoveryState", Kind: Int8, InVersions: all, Tagged: all, Tag: 0},
+		{Name: "leaderEpoch", Kind: Int32, InVersions: all, Default: -1},
+		{Name: "partitionEpoch", Kind: Int32, InVersions: all, Default: -1},
+		{Name: "directories", Kind: UUID, Array: true, InVersions: Versions{1, last}},
+		{Name: "eligibleLeaderReplicas", Kind: Int32, Array: true, InVersions: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 1, DefaultNull: true},
+		{Name: "lastKnownElr", Kind: Int32, Array: true, InVersions: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 2, DefaultNull: true},
 	}},
-	{Name: "ConfigRecord", Key: 4, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "resourceType", Kind: Int8, In: all},
-		{Name: "resourceName", Kind: String, In: all},
-		{Name: "name", Kind: String, In: all},
-		{Name: "value", Kind: String, In: all, Nullable: all},
+	{Name: "ConfigRecord", APIKey: 4, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "resourceType", Kind: Int8, InVersions: all},
+		{Name: "resourceName", Kind: String, InVersions: all},
+		{Name: "name", Kind: String, InVersions: all},
+		{Name: "value", Kind: String, InVersions: all, Nullable: all},
 	}},
-	{Name: "PartitionChangeRecord", Key: 5, Valid: Versions{0, 3}, Flexible: all, Fields: []Field{
-		{Name: "partitionId", Kind: Int32, In: all, Default: -1},
-		{Name: "topicId", Kind: UUID, In: all},
-		{Name: "isr", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0, DefaultNull: true},
-		{Name: "leader", Kind: Int32, In: all, Tagged: all, Tag: 1, Default: -2},
-		{Name: "replicas", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 2, DefaultNull: true},
-		{Name: "removingReplicas", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 3, DefaultNull: true},
-		{Name: "addingReplicas", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 4, DefaultNull: true},
-		{Name: "leaderRecoveryState", Kind: Int8, In: all, Tagged: all, Tag: 5, Default: -1},
-		{Name: "directories", Kind: UUID, Array: true, In: Versions{1, last}, Nullable: Versions{1, last}, Tagged: Versions{1, last}, Tag: 8, DefaultNull: true},
-		{Name: "eligibleLeaderReplicas", Kind: Int32, Array: true, In: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 6, DefaultNull: true},
-		{Name: "lastKnownElr", Kind: Int32, Array: true, In: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 7, DefaultNull: true},
+	{Name: "PartitionChangeRecord", APIKey: 5, Valid: Versions{0, 3}, Flexible: all, Fields: []Field{
+		{Name: "partitionId", Kind: Int32, InVersions: all, Default: -1},
+		{Name: "topicId", Kind: UUID, InVersions: all},
+		{Name: "isr", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0, DefaultNull: true},
+		{Name: "leader", Kind: Int32, InVersions: all, Tagged: all, Tag: 1, Default: -2},
+		{Name: "replicas", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 2, DefaultNull: true},
+		{Name: "removingReplicas", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 3, DefaultNull: true},
+		{Name: "addingReplicas", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 4, DefaultNull: true},
+		{Name: "leaderRecoveryState", Kind: Int8, InVersions: all, Tagged: all, Tag: 5, Default: -1},
+		{Name: "directories", Kind: UUID, Array: true, InVersions: Versions{1, last}, Nullable: Versions{1, last}, Tagged: Versions{1, last}, Tag: 8, DefaultNull: true},
+		{Name: "eligibleLeaderReplicas", Kind: Int32, Array: true, InVersions: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 6, DefaultNull: true},
+		{Name: "lastKnownElr", Kind: Int32, Array: true, InVersions: Versions{2, last}, Nullable: Versions{2, last}, Tagged: Versions{2, last}, Tag: 7, DefaultNull: true},
 	}},
-	{Name: "FenceBrokerRecord", Key: 7, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "id", Kind: Int32, In: all},
-		{Name: "epoch", Kind: Int64, In: all},
+	{Name: "FenceBrokerRecord", APIKey: 7, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "id", Kind: Int32, InVersions: all},
+		{Name: "epoch", Kind: Int64, InVersions: all},
 	}},
-	{Name: "UnfenceBrokerRecord", Key: 8, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "id", Kind: Int32, In: all},
-		{Name: "epoch", Kind: Int64, In: all},
+	{Name: "UnfenceBrokerRecord", APIKey: 8, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "id", Kind: Int32, InVersions: all},
+		{Name: "epoch", Kind: Int64, InVersions: all},
 	}},
-	{Name: "RemoveTopicRecord", Key: 9, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "topicId", Kind: UUID, In: all},
+	{Name: "RemoveTopicRecord", APIKey: 9, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "topicId", Kind: UUID, InVersions: all},
 	}},
-	{Name: "DelegationTokenRecord", Key: 10, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "owner", Kind: String, In: all},
-		{Name: "requester", Kind: String, In: all},
-		{Name: "renewers", Kind: String, Array: true, In: all},
-		{Name: "issueTimestamp", Kind: Int64, In: all},
-		{Name: "maxTimestamp", Kind: Int64, In: all},
-		{Name: "expirationTimestamp", Kind: Int64, In: all},
-		{Name: "tokenId", Kind: String, In: all},
+	{Name: "DelegationTokenRecord", APIKey: 10, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "owner", Kind: String, InVersions: all},
+		{Name: "requester", Kind: String, InVersions: all},
+		{Name: "renewers", Kind: String, Array: true, InVersions: all},
+		{Name: "issueTimestamp", Kind: Int64, InVersions: all},
+		{Name: "maxTimestamp", Kind: Int64, InVersions: all},
+		{Name: "expirationTimestamp", Kind: Int64, InVersions: all},
+		{Name: "tokenId", Kind: String, InVersions: all},
 	}},
-	{Name: "UserScramCredentialRecord", Key: 11, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "name", Kind: String, In: all},
-		{Name: "mechanism", Kind: Int8, In: all},
-		{Name: "salt", Kind: Bytes, In: all},
-		{Name: "storedKey", Kind: Bytes, In: all},
-		{Name: "serverKey", Kind: Bytes, In: all},
-		{Name: "iterations", Kind: Int32, In: all},
+	{Name: "UserScramCredentialRecord", APIKey: 11, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "name", Kind: String, InVersions: all},
+		{Name: "mechanism", Kind: Int8, InVersions: all},
+		{Name: "salt", Kind: Bytes, InVersions: all},
+		{Name: "storedKey", Kind: Bytes, InVersions: all},
+		{Name: "serverKey", Kind: Bytes, InVersions: all},
+		{Name: "iterations", Kind: Int32, InVersions: all},
 	}},
-	{Name: "FeatureLevelRecord", Key: 12, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "name", Kind: String, In: all},
-		{Name: "featureLevel", Kind: Int16, In: all},
+	{Name: "FeatureLevelRecord", APIKey: 12, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "name", Kind: String, InVersions: all},
+		{Name: "featureLevel", Kind: Int16, InVersions: all},
 	}},
-	{Name: "ClientQuotaRecord", Key: 14, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "entity", Kind: Object, Array: true, In: all, Closed: "EntityData", Fields: []Field{
-			{Name: "entityType", Kind: String, In: all},
-			{Name: "entityName", Kind: String, In: all, Nullable: all},
+	{Name: "ClientQuotaRecord", APIKey: 14, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "entity", Kind: Object, Array: true, InVersions: all, Closed: "EntityData", Fields: []Field{
+			{Name: "entityType", Kind: String, InVersions: all},
+			{Name: "entityName", Kind: String, InVersions: all, Nullable: all},
 		}},
-		{Name: "key", Kind: String, In: all},
-		{Name: "value", Kind: Float64, In: all},
-		{Name: "remove", Kind: Bool, In: all},
+		{Name: "key", Kind: String, InVersions: all},
+		{Name: "value", Kind: Float64, InVersions: all},
+		{Name: "remove", Kind: Bool, InVersions: all},
 	}},
-	{Name: "ProducerIdsRecord", Key: 15, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "brokerEpoch", Kind: Int64, In: all, Default: -1},
-		{Name: "nextProducerId", Kind: Int64, In: all},
+	{Name: "ProducerIdsRecord", APIKey: 15, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "brokerEpoch", Kind: Int64, InVersions: all, Default: -1},
+		{Name: "nextProducerId", Kind: Int64, InVersions: all},
 	}},
-	{Name: "BrokerRegistrationChangeRecord", Key: 17, Valid: Versions{0, 4}, Flexible: all, Fields: []Field{
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "brokerEpoch", Kind: Int64, In: all},
-		{Name: "fenced", Kind: Int8, In: all, Tagged: all, Tag: 0},
-		{Name: "inControlledShutdown", Kind: Int8, In: Versions{1, last}, Tagged: Versions{1, last}, Tag: 1},
-		{Name: "logDirs", Kind: UUID, Array: true, In: Versions{2, last}, Tagged: Versions{2, last}, Tag: 2},
-		{Name: "cordonedLogDirs", Kind: UUID, Array: true, In: Versions{3, last}, Nullable: Versions{3, last}, Tagged: Versions{3, last}, Tag: 3, DefaultNull: true},
+	{Name: "BrokerRegistrationChangeRecord", APIKey: 17, Valid: Versions{0, 4}, Flexible: all, Fields: []Field{
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "brokerEpoch", Kind: Int64, InVersions: all},
+		{Name: "fenced", Kind: Int8, InVersions: all, Tagged: all, Tag: 0},
+		{Name: "inControlledShutdown", Kind: Int8, InVersions: Versions{1, last}, Tagged: Versions{1, last}, Tag: 1},
+		{Name: "logDirs", Kind: UUID, Array: true, InVersions: Versions{2, last}, Tagged: Versions{2, last}, Tag: 2},
+		{Name: "cordonedLogDirs", Kind: UUID, Array: true, InVersions: Versions{3, last}, Nullable: Versions{3, last}, Tagged: Versions{3, last}, Tag: 3, DefaultNull: true},
 	}},
-	{Name: "AccessControlEntryRecord", Key: 18, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "id", Kind: UUID, In: all},
-		{Name: "resourceType", Kind: Int8, In: all},
-		{Name: "resourceName", Kind: String, In: all},
-		{Name: "patternType", Kind: Int8, In: all},
-		{Name: "principal", Kind: String, In: all},
-		{Name: "host", Kind: String, In: all},
-		{Name: "operation", Kind: Int8, In: all},
-		{Name: "permissionType", Kind: Int8, In: all},
+	{Name: "AccessControlEntryRecord", APIKey: 18, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "id", Kind: UUID, InVersions: all},
+		{Name: "resourceType", Kind: Int8, InVersions: all},
+		{Name: "resourceName", Kind: String, InVersions: all},
+		{Name: "patternType", Kind: Int8, InVersions: all},
+		{Name: "principal", Kind: String, InVersions: all},
+		{Name: "host", Kind: String, InVersions: all},
+		{Name: "operation", Kind: Int8, InVersions: all},
+		{Name: "permissionType", Kind: Int8, InVersions: all},
 	}},
-	{Name: "RemoveAccessControlEntryRecord", Key: 19, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "id", Kind: UUID, In: all},
+	{Name: "RemoveAccessControlEntryRecord", APIKey: 19, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "id", Kind: UUID, InVersions: all},
 	}},
-	{Name: "NoOpRecord", Key: 20, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{}},
-	{Name: "ZkMigrationStateRecord", Key: 21, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "zkMigrationState", Kind: Int8, In: all},
+	{Name: "NoOpRecord", APIKey: 20, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{}},
+	{Name: "ZkMigrationStateRecord", APIKey: 21, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "zkMigrationState", Kind: Int8, InVersions: all},
 	}},
-	{Name: "RemoveUserScramCredentialRecord", Key: 22, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "name", Kind: String, In: all},
-		{Name: "mechanism", Kind: Int8, In: all},
+	{Name: "RemoveUserScramCredentialRecord", APIKey: 22, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "name", Kind: String, InVersions: all},
+		{Name: "mechanism", Kind: Int8, InVersions: all},
 	}},
-	{Name: "BeginTransactionRecord", Key: 23, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "name", Kind: String, In: all, Nullable: all, Tagged: all, Tag: 0, DefaultNull: true},
+	{Name: "BeginTransactionRecord", APIKey: 23, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "name", Kind: String, InVersions: all, Nullable: all, Tagged: all, Tag: 0, DefaultNull: true},
 	}},
-	{Name: "EndTransactionRecord", Key: 24, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{}},
-	{Name: "AbortTransactionRecord", Key: 25, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "reason", Kind: String, In: all, Nullable: all, Tagged: all, Tag: 0, DefaultNull: true},
+	{Name: "EndTransactionRecord", APIKey: 24, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{}},
+	{Name: "AbortTransactionRecord", APIKey: 25, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "reason", Kind: String, InVersions: all, Nullable: all, Tagged: all, Tag: 0, DefaultNull: true},
 	}},
-	{Name: "RemoveDelegationTokenRecord", Key: 26, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "tokenId", Kind: String, In: all},
+	{Name: "RemoveDelegationTokenRecord", APIKey: 26, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "tokenId", Kind: String, InVersions: all},
 	}},
-	{Name: "RegisterControllerRecord", Key: 27, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "controllerId", Kind: Int32, In: all},
-		{Name: "incarnationId", Kind: UUID, In: all},
-		{Name: "zkMigrationReady", Kind: Bool, In: all},
-		{Name: "endPoints", Kind: Object, Array: true, In: all, Closed: "ControllerEndpoint", Fields: []Field{
-			{Name: "name", Kind: String, In: all, MapKey: true},
-			{Name: "host", Kind: String, In: all},
-			{Name: "port", Kind: Uint16, In: all},
-			{Name: "securityProtocol", Kind: Int16, In: all},
+	{Name: "RegisterControllerRecord", APIKey: 27, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "controllerId", Kind: Int32, InVersions: all},
+		{Name: "incarnationId", Kind: UUID, InVersions: all},
+		{Name: "zkMigrationReady", Kind: Bool, InVersions: all},
+		{Name: "endPoints", Kind: Object, Array: true, InVersions: all, Closed: "ControllerEndpoint", Fields: []Field{
+			{Name: "name", Kind: String, InVersions: all, MapKey: true},
+			{Name: "host", Kind: String, InVersions: all},
+			{Name: "port", Kind: Uint16, InVersions: all},
+			{Name: "securityProtocol", Kind: Int16, InVersions: all},
 		}},
-		{Name: "features", Kind: Object, Array: true, In: all, Closed: "ControllerFeature", Fields: []Field{
-			{Name: "name", Kind: String, In: all, MapKey: true},
-			{Name: "minSupportedVersion", Kind: Int16, In: all},
-			{Name: "maxSupportedVersion", Kind: Int16, In: all},
+		{Name: "features", Kind: Object, Array: true, InVersions: all, Closed: "ControllerFeature", Fields: []Field{
+			{Name: "name", Kind: String, InVersions: all, MapKey: true},
+			{Name: "minSupportedVersion", Kind: Int16, InVersions: all},
+			{Name: "maxSupportedVersion", Kind: Int16, InVersions: all},
 		}},
 	}},
-	{Name: "ClearElrRecord", Key: 28, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "topicName", Kind: String, In: all},
+	{Name: "ClearElrRecord", APIKey: 28, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "topicName", Kind: String, InVersions: all},
 	}},
-	{Name: "UnregisterControllerRecord", Key: 29, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "controllerId", Kind: Int32, In: all},
+	{Name: "UnregisterControllerRecord", APIKey: 29, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "controllerId", Kind: Int32, InVersions: all},
 	}},
 }

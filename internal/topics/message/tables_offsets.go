@@ -7,333 +7,333 @@ package message
 
 // offsets are the records of __consumer_offsets.
 var offsets = []Schema{
-	{Name: "LegacyOffsetCommitKey", Key: 0, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "group", Kind: String, In: all},
-		{Name: "topic", Kind: String, In: all},
-		{Name: "partition", Kind: Int32, In: all},
+	{Name: "LegacyOffsetCommitKey", APIKey: 0, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "group", Kind: String, InVersions: all},
+		{Name: "topic", Kind: String, InVersions: all},
+		{Name: "partition", Kind: Int32, InVersions: all},
 	}},
-	{Name: "LegacyOffsetCommitValue", Key: 0, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "offset", Kind: Int64, In: all},
-		{Name: "metadata", Kind: String, In: all},
-		{Name: "commitTimestamp", Kind: Int64, In: all},
+	{Name: "LegacyOffsetCommitValue", APIKey: 0, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "offset", Kind: Int64, InVersions: all},
+		{Name: "metadata", Kind: String, InVersions: all},
+		{Name: "commitTimestamp", Kind: Int64, InVersions: all},
 	}},
-	{Name: "OffsetCommitKey", Key: 1, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "group", Kind: String, In: all},
-		{Name: "topic", Kind: String, In: all},
-		{Name: "partition", Kind: Int32, In: all},
+	{Name: "OffsetCommitKey", APIKey: 1, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "group", Kind: String, InVersions: all},
+		{Name: "topic", Kind: String, InVersions: all},
+		{Name: "partition", Kind: Int32, InVersions: all},
 	}},
-	{Name: "OffsetCommitValue", Key: 1, Valid: Versions{0, 5}, Flexible: Versions{4, last}, Fields: []Field{
-		{Name: "offset", Kind: Int64, In: all},
-		{Name: "leaderEpoch", Kind: Int32, In: Versions{3, last}, Default: -1},
-		{Name: "metadata", Kind: String, In: all},
-		{Name: "commitTimestamp", Kind: Int64, In: all},
-		{Name: "expireTimestamp", Kind: Int64, In: Versions{1, 2}, Default: -1},
-		{Name: "topicId", Kind: UUID, In: Versions{4, last}, Tagged: Versions{4, last}, Tag: 0},
+	{Name: "OffsetCommitValue", APIKey: 1, Valid: Versions{0, 5}, Flexible: Versions{4, last}, Fields: []Field{
+		{Name: "offset", Kind: Int64, InVersions: all},
+		{Name: "leaderEpoch", Kind: Int32, InVersions: Versions{3, last}, Default: -1},
+		{Name: "metadata", Kind: String, InVersions: all},
+		{Name: "commitTimestamp", Kind: Int64, InVersions: all},
+		{Name: "expireTimestamp", Kind: Int64, InVersions: Versions{1, 2}, Default: -1},
+		{Name: "topicId", Kind: UUID, InVersions: Versions{4, last}, Tagged: Versions{4, last}, Tag: 0},
 	}},
-	{Name: "GroupMetadataKey", Key: 2, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "group", Kind: String, In: all},
+	{Name: "GroupMetadataKey", APIKey: 2, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "group", Kind: String, InVersions: all},
 	}},
-	{Name: "GroupMetadataValue", Key: 2, Valid: Versions{0, 5}, Flexible: Versions{4, last}, Fields: []Field{
-		{Name: "protocolType", Kind: String, In: all},
-		{Name: "generation", Kind: Int32, In: all},
-		{Name: "protocol", Kind: String, In: all, Nullable: all},
-		{Name: "leader", Kind: String, In: all, Nullable: all},
-		{Name: "currentStateTimestamp", Kind: Int64, In: Versions{2, last}, Default: -1},
-		{Name: "members", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "memberId", Kind: String, In: all},
-			{Name: "groupInstanceId", Kind: String, In: Versions{3, last}, Nullable: Versions{3, last}, DefaultNull: true},
-			{Name: "clientId", Kind: String, In: all},
-			{Name: "clientHost", Kind: String, In: all},
-			{Name: "rebalanceTimeout", Kind: Int32, In: Versions{1, last}, Default: -1},
-			{Name: "sessionTimeout", Kind: Int32, In: all},
-			{Name: "subscription", Kind: Bytes, In: all},
-			{Name: "assignment", Kind: Bytes, In: all},
+	{Name: "GroupMetadataValue", APIKey: 2, Valid: Versions{0, 5}, Flexible: Versions{4, last}, Fields: []Field{
+		{Name: "protocolType", Kind: String, InVersions: all},
+		{Name: "generation", Kind: Int32, InVersions: all},
+		{Name: "protocol", Kind: String, InVersions: all, Nullable: all},
+		{Name: "leader", Kind: String, InVersions: all, Nullable: all},
+		{Name: "currentStateTimestamp", Kind: Int64, InVersions: Versions{2, last}, Default: -1},
+		{Name: "members", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "memberId", Kind: String, InVersions: all},
+			{Name: "groupInstanceId", Kind: String, InVersions: Versions{3, last}, Nullable: Versions{3, last}, DefaultNull: true},
+			{Name: "clientId", Kind: String, InVersions: all},
+			{Name: "clientHost", Kind: String, InVersions: all},
+			{Name: "rebalanceTimeout", Kind: Int32, InVersions: Versions{1, last}, Default: -1},
+			{Name: "sessionTimeout", Kind: Int32, InVersions: all},
+			{Name: "subscription", Kind: Bytes, InVersions: all},
+			{Name: "assignment", Kind: Bytes, InVersions: all},
 		}},
 	}},
-	{Name: "ConsumerGroupMetadataKey", Key: 3, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
+	{Name: "ConsumerGroupMetadataKey", APIKey: 3, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
 	}},
-	{Name: "ConsumerGroupMetadataValue", Key: 3, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "epoch", Kind: Int32, In: all},
-		{Name: "metadataHash", Kind: Int64, In: all, Tagged: all, Tag: 0},
+	{Name: "ConsumerGroupMetadataValue", APIKey: 3, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "epoch", Kind: Int32, InVersions: all},
+		{Name: "metadataHash", Kind: Int64, InVersions: all, Tagged: all, Tag: 0},
 	}},
-	{Name: "ConsumerGroupPartitionMetadataKey", Key: 4, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
+	{Name: "ConsumerGroupPartitionMetadataKey", APIKey: 4, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
 	}},
-	{Name: "ConsumerGroupPartitionMetadataValue", Key: 4, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "topics", Kind: Object, Array: true, In: all, Closed: "TopicMetadata", Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "topicName", Kind: String, In: all},
-			{Name: "numPartitions", Kind: Int32, In: all},
-			{Name: "partitionMetadata", Kind: Object, Array: true, In: all, Closed: "PartitionMetadata", Fields: []Field{
-				{Name: "partition", Kind: Int32, In: all},
-				{Name: "racks", Kind: String, Array: true, In: all},
+	{Name: "ConsumerGroupPartitionMetadataValue", APIKey: 4, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "topics", Kind: Object, Array: true, InVersions: all, Closed: "TopicMetadata", Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "topicName", Kind: String, InVersions: all},
+			{Name: "numPartitions", Kind: Int32, InVersions: all},
+			{Name: "partitionMetadata", Kind: Object, Array: true, InVersions: all, Closed: "PartitionMetadata", Fields: []Field{
+				{Name: "partition", Kind: Int32, InVersions: all},
+				{Name: "racks", Kind: String, Array: true, InVersions: all},
 			}},
 		}},
 	}},
-	{Name: "ConsumerGroupMemberMetadataKey", Key: 5, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
+	{Name: "ConsumerGroupMemberMetadataKey", APIKey: 5, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
 	}},
-	{Name: "ConsumerGroupMemberMetadataValue", Key: 5, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "instanceId", Kind: String, In: all, Nullable: all},
-		{Name: "rackId", Kind: String, In: all, Nullable: all},
-		{Name: "clientId", Kind: String, In: all},
-		{Name: "clientHost", Kind: String, In: all},
-		{Name: "subscribedTopicNames", Kind: String, Array: true, In: all},
-		{Name: "subscribedTopicRegex", Kind: String, In: all, Nullable: all},
-		{Name: "rebalanceTimeoutMs", Kind: Int32, In: all, Default: -1},
-		{Name: "serverAssignor", Kind: String, In: all, Nullable: all},
-		{Name: "classicMemberMetadata", Kind: Object, In: all, Nullable: all, Tagged: all, Tag: 0, Closed: "ClassicMemberMetadata", Fields: []Field{
-			{Name: "sessionTimeoutMs", Kind: Int32, In: all},
-			{Name: "supportedProtocols", Kind: Object, Array: true, In: all, Closed: "ClassicProtocol", Fields: []Field{
-				{Name: "name", Kind: String, In: all},
-				{Name: "metadata", Kind: Bytes, In: all},
+	{Name: "ConsumerGroupMemberMetadataValue", APIKey: 5, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "instanceId", Kind: String, InVersions: all, Nullable: all},
+		{Name: "rackId", Kind: String, InVersions: all, Nullable: all},
+		{Name: "clientId", Kind: String, InVersions: all},
+		{Name: "clientHost", Kind: String, InVersions: all},
+		{Name: "subscribedTopicNames", Kind: String, Array: true, InVersions: all},
+		{Name: "subscribedTopicRegex", Kind: String, InVersions: all, Nullable: all},
+		{Name: "rebalanceTimeoutMs", Kind: Int32, InVersions: all, Default: -1},
+		{Name: "serverAssignor", Kind: String, InVersions: all, Nullable: all},
+		{Name: "classicMemberMetadata", Kind: Object, InVersions: all, Nullable: all, Tagged: all, Tag: 0, Closed: "ClassicMemberMetadata", Fields: []Field{
+			{Name: "sessionTimeoutMs", Kind: Int32, InVersions: all},
+			{Name: "supportedProtocols", Kind: Object, Array: true, InVersions: all, Closed: "ClassicProtocol", Fields: []Field{
+				{Name: "name", Kind: String, InVersions: all},
+				{Name: "metadata", Kind: Bytes, InVersions: all},
 			}},
 		}},
 	}},
-	{Name: "ConsumerGroupTargetAssignmentMetadataKey", Key: 6, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
+	{Name: "ConsumerGroupTargetAssignmentMetadataKey", APIKey: 6, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
 	}},
-	{Name: "ConsumerGroupTargetAssignmentMetadataValue", Key: 6, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "assignmentEpoch", Kind: Int32, In: all},
-		{Name: "assignmentTimestamp", Kind: Int64, In: all, Tagged: all, Tag: 0},
+	{Name: "ConsumerGroupTargetAssignmentMetadataValue", APIKey: 6, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "assignmentEpoch", Kind: Int32, InVersions: all},
+		{Name: "assignmentTimestamp", Kind: Int64, InVersions: all, Tagged: all, Tag: 0},
 	}},
-	{Name: "ConsumerGroupTargetAssignmentMemberKey", Key: 7, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
+	{Name: "ConsumerGroupTargetAssignmentMemberKey", APIKey: 7, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
 	}},
-	{Name: "ConsumerGroupTargetAssignmentMemberValue", Key: 7, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "topicPartitions", Kind: Object, Array: true, In: all, Closed: "TopicPartition", Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
+	{Name: "ConsumerGroupTargetAssignmentMemberValue", APIKey: 7, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "topicPartitions", Kind: Object, Array: true, InVersions: all, Closed: "TopicPartition", Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
 		}},
 	}},
-	{Name: "ConsumerGroupCurrentMemberAssignmentKey", Key: 8, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
+	{Name: "ConsumerGroupCurrentMemberAssignmentKey", APIKey: 8, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
 	}},
-	{Name: "ConsumerGroupCurrentMemberAssignmentValue", Key: 8, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "memberEpoch", Kind: Int32, In: all},
-		{Name: "previousMemberEpoch", Kind: Int32, In: all},
-		{Name: "state", Kind: Int8, In: all},
-		{Name: "assignedPartitions", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
+	{Name: "ConsumerGroupCurrentMemberAssignmentValue", APIKey: 8, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "memberEpoch", Kind: Int32, InVersions: all},
+		{Name: "previousMemberEpoch", Kind: Int32, InVersions: all},
+		{Name: "state", Kind: Int8, InVersions: all},
+		{Name: "assignedPartitions", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
 		}},
-		{Name: "partitionsPendingRevocation", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
-		}},
-	}},
-	{Name: "ShareGroupMemberMetadataKey", Key: 10, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
-	}},
-	{Name: "ShareGroupMemberMetadataValue", Key: 10, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "rackId", Kind: String, In: all, Nullable: all},
-		{Name: "clientId", Kind: String, In: all},
-		{Name: "clientHost", Kind: String, In: all},
-		{Name: "subscribedTopicNames", Kind: String, Array: true, In: all},
-	}},
-	{Name: "ShareGroupMetadataKey", Key: 11, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-	}},
-	{Name: "ShareGroupMetadataValue", Key: 11, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "epoch", Kind: Int32, In: all},
-		{Name: "metadataHash", Kind: Int64, In: all},
-	}},
-	{Name: "ShareGroupTargetAssignmentMetadataKey", Key: 12, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-	}},
-	{Name: "ShareGroupTargetAssignmentMetadataValue", Key: 12, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "assignmentEpoch", Kind: Int32, In: all},
-		{Name: "assignmentTimestamp", Kind: Int64, In: all, Tagged: all, Tag: 0},
-	}},
-	{Name: "ShareGroupTargetAssignmentMemberKey", Key: 13, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
-	}},
-	{Name: "ShareGroupTargetAssignmentMemberValue", Key: 13, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "topicPartitions", Kind: Object, Array: true, In: all, Closed: "TopicPartition", Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
+		{Name: "partitionsPendingRevocation", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
 		}},
 	}},
-	{Name: "ShareGroupCurrentMemberAssignmentKey", Key: 14, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
+	{Name: "ShareGroupMemberMetadataKey", APIKey: 10, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
 	}},
-	{Name: "ShareGroupCurrentMemberAssignmentValue", Key: 14, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "memberEpoch", Kind: Int32, In: all},
-		{Name: "previousMemberEpoch", Kind: Int32, In: all},
-		{Name: "state", Kind: Int8, In: all},
-		{Name: "assignedPartitions", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
+	{Name: "ShareGroupMemberMetadataValue", APIKey: 10, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "rackId", Kind: String, InVersions: all, Nullable: all},
+		{Name: "clientId", Kind: String, InVersions: all},
+		{Name: "clientHost", Kind: String, InVersions: all},
+		{Name: "subscribedTopicNames", Kind: String, Array: true, InVersions: all},
+	}},
+	{Name: "ShareGroupMetadataKey", APIKey: 11, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+	}},
+	{Name: "ShareGroupMetadataValue", APIKey: 11, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "epoch", Kind: Int32, InVersions: all},
+		{Name: "metadataHash", Kind: Int64, InVersions: all},
+	}},
+	{Name: "ShareGroupTargetAssignmentMetadataKey", APIKey: 12, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+	}},
+	{Name: "ShareGroupTargetAssignmentMetadataValue", APIKey: 12, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "assignmentEpoch", Kind: Int32, InVersions: all},
+		{Name: "assignmentTimestamp", Kind: Int64, InVersions: all, Tagged: all, Tag: 0},
+	}},
+	{Name: "ShareGroupTargetAssignmentMemberKey", APIKey: 13, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
+	}},
+	{Name: "ShareGroupTargetAssignmentMemberValue", APIKey: 13, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "topicPartitions", Kind: Object, Array: true, InVersions: all, Closed: "TopicPartition", Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
 		}},
 	}},
-	{Name: "ShareGroupStatePartitionMetadataKey", Key: 15, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
+	{Name: "ShareGroupCurrentMemberAssignmentKey", APIKey: 14, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
 	}},
-	{Name: "ShareGroupStatePartitionMetadataValue", Key: 15, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "initializingTopics", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "topicName", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-		}},
-		{Name: "initializedTopics", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "topicName", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-		}},
-		{Name: "deletingTopics", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "topicId", Kind: UUID, In: all},
-			{Name: "topicName", Kind: String, In: all},
+	{Name: "ShareGroupCurrentMemberAssignmentValue", APIKey: 14, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "memberEpoch", Kind: Int32, InVersions: all},
+		{Name: "previousMemberEpoch", Kind: Int32, InVersions: all},
+		{Name: "state", Kind: Int8, InVersions: all},
+		{Name: "assignedPartitions", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
 		}},
 	}},
-	{Name: "ConsumerGroupRegularExpressionKey", Key: 16, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "regularExpression", Kind: String, In: all},
+	{Name: "ShareGroupStatePartitionMetadataKey", APIKey: 15, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
 	}},
-	{Name: "ConsumerGroupRegularExpressionValue", Key: 16, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "topics", Kind: String, Array: true, In: all},
-		{Name: "version", Kind: Int64, In: all},
-		{Name: "timestamp", Kind: Int64, In: all},
-	}},
-	{Name: "StreamsGroupMetadataKey", Key: 17, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-	}},
-	{Name: "StreamsGroupMetadataValue", Key: 17, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "epoch", Kind: Int32, In: all},
-		{Name: "metadataHash", Kind: Int64, In: all},
-		{Name: "validatedTopologyEpoch", Kind: Int32, In: all, Tagged: all, Tag: 0, Default: -1},
-		{Name: "lastAssignmentConfigs", Kind: Object, Array: true, In: all, Nullable: all, Tagged: all, Tag: 1, Fields: []Field{
-			{Name: "key", Kind: String, In: all},
-			{Name: "value", Kind: String, In: all},
+	{Name: "ShareGroupStatePartitionMetadataValue", APIKey: 15, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "initializingTopics", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "topicName", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
 		}},
-		{Name: "storedDescriptionTopologyEpoch", Kind: Int32, In: all, Tagged: all, Tag: 2, Default: -1},
-		{Name: "failedDescriptionTopologyEpoch", Kind: Int32, In: all, Tagged: all, Tag: 3, Default: -1},
-	}},
-	{Name: "StreamsGroupMemberMetadataKey", Key: 19, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
-	}},
-	{Name: "StreamsGroupMemberMetadataValue", Key: 19, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "instanceId", Kind: String, In: all, Nullable: all},
-		{Name: "rackId", Kind: String, In: all, Nullable: all},
-		{Name: "clientId", Kind: String, In: all},
-		{Name: "clientHost", Kind: String, In: all},
-		{Name: "rebalanceTimeoutMs", Kind: Int32, In: all, Default: -1},
-		{Name: "topologyEpoch", Kind: Int32, In: all},
-		{Name: "processId", Kind: String, In: all},
-		{Name: "userEndpoint", Kind: Object, In: all, Nullable: all, DefaultNull: true, Fields: []Field{
-			{Name: "host", Kind: String, In: all},
-			{Name: "port", Kind: Uint16, In: all},
+		{Name: "initializedTopics", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "topicName", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
 		}},
-		{Name: "clientTags", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "key", Kind: String, In: all},
-			{Name: "value", Kind: String, In: all},
+		{Name: "deletingTopics", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "topicId", Kind: UUID, InVersions: all},
+			{Name: "topicName", Kind: String, InVersions: all},
 		}},
 	}},
-	{Name: "StreamsGroupTargetAssignmentMetadataKey", Key: 20, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
+	{Name: "ConsumerGroupRegularExpressionKey", APIKey: 16, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "regularExpression", Kind: String, InVersions: all},
 	}},
-	{Name: "StreamsGroupTargetAssignmentMetadataValue", Key: 20, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "assignmentEpoch", Kind: Int32, In: all},
-		{Name: "assignmentTimestamp", Kind: Int64, In: all, Tagged: all, Tag: 0},
+	{Name: "ConsumerGroupRegularExpressionValue", APIKey: 16, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "topics", Kind: String, Array: true, InVersions: all},
+		{Name: "version", Kind: Int64, InVersions: all},
+		{Name: "timestamp", Kind: Int64, InVersions: all},
 	}},
-	{Name: "StreamsGroupTargetAssignmentMemberKey", Key: 21, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
+	{Name: "StreamsGroupMetadataKey", APIKey: 17, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
 	}},
-	{Name: "StreamsGroupTargetAssignmentMemberValue", Key: 21, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "activeTasks", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
+	{Name: "StreamsGroupMetadataValue", APIKey: 17, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "epoch", Kind: Int32, InVersions: all},
+		{Name: "metadataHash", Kind: Int64, InVersions: all},
+		{Name: "validatedTopologyEpoch", Kind: Int32, InVersions: all, Tagged: all, Tag: 0, Default: -1},
+		{Name: "lastAssignmentConfigs", Kind: Object, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 1, Fields: []Field{
+			{Name: "key", Kind: String, InVersions: all},
+			{Name: "value", Kind: String, InVersions: all},
 		}},
-		{Name: "standbyTasks", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-		}},
-		{Name: "warmupTasks", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-		}},
+		{Name: "storedDescriptionTopologyEpoch", Kind: Int32, InVersions: all, Tagged: all, Tag: 2, Default: -1},
+		{Name: "failedDescriptionTopologyEpoch", Kind: Int32, InVersions: all, Tagged: all, Tag: 3, Default: -1},
 	}},
-	{Name: "StreamsGroupCurrentMemberAssignmentKey", Key: 22, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "memberId", Kind: String, In: all},
+	{Name: "StreamsGroupMemberMetadataKey", APIKey: 19, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
 	}},
-	{Name: "StreamsGroupCurrentMemberAssignmentValue", Key: 22, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "memberEpoch", Kind: Int32, In: all},
-		{Name: "previousMemberEpoch", Kind: Int32, In: all},
-		{Name: "state", Kind: Int8, In: all},
-		{Name: "activeTasks", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
+	{Name: "StreamsGroupMemberMetadataValue", APIKey: 19, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "instanceId", Kind: String, InVersions: all, Nullable: all},
+		{Name: "rackId", Kind: String, InVersions: all, Nullable: all},
+		{Name: "clientId", Kind: String, InVersions: all},
+		{Name: "clientHost", Kind: String, InVersions: all},
+		{Name: "rebalanceTimeoutMs", Kind: Int32, InVersions: all, Default: -1},
+		{Name: "topologyEpoch", Kind: Int32, InVersions: all},
+		{Name: "processId", Kind: String, InVersions: all},
+		{Name: "userEndpoint", Kind: Object, InVersions: all, Nullable: all, DefaultNull: true, Fields: []Field{
+			{Name: "host", Kind: String, InVersions: all},
+			{Name: "port", Kind: Uint16, InVersions: all},
 		}},
-		{Name: "standbyTasks", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
-		}},
-		{Name: "warmupTasks", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
-		}},
-		{Name: "activeTasksPendingRevocation", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
-		}},
-		{Name: "standbyTasksPendingRevocation", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
-		}},
-		{Name: "warmupTasksPendingRevocation", Kind: Object, Array: true, In: all, Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "partitions", Kind: Int32, Array: true, In: all},
-			{Name: "assignmentEpochs", Kind: Int32, Array: true, In: all, Nullable: all, Tagged: all, Tag: 0},
+		{Name: "clientTags", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "key", Kind: String, InVersions: all},
+			{Name: "value", Kind: String, InVersions: all},
 		}},
 	}},
-	{Name: "StreamsGroupTopologyKey", Key: 23, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
+	{Name: "StreamsGroupTargetAssignmentMetadataKey", APIKey: 20, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
 	}},
-	{Name: "StreamsGroupTopologyValue", Key: 23, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "epoch", Kind: Int32, In: all},
-		{Name: "subtopologies", Kind: Object, Array: true, In: all, Closed: "Subtopology", Fields: []Field{
-			{Name: "subtopologyId", Kind: String, In: all},
-			{Name: "sourceTopics", Kind: String, Array: true, In: all},
-			{Name: "sourceTopicRegex", Kind: String, Array: true, In: all},
-			{Name: "stateChangelogTopics", Kind: Object, Array: true, In: all, Fields: []Field{
-				{Name: "name", Kind: String, In: all},
-				{Name: "partitions", Kind: Int32, In: all},
-				{Name: "replicationFactor", Kind: Int16, In: all},
-				{Name: "topicConfigs", Kind: Object, Array: true, In: all, Fields: []Field{
-					{Name: "key", Kind: String, In: all},
-					{Name: "value", Kind: String, In: all},
+	{Name: "StreamsGroupTargetAssignmentMetadataValue", APIKey: 20, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "assignmentEpoch", Kind: Int32, InVersions: all},
+		{Name: "assignmentTimestamp", Kind: Int64, InVersions: all, Tagged: all, Tag: 0},
+	}},
+	{Name: "StreamsGroupTargetAssignmentMemberKey", APIKey: 21, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
+	}},
+	{Name: "StreamsGroupTargetAssignmentMemberValue", APIKey: 21, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "activeTasks", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+		}},
+		{Name: "standbyTasks", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+		}},
+		{Name: "warmupTasks", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+		}},
+	}},
+	{Name: "StreamsGroupCurrentMemberAssignmentKey", APIKey: 22, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "memberId", Kind: String, InVersions: all},
+	}},
+	{Name: "StreamsGroupCurrentMemberAssignmentValue", APIKey: 22, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "memberEpoch", Kind: Int32, InVersions: all},
+		{Name: "previousMemberEpoch", Kind: Int32, InVersions: all},
+		{Name: "state", Kind: Int8, InVersions: all},
+		{Name: "activeTasks", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
+		}},
+		{Name: "standbyTasks", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
+		}},
+		{Name: "warmupTasks", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
+		}},
+		{Name: "activeTasksPendingRevocation", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
+		}},
+		{Name: "standbyTasksPendingRevocation", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
+		}},
+		{Name: "warmupTasksPendingRevocation", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "partitions", Kind: Int32, Array: true, InVersions: all},
+			{Name: "assignmentEpochs", Kind: Int32, Array: true, InVersions: all, Nullable: all, Tagged: all, Tag: 0},
+		}},
+	}},
+	{Name: "StreamsGroupTopologyKey", APIKey: 23, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+	}},
+	{Name: "StreamsGroupTopologyValue", APIKey: 23, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "epoch", Kind: Int32, InVersions: all},
+		{Name: "subtopologies", Kind: Object, Array: true, InVersions: all, Closed: "Subtopology", Fields: []Field{
+			{Name: "subtopologyId", Kind: String, InVersions: all},
+			{Name: "sourceTopics", Kind: String, Array: true, InVersions: all},
+			{Name: "sourceTopicRegex", Kind: String, Array: true, InVersions: all},
+			{Name: "stateChangelogTopics", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+				{Name: "name", Kind: String, InVersions: all},
+				{Name: "partitions", Kind: Int32, InVersions: all},
+				{Name: "replicationFactor", Kind: Int16, InVersions: all},
+				{Name: "topicConfigs", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+					{Name: "key", Kind: String, InVersions: all},
+					{Name: "value", Kind: String, InVersions: all},
 				}},
 			}},
-			{Name: "repartitionSinkTopics", Kind: String, Array: true, In: all},
-			{Name: "repartitionSourceTopics", Kind: Object, Array: true, In: all, Fields: []Field{
-				{Name: "name", Kind: String, In: all},
-				{Name: "partitions", Kind: Int32, In: all},
-				{Name: "replicationFactor", Kind: Int16, In: all},
-				{Name: "topicConfigs", Kind: Object, Array: true, In: all, Fields: []Field{
-					{Name: "key", Kind: String, In: all},
-					{Name: "value", Kind: String, In: all},
+			{Name: "repartitionSinkTopics", Kind: String, Array: true, InVersions: all},
+			{Name: "repartitionSourceTopics", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+				{Name: "name", Kind: String, InVersions: all},
+				{Name: "partitions", Kind: Int32, InVersions: all},
+				{Name: "replicationFactor", Kind: Int16, InVersions: all},
+				{Name: "topicConfigs", Kind: Object, Array: true, InVersions: all, Fields: []Field{
+					{Name: "key", Kind: String, InVersions: all},
+					{Name: "value", Kind: String, InVersions: all},
 				}},
 			}},
-			{Name: "copartitionGroups", Kind: Object, Array: true, In: all, Closed: "CopartitionGroup", Fields: []Field{
-				{Name: "sourceTopics", Kind: Int16, Array: true, In: all},
-				{Name: "sourceTopicRegex", Kind: Int16, Array: true, In: all},
-				{Name: "repartitionSourceTopics", Kind: Int16, Array: true, In: all},
+			{Name: "copartitionGroups", Kind: Object, Array: true, InVersions: all, Closed: "CopartitionGroup", Fields: []Field{
+				{Name: "sourceTopics", Kind: Int16, Array: true, InVersions: all},
+				{Name: "sourceTopicRegex", Kind: Int16, Array: true, InVersions: all},
+				{Name: "repartitionSourceTopics", Kind: Int16, Array: true, InVersions: all},
 			}},
 		}},
 	}},

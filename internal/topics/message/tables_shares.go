@@ -7,41 +7,41 @@ package message
 
 // shares are the records of __share_group_state.
 var shares = []Schema{
-	{Name: "ShareSnapshotKey", Key: 0, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "topicId", Kind: UUID, In: all},
-		{Name: "partition", Kind: Int32, In: all},
+	{Name: "ShareSnapshotKey", APIKey: 0, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "topicId", Kind: UUID, InVersions: all},
+		{Name: "partition", Kind: Int32, InVersions: all},
 	}},
-	{Name: "ShareSnapshotValue", Key: 0, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "snapshotEpoch", Kind: Int32, In: all},
-		{Name: "stateEpoch", Kind: Int32, In: all},
-		{Name: "leaderEpoch", Kind: Int32, In: all},
-		{Name: "startOffset", Kind: Int64, In: all},
-		{Name: "deliveryCompleteCount", Kind: Int32, In: all, Tagged: all, Tag: 0, Default: -1},
-		{Name: "createTimestamp", Kind: Int64, In: all},
-		{Name: "writeTimestamp", Kind: Int64, In: all},
-		{Name: "stateBatches", Kind: Object, Array: true, In: all, Closed: "StateBatch", Fields: []Field{
-			{Name: "firstOffset", Kind: Int64, In: all},
-			{Name: "lastOffset", Kind: Int64, In: all},
-			{Name: "deliveryState", Kind: Int8, In: all},
-			{Name: "deliveryCount", Kind: Int16, In: all},
+	{Name: "ShareSnapshotValue", APIKey: 0, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "snapshotEpoch", Kind: Int32, InVersions: all},
+		{Name: "stateEpoch", Kind: Int32, InVersions: all},
+		{Name: "leaderEpoch", Kind: Int32, InVersions: all},
+		{Name: "startOffset", Kind: Int64, InVersions: all},
+		{Name: "deliveryCompleteCount", Kind: Int32, InVersions: all, Tagged: all, Tag: 0, Default: -1},
+		{Name: "createTimestamp", Kind: Int64, InVersions: all},
+		{Name: "writeTimestamp", Kind: Int64, InVersions: all},
+		{Name: "stateBatches", Kind: Object, Array: true, InVersions: all, Closed: "StateBatch", Fields: []Field{
+			{Name: "firstOffset", Kind: Int64, InVersions: all},
+			{Name: "lastOffset", Kind: Int64, InVersions: all},
+			{Name: "deliveryState", Kind: Int8, InVersions: all},
+			{Name: "deliveryCount", Kind: Int16, InVersions: all},
 		}},
 	}},
-	{Name: "ShareUpdateKey", Key: 1, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "groupId", Kind: String, In: all},
-		{Name: "topicId", Kind: UUID, In: all},
-		{Name: "partition", Kind: Int32, In: all},
+	{Name: "ShareUpdateKey", APIKey: 1, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "groupId", Kind: String, InVersions: all},
+		{Name: "topicId", Kind: UUID, InVersions: all},
+		{Name: "partition", Kind: Int32, InVersions: all},
 	}},
-	{Name: "ShareUpdateValue", Key: 1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "snapshotEpoch", Kind: Int32, In: all},
-		{Name: "leaderEpoch", Kind: Int32, In: all},
-		{Name: "startOffset", Kind: Int64, In: all},
-		{Name: "deliveryCompleteCount", Kind: Int32, In: all, Tagged: all, Tag: 0, Default: -1},
-		{Name: "stateBatches", Kind: Object, Array: true, In: all, Closed: "StateBatch", Fields: []Field{
-			{Name: "firstOffset", Kind: Int64, In: all},
-			{Name: "lastOffset", Kind: Int64, In: all},
-			{Name: "deliveryState", Kind: Int8, In: all},
-			{Name: "deliveryCount", Kind: Int16, In: all},
+	{Name: "ShareUpdateValue", APIKey: 1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "snapshotEpoch", Kind: Int32, InVersions: all},
+		{Name: "leaderEpoch", Kind: Int32, InVersions: all},
+		{Name: "startOffset", Kind: Int64, InVersions: all},
+		{Name: "deliveryCompleteCount", Kind: Int32, InVersions: all, Tagged: all, Tag: 0, Default: -1},
+		{Name: "stateBatches", Kind: Object, Array: true, InVersions: all, Closed: "StateBatch", Fields: []Field{
+			{Name: "firstOffset", Kind: Int64, InVersions: all},
+			{Name: "lastOffset", Kind: Int64, InVersions: all},
+			{Name: "deliveryState", Kind: Int8, InVersions: all},
+			{Name: "deliveryCount", Kind: Int16, InVersions: all},
 		}},
 	}},
 }

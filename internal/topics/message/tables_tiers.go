@@ -7,67 +7,67 @@ package message
 
 // tiers are the records of __remote_log_metadata.
 var tiers = []Schema{
-	{Name: "RemoteLogSegmentMetadataRecord", Key: 0, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "remoteLogSegmentId", Kind: Object, In: all, Closed: "RemoteLogSegmentIdEntry", Fields: []Field{
-			{Name: "topicIdPartition", Kind: Object, In: all, Closed: "TopicIdPartitionEntry", Fields: []Field{
-				{Name: "name", Kind: String, In: all},
-				{Name: "id", Kind: UUID, In: all},
-				{Name: "partition", Kind: Int32, In: all},
+	{Name: "RemoteLogSegmentMetadataRecord", APIKey: 0, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "remoteLogSegmentId", Kind: Object, InVersions: all, Closed: "RemoteLogSegmentIdEntry", Fields: []Field{
+			{Name: "topicIdPartition", Kind: Object, InVersions: all, Closed: "TopicIdPartitionEntry", Fields: []Field{
+				{Name: "name", Kind: String, InVersions: all},
+				{Name: "id", Kind: UUID, InVersions: all},
+				{Name: "partition", Kind: Int32, InVersions: all},
 			}},
-			{Name: "id", Kind: UUID, In: all},
+			{Name: "id", Kind: UUID, InVersions: all},
 		}},
-		{Name: "startOffset", Kind: Int64, In: all},
-		{Name: "endOffset", Kind: Int64, In: all},
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "maxTimestampMs", Kind: Int64, In: all},
-		{Name: "eventTimestampMs", Kind: Int64, In: all},
-		{Name: "segmentLeaderEpochs", Kind: Object, Array: true, In: all, Closed: "SegmentLeaderEpochEntry", Fields: []Field{
-			{Name: "leaderEpoch", Kind: Int32, In: all},
-			{Name: "offset", Kind: Int64, In: all},
+		{Name: "startOffset", Kind: Int64, InVersions: all},
+		{Name: "endOffset", Kind: Int64, InVersions: all},
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "maxTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "eventTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "segmentLeaderEpochs", Kind: Object, Array: true, InVersions: all, Closed: "SegmentLeaderEpochEntry", Fields: []Field{
+			{Name: "leaderEpoch", Kind: Int32, InVersions: all},
+			{Name: "offset", Kind: Int64, InVersions: all},
 		}},
-		{Name: "segmentSizeInBytes", Kind: Int32, In: all},
-		{Name: "customMetadata", Kind: Bytes, In: all, Nullable: all, DefaultNull: true},
-		{Name: "remoteLogSegmentState", Kind: Int8, In: all},
-		{Name: "txnIndexEmpty", Kind: Bool, In: all, Tagged: all, Tag: 0},
+		{Name: "segmentSizeInBytes", Kind: Int32, InVersions: all},
+		{Name: "customMetadata", Kind: Bytes, InVersions: all, Nullable: all, DefaultNull: true},
+		{Name: "remoteLogSegmentState", Kind: Int8, InVersions: all},
+		{Name: "txnIndexEmpty", Kind: Bool, InVersions: all, Tagged: all, Tag: 0},
 	}},
-	{Name: "RemoteLogSegmentMetadataUpdateRecord", Key: 1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "remoteLogSegmentId", Kind: Object, In: all, Closed: "RemoteLogSegmentIdEntry", Fields: []Field{
-			{Name: "topicIdPartition", Kind: Object, In: all, Closed: "TopicIdPartitionEntry", Fields: []Field{
-				{Name: "name", Kind: String, In: all},
-				{Name: "id", Kind: UUID, In: all},
-				{Name: "partition", Kind: Int32, In: all},
+	{Name: "RemoteLogSegmentMetadataUpdateRecord", APIKey: 1, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "remoteLogSegmentId", Kind: Object, InVersions: all, Closed: "RemoteLogSegmentIdEntry", Fields: []Field{
+			{Name: "topicIdPartition", Kind: Object, InVersions: all, Closed: "TopicIdPartitionEntry", Fields: []Field{
+				{Name: "name", Kind: String, InVersions: all},
+				{Name: "id", Kind: UUID, InVersions: all},
+				{Name: "partition", Kind: Int32, InVersions: all},
 			}},
-			{Name: "id", Kind: UUID, In: all},
+			{Name: "id", Kind: UUID, InVersions: all},
 		}},
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "eventTimestampMs", Kind: Int64, In: all},
-		{Name: "customMetadata", Kind: Bytes, In: all, Nullable: all, DefaultNull: true},
-		{Name: "remoteLogSegmentState", Kind: Int8, In: all},
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "eventTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "customMetadata", Kind: Bytes, InVersions: all, Nullable: all, DefaultNull: true},
+		{Name: "remoteLogSegmentState", Kind: Int8, InVersions: all},
 	}},
-	{Name: "RemotePartitionDeleteMetadataRecord", Key: 2, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "topicIdPartition", Kind: Object, In: all, Closed: "TopicIdPartitionEntry", Fields: []Field{
-			{Name: "name", Kind: String, In: all},
-			{Name: "id", Kind: UUID, In: all},
-			{Name: "partition", Kind: Int32, In: all},
+	{Name: "RemotePartitionDeleteMetadataRecord", APIKey: 2, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "topicIdPartition", Kind: Object, InVersions: all, Closed: "TopicIdPartitionEntry", Fields: []Field{
+			{Name: "name", Kind: String, InVersions: all},
+			{Name: "id", Kind: UUID, InVersions: all},
+			{Name: "partition", Kind: Int32, InVersions: all},
 		}},
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "eventTimestampMs", Kind: Int64, In: all},
-		{Name: "remotePartitionDeleteState", Kind: Int8, In: all},
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "eventTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "remotePartitionDeleteState", Kind: Int8, InVersions: all},
 	}},
-	{Name: "RemoteLogSegmentMetadataSnapshotRecord", Key: 3, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
-		{Name: "segmentId", Kind: UUID, In: all},
-		{Name: "startOffset", Kind: Int64, In: all},
-		{Name: "endOffset", Kind: Int64, In: all},
-		{Name: "brokerId", Kind: Int32, In: all},
-		{Name: "maxTimestampMs", Kind: Int64, In: all},
-		{Name: "eventTimestampMs", Kind: Int64, In: all},
-		{Name: "segmentLeaderEpochs", Kind: Object, Array: true, In: all, Closed: "SegmentLeaderEpochEntry", Fields: []Field{
-			{Name: "leaderEpoch", Kind: Int32, In: all},
-			{Name: "offset", Kind: Int64, In: all},
+	{Name: "RemoteLogSegmentMetadataSnapshotRecord", APIKey: 3, Valid: Versions{0, 1}, Flexible: all, Fields: []Field{
+		{Name: "segmentId", Kind: UUID, InVersions: all},
+		{Name: "startOffset", Kind: Int64, InVersions: all},
+		{Name: "endOffset", Kind: Int64, InVersions: all},
+		{Name: "brokerId", Kind: Int32, InVersions: all},
+		{Name: "maxTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "eventTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "segmentLeaderEpochs", Kind: Object, Array: true, InVersions: all, Closed: "SegmentLeaderEpochEntry", Fields: []Field{
+			{Name: "leaderEpoch", Kind: Int32, InVersions: all},
+			{Name: "offset", Kind: Int64, InVersions: all},
 		}},
-		{Name: "segmentSizeInBytes", Kind: Int32, In: all},
-		{Name: "customMetadata", Kind: Bytes, In: all, Nullable: all, DefaultNull: true},
-		{Name: "remoteLogSegmentState", Kind: Int8, In: all},
-		{Name: "txnIndexEmpty", Kind: Bool, In: all, Tagged: all, Tag: 0},
+		{Name: "segmentSizeInBytes", Kind: Int32, InVersions: all},
+		{Name: "customMetadata", Kind: Bytes, InVersions: all, Nullable: all, DefaultNull: true},
+		{Name: "remoteLogSegmentState", Kind: Int8, InVersions: all},
+		{Name: "txnIndexEmpty", Kind: Bool, InVersions: all, Tagged: all, Tag: 0},
 	}},
 }

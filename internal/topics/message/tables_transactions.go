@@ -7,23 +7,23 @@ package message
 
 // transactions are the records of __transaction_state.
 var transactions = []Schema{
-	{Name: "TransactionLogKey", Key: 0, Valid: Versions{0, 1}, Fields: []Field{
-		{Name: "transactionalId", Kind: String, In: all},
+	{Name: "TransactionLogKey", APIKey: 0, Valid: Versions{0, 1}, Fields: []Field{
+		{Name: "transactionalId", Kind: String, InVersions: all},
 	}},
-	{Name: "TransactionLogValue", Key: 0, Valid: Versions{0, 2}, Flexible: Versions{1, last}, Fields: []Field{
-		{Name: "producerId", Kind: Int64, In: all},
-		{Name: "previousProducerId", Kind: Int64, In: Versions{1, last}, Tagged: Versions{1, last}, Tag: 0, Default: -1},
-		{Name: "nextProducerId", Kind: Int64, In: Versions{1, last}, Tagged: Versions{1, last}, Tag: 1, Default: -1},
-		{Name: "producerEpoch", Kind: Int16, In: all},
-		{Name: "nextProducerEpoch", Kind: Int16, In: Versions{1, last}, Tagged: Versions{1, last}, Tag: 3, Default: -1},
-		{Name: "transactionTimeoutMs", Kind: Int32, In: all},
-		{Name: "transactionStatus", Kind: Int8, In: all},
-		{Name: "transactionPartitions", Kind: Object, Array: true, In: all, Nullable: all, Closed: "PartitionsSchema", Fields: []Field{
-			{Name: "topic", Kind: String, In: all},
-			{Name: "partitionIds", Kind: Int32, Array: true, In: all},
+	{Name: "TransactionLogValue", APIKey: 0, Valid: Versions{0, 2}, Flexible: Versions{1, last}, Fields: []Field{
+		{Name: "producerId", Kind: Int64, InVersions: all},
+		{Name: "previousProducerId", Kind: Int64, InVersions: Versions{1, last}, Tagged: Versions{1, last}, Tag: 0, Default: -1},
+		{Name: "nextProducerId", Kind: Int64, InVersions: Versions{1, last}, Tagged: Versions{1, last}, Tag: 1, Default: -1},
+		{Name: "producerEpoch", Kind: Int16, InVersions: all},
+		{Name: "nextProducerEpoch", Kind: Int16, InVersions: Versions{1, last}, Tagged: Versions{1, last}, Tag: 3, Default: -1},
+		{Name: "transactionTimeoutMs", Kind: Int32, InVersions: all},
+		{Name: "transactionStatus", Kind: Int8, InVersions: all},
+		{Name: "transactionPartitions", Kind: Object, Array: true, InVersions: all, Nullable: all, Closed: "PartitionsSchema", Fields: []Field{
+			{Name: "topic", Kind: String, InVersions: all},
+			{Name: "partitionIds", Kind: Int32, Array: true, InVersions: all},
 		}},
-		{Name: "transactionLastUpdateTimestampMs", Kind: Int64, In: all},
-		{Name: "transactionStartTimestampMs", Kind: Int64, In: all},
-		{Name: "clientTransactionVersion", Kind: Int16, In: Versions{1, last}, Tagged: Versions{1, last}, Tag: 2},
+		{Name: "transactionLastUpdateTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "transactionStartTimestampMs", Kind: Int64, InVersions: all},
+		{Name: "clientTransactionVersion", Kind: Int16, InVersions: Versions{1, last}, Tagged: Versions{1, last}, Tag: 2},
 	}},
 }

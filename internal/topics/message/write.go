@@ -53,7 +53,7 @@ func (w writer) object(dst []byte, v *Value) []byte {
 	tagged := slices.Clone(v.Unknown) // tagged fields that the schema doesn't know are written back
 	for i := range v.Fields {
 		switch f, item := &v.Fields[i], &v.Items[i]; {
-		case !f.In.Has(w.version): // this version doesn't have the field
+		case !f.InVersions.Has(w.version): // this version doesn't have the field
 		case !f.Tagged.Has(w.version):
 			dst = w.field(dst, f, item, false)
 		case !item.isDefault(f):

@@ -52,7 +52,7 @@ type Reader struct {
 // be read; damage is reported as findings. In both cases the following data is
 // still read, except for the other records of a batch whose checksum is wrong.
 func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) error {
-	logs = slices.DeleteFunc(slices.Clone(logs), func(e logdir.Entry) bool { return e.File.BaseOffset > r.Last })
+	logs = slices.DeleteFunc(slices.Clone(logs), func(e logdir.Entry) bool { return e.ParsedName.BaseOffset > r.Last })
 	if len(logs) == 0 {
 		return nil
 	}

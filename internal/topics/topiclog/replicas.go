@@ -36,7 +36,7 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 		}
 		switch {
 		case len(notFoundErrs) < len(wanted): // the target has at least one of the topics
-		case t.Dir != nil: // only an error if no other target has a partition either
+		case t.LogDir != nil: // only an error if no other target has a partition either
 			emptyLogDirErrs = append(emptyLogDirErrs, notFoundErrs[0])
 		default: // the user named a partition or a file of another topic
 			errs = append(errs, notFoundErrs[0])
@@ -54,7 +54,7 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 func checkSameCluster(targets []*logdir.Target) error {
 	var first, cluster string
 	for _, t := range targets {
-		switch id := t.LogDir().Meta().Value.ClusterID; {
+		switch id := t.EnclosingLogDir().Meta().Value.ClusterID; {
 		case id == nil:
 		case first == "":
 			first, cluster = t.Path, *id
@@ -73,7 +73,7 @@ func add(ctx context.Context, logs []Log, log Log) []Log {
 	}
 	switch old, s := &logs[i].Source, &log.Source; {
 	case old.isSingleFile && s.isSingleFile && old.partition.Path == s.partition.Path: // segments of one replica, as from the pattern *.log
-		at := sort.Search(len(old.Logs), func(i int) bool { return old.Logs[i].File.BaseOffset > s.Logs[0].File.BaseOffset })
+		at := sort.Search(len(old.Logs), func(i int) bool { return old.Logs[i].ParsedName.BaseOffset > s.Logs[0].ParsedName.BaseOffset })
 		old.Logs = slices.Insert(old.Logs, at, s.Logs...)
 	case EndOf(ctx, s.partition).After(EndOf(ctx, old.partition)):
 		*old = *s

@@ -79,9 +79,9 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 	}
 	var errs []error
 	var gone error // about partitions that a running broker has deleted since they were listed
-	for _, ref := range target.Dir.Partitions {
+	for _, ref := range target.LogDir.Partitions {
 		// A directory with a marker (-delete, -future or -stray) is not in use.
-		if ref.Dir.Topic != topic.String() || ref.Dir.Marker != logdir.NoMarker {
+		if ref.ParsedName.Topic != topic.String() || ref.ParsedName.Marker != logdir.NoMarker {
 			continue
 		}
 		p, err := ref.Open()
@@ -97,9 +97,9 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 		sources, errs = append(sources, s), append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil || len(sources) > 0 {
-		return sources, target.Dir, errors.Join(err, gone)
+		return sources, target.LogDir, errors.Join(err, gone)
 	}
-	return nil, target.Dir, fmt.Errorf("%s: %w of %s; give the log dirs of nodes that have this topic", target.Path, ErrNoPartition, topic)
+	return nil, target.LogDir, fmt.Errorf("%s: %w of %s; give the log dirs of nodes that have this topic", target.Path, ErrNoPartition, topic)
 }
 
 func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
@@ -108,7 +108,7 @@ func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
 		return s, &OtherTopicError{p.Path, "partition", topic}
 	}
 	if p.HasName {
-		s.Name, s.Partition = p.Dir.String(), p.Dir.Partition
+		s.Name, s.Partition = p.ParsedName.String(), p.ParsedName.Partition
 	}
 	s.list(p)
 	return s, p.Unread() // an error means that the listing may lack some of the partition's files
@@ -120,9 +120,9 @@ func fileSource(e logdir.Entry, topic topics.Topic) (Source, error) {
 		s.Partition = dir.Partition
 	}
 	switch {
-	case e.File.Kind == logdir.KindLog && e.File.HasOffset && topics.ForDirectory(s.Name) == topic:
+	case e.ParsedName.Kind == logdir.KindLog && e.ParsedName.HasOffset && topics.ForDirectory(s.Name) == topic:
 		s.Logs = []logdir.Entry{e}
-	case topic == topics.ClusterMetadata && (e.File.Kind == logdir.KindKRaftCheckpoint || e.File.Kind == logdir.KindBootstrapCheckpoint):
+	case topic == topics.ClusterMetadata && (e.ParsedName.Kind == logdir.KindKRaftCheckpoint || e.ParsedName.Kind == logdir.KindBootstrapCheckpoint):
 		s.Checkpoints = []logdir.Entry{e}
 	default:
 		return s, &OtherTopicError{e.Path, "log", topic}

@@ -35,59 +35,59 @@ var avroWriters = map[string]func(*writer, *avroType) *Error{
 // indexes, which only Protobuf has. It returns the name of the type.
 func (t *avroType) decode(w *writer, _ []int64) (string, *Error) {
 	if t.name == "bytes" { // Confluent's serializer writes these without a length
-		return t.name, w.logicalBytes(w.data[w.at:], t.logical)
+		return t.name, w.logicalBytes(w.data[w.readPosition:], t.logical)
 	}
 	err := t.write(w, t)
 	// Extra bytes are no error, but if kafsck only guessed that the data has a schema, it then discards the JSON.
-	w.hasExtraBytes = w.at < len(w.data)
+	w.hasExtraBytes = w.readPosition < len(w.data)
 	return t.name, err
 }
 
 // take reads n bytes.
 func (w *writer) take(n int) ([]byte, *Error) {
-	if n > len(w.data)-w.at {
+	if n > len(w.data)-w.readPosition {
 		return nil, w.fail("the data ends too early")
 	}
-	w.at += n
-	return w.data[w.at-n : w.at], nil
+	w.readPosition += n
+	return w.data[w.readPosition-n : w.readPosition], nil
 }
 
 // long reads a zigzag varint.
 func (w *writer) long() (int64, *Error) {
-	u, n := binary.Uvarint(w.data[w.at:])
+	u, n := binary.Uvarint(w.data[w.readPosition:])
 	if n == 0 {
 		return 0, w.fail("the data ends too early")
 	} else if n < 0 {
 		return 0, w.fail("the number has more than 64 bits")
 	}
-	w.at += n
+	w.readPosition += n
 	return int64(u>>1) ^ -int64(u&1), nil
 }
 
 // sized reads a length and that many bytes. For a wrong length it rewinds w.at, the position that the error reports.
 func (w *writer) sized() ([]byte, *Error) {
-	start := w.at
+	start := w.readPosition
 	n, err := w.long()
 	if err != nil {
 		return nil, err
 	}
-	if left := len(w.data) - w.at; n < 0 || n > int64(left) {
-		w.at = start
+	if left := len(w.data) - w.readPosition; n < 0 || n > int64(left) {
+		w.readPosition = start
 		return nil, w.fail("the length is %d, and %d bytes are left", n, left)
 	}
-	w.at += int(n)
-	return w.data[w.at-int(n) : w.at], nil
+	w.readPosition += int(n)
+	return w.data[w.readPosition-int(n) : w.readPosition], nil
 }
 
 // choice reads the index of a symbol or a branch.
 func (w *writer) choice(t *avroType, what string) (*avroMember, *Error) {
-	start := w.at
+	start := w.readPosition
 	i, err := w.long()
 	if err != nil {
 		return nil, err
 	}
 	if i < 0 || i >= int64(len(t.members)) {
-		w.at = start
+		w.readPosition = start
 		return nil, w.fail("there is no %s %d: the schema has %d", what, i, len(t.members))
 	}
 	return &t.members[i], nil
@@ -100,10 +100,10 @@ func (w *writer) avroBoolean(*avroType) *Error {
 }
 
 func (w *writer) avroInteger(t *avroType) *Error {
-	start := w.at
+	start := w.readPosition
 	n, err := w.long()
-	if (n != int64(int32(n)) || w.at-start > binary.MaxVarintLen32) && t.name == "int" {
-		w.at = start
+	if (n != int64(int32(n)) || w.readPosition-start > binary.MaxVarintLen32) && t.name == "int" {
+		w.readPosition = start
 		return w.fail("the number has more than 32 bits")
 	}
 	w.logicalInteger(n, t.logical)
@@ -209,15 +209,15 @@ func (w *writer) avroBlocks(t *avroType, opening, closing byte) *Error {
 }
 
 func (w *writer) blockCount() (int, *Error) {
-	start := w.at
+	start := w.readPosition
 	count, err := w.long()
 	if err == nil && count < 0 { // a negative count means that the block's size in bytes follows
 		count = -count
 		_, err = w.long()
 	}
 	// Items such as null take no bytes, so the count may exceed the bytes left, up to the size limit of the JSON.
-	if left := len(w.data) - w.at; err == nil && uint64(count) > uint64(max(left, maxText)) {
-		w.at = start
+	if left := len(w.data) - w.readPosition; err == nil && uint64(count) > uint64(max(left, maxText)) {
+		w.readPosition = start
 		err = w.fail("the count is %d, and %d bytes are left", count, left)
 	}
 	return int(count), err

@@ -101,7 +101,7 @@ type jsonCodec struct {
 }
 
 func (c jsonCodec) decode(w *writer, _ []int64) (string, *Error) {
-	data := w.data[w.at:]
+	data := w.data[w.readPosition:]
 	if len(data) > maxText {
 		return c.Title, w.tooLong()
 	}
@@ -112,7 +112,7 @@ func (c jsonCodec) decode(w *writer, _ []int64) (string, *Error) {
 	if err := json.Compact(out, data); err != nil {
 		// Unlike Compact, Unmarshal reports at which byte the error is.
 		if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(data, new(json.RawMessage))); ok {
-			w.at += max(int(syntax.Offset)-1, 0)
+			w.readPosition += max(int(syntax.Offset)-1, 0)
 		}
 		return c.Title, w.fail("%v", err)
 	}

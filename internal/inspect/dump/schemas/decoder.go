@@ -91,7 +91,7 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 	case err != nil:
 		to.Err = err
 	case s.hardDeleted:
-		d.at = 0
+		d.readPosition = 0
 		to.JSON, to.Err = d.out, d.fail("schema %d was deleted permanently, so consumers can't get it", s.ID)
 	default:
 		to.JSON = d.out
@@ -126,22 +126,22 @@ func (d *sideDecoder) frame() (s *stored, err *Error) {
 			d.last = d.registry.find(id, d.subject)
 		}
 		s = d.last
-		d.at = 1
+		d.readPosition = 1
 		if s == nil {
 			return nil, d.fail("schema %d is not among the schemas", id)
 		}
-		d.at = idFrameSize
+		d.readPosition = idFrameSize
 	case b[0] == magicGUID && len(b) > len(guid{}):
 		id := guid(b[1:])
 		// Any subject with this GUID will do, but pick prefers a version that wasn't deleted permanently.
 		s = pick(d.registry.byGUID[id], func(*stored) bool { return true })
-		d.at = 1
+		d.readPosition = 1
 		if s == nil {
 			return nil, d.fail("schema %v is not among the schemas", id)
 		}
-		d.at += len(id)
+		d.readPosition += len(id)
 	default:
-		d.at = len(b)
+		d.readPosition = len(b)
 		return nil, d.fail("it ends inside the schema id")
 	}
 	if s.Format == formatProtobuf {

@@ -51,7 +51,7 @@ func (s *protoSchema) decode(w *writer, indexes []int64) (string, *Error) {
 		return "", w.fail("the schema has no message with the indexes %v", indexes)
 	}
 	w.protobuf = protobufState{schema: s, spans: w.protobuf.spans[:0]}
-	return m.name, w.message(m, span{start: int32(w.at), end: int32(len(w.data))})
+	return m.name, w.message(m, span{start: int32(w.readPosition), end: int32(len(w.data))})
 }
 
 // message writes the message that is in the bytes of whole. It first writes the plain fields, which also checks them.
@@ -143,12 +143,12 @@ func (w *writer) rewrite(m *protoMessage, data []byte, start int) {
 func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool, err *Error) {
 	p := &w.protobuf
 	first, oneofs, sorted := len(p.spans), uint64(0), true
-	for w.at = int(whole.start); w.at < int(whole.end); {
-		number, wire, n := protowire.ConsumeTag(w.data[w.at:whole.end])
+	for w.readPosition = int(whole.start); w.readPosition < int(whole.end); {
+		number, wire, n := protowire.ConsumeTag(w.data[w.readPosition:whole.end])
 		if n < 0 || number > protowire.MaxValidNumber {
 			return nil, false, w.fail("a field's tag is malformed")
 		}
-		w.at += n
+		w.readPosition += n
 		s, err := w.wireValue(number, wire, whole.end)
 		i, known := slices.BinarySearch(m.numbers, number)
 		if !known {
@@ -188,7 +188,7 @@ func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool
 
 // wireValue reads one value of a wire type.
 func (w *writer) wireValue(number protowire.Number, wire protowire.Type, end int32) (s span, err *Error) {
-	b, n := w.data[w.at:end], 0
+	b, n := w.data[w.readPosition:end], 0
 	var content []byte
 	switch wire {
 	case protowire.VarintType:
@@ -201,17 +201,17 @@ func (w *writer) wireValue(number protowire.Number, wire protowire.Type, end int
 		s.number = uint64(bits)
 	case protowire.BytesType:
 		content, n = protowire.ConsumeBytes(b)
-		s.start = int32(w.at + n - len(content))
+		s.start = int32(w.readPosition + n - len(content))
 	case protowire.StartGroupType:
 		content, n = protowire.ConsumeGroup(number, b)
-		s.start = int32(w.at)
+		s.start = int32(w.readPosition)
 	default:
 		return s, w.fail("no value has the wire type %d", wire)
 	}
 	if n < 0 {
 		return s, w.fail("the value is cut short or malformed")
 	}
-	w.at += n
+	w.readPosition += n
 	s.end = s.start + int32(len(content))
 	return s, nil
 }
@@ -285,7 +285,7 @@ func (w *writer) collection(f *protoField, spans []span, opening, closing byte) 
 
 func (w *writer) packed(f *protoField, whole span) (err *Error) {
 	const noFieldNumber = 0 // only a group needs one
-	for w.at = int(whole.start); err == nil && w.at < int(whole.end); {
+	for w.readPosition = int(whole.start); err == nil && w.readPosition < int(whole.end); {
 		var s span
 		if s, err = w.wireValue(noFieldNumber, f.wire, whole.end); err == nil {
 			err = w.item(f, s)

@@ -16,7 +16,7 @@ func (w *writer) value(f *protoField, s span) *Error {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
 		return w.message(f.message, s)
 	case protoreflect.StringKind:
-		w.at = int(s.start)
+		w.readPosition = int(s.start)
 		if f.utf8 && !utf8.Valid(w.data[s.start:s.end]) {
 			return w.fail("the string is not UTF-8")
 		}

@@ -13,7 +13,7 @@ import (
 // It limits the size and the nesting of the JSON, and reuses its memory for the next key or value.
 type writer struct {
 	data          []byte
-	at            int // the read position in data, which an error reports as the place of the fault
+	readPosition  int // the read position in data, which an error reports as the place of the fault
 	out           []byte
 	depth         int
 	hasExtraBytes bool // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
@@ -23,14 +23,14 @@ type writer struct {
 
 func (w *writer) reset(data []byte) {
 	w.data = data
-	w.at = 0
+	w.readPosition = 0
 	w.out = w.out[:0]
 	w.depth = 0
 	w.hasExtraBytes = false
 }
 
 func (w *writer) fail(format string, args ...any) *Error {
-	return &Error{Byte: w.at, Reason: fmt.Sprintf(format, args...)}
+	return &Error{Byte: w.readPosition, Reason: fmt.Sprintf(format, args...)}
 }
 
 func (w *writer) tooLong() *Error {

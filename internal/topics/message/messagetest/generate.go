@@ -36,7 +36,7 @@ func (g Generator) object(dst []byte, fields []message.Field, version int16, fle
 	for i := range fields {
 		f := &fields[i]
 		switch {
-		case !f.In.Has(version):
+		case !f.InVersions.Has(version):
 		case !f.Tagged.Has(version):
 			dst = g.field(dst, f, version, flexible)
 		case g.IntN(3) > 0:
