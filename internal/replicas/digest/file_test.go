@@ -79,6 +79,23 @@ func TestFile(t *testing.T) {
 	}
 }
 
+func TestOverwrittenBytesAreReportedAsDamage(t *testing.T) {
+	var out bytes.Buffer
+	partitions := []*Partition{{Name: Name{Topic: "orders"}}, {Name: Name{Topic: "payments"}}}
+	if err := Write(&out, &Header{ClusterID: "cluster"}, partitions); err != nil {
+		t.Fatal(err)
+	}
+	// Wherever a number begins, these bytes make it too large for 64 bits.
+	overflow := bytes.Repeat([]byte{0xff}, 16)
+	for position := len(magic); position < out.Len(); position++ {
+		data := bytes.Clone(out.Bytes())
+		copy(data[position:], overflow)
+		if _, err := read(bytes.NewReader(data), int64(len(data))); !errors.Is(err, ErrDamaged) {
+			t.Errorf("position %d: %v", position, err)
+		}
+	}
+}
+
 // Hostile input costs no more memory than its size.
 func FuzzParser(f *testing.F) {
 	h, list := digests(f, filepath.Join(fixture.State(f, "interrupted-cleaner", "a/8-completed/after"), "a/8-completed/after"))
