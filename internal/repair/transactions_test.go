@@ -22,3 +22,10 @@ func TestTheCoordinatorsNewestStateCounts(t *testing.T) {
 	newest.add([]txnstate.State{{ProducerID: 5, LastUpdate: 1}, {ProducerID: 5, LastUpdate: 3}, {ProducerID: 5, LastUpdate: 2}})
 	equal(t, "time", newest[5].LastUpdate, 3)
 }
+
+func TestTheCoordinatorsStateIsNotPresentedAsTheOutcome(t *testing.T) {
+	q := questions{newest: coordinatorStates{5: {ID: "billing", State: "CompleteCommit"}}}
+	mentions(t, q.lastState(5), "CompleteCommit", true)
+	mentions(t, q.lastState(5), "may belong to another transaction", true)
+	mentions(t, q.lastState(6), "no record of this producer", true)
+}
