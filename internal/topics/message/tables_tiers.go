@@ -2,8 +2,8 @@
 
 package message
 
-// Key is a record's type id, and In has the versions in which a field exists. Versions{0, 2} means 0 and 1, and first
-// and last leave a range open. Closed names a struct that Kafka refuses to read in a version that it doesn't know.
+// Versions{0, 2} means the versions 0 and 1, and first and last leave a range open. Closed names a struct that Kafka
+// refuses to read in a version that it doesn't know.
 
 // tiers are the records of __remote_log_metadata.
 var tiers = []Schema{

@@ -28,7 +28,7 @@ func (w *writer) write() error {
 	if w.APIKey != nil {
 		key = *w.APIKey
 	}
-	fmt.Fprintf(w, "{Name: %q, Key: %d, Valid: Versions{%d, %d}", w.Name, key, w.valid[0], w.valid[1]+1)
+	fmt.Fprintf(w, "{Name: %q, APIKey: %d, Valid: Versions{%d, %d}", w.Name, key, w.valid[0], w.valid[1]+1)
 	if r, err := w.versionsSource(w.FlexibleVersions); err != nil {
 		return err
 	} else if r != "" {
@@ -73,7 +73,7 @@ func (w *writer) field(f field) error {
 	if in == "" {
 		in = f.TaggedVersions
 	}
-	for _, v := range []struct{ name, set string }{{"In", in}, {"Nullable", f.NullableVersions}, {"Tagged", f.TaggedVersions}} {
+	for _, v := range []struct{ name, set string }{{"InVersions", in}, {"Nullable", f.NullableVersions}, {"Tagged", f.TaggedVersions}} {
 		r, err := w.versionsSource(v.set)
 		if err != nil {
 			return err
