@@ -1,0 +1,96 @@
+package metadata
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// writeDigest writes the digest of a store's log dirs, and returns its path.
+func writeDigest(t *testing.T, s *store.Store) string {
+	t.Helper()
+	header, err := digest.HeaderOf(s.Dirs()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var partitions []*digest.Partition
+	for p, err := range s.Partitions() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		summary, err := digest.Of(t.Context(), s, p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		partitions = append(partitions, summary)
+	}
+	var content bytes.Buffer
+	if err := digest.Write(&content, header, partitions); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "digest.kfd")
+	if err := os.WriteFile(path, content.Bytes(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// The choice of a leader must not depend on whether a stopped broker is given by its log dir or by its digest.
+func TestADigestRanksLikeItsLogDir(t *testing.T) {
+	const records = 3
+	// The last epoch has no records if it starts at the log end or after it.
+	for epochStart := int64(1); epochStart <= records+1; epochStart++ {
+		segment := batchtest.NewSegment(0)
+		for offset := range int64(records) {
+			batch := batchtest.NewBatch(offset, 1000, batchtest.KV("k", "v"))
+			if offset >= epochStart {
+				batch.LeaderEpoch = 1
+			}
+			segment.Add(batch)
+		}
+		epochs := batchtest.EpochCheckpoint(batchtest.EpochStart{}, batchtest.EpochStart{Epoch: 1, Offset: epochStart})
+		partition := &batchtest.Partition{
+			Topic:    "orders",
+			TopicID:  [16]byte{1},
+			Segments: []*batchtest.Segment{segment},
+			Files:    map[string][]byte{"leader-epoch-checkpoint": epochs},
+		}
+		root := t.TempDir()
+		broker := batchtest.LogDir{NodeID: 1, ClusterID: "cluster", Clean: true, Partitions: []*batchtest.Partition{partition}}
+		if err := broker.Write(root); err != nil {
+			t.Fatal(err)
+		}
+
+		s := storetest.Open(t, root)
+		direct := LogDir{Node: 1}
+		if err := direct.Read(t.Context(), s, s.Dirs()[0]); err != nil {
+			t.Fatal(err)
+		}
+		summarised := LogDir{Path: writeDigest(t, s)}
+		if err := summarised.readDigest(s.FS()); err != nil {
+			t.Fatal(err)
+		}
+		got, want := summarised.Replicas[0], direct.Replicas[0]
+		if got.Epoch != want.Epoch || got.LogEnd != want.LogEnd {
+			t.Errorf("epoch 1 starts at %d: got epoch %d and end %d, want %d and %d", epochStart, got.Epoch, got.LogEnd, want.Epoch, want.LogEnd)
+		}
+	}
+}
+
+func TestAnEpochCountsIfADigestMayLackItsRecords(t *testing.T) {
+	p := &digest.Partition{End: 100, Epochs: leaderepoch.History{{Epoch: 0}, {Epoch: 1, StartOffset: 100}}}
+	if got := epochOfLastRecord(&digest.Header{Stopped: false}, p); got != 1 {
+		t.Errorf("a running broker: got epoch %d", got)
+	}
+	p.Unread = []digest.Range{{First: 50, Last: 99}}
+	if got := epochOfLastRecord(&digest.Header{Stopped: true}, p); got != 1 {
+		t.Errorf("an unread segment: got epoch %d", got)
+	}
+}
