@@ -43,10 +43,16 @@ func (r *Replica) countRecordsFrom(ctx context.Context, from int64) (records int
 			} else if err != nil {
 				return err
 			}
-			if b != nil && b.LastOffset() >= from {
-				records += max(1, int64(b.Count))
-				exact = exact && (!b.IsLegacy() || b.Codec() == recordbatch.CodecNone)
+			if b == nil || b.LastOffset() < from {
+				continue
 			}
+			if b.Count >= 0 {
+				records += int64(b.Count)
+				continue
+			}
+			// The header has no count, because it is damaged or has the format v0 or v1.
+			records++
+			exact = exact && b.IsLegacy() && b.Codec() == recordbatch.CodecNone
 		}
 		return nil
 	})
