@@ -116,12 +116,16 @@ func ReadServerProperties(r io.ReaderAt, size int64) (ServerProperties, error) {
 		lines[p.Key] = p.Line
 	}
 	s.readDirs()
-	if id := s.firstSet("node.id", "broker.id"); id != "" && !Provided(id) && err == nil {
+	idKey := "node.id"
+	if s.Settings[idKey] == "" {
+		idKey = "broker.id"
+	}
+	if id := s.Settings[idKey]; id != "" && !Provided(id) && err == nil {
 		n, parseErr := strconv.ParseInt(id, 10, 32)
 		s.NodeID = int32(n)
 		if parseErr != nil {
 			s.NodeID = -1
-			err = &Error{Line: max(lines["node.id"], lines["broker.id"]), Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %s is not a number", quoted(id))}
+			err = &Error{Line: lines[idKey], Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %s is not a number", quoted(id))}
 		}
 	}
 	return s, err

@@ -27,9 +27,9 @@ func TestServerProperties(t *testing.T) {
 			t.Errorf("%q: %+v, %v", c.text, s, err)
 		}
 	}
-	for _, text := range []string{"node.id=one", "\nbroker.id=1.0"} {
+	for text, line := range map[string]int{"node.id=one": 1, "\nbroker.id=1.0": 2, "node.id=x\nbroker.id=1": 1} {
 		_, err := ReadServerProperties(strings.NewReader(text), int64(len(text)))
-		if fault, ok := errors.AsType[*Error](err); !ok || fault.Line != strings.Count(text, "\n")+1 {
+		if fault, ok := errors.AsType[*Error](err); !ok || fault.Line != line {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
