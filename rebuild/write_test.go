@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/place/placetest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
@@ -87,6 +88,25 @@ func TestFailedCommitIsReportedAndUndone(t *testing.T) {
 	}
 	if counter.Operations() == 0 {
 		t.Error("System wasn't used together with FS")
+	}
+}
+
+func TestFailedCommitEndsThePartition(t *testing.T) {
+	const moreThanOneGroup = 501
+	b := draw(t, slices.Repeat([]string{"."}, moreThanOneGroup)...)
+	b.spoil(b.file(0, ".index"))
+	s := storetest.Open(t, filepath.Join(b.root, "t-0"))
+	p := s.Targets()[0].Partition
+	rebuilder := rebuild.ForStore(s, rebuild.Options{InPlace: true, Interval: 1, FS: noRenames{rebuild.OS}})
+	var failure error
+	for _, err := range rebuilder.Partition(t.Context(), p, p.Segments, 0) {
+		if failure != nil {
+			t.Fatalf("continued after %v", failure)
+		}
+		failure = err
+	}
+	if !errors.Is(failure, placetest.ErrInjected) {
+		t.Errorf("got %v", failure)
 	}
 }
 
