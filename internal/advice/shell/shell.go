@@ -50,7 +50,8 @@ func posixWord(s string) string {
 }
 
 // windowsWord keeps backslashes, which aren't special there. cmd.exe doesn't
-// support single quotes, and no path contains double ones.
+// support single quotes, and no path contains double ones. PowerShell still expands $ within double quotes, but no
+// quoting prevents that and also works in cmd.exe.
 func windowsWord(s string) string {
 	if s != "" && strings.Trim(s, plain+`\`) == "" {
 		return s
