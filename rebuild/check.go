@@ -17,10 +17,8 @@ import (
 // another index.interval.bytes. This file decides which old indexes are really damaged, since
 // Options.OnlyDamaged replaces only those.
 //
-// A partitionRun rebuilds the indexes of one partition. A Plan is its result for one segment, and has an Index in
-// Files for each rebuilt index. In an Index, Entries and Bytes describe the rebuilt file, and Before describes the old
-// file, or is nil if there is none. plan.Findings are the faults of the old indexes. plan.Damage is the place in the
-// log at which a broker's recovery would stop, or nil.
+// A partitionRun rebuilds the indexes of one partition, and makes a Plan for each segment. The plan's Findings are the
+// faults of the old indexes, whereas its Damage is the place in the log at which a broker's recovery would stop.
 
 // markDamagedIndexes checks the existing indexes of a segment as sanity-check does, and marks the damaged
 // ones in the plan. It skips an index that is identical to the rebuilt one.
@@ -52,15 +50,16 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 			plan.Lost = run.store.LostRecords(run.partition, store.OffsetsOf(run.partition, plan.BaseOffset))
 		}
 		sparse = slices.ContainsFunc(checked.Findings, func(f finding.Finding) bool { return f.Code == finding.IndexSparse })
-		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() { // it has entries past the log
+		hasEntriesPastIntactLog := plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives()
+		if hasEntriesPastIntactLog {
 			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; rebuilding the index doesn't bring the missing records back")
 			markPastLog(plan, checked)
 		}
 	}
 	for i := range plan.Files {
 		x := &plan.Files[i]
-		// Sparse means that the old .index is intact, but has no entry for long parts of the log. That is only
-		// reported, and doesn't count as damage.
+		// Sparse means that the old .index (x.Before) is intact, but has no entry for long parts of the log. That is
+		// only reported, and doesn't count as damage.
 		x.Sparse = sparse && x.Kind == indexfile.Offset && x.Before != nil && x.Entries > x.Before.Entries
 		if err := run.markIfDamaged(plan, x); err != nil {
 			return err
@@ -82,7 +81,8 @@ func markPastLog(plan *Plan, checked *sanity.Indexes) {
 	}
 }
 
-// markIfDamaged sets x.Damaged if the old file is wrong, or is missing although a broker needs it.
+// markIfDamaged sets x.Damaged if the old file is wrong, or is missing although a broker needs it. x describes the
+// rebuilt file, and x.Before the old one.
 func (run *partitionRun) markIfDamaged(plan *Plan, x *Index) error {
 	missing := x.Before == nil
 	switch {

@@ -15,7 +15,9 @@ import (
 
 // damage reports bytes that are not an intact batch.
 func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError) {
-	s.releaseHeld(nil) // finish the previous batch, which was waiting for its successor
+	// Each batch is held back until the next one can confirm its base offset. The damage leaves the held batch without
+	// such a successor (nil), so check it now.
+	s.releaseHeld(nil)
 	f := finding.FromCorrupt(e)
 	f.File = s.file
 	p := s.partition
@@ -38,7 +40,7 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 			Deletes:       p.env.dirSuffix == logdir.Delete,
 		})
 	case isNewest && p.env.brokerRunning && p.listing.DowngradeIfInUse(&f):
-		// A running broker was writing over preallocated zeros in the newest segment. Excuse has lowered f to a note.
+		// A running broker was writing over preallocated zeros in the newest segment.
 	case recoveryKeeps:
 		f.Broker = "recovery keeps the batch; consumers fail with UnsupportedVersionException and can't continue"
 	}

@@ -49,8 +49,8 @@ func (p *partitionCheck) checkFileNames() {
 		f.Detail.Bytes = new(e.Size)
 		addSeparately(f)
 	}
-	// Other has unknown names, names without an offset, files of tiered storage (with a RemoteID), and duplicates,
-	// such as 7.log beside 00000000000000000007.log.
+	// The other files are those with unknown names or without an offset, files of tiered storage (with a RemoteID), and
+	// duplicates, such as 7.log beside 00000000000000000007.log.
 	for i := range p.listing.OtherFiles {
 		e := &p.listing.OtherFiles[i]
 		hasOffsetButIsNoSegment := e.ParsedName.HasOffset && !e.ParsedName.Kind.IsSegment()
@@ -160,11 +160,11 @@ func leftover(s logdir.Suffix) (message, broker string) {
 }
 
 // issue reports a directory entry that can't be read or isn't a regular file. An entry that has vanished is no fault
-// while a broker is running (live).
-func (r *report) issue(issue logdir.Issue, live bool) {
+// while a broker is running.
+func (r *report) issue(issue logdir.Issue, brokerRunning bool) {
 	switch issue.Kind {
 	case logdir.Vanished:
-		if !live {
+		if !brokerRunning {
 			r.unreadable(issue.Path, noPosition, issue.Err)
 		}
 	case logdir.Unreadable:
@@ -180,8 +180,6 @@ func (r *report) issue(issue logdir.Issue, live bool) {
 func (p *partitionCheck) reportOrphanIndexes() {
 	for i := range p.listing.Segments {
 		s := &p.listing.Segments[i]
-		// Interrupted means that the .log is only missing because a broker was about to delete or replace the
-		// segment.
 		if s.Log != nil || p.listing.WasBeingRemoved(s.BaseOffset) {
 			continue
 		}

@@ -13,31 +13,31 @@ import (
 
 // At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks an open transaction
 // that is later aborted, its records become visible. If it has a transaction whose end the broker will never
-// see (a "ghost"), read_committed consumers stop there. The plan is the prediction of what startup does with the
-// partition. Its TrustedSnapshot is the file that the broker would load.
+// see (a "ghost"), read_committed consumers stop there. In the prediction of what startup does with the partition,
+// TrustedSnapshot is the file that the broker would load.
 
 // transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
 // about which transactions are open.
 func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	// This only matters if the broker is stopped, and its next startup will serve the directory: it has no
-	// suffix -delete or -stray (SetAside), and startup won't delete or rename it.
+	// suffix -delete or -stray, and startup won't delete or rename it.
 	willBeServed := !p.env.brokerRunning && !p.env.dirSuffix.IsDeleteOrStray() && p.partitionState.StartupAction == evidence.Stays
 	if !willBeServed || p.prediction == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
 		return
 	}
-	plan, err := p.planAtCheckpoint()
-	if err != nil || !plan.Loads {
+	prediction, err := p.planAtCheckpoint()
+	if err != nil || !prediction.Loads {
 		return // predictStartup has reported it
 	}
 	// These findings were already reported, for snapshots that lack an open transaction. Only the snapshot that the
 	// broker loads does harm, so its finding becomes an error.
 	for _, f := range p.forgetfulSnapshots {
-		if f.File == plan.TrustedSnapshot.Path {
+		if f.File == prediction.TrustedSnapshot.Path {
 			f.Severity = finding.Error
 			f.Broker = "the next startup loads it and forgets an open transaction, whose records become visible even if it is aborted"
 		}
 	}
-	p.ghosts(v, plan)
+	p.ghosts(v, prediction)
 }
 
 // hidesBatches reports whether a finding is about a log that may lack a transaction's batches.
@@ -46,12 +46,12 @@ func hidesBatches(f *finding.Finding) bool {
 	return f.Severity == finding.Error && f.Code.Class().HarmsLog() && !f.Code.IsTail()
 }
 
-// planAtCheckpoint returns the plan of a startup that uses the checkpointed recovery point. p.plan may not be
-// that one: for a partition that the user named by itself, the check can assume a crash without a recovery
-// point (p.assumeCrash). Such a startup recovers all segments, and so loads no snapshot.
+// planAtCheckpoint returns the prediction for a startup that uses the checkpointed recovery point. p.prediction may not
+// be that one: for a partition that the user named by itself, the check can assume a crash without a recovery point
+// (p.assumeCrash). Such a startup recovers all segments, and so loads no snapshot.
 func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 	o := p.checker.store.StartupOptions(p.listing)
-	// p.plan already fits, unless it assumed a crash without a recovery point. It also fits if the user asked for
+	// p.prediction already fits, unless it assumed a crash without a recovery point. It also fits if the user asked for
 	// that, or if the real startup recovers all segments too.
 	if !p.assumeCrash || p.checker.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
 		return p.prediction, nil
@@ -64,18 +64,18 @@ func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 const quickGhostSearch = 64 << 20
 
 // ghosts reports the transactions that have ended, but will be open forever after startup.
-func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Prediction) {
+func (p *partitionCheck) ghosts(v *logdir.View, prediction *startup.Prediction) {
 	maxBytes := int64(math.MaxInt64)
 	if p.checker.survey.Quick {
 		maxBytes = quickGhostSearch
 	}
-	ghosts, err := plan.Ghosts(v, maxBytes)
+	ghosts, err := prediction.Ghosts(v, maxBytes)
 	if err != nil {
 		p.report.unreadable(p.listing.Path, noPosition, err)
 	}
 	for _, e := range ghosts {
-		f := finding.At(finding.TransactionGhost, plan.TrustedSnapshot.Path)
-		f.Offset, f.LastOffset = e.CurrentTxnFirstOffset, plan.LogEnd-1
+		f := finding.At(finding.TransactionGhost, prediction.TrustedSnapshot.Path)
+		f.Offset, f.LastOffset = e.CurrentTxnFirstOffset, prediction.LogEnd-1
 		f.Message = fmt.Sprintf("the transaction of producer %d from offset %d has ended, but it is open in this snapshot, so read_committed consumers will stop there", e.ProducerID, f.Offset)
 		f.Broker = "the next startup loads the snapshot and finds no marker for the transaction; compaction stops too"
 		f.Detail.ProducerID = new(e.ProducerID)

@@ -64,7 +64,6 @@ func (s *Report) advanceLastWrite(d *LogDir, segment *logdir.Segment) {
 	if !written.After(s.LastWrite) {
 		return
 	}
-	// Live means that a broker is running on the log dir now, and Listing has the log dir's files.
 	if d.Evidence.BrokerRunning || writtenByBroker(written, periodicCheckpoints(d.Evidence.Listing)) {
 		s.LastWrite = written
 	}

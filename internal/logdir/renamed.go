@@ -19,7 +19,7 @@ var (
 // identifyRenamed determines the kind and base offset of a file that the user named, if a browser or a
 // person has renamed it. It only groups the file with files that were renamed in the same way,
 // because other files in a download folder may belong to any partition. Directory listings never do
-// this, since a broker identifies files by their names. The result goes into e.File, the parsed name.
+// this, since a broker identifies files by their names. The result goes into e.ParsedName.
 func (e *Entry) identifyRenamed() {
 	needsNoOffset := e.ParsedName.Kind != KindUnknown && !e.ParsedName.Kind.Numbered()
 	if e.ParsedName.HasOffset || needsNoOffset {

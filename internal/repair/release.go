@@ -21,8 +21,8 @@ func (plan *Plan) NewerRelease() advice.Step {
 	return advice.Step{}
 }
 
-// askForNewerRelease adds a decision for each replica that the named release can't read, and reports whether there
-// is one. The partition must then get no repair steps.
+// askForNewerRelease adds a Decision, which is a problem that the repair leaves to the operator, for each replica that
+// the named release can't read. It reports whether there is one. The partition must then get no repair steps.
 func (p *partition) askForNewerRelease() (asked bool) {
 	for _, r := range p.givenReplicas {
 		problem := r.CheckResult.Problem() // the worst result of checking this replica

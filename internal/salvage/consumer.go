@@ -39,8 +39,8 @@ type Consumer struct {
 // Consume reads the logs that a broker serves, until it knows the outcome of every transaction up
 // to the offset last. If only the log start is unknown, it returns both a result and an error.
 func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*Consumer, error) {
-	// A Job names the replicas to read, and a pass is one reading of them. The field carved overrides the replica's
-	// list of logs, here with those that a broker serves after startup.
+	// The logs are read with the code of kafsck salvage, in which a Job names the replicas to merge, and a pass is one
+	// reading of them. The field carved overrides the replica's list of logs, here with those that a broker serves.
 	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: intact.Served(v)}}}
 	setupErr := errors.Join(job.configure(s), job.alignReplicas(ctx))
 	var noReporter *reporter
@@ -101,7 +101,7 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		return nil
 	}
 	// walk goes through the log in order. It calls the first function for each hole, and the second for each usable
-	// batch, which has the offsets c.First to c.Last, and the positions c.From up to c.To.
+	// batch, which has the offsets c.First to c.Last.
 	err := p.walk(func(h hole) {
 		// Lose marks the outcome of an open transaction as unknown if the function is nil or returns true.
 		consumer.Lose(h.First, func(t isolation.Open) bool {
@@ -116,11 +116,11 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 			return errDecided
 		}
 		// A gap for which no hole was reported means that the walk has left out a batch before c, possibly a marker.
-		// The gap is harmless if c is a marker that kafsck has made in place of a lost one. It is also harmless in a
-		// merge, which leaves out the batches that another source has compacted away. A replica's .swap files are such
-		// a source: they have their own entry in Replicas, although replicaCount doesn't count them.
+		// That is harmless if c is a marker that kafsck has made in place of a lost one. It is also harmless if several
+		// sources are merged, because the merge leaves out the batches that one of them has compacted away.
 		afterGap := expected >= 0 && c.First > expected
-		afterLeftOut := afterGap && len(p.job.Replicas) == 1 && p.replacementMarker(c) == nil
+		singleSource := len(p.job.Replicas) == 1 // a replica's .swap files count as a second source
+		afterLeftOut := afterGap && singleSource && p.replacementMarker(c) == nil
 		// An Unproved batch is damaged, and its records merely parse.
 		if c.Reliability() == intact.Unproved || afterLeftOut {
 			consumer.Lose(c.First, nil) // any open transaction's marker may have been missed

@@ -11,7 +11,6 @@ import (
 // The rules for a broker's directories would raise false alarms there, so this file tells the two
 // apart. A target is a path that the run reads. A folder with segments is listed as a partition
 // even if its name isn't TOPIC-PARTITION; its HasName is then false.
-// A target's Dir is set if it is a log dir, and its Partition if it is listed as a partition.
 
 // isFolderOfLogDirs reports whether a target is a folder of log dirs that only looks like a
 // partition because it also has loose segments.

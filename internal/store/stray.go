@@ -101,8 +101,7 @@ func (s *Store) newStraySearch() *straySearch {
 	return search
 }
 
-// cover notes that the run reads a target, which is a log dir (Dir), a Partition or a single File. For a log dir,
-// that includes its partitions.
+// cover notes that the run reads a target. For a log dir, that includes its partitions.
 func (s *straySearch) cover(t *logdir.Target) {
 	paths := []string{t.Path}
 	if t.LogDir != nil {
@@ -274,7 +273,7 @@ func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 	plainIndex := file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex()
 	facts := strayFacts{
 		index:        plainIndex || file.form == renamedOrPackedIndex,
-		packed:       packed.Is(s.fs.RealPath(file.path)), // within an archive, Actual is the temporary copy
+		packed:       packed.Is(s.fs.RealPath(file.path)), // within an archive, RealPath is the temporary copy
 		backup:       isBackupName(name, names),
 		topicsChosen: s.Filter().ChoosesPartitions(),
 	}

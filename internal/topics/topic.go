@@ -65,7 +65,7 @@ var types = [...]map[int16]recordType{
 }
 
 // keyedTypes returns the record types of a coordinator's topic, in which each type has a schema for its key and
-// another for its value. Schema.Key is the id of the type (apiKey), which both schemas share.
+// another for its value. Both schemas have the id of the type as their APIKey.
 func keyedTypes(table []message.Schema) map[int16]recordType {
 	m := map[int16]recordType{}
 	for i := range table {

@@ -73,7 +73,6 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 		}
 	}
 	step := RebuildIndex(s, named...)
-	// Only a rebuild in place needs a Stopped broker.
 	if inPlace := step.StopBrokerFirst; inPlace && allMissing(findings) {
 		step.Instruction = "create the missing indexes"
 	}

@@ -23,7 +23,8 @@ const (
 
 // coloured reports whether stdout gets colours, according to --color and NO_COLOR.
 func (p *Printer) coloured() bool {
-	return p.Color.holds(p.terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb")
+	ifAuto := p.terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+	return p.Color.holds(ifAuto)
 }
 
 // paint colours a text, or returns it unchanged.

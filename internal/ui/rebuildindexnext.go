@@ -18,7 +18,7 @@ import (
 
 // wholeRun returns the facts about the run from which package triage chooses the next step.
 func (v *rebuildView) wholeRun() triage.RebuildRun {
-	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isUnpacked)
+	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isPlainFile)
 	return triage.RebuildRun{
 		InPlace:    v.options.InPlace,
 		ToOutDir:   v.options.OutDir != "",
@@ -32,7 +32,7 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		LogMissing: v.coverage.Has(store.LogAbsent),
 		TooLarge:   v.settingsTooSmall != nil, // a new index exceeds segment.index.bytes
 		OutDirUsed: v.outDirUsed,              // --out-dir already has one of the files
-		Sparse:     len(v.sparse) > 0,
+		Sparse:     len(v.sparse) > 0,         // some index is intact, but has too few entries
 		ReadOnly:   v.readOnly,
 		Archived:   v.FromArchive || onlyInArchives,
 	}
@@ -102,8 +102,8 @@ func (v *rebuildView) makeRoom() advice.Step {
 	return step
 }
 
-// isUnpacked reports whether a file is neither compressed nor in an archive.
-func (v *rebuildView) isUnpacked(path string) bool { return !v.fsys.InArchive(path) }
+// isPlainFile reports whether a file is neither compressed nor in an archive.
+func (v *rebuildView) isPlainFile(path string) bool { return !v.fsys.InArchive(path) }
 
 // printNothingToRebuild reports that no index needs a rebuild, and how far that was checked.
 func (v *rebuildView) printNothingToRebuild() {

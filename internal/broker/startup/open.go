@@ -8,8 +8,8 @@ import (
 
 // This file simulates the step of startup that opens each segment and checks its indexes, for the Kafka release
 // l.options.Version. A segment that fails the check is recovered immediately, even after a clean shutdown. Only
-// l.dir, an in-memory model of the directory, is changed. throw creates the exception that the broker would throw,
-// and l.locate adds the file and the position (or −1) that cause it.
+// l.dir, an in-memory model of the directory, is changed. throw creates the exception that the broker would throw, and
+// l.failureOnDisk adds the file and the position that cause it.
 
 // loadSegments opens all segments (LogLoader.loadSegmentFiles).
 func (l *load) loadSegments() error {
@@ -42,8 +42,8 @@ func (l *load) loadSegments() error {
 func (l *load) loadSegment(base int64) error {
 	hadIndex := l.dir.has(fileName(base, extIndex))
 	hadTimes := l.dir.has(fileName(base, extTime))
-	// The empty string means that the file names have no suffix such as .swap.
-	s, err := l.openSegment(base, "")
+	const noSuffix = "" // such as .swap
+	s, err := l.openSegment(base, noSuffix)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (l *load) loadSegment(base int64) error {
 	if f := l.dir.files[fileName(base, extIndex)]; f != nil && l.options.Version.Before(0, 8, 1) && f.size%indexfile.OffsetEntrySize != 0 {
 		return l.failureOnDisk(throw(classIllegalState,
 			"Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.",
-			f.name, f.size), f.name, -1)
+			f.name, f.size), f.name, noPosition)
 	}
 	if l.options.Version.Before(2, 3) {
 		// These releases create missing index files as soon as they open a segment.
@@ -87,7 +87,7 @@ func (l *load) checkIndexes(s *segment, hadIndex, hadTimes bool) (reason string,
 		return "index-missing", nil
 	}
 	if !hadTimes {
-		f, err := s.index(indexfile.Time)
+		f, err := s.index(indexfile.Time) // creates the missing file
 		if err != nil {
 			return "", err
 		}

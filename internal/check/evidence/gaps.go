@@ -62,7 +62,7 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	// The caller has collected Unended while it read the log. Each is a producer snapshot after a gap, according
 	// to which a transaction has ended, although the log has no marker for it. That proves nothing while a broker
-	// is running (Live), or while the cleaner's .swap files are waiting to replace segments.
+	// is running, or while the cleaner's .swap files are waiting to replace segments.
 	for _, evidence := range a.known.Unended {
 		if evidence.LastOffset == g.last() && !a.logDir.BrokerRunning && len(a.swaps) == 0 {
 			return evidence, true
@@ -121,8 +121,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 	return len(a.swaps) > 0 || slices.ContainsFunc(a.partition.Leftovers, func(e logdir.Entry) bool {
 		// Leftovers are files with a suffix such as .deleted. A .cleaned log is the cleaner's output. A .deleted
-		// log that is neither below the checkpoint nor below the first segment (a.Start) is one that it has
-		// replaced.
+		// log that is neither below the checkpoint nor below the first segment is one that it has replaced.
 		replaced := e.ParsedName.Suffix == logdir.Deleted && e.ParsedName.BaseOffset >= max(cleanedTo, a.StartOffset)
 		ofThePass := replaced || e.ParsedName.Suffix == logdir.Cleaned
 		return e.ParsedName.Kind == logdir.KindLog && ofThePass
@@ -142,7 +141,6 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	// An empty segment before the gap counts as whole batches that are gone.
 	t.gapped = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
-		// Next is the offset after the segment's last batch.
 		if a.SegmentEnds[s.BaseOffset].NextOffset > from && !t.compacted {
 			a.withFile(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
 		}

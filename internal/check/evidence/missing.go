@@ -18,14 +18,13 @@ import (
 // checkpoint that names an offset in it. The range is closed and reported at the next segment with a
 // .log, or at the end of the partition.
 //
-// A stateBuilder collects what the replica's files show together. a.Start and a.End are the first offset in the logs
-// and the one after the last. a.Ends has the end of each log, by base offset: Next is the offset after its last
-// complete batch, and Position the byte after it. A proved loss is added to a.Missing, and a merely possible one to
-// a.Uncertain.
+// A stateBuilder collects what the replica's files show together. a.SegmentEnds has the offset and the position after
+// the last complete batch of each log, by base offset. A proved loss is added to a.Missing, and a merely possible one
+// to a.Uncertain.
 
 // findMissingOffsets finds the offsets that existed and are gone.
 func (a *stateBuilder) findMissingOffsets() {
-	if a.partition.ParsedName.Marker.IsDeleteOrStray() { // a -delete or -stray directory, which is never served
+	if a.partition.ParsedName.Marker.IsDeleteOrStray() { // such a directory is never served
 		return
 	}
 	if a.partition.ParsedName.IsMetadata() {
@@ -76,7 +75,6 @@ func (a *stateBuilder) findMissingOffsets() {
 // missing range so far, which may be nil.
 func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
 	evidence := a.indexEvidence(s, End{NextOffset: s.BaseOffset})
-	// Interrupted means that the .log is missing only because a broker was deleting or replacing the segment.
 	if len(evidence) == 0 || a.partition.WasBeingRemoved(s.BaseOffset) {
 		return open
 	}
@@ -204,11 +202,11 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 // ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
 func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	watermarkEntry := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
-	// This needs a crash (no clean-shutdown marker) and a topic that may be compacted. Damage at the end of the log
-	// would confirm a loss. The caller has found no high watermark past the end, which only shows something if the
-	// checkpoint lists the partition.
-	crashed := !a.logDir.CleanShutdown && !a.endsInDamage() && watermarkEntry.listed
-	return crashed && a.newestSegment() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
+	// This needs a crash and a topic that may be compacted. Damage at the end of the log would confirm a loss. The
+	// caller has found no high watermark past the end, which only shows something if the checkpoint lists the
+	// partition.
+	crashedWithoutSignOfLoss := !a.logDir.CleanShutdown && !a.endsInDamage() && watermarkEntry.listed
+	return crashedWithoutSignOfLoss && a.newestSegment() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
 }
 
 // newestSegment returns the last segment that has a log, or nil.

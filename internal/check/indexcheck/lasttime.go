@@ -61,10 +61,11 @@ func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
 	if !x.lacksLastTime() {
 		return nil
 	}
-	// x.due is the position of the first batch with a larger timestamp than the .timeindex has. Unindexed is the
-	// position of the last .index entry plus 1. So if due is 8000, an entry at 8000 or later makes indexedLater
-	// true. An .index without entries gives 1, which must not count as an entry at position 0.
-	indexedLater := x.logEnd.Unindexed > max(x.due, 1)
+	// These are positions in the log. The first is where a batch first has a larger timestamp than the .timeindex. The
+	// second comes from the last .index entry, and isn't positive if no entry is known.
+	firstMissingTime := x.due
+	lastIndexed := x.logEnd.Unindexed - 1
+	indexedLater := lastIndexed > 0 && lastIndexed >= firstMissingTime
 	looksClosed := x.Layout.Entries > 0 && offsets != nil && !offsets.Layout.Preallocated()
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)
 	f.Severity = lastTimeSeverity(use, indexedLater, looksClosed)

@@ -13,7 +13,7 @@ type Log struct {
 	Path       string
 	BaseOffset int64 // from its name
 	Next       int64 // the base of the next segment; −1 if there is none
-	// Named means that the file has the name of a segment. Otherwise Base is 0.
+	// Named means that the file has the name of a segment. Otherwise BaseOffset is 0.
 	Named bool
 
 	entry     *logdir.Entry     // nil if it is carved

@@ -17,8 +17,8 @@ import (
 // new id, and a file from an earlier outage may have the id of an even older topic. So the --leaders file
 // must be current, and must have the right id for some other partition of these brokers.
 func (c *Cluster) markSuperseded() {
-	// A partition is Described if the file lists it and was saved after its brokers stopped, and Outdated if the file
-	// was saved before. p.ID is the topic id that the copies on disk have.
+	// The file is current for a partition if it was saved after the partition's brokers stopped. p.TopicID is the id
+	// that the copies on disk have.
 	knowsID := func(p *Partition) bool {
 		return p.InCurrentLeadersFile && p.TopicID != statefile.ZeroUUID && c.Leaders.Topics[p.Name.Topic].ID == p.TopicID
 	}
@@ -32,7 +32,7 @@ func (c *Cluster) markSuperseded() {
 			continue
 		}
 		for _, r := range p.InGivenLogDirs {
-			// The missing (Absent) directory of a deleted topic is no problem. r.Seen is the replica in the report.
+			// The missing directory of a deleted topic is no problem.
 			if r.DirectoryMissing() {
 				c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(problem *facts.Problem) bool { return problem.Replica == r.CheckResult })
 			}
@@ -41,8 +41,8 @@ func (c *Cluster) markSuperseded() {
 }
 
 // hasSuccessor reports whether the --leaders file has the topic with another id, and none of the brokers whose log
-// dirs were given (p.InDirs) can be elected for that new topic. It is false if one of those brokers has run since a line
-// of the topic was saved.
+// dirs were given can be elected for that new topic. It is false if one of those brokers has run since a line of the
+// topic was saved.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
 	// Whole means that the file has all lines of the topic.

@@ -18,8 +18,7 @@ import (
 // the bundle, given its name and description. Its put method writes one JSON object as a line, and w.end closes it.
 
 // addCheckResults adds the output of three kafsck commands: sanity-check (what is damaged), recovery (a forecast of the
-// next startup) and status (whether the broker may start). The target is a single File, a Partition directory or a log
-// dir (Dir).
+// next startup) and status (whether the broker may start).
 func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 	report, err := b.addFindings(ctx, t)
 	// The output of status is made from report, and the output of recovery from forecast. For a log dir, one reading

@@ -81,9 +81,10 @@ func (l *lookup) logEnd() (int64, error) {
 
 // maxTimestamp returns the largest timestamp of all segments, or 0 if none has any.
 func (l *lookup) maxTimestamp() (largest int64, err error) {
-	var all []Considered
+	const neverStopEarly = math.MaxInt64 // largestTimestamp stops at a timestamp that reaches this one
+	var all []Considered                 // the result for each segment
 	for i := range l.partition.Segments {
-		c, err := l.largestTimestamp(&l.partition.Segments[i], math.MaxInt64)
+		c, err := l.largestTimestamp(&l.partition.Segments[i], neverStopEarly)
 		if err != nil {
 			return 0, err
 		}

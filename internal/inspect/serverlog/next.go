@@ -28,7 +28,7 @@ func (c *Cause) Next() advice.Step {
 	// The findings of AreaStart are about ids, modes and configuration that prevent startup.
 	case c.Code.Area() == finding.AreaStart, c.Code == finding.PartitionDuplicate, c.Code == finding.MetaPropertiesConflict:
 		return advice.Do("check all log dirs against the broker's configuration", status.Args("--config", "server.properties"))
-	case len(c.PossibleCauses) > 0: // the message has several possible causes
+	case len(c.PossibleCauses) > 0:
 		return advice.Do("check the files to find out which cause applies (this changes nothing)", status.Args("--full").With(c.logDirWords()...))
 	default:
 		return advice.Do("check the broker's files (this changes nothing)", status.Args("--full").With(c.logDirWords()...))

@@ -18,7 +18,7 @@ var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMisma
 // the cause. That is so for wrong owners, ids, modes, releases and checkpoints. A check may even miss such a
 // cause, because the broker found it by comparing with its user, ZooKeeper or other nodes.
 func (c *Cause) Remedies() (remedies []string) {
-	if len(c.PossibleCauses) > 0 { // the message has several possible causes
+	if len(c.PossibleCauses) > 0 {
 		return nil
 	}
 	if c.Code == finding.CheckpointMalformed {

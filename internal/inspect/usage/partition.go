@@ -15,10 +15,8 @@ import (
 // This file measures one partition directory, and assigns each of its bytes to a Reason why it is still on the
 // disk. u is the partition's entry in the report, and u.why has the bytes for each reason.
 //
-// A log (l) has the segments with the settings that decide when they go. l.limits are retention.ms and
-// retention.bytes, or −1 where there is no known limit, and l.unknown means that the cleanup policy is unknown.
-// For a segment (g), bytes is the disk space of all its files, size is the length of its batches, and oldest and
-// largest are record timestamps, or −1. Leftovers are files with a suffix such as .deleted or .swap.
+// A log (l) has the partition's segments, and the settings that decide when the broker deletes them. A timestamp or a
+// retention limit is −1 if none is known.
 
 // measurePartition measures a partition directory.
 func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
@@ -42,7 +40,7 @@ func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, sizes map[string]int64) error {
 	// The suffix -delete, -stray or -future explains the whole directory. dirReason is "" for a normal one.
 	dirReason := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.ParsedName.Marker]
-	for i := range p.Leftovers {
+	for i := range p.Leftovers { // files with a suffix such as .deleted or .swap
 		reason := Leftover
 		if p.Leftovers[i].ParsedName.Suffix == logdir.Deleted {
 			reason = Deleting
@@ -61,7 +59,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	for i := range l.segments {
 		g := &l.segments[i]
 		for _, e := range g.files() {
-			g.bytes += sizes[e.Name]
+			g.bytes += sizes[e.Name] // unlike g.size, this includes the indexes
 		}
 		u.Codecs = withCodecs(u.Codecs, g.codecs...)
 		u.CodecsSampled = u.CodecsSampled || g.codecsSampled
@@ -118,7 +116,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	// unavailable, damaged or has lost its end.
 	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
 		s.report.ZooKeeper = true
-	} else if l.unknown && (metadata == nil || !metadata.Current()) {
+	} else if policyUnknown := l.unknown; policyUnknown && (metadata == nil || !metadata.Current()) {
 		s.report.NoMetadata = true
 	}
 	for i := range p.Segments {
@@ -133,7 +131,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 			g.largest, err = retention.Newest(g.Segment) // confirm it, so that a damaged time index can't cause a deletion
 		}
 		if _, gone := errors.AsType[*logdir.GoneError](p.FS().MarkIfDeletedByBroker(p.Path, err)); gone {
-			continue // a running broker has deleted the segment since it was listed
+			continue
 		}
 		if err != nil {
 			return l, err
@@ -155,7 +153,6 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	if err == nil && l.compact && p.ParsedName.Marker == logdir.NoMarker {
 		l.firstUnstable, err = firstUnstable(p)
 	}
-	// Listed marks an error as harmless if the file is missing because a running broker has deleted it.
 	return l, p.FS().MarkIfDeletedByBroker(p.Path, err)
 }
 
@@ -192,7 +189,7 @@ func growth(segments []segment) jsonvalue.Offset {
 	}
 	bytes := int64(0)
 	for _, s := range segments[1:] {
-		bytes += min(s.size, s.Log.AllocatedBytes) // Stored excludes the holes of a sparse file
+		bytes += min(s.size, s.Log.AllocatedBytes)
 	}
 	return jsonvalue.Offset(float64(bytes) / took.Hours() * 24)
 }

@@ -15,9 +15,10 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file handles a round (the changes of one Apply or Undo) on disks that don't have room for all new files at
-// once. Each step of a round replaces the files Before with the files After. The replaced files are kept in the
-// journal's directory (j.dir, from --keep-in), so that the round can be undone.
+// A Journal applies a repair to the log dirs in such a way that it can be resumed or undone. This file handles a round
+// (the changes of one Apply or Undo) on disks that don't have room for all new files at once. Each step of a round
+// replaces the files Before with the files After. The replaced files are kept in the journal's directory (j.dir, from
+// --keep-in), so that the round can be undone.
 //
 // Normally all new files get a temporary name in the log dir before the first step, and each step renames its files
 // into place. In a OneByOne round they wait in the journal's directory instead, and are copied to that temporary name

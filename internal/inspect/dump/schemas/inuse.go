@@ -20,25 +20,26 @@ type compiledCache struct {
 	size    int
 }
 
-// codecOf returns a compiled schema from the cache, or compiles it and evicts the oldest ones to make room.
-// Only one schema is compiled at a time, since that takes far more memory than the result.
+// codecOf returns the decoder for s, one version of a schema in a Schema Registry. If it isn't in the cache, codecOf
+// compiles the schema and evicts the oldest ones to make room. Only one schema is compiled at a time, since that takes
+// far more memory than the result.
 func (r *Registry) codecOf(s *stored) (codec, error) {
 	if c := s.compiled.Load(); c != nil {
 		return c.codec, c.err
 	}
-	u := &r.compiledCache
-	u.mutex.Lock()
-	defer u.mutex.Unlock()
+	cache := &r.compiledCache
+	cache.mutex.Lock()
+	defer cache.mutex.Unlock()
 	c := s.compiled.Load()
 	if c == nil {
 		c = r.compile(s)
-		u.size += c.size
-		for u.size > maxCacheBytes && len(u.schemas) > 0 {
-			u.size -= u.schemas[0].compiled.Swap(nil).size
-			u.schemas = u.schemas[1:]
+		cache.size += c.size
+		for cache.size > maxCacheBytes && len(cache.schemas) > 0 {
+			cache.size -= cache.schemas[0].compiled.Swap(nil).size
+			cache.schemas = cache.schemas[1:]
 		}
 		s.compiled.Store(c)
-		u.schemas = append(u.schemas, s)
+		cache.schemas = append(cache.schemas, s)
 	}
 	return c.codec, c.err
 }
