@@ -9,7 +9,7 @@ import (
 // It holds directory listings, parsed checkpoints and the real paths of unpacked archives, for example.
 type memo[T any] struct {
 	// used means that get was ever called. It is atomic so that callers can skip an unused memo without locking,
-	// as FS.Actual does for every path if no archive was unpacked.
+	// as FS.RealPath does for every path if no archive was unpacked.
 	used   atomic.Bool
 	mutex  sync.Mutex
 	values map[string]func() T

@@ -11,13 +11,13 @@ import (
 )
 
 // Target is the meaning of a path given on the command line: exactly one of File,
-// Partition and Dir is set.
+// Partition and LogDir is set.
 type Target struct {
 	Path string // as given
 
-	File      *Entry // its own File field is the parsed file name
+	File      *Entry
 	Partition *Partition
-	LogDir    *Dir // a log directory
+	LogDir    *Dir
 
 	// FoundBySearch means that kafsck found the target by searching below a given path, and that it isn't one of the usual
 	// files of a log directory or partition. A log directory around it may be a backup, so it doesn't count as one of
@@ -157,7 +157,7 @@ func (fsys *FS) Adopt(t *Target) *Target {
 	case t.Partition != nil:
 		from := t.Partition
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
-		p.ParsedName, p.HasName = from.ParsedName, from.HasName // a partition's Dir is its parsed name, not a log directory
+		p.ParsedName, p.HasName = from.ParsedName, from.HasName
 		p.Link, p.Issues = from.Link, from.Issues
 		adopted.Partition = p
 	case t.LogDir != nil:

@@ -119,7 +119,7 @@ func (r *replica) rightNameOf(log *logdir.Entry, lost offsets.Spans) string {
 	if !confirmed || first.First >= log.ParsedName.BaseOffset {
 		return ""
 	}
-	// Held are the replica's intact offsets. A batch that repeats some of them is a stray copy, and fills no gap.
+	// A batch that repeats offsets which the replica already has is only a duplicate, and fills no gap.
 	fillsGap := lost.Touches(first) && !r.PresentOffsets().Touches(first)
 	nameIsTaken := slices.ContainsFunc(r.Listing.Logs(), func(other logdir.Entry) bool { return other.ParsedName.BaseOffset == first.First })
 	if !fillsGap || nameIsTaken {

@@ -19,8 +19,8 @@ import (
 // planAgain reads the partitions that the steps have changed, and plans their repair. It returns
 // nil if there is nothing to read.
 func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) {
-	// If the user named a partition directory rather than a log dir (Dir is nil), and the repair has moved it
-	// away, the paths can't be opened again.
+	// If the user named a partition directory rather than a log dir, and the repair has moved it away, the paths can't
+	// be opened again.
 	movedAway := func(t *logdir.Target) bool { return isGone(s, t.Path) && t.LogDir == nil }
 	if len(a.Steps) == 0 || slices.ContainsFunc(s.Targets(), movedAway) {
 		return nil, nil

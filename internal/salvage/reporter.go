@@ -12,11 +12,8 @@ import (
 
 // reporter produces the events that describe the salvage of one partition, and their totals. To keep the report
 // short, it merges adjacent batches that were treated alike into one event.
-//
-// A batch is an intact.Entry: First and Last are its offsets, and From and To its positions in the source file.
-// Moved means that it was stored after batches with higher offsets. Rest is its second piece, if the file system
-// stored it in two. Its Island is the series of intact batches that it belongs to. A Left event is about bytes
-// that are left out of the result.
+// A batch is an intact.Entry with the offsets First to Last. It is Moved if it was stored after batches with higher
+// offsets, and has a Rest if the file system stored it in two pieces. "Left" always means left out of the result.
 type reporter struct {
 	name    string            // of the partition
 	tell    func(Event) error // gets each event; may be nil
@@ -98,8 +95,8 @@ func (r *reporter) healed(h *intact.Healed) {
 
 func (r *reporter) flushSalvaged() {
 	if r.openSalvaged != nil {
-		// A record's value can itself contain batches. So a short series with damage on both sides ("alone") may be
-		// the value of a damaged record, and not part of this log.
+		// A record's value can itself contain batches. So a short series of intact batches (an island) with damage on
+		// both sides ("alone") may be the value of a damaged record, and not part of this log.
 		r.openSalvaged.Alone = r.openSalvaged.island.Alone()
 		if r.openSalvaged.Alone {
 			r.summary.Alone += r.openSalvaged.Records

@@ -141,8 +141,8 @@ func (s *Store) targetNote(t *logdir.Target) string {
 	const nothingNew = "all segments were skipped, because they are older than --modified-since (other files are read whatever their age)"
 	f, p := s.Filter(), t.Partition
 	switch {
-	case t.FoundBySearch: // a loose file or an archive that the search found, and the user didn't name
-	case t.LogDir != nil: // a log dir
+	case t.FoundBySearch: // the user didn't name it
+	case t.LogDir != nil:
 		mayHaveNewSegment := func(ref logdir.PartitionRef) bool {
 			p, err := ref.Open()
 			return err != nil || len(f.Segments(p.Segments)) > 0
@@ -158,7 +158,7 @@ func (s *Store) targetNote(t *logdir.Target) string {
 		return "the directory is empty, so there is nothing to read"
 	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
 		return nothingNew
-	case p.HasName && !f.Match(p.ParsedName): // the directory is named like topic-0, and p.Dir is that name, parsed
+	case p.HasName && !f.Match(p.ParsedName): // HasName means that the directory is named like topic-0
 		return "this partition is read because you named it; --topic and --partition choose only within a log dir"
 	}
 	return ""

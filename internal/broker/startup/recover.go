@@ -22,7 +22,7 @@ import (
 //
 // A producers value models a ProducerStateManager. l.logProducers is the log's own, and each recovery of a
 // segment gets a temporary one. A *Failure is a Java exception together with the file and position that cause
-// it, which l.locate adds.
+// it, which l.failureOnDisk adds.
 
 // recoverSegment recovers a segment, with the producer state before it
 // (LogLoader.recoverSegment), and returns how many bytes were truncated. If the

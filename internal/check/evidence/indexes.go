@@ -15,8 +15,8 @@ import (
 // should. The receiver a collects what the files of one partition show.
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
-// an index that is otherwise valid is evidence. end.Position is the byte position at which the log ends, and
-// end.Next the offset after its last batch. A Claim is one file's statement that an offset existed.
+// an index that is otherwise valid is evidence. end.Position is the byte position at which the log ends. A Claim is one
+// file's statement that an offset existed.
 func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim {
 	// The broker stopped cleanly with the partition ending at this empty segment, so the segment has lost nothing.
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.NextOffset) {
@@ -117,7 +117,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 }
 
 // closedAt reports whether the broker stopped cleanly with the log ending at this offset. The offset must be both
-// the recovery point and the end of the whole partition (a.End).
+// the recovery point and the end of the whole partition.
 func (a *stateBuilder) closedAt(next int64) bool {
 	flushed, ok := a.partition.Checkpointed(logdir.KindRecoveryPoints)
 	return ok && flushed == next && next == a.EndOffset && a.partition.LogDir().Clean()

@@ -15,11 +15,10 @@ import (
 // This file predicts that. It is harmless if the partition was deleted or moved on purpose ("retired"), but not if the
 // metadata was lost.
 //
-// The stateBuilder a collects the findings about one partition directory, whose logs have the offsets from a.Start to
-// a.End-1. a.ID is the topic id in its partition.metadata, or zero if there is none, and a.Topic is the metadata's
-// entry for that topic, or nil. A Dir is a log dir, with what is known about its broker and cluster; Live means that
-// the broker is running. A finding's field Broker tells the operator what the broker will do. A partition's field Dir
-// is no log dir, but its parsed directory name.
+// The stateBuilder a collects the findings about one partition directory. a.TopicID is the id in its
+// partition.metadata, or zero if there is none, and a.Topic is the metadata's entry for that topic, or nil. A Dir is a
+// log dir, with what is known about its broker and cluster. A finding's field Broker tells the operator what the broker
+// will do.
 
 // findStartupAction finds out what the next startup does with the directory (Kafka's LogManager.loadLog and
 // isStrayReplica). The action remains Stays unless the broker will delete the directory or treat it as a new stray.
@@ -152,7 +151,7 @@ func (d *Dir) knowsTopics() bool {
 	if c == nil {
 		return false
 	}
-	if !c.Undamaged { // the replay has met damage
+	if !c.Undamaged {
 		// A damaged copy of the metadata log only counts if it belongs to the only controller, and its only damage is
 		// what a crash leaves at the end of a .log. That controller truncates the end and continues with what is
 		// before it, so this is the metadata that the cluster will have.
@@ -179,7 +178,7 @@ func (d *Dir) emptiedVoter() bool {
 	// kafka-storage.sh format leaves no list of voters for a static quorum. So on a log dir that no broker has
 	// run on (no HasHistory), other controllers may exist even though none is known.
 	mayHavePeers := len(d.Broker.Voters) > 1 || !d.HasHistory()
-	isEmpty := c.Undamaged && !c.HasRun() // it is undamaged, but has no records or topics
+	isEmpty := c.Undamaged && !c.HasRun() // it has no records or topics
 	return mayHavePeers && isEmpty && d.onlyOwnCopy()
 }
 

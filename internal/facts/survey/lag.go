@@ -10,10 +10,8 @@ import (
 // If Kafka elects it after a restart, the other replicas truncate their logs to match. This file counts
 // such lagging replicas, and reports which brokers to start first to avoid that.
 //
-// A partition's Verdict is the result of comparing its replicas. Verdict.Behind returns the committed
-// offsets that a replica hasn't reached.
-// A replica's Dir is its log dir, which is nil for a backup or a replica on another machine. Absent means that
-// its partition directory is gone.
+// A partition's Verdict is the result of comparing its replicas. A replica's LogDir is nil if it is a backup or is on
+// another machine.
 
 // leftISRCleanly reports whether a lagging replica is just the normal result of stopping brokers one by
 // one: its broker shut down cleanly, and so did a broker that has every committed record. The lagging

@@ -16,7 +16,7 @@ import (
 // "unproven" replicas, each with the evidence that it is complete: another copy, a recent repair, or the
 // operator's --assume-complete. Without any of these, kafsck asks for a comparison before the broker is started.
 //
-// A Partition has all known copies (Replicas), and p.Local() those in the given log dirs. The others have no Dir:
+// A Partition has all known copies (Replicas), and p.Local() those in the given log dirs. The others have no LogDir:
 // they are on another machine, or were given with --from (Backup).
 
 // nextLeader is what decides whether a replica needs such evidence.
@@ -56,8 +56,7 @@ func (c *Cluster) reportUnproven() {
 	if c.Leaders == nil {
 		return
 	}
-	// wasCompared is true even for a single copy, unless it is unreadable or the metadata log. Described means that
-	// the file is current for the partition.
+	// wasCompared is true even for a single copy, unless it is unreadable or the metadata log.
 	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.InCurrentLeadersFile }
 	c.Report.LeadersKnown = !slices.ContainsFunc(c.Partitions, leaderUnknown)
 	for _, p := range c.Partitions {
@@ -69,7 +68,7 @@ func (c *Cluster) reportUnproven() {
 			if gap := p.unverifiedGap(r); gap != nil || p.isUnprovenLeader(r) {
 				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
 					Partition: p.Name.String(),
-					Replica:   r.CheckResult, // the result of checking it by itself
+					Replica:   r.CheckResult,
 					Others:    p.othersThan(r),
 					Evidence:  p.evidenceFor(r, gap),
 					Gap:       gap,
@@ -122,11 +121,8 @@ func (p *Partition) tailOnlyInBackups(r *Replica) (lacks offsets.Spans) {
 	}
 	for _, o := range p.Replicas {
 		if o.Backup {
-			// Reached is the log end that r is known to have had. Offsets below Verdict.Start don't count, because a
-			// replica has already deleted them.
+			// Offsets below Verdict.Start don't count, because a replica has already deleted them.
 			from := max(p.Verdict.Start, r.HighestKnownEnd())
-			// Held are the offsets of o's intact batches, and History the offsets at which o agrees with the
-			// partition's leader epochs.
 			usable := o.PresentOffsets().Intersect(o.BeforeDivergence())
 			lacks = lacks.Plus(offsets.Between(from, usable.End()))
 		}

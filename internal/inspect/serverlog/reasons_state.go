@@ -8,9 +8,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 // In a text, " … " separates parts that must all occur in the entry.
 // For CauseInLogDirs, kafsck also suggests a command: nextCommand if there is one, or else a check of the files.
 //
-// A finding code is what a check of the files would report for that cause. Possible lists the causes of a message that
-// has several, the commonest first. Some messages only say what failed (causeIsInException), or in which part of Kafka
-// (namesOnlyComponent). If the entry also matches a reason that names the cause, that reason takes precedence.
+// A finding code is what a check of the files would report for that cause. PossibleCauses has the commonest first. Some
+// messages only say what failed (causeIsInException), or in which part of Kafka (namesOnlyComponent). If the entry also
+// matches a reason that names the cause, that reason takes precedence.
 var stateReasons = []Reason{
 	{
 		Kind:               CauseInLogDirs,

@@ -12,7 +12,7 @@ import (
 
 // This file merges the replicas of a partition batch by batch, and decides which batch wins where they differ. An
 // intact.Entry is a usable batch from a possibly damaged replica, with the offsets First to Last. The caller
-// releases the winners. Any other entry ends with Leave, which releases it and reports why it was left out. A stream's
+// releases the winners. Any other entry ends with LeaveOut, which releases it and reports the reason. A stream's
 // overrule does the same, and also notes that a gap after that batch doesn't prove a loss in the replica.
 
 // Reasons for leaving out a batch, besides the reasons in package intact.
@@ -175,7 +175,7 @@ func (m *Merger) TailDamaged() (damaged bool) {
 }
 
 // before reports whether a should be merged before b, because it has the smaller offset or wins at
-// the same offset. A batch that an earlier repair wrote in place of lost ones (StandsIn) never wins over a real one.
+// the same offset. A batch that an earlier repair wrote in place of lost ones never wins over a real one.
 func (m *Merger) before(a, b *intact.Entry) bool {
 	if a.SubstitutesLostData() != b.SubstitutesLostData() && a.Overlaps(b.Span) {
 		return b.SubstitutesLostData()

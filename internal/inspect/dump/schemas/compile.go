@@ -15,8 +15,8 @@ import (
 
 // codec decodes the keys or values that were written with one schema.
 type codec interface {
-	// decode appends w.data[w.at:] to w.out as JSON, and returns the name of its type. A Protobuf schema can define
-	// several messages, and indexes, from Confluent's framing of the data, say which one this is.
+	// decode appends w.data[w.readPosition:] to w.out as JSON, and returns the name of its type. A Protobuf schema can
+	// define several messages, and indexes, from Confluent's framing of the data, say which one this is.
 	decode(w *writer, indexes []int64) (name string, err *Error)
 }
 
