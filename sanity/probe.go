@@ -81,8 +81,7 @@ func (p *prober) header(b *recordbatch.Batch, out *probe) {
 func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	d := &p.decoder
 	d.Reset(b)
-	// before is the offset of the previous record, and newest the largest timestamp so far.
-	before, newest := int64(logcheck.NoRecord), int64(math.MinInt64)
+	previousOffset, largestTimestamp := int64(logcheck.NoRecord), int64(math.MinInt64)
 	checkTime := b.Magic >= 1 // format v0 has no timestamps
 	out.records = 0
 	for d.Next() {
@@ -90,11 +89,11 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 		if out.records == 0 {
 			out.first = r.Offset
 		}
-		if !logcheck.RecordFollows(b, before, r.Offset) {
-			out.add(logcheck.RecordOutOfOrder(p.file, b, out.records, before, r.Offset))
+		if !logcheck.RecordFollows(b, previousOffset, r.Offset) {
+			out.add(logcheck.RecordOutOfOrder(p.file, b, out.records, previousOffset, r.Offset))
 		}
-		before = r.Offset
-		newest = max(newest, r.Timestamp)
+		previousOffset = r.Offset
+		largestTimestamp = max(largestTimestamp, r.Timestamp)
 		out.records++
 		// In the formats v0 and v1, each message within a compressed one (the wrapper) has its own magic and checksum.
 		if r.Legacy {
@@ -111,25 +110,25 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 			// Skim is a fast path that passes over the following records while they are small, valid and in order.
 			count, last, timestamp := d.Skim()
 			out.records += count
-			before = last
-			newest = max(newest, timestamp)
+			previousOffset = last
+			largestTimestamp = max(largestTimestamp, timestamp)
 		}
 	}
 	if out.records > 0 {
-		out.last = before
+		out.last = previousOffset
 	}
 	if p.reportDecodeError(b, d.Err(), out) {
 		return
 	}
 	// The header's last offset must not be below the last record's offset.
-	if f := logcheck.HeaderEndsEarly(p.file, b, before); f != nil && !out.lastDisproved {
+	if f := logcheck.HeaderEndsEarly(p.file, b, previousOffset); f != nil && !out.lastDisproved {
 		out.add(*f)
 		out.lastDisproved = true
 	}
 	// Kafka searches for the largest timestamp from −1 upwards, so it stores −1 if all are lower.
-	timestampFits := b.MaxTimestamp == newest || b.MaxTimestamp == max(newest, -1)
+	timestampFits := b.MaxTimestamp == largestTimestamp || b.MaxTimestamp == max(largestTimestamp, -1)
 	if checkTime && out.records > 0 && !timestampFits {
-		out.fault(p, b, finding.BatchMaxTimestampMismatch, "the header's largest timestamp is %d, but the records' largest is %d", b.MaxTimestamp, newest)
+		out.fault(p, b, finding.BatchMaxTimestampMismatch, "the header's largest timestamp is %d, but the records' largest is %d", b.MaxTimestamp, largestTimestamp)
 	}
 }
 

@@ -57,7 +57,8 @@ func basesByPosition(log io.ReaderAt, logSize int64, index *Entry) (bases []int6
 		return nil
 	}
 	defer f.Close()
-	entries := indexfile.NewOffsetReader(f, size, 0)
+	const unknownBase = 0 // only the relative offsets are used
+	entries := indexfile.NewOffsetReader(f, size, unknownBase)
 	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), maxSampledEntries)) {
 		if err != nil || e.Position <= 0 || int64(e.Position) >= logSize {
 			break
@@ -72,7 +73,8 @@ func basesByPosition(log io.ReaderAt, logSize int64, index *Entry) (bases []int6
 	return bases
 }
 
-// basesByTime is basesByPosition for the entries of a .timeindex in the head of the log.
+// basesByTime is like basesByPosition, for a .timeindex. Its entries have no position, so each is matched with the
+// first batch that has its timestamp, within the first HeadOfLog bytes.
 func basesByTime(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
 	if index == nil {
 		return nil
@@ -83,7 +85,8 @@ func basesByTime(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
 	}
 	defer f.Close()
 	relative := map[int64]int32{} // by timestamp
-	entries := indexfile.NewTimeReader(f, size, 0)
+	const unknownBase = 0
+	entries := indexfile.NewTimeReader(f, size, unknownBase)
 	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), maxSampledEntries)) {
 		if err != nil {
 			break

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Marker is the reason why a partition directory is not in use.
+// Marker is the suffix of a partition directory's name, as in orders-0.ID-delete. It says why the directory is not in
+// use.
 type Marker string
 
 // The markers. A directory without one is a partition in use.
@@ -41,7 +42,7 @@ func (p PartitionDir) String() string {
 }
 
 // IsMetadata reports whether this is the metadata log, which has other rules:
-// checkpoints replace its oldest records.
+// KRaft snapshots replace its oldest records.
 func (p PartitionDir) IsMetadata() bool { return p.Topic == MetadataTopic && p.Marker == NoMarker }
 
 // MaybeTruncated reports whether the topic may have been shortened.

@@ -14,17 +14,17 @@ import (
 // dynamic reports whether a layer holds settings of brokers from the metadata log.
 func (l layer) dynamic() bool { return l.source == FromBroker || l.source == FromCluster }
 
-// keys returns the keys under which a layer can have a topic's setting. topics is the setting's name in a topic's
+// keys returns the keys under which a layer can have a topic's setting. topicKey is the setting's name in a topic's
 // config, and synonyms are its names in a broker's config. In a dynamic layer, brokers ignore all but the first
 // synonym: log.retention.ms counts, log.retention.hours doesn't (DynamicLogConfig.ReconfigurableConfigs).
-func (l layer) keys(topics string, synonyms []string) []string {
+func (l layer) keys(topicKey string, synonyms []string) []string {
 	switch {
 	case l.dynamic():
 		return synonyms[:min(1, len(synonyms))]
 	case l.usesBrokerKeys: // such as log.retention.ms for retention.ms
 		return synonyms
 	}
-	return []string{topics}
+	return []string{topicKey}
 }
 
 // mayBeRefused reports whether a broker may run without its dynamic settings. Controllers

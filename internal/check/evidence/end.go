@@ -70,9 +70,8 @@ func readEnd(s *logdir.Segment) (End, error) {
 	return end, nil
 }
 
-// See handles the next batch of the log; nil means damaged bytes without a
-// batch. A damaged batch counts if it continues the log: its records existed,
-// although they can't be read.
+// See moves the end past the next batch of the log. b is nil for damaged bytes without a batch. A damaged batch counts
+// if it continues the log: its records existed, although they can't be read.
 func (e *End) See(b *recordbatch.Batch, damaged bool) {
 	if b == nil || b.Size == 0 {
 		return

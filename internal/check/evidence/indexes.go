@@ -118,9 +118,9 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 
 // closedAt reports whether the broker stopped cleanly with the log ending at this offset. The offset must be both
 // the recovery point and the end of the whole partition.
-func (a *stateBuilder) closedAt(next int64) bool {
-	flushed, ok := a.partition.Checkpointed(logdir.KindRecoveryPoints)
-	return ok && flushed == next && next == a.EndOffset && a.partition.LogDir().Clean()
+func (a *stateBuilder) closedAt(offset int64) bool {
+	recoveryPoint, ok := a.partition.Checkpointed(logdir.KindRecoveryPoints)
+	return ok && recoveryPoint == offset && offset == a.EndOffset && a.partition.LogDir().Clean()
 }
 
 // withFile calls read with a listed file. It does nothing if the file is missing, is empty or can't be opened.

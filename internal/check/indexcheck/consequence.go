@@ -62,10 +62,11 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 // searched returns how many slots a broker searches. If nothing trims a preallocated
 // file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
-	// Growing means that a broker is writing the index of the newest segment, or that a recovery will trim it, so
-	// its zeros aren't searched. If the check didn't cover all entries before the zeros (Layout.Entries), only the
-	// checked ones are considered.
-	if s.logEnd.Newest && s.logEnd.Growing || len(s.states) < s.Layout.Entries {
+	// Growing means that a broker is writing the index, or that a recovery will trim it.
+	zerosIgnored := s.logEnd.Newest && s.logEnd.Growing
+	// If the check didn't cover all entries before the zeros, only the checked ones are considered.
+	checkedInPart := len(s.states) < s.Layout.Entries
+	if zerosIgnored || checkedInPart {
 		return len(s.states)
 	}
 	return s.Layout.Slots // the entries and the zeros

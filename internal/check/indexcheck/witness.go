@@ -19,12 +19,12 @@ const (
 	usualStepOffsets = 1 << 20
 	// latestTimestamp is the limit for a step in time. It allows for producers that send microseconds.
 	latestTimestamp = 1 << 52
-	// A step is wide if it is above the usual size. An index with more than habitSteps wide steps evidently has
-	// them by habit, so its last step may be wide too, up to four times the widest earlier one.
+	// A step is wide if it is above the usual size. If an index has more than habitSteps wide steps, they are normal
+	// for it, so its last step may be wide too, up to four times the widest earlier one.
 	habitSteps = 8
 )
 
-// series follows one field of the entries of an index.
+// series tracks how one field, such as the position, changes from each entry of an index to the next.
 type series struct {
 	wide         int // steps above the usual size
 	last         int64

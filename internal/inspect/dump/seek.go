@@ -35,7 +35,8 @@ func (d *logDump) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position i
 
 // seekTime returns a position before which all batches are older than a time. It takes the last
 // earlier entry of the time index, and confirms it in the log: the entry's batch must have exactly the
-// entry's timestamp, and no batch that is scanned before it may have a larger one.
+// entry's timestamp, and no batch that is scanned before it may reach that timestamp. It returns 0 if there is no such
+// entry.
 func seekTime(s *logdir.Segment, log io.ReaderAt, size, time int64) int64 {
 	entry := logdir.Parse(s.TimeIndex, func(r io.ReaderAt, size int64) (last indexfile.TimeEntry, _ error) {
 		index := indexfile.NewTimeReader(r, size, s.BaseOffset)

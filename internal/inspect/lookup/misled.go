@@ -64,23 +64,24 @@ func (p *Partition) trustsIndexes(s *logdir.Segment) bool {
 // reportMisled checks a segment about which a broker decides differently, and reports its .timeindex if that is at
 // fault. It isn't if the log has lost the records, or was written before Kafka had time indexes.
 func (l *lookup) reportMisled(c Considered) error {
-	x, err := sanity.CheckWholeSegment(l.ctx, l.partition.store, l.partition.listing, c.Segment, 1) // 1 worker
+	const workers = 1
+	checked, err := sanity.CheckWholeSegment(l.ctx, l.partition.store, l.partition.listing, c.Segment, workers)
 	if err != nil {
 		return err
 	}
 	file := logdir.SiblingPath(c.Segment.Log.Path, logdir.KindTimeIndex)
-	faults := slices.DeleteFunc(x.Faults(), func(f finding.Finding) bool { return f.File != file })
+	faults := slices.DeleteFunc(checked.Faults(), func(f finding.Finding) bool { return f.File != file })
 	// If the log is damaged, the check doesn't test whether the last entry has the segment's largest timestamp. But
 	// this lookup found a record with a larger one there, which proves that the index is wrong.
-	provedByRecord := c.Chosen && len(x.Damage) > 0
-	// x.Times is the check of the .timeindex. A file that exists but couldn't be checked isn't blamed.
-	isUnreadable := c.Segment.TimeIndex != nil && x.Times == nil
+	provedByRecord := c.Chosen && len(checked.Damage) > 0
+	// checked.Times is the check of the .timeindex. A file that exists but couldn't be checked isn't blamed.
+	isUnreadable := c.Segment.TimeIndex != nil && checked.Times == nil
 	isAtFault := len(faults) > 0 || provedByRecord
 	if isUnreadable || !isAtFault {
 		return nil
 	}
 	l.result.Misled = &Misled{File: file, Skips: c.Chosen}
-	for _, f := range append(faults, x.Damage...) {
+	for _, f := range append(faults, checked.Damage...) {
 		if f.Code != finding.TimeIndexMissing {
 			l.report(f)
 			continue

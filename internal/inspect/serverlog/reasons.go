@@ -26,14 +26,14 @@ type Reason struct {
 	Code  finding.Code // the finding of its commonest cause, or "" if there is none
 	Title string
 	Why   string
-	// PossibleCauses lists the causes of a message that has several, the commonest first. The
-	// next step tells them apart.
+	// PossibleCauses lists the causes of a message that has several, the commonest first. The suggested next step shows
+	// which one applies.
 	PossibleCauses []Possibility
 
 	// askUserFor is set if the message doesn't give the cause. It names the part of the log that does.
 	askUserFor request
-	// recheckInContext is set if the rest of an entry can select another reason. For example, a diskFull
-	// message gets one if it names a file that isn't in a log dir.
+	// recheckInContext is set if the rest of an entry can select another reason. For example, a diskFull message gets
+	// another reason if it names a file that isn't in a log dir.
 	recheckInContext subject
 	// causeIsInException means that the message says what failed, and the exception below it says why.
 	causeIsInException bool

@@ -252,8 +252,9 @@ func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil &
 
 // advance reads the next usable batch of a stream.
 func (m *Merger) advance(s *stream) error {
-	// Release the replica's own version of the last merged batch, if it had one. GiveWay(nil) only drops a batch that
-	// is damaged on disk, even if reading has corrected it. It then reports the damage and returns true.
+	// Release the replica's own version of the last merged batch, if it had one. If a batch is damaged on disk, even if
+	// reading has corrected it, GiveWay(nil) reports the damage, releases the batch and returns true. Otherwise it does
+	// nothing.
 	if e := s.atBatch.otherVersion; e != nil && !e.GiveWay(nil) {
 		e.LeaveOut(intact.Duplicate, "another replica has the same batch, with all its records")
 	}

@@ -41,7 +41,7 @@ func (m *Message) Append(dst []byte) []byte {
 	return w.object(dst, &m.Value)
 }
 
-// writer is the reverse of decoder.
+// writer encodes the values of one version of a message.
 type writer struct {
 	version  int16
 	flexible bool
@@ -55,9 +55,11 @@ func (w writer) object(dst []byte, v *Value) []byte {
 		switch f, item := &v.Fields[i], &v.Items[i]; {
 		case !f.InVersions.Has(w.version): // this version doesn't have the field
 		case !f.Tagged.Has(w.version):
-			dst = w.field(dst, f, item, false)
+			const isTagged = false
+			dst = w.field(dst, f, item, isTagged)
 		case !item.isDefault(f):
-			tagged = append(tagged, Tagged{f.Tag, w.field(nil, f, item, true)})
+			const isTagged = true
+			tagged = append(tagged, Tagged{f.Tag, w.field(nil, f, item, isTagged)})
 		}
 	}
 	if !w.flexible {
@@ -123,8 +125,8 @@ func (w writer) bytes(dst []byte, v *Value, size int) []byte {
 	return append(w.length(dst, len(v.Bytes), size), v.Bytes...)
 }
 
-// length appends a length: compact, which is the length plus one as a varint, or in
-// size bytes. −1 means null.
+// length appends the length n. A flexible version stores n plus one as a varint, and other versions store n in size
+// bytes. −1 means null.
 func (w writer) length(dst []byte, n, size int) []byte {
 	switch {
 	case w.flexible:
