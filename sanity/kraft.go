@@ -14,9 +14,8 @@ import (
 // each snapshot must be complete, and the records must replay. "Checkpoint" here means a KRaft snapshot, whose name
 // ends in .checkpoint.
 //
-// p.dir lists the partition: Dir is its parsed name, Leftovers are the files with a suffix such as .deleted, and Other
-// the unknown names. The BaseOffset in a snapshot's name is the offset up to which it covers the log. In a finding,
-// Message describes the fault, and Broker what a node does because of it.
+// The BaseOffset in a snapshot's name is the offset up to which it covers the log. In a finding, Message describes the
+// fault, and Broker what a node does because of it.
 
 // metadataStart reports a metadata log that begins after offset 0 and after
 // every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log
@@ -54,12 +53,14 @@ var (
 )
 
 // misnamedSnapshot reports whether a node treats a file as a snapshot, but finds no numbers at their fixed positions in
-// its name (Snapshots.parse). It skips a directory with a suffix such as -delete (a marker).
+// its name (Snapshots.parse). It skips a directory with a suffix such as -delete.
 func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
 	return p.listing.ParsedName.IsMetadata() && p.env.dirSuffix == logdir.NoMarker &&
 		snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)
 }
 
+// snapshotNames reports the misnamed snapshots. A node also parses the names of Leftovers, the files with a suffix such
+// as .deleted.
 func (p *partitionCheck) snapshotNames() {
 	for _, e := range slices.Concat(p.listing.Checkpoints, p.listing.Leftovers, p.listing.OtherFiles) {
 		if p.misnamedSnapshot(&e) {

@@ -36,7 +36,6 @@ func (p *partitionCheck) checkRemoteOffsets() {
 	epochsDamaged := !epochs.OK() && !epochs.Absent()
 	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
 	switch entries := epochs.Value.Entries; {
-	// Remote is the topic's remote.storage.enable.
 	case tieringIsOff && (bounds.Tiered() || s.Config(p.listing).RemoteStorage.Value):
 		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.listing.ParsedName)
 		f.Broker = "the broker moves the log start past the remote offsets"

@@ -37,7 +37,7 @@ func (s *Report) findCommitsPastEnd(ctx context.Context) {
 			complete[topicPartition{r.Name.Topic, r.Name.Partition}] = r
 		}
 	}
-	// Live means that a broker is running, so the logs may still grow.
+	// Nothing is compared while a broker is running, because its logs may still grow.
 	if s.BrokerRunning || len(complete) == 0 || offsetsSize == 0 || !s.canAffordReplay(offsetsSize) {
 		return
 	}

@@ -13,8 +13,7 @@ import (
 // replica is a symbolic link or a mount point.
 //
 // The functions only plan. They return changes that package journal carries out later, in a way that can be
-// undone: MoveAway moves a file or a directory into the journal's own directory. r.Listing has the files of the
-// replica, and p.ID is the topic id.
+// undone: MoveAway moves a file or a directory into the journal's own directory.
 
 // isLinkOrMount reports whether the replica's directory is a link or a mount point. Moving a link
 // would leave the old files where they are, and a mount point can't be moved.

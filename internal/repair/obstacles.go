@@ -7,9 +7,9 @@ import (
 )
 
 // This file finds what the operator must decide before a repair may rewrite the logs of a partition. A Decision is a
-// question in the repair plan, usually answered by running repair again with a flag such as --accept-loss
-// (p.lossAccepted) or --prefer (p.Prefer). Until then, no log of the partition changes. A copy is a replica or a
-// backup, and p.Verdict is the result of comparing all copies. A replica's target describes its log after the repair.
+// question in the repair plan, usually answered by running repair again with a flag such as --accept-loss or --prefer.
+// Until then, no log of the partition changes. A copy is a replica or a backup, and p.Verdict is the result of
+// comparing all copies.
 
 // obstacle returns the decision that must be made before the logs of the changed replicas are rewritten, or nil. It
 // goes by the summaries of the copies. Obstacles that only show in the batches are left to a later trial run.

@@ -93,13 +93,13 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	switch {
 	case p.Absent(): // the partition's directory is missing
 		precondition = finding.NeedsAllPartitions
-	// Stops means that startup fails. That counts against loading the files, unless the log dir itself is wrong.
+	// A failure at startup counts against loading the files, unless the log dir itself is wrong.
 	case p.FailsStartup && precondition != finding.NeedsOwnLogDir:
 		precondition = finding.NeedsLoadableFiles
 	}
 	all := []*objection{{Objection: facts.Objection{Precondition: precondition, Refutes: refutes, Reason: reason}, problem: p}}
-	// A replica lacks records if startup truncates its log (Cut) or the log is damaged, so it must not become the
-	// leader. That is a second precondition, which the same problem leaves open.
+	// A replica lacks records if startup truncates its log or the log is damaged, so it must not become the leader.
+	// That is a second precondition, which the same problem leaves open.
 	isShort := p.TruncatedAtStartup || p.Code.Class().HarmsLog()
 	if isShort {
 		mayLead := leavesOpen(finding.NeedsNoShortLeader, reason)
@@ -110,7 +110,7 @@ func objectionsOf(p *repair.Remedy) []*objection {
 }
 
 // reasonOf says why a problem speaks against startup, or returns "" if it doesn't. refutes means that
-// startup would certainly fail (p.Stops) or lose records (p.Lost), so that the precondition is false.
+// startup would certainly fail or lose records (p.Lost), so that the precondition is false.
 func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	name := cmp.Or(p.Partition, p.Path)
 	records := "records"

@@ -22,8 +22,8 @@ type Fit struct {
 	Nested []string
 }
 
-// startupCheck is a Fit under construction. The embedded Dir is the log dir to check: Listing has its files, Broker
-// describes the process that uses it, and Live means that this process is running.
+// startupCheck is a Fit under construction. The embedded Dir is the log dir to check: Listing has its files, and Broker
+// describes the process that uses it.
 type startupCheck struct {
 	Fit
 	*Dir

@@ -66,9 +66,9 @@ func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) boo
 // LeadsOnlyByEpoch reports whether another broker leads, and a replica can only be elected next because its
 // clean-shutdown marker has a broker epoch, which keeps it in the ELR.
 //
-// That is only known if the partition is Described: --leaders lists it, and was saved after the given brokers stopped.
-// stateSinceShutdownOf then returns the leader, ISR and ELR from that file. The result is false for a backup or a
-// replica on another machine, which has no log dir (Dir) with a marker to read.
+// That is only known if --leaders lists the partition and is current, which means that it was saved after the given
+// brokers stopped. stateSinceShutdownOf then returns the leader, ISR and ELR from that file. The result is false for a
+// backup or a replica on another machine, which has no log dir with a marker to read.
 func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 	return p.InCurrentLeadersFile && r.LogDir != nil && r.MayLead() && leadsOnlyByEpoch(p.stateSinceShutdownOf(r), r.Node)
 }
@@ -81,8 +81,8 @@ func leadsOnlyByEpoch(state *election.State, node int32) bool {
 	return !state.MayLead(node, registersWithEpoch) && state.Leader != election.NoLeader
 }
 
-// Reassigned reports whether a current --leaders file no longer gives the partition to a replica's broker. If the
-// partition is Described, p.electionState comes from that file.
+// Reassigned reports whether a current --leaders file no longer gives the partition to a replica's broker. If that file
+// lists the partition, p.electionState comes from it.
 func (p *Partition) Reassigned(r *Replica) bool {
 	return p.InCurrentLeadersFile && !slices.Contains(p.electionState.Replicas, r.Node)
 }
@@ -112,7 +112,7 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 	}
 	for _, disk := range d.Evidence.Broker.Dirs {
 		for _, ref := range disk.Partitions {
-			if name := ref.ParsedName; !name.IsMetadata() && !name.Marker.IsDeleteOrStray() { // neither -delete nor -stray
+			if name := ref.ParsedName; !name.IsMetadata() && !name.Marker.IsDeleteOrStray() {
 				add(name.Topic, name.Partition)
 			}
 		}

@@ -10,8 +10,8 @@ import (
 // first broker to come up may become the leader of its partitions, so it must have all their committed records.
 // Once a partition has such a leader, its other replicas can start safely.
 //
-// p.On(node) is the partition's replica on a broker, or nil if kafsck wasn't given it. p.Assigned are all
-// brokers that should have one, and p.Verdict is the result of comparing the replicas.
+// p.OnBroker returns nil if kafsck wasn't given that broker's replica. p.Assigned are all brokers that should have one,
+// and p.Verdict is the result of comparing the replicas.
 
 // startOrder returns the brokers to start first, so that each partition gets a leader with all
 // its records. The result together says how many of them must start at the same time; the rest follow one
@@ -80,7 +80,7 @@ func (c *Cluster) mayStartFirst(node int32, waiting []*Partition) bool {
 		if r == nil {
 			return slices.Contains(p.Assigned, node) // its replica wasn't given
 		}
-		// The replica lacks committed offsets, either past its end (Behind) or inside its log (Holes).
+		// The replica lacks committed offsets, either past its end or inside its log.
 		return p.Verdict.CommittedPastEnd(&r.Copy).Plus(p.Verdict.Holes(&r.Copy)) != nil
 	}
 	return !slices.ContainsFunc(waiting, mayLag) && !c.hasEmptyDisk(node)
@@ -90,7 +90,7 @@ func (c *Cluster) mayStartFirst(node int32, waiting []*Partition) bool {
 func brokersOf(partitions []*Partition) (nodes []int32) {
 	for _, p := range partitions {
 		for _, r := range p.Replicas {
-			// On never returns a backup or a -future directory, so this skips them.
+			// OnBroker never returns a backup or a -future directory, so this skips them.
 			if r.Node >= 0 && p.OnBroker(r.Node) == r {
 				nodes = append(nodes, r.Node)
 			}

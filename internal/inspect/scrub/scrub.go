@@ -240,7 +240,6 @@ func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 func (s *scrub) read(ctx context.Context, l *log, r *record) (damaged bool, err error) {
 	f, size, err := l.Open()
 	if err != nil {
-		// Listed returns a GoneError if the broker has deleted the file in the meantime.
 		return false, l.FS().MarkIfDeletedByBroker(l.Path, err)
 	}
 	info, err := f.Stat()

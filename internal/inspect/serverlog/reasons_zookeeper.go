@@ -6,7 +6,7 @@ import "github.com/kafsck/kafsck/internal/finding"
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry. Why is the explanation and the advice for the
-// operator, and Possible lists several causes, the commonest first. A Routine message occurs in healthy clusters too.
+// operator, and the commonest of the PossibleCauses comes first. A Routine message occurs in healthy clusters too.
 var zooKeeperReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
