@@ -19,30 +19,29 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file rebuilds the producer snapshots (.snapshot) of a partition. A Plan reports what is done for one segment,
-// with an Index for each rebuilt file; snapshots use that type too. An Index's Before describes the existing file, or
-// is nil. A pendingSegment holds the new files under temporary names, until all in run.uncommitted get their final
-// names together.
+// This file rebuilds the producer snapshots (.snapshot) of a partition. They are reported like rebuilt indexes: a Plan
+// has one Index for each file, and that Index's Before describes the existing file, or is nil. The new files keep
+// temporary names until everything in run.uncommitted is committed together.
 
 // snapshots writes the producer snapshots that result from replaying all logs.
 // They belong to the whole partition; the plan names its newest log.
 func (run *partitionRun) snapshots(newest logdir.Segment) {
-	w := &pendingSegment{plan: &Plan{Log: newest.Log.Path, BaseOffset: newest.BaseOffset, LogBytes: newest.Log.Size, Settings: run.settings}}
-	run.uncommitted = append(run.uncommitted, w)
-	if err := run.replay(w, newest.Log); err != nil {
-		w.plan.Err = errors.Join(run.explainMissing(err), w.discard())
+	pending := &pendingSegment{plan: &Plan{Log: newest.Log.Path, BaseOffset: newest.BaseOffset, LogBytes: newest.Log.Size, Settings: run.settings}}
+	run.uncommitted = append(run.uncommitted, pending)
+	if err := run.replay(pending, newest.Log); err != nil {
+		pending.plan.Err = errors.Join(run.explainMissing(err), pending.discard())
 	}
 }
 
 // replay simulates a broker's recovery of the whole partition, and adds the snapshots that it would
-// write to the plan of w. It fails if the broker couldn't load the partition, or would lose batches.
-func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err error) {
+// write to the plan of pending. It fails if the broker couldn't load the partition, or would lose batches.
+func (run *partitionRun) replay(pending *pendingSegment, newest *logdir.Entry) (err error) {
 	// The simulation reads the logs itself. The newest .log is opened here to record its state, so that a later change,
 	// which would make the snapshots outdated, can be detected.
-	if w.source, err = openSource(run.ctx, newest, run.options); err != nil {
+	if pending.source, err = openSource(run.ctx, newest, run.options); err != nil {
 		return err
 	}
-	defer w.source.Close()
+	defer pending.source.Close()
 	// Open the partition through a store, so that the simulation reads it with the options of this run.
 	wrapped := store.Of(run.ctx, []*logdir.Target{{Partition: run.partition}}, store.Options{
 		FSOptions: logdir.FSOptions{Reading: run.options.Reading},
@@ -56,46 +55,47 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 	if run.options.Fit { // an index that outgrows segment.index.bytes must not fail the replay
 		o.MaxIndexSize = math.MaxInt32
 	}
-	start, err := startup.Replay(run.ctx, wrapped.Targets()[0].Partition, o)
+	prediction, err := startup.Replay(run.ctx, wrapped.Targets()[0].Partition, o)
 	switch {
 	case err != nil:
 		return err
-	case !start.Loads:
-		return &loadError{start.Failure}
-	case start.Lost.Any():
-		return fmt.Errorf("%s: %w: a broker's recovery would cut off %s", run.partition.Path, ErrDamaged, text.Count(start.Lost.Batches, "batch"))
+	case !prediction.Loads:
+		return &loadError{prediction.Failure}
+	case prediction.Lost.Any():
+		return fmt.Errorf("%s: %w: a broker's recovery would cut off %s", run.partition.Path, ErrDamaged, text.Count(prediction.Lost.Batches, "batch"))
 	}
-	state := start.Producers
-	w.plan.Files = make([]Index, len(start.Snapshots))
-	for i, s := range start.Snapshots {
+	state := prediction.Producers
+	pending.plan.Files = make([]Index, len(prediction.Snapshots))
+	for i, s := range prediction.Snapshots {
 		// Reset state to what it was at this snapshot's offset.
 		state.Restore(s.Producers, s.Offset)
-		x := &w.plan.Files[i]
+		x := &pending.plan.Files[i]
 		if err := x.snapshot(run.partition, filepath.Join(run.partition.Path, logdir.FileName(s.Offset, logdir.KindProducerSnapshot)), state); err != nil {
 			return err
 		}
 		// With OnlyDamaged, a file that differs is only replaced if it is marked as Damaged. checkInPartition
 		// does that if a check of the whole partition finds a fault in the file.
 		if run.options.OnlyDamaged && !x.Identical {
-			if err := run.checkInPartition(w.plan, x); err != nil {
+			if err := run.checkInPartition(pending.plan, x); err != nil {
 				return err
 			}
 			// A missing snapshot only counts as damage if it is the newest, which is the one that a broker reads
 			// at startup, and if it would have any producers.
-			isNeeded := x.Entries > 0 && i == len(start.Snapshots)-1
+			isNeeded := x.Entries > 0 && i == len(prediction.Snapshots)-1
 			if isMissing := x.Before == nil; isNeeded && isMissing {
 				x.Damaged = true
 			}
 		}
-		// A broker would later build a wrong .txnindex from a snapshot in which an ended transaction is still open.
+		// A transaction may only look open because its marker was among lost records. Refuse to write such a snapshot,
+		// because a broker would later build a wrong .txnindex from it.
 		if isReplaced := !x.Identical && (x.Damaged || !run.options.OnlyDamaged); isReplaced {
 			if loss := run.lossInOpenTransaction(&logsegment.Before{State: state}, s.Offset); loss != nil {
-				w.plan.Files = w.plan.Files[:i]
+				pending.plan.Files = pending.plan.Files[:i]
 				return fmt.Errorf("%s: %w", x.File, markerLossError(loss))
 			}
 		}
 		// writeFile does nothing unless the options ask for this file to be written.
-		if err := run.writeFile(w, x); err != nil {
+		if err := run.writeFile(pending, x); err != nil {
 			return err
 		}
 		run.freeContent(x)
@@ -103,7 +103,7 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 	// In a dry run, check now whether the log has changed since it was opened. That is an error, or only a note
 	// if a broker is running.
 	if !run.options.writes() {
-		return run.noteChange(w.plan, w.source.unchanged())
+		return run.noteChange(pending.plan, pending.source.unchanged())
 	}
 	return nil
 }

@@ -40,7 +40,8 @@ func (d *Dir) WriteFile(name string, content []byte, mode fs.FileMode) error {
 	if err != nil {
 		return errors.Join(err, s.Discard())
 	}
-	return s.Commit(nil)
+	var noFinalCheck func() error
+	return s.Commit(noFinalCheck)
 }
 
 // Append appends to a file, and creates it if it doesn't exist. After a crash the

@@ -63,11 +63,13 @@ func (p *partition) unacceptedLoss(changed []*replica) *Decision {
 	if lost == nil || p.lossAccepted || onlyByPreference {
 		return nil
 	}
+	// Tiered storage only uploads closed segments, so it can't have records that were lost from the active one.
 	first := changed[0]
 	beforeActiveSegment := len(first.Segments) > 0 && lost[0].First < first.Segments[len(first.Segments)-1].Base
 	// Records that have left no damaged bytes may have been in closed segments that are gone, even at the end of the log.
 	leftNoBytes := outsideDamage(lost, p.Verdict.Copies) != nil
 	mayBeUploaded := beforeActiveSegment || leftNoBytes
+	// Apart from giving up the lost offsets, the rewrite may restore records, or remove diverged or damaged ones.
 	fixesMore := slices.ContainsFunc(changed, func(r *replica) bool { return r.needsRecords() || r.Damaged() })
 	// The records may still be in a compressed or renamed segment, in a spare directory on another machine, in a
 	// replica that wasn't given, or in remote storage.

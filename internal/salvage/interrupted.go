@@ -17,8 +17,6 @@ import (
 // For example, a producer writes transactional batches at offsets 10 and 30, and a commit marker at 40, and the
 // offsets 15 to 20 are lost. That may be one committed transaction. But the hole may also have had an abort marker
 // for offset 10. So the batches before the hole form a "stretch", whose outcome is decided separately.
-//
-// An intact.Entry (k) is a usable batch, with its First and Last offsets and its number of Records.
 
 // stretch is a series of batches of one transaction, with holes (lost offset ranges) between it and the producer's next
 // batch. The transaction's marker may have been in one of the holes. If so, a replacement is built from last and
@@ -76,9 +74,9 @@ func (n *interruptions) hole(h hole) {
 }
 
 // add handles the next batch of the log. A transaction that ends without having met a hole is forgotten.
-func (n *interruptions) add(k *intact.Entry) {
-	b := &k.Batch
-	if !b.IsTransactional() || k.Records == 0 {
+func (n *interruptions) add(entry *intact.Entry) {
+	b := &entry.Batch
+	if !b.IsTransactional() || entry.Records == 0 {
 		return
 	}
 	t := n.open[b.ProducerID]
@@ -87,19 +85,19 @@ func (n *interruptions) add(k *intact.Entry) {
 			t = &interrupted{holesSeen: len(n.holes)}
 			n.open[b.ProducerID] = t
 		}
-		t.add(k, n.holes)
+		t.add(entry, n.holes)
 		t.current.coordinatorEpoch = n.coordinatorEpochs[b.ProducerID]
 		return
 	}
-	outcome, epoch, ok := endMarker(b, &n.decoder)
-	if ok && epoch > 0 {
-		n.coordinatorEpochs[b.ProducerID] = epoch
+	outcome, coordinatorEpoch, isMarker := endMarker(b, &n.decoder)
+	if isMarker && coordinatorEpoch > 0 {
+		n.coordinatorEpochs[b.ProducerID] = coordinatorEpoch
 	}
-	if ok && t != nil {
+	if isMarker && t != nil {
 		delete(n.open, b.ProducerID)
 		t.outcome = outcome
-		t.markerOffset = k.First
-		if s := t.endStretch(n.holes, k.First); s != nil {
+		t.markerOffset = entry.First
+		if s := t.endStretch(n.holes, entry.First); s != nil {
 			s.epochContinues = b.ProducerEpoch == s.last.ProducerEpoch+1
 		}
 		if t.stretches != nil {
@@ -137,9 +135,9 @@ func (t *interrupted) endStretch(holes []hole, next int64) *stretch {
 
 // add adds a data batch to the transaction. If there were holes since its previous batch, this one begins a new
 // stretch.
-func (t *interrupted) add(k *intact.Entry, holes []hole) {
-	b := &k.Batch
-	if s := t.endStretch(holes, k.First); s != nil {
+func (t *interrupted) add(entry *intact.Entry, holes []hole) {
+	b := &entry.Batch
+	if s := t.endStretch(holes, entry.First); s != nil {
 		lostOffsets := int64(0)
 		for _, h := range s.holes {
 			lostOffsets += h.Last - h.First + 1
@@ -153,10 +151,10 @@ func (t *interrupted) add(k *intact.Entry, holes []hole) {
 	s := &t.current
 	if s.Records == 0 {
 		s.ProducerID = b.ProducerID
-		s.FirstOffset = k.First
+		s.FirstOffset = entry.First
 	}
-	s.LastOffset = k.Last
-	s.Records += k.Records
+	s.LastOffset = entry.Last
+	s.Records += entry.Records
 	s.last = *b
 	s.last.Data = nil
 }

@@ -16,10 +16,10 @@ import (
 )
 
 // This file collects the objections to the preconditions of a safe startup, such as that the broker can load its
-// files, or that it has all its partitions. An objection either refutes a precondition, or leaves it open because
-// it can't be verified. The Report, which is the result of kafsck status, then answers "may the broker start?" with no
-// or with later, respectively. The reason of an objection may become the "start?" line of the output,
-// and people act on that line alone. So no reason may permit a startup, not even under a condition.
+// files, or that it has all its partitions. If an objection refutes a precondition, kafsck status answers "may the
+// broker start?" with "no". If it only leaves one open, because that can't be verified, the answer is "later". The
+// reason of an objection may become the "start?" line of the output, and people act on that line alone. So no reason
+// may permit a startup, not even under a condition.
 
 // objection is a facts.Objection with its origin.
 type objection struct {
@@ -141,6 +141,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
 	case p.Harmless, p.Action == advice.ToStart: // startup repairs the damage, or never reads it
 		return "", false
+	// The replica's worst finding is about an unreadable log, so provesDamage looks at its other findings.
 	case p.Finding.Detail.UnreadLog != "" && provesDamage(p):
 		return fmt.Sprintf("kafsck can't read %s in %s, and another file there is damaged", p.Finding.Detail.UnreadLog, name), false
 	case p.Finding.Detail.UnreadLog != "":

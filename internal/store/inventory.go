@@ -22,7 +22,8 @@ import (
 type inventory struct {
 	// names has the files of each partition, by its clean path.
 	names map[string][]string
-	// strays are the files that belong to no partition, and that the store didn't open.
+	// strays are the files that belong to no partition, and that the store didn't open. They have nothing to do with
+	// Kafka's -stray directories.
 	strays []stray
 
 	mutex sync.Mutex
@@ -154,9 +155,8 @@ type Unread struct {
 	stray *stray
 }
 
-// Unread returns the stray files that should have been read, in the order in which they were found. It lists only
-// those that the output must mention as unchecked (the weight Incomplete), or that even fail the run (higher
-// weights). Lower weights are for files that don't matter, that the user left out, or that only narrow the result.
+// Unread returns the stray files that should have been read, in the order in which they were found. It omits those that
+// weigh less than Incomplete: files that don't matter, that the user left out, or that only narrow the result.
 func (s *Store) Unread() (files []Unread) {
 	for i := range s.inventory.strays {
 		if file := &s.inventory.strays[i]; file.reading.Weight() >= Incomplete {

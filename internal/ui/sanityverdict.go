@@ -47,6 +47,7 @@ func (s *shownFindings) summary(r *triage.Result, exit int) (verdict, totals str
 		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, "error"), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
 		totals = readClause(r) + s.uncheckedClause()
 	}
+	// Each clause begins with "; ". These describe the files that the run didn't read.
 	leftOut := leftOutClauses(r.Summary.Coverage.ForPeople())
 	if s.hasNoResult(r) { // the reason for that comes first
 		totals += leftOut + hiddenClause(r.Tally)

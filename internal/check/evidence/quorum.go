@@ -66,8 +66,9 @@ func (f *startupCheck) reportChangedStaticVoters() {
 // a voter, or −1. unseen means that the files of some voters weren't given.
 func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 	own := d.ownMetadataLog()
-	// This only concerns a stopped controller that has been in a quorum (LastEpoch), and so must have had the file.
-	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.BrokerRunning || d.Broker.Role != RoleController {
+	// A node whose metadata log has a leader epoch above 0 has been in a quorum, and so must have had the file.
+	lostFile := own != nil && own.QuorumState == nil && own.LastEpoch > 0
+	if !lostFile || d.BrokerRunning || d.Broker.Role != RoleController {
 		return -1, false
 	}
 	for _, id := range d.Broker.Voters {
@@ -102,7 +103,7 @@ func (f *startupCheck) reportLostQuorumState() {
 
 // reportLostQuorumState reports a lost quorum-state file if another voter is known to name this node as the leader.
 func (a *stateBuilder) reportLostQuorumState() {
-	// Only the metadata partition has this file. A Marker is a suffix such as -delete on its directory.
+	// Only the metadata partition has this file. Skip it if its directory has a suffix (Marker) such as -delete.
 	if !a.partition.ParsedName.IsMetadata() || a.partition.ParsedName.Marker != logdir.NoMarker || !a.partition.Quorum().Absent() {
 		return
 	}

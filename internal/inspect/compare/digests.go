@@ -194,7 +194,7 @@ func cellsOf(copies []*digest.Partition) (list []cell) {
 			overlaps := func(r digest.Range) bool { return r.First < end && r.Last >= begin }
 			// If kafsck scrub hasn't read all of these offsets yet, the checksum is incomplete.
 			if begin < end && !slices.ContainsFunc(copies[i].Unread, overlaps) {
-				c.copies = append(c.copies, member{i, begin, end, cells[i].At(n)})
+				c.copies = append(c.copies, member{copy: i, begin: begin, end: end, sum: cells[i].At(n)})
 			}
 		}
 		list = append(list, c)

@@ -15,8 +15,7 @@ import (
 // This file compares all partitions of several brokers. It first compares their digests, which are checksums over
 // ranges of offsets, computed here or read from a file made on the broker. Where those differ and the logs are
 // available, it reads them to find the exact offsets. A set is the partitions at one given path, and a group is all
-// copies of one partition. A replica r in a group is the partition with the index r.at in r.set. r.at has the special
-// value absent if the partition is assigned to the set's broker, but has no copy there.
+// copies of one partition. Each copy r is the partition with the index r.at in r.set.
 //
 // A verdict is an Alarm if it is Differs (other records under the same leader epochs), Lacks (a copy has a gap, or
 // doesn't exist) or Diverged (the leader epochs diverge). The harmless ones are Equal, Single (there is only one
@@ -175,7 +174,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	}
 	copies := make([]*digest.Partition, len(g.replicas))
 	for i, r := range g.replicas {
-		if r.at == absent {
+		if r.at == absent { // the partition is assigned to this set's broker, but has no copy there
 			continue
 		}
 		d, err := r.set.load(ctx, from, r.at)
@@ -198,8 +197,9 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		return nil, err
 	}
 	// The result has the verdict, the indexes of the copies in the minority (odd), and the affected offsets from first
-	// to last, or −1. The nil means that no comparison by keys has been made yet.
-	result := compareDigests(copies, cells, nil)
+	// to last, or −1.
+	var noKeyDifferences []difference
+	result := compareDigests(copies, cells, noKeyDifferences)
 	// Each broker compacts its copy independently, so checksums are inconclusive for a compacted topic. Compare it key
 	// by key, and evaluate the checksums again with that result. byKeys means that only the keys show a difference.
 	if needsKeys(from, result, copies, files) {

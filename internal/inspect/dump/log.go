@@ -106,7 +106,7 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 		Options: r.Options, sink: &r.sink, file: e.Path, fileJSON: appendText(nil, e.Path),
 		keyText: r.ValueFormat.text(r.KeyText), valueText: r.ValueFormat.text(r.ValueText), headerText: StringText,
 	}
-	if r.Terminal {
+	if r.Terminal { // escape control characters and invisible ones
 		d.keyText, d.valueText, d.headerText = quoted(d.keyText), quoted(d.valueText), quoted(d.headerText)
 	}
 	if e.ParsedName.Kind == logdir.KindLog {

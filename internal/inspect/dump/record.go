@@ -66,7 +66,7 @@ func (w *recordWriter) content(dst []byte, name string, b []byte, present bool, 
 	case !present:
 		return append(dst, "null"...)
 	case format == ValueHex, format == ValueRedacted, format == ValueUTF8:
-		decoder := format.text(StringText)
+		decoder := format.text(StringText) // each of these formats has its own decoder, so the fallback is unused
 		return w.quoted(dst, b, &decoder)
 	case format == ValueBase64: // handled below, like bytes that are not UTF-8
 	case len(b) > longValue:

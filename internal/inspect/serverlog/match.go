@@ -66,7 +66,7 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 			continue
 		}
 		isInnerCause := r.saysWhy() && isCauseLine(line)
-		if isInnerCause || !found.outweighs(r) {
+		if isInnerCause || !found.outweighs(r) { // a nil reason outweighs nothing
 			found, shown = r, line
 		}
 	}
@@ -81,6 +81,8 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	return inContext(found, e, shown), shown
 }
 
+// matchLine returns the reason of the best pattern whose first part is in line, and whose other parts are anywhere in
+// the entry. It returns nil if there is no such pattern.
 func matchLine(among *patternIndex, e *entry, line []byte) *Reason {
 	absent := func(part []byte) bool { return !bytes.Contains(e.text, part) }
 	var best *pattern

@@ -11,10 +11,8 @@ import (
 
 // kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's real
 // retention. This file looks for evidence that the broker uses another retention, and then marks those suggestions
-// (proposals) as losing data. "Due" segments are those that retention would delete. A log is a partition's
-// segments together with its policy, whose limits are retention.ms and retention.bytes; −1 means no limit.
-// l.countDue(n, limits, t) is how many segments retention deletes at the time t, if the log has only its first n
-// segments.
+// (proposals) as losing data. "Due" segments are those that retention would delete. A log is a partition's segments
+// together with its retention policy.
 
 // Disproof is a segment that a running broker kept long after its supposed retention had
 // ended. So the broker has other settings than those that kafsck sees: from --override,
@@ -30,7 +28,8 @@ type Disproof struct {
 // minutes by default.
 const grace = time.Hour
 
-// ownLimits returns the limits without those that the topic inherits from the broker.
+// ownLimits returns the limits without those that the topic inherits from the broker. Those become −1, which means no
+// limit.
 func (p *policy) ownLimits() retention.Limits {
 	own := p.limits
 	if p.config.RetentionMs.Source != store.FromTopic {
@@ -51,6 +50,7 @@ func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
 	for closed < len(l.segments)-1 && l.segments[closed].Log.ModTime.Before(deadline) {
 		closed++
 	}
+	// countDue is how many segments retention deletes at the deadline, if the log has only the closed ones.
 	dueByOwnLimits := l.countDue(closed, l.ownLimits(), deadline)
 	// If the topic's own settings weren't seen (l.assumed), they may be the reason why a segment was kept.
 	if l.assumed || l.countDue(closed, l.limits, deadline) <= dueByOwnLimits {

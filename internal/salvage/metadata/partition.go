@@ -13,9 +13,8 @@ import (
 // the new metadata builds, if there is one.
 //
 // A cluster.Partition is the controller's state of a partition. Its Directories has the id of the log dir of each
-// of its Replicas, in the same order. A Replica is a partition directory as its broker's next startup will leave
-// it: Epoch is the leader epoch of its last record, LogDir the id of its log dir, Loads means that the broker can
-// load it, and Stray that its name ends in -stray.
+// of its Replicas, in the same order. The type Replica, in contrast, is a partition directory as its broker's next
+// startup will leave it. Its Epoch is the leader epoch of its last record, and its LogDir is a directory id.
 
 // Partition is a partition in the new metadata.
 type Partition struct {
@@ -117,35 +116,35 @@ func stateFromLogs(number int32, held []*Replica) *cluster.Partition {
 }
 
 // correctedState returns the state of a partition in the copy, corrected by the logs. If
-// they agree, it returns known itself.
+// they agree, it returns inCopy itself.
 //
 // The logs take precedence if they have a leader epoch that the copy lacks, or if a replica that
 // could become the leader lacks records of another one. Nothing is known about replicas whose log
 // dir isn't available: if one of them could lead, the copy's state is kept.
-func correctedState(known *cluster.Partition, held []*Replica) *cluster.Partition {
-	copyIsStale := lastEpoch(held) > known.LeaderEpoch
+func correctedState(inCopy *cluster.Partition, held []*Replica) *cluster.Partition {
+	copyIsStale := lastEpoch(held) > inCopy.LeaderEpoch
 	if !copyIsStale { // a directory that the copy doesn't assign to its broker is a leftover
-		held = slices.DeleteFunc(slices.Clone(held), func(r *Replica) bool { return !slices.Contains(known.Replicas, r.Node) })
+		held = slices.DeleteFunc(slices.Clone(held), func(r *Replica) bool { return !slices.Contains(inCopy.Replicas, r.Node) })
 	}
-	candidates := electable(known)
+	candidates := electable(inCopy)
 	complete := completeReplicas(held)
 	notGiven := func(node int32) bool {
 		return !slices.ContainsFunc(held, func(r *Replica) bool { return r.Node == node })
 	}
 	allCandidatesGiven := !slices.ContainsFunc(candidates, notGiven)
 	candidateLacksRecords := slices.ContainsFunc(candidates, func(node int32) bool { return !slices.Contains(complete, node) })
-	p := *known
+	p := *inCopy
 	switch {
 	case len(held) == 0:
-		return known
+		return inCopy
 	case copyIsStale, allCandidatesGiven && candidateLacksRecords:
 		p.ISR = complete
-	case relocated(known, held): // the same replicas can lead, but the state needs their new directory ids
+	case relocated(inCopy, held): // the same replicas can lead, but the state needs their new directory ids
 		p.ISR = candidates
 	default:
-		return known
+		return inCopy
 	}
-	p.Replicas, p.Directories = slices.Clone(known.Replicas), slices.Clone(known.Directories)
+	p.Replicas, p.Directories = slices.Clone(inCopy.Replicas), slices.Clone(inCopy.Directories)
 	// Assign the partition to every broker that has it, and record the log dir in which it was found.
 	for _, r := range held {
 		at := slices.Index(p.Replicas, r.Node)
@@ -159,7 +158,7 @@ func correctedState(known *cluster.Partition, held []*Replica) *cluster.Partitio
 			p.Directories[at] = r.LogDir
 		}
 	}
-	p.LeaderEpoch = max(known.LeaderEpoch, lastEpoch(held)) + 1
+	p.LeaderEpoch = max(inCopy.LeaderEpoch, lastEpoch(held)) + 1
 	p.PartitionEpoch++
 	// The new ISR is authoritative, so drop what the controller kept for elections without one: the recovery state
 	// after an unclean election, and the eligible leader replicas.
@@ -183,13 +182,13 @@ func electable(p *cluster.Partition) []int32 {
 
 // relocated reports whether a replica is in another log dir than the copy says, for example on a new disk.
 // With the old directory id in the metadata, its broker would not count as having the replica.
-func relocated(known *cluster.Partition, held []*Replica) bool {
+func relocated(inCopy *cluster.Partition, held []*Replica) bool {
 	return slices.ContainsFunc(held, func(r *Replica) bool {
-		at := slices.Index(known.Replicas, r.Node)
-		if at < 0 || at >= len(known.Directories) {
+		at := slices.Index(inCopy.Replicas, r.Node)
+		if at < 0 || at >= len(inCopy.Directories) {
 			return false
 		}
-		recorded := known.Directories[at]
+		recorded := inCopy.Directories[at]
 		// Kafka reserves some directory ids for states such as "unassigned" and "lost". They name no real log dir.
 		bothKnown := !recorded.ReservedDirectory() && r.LogDir != statefile.UnassignedDirectoryID
 		return bothKnown && recorded != r.LogDir
