@@ -10,19 +10,18 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file asks package startup, a model of how a broker loads a log, whether a partition will load. The model's
-// prediction is called the plan.
+// This file asks package startup, a model of how a broker loads a log, whether a partition will load. In names such as
+// planErr, "plan" means the model's prediction.
 
 // predictStartup checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) predictStartup() {
-	// onDisk is false if the caller supplies the files, so that their neighbours can't be found. SetAside means a
-	// -delete or -stray directory.
+	// onDisk is false if the caller supplies the files, so that their neighbours can't be found.
 	ofStoppedBroker := p.checker.onDisk && !p.env.brokerRunning && !p.env.dirSuffix.IsDeleteOrStray()
 	// surveying means that the check runs for kafsck status, recovery or repair, and survey has that command's options.
 	// A Quick survey reads little more than startup does, and reports a failed load even if it hasn't read the logs.
 	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.checker.survey.Quick)
-	if !reportsFailure && !p.checker.surveying { // a survey uses the plan even if a failed load isn't a finding
+	if !reportsFailure && !p.checker.surveying { // a survey uses the prediction even if a failed load isn't a finding
 		return
 	}
 	o := p.checker.store.StartupOptions(p.listing)
@@ -34,7 +33,8 @@ func (p *partitionCheck) predictStartup() {
 		o.RecoveryPoint = 0
 	}
 	// After a crash, the model reads the logs a second time to recover them. Skip it if the check already shows that
-	// the partition loads, unless the survey wants a plan for every partition (Plans). p.plan then stays nil.
+	// the partition loads, unless the survey wants a prediction for every partition (Plans). p.prediction then stays
+	// nil.
 	if !o.Clean && !p.checker.survey.Plans && p.recoversUnchanged(o) {
 		return
 	}
@@ -91,15 +91,15 @@ func (p *partitionCheck) planShowsProblems() bool {
 
 // loadFails reports the cause of a failed load as an error. If there is already a finding about
 // that cause, it updates the finding instead. A finding's Broker field says what Kafka does about the fault.
-func (p *partitionCheck) loadFails(plan *startup.Prediction) {
-	fails := plan.Failure
+func (p *partitionCheck) loadFails(prediction *startup.Prediction) {
+	fails := prediction.Failure
 	broker := "the partition does not load, so the broker does not start"
-	if plan.TakesLogDirOffline() {
+	if prediction.TakesLogDirOffline() {
 		broker = "the partition does not load: the broker takes the log dir offline"
 	}
 	for _, f := range p.report.findings {
 		switch {
-		case !plan.FailsAt(f): // unrelated to the failure
+		case !prediction.FailsAt(f): // unrelated to the failure
 		// The finding is about an .index entry that makes the load fail in the .log.
 		case f.Severity == finding.Error && f.File != fails.File:
 			f.Broker = broker

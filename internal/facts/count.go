@@ -11,8 +11,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// countDropped counts the records of a directory that the broker deletes or sets aside, because compaction may have
-// left far fewer records than offsets. Without an exact count, the number of offsets remains as an upper limit.
+// countDropped improves the finding about a directory that the broker deletes, or renames to -stray. By default, such a
+// finding reports one record for each offset (its Records method), but compaction may have left far fewer. If the
+// records can be counted exactly, their number replaces that upper limit.
 func (s *Report) countDropped(ctx context.Context, r *Replica) {
 	i := slices.IndexFunc(r.Findings, func(f *finding.Finding) bool {
 		dropped := f.Code == finding.PartitionStray || f.Code == finding.PartitionDelete || f.Code == finding.StrayRecords

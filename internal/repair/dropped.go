@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// This file has the advice for a directory whose records a broker drops: it is named -delete or -stray, or startup
-// would rename it to -stray (PartitionStray). A Decision is a question for the operator. d.recommend puts a step first
-// among its Choices, and kafsck status prints that step. Live means that the broker is running.
+// This file has the advice for a directory whose records a broker drops: it is named -delete or -stray ("set aside"),
+// or startup would rename it to -stray (PartitionStray). A Decision is a question for the operator. d.recommend puts a
+// step first among its Choices, and kafsck status prints that step.
 
 // offerToSave adds the choices to the decision about such a directory. If the directory is already named -delete
 // or -stray and the broker is stopped, moving it away is always safe: that keeps the records, and the broker can
@@ -67,8 +67,8 @@ func (d *Decision) requireMove() {
 	d.Advice = "move the directory away even if you don't need its records, because the broker fails to load it"
 }
 
-// movesDeleted reports whether the recommended choice moves a -delete directory away. Of the two
-// steps that offerToSave can recommend, only the move requires a stopped broker (Stopped).
+// movesDeleted reports whether the recommended choice moves a -delete directory away. Of the two steps that offerToSave
+// can recommend, only the move requires a stopped broker.
 func (d *Decision) movesDeleted() bool {
 	return d.Code == finding.PartitionDelete && d.recommended.StopBrokerFirst
 }

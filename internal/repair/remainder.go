@@ -90,8 +90,8 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 		for _, s := range r.Segments {
 			size += s.Size
 		}
-		// The broker fetches from its log end after startup up to the end that the replica once had (Reached). If the
-		// directory is moved away, it fetches the whole log, which counts as at least the size of the present files.
+		// The broker fetches from its log end after startup up to the end that the replica once had. If the directory
+		// is moved away, it fetches the whole log, which counts as at least the size of the present files.
 		from := r.endAfterStart()
 		if r.dirReplaced {
 			from = r.firstOffsetHad()

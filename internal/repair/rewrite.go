@@ -14,16 +14,16 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file makes the step that rewrites a log, and works out what that step gives up. A replica's target describes its
-// log after the repair as pieces. Each piece is a range of offsets From one copy of the partition, or a hole if no copy
+// This file makes the step that rewrites a log, and works out what that step gives up. A replica's repairedLog consists
+// of pieces. Each piece is a range of offsets from one copy of the partition, or a hole (its Source is nil) if no copy
 // has them. p.Verdict is the result of comparing all copies.
 
-// rewrite adds the step of the repair plan that replaces a replica's log with its target.
+// rewrite adds the step of the repair plan that replaces a replica's log with its repairedLog.
 func (p *partition) rewrite(r *replica) {
-	t := r.repairedLog
-	step := &Step{Kind: WriteLog, Restored: t.Restored.Count()} // Gains are the offsets that the replica gets back
+	repaired := r.repairedLog
+	step := &Step{Kind: WriteLog, Restored: repaired.Restored.Count()}
 	var from []string
-	for _, s := range t.Writes {
+	for _, s := range repaired.Writes {
 		step.Files = append(step.Files, logdir.FileName(s.Base, logdir.KindLog))
 		for _, piece := range s.Pieces {
 			if piece.Source == nil {
@@ -38,7 +38,7 @@ func (p *partition) rewrite(r *replica) {
 			}
 		}
 	}
-	for _, base := range t.Removes {
+	for _, base := range repaired.Removes {
 		step.Files = append(step.Files, logdir.FileName(base, logdir.KindLog))
 	}
 	slices.Sort(step.Files)
@@ -64,25 +64,25 @@ func markersText(markers []salvage.Marker) string {
 	return line + " (the transaction indexes or __transaction_state show the outcome)"
 }
 
-// rewriteText says what the target changes. from names its sources.
+// rewriteText says what the rewrite changes. from names the other copies that supply batches.
 func (p *partition) rewriteText(r *replica, from []string) string {
-	t := r.repairedLog
+	repaired := r.repairedLog
 	var does []string
-	if t.Dropped != nil { // the replica's diverged records
-		does = append(does, fmt.Sprintf("drop %s of another leader", t.Dropped))
+	if repaired.Dropped != nil { // the replica's diverged records
+		does = append(does, fmt.Sprintf("drop %s of another leader", repaired.Dropped))
 	}
 	// Base is the copy that supplies the compacted part, which ends at CleanedEnd.
-	switch base := p.ReplicaOf(t.Base); {
+	switch base := p.ReplicaOf(repaired.Base); {
 	case base != r.Replica && base.CleanedEnd() > 0:
 		does = append(does, "copy the compacted part of "+base.Title()+" as a whole")
 	case base != r.Replica:
 		does = append(does, "copy the log of "+base.Title())
 	}
 	switch {
-	case t.Restored != nil && len(from) > 0:
-		does = append(does, fmt.Sprintf("restore %s from %s", t.Restored, text.List(from, "and")))
-	case t.Restored != nil:
-		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", t.Restored))
+	case repaired.Restored != nil && len(from) > 0:
+		does = append(does, fmt.Sprintf("restore %s from %s", repaired.Restored, text.List(from, "and")))
+	case repaired.Restored != nil:
+		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", repaired.Restored))
 	}
 	if lost := p.losses([]*replica{r}); lost != nil {
 		change := "rewrite the log without "

@@ -13,9 +13,9 @@ import (
 // with the other replicas before startup, by copying either their directories or a digest (a summary file)
 // of their brokers.
 //
-// Evidence that such a replica is complete is another copy, a recent repair, or the operator's
-// --assume-complete. Below, open are the unproven replicas without any. plan.Status returns the step that runs
-// kafsck status with more flags, and a step's More are alternatives that are printed below it.
+// Evidence that such a replica is complete is another copy, a recent repair, or the operator's --assume-complete.
+// Below, open are the unproven replicas without any. plan.StatusAdvice returns the step that runs kafsck status with
+// more flags, and a step's More are alternatives that are printed below it.
 
 // askAboutUnproven adds one decision, a question for the operator, about all replicas without evidence. It
 // leaves out those that the repair rewrites or replaces, and those whose partition is blocked by another
@@ -23,7 +23,7 @@ import (
 func (plan *Plan) askAboutUnproven() {
 	dealtWith := make(map[*facts.Replica]bool)
 	for _, p := range plan.partitions {
-		for _, r := range p.givenReplicas { // r.Seen is the replica's entry in the report
+		for _, r := range p.givenReplicas {
 			dealtWith[r.CheckResult] = p.pendingDecision != nil || r.logRewritten || r.dirReplaced
 		}
 	}

@@ -12,10 +12,12 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
-// If a partition has lost the marker of a transaction, __transaction_state may still show the outcome. This file
-// looks it up for a stretch, which is a series of a transaction's batches with ranges of lost offsets (holes) between
-// it and the producer's next batch. The lookup needs transaction version 2 (KIP-890), in which every commit or abort
-// raises the producer epoch, so that the epoch identifies the transaction.
+// If a partition has lost the marker of a transaction, __transaction_state may still show the outcome. This file looks
+// it up for a stretch: a series of a transaction's batches that is followed by lost offsets (holes). For example, if a
+// producer has batches at 10 to 19 and its next one at 50, and 30 to 39 are lost, the marker may have been there.
+//
+// The lookup needs transaction version 2 (KIP-890), in which every commit or abort raises the producer epoch, so that
+// the epoch identifies the transaction.
 
 // coordinatorLookup returns the outcome that a transaction coordinator has recorded for a stretch, or "".
 type coordinatorLookup func(*stretch) Outcome
@@ -32,7 +34,8 @@ func coordinatorsOf(s *store.Store, cluster string, replicas []witness) coordina
 		for _, r := range replicas {
 			dir := r.LogDir()
 			cluster = cmp.Or(cluster, evidence.ClusterID(dir))
-			if dir != nil && r.divergence == leaderepoch.NoLimit {
+			diverged := r.divergence != leaderepoch.NoLimit
+			if dir != nil && !diverged {
 				dirs = append(dirs, dir)
 			}
 		}

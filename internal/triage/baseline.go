@@ -119,8 +119,8 @@ type line struct {
 	Detail      finding.Detail `json:"detail"`
 }
 
-// add adds one line of the output, and returns its type. The summary is the last line of a run, at which endOutput
-// empties b.pending. It keeps the findings that noteFormer has put there only if the summary has no version.
+// add adds one line of the output, and returns its type. A finding that an old release may have reported differently is
+// also kept in b.pending (noteFormer), until the summary shows which release wrote it (endOutput).
 func (b *Baseline) add(text []byte) (kind string, err error) {
 	var l line
 	decoder := json.NewDecoder(bytes.NewReader(text))

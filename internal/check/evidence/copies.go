@@ -8,9 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// A Dir is one log dir together with what is known about it: Listing has its files, Meta is its parsed
-// meta.properties, Cluster is the replayed KRaft metadata log, and Broker describes the process that uses it. Meta
-// and Cluster are nil if they aren't available.
+// A Dir is one log dir together with what is known about it: Listing has its files, Cluster is the replayed KRaft
+// metadata log, and Broker describes the process that uses it. MetaProperties and Cluster are nil if they aren't
+// available.
 
 // Copies are the other replicas of a partition, according to the cluster's
 // metadata.
@@ -56,7 +56,6 @@ func (d *Dir) NodeID() int32 {
 	case d.MetaProperties != nil:
 		return d.MetaProperties.ID()
 	case d.Broker.Mode == ZooKeeper && d.Broker.HasAllDirsFromConfig && d.Listing.Meta().Absent():
-		// There is no meta.properties, but the broker's server.properties names this log dir (Configured).
 		return d.Broker.configuredID()
 	}
 	return -1

@@ -15,10 +15,9 @@ import (
 // This file tells the two apart with the help of two replayed copies of the KRaft metadata log (type Cluster): the
 // newest one available, and the broker's own, which shows what it knew when it stopped.
 
-// retirement returns the severity for a directory that the metadata doesn't assign to its broker.
-// It is a note if the cluster has retired the replica (deleted or reassigned it on purpose), an
-// error if the metadata rules that out, and a warning if it is unknown. The receiver has what is known about that
-// directory, including its topic id (a.ID).
+// retirement returns the severity for a directory that the metadata doesn't assign to its broker. It is a note if the
+// cluster has retired the replica (deleted or reassigned it on purpose), an error if the metadata rules that out, and a
+// warning if it is unknown. The receiver has what is known about that directory.
 func (a *stateBuilder) retirement() finding.Severity {
 	d, newest := a.logDir, a.logDir.Cluster
 	replica := cluster.Replica{Topic: a.TopicID, Partition: a.partition.ParsedName.Partition, Node: d.NodeID()}
@@ -39,7 +38,7 @@ func (a *stateBuilder) retirement() finding.Severity {
 		return finding.Info // the broker had the replica when it stopped, so it was retired since
 	case own != nil:
 		return finding.Error // the broker's own metadata doesn't assign the replica to it either
-	case !a.line(logdir.KindHighWatermarks, "").listed:
+	case !a.line(logdir.KindHighWatermarks, "" /* no description */).listed:
 		return finding.Error // the high watermark checkpoint has no entry for it, so the broker has never served it
 	case a.Topic != nil:
 		return finding.Info // the metadata still has the topic, so other brokers have the partition

@@ -8,10 +8,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A batch's CRC is enough to locate one flipped bit. This file handles two, by using the structure
-// of the records as a second clue: it flips each bit near the first unreadable record, and tests
-// whether consecutive records can then be parsed (b.recordsParse). delta is the offset delta that the
-// unreadable record should have.
+// A batch's CRC is enough to locate one flipped bit. This file handles two, by using the structure of the records as a
+// second clue: it flips each bit near the first unreadable record, and tests whether consecutive records can then be
+// parsed (b.recordsParse).
 //
 // The receiver b is a damaged, uncompressed v2 batch, and b.data has its bytes. b.work is a budget of bytes to read.
 
@@ -28,10 +27,10 @@ type solutions struct {
 	ambiguous bool  // a different repair fits too
 }
 
-// repairTwoBits repairs two flipped bits. One of them is the reason why the record at position at can't be
-// read. It is in that record, or in the previous one, which is at position before (0 if there is none). With that
-// bit flipped back, the checksum identifies the other one. By itself, the checksum would identify a wrong pair too
-// often.
+// repairTwoBits repairs two flipped bits. One of them is the reason why the record at position at can't be read. It is
+// in that record, or in the previous one, which is at position before (0 if there is none). With that bit flipped back,
+// the checksum identifies the other one. By itself, the checksum would identify a wrong pair too often. delta is the
+// offset delta that the unreadable record should have.
 //
 // corrected.Data is nil unless exactly one repair fits the checksum. scattered is true if a single bit explains why
 // the record can't be read. The damage then consists of flipped bits, and more of them may be anywhere in the batch,
@@ -88,7 +87,8 @@ func (b *batch) bytesToFlip(before, at int) (from, to int) {
 // findSecondBit uses the checksum to find the second flipped bit, while the first (bit n of byte i) is
 // flipped back. It adds the repair to found.
 func (b *batch) findSecondBit(i, n int, found *solutions) {
-	at, bit, ok := findFlippedBit(b.data, 2) // for magic 2
+	const magic = 2
+	at, bit, ok := findFlippedBit(b.data, magic)
 	if !ok || found.ambiguous {
 		return
 	}

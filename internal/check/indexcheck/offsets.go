@@ -93,9 +93,9 @@ func (e *offsetEntry) intrinsicFault() state {
 	return unchecked
 }
 
-// Batch handles the next intact batch, which has the bytes from Position to End and the offsets from First to Last. It
-// is Suspect if those offsets contradict its neighbours, and Unreliable if its content is wrong despite a valid
-// checksum, so that its header may be wrong too.
+// Batch handles the next intact batch, which has the bytes from Position to End. It is Suspect if its offsets
+// contradict its neighbours, and Unreliable if its content is wrong despite a valid checksum, so that its header may be
+// wrong too.
 func (x *Offsets) Batch(b *Batch) {
 	if len(x.waiting) > 0 {
 		x.resolve(b)

@@ -26,8 +26,7 @@ import (
 //
 // A log dir's Census names the source of that list. Without a source it stays Uncounted, and kafsck doesn't confirm
 // that startup is safe. One source is the --leaders file (c.Leaders, or nil), the saved output of kafka-topics.sh
-// --describe, which has one line per partition. d.Evidence is what the files of a log dir d show, such as its broker's
-// id (Node) and whether that broker is running (Live).
+// --describe, which has one line per partition. d.Evidence is what the files of a log dir d show.
 
 // isNewDisk reports whether the log dir of a known, stopped broker has no "history": no checkpoints that list its
 // partitions. Usually the broker has never run on it. d.New, which checkNewDisk sets, is stricter: it also requires
@@ -205,8 +204,8 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) bool {
 	return slices.ContainsFunc(c.partitionsByName[name.String()], func(p *Partition) bool {
 		r := p.OnBroker(d.Evidence.NodeID())
-		// r is the empty replica that stands for the missing one. Nothing is known unless it is in a given log dir
-		// (Dir), and was compared with the other copies (Verdict).
+		// r is the empty replica that stands for the missing one. Nothing is known unless it is in a given log dir, and
+		// was compared with the other copies (Verdict).
 		if r == nil || r.LogDir == nil || p.Verdict == nil {
 			return false
 		}
@@ -329,7 +328,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	switch {
 	case !d.New || d.HasRecords():
 		state = `the log dir "` + d.Path + `" has no checkpoint files, as if its disk were new`
-	case d.Evidence.MetaProperties == nil: // there is no meta.properties
+	case d.Evidence.MetaProperties == nil:
 		state = d.Path + " is a new disk or isn't mounted"
 	case d.Evidence.OnlyController():
 		state = "no controller has run on " + d.Path
@@ -360,7 +359,7 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	}
 	// Ask for the registered log dirs that weren't given, unless they may no longer exist. If a new disk has replaced
 	// one, the operator could never give it, and checkNewDisk checks its partitions instead. If the configuration lists
-	// all log dirs (Configured), any other one has already been reported as missing.
+	// all log dirs, any other one has already been reported as missing.
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
 	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.HasAllDirsFromConfig {
 		c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))

@@ -33,9 +33,8 @@ func (g gapContext) needsEvidence() bool {
 // unverifiedGap returns the offsets between the segments of a local replica that need such evidence, or nil. Without
 // the evidence or the operator's confirmation, kafsck status doesn't call the broker safe to start.
 func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
-	// If the --leaders file has the partition, that is either Described (the file is current) or Outdated (it was saved
-	// before the brokers stopped). Both show the topic's settings. A replica that the file gives to another broker
-	// (Reassigned) no longer matters.
+	// Even an outdated --leaders file, which was saved before the brokers stopped, shows the topic's settings. A
+	// replica that the file gives to another broker (Reassigned) no longer matters.
 	listed := p.InCurrentLeadersFile || p.LeadersFileOutdated
 	if !listed || p.Reassigned(r) {
 		return nil

@@ -84,9 +84,11 @@ func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
 	return done
 }
 
-// formatted appends a record in the shape of the format string. Each part is a literal text followed by a token.
-// d is zero unless the record was decoded with a schema, or as a record of one of Kafka's internal topics. A raw key
-// or value is appended directly, unless it is so long that it must be written in pieces. w.part is a scratch buffer.
+// formatted appends a record in the shape of the format string. Each part is a literal text followed by a token. d is
+// zero unless the record was decoded with a schema, or as a record of one of Kafka's internal topics.
+//
+// A raw key or value is appended directly, unless it is so long that it must be written in pieces. w.part is a scratch
+// buffer.
 func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) []byte {
 	t := &w.template
 	for i := range t.parts {

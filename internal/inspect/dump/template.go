@@ -154,8 +154,8 @@ func leadingByte(s string, base int) (c byte, digits int) {
 
 var errNoPartitionName = errors.New("%t and %p come from the name of the partition's directory, and this one isn't named like orders-0")
 
-// partsFor returns the parts for the records of one partition, in which the topic and the
-// partition number have become literal text.
+// partsFor returns the parts for the records of one partition, in which the topic and the partition number have become
+// literal text. topicText formats the topic's name, for example by escaping it for a terminal.
 func (t *Template) partsFor(p *logdir.Partition, topicText Decoder) (parts []templatePart, err error) {
 	var pending []byte
 	for _, part := range t.parts {

@@ -6,10 +6,12 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The type lookup is one search in a partition, and l.result records its steps for the user: the segments whose largest
-// timestamps were Considered, a Walk for each segment that was searched, and then the record that was Found, or else
-// Why there is none. Target.Special is MaxTimestamp if the user asks for the record with the largest timestamp (−3 in
-// ListOffsets). That timestamp has then already been determined, and is the target time.
+// This file finds a record by its timestamp. A lookup l is one search in a partition, and l.result records its steps
+// for the user: the segments that were considered, a Walk for each one that was searched, and the record that was
+// found, or else why there is none.
+//
+// If the user asks for the record with the largest timestamp (MaxTimestamp, or −3 in ListOffsets), the caller has
+// already determined that timestamp, and made it the target time.
 //
 // Unlike a broker, the lookup tests each index entry that it relies on against the log (timeFits, TimeFits). If one
 // is wrong, it scans the log instead, and reportIndexFaults reports what is wrong with the segment's indexes.
@@ -148,6 +150,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	w := Walk{Segment: s, LogSize: f.size, Time: &search}
 	w.FromOffset = max(search.Entry.Offset, l.lowestOffset())
 	w.Offset = l.searchOffset(w.FromOffset) // the search in the .index, as w.Time is that in the .timeindex
+	// The scan starts at 0 if the .index has no entry or a wrong one. startPosition also reports a wrong one.
 	w.StartPosition = l.startPosition(&w.Offset, w.FromOffset)
 	// An entry below the log start offset doesn't decide where the scan begins, so it isn't checked.
 	startsAtEntry := search.Used() && search.Entry.Offset >= l.lowestOffset()

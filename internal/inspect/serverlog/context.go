@@ -17,8 +17,7 @@ import (
 // refuses a request. It returns nil if the reason doesn't hold.
 //
 // Some reasons have a tag, recheckInContext, that says what they are about, such as a coordinator that can't load its
-// partition. narrowFailure returns a more specific reason if a log dir has failed on Windows or in a temporary
-// directory, and otherwise nil.
+// partition.
 func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case r == &exitMessage && exceptionName.Match(e.text): // such as "Exiting Kafka"
@@ -28,6 +27,7 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):
 		return &openAtStart // Windows refused to replace an open file, and did so during startup
 	case r.Kind != CauseInLogDirs: // the remaining corrections are for reasons that blame the log dirs
+		// narrowFailure has a more specific reason if a log dir has failed on Windows or in a temporary directory.
 		return cmp.Or(narrowFailure(r, e), r)
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, producing...):
 		return &sentCorrupt

@@ -9,11 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// This file decides which cleanup policy and retention limits the report on disk usage applies to a partition.
-// kafsck can't ask a broker, so each setting in a store.TopicConfig has a Value, its Source (the topic,
-// server.properties as FromConfig, Kafka's default, and so on), and Known, which means that every source that
-// could override it was seen. BrokerKnown means that the broker's static settings are known, and Cleaned that
-// the log cleaner has compacted the partition at some time.
+// This file decides which cleanup policy and retention limits the report on disk usage applies to a partition. kafsck
+// can't ask a broker, so it may have to guess. A setting is only Known if kafsck has seen every source that could
+// override its value. For example, a retention from server.properties (FromConfig) isn't Known while the topic's own
+// settings are unavailable. BrokerKnown means that the broker's static settings are known.
 
 // policy is what is known about the cleanup policy and the retention of a partition.
 type policy struct {

@@ -22,8 +22,8 @@ import (
 // any copy, in offset order. Each record is yielded once, with the set of copies that have it.
 func (k *keys) records(ctx context.Context, yield func(record) error) error {
 	var records []record
-	return walk(ctx, k.all, func(s *row) (err error) {
-		holders := k.holders(s)
+	return walk(ctx, k.all, func(versions *row) (err error) {
+		holders := k.holders(versions)
 		records = records[:0]
 		var decoded logSet
 		for _, l := range k.all {
@@ -32,12 +32,12 @@ func (k *keys) records(ctx context.Context, yield func(record) error) error {
 			}
 			var same logSet // the logs with identical bytes, for which one decoding is enough
 			for _, o := range k.all {
-				if holders.has(o) && s.batch(o).CRC == s.batch(l).CRC {
+				if holders.has(o) && versions.batch(o).CRC == versions.batch(l).CRC {
 					same.add(o)
 				}
 			}
 			decoded |= same
-			if records, err = k.decode(records, s.batch(l), same); err != nil {
+			if records, err = k.decode(records, versions.batch(l), same); err != nil {
 				return err
 			}
 		}
@@ -65,10 +65,10 @@ func byOffset(a, b record) int { return cmp.Compare(a.offset, b.offset) }
 
 // holders returns the logs that have the current batch and don't abort it, including those that
 // don't have its marker yet. The set is empty unless at least one log commits the batch.
-func (k *keys) holders(s *row) (holders logSet) {
+func (k *keys) holders(versions *row) (holders logSet) {
 	committed := false
 	for _, l := range k.all {
-		b := s.batch(l)
+		b := versions.batch(l)
 		// A batch that the cleaner has emptied says nothing about its transaction's outcome.
 		if b == nil || b.IsControl() || b.records == 0 {
 			continue

@@ -87,7 +87,7 @@ func (l *Loader) Replay(r *topiclog.Record) error {
 		id = v.Text()
 	}
 	var err error
-	if tombstone {
+	if tombstone { // remove fails if the tombstones aren't in the order that the package comment describes
 		err = g.remove(t.part, id)
 	} else {
 		err = g.set(t.part, id, r.Value)

@@ -13,7 +13,7 @@ import (
 // It limits the size and the nesting of the JSON, and reuses its memory for the next key or value.
 type writer struct {
 	data          []byte
-	readPosition  int // the read position in data, which an error reports as the place of the fault
+	readPosition  int // an error reports it as the place of the fault
 	out           []byte
 	depth         int
 	hasExtraBytes bool // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
