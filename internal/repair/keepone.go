@@ -15,8 +15,8 @@ import (
 // file is deleted.
 //
 // A Decision is a question for the operator, and each of its Choices is an instruction with commands. A replica's
-// Held offsets are the ones in its intact batches. Its Known offsets also include what compaction has removed, and
-// end where it diverges from the partition's leader epoch history. Its Dir is nil unless it is in a given log dir.
+// PresentOffsets are the ones in its intact batches, whereas PresentOrCompacted ends where the replica diverges from
+// the partition's leader epoch history. Its LogDir is nil unless it is in a given log dir.
 
 // offerToKeepOne adds that choice to a decision, if there is another copy to leave out and the log dirs are
 // writable.

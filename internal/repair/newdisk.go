@@ -15,8 +15,8 @@ import (
 //
 // A Decision is a question for the operator, and its Choices are steps: instructions, perhaps with commands.
 // d.recommend adds a first choice, which kafsck status prints. Its argument advice.Unclassified means that the step is
-// in none of the usual categories, such as start or wait. plan.Status returns the step that runs status again with more
-// flags, whose words advice.Run makes. dir.Evidence is what the log dir's files show.
+// in none of the usual categories, such as start or wait. plan.StatusAdvice returns the step that runs status again
+// with more flags. dir.Evidence is what the log dir's files show.
 
 // askNewDisk extends or replaces the general choices that d already has for a missing log dir. Most of the new ones
 // ask for --leaders, the saved output of kafka-topics.sh --describe.
@@ -122,8 +122,8 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 	return []advice.Step{first, stopped}
 }
 
-// statusWithLeaders returns the step that runs status again with --leaders. plan.Status repeats the user's flags, so
-// the flag is only added if it wasn't given.
+// statusWithLeaders returns the step that runs status again with --leaders. plan.StatusAdvice repeats the user's flags,
+// so the flag is only added if it wasn't given.
 func (plan *Plan) statusWithLeaders() advice.Step {
 	if plan.options.LeadersFile != "" {
 		return plan.StatusAdvice()

@@ -11,8 +11,8 @@ import (
 // This file has the advice for a controller on a new disk. It may start while a majority runs without it. In a
 // dynamic quorum it then has no vote until the operator adds it again.
 //
-// An advice.Step is an instruction with its commands, and a.Then(b) appends the commands of b to a. plan.Status returns
-// a kafsck status command. Its flag --quorum passes the saved output of kafka-metadata-quorum.sh to kafsck.
+// An advice.Step is an instruction with its commands, and a.Then(b) appends the commands of b to a. plan.StatusAdvice
+// returns a kafsck status command. Its flag --quorum passes the saved output of kafka-metadata-quorum.sh to kafsck.
 
 // askNewController fills in d, a decision that the repair plan leaves to the operator, for a controller's new disk.
 // kafsck status prints the recommended choice, and puts shortAdvice in its table of problems.
@@ -44,7 +44,9 @@ func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
 	if why := plan.cluster.AgainstRefetch(dir); why != "" {
 		d.Situation += "; " + why
 	}
-	ask, flags := plan.quorumCommands(dir, false) // false: ask for the topics' leaders only if they are needed
+	// ask saves the output of Kafka's tools, and flags pass the saved files to kafsck.
+	const alwaysAskForLeaders = false
+	ask, flags := plan.quorumCommands(dir, alwaysAskForLeaders)
 	const reason = "find out whether a majority of the controllers is running without this node; then see how it gets its vote back"
 	// This becomes the first choice. Unclassified only means that the JSON output has no category for such advice.
 	d.recommend(advice.Unclassified, ask.Then(plan.StatusAdvice(flags...)).WithInstruction(reason))
@@ -75,7 +77,7 @@ func (plan *Plan) Rejoin() advice.Step {
 	commands = append(commands, tools.AddController(config))
 
 	wait := fmt.Sprintf("start node %d, and wait until this shows it as an Observer with a Lag of 0", node)
-	if controller.LogDir.Evidence.BrokerRunning { // the node is already running
+	if controller.LogDir.Evidence.BrokerRunning {
 		wait = fmt.Sprintf("check that this shows node %d as an Observer with a Lag of 0", node)
 	}
 	step := advice.Do(wait, tools.DescribeQuorum())

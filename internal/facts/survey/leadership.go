@@ -13,12 +13,13 @@ import (
 // If a replica lacks the newest records, that is mere lag for a follower, but can lose them if the replica is elected.
 //
 // This file finds the newest known leader and ISR of a partition, in the KRaft metadata or in --leaders (the saved
-// output of kafka-topics.sh --describe). It then gives each copy one of three roles. A Follower can't be elected
-// before it has caught up. A Candidate can, but may lag. An InSync replica can, and must have every
-// committed record.
+// output of kafka-topics.sh --describe). It then gives each copy one of three roles:
+//   - A Follower can't be elected before it has caught up.
+//   - A Candidate can be elected, although it may lag.
+//   - An InSync replica can be elected, and must have every committed record.
 //
-// A copy (Replica) is a replica in one of the given log dirs (Local; it has a Dir), a Backup that only supplies
-// batches, or a replica on another machine, which is known from a digest: a file that summarises its segments.
+// A copy (Replica) is a local replica, a Backup that only supplies batches, or a replica on another machine. Only a
+// local one has a LogDir. Other machines are known from digests, which are files that summarise their segments.
 
 // Leadership is what is known about who has a partition, and who may lead it. It is embedded in Partition, which
 // collects the copies of one partition to compare them.
@@ -28,9 +29,8 @@ type Leadership struct {
 	Assigned, Eligible []int32
 	// RunningLeader is a broker that is running and leads, or is in sync; −1 if none is known.
 	RunningLeader int32
-	// Described means that the --leaders file has the partition, and was saved after the given brokers stopped.
-	// Outdated means that it was saved before. Omitted means that it lacks the partition, although it has other
-	// partitions of these brokers.
+	// The --leaders file is current if it was saved after the given brokers stopped, and outdated if it was saved
+	// before. A partition only counts as omitted if the file has other partitions of these brokers.
 	InCurrentLeadersFile, LeadersFileOutdated, OmittedFromLeadersFile bool
 	// StillInSync means that the --leaders file is outdated because it still has a stopped broker in the ISR: the
 	// cluster hadn't noticed the shutdown yet.
@@ -93,8 +93,8 @@ func (p *Partition) ledLast(r *Replica) bool {
 func (p *Partition) learnLeader() {
 	for _, r := range p.InGivenLogDirs { // unlike p.Replicas, this includes the replicas of running brokers
 		p.unclean.add(r.Config.UncleanElection)
-		// A running (Live) broker that is in sync counts as the leader, unless the check of its own files (Seen)
-		// has found a problem with this replica.
+		// A running broker that is in sync counts as the leader, unless the check of its own files has found a problem
+		// with this replica.
 		if r.LogDir.Evidence.BrokerRunning && slices.Contains(p.Eligible, r.Node) && r.CheckResult.Problem() == nil {
 			p.RunningLeader = r.Node
 		}
@@ -278,7 +278,7 @@ func (p *Partition) assignVoterRoles() {
 		r.Role = verdict.Follower
 		r.WatermarkLost = true // no file has this log's high watermark, so any record may be committed
 		// Raft may elect a voter with whatever it has left if it is the only one, or if its log itself is damaged
-		// (SpoilsMetadata; wrong indexes don't count). Such a voter is treated like an in-sync replica.
+		// (wrong indexes don't count). Such a voter is treated like an in-sync replica.
 		unprotected := len(voters) == 1 || r.Found(DamagesMetadata)
 		if votes && unprotected {
 			r.Role = verdict.InSync

@@ -54,8 +54,7 @@ func isDynamic(voters map[int32]statefile.UUID) bool {
 // reportNonVoters adds the controllers to the report that the quorum doesn't list with their current disk.
 func (c *Cluster) reportNonVoters() {
 	for _, d := range c.Report.Dirs {
-		// d.Evidence is what the log dir's files show. Meta is its meta.properties, and broker.Configured means
-		// that a server.properties was given that names this log dir.
+		// d.Evidence is what the log dir's files show.
 		meta := d.Evidence.MetaProperties
 		broker := &d.Evidence.Broker
 		if meta == nil || meta.DirectoryID == nil || !holdsMetadataLog(d) {
