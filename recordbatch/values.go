@@ -12,10 +12,11 @@ func (b *Batch) AppendValues(dst []byte, separator string) (out []byte, ok bool)
 	records, previous := b.Data[HeaderSize:], int32(-1)
 	for range b.Count {
 		s := measureShortRecord(records)
-		if s.size == 0 || s.offsetDelta <= previous {
+		needsDecoder := s.size == 0 // the record is large or malformed, or has headers
+		if needsDecoder || s.offsetDelta <= previous {
 			return dst, false
 		}
-		end := s.size - 1 // before the count of headers
+		end := s.size - 1 // the value ends before the record's last byte, which is its header count of 0
 		out = append(out, records[end-max(0, int(s.content.valueSize)):end]...)
 		if len(separator) == 1 { // appending one byte avoids a call to memmove
 			out = append(out, separator[0])

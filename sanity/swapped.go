@@ -8,8 +8,8 @@ import (
 )
 
 // afterSwaps runs a check on the segments that a broker has after its next startup. Startup finishes an interrupted
-// compaction by putting complete .swap files in place of the old segments, so the old segments aren't read. p.dir is
-// replaced while check runs.
+// compaction by putting complete .swap files in place of the old segments, so the old segments aren't read. p.listing
+// is replaced while check runs.
 func (p *partitionCheck) afterSwaps(check func()) {
 	listed := p.listing
 	p.listing = listed.AfterSwaps()

@@ -50,8 +50,7 @@ func (s *Segment) File(kind Kind) **Entry {
 // Partition is the listing of a partition directory.
 type Partition struct {
 	Path string
-	// ParsedName is the parsed name; it is empty if HasName is false, such as for files
-	// copied into a directory of another name.
+	// ParsedName is empty if HasName is false, such as for files copied into a directory of another name.
 	ParsedName PartitionDir
 	HasName    bool
 	Link       string // target if the directory is a symbolic link

@@ -20,8 +20,8 @@ import (
 // Advice returns the "next:" line of recovery. paths are the PATHs that the user gave.
 func (f *Forecast) Advice(paths []string) advice.Step {
 	// A partition that is named without its log dir (which is then not FullyChecked) is always simulated as after a
-	// crash. That is misleading if the log dir was shut down cleanly. clean is the index of such a log dir, or −1.
-	clean := slices.IndexFunc(f.Dirs, func(d *facts.LogDir) bool { return !d.FullyChecked && d.Clean })
+	// crash. That is misleading if the log dir was shut down cleanly.
+	cleanDir := slices.IndexFunc(f.Dirs, func(d *facts.LogDir) bool { return !d.FullyChecked && d.Clean })
 	// The worst problem is left to startup, but isn't harmless: the broker must fetch records again.
 	fetchesAgain := len(f.Problems) > 0 && f.Problems[0].Action == advice.ToStart && !f.Problems[0].Harmless
 	switch {
@@ -29,8 +29,8 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 		return f.beforeStart()
 	case len(f.NonVoters) > 0: // a controller may have to be added to the KRaft quorum again after it has started
 		return f.Next
-	case clean >= 0:
-		return advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[clean].Path))
+	case cleanDir >= 0:
+		return advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[cleanDir].Path))
 	case fetchesAgain:
 		return advice.Step{Why: "the broker handles the problem by itself: " + f.Problems[0].Why, Instruction: f.startInstruction()}
 	case f.Lost.Any(): // startup removes bytes from a log

@@ -58,9 +58,8 @@ func (a *audit) target(t *logdir.Target) {
 	case t.Partition != nil:
 		a.partition(t.Partition)
 	default:
-		logDir := t.LogDir
-		for _, ref := range logDir.Partitions {
-			if partitionName := ref.ParsedName; a.store.Filter().Match(partitionName) {
+		for _, ref := range t.LogDir.Partitions {
+			if a.store.Filter().Match(ref.ParsedName) {
 				a.partition(a.listing(ref))
 			} else {
 				a.add(ref.Path, PartitionNotChosen) // a filter such as --topic leaves it out
@@ -107,9 +106,9 @@ func (a *audit) partition(listed *logdir.Partition) {
 		}
 	}
 	for i := range p.OtherFiles {
-		// p.Other are the files that are no part of any segment. A log among them, such as a 450.log next to the log
-		// with the full name, must be counted here, because the search for stray files skips it. The output tells the
-		// user to name it, but the run doesn't fail.
+		// These files are no part of any segment. A log among them, such as a 450.log next to the log with the full
+		// name, must be counted here, because the search for stray files skips it. The output tells the user to name
+		// it, but the run doesn't fail.
 		e := &p.OtherFiles[i]
 		isSecondLog := e.ParsedName.Kind == logdir.KindLog && e.ParsedName.HasOffset
 		if isSecondLog && !a.scope.Selects && a.inventory.state(e) == unopened {
@@ -134,7 +133,8 @@ func (a *audit) file(t *logdir.Target) {
 		a.log(p, &segment)
 		a.indexesOfNamedLog(p, &segment)
 	case segment.Log == nil:
-		a.orphan(p, e, !t.FoundBySearch) // a Stray target was found by a search, so it isn't named
+		named := !t.FoundBySearch
+		a.orphan(p, e, named)
 	default:
 		const besideNamedLog = false
 		a.index(p, &segment, e, besideNamedLog)
@@ -184,8 +184,7 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 }
 
 // orphan audits an index without a log. If the command needs that log, the run fails, unless a broker may have deleted
-// it. A broker renames and deletes the files of a segment one by one (MayOutliveLog). Interrupted means that a
-// .deleted or .swap file explains the missing log.
+// it. A broker renames and deletes the files of a segment one by one (MayOutliveLog).
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	base := e.ParsedName.BaseOffset
 	firstLogBase := p.NextBaseOffset(-1) // the lowest base offset of any .log, or −1

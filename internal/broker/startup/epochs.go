@@ -16,8 +16,8 @@ import (
 //
 // A load is the simulation for one partition. l.view reads the real files, and l.dir is an in-memory model of
 // the directory, so nothing on disk changes. A Java exception is an error of type *indexfile.KafkaError, and
-// l.locate adds the file and the position (−1 for none) at which it is thrown. Version.Before(2, 7) means a release
-// older than 2.7.
+// l.failureOnDisk adds the file and the position at which it is thrown. Version.Before(2, 7) means a release older than
+// 2.7.
 
 // readEpochs reads leader-epoch-checkpoint. A broker creates it if it is
 // missing (LeaderEpochFileCache).

@@ -186,13 +186,12 @@ func (l *load) countLoss(p *logDecision) error {
 	}
 	p.Lost = c.lost
 	if p.Action == Truncate && p.Reason == "" {
-		// unknown is the reason to give if the scan has found no damage where the broker truncates.
-		unknown := finding.BatchBadSize
+		reasonIfUndamaged := finding.BatchBadSize
 		if l.options.Version.Before(0, 11) {
-			unknown = finding.BatchBadMagic // intact, but in a later format
+			reasonIfUndamaged = finding.BatchBadMagic // intact, but in a later format
 			p.FormatTooNew = c.firstMagic > NewestMagic(l.options.Version)
 		}
-		p.Reason = string(cmp.Or(c.firstDamage, unknown))
+		p.Reason = string(cmp.Or(c.firstDamage, reasonIfUndamaged))
 	}
 	return nil
 }

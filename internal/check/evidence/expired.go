@@ -17,8 +17,8 @@ import (
 // minute later, or at its next startup. If it was stopped in between, the files show whether
 // retention was misled by a damaged time index, and they are the last chance to save the records.
 //
-// a.Start is the base offset of the partition's first remaining segment, and Leftovers are its files with a temporary
-// suffix.
+// a.StartOffset is the base offset of the partition's first remaining segment, and Leftovers are its files with a
+// temporary suffix.
 
 // deletedSegment describes a segment before the log whose files have the suffix .deleted.
 type deletedSegment struct {

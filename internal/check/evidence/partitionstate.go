@@ -14,9 +14,8 @@ import (
 // This file combines the ends of a replica's segments with its other files and the cluster's metadata.
 // The result says which offsets are lost, and whether the next startup keeps the directory.
 //
-// A Dir is a log dir together with its cluster's metadata (Cluster, which may be nil). It is Live if a broker
-// is running on it. An End describes the last batches of one .log, and its Next is the offset after them. A
-// finding.Claim is what one file says about offsets that must have existed.
+// A Dir is a log dir together with its cluster's metadata (Cluster, which may be nil). An End describes the last
+// batches of one .log. A finding.Claim is what one file says about offsets that must have existed.
 
 // Known is what the caller already knows about a partition.
 type Known struct {
@@ -68,11 +67,12 @@ type PartitionState struct {
 	// Retired means that the cluster has deleted or moved the partition on purpose, so its
 	// StartupAction loses nothing.
 	Retired bool
-	// Start and End are the first offset in the logs, and the one after the last. Both are −1 without a .log.
+	// StartOffset and EndOffset are the first offset in the logs, and the one after the last. Both are −1 without a
+	// .log.
 	StartOffset, EndOffset int64
 	// SegmentEnds are the ends of the logs, by the base offsets of their segments.
 	SegmentEnds map[int64]End
-	// TopicID is the topic's id, zero if partition.metadata doesn't have it.
+	// TopicID is zero if partition.metadata doesn't have it.
 	TopicID statefile.UUID
 	// Topic is what the cluster knows about the topic, nil if it is unknown.
 	Topic *cluster.Topic
@@ -126,8 +126,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	var errs []error
 	a.TopicID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {
-		parsedName := p.ParsedName
-		a.Topic = d.Cluster.Topic(parsedName.Topic, a.TopicID)
+		a.Topic = d.Cluster.Topic(p.ParsedName.Topic, a.TopicID)
 	}
 	a.Epochs = p.ValidEpochs()
 	for i := range p.Segments {

@@ -70,7 +70,7 @@ func (c *Cluster) Summary() *Summary {
 }
 
 // Cluster returns the copy that a node has summarised in the file at path. Only intact logs are summarised, so
-// the result is marked as undamaged (Whole), and as intact up to its last offset.
+// the result is marked as undamaged, and as intact up to its last offset.
 func (s *Summary) Cluster(path, clusterID string, node int32) *Cluster {
 	c := &Cluster{Undamaged: true, summarised: true, topicsByName: make(map[string]*cluster.Topic), Result: &cluster.Result{
 		Path: path, ClusterID: &clusterID, NodeID: &node, LastEpoch: s.Epoch, LastOffset: s.Offset, IntactOffset: s.Offset, LastTimestamp: s.Timestamp,

@@ -19,9 +19,7 @@ import (
 // It deletes nothing itself.
 //
 // A Reason says why data is still on the disk. Due means that retention is going to delete it, and Deleting that it is
-// in a -delete directory or in leftover files. A directory's Marker is its suffix, such as -delete or -stray. The type
-// log has a partition's segments and its cleanup policy: l.unknown means that the policy is unknown, and l.assumed
-// that the topic's settings weren't seen, so that the broker's stand in for them.
+// in a -delete directory or in leftover files. A directory's Marker is its suffix, such as -delete or -stray.
 
 // Proposal is a group of files of a partition that could be deleted.
 type Proposal struct {
@@ -177,8 +175,9 @@ func freedBy(files []string) (bytes int64, err error) {
 	return bytes, nil
 }
 
-// propose collects the files of a partition that could be deleted. reasons says why each segment of l is
-// still on the disk. u is the partition's entry in the report, and gets the proposals in u.free; p lists its files.
+// propose collects the files of a partition that could be deleted. l has its segments and its cleanup policy, and
+// reasons says why each segment is still on the disk. u is the partition's entry in the report, and gets the proposals
+// in u.free; p lists its files.
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := p.Running()
 	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
@@ -219,16 +218,18 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	if len(p.Swapped()) > 0 {
 		return // a .swap file is named after one segment, but may hold the records of several
 	}
-	// Unexpired segments are only proposed for a user's topic that is known to be neither compacted nor tiered
-	// (Remote), and only if another broker is in sync.
-	onlyDeletes := !l.compact && !l.unknown && !l.config.RemoteStorage.Value
+	// Unexpired segments are only proposed for a user's topic that is known to be neither compacted nor tiered, and
+	// only if another broker is in sync.
+	policyKnown := !l.unknown
+	onlyDeletes := policyKnown && !l.compact && !l.config.RemoteStorage.Value
 	internal := strings.HasPrefix(u.name.Topic, "__")
 	mayProposeLoss := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
 	for i := range len(l.segments) - 1 { // all but the active segment
 		g := &l.segments[i]
 		files := paths(g.files())
 		switch {
-		// A segment below the log start offset is deleted whatever the retention is, so it never counts as assumed.
+		// l.assumed means that the topic's own settings weren't seen, so the broker's stand in for them. A segment
+		// below the log start offset is deleted whatever the retention is, so it never counts as assumed.
 		case reasons[i] == Due && l.assumed && g.end > l.limits.LogStart:
 			add(rankAssumed, Due, files, *g)
 		case reasons[i] == Due:

@@ -85,11 +85,10 @@ func listMovable(from *store.Store) advice.Step {
 	if from.IgnoresProperties() {
 		status = status.WithoutFlag("--config")
 	}
-	givenPaths := from.GivenPaths()
 	const noInstruction = ""
 	return advice.Do(noInstruction,
-		from.Tools().DescribeTopics().With(advice.RedirectTo).Args(advice.LeadersFile), // Into is the shell's >
-		status.Args("--leaders", advice.LeadersFile).Paths(givenPaths...))
+		from.Tools().DescribeTopics().With(advice.RedirectTo).Args(advice.LeadersFile),
+		status.Args("--leaders", advice.LeadersFile).Paths(from.GivenPaths()...))
 }
 
 // fail records an error, if there is one. The scan goes on.
@@ -112,7 +111,7 @@ func (s *scan) measureOtherFiles(d *logdir.Dir) {
 
 // sizes measures the entries of a directory by name, also those that aren't Kafka's.
 func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
-	// Actual differs from dir if the directory was unpacked from an archive.
+	// The real path differs from dir if the directory was unpacked from an archive.
 	entries, err := os.ReadDir(s.store.FS().RealPath(dir))
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.fail(err)

@@ -16,6 +16,7 @@ func (f *File) nextHole(int64) int64 { return f.size }
 // Stored returns how many bytes of a file are on the disk.
 func Stored(info fs.FileInfo) int64 { return info.Size() }
 
+// seekData would find the next data after a hole. Here the answer is never known.
 func seekData(_ *os.File, position int64) (next int64, ended, known bool) {
 	return position, false, false
 }

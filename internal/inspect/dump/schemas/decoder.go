@@ -28,7 +28,7 @@ type sideDecoder struct {
 	expected bool    // whether data without a schema is an error
 	last     *stored // the schema that was last found by id, which the next record usually has too
 	indexes  []int64 // for Protobuf, the path to the message type in the schema
-	writer           // holds the input (data), the position in it (at), which errors report, and the JSON (out)
+	writer           // holds the input (data), the readPosition that errors report, and the JSON (out)
 }
 
 // Decoder returns a decoder for a topic, whose name is "" if it is unknown. Keys or
@@ -98,7 +98,8 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 	}
 }
 
-// begin reads the frame and returns the schema that it names. It leaves d.at at the start of the encoded data.
+// begin reads the frame and returns the schema that it names. It leaves d.readPosition at the start of the encoded
+// data.
 func (d *sideDecoder) begin(data []byte, header *recordbatch.Header) (*stored, *Error) {
 	if !header.HasValue {
 		d.reset(data)
