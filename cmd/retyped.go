@@ -28,8 +28,8 @@ func (f *flagSet) retyped(names ...string) (words advice.Command) {
 	return words
 }
 
-// forPlan records the user's flags that the suggested commands of a repair plan must repeat. Choosing has the
-// flags that select partitions, Reading the others that status accepts too, and Deciding the flags only repair has.
+// forPlan records the user's flags that the suggested commands of a repair plan must repeat. They are kept in groups,
+// because kafsck status accepts the SelectionFlags and ReadingFlags, but not all DecisionFlags.
 func (f *flagSet) forPlan(o *repair.Options) {
 	o.SelectionFlags = f.retyped("topic", "partition")
 	o.ReadingFlags = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")

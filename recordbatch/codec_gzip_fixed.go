@@ -65,7 +65,7 @@ func inflateFixed(dst, src []byte) (written, read int, ok bool) {
 }
 
 // fixedMatch decodes the bits after the symbol of a length (RFC 1951, 3.2.5).
-// length is 0 if there is no such symbol or distance.
+// length is 0 if there is no such symbol or distance. used is the number of bits that it has consumed from word.
 func fixedMatch(symbol uint, word uint64) (length, distance int, used uint) {
 	switch n := symbol - (endOfBlock + 1); {
 	case symbol <= endOfBlock || symbol > longestMatch:
@@ -78,6 +78,7 @@ func fixedMatch(symbol uint, word uint64) (length, distance int, used uint) {
 		used = n/4 - 1
 		length = 3 + int(4+n%4)<<used + int(word&(1<<used-1))
 	}
+	// The distance has a code of five bits, which are stored in reverse order.
 	n := uint(bits.Reverse8(uint8(word>>used)) >> 3)
 	switch used += 5; {
 	case n > lastDistance:

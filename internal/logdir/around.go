@@ -64,7 +64,7 @@ func (p *Partition) followLink() {
 	for _, path := range []string{link, cmp.Or(target, link)} {
 		if d := p.FS().dirAbove(path); d.ofBroker {
 			p.shared.logDir = d
-			p.ParsedName, p.HasName = ParsePartitionDir(baseName(path)) // p.Dir is the parsed name, not a log dir
+			p.ParsedName, p.HasName = ParsePartitionDir(baseName(path))
 			return
 		}
 	}
@@ -119,7 +119,7 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 }
 
 // SegmentOf returns the files of the segment to which a file of the partition
-// belongs. If its name (e.File) has a suffix such as .deleted, or no offset, the segment gets no other files.
+// belongs. If its name has a suffix such as .deleted, or no offset, the segment gets no other files.
 func (p *Partition) SegmentOf(e *Entry) Segment {
 	s := Segment{BaseOffset: e.ParsedName.BaseOffset}
 	if e.ParsedName.Suffix == NoSuffix && e.ParsedName.HasOffset {

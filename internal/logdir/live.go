@@ -40,7 +40,7 @@ func (fsys *FS) RunningNear(path string) bool {
 }
 
 func (fsys *FS) running(dir string) bool {
-	// Actual only changes the path of something that kafsck has unpacked, to where it really is on disk.
+	// The real path only differs for something that kafsck has unpacked.
 	h, err := brokerlock.Of(fsys.RealPath(dir))
 	return err == nil && h.Held
 }
@@ -72,8 +72,8 @@ func (fsys *FS) MarkIfDeletedByBroker(path string, err error) error {
 	return err
 }
 
-// Named undoes Listed for a path that the user named on the command line. Such a path must exist, so a GoneError
-// becomes the original "does not exist" error again.
+// Named undoes MarkIfDeletedByBroker for a path that the user named on the command line. Such a path must exist, so a
+// GoneError becomes the original "does not exist" error again.
 func Named(err error) error {
 	if gone, ok := errors.AsType[*GoneError](err); ok {
 		return gone.Err

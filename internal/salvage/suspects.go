@@ -52,9 +52,9 @@ func (all *suspects) consider(h hole) {
 	all.uncoveredBefore = append(all.uncoveredBefore, uncovered)
 }
 
-// of returns the holes that may have had the marker of a stretch. That is a series of batches of one transaction,
-// with s.holes between it and the producer's next batch, and s.holesBefore earlier holes in the log. covered reports
-// whether all abort markers in the returned holes are known, so that any other marker there was a commit.
+// of returns the holes that may have had the marker that ends s, a series of batches of one transaction. The candidates
+// are s.holes, which lie between s and the producer's next batch. s.holesBefore counts the log's earlier holes. covered
+// reports whether all abort markers in the returned holes are known, so that any other marker there was a commit.
 //
 // If a producer snapshot shows the transaction as still open, the holes before that snapshot are ruled out:
 //

@@ -33,7 +33,7 @@ type layer struct {
 //	FromCluster  the dynamic settings of all brokers    in the KRaft metadata log
 //	FromConfig   server.properties
 //
-// A layer with the source FromFlag has values from kafsck's own flags (Typed).
+// A layer with the source FromFlag has values from kafsck's own flags.
 type layers []layer
 
 // values returns the settings from flags under a topic's keys.

@@ -58,7 +58,13 @@ func (p *Printer) groupsJSON(result *groups.Result, history string) {
 			p.Object(shareOffsetObject{"share-offset", g.Name, o})
 		}
 	}
-	summary := groupsSummaryObject{"groups-summary", len(result.Groups) + min(1, len(result.History)), result.Skipped, result.Partitions, result.Seen, nil}
+	summary := groupsSummaryObject{
+		Type:       "groups-summary",
+		Groups:     len(result.Groups) + min(1, len(result.History)),
+		Skipped:    result.Skipped,
+		Partitions: result.Partitions,
+		Seen:       result.Seen,
+	}
 	if result.Total > 0 {
 		summary.Total = &result.Total
 	}

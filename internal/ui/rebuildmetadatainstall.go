@@ -81,7 +81,7 @@ func copyToControllers(plan *metadata.NewMetadata) string {
 }
 
 // voterDirs returns the directory.id line that a dynamic quorum expects in the meta.properties of each member.
-// The ids come from the surviving copy of the metadata log (p.Base), so there are no lines without one.
+// The ids come from the surviving copy of the metadata log, so there are no lines without one.
 func voterDirs(p *metadata.NewMetadata) (lines []string) {
 	if p.BaseCopy == nil {
 		return nil

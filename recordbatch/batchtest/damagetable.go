@@ -36,7 +36,8 @@ func framingDamages() []Damage {
 	size := []string{"batch-bad-size", "log-garbage"}
 	magic := []string{"batch-bad-magic"}
 	set := func(name string, f Field, v func(int64) int64, codes ...string) Damage {
-		return named(name, SetField(targetBatch, f, false, v, codes...))
+		const fixCRC = false
+		return named(name, SetField(targetBatch, f, fixCRC, v, codes...))
 	}
 	return []Damage{
 		set("length past the end of the file", FieldLength, to(0x7fffff00), size...),
@@ -78,10 +79,12 @@ func contentDamages() []Damage {
 	crc := []string{"batch-crc-mismatch"}
 	flip := func(b []byte) { b[len(b)/2] ^= 0x10 }
 	staleCRC := func(name string, f Field, v func(int64) int64) Damage {
-		return named(name, SetField(targetBatch, f, false, v, crc...))
+		const fixCRC = false
+		return named(name, SetField(targetBatch, f, fixCRC, v, crc...))
 	}
 	withFixedCRC := func(name string, f Field, v func(int64) int64, codes ...string) Damage {
-		return named(name, SetField(targetBatch, f, true, v, codes...))
+		const fixCRC = true
+		return named(name, SetField(targetBatch, f, fixCRC, v, codes...))
 	}
 	count := []string{"batch-count-mismatch", "record-malformed"}
 	scramble := func(batch []byte) (int, int) {

@@ -21,8 +21,8 @@ import (
 // describes the broker: its Kafka release (Version), whether the log dir has a clean-shutdown marker (Clean),
 // the checkpointed log start offset (LogStart), and whether older segments may be in remote storage (Tiered).
 //
-// Java exceptions are modelled as errors. throw creates one, and l.locate turns it into a Failure by adding the
-// file and the position that cause it (−1 for no position). A segment's translateOffset method is Kafka's
+// Java exceptions are modelled as errors. throw creates one, and l.failureOnDisk turns it into a Failure by adding the
+// file and the position that cause it. A segment's translateOffset method is Kafka's
 // LogSegment.translateOffset: it returns the position of the batch that contains an offset, or else of the next
 // one.
 

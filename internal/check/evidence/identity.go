@@ -55,9 +55,9 @@ func (f *startupCheck) reportUnformatted() {
 // with the registrations (ClusterControlManager.registerBroker).
 func (f *startupCheck) checkNodeID() {
 	node := f.NodeID()
-	// Without a node id from meta.properties (f.Meta), the only risk is that a broker with partitions gets a new id.
-	// That is reported once per broker. It is certain if server.properties names this log dir (Configured), because all
-	// of the broker's log dirs are known then.
+	// Without a node id from meta.properties, the only risk is that a broker with partitions gets a new id.
+	// That is reported once per broker. It is certain only if all of the broker's log dirs are known, because any other
+	// one might have the id.
 	if b := &f.Broker; f.MetaProperties == nil || node < 0 {
 		if b.generatesID() && f.isFirstLogDir() && len(b.partitionNames()) > 0 {
 			f.report(b.HasAllDirsFromConfig, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")

@@ -65,9 +65,10 @@ func newConsumedTopics(s *store.Store) *consumedTopics {
 
 // offsetsPartitions returns the number of partitions of __consumer_offsets, or 0 if no metadata log has it.
 func (t *consumedTopics) offsetsPartitions() int {
+	var byNameOnly statefile.UUID
 	for _, d := range t.store.Dirs() {
 		if c := t.store.Cluster(d); c != nil {
-			if topic := c.Topic(topics.ConsumerOffsets.String(), statefile.UUID{}); topic != nil {
+			if topic := c.Topic(topics.ConsumerOffsets.String(), byNameOnly); topic != nil {
 				return len(topic.Partitions)
 			}
 		}
@@ -109,11 +110,12 @@ func (t *consumedTopics) dropDeletedShares(g *Group) {
 
 // isDeleted reports whether there are intact copies of the metadata, and none has the topic id.
 func (t *consumedTopics) isDeleted(id statefile.UUID) (deleted bool) {
+	var byNameOnly statefile.UUID
 	for _, d := range t.store.Dirs() {
 		c := t.store.Cluster(d)
 		// Only a Current copy counts, which is one that is neither damaged nor cut short. It must also have the
 		// topic __share_group_state, or it says nothing about the records that were read from that topic.
-		if c == nil || !c.Current() || c.Topic(topics.ShareGroupState.String(), statefile.UUID{}) == nil {
+		if c == nil || !c.Current() || c.Topic(topics.ShareGroupState.String(), byNameOnly) == nil {
 			continue
 		}
 		if c.Topics[id] != nil {

@@ -112,6 +112,6 @@ func (p *Partition) UncleanDespiteOutput() bool {
 
 // LacksSettings reports whether the --leaders file has the partition without the summary of its topic.
 func (p *Partition) LacksSettings() bool {
-	// Described means that the file has the partition, and was saved after the given brokers stopped.
+	// The file is current if it was saved after the given brokers stopped.
 	return p.InCurrentLeadersFile && p.cluster.lacksSettings(p.cluster.Leaders.Topics[p.Name.Topic], p.InGivenLogDirs[0].LogDir)
 }

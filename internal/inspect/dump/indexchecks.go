@@ -109,7 +109,7 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	logIsDumped := checks.view != nil || r.store.IsNamed(segment.Log)
 	if r.VerifyIndexOnly && !logIsDumped {
 		for i := range checks.damage {
-			p.DowngradeIfInUse(&checks.damage[i]) // lowers the severity if a running broker is still writing there
+			p.DowngradeIfInUse(&checks.damage[i]) // a running broker may still be writing there
 		}
 		r.sink.out.Findings(checks.damage...)
 	}

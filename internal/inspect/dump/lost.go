@@ -7,13 +7,14 @@ import (
 )
 
 // A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
-// dump collects gaps in the offsets in r.gaps, and then asks the store whether records were lost
-// there.
+// dump collects gaps in the offsets in r.gaps, and then asks the store whether the partition's other files prove that
+// records were lost there.
 
 // noteGapsAround remembers the gaps around a log that was read up to its end. end is the offset after its
 // last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
 func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
-	if r.servedInDir[log.Name] { // the map is nil for a named file
+	// Only the logs that a broker serves count, and not a .deleted one, for example. The map is nil for a named file.
+	if r.servedInDir[log.Name] {
 		r.gaps = append(r.gaps, evidence.GapsAround(log.Partition(), log.ParsedName.BaseOffset, end)...)
 	}
 }

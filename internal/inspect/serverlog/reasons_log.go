@@ -2,7 +2,7 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// logReasons explain messages about the content of segments. Most have several Possible causes, listed with the most
+// logReasons explain messages about the content of segments. Most have several possible causes, listed with the most
 // common first. For CauseInLogDirs, the user is advised to check the files with kafsck status to find out which.
 // The code beside a cause is the finding that this check would report, and a cause without a code gives no finding.
 // A reason's own Code, which is optional, is the finding that the check would most likely report.

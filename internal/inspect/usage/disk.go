@@ -23,7 +23,7 @@ type Disk struct {
 func (d *Disk) Used() int64 { return d.Size - d.Free - d.Reserved }
 
 // disksOf returns each file system that the targets use once, and skips those that don't report their size. A
-// target is a file, a partition or a log dir that the user gave; only a log dir has Dir set.
+// target is a file, a partition or a log dir that the user gave.
 func disksOf(fsys *logdir.FS, targets []*logdir.Target) (disks []Disk) {
 	seen := map[string]bool{}
 	for _, path := range pathsOnDisks(targets) {

@@ -44,7 +44,7 @@ func HeaderOf(dirs ...*logdir.Dir) (*Header, error) {
 	for _, d := range dirs {
 		one := Header{ClusterID: evidence.ClusterID(d), BrokerID: d.Node(), Dirs: []string{d.Path}}
 		h.Dirs = append(h.Dirs, d.Path)
-		if err := h.SameBroker(&one); err != nil {
+		if err := h.SameBroker(&one); err != nil { // this also fills in the ids of h
 			return nil, err
 		}
 	}

@@ -77,6 +77,8 @@ func Size(s string) (bytes int64, note string, err error) {
 	if thousands.MatchString(number) {
 		number = separators.Replace(number)
 	}
+	_, fraction, _ := strings.Cut(number, ".")
+	hasPlainFraction := !strings.Contains(fraction, "e") && fraction != "" && fraction != "0" // unlike 1.5e3 and 4.0
 	unit := 1.0
 	if prefix != "" {
 		number = strings.Replace(number, ",", ".", 1) // df prints 1,5G in many languages
@@ -85,7 +87,7 @@ func Size(s string) (bytes int64, note string, err error) {
 			base = 1024
 		}
 		unit = math.Pow(base, float64(1+strings.Index("kmgtp", prefix)))
-	} else if _, fraction, _ := strings.Cut(number, "."); !strings.Contains(fraction, "e") && fraction != "" && fraction != "0" {
+	} else if hasPlainFraction {
 		return 0, "", errForm // 4.096 probably means 4096, so don't round it down to 4 bytes
 	}
 	if bytes, err = scaled(number, int64(unit)); err != nil && !errors.Is(err, errTooLarge) {

@@ -62,7 +62,8 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 			}
 		},
 		Record: func(r *topiclog.Record) {
-			checkPosition(r.Batch, r.Offset, false, false)
+			const isHeader, isFooter = false, false
+			checkPosition(r.Batch, r.Offset, isHeader, isFooter)
 			if err := c.state.record(r); err != nil {
 				reportDamage(missingReferenceFinding(entry.Path, r.Batch, r.Offset, err))
 			}

@@ -12,9 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
-// Logs returns the partitions of the topics in all targets, each once. Of several
-// replicas it takes the one that is furthest ahead. A log dir may have none of them,
-// as long as another target has.
+// Logs finds the partitions of some of Kafka's internal topics, such as __consumer_offsets, in the targets, which are
+// the files, partitions and log dirs that the user gave. It returns one Log for each partition, whose Source has the
+// files of the replica that is furthest ahead. A log dir may lack these topics, as long as another target has one.
 func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic) ([]Log, error) {
 	if err := checkSameCluster(targets); err != nil {
 		return nil, err
@@ -90,7 +90,12 @@ type End struct {
 // EndOf returns the end of a replica.
 func EndOf(ctx context.Context, p *logdir.Partition) End {
 	end := End{Epoch: -1}
-	if p.Unread() != nil || p.View(ctx, func(v *logdir.View) (err error) { end.Offset, err = v.End(); return err }) != nil {
+	readEndOffset := func(v *logdir.View) (err error) {
+		end.Offset, err = v.End()
+		return err
+	}
+	// Unread returns the errors of unreadable files, and View keeps the files open while the function runs.
+	if p.Unread() != nil || p.View(ctx, readEndOffset) != nil {
 		return End{-1, -1}
 	}
 	for _, e := range p.ValidEpochs() {
