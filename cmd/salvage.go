@@ -96,7 +96,7 @@ of its records.
 			f.bool(&committed, "committed", "with --records: only what a read_committed consumer gets")
 		},
 		check: func(r *request) error {
-			// Typed has the settings that were given as flags. If this one is nil, the topic's own value applies.
+			// Without --segment-bytes this is nil, and the topic's own value applies.
 			r.TopicFlags.SegmentBytes = segmentBytes
 			again = retypedSalvage(r)
 			if r.format == "ndjson" {

@@ -28,7 +28,7 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			f := finding.FromCorrupt(damage)
-			d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // Excuse reports whether an unfinished write explains f
+			d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
 			d.Tail = !run.brokerRunning && f.Code.IsTail()                    // an incomplete batch, or zeros
 		} else {
 			d.InUse = run.brokerRunning && err == nil // the broker has completed the batch since the scan

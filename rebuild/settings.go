@@ -24,8 +24,8 @@ type Settings struct {
 	// Interval, because either value gives valid indexes.
 	Suggested *int64
 	// Fitted is the larger interval that was used instead of Interval, so that the entries fit into
-	// MaxIndexSize; else 0. That only happens to the active segment, and only with Options.Fit, which a repair sets
-	// because segment.index.bytes may have been lowered since the segment was written.
+	// MaxIndexSize; else 0. That only happens to the active segment, and only with Options.Fit, which repair and
+	// --only-damaged set because segment.index.bytes may have been lowered since the segment was written.
 	Fitted int64
 }
 
@@ -56,7 +56,7 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 func (run *partitionRun) whySettingsMayBeMissing() string {
 	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case run.settings.IntervalSource == store.FromTopic: // the topic's settings were found
-	case c != nil && !c.Undamaged: // c is the replayed metadata log, and Whole means that it has no damage
+	case c != nil && !c.Undamaged: // c is the replayed metadata log
 		return "the topic's own settings are unknown: " + c.Path + " is damaged"
 	case c != nil && run.store.Config(run.partition).Topic == nil:
 		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"

@@ -14,8 +14,8 @@ var ErrInnerLogDir = errors.New("is a log directory inside of another one; check
 // PartitionRef is a partition directory in a log directory, before it is listed.
 type PartitionRef struct {
 	Path       string
-	ParsedName PartitionDir // its parsed name, such as orders-0; the log directory (type Dir) is logDir
-	Link       string       // target if the directory is a symbolic link
+	ParsedName PartitionDir
+	Link       string // target if the directory is a symbolic link
 
 	unread error // why it could not be accessed
 	logDir *Dir
@@ -40,7 +40,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 	}
 	p := newPartition(r.Path, l)
 	p.Link, p.shared.logDir = r.Link, r.logDir
-	return p, l.fs.MarkIfDeletedByBroker(r.Path, err) // Listed turns "does not exist" into a GoneError while a broker runs
+	return p, l.fs.MarkIfDeletedByBroker(r.Path, err)
 }
 
 // Outline is Open for a caller that already has the names of the partition's files. It doesn't

@@ -23,7 +23,7 @@ func realPath(path string) string {
 // identity returns a string that is the same for all paths that lead to a file or directory, even
 // through a bind mount. It is "" if there is none.
 func (fsys *FS) identity(path string) string {
-	at := realPath(fsys.RealPath(path)) // for a path in an archive, Actual returns that of its unpacked copy
+	at := realPath(fsys.RealPath(path)) // fsys.RealPath leads from an archive to its unpacked copy
 	if fsys == nil {                    // a nil FS is valid, but has no cache of identities
 		return at
 	}

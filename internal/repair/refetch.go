@@ -29,8 +29,8 @@ import (
 // marker is emptied.
 func (p *partition) staysFollower(r *replica) bool {
 	switch {
-	// A repair of the metadata log may change the record of who was in sync. Only a current --leaders file (Described),
-	// the saved output of kafka-topics.sh --describe, would still show who can be elected.
+	// A repair of the metadata log may change the record of who was in sync. Only a current --leaders file, the saved
+	// output of kafka-topics.sh --describe, would still show who can be elected.
 	case p.plan.isrMayChange && !p.InCurrentLeadersFile:
 		return false
 	case !r.MayLead():

@@ -31,7 +31,6 @@ func (b Bounds) RemoteNote() string {
 // and raises it to the base offset of its first segment, unless the topic is tiered (LogLoader.load).
 func (s *Store) Bounds(p *logdir.Partition) Bounds {
 	start, listed := p.Checkpointed(logdir.KindLogStarts)
-	// SetAside means that this is a -delete or -stray directory.
 	if p.ParsedName.Marker.IsDeleteOrStray() {
 		start, listed = 0, false // the entry belongs to another directory of that name
 	}

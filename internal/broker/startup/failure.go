@@ -47,8 +47,8 @@ func (p *Prediction) FailsAt(f *finding.Finding) bool {
 // noPosition is the position of a failure that concerns a whole file.
 const noPosition = -1
 
-// failureOnDisk turns a Kafka exception into a Failure with a file and position. name and position refer to the model, in
-// which startup may already have renamed the file or split the segment, so locate translates them back to the file on
+// failureOnDisk turns a Kafka exception into a Failure with a file and position. name and position refer to the model,
+// in which startup may already have renamed the file or split the segment, so they are translated back to the file on
 // disk. If err is already a Failure, is nil or is no Kafka exception, it is returned unchanged.
 func (l *load) failureOnDisk(err error, name string, position int64) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)

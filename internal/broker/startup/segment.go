@@ -47,9 +47,9 @@ func (s *segment) walk(from, to int64, visit visitor) error {
 
 type visitor = func(h *logsegment.Headers, b *recordbatch.Batch) (more bool, err error)
 
-// walkOrSearch implements walk. With search, it imitates a broker that looks for an offset. In Kafka 0.8.1 to
-// 0.10.1, such a search throws at a batch length that is too small, whereas other walks just end there. Kafka's
-// exceptions are returned with the file and position, which load.locate adds. It leaves nil and other errors alone.
+// walkOrSearch implements walk. With search, it imitates a broker that looks for an offset. In Kafka 0.8.1 to 0.10.1,
+// such a search throws at a batch length that is too small, whereas other walks just end there. Kafka's exceptions are
+// returned with the file and position, which failureOnDisk adds. That function leaves nil and other errors alone.
 func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error {
 	r, closeFile, err := s.l.open(s.log)
 	if err != nil {

@@ -85,7 +85,7 @@ func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end 
 	if a.partition.ParsedName.IsMetadata() || a.newestSegment() == nil || flushed.past(end) {
 		return false
 	}
-	// A truncation leaves a file that ends with a batch. a.Ends says where the last complete batch of each .log ends.
+	// A truncation leaves a file that ends with a complete batch.
 	newest := a.newestSegment()
 	if a.SegmentEnds[newest.BaseOffset].Position != newest.Log.Size {
 		return false

@@ -76,13 +76,13 @@ func mayHangOnEmptyBatch(named kafkaversion.Version, metadataLevel int16) bool {
 }
 
 // reportCoordinatorHangs adds a finding for each segment of the partition at whose end the transaction coordinator
-// hangs. a.Ends has, for each segment, the position and the offset (Next) after its last batch.
+// hangs.
 func (a *stateBuilder) reportCoordinatorHangs() {
 	var metadataLevel int16
 	if c := a.logDir.Cluster; c != nil {
 		metadataLevel = c.Features[kafkaversion.MetadataVersion]
 	}
-	// No coordinator reads a -delete or -stray directory (SetAside).
+	// No coordinator reads a -delete or -stray directory.
 	loaded := !a.partition.ParsedName.Marker.IsDeleteOrStray() && needsRecordInPlaceholder(a.partition.ParsedName.String())
 	if !loaded || !mayHangOnEmptyBatch(a.logDir.setup.Version, metadataLevel) {
 		return

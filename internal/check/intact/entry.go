@@ -20,8 +20,8 @@ type Entry struct {
 	Batch        recordbatch.Batch
 	Records      int64
 
-	// From and To are the positions of its source bytes in Log. Rest has the bytes that
-	// follow, if the file system stored the batch in two pieces.
+	// Log is the file that the batch was read from. Rest has its remaining bytes, if the file system stored the batch
+	// in two pieces.
 	Log                      *Log
 	FromPosition, ToPosition int64
 	Rest                     *Range
@@ -89,15 +89,15 @@ func Rewritten(b *recordbatch.Batch) bool {
 // MarkerSize is the size of a batch with a commit or abort marker.
 const MarkerSize = 78
 
-// SubstitutesLostData reports whether an earlier repair wrote the batch as a substitute for lost data. It is then either a
-// transaction marker that replaces a lost one, or a placeholder: a batch without data that occupies the last
+// SubstitutesLostData reports whether an earlier repair wrote the batch as a substitute for lost data. It is then
+// either a transaction marker that replaces a lost one, or a placeholder: a batch without data that occupies the last
 // offset of a lost range, so that no offset is used twice. Any real batch at these offsets takes precedence.
 //
 // kafsck's markers are recognised by a record timestamp one millisecond after the batch's base timestamp. In a
 // broker's marker the two are equal, except with LogAppendTime.
 func (e *Entry) SubstitutesLostData() bool { return StandsIn(&e.Batch) }
 
-// StandsIn is Entry.StandsIn for a batch.
+// StandsIn is Entry.SubstitutesLostData for a batch.
 func StandsIn(b *recordbatch.Batch) bool {
 	if b.IsControl() {
 		stampedOnAppend := b.TimestampType() == recordbatch.LogAppendTime

@@ -38,10 +38,10 @@ func NewWalk(s Segment, log io.ReaderAt, size, from int64, mayBeCompacted func()
 	return &Walk{segment: s, log: log, size: size, mayBeCompacted: mayBeCompacted, previous: -1, skippedHead: from > 0, gap: -1}
 }
 
-// Damage returns the finding for bytes that are not an intact batch. An incomplete batch or zeros at the end of
-// the log, as a crash leaves them, are an error here too: the broker recovers from them, but the caller wanted
-// to read those bytes and can't. A running broker may have rolled the segment since the walk began, so the
-// caller passes the finding to [logdir.Partition.Excuse], which lowers it to an info if that broker explains it.
+// Damage returns the finding for bytes that are not an intact batch. An incomplete batch or zeros at the end of the
+// log, as a crash leaves them, are an error here too: the broker recovers from them, but the caller wanted to read
+// those bytes and can't. A running broker may have rolled the segment since the walk began, so the caller passes the
+// finding to [logdir.Partition.DowngradeIfInUse].
 func (w *Walk) Damage(e *recordbatch.CorruptError) finding.Finding {
 	w.afterDamage = true
 	f := finding.FromCorrupt(e)

@@ -208,7 +208,7 @@ func (r *run) files(list []logdir.Entry) {
 		e := &list[i]
 		misnamed := e.ParsedName.Kind.IsSegment() && !e.ParsedName.HasOffset
 		if r.stopReason() == nil && !misnamed && e.ParsedName.Kind != logdir.KindUnknown && e.ParsedName.Kind != logdir.KindLock {
-			// If a running broker has deleted the file since it was listed, Listed reduces the error to a note.
+			// A file that a running broker has deleted since it was listed only gets a note.
 			r.reportError(e.FS().MarkIfDeletedByBroker(e.Path, r.file(e)))
 			// An .index is dumped before its .log, but only checked once that log has been read.
 			r.reportError(r.checkWaitingIndex(e))

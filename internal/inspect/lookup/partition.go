@@ -81,8 +81,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		for i := range r.Findings {
 			f := &r.Findings[i]
 			explainedByBroker := v.DowngradeIfInUse(f) // for example, a batch that is still being written
-			// Excuse has lowered such a finding to info. If it says that something could not be checked, another try is
-			// still worthwhile.
+			// If a downgraded finding says that something could not be checked, another try is still worthwhile.
 			if !explainedByBroker || f.Code.Unchecked() {
 				hasProblem = true
 			}

@@ -6,7 +6,7 @@ import "github.com/kafsck/kafsck/internal/finding"
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts. In a text, " … " separates parts
 // that must all occur in the entry. For CauseInLogDirs, it also suggests a command that examines the files. Each
-// Possible cause names the finding that a check would then report, if any, and Code is the finding of the commonest
+// possible cause names the finding that a check would then report, if any, and Code is the finding of the commonest
 // cause. A Routine message is common in a healthy cluster, and is ranked last.
 var toolReasons = []Reason{
 	{
