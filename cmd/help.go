@@ -20,7 +20,7 @@ func writeHelp(global *globalOptions, cmd *cobra.Command) {
 	w := bufio.NewWriter(cmd.OutOrStdout())
 	defer func() { _ = w.Flush() }() // the stream keeps write errors
 	width := ui.TerminalWidth(global.streams.Out)
-	body, exits := strings.CutSuffix(cmd.Long, exitStatusHelp)
+	body, hasExitCodes := strings.CutSuffix(cmd.Long, exitStatusHelp)
 	if body == "" {
 		body = cmd.Short + "."
 	}
@@ -32,7 +32,7 @@ func writeHelp(global *globalOptions, cmd *cobra.Command) {
 	if flags := cmd.InheritedFlags(); flags.HasAvailableFlags() {
 		_, _ = fmt.Fprintf(w, "\nCommon flags:\n%s", flags.FlagUsagesWrapped(width))
 	}
-	if exits {
+	if hasExitCodes {
 		_, _ = fmt.Fprintf(w, "%s\n", exitStatusHelp)
 	}
 	if cmd.HasAvailableSubCommands() {
@@ -40,7 +40,8 @@ func writeHelp(global *globalOptions, cmd *cobra.Command) {
 	}
 }
 
-// writeCommands lists subcommands; those of the root are grouped.
+// writeCommands lists subcommands; those of the root are grouped. ours are kafsck's own commands, which have a group.
+// The rest, such as Cobra's help, come last.
 func writeCommands(w io.Writer, cmd *cobra.Command, ours []command, width int) {
 	rest := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden })
 	row := func(use, short string) {

@@ -16,9 +16,10 @@ import (
 // when it checks that batch's offsets. Then it passes the batch to the observers: the checks of leader epochs,
 // producers and indexes.
 //
-// The observers share partition.trust, which has the reasons not to draw conclusions from the log, such as damaged,
-// disordered or compacted. It has one set of reasons each for the partition so far, for this segment, and for the bytes
-// since the last batch that was intact and in order. A zero set means that there is no reason.
+// One fault shouldn't cause a chain of findings. For example, a damaged batch may have ended a transaction, which then
+// only seems to be open. So the observers share partition.trust, whose flags are reasons to distrust the log: damaged,
+// disordered or compacted. Zero means full trust. The flags are kept for the partition so far, for this segment, and
+// for the bytes since the last batch that was intact and in order.
 type segmentCheck struct {
 	partition     *partitionCheck
 	file          string

@@ -94,8 +94,8 @@ func unpackedPath(compressed, actual string) string {
 	return filepath.Join(filepath.Dir(compressed), filepath.Base(actual))
 }
 
-// RealPath returns the real path of a file, which differs from path if it was unpacked. It is for
-// system calls, never for output.
+// RealPath returns the path of a file's unpacked copy, or path itself if it isn't mounted. Unlike the function
+// realPath, it doesn't resolve symbolic links. It is for system calls, never for output.
 func (fsys *FS) RealPath(path string) string {
 	if fsys == nil || !fsys.mounts.actual.used.Load() {
 		return path

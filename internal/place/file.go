@@ -103,7 +103,7 @@ func (f *File) Discard() error {
 		return nil
 	}
 	f.set.syncing.Wait()
-	err := f.set.undo(f)
+	err := f.set.undo(f) // runs this file's undo functions, the newest first
 	f.set.forget(f)
 	return err
 }
@@ -208,8 +208,8 @@ func (f *File) copyOld() error {
 // moveToFinalName gives the file its final name. If no file had that name before, it must not
 // replace one created meanwhile.
 func (f *File) moveToFinalName() error {
-	if f.in.name != "" {
-		return nil // a file in a new subdirectory has its final name already; the subdirectory is renamed instead
+	if inNewSubdirectory := f.in.name != ""; inNewSubdirectory {
+		return nil // the file has its final name already; the subdirectory is renamed instead
 	}
 	if f.old == nil {
 		if err := f.set.dir.checkAbsent(f.name); err != nil {

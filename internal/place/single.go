@@ -34,7 +34,9 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 		err = &fs.PathError{Op: "open", Path: parent, Err: fs.ErrNotExist}
 	}
 	if err == nil {
-		err = root.checkSafeToWrite(path, o.Sources, 0, nil) // 0: don't require any free space
+		const neededBytes = 0
+		var isOwnName func(string) bool // nil, so any checkpoint there marks a log directory
+		err = root.checkSafeToWrite(path, o.Sources, neededBytes, isOwnName)
 	}
 	access, accessErr := AccessOf(o.Sources...)
 	access.file.UID = -1 // the file belongs to the user who runs kafsck, not to the owner of the sources

@@ -102,7 +102,7 @@ func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
 			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Evidence.NodeID(), p.Name)
-			// Record that "no leader lacks records", a precondition of a safe startup, isn't shown yet.
+			// kafsck status then says that the broker can't start yet, and advises this step.
 			a.leaveOpen(finding.NeedsNoShortLeader, reason, a.ApplyAdvice("take the broker out of the eligible leaders"))
 		}
 	}
@@ -112,33 +112,34 @@ func (a *adviser) holdForELR() {
 // choice that prevents its election. "The output" is the --leaders file, saved from kafka-topics.sh --describe.
 func (p *partition) whyElectable(r *replica) (why string, preventElection advice.Step) {
 	describe := p.plan.describeCommand()
-	// again returns a step that runs the commands in first, saves the output anew, and repeats the repair with it.
-	again := func(reason string, first ...advice.Command) advice.Step {
+	// saveAndRetry returns a step that runs the commands in first, saves the output anew, and repeats the repair with
+	// it.
+	saveAndRetry := func(reason string, first ...advice.Command) advice.Step {
 		step := p.plan.withLeaders()
 		step.Commands = append(append(first, describe), step.Commands...)
 		return step.WithInstruction(reason)
 	}
 	if p.LacksSettings() { // so unclean elections can't be ruled out
-		return "the --leaders file lacks the topic's settings", again("save the whole output, without a filter")
+		return "the --leaders file lacks the topic's settings", saveAndRetry("save the whole output, without a filter")
 	}
 	turnOff := p.plan.store.Tools().Configure(p.Name.Topic, "unclean.leader.election.enable=false")
-	if p.UncleanDespiteOutput() {
+	if p.UncleanDespiteOutput() { // the output shows unclean elections as off, so saving it again wouldn't help
 		return "unclean elections are on in the dynamic settings of a controller",
 			advice.Do("turn unclean elections off for the topic. The --leaders file can't show that this overrides the controller's setting, so afterwards also give the digest of a node that was stopped after the change", turnOff)
 	}
 	if p.MayElectUncleanly() {
 		return "unclean elections are on",
-			again("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
+			saveAndRetry("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
 	}
 	if !p.LeadsOnlyByEpoch(r.Replica) { // emptying the marker wouldn't keep it from being elected
-		return "the --leaders file lists this broker as in sync", again("save the output again, once the cluster has noticed that the broker is down")
+		return "the --leaders file lists this broker as in sync", saveAndRetry("save the output again, once the cluster has noticed that the broker is down")
 	}
 	// Emptying the marker would help this partition, but another one may need the broker to stay in its ELR.
 	needing := p.plan.partitionNeedingEpoch(r.LogDir)
 	if p.plan.options.Leaders.Partition(needing.Topic, needing.Partition) == nil {
 		return "the broker is an eligible leader, and the --leaders file lacks " + needing.String(),
-			again(saveWhole)
+			saveAndRetry(saveWhole)
 	}
 	return fmt.Sprintf("the broker is an eligible leader, and may have to stay one for %s", needing),
-		again(fmt.Sprintf("save the output for all topics again, once it shows another leader for %s", needing))
+		saveAndRetry(fmt.Sprintf("save the output for all topics again, once it shows another leader for %s", needing))
 }

@@ -45,17 +45,16 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		return advice.Do("before you start the broker, check whether startup is safe (this changes nothing)",
 			advice.Kafsck("status").With(s.SettingFlags()...).Paths(paths...))
 	}
-	// A tail is an incomplete batch or zeros at the end of a log. RecordsAtRisk means that a broker would delete or
-	// never serve intact records. logDirsWith adds the user's other log dirs to d, because they may have copies of the
-	// records.
+	// RecordsAtRisk means that a broker would delete or never serve intact records.
 	switch {
 	case f.Code == finding.FileName && f.Detail.RecordsAtRisk && p != nil && !s.FS().ReadOnly(p.Path):
 		if step := renameSegments(s, p); len(step.Commands) > 0 {
 			return step
 		}
 	case f.Detail.RecordsAtRisk && isUsedByBroker(d):
+		// The command names the user's other log dirs too, because they may have copies of the records.
 		return status(logDirsWith(s, d)...).WithInstruction("before you start the broker, find out how to keep those records (this changes nothing)")
-	case f.Code.IsTail() && isUsedByBroker(d):
+	case f.Code.IsTail() && isUsedByBroker(d): // the log ends with an incomplete batch or with zeros
 		return status(logDirsWith(s, d)...)
 	case f.Code.IsTail() && p != nil && p.HasName: // the directory is named like orders-0
 		// One command checks all partitions that have a warning in a log.

@@ -22,10 +22,7 @@ import (
 
 // A rebuild.Plan is the result for one segment. Each of its Files is a rebuilt index or producer snapshot: Before
 // describes the old file, or is nil, and Written is the path of the new one, or "". plan.Damage is where a broker's
-// recovery would stop reading the log. That is no fault if a running broker is writing there (InUse), or if it is an
-// incomplete last batch after a crash (Tail).
-//
-// The coverage says which files the run has left out.
+// recovery would stop reading the log.
 
 // RebuildIndex prints the result of rebuild-index for each segment, then a summary and the next
 // step. flags are the flags that a suggested command must repeat.
@@ -87,8 +84,8 @@ type rebuildView struct {
 	*Printer
 	options  *rebuild.Options
 	fsys     *logdir.FS
-	coverage store.Coverage
-	filtered bool // flags such as --topic or --newest select partitions or segments
+	coverage store.Coverage // which files the run has read, and which it has left out
+	filtered bool           // flags such as --topic or --newest select partitions or segments
 	rows     [][]string
 
 	configPath string // the value of --config
@@ -159,7 +156,7 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if plan.Unread {
 		v.passedQuickCheck++
 	}
-	if plan.Spared {
+	if plan.Spared { // the indexes are right as far as the log can be read, so --only-damaged leaves them alone
 		v.partlyChecked++
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
@@ -234,6 +231,8 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 		v.optional++
 	case x.PastLog:
 		v.pastLog++
+	// The log isn't really damaged if a running broker is writing there (InUse), or if a crash has left an incomplete
+	// last batch (Tail).
 	case plan.Damage != nil && !plan.Damage.InUse && !plan.Damage.Tail:
 		v.unverified++
 	default:

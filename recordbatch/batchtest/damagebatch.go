@@ -5,10 +5,9 @@ import (
 	"math/rand/v2"
 )
 
-// A Damage is a way to corrupt a test log, with the codes of the findings that a check may report for it. Each one
-// here is an edit, which replaces a range of bytes. If an edit writes valid batches, kept lists their indexes and new
-// positions, and batch and at are the index and the position of the batch at fault. A Layout lists the batches of the
-// intact log, and which.in returns the index and the description (Content) of the one to damage.
+// A Damage is a way to corrupt a test log, with the codes of the findings that a check may report for it. Each one here
+// is an edit, which replaces a range of bytes. A Layout lists the batches of the intact log, and which.in returns the
+// index and the description of the one to damage.
 
 // Noise returns n random bytes, the same for the same seed.
 func Noise(seed uint64, n int) []byte {
@@ -38,6 +37,7 @@ func RepeatBatch(which Which, changed bool) Damage {
 	return logDamage(name, []string{"offset-not-increasing"}, func(data []byte, l *Layout) edit {
 		i, b := which.in(l)
 		copied := append([]byte(nil), l.Bytes(data, i)...)
+		// kept has the index and the new position of each batch that is still intact after the edit.
 		kept := []Intact{{i, b.Position}, {i, b.End()}}
 		if changed {
 			FieldMaxTimestamp.put(copied, b.MaxTimestamp+1)
@@ -45,6 +45,7 @@ func RepeatBatch(which Which, changed bool) Damage {
 			kept = kept[:1]
 		}
 		both := append(append([]byte(nil), l.Bytes(data, i)...), copied...)
+		// A check must blame batch i, at the position of its second copy.
 		return edit{position: b.Position, removed: int64(b.Size), inserted: both, kept: kept, batch: i, at: b.End()}
 	})
 }

@@ -58,7 +58,7 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 	}
 	flushed := a.line(logdir.KindRecoveryPoints, "the log was flushed up to offset %d")
 	committed := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
-	// Only the cleaner's line is left, which always comes with a caveat.
+	// If neither checkpoint lists the partition, fall back on cleaner-offset-checkpoint, which only suggests a loss.
 	if !flushed.listed && !committed.listed {
 		return evidencePast(end, a.line(logdir.KindCleanerOffsets, "the log was compacted up to offset %d")), namesakesLine
 	}
@@ -115,20 +115,20 @@ func (a *stateBuilder) endsInDamage() bool {
 	})
 }
 
-// mayHaveHadNamesake reports whether the directory may have replaced another one of its name just before a
-// crash, when the broker hadn't yet rewritten its checkpoints. The directory must still be in its first segment,
-// and there must be one of three signs: a -delete or -stray directory of the same partition (setAside), a log
-// that was never written, or a missing recovery point.
+// mayHaveHadNamesake reports whether the directory may have replaced another one of its name just before a crash, when
+// the broker hadn't yet rewritten its checkpoints. The directory must still be in its first segment, and there must be
+// one of three signs: a -delete or -stray directory of the same partition, a log that was never written, or a missing
+// recovery point.
 func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
 	if slices.ContainsFunc(a.partition.Segments, func(s logdir.Segment) bool { return s.BaseOffset > 0 }) {
 		return false // it is old enough to have rolled
 	}
-	setAside := slices.ContainsFunc(a.logDir.Listing.Partitions, func(ref logdir.PartitionRef) bool {
+	hasOldDirectory := slices.ContainsFunc(a.logDir.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.ParsedName.Marker.IsDeleteOrStray() && ref.ParsedName.Topic == a.partition.ParsedName.Topic &&
 			ref.ParsedName.Partition == a.partition.ParsedName.Partition
 	})
-	if setAside || a.newestSegment() == nil {
-		return setAside
+	if hasOldDirectory || a.newestSegment() == nil {
+		return hasOldDirectory
 	}
 	// A broker records a leader epoch before it appends the first batch.
 	neverWritten := !a.hasBatches() && len(a.Epochs) == 0 && a.partition.LeaderEpochs != nil

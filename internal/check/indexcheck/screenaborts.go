@@ -6,11 +6,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// If a .txnindex is deleted or cut between entries, nothing in it looks wrong, but read_committed consumers get
-// aborted records. A Screen, the quick check of a segment's indexes, therefore searches a limited part of the log
-// for abort markers that the index lacks. s.markers has the offsets of the markers that the index does list.
-// s.txns.slots is the number of its entries, and s.txns.last the last one. A segment that fails the Screen gets
-// the full check, which reads its whole log.
+// If a .txnindex is deleted or cut between entries, nothing in it looks wrong, but read_committed consumers get aborted
+// records. A Screen, the quick check of a segment's indexes, therefore searches a limited part of the log for abort
+// markers that the index lacks. A segment that fails the Screen gets the full check, which reads its whole log.
 
 // Aborts is what the other segments of a partition show about aborted transactions.
 type Aborts uint8
@@ -30,7 +28,7 @@ func (s *Screen) lacksAbort() bool {
 		return false
 	}
 	from := int64(0)
-	if s.txns.slots > 0 && reach < s.LogSize {
+	if hasEntries := s.txns.slots > 0; hasEntries && reach < s.LogSize {
 		from = s.positionBefore(s.txns.last.offset) // a cut .txnindex lacks the markers after its last entry
 	}
 	var decoder recordbatch.Decoder
@@ -52,6 +50,7 @@ func (s *Screen) lacksAbort() bool {
 		if !b.IsControl() || !needsEntry {
 			continue
 		}
+		// s.markers has the offsets of the abort markers that the .txnindex lists.
 		if _, indexed := slices.BinarySearch(s.markers, b.Offset); !indexed && s.isAbort(*b, &decoder) {
 			return true
 		}
@@ -64,10 +63,11 @@ func (s *Screen) lacksAbort() bool {
 func (s *Screen) abortReach() int64 {
 	// A small log is read completely. Of a larger one, 1/share is read, but no fewer than least bytes.
 	const small, least, share = 256 << 10, 32 << 10, 256
-	switch hasEntries := s.txns.slots > 0; {
-	// Nothing is read if the indexes are still being written or will be rebuilt (active). The same goes if nothing
-	// suggests an abort: no entry, no transactional batch among those sampled, and no .txnindex in other segments.
-	case s.active(), !hasEntries && !s.transactional && s.Aborts == NoAborts:
+	hasEntries := s.txns.slots > 0
+	// s.transactional is set if one of the batches that the Screen has sampled is part of a transaction.
+	noSignOfAborts := !hasEntries && !s.transactional && s.Aborts == NoAborts
+	switch {
+	case s.active(), noSignOfAborts: // active indexes are still being written, or will be rebuilt
 		return 0
 	case s.LogSize <= small, !hasEntries && s.Aborts == AbortsAround:
 		return s.LogSize

@@ -31,9 +31,9 @@ type Output interface {
 
 // run is the state of one dump, which goes through log dirs, partitions and files in turn. The sink writes its output.
 //
-// The Options are the flags. They filter records by range (offset, time or producer) or by content (key, value, headers
-// or being undecodable). Any such filter "selects records", as do --committed, --tail and a format string (Formatted).
-// The dump of a partition then leaves out indexes and other files without records. A Limit of −1 means none.
+// The Options are the flags. They can filter records by range (offset, time or producer) or by content (key, value,
+// headers or being undecodable). The dump "selects records" if it has such a filter, --committed, --tail or a format
+// string. It then leaves out the files of a partition that have no records, such as indexes.
 type run struct {
 	*Options
 	ctx       context.Context
@@ -135,7 +135,7 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 	case !hasBatches && r.Format == Formatted:
 		r.sink.out.Note("note: %s is left out, because a format string only prints records, and this file has none", e.Path)
 		return nil
-	case !hasBatches && r.Format != Overview && (r.selectsRecords() || r.Limit >= 0):
+	case !hasBatches && r.Format != Overview && (r.selectsRecords() || r.Limit >= 0): // −1 is no limit
 		r.sink.out.Note("note: %s is printed whole, because the filters apply only to batches and records", e.Path)
 	}
 	return r.file(e)

@@ -26,12 +26,13 @@ func (d Damage) AffectsResult() bool { return d >= DamageAtTarget }
 // some of them may turn out after the search to be a running broker's unfinished work.
 func (r *Result) Damage() Damage {
 	worst := NoDamage
-	// A lookup by time considers the segments in order, and chooses the first whose readable batches reach the target
-	// time. If the .timeindex of a skipped segment does reach it (brokerTimestamp), the record may be in the damage.
-	// That doesn't apply if Misled is set, which means that a wrong .timeindex sends a broker to the wrong place.
+	// A lookup by time skips each segment whose readable batches are all older than the target. For example, the target
+	// is 12:00, and the readable batches end at 11:00. If the segment's .timeindex says 13:00 (brokerTimestamp), the
+	// record may be in its damaged part. That doesn't apply if a wrong .timeindex is known to mislead the broker
+	// (Misled).
 	for _, c := range r.Considered {
-		timeIsUnreadable := !c.Chosen && c.brokerTimestamp >= r.Target.Timestamp
-		if timeIsUnreadable && r.Misled == nil && r.damagedBetween(c.Segment, 0, math.MaxInt64) {
+		onlyIndexReachesTarget := !c.Chosen && c.brokerTimestamp >= r.Target.Timestamp
+		if onlyIndexReachesTarget && r.Misled == nil && r.damagedBetween(c.Segment, 0, math.MaxInt64) {
 			worst = DamageAtTarget
 		}
 	}

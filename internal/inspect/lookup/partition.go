@@ -155,8 +155,9 @@ func (p *Partition) markRemote(s *store.Store, r *Result) {
 	}
 	if bounds := s.Bounds(p.listing); bounds.Tiered() {
 		r.Tiered = &bounds
-		// Only remote storage can have the answer: the local log is empty, or the offset is in the remote range.
-		if remoteMayMatch && empty || r.Why == BeforeStart && bounds.Remote(r.Target.Offset, r.Target.Offset) {
+		timeOnlyRemote := remoteMayMatch && empty
+		offsetOnlyRemote := r.Why == BeforeStart && bounds.Remote(r.Target.Offset, r.Target.Offset)
+		if timeOnlyRemote || offsetOnlyRemote {
 			r.Why = Remote
 		}
 	}

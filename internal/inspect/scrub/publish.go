@@ -19,9 +19,7 @@ import (
 //
 // This file writes the two outputs: Prometheus metrics, and a digest, whose checksums let kafsck compare check this
 // broker against others. A "record" here is what the state file remembers about one .log file, and is nil if the file
-// was never verified or has been replaced since. Its Verified is the time of the last full verification (0 if the file
-// was unreadable), Read is the time at which its newest part was read, Size is the size then, and Segment has its
-// checksums.
+// was never verified or has been replaced since.
 
 // forgetDeletedLogs drops the records of logs that no longer exist in the listed log dirs.
 // Those of other log dirs, such as one on a disk that isn't mounted now, are kept.
@@ -81,8 +79,8 @@ func (s *scrub) metrics() []byte {
 			if l.record != nil {
 				errors += l.record.Errors
 				warnings += l.record.Warnings
-				if l.record.Verified > 0 {
-					verifiedBytes = min(l.Size, l.record.Size)
+				if wasReadable := l.record.Verified > 0; wasReadable {
+					verifiedBytes = min(l.Size, l.record.Size) // the log may have grown since it was read
 					verified[age(s.saved.Sub(time.UnixMilli(l.record.Verified)))] += verifiedBytes
 				}
 			}
@@ -139,12 +137,12 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 			continue
 		}
 		entries, segments := make([]logdir.Entry, len(p.logs)), make([]*digest.Segment, len(p.logs))
-		lastRead := int64(0)
+		lastReadMs := int64(0)
 		for i, l := range p.logs {
 			entries[i] = *l.Entry
 			if l.record != nil {
 				segments[i] = l.validChecksums()
-				lastRead = max(lastRead, l.record.Read)
+				lastReadMs = max(lastReadMs, l.record.Read)
 			}
 		}
 		d, err := s.partitionDigest(p.Partition, entries, segments)
@@ -152,7 +150,7 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 			s.failed(err) // reports it
 			continue
 		}
-		d.ReadAt = lastRead
+		d.ReadAt = lastReadMs
 		present[d.Name] = true
 		list = append(list, d)
 	}

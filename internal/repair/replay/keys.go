@@ -71,9 +71,9 @@ type keys struct {
 	decoder recordbatch.Decoder
 }
 
-// checkKeys first finds the suspect keys, and then collects a keyHistory for ("follows") only those. If they are too
-// many, it follows all keys using a scratch file. Either way it reads the logs twice, and once more to name the key
-// of a refusal.
+// checkKeys first finds the suspects, which are the keys that may be wrong in the result. It then "follows" only those,
+// which means that it collects a keyHistory for each. If there are too many, it follows all keys using a scratch file.
+// Either way it reads the logs twice, and once more to name the key of a refusal.
 func (t *checker) checkKeys(ctx context.Context) error {
 	k := &keys{checker: t, all: t.logs(), seed: maphash.MakeSeed()}
 	k.decoder.Within(ctx) // share the run's limits on memory and decompression
@@ -258,8 +258,9 @@ func (k *keys) note(h *keyHistory, r record) {
 		h.beforeRepair = r
 	}
 	if r.holders.has(k.result) {
-		// The cleaner doesn't apply a tombstone below its offset. That matters if the result has a value before it,
-		// either directly or before an earlier tombstone that is skipped too.
+		// The cleaner only collects keys from the cleaner offset on, so a tombstone below that offset deletes nothing.
+		// That matters if the result has a value before it, either directly or before an earlier tombstone that is
+		// skipped too.
 		unappliedTombstone := r.tombstone && r.offset < k.result.cleanerOffset()
 		followsValue := h.resultHasValue() && !k.skippedBefore(h.inResult, r)
 		valueSurvives := h.tombstoneSkipped || followsValue

@@ -10,10 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file checks that every transaction has the same outcome in the repaired log (x.result) as in the inputs:
-// the replica before the repair, the other replicas and any backups. The logs are read side by side,
-// and a row has each log's batch that ends at one offset, s.last. A Refusal is the error that rejects the repair,
-// and its Witness is the log or decision that contradicts the result.
+// This file checks that every transaction has the same outcome in the repaired log (x.result) as in the inputs: the
+// replica before the repair, the other replicas and any backups. The logs are read side by side, and a row has each
+// log's batch that ends at one offset, row.last. A Refusal is the error that rejects the repair, and its Witness is the
+// log or decision that contradicts the result.
 
 // An Outcome is Committed, Aborted or Open. Both of these names equal Open, so the code can't tell them apart. They
 // only show the reader why there is no commit or abort.
@@ -91,22 +91,22 @@ func (x *transactions) marker(b *batch) Outcome {
 
 // add processes the next row. Markers are only checked at the offsets that the result must have. From x.fetchesFrom
 // on it may lack batches, because the broker will fetch them from the leader.
-func (x *transactions) add(s *row) error {
-	if s.last >= x.LogStart && s.last < x.fetchesFrom {
-		if err := x.checkMarker(s); err != nil {
+func (x *transactions) add(row *row) error {
+	if row.last >= x.LogStart && row.last < x.fetchesFrom {
+		if err := x.checkMarker(row); err != nil {
 			return err
 		}
 	}
 	for _, l := range x.all {
-		if b := s.batch(l); b != nil && b.IsTransactional() {
-			x.updateLedger(s, l, b)
+		if b := row.batch(l); b != nil && b.IsTransactional() {
+			x.updateLedger(row, l, b)
 		}
 	}
 	return nil
 }
 
 // updateLedger adds a transactional batch or a marker to the ledger of its log.
-func (x *transactions) updateLedger(s *row, l *log, b *batch) {
+func (x *transactions) updateLedger(row *row, l *log, b *batch) {
 	t, open := l.ledger.open[b.ProducerID]
 	// Damage in an input may hide a marker between the transaction's last batch and b.
 	// The result is taken as it is, because consumers will read it that way.
@@ -124,7 +124,7 @@ func (x *transactions) updateLedger(s *row, l *log, b *batch) {
 		t = transaction{first: b.first}
 		// In a compacted topic, an input that is intact here and lacks the records has compacted them away. The
 		// cleaner only does that once the transaction has ended.
-		lacksBatch := func(o *log) bool { return s.records(o) == 0 && o.isIntactAt(b.first, b.last) }
+		lacksBatch := func(o *log) bool { return row.records(o) == 0 && o.isIntactAt(b.first, b.last) }
 		if i := slices.IndexFunc(x.inputs, lacksBatch); i >= 0 && x.Compacted {
 			t.removedBy = x.inputs[i]
 		}
@@ -144,62 +144,62 @@ func (l *ledger) close(producer int64, outcome Outcome) {
 
 // checkMarker checks that, where any log has a marker, the result ends its open transaction with
 // the same outcome. Otherwise it returns a Refusal of the kind Ending, which means that the outcomes differ.
-func (x *transactions) checkMarker(s *row) error {
-	mine := x.marker(s.batch(x.result))
+func (x *transactions) checkMarker(row *row) error {
+	inResult := x.marker(row.batch(x.result))
 	for _, input := range x.inputs {
-		b := s.batch(input)
-		theirs := x.marker(b)
+		b := row.batch(input)
+		inInput := x.marker(b)
 		// A marker that an earlier repair wrote in place of a lost one (a substitute) is no evidence.
-		if theirs == noMarker || theirs == mine || isSubstituteMarker(b) {
+		if inInput == noMarker || inInput == inResult || isSubstituteMarker(b) {
 			continue
 		}
 		// b is overruled if the operator has chosen another copy for this offset (--prefer). The marker is then
 		// ignored, unless the result has no record here and compaction may have removed the same marker from it.
-		mayBeCompactedAway := x.Compacted && s.records(x.result) == 0
+		mayBeCompactedAway := x.Compacted && row.records(x.result) == 0
 		if b.overruled && !mayBeCompactedAway {
 			continue
 		}
-		if t, open := x.result.ledger.open[b.ProducerID]; open && !x.lackedMarkerBefore(s, b.ProducerID) {
+		if t, open := x.result.ledger.open[b.ProducerID]; open && !x.lackedMarkerBefore(row, b.ProducerID) {
 			return &Refusal{Kind: Ending, Offset: t.first, Producer: b.ProducerID, Witness: input.Path}
 		}
 	}
-	if mine == noMarker {
+	if inResult == noMarker {
 		return nil
 	}
-	return x.checkResultMarker(s, mine)
+	return x.checkResultMarker(row, inResult)
 }
 
-// checkResultMarker checks that the result's marker, which declares the outcome mine, agrees with the plan's
+// checkResultMarker checks that the result's marker, which declares the outcome inResult, agrees with the plan's
 // decision and with the .txnindex files.
-func (x *transactions) checkResultMarker(s *row, mine Outcome) error {
-	producer := s.batch(x.result).ProducerID
+func (x *transactions) checkResultMarker(row *row, inResult Outcome) error {
+	producer := row.batch(x.result).ProducerID
 	t, open := x.result.ledger.open[producer]
 	if !open {
 		return nil
 	}
 	// If a transaction's marker may be lost, the repair plan decides its outcome. Decided has those by first offset.
-	if decided, ok := x.Decided[t.first]; ok && decided != Open && decided != mine {
+	if decided, ok := x.Decided[t.first]; ok && decided != Open && decided != inResult {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: "the decision"}
 	}
-	if mine == Aborted && x.result.Planned != nil {
+	if inResult == Aborted && x.result.Planned != nil {
 		return nil // the result exists only as a plan, so it has no .txnindex yet
 	}
-	if mine == Aborted {
-		return x.checkIndexed(s, producer, t)
+	if inResult == Aborted {
+		return x.checkIndexed(row, producer, t)
 	}
 	// The marker commits, so the .txnindex must not list it.
-	if e, indexed := x.result.abortsByMarkerOffset[s.last]; indexed && e.ProducerID == producer {
+	if e, indexed := x.result.abortsByMarkerOffset[row.last]; indexed && e.ProducerID == producer {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: x.beforeRepair.Path}
 	}
-	return x.checkCommit(s, producer, t)
+	return x.checkCommit(row, producer, t)
 }
 
 // lackedMarkerBefore reports whether the replica already lacked this marker before the repair. That
 // happens to a follower that was offline until the leader had compacted the marker away.
-func (x *transactions) lackedMarkerBefore(s *row, producer int64) bool {
+func (x *transactions) lackedMarkerBefore(row *row, producer int64) bool {
 	return x.Compacted && slices.ContainsFunc(x.inputs, func(l *log) bool {
 		_, open := l.ledger.open[producer]
-		lacksMarker := s.records(l) == 0 && l.isIntactAt(s.last, s.last)
+		lacksMarker := row.records(l) == 0 && l.isIntactAt(row.last, row.last)
 		// The result may only keep this flaw from the replica itself, or from the copy that the operator
 		// prefers.
 		return x.mayInheritFrom(l) && open && lacksMarker
@@ -209,13 +209,13 @@ func (x *transactions) lackedMarkerBefore(s *row, producer int64) bool {
 // checkIndexed refuses an abort marker without a .txnindex entry, because consumers rely on that
 // index alone. It accepts an entry that was already missing, since startup rebuilds it after a
 // crash.
-func (x *transactions) checkIndexed(s *row, producer int64, t transaction) error {
+func (x *transactions) checkIndexed(row *row, producer int64, t transaction) error {
 	// hides reports whether a log's .txnindex hides all of the transaction that consumers can still fetch.
 	hides := func(l *log) bool {
-		e, ok := l.abortsByMarkerOffset[s.last]
+		e, ok := l.abortsByMarkerOffset[row.last]
 		return ok && e.ProducerID == producer && e.FirstOffset <= max(t.first, x.LogStart)
 	}
-	wasUnindexed := s.records(x.beforeRepair) > 0 && !hides(x.beforeRepair)
+	wasUnindexed := row.records(x.beforeRepair) > 0 && !hides(x.beforeRepair)
 	if hides(x.result) || wasUnindexed || t.last < x.LogStart {
 		return nil
 	}
@@ -225,11 +225,11 @@ func (x *transactions) checkIndexed(s *row, producer int64, t transaction) error
 // checkCommit refuses a commit marker if a .txnindex shows that the records were aborted by an
 // earlier marker that is lost. For example, the records at 10 were aborted at 12, but the plan gives up offset 12
 // as lost. The producer's next marker, a commit at 20, would then make them visible.
-func (x *transactions) checkCommit(s *row, producer int64, t transaction) error {
-	if !x.planGivesUpAny(t.first, s.last) {
+func (x *transactions) checkCommit(row *row, producer int64, t transaction) error {
+	if !x.planGivesUpAny(t.first, row.last) {
 		return nil
 	}
-	if witness := x.indexedAbort(producer, t.first, s.last); witness != nil {
+	if witness := x.indexedAbort(producer, t.first, row.last); witness != nil {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: witness.Path}
 	}
 	return nil
@@ -293,8 +293,8 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 	// The transaction is really open if an input has it open too, and has no damage that could hide the marker. A
 	// damaged batch hides nothing if it can be corrected to match its checksum (healed).
 	hangsToo := func(l *log) bool {
-		theirs, open := l.ledger.open[producer]
-		return open && theirs.first == t.first && l.isIntactOrHealedAt(t.first, lastPossibleMarker)
+		inInput, open := l.ledger.open[producer]
+		return open && inInput.first == t.first && l.isIntactOrHealedAt(t.first, lastPossibleMarker)
 	}
 	if slices.ContainsFunc(x.inputs, hangsToo) {
 		return nil

@@ -101,11 +101,13 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	}
 	// The replica's own cleaner may have removed records below this offset.
 	cleanedTo := v.partition.Replicas[replica].Compaction.Reach()
-	// A missing record is no loss if a later one has replaced it. unseen counts the later offsets at which such a
-	// record can't be ruled out: the vacant ones at which the holder is damaged or has no log (v.total counts them
-	// for the partition, at.before up to the seam), and those that the cleaner has reached past the end of all given
-	// logs. For example, 3 missing keys are explained by 3 or more such offsets.
-	unseen := v.total.unseen[holder] - at.before.unseen[holder] + max(0, cleanedTo-v.end)
+	// A missing record is no loss if a later record of its key has replaced it. Count the offsets after the seam at
+	// which such a record may exist unseen. For example, 3 missing keys need at least 3 such offsets. They are the
+	// vacant ones at which the holder is damaged or has no log, and those that the cleaner has reached past the end of
+	// all given logs.
+	unseenAfterSeam := v.total.unseen[holder] - at.before.unseen[holder]
+	cleanedPastAllLogs := max(0, cleanedTo-v.end)
+	unseen := unseenAfterSeam + cleanedPastAllLogs
 	mayBeReplaced := missing <= unseen
 	// Those offsets are enough to explain the missing values, but not the missing tombstones as well. This is
 	// only used if missing doesn't include the tombstones already.
