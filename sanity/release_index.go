@@ -72,7 +72,7 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 	isNewest := s.nextBase < 0
 	recoveredAnyway := isNewest && !env.closedCleanly
 	// The failing check has no effect of its own if the broker is already running, if it recovers the segment anyway,
-	// or if the directory ends in -delete or -stray (SetAside) and is never served.
+	// or if the directory ends in -delete or -stray and is never served.
 	checkMatters := !env.brokerRunning && !recoveredAnyway && !env.dirSuffix.IsDeleteOrStray()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failingIndexes, f.File)

@@ -14,9 +14,8 @@ import (
 )
 
 // Every KRaft node has a copy of the metadata log, __cluster_metadata-0. This file compares those copies, and
-// adds a finding to the Report if they have diverged unnoticed. A Replica is one partition directory, and its
-// State has its first offset (Start), its log end offset (End) and its leader epochs. The Evidence of a log dir
-// has its node id, its cluster's metadata (Cluster), and whether a broker is running on it (Live).
+// adds a finding to the Report if they have diverged unnoticed. A Replica is one partition directory. The Evidence of
+// its log dir is what the files show about the node, including the cluster's replayed metadata (Cluster).
 
 // findDivergedMetadataLogs finds copies of the metadata log that differ from the controllers' copy at the same offset
 // and epoch. That happens when a leader loses its last records and writes new ones. Raft considers such copies
@@ -55,7 +54,8 @@ func damagesLog(f *finding.Finding) bool {
 	return f.Severity == finding.Error && f.Code.Area() == finding.AreaLog
 }
 
-// likelierLeader prefers a controller, and then the copy that wins an election.
+// likelierLeader is positive if a is more likely the leader's copy than b. It prefers a controller, and then the copy
+// that would win an election.
 func likelierLeader(a, b *Replica) int {
 	votes := func(r *Replica) bool { return r.LogDir.Evidence.Broker.Role == evidence.RoleController }
 	return cmp.Or(order.TrueFirst(votes(b), votes(a)), compareEpochThenEnd(a, b))
@@ -85,20 +85,20 @@ func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
 	if s.options.Depth != Full {
 		from = end - 1
 	}
-	own, led := r.headers(ctx, from, end), leader.headers(ctx, from, end)
-	for len(own) > 0 && len(led) > 0 && own[0] == led[0] {
-		own, led = own[1:], led[1:]
+	own, ofLeader := r.headers(ctx, from, end), leader.headers(ctx, from, end)
+	for len(own) > 0 && len(ofLeader) > 0 && own[0] == ofLeader[0] {
+		own, ofLeader = own[1:], ofLeader[1:]
 	}
-	if len(own) == 0 || len(led) == 0 || own[0].epoch != led[0].epoch {
-		return // equal, or the node truncates its log where the epochs part
+	if len(own) == 0 || len(ofLeader) == 0 || own[0].epoch != ofLeader[0].epoch {
+		return // the logs are equal, or their epochs differ, which Raft notices and fixes by truncating
 	}
 	f := finding.At(finding.ReplicaDiverged, r.Path)
-	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.State.EndOffset-1
+	f.Offset, f.LastOffset = max(own[0].first, ofLeader[0].first), r.State.EndOffset-1
 	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.LogDir.Evidence.NodeID(), f.Offset, own[0].epoch)
 	f.Broker = "the node keeps metadata that the cluster doesn't have"
 	// If the node's log ends in the middle of one of the leader's batches, it can't continue from there.
-	// f.Broker says what the node will do, and Stops means that it doesn't come up.
-	endsInsideBatch := led[len(led)-1].last >= r.State.EndOffset
+	// f.Broker says what the node will do.
+	endsInsideBatch := ofLeader[len(ofLeader)-1].last >= r.State.EndOffset
 	if endsInsideBatch {
 		f.Broker = "the node crashes at its first fetch"
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // This file has the advice for a broker that has two directories for one partition, and therefore doesn't start.
-// A Marker is the suffix of a directory's name, such as -future. State.End is a replica's log end offset.
+// A Marker is the suffix of a directory's name, such as -future.
 
 // moveDuplicate returns the step that moves the shorter directory of r's partition away.
 func (plan *Plan) moveDuplicate(r *replica) advice.Step {

@@ -14,23 +14,22 @@ import (
 // by comparing a log dir (Dir) with the cluster's metadata or, with ZooKeeper, with its checkpoints.
 //
 // The "given" log dirs are those that the user passed to kafsck, which may not be all that the broker has. For a
-// Dir d, d.Listing has its files, d.Node() is its broker's id, and d.Broker.Dirs are the given log dirs of that
-// broker. d.Cluster is the replayed KRaft metadata log, or nil. d.Offsets returns a partition's entries in the
-// checkpoints of d, with −1 for no entry. A partition's field Dir is no log dir, but its parsed directory name.
+// Dir d, d.Listing has its files, and d.Broker.Dirs are the given log dirs of its broker. d.Cluster is the replayed
+// KRaft metadata log, or nil. d.Offsets returns a partition's entries in the checkpoints of d, with −1 for no entry.
 
 // Absent returns the state of each partition that belongs in this log dir, but that the broker
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
 // had records, its state lists them as missing.
 func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
-	if d.BrokerRunning { // a broker is running
+	if d.BrokerRunning {
 		return nil
 	}
-	// here has the partitions that the broker does have, in any of its log dirs.
-	here := make(map[string]bool)
+	// onBroker has the partitions that the broker does have, in any of its log dirs.
+	onBroker := make(map[string]bool)
 	for _, o := range d.Broker.Dirs {
 		for _, ref := range o.Partitions {
 			if d.standsForPartition(ref, o) {
-				here[ref.ParsedName.String()] = true
+				onBroker[ref.ParsedName.String()] = true
 			}
 		}
 	}
@@ -38,7 +37,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	add := func(topic string, n int32, known PartitionState) {
 		const spelledAsKafkaDoes = true
 		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: spelledAsKafkaDoes}
-		if here[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {
+		if onBroker[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {
 			return
 		}
 		known.Path = filepath.Join(d.Path, name.String())
@@ -124,7 +123,7 @@ func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 
 // seesAllDisks reports whether the given log dirs seem to be all that the broker has.
 func (d *Dir) seesAllDisks() bool {
-	if d.Broker.HasAllDirsFromConfig { // the broker's configuration lists its log dirs
+	if d.Broker.HasAllDirsFromConfig {
 		return true
 	}
 	// The only given directory holds just the metadata log, and no broker has registered it as a log dir. So the

@@ -15,8 +15,7 @@ type Dir struct {
 	// Listing is the log dir. For a partition outside of a log dir, it has no files.
 	Listing *logdir.Dir
 	Path    string
-	// CleanShutdown means that there is a clean-shutdown marker, Live that a broker is
-	// running.
+	// CleanShutdown means that there is a clean-shutdown marker.
 	CleanShutdown, BrokerRunning bool
 	// MetaProperties is the content of meta.properties, nil if it is missing or damaged.
 	MetaProperties *statefile.MetaProperties
@@ -53,8 +52,7 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	configuredForZooKeeper := b.Config != nil && b.Config.UsesZooKeeper()
 	if b.Mode != Graylog && !configuredForZooKeeper {
 		d.Cluster = s.Clusters.Of(d.Path, d.MetaProperties)
-		// The metadata doesn't know a new disk yet, so try the broker's other log dirs. Configured means that
-		// its server.properties names this log dir, so that b.Dirs is complete. ofOneBroker verifies that both
+		// The metadata doesn't know a new disk yet, so try the broker's other log dirs. ofOneBroker verifies that both
 		// log dirs have the same node id, and don't contradict each other.
 		for _, o := range b.Dirs {
 			anotherOfItsDirs := b.HasAllDirsFromConfig && o != listing

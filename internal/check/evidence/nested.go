@@ -12,8 +12,6 @@ import (
 // This file examines unknown subdirectories of a log dir, which keep a broker from starting. If a
 // volume is mounted one level too high, such a subdirectory is the real log dir. Moving it away
 // would let the broker start, but without any topics.
-//
-// f.Live means that the broker is running, and f.Meta is the log dir's meta.properties.
 
 // Inside is what a directory within a log dir holds, at any depth.
 type Inside struct {

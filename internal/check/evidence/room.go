@@ -99,7 +99,6 @@ func (f *startupCheck) demand(volume logdir.Volume, space logdir.Space) demand {
 		}
 		for _, s := range p.Segments {
 			if s.Log != nil && s.Index == nil { // people delete indexes to make room
-				// Stored is the size of the log without the holes of a sparse file.
 				need.bytes += s.Log.AllocatedBytes/logPerIndex + segmentFiles*block
 				need.files += segmentFiles
 			}

@@ -178,7 +178,9 @@ func (im *image) addToHistory(group string, o Offset) {
 
 // noteLaterCommit records a commit after the requested time.
 func (im *image) noteLaterCommit(r *topiclog.Record) {
-	if r.Err != nil || r.Value == nil || r.Topic != topics.ConsumerOffsets || r.TypeID != legacyOffsetCommit && r.TypeID != offsetCommit {
+	isCommit := r.Topic == topics.ConsumerOffsets && (r.TypeID == legacyOffsetCommit || r.TypeID == offsetCommit)
+	isTombstone := r.Value == nil
+	if r.Err != nil || isTombstone || !isCommit {
 		return
 	}
 	name := r.Key.Get("group").Text()

@@ -17,7 +17,7 @@ import (
 //
 // Each checksum (a sum) covers a cell of 2^Shift offsets: with Shift 10, cell 3 has the offsets 3072 to 4095.
 // In a digest.Cells, First is the number of the first cell, At(i) is the sum of cell i (zero if it has no such cell),
-// and the sum's N counts its batches. A replica's Held offsets are the ones in its intact batches.
+// and the sum's N counts its batches.
 type batchTap struct {
 	sums  bool // whether to compute sums, which is only useful with several log dirs
 	mutex sync.Mutex
@@ -80,8 +80,8 @@ func (s *batchTap) givenUpIn(path string) offsets.Spans {
 	return nil
 }
 
-// forgetSums frees the sums of a partition's replicas in the given log dirs (InDirs). It keeps them if the
-// comparison (Verdict) has found a damaged replica, because the repair may then call Alike.
+// forgetSums frees the sums of a partition's replicas in the given log dirs. It keeps them if the comparison (Verdict)
+// has found a damaged replica, because the repair may then call Alike.
 func (p *Partition) forgetSums() {
 	damaged := func(r *Replica) bool { return p.Verdict != nil && p.Verdict.Damaged(&r.Copy) }
 	if slices.ContainsFunc(p.Replicas, damaged) {
@@ -126,7 +126,7 @@ func (s *batchTap) cellsOf(a, b *Replica) (x, y *digest.Cells, ok bool) {
 }
 
 // Alike returns the offsets at which the sums show that two replicas have the same batches, so that a repair needn't
-// compare them there. The offsets end at a replica's Limit, where it diverges from the partition's leader epochs.
+// compare them there. The offsets end where either replica diverges from the partition's leader epochs.
 func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	if a == b {
 		return offsets.Between(0, a.DivergesAt)
@@ -154,15 +154,15 @@ func (p *Partition) mayDiffer(a, b *Replica) offsets.Spans {
 	if !ok {
 		return nil
 	}
-	heldA := a.PresentOffsets()
-	heldB := b.PresentOffsets()
+	presentA := a.PresentOffsets()
+	presentB := b.PresentOffsets()
 	cleanedTo := p.CleanedTo()
 	inFull := p.InFull()
 	var spans []offsets.Span
 	for i := x.First; i < x.First+int64(len(x.Sums)); i++ {
 		cell := offsets.Span{First: i << x.Shift, Last: (i+1)<<x.Shift - 1}
-		partA := digest.Part{Offsets: heldA.Within(cell), Sum: x.At(i)}
-		partB := digest.Part{Offsets: heldB.Within(cell), Sum: y.At(i)}
+		partA := digest.Part{Offsets: presentA.Within(cell), Sum: x.At(i)}
+		partB := digest.Part{Offsets: presentB.Within(cell), Sum: y.At(i)}
 		// There is NoConflict if the sums are equal, or if the replicas share no offset of the cell. Otherwise they are
 		// Different if both hold the same offsets. The remaining cells are inconclusive, and only a full check reads
 		// them, because replicas often end at different offsets.

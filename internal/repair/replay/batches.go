@@ -62,30 +62,30 @@ func (t *checker) noteRecordsAndGaps(s *row, logs []*log, afterPreviousRow int64
 // had the result's batch, the repair isn't the cause. The input then counts as diverged, and the rest of it is
 // ignored.
 func (t *checker) checkConflict(s *row, input *log) error {
-	mine := s.heads[t.result.index]
-	theirs := s.heads[input.index]
-	if mine == nil || theirs == nil {
+	inResult := s.heads[t.result.index]
+	inInput := s.heads[input.index]
+	if inResult == nil || inInput == nil {
 		return nil
 	}
-	overlap := mine.first <= theirs.last && theirs.first <= mine.last
+	overlap := inResult.first <= inInput.last && inInput.first <= inResult.last
 	// No checksum covers a base offset, so a batch only proves a conflict if its offsets continue where the
 	// previous batch of its log ends.
-	isWitness := theirs.adjoinsPrevious && t.isRequired(theirs)
-	if !overlap || !isWitness || t.agree(mine, theirs) {
+	isWitness := inInput.adjoinsPrevious && t.isRequired(inInput)
+	if !overlap || !isWitness || t.agree(inResult, inInput) {
 		return nil
 	}
 	old := s.heads[t.beforeRepair.index]
-	hadBatchBefore := old != nil && old.first == mine.first && old.CRC == mine.CRC
+	hadBatchBefore := old != nil && old.first == inResult.first && old.CRC == inResult.CRC
 	if hadBatchBefore {
-		input.divergedFrom = min(input.divergedFrom, theirs.first)
+		input.divergedFrom = min(input.divergedFrom, inInput.first)
 		s.heads[input.index] = nil
 		return nil
 	}
 	// The plan already tells the operator that these offsets are lost.
-	if t.planGivesUpAny(theirs.first, theirs.last) {
+	if t.planGivesUpAny(inInput.first, inInput.last) {
 		return nil
 	}
-	return &Refusal{Kind: Conflict, Offset: max(mine.first, theirs.first), Witness: input.Path}
+	return &Refusal{Kind: Conflict, Offset: max(inResult.first, inInput.first), Witness: input.Path}
 }
 
 // isRequired reports whether the result must have a batch of an input. It must if a broker wrote the batch (a
@@ -118,27 +118,27 @@ func wasRewritten(b *batch) bool {
 // checkKept refuses a result that has fewer records of a batch than an input, unless another
 // input shows that a cleaner has removed them.
 func (t *checker) checkKept(s *row, input *log) error {
-	theirs := s.batch(input)
-	if theirs == nil || !t.isRequired(theirs) || t.planGivesUpAny(theirs.first, theirs.last) {
+	inInput := s.batch(input)
+	if inInput == nil || !t.isRequired(inInput) || t.planGivesUpAny(inInput.first, inInput.last) {
 		return nil
 	}
 	// A follower that begins at a log start inside a batch never gets that batch.
-	if theirs.first < t.result.start && t.result.start <= t.LogStart {
+	if inInput.first < t.result.start && t.result.start <= t.LogStart {
 		return nil
 	}
-	if theirs.first >= t.fetchesFrom {
+	if inInput.first >= t.fetchesFrom {
 		// From here on, the result may lack batches, because the broker will fetch them.
 		// Only the replica's own batches matter there: it may lose one only if it can get it back.
-		if input == t.beforeRepair && !t.canFetch(theirs) {
-			return &Refusal{Kind: Dropped, Offset: theirs.first, Witness: input.Path}
+		if input == t.beforeRepair && !t.canFetch(inInput) {
+			return &Refusal{Kind: Dropped, Offset: inInput.first, Witness: input.Path}
 		}
 		return nil
 	}
 	kept := s.records(t.result)
-	if kept >= theirs.records || t.mayBeCleaned(s, theirs, kept) {
+	if kept >= inInput.records || t.mayBeCleaned(s, inInput, kept) {
 		return nil
 	}
-	return &Refusal{Kind: Lost, Offset: theirs.first, Witness: input.Path}
+	return &Refusal{Kind: Lost, Offset: inInput.first, Witness: input.Path}
 }
 
 // mayBeCleaned reports whether compaction can explain that the result has only resultRecords of b's records. It
