@@ -17,7 +17,7 @@ type Tools struct {
 }
 
 // A Command is a list of shell words. Run begins one, Args adds plain arguments, Flag adds a flag with its value,
-// and With adds special words: a Placeholder that the operator fills in, or the operators Into (>), Pipe (|) and
+// and With adds special words: a Placeholder that the operator fills in, or the operators RedirectTo (>), Pipe (|) and
 // "and" (&&).
 
 // LeadersFile is the name that advice gives to the saved output of DescribeTopics.

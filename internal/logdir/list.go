@@ -15,7 +15,7 @@ import (
 type Entry struct {
 	Name           string // last element of Path
 	Path           string // path, starting with the argument
-	ParsedName     Name   // parsed from the name; empty for a directory without a meaning
+	ParsedName     Name   // empty for a directory without a meaning
 	Size           int64
 	Sparse         bool  // whether less space is allocated than Size
 	AllocatedBytes int64 // about how many bytes are not in holes
@@ -41,12 +41,11 @@ func (i Issue) Error() string { return i.Path + ": " + i.Err.Error() }
 // Unwrap returns the cause.
 func (i Issue) Unwrap() error { return i.Err }
 
-// unread returns the issues of entries that could not be read; live reports whether
-// a broker is running.
-func unread(issues []Issue, live func() bool) (list []Issue) {
+// unread returns the issues of entries that could not be read.
+func unread(issues []Issue, brokerRunning func() bool) (list []Issue) {
 	for _, issue := range issues {
 		// It is normal for a file to vanish only while a broker is running.
-		if issue.Kind == Unreadable || issue.Kind == Vanished && !live() {
+		if issue.Kind == Unreadable || issue.Kind == Vanished && !brokerRunning() {
 			list = append(list, issue)
 		}
 	}

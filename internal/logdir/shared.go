@@ -61,7 +61,7 @@ func (f *sharedState) open(path string) (*File, int64, error) {
 	file, size, err := f.fs.OpenFile(path)
 	if err == nil && f.viewers > 0 && heldFiles.Load() < maxHeldFiles {
 		heldFiles.Add(1)
-		file.held = true
+		file.held = true // makes file.Close do nothing, because leaveView closes it
 		f.held[path] = file
 	}
 	return file, size, err

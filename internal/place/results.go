@@ -28,7 +28,8 @@ func (d *Dir) Write(sources []string, add func(*Set) error) error {
 		return err
 	}
 	if err = add(set); err == nil {
-		err = set.Commit(nil)
+		var noFinalCheck func() error
+		err = set.Commit(noFinalCheck)
 	}
 	if err != nil {
 		return errors.Join(err, set.Discard())

@@ -43,8 +43,8 @@ func uncleanElection(ofBroker Setting[bool], brokerLayers, controllers layers) S
 	for _, controller := range controllers {
 		withController := slices.Clone(brokerLayers)
 		withController[brokersOwn] = controller
-		// The default is false, and the topic's key is the same as the node's.
-		ofController := resolve(&resolver{layers: withController}, false, boolean, uncleanKey, uncleanKey)
+		const defaultValue, topicKey, nodeKey = false, uncleanKey, uncleanKey
+		ofController := resolve(&resolver{layers: withController}, defaultValue, boolean, topicKey, nodeKey)
 		switch {
 		case !ofController.Value: // off for this controller, which can't cancel an "on" from elsewhere
 		case ofController.Source == FromController:

@@ -69,18 +69,18 @@ const ManifestPath = topDir + manifestName
 // files could not be read, their errors are in Result.Failures.
 func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result, error) {
 	target := st.Targets()[0]
-	// Commit gives the files of set their final names, so the spool is discarded before that. The archive must
-	// not be inside the Sources, and gives other users no more access than they do.
+	// set holds the new files until Commit gives them their final names. place refuses an archive inside the Sources,
+	// and gives other users no more access to it than they have to the Sources.
 	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().RealPath(target.Path)}})
 	if err != nil {
 		return nil, explainBadOutput(out, err)
 	}
 	defer func() { _ = set.Discard() }()
-	file, err := set.Create("report.spool")
+	spoolFile, err := set.Create("report.spool")
 	if err != nil {
 		return nil, err
 	}
-	s, err := newSpool(file)
+	s, err := newSpool(spoolFile)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,9 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 		return nil, err
 	}
 	b.result.Bytes, b.result.Members = archive.Size(), len(s.members)+1 // with the manifest
+	// The spool is in the set too, so it must be discarded before the commit.
 	var noFinalCheck func() error
-	return &b.result, errors.Join(file.Discard(), set.Commit(noFinalCheck))
+	return &b.result, errors.Join(spoolFile.Discard(), set.Commit(noFinalCheck))
 }
 
 func targetKind(t *logdir.Target) string {

@@ -10,7 +10,7 @@ import (
 func (o *Options) Scope() store.Scope {
 	scope := store.Scope{
 		Logs:    true,
-		Indexes: store.IndexesListed, // printed, and compared with the log if it exists
+		Indexes: store.IndexesListed, // the indexes are printed, and compared with their log if it exists
 		// If the flags select records, the dump skips the segments that can't contain them.
 		Selects: o.selectsRecords(),
 		Offsets: &offsets.Span{First: o.FromOffset, Last: o.ToOffset},

@@ -33,17 +33,17 @@ func (p *Partition) missingLog(unread []string) string {
 // If nothing was found, it has no upper end, unless the target is below the log start offset (r.Why is
 // BeforeStart).
 //
-// Target.Special is one of the special queries of ListOffsets, such as the earliest offset. p.LogStartFile is
-// the checkpoint from which p.LogStart comes, or "" if it comes from none.
+// Target.Special is one of the special queries of ListOffsets, such as the earliest offset.
 func (p *Partition) offsetsThatMatter(r *Result) offsets.Span {
 	span := offsets.All
 	if !r.Target.ByTime {
 		span.First = r.Target.Offset
 	}
 	asksForStart := r.Target.Special == Earliest || r.Target.Special == EarliestLocal
+	startIsCheckpointed := p.LogStartFile != ""
 	switch {
 	case r.Target.Special == MaxTimestamp: // any segment could have a larger timestamp
-	case (asksForStart || r.Why == BeforeStart) && p.LogStartFile != "":
+	case (asksForStart || r.Why == BeforeStart) && startIsCheckpointed:
 		// The checkpoint says that earlier records were deleted, whatever files exist. The span is empty.
 		span.Last = span.First - 1
 	case asksForStart: // the log start is only the base offset of the first segment that was read

@@ -8,7 +8,7 @@ import "github.com/kafsck/kafsck/internal/finding"
 // In a text, " … " separates parts that must all occur in the entry.
 //
 // For a cause in the log dirs, it also suggests a command, which is kafsck status unless nextCommand is set. Code is
-// what a check of the files would report for the commonest cause. If a message can have several causes, Possible
+// what a check of the files would report for the commonest cause. If a message can have several causes, PossibleCauses
 // lists them, the commonest first, and one without a code doesn't show in such a check.
 //
 // Some messages only say what failed (causeIsInException), or in which part of Kafka (namesOnlyComponent). They rank

@@ -13,14 +13,14 @@ import (
 // This file works out why each segment of a partition still takes disk space. The answer is a Reason, such as
 // Due (the broker will delete it) or Retention (it is within the retention limits).
 //
-// The embedded policy has the topic's settings. compact and delete are the parts of cleanup.policy, and unknown
-// means that the policy isn't known. limits has retention.ms and retention.bytes, with −1 for a limit that
-// doesn't apply or isn't known, and ownLimits leaves out those inherited from the broker. A segment's end is the
-// offset after its last one, and largest its largest timestamp. endOfLog is larger than any offset or position.
+// A segment's end is the offset after its last one, and largest is its largest timestamp. endOfLog is larger than any
+// offset or position.
 
 // log is a partition in use, with everything that decides how long its segments are
 // kept.
 type log struct {
+	// policy has the topic's settings. compact and delete are the parts of cleanup.policy, unless that is unknown.
+	// limits has retention.ms and retention.bytes, with −1 for a limit that doesn't apply or isn't known.
 	policy
 	segments      []segment
 	cleanedTo     int64 // offset up to which the log was compacted
@@ -42,7 +42,8 @@ func (l *log) countDue(n int, limits retention.Limits, at time.Time) int {
 // the settings that kafsck has found.
 func (l *log) reasons() []Reason {
 	due := l.countDue(len(l.segments), l.limits, l.now)
-	for i := l.countDue(len(l.segments), l.ownLimits(), l.now); i < due; i++ {
+	dueByTopicSettings := l.countDue(len(l.segments), l.ownLimits(), l.now)
+	for i := dueByTopicSettings; i < due; i++ {
 		l.segments[i].inherited = true
 	}
 	// One record with a time in the future keeps its segment and all later ones.
@@ -58,7 +59,7 @@ func (l *log) reasons() []Reason {
 			reasons[i] = l.compactionReason(i)
 		case !l.delete && !l.unknown: // cleanup.policy is empty
 			reasons[i] = Forever
-		case l.config.RemoteStorage.Value || l.unknown: // tiered storage, or an unknown cleanup.policy
+		case l.config.RemoteStorage.Value || l.unknown:
 			reasons[i] = RetentionUnknown
 		// This is the segment with the future time, or a later one that would otherwise have been deleted.
 		case blockedByFuture && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):

@@ -16,8 +16,7 @@ import (
 // run ends a log, salvage reports that batch as lost.
 //
 // A source is one of the scanned images or files, and a sector has 512 bytes. A group is a set of runs that are known
-// to belong together. compareProducers returns producerContinues if a producer's sequence continues from one run into
-// the other, unknown if they share no producer, and otherwise a contradiction.
+// to belong together.
 
 // link finds out which runs belong to one partition.
 func (f *finder) link(ctx context.Context) error {
@@ -55,7 +54,8 @@ func (f *finder) link(ctx context.Context) error {
 		}
 	}
 	f.joinDamagedLogs()
-	// Stronger evidence goes first: a producer that continues, and only then offsets alone.
+	// Stronger evidence goes first: a producer whose sequence continues from one run into the next. Only then are runs
+	// that share no producer (unknown) joined by their offsets alone. Runs with contradicting producers stay apart.
 	f.joinConsecutive(producerContinues)
 	f.joinConsecutive(unknown)
 	return nil

@@ -42,7 +42,7 @@ func Sniff(fsys *logdir.FS, name string) Content {
 	defer f.Close()
 	raw := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), sniffBytes)
 	content, err := Decompressed(raw)
-	if err != nil {
+	if err != nil { // it is compressed, but can't be decompressed
 		return Segments
 	}
 	head, err := content.Peek(sniffBytes)

@@ -78,7 +78,8 @@ func (p *replay) end(apply bool) error {
 	var errs []error
 	for _, r := range pending {
 		if apply {
-			d := topics.ClusterMetadata.Decode(r.offset, nil, r.value)
+			var noKey []byte
+			d := topics.ClusterMetadata.Decode(r.offset, noKey, r.value)
 			errs = append(errs, p.image.apply(d.Type, &d.Value.Value))
 		}
 	}

@@ -47,7 +47,7 @@ var all = Versions{first, last}
 // Schema describes the layout of a message type.
 type Schema struct {
 	Name     string // Kafka's, such as "OffsetCommitValue"
-	APIKey   int16  // apiKey; -1 for types without one
+	APIKey   int16  // -1 for types without one
 	Valid    Versions
 	Flexible Versions // versions with compact lengths and tagged fields
 	Fields   []Field  // in the order of Kafka's schema file
@@ -82,8 +82,8 @@ type Field struct {
 	Closed string
 }
 
-// The tables, each sorted by key. A coordinator's topic has two schemas for a
-// key, one for record keys and one for record values.
+// The tables, each sorted by APIKey. A coordinator's topic has two schemas for each APIKey, one for record keys and one
+// for record values.
 
 // Offsets are the record keys and values of __consumer_offsets.
 func Offsets() []Schema { return offsets }

@@ -31,8 +31,8 @@ var avroWriters = map[string]func(*writer, *avroType) *Error{
 	"map":     func(w *writer, t *avroType) *Error { return w.avroBlocks(t, '{', '}') },
 }
 
-// decode reads one Avro value from w.data, beginning at w.at, and appends its JSON to w.out. It ignores the message
-// indexes, which only Protobuf has. It returns the name of the type.
+// decode reads one Avro value from w.data, and appends its JSON to w.out. It ignores the message indexes, which only
+// Protobuf has. It returns the name of the type.
 func (t *avroType) decode(w *writer, _ []int64) (string, *Error) {
 	if t.name == "bytes" { // Confluent's serializer writes these without a length
 		return t.name, w.logicalBytes(w.data[w.readPosition:], t.logical)
@@ -64,7 +64,8 @@ func (w *writer) long() (int64, *Error) {
 	return int64(u>>1) ^ -int64(u&1), nil
 }
 
-// sized reads a length and that many bytes. For a wrong length it rewinds w.at, the position that the error reports.
+// sized reads a length and that many bytes. For a wrong length it rewinds, so that the error reports the position of
+// that length.
 func (w *writer) sized() ([]byte, *Error) {
 	start := w.readPosition
 	n, err := w.long()

@@ -19,8 +19,8 @@ import (
 // It uses the libraries only for well-known types, and for messages in which a later value of a field
 // replaces an earlier one.
 //
-// A writer reads the Protobuf bytes in w.data from position w.at, and appends their JSON to w.out. A protoMessage
-// describes a message type of the schema, and a protoField one of its fields.
+// A writer reads the Protobuf bytes in w.data, and appends their JSON to w.out. A protoMessage describes a message type
+// of the schema, and a protoField one of its fields.
 
 const (
 	maxDynamic = 256 << 10 // larger messages keep their plain fields: dynamicpb needs hundreds of times their size
@@ -160,10 +160,11 @@ func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool
 		}
 		f := m.byNumber[i]
 		s.field, s.packed = int32(f.index), wire != f.wire
+		mayBePacked := wire == protowire.BytesType && f.list && f.message == nil
 		switch {
 		case err != nil:
 			return nil, false, err.in(f.name) // adds the field to the path that the error reports
-		case s.packed && (wire != protowire.BytesType || !f.list || f.message != nil):
+		case s.packed && !mayBePacked:
 			w.hasExtraBytes = true // a value of another wire type is an unknown field
 			continue
 		case len(p.spans) == maxSpans:
