@@ -21,7 +21,7 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	f := finding.FromCorrupt(e)
 	f.File = s.file
 	p := s.partition
-	p.trust.addEverywhere(damaged) // state that is derived from the log is unreliable from here on
+	p.distrust.addEverywhere(damaged) // state that is derived from the log is unreliable from here on
 	s.indexes.damage(e.Position, e.EndPosition)
 	if s.joinToZeroHole(&f) {
 		return

@@ -32,7 +32,7 @@ func (p *partitionCheck) metadataStart() {
 	}
 	log := &p.listing.Segments[i]
 	reached := int64(0)
-	for _, e := range p.listing.Checkpoints {
+	for _, e := range p.listing.KRaftSnapshots {
 		reached = max(reached, e.ParsedName.BaseOffset)
 	}
 	if reached >= log.BaseOffset {
@@ -62,7 +62,7 @@ func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
 // snapshotNames reports the misnamed snapshots. A node also parses the names of Leftovers, the files with a suffix such
 // as .deleted.
 func (p *partitionCheck) snapshotNames() {
-	for _, e := range slices.Concat(p.listing.Checkpoints, p.listing.Leftovers, p.listing.OtherFiles) {
+	for _, e := range slices.Concat(p.listing.KRaftSnapshots, p.listing.Leftovers, p.listing.OtherFiles) {
 		if p.misnamedSnapshot(&e) {
 			f := finding.At(finding.FileName, e.Path)
 			f.Severity, f.Message, f.Broker = finding.Error, "the name of a snapshot must begin with OFFSET-EPOCH, in 20 and 10 digits", "the node does not start"
@@ -73,11 +73,11 @@ func (p *partitionCheck) snapshotNames() {
 
 // kraftCheckpoints checks the KRaft snapshots of the metadata log.
 func (p *partitionCheck) kraftCheckpoints() {
-	for i := range p.listing.Checkpoints {
+	for i := range p.listing.KRaftSnapshots {
 		if p.ctx.Err() != nil {
 			return
 		}
-		p.kraftCheckpoint(&p.listing.Checkpoints[i])
+		p.kraftCheckpoint(&p.listing.KRaftSnapshots[i])
 	}
 }
 

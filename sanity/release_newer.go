@@ -29,7 +29,7 @@ func (c *checker) markNewerFormats(u *unitResult) {
 	u.report.drop(func(f *finding.Finding) bool { return !isSelfContained(f) })
 	if p := u.partition; p != nil {
 		// Discard the simulation of the broker's startup too.
-		p.prediction, p.planErr = nil, errNewerFormat
+		p.prediction, p.predictionErr = nil, errNewerFormat
 	}
 }
 

@@ -17,9 +17,9 @@ import (
 // producers and indexes.
 //
 // One fault shouldn't cause a chain of findings. For example, a damaged batch may have ended a transaction, which then
-// only seems to be open. So the observers share partition.trust, whose flags are reasons to distrust the log: damaged,
-// disordered or compacted. Zero means full trust. The flags are kept for the partition so far, for this segment, and
-// for the bytes since the last batch that was intact and in order.
+// only seems to be open. So the observers share partition.distrust, which has a flag for each reason not to trust the
+// log: damaged, disordered or compacted. Zero means full trust. The flags are kept for the partition so far, for this
+// segment, and for the bytes since the last batch that was intact and in order.
 type segmentCheck struct {
 	partition     *partitionCheck
 	file          string
@@ -55,7 +55,7 @@ type logFacts struct {
 }
 
 func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentCheck {
-	p.trust.segment = 0
+	p.distrust.segment = 0
 	s := &segmentCheck{
 		partition: p,
 		file:      file,
@@ -112,7 +112,7 @@ func (s *segmentCheck) item(item *recordbatch.Item, decoded *probe) {
 	for i := range decoded.faults {
 		s.fault(decoded.faults[i])
 		if decoded.faults[i].Code == finding.ControlMalformed {
-			s.partition.trust.partition |= damaged // it may have ended a transaction
+			s.partition.distrust.partition |= damaged // it may have ended a transaction
 		}
 	}
 	if release := s.partition.checker.release; release != nil {
@@ -144,7 +144,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	}
 	p.sawLegacy = p.sawLegacy || cur.magic < 2
 	if cur.compacted {
-		p.trust.partition |= compacted
+		p.distrust.partition |= compacted
 	}
 	s.log.v2 = s.log.v2 || cur.magic >= 2
 	// A producer snapshot at offset N has the state before N, so check it before this batch changes that state. The
@@ -160,10 +160,10 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	s.before, s.held = cur, s.before
 	// An intact batch ends the effect of earlier damage on what follows, unless its own offsets contradict its
 	// neighbors, or its records have an error, so that its header may be wrong too (unreliable).
-	p.trust.sinceLastBatch = 0
+	p.distrust.sinceLastBatch = 0
 	if cur.suspectOffsets || cur.unreliable {
-		p.trust.segment |= disordered
-		p.trust.sinceLastBatch = disordered
+		p.distrust.segment |= disordered
+		p.distrust.sinceLastBatch = disordered
 	}
 	if !s.faulty {
 		s.combiner.endAllSeries() // a faultless batch separates earlier faults from later ones
@@ -176,7 +176,7 @@ func (s *segmentCheck) end() {
 	s.releaseHeld(nil)
 	// If offsets are missing before the next segment, and no damage explains that, look up cleanup.policy, so that
 	// later checks know whether compaction may have removed them.
-	if p := s.partition; p.lastOffset+1 < s.nextBase && p.trust.sinceLastBatch == 0 {
+	if p := s.partition; p.lastOffset+1 < s.nextBase && p.distrust.sinceLastBatch == 0 {
 		p.checkPolicyForGap()
 	}
 	s.indexes.end(s)
@@ -185,7 +185,7 @@ func (s *segmentCheck) end() {
 // stop ends an interrupted pass. It marks the rest of the log as damaged, so that faults which depend on it are
 // not reported, and takes the unread bytes out of the total.
 func (s *segmentCheck) stop() {
-	s.partition.trust.addEverywhere(damaged)
+	s.partition.distrust.addEverywhere(damaged)
 	reached := s.before.end
 	if s.isHolding {
 		reached = s.held.end

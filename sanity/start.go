@@ -10,8 +10,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file asks package startup, a model of how a broker loads a log, whether a partition will load. In names such as
-// planErr, "plan" means the model's prediction.
+// This file asks package startup, a model of how a broker loads a log, whether a partition will load.
 
 // predictStartup checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
@@ -39,8 +38,8 @@ func (p *partitionCheck) predictStartup() {
 		return
 	}
 	// Unreadable files are reported where they were read.
-	p.prediction, p.planErr = startup.Partition(p.ctx, p.listing, o)
-	if reportsFailure && p.planErr == nil && !p.prediction.Loads {
+	p.prediction, p.predictionErr = startup.Partition(p.ctx, p.listing, o)
+	if reportsFailure && p.predictionErr == nil && !p.prediction.Loads {
 		p.loadFails(p.prediction)
 	}
 }
@@ -59,7 +58,7 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	plainFiles := len(p.listing.Leftovers)+len(p.listing.OtherFiles) == 0 && !p.sawLegacy
 	// Nothing suggests that a broker's replay of the producers would differ from the check's, and there weren't too
 	// many producers for the check to follow.
-	plainProducers := !p.producers.replayMayDiffer && !p.trust.partition.any(tooManyProducers)
+	plainProducers := !p.producers.replayMayDiffer && !p.distrust.partition.any(tooManyProducers)
 	// Two more cases are left to the model. Releases before 3.8 have further ways to fail, such as a first unstable
 	// offset outside the log. And the metadata log doesn't load with another topic id than its fixed one.
 	oldRelease := o.Version.Before(3, 8)
@@ -76,10 +75,10 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	})
 }
 
-// planShowsProblems reports whether the model couldn't run, or predicts a failed load or a loss of records. An
+// predictionShowsProblems reports whether the model couldn't run, or predicts a failed load or a loss of records. An
 // incomplete last batch, which is normal after a crash, doesn't count.
-func (p *partitionCheck) planShowsProblems() bool {
-	if p.planErr != nil {
+func (p *partitionCheck) predictionShowsProblems() bool {
+	if p.predictionErr != nil {
 		return true
 	}
 	if p.prediction == nil {

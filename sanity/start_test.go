@@ -92,10 +92,10 @@ func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 		"records after the end": func(p *startup.Prediction) { p.PastEnd.Records, p.PastEnd.Bytes = 1, 70 },
 	} {
 		p := partitionCheck{prediction: &startup.Prediction{Loads: true}}
-		if p.planShowsProblems() {
+		if p.predictionShowsProblems() {
 			t.Fatal("an intact log raises an alarm")
 		}
-		if change(p.prediction); !p.planShowsProblems() {
+		if change(p.prediction); !p.predictionShowsProblems() {
 			t.Errorf("%s raises none", name)
 		}
 	}

@@ -75,7 +75,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 // They share one finding, which describes the first and counts the others.
 func (p *partitionCheck) epochsPastEnd() {
 	entries := p.epochs.checkpoint
-	endUnknown := p.endOffset < 0 || p.trust.partition.any(damaged) // damaged bytes may hide batches
+	endUnknown := p.endOffset < 0 || p.distrust.partition.any(damaged) // damaged bytes may hide batches
 	if endUnknown || len(entries) == 0 || p.listing.LeaderEpochs == nil {
 		return
 	}

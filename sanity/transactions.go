@@ -25,7 +25,7 @@ func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	if !willBeServed || p.prediction == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
 		return
 	}
-	prediction, err := p.planAtCheckpoint()
+	prediction, err := p.predictionAtCheckpoint()
 	if err != nil || !prediction.Loads {
 		return // predictStartup has reported it
 	}
@@ -46,10 +46,10 @@ func hidesBatches(f *finding.Finding) bool {
 	return f.Severity == finding.Error && f.Code.Class().HarmsLog() && !f.Code.IsTail()
 }
 
-// planAtCheckpoint returns the prediction for a startup that uses the checkpointed recovery point. p.prediction may not
+// predictionAtCheckpoint returns the prediction for a startup that uses the checkpointed recovery point. p.prediction may not
 // be that one: for a partition that the user named by itself, the check can assume a crash without a recovery point
 // (p.assumeCrash). Such a startup recovers all segments, and so loads no snapshot.
-func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
+func (p *partitionCheck) predictionAtCheckpoint() (*startup.Prediction, error) {
 	o := p.checker.store.StartupOptions(p.listing)
 	// p.prediction already fits, unless it assumed a crash without a recovery point. It also fits if the user asked for
 	// that, or if the real startup recovers all segments too.

@@ -47,7 +47,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	f := p.openEntry(segment.Log)
 	if f == nil {
 		// Mark the segment and its partition as damaged, so that the unread batches cause no false alarms later.
-		p.trust.addEverywhere(damaged)
+		p.distrust.addEverywhere(damaged)
 		return s
 	}
 	defer f.close()
@@ -59,7 +59,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 			return s
 		}
 		p.report.unreadable(s.file, noPosition, err)
-		p.trust.addEverywhere(damaged)
+		p.distrust.addEverywhere(damaged)
 	}
 	s.end() // the checks that need the whole log
 	// Old Kafka releases check the indexes when they load them. If the user named one, adjust the findings to

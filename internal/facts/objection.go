@@ -30,8 +30,8 @@ type Objection struct {
 	Reason  string
 }
 
-// LeaveOpen records that a precondition is unverified, for a reason that doesn't belong to one replica.
-func (s *Report) LeaveOpen(precondition finding.Precondition, reason string) {
+// MarkUnverified records that a precondition is unverified, for a reason that doesn't belong to one replica.
+func (s *Report) MarkUnverified(precondition finding.Precondition, reason string) {
 	s.Objections = append(s.Objections, Objection{Precondition: precondition, Reason: reason})
 }
 

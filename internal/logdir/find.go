@@ -67,7 +67,7 @@ func (fsys *FS) Distinct(paths []string) []string {
 			return false
 		}
 		// Try the parent as it was typed, and the parent on disk, which differs for a link or an unpacked archive.
-		inGiven := given[parent] || given[fsys.identity(filepath.Dir(realPath(fsys.RealPath(path))))]
+		inGiven := given[parent] || given[fsys.identity(filepath.Dir(realPath(fsys.UnpackedPath(path))))]
 		return inGiven && fsys.readWithParent(path)
 	})
 }
@@ -95,7 +95,7 @@ func (fsys *FS) kindOf(path string) dirKind {
 // Foreign reports whether path is a directory with Kafka's files under a name that no partition
 // has. It is not read as part of its parent directory.
 func (fsys *FS) Foreign(path string) bool {
-	if _, named := ParsePartitionDir(filepath.Base(realPath(fsys.RealPath(path)))); named {
+	if _, named := ParsePartitionDir(filepath.Base(realPath(fsys.UnpackedPath(path)))); named {
 		return false
 	}
 	if _, named := ParsePartitionDir(baseName(path)); named {

@@ -145,12 +145,12 @@ func TestPartitionListing(t *testing.T) {
 		t.Errorf("%s is taken for the segment 10", p.Segments[2].Log.Name)
 	}
 	for got, want := range map[string]string{
-		names(p.Snapshots):   "00000000000000000010.snapshot 00000000000000000011.snapshot",
-		names(p.Checkpoints): "00000000000000000005-0000000001.checkpoint",
-		names(p.Leftovers):   "00000000000000000010.index.bak-20260102T030405Z 00000000000000000010.log.deleted partition.metadata.tmp",
-		names(p.OtherFiles):  "10.log notes x.log",
-		p.LeaderEpochs.Name:  "leader-epoch-checkpoint",
-		p.Metadata.Path:      filepath.Join(dir, "partition.metadata"),
+		names(p.Snapshots):      "00000000000000000010.snapshot 00000000000000000011.snapshot",
+		names(p.KRaftSnapshots): "00000000000000000005-0000000001.checkpoint",
+		names(p.Leftovers):      "00000000000000000010.index.bak-20260102T030405Z 00000000000000000010.log.deleted partition.metadata.tmp",
+		names(p.OtherFiles):     "10.log notes x.log",
+		p.LeaderEpochs.Name:     "leader-epoch-checkpoint",
+		p.Metadata.Path:         filepath.Join(dir, "partition.metadata"),
 	} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)

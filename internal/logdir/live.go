@@ -40,8 +40,8 @@ func (fsys *FS) RunningNear(path string) bool {
 }
 
 func (fsys *FS) running(dir string) bool {
-	// The real path only differs for something that kafsck has unpacked.
-	h, err := brokerlock.Of(fsys.RealPath(dir))
+	// UnpackedPath returns dir itself unless that is in an archive.
+	h, err := brokerlock.Of(fsys.UnpackedPath(dir))
 	return err == nil && h.Held
 }
 
@@ -72,9 +72,9 @@ func (fsys *FS) MarkIfDeletedByBroker(path string, err error) error {
 	return err
 }
 
-// Named undoes MarkIfDeletedByBroker for a path that the user named on the command line. Such a path must exist, so a
+// UnmarkDeletedByBroker undoes MarkIfDeletedByBroker for a path that the user named on the command line. Such a path must exist, so a
 // GoneError becomes the original "does not exist" error again.
-func Named(err error) error {
+func UnmarkDeletedByBroker(err error) error {
 	if gone, ok := errors.AsType[*GoneError](err); ok {
 		return gone.Err
 	}

@@ -8,8 +8,8 @@ import (
 // memo caches one value per path, and computes it only once even if several goroutines ask for it.
 // It holds directory listings, parsed checkpoints and the real paths of unpacked archives, for example.
 type memo[T any] struct {
-	// used means that get was ever called. It is atomic so that callers can skip an unused memo without locking,
-	// as FS.RealPath does for every path if no archive was unpacked.
+	// used means that get was ever called. It is atomic so that callers can skip an unused memo without locking, as
+	// FS.UnpackedPath does for every path if no archive was unpacked.
 	used   atomic.Bool
 	mutex  sync.Mutex
 	values map[string]func() T

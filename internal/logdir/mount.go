@@ -44,7 +44,7 @@ var ErrNotUnpacked = errors.New("the target of this link isn't in the archive; c
 func (fsys *FS) MarkNotUnpacked(archive string, members []string) {
 	byDir := map[string][]string{}
 	for _, member := range members {
-		path := fsys.RealPath(filepath.Join(archive, member))
+		path := fsys.UnpackedPath(filepath.Join(archive, member))
 		if dir := realPath(filepath.Dir(path)); dir != "" {
 			byDir[dir] = append(byDir[dir], filepath.Base(path))
 		}
@@ -61,7 +61,7 @@ func (l *listing) addNotUnpacked(dir string, sorted []fs.DirEntry) {
 		return
 	}
 	byName := func(e fs.DirEntry, name string) int { return cmp.Compare(e.Name(), name) }
-	names, _ := l.fs.mounts.notUnpacked.find(realPath(l.fs.RealPath(dir)))
+	names, _ := l.fs.mounts.notUnpacked.find(realPath(l.fs.UnpackedPath(dir)))
 	for _, name := range names {
 		if _, listed := slices.BinarySearchFunc(sorted, name, byName); !listed {
 			l.addIssue(filepath.Join(dir, name), Unreadable, ErrNotUnpacked)
@@ -72,7 +72,7 @@ func (l *listing) addNotUnpacked(dir string, sorted []fs.DirEntry) {
 // readLink is os.Readlink with the mounts applied. An unpacked link always leads to another member of its archive.
 // That target is made relative, so that it doesn't show the temporary directory.
 func (fsys *FS) readLink(path string) (string, error) {
-	actual := fsys.RealPath(path)
+	actual := fsys.UnpackedPath(path)
 	target, err := os.Readlink(actual)
 	if err != nil || !fsys.InArchive(path) {
 		return target, err
@@ -94,9 +94,9 @@ func unpackedPath(compressed, actual string) string {
 	return filepath.Join(filepath.Dir(compressed), filepath.Base(actual))
 }
 
-// RealPath returns the path of a file's unpacked copy, or path itself if it isn't mounted. Unlike the function
-// realPath, it doesn't resolve symbolic links. It is for system calls, never for output.
-func (fsys *FS) RealPath(path string) string {
+// UnpackedPath returns the path of a file's unpacked copy, or path itself if it isn't mounted. It doesn't resolve
+// symbolic links. It is for system calls, never for output.
+func (fsys *FS) UnpackedPath(path string) string {
 	if fsys == nil || !fsys.mounts.actual.used.Load() {
 		return path
 	}
@@ -110,7 +110,7 @@ func (fsys *FS) RealPath(path string) string {
 }
 
 // InArchive reports whether path is an archive or in one: no command can change it.
-func (fsys *FS) InArchive(path string) bool { return fsys.RealPath(path) != path }
+func (fsys *FS) InArchive(path string) bool { return fsys.UnpackedPath(path) != path }
 
 // isPackedFile reports whether path is itself an archive or a compressed file. The files next to an archive are
 // unrelated to its content.
@@ -150,7 +150,7 @@ func (e *Entry) withUnpackedSiblings() []Entry {
 
 // dirEntries is os.ReadDir with the mounts applied.
 func (fsys *FS) dirEntries(dir string) ([]fs.DirEntry, error) {
-	entries, err := os.ReadDir(fsys.RealPath(dir))
+	entries, err := os.ReadDir(fsys.UnpackedPath(dir))
 	if fsys == nil || !fsys.mounts.replacements.used.Load() {
 		return entries, err
 	}

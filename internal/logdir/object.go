@@ -36,7 +36,7 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	if isLFSPointer(f, size) {
 		return errLFSPointer
 	}
-	actual := fsys.RealPath(path) // for standard input or a .log.gz, only the temporary copy ends in .log
+	actual := fsys.UnpackedPath(path) // for standard input or a .log.gz, only the temporary copy ends in .log
 	stem, ok := strings.CutSuffix(actual, ".log")
 	if !ok {
 		return nil

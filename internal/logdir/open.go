@@ -134,7 +134,7 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 
 // entryOf returns an Entry for a file that was found by its path, not by listing its directory.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
-	name := baseName(fsys.RealPath(path)) // for a file that was unpacked, this is the name of the unpacked copy
+	name := baseName(fsys.UnpackedPath(path)) // for a file that was unpacked, this is the name of the unpacked copy
 	allocated := StatOnDisk(info).Bytes
 	e := &Entry{Name: name, Path: path, ParsedName: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: allocated < info.Size(),
 		AllocatedBytes: min(info.Size(), allocated), shared: newSharedState(fsys)}

@@ -55,11 +55,11 @@ type Partition struct {
 	HasName    bool
 	Link       string // target if the directory is a symbolic link
 
-	Segments    []Segment // by base offset, as a number
-	Snapshots   []Entry   // all producer snapshots in use, by number
-	Checkpoints []Entry   // KRaft snapshots (.checkpoint files) in use, by offset and epoch
-	Leftovers   []Entry   // all files with a suffix such as .deleted or .swap, by name
-	OtherFiles  []Entry   // unknown names, names without an offset, duplicates, and files of tiered storage
+	Segments       []Segment // by base offset, as a number
+	Snapshots      []Entry   // all producer snapshots in use, by number
+	KRaftSnapshots []Entry   // KRaft snapshots (.checkpoint files) in use, by offset and epoch
+	Leftovers      []Entry   // all files with a suffix such as .deleted or .swap, by name
+	OtherFiles     []Entry   // unknown names, names without an offset, duplicates, and files of tiered storage
 
 	LeaderEpochs *Entry
 	Metadata     *Entry // partition.metadata
@@ -88,7 +88,7 @@ func (p *Partition) Files() []Entry {
 	for _, e := range []*Entry{p.LeaderEpochs, p.Metadata, p.QuorumState} {
 		add(e)
 	}
-	all = slices.Concat(all, p.Snapshots, p.Checkpoints, p.Leftovers, p.OtherFiles)
+	all = slices.Concat(all, p.Snapshots, p.KRaftSnapshots, p.Leftovers, p.OtherFiles)
 	slices.SortFunc(all, byName)
 	return all
 }
@@ -129,7 +129,7 @@ func (fsys *FS) Partition(path string) (*Partition, error) {
 func newPartition(path string, l listing) *Partition {
 	p := &Partition{Path: path, Issues: l.issues, shared: l.shareState()}
 	p.shared.partition = p
-	p.ParsedName, p.HasName = ParsePartitionDir(baseName(l.fs.RealPath(path))) // orders-0.tgz is orders-0
+	p.ParsedName, p.HasName = ParsePartitionDir(baseName(l.fs.UnpackedPath(path))) // orders-0.tgz is orders-0
 	segments := map[int64]*Segment{}
 	for i := range l.files {
 		p.addFile(&l.files[i], segments)
@@ -139,7 +139,7 @@ func newPartition(path string, l listing) *Partition {
 		p.Issues = append(p.Issues, Issue{Path: d.Path, Kind: NotAFile, Err: fmt.Errorf("this is a directory, but a partition should only contain files")})
 	}
 	slices.SortFunc(p.Snapshots, byOffset)
-	slices.SortFunc(p.Checkpoints, byOffset)
+	slices.SortFunc(p.KRaftSnapshots, byOffset)
 	for _, s := range segments {
 		p.Segments = append(p.Segments, *s)
 	}
@@ -166,7 +166,7 @@ func (p *Partition) addFile(e *Entry, segments map[int64]*Segment) {
 	case n.Kind == KindProducerSnapshot:
 		p.Snapshots = append(p.Snapshots, *e)
 	case n.Kind == KindKRaftCheckpoint:
-		p.Checkpoints = append(p.Checkpoints, *e)
+		p.KRaftSnapshots = append(p.KRaftSnapshots, *e)
 	default:
 		s := segments[n.BaseOffset]
 		if s == nil {

@@ -23,8 +23,8 @@ func realPath(path string) string {
 // identity returns a string that is the same for all paths that lead to a file or directory, even
 // through a bind mount. It is "" if there is none.
 func (fsys *FS) identity(path string) string {
-	at := realPath(fsys.RealPath(path)) // fsys.RealPath leads from an archive to its unpacked copy
-	if fsys == nil {                    // a nil FS is valid, but has no cache of identities
+	at := realPath(fsys.UnpackedPath(path))
+	if fsys == nil { // a nil FS is valid, but has no cache of identities
 		return at
 	}
 	return fsys.identities.get(at, func() string {
@@ -80,6 +80,6 @@ func baseName(path string) string {
 
 // leadsInside reports whether path leads to dir, or below it.
 func (fsys *FS) leadsInside(dir, path string) bool {
-	rel, err := filepath.Rel(realPath(fsys.RealPath(dir)), realPath(fsys.RealPath(path)))
+	rel, err := filepath.Rel(realPath(fsys.UnpackedPath(dir)), realPath(fsys.UnpackedPath(path)))
 	return err == nil && filepath.IsLocal(rel)
 }

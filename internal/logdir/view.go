@@ -14,8 +14,8 @@ import (
 // open, so that it isn't affected when a running broker creates, renames or deletes files.
 type View struct {
 	*Partition
-	// Live means that a broker was running when the view began.
-	Live bool
+	// BrokerRunning means that a broker was running when the view began.
+	BrokerRunning bool
 
 	ctx     context.Context
 	loaded  func() *Partition // the partition as the broker will load it, with complete .swap files in place
@@ -67,7 +67,7 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 func always() bool { return true }
 
 func newView(ctx context.Context, p *Partition, live bool) *View {
-	v := &View{Partition: p, Live: live, ctx: ctx}
+	v := &View{Partition: p, BrokerRunning: live, ctx: ctx}
 	v.loaded = sync.OnceValue(p.AfterSwaps)
 	return v
 }
@@ -144,7 +144,7 @@ const listPause = 50 * time.Millisecond
 // if a running broker has changed the segments since the view began. The broker changes files one by one
 // (LogSegment.open, changeFileSuffixes, LocalLog.replaceSegments), so a view may have caught it halfway.
 func (v *View) Confirm() error {
-	if !v.Live {
+	if !v.BrokerRunning {
 		return nil
 	}
 	select {

@@ -29,13 +29,13 @@ func TestHowFarCheckpointsStayValid(t *testing.T) {
 	type e = newLogEnd
 	lostEnd := offsets.Between(7, 10)
 	rows[e, int64]{
-		"a placeholder keeps the lost offsets": {e{end: 10, limit: 99, holes: lostEnd, lossAccepted: true, hasPlaceholders: true}, 10},
-		"an old format uses them again":        {e{end: 10, limit: 99, holes: lostEnd, lossAccepted: true}, 7},
-		"the loss isn't accepted":              {e{end: 10, limit: 99, holes: lostEnd}, 10},
-		"the hole isn't at the end":            {e{end: 11, limit: 99, holes: lostEnd, lossAccepted: true}, 11},
-		"an empty log":                         {e{limit: 99, lossAccepted: true}, 0},
-		"records are dropped":                  {e{end: 10, limit: 5}, 5},
-		"the end is undecided":                 {e{end: 7, limit: 99, undecided: true}, 99},
+		"a placeholder keeps the lost offsets": {e{end: 10, dropFrom: 99, holes: lostEnd, lossAccepted: true, hasPlaceholders: true}, 10},
+		"an old format uses them again":        {e{end: 10, dropFrom: 99, holes: lostEnd, lossAccepted: true}, 7},
+		"the loss isn't accepted":              {e{end: 10, dropFrom: 99, holes: lostEnd}, 10},
+		"the hole isn't at the end":            {e{end: 11, dropFrom: 99, holes: lostEnd, lossAccepted: true}, 11},
+		"an empty log":                         {e{dropFrom: 99, lossAccepted: true}, 0},
+		"records are dropped":                  {e{end: 10, dropFrom: 5}, 5},
+		"the end is undecided":                 {e{end: 7, dropFrom: 99, undecided: true}, 99},
 	}.check(t, e.validTo)
 }
 

@@ -28,7 +28,7 @@ func TestOutsideDamage(t *testing.T) {
 		{"on both sides of a damaged segment", offsets.Between(19, 31), offsets.Spans{{First: 19, Last: 19}, {First: 30, Last: 30}}, []*verdict.Copy{damagedAt(20)}},
 		{"after the last intact batch", offsets.Between(32, 99), nil, []*verdict.Copy{damagedAt(30)}},
 		{"damaged in another copy", offsets.Between(22, 30), nil, []*verdict.Copy{damagedAt(10), damagedAt(20)}},
-		{"given up in another copy", offsets.Between(22, 30), nil, []*verdict.Copy{{Replica: &inventory.Replica{GivenUp: offsets.Between(22, 30)}}}},
+		{"given up in another copy", offsets.Between(22, 30), nil, []*verdict.Copy{{Replica: &inventory.Replica{AcceptedAsLost: offsets.Between(22, 30)}}}},
 		{"an unknown end", offsets.Spans{{First: 32, Last: -1}}, nil, []*verdict.Copy{damagedAt(10)}},
 	} {
 		if got := outsideDamage(c.lost, c.copies); !slices.Equal(got, c.want) {

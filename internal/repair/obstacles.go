@@ -33,16 +33,16 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 		// Only a replica that was out of sync has these records, and a later leader may have overwritten them.
 		case r.repairedLog.Unconfirmed != nil:
 			return p.unconfirmedRecords(r, changed), nil
-		// Stale are the offsets that r lacks, and that only the compacted part of another copy has. They aren't simply
-		// copied, because a mix of compacted logs can bring back deleted keys. In this first case, r shows no damage
-		// and may have lost nothing: the other copy may just have missed the tombstones.
-		case r.repairedLog.Stale != nil && p.onlyUnproved(r):
+		// r may lack offsets that only the compacted part of another copy has. They aren't simply copied, because a mix
+		// of compacted logs can bring back deleted keys. In this first case, r shows no damage and may have lost
+		// nothing: the other copy may just have missed the tombstones.
+		case r.repairedLog.OnlyInOtherCompactedParts != nil && p.onlyUnproved(r):
 			return p.unproved(r), nil
 		// The metadata names the brokers with a replica (Assigned), and one of them wasn't given. It may be complete,
 		// which would avoid mixing compacted logs.
-		case r.repairedLog.Stale != nil && !p.AllSeen() && p.Assigned != nil:
-			return p.unseenReplica(r, r.repairedLog.Stale), nil
-		case r.repairedLog.Stale != nil: // the operator must choose whose compacted part to use
+		case r.repairedLog.OnlyInOtherCompactedParts != nil && !p.AllSeen() && p.Assigned != nil:
+			return p.unseenReplica(r, r.repairedLog.OnlyInOtherCompactedParts), nil
+		case r.repairedLog.OnlyInOtherCompactedParts != nil: // the operator must choose whose compacted part to use
 			return p.baseDecision(ctx, r)
 		case len(r.Listing.Swapped()) > 0:
 			return p.refused(r, &refusal{kind: CheckFailed, reason: "the log cleaner was interrupted, and its .swap files would replace the repaired segments"}), nil

@@ -103,7 +103,7 @@ func (a *adviser) holdForELR() {
 		if p := a.leavingELR(d); p != nil {
 			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Evidence.NodeID(), p.Name)
 			// kafsck status then says that the broker can't start yet, and advises this step.
-			a.leaveOpen(finding.NeedsNoShortLeader, reason, a.ApplyAdvice("take the broker out of the eligible leaders"))
+			a.markUnverified(finding.NeedsNoShortLeader, reason, a.ApplyAdvice("take the broker out of the eligible leaders"))
 		}
 	}
 }

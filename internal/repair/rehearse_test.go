@@ -41,7 +41,7 @@ func TestARefusedSourceIsNotTriedAgain(t *testing.T) {
 	p, r := s.plan().replica(0)
 	why := &replay.Refusal{Kind: replay.KeyBack, Offset: 1}
 	equal(t, "another source is tried", p.distrustSource(r, why, []*replica{r}), true)
-	equal(t, "the new source", r.repairedLog.Base.Node, 2)
+	equal(t, "the new source", r.repairedLog.BaseCopy.Node, 2)
 
 	p, r = s.prefer(1).plan().replica(0)
 	equal(t, "the operator's choice is replaced", p.distrustSource(r, why, []*replica{r}), false)

@@ -71,8 +71,8 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 	if repaired.Dropped != nil { // the replica's diverged records
 		does = append(does, fmt.Sprintf("drop %s of another leader", repaired.Dropped))
 	}
-	// Base is the copy that supplies the compacted part, which ends at CleanedEnd.
-	switch base := p.ReplicaOf(repaired.Base); {
+	// BaseCopy supplies the compacted part, which ends at CleanedEnd.
+	switch base := p.ReplicaOf(repaired.BaseCopy); {
 	case base != r.Replica && base.CleanedEnd() > 0:
 		does = append(does, "copy the compacted part of "+base.Title()+" as a whole")
 	case base != r.Replica:

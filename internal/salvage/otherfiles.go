@@ -108,7 +108,7 @@ func (r *run) copyControllerFiles() error {
 	if p == nil {
 		return nil
 	}
-	files := p.Checkpoints
+	files := p.KRaftSnapshots
 	if p.QuorumState != nil {
 		files = append(slices.Clone(files), *p.QuorumState)
 	}

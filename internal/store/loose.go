@@ -24,10 +24,9 @@ func (s *Store) isFolderOfLogDirs(folder *logdir.Target) bool {
 	})
 }
 
-// isLooseFolder reports whether a target is just a folder with segments, and no partition. That is so if it has
-// log dirs below it. It is also so if the search below a path found it along with real log dirs, and it has
-// neither a partition's name, nor partition.metadata, nor leader-epoch-checkpoint. The second rule doesn't apply
-// to a folder that the user named.
+// isLooseFolder reports whether a target is just a folder with segments, and no partition. A folder that the user named
+// is loose if it has log dirs below it. One that a search has found along with real log dirs is loose if it has neither
+// a partition's name, nor partition.metadata, nor leader-epoch-checkpoint.
 func (s *Store) isLooseFolder(folder *logdir.Target) bool {
 	p := folder.Partition
 	if p == nil || p.HasName || slices.Contains(s.givenPaths, folder.Path) {

@@ -273,7 +273,7 @@ func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 	plainIndex := file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex()
 	facts := strayFacts{
 		index:        plainIndex || file.form == renamedOrPackedIndex,
-		packed:       packed.Is(s.fs.RealPath(file.path)), // within an archive, RealPath is the temporary copy
+		packed:       packed.Is(s.fs.UnpackedPath(file.path)),
 		backup:       isBackupName(name, names),
 		topicsChosen: s.Filter().ChoosesPartitions(),
 	}

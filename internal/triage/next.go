@@ -131,7 +131,7 @@ func SalvageFlags(findings []*finding.Finding) advice.Command {
 func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 	findings := slices.DeleteFunc(slices.Clone(all), func(f *finding.Finding) bool {
 		if f.Code == finding.IOError {
-			_, err := os.Lstat(s.FS().RealPath(f.File)) // a dangling link exists, and its disk may only be unmounted
+			_, err := os.Lstat(s.FS().UnpackedPath(f.File)) // a dangling link exists, and its disk may only be unmounted
 			return errors.Is(err, fs.ErrNotExist)
 		}
 		return f.Detail.Baseline || f.Severity == finding.Info

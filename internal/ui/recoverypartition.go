@@ -35,11 +35,11 @@ func exceptionLine(s string) string {
 
 // forecastSection is the text about one partition. A quiet one is only counted, unless --all is given.
 type forecastSection struct {
-	name  string
-	lines []string
-	quiet bool  // no records are lost, now or at startup
-	fails bool  // startup fails at this partition
-	stake int64 // see severityRank; the highest is printed first
+	name         string
+	lines        []string
+	quiet        bool  // no records are lost, now or at startup
+	fails        bool  // startup fails at this partition
+	severityRank int64 // see severityRank; the highest is printed first
 }
 
 // row adds a line with a word, such as "truncate", in a column of its own.
@@ -76,7 +76,7 @@ func (f forecastView) fails() bool {
 // forecast for all given log dirs.
 func (r recoveryView) describe(f forecastView) forecastSection {
 	p := f.Prediction
-	s := forecastSection{quiet: f.isUnaffected(), fails: f.fails(), stake: f.severityRank()}
+	s := forecastSection{quiet: f.isUnaffected(), fails: f.fails(), severityRank: f.severityRank()}
 	name := f.Name()
 	if len(r.Dirs) > 1 && r.BrokerID < 0 {
 		name = p.Path // the log dirs belong to several brokers, so the name may not be unique
@@ -139,7 +139,7 @@ func (f forecastView) snapshotBeforeMissing() string {
 	if f.Replica.Partition == nil { // its directory is gone
 		return ""
 	}
-	snapshots := f.Replica.Partition.Checkpoints
+	snapshots := f.Replica.Partition.KRaftSnapshots
 	missing := f.Replica.State.Missing
 	if f.fails() || len(snapshots) == 0 || len(missing) == 0 {
 		return ""

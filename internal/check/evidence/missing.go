@@ -28,11 +28,11 @@ func (a *stateBuilder) findMissingOffsets() {
 		return
 	}
 	if a.partition.ParsedName.IsMetadata() {
-		// In the KRaft metadata log, only look for a lost end. Its snapshots (Checkpoints) contain all records
-		// before their offset, so nothing below the newest one counts as lost.
+		// In the KRaft metadata log, only look for a lost end. Its snapshots contain all records before their offset,
+		// so nothing below the newest one counts as lost.
 		next := a.EndOffset
-		if n := len(a.partition.Checkpoints); n > 0 {
-			next = max(next, a.partition.Checkpoints[n-1].ParsedName.BaseOffset)
+		if n := len(a.partition.KRaftSnapshots); n > 0 {
+			next = max(next, a.partition.KRaftSnapshots[n-1].ParsedName.BaseOffset)
 		}
 		var noOpenRange *Missing
 		a.findLostEnd(noOpenRange, next)

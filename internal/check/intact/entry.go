@@ -95,10 +95,10 @@ const MarkerSize = 78
 //
 // kafsck's markers are recognised by a record timestamp one millisecond after the batch's base timestamp. In a
 // broker's marker the two are equal, except with LogAppendTime.
-func (e *Entry) SubstitutesLostData() bool { return StandsIn(&e.Batch) }
+func (e *Entry) SubstitutesLostData() bool { return SubstitutesLostData(&e.Batch) }
 
-// StandsIn is Entry.SubstitutesLostData for a batch.
-func StandsIn(b *recordbatch.Batch) bool {
+// SubstitutesLostData is Entry.SubstitutesLostData for a batch.
+func SubstitutesLostData(b *recordbatch.Batch) bool {
 	if b.IsControl() {
 		stampedOnAppend := b.TimestampType() == recordbatch.LogAppendTime
 		return b.Size == MarkerSize && b.BaseTimestamp == b.MaxTimestamp-1 && !stampedOnAppend

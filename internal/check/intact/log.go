@@ -10,9 +10,9 @@ import (
 // Log is a file of batches, usually a segment's .log. It can also be "carved": a range of batches that was found
 // by searching a file of any kind, such as a disk image.
 type Log struct {
-	Path       string
-	BaseOffset int64 // from its name
-	Next       int64 // the base of the next segment; −1 if there is none
+	Path           string
+	BaseOffset     int64 // from its name
+	NextBaseOffset int64 // the base of the next segment; −1 if there is none
 	// Named means that the file has the name of a segment. Otherwise BaseOffset is 0.
 	Named bool
 
@@ -44,17 +44,17 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 	logs := make([]*Log, len(files))
 	for i := range files {
 		e := &files[i]
-		logs[i] = &Log{Path: e.Path, Next: -1, Named: namesSegment(e), entry: e, partition: dir, fs: e.FS()}
+		logs[i] = &Log{Path: e.Path, NextBaseOffset: -1, Named: namesSegment(e), entry: e, partition: dir, fs: e.FS()}
 		if !logs[i].Named {
 			continue
 		}
 		logs[i].BaseOffset = e.ParsedName.BaseOffset
 		if i > 0 {
-			logs[i-1].Next = logs[i].BaseOffset
+			logs[i-1].NextBaseOffset = logs[i].BaseOffset
 		}
 	}
 	if n := len(logs); n > 0 && dir != nil { // the partition may have later segments that aren't among the files
-		logs[n-1].Next = dir.NextBaseOffset(logs[n-1].BaseOffset)
+		logs[n-1].NextBaseOffset = dir.NextBaseOffset(logs[n-1].BaseOffset)
 	}
 	return logs
 }
@@ -70,14 +70,14 @@ func namesSegment(e *logdir.Entry) bool {
 // Carved returns a log that was found in other files. It is one range of batches, or the two
 // pieces of a single batch.
 func Carved(fs *logdir.FS, parts []Range) *Log {
-	return &Log{Path: parts[0].File, Next: -1, fs: fs, parts: parts}
+	return &Log{Path: parts[0].File, NextBaseOffset: -1, fs: fs, parts: parts}
 }
 
 // Entry returns the file in the listing of its directory; nil for a carved log.
 func (l *Log) Entry() *logdir.Entry { return l.entry }
 
-// Stored returns about how many bytes of the log are stored on the disk. The holes of a sparse file don't count.
-func (l *Log) Stored() (n int64) {
+// AllocatedBytes returns about how many bytes of the log are stored on the disk. The holes of a sparse file don't count.
+func (l *Log) AllocatedBytes() (n int64) {
 	if l.entry != nil {
 		return l.entry.AllocatedBytes
 	}
@@ -88,7 +88,9 @@ func (l *Log) Stored() (n int64) {
 }
 
 // endsBefore reports whether the next segment begins at or before an offset.
-func (l *Log) endsBefore(offset int64) bool { return l.Next >= 0 && l.Next <= offset }
+func (l *Log) endsBefore(offset int64) bool {
+	return l.NextBaseOffset >= 0 && l.NextBaseOffset <= offset
+}
 
 func (l *Log) open() (*logdir.File, int64, error) {
 	if l.entry != nil {

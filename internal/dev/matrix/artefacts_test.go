@@ -39,7 +39,7 @@ type artefact struct {
 	salvaged bool
 }
 
-func isMarker(b *recordbatch.Batch) bool { return b.IsControl() && entries.StandsIn(b) }
+func isMarker(b *recordbatch.Batch) bool { return b.IsControl() && entries.SubstitutesLostData(b) }
 
 var artefacts = []artefact{
 	{name: "placeholder at the end of the log", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(len(p.segments) - 1)) }},

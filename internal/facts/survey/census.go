@@ -344,8 +344,8 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	c.Report.NewDisk = true // for the JSON output
 }
 
-// checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs. If there are
-// any, it reports why kafsck can't confirm that startup is safe (LeaveOpen).
+// checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs. If there are any,
+// it reports why kafsck can't confirm that startup is safe.
 func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	node := d.Evidence.NodeID()
 	for name, line := range c.linesOf(node) {
@@ -353,7 +353,7 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 		// A partition waits for this broker if it is offline, and the broker can be elected.
 		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, knowsBrokerEpoch)
 		if waits && !d.Evidence.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
-			c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, but isn't among the partitions that were checked", name, node))
+			c.Report.MarkUnverified(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, but isn't among the partitions that were checked", name, node))
 			return
 		}
 	}
@@ -362,6 +362,6 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	// all log dirs, any other one has already been reported as missing.
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
 	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.HasAllDirsFromConfig {
-		c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
+		c.Report.MarkUnverified(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
 	}
 }

@@ -47,7 +47,7 @@ func (c *Cluster) reportLag() {
 			// A replica on another machine has no entry of its own in the report. So record for the
 			// whole report that "no leader lacks records", a precondition of startup, is unverified.
 			if r.LogDir == nil {
-				c.Report.LeaveOpen(finding.NeedsNoShortLeader, p.RiskText(r))
+				c.Report.MarkUnverified(finding.NeedsNoShortLeader, p.RiskText(r))
 			}
 		}
 	}

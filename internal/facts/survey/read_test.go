@@ -119,7 +119,7 @@ func TestWhichBatchesShareARun(t *testing.T) {
 	checkRule(t, runsWith, batch(1), []row[batchSummary, string]{
 		{"ordinary batches", nil, "012/"},
 		{"a placeholder has no records", func(b *batchSummary) { b.placeholder = true }, "0,2/"},
-		{"a marker from a repair", func(b *batchSummary) { b.StandsIn = true }, "0,1,2/"},
+		{"a marker from a repair", func(b *batchSummary) { b.SubstitutesLostData = true }, "0,1,2/"},
 	})
 }
 

@@ -63,7 +63,7 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 				const logBytes = 0 // allows the fewest cells; if they don't suffice, AddBatch widens them
 				seen.cells.AddBatch(b, logBytes)
 			}
-			if intact.StandsIn(b) { // a repair wrote b at the end of a lost range
+			if intact.SubstitutesLostData(b) { // a repair wrote b at the end of a lost range
 				seen.givenUp = append(seen.givenUp, offsets.Span{First: max(0, min(expected, b.Offset)), Last: b.Offset})
 			}
 			expected = b.LastOffset() + 1

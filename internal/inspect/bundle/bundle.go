@@ -71,7 +71,7 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 	target := st.Targets()[0]
 	// set holds the new files until Commit gives them their final names. place refuses an archive inside the Sources,
 	// and gives other users no more access to it than they have to the Sources.
-	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().RealPath(target.Path)}})
+	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().UnpackedPath(target.Path)}})
 	if err != nil {
 		return nil, explainBadOutput(out, err)
 	}

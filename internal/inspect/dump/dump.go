@@ -66,7 +66,7 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 			r.reportError(r.dumpNamedFile(t.File))
 		case t.Partition != nil:
 			// The user named this partition, so it is an error even if a running broker has just deleted it.
-			r.reportError(logdir.Named(r.partition(t.Partition)))
+			r.reportError(logdir.UnmarkDeletedByBroker(r.partition(t.Partition)))
 		default:
 			r.logDir(t.LogDir)
 		}

@@ -67,16 +67,16 @@ func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
 				if ok != (r.Found != nil) || ok && (r.Found.Offset != want.offset || r.Found.Timestamp != want.timestamp) {
 					t.Errorf("seed %d, %s %s, %+v: want %v %v, got %+v", seed, d.File, d.Name, target, want, ok, r.Found)
 				}
-				if r.Truthful == nil || len(r.Walks) == 0 {
+				if r.IndexesMatchLog == nil || len(r.Walks) == 0 {
 					continue
 				}
 				serious := slices.ContainsFunc(what.Codes, func(c string) bool { return finding.Code(c).Severity() == finding.Error })
 				seen := d.File == ".index" || target.ByTime
 				sized := slices.Contains(what.Codes, "index-size") || slices.Contains(what.Codes, "timeindex-size") // the entries match the log
-				if seen && !sized && what.Slot >= 0 && serious == *r.Truthful {
-					t.Errorf("seed %d, %s %s, %+v: truthful %v, but %v", seed, d.File, d.Name, target, *r.Truthful, what.Codes)
+				if seen && !sized && what.Slot >= 0 && serious == *r.IndexesMatchLog {
+					t.Errorf("seed %d, %s %s, %+v: truthful %v, but %v", seed, d.File, d.Name, target, *r.IndexesMatchLog, what.Codes)
 				}
-				if !*r.Truthful {
+				if !*r.IndexesMatchLog {
 					told++
 				}
 			}
@@ -154,7 +154,7 @@ func TestTailsAreNoEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	w = &r.Walks[0]
-	if w.Time.Entries != len(times) || w.Time.Stale != 1 || len(r.Findings) > 0 || r.Truthful == nil || !*r.Truthful {
+	if w.Time.Entries != len(times) || w.Time.Stale != 1 || len(r.Findings) > 0 || r.IndexesMatchLog == nil || !*r.IndexesMatchLog {
 		t.Errorf("%+v, findings %v", w.Time, r.Findings)
 	}
 }

@@ -118,7 +118,7 @@ func TestHowAnOffsetIndexIsUsed(t *testing.T) {
 		if w.Offset.Used() != (c.startBatch > 0) || (w.Offset.File == "") != (c.index == nil) {
 			t.Errorf("%s: got %+v", c.name, w.Offset)
 		}
-		if reported := len(r.Findings) > 0; reported != c.reported || r.Truthful != nil {
+		if reported := len(r.Findings) > 0; reported != c.reported || r.IndexesMatchLog != nil {
 			t.Errorf("%s: reported %q", c.name, codesOf(r))
 		}
 	}

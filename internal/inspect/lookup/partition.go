@@ -92,7 +92,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		return nil
 	})
 	// The user named this path, so if the broker has just deleted it, Named makes that a "does not exist" error.
-	err = cmp.Or(logdir.Named(viewErr), err)
+	err = cmp.Or(logdir.UnmarkDeletedByBroker(viewErr), err)
 	if err == nil {
 		p.markRemote(s, r)
 		// Files that weren't read, such as a .log.gz, only fail the command if their offsets could change the answer.

@@ -62,10 +62,10 @@ type Result struct {
 	// Tiered has the start offsets of a partition with tiered storage, if the lookup ended at or before its
 	// first local record; else nil.
 	Tiered *store.Bounds
-	// Truthful says whether the indexes match the log. Only --verify checks all their entries, so it is nil
+	// IndexesMatchLog says whether the indexes match the log. Only --verify checks all their entries, so it is nil
 	// without that flag, and also if there was no index to check.
-	Truthful *bool
-	// Verified names the indexes that Truthful is about.
+	IndexesMatchLog *bool
+	// Verified names the indexes that IndexesMatchLog is about.
 	Verified []string
 	// Unverified means that the logs of those indexes are damaged, so not every entry could be compared.
 	Unverified bool

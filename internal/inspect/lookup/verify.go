@@ -7,9 +7,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// verify implements kafsck lookup --verify. It checks the indexes of the segments that were searched, and repeats
-// the lookup without indexes. If the two results differ, it keeps the second, which no wrong index can have misled.
-// In l.result, it sets Truthful to whether the indexes match the logs, unless there was no index to check.
+// verify implements kafsck lookup --verify. It checks the indexes of the segments that were searched, and repeats the
+// lookup without indexes. If the two results differ, it keeps the second, which no wrong index can have misled. In
+// l.result, it sets IndexesMatchLog, unless there was no index to check.
 func (l *lookup) verify() error {
 	indexesMatch := true
 	checked := false                // whether there was any index to check
@@ -55,7 +55,7 @@ func (l *lookup) verify() error {
 		l.result.LogEnd, l.result.LargestTimestamp = unindexed.result.LogEnd, unindexed.result.LargestTimestamp
 	}
 	if checked || !indexesMatch {
-		l.result.Truthful = &indexesMatch
+		l.result.IndexesMatchLog = &indexesMatch
 	}
 	return nil
 }

@@ -27,14 +27,14 @@ func TestWhatVerifyConcludes(t *testing.T) {
 		{"a damaged log", files{"0.log": torn}, Target{Offset: 3}, new(true), 1, true},
 	} {
 		_, r := find(t, twoSegments(t, c.changed), c.target, Options{Verify: true})
-		if !reflect.DeepEqual(r.Truthful, c.truthful) || len(r.Verified) != c.verified || r.Unverified != c.unverified {
+		if !reflect.DeepEqual(r.IndexesMatchLog, c.truthful) || len(r.Verified) != c.verified || r.Unverified != c.unverified {
 			t.Errorf("%s: got %+v", c.name, r)
 		}
 	}
 }
 
 func TestVerifyChecksNoIndexThatIsIgnored(t *testing.T) {
-	if _, r := find(t, twoSegments(t, nil), Target{}, Options{Verify: true, NoIndex: true}); r.Truthful != nil || r.Verified != nil {
+	if _, r := find(t, twoSegments(t, nil), Target{}, Options{Verify: true, NoIndex: true}); r.IndexesMatchLog != nil || r.Verified != nil {
 		t.Errorf("got %+v", r)
 	}
 }
@@ -44,7 +44,7 @@ func TestVerifyPrefersTheResultOfTheScan(t *testing.T) {
 	late := batchtest.NewBatch(0, 99, batchtest.KV("k", "v"))
 	dir := twoSegments(t, files{"0.log": logOf(late, batchAt(1), batchAt(2), batchAt(3))})
 	_, r := find(t, dir, byTime(99), Options{Verify: true})
-	if r.Found == nil || r.Truthful == nil || *r.Truthful || codesOf(r) != string(finding.TimeIndexMismatch) {
+	if r.Found == nil || r.IndexesMatchLog == nil || *r.IndexesMatchLog || codesOf(r) != string(finding.TimeIndexMismatch) {
 		t.Errorf("got %+v", r)
 	}
 }

@@ -115,7 +115,7 @@ func (s *scrub) open() (err error) {
 			continue
 		}
 		s.dirs = append(s.dirs, t.LogDir)
-		sources = append(sources, s.store.FS().RealPath(t.Path))
+		sources = append(sources, s.store.FS().UnpackedPath(t.Path))
 		// Unread is the error, if any, from reading the log dir's own files.
 		s.failed(s.store.DirEvidence(t.LogDir).Unread())
 	}
@@ -142,8 +142,8 @@ func (s *scrub) open() (err error) {
 func (s *scrub) sameBrokerAsBefore() error {
 	path := DigestPath(s.options.State)
 	if old, err := digest.Open(s.store.FS(), path); err == nil {
-		old.Dirs = []string{path} // the error of SameBroker names this path
-		return errors.Join(s.header.SameBroker(&old.Header), old.Close())
+		old.Dirs = []string{path} // the error of MergeIDs names this path
+		return errors.Join(s.header.MergeIDs(&old.Header), old.Close())
 	}
 	return nil
 }

@@ -111,8 +111,8 @@ func (s *scan) measureOtherFiles(d *logdir.Dir) {
 
 // sizes measures the entries of a directory by name, also those that aren't Kafka's.
 func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
-	// The real path differs from dir if the directory was unpacked from an archive.
-	entries, err := os.ReadDir(s.store.FS().RealPath(dir))
+	// UnpackedPath returns dir itself unless that is in an archive.
+	entries, err := os.ReadDir(s.store.FS().UnpackedPath(dir))
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.fail(err)
 	}

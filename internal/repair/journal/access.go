@@ -39,7 +39,7 @@ func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
 		}
 		// The step is located at the parent directory, so the name of each node below gets the changed entry's own
 		// name as a prefix.
-		s := step{location: location{at.LogDir, path.Dir(at.Name)}, Access: true}
+		s := step{location: location{at.LogDir, path.Dir(at.Name)}, OnlyOwnersOrModes: true}
 		for _, n := range tree {
 			full := n.In(j.path(at))
 			if earlier, ok := planned[full]; ok {

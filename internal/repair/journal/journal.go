@@ -16,8 +16,8 @@ import (
 )
 
 // A journal records a repair as rounds. A round is a list of steps that Apply takes together, and a step is one rename,
-// or one change of owners or modes (Access). A round is in effect if it has ended, and took steps that haven't been
-// undone. The journal is in the directory that the user names with --keep-in, which has:
+// or one change of owners or modes. A round is in effect if it has ended, and took steps that haven't been undone. The
+// journal is in the directory that the user names with --keep-in, which has:
 //
 //	fileName    the journal file
 //	oldName     the files that the steps replaced
@@ -156,7 +156,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 	if !r.prepared || r.Undo || j.lacksNewFiles(taken) {
 		return 0, j.end(taken)
 	}
-	if r.Steps[r.finishedSteps].Access {
+	if r.Steps[r.finishedSteps].OnlyOwnersOrModes {
 		taken = r.finishedSteps // repeat a change of owners or modes, because it may be half done
 	}
 	return len(r.Steps) - taken, j.takeSteps(ctx, taken)
@@ -166,7 +166,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 // A Loss is a range of offsets that a repair gives up. It only counts if the round is in effect, and replaces
 // files rather than changing their owners.
 func (j *Journal) Untold() []Loss {
-	if r := j.resumed; r != nil && r == j.lastInEffect() && !r.Steps[0].Access {
+	if r := j.resumed; r != nil && r == j.lastInEffect() && !r.Steps[0].OnlyOwnersOrModes {
 		return r.Lost
 	}
 	return nil

@@ -101,8 +101,8 @@ type step struct {
 	// Temp is a temporary name in the same directory. A new tree waits under it until the rename. A tree to remove is
 	// renamed to it first, so that it disappears at once.
 	Temp string `json:"temp,omitempty"`
-	// Access means that there is no rename: the nodes get other owners or modes.
-	Access bool `json:"access,omitempty"`
+	// OnlyOwnersOrModes means that there is no rename: the nodes get other owners or modes.
+	OnlyOwnersOrModes bool `json:"access,omitempty"`
 
 	sources map[string]place.Source // where the content of each file in After comes from
 	// diverged means that the partition's log ends in records that a later leader has replaced. Its leader epochs are
@@ -228,7 +228,7 @@ func (h *history) isValidNext(r *round) bool {
 	outside := func(n place.Node) bool { return !filepath.IsLocal(n.Name) }
 	return !slices.ContainsFunc(r.Steps, func(s step) bool {
 		badLocation := s.LogDir < 0 || s.LogDir >= len(h.logDirs) || !filepath.IsLocal(s.Name)
-		badTempName := !s.Access && !isTemp(s.Temp)
+		badTempName := !s.OnlyOwnersOrModes && !isTemp(s.Temp)
 		return badLocation || badTempName || slices.ContainsFunc(s.Before, outside) || slices.ContainsFunc(s.After, outside)
 	})
 }

@@ -21,7 +21,7 @@ import (
 //
 // A step changes one tree, which is a file or a directory with its content, at a location (a path within a log dir). It
 // renames the new tree (After) from a temporary name over the old one (Before). An empty After means that the step only
-// removes. An Access step renames nothing, and only changes owners or modes.
+// removes. A step that only changes owners or modes renames nothing.
 
 // A broker ignores unknown files, but an unknown directory keeps it from starting. So
 // a temporary directory has the name of a partition that is being deleted.
@@ -51,7 +51,7 @@ func (j *Journal) tempPath(s step) string {
 // lacksTemp reports whether a step has a new tree that isn't under its temporary name. Trees are compared by their
 // stamps, which are hashes that show whether files have changed.
 func (j *Journal) lacksTemp(s step) bool {
-	if s.Access || len(s.After) == 0 {
+	if s.OnlyOwnersOrModes || len(s.After) == 0 {
 		return false
 	}
 	temp, err := place.Scan(j.tempPath(s))
@@ -84,7 +84,7 @@ func linksTo(top string, t place.Tree) map[string]place.Source {
 func (j *Journal) run(ctx context.Context, r *round) (err error) {
 	first := rand.Uint32()
 	for i, s := range r.Steps {
-		if !s.Access {
+		if !s.OnlyOwnersOrModes {
 			r.Steps[i].Temp = tempName(s, first+uint32(i))
 		}
 	}
@@ -122,7 +122,7 @@ func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
 	number := j.rounds + 1
 	kept := make(map[location]bool)
 	for i, s := range r.Steps {
-		if s.Access {
+		if s.OnlyOwnersOrModes {
 			continue
 		}
 		// Keep each original once. Private makes the copy belong to the current user, because the journal's file
@@ -210,7 +210,7 @@ func (j *Journal) take(s step) error {
 	path := j.path(s.location)
 	dir, name := filepath.Dir(path), filepath.Base(path)
 	switch {
-	case s.Access:
+	case s.OnlyOwnersOrModes:
 		return j.editor.SetAccess(path, s.After)
 	case len(s.After) > 0:
 		return j.editor.Rename(dir, s.Temp, name)
@@ -233,7 +233,7 @@ func (j *Journal) countTakenSteps() (taken int, err error) {
 	}
 	taken = r.finishedSteps
 	s := r.Steps[taken]
-	if s.Access {
+	if s.OnlyOwnersOrModes {
 		// A change of owners or modes may be half done. Count it so that an undo still restores it: as
 		// taken in a repair, and as not taken in an undo.
 		if !r.Undo {

@@ -15,11 +15,10 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// Resuming or undoing a repair is only safe if nothing else has written to the log dirs since. So
-// each round, which is one list of steps that are applied together, records stamps: hashes of the
-// names, sizes and modification times of the files that it leaves alone. This file compares the
-// disk with those stamps, and with the state that each step expects. Steps marked Access only
-// change owners or permissions, which stamps don't cover.
+// Resuming or undoing a repair is only safe if nothing else has written to the log dirs since. So each round, which is
+// one list of steps that are applied together, records stamps: hashes of the names, sizes and modification times of the
+// files that it leaves alone. This file compares the disk with those stamps, and with the state that each step expects.
+// Some steps only change owners or permissions, which stamps don't cover.
 //
 // A step replaces the file or directory at one location, which is the index of a log dir and a path in it. Its
 // Before and After are place.Trees: lists of the names, sizes and times of everything at that location.
@@ -55,7 +54,7 @@ func (r *round) expected(taken int) map[location]place.Tree {
 	trees := make(map[location]place.Tree)
 	for i, s := range r.Steps {
 		switch _, seen := trees[s.location]; {
-		case s.Access:
+		case s.OnlyOwnersOrModes:
 		case i < taken:
 			trees[s.location] = s.After
 		case !seen:
@@ -126,7 +125,7 @@ func (j *Journal) verify(r *round, taken int) error {
 	// What r replaces must be in its old or its new state, depending on whether the step was taken.
 	expected := r.expected(taken)
 	for _, s := range r.Steps {
-		if s.Access {
+		if s.OnlyOwnersOrModes {
 			continue
 		}
 		now, err := place.Scan(j.path(s.location))

@@ -85,7 +85,7 @@ func (j *Journal) opposite(r *round) (*round, error) {
 	back := &round{Undo: true}
 	for _, s := range slices.Backward(r.Steps[:r.finishedSteps]) {
 		s.Before, s.After = s.After, slices.Clone(s.Before)
-		if s.Access { // the step only changed owners or modes, so no file was kept
+		if s.OnlyOwnersOrModes { // the step only changed owners or modes, so no file was kept
 			slices.Reverse(s.After) // restore a directory after its content, as its old mode may deny access
 		} else {
 			// The files to put back are hard links to those that the repair has kept. Empty files need no

@@ -44,7 +44,7 @@ func HeaderOf(dirs ...*logdir.Dir) (*Header, error) {
 	for _, d := range dirs {
 		one := Header{ClusterID: evidence.ClusterID(d), BrokerID: d.Node(), Dirs: []string{d.Path}}
 		h.Dirs = append(h.Dirs, d.Path)
-		if err := h.SameBroker(&one); err != nil { // this also fills in the ids of h
+		if err := h.MergeIDs(&one); err != nil {
 			return nil, err
 		}
 	}
@@ -59,8 +59,8 @@ func (h *Header) SameCluster(o *Header) error {
 	return nil
 }
 
-// SameBroker fails if the headers have different ids. It copies ids that only o has.
-func (h *Header) SameBroker(o *Header) error {
+// MergeIDs fails if the headers have different ids. It copies ids that only o has.
+func (h *Header) MergeIDs(o *Header) error {
 	if err := h.SameCluster(o); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, found map[Name]b
 	// Await polls the condition for about a second, and only while a broker is running.
 	allAppeared := partition(list[0]).Await(ctx, func() bool {
 		list = slices.DeleteFunc(list, func(n Name) bool {
-			_, err := os.Lstat(s.FS().RealPath(partition(n).Path))
+			_, err := os.Lstat(s.FS().UnpackedPath(partition(n).Path))
 			return !errors.Is(err, fs.ErrNotExist) // it may be unreadable, or a link to a failed disk
 		})
 		return len(list) == 0

@@ -20,9 +20,9 @@ import (
 type Partition struct {
 	Number int32
 	*cluster.Partition
-	// Held are the replicas found in the given log dirs, by node. If there are none, the
+	// GivenReplicas are the replicas found in the given log dirs, by node. If there are none, the
 	// restored partition is empty.
-	Held []*Replica
+	GivenReplicas []*Replica
 	// Written means that the new metadata needs a record for this partition. It is false if the state in the copy
 	// is kept.
 	Written bool
@@ -43,8 +43,8 @@ func (p *Partition) LeaderAfterStartup() int32 {
 // LeaderReplica returns the directory of the leader, nil if it isn't in the log
 // dirs.
 func (p *Partition) LeaderReplica() *Replica {
-	if at := slices.IndexFunc(p.Held, func(r *Replica) bool { return r.Node == p.LeaderAfterStartup() }); at >= 0 {
-		return p.Held[at]
+	if at := slices.IndexFunc(p.GivenReplicas, func(r *Replica) bool { return r.Node == p.LeaderAfterStartup() }); at >= 0 {
+		return p.GivenReplicas[at]
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (p *Partition) Truncated() []*Replica {
 	if leader == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(p.Held), func(r *Replica) bool { return r.LogEnd <= leader.LogEnd })
+	return slices.DeleteFunc(slices.Clone(p.GivenReplicas), func(r *Replica) bool { return r.LogEnd <= leader.LogEnd })
 }
 
 // rank returns 0 for a directory that its broker can't load, 1 for a stray one, 2

@@ -53,7 +53,7 @@ func TestFresh(t *testing.T) {
 		{0, []string{"-1:-1:0"}, 1, 0, []int32{1}, []int32{1}, nil},
 	} {
 		replicas := held(t, c.replicas...)
-		p := Partition{Number: c.number, Partition: stateFromLogs(c.number, replicas), Held: replicas}
+		p := Partition{Number: c.number, Partition: stateFromLogs(c.number, replicas), GivenReplicas: replicas}
 		var truncated []int32
 		for _, r := range p.Truncated() {
 			truncated = append(truncated, r.Node)

@@ -63,8 +63,8 @@ type Lists struct {
 	ELR, LastKnownELR []int32
 }
 
-// Whole reports whether the output has the summary of the topic, and a row for each partition.
-func (t *Topic) Whole() bool {
+// Complete reports whether the output has the summary of the topic, and a row for each partition.
+func (t *Topic) Complete() bool {
 	for number := range t.PartitionCount {
 		if t.Partitions[number] == nil {
 			return false
@@ -77,7 +77,7 @@ func (t *Topic) Whole() bool {
 // after --unavailable-partitions and its like, which print only the rows that match.
 func (c *Cluster) Incomplete() (topics []string) {
 	for name, t := range c.Topics {
-		if !t.Whole() {
+		if !t.Complete() {
 			topics = append(topics, name)
 		}
 	}

@@ -44,10 +44,10 @@ func untrue(part, whole *Cluster) string {
 		if want == nil {
 			return "topic " + name
 		}
-		if topic.Whole() && !cmp.Equal(topic.Configs, want.Configs) {
+		if topic.Complete() && !cmp.Equal(topic.Configs, want.Configs) {
 			return fmt.Sprint("settings ", topic.Configs)
 		}
-		if topic.Whole() && len(topic.Partitions) != len(want.Partitions) {
+		if topic.Complete() && len(topic.Partitions) != len(want.Partitions) {
 			return "a missing row of " + name
 		}
 		for number, p := range topic.Partitions {

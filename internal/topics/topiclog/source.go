@@ -42,13 +42,13 @@ func (s *Source) View(ctx context.Context, read func(*logdir.View) error) error 
 		return read(v)
 	})
 	if !s.foundInLogDir {
-		return logdir.Named(err) // the user named this path, so its deletion is an ordinary error
+		return logdir.UnmarkDeletedByBroker(err) // the user named this path, so its deletion is an ordinary error
 	}
 	return err
 }
 
 func (s *Source) list(p *logdir.Partition) {
-	s.partition, s.Logs, s.Checkpoints, s.QuorumState = p, p.Logs(), p.Checkpoints, p.QuorumState
+	s.partition, s.Logs, s.Checkpoints, s.QuorumState = p, p.Logs(), p.KRaftSnapshots, p.QuorumState
 }
 
 // ErrNoPartition means that a path contains no partition of the topic.
