@@ -49,14 +49,18 @@ func (p *Partition) LeaderReplica() *Replica {
 	return nil
 }
 
-// Truncated returns the replicas whose logs end after the leader's. Their last records are from an older leader
-// epoch, so they truncate their logs when they become followers.
+// Truncated returns the replicas that are known to have records which the leader lacks, and so will truncate their logs
+// when they become followers. Such a log ends after the leader's, or at the same offset but in an older epoch.
 func (p *Partition) Truncated() []*Replica {
 	leader := p.LeaderReplica()
 	if leader == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(p.GivenReplicas), func(r *Replica) bool { return r.LogEnd <= leader.LogEnd })
+	return slices.DeleteFunc(slices.Clone(p.GivenReplicas), func(r *Replica) bool {
+		hasOlderEpoch := r.Epoch >= 0 && r.Epoch < leader.Epoch
+		lastRecordDiffers := r.LogEnd == leader.LogEnd && hasOlderEpoch
+		return r.LogEnd <= leader.LogEnd && !lastRecordDiffers
+	})
 }
 
 // rank returns 0 for a directory that its broker can't load, 1 for a stray one, 2
