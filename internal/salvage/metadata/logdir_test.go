@@ -84,13 +84,23 @@ func TestADigestRanksLikeItsLogDir(t *testing.T) {
 	}
 }
 
-func TestAnEpochCountsIfADigestMayLackItsRecords(t *testing.T) {
-	p := &digest.Partition{End: 100, Epochs: leaderepoch.History{{Epoch: 0}, {Epoch: 1, StartOffset: 100}}}
-	if got := epochOfLastRecord(&digest.Header{Stopped: false}, p); got != 1 {
-		t.Errorf("a running broker: got epoch %d", got)
-	}
-	p.Unread = []digest.Range{{First: 50, Last: 99}}
-	if got := epochOfLastRecord(&digest.Header{Stopped: true}, p); got != 1 {
-		t.Errorf("an unread segment: got epoch %d", got)
+// Broker 2 was elected at offset 100 while broker 1 had 150 records. Its digest was made while it was running.
+func TestAnUncertainDigestOnlyLeadsWithRecordsOfItsEpoch(t *testing.T) {
+	epochs := leaderepoch.History{{Epoch: 0}, {Epoch: 1, StartOffset: 100}}
+	for name, c := range map[string]struct {
+		end, highWatermark int64
+		leader             int32
+	}{
+		"it wrote nothing":                       {100, 100, 1},
+		"scrub has read a new record":            {101, 100, 2},
+		"only the high watermark shows a record": {80, 101, 2},
+	} {
+		d := LogDir{Node: 2, EndsUncertain: true}
+		summarised := d.replicaInDigest(&digest.Partition{End: c.end, HighWatermark: c.highWatermark, Epochs: epochs})
+		state := stateFromLogs(0, append(held(t, "1:0:150"), &summarised))
+		// Epoch 1 is never used again, because broker 2 may have written in it since.
+		if state.Leader != c.leader || state.LeaderEpoch != 2 {
+			t.Errorf("%s: broker %d leads in epoch %d", name, state.Leader, state.LeaderEpoch)
+		}
 	}
 }

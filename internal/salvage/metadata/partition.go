@@ -97,11 +97,14 @@ func completeReplicas(held []*Replica) (nodes []int32) {
 	return nodes
 }
 
-// lastEpoch returns the highest leader epoch in the logs, −1 if there is none.
+// lastEpoch returns the highest leader epoch that the logs may have, −1 if there is none.
 func lastEpoch(held []*Replica) int32 {
 	epoch := int32(-1)
 	for _, r := range held {
 		epoch = max(epoch, r.Epoch)
+		if r.possibleEpoch != nil {
+			epoch = max(epoch, *r.possibleEpoch)
+		}
 	}
 	return epoch
 }
