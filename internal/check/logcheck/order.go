@@ -125,7 +125,11 @@ func (s *Segment) Describe(fault Fault, w Window) finding.Finding {
 		if s.overflows(b.Last) {
 			code, broker = finding.OffsetOverflow, brokerOverflow
 		}
-		f = s.about(b, code, "base offset %d doesn't fit between the previous batch, which ends at offset %d, and the next one, which begins at %d", b.First, w.Previous, w.Next.First)
+		if w.Previous < 0 { // no earlier batch was read
+			f = s.about(b, code, "base offset %d is too high, because the next batch begins at %d", b.First, w.Next.First)
+		} else {
+			f = s.about(b, code, "base offset %d doesn't fit between the previous batch, which ends at offset %d, and the next one, which begins at %d", b.First, w.Previous, w.Next.First)
+		}
 		f.Broker = broker
 	case LastTooHigh:
 		f = s.about(b, finding.BatchLastOffsetMismatch, "the header's last offset is %d, but the last record has %d and the next batch begins at %d", b.Last, b.LastRecord, w.Next.First)

@@ -61,6 +61,9 @@ func TestOrder(t *testing.T) {
 		if code := c.segment.Describe(fault, w).Code; fault != c.fault || after != c.after || code != c.code {
 			t.Errorf("%s: fault %d (%s), then previous %d; want %d (%s), %d", c.name, fault, code, after, c.fault, c.code, c.after)
 		}
+		if message := c.segment.Describe(fault, w).Message; strings.Contains(message, " -1") {
+			t.Errorf("%s: shows a missing offset as a number: %s", c.name, message)
+		}
 	}
 }
 
