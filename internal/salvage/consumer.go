@@ -18,9 +18,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Whether a consumer sees a transactional record depends on a commit or abort marker later in the log.
-// This file reads a partition ahead to find those outcomes. A hole is a range of offsets without a batch.
-// If a marker may have been lost in one, the outcome of its transaction may be unknown.
+// Whether a consumer sees a transactional record depends on a commit or abort marker later in the log. This file reads
+// a partition ahead to find those outcomes. A hole is a range of offsets for which the files have no readable batch. If
+// a marker may have been lost in one, the outcome of its transaction may be unknown. Such a transaction counts as ended
+// at the hole, and the consumer gets its records.
 
 // Consumer says which batches of a partition a read_committed consumer gets.
 type Consumer struct {
@@ -36,15 +37,15 @@ type Consumer struct {
 	kept  []offsets.Span // the entry of files for path
 }
 
-// Consume reads the logs that a broker serves, until it knows the outcome of every transaction up
-// to the offset last. If only the log start is unknown, it returns both a result and an error.
+// Consume reads the logs that a broker serves, until it knows the outcome of every transaction up to the offset last.
+// If the logs are readable but the setup fails, for example at the checkpoint of the log start, it returns both a
+// result and an error.
 func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*Consumer, error) {
 	// The logs are read with the code of kafsck salvage, in which a Job names the replicas to merge, and a pass is one
 	// reading of them. The field carved overrides the replica's list of logs, here with those that a broker serves.
 	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: intact.Served(v)}}}
 	setupErr := errors.Join(job.configure(s), job.alignReplicas(ctx))
-	var noReporter *reporter
-	p := newPass(ctx, job, new(Options), noReporter)
+	p := newPass(ctx, job, new(Options), new(reporter))
 	c, err := p.consume(last)
 	if err = cmp.Or(err, p.readErrors()); err != nil {
 		return nil, err
@@ -115,9 +116,9 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		if c.First > last && consumer.IsFinal(last) {
 			return errDecided
 		}
-		// A gap for which no hole was reported means that the walk has left out a batch before c, possibly a marker.
-		// That is harmless if c is a marker that kafsck has made in place of a lost one. It is also harmless if several
-		// sources are merged, because the merge leaves out the batches that one of them has compacted away.
+		// A gap for which no hole was reported means that the walk has read a batch before c but refused it, possibly a
+		// marker. That is harmless if c is a marker that kafsck has made in place of a lost one. It is also harmless if
+		// several sources are merged, because the merge leaves out the batches that one of them has compacted away.
 		afterGap := expected >= 0 && c.First > expected
 		singleSource := len(p.job.Replicas) == 1 // a replica's .swap files count as a second source
 		afterLeftOut := afterGap && singleSource && p.replacementMarker(c) == nil
@@ -161,9 +162,9 @@ func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
 	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, undecidedHere) {
 		return true
 	}
-	// That search leaves two cases. The first is a hole without a visible cause; h.lost is only set if there is one,
-	// such as damaged bytes or a missing file. Compaction leaves such holes, but if the topic is known not to be
-	// compacted, batches have vanished.
+	// That search only covers visible losses, and transactions with a batch in the log, which leaves two cases. The
+	// first is a hole without a visible cause; h.lost is only set if there is one, such as damaged bytes or a missing
+	// file. Compaction leaves such holes, but if the topic is known not to be compacted, batches have vanished.
 	vanished := !h.lost && p.job.Policy == evidence.PolicyDelete
 	// The second is a transaction of which no record was seen, because it is only known from a snapshot. Any loss may
 	// have had its marker, except in the tail, the endless hole after the last batch.
@@ -171,9 +172,9 @@ func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
 		lostBeforeLastBatch := h.lost && !h.isTail()
 		return vanished || lostBeforeLastBatch
 	}
-	// If batches have vanished, the .txnindex files (in witnesses) may still rule out a marker among them. For
-	// example, the transaction begins at 10, and the hole is 15 to 20. If an index lists an abort from 10 to 40, the
-	// transaction continued past the hole.
+	// If batches have vanished, the .txnindex files may still rule out a marker among them. The walk loads them
+	// (witnesses) when it first finds a transaction open at a hole. For example, the transaction begins at 10, and the
+	// hole is 15 to 20. If an index lists an abort from 10 to 40, the transaction continued past the hole.
 	if w := p.job.witnesses; vanished && w != nil {
 		abort, listed := w.nextAbort(t.Producer, h.Last)
 		return !listed || abort.FirstOffset > t.First

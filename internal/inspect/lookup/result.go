@@ -42,7 +42,7 @@ type Result struct {
 	// Unread names files of segments that were not read, and that may have a better answer. With
 	// any of them, Found and Why only describe the other segments.
 	Unread []string
-	// MissingLog is the path of a .log that doesn't exist, if Unread only names an index that is left of it.
+	// MissingLog is the path of a .log that doesn't exist, if Unread only names one of its remaining indexes.
 	MissingLog string
 	// Lost means that the answer skips records that are proven to be lost. Findings describes that loss.
 	Lost bool

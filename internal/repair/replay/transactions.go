@@ -15,7 +15,7 @@ import (
 // log's batch that ends at one offset, row.last. A Refusal is the error that rejects the repair, and its Witness is the
 // log or decision that contradicts the result.
 
-// An Outcome is Committed, Aborted or Open. Both of these names equal Open, so the code can't tell them apart. They
+// An Outcome is Committed, Aborted or Open. The two constants below equal Open, so the code can't tell them apart. They
 // only show the reader why there is no commit or abort.
 const (
 	noMarker        = Open // the batch isn't a transaction marker
