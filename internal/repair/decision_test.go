@@ -51,6 +51,18 @@ func TestOneCommandAnswersAllDecisionsOfAKind(t *testing.T) {
 	o.runs(o.NextFor(&Remedy{WaitsFor: o.Decisions[3]}), byHand)
 }
 
+func TestACombinedCommandSaysWhichCaseItsTextIsAbout(t *testing.T) {
+	o := zooKeeper(t, "a").plan()
+	prefer := func(path, instruction string) *Decision {
+		return &Decision{Kind: Conflict, Path: path, answerFlags: advice.Run("--prefer", path), recommended: advice.Do(instruction)}
+	}
+	o.Decisions = []*Decision{prefer("1/t-0", "use broker 1"), prefer("1/t-1", "use broker 1")}
+	mentions(t, o.Together()[0].Instruction, "covers all 2 cases", true)
+	o.Decisions = append(o.Decisions, prefer("2/t-2", "use broker 2"))
+	mentions(t, o.Together()[0].Instruction, "the choice for 1/t-0", true)
+	mentions(t, o.Together()[0].Instruction, "2 similar cases", true)
+}
+
 func TestEachEmptyLogDirIsOneDecision(t *testing.T) {
 	s := kraft(t, "ab", "ab", "ab").copyDir("0/t-0", "0/t-1")
 	s.settings = append(s.settings, cluster.PartitionRecord(statefile.UUID{7}, 1, &s.state))

@@ -108,8 +108,13 @@ func TestALaggingReplicaThatMayLeadIsOnlyFilledOnRequest(t *testing.T) {
 	s := zooKeeper(t, "abcd", "ab")
 	o := s.plans().advises(advice.ToRepair, nobody, "repair --catch-up")
 	mentions(t, o.CatchUp().Instruction, "broker 0", true)
+	mentions(t, o.CatchUp().Instruction, "former leader", false)
 	o = s.catchUp().plans("write-log 1/t-0").advises(advice.ToRestore, 0, repairOne)
 	o.runs(o.CatchUp(), "")
+}
+
+func TestTheAdviceToCatchUpMentionsDivergedRecords(t *testing.T) {
+	mentions(t, zooKeeper(t, "ab/cd", "abx").plan().CatchUp().Instruction, "records of a former leader", true)
 }
 
 func TestABackupThatGoesFurtherExtendsTheLog(t *testing.T) {

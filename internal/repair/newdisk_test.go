@@ -51,6 +51,8 @@ func TestAnEmptyDirectoryNeedsABrokerID(t *testing.T) {
 func TestANewControllerAsksForTheQuorum(t *testing.T) {
 	s := kraft(t, "a").newDisk(0).config("process.roles=controller", "node.id=0", voters)
 	s.plans(unknownDisk).asks("metadata-quorum, status --config --quorum")
+	otherwise := s.plan().Question().Otherwise
+	mentions(t, otherwise[len(otherwise)-1].Instruction, "rebuild-metadata", true)
 	s.quorum().plans()
 }
 

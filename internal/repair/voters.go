@@ -34,6 +34,7 @@ func (plan *Plan) newControllerQuestion() *advice.Question {
 		Otherwise: []advice.Step{
 			advice.Do("if this is a new controller or cluster that has never run, start it"),
 			advice.Do("if no majority of the controllers is running, start the other controllers first"),
+			advice.Do("if all controllers have lost their metadata logs, start none of them, and see kafsck rebuild-metadata --help"),
 		},
 	}
 }
