@@ -10,6 +10,8 @@ import (
 func TestCountRecords(t *testing.T) {
 	record := batchtest.KV("k", "v")
 	message := batchtest.V1(0, 1000, nil, []byte("v"))
+	negative := batchtest.NewBatch(0, 1000, record)
+	negative.Count = new(int32(-1))
 	for name, c := range map[string]struct {
 		entry   batchtest.Entry
 		records int64
@@ -17,6 +19,7 @@ func TestCountRecords(t *testing.T) {
 	}{
 		"a batch":                             {batchtest.NewBatch(0, 1000, record, record), 2, true},
 		"a batch that compaction has emptied": {batchtest.EmptyBatch(0, 4, 1000), 0, true},
+		"a batch with a negative count":       {negative, 1, false},
 		"an old message":                      {message, 1, true},
 		"an old compressed message":           {batchtest.NewWrapper(1, batchtest.Gzip, batchtest.Compression{}, message), 1, false},
 	} {

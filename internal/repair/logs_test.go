@@ -115,6 +115,7 @@ func TestALaggingReplicaThatMayLeadIsOnlyFilledOnRequest(t *testing.T) {
 
 func TestTheAdviceToCatchUpMentionsDivergedRecords(t *testing.T) {
 	mentions(t, zooKeeper(t, "ab/cd", "abx").plan().CatchUp().Instruction, "records of a former leader", true)
+	mentions(t, zooKeeper(t, "ab/cd", "abx", "ab").plan().CatchUp().Instruction, "records of a former leader", true)
 }
 
 func TestABackupThatGoesFurtherExtendsTheLog(t *testing.T) {

@@ -1,6 +1,7 @@
 package digest
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"os"
@@ -92,6 +93,15 @@ func TestOverwrittenBytesAreReportedAsDamage(t *testing.T) {
 		copy(data[position:], overflow)
 		if _, err := read(bytes.NewReader(data), int64(len(data))); !errors.Is(err, ErrDamaged) {
 			t.Errorf("position %d: %v", position, err)
+		}
+	}
+}
+
+// A length of 0 would mark the regular end of the entries.
+func TestAnIncompleteLengthIsDamage(t *testing.T) {
+	for _, data := range [][]byte{nil, {0x80}} {
+		if _, err := readLength(bufio.NewReader(bytes.NewReader(data))); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%x: %v", data, err)
 		}
 	}
 }

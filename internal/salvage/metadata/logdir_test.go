@@ -104,3 +104,11 @@ func TestAnUncertainDigestOnlyLeadsWithRecordsOfItsEpoch(t *testing.T) {
 		}
 	}
 }
+
+// After a crash, the high watermark can be past the records that the log still has.
+func TestTheHighWatermarkDoesNotExtendACompleteDigest(t *testing.T) {
+	var d LogDir
+	if r := d.replicaInDigest(&digest.Partition{End: 80, HighWatermark: 100}); r.LogEnd != 80 {
+		t.Errorf("the log ends at %d", r.LogEnd)
+	}
+}
