@@ -40,8 +40,8 @@ func writeHelp(global *globalOptions, cmd *cobra.Command) {
 	}
 }
 
-// writeCommands lists subcommands; those of the root are grouped. ours are kafsck's own commands, which have a group.
-// The rest, such as Cobra's help, come last.
+// writeCommands lists the subcommands of cmd. For the root command, it lists kafsck's own commands (ours) by group, and
+// then the remaining commands, such as Cobra's help.
 func writeCommands(w io.Writer, cmd *cobra.Command, ours []command, width int) {
 	rest := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden })
 	row := func(use, short string) {

@@ -44,7 +44,8 @@ func moveAfterSalvage(path, instruction string) advice.Step {
 // isDamageSetAside reports whether a finding is about a log or an index in a -delete or -stray directory.
 func (p *partition) isDamageSetAside(f *finding.Finding) bool {
 	area := f.Code.Area()
-	return p.Name.Marker.IsDeleteOrStray() && (area == finding.AreaLog || area == finding.AreaIndex || f.Code.Class().HarmsLog())
+	isAboutSegments := area == finding.AreaLog || area == finding.AreaIndex || f.Code.Class().HarmsLog()
+	return p.Name.Marker.IsDeleteOrStray() && isAboutSegments
 }
 
 // adviseSetAside gives such damage the same choices as its directory. The usual advice is about consumers and

@@ -80,7 +80,15 @@ func Provided(value string) bool { return strings.Contains(value, "${") }
 
 // NamesID reports whether the file sets the node's id, even if by a config provider.
 func (s *ServerProperties) NamesID() bool {
-	return s.NodeID >= 0 || Provided(s.firstSet("node.id", "broker.id"))
+	return s.NodeID >= 0 || Provided(s.Settings[s.idKey()])
+}
+
+// idKey returns the key from which the node's id is taken.
+func (s *ServerProperties) idKey() string {
+	if s.Settings["node.id"] != "" {
+		return "node.id"
+	}
+	return "broker.id"
 }
 
 // firstSet returns the first value of these keys that isn't empty.
@@ -116,10 +124,7 @@ func ReadServerProperties(r io.ReaderAt, size int64) (ServerProperties, error) {
 		lines[p.Key] = p.Line
 	}
 	s.readDirs()
-	idKey := "node.id"
-	if s.Settings[idKey] == "" {
-		idKey = "broker.id"
-	}
+	idKey := s.idKey()
 	if id := s.Settings[idKey]; id != "" && !Provided(id) && err == nil {
 		n, parseErr := strconv.ParseInt(id, 10, 32)
 		s.NodeID = int32(n)

@@ -93,7 +93,9 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	var err error
 	c.Result, err = cluster.Newest(ctx, p, func(f finding.Finding) {
 		// quorum-state has no metadata records, so its damage doesn't make the replayed content incomplete.
-		c.Undamaged = c.Undamaged && (f.Severity < finding.Error || f.Code == finding.QuorumStateMalformed)
+		if f.Severity >= finding.Error && f.Code != finding.QuorumStateMalformed {
+			c.Undamaged = false
+		}
 		if len(c.Damage) < mostDamage {
 			c.Damage = append(c.Damage, f)
 		}

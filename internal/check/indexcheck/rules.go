@@ -18,7 +18,10 @@ func (b *Batch) mayBeIndexedAs(offset int64) bool {
 // batches with its first position and its last offset. For example, if the batches 10-14 and 15-19 are appended
 // together, the entry has offset 19 and the position of the batch 10-14.
 func (b *Batch) endsAppend(offset int64) bool {
-	return offset == b.LastOffset || b.AllowsAnyOffset && b.FirstOffset <= offset && offset < b.LastOffset
+	if offset == b.LastOffset {
+		return true
+	}
+	return b.AllowsAnyOffset && b.FirstOffset <= offset && offset < b.LastOffset
 }
 
 // confirmsTime reports whether an entry of a .timeindex is right, given that this is the first

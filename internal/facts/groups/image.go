@@ -178,7 +178,8 @@ func (im *image) addToHistory(group string, o Offset) {
 
 // noteLaterCommit records a commit after the requested time.
 func (im *image) noteLaterCommit(r *topiclog.Record) {
-	isCommit := r.Topic == topics.ConsumerOffsets && (r.TypeID == legacyOffsetCommit || r.TypeID == offsetCommit)
+	hasCommitType := r.TypeID == legacyOffsetCommit || r.TypeID == offsetCommit
+	isCommit := r.Topic == topics.ConsumerOffsets && hasCommitType
 	isTombstone := r.Value == nil
 	if r.Err != nil || isTombstone || !isCommit {
 		return

@@ -129,13 +129,14 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 	if e.ParsedName.Kind == logdir.KindLog {
 		r.noteUncheckedIndexes(e) // flags such as --verify-index-only check nothing if only the .log is named
 	}
+	hasFilters := r.selectsRecords() || r.Limit >= 0 // −1 is no limit
 	switch hasBatches := e.ParsedName.Kind.HasBatches(); {
 	case hasBatches && r.Tail > 0:
 		r.lastRecords([]logdir.Entry{*e}) // stores where the dump begins in r.tailStarts
 	case !hasBatches && r.Format == Formatted:
 		r.sink.out.Note("note: %s is left out, because a format string only prints records, and this file has none", e.Path)
 		return nil
-	case !hasBatches && r.Format != Overview && (r.selectsRecords() || r.Limit >= 0): // −1 is no limit
+	case !hasBatches && r.Format != Overview && hasFilters:
 		r.sink.out.Note("note: %s is printed whole, because the filters apply only to batches and records", e.Path)
 	}
 	return r.file(e)

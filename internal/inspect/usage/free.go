@@ -209,7 +209,8 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		return
 	}
 	// Nothing is proposed for any other directory with a suffix, or for the metadata log of a running node.
-	if p.ParsedName.Marker != logdir.NoMarker || running && p.ParsedName.Topic == logdir.MetadataTopic {
+	isMetadataInUse := running && p.ParsedName.Topic == logdir.MetadataTopic
+	if p.ParsedName.Marker != logdir.NoMarker || isMetadataInUse {
 		return // a stray directory may be the last copy of a topic
 	}
 	if files := unusedFiles(p); len(files) > 0 && !running {
@@ -220,8 +221,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	}
 	// Unexpired segments are only proposed for a user's topic that is known to be neither compacted nor tiered, and
 	// only if another broker is in sync.
-	policyKnown := !l.unknown
-	onlyDeletes := policyKnown && !l.compact && !l.config.RemoteStorage.Value
+	onlyDeletes := !l.policyUnknown && !l.compact && !l.config.RemoteStorage.Value
 	internal := strings.HasPrefix(u.name.Topic, "__")
 	mayProposeLoss := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
 	for i := range len(l.segments) - 1 { // all but the active segment

@@ -116,7 +116,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	// unavailable, damaged or has lost its end.
 	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
 		s.report.ZooKeeper = true
-	} else if policyUnknown := l.unknown; policyUnknown && (metadata == nil || !metadata.Current()) {
+	} else if l.policyUnknown && (metadata == nil || !metadata.Current()) {
 		s.report.NoMetadata = true
 	}
 	for i := range p.Segments {

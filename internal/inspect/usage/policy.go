@@ -20,9 +20,9 @@ type policy struct {
 	// limits has only the retention limits that are known or assumed to apply. The others are −1.
 	limits          retention.Limits
 	compact, delete bool
-	// unknown means that the policy is unknown: data that the cleaner keeps must not be
+	// policyUnknown means that the policy is unknown: data that the cleaner keeps must not be
 	// mistaken for data that retention deletes.
-	unknown bool
+	policyUnknown bool
 	// assumed means that the broker's settings stand in for the topic's, which weren't seen. Deleting
 	// data by these settings never counts as safe.
 	assumed bool
@@ -56,7 +56,7 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 		// topics, whose names begin with "_", because they always have their own settings.
 		p.assumed = true
 	default:
-		p.unknown = true
+		p.policyUnknown = true
 		return p
 	}
 	p.compact = c.Cleanup.Value.Compact

@@ -57,9 +57,9 @@ func (l *log) reasons() []Reason {
 			reasons[i] = ActiveSegment
 		case l.compact:
 			reasons[i] = l.compactionReason(i)
-		case !l.delete && !l.unknown: // cleanup.policy is empty
+		case !l.delete && !l.policyUnknown: // cleanup.policy is empty
 			reasons[i] = Forever
-		case l.config.RemoteStorage.Value || l.unknown:
+		case l.config.RemoteStorage.Value || l.policyUnknown:
 			reasons[i] = RetentionUnknown
 		// This is the segment with the future time, or a later one that would otherwise have been deleted.
 		case blockedByFuture && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
