@@ -1,8 +1,8 @@
 package rebuild
 
 import (
-	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -1,9 +1,9 @@
 package sanity
 
 import (
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -36,7 +36,8 @@ type batchSummary struct {
 	hasMarker        bool // the batch holds a marker, so marker and coordinator are valid
 	begins           bool // it is the first batch of a transaction
 	placeholder      bool // kafsck repair wrote it at the end of lost offsets, so that they aren't reused
-	compacted        bool // fewer records than offsets: the batch was compacted
+	compacted        bool // the log cleaner has rewritten it
+	lacksRecords     bool // the log cleaner has removed records from it
 	lastDisproved    bool // a record has a higher offset than the header's last offset
 	undecodedWrapper bool // a wrapper that was not decoded: its first offset is unknown
 	unreliable       bool // its content is wrong, and its header may be too
@@ -63,8 +64,9 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
 		}
 		return
 	}
-	f.placeholder = evidence.IsPlaceholder(b)
-	f.compacted = int64(b.Count) <= int64(b.LastOffsetDelta) && !f.placeholder
+	f.placeholder = logcheck.IsPlaceholder(b)
+	f.compacted = logcheck.Compacted(b)
+	f.lacksRecords = logcheck.LacksRecords(b)
 	// This happens if the header's lastOffsetDelta is negative.
 	if f.last < f.base {
 		f.last = f.base

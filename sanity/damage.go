@@ -1,8 +1,8 @@
 package sanity
 
 import (
-	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )

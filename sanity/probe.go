@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/stream/budget"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"

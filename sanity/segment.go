@@ -7,8 +7,8 @@ import (
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/isolation"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -190,7 +191,7 @@ func (c *Consumer) resume(p *logdir.Partition) (first int64) {
 		return 0
 	}
 	first = p.FirstBase()
-	for _, e := range logdir.Parse(intact.SnapshotFrom(p, first), statefile.ReadProducerSnapshot).Value.Entries {
+	for _, e := range logdir.Parse(logcheck.SnapshotFrom(p, first), statefile.ReadProducerSnapshot).Value.Entries {
 		if e.InTransaction() && e.CurrentTxnFirstOffset < first {
 			c.Begin(e.ProducerID, e.CurrentTxnFirstOffset)
 		}

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -84,7 +85,7 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 		return
 	}
 	e.NextOffset, e.Position = max(e.NextOffset, b.LastOffset()+1), b.EndPosition()
-	e.emptyPlaceholder = !damaged && isEmptyPlaceholder(b)
+	e.emptyPlaceholder = !damaged && logcheck.IsEmptyPlaceholder(b)
 	e.Producers = e.Producers || b.ProducerID >= 0
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -156,11 +157,11 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 			expected = -1
 			continue
 		}
-		if b.BaseOffset() >= from && !IsPlaceholder(b) { // a repair's empty batch is no sign of compaction
+		if b.BaseOffset() >= from && !logcheck.IsPlaceholder(b) {
 			if expected >= 0 && b.BaseOffset() > max(expected, from) {
 				t.gapped = true
 			}
-			t.compacted = int64(b.Count) <= int64(b.LastOffsetDelta) // a full batch has LastOffsetDelta+1 records
+			t.compacted = logcheck.Compacted(b)
 			if t.compacted {
 				return
 			}

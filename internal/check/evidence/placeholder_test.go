@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -27,7 +28,7 @@ func TestOnlyTheTransactionLogHasARecordInItsPlaceholder(t *testing.T) {
 		if b.Count != records || b.BaseOffset() != 7 || b.LastOffset() != 7 || b.PartitionLeaderEpoch != 3 {
 			t.Errorf("%s: the placeholder is %+v", directory, b)
 		}
-		if !IsPlaceholder(b) || IsUnsafePlaceholder(directory, b) {
+		if !logcheck.IsPlaceholder(b) || IsUnsafePlaceholder(directory, b) {
 			t.Errorf("%s: the placeholder isn't recognized as a safe one", directory)
 		}
 		if unsafe := IsUnsafePlaceholder(directory, parsed(Placeholder("t-0", 7, 3))); unsafe != (records > 0) {
@@ -56,7 +57,7 @@ func TestBatchesOfBrokersAreNoPlaceholders(t *testing.T) {
 		"a tombstone for another key":   batchtest.NewBatch(7, -1, batchtest.Record{Key: []byte("abcd")}),
 		"a tombstone with a timestamp":  batchtest.NewBatch(7, 1000, batchtest.Record{Key: []byte{0, 0, 0, 0}}),
 	} {
-		if IsPlaceholder(parsed(b.Encode())) {
+		if logcheck.IsPlaceholder(parsed(b.Encode())) {
 			t.Errorf("%s: is taken for a placeholder", name)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -56,7 +57,7 @@ func (p *Probe) batchOf(header *recordbatch.Batch) Batch {
 	b := Batch{FirstOffset: header.Offset, LastOffset: header.LastOffset()}
 	switch {
 	case !header.IsLegacy():
-		b.AllowsAnyOffset = header.Count <= header.LastOffsetDelta
+		b.AllowsAnyOffset = logcheck.LacksRecords(header)
 	case header.Codec() == recordbatch.CodecNone: // a single message with one offset
 	case p.WrapperFirst != nil:
 		b.FirstOffset, b.AllowsAnyOffset = p.WrapperFirst(header), true

@@ -3,6 +3,7 @@ package intact
 import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/heal"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
@@ -76,14 +77,13 @@ func (e *Entry) MayHide(offset int64) bool {
 	return e.damagedBases == nil || e.damagedBases.Has(offset)
 }
 
-// Rewritten reports whether a batch was changed by log compaction: it has fewer records than
-// offsets, or a delete horizon.
-func Rewritten(b *recordbatch.Batch) bool {
-	if b.IsLegacy() {
-		return false
+// Compacted reports whether the log cleaner has rewritten the batch. Unlike [logcheck.Compacted], it also recognises a
+// compressed v0 or v1 message that lacks records.
+func (e *Entry) Compacted() bool {
+	if e.Batch.IsLegacy() {
+		return e.Records < e.Count()
 	}
-	_, hasHorizon := b.DeleteHorizonMs()
-	return hasHorizon || b.Count <= b.LastOffsetDelta
+	return logcheck.Compacted(&e.Batch)
 }
 
 // MarkerSize is the size of a batch with a commit or abort marker.
@@ -103,7 +103,7 @@ func SubstitutesLostData(b *recordbatch.Batch) bool {
 		stampedOnAppend := b.TimestampType() == recordbatch.LogAppendTime
 		return b.Size == MarkerSize && b.BaseTimestamp == b.MaxTimestamp-1 && !stampedOnAppend
 	}
-	return evidence.IsPlaceholder(b)
+	return logcheck.IsPlaceholder(b)
 }
 
 // Reliability says how far a batch's content can be trusted. Lower values are more reliable.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	entries "github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -42,15 +42,15 @@ type artefact struct {
 func isMarker(b *recordbatch.Batch) bool { return b.IsControl() && entries.SubstitutesLostData(b) }
 
 var artefacts = []artefact{
-	{name: "placeholder at the end of the log", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(len(p.segments) - 1)) }},
-	{name: "placeholder at the end of a segment", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(0)) }},
-	{name: "placeholder inside a segment", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[0][1]) }},
-	{name: "placeholder alone in a segment", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[1]...) }},
-	{name: "placeholder of an earlier version", is: evidence.IsPlaceholder, damage: (*partition).endFirstSegmentWithEmptyPlaceholder},
+	{name: "placeholder at the end of the log", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(len(p.segments) - 1)) }},
+	{name: "placeholder at the end of a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(0)) }},
+	{name: "placeholder inside a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[0][1]) }},
+	{name: "placeholder alone in a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[1]...) }},
+	{name: "placeholder of an earlier version", is: logcheck.IsPlaceholder, damage: (*partition).endFirstSegmentWithEmptyPlaceholder},
 	{name: "commit marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[0]) }},
 	{name: "abort marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[1]) }},
 	{name: "indexes, snapshots, epochs and topic id", damage: (*partition).garbleSmallFiles},
-	{name: "salvaged partition", is: evidence.IsPlaceholder, salvaged: true, damage: func(p *partition) {
+	{name: "salvaged partition", is: logcheck.IsPlaceholder, salvaged: true, damage: func(p *partition) {
 		p.zero(p.segments[0][1])
 		p.endFirstSegmentWithEmptyPlaceholder()
 	}},

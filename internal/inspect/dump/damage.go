@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/inspect/dump/kafkatool"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -406,7 +407,7 @@ func (m *Merger) areVersions(a, b *intact.Entry) bool {
 	if x.IsLegacy() {
 		return m.partition.compacted() && a.Records != b.Records && nested(a, b)
 	}
-	rewritten := intact.Rewritten(x) || intact.Rewritten(y) // by the cleaner
+	rewritten := logcheck.Compacted(x) || logcheck.Compacted(y) // by the cleaner
 	sameWriter := x.ProducerID == y.ProducerID && x.BaseSequence == y.BaseSequence && x.PartitionLeaderEpoch == y.PartitionLeaderEpoch
 	return a.Span == b.Span && rewritten && sameWriter
 }

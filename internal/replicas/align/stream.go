@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/logcheck"
 )
 
 // A merge reads all replicas of a partition side by side, and picks one batch, the merged batch,
@@ -168,7 +169,7 @@ func (s *stream) sameBatchAtOtherOffset(e *intact.Entry) *intact.Entry {
 		// Believe o's offset if a neighbor confirms it and no damage precedes e, or if a single flipped bit
 		// would turn it into e's offset.
 		confirmedByNeighbor := !e.AfterLoss && !o.OffsetUnconfirmed()
-		credible := confirmedByNeighbor || intact.OneBitApart(o.First, e.First)
+		credible := confirmedByNeighbor || logcheck.OneBitApart(o.First, e.First)
 		if credible && e.Room.Has(o.First) { // Room is the range of offsets between the neighbors of e
 			twin = o
 		}

@@ -3,7 +3,6 @@ package logcheck
 import (
 	"io"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -62,10 +61,7 @@ func (w *Walk) Batch(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 		w.skippedHead, w.previous = false, b.Offset-1
 	}
 	first, last := w.offsetsOf(b, w.previous)
-	// A batch with fewer records than offsets was compacted. The exception is a placeholder, the batch that a repair
-	// writes at the end of a lost range.
-	compacted := !b.IsLegacy() && b.Count <= b.LastOffsetDelta && !evidence.IsPlaceholder(b)
-	if b.IsLegacy() || compacted {
+	if b.IsLegacy() || Compacted(b) {
 		w.gapsLegal = true
 	}
 	var f *finding.Finding
@@ -94,7 +90,7 @@ func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 	}
 	// No later batch can confirm this offset. If this is the partition's last batch, MisplacedLast uses the
 	// other files to decide whether its base offset is too high. Damage or a placeholder would explain a gap.
-	if window.Next == nil && !w.afterDamage && !evidence.IsPlaceholder(b) {
+	if window.Next == nil && !w.afterDamage && !IsPlaceholder(b) {
 		allowsGaps := func() bool { return w.gapsLegal || w.gap >= 0 || w.mayBeCompacted() }
 		if f := w.segment.MisplacedLast(window, allowsGaps); f != nil {
 			w.previous = f.LastOffset // the finding has the offsets at which the batch belongs

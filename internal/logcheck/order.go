@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
@@ -157,7 +156,7 @@ func (s *Segment) about(b *Batch, code finding.Code, format string, args ...any)
 }
 
 // MisplacedLast returns a finding if the batch in a window is the last one of the partition, and its base offset
-// is too high. No later batch can show that, so intact.TrueOffset goes by where producer snapshots and
+// is too high. No later batch can show that, so TrueOffset goes by where producer snapshots and
 // checkpoints say that the log ended, or by whether one flipped bit explains the gap. A jump in the producer's
 // sequence numbers shows instead that the gap is real.
 //
@@ -170,10 +169,10 @@ func (s *Segment) MisplacedLast(w Window, mayBeCompacted func() bool) *finding.F
 	if !endsPartition || b.First <= expected || b.Magic < 2 || s.overflows(b.Last) {
 		return nil
 	}
-	first, misplaced := intact.TrueOffset(s.Partition, intact.DeclaredOffsets{
+	first, misplaced := TrueOffset(s.Partition, DeclaredOffsets{
 		Span:           offsets.Span{First: b.First, Last: b.Last},
 		Expected:       expected,
-		SkipsSequence:  w.Before != nil && intact.SkipsSequence(w.Before.sequences(), b.sequences()),
+		SkipsSequence:  w.Before != nil && SkipsSequence(w.Before.sequences(), b.sequences()),
 		MayBeCompacted: mayBeCompacted(),
 	})
 	if !misplaced {

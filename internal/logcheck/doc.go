@@ -7,4 +7,7 @@
 // batch or of zeros at the end of a file. A reader that keeps no state of its own passes its
 // batches to a [Walk], which applies all three. [RecordFollows] and [HeaderEndsEarly] are the
 // rules for the offsets inside a batch.
+//
+// A placeholder is a batch that a repair writes at the last offset of a range that it gives up as lost. The log thus
+// keeps its end, and no offset is used twice. A gap before a placeholder is no sign of damage or of compaction.
 package logcheck

@@ -1,0 +1,17 @@
+package logcheck
+
+import "github.com/kafsck/kafsck/recordbatch"
+
+// Compacted reports whether the header of a batch proves that the log cleaner has rewritten it: it lacks records, or
+// has a delete horizon. A batch that the cleaner has copied unchanged shows nothing, and neither does the header of
+// a v0 or v1 message.
+func Compacted(b *recordbatch.Batch) bool {
+	_, hasHorizon := b.DeleteHorizonMs()
+	return hasHorizon || LacksRecords(b)
+}
+
+// LacksRecords reports whether the log cleaner has removed records from a batch, which then has fewer records than
+// offsets. A placeholder never had a record.
+func LacksRecords(b *recordbatch.Batch) bool {
+	return !b.IsLegacy() && b.Count <= b.LastOffsetDelta && !IsPlaceholder(b)
+}
