@@ -70,7 +70,7 @@ archives:
         info: *info
       - src: docs/*.*
         info: *info
-      - src: docs/design/*
+      - src: docs/dev/*
         info: *info
       - src: docs/recipes/*
         info: *info
@@ -172,7 +172,7 @@ nfpms:
         type: dir
         file_info: *dir
         packager: rpm
-      - dst: /usr/share/doc/kafsck/docs/design
+      - dst: /usr/share/doc/kafsck/docs/dev
         type: dir
         file_info: *dir
         packager: rpm
@@ -206,8 +206,8 @@ nfpms:
       - src: docs/*.*
         dst: /usr/share/doc/kafsck/docs/
         file_info: *file
-      - src: docs/design/*
-        dst: /usr/share/doc/kafsck/docs/design/
+      - src: docs/dev/*
+        dst: /usr/share/doc/kafsck/docs/dev/
         file_info: *file
       - src: docs/recipes/*
         dst: /usr/share/doc/kafsck/docs/recipes/

@@ -23,6 +23,7 @@ var walkThroughs = []string{
 	"docs/dump.md",
 	"docs/index.md",
 	"docs/sanity-check.md",
+	"docs/ci.md",
 	"docs/lookup.md",
 	"docs/rebuild-index.md",
 	"docs/status.md",

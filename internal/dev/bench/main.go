@@ -1,5 +1,5 @@
 // Command bench builds log dirs of the shapes that brokers have, runs kafsck on them, and
-// prints the tables of docs/performance.md:
+// prints the tables of docs/dev/performance.md:
 //
 //	go run ./internal/dev/bench [-against EARLIER-KAFSCK] [-kafka kafka-dump-log.sh]
 //

@@ -9,6 +9,6 @@
 // On first use, Open builds a small Java harness around Kafka's own classes (folder
 // java) with Maven, and keeps it in the user's cache folder. It starts one JVM for
 // the whole test binary. Every method either returns Kafka's answer or fails the
-// test; none of them skips, and none changes the files it reads. docs/testing.md
+// test; none of them skips, and none changes the files it reads. docs/dev/testing.md
 // explains how to run such tests.
 package oracle

@@ -55,7 +55,7 @@ func TestDumpIsTheTools(t *testing.T) {
 }
 
 // reworded reports whether other releases are known to word this text differently;
-// see docs/testing.md.
+// see docs/dev/testing.md.
 func reworded(g fixture.Golden) bool {
 	v := KafkaVersion()
 	switch {
