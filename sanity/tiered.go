@@ -36,7 +36,7 @@ func (p *partitionCheck) checkRemoteOffsets() {
 	epochsDamaged := !epochs.OK() && !epochs.Absent()
 	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
 	switch entries := epochs.Value.Entries; {
-	case tieringIsOff && (bounds.Tiered() || s.Config(p.listing).RemoteStorage.Value):
+	case tieringIsOff && bounds.Enabled.On:
 		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.listing.ParsedName)
 		f.Broker = "the broker moves the log start past the remote offsets"
 	case !bounds.Tiered(), epochsDamaged: // nothing is remote, or the damaged file has its own finding

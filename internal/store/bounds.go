@@ -1,55 +1,136 @@
 package store
 
 import (
-	"fmt"
+	"cmp"
+	"slices"
+	"sync"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/topics/remotelog"
 )
 
-// Bounds say where a partition begins.
-type Bounds struct {
-	// LogStart is the first offset that a consumer can fetch, LocalStart the first one
-	// on this disk. They differ only for a tiered topic.
-	LogStart, LocalStart int64
+// Bounds returns where a partition begins, and what is known about its offsets in remote storage.
+func (s *Store) Bounds(p *logdir.Partition) tier.Range {
+	remote := s.Config(p).remote
+	return tier.NewRange(remote.enabled, checkpointedStart(p), p.FirstBase(), remote.catalog)
 }
 
-// Remote reports whether an offset from first to last is only in remote storage. kafsck
-// can't see whether it was uploaded, or whether the bucket still has it.
-func (b Bounds) Remote(first, last int64) bool {
-	return max(first, b.LogStart) <= min(last, b.LocalStart-1)
+// remoteFacts is the part of a partition's remote range that doesn't depend on its local segments.
+type remoteFacts struct {
+	enabled tier.Setting
+	catalog remotelog.Catalog
 }
 
-// Tiered reports whether any offset is only in remote storage.
-func (b Bounds) Tiered() bool { return b.LogStart < b.LocalStart }
-
-// RemoteNote names the remote offsets of a partition that is Tiered.
-func (b Bounds) RemoteNote() string {
-	return fmt.Sprintf("offsets %d to %d are in remote storage if they were uploaded (tiered topic), not on this disk", b.LogStart, b.LocalStart-1)
+// remoteFacts returns these facts for a partition whose other settings have been resolved.
+func (s *Store) remoteFacts(p *logdir.Partition, c *TopicConfig) remoteFacts {
+	switch {
+	case s.stagedRemote != nil:
+		return *s.stagedRemote
+	case !p.HasName || p.ParsedName.IsMetadata():
+		return remoteFacts{catalog: remotelog.Unknown()}
+	}
+	return remoteSources{
+		topic:    c.Topic,
+		inConfig: c.RemoteStorage.Value,
+		leaders:  s.options.Leaders,
+		library:  func() *remotelog.Library { return s.RemoteLogMetadata(p.LogDir()) },
+	}.factsOf(p)
 }
 
-// Bounds returns where a partition begins. A broker takes the log start offset from log-start-offset-checkpoint,
-// and raises it to the base offset of its first segment, unless the topic is tiered (LogLoader.load).
-func (s *Store) Bounds(p *logdir.Partition) Bounds {
-	start, listed := p.Checkpointed(logdir.KindLogStarts)
+// remoteSources are the inputs of a run that know about a topic's remote storage.
+type remoteSources struct {
+	topic    *cluster.Topic // in the metadata log, or nil
+	inConfig bool           // remote.storage.enable of that topic
+	leaders  *described.Cluster
+	library  func() *remotelog.Library
+}
+
+// factsOf combines the sources for one partition.
+func (from remoteSources) factsOf(p *logdir.Partition) remoteFacts {
+	var signs tier.Signs
+	topicID := p.TopicID().Value
+	if from.topic != nil {
+		signs.InMetadataLog = &from.inConfig
+		topicID = from.topic.ID
+	}
+	if topic := from.leaders.TopicWithSettings(p.ParsedName.Topic, topicID); topic != nil {
+		signs.InLeadersFile = new(topic.Tiered())
+		topicID = cmp.Or(topicID, topic.ID)
+	}
+	// Most topics aren't tiered, so avoid reading __remote_log_metadata if a config says so.
+	if setting := signs.Setting(); setting.Source != tier.Unknown && !setting.On {
+		return remoteFacts{setting, remotelog.Unknown()}
+	}
+	catalog := from.library().Catalog(remotelog.Key{TopicID: topicID, Partition: p.ParsedName.Partition})
+	signs.HasStoredSegments = slices.ContainsFunc(catalog.Segments, func(s remotelog.Segment) bool { return !s.Deleted })
+	if d := p.LogDir(); d.OfBroker() && d.RemoteIndexCache != nil {
+		_, listed := p.Checkpointed(logdir.KindLogStarts)
+		signs.HasIndexCache = true
+		signs.StartBelowSegments = listed && !p.ParsedName.Marker.IsDeleteOrStray() && checkpointedStart(p) < p.FirstBase()
+	}
+	return remoteFacts{signs.Setting(), catalog}
+}
+
+// checkpointedStart returns a partition's entry in log-start-offset-checkpoint, or 0.
+func checkpointedStart(p *logdir.Partition) int64 {
 	if p.ParsedName.Marker.IsDeleteOrStray() {
-		start, listed = 0, false // the entry belongs to another directory of that name
+		return 0 // the entry belongs to another directory of that name
 	}
-	start = max(start, 0)
-	b := Bounds{start, max(start, p.FirstBase())}
-	// The checkpointed start is below the first segment. Without tiered storage, the offsets between them are
-	// gone.
-	if b.Tiered() && !s.tiered(p, listed) {
-		b.LogStart = b.LocalStart
-	}
-	return b
+	start, _ := p.Checkpointed(logdir.KindLogStarts)
+	return start
 }
 
-// tiered reports whether the KRaft metadata enables tiered storage for a partition. Without metadata for the
-// topic, as with ZooKeeper, two signs must agree: the log dir has a cache of remote indexes, and its checkpoint
-// has an entry for the partition (listed). The caller has checked that this entry is below the first segment.
-func (s *Store) tiered(p *logdir.Partition, listed bool) bool {
-	if c := s.Config(p); c.Topic != nil {
-		return c.RemoteStorage.Value
+// RemoteLogMetadata returns the replicas of __remote_log_metadata in a log dir, and in the other log dirs of its
+// cluster. d may be nil.
+func (s *Store) RemoteLogMetadata(d *logdir.Dir) *remotelog.Library {
+	id := evidence.ClusterID(d)
+	isAlone := d == nil || id == "" || !slices.Contains(s.Dirs(), d)
+	key := libraryKey{clusterID: id}
+	if isAlone {
+		key = libraryKey{alone: d}
 	}
-	return listed && p.LogDir().RemoteIndexCache != nil
+	k := s.cache.Load()
+	return loadOrStore(k, k.libraries, key, sync.OnceValue(func() *remotelog.Library {
+		var dirs []*logdir.Dir
+		switch {
+		case !isAlone:
+			dirs = slices.DeleteFunc(s.Dirs(), func(o *logdir.Dir) bool { return evidence.ClusterID(o) != id })
+		case d != nil:
+			dirs = append(dirs, d)
+		}
+		return remotelog.NewLibrary(s.ctx, dirs, remoteLogPartitions(s.Cluster(d), s.options.Leaders))
+	}))()
+}
+
+// libraryKey names either a cluster, or a log dir that isn't known to belong to the others.
+type libraryKey struct {
+	clusterID string
+	alone     *logdir.Dir
+}
+
+// remoteLogPartitions returns the number of partitions of __remote_log_metadata, or 0 if it is unknown.
+func remoteLogPartitions(metadata *evidence.Cluster, leaders *described.Cluster) int32 {
+	name := topics.RemoteLogMetadata.String()
+	if metadata != nil && metadata.Current() {
+		if topic := metadata.Topic(name, statefile.ZeroUUID); topic != nil {
+			return int32(len(topic.Partitions))
+		}
+	}
+	if topic := leaders.TopicWithSettings(name, statefile.ZeroUUID); topic != nil {
+		return topic.PartitionCount
+	}
+	return 0
+}
+
+// LearnLeaders adds the topics' settings from the saved output of kafka-topics.sh --describe. Call it before a command
+// uses the store.
+func (s *Store) LearnLeaders(leaders *described.Cluster) {
+	s.options.Leaders = leaders
+	s.forgetConclusions()
 }

@@ -39,7 +39,8 @@ func TestBoundsAreTheBrokers(t *testing.T) {
 				}
 				want, got, end := truth.Topics[p.ParsedName.Topic].Partitions[p.ParsedName.Partition], s.Bounds(p), int64(0)
 				err := p.View(t.Context(), func(v *logdir.View) (err error) { end, err = v.End(); return err })
-				if err != nil || end != want.End || got != (store.Bounds{LogStart: want.Start, LocalStart: max(want.Start, want.Local)}) ||
+				if err != nil || end != want.End || got.LogStart != want.Start || got.LocalStart != max(want.Start, want.Local) ||
+					got.NotUploaded() != nil || got.Unverified() != nil ||
 					got.Remote(0, want.Start) != (want.Local > want.Start) || got.Remote(want.Local, end) {
 					t.Errorf("%s: %+v to %d, %v; the broker said %+v", p.Path, got, end, err, want)
 				}

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // A lookup finds an offset or a timestamp as a broker does: it chooses a segment, searches its indexes for a
@@ -61,7 +61,7 @@ type Result struct {
 
 	// Tiered has the start offsets of a partition with tiered storage, if the lookup ended at or before its
 	// first local record; else nil.
-	Tiered *store.Bounds
+	Tiered *tier.Range
 	// IndexesMatchLog says whether the indexes match the log. Only --verify checks all their entries, so it is nil
 	// without that flag, and also if there was no index to check.
 	IndexesMatchLog *bool

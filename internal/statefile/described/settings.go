@@ -3,6 +3,8 @@ package described
 import (
 	"strconv"
 	"strings"
+
+	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 // Switch is what the output of `kafka-topics.sh --describe` says about a boolean setting of a topic. In the summary,
@@ -55,6 +57,27 @@ func (t *Topic) MinISR() int {
 // Uncompacted reports whether the summary shows that a topic isn't compacted now. Kafka's default is "delete".
 func (t *Topic) Uncompacted() bool {
 	return !t.LacksSettings() && !strings.Contains(strings.ToLower(t.Configs["cleanup.policy"]), "compact")
+}
+
+// Tiered reports whether the summary of a topic enables tiered storage.
+func (t *Topic) Tiered() bool {
+	return strings.EqualFold(strings.TrimSpace(t.Configs["remote.storage.enable"]), "true")
+}
+
+// TopicWithSettings returns a topic whose summary is in the output, or nil. If both id and the id in the summary are
+// known, they must be equal. c may be nil.
+func (c *Cluster) TopicWithSettings(name string, id statefile.UUID) *Topic {
+	if c == nil {
+		return nil
+	}
+	t := c.Topics[name]
+	if t == nil || t.LacksSettings() {
+		return nil
+	}
+	if id != statefile.ZeroUUID && t.ID != statefile.ZeroUUID && id != t.ID {
+		return nil
+	}
+	return t
 }
 
 // LacksSettings reports whether the summary of a topic is missing. Options such as
