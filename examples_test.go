@@ -17,7 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// Every example of every help and of the README works as written, with its paths
+// Every example of every help works as written, with its paths
 // replaced by fixtures.
 func TestExamples(t *testing.T) {
 	fixture.SkipIfShort(t)
@@ -49,18 +49,6 @@ func TestExamples(t *testing.T) {
 			runExample(t, shellOf(c.CommandPath()), dir, line)
 		}
 	}
-	readme, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	inReadme := commandsInCodeBlocks(string(readme))
-	if len(inReadme) == 0 {
-		t.Error("the README has no examples")
-	}
-	for _, line := range inReadme {
-		runExample(t, "bash", dir, line)
-		found++
-	}
 	if found < 50 {
 		t.Errorf("only %d examples were found", found)
 	}
@@ -84,21 +72,6 @@ func examplesOf(help string) (lines []string) {
 	block, _, _ = strings.Cut(block, "\n\n")
 	for line := range strings.Lines(block) {
 		lines = append(lines, strings.TrimSpace(line))
-	}
-	return lines
-}
-
-// commandsInCodeBlocks returns the kafsck commands of a Markdown page. Outside of a code block, a line that begins
-// with "kafsck" is a sentence.
-func commandsInCodeBlocks(page string) (lines []string) {
-	inBlock := false
-	for line := range strings.Lines(page) {
-		switch {
-		case strings.HasPrefix(line, "```"):
-			inBlock = !inBlock
-		case inBlock && strings.HasPrefix(line, "kafsck "):
-			lines = append(lines, strings.TrimSpace(line))
-		}
 	}
 	return lines
 }

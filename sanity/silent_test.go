@@ -47,7 +47,7 @@ func smallV1() *batchtest.Partition {
 
 // silent explains why a change of one byte may go unnoticed. It gets the file,
 // the position in the file, and the old and new content of the entry or batch.
-// docs/sanity-check.md describes the cases.
+// docs/limits.md describes the cases.
 type silent struct {
 	file   string // suffix
 	reason string

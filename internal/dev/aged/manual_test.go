@@ -2,22 +2,17 @@ package aged_test
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/manual"
 )
 
-// docs/repair.md shows what repair prints for a decision.
+// docs/incidents.md shows what repair prints for a decision.
 func TestWorkedDecision(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(fixture.Root(), "..", "docs", "repair.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	c := aged.Copy{Life: aged.Elections, Name: "killed"}.Lay(t)
 	for node, position := range map[int32]int{1: 1024, 2: 2048, 3: 512} {
 		c.Replica(node, "kv-0").Zero("0.log", position, 512)
@@ -27,7 +22,7 @@ func TestWorkedDecision(t *testing.T) {
 	var out bytes.Buffer
 	cmd.Run(t.Context(), strings.Fields(command), cmd.Streams{In: strings.NewReader(""), Out: &out, Err: &out})
 	printed := strings.TrimSpace(filepath.ToSlash(out.String()))
-	if want := "$ kafsck " + command + "\n" + printed + "\n```"; !strings.Contains(string(page), want) {
-		t.Errorf("docs/repair.md should show\n%s", want)
+	if want := "$ kafsck " + command + "\n" + printed + "\n```"; !strings.Contains(manual.Read(t, manual.Outages), want) {
+		t.Errorf("docs/incidents.md should show\n%s", want)
 	}
 }

@@ -52,7 +52,7 @@ func (o operator) warnsOf(r *aged.Replica) bool {
 	return status.of("status")[0].Start != "yes" || slices.ContainsFunc(status.of("problem"), namesIt)
 }
 
-// isStatedLimit reports whether docs/lost.md says that one replica can't show the loss of a segment.
+// isStatedLimit reports whether docs/dev/lost-records.md says that one replica can't show the loss of a segment.
 func (o operator) isStatedLimit(r *aged.Replica, was *aged.Log, logs []string, removed []string) bool {
 	at := slices.IndexFunc(logs, func(log string) bool { return slices.Contains(removed, log) })
 	isMiddle := at > 0 && at < len(logs)-1

@@ -60,10 +60,12 @@ func TestGraylogReadOffset(t *testing.T) {
 	}
 }
 
+const readOffsetPage = "The read offset"
+
 // journal returns the page about the read offset, on a journal of 100 processed messages.
 func journal(t *testing.T) *page {
 	t.Helper()
-	p := &page{t: t, dir: t.TempDir(), blocks: document(t, "graylog.md")["The read offset"]}
+	p := &page{t: t, dir: t.TempDir(), blocks: procedures(t)[readOffsetPage]}
 	if err := fixture.CopyTo(filepath.Join(p.dir, messages), "legacy/0.9.0.1/closed/none-0"); err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ func (c *cluster) read() map[string]got {
 // TestIncidents follows each page of docs/incidents.md. All pages use the same
 // cluster, since starting one takes the most time.
 func TestIncidents(t *testing.T) {
-	c := &cluster{k: oracle.Open(t), pages: document(t, "incidents.md")}
+	c := &cluster{k: oracle.Open(t), pages: procedures(t)}
 	base := t.TempDir()
 	c.a, c.b = filepath.Join(base, "a"), filepath.Join(base, "b")
 	small := map[string]string{"internal.segment.bytes": "1000"}
@@ -97,6 +97,8 @@ func TestIncidents(t *testing.T) {
 		delete(c.pages, title)
 	}
 	delete(c.pages, metadataPage)
+	delete(c.pages, readOffsetPage)
+	delete(c.pages, "Repair the journal") // testdata/script/graylog.txtar has its commands
 	if len(c.pages) > 0 {
 		t.Errorf("pages that nobody follows: %v", c.pages)
 	}

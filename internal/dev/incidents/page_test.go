@@ -1,7 +1,7 @@
 //go:build kafka && unix
 
-// Package incidents carries out docs/incidents.md on a real cluster, and docs/graylog.md on
-// a log of Kafka 0.9.
+// Package incidents carries out docs/incidents.md on a real cluster, and its steps for
+// Graylog on a log of Kafka 0.9.
 package incidents
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/manual"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -38,24 +38,17 @@ type page struct {
 	blocks []string
 }
 
-var (
-	block = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```$")
-	// recommended matches a command at the end of a line that kafsck prints.
-	recommended = regexp.MustCompile(`(?m)^[^(\n]*?(?:  |: )((?:kafsck|kafka-[a-z-]+\.sh|mkdir|mv|cp|chown) .*)$`)
-)
+// recommended matches a command at the end of a line that kafsck prints.
+var recommended = regexp.MustCompile(`(?m)^[^(\n]*?(?:  |: )((?:kafsck|kafka-[a-z-]+\.sh|mkdir|mv|cp|chown) .*)$`)
 
-// document returns the command blocks of each section of a file in docs that has any.
-func document(t *testing.T, name string) map[string][]string {
+// procedures returns the command blocks of each section of the guide that has any. The chapter about
+// Kubernetes is left to the package recipes.
+func procedures(t *testing.T) map[string][]string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(fixture.Root(), "..", "docs", name))
-	if err != nil {
-		t.Fatal(err)
-	}
 	pages := map[string][]string{}
-	for _, part := range strings.Split("\n"+string(text), "\n## ")[1:] {
-		title, rest, _ := strings.Cut(part, "\n")
-		for _, m := range block.FindAllStringSubmatch(rest, -1) {
-			pages[title] = append(pages[title], m[1])
+	for _, b := range manual.Blocks(t, manual.Outages) {
+		if b.Language == "sh" && !b.Under("One pod is in CrashLoopBackOff") {
+			pages[b.Section()] = append(pages[b.Section()], b.Text)
 		}
 	}
 	return pages

@@ -22,7 +22,7 @@ var singleBroker = map[string]func(*page, *oracle.Client){
 func TestSingleBroker(t *testing.T) {
 	for title, carry := range singleBroker {
 		t.Run(title, func(t *testing.T) {
-			p := &page{t: t, dir: t.TempDir(), blocks: document(t, "incidents.md")[title]}
+			p := &page{t: t, dir: t.TempDir(), blocks: procedures(t)[title]}
 			if carry(p, oracle.Open(t)); len(p.blocks) > 0 {
 				t.Errorf("not carried out: %q", p.blocks)
 			}

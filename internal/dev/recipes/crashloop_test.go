@@ -6,20 +6,21 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/manual"
 )
 
-// crashLoopSteps returns the commands of the section of docs/kubernetes.md whose heading
+// crashLoopSteps returns the commands of the step for a pod in CrashLoopBackOff whose heading
 // begins with title.
 func crashLoopSteps(t *testing.T, title string) string {
 	t.Helper()
-	_, section, _ := strings.Cut(read(t, recipe("../kubernetes.md")), "\n## "+title)
-	section, _, _ = strings.Cut(section, "\n## ")
 	var steps string
-	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
-		steps += block[1]
+	for _, b := range manual.Blocks(t, manual.Outages) {
+		if b.Language == "sh" && b.Under("One pod is in CrashLoopBackOff") && strings.HasPrefix(b.Section(), title) {
+			steps += b.Text
+		}
 	}
 	if steps == "" {
 		t.Fatalf("no commands in %q", title)

@@ -141,7 +141,9 @@ func TestKubectlStopsBrokers(t *testing.T) {
 		}
 	}
 	dir := c.serve(t)
-	commands := regexp.MustCompile("kubectl [^`\n]+").FindAllString(read(t, recipe("../incidents.md")), -1)
+	_, section, _ := strings.Cut(read(t, recipe("../incidents.md")), "\n### Keep a broker from starting\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	commands := regexp.MustCompile("kubectl [^`\n]+").FindAllString(section, -1)
 	if len(commands) != 3 {
 		t.Fatalf("%q", commands)
 	}

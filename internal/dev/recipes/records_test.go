@@ -18,7 +18,7 @@ func TestRecords(t *testing.T) {
 	blocks := map[string]string{}
 	for _, m := range regexp.MustCompile("(?s)```(sh|sql)\n(.*?)```").FindAllStringSubmatch(read(t, recipe("../dump.md")), -1) {
 		if strings.HasPrefix(m[2], "cd testdata/example\n") {
-			continue // TestOneLiners runs these
+			continue // TestManualCommands runs these
 		}
 		blocks[m[1]] += m[2]
 	}

@@ -1,0 +1,173 @@
+//go:build unix
+
+package main
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/manual"
+)
+
+var writePages = flag.Bool("write-pages", false, "put the real output into the console blocks of the pages")
+
+// notRunHere lists the sections whose commands need more than a shell, and what checks them instead.
+// cmd.TestDocumentedCommandsExist also checks the commands and flags of kafsck in all of them.
+var notRunHere = []struct{ page, section, language, checkedBy string }{
+	{manual.Outages, "Outages", "sh", "internal/dev/incidents with real brokers; internal/dev/recipes with a mock of Kubernetes"},
+	{manual.Outages, "Keep a broker from starting", "", "internal/dev/recipes with a mock of Kubernetes"},
+	{manual.Outages, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
+	{"docs/dump.md", "In place of kafka-dump-log.sh", "sh", "internal/dev/recipes"},
+	{"docs/dump.md", "Find a record", "sh", "internal/dev/recipes with a topic that has schemas"},
+	{"docs/dump.md", "Schemas", "sh", "internal/dev/recipes with a topic that has schemas"},
+	{"docs/dump.md", "The latest value of each key", "sh", "internal/dev/recipes with DuckDB"},
+	{"docs/fleet.md", "Recipes", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
+	{"README.md", "kafsck", "sh", "nothing, because they install kafsck and run these tests"},
+}
+
+func isRunHere(page string, b manual.Block) bool {
+	for _, n := range notRunHere {
+		// Below a page's title are all of its sections. Only the guide to outages is exempt as a whole.
+		inSection := b.Section() == n.section || page == manual.Outages && b.Under(n.section)
+		if page == n.page && b.Language == n.language && inSection {
+			return false
+		}
+	}
+	return true
+}
+
+// The console blocks of each page show what their commands print in a clone.
+func TestWalkThroughs(t *testing.T) {
+	for _, page := range manual.Pages(t) {
+		blocks := slices.DeleteFunc(manual.Blocks(t, page), func(b manual.Block) bool {
+			return b.Language != "console" || !isRunHere(page, b)
+		})
+		if len(blocks) == 0 {
+			continue
+		}
+		dir := clone(t)
+		shown := manual.Read(t, page)
+		var printed strings.Builder
+		rest := shown
+		for _, b := range blocks {
+			before, after, _ := strings.Cut(rest, "```console\n"+b.Text)
+			printed.WriteString(before + "```console\n" + transcript(t, dir, b.Text))
+			rest = after
+		}
+		printed.WriteString(rest)
+		if *writePages {
+			if err := os.WriteFile(page, []byte(printed.String()), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		} else if diff := cmp.Diff(shown, printed.String()); diff != "" {
+			t.Errorf("%s (-shown +printed); run go test . -run WalkThroughs -write-pages:\n%s", page, diff)
+		}
+	}
+}
+
+// Every other command of the manual succeeds as written. A block that begins with "cd testdata/example"
+// runs there, and the others run among the fixtures of the help's examples.
+func TestManualCommands(t *testing.T) {
+	fixture.SkipIfShort(t)
+	example := filepath.Join(clone(t), "testdata/example")
+	fixtures := exampleDir(t)
+	addFilesOfManual(t, fixtures)
+	ran := 0
+	for _, page := range manual.Pages(t) {
+		for _, b := range manual.Blocks(t, page) {
+			if !isRunHere(page, b) {
+				continue
+			}
+			dir := fixtures
+			if text, ok := strings.CutPrefix(b.Text, "cd testdata/example\n"); ok {
+				dir = example
+				b.Text = text
+			}
+			for _, command := range commandsOf(b) {
+				runExample(t, "bash", dir, command)
+				ran++
+			}
+		}
+	}
+	if ran < 40 {
+		t.Errorf("only %d commands were found", ran)
+	}
+}
+
+// jobStep matches a step of a CI job that runs kafsck.
+var jobStep = regexp.MustCompile(`(?m)^ *(?:- |run: )+(kafsck .*)$`)
+
+func commandsOf(b manual.Block) (commands []string) {
+	switch b.Language {
+	case "sh", "":
+		for line := range strings.Lines(strings.ReplaceAll(b.Text, "\\\n", "")) {
+			commands = append(commands, strings.TrimSpace(line))
+		}
+	case "yaml":
+		for _, m := range jobStep.FindAllStringSubmatch(b.Text, -1) {
+			commands = append(commands, m[1])
+		}
+	}
+	return commands
+}
+
+// clone returns a directory that has the example log dir in the same place as the repository.
+func clone(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, "testdata/example"), os.DirFS("testdata/example")); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// addFilesOfManual creates the files that the manual names, and the help doesn't. Its ssh runs the command locally.
+func addFilesOfManual(t *testing.T, dir string) {
+	t.Helper()
+	cluster := aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t)
+	for _, broker := range []string{"b1", "b2", "b3"} {
+		if err := os.Rename(filepath.Join(cluster.Root, broker), filepath.Join(dir, broker)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, command := range []string{
+		"mkdir testdata/segments && cp -r orders-0 testdata/segments > setup.txt",
+		"echo 'ERROR java.io.IOException: No space left on device' > server.log",
+		"echo log.dirs=$PWD/var/lib/kafka/data > server.properties",
+		`printf '#!/bin/sh\nshift\nexec "$@"\n' > bin/ssh && chmod +x bin/ssh`,
+		"kafsck scrub --digest broker-1.kfd /var/lib/kafka/data",
+		"cp broker-1.kfd broker-2.kfd && cp broker-1.kfd broker-3.kfd > setup.txt",
+	} {
+		runExample(t, "bash", dir, command)
+	}
+}
+
+// transcript runs the commands of a block, and returns each with its output.
+func transcript(t *testing.T, dir, block string) string {
+	t.Helper()
+	var all strings.Builder
+	for line := range strings.Lines(block) {
+		command, ok := strings.CutPrefix(line, "$ ")
+		if !ok {
+			continue
+		}
+		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
+		shell.Dir = dir
+		out, err := shell.CombinedOutput()
+		if err != nil && shell.ProcessState.ExitCode() != 3 {
+			t.Errorf("%s%v: %s", line, err, out)
+		}
+		all.WriteString(line + string(out))
+	}
+	return all.String()
+}
