@@ -122,7 +122,7 @@ func (run *partitionRun) isActive(base int64) bool {
 // stillOpen reports whether a segment is the active one in a log dir that was not shut down
 // cleanly.
 func (run *partitionRun) stillOpen(plan *Plan) bool {
-	return run.partition.LogDir() != nil && run.partition.LeftOpen(plan.BaseOffset)
+	return run.isActive(plan.BaseOffset) && run.known.Open()
 }
 
 // checkInPartition marks a file as damaged if a check of the whole partition finds a fault in it.

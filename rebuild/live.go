@@ -6,6 +6,7 @@ import (
 	"io/fs"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -17,10 +18,8 @@ import (
 // running broker is writing there, or a crash has left an incomplete tail that startup truncates.
 // It sets d.InUse in the first case and d.Tail in the second. Either keeps the segment from being refused.
 func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
-	// LeftOpen means that this is the newest segment, and no clean shutdown has closed it. Its tail is only
-	// tolerated with OnlyDamaged, the option to write only the indexes that are missing or wrong.
-	crashed := run.options.OnlyDamaged && run.partition.LeftOpen(s.segment.BaseOffset)
-	if !run.brokerRunning && !crashed {
+	// The tail of a stopped broker's log is only tolerated if the intact indexes are kept.
+	if !run.brokerRunning && !run.options.OnlyDamaged {
 		return
 	}
 	o := recordbatch.Options{File: s.segment.Log.Path, From: d.Position, Base: s.segment.BaseOffset}
@@ -29,12 +28,20 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			f := finding.FromCorrupt(damage)
 			d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
-			d.Tail = !run.brokerRunning && f.Code.IsTail()                    // an incomplete batch, or zeros
+			d.Tail = !run.brokerRunning && run.isExpectedTail(s, f)
 		} else {
 			d.InUse = run.brokerRunning && err == nil // the broker has completed the batch since the scan
 		}
 		return
 	}
+}
+
+// isExpectedTail reports whether damage is an incomplete end that sanity-check doesn't count as an error.
+func (run *partitionRun) isExpectedTail(s *scan, f finding.Finding) bool {
+	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
+	segment.Next = run.partition.NextBaseOffset(s.segment.BaseOffset)
+	segment.RateTail(&f, run.known)
+	return f.Code.IsTail() && f.Severity < finding.Error
 }
 
 // noteChange handles a log that changed while it was read. That is normal in a dry run with a

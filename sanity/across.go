@@ -72,7 +72,7 @@ func (a *crossCheck) topic(r *unitResult) {
 	p := r.partition
 	// HasName means that the directory is named TOPIC-PARTITION.
 	hasTopicID := p.listing.HasName && p.topicID != statefile.ZeroUUID && p.listing.Metadata != nil
-	deletedOrStray := p.env.dirSuffix.IsDeleteOrStray()
+	deletedOrStray := p.known.Suffix.IsDeleteOrStray()
 	if !hasTopicID || deletedOrStray {
 		return
 	}
@@ -128,7 +128,7 @@ func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
 func (a *crossCheck) duplicate(r *unitResult) {
 	p := r.partition
 	// Partitions that were named one by one may be a copy and its original.
-	if !p.listing.HasName || !r.viaLogDir || p.env.dirSuffix != logdir.NoMarker {
+	if !p.listing.HasName || !r.viaLogDir || p.known.Suffix != logdir.NoMarker {
 		return
 	}
 	k := partitionKey{ownerOf(p.listing.LogDir()), p.listing.ParsedName.String()}

@@ -2,8 +2,6 @@ package sanity
 
 import (
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -32,14 +30,8 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	isNewest := s.nextBase < 0
 	switch {
 	case f.Code.IsTail():
-		// An incomplete batch or zeros at the end of a file may be normal, depending on the broker's state.
-		// RateTail sets the severity accordingly.
-		s.rules.RateTail(&f, logcheck.Broker{
-			Running:       p.env.brokerRunning,
-			CleanShutdown: p.env.closedCleanly,
-			Deletes:       p.env.dirSuffix == logdir.Delete,
-		})
-	case isNewest && p.env.brokerRunning && p.listing.DowngradeIfInUse(&f):
+		s.rules.RateTail(&f, p.known)
+	case isNewest && p.known.Running() && p.listing.DowngradeIfInUse(&f):
 		// A running broker was writing over preallocated zeros in the newest segment.
 	case recoveryKeeps:
 		f.Broker = "recovery keeps the batch; consumers fail with UnsupportedVersionException and can't continue"

@@ -61,7 +61,7 @@ func (e *epochCheck) reportMismatch(s *segmentCheck, cur *batchSummary, entry st
 	// A running broker writes the checkpoint in the background (LeaderEpochFileCache), so a batch may have a newer
 	// epoch than the file.
 	newest := e.checkpoint[len(e.checkpoint)-1]
-	if s.partition.env.brokerRunning && entry == newest && cur.epoch > newest.Epoch {
+	if s.partition.known.Running() && entry == newest && cur.epoch > newest.Epoch {
 		f.Severity = finding.Info
 	}
 	f.Broker = "after an unclean shutdown, recovery writes this epoch into the checkpoint; followers that compare epochs may truncate at the wrong offset"

@@ -55,7 +55,7 @@ var (
 // misnamedSnapshot reports whether a node treats a file as a snapshot, but finds no numbers at their fixed positions in
 // its name (Snapshots.parse). It skips a directory with a suffix such as -delete.
 func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
-	return p.listing.ParsedName.IsMetadata() && p.env.dirSuffix == logdir.NoMarker &&
+	return p.listing.ParsedName.IsMetadata() && p.known.Suffix == logdir.NoMarker &&
 		snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)
 }
 
@@ -192,8 +192,8 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 func (p *partitionCheck) checkMetadataReplay() {
 	// Only replay a metadata log that a stopped node is going to load, and only if the check is asked to decode
 	// records.
-	if !p.listing.ParsedName.IsMetadata() || p.env.dirSuffix != logdir.NoMarker ||
-		p.env.brokerRunning || p.checker.options.Depth != Records {
+	if !p.listing.ParsedName.IsMetadata() || p.known.Suffix != logdir.NoMarker ||
+		p.known.Running() || p.checker.options.Depth != Records {
 		return
 	}
 	// OwnMetadata replays this log dir's metadata log, and Damage has the faults that the replay met.

@@ -35,7 +35,7 @@ func (p *partitionCheck) checkFileNames() {
 		// An entry that isn't a regular file is an error if it has the name of an index that the broker will open. All
 		// other issues get the general report.
 		if issue.Kind != logdir.NotAFile || !p.isIndexOfLog(issue.Path) {
-			p.report.issue(issue, p.env.brokerRunning)
+			p.report.issue(issue, p.known.Running())
 			continue
 		}
 		f := finding.At(finding.FileName, issue.Path)

@@ -37,7 +37,7 @@ func logPains() []pain {
 		sick("a huge length", g(3), put(logFile, 118+8, 0x7f), "batch-bad-size error "+logFile+" 118 -1"),
 		sick("a negative length", g(3), put(logFile, 118+8, 0xff, 0xff, 0xff, 0xff), "batch-bad-size error "+logFile+" 118 -1"),
 		sick("a tiny length", g(3), put(logFile, 118+8, 0, 0, 0, 5), "batch-bad-size error "+logFile+" 118 -1"),
-		sick("KAFKA-9838 log shorter than its index", g(4), replaced(logFile, data[:300]), "log-torn-tail warning "+logFile+" 217 -1", "records-missing error "+logFile+" 217 -1"),
+		sick("KAFKA-9838 log shorter than its index", g(4), replaced(logFile, data[:300]), "log-torn-tail error "+logFile+" 217 -1", "records-missing error "+logFile+" 217 -1"),
 		sick("KAFKA-21000 preallocated log", g(3), zeroTail(4096), zeros),
 		sick("KAFKA-13664 zeros shorter than a header", g(3), zeroTail(16), zeros),
 		sick("KAFKA-13664 zeros of a length field", g(3), zeroTail(17), zeros),

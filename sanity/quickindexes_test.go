@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
@@ -15,7 +16,7 @@ func TestRealIndexesPassTheScreen(t *testing.T) {
 	for captured := range fixture.Partitions(t) {
 		opened := storetest.Open(t, captured.Dir(t))
 		p := opened.Targets()[0].Partition
-		check := newIndexCheck(t.Context(), opened, p, Options{})
+		check := newIndexCheck(t.Context(), opened, p, situation.Of(p), Options{})
 		if check.quickIndexes(); len(check.report.findings) > 0 {
 			t.Errorf("%s: %v", captured, check.report.findings)
 		}

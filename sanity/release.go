@@ -52,8 +52,7 @@ func (r *release) is(releases kafkaversion.Range) bool { return r != nil && rele
 func (r *release) name() string { return "Kafka " + r.version.Name() }
 
 // addConsequences adjusts the findings of a unit (a file, a partition, or a log dir's own files) to the release.
-// For each finding, the first rule for its code applies whose condition holds. The condition can depend on u.env,
-// which says for example whether the broker is running or has stopped cleanly.
+// For each finding, the first rule for its code applies whose condition holds.
 func (r *release) addConsequences(u *unitResult) {
 	if r == nil {
 		return
@@ -67,7 +66,7 @@ func (r *release) addConsequences(u *unitResult) {
 			continue
 		}
 		rules := r.consequences[f.Code]
-		i := slices.IndexFunc(rules, func(rule consequenceRule) bool { return rule.when == nil || rule.when(f, u.env) })
+		i := slices.IndexFunc(rules, func(rule consequenceRule) bool { return rule.when == nil || rule.when(f, u) })
 		if i < 0 {
 			continue
 		}

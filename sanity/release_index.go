@@ -68,12 +68,12 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 			files = append(files, e.Path)
 		}
 	}
-	env := s.partition.env
+	known := s.partition.known
 	isNewest := s.nextBase < 0
-	recoveredAnyway := isNewest && !env.closedCleanly
+	recoveredAnyway := isNewest && !known.Closed()
 	// The failing check has no effect of its own if the broker is already running, if it recovers the segment anyway,
 	// or if the directory ends in -delete or -stray and is never served.
-	checkMatters := !env.brokerRunning && !recoveredAnyway && !env.dirSuffix.IsDeleteOrStray()
+	checkMatters := !known.Running() && !recoveredAnyway && !known.Suffix.IsDeleteOrStray()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failingIndexes, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -70,7 +71,7 @@ func TestReadersHideNoDamage(t *testing.T) {
 // and uses no memory for each batch. Without a reader there is no finding.
 func TestRefusedBatchesCostNothing(t *testing.T) {
 	c := newChecker(store.Of(t.Context(), nil, store.Options{Version: mustParse(t, "0.10.2")}), Options{})
-	p := newPartitionCheck(t.Context(), c, newMemory(t, "small-0", nil).listing, environment{})
+	p := newPartitionCheck(t.Context(), c, newMemory(t, "small-0", nil).listing, situation.Facts{})
 	s := newSegmentCheck(p, "x.log", 0, -1)
 	data := kv(0).Encode()
 	var b recordbatch.Batch

@@ -66,7 +66,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 		p.report.add(f)
 		return
 	}
-	if p.env.dirSuffix != logdir.Delete { // a broker loads a -delete directory as an empty log
+	if p.known.Suffix != logdir.Delete { // a broker loads a -delete directory as an empty log
 		p.epochs.checkpoint = epochs.Entries
 	}
 }
@@ -104,7 +104,7 @@ func (p *partitionCheck) epochsPastEnd() {
 // mayAwaitBatchAfterGap reports whether a follower may have been stopped between noting an epoch
 // and appending its first batch. In a compacted log, that batch can begin past the log's end.
 func (p *partitionCheck) mayAwaitBatchAfterGap() bool {
-	return !p.env.closedCleanly && p.checker.store.Compaction(p.listing).Policy == evidence.PolicyCompact
+	return !p.known.Closed() && p.checker.store.Compaction(p.listing).Policy == evidence.PolicyCompact
 }
 
 func (p *partitionCheck) quorum(q logdir.Parsed[statefile.QuorumState]) {

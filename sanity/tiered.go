@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // With tiered storage, a broker can only serve the remote segments of a partition if remote storage is
@@ -20,7 +21,7 @@ import (
 // checkRemoteOffsets reports what keeps a broker from serving the remote offsets of a partition.
 func (p *partitionCheck) checkRemoteOffsets() {
 	// Skip a running broker, a directory with a suffix such as -stray, and one that startup won't keep in place.
-	if p.env.brokerRunning || p.env.dirSuffix != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
+	if p.known.Running() || p.known.Suffix != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
 		return
 	}
 	s := p.checker.store
@@ -31,8 +32,7 @@ func (p *partitionCheck) checkRemoteOffsets() {
 	}
 	// The epochs are only compared with a log start that a clean shutdown has checkpointed. After a crash, that
 	// offset may be older than the epochs.
-	_, checkpointed := p.listing.Checkpointed(logdir.KindLogStarts)
-	logStartIsCurrent := checkpointed && p.env.closedCleanly
+	logStartIsCurrent := p.known.LogStart.Source == situation.CheckpointLine && p.known.Closed()
 	epochsDamaged := !epochs.OK() && !epochs.Absent()
 	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
 	switch entries := epochs.Value.Entries; {

@@ -21,7 +21,7 @@ import (
 func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	// This only matters if the broker is stopped, and its next startup will serve the directory: it has no
 	// suffix -delete or -stray, and startup won't delete or rename it.
-	willBeServed := !p.env.brokerRunning && !p.env.dirSuffix.IsDeleteOrStray() && p.partitionState.StartupAction == evidence.Stays
+	willBeServed := !p.known.Running() && !p.known.Suffix.IsDeleteOrStray() && p.partitionState.StartupAction == evidence.Stays
 	if !willBeServed || p.prediction == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
 		return
 	}

@@ -3,6 +3,7 @@ package sanity
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -110,7 +111,7 @@ func TestOnlyIdleProducersAreForgotten(t *testing.T) {
 
 func TestALateEntryMustBeForItsMarker(t *testing.T) {
 	s, p := openPartition(t, "aA")
-	c, index := newIndexCheck(t.Context(), s, p, Options{}), p.Segments[0].TxnIndex.Path
+	c, index := newIndexCheck(t.Context(), s, p, situation.Of(p), Options{}), p.Segments[0].TxnIndex.Path
 	if !c.txnIndexHas(index, 1) || c.txnIndexHas(index, 3) {
 		t.Error("only the marker at offset 1 has an entry")
 	}

@@ -25,7 +25,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 		p.cantOpen(e.Path, err)
 		return nil
 	}
-	if p.env.brokerRunning {
+	if p.known.Running() {
 		// Include what the broker has appended since the file was first opened, because the indexes may already
 		// refer to it.
 		size = f.Grow()

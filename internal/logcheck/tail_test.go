@@ -4,37 +4,62 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 func TestRateTail(t *testing.T) {
 	const zeros, torn = finding.LogZeroTail, finding.LogTornTail
+	in := func(place situation.Place) situation.Facts {
+		return situation.Facts{
+			Place:        situation.Fact[situation.Place]{Value: place, Source: situation.BrokerFiles},
+			NewestClosed: situation.Fact[bool]{Value: place == situation.CleanShutdown, Source: situation.BrokerFiles},
+		}
+	}
+	running, crashed, stopped, deleted := in(situation.Running), in(situation.Crashed), in(situation.CleanShutdown), in(situation.Crashed)
+	deleted.Suffix = logdir.Delete
+	var copied situation.Facts
 	for _, c := range []struct {
 		name     string
 		code     finding.Code
 		size     int64
 		next     int64
-		broker   Broker
+		known    situation.Facts
 		wantCode finding.Code
 		want     finding.Severity
 	}{
-		{"preallocated by a running broker", zeros, 4096, -1, Broker{Running: true}, zeros, finding.Info},
-		{"being written", torn, 30, -1, Broker{Running: true}, torn, finding.Info},
-		{"rolled beside a running broker", zeros, 4096, 50, Broker{Running: true}, zeros, finding.Error},
-		{"torn by a crash", torn, 30, -1, Broker{}, torn, finding.Warning},
-		{"zeros after a crash", zeros, 4096, -1, Broker{}, zeros, finding.Warning},
-		{"torn in a rolled segment", torn, 30, 50, Broker{}, torn, finding.Error},
-		{"torn after a clean shutdown", torn, 30, -1, Broker{CleanShutdown: true}, torn, finding.Error},
-		{"zeros after a clean shutdown", zeros, 8, -1, Broker{CleanShutdown: true}, zeros, finding.Error},
-		{"zeros in a deleted partition", zeros, 4096, -1, Broker{Deletes: true}, zeros, finding.Info},
-		{"torn in a deleted partition", torn, 30, -1, Broker{Deletes: true}, torn, finding.Warning},
-		{"the start of a base offset", zeros, 7, -1, Broker{}, torn, finding.Warning},
-		{"no tail", finding.LogZeroHole, 7, -1, Broker{Running: true}, finding.LogZeroHole, finding.Error},
+		{"preallocated by a running broker", zeros, 4096, -1, running, zeros, finding.Info},
+		{"being written", torn, 30, -1, running, torn, finding.Info},
+		{"rolled beside a running broker", zeros, 4096, 50, running, zeros, finding.Error},
+		{"torn by a crash", torn, 30, -1, crashed, torn, finding.Warning},
+		{"zeros after a crash", zeros, 4096, -1, crashed, zeros, finding.Warning},
+		{"torn in a rolled segment", torn, 30, 50, crashed, torn, finding.Error},
+		{"torn after a clean shutdown", torn, 30, -1, stopped, torn, finding.Error},
+		{"zeros after a clean shutdown", zeros, 8, -1, stopped, zeros, finding.Error},
+		{"zeros in a deleted partition", zeros, 4096, -1, deleted, zeros, finding.Info},
+		{"torn in a deleted partition", torn, 30, -1, deleted, torn, finding.Warning},
+		{"the start of a base offset", zeros, 7, -1, crashed, torn, finding.Warning},
+		{"torn in a copy", torn, 30, -1, copied, torn, finding.Error},
+		{"preallocated in a copy", zeros, 4096, -1, copied, zeros, finding.Warning},
+		{"a copy that ends in a base offset", zeros, 7, -1, copied, torn, finding.Error},
+		{"no tail", finding.LogZeroHole, 7, -1, running, finding.LogZeroHole, finding.Error},
 	} {
 		f := finding.At(c.code, "x.log")
 		f.Position, f.EndPosition = 100, 100+c.size
 		s := Segment{Next: c.next}
-		if s.RateTail(&f, c.broker); f.Code != c.wantCode || f.Severity != c.want {
+		if s.RateTail(&f, c.known); f.Code != c.wantCode || f.Severity != c.want {
 			t.Errorf("%s: %v %s, want %v %s", c.name, f.Severity, f.Code, c.want, c.wantCode)
+		}
+	}
+}
+
+func TestFirstBatchBeginsWithElevenZeros(t *testing.T) {
+	for size, want := range map[int64]finding.Code{8: finding.LogTornTail, 11: finding.LogTornTail, 12: finding.LogZeroTail} {
+		f := finding.At(finding.LogZeroTail, "x.log")
+		f.Position, f.EndPosition = 0, size
+		s := Segment{Next: -1}
+		if s.RateTail(&f, situation.Facts{}); f.Code != want {
+			t.Errorf("a file of %d zeros: %s, want %s", size, f.Code, want)
 		}
 	}
 }

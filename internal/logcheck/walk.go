@@ -4,7 +4,6 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -44,11 +43,13 @@ func NewWalk(s Segment, log io.ReaderAt, size, from int64, mayBeCompacted func()
 func (w *Walk) Damage(e *recordbatch.CorruptError) finding.Finding {
 	w.afterDamage = true
 	f := finding.FromCorrupt(e)
-	p := w.segment.Partition
-	// RateTail sets the severity of such an end. Zeros are harmless in a -delete directory.
-	w.segment.RateTail(&f, Broker{Deletes: p != nil && p.ParsedName.Marker == logdir.Delete})
-	if f.Severity == finding.Warning {
-		f.Severity = finding.Error
+	if !f.Code.IsTail() {
+		return f
+	}
+	w.segment.refineTail(&f)
+	f.Severity = finding.Error
+	if p := w.segment.Partition; p != nil && w.segment.Next < 0 {
+		excuseIfDeleted(&f, p.ParsedName.Marker)
 	}
 	return f
 }

@@ -18,6 +18,16 @@ func (p *Partition) FirstBase() (first int64) {
 	return first
 }
 
+// NewestBase returns the base offset of the newest segment with a log, or 0 if there is none.
+func (p *Partition) NewestBase() int64 {
+	for i := len(p.Segments) - 1; i >= 0; i-- {
+		if p.Segments[i].Log != nil {
+			return p.Segments[i].BaseOffset
+		}
+	}
+	return 0
+}
+
 // End returns the offset after the last intact batch. It reads the newest log from the
 // last entry of its index on.
 func (v *View) End() (end int64, err error) {

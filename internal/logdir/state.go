@@ -154,14 +154,6 @@ func (d *Dir) fileOrDirOfKind(kind Kind) *Entry {
 // Clean reports whether there is a clean-shutdown marker. A nil Dir has none.
 func (d *Dir) Clean() bool { return d != nil && d.CleanShutdown != nil }
 
-// Closed reports whether a clean shutdown has closed the partition's files, and the next startup
-// trusts that. A broker neither closes nor reads a log that waits for its deletion.
-func (p *Partition) Closed() bool { return p.LogDir().Clean() && p.ParsedName.Marker != Delete }
-
-// LeftOpen reports whether the segment with a base offset is the newest, and no clean shutdown has
-// closed it. It may then end with a torn batch, or with preallocated zeros.
-func (p *Partition) LeftOpen(base int64) bool { return !p.Closed() && p.NextBaseOffset(base) < 0 }
-
 // Checkpointed returns the partition's entry in one of the Checkpoints of its log
 // directory, or 0 and false. Dir.Checkpoint says whether that file is damaged.
 func (p *Partition) Checkpointed(kind Kind) (offset int64, ok bool) {

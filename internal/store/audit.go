@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // A run must not look successful if it skipped files that it should have checked. This file goes through the logs and
@@ -234,9 +235,9 @@ func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
 		return true
 	}
 	// A leader-epoch-checkpoint or any other .timeindex shows that the broker is new enough to write time indexes.
-	// LeftOpen means that this is the newest segment, and that there was no clean shutdown.
 	hasTimes := p.LeaderEpochs != nil || slices.ContainsFunc(p.Segments, func(s logdir.Segment) bool { return s.TimeIndex != nil })
-	return hasTimes && !p.LeftOpen(segment.BaseOffset)
+	rolled := p.NextBaseOffset(segment.BaseOffset) >= 0
+	return hasTimes && (rolled || situation.Of(p).Closed())
 }
 
 // lacksSegments reports whether a partition has only small files, as in a git clone that ignores *.log. A broker

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/topics"
@@ -18,7 +19,7 @@ import (
 // Bounds returns where a partition begins, and what is known about its offsets in remote storage.
 func (s *Store) Bounds(p *logdir.Partition) tier.Range {
 	remote := s.Config(p).remote
-	return tier.NewRange(remote.enabled, checkpointedStart(p), p.FirstBase(), remote.catalog)
+	return tier.NewRange(remote.enabled, situation.LogStartOf(p).Checkpointed(), p.FirstBase(), remote.catalog)
 }
 
 // remoteFacts is the part of a partition's remote range that doesn't depend on its local segments.
@@ -70,20 +71,11 @@ func (from remoteSources) factsOf(p *logdir.Partition) remoteFacts {
 	catalog := from.library().Catalog(remotelog.Key{TopicID: topicID, Partition: p.ParsedName.Partition})
 	signs.HasStoredSegments = slices.ContainsFunc(catalog.Segments, func(s remotelog.Segment) bool { return !s.Deleted })
 	if d := p.LogDir(); d.OfBroker() && d.RemoteIndexCache != nil {
-		_, listed := p.Checkpointed(logdir.KindLogStarts)
+		start := situation.LogStartOf(p)
 		signs.HasIndexCache = true
-		signs.StartBelowSegments = listed && !p.ParsedName.Marker.IsDeleteOrStray() && checkpointedStart(p) < p.FirstBase()
+		signs.StartBelowSegments = start.Source == situation.CheckpointLine && start.Value < p.FirstBase()
 	}
 	return remoteFacts{signs.Setting(), catalog}
-}
-
-// checkpointedStart returns a partition's entry in log-start-offset-checkpoint, or 0.
-func checkpointedStart(p *logdir.Partition) int64 {
-	if p.ParsedName.Marker.IsDeleteOrStray() {
-		return 0 // the entry belongs to another directory of that name
-	}
-	start, _ := p.Checkpointed(logdir.KindLogStarts)
-	return start
 }
 
 // RemoteLogMetadata returns the replicas of __remote_log_metadata in a log dir, and in the other log dirs of its

@@ -7,22 +7,41 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-func TestUse(t *testing.T) {
-	for state, want := range map[SegmentState]Use{
-		{InLogDir: true}:                                               Trusted, // rolled, after a clean shutdown
-		{Newest: true, InLogDir: true}:                                 Trusted,
-		{Growing: true, InLogDir: true}:                                Trusted, // below the recovery point
-		{Growing: true}:                                                Trusted, // rolled, in a copy
-		{Growing: true, Unflushed: true, InLogDir: true}:               Rebuilt,
-		{Newest: true, Growing: true, InLogDir: true}:                  Active,
-		{Newest: true, Growing: true, Unflushed: true, InLogDir: true}: Active,
-		{Newest: true, Growing: true}:                                  Copied,
+func TestUseOf(t *testing.T) {
+	const newest = -1
+	in := func(place situation.Place) situation.Facts {
+		return situation.Facts{
+			Place:         situation.Fact[situation.Place]{Value: place, Source: situation.BrokerFiles},
+			NewestClosed:  situation.Fact[bool]{Value: place == situation.CleanShutdown, Source: situation.BrokerFiles},
+			RecoveryPoint: situation.Fact[int64]{Value: 100, Source: situation.CheckpointLine},
+		}
+	}
+	stray := in(situation.CleanShutdown)
+	stray.Suffix = logdir.Stray
+	for _, c := range []struct {
+		name  string
+		known situation.Facts
+		next  int64
+		want  Use
+	}{
+		{"rolled, after a clean shutdown", in(situation.CleanShutdown), 200, Trusted},
+		{"newest, after a clean shutdown", in(situation.CleanShutdown), newest, Trusted},
+		{"newest of a stray directory", stray, newest, Active},
+		{"below the recovery point", in(situation.Crashed), 100, Trusted},
+		{"above the recovery point", in(situation.Crashed), 101, Rebuilt},
+		{"newest, after a crash", in(situation.Crashed), newest, Active},
+		{"rolled by a running broker", in(situation.Running), 200, Trusted},
+		{"newest of a running broker", in(situation.Running), newest, Active},
+		{"rolled, in a copy", situation.Facts{}, 200, Trusted},
+		{"newest of a copy", situation.Facts{}, newest, Copied},
 	} {
-		if got := state.Use(); got != want {
-			t.Errorf("%+v: %d, want %d", state, got, want)
+		if got := UseOf(c.known, c.next); got != c.want {
+			t.Errorf("%s: %d, want %d", c.name, got, c.want)
 		}
 	}
 }

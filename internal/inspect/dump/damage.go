@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/inspect/dump/kafkatool"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -133,11 +134,9 @@ func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segmen
 }
 
 // trimsIndexes reports whether a broker has trimmed the indexes of a segment, which it does when it rolls the next one,
-// or at a clean shutdown. A shutdown doesn't trim those of the metadata log, or of -delete and -stray directories.
+// or at a clean shutdown.
 func trimsIndexes(p *logdir.Partition, base int64) bool {
-	trimmedAtShutdown := p.Closed() && !p.ParsedName.IsMetadata() && !p.ParsedName.Marker.IsDeleteOrStray()
-	hasNextSegment := p.NextBaseOffset(base) >= 0
-	return hasNextSegment || trimmedAtShutdown
+	return p.NextBaseOffset(base) >= 0 || situation.Of(p).IndexesTrimmed()
 }
 
 // noteUncheckedIndexes says that a flag for indexes does nothing if the user gave only a .log. Kafka's tool

@@ -176,7 +176,7 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 		x.reportUnreadable(l, err)
 		return
 	}
-	if l.partition.listing.Running() { // the index may have entries for batches that were appended after the log was opened
+	if l.partition.known.Running() { // the index may have entries for batches that were appended after the log was opened
 		l.open.size = l.open.log.Grow()
 	}
 	if fits(last) {

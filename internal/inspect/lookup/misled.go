@@ -57,8 +57,8 @@ func (l *lookup) compareWithBroker() error {
 // rebuilds them, or if they belong to the newest segment and no clean shutdown has closed it.
 func (p *Partition) trustsIndexes(s *logdir.Segment) bool {
 	replacedAtStartup := s.Index == nil || s.Log.ParsedName.Suffix == logdir.Swap
-	state := indexcheck.StateOf(p.listing, p.listing.NextBaseOffset(s.BaseOffset), p.listing.Running())
-	return !replacedAtStartup && state.Use() == indexcheck.Trusted
+	use := indexcheck.UseOf(p.known, p.listing.NextBaseOffset(s.BaseOffset))
+	return !replacedAtStartup && use == indexcheck.Trusted
 }
 
 // reportMisled checks a segment about which a broker decides differently, and reports its .timeindex if that is at

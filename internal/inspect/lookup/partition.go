@@ -9,6 +9,7 @@ import (
 	"sort"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -35,6 +36,7 @@ type Partition struct {
 	Whole string
 
 	listing *logdir.Partition
+	known   situation.Facts
 	store   *store.Store
 }
 
@@ -112,7 +114,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 // partitionOf returns the logs of a view, or only the one that was named.
 func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partition, error) {
 	starts := v.LogDir().Checkpoint(logdir.KindLogStarts)
-	p := &Partition{Path: v.Path, listing: v.Partition, store: s}
+	p := &Partition{Path: v.Path, listing: v.Partition, known: situation.Of(v.Partition), store: s}
 	if !starts.OK() && !starts.Absent() {
 		p.Unread = fmt.Errorf("%w. Without that file the log start offset is unknown, so the result may be a deleted record. To see how to fix the file, run kafsck status on the log dir", starts.Err)
 	}
@@ -134,7 +136,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 		return nil, errors.Join(p.Unread, fmt.Errorf("%s: contains no .log file", v.Path))
 	}
 	p.LogStart = p.Segments[0].BaseOffset
-	if start, _ := v.Checkpointed(logdir.KindLogStarts); start > p.LogStart {
+	if start := p.known.LogStart.Checkpointed(); start > p.LogStart {
 		p.LogStart, p.LogStartFile = start, starts.Path
 	}
 	return p, nil

@@ -125,7 +125,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 	})
 	listing := l.partition.listing
 	// The segment is closed if another one follows it, or if the broker was shut down cleanly.
-	closed := listing.NextBaseOffset(s.BaseOffset) >= 0 || listing.Closed()
+	closed := listing.NextBaseOffset(s.BaseOffset) >= 0 || l.partition.known.Closed()
 	if indexed && closed && c.Timestamp >= target {
 		// The log has a later timestamp than its .timeindex, which is only normal in an active segment.
 		l.reportIndexFaults()

@@ -1,0 +1,130 @@
+package situation
+
+import (
+	"cmp"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Of returns what is known about a partition. It reads only the checkpoints, which the listing caches.
+func Of(p *logdir.Partition) Facts {
+	place := PlaceOf(p)
+	return Facts{
+		Place:         place,
+		LogStart:      LogStartOf(p),
+		CleanedTo:     CleanedToOf(p),
+		RecoveryPoint: recoveryPointOf(p),
+		NewestClosed:  newestClosed(place, p.ParsedName.Marker),
+		Suffix:        p.ParsedName.Marker,
+		MetadataLog:   p.ParsedName.Topic == logdir.MetadataTopic,
+	}
+}
+
+// OfFile returns what is known about a file in the directory p. A segment file that somebody has renamed or downloaded
+// is a copy even if it is in a broker's partition directory.
+func OfFile(e *logdir.Entry, p *logdir.Partition) Facts {
+	name := &e.ParsedName
+	loadedByBroker := name.HasOffset && !name.Renamed && name.RemoteID == ""
+	if !name.Kind.IsSegment() || loadedByBroker {
+		return Of(p)
+	}
+	return Facts{Place: Fact[Place]{Copy, Name}, LogStart: LogStartOf(p), CleanedTo: CleanedToOf(p)}
+}
+
+// OfSegment is OfFile for the files of a segment.
+func OfSegment(s *logdir.Segment, p *logdir.Partition) Facts {
+	if file := cmp.Or(s.Log, s.Index, s.TimeIndex, s.TxnIndex); file != nil {
+		return OfFile(file, p)
+	}
+	return Of(p)
+}
+
+// PlaceOf returns only the Place of a partition.
+func PlaceOf(p *logdir.Partition) Fact[Place] {
+	if !p.HasName { // a broker only loads directories that are named TOPIC-PARTITION
+		return Fact[Place]{Copy, Name}
+	}
+	return PlaceOfDir(p.LogDir())
+}
+
+// PlaceOfDir returns the Place of the partitions in a directory, which may be nil.
+func PlaceOfDir(d *logdir.Dir) Fact[Place] {
+	switch {
+	case d.Running():
+		return Fact[Place]{Running, Lock}
+	case d.Clean():
+		return Fact[Place]{CleanShutdown, ShutdownMarker}
+	case hasBrokerFiles(d):
+		return Fact[Place]{Crashed, BrokerFiles}
+	}
+	return Fact[Place]{Copy, NoBrokerFiles}
+}
+
+// hasBrokerFiles reports whether a directory has a file that shows a broker's log dir. The checkpoints of the log
+// starts and of the cleaner don't, and neither does a metadata log, because people add these to a folder of fixtures
+// to describe the partitions there.
+func hasBrokerFiles(d *logdir.Dir) bool {
+	if !d.OfBroker() {
+		return false
+	}
+	return d.Lock != nil || d.RecoveryPoints != nil || d.HighWatermarks != nil || !d.Meta().Absent()
+}
+
+func newestClosed(place Fact[Place], suffix logdir.Marker) Fact[bool] {
+	if place.Value == Copy {
+		// Indexes without preallocated space prove nothing, because a copy may have dropped the zeros.
+		return Fact[bool]{}
+	}
+	// A broker neither closes nor reads a log that waits for its deletion.
+	closed := place.Value == CleanShutdown && suffix != logdir.Delete
+	return Fact[bool]{closed, place.Source}
+}
+
+// LogStartOf returns only the LogStart of a partition. A broker only writes a line into log-start-offset-checkpoint if
+// the log doesn't start with its first segment.
+func LogStartOf(p *logdir.Partition) LogStart {
+	start := checkpointed(p, logdir.KindLogStarts)
+	switch start.Source {
+	case CheckpointLine:
+		return LogStart(start)
+	case NoCheckpointLine:
+		return LogStart{p.FirstBase(), NoCheckpointLine}
+	}
+	epochs := p.ValidEpochs()
+	switch first := p.FirstBase(); {
+	case len(epochs) == 0:
+		return LogStart{}
+	case epochs[0].StartOffset > first:
+		return LogStart{epochs[0].StartOffset, FirstEpoch}
+	default: // no record of the first segment was deleted
+		return LogStart{first, Name}
+	}
+}
+
+// CleanedToOf returns only the CleanedTo of a partition.
+func CleanedToOf(p *logdir.Partition) Fact[int64] {
+	return checkpointed(p, logdir.KindCleanerOffsets)
+}
+
+// recoveryPointOf returns the recovery point that the next startup uses. That is 0 if the checkpoint is damaged.
+func recoveryPointOf(p *logdir.Partition) Fact[int64] {
+	if offset, listed := p.Checkpointed(logdir.KindRecoveryPoints); listed {
+		return Fact[int64]{offset, CheckpointLine}
+	}
+	if p.LogDir().Checkpoint(logdir.KindRecoveryPoints).Absent() {
+		return Fact[int64]{}
+	}
+	return Fact[int64]{0, NoCheckpointLine}
+}
+
+// checkpointed returns a partition's offset in a checkpoint. A broker drops the line of a -delete or -stray directory,
+// so a line with that name belongs to another directory.
+func checkpointed(p *logdir.Partition, kind logdir.Kind) Fact[int64] {
+	if !p.HasName || p.ParsedName.Marker.IsDeleteOrStray() || !p.LogDir().Checkpoint(kind).OK() {
+		return Fact[int64]{}
+	}
+	if offset, listed := p.Checkpointed(kind); listed {
+		return Fact[int64]{max(offset, 0), CheckpointLine}
+	}
+	return Fact[int64]{0, NoCheckpointLine}
+}

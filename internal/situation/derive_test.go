@@ -1,0 +1,130 @@
+package situation
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// files maps paths below a folder to their content.
+type files map[string]string
+
+const firstLog = "00000000000000000100.log"
+
+// factsOf writes a partition whose log begins at offset 100, and some other files. It returns the partition's facts,
+// which must be the same whether the partition is opened by itself or through the folder.
+func factsOf(t *testing.T, partition string, other files) Facts {
+	t.Helper()
+	root := t.TempDir()
+	if err := os.Mkdir(filepath.Join(root, partition), 0o777); err != nil {
+		t.Fatal(err)
+	}
+	other[partition+"/"+firstLog] = ""
+	for name, content := range other {
+		path := filepath.Join(root, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(content), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	named, err := logdir.NewFS(t.Context(), logdir.FSOptions{}).Partition(filepath.Join(root, partition))
+	if err != nil {
+		t.Fatal(err)
+	}
+	known := Of(named)
+	for _, ref := range logdir.NewFS(t.Context(), logdir.FSOptions{}).ListLogDir(root).Partitions {
+		if p, err := ref.Open(); err != nil || ref.Path == named.Path && Of(p) != known {
+			t.Errorf("through its folder: %+v, %v; by itself: %+v", Of(p), err, known)
+		}
+	}
+	return known
+}
+
+const (
+	noLines   = "0\n0\n"
+	lineAt150 = "0\n1\norders 0 150\n"
+	deleted   = "orders-0.0123456789abcdef0123456789abcdef-delete"
+)
+
+func TestPlace(t *testing.T) {
+	for _, c := range []struct {
+		name, partition string
+		other           files
+		want            Place
+		open, closed    bool
+	}{
+		{"a folder of fixtures", "orders-0", files{}, Copy, false, false},
+		{"fixtures with a log start", "orders-0", files{"log-start-offset-checkpoint": lineAt150}, Copy, false, false},
+		{"fixtures with a metadata log", "orders-0", files{"__cluster_metadata-0/" + firstLog: ""}, Copy, false, false},
+		{"a backup inside a log dir", "backup", files{".kafka_cleanshutdown": ""}, Copy, false, false},
+		{"only formatted", "orders-0", files{"meta.properties": "version=0\nbroker.id=1\n"}, Crashed, true, false},
+		{"a crash", "orders-0", files{"recovery-point-offset-checkpoint": noLines}, Crashed, true, false},
+		{"a lock that nobody holds", "orders-0", files{".lock": ""}, Crashed, true, false},
+		{"a clean shutdown", "orders-0", files{".kafka_cleanshutdown": ""}, CleanShutdown, false, true},
+		{"deleted before a clean shutdown", deleted, files{".kafka_cleanshutdown": ""}, CleanShutdown, true, false},
+	} {
+		known := factsOf(t, c.partition, c.other)
+		if known.Place.Value != c.want || known.Open() != c.open || known.Closed() != c.closed {
+			t.Errorf("%s: %+v", c.name, known)
+		}
+	}
+}
+
+func TestLogStart(t *testing.T) {
+	const starts, epochs = "log-start-offset-checkpoint", "orders-0/leader-epoch-checkpoint"
+	for _, c := range []struct {
+		name                 string
+		other                files
+		want                 LogStart
+		replay, checkpointed int64
+	}{
+		{"no file shows it", files{}, LogStart{}, 0, 0},
+		{"a line", files{starts: lineAt150, epochs: "0\n1\n3 170\n"}, LogStart{150, CheckpointLine}, 150, 150},
+		{"no line", files{starts: noLines, epochs: "0\n1\n3 170\n"}, LogStart{100, NoCheckpointLine}, 0, 0},
+		{"a purged copy", files{epochs: "0\n2\n3 170\n4 190\n"}, LogStart{170, FirstEpoch}, 170, 0},
+		{"a damaged checkpoint", files{starts: "x", epochs: "0\n1\n3 170\n"}, LogStart{170, FirstEpoch}, 170, 0},
+		{"a copy after retention", files{epochs: "0\n1\n3 100\n"}, LogStart{100, Name}, 0, 0},
+		{"epochs out of order", files{epochs: "0\n2\n3 170\n2 190\n"}, LogStart{}, 0, 0},
+	} {
+		known := factsOf(t, "orders-0", c.other)
+		if known.LogStart != c.want || known.LogStart.ReplayFrom() != c.replay || known.LogStart.Checkpointed() != c.checkpointed {
+			t.Errorf("%s: %+v", c.name, known)
+		}
+	}
+}
+
+func TestCleanedTo(t *testing.T) {
+	const cleaner = "cleaner-offset-checkpoint"
+	for _, c := range []struct {
+		name, partition string
+		other           files
+		want            Fact[int64]
+	}{
+		{"a copy", "orders-0", files{}, Fact[int64]{}},
+		{"a line", "orders-0", files{cleaner: lineAt150}, Fact[int64]{150, CheckpointLine}},
+		{"never cleaned", "orders-0", files{cleaner: noLines}, Fact[int64]{0, NoCheckpointLine}},
+		{"a damaged checkpoint", "orders-0", files{cleaner: "x"}, Fact[int64]{}},
+		{"the line of a successor", deleted, files{cleaner: lineAt150}, Fact[int64]{}},
+	} {
+		if got := factsOf(t, c.partition, c.other).CleanedTo; got != c.want {
+			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestRenamedFileIsACopy(t *testing.T) {
+	root := t.TempDir()
+	if err := os.WriteFile(filepath.Join(root, ".kafka_cleanshutdown"), nil, 0o666); err != nil {
+		t.Fatal(err)
+	}
+	p := logdir.NewFS(t.Context(), logdir.FSOptions{}).ListLogDir(root).Absent(logdir.PartitionDir{Topic: "orders"})
+	for name, want := range map[string]Place{firstLog: CleanShutdown, firstLog + ".deleted": CleanShutdown, "capture.log": Copy} {
+		if got := OfFile(&logdir.Entry{ParsedName: logdir.ParseName(name)}, p).Place.Value; got != want {
+			t.Errorf("%s: place %d, want %d", name, got, want)
+		}
+	}
+}
