@@ -8,12 +8,16 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
+
+// garbageOnce matches the headline of log-garbage if it has only one place.
+var garbageOnce = regexp.MustCompile(`(?m)^error log-garbage: [^(\n]*$`)
 
 // fixturesTree makes sound partitions and log dirs in random places below top, and returns
 // all directories.
@@ -52,10 +56,10 @@ func TestNothingBelowAPathIsPassedOver(t *testing.T) {
 		}
 		var out bytes.Buffer
 		code := Run(t.Context(), []string{"sanity-check", "--quiet", "--fail-on", "warning", top}, Streams{Out: &out, Err: &out})
-		if code == 0 || !strings.Contains(out.String(), file+"\n") || strings.Contains(out.String(), "healthy") {
+		if code == 0 || !regexp.MustCompile(regexp.QuoteMeta(file)+"[,\n]").MatchString(out.String()) || strings.Contains(out.String(), "healthy") {
 			t.Errorf("seed %d, %s: exit %d:\n%s", seed, file, code, &out)
 		}
-		if seed%5 == 0 && strings.Count(out.String(), "log-garbage at") != 1 {
+		if seed%5 == 0 && !garbageOnce.MatchString(out.String()) {
 			t.Errorf("seed %d: %s isn't checked once:\n%s", seed, file, &out)
 		}
 	}
@@ -120,7 +124,7 @@ func TestAZipFileIsChecked(t *testing.T) {
 		for _, paths := range [][]string{{"top"}, {"top", file}} {
 			var out bytes.Buffer
 			Run(t.Context(), append([]string{"sanity-check"}, paths...), Streams{Out: &out, Err: &out})
-			if strings.Contains(out.String(), "file-unread") || strings.Count(out.String(), "log-garbage at") != 1 {
+			if strings.Contains(out.String(), "file-unread") || !garbageOnce.MatchString(out.String()) {
 				t.Errorf("%v:\n%s", paths, &out)
 			}
 		}

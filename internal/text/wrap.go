@@ -65,3 +65,16 @@ func Shorten(name string, width int) string {
 	tail := (width - 1) / 2
 	return string(letters[:width-1-tail]) + "…" + string(letters[len(letters)-tail:])
 }
+
+// ShortenPath leaves out the beginning of a path that has more than width columns, up to a separator if it can.
+func ShortenPath(path string, width int) string {
+	letters := []rune(path)
+	if width <= 0 || len(letters) <= width {
+		return path
+	}
+	end := string(letters[len(letters)-(width-1):])
+	if at := strings.IndexAny(end, `/\`); at >= 0 {
+		end = end[at:]
+	}
+	return "…" + end
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
 // density draws how the entries of an index are distributed over positions, timestamps or offsets.
@@ -76,10 +77,10 @@ func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 	marks := []rune(densityLevels)
 	for _, n := range cells {
 		if n == 0 {
-			line.WriteString(p.paint(grey, "·"))
+			line.WriteString(p.paint(paint.Grey, "·"))
 			continue
 		}
-		line.WriteString(p.paint(gold, string(marks[(n*len(marks)-1)/most])))
+		line.WriteString(p.paint(paint.Gold, string(marks[(n*len(marks)-1)/most])))
 	}
 	unit, left, right := "the log", "position 0", fmt.Sprintf("position %d", hi)
 	switch kind {

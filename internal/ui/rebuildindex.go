@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/ui/paint"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
@@ -314,7 +315,7 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	}
 	action := "would be rebuilt"
 	if x.Written != "" {
-		action = v.paint(green, "rebuilt")
+		action = v.paint(paint.Green, "rebuilt")
 	}
 	switch {
 	case x.Entries == 0: // an empty index is normal for a short log, but "0 entries" looks like a failure
@@ -324,7 +325,7 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 		action += " with " + text.Count(x.Entries, "entry")
 	}
 	v.printSettings()
-	v.Line("  %s %s: %s", text.Quote(filepath.Base(x.File)), v.paint(red, verb+state), action)
+	v.Line("  %s %s: %s", text.Quote(filepath.Base(x.File)), v.paint(paint.Red, verb+state), action)
 	switch {
 	case fault != nil:
 		v.Wrap("    ", "      ", fmt.Sprintf("%s: %s", fault.Code, fault.Message))

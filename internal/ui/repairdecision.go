@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
 // This file prints the decisions of kafsck repair: the problems that it leaves to the operator, for example because a
@@ -55,7 +56,7 @@ func (p *Printer) seeminglyStray(paths []string) {
 	if len(paths) == 0 {
 		return
 	}
-	p.heading(yellow, "caution", fmt.Sprintf("the damaged metadata log doesn't list %s (%s):", text.Count(len(paths), "partition"), finding.PartitionStray))
+	p.heading(paint.Yellow, "caution", fmt.Sprintf("the damaged metadata log doesn't list %s (%s):", text.Count(len(paths), "partition"), finding.PartitionStray))
 	for _, path := range paths {
 		p.Line("    %s", text.Quote(path))
 	}
@@ -129,7 +130,7 @@ func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
 // decisionSituation shows what has to be decided, without the choices.
 func (p *Printer) decisionSituation(d *repair.Decision, title decisionTitle) {
 	p.Line("")
-	p.Wrap(p.paint(yellow, title.label)+" ", "  ", fmt.Sprintf("%s %s (%s):", title.beforePath, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
+	p.Wrap(p.paint(paint.Yellow, title.label)+" ", "  ", fmt.Sprintf("%s %s (%s):", title.beforePath, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
 	p.Wrap("  ", "  ", d.Situation)
 	p.copies(d.Copies)
 	if !d.Look.IsZero() { // a command whose output helps to decide

@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
 // repairRemainder prints what kafsck repair leaves to replication: the partitions that each log dir's broker must
@@ -14,7 +15,7 @@ func (p *Printer) repairRemainder(plan *repair.Plan) {
 	if plan.Refetches == nil {
 		return
 	}
-	p.heading(yellow, "after startup", "these partitions have one replica fewer until the broker has fetched them again")
+	p.heading(paint.Yellow, "after startup", "these partitions have one replica fewer until the broker has fetched them again")
 	for _, f := range plan.Refetches {
 		p.Wrap("  ", "    ", fmt.Sprintf("%s: %s; %s", f.LogDir, someNames(f.Partitions), refetchedAmount(f)))
 	}

@@ -90,6 +90,10 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "too new for this Kafka release"
 	case hasErrors:
 		return "damaged"
+	case exit == ExitDamage && s.atRisk:
+		return "failed because of --fail-on; not safe to start, because a broker would lose intact records"
+	case exit == ExitDamage:
+		return "failed because of --fail-on"
 	case leftOut >= store.Incomplete:
 		return "not fully checked"
 	case r.Summary.Files == 0:

@@ -1,0 +1,200 @@
+package diagnostic
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/ui/paint"
+)
+
+// Layout describes the output for which lines are made.
+type Layout struct {
+	Width        int // columns at which sentences are wrapped; 0 keeps each on one line, as grep needs it
+	PictureWidth int
+	Palette      paint.Palette
+	// InFull describes every finding of a block. Otherwise, a block with many findings describes the worst one, and
+	// gives only the places of the others.
+	InFull bool
+	// MostPlaces limits the number of those other places; 0 means no limit.
+	MostPlaces int
+}
+
+// mostInFull is the number of findings up to which a block describes all of them.
+const mostInFull = 2
+
+// heading is what the findings of one block have in common.
+type heading struct {
+	severity finding.Severity
+	code     finding.Code
+	title    string
+	fix      string
+	known    bool // the findings are in the baseline
+}
+
+// Blocks returns the lines of each block, the block with the worst finding first.
+func (l Layout) Blocks(findings []*finding.Finding) [][]string {
+	damagedLogs := partitionsWithDamagedLogs(findings)
+	var headings []heading
+	members := map[heading][]*finding.Finding{}
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), triage.WorstFirst) {
+		h := heading{severity: f.Severity, code: f.Code, title: title(f), fix: fix(f, damagedLogs), known: f.Detail.Baseline}
+		if members[h] == nil {
+			headings = append(headings, h)
+		}
+		members[h] = append(members[h], f)
+	}
+	blocks := make([][]string, len(headings))
+	for i, h := range headings {
+		blocks[i] = l.block(h, members[h])
+	}
+	return blocks
+}
+
+func (l Layout) block(h heading, findings []*finding.Finding) []string {
+	described := len(findings)
+	if described > mostInFull && !l.InFull {
+		described = 1
+	}
+	lines := l.headline(h, len(findings))
+	for _, f := range findings[:described] {
+		lines = append(lines, l.description(f)...)
+	}
+	lines = append(lines, l.otherPlaces(findings[described:])...)
+	return append(lines, l.sentence("fix", h.fix)...)
+}
+
+func (l Layout) headline(h heading, places int) []string {
+	word, style := severityWord(h)
+	rest := h.title
+	if places > 1 {
+		rest += " (" + text.Count(places, "place") + ")"
+	}
+	if h.known {
+		rest += " [not new: already in the baseline]"
+	}
+	code := string(h.code) + ":"
+	start := word + " " + code + " "
+	lines := text.Wrap(start, "    ", rest, l.Width)
+	// Colours take no columns, so they are added after the line has been wrapped.
+	lines[0] = l.Palette.Paint(style, word) + " " + l.Palette.Paint(paint.Bold, code) + " " + lines[0][len(start):]
+	return lines
+}
+
+// severityWord returns the word under which the summary counts a finding, and its style.
+func severityWord(h heading) (string, paint.Style) {
+	switch {
+	case h.code.Unchecked(): // "error" would suggest damage
+		return "unchecked", paint.BoldYellow
+	case h.severity == finding.Error:
+		return "error", paint.BoldRed
+	case h.severity == finding.Warning:
+		return "warning", paint.BoldYellow
+	}
+	return "note", paint.BoldCyan
+}
+
+// title says in a few words what is wrong. That is the title of the code, unless it would call intact data damaged or
+// lost.
+func title(f *finding.Finding) string {
+	switch {
+	case f.Detail.TooNew:
+		return "intact, but too new for this Kafka release"
+	case f.Detail.UnreadLog != "":
+		return "records are in a log that can't be read"
+	case f.Code == finding.RecordsMissing: // they may be in a renamed log, or in another replica
+		return "records are missing"
+	}
+	explanation, _ := finding.Explain(f.Code)
+	return explanation.Title
+}
+
+func (l Layout) description(f *finding.Finding) []string {
+	// The errors of the operating system begin with the path or the name, which the place already has.
+	found := strings.TrimPrefix(f.Message, f.File+": ")
+	found = strings.TrimPrefix(found, filepath.Base(f.File)+": ")
+	return slices.Concat(l.place("place", f), l.sentence("found", found), l.sentence("effect", f.Broker))
+}
+
+func (l Layout) otherPlaces(findings []*finding.Finding) (lines []string) {
+	listed := len(findings)
+	if l.MostPlaces > 0 && listed > l.MostPlaces+1 { // a count in place of a single line would save nothing
+		listed = l.MostPlaces
+	}
+	for _, f := range findings[:listed] {
+		lines = append(lines, l.place("also", f)...)
+	}
+	if more := len(findings) - listed; more > 0 {
+		lines = append(lines, l.sentence("also", text.Count(more, "more place")+"; add --notes to see all of them")...)
+	}
+	return lines
+}
+
+// place names the file of a finding and the part of it. A path is never broken, so that it can be copied.
+func (l Layout) place(label string, f *finding.Finding) []string {
+	path := text.Quote(f.File)
+	if part := partOfFile(f); part != "" {
+		return l.field(label, []string{path + ",", part})
+	}
+	return l.field(label, []string{path})
+}
+
+func (l Layout) sentence(label, s string) []string {
+	if s == "" {
+		return nil
+	}
+	return l.field(label, strings.Split(text.Quote(s), " "))
+}
+
+func (l Layout) field(label string, words []string) []string {
+	start := fmt.Sprintf("  %-7s ", label+":")
+	lines := text.Fill(start, strings.Repeat(" ", len(start)), words, l.Width)
+	lines[0] = l.Palette.Paint(paint.Blue, start) + lines[0][len(start):]
+	return lines
+}
+
+// partOfFile returns the index entries or the position of a finding, and its offsets.
+func partOfFile(f *finding.Finding) string {
+	part, offsets := entriesOrPosition(f), affectedOffsets(f)
+	if part == "" || offsets == "" {
+		return part + offsets
+	}
+	return part + " (" + offsets + ")"
+}
+
+func entriesOrPosition(f *finding.Finding) string {
+	isUnusedSpace := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated
+	switch {
+	case isUnusedSpace, HasScatteredSlots(f): // the message counts these entries
+		return ""
+	case f.Slot >= 0 && f.LastSlot() > f.Slot:
+		return fmt.Sprintf("entries %d–%d", f.Slot, f.LastSlot())
+	case f.Slot >= 0:
+		return fmt.Sprintf("entry %d", f.Slot)
+	case f.Position >= 0:
+		return fmt.Sprintf("position %d", f.Position)
+	}
+	return ""
+}
+
+func affectedOffsets(f *finding.Finding) string {
+	switch {
+	case f.Offset < 0:
+		return ""
+	case f.Detail.EntryPosition != nil: // for an entry of an .index, the effect names the offsets
+		return ""
+	case f.LastOffset > f.Offset:
+		return fmt.Sprintf("offsets %d–%d", f.Offset, f.LastOffset)
+	}
+	return fmt.Sprintf("offset %d", f.Offset)
+}
+
+// HasScatteredSlots reports whether a finding is about only some of the entries from its first slot to its
+// last. Naming that range would contradict the number of entries in the message.
+func HasScatteredSlots(f *finding.Finding) bool {
+	return f.Slot >= 0 && f.Count() > 1 && f.Count() != f.LastSlot()-f.Slot+1
+}

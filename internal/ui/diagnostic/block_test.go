@@ -1,0 +1,100 @@
+package diagnostic
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/paint"
+)
+
+func badBatch(file string, position, records int64) *finding.Finding {
+	f := finding.At(finding.BatchCRCMismatch, file)
+	f.Position = position
+	f.EndPosition = position + 100
+	f.Offset = 10
+	f.LastOffset = 10 + records - 1
+	f.Message = "the checksums differ"
+	f.Broker = "consumers stop here"
+	return &f
+}
+
+func TestRepeatedFindingsShareABlock(t *testing.T) {
+	findings := []*finding.Finding{badBatch("a-0/0.log", 0, 1), badBatch("b-0/0.log", 200, 5), badBatch("c-0/0.log", 300, 2)}
+	want := [][]string{{
+		"error batch-crc-mismatch: a batch's checksum is wrong (3 places)",
+		"  place:  b-0/0.log, position 200 (offsets 10–14)",
+		"  found:  the checksums differ",
+		"  effect: consumers stop here",
+		"  also:   c-0/0.log, position 300 (offsets 10–11)",
+		"  also:   a-0/0.log, position 0 (offset 10)",
+		"  fix:    restore this part of the log from another replica or a backup",
+	}}
+	if diff := cmp.Diff(want, Layout{}.Blocks(findings)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestEveryPlaceIsListedOrCounted(t *testing.T) {
+	var findings []*finding.Finding
+	for n := 1; n <= 12; n++ {
+		findings = append(findings, badBatch(fmt.Sprintf("p-%d/0.log", n), 0, 1))
+		for _, l := range []Layout{{}, {InFull: true, MostPlaces: 3}, {MostPlaces: 3}} {
+			block := strings.Join(l.Blocks(findings)[0], "\n")
+			listed := strings.Count(block, "/0.log")
+			isCounted := strings.Contains(block, fmt.Sprintf(" %d more places", n-listed))
+			if mayCount := l.MostPlaces > 0 && !l.InFull; listed != n && (!mayCount || !isCounted) {
+				t.Errorf("%+v lists %d of %d places:\n%s", l, listed, n, block)
+			}
+			if l.InFull && strings.Count(block, "effect:") != n {
+				t.Errorf("not every finding is described:\n%s", block)
+			}
+		}
+	}
+}
+
+func TestNewFindingsAreApartFromKnownOnes(t *testing.T) {
+	known := badBatch("a-0/0.log", 0, 1)
+	known.Detail.Baseline = true
+	blocks := Layout{}.Blocks([]*finding.Finding{badBatch("b-0/0.log", 0, 1), known})
+	if len(blocks) != 2 || strings.Contains(blocks[0][0], "not new") || !strings.Contains(blocks[1][0], "not new") {
+		t.Errorf("got %q", blocks)
+	}
+}
+
+func TestAnIndexIsNotRebuiltFromADamagedLog(t *testing.T) {
+	index := new(finding.At(finding.IndexSize, "a-0/00000000000000000000.index"))
+	for log, want := range map[string]string{"a-0/0.log": "repair the partition's log first", "b-0/0.log": "rebuild the index"} {
+		got := fix(index, partitionsWithDamagedLogs([]*finding.Finding{index, badBatch(log, 0, 1)}))
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("with damage in %s, the fix is %q", log, got)
+		}
+	}
+}
+
+var colourSequence = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// Every code fits 80 columns and has a fix, colours change nothing else, and a file's name can't control the terminal.
+func TestEveryCodeHasAReadableBlock(t *testing.T) {
+	for _, e := range finding.Explanations() {
+		f := finding.At(e.Code, "a\x1b[2J-0/0.log")
+		f.Message = strings.Repeat("a long message ", 20) + "\x1b[2J"
+		plain := Layout{Width: 80}.Blocks([]*finding.Finding{&f})[0]
+		coloured := Layout{Width: 80, Palette: paint.Palette{Colours: true}}.Blocks([]*finding.Finding{&f})[0]
+		for i, line := range plain {
+			if text.Width(line) > 80 || strings.Contains(line, "\x1b") || colourSequence.ReplaceAllString(coloured[i], "") != line {
+				t.Errorf("%s: %q, in colours %q", e.Code, line, coloured[i])
+			}
+		}
+		hasFix := slices.ContainsFunc(plain, func(line string) bool { return strings.HasPrefix(line, "  fix: ") })
+		if hasFix != (f.Severity > finding.Info) || coloured[0] == plain[0] {
+			t.Errorf("%s: %q", e.Code, coloured)
+		}
+	}
+}

@@ -1,0 +1,12 @@
+// Package diagnostic lays out the findings of a check for people, as a compiler does with its errors. It returns
+// lines of text, and neither reads nor writes anything.
+//
+//	error batch-crc-mismatch: a batch's checksum is wrong
+//	  place:  orders-0/00000000000000000450.log, position 5880 (offsets 477–481)
+//	  found:  …
+//	  effect: …
+//	  fix:    …
+//
+// A block is such a headline with the lines below it. Findings that have the same headline and the same fix share a
+// block. A picture is one line that shows the segments of a partition to scale, and where they are damaged.
+package diagnostic

@@ -1,0 +1,56 @@
+package diagnostic
+
+import (
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// fix says in words what resolves a finding, or "" for a note. It has no command that changes files, because the right
+// order of such commands depends on all findings together. That is the job of the next step, below the summary.
+func fix(f *finding.Finding, damagedLogs map[string]bool) string {
+	class, area := f.Code.Class(), f.Code.Area()
+	kind := logdir.ParseName(filepath.Base(f.File)).Kind
+	// A rebuilt .txnindex or snapshot can change which records are committed, so these have no fix that is always right.
+	isLookupIndex := area == finding.AreaIndex && (kind == logdir.KindOffsetIndex || kind == logdir.KindTimeIndex)
+	switch {
+	case f.Severity == finding.Info:
+		return ""
+	case f.Detail.TooNew:
+		return "use the Kafka release that wrote these files, or a newer one"
+	case f.Detail.UnreadLog != "":
+		return "make that log readable, and check again"
+	case f.Code.IsTail() && f.Severity == finding.Warning:
+		return "after a crash, the broker's recovery removes this end by itself"
+	case f.Code == finding.RecordsMissing:
+		return "restore the records from another copy, such as a replica or a backup"
+	case area == finding.AreaLog && (class == finding.BrokenBytes || class == finding.Misplaced):
+		return "restore this part of the log from another replica or a backup"
+	case isLookupIndex && damagedLogs[filepath.Dir(f.File)]:
+		return "repair the partition's log first, and then rebuild the index from it"
+	case isLookupIndex:
+		return "rebuild the index from its log"
+	case class == finding.BadCheckpoint && kind == logdir.KindLeaderEpochCheckpoint:
+		return "rebuild the file from the batches of the log"
+	case class == finding.BadOwner:
+		return "make the broker's user the owner of the files"
+	}
+	return "see kafsck explain " + string(f.Code)
+}
+
+// partitionsWithDamagedLogs returns the directories in which an error says that batches are damaged or missing.
+func partitionsWithDamagedLogs(findings []*finding.Finding) map[string]bool {
+	dirs := map[string]bool{}
+	for _, f := range findings {
+		if isDamage(f) && f.Code.Class().HarmsLog() {
+			dirs[filepath.Dir(f.File)] = true
+		}
+	}
+	return dirs
+}
+
+// isDamage tells errors about damaged data from those about data that is unchecked or too new.
+func isDamage(f *finding.Finding) bool {
+	return f.Severity == finding.Error && !finding.OnlyUnchecked(f) && !f.Detail.TooNew
+}
