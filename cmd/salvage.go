@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/typed"
@@ -65,14 +66,21 @@ read_committed consumers, and commit makes them visible.
 Each partition that it finds gets its own directory, and kafsck prints a sample
 of its records.
 
---records prints the records as JSON instead of writing segments. With
---committed, it prints only what a read_committed consumer gets.`,
+--records with --out-dir cuts a fixture for tests: a partition with only the
+batches of that range. If one of them belongs to a transaction, the range is
+extended to its marker. Without --out-dir, --records prints the records as JSON,
+and with --committed only those that a read_committed consumer gets.
+
+--redact replaces every key, value and header value by meaningless bytes of the
+same length. Equal keys stay equal, and different keys stay different. Offsets,
+sizes, times, producer ids, and the names of topics and headers still show.`,
 		examples: `
   kafsck salvage /var/lib/kafka/orders-3 --out-dir /tmp/saved
   kafsck salvage a/orders-3 --from b/orders-3 --from c/orders-3 --out-dir saved
   kafsck salvage /var/lib/kafka/orders-3 --for /var/lib/kafka/data --out-dir /tmp/fits
   kafsck salvage --carve lost+found --out-dir found
   kafsck salvage found/salvaged-0 --as orders-3 --from b/orders-3 --out-dir merged
+  kafsck salvage orders-3 --records 400-500 --redact --out-dir testdata
   kafsck salvage orders-3 --records 100-200 --format ndjson`,
 		group:   groupRepair,
 		formats: []ui.Format{"ndjson"},
@@ -92,8 +100,9 @@ of its records.
 			f.bool(&o.Heal, "heal", "repair damaged batches if the repair can be proved, and from the others keep the records that look intact")
 			f.bool(&o.Decode, "decode", "decode every batch, and leave out those that consumers can't read even though the checksum is right")
 			choice(f, &o.Undecided, "undecided", "the `OUTCOME` to assume if a transaction's marker may be lost and salvage finds no proof of how it ended: abort or commit", salvage.Abort, salvage.Commit)
-			f.offsets(&records, "records", "print the records with offsets `N-M`, N or N- instead")
-			f.bool(&committed, "committed", "with --records: only what a read_committed consumer gets")
+			f.offsets(&records, "records", "only the offsets `N-M`, N or N-: cut a fixture into --out-dir, or else print the records")
+			f.bool(&o.Redact, "redact", "replace keys, values and header values by meaningless bytes of the same length")
+			f.bool(&committed, "committed", "with --records and no --out-dir: only what a read_committed consumer gets")
 		},
 		check: func(r *request) error {
 			// Without --segment-bytes this is nil, and the topic's own value applies.
@@ -101,6 +110,9 @@ of its records.
 			again = retypedSalvage(r)
 			if r.format == "ndjson" {
 				r.format = ui.JSON
+			}
+			if r.changed("records") && o.OutDir != "" {
+				o.Range = &offsets.Span{First: records.First, Last: records.Last}
 			}
 			return checkSalvageFlags(r, &o, committed)
 		},
@@ -118,7 +130,7 @@ of its records.
 					view.End(result)
 				}
 			}
-			if errors.Is(err, salvage.ErrNoBatches) {
+			if errors.Is(err, salvage.ErrNoBatches) || errors.Is(err, salvage.ErrNotInRange) {
 				return &exitError{ui.ExitNotFound, err}
 			}
 			return err
@@ -129,19 +141,19 @@ of its records.
 // checkSalvageFlags rejects flags that don't fit together. r is the parsed command line.
 func checkSalvageFlags(r *request, o *salvage.Request, committed bool) error {
 	hasSource := len(r.paths)+len(o.Carve) > 0 || r.Config != "" // a broker's configuration names its log dirs
-	switch printsRecords := r.changed("records"); {
+	switch printsRecords := r.changed("records") && o.OutDir == ""; {
 	case !hasSource:
 		return fmt.Errorf("salvage needs at least one PATH (or --carve)%s", helpHint(r.command))
 	case printsRecords && r.format == ui.Table:
 		return fmt.Errorf("--format %q: records are printed as json", r.format)
-	case printsRecords && o.OutDir != "":
-		return errors.New("--records prints to standard output, so it can't be combined with --out-dir")
+	case o.Redact && o.OutDir == "":
+		return errors.New("--redact needs --out-dir DIR, into which it writes the redacted partition")
 	case printsRecords && r.changed("undecided"):
 		return errors.New(`--records takes no --undecided: it prints such records with "aborted":null`)
 	case printsRecords && o.Decode:
 		return errors.New("--records takes no --decode: it decodes every batch that it prints")
 	case !printsRecords && committed:
-		return errors.New("--committed needs --records, which exports JSON. With --out-dir, salvage writes segments, in which read_committed consumers skip the aborted records")
+		return errors.New("--committed needs --records without --out-dir, which exports JSON. With --out-dir, salvage writes segments, in which read_committed consumers skip the aborted records")
 	case !printsRecords && o.OutDir == "":
 		return errors.New("salvage needs --out-dir DIR (or --records)")
 	}

@@ -42,6 +42,10 @@ func (r *run) writeEpochsAndTopicID() error {
 		// checkpointFor prefers sourceEpochs, unless the batches contradict them, and cuts them to the offsets that were
 		// written.
 		start := max(r.writer.start, 0) // writer.start is negative if the result has no segment
+		// A broker deletes the remote segments whose epochs aren't in this file.
+		if remote := r.job.remoteRange(); remote.Tiered() && !r.resetsEpochs() && !r.options.makesFixture() {
+			start = min(start, remote.LogStart)
+		}
 		entries := checkpointFor(sourceEpochs, copiedEpochs, start, r.writer.end)
 		if err := r.writer.file(logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, entries)); err != nil {
 			return err
@@ -105,7 +109,7 @@ func (r *run) reportIfUnusable(replica int, e *logdir.Entry, err error) {
 func (r *run) copyControllerFiles() error {
 	const firstReplica = 0
 	p := r.job.Replicas[firstReplica].partition
-	if p == nil {
+	if p == nil || r.options.makesFixture() {
 		return nil
 	}
 	files := p.KRaftSnapshots
@@ -174,6 +178,8 @@ func (r *run) reportOtherFiles() {
 			switch {
 			case !chosen(e):
 				// The user selected only other segments.
+			case r.options.Range != nil && e.ParsedName.HasOffset && e.ParsedName.Suffix == logdir.NoSuffix:
+				// The manifest of a cut doesn't list the indexes and snapshots of the whole log.
 			case readAsLog[e.Path]:
 				// Its batches are reported elsewhere.
 			case e.ParsedName.Suffix != logdir.NoSuffix: // such as .deleted or .cleaned

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/align"
 )
@@ -19,6 +20,8 @@ type reporter struct {
 	tell    func(Event) error // gets each event; may be nil
 	err     error             // the first error of tell, after which only the totals are kept
 	summary Summary
+	// leftUnchecked means that a batch was left out because of kafsck's own limits, although it may be intact.
+	leftUnchecked bool
 
 	// These events aren't reported yet, because the next batch may extend them.
 	openSalvaged *Salvaged
@@ -47,7 +50,7 @@ func (r *reporter) salvaged(c *intact.Entry, written string, position int64) {
 	if r.summary.FirstOffset < 0 {
 		r.summary.FirstOffset = Offset(c.First)
 	}
-	if n := r.openSalvaged; n != nil && n.continuesWith(c, written, position) {
+	if n := r.openSalvaged; n != nil && n.continuesWith(c, written) && r.keepsDistance(c, position) {
 		n.EndPosition = c.ToPosition
 		n.LastOffset = Offset(c.Last)
 		n.Batches++
@@ -64,12 +67,18 @@ func (r *reporter) salvaged(c *intact.Entry, written string, position int64) {
 
 // continuesWith reports whether a batch directly follows the batches of s in the source, and was copied in
 // the same way to the same file.
-func (s *Salvaged) continuesWith(c *intact.Entry, written string, position int64) bool {
+func (s *Salvaged) continuesWith(c *intact.Entry, written string) bool {
 	follows := s.File == c.Log.Path && s.EndPosition == c.FromPosition
-	sameDistance := position-s.WrittenPosition == c.FromPosition-s.Position // not after a batch that changed its size
-	copiedAlike := s.Written == written && s.Moved == c.Moved && sameDistance
+	copiedAlike := s.Written == written && s.Moved == c.Moved
 	inOnePiece := s.Rest == nil && c.Rest == nil
 	return follows && copiedAlike && inOnePiece
+}
+
+// keepsDistance reports whether a batch is as far from the start of the open range in the result as in the source. It
+// isn't after a batch that changed its size. Redaction changes the size of most batches, so then it doesn't matter.
+func (r *reporter) keepsDistance(c *intact.Entry, position int64) bool {
+	s := r.openSalvaged
+	return r.summary.Redacted || position-s.WrittenPosition == c.FromPosition-s.Position
 }
 
 // supplied counts records that only the replica at a path has.
@@ -108,6 +117,10 @@ func (r *reporter) flushSalvaged() {
 
 // Left records a range that was left out of the result.
 func (r *reporter) Left(replica int, l *intact.Left) {
+	if r.summary.Redacted {
+		l = new(withoutContent(*l))
+	}
+	r.leftUnchecked = r.leftUnchecked || l.Reason == TooLarge || finding.Code(l.Reason).Unchecked()
 	if n := r.openLeft[replica]; n != nil {
 		directlyFollows := n.File == l.File && n.EndPosition == l.Position
 		if directlyFollows && n.Reason == l.Reason {

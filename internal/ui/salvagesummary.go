@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage"
+	"github.com/kafsck/kafsck/internal/salvage/metadata"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -29,6 +30,7 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 	if name, ok := logdir.ParsePartitionDir(s.Partition); ok && name.Topic == logdir.MetadataTopic && name.Marker == logdir.Stray {
 		v.Fit("  the name ends in -stray, so that a broker doesn't load this copy of the old cluster's metadata")
 	}
+	v.fixture(s)
 	v.sources(s)
 	v.losses(s, details.gaps)
 	v.caveats(s)
@@ -38,6 +40,19 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 	}
 	for _, record := range details.samples {
 		v.Fit("  sample record at offset %d (%s): key %s, value %s", record.Offset, text.Time(record.Timestamp), quotedOrNone(record.Key), quotedOrNone(record.Value))
+	}
+}
+
+// fixture says how a cut or a redacted partition differs from what the user may expect.
+func (v *SalvageView) fixture(s *salvage.Summary) {
+	if s.Cut != nil && s.Cut.ExtendedTo >= 0 {
+		v.Fit("  extended the range from offset %d to %d, to include the markers that end its transactions", s.Cut.LastOffset, s.Cut.ExtendedTo)
+	}
+	if s.Cut != nil && s.Partition == metadata.Directory {
+		v.Fit("  a cut has no metadata snapshots, so a controller can only replay it if it begins at offset 0")
+	}
+	if s.Redacted && s.Batches > 0 {
+		v.Fit("  keys, values and header values are redacted; their sizes, the times, and the names of the topic and of headers still show")
 	}
 }
 
@@ -154,7 +169,7 @@ func (v *SalvageView) caveats(s *salvage.Summary) {
 		v.Fit("  %s treated as %s, because the transaction marker may be lost; to change that, use --undecided %s", text.Count(s.Assumed, "record"), outcome, other)
 	}
 	if s.RemoteBelow >= 0 {
-		v.Fit("  the topic is tiered: the offsets below %d are in its remote storage, not in this result", s.RemoteBelow)
+		v.Fit("  %s, so the result lacks them", s.RemoteNote)
 	}
 	// Undecided counts the records of all transactions without a marker. Those without an assumed outcome stay open.
 	if open := s.Undecided - s.Assumed; open > 0 {
