@@ -29,7 +29,7 @@ func main() {
 	flag.StringVar(&b.against, "against", "", "an earlier kafsck to measure beside it")
 	flag.StringVar(&b.kafka, "kafka", "", "the path of kafka-dump-log.sh")
 	flag.StringVar(&b.only, "only", "", "only the inputs whose title contains this")
-	flag.StringVar(&b.tables, "tables", "speed,dump,growth,repairs,tombstones,production", "the tables to print")
+	flag.StringVar(&b.tables, "tables", "speed,dump,fixtures,growth,repairs,tombstones,production", "the tables to print")
 	flag.BoolVar(&b.verbose, "v", false, "print every measurement to stderr")
 	shape := flag.String("build", "", "only build this shape into -dir")
 	n := flag.Int("n", 1000, "with -build: its size")
@@ -75,6 +75,7 @@ func (b *bench) run() (err error) {
 	printers := map[string]func() error{
 		"speed":      b.printWorkloads,
 		"dump":       b.printDumps,
+		"fixtures":   b.printFixtures,
 		"growth":     func() error { return b.printGrowths(ofLogDirs) },
 		"repairs":    func() error { return b.printGrowths(ofRepairs) },
 		"tombstones": b.printTombstones,
