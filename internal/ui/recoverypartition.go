@@ -52,9 +52,8 @@ func (s *forecastSection) line(format string, args ...any) {
 // forecastView describes what broker startup would do to one partition. It has the fields of f.Prediction, which is the
 // result of simulating how the broker loads the log, and adds what the check of the files has found.
 //
-// Records can be lost in four ways. Loading removes them (Lost), or leaves them in the file after the log end offset
-// (PastEnd). They can also be gone before startup (Missing), or retention has deleted them too early because of a
-// damaged .timeindex, and startup removes their .log.deleted files (ExpiredEarly).
+// Records can be lost in three ways. Loading removes them (Lost), or leaves them in the file after the log end offset
+// (PastEnd). They can also be gone before startup (Missing).
 type forecastView struct{ *facts.PartitionForecast }
 
 // isUnaffected reports whether there is nothing to warn about. The partition is available with all its records (no
@@ -273,8 +272,6 @@ func (f forecastView) outcome() string {
 		return lossText(&f.Lost)
 	case f.Missing > 0:
 		return missingText(f.Missing)
-	case f.ExpiredEarly > 0:
-		return expiredEarlyText(f.ExpiredEarly)
 	case f.PastEnd.Any():
 		return pastEndOutcome(&f.PastEnd)
 	case f.Forgotten.Any(), len(f.Findings) > 0:
@@ -294,7 +291,7 @@ func (f forecastView) severityRank() int64 {
 	case f.fails():
 		return math.MaxInt64 - 1
 	}
-	return f.Lost.Records + f.PastEnd.Records + f.Missing + f.ExpiredEarly
+	return f.Lost.Records + f.PastEnd.Records + f.Missing
 }
 
 // afterText describes what the broker does to the partition after it has loaded the log.
@@ -314,10 +311,6 @@ func (f forecastView) afterText(a facts.AfterStart) string {
 
 func missingText(records int64) string {
 	return "already missing before startup: " + text.Count(records, "record")
-}
-
-func expiredEarlyText(records int64) string {
-	return "startup would remove " + text.Count(records, "record") + " that retention deleted too early"
 }
 
 func pastEndOutcome(x *startup.Loss) string {

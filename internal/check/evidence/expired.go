@@ -13,36 +13,29 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// A broker deletes a segment in two steps: it renames the files to .deleted, and removes them a
-// minute later, or at its next startup. If it was stopped in between, the files show whether
-// retention was misled by a damaged time index, and they are the last chance to save the records.
+// A broker deletes a segment in two steps: it renames the files to .deleted, and removes them a minute later, or at its
+// next startup. If a damaged time index has misled retention, these files are the last chance to save the records.
 //
-// a.StartOffset is the base offset of the partition's first remaining segment, and Leftovers are its files with a
-// temporary suffix.
+// The files can't prove such a mistake, so the finding is only a note. A follower that truncates or drops its log also
+// deletes fresh segments, and doesn't trim their time indexes, which then end in zeros.
 
 // deletedSegment describes a segment before the log whose files have the suffix .deleted.
 type deletedSegment struct {
 	// indexed is the timestamp by which the broker dated it, −1 if its time index has none. largest is
 	// the largest timestamp in its batches.
 	indexed, largest int64
-	// end is the offset after its last batch, and logBegin the base offset of the remaining log.
-	end, logBegin int64
-	// isNewest means that this is the last deleted segment before the remaining log.
-	isNewest bool
+	end              int64 // the offset after its last batch
 }
 
-// expiredEarly reports whether retention has deleted the segment only because of its time index. The deletion
+// expiredEarly reports whether retention may have deleted the segment only because of its time index. The deletion
 // happened some time between the broker's last write to the log and now. So the timestamp in the index must
 // have expired by now, and the real one must not have expired yet at the last write.
 func (s deletedSegment) expiredEarly(limits retention.Limits, lastWrite, now time.Time) bool {
-	// A follower that has fallen behind its leader's log start drops its whole log, and continues
-	// after a gap. The time index of its active segment still ends in preallocated zeros then.
-	droppedByFollower := s.isNewest && s.end < s.logBegin
 	misdated := s.indexed >= 0 && s.indexed < s.largest
-	return misdated && !droppedByFollower && limits.Expired(s.indexed, now) && !limits.Expired(s.largest, lastWrite)
+	return misdated && limits.Expired(s.indexed, now) && !limits.Expired(s.largest, lastWrite)
 }
 
-// reportEarlyRetention reports the records that retention deleted by mistake, and whose files are still there.
+// reportEarlyRetention notes the records that retention may have deleted by mistake, and whose files are still there.
 func (a *stateBuilder) reportEarlyRetention() {
 	segments := a.deletedSegments()
 	if len(segments) == 0 || !a.servedAfterStartup() { // the broker must be stopped, and keep this partition
@@ -54,12 +47,10 @@ func (a *stateBuilder) reportEarlyRetention() {
 	if !settings.Deletes || settings.Tiered {
 		return
 	}
-	// One finding covers all such segments, with a piece of evidence for each. f.Offset is negative until the
-	// first one is found, and f.Broker says what the broker will do.
+	// One finding covers all such segments, with a piece of evidence for each.
 	f := finding.At(finding.ExpiredEarly, a.partition.Path)
-	for i, files := range segments {
+	for _, files := range segments {
 		s, err := describeDeleted(files)
-		s.logBegin, s.isNewest = a.StartOffset, i == len(segments)-1
 		if err != nil || !s.expiredEarly(retention.Limits{Ms: settings.Ms}, a.newestSegment().Log.ModTime, time.Now()) {
 			continue
 		}
@@ -73,7 +64,7 @@ func (a *stateBuilder) reportEarlyRetention() {
 	if f.Detail.Evidence == nil {
 		return
 	}
-	f.Message = fmt.Sprintf("retention deleted %s too early because of a damaged time index; they are still in %s",
+	f.Message = fmt.Sprintf("the broker has deleted %s that hadn't expired, either as a follower or because a time index misled retention; they are still in %s",
 		text.Count(f.Records(), "record"), text.Count(len(f.Detail.Evidence), ".log.deleted file"))
 	f.Broker = "the next startup removes those files"
 	a.Findings = append(a.Findings, f)

@@ -21,9 +21,6 @@ func TestExpiredEarly(t *testing.T) {
 		{"the time index is empty", deletedSegment{indexed: -1, largest: 9500}, false},
 		{"the records were too old anyway", deletedSegment{indexed: 0, largest: 8000}, false},
 		{"the wrong time isn't old enough to be the cause", deletedSegment{indexed: 19_500, largest: 19_900}, false},
-		{"the log continues right after it", deletedSegment{largest: 9500, isNewest: true, end: 600, logBegin: 600}, true},
-		{"a follower has skipped to its leader's log start", deletedSegment{largest: 9500, isNewest: true, end: 600, logBegin: 601}, false},
-		{"another deleted segment follows", deletedSegment{largest: 9500, end: 300, logBegin: 600}, true},
 	} {
 		if got := c.segment.expiredEarly(limits, lastWrite, now); got != c.want {
 			t.Errorf("%s: %t", c.name, got)

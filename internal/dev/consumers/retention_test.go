@@ -4,8 +4,8 @@ package consumers
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,30 +44,26 @@ func TestOrdinaryDeletedSegmentsDoNotHoldBackStartup(t *testing.T) {
 	}
 }
 
-func TestAdviceSavesRecordsThatExpiredEarly(t *testing.T) {
+// A follower's truncation leaves the same files as a misled retention, so they don't hold back startup either.
+func TestRecordsThatMayHaveExpiredEarlyAreOnlyNoted(t *testing.T) {
 	b := newBroker(t, 0)
 	b.write(fault{})
 	b.deleteSegments(2, 120)
 	for _, depth := range []string{"--quick", "--full"} {
-		if verdict := b.status(depth); verdict.Start != "no" {
+		if verdict := b.status(depth); verdict.Start != "yes" {
 			t.Fatalf("%s: %+v", depth, verdict)
 		}
 	}
+	if !slices.ContainsFunc(b.run("finding", "sanity-check"), func(l line) bool { return l.Code == "expired-early" }) {
+		t.Error("sanity-check has no note")
+	}
+	// Carry out the note's advice.
+	deleted, _ := filepath.Glob(filepath.Join(b.dir, partitionName, "*.log.deleted"))
 	out := filepath.Join(t.TempDir(), "saved")
-	for command := range strings.SplitSeq(b.status("--full").Command, " && ") {
-		words := strings.Fields(strings.ReplaceAll(command, " OUT", " "+out))
-		var output strings.Builder
-		if words[0] == "kafsck" {
-			cmd.Run(t.Context(), words[1:], cmd.Streams{Out: &output, Err: &output})
-		} else if err := exec.Command(words[0], words[1:]...).Run(); err != nil {
-			t.Fatalf("%s: %v", command, err)
-		}
-	}
-	if verdict := b.status("--full"); verdict.Start != "yes" {
-		t.Errorf("after the advice: %+v", verdict)
-	}
+	var output strings.Builder
+	cmd.Run(t.Context(), append([]string{"salvage", "--out-dir", out}, deleted...), cmd.Streams{Out: &output, Err: &output})
 	b.dir = filepath.Join(out, partitionName)
 	if saved := b.run("batch", "dump"); len(saved) < int(b.bases[2]) {
-		t.Errorf("%d of %d batches were saved", len(saved), b.bases[2])
+		t.Errorf("%d of %d batches were saved:\n%s", len(saved), b.bases[2], &output)
 	}
 }
