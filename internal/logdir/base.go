@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -74,7 +75,7 @@ func basesByPosition(log io.ReaderAt, logSize int64, index *Entry) (bases []int6
 }
 
 // basesByTime is like basesByPosition, for a .timeindex. Its entries have no position, so each is matched with the
-// first batch that has its timestamp, within the first HeadOfLog bytes.
+// first batch that has its timestamp, within the first sniff.HeadSize bytes.
 func basesByTime(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
 	if index == nil {
 		return nil
@@ -94,7 +95,7 @@ func basesByTime(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
 		relative[e.Timestamp] = e.RelativeOffset
 	}
 	for b, err := range recordbatch.Headers(log, logSize, 0) {
-		if err != nil || b.Position > HeadOfLog || len(relative) == 0 {
+		if err != nil || b.Position > sniff.HeadSize || len(relative) == 0 {
 			break
 		}
 		if offset, ok := relative[b.MaxTimestamp]; ok {

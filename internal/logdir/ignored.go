@@ -20,8 +20,8 @@ func (e *Entry) formerLog() (base int64, ok bool) {
 		return 0, false
 	case e.ParsedName.Kind == KindLog && e.ParsedName.HasOffset: // 450.log, ignored in favor of a log with the 20-digit name
 		return e.ParsedName.BaseOffset, true
-	case e.kindByExtension() == KindLog:
-		return e.offsetInName()
+	case kindInNumberedName(e.Name) == KindLog:
+		return offsetInName(e.Name)
 	}
 	return 0, false
 }

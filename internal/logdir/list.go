@@ -108,6 +108,7 @@ func (fsys *FS) readDir(dir string) (listing, error) {
 		l.add(dir, e)
 	}
 	l.addNotUnpacked(dir, entries) // in an archive, a link whose target wasn't archived is Unreadable
+	l.dropMacOSFiles(dir)
 	return l, withUserPath(dir, err)
 }
 

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"io"
 	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 )
 
 // TransformedError means that a file isn't in Kafka's format for a known reason: a tiered storage
@@ -47,7 +49,7 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	switch {
 	case redpandaName.MatchString(baseName(actual)), isRedpandaHeader(&head):
 		return errRedpanda
-	case name.HasOffset && string(head[:4]) == "\x28\xb5\x2f\xfd": // the magic number of zstd
+	case name.HasOffset && string(head[:4]) == sniff.ZstdMagic:
 		return errCompressed
 	case name.RemoteID == "": // only an object of tiered storage can be encrypted
 		return nil

@@ -82,7 +82,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	switch {
 	case info.Mode().IsRegular():
 		e := fsys.entryOf(path, info)
-		e.identifyRenamed() // infer the kind and the base offset if the file was renamed
+		e.identify()
 		return &Target{Path: path, File: e}, nil
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s: is a %s, neither a file nor a directory", path, readonly.TypeName(info.Mode()))
@@ -119,17 +119,6 @@ func (fsys *FS) Open(path string) (*Target, error) {
 		return nil, fmt.Errorf("%s: %w: it %w", path, ErrNotKafka, errRedpanda)
 	}
 	return nil, fmt.Errorf("%s: %w: it has no segments, no meta.properties, and no partition directories (TOPIC-PARTITION) with Kafka's files", path, ErrNotKafka)
-}
-
-// OpenLog is Open for a file whose content has shown that it is a log. Open itself only treats a
-// file such as seg.bin as a log if its first batch is intact.
-func (fsys *FS) OpenLog(path string) (*Target, error) {
-	t, err := fsys.Open(path)
-	if err == nil && t.File != nil && t.File.ParsedName.Kind == KindUnknown {
-		t.File.ParsedName.Kind = KindLog
-		t.File.identifyRenamed()
-	}
-	return t, err
 }
 
 // entryOf returns an Entry for a file that was found by its path, not by listing its directory.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store/packed"
 	"github.com/kafsck/kafsck/internal/text"
@@ -136,7 +137,7 @@ func confirmedFirstBatch(log *logdir.Entry) (first offsets.Span, confirmed bool)
 		return first, false // the repair reports the error when it reads the log
 	}
 	defer f.Close()
-	for b, err := range recordbatch.NewScanner(f, min(size, logdir.HeadOfLog), recordbatch.Options{}).Batches() {
+	for b, err := range recordbatch.NewScanner(f, min(size, sniff.HeadSize), recordbatch.Options{}).Batches() {
 		if err != nil {
 			return first, false
 		}

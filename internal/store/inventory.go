@@ -25,6 +25,8 @@ type inventory struct {
 	// strays are the files that belong to no partition, and that the store didn't open. They have nothing to do with
 	// Kafka's -stray directories.
 	strays []stray
+	// macOSFiles counts, for each PATH, the files below it that macOS has added.
+	macOSFiles map[string]int
 
 	mutex sync.Mutex
 	seed  maphash.Seed
@@ -43,6 +45,7 @@ func (s *Store) takeInventory() {
 	for _, root := range s.searched {
 		search.adoptBelow(root) // the stray files below this PATH that don't become targets go to inventory.strays
 	}
+	s.inventory.macOSFiles = search.macOSFiles
 	// SkipForeign leaves out the given paths that aren't Kafka's.
 	if s.options.SkipForeign {
 		s.skipForeignFolders()

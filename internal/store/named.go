@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store/packed"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 )
 
 // This file adjusts the targets of a run. Each is a File, a Partition or a LogDir that the run reads. A shell pattern
@@ -87,18 +87,14 @@ var documents = []string{".gif", ".jpeg", ".jpg", ".pdf", ".png", ".webp"}
 // isForeign reports whether both the name and the content show that no broker wrote a file.
 // Other bytes under an unknown name may be a damaged log.
 func (s *Store) isForeign(e *logdir.Entry) bool {
-	if e == nil {
-		return false
-	}
-	likeServerLog := e.ParsedName.Kind == logdir.KindLog && !e.ParsedName.HasOffset && e.Size > 0 // a .log without an offset
-	if e.ParsedName.Kind != logdir.KindUnknown && !likeServerLog {
+	if e == nil || e.ParsedName.Kind != logdir.KindUnknown {
 		return false
 	}
 	if slices.Contains(documents, strings.ToLower(filepath.Ext(e.Name))) {
 		return true
 	}
-	// Sniff looks at the first bytes of the content.
-	return packed.Sniff(s.fs, e.Path) == packed.Text
+	head := e.FS().Head(e.Path)
+	return head.Content == sniff.Empty || head.Content == sniff.AppleDouble || head.Content == sniff.Text && !head.IsFaultyPaste()
 }
 
 // IsNamed reports whether a file is a target by itself, and not just part of a target directory.

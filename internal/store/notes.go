@@ -19,13 +19,11 @@ import (
 // run that checked nothing for a clean result.
 func (s *Store) Notes() (notes []string) {
 	notes = slices.Concat(s.newerKafkaNotes(), s.graylogNotes())
-	for _, a := range s.archives {
-		if n := a.Unpacked.AppleFiles; n > 0 {
-			notes = append(notes, fmt.Sprintf("%s: skipped %s that macOS added; don't copy such files to a broker's disk", a.Path, text.Count(n, "._ file")))
-		}
-		if n := a.Unpacked.LeftOut; n > 0 {
-			notes = append(notes, fmt.Sprintf("%s: skipped %s that kafsck can't unpack", a.Path, text.Count(n, "link or device")))
-		}
+	for _, a := range slices.Concat(s.archives, s.unpacker.mounted) {
+		notes = append(notes, a.notes()...)
+	}
+	for _, root := range s.searched {
+		notes = append(notes, macOSNotes(root, s.inventory.macOSFiles[root])...)
 	}
 	notes = append(notes, s.unpacker.notes()...)
 	notes = append(notes, s.strayNotes()...)
@@ -84,7 +82,7 @@ func (s *Store) strayNotes() (notes []string) {
 			name, _ := filepath.Rel(root, file.path)
 			switch {
 			case file.root != root, file.reading != NotChosen: // below another path, or not among the skipped files
-			case file.form == plainSegment:
+			case file.plain:
 				segments = append(segments, name)
 			default:
 				others = append(others, name)

@@ -17,9 +17,11 @@ import (
 
 // stray is a file that looks like a segment, an index or an archive, and belongs to no target.
 type stray struct {
-	path string
-	root string // the PATH below which it is
-	form form   // what its name and its first bytes show it to be
+	path   string
+	root   string      // the PATH below which it is
+	kind   logdir.Kind // KindUnknown for an archive
+	plain  bool        // it isn't compressed, and has the name that a broker gives a local segment
+	backup bool        // see foundFile.isBackup
 
 	reading Reading      // whether it is read
 	cause   string       // why not, as a message for the user
@@ -29,7 +31,7 @@ type stray struct {
 // strayFacts are the facts that decide whether the store opens a stray.
 type strayFacts struct {
 	index  bool
-	packed bool // it is compressed, or an archive
+	packed bool // it is compressed, pasted as text, or an archive
 	// backup means that it has a segment's file name with something appended, such as .orig, and that the segment's
 	// .log is still beside it.
 	backup bool
@@ -69,7 +71,7 @@ func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	case sc.InPlace && f.inLogDir:
 		return OnlyIfNamed, "it is not one of the broker's files"
 	case sc.InPlace && f.packed:
-		return NotRead, "unpack it first, because kafsck can't repair a compressed or archived file"
+		return NotRead, "unpack it first, because kafsck can't repair a compressed, archived or pasted file"
 	}
 	return Whole, ""
 }
@@ -88,13 +90,14 @@ type straySearch struct {
 	// realPaths has the files and partitions in covered, with symbolic links resolved. isRead fills it on first use.
 	realPaths map[string]bool
 	// seen has the real paths of the strays found so far, because one PATH may be below another.
-	seen  map[string]bool
-	root  string // the PATH that is being searched
-	depth int    // how many nested archives the search is in
+	seen       map[string]bool
+	macOSFiles map[string]int // how many files that macOS has added are below each PATH
+	root       string         // the PATH that is being searched
+	depth      int            // how many nested archives the search is in
 }
 
 func (s *Store) newStraySearch() *straySearch {
-	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, unchosen: map[string]bool{}, seen: map[string]bool{}}
+	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, unchosen: map[string]bool{}, seen: map[string]bool{}, macOSFiles: map[string]int{}}
 	for _, t := range s.targets {
 		search.cover(t)
 	}
@@ -153,9 +156,8 @@ func realPath(path string) string {
 	return path
 }
 
-// straysIn returns the strays among the files of a directory. formOf classifies a file by its clues, which are its
-// name, its first bytes, and the names of its neighbours.
-func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) form) (strays []stray) {
+// straysIn returns the strays among the files of a directory. It only looks at the names that it is told to consider.
+func (s *straySearch) straysIn(dir string, names []string, consider func(name string) bool) (strays []stray) {
 	inPartition := s.isPartition(dir)
 	for _, name := range names {
 		parsed := logdir.ParseName(name)
@@ -164,13 +166,21 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 			continue
 		}
 		file := stray{path: filepath.Join(dir, name), root: s.root, offsets: offsets.All}
-		if s.covered[file.path] != nil {
+		if s.covered[file.path] != nil || !consider(name) {
 			continue
 		}
-		file.form = formOf(s.cluesOf(dir, name, names))
-		if file.form == notKafkas { // it is no segment, index or archive
+		found := foundFile{fs: s.fs, dir: dir, name: name, neighbours: names}
+		class := found.class()
+		// In a broker's log dir, such a file isn't skipped, but reported as a name on which the broker fails.
+		if class.Form == logdir.AddedByMacOS && !s.factsOf(&file).inLogDir {
+			s.macOSFiles[s.root]++
+		}
+		if !found.holdsSegment(class) {
 			continue
 		}
+		file.kind = class.Kind
+		file.plain = parsed.Canonical && parsed.RemoteID == ""
+		file.backup = found.isBackup()
 		// Skip a file that the run reads by another path: as an archive that the user gave, as a target, or as a
 		// segment's file in a partition.
 		readByAnotherPath := s.isNamedArchive(file.path) || s.isRead(file.path) || (parsed.HasOffset && s.isRead(dir))
@@ -187,13 +197,7 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 // them a second time.
 func (s *Store) straysByName() (strays []stray) {
 	search := s.newStraySearch()
-	byName := func(c clues) form {
-		// Only consider archives, and names with 20 digits and the extension of a segment's file (numbered).
-		if c.numbered == logdir.KindUnknown && !c.archive {
-			return notKafkas
-		}
-		return c.form()
-	}
+	byName := func(name string) bool { return logdir.IsNumberedName(name) || packed.NamedArchive(name) }
 	for _, search.root = range s.searched {
 		s.fs.Walk(search.root, search.isPartition, func(dir string, names []string) {
 			for _, file := range search.straysIn(dir, names, byName) {
@@ -243,10 +247,10 @@ func (s *straySearch) search(top string) {
 func (s *straySearch) adoptIn(dir string, names []string) {
 	var files []*stray
 	var archives []string
-	strays := s.straysIn(dir, names, clues.form)
+	strays := s.straysIn(dir, names, func(string) bool { return true })
 	for i := range strays {
 		file := &strays[i]
-		facts := s.factsOf(file, names)
+		facts := s.factsOf(file)
 		file.reading, file.cause = s.options.Scope.strayReading(facts)
 		isArchive := false
 		if file.reading == Whole && facts.packed {
@@ -267,14 +271,11 @@ func (s *straySearch) adoptIn(dir string, names []string) {
 	}
 }
 
-func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
-	name := filepath.Base(file.path)
-	// plainSegment is a log or an index with the name that a broker gives it.
-	plainIndex := file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex()
+func (s *straySearch) factsOf(file *stray) strayFacts {
 	facts := strayFacts{
-		index:        plainIndex || file.form == renamedOrPackedIndex,
+		index:        file.kind.IsIndex(),
 		packed:       packed.Is(s.fs.UnpackedPath(file.path)),
-		backup:       isBackupName(name, names),
+		backup:       file.backup,
 		topicsChosen: s.Filter().ChoosesPartitions(),
 	}
 	dir := s.enclosing(file.path)
@@ -304,7 +305,7 @@ func (s *straySearch) enclosing(path string) string {
 // the base offset 450 can only matter up to the partition's next segment. It reports whether the partition has a log
 // with the same base offset.
 func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool) {
-	t, err := s.fs.OpenLog(file.path) // unlike Open, this takes a file of unknown kind for a log
+	t, err := s.fs.Open(file.path)
 	if err != nil || t.File == nil || !t.File.ParsedName.HasOffset {
 		return false
 	}
@@ -330,13 +331,14 @@ func (s *straySearch) mount(file *stray) (isArchive bool) {
 		return false
 	}
 	s.mountUnpacked(file.path, unpacked)
+	s.unpacker.mounted = append(s.unpacker.mounted, Archive{file.path, unpacked})
 	return unpacked.Archive
 }
 
 // adoptFiles makes targets of the strays of a directory. Plain segments make it a partition,
 // unless it is a log dir.
 func (s *straySearch) adoptFiles(dir string, files []*stray) {
-	isPlain := func(file *stray) bool { return file.form == plainSegment }
+	isPlain := func(file *stray) bool { return file.plain }
 	if slices.ContainsFunc(files, isPlain) {
 		if t, err := s.fs.Open(dir); err == nil && t.Partition != nil {
 			s.adopt(dir)
@@ -373,9 +375,9 @@ func (s *straySearch) adoptArchive(path string) {
 	s.depth--
 }
 
-// adopt makes a target of a directory, or of a file that is a log unless its name says otherwise.
+// adopt makes a target of a directory or a file.
 func (s *straySearch) adopt(path string) {
-	t, err := s.fs.OpenLog(path)
+	t, err := s.fs.Open(path)
 	if err != nil {
 		s.pathErrors = append(s.pathErrors, &PathError{path, err})
 		return

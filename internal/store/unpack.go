@@ -1,12 +1,14 @@
 package store
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/packed"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file unpacks the compressed files and archives that kafsck finds below the user's paths.
@@ -20,6 +22,7 @@ var unnamedQuota int64 = 1 << 30
 // unpacker unpacks the files that the search finds below the PATHs.
 type unpacker struct {
 	unpacked             []*packed.Unpacked
+	mounted              []Archive // those that are read under their own paths
 	bytes                int64
 	failed               map[string]error
 	listedAsDecompressed []string
@@ -124,4 +127,23 @@ func (u *unpacker) notes() []string {
 	}
 	return []string{"kafsck reads these compressed files as if they were unpacked. " +
 		"Before you start a broker on them, decompress them: " + firstFew(u.listedAsDecompressed)}
+}
+
+// notes says what kafsck has decoded or skipped while it unpacked the input.
+func (a Archive) notes() []string {
+	notes := macOSNotes(a.Path, a.Unpacked.AppleFiles)
+	if n := a.Unpacked.LeftOut; n > 0 {
+		notes = append(notes, fmt.Sprintf("%s: skipped %s that kafsck can't unpack", a.Path, text.Count(n, "link or device")))
+	}
+	if notation := a.Unpacked.Notation; notation != "" {
+		notes = append(notes, fmt.Sprintf("%s: read this text as %s. Positions refer to the decoded bytes", a.Path, notation))
+	}
+	return notes
+}
+
+func macOSNotes(path string, files int) []string {
+	if files == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: skipped %s that macOS added; don't copy such files to a broker's disk", path, text.Count(files, "._ file"))}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/packed"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -111,6 +110,9 @@ func (r *run) reportError(err error) {
 
 // dumpNamedFile dumps a file that the user has named, with a note if a flag doesn't apply to it.
 func (r *run) dumpNamedFile(e *logdir.Entry) error {
+	if e.ParsedName.Kind == logdir.KindUnknown {
+		return r.file(e) // it is an error with any flags, because the file may have records
+	}
 	if r.Committed && e.ParsedName.Kind == logdir.KindLog {
 		mayBeServed := e.ParsedName.Suffix == logdir.NoSuffix || e.ParsedName.Suffix == logdir.Swap
 		p := e.Partition()
@@ -217,10 +219,6 @@ func (r *run) files(list []logdir.Entry) {
 	}
 }
 
-// errUnknownKind means that the name of a file doesn't determine its kind. Kafka's
-// tool ignores such a file with a message.
-var errUnknownKind = errors.New("unknown kind of file: a broker writes no file with such a name. If it is a copy of a broker's file, give it its original name")
-
 // file dumps one file of any kind.
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.ParsedName.Kind, e.Open
@@ -248,10 +246,8 @@ func (r *run) file(e *logdir.Entry) error {
 		r.sink.title("Dumping %s\n", r.sink.path(shown))
 	}
 	switch {
-	case kind.HasBatches() && !e.ParsedName.HasOffset && packed.Sniff(e.FS(), e.Path) == packed.Text:
-		err = errors.New("this is not a Kafka segment: it contains text, and its name has no offset")
 	case kind == logdir.KindUnknown:
-		err = errUnknownKind
+		err = errors.New(e.WhyUnknown())
 	case kind.HasBatches():
 		return r.log(e, f, size)
 	case kind.IsSegment():

@@ -11,11 +11,9 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/mikelolasagasti/xz"
-)
 
-// kafsck can read Kafka's files from compressed files and archives. This file recognises the compression by its
-// magic bytes, and decompresses the stream. A refusal is an error for input that may be intact, but that kafsck
-// doesn't unpack.
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
+)
 
 // windowLog limits the window of a decompressor, which is the earlier output that it keeps in memory, to 2^27
 // bytes (128 MiB). That is enough for xz -9 and for zstd --long.
@@ -23,47 +21,26 @@ const windowLog = 27
 
 var errWindow = refusal(fmt.Sprintf("needs a window of more than %d MiB: decompress it yourself", 1<<windowLog>>20))
 
-// codec is a kind of compression. open is nil for one that kafsck recognises, but can't read.
-type codec struct {
-	name, magic string
-	open        func(*bufio.Reader) (io.Reader, error)
-}
-
-const zstdMagic = "\x28\xb5\x2f\xfd"
-
-var codecs = []codec{
-	{"gzip", "\x1f\x8b", func(r *bufio.Reader) (io.Reader, error) { return gzip.NewReader(r) }},
-	{"zstd", zstdMagic, openZstd},
-	{"zstd", "\x50\x2a\x4d\x18", openZstd}, // pzstd begins with a frame to skip
-	{"bzip2", "BZh", func(r *bufio.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil }},
-	{"xz", "\xfd7zXZ\x00", func(r *bufio.Reader) (io.Reader, error) { return xz.NewReader(r, 1<<windowLog) }},
-	{"7z", "7z\xbc\xaf\x27\x1c", nil},
-	{"rar", "Rar!\x1a\x07", nil},
-	{"lz4", "\x04\x22\x4d\x18", nil},
-}
-
-// codecOf returns the codec of a stream that begins with head, or nil if it isn't compressed. A plain tar
-// archive begins with a file name, which may look like a magic, so that is ruled out.
-func codecOf(head []byte) *codec {
-	for i := range codecs {
-		if bytes.HasPrefix(head, []byte(codecs[i].magic)) && !isTar(head) {
-			return &codecs[i]
-		}
-	}
-	return nil
+// decompressors has the formats that kafsck can read.
+var decompressors = map[sniff.Compression]func(*bufio.Reader) (io.Reader, error){
+	sniff.Gzip:  func(r *bufio.Reader) (io.Reader, error) { return gzip.NewReader(r) },
+	sniff.Zstd:  openZstd,
+	sniff.Bzip2: func(r *bufio.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil },
+	sniff.Xz:    func(r *bufio.Reader) (io.Reader, error) { return xz.NewReader(r, 1<<windowLog) },
 }
 
 // Decompressed returns the content of raw, which is raw itself if it isn't compressed.
 func Decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
-	head, _ := raw.Peek(tarBlock) // an error can be ignored here, because the next read gets it too
-	c := codecOf(head)
-	if c == nil {
+	head, _ := raw.Peek(sniff.TarBlock) // an error can be ignored here, because the next read gets it too
+	format := sniff.CompressionOf(head)
+	if format == "" {
 		return raw, nil
 	}
-	if c.open == nil {
-		return nil, refusal("is packed with " + c.name + ", which kafsck doesn't read: unpack it yourself")
+	open := decompressors[format]
+	if open == nil {
+		return nil, refusal("is packed with " + string(format) + ", which kafsck doesn't read: unpack it yourself")
 	}
-	r, err := c.open(raw)
+	r, err := open(raw)
 	if exceedsWindow(err) {
 		return nil, errWindow
 	}
@@ -107,7 +84,7 @@ func openZstd(r *bufio.Reader) (io.Reader, error) {
 	// Byte 5 is the window descriptor, unless byte 4 has the flag singleSegment. Peek returns the reader's own
 	// buffer, so the decoder sees the change.
 	head, _ := r.Peek(6)
-	lowered := len(head) == 6 && string(head[:4]) == zstdMagic && head[4]&singleSegment == 0 && head[5] > largest
+	lowered := len(head) == 6 && string(head[:4]) == sniff.ZstdMagic && head[4]&singleSegment == 0 && head[5] > largest
 	if lowered {
 		head[5] = largest
 	}

@@ -11,10 +11,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -87,7 +89,7 @@ func (u *unpacker) add(m member) error {
 	switch {
 	case err != nil:
 		return err
-	case strings.Contains(name+"/", "/__MACOSX/"): // macOS stores file attributes there
+	case slices.Contains(strings.Split(name, "/"), logdir.MacOSFolder):
 	case m.kind.IsDir():
 		return u.scratch.Mkdir(name)
 	case m.kind == fs.ModeSymlink && len(u.links) < mostLinks && len(m.name)+len(m.link) < longestLink:
@@ -111,14 +113,17 @@ func (u *unpacker) regular(name string, m member) error {
 			return err
 		}
 	}
-	if strings.HasPrefix(path.Base(name), "._") {
-		const appleDouble = "\x00\x05\x16\x07" // begins the files in which macOS stores attributes, which are skipped
-		head, err := io.ReadAll(io.LimitReader(m.content, int64(len(appleDouble))))
-		if err != nil || string(head) == appleDouble {
-			u.AppleFiles++
+	if base := path.Base(name); logdir.MayBeAddedByMacOS(base) {
+		head, err := sniff.Read(m.content)
+		if err != nil {
 			return err
 		}
-		m.content = io.MultiReader(bytes.NewReader(head), m.content)
+		clues := logdir.Clues{Name: base, Content: func() sniff.Content { return head.Content }}
+		if logdir.Classify(clues).Form == logdir.AddedByMacOS {
+			u.AppleFiles++
+			return nil
+		}
+		m.content = io.MultiReader(bytes.NewReader(head.Bytes), m.content)
 	}
 	return u.write(name, m.content, m.modTime)
 }

@@ -1,5 +1,5 @@
 // Package packed opens archives and compressed files as if they were unpacked: tar and zip, gzip,
-// zstd, bzip2 and xz, from disk or from a pipe. It recognises them by their content.
+// zstd, bzip2 and xz, from disk or from a pipe. It also decodes batches that were pasted as text.
 //
 // Readers of Kafka's files need random access, so everything is unpacked into a private directory,
 // which is deleted afterwards. An archive is refused if it unpacks to too much data for its size.
@@ -10,7 +10,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -23,7 +22,9 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/text/paste"
 )
 
 // Stdin is the path for standard input.
@@ -52,13 +53,8 @@ func Is(path string) bool {
 	case slices.Contains(Extensions, extension(path)):
 		return true
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	head, _ := bufio.NewReader(f).Peek(tarBlock)
-	return isTar(head) || isZip(head) || codecOf(head) != nil
+	content := func() sniff.Content { return logdir.Disk.Head(path).Content }
+	return logdir.Classify(logdir.Clues{Name: info.Name(), Content: content}).Form == logdir.Packed
 }
 
 // Unpacked is the content of an archive.
@@ -77,6 +73,8 @@ type Unpacked struct {
 	Missing []string
 	// AppleFiles counts the ._ members in which macOS stores attributes. They are skipped.
 	AppleFiles int
+	// Notation is set if the input was a batch that was pasted as text.
+	Notation paste.Notation
 
 	scratch *place.Scratch
 }
@@ -189,65 +187,75 @@ func (u *unpacker) unpack(in io.Reader) error {
 	if err != nil {
 		return err
 	}
-	head, err := content.Peek(tarBlock)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	stem, namedArchive := cutExtensions(u.name)
 	// Decompressed returns raw itself unless the input is compressed, in which case there is no random access.
 	if content != raw {
 		u.file = nil
 	}
+	head, err := sniff.Read(content)
+	if err != nil {
+		return err
+	}
+	whole := io.MultiReader(bytes.NewReader(head.Bytes), content)
+	stem, namedArchive := cutExtensions(u.name)
 	switch {
-	case isTar(head):
-		return u.archive(stem, content, u.tar)
-	case isZip(head):
-		return u.archive(stem, content, u.zip)
-	case codecOf(head) != nil:
+	case head.Content == sniff.Tar:
+		return u.archive(stem, whole, u.tar)
+	case head.Content == sniff.Zip:
+		return u.archive(stem, whole, u.zip)
+	case head.Content == sniff.Compressed:
 		return refusal("is compressed twice; decompress it once yourself, and pass the result")
+	// Under the name that a broker gives a file, text is damage.
+	case head.Content == sniff.Pasted && !logdir.ParseName(stem).Canonical:
+		return u.pasted(stem, whole)
 	// The name promises an archive or compression that the content lacks. An uncompressed file named like x.log.gz is
 	// still accepted if it may be a log, which begins with the high byte of an offset, 0.
-	case namedArchive, u.file != nil && head[0] != 0:
+	case namedArchive, u.file != nil && head.Bytes[0] != 0:
 		return errors.New("its content doesn't match its file extension")
 	}
-	return u.single(stem, content)
+	return u.single(stem, &head, whole)
 }
 
-// single unpacks one file. A log from a pipe is named after the offset of its first
-// batch, as a broker would name it.
-func (u *unpacker) single(name string, content *bufio.Reader) error {
+// pasted decodes a batch that was pasted as text.
+func (u *unpacker) pasted(name string, content io.Reader) error {
+	saved, err := io.ReadAll(io.LimitReader(content, paste.MaxSize+1))
+	if err != nil {
+		return err
+	}
+	decoded, err := paste.Decode(saved)
+	if err != nil {
+		return refusal(fmt.Sprintf("begins like a batch that was pasted as text, but %v. Decode it yourself, for example with xxd -r or base64 -d", err))
+	}
+	u.Notation = decoded.Notation
+	head, _ := sniff.Read(bytes.NewReader(decoded.Data)) // reading from memory can't fail
+	return u.single(name, &head, bytes.NewReader(decoded.Data))
+}
+
+// single unpacks one file. name is "" for a pipe.
+func (u *unpacker) single(name string, head *sniff.Head, content io.Reader) (err error) {
 	if name == "" {
-		const emptyTar = 20 * tarBlock
-		content = bufio.NewReaderSize(content, logdir.HeadOfLog)
-		head, _ := content.Peek(logdir.HeadOfLog)                        // the next read meets the error again
-		if len(head) <= emptyTar && len(bytes.Trim(head, "\x00")) == 0 { // tar writes only zeros if it found no file
-			return refusal("has no files and no batch: did the command that wrote it fail?")
+		if name, err = nameOfPiped(head); err != nil {
+			return err
 		}
-		if isIndex(head) {
-			return refusal("is an index, but kafsck can only read a log or an archive from a pipe. Put the index next to its .log, and pass its path instead")
-		}
-		name = logdir.FileName(baseOffsetOf(head), logdir.KindLog)
 	}
 	u.Path = u.scratch.Path(name)
 	return u.write(name, content, u.modTime)
 }
 
-// baseOffsetOf returns the base offset of the log that begins with head. That is the offset of the first intact
-// batch, if the log begins with it. If the first batch is damaged or longer than head, the first 8 bytes may
-// still be its base offset. They are used if they are plausible, and not above the first intact batch.
-func baseOffsetOf(head []byte) int64 {
-	// If head has no intact batch, offset is 0 and position is −1.
-	offset, position := logdir.FirstBatch(io.NewSectionReader(bytes.NewReader(head), 0, int64(len(head))))
-	if position == 0 || len(head) < 8 {
-		return offset
+// nameOfPiped names the input from a pipe after the offset of its first batch, as a broker would name a log. A pipe can
+// only bring a log, so the input is classified like a file with the extension .log.
+func nameOfPiped(head *sniff.Head) (string, error) {
+	const emptyTar = 20 * sniff.TarBlock // tar writes so many zeros if it found no file
+	clues := logdir.Clues{Name: "stdin.log", Content: func() sniff.Content { return head.Content }}
+	switch {
+	case len(head.Bytes) <= emptyTar && len(bytes.Trim(head.Bytes, "\x00")) == 0:
+		return "", refusal("has no files and no batch: did the command that wrote it fail?")
+	case head.Content == sniff.Index:
+		return "", refusal("is an index, but kafsck can only read a log or an archive from a pipe. Put the index next to its .log, and pass its path instead")
+	case logdir.Classify(clues).Kind != logdir.KindLog:
+		return "", refusal(head.Unreadable())
 	}
-	stated := int64(binary.BigEndian.Uint64(head))
-	plausible := stated >= 0 && stated <= 1<<62
-	pastIntactBatch := position > 0 && stated > offset
-	if !plausible || pastIntactBatch {
-		return offset
-	}
-	return stated
+	first, _ := head.FirstOffset()
+	return logdir.FileName(first, logdir.KindLog), nil
 }
 
 // NamedArchive reports whether a name has the extension of a tar or zip archive.
@@ -273,5 +281,5 @@ func cutExtensions(name string) (stem string, archive bool) {
 		archive = archive || slices.Contains(archiveExtensions, extension(name))
 		name = strings.TrimSuffix(name, filepath.Ext(name))
 	}
-	return strings.Trim(name, "."), archive
+	return strings.TrimRight(name, "."), archive
 }

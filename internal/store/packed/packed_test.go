@@ -159,7 +159,7 @@ func TestHostile(t *testing.T) {
 		"no members":    {gzipped(t, archive(t)), "has no files"},
 		"7z":            {[]byte("7z\xbc\xaf\x27\x1c"), "packed with 7z"},
 		"a file as dir": {archive(t, file("x", "1"), file("x/y", "2")), "x"},
-		"unfolds":       {gzipped(t, bytes.Repeat([]byte("a"), 4<<20)), "far more"},
+		"unfolds":       {gzipped(t, bytes.Repeat([]byte{1}, 4<<20)), "far more"},
 		"zeros":         {zstandard(t, append([]byte{1}, make([]byte, 64<<20)...)), "far more"},
 		"cut":           {gzipped(t, archive(t, file("x", "1")))[:40], "unexpected EOF"},
 		"cut tar":       {archive(t, file("x", strings.Repeat("1", 5000)))[:2000], "unexpected EOF"},

@@ -8,29 +8,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"strconv"
+
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 )
-
-const tarBlock = 512
-
-// isTar reports whether head, the first bytes of a file, is a tar header. Most headers have the magic "ustar".
-// Those of the oldest format, and GNU's volume labels, can only be recognized by their checksum, which is the
-// sum of the header's bytes with the checksum field read as spaces.
-func isTar(head []byte) bool {
-	const sumFrom, sumTo, magicAt = 148, 156, 257
-	if len(head) < magicAt || head[0] == 0 { // a Kafka .log begins with a zero byte, a tar header with a name
-		return false
-	}
-	sum := int64(0)
-	for i, b := range head[:min(len(head), tarBlock)] {
-		if sumFrom <= i && i < sumTo {
-			b = ' '
-		}
-		sum += int64(b)
-	}
-	stored, err := strconv.ParseInt(string(bytes.Trim(head[sumFrom:sumTo], " \x00")), 8, 64)
-	return err == nil && stored == sum || bytes.HasPrefix(head[magicAt:], []byte("ustar"))
-}
 
 // tarInput counts what archive/tar reads between the contents of members, so that headers and padding count
 // towards the limit on the unpacked size, which the meter enforces.
@@ -71,7 +51,7 @@ func (u *unpacker) tar(content io.Reader) error {
 			in.betweenMembers = false
 			err = u.tarMember(h, from)
 		case !errors.Is(err, io.EOF): // a real error, which is returned below
-		case in.zeros < tarBlock: // a complete archive ends with blocks of zeros
+		case in.zeros < sniff.TarBlock: // a complete archive ends with blocks of zeros
 			return fmt.Errorf("%w after %d members", io.ErrUnexpectedEOF, u.members)
 		default:
 			if from, err = in.nextArchive(); from == nil {
@@ -90,7 +70,7 @@ func (t *tarInput) nextArchive() (*tar.Reader, error) {
 	var block bytes.Buffer
 	for {
 		block.Reset()
-		n, err := block.ReadFrom(io.LimitReader(t, tarBlock))
+		n, err := block.ReadFrom(io.LimitReader(t, sniff.TarBlock))
 		if err != nil || n == 0 {
 			return nil, err
 		}

@@ -2,7 +2,6 @@ package packed
 
 import (
 	"archive/zip"
-	"bytes"
 	"compress/bzip2"
 	"errors"
 	"fmt"
@@ -17,10 +16,6 @@ import (
 // This file unpacks a zip archive into a scratch directory, so that kafsck can read the Kafka files in it. An
 // unpacker handles one input: u.file is nil if that is a pipe, u.write stores a scratch file, and u.add unpacks
 // one member. A refusal is an error about an archive that may be intact, but that kafsck doesn't unpack.
-
-func isZip(head []byte) bool {
-	return bytes.HasPrefix(head, []byte("PK\x03\x04")) || bytes.HasPrefix(head, []byte("PK\x05\x06"))
-}
 
 // zip unpacks a zip archive. Its list of members is at the end, so one from a pipe is
 // written to a file first.

@@ -1,0 +1,82 @@
+package sniff_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func headOf(t *testing.T, data []byte) *sniff.Head {
+	t.Helper()
+	head, err := sniff.Read(bytes.NewReader(data))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &head
+}
+
+func batchOf(offset int64, valueSize int) []byte {
+	return batchtest.NewBatch(offset, 1, batchtest.Record{Value: batchtest.Noise(1, valueSize)}).Encode()
+}
+
+func TestNoFlippedBitHidesALog(t *testing.T) {
+	log := slices.Concat(batchOf(450, 10), batchOf(451, 10))
+	for bit := range len(log) * 8 {
+		damaged := slices.Clone(log)
+		damaged[bit/8] ^= 1 << (bit % 8)
+		if got := headOf(t, damaged).Content; got != sniff.Batches {
+			t.Errorf("bit %d: %v", bit, got)
+		}
+	}
+}
+
+func TestFirstOffset(t *testing.T) {
+	large := batchOf(450, 1<<20)
+	large[1000] ^= 1
+	for name, c := range map[string]struct {
+		log  []byte
+		want int64
+	}{
+		"a large damaged batch":      {slices.Concat(large, batchOf(451, 10)), 450},
+		"a destroyed first megabyte": {slices.Concat(batchtest.Noise(2, 1<<20), batchOf(451, 10)), 451},
+		"a base offset too high":     {slices.Concat(batchOf(1<<40, 10), batchOf(451, 10)), 451},
+		"a length prefix":            {slices.Concat([]byte{0, 0, 1, 0}, batchOf(4, 10), batchOf(5, 10)), 4},
+		"a cut batch":                {batchOf(450, 100)[:70], 450},
+	} {
+		if got, ok := headOf(t, c.log).FirstOffset(); !ok || got != c.want {
+			t.Errorf("%s: %d, %t", name, got, ok)
+		}
+	}
+}
+
+// The head ends in the middle of a line, which isn't a fault of the text.
+func TestAPasteLongerThanTheHead(t *testing.T) {
+	batch := batchOf(450, 100_000)
+	for padding := range 5 {
+		for _, text := range []string{hex.Dump(batch), hex.EncodeToString(batch), base64.StdEncoding.EncodeToString(batch)} {
+			if got := headOf(t, []byte(strings.Repeat(" ", padding)+text)).Content; got != sniff.Pasted {
+				t.Errorf("%.30q after %d spaces: %v", text, padding, got)
+			}
+		}
+	}
+}
+
+func TestOtherTextSaysWhy(t *testing.T) {
+	batch := batchOf(450, 10)
+	for text, want := range map[string]string{
+		"[2026-01-01 10:00:00,000] INFO started\n": "contains text, and is not one of Kafka's files",
+		"hello\n":                         "contains text, and is not one of Kafka's files",
+		hex.EncodeToString(batch[12:]):    "that don't begin like a batch",
+		hex.Dump(batch) + "What is it?\n": `but line 6 begins with "What"`,
+	} {
+		if head := headOf(t, []byte(text)); head.Content != sniff.Text || !strings.Contains(head.Unreadable(), want) {
+			t.Errorf("%q: %v, %s", text, head.Content, head.Unreadable())
+		}
+	}
+}

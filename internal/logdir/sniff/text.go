@@ -1,0 +1,89 @@
+package sniff
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/paste"
+)
+
+// beginsLikeText reports whether head begins without control characters, other than white space and the escape
+// of a colour code. It only looks at the first bytes, because the output of a dump tool may show binary values
+// later.
+func beginsLikeText(head []byte) bool {
+	const (
+		firstWords = 64
+		// A rotation that truncates an open server.log leaves zeros in place of the old lines.
+		// Logs and indexes begin with fewer zeros, or have nothing else.
+		rotatedZeros = 32
+	)
+	if rest := bytes.TrimLeft(head, "\x00"); len(head)-len(rest) >= rotatedZeros && len(rest) >= firstWords {
+		head = rest
+	}
+	words, _ := io.ReadAll(io.LimitReader(text.Decode(bytes.NewReader(head)), firstWords)) // memory can't fail
+	isBinary := func(c byte) bool { return c < ' ' && !strings.ContainsRune("\t\n\v\f\r\x1b", rune(c)) }
+	return !slices.ContainsFunc(words, isBinary)
+}
+
+// isPasted reports whether a text stands for batches. All of it must decode, so that a README with an example isn't
+// taken for a log.
+func (h *Head) isPasted() bool {
+	decoded, err := paste.Decode(h.Bytes)
+	return !h.hasPasteError(err) && hasBatches(decoded.Data)
+}
+
+// hasPasteError reports whether an error from decoding the head is a fault of the text. If the head ends in the middle
+// of the text, the error may only be due to that.
+func (h *Head) hasPasteError(err error) bool {
+	if err == nil || h.Whole {
+		return err != nil
+	}
+	// The line before the last may be an asterisk, whose count follows in the last line.
+	linesBeforeCut := bytes.Count(h.Bytes, []byte("\n")) - 1
+	at, hasLine := errors.AsType[*paste.LineError](err)
+	return !hasLine || at.Line <= linesBeforeCut
+}
+
+// IsFaultyPaste reports whether a text begins like a pasted batch, but can't be decoded to its end.
+func (h *Head) IsFaultyPaste() bool {
+	decoded, _ := paste.Decode(h.Bytes)
+	return h.Content == Text && hasBatches(decoded.Data)
+}
+
+// Unreadable says why content that isn't Batches can't be read as a log, and what to do about it. The clause begins
+// with a verb, so that it can follow the name of a file.
+func (h *Head) Unreadable() string {
+	switch h.Content {
+	case Text:
+		return h.unreadableText()
+	case Empty:
+		return "is empty"
+	case Index:
+		return "looks like an index, but its name doesn't say which. Give it its original name, and put it next to its .log"
+	case AppleDouble:
+		return "holds file attributes of macOS, and is not one of Kafka's files"
+	case Pasted:
+		return "is a batch in hex or base64, which this command doesn't read. To read it, use kafsck dump"
+	case Tar, Zip, Compressed:
+		return "is an archive or a compressed file, so unpack it first"
+	}
+	return "is not one of Kafka's files: a broker writes no file with such a name, and kafsck found no batch in it. " +
+		"If it is a copy of a broker's file, give it its original name"
+}
+
+func (h *Head) unreadableText() string {
+	decoded, err := paste.Decode(h.Bytes)
+	switch {
+	case h.IsFaultyPaste():
+		return fmt.Sprintf("begins like a batch that was pasted as %s, but %v. Correct or remove that text", decoded.Notation, err)
+	case err == nil && decoded.Notation != paste.Base64: // ordinary words are often valid base64
+		return fmt.Sprintf("contains text: %s of %s that don't begin like a batch. A paste must begin at the base offset, and include the whole header",
+			decoded.Notation, text.Count(len(decoded.Data), "byte"))
+	}
+	return "contains text, and is not one of Kafka's files. kafsck only reads text that is a batch in hex or base64, or the output of xxd or hexdump -C"
+}
