@@ -44,11 +44,12 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits":   exits,
-			"fixture": fixtureCmd,
-			"state":   stateCmd,
-			"patch":   patch,
-			"keeps":   keeps,
+			"exits":    exits,
+			"fixture":  fixtureCmd,
+			"state":    stateCmd,
+			"incident": incidentCmd,
+			"patch":    patch,
+			"keeps":    keeps,
 		},
 	})
 }
@@ -92,6 +93,14 @@ func stateCmd(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: state name [only...]")
 	}
 	ts.Check(fixture.StateTo(ts.MkAbs("."), args[0], args[1:]...))
+}
+
+// incident NAME unpacks a situation of testdata/incidents into a new directory NAME.
+func incidentCmd(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: incident name")
+	}
+	ts.Check(fixture.IncidentTo(ts.MkAbs("."), args[0]))
 }
 
 // patch damages a file:

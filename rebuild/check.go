@@ -65,6 +65,7 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 			return err
 		}
 	}
+	run.noteUploadedCopy(plan)
 	return nil
 }
 

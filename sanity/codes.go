@@ -119,6 +119,8 @@ const (
 	CoordinatorFails     = finding.CoordinatorFails
 	ReleaseMismatch      = finding.ReleaseMismatch
 	RemoteUnreachable    = finding.RemoteUnreachable
+	RemoteIndexCached    = finding.RemoteIndexCached
+	LogStartLeftBehind   = finding.LogStartLeftBehind
 	StrayRecords         = finding.StrayRecords
 	RetentionDue         = finding.RetentionDue
 

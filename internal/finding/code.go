@@ -154,6 +154,8 @@ const (
 	CoordinatorFails     Code = "coordinator-fails"
 	ReleaseMismatch      Code = "release-mismatch"
 	RemoteUnreachable    Code = "remote-unreachable"
+	RemoteIndexCached    Code = "remote-index-cached"
+	LogStartLeftBehind   Code = "log-start-left-behind"
 	StrayRecords         Code = "stray-records"
 	RetentionDue         Code = "retention-due"
 

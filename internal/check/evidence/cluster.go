@@ -3,7 +3,6 @@ package evidence
 import (
 	"context"
 	"path/filepath"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -62,7 +61,7 @@ func (c *Cluster) isClusterOf(logDir string, m *statefile.MetaProperties) bool {
 	// With equal cluster ids, the copy is only ruled out if it has registered this broker with directory ids,
 	// and the id of this log dir isn't among them.
 	b := c.Brokers[m.ID()]
-	return b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, *m.DirectoryID)
+	return b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || c.hasDisk(b, *m.DirectoryID)
 }
 
 // NewerThan reports whether a copy reaches further than another one. If exactly one of them is damaged, that copy

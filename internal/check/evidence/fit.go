@@ -68,6 +68,7 @@ func (d *Dir) Fit() Fit {
 		f.reportMissingMetadataLog()
 	}
 	f.checkKafkaRelease()
+	f.checkIndexCache()
 	return f.Fit
 }
 

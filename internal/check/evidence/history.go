@@ -72,12 +72,14 @@ func (d *Dir) PastMetadata() *Cluster {
 // OnUnseenDisks returns the partitions that the metadata assigns to log dirs of the broker that
 // weren't given.
 func (d *Dir) OnUnseenDisks() (names []string) {
+	unseen := d.Elsewhere()
+	if len(unseen) == 0 {
+		return nil
+	}
 	here := d.Broker.partitionNames()
-	for _, id := range d.Elsewhere() { // the ids of those log dirs
-		for name := range d.Cluster.partitionsOn(id) {
-			if !here[name] {
-				names = append(names, name)
-			}
+	for name, disk := range d.Cluster.disksOf(d.NodeID()) {
+		if !here[name] && slices.Contains(unseen, disk) {
+			names = append(names, name)
 		}
 	}
 	return names

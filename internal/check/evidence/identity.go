@@ -84,11 +84,11 @@ func (b *Broker) generatesID() bool {
 // Registered reports whether a broker has registered the directory as one of its log.dirs.
 func (d *Dir) Registered() bool { return d.Cluster.ownerOf(d.Listing.Meta().Value.DirectoryID) >= 0 }
 
-// ownerOf returns the broker that has registered a directory id, or −1. c and id may be nil.
+// ownerOf returns the broker that has registered a directory id, now or before the disk failed, or −1. c and id may be nil.
 func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	if c != nil && id != nil {
 		for _, b := range c.SortedBrokers() {
-			if slices.Contains(b.LogDirs, *id) {
+			if c.hasDisk(b, *id) {
 				return b.ID
 			}
 		}
@@ -201,17 +201,36 @@ func shareTopic(a, b *logdir.Dir) bool {
 	return false
 }
 
-// Elsewhere returns the ids of the log dirs that the broker has registered, but that weren't given.
+// Elsewhere returns the ids of the broker's log dirs that weren't given. Kafka unregisters a disk when it fails, so
+// these include the disks to which the metadata still assigns a partition that none of the given log dirs has.
 func (d *Dir) Elsewhere() []statefile.UUID {
-	if d.Cluster == nil || d.Cluster.Brokers[d.NodeID()] == nil {
+	node := d.NodeID()
+	if d.Cluster == nil || d.Cluster.Brokers[node] == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(d.Cluster.Brokers[d.NodeID()].LogDirs), func(id statefile.UUID) bool {
+	disks := slices.Clone(d.Cluster.Brokers[node].LogDirs)
+	here := d.Broker.partitionNames()
+	for name, disk := range d.Cluster.disksOf(node) {
+		if !here[name] && !disk.ReservedDirectory() && !slices.Contains(disks, disk) {
+			disks = append(disks, disk)
+		}
+	}
+	return slices.DeleteFunc(disks, func(id statefile.UUID) bool {
 		return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool {
 			own := o.Meta().Value.DirectoryID
 			return own != nil && *own == id
 		})
 	})
+}
+
+// DiskCount returns how many log dirs for partitions the broker has according to the metadata, including failed ones.
+func (d *Dir) DiskCount() int {
+	if d.Cluster == nil || d.Cluster.Brokers[d.NodeID()] == nil {
+		return 0
+	}
+	registered := d.Cluster.Brokers[d.NodeID()].LogDirs
+	failed := slices.DeleteFunc(d.Elsewhere(), func(id statefile.UUID) bool { return slices.Contains(registered, id) })
+	return len(registered) + len(failed)
 }
 
 // Unseen returns how many of the broker's log dirs weren't given. That can be fewer than Elsewhere lists, because a
@@ -245,18 +264,36 @@ func (f *startupCheck) reportMissingDisk() {
 	}
 }
 
-// partitionsOn yields the partitions that the metadata has on a disk, by name.
-func (c *Cluster) partitionsOn(disk statefile.UUID) iter.Seq2[string, *cluster.Partition] {
-	return func(yield func(string, *cluster.Partition) bool) {
+// disksOf yields the names of a broker's partitions in order, each with the directory id that the metadata has for
+// its replica. It leaves out the partitions for which the metadata has none.
+func (c *Cluster) disksOf(node int32) iter.Seq2[string, statefile.UUID] {
+	return func(yield func(string, statefile.UUID) bool) {
 		for _, topic := range c.SortedTopics() {
 			for _, n := range slices.Sorted(maps.Keys(topic.Partitions)) {
-				p, name := topic.Partitions[n], logdir.PartitionDir{Topic: topic.Name, Partition: n}
-				if slices.Contains(p.Directories, disk) && !yield(name.String(), p) {
+				p := topic.Partitions[n]
+				at := slices.Index(p.Replicas, node)
+				if at < 0 || at >= len(p.Directories) {
+					continue
+				}
+				if !yield(logdir.PartitionDir{Topic: topic.Name, Partition: n}.String(), p.Directories[at]) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// hasDisk reports whether a broker has registered a directory id, or has a partition on that disk.
+func (c *Cluster) hasDisk(b *cluster.Broker, id statefile.UUID) bool {
+	if slices.Contains(b.LogDirs, id) {
+		return true
+	}
+	for _, disk := range c.disksOf(b.ID) {
+		if disk == id {
+			return true
+		}
+	}
+	return false
 }
 
 // reportLostDirectoryID reports one of several log dirs that no longer has its directory.id. It gets a new one, and the

@@ -161,6 +161,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	a.reportConvertedLineEndings()
 	a.reportCoordinatorHangs()
 	a.findStartupAction()
+	a.reportLogStartLeftBehind()
 	a.reportForgottenProducers()
 	a.reportEarlyRetention()
 	a.reportLostQuorumState()

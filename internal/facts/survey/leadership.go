@@ -135,10 +135,8 @@ func (p *Partition) assignRoles() {
 			current:        current,
 			uncleanElected: p.unclean.isOn() && p.endOf(r).mayBeUncleanLeader(),
 		}.role()
-		// LastInSync means that the partition is offline until this replica returns, according to --leaders, and that
-		// its broker has crashed (isUnprovenLeader). Its log may have lost its end, and the other replicas would
-		// truncate to match it. So it is required to have their last records too, even those above their high
-		// watermarks.
+		// The other replicas would truncate their logs to match such a replica. So it must have their last records too,
+		// even those above their high watermarks.
 		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.isUnprovenLeader(r)
 	}
 }

@@ -11,28 +11,24 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// Some replicas may have lost records although their own files look intact: the next leader of an offline
-// partition after a crash, and a replica with an unexplained gap between segments. This file lists these
-// "unproven" replicas, each with the evidence that it is complete: another copy, a recent repair, or the
-// operator's --assume-complete. Without any of these, kafsck asks for a comparison before the broker is started.
-//
-// A Partition has all known copies (Replicas), and p.Local() those in the given log dirs. The others have no LogDir:
-// they are on another machine, or were given with --from (Backup).
+// A replica is "unproven" if it may have lost records although its own files look intact. That is so if it has an
+// unexplained gap between segments, or if it is the next leader of an offline partition, and nothing proves that these
+// are the files with which its broker last ran. This file lists such replicas, each with the evidence that it is
+// complete: another copy, a recent repair, or the operator's --assume-complete.
 
 // nextLeader is what decides whether a replica needs such evidence.
 type nextLeader struct {
-	// offline means that the partition has no leader according to a current --leaders file, which is the saved output
-	// of kafka-topics.sh --describe.
-	offline       bool
+	offline       bool // the partition has no leader according to a current --leaders file
 	mayLead       bool // Kafka can elect this replica
-	cleanShutdown bool
+	lastRun       facts.LastRun
 	otherReplicas int
 }
 
 // needsEvidence reports whether other replicas would truncate their logs to the end of this one,
-// and a crash or a restore may have moved that end. A clean shutdown flushes every log first.
+// and a crash or a restore may have moved that end.
 func (n nextLeader) needsEvidence() bool {
-	return n.offline && n.mayLead && !n.cleanShutdown && n.otherReplicas > 0
+	waitsForBroker := n.offline && n.mayLead && n.otherReplicas > 0
+	return waitsForBroker && n.lastRun != facts.ShutDownCleanly
 }
 
 // endEvidence returns the strongest evidence that there is.
@@ -71,6 +67,7 @@ func (c *Cluster) reportUnproven() {
 					Replica:   r.CheckResult,
 					Others:    p.othersThan(r),
 					Evidence:  p.evidenceFor(r, gap),
+					LastRun:   c.lastRunOf(r.LogDir),
 					Gap:       gap,
 				})
 			}
@@ -92,8 +89,7 @@ func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence
 	return endEvidence(confirmed, repaired, assumed)
 }
 
-// isUnprovenLeader reports whether a copy is a local replica that crashed, and that may become the leader of
-// an offline partition. The other replicas would then truncate their logs to its end.
+// isUnprovenLeader reports whether a copy is a local replica that needs evidence because it may be the next leader.
 func (p *Partition) isUnprovenLeader(r *Replica) bool {
 	if !p.InCurrentLeadersFile || r.LogDir == nil {
 		return false
@@ -101,7 +97,7 @@ func (p *Partition) isUnprovenLeader(r *Replica) bool {
 	return nextLeader{
 		offline:       p.RunningLeader < 0,
 		mayLead:       r.MayLead() && !r.DirectoryMissing(),
-		cleanShutdown: r.LogDir.Evidence.CleanShutdown,
+		lastRun:       p.cluster.lastRunOf(r.LogDir),
 		otherReplicas: len(p.othersThan(r)),
 	}.needsEvidence()
 }

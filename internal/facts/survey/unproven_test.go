@@ -17,7 +17,8 @@ func TestNeedsEvidence(t *testing.T) {
 		{"the last replica in sync has crashed", nil, true},
 		{"another broker leads", func(n *nextLeader) { n.offline = false }, false},
 		{"the partition waits for another broker", func(n *nextLeader) { n.mayLead = false }, false},
-		{"it has shut down cleanly", func(n *nextLeader) { n.cleanShutdown = true }, false},
+		{"it has shut down cleanly", func(n *nextLeader) { n.lastRun = facts.ShutDownCleanly }, false},
+		{"it has run since that shutdown", func(n *nextLeader) { n.lastRun = facts.RanSince }, true},
 		{"it is the only replica", func(n *nextLeader) { n.otherReplicas = 0 }, false},
 	})
 }

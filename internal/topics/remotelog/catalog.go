@@ -20,6 +20,7 @@ type Segment struct {
 	Offsets      offsets.Span
 	Size         int64 // of the .log, in bytes
 	MaxTimestamp int64
+	Broker       int32 // the leader that uploaded it
 	// Deleted means that Kafka has begun to delete the segment from remote storage, usually because of retention.
 	Deleted bool
 }

@@ -74,6 +74,7 @@ func (r *Replica) apply(record *topiclog.Record) {
 			ID:           id,
 			Offsets:      offsets.Span{First: record.Value.Get("startOffset").Int, Last: record.Value.Get("endOffset").Int},
 			Size:         record.Value.Get("segmentSizeInBytes").Int,
+			Broker:       int32(record.Value.Get("brokerId").Int),
 			MaxTimestamp: record.Value.Get("maxTimestampMs").Int,
 		}
 		of.setState(id, record.Value.Get("remoteLogSegmentState").Int)

@@ -1,0 +1,46 @@
+package evidence
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// reportLogStartLeftBehind reports a partition that was moved from another disk of its broker by hand. The log start
+// offset is in a checkpoint of the log dir, and not in the partition's directory, so it stays on the old disk.
+//
+// An entry there could also be left from a deleted topic of the same name. The partition's own leader epochs rule that
+// out, because the broker cuts them to the log start whenever it deletes records.
+func (a *stateBuilder) reportLogStartLeftBehind() {
+	name := a.partition.ParsedName
+	inUse := a.partition.HasName && name.Marker == logdir.NoMarker && a.StartupAction == Stays
+	if !inUse || a.logDir.BrokerRunning || len(a.Epochs) == 0 {
+		return
+	}
+	// A damaged checkpoint has its own finding.
+	if own := a.logDir.Listing.Checkpoint(logdir.KindLogStarts); !own.OK() && !own.Absent() {
+		return
+	}
+	for _, other := range a.logDir.Broker.Dirs {
+		if other == a.logDir.Listing || other.Has(name.Topic, name.Partition) {
+			continue
+		}
+		oldStart, listed := other.Checkpoint(logdir.KindLogStarts).Value.Lookup(name.Topic, name.Partition)
+		if !listed || oldStart > a.Epochs[0].StartOffset {
+			continue
+		}
+		start := a.logDir.setup.Bounds(a.partition).LogStart
+		if oldStart <= start {
+			continue
+		}
+		f := finding.At(finding.LogStartLeftBehind, a.Path)
+		f.Offset = start
+		f.LastOffset = oldStart - 1
+		f.Message = fmt.Sprintf("%s was moved here from %s, but its log start offset %d is still in the checkpoint of that log dir",
+			name, other.Path, oldStart)
+		f.Broker = fmt.Sprintf("consumers can read the deleted offsets %d to %d again", f.Offset, f.LastOffset)
+		a.Findings = append(a.Findings, f)
+		return
+	}
+}

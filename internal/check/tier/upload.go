@@ -1,0 +1,36 @@
+package tier
+
+import "github.com/kafsck/kafsck/internal/topics/remotelog"
+
+// Upload says whether remote storage has a copy of a local segment. The leader uploads its own index files with the
+// segment, whatever their state.
+type Upload uint8
+
+// The answers.
+const (
+	NotTiered Upload = iota
+	NotYetUploaded
+	UploadUnverified
+	UploadedByOther // with the indexes of another replica
+	UploadedFromHere
+)
+
+// UploadOf returns whether the local segment with this base offset has been uploaded. node is the id of its broker, or
+// negative if that is unknown. The Segment is only set for UploadedFromHere.
+func (r Range) UploadOf(baseOffset int64, node int32) (Upload, remotelog.Segment) {
+	for _, s := range r.Catalog.Segments {
+		mayBeFromHere := node < 0 || s.Broker == node
+		if s.Offsets.First == baseOffset && !s.Deleted && mayBeFromHere {
+			return UploadedFromHere, s
+		}
+	}
+	switch {
+	case !r.Enabled.On:
+		return NotTiered, remotelog.Segment{}
+	case baseOffset < r.Catalog.CompleteFrom:
+		return UploadUnverified, remotelog.Segment{}
+	case r.MayBeStored(baseOffset, baseOffset):
+		return UploadedByOther, remotelog.Segment{}
+	}
+	return NotYetUploaded, remotelog.Segment{}
+}
