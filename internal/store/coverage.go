@@ -68,6 +68,13 @@ func (c *Coverage) Add(o Coverage) {
 	}
 }
 
+// Rename replaces the paths of the files, for a caller that has checked a temporary copy of them.
+func (c *Coverage) Rename(original func(path string) string) {
+	for i := range c.tallies {
+		c.tallies[i].First = original(c.tallies[i].First)
+	}
+}
+
 // Has reports whether the run has left out any file for this reason.
 func (c Coverage) Has(reason Reading) bool {
 	return slices.ContainsFunc(c.LeftOut(), func(t Tally) bool { return t.Reading == reason })
