@@ -31,6 +31,8 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{"docs/dump.md", "Find a record", "sh", "internal/dev/recipes with a topic that has schemas"},
 	{"docs/dump.md", "Schemas", "sh", "internal/dev/recipes with a topic that has schemas"},
 	{"docs/dump.md", "The latest value of each key", "sh", "internal/dev/recipes with DuckDB"},
+	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module"},
+	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
 	{"docs/fleet.md", "Recipes", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
 	{"README.md", "kafsck", "sh", "nothing, because they install kafsck and run these tests"},
 }
