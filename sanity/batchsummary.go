@@ -1,14 +1,14 @@
 package sanity
 
 import (
+	"github.com/kafsck/kafsck/internal/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // The checks of offsets, epochs, producers and indexes work on a summary of each batch. This file
-// builds it from the header and from a probe, which is the result of decoding the records. A wrapper
+// builds it from the header and from the result of decoding the records. A wrapper
 // is a compressed message of format v0 or v1.
 // A marker is the control batch that commits or aborts a transaction. set leaves aborted, begins and
 // suspectOffsets empty: the later checks fill them in, because they depend on other batches.
@@ -44,21 +44,21 @@ type batchSummary struct {
 	suspectOffsets   bool // the offsets contradict the surrounding batches
 }
 
-func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
+func (f *batchSummary) set(b *recordbatch.Batch, p *batchcheck.Result) {
 	*f = batchSummary{} // a literal with all fields would be built in a temporary and then copied
 	f.position, f.end = b.Position, b.EndPosition()
-	f.base, f.last, f.lastRecord = b.Offset, b.LastOffset(), p.last
+	f.base, f.last, f.lastRecord = b.Offset, b.LastOffset(), p.Last
 	f.maxTimestamp, f.producerID, f.crc = b.MaxTimestamp, b.ProducerID, b.CRC
 	f.epoch, f.baseSequence, f.lastSequence = b.PartitionLeaderEpoch, b.BaseSequence, b.LastSequence()
 	f.offsetDelta, f.count = b.LastOffsetDelta, b.Count
-	f.coordinator, f.marker, f.hasMarker = p.coordinator, p.marker, p.hasMarker
+	f.coordinator, f.marker, f.hasMarker = p.CoordinatorEpoch, p.Marker, p.HasMarker
 	f.producerEpoch, f.magic = b.ProducerEpoch, b.Magic
 	f.transactional, f.control = b.IsTransactional(), b.IsControl()
-	f.lastDisproved, f.unreliable = p.lastDisproved, p.unreliable()
+	f.lastDisproved, f.unreliable = p.LastDisproved, p.Unreliable()
 	if b.IsLegacy() {
-		// The header of a wrapper only has its last offset. p.first is −1 unless the records were decoded.
-		if p.first >= 0 {
-			f.base = p.first
+		// The header of a wrapper only has its last offset. p.First is −1 unless the records were decoded.
+		if p.First >= 0 {
+			f.base = p.First
 		} else {
 			f.undecodedWrapper = b.Codec() != recordbatch.CodecNone
 		}
@@ -71,15 +71,4 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
 	if f.last < f.base {
 		f.last = f.base
 	}
-}
-
-// unreliable reports whether decoding the records has found an error (faults are its findings). The batch's header
-// may then be wrong too.
-func (o *probe) unreliable() bool {
-	for i := range o.faults {
-		if o.faults[i].Severity == finding.Error {
-			return true
-		}
-	}
-	return false
 }

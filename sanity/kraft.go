@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -103,7 +104,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	}
 	prober := p.checker.takeProber(e.Path) // it decodes a batch's records, and lists their faults
 	defer p.checker.returnProber(prober)
-	prober.decoder.Within(p.ctx)
+	prober.Decoder.Within(p.ctx)
 	k := kraftWalk{awaitsHeader: true}
 	scanner := recordbatch.NewScanner(f, size, recordbatch.Options{File: e.Path})
 	for b, err := range scanner.Batches() {
@@ -119,12 +120,12 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 			}
 			return
 		}
-		var out probe
-		prober.check(b, &out)
+		var out batchcheck.Result
+		prober.Check(b, &out)
 		p.report.summary.Batches++
-		p.report.summary.Records += out.records
-		for i := range out.faults {
-			bad(b.Position, "%s: %s", out.faults[i].Code, out.faults[i].Message)
+		p.report.summary.Records += out.Records
+		for i := range out.Faults {
+			bad(b.Position, "%s: %s", out.Faults[i].Code, out.Faults[i].Message)
 			k.damaged = true
 		}
 		// If the user named a Kafka release, report control records that it doesn't know.
@@ -153,7 +154,7 @@ type kraftWalk struct {
 
 // batch checks the offset and the epoch of the next batch, and looks for the header and the footer. It calls bad
 // with the position and the description of each fault.
-func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober, bad func(int64, string, ...any)) {
+func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *batchcheck.Checker, bad func(int64, string, ...any)) {
 	k.batches++
 	if b.Offset != k.next && !k.damaged {
 		bad(b.Position, "the base offset is %d, but should be %d", b.Offset, k.next)
@@ -164,7 +165,7 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 		bad(b.Position, "the epoch is %d, but the file's name has %d", b.PartitionLeaderEpoch, e.ParsedName.Epoch)
 	}
 	k.endsWithFooter = false
-	for r, err := range prober.decoder.Records(b) {
+	for r, err := range prober.Decoder.Records(b) {
 		if err != nil {
 			return
 		}

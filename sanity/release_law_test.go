@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
@@ -76,7 +77,7 @@ func TestRefusedBatchesCostNothing(t *testing.T) {
 	data := kv(0).Encode()
 	var b recordbatch.Batch
 	recordbatch.ParseHeader(&b, data, 0)
-	var none probe
+	var none batchcheck.Result
 	step := func() {
 		c.release.checkBatch(s, &b, &none)
 		b.Position += b.Size

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/kafsck/kafsck/internal/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
@@ -101,7 +102,7 @@ func (s *segmentCheck) reportIfTooLarge() {
 }
 
 // item handles the next batch or damaged range of the scan. decoded is the result of decoding its records.
-func (s *segmentCheck) item(item *recordbatch.Item, decoded *probe) {
+func (s *segmentCheck) item(item *recordbatch.Item, decoded *batchcheck.Result) {
 	if item.Err != nil {
 		s.damage(&item.Batch, item.Err)
 		return
@@ -109,9 +110,9 @@ func (s *segmentCheck) item(item *recordbatch.Item, decoded *probe) {
 	next := s.spare
 	next.set(&item.Batch, decoded)
 	s.releaseHeld(next)
-	for i := range decoded.faults {
-		s.fault(decoded.faults[i])
-		if decoded.faults[i].Code == finding.ControlMalformed {
+	for i := range decoded.Faults {
+		s.fault(decoded.Faults[i])
+		if decoded.Faults[i].Code == finding.ControlMalformed {
 			s.partition.distrust.partition |= damaged // it may have ended a transaction
 		}
 	}
@@ -121,7 +122,7 @@ func (s *segmentCheck) item(item *recordbatch.Item, decoded *probe) {
 	s.log.batches++
 	s.log.largestBatch = max(s.log.largestBatch, next.end-next.position)
 	s.partition.report.summary.Batches++
-	s.partition.report.summary.Records += decoded.records
+	s.partition.report.summary.Records += decoded.Records
 	// Hold the new batch back until its successor is known.
 	s.held, s.spare, s.isHolding = next, s.held, true
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"sync"
 
+	"github.com/kafsck/kafsck/internal/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -72,7 +73,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 // probed is a chunk of a log with the workers' results.
 type probed struct {
 	chunk  *recordbatch.Chunk
-	probes []probe // one for each of chunk.Items, which are batches or damaged ranges
+	probes []batchcheck.Result // one for each of chunk.Items, which are batches or damaged ranges
 }
 
 var probedPool = sync.Pool{New: func() any { return new(probed) }}
@@ -96,7 +97,7 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 	if f.size < p.checker.parallelFrom { // too small to be worth several workers
 		workers = 1
 	}
-	probers := make([]*prober, workers)
+	probers := make([]*batchcheck.Checker, workers)
 	for i := range probers {
 		probers[i] = p.checker.takeProber(s.file)
 	}
@@ -106,16 +107,16 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 		}
 	}()
 	work := func(ctx context.Context, worker int, chunk *recordbatch.Chunk) *probed {
-		probers[worker].decoder.Within(ctx) // shares the run's limits on memory and decompression
+		probers[worker].Decoder.Within(ctx) // shares the run's limits on memory and decompression
 		r := probedPool.Get().(*probed)
 		r.chunk = chunk
 		if cap(r.probes) < len(chunk.Items) {
-			r.probes = make([]probe, len(chunk.Items))
+			r.probes = make([]batchcheck.Result, len(chunk.Items))
 		}
 		r.probes = r.probes[:len(chunk.Items)]
 		for i := range chunk.Items {
 			if item := &chunk.Items[i]; item.Err == nil {
-				probers[worker].check(&item.Batch, &r.probes[i])
+				probers[worker].Check(&item.Batch, &r.probes[i])
 			}
 		}
 		return r

@@ -196,6 +196,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 		// Within makes them share the run's budget for memory and decompression, which ctx carries.
 		renderers[worker].decoder.Within(ctx)
 		renderers[worker].inspector.Within(ctx)
+		renderers[worker].checker.Decoder.Within(ctx)
 		renderers[worker].render(d, w, emit)
 	}, (*rendered).release)
 	for result, err := range results {

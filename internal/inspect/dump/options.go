@@ -111,5 +111,6 @@ func (o *Options) unfiltered() *Options {
 	all.Format = o.Format
 	all.Workers = o.Workers
 	all.Deep = o.Deep
+	all.OnlyDamaged = o.OnlyDamaged
 	return &all
 }

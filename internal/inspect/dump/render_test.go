@@ -72,16 +72,21 @@ func TestDamageInsideABatchIsReportedOnce(t *testing.T) {
 	undecodable := batchAt(0)
 	undecodable.RawRecords = []byte("not a record")
 	repeated := threeRecords()
-	repeated.LastOffsetDelta = 0
 	for i := range repeated.Records {
 		repeated.Records[i].OffsetDelta = 1
 	}
+	endsEarly, wrongTime := threeRecords(), threeRecords()
+	endsEarly.LastOffsetDelta = 0
+	wrongTime.MaxTimestamp++
 	message := messageAt(0)
 	message.CRC = new(uint32(1))
 	once := counts{`"type":"finding"`: 1, `"type":"batch"`: 1}
 	logCases{
 		{"records that don't decode", logOf(undecodable, batchAt(1)), "json deep only-damaged", once},
-		{"the same if records aren't read", logOf(undecodable), "json only-damaged", counts{`"type"`: 0}},
+		{"the same if records aren't printed", logOf(undecodable, batchAt(1)), "json only-damaged", once},
+		{"the same if only headers are read", logOf(undecodable), "json", counts{`"type":"finding"`: 0}},
+		{"a header that ends early", logOf(endsEarly), "json only-damaged", once},
+		{"a wrong largest timestamp", logOf(wrongTime), "json deep", once},
 		{"the same with a wrong checksum", logOf(withWrongChecksum(undecodable)), "json deep", once},
 		{"repeated offsets", logOf(repeated), "json deep", once},
 		{"the checksum of a message", logOf(message), "json deep", once},

@@ -2,6 +2,7 @@ package message
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 )
@@ -76,6 +77,19 @@ func ReadControl(typeID int16, value []byte) (Message, error) {
 		err = &Error{Position: n, Kafka: fmt.Sprintf("%d bytes are left over", len(value)-n)}
 	}
 	return m, err
+}
+
+// CheckControl returns an error if the value of a control record is malformed. A type without a schema here, or an
+// unknown version, may be valid, so it is no error.
+func CheckControl(typeID int16, value []byte) error {
+	if _, known := controls[typeID]; !known {
+		return nil
+	}
+	_, err := ReadControl(typeID, value)
+	if _, unknown := errors.AsType[*UnknownVersionError](err); unknown {
+		return nil
+	}
+	return err
 }
 
 // ControlBody returns the value of a control record of the types 2 to 6 as a JSON

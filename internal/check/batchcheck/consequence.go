@@ -1,14 +1,14 @@
-package sanity
+package batchcheck
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// batchConsequence says what brokers and consumers do about a fault inside a batch whose checksum is right. The
-// key is the code of the fault, and the text becomes the field Broker of its finding.
-//
+// Consequence says what brokers and consumers do about a fault inside a batch whose checksum is right, or returns "".
+func Consequence(code finding.Code) string { return consequences[code] }
+
 // Log recovery at startup checks only the size and the checksum of a batch. So it keeps such a batch, and the
 // fault only shows when its records are read (LogSegment.recover, DefaultRecordBatch). BatchCRCMismatch here means
 // a wrong checksum of a message inside a compressed wrapper of format v0 or v1, whose own checksum is right.
-var batchConsequence = map[finding.Code]string{
+var consequences = map[finding.Code]string{
 	finding.BatchBadCodec:             "recovery keeps the batch; consumers fail with \"Unknown compression type\" and can't continue",
 	finding.BatchUnknownAttributes:    "the broker ignores the unknown bits, because it uses only the low seven",
 	finding.BatchCRCMismatch:          "recovery keeps the batch, because it checks only the wrapper's checksum; consumers check each message, fail here and can't continue",

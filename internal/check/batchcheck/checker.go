@@ -1,0 +1,51 @@
+package batchcheck
+
+import "github.com/kafsck/kafsck/recordbatch"
+
+// Checker decodes and checks batches whose checksum is right. Only one goroutine may use it at a time.
+type Checker struct {
+	File string // for the findings
+	// HeadersOnly means that only control batches are decoded.
+	HeadersOnly bool
+	Decoder     recordbatch.Decoder
+}
+
+// Check checks a batch. It overwrites out, which saves copying a result for each batch.
+func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
+	if r := c.singleRecord(b); r != nil {
+		*out = Result{Records: 1, First: r.Offset, Last: r.Offset}
+		return
+	}
+	var check Check
+	if !check.Begin(c.File, b, out) {
+		return
+	}
+	if c.HeadersOnly {
+		check.countAgainstOffsets()
+	}
+	if c.HeadersOnly && !b.IsControl() {
+		return
+	}
+	d := &c.Decoder
+	d.Reset(b)
+	for d.Next() {
+		r := d.Record()
+		check.Record(r)
+		if !b.IsControl() && r.HeaderCount == 0 {
+			check.skimmed(d.Skim())
+		}
+	}
+	check.End(d.Err())
+}
+
+// singleRecord is a fast path for the common batch with one record and no fault. It returns nil for any other batch.
+func (c *Checker) singleRecord(b *recordbatch.Batch) *recordbatch.Record {
+	if c.HeadersOnly || b.LastOffsetDelta != 0 || b.Attributes.Unknown() != 0 || b.IsControl() {
+		return nil
+	}
+	r := c.Decoder.Single(b)
+	if r == nil || r.Offset != b.Offset || r.Offset < 0 || r.Timestamp != b.MaxTimestamp {
+		return nil
+	}
+	return r
+}

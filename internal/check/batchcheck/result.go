@@ -1,0 +1,45 @@
+package batchcheck
+
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Result is what the check of a batch has found.
+type Result struct {
+	Records     int64 // how many were decoded, or else the header's count, which is 1 in v0 and v1
+	First, Last int64 // the offsets of the first and the last record; −1 if none was decoded
+
+	Faults []finding.Finding // one for each code
+
+	Marker           recordbatch.ControlType // how the transaction ended, if HasMarker
+	CoordinatorEpoch int32                   // if HasMarker
+	HasMarker        bool
+	// HasKRaftRecord means that the batch has a KRAFT_VERSION or KRAFT_VOTERS record, on which Kafka 3.5 to 3.7 fail.
+	HasKRaftRecord bool
+	// LastDisproved means that the header's last offset is below its base offset, or below the offset of a record.
+	LastDisproved bool
+}
+
+// Unreliable reports whether one of the faults is an error. The batch's header may then be wrong too.
+func (r *Result) Unreliable() bool {
+	for i := range r.Faults {
+		if r.Faults[i].Severity == finding.Error {
+			return true
+		}
+	}
+	return false
+}
+
+// add adds a fault, or counts it in an earlier one with the same code.
+func (r *Result) add(f finding.Finding) *finding.Finding {
+	f.Broker = Consequence(f.Code)
+	for i := range r.Faults {
+		if r.Faults[i].Code == f.Code {
+			r.Faults[i].Extend(&f)
+			return &r.Faults[i]
+		}
+	}
+	r.Faults = append(r.Faults, f)
+	return &r.Faults[len(r.Faults)-1]
+}
