@@ -7,43 +7,44 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 // adviceFor returns the action for broker 0's t-0, if this is its worst problem.
 func (o outline) adviceFor(code finding.Code) advice.Action {
-	p, r := o.replica(0)
-	remedy := NoRemedy(&facts.Problem{Code: code, Finding: new(finding.At(code, r.Path))})
-	(&adviser{Plan: o.Plan}).adviseReplica(remedy, p, r)
+	r := o.replica(0)
+	remedy := NoRemedy(&facts.Problem{Code: code, Finding: new(finding.At(code, r.Seen.Path))})
+	o.adviser().adviseReplica(remedy, r)
 	return remedy.Action
 }
 
 func TestAnIndexIsRepairedWhileTheLogWaitsForADecision(t *testing.T) {
 	o := zooKeeper(t, "ab|cd|e").badIndex(0, 0).zero(0, 2).plan()
-	rows[finding.Code, advice.Action]{
+	repairtest.Rows[finding.Code, advice.Action]{
 		"the index":  {finding.IndexOffsetMismatch, advice.ToRepair},
 		"a snapshot": {finding.SnapshotMissing, advice.ToRepair},
 		"the log":    {finding.BatchCRCMismatch, advice.ToRestore},
 		"lag":        {finding.ReplicaBehind, advice.ToRestore},
-	}.check(t, o.adviceFor)
+	}.Check(t, o.adviceFor)
 }
 
 func TestAnIndexOfADamagedSegmentWaitsForTheDecision(t *testing.T) {
 	o := zooKeeper(t, "ab|c").badIndex(0, 0).zero(0, 0).plan()
-	equal(t, "the action", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRestore)
+	repairtest.Equal(t, "the action", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRestore)
 }
 
 func TestFetchingDoesNotFixAnOlderIndex(t *testing.T) {
 	o := zooKeeper(t, "ab|cd").badIndex(0, 0).zero(0, 2).leaders(ledByOther).plan()
-	equal(t, "the log", o.adviceFor(finding.BatchCRCMismatch), advice.ToStart)
-	equal(t, "the index", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRebuildIndex)
+	repairtest.Equal(t, "the log", o.adviceFor(finding.BatchCRCMismatch), advice.ToStart)
+	repairtest.Equal(t, "the index", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRebuildIndex)
 }
 
 func TestEveryProblemOfARunningBrokerWaits(t *testing.T) {
 	o := zooKeeper(t, "ab|c").zero(0, 0).running(0).plan()
 	p := o.partitions[0]
 	remedy := NoRemedy(&facts.Problem{Code: finding.OwnerMismatch})
-	(&adviser{Plan: o.Plan}).adviseReplica(remedy, p, p.givenReplicas[0])
-	equal(t, "the decision", remedy.WaitsFor, o.decision())
+	o.adviser().adviseReplica(remedy, p.Given[0])
+	repairtest.Equal(t, "the decision", remedy.WaitsFor, o.decision())
 	o.runs(o.CatchUp(), "").objects()
 }
 
@@ -81,24 +82,24 @@ func TestNoFetchIsAdvisedForAReadOnlyLogDir(t *testing.T) {
 
 func TestARemedyWithoutADecisionAsksNoController(t *testing.T) {
 	o := zooKeeper(t, "ab|c").badIndex(0, 0).plan()
-	equal(t, "asks", o.remedy().WaitsFor.AsksQuorum(), false)
+	repairtest.Equal(t, "asks", o.remedy().WaitsFor.AsksQuorum(), false)
 }
 
 func TestTheFirstStepAppliesThePlanAfterItsQuestion(t *testing.T) {
-	rows[First, bool]{
+	repairtest.Rows[First, bool]{
 		"a repair":                      {First{Next: advice.Repair(nil)}, true},
 		"a question, and then a repair": {First{Question: &advice.Question{Then: advice.Repair(nil)}}, true},
 		"only a question":               {First{Question: new(advice.Question)}, false},
-	}.check(t, First.Applies)
+	}.Check(t, First.Applies)
 	zooKeeper(t, "a").plan().heeds(advice.Step{}, "")
 }
 
 func TestManyLaggingPartitionsCatchUpByAPattern(t *testing.T) {
 	o := zooKeeper(t, "ab", "a").plan()
 	o.partitions = slices.Repeat(o.partitions, mostCaughtUp)
-	mentions(t, o.CatchUp().Line(), "*", false)
+	repairtest.Mentions(t, o.CatchUp().Line(), "*", false)
 	o.partitions = append(o.partitions, o.partitions[0])
-	mentions(t, o.CatchUp().Line(), "*", true)
+	repairtest.Mentions(t, o.CatchUp().Line(), "*", true)
 }
 
 // The only replica that may lead is gone, and the follower lacks one segment.
@@ -107,12 +108,12 @@ func TestOnlyRecordsThatNoCopyHasAreCalledLost(t *testing.T) {
 		const picture = "ab|c|def|gh"
 		o := kraft(t, picture, picture).inSync(0).remove("0/t-0", segmentFile(1, base, ".log")).plan()
 		remedies, objections := o.Remedies()
-		equal(t, "remedies", len(remedies), 2)
+		repairtest.Equal(t, "remedies", len(remedies), 2)
 		for _, remedy := range remedies {
-			equal(t, "the lost records", remedy.Records, lost)
-			equal(t, "the broker that has them", remedy.Holder, nobody)
-			equal(t, "the decision", remedy.WaitsFor, o.decision())
+			repairtest.Equal(t, "the lost records", remedy.Records, lost)
+			repairtest.Equal(t, "the broker that has them", remedy.Holder, nobody)
+			repairtest.Equal(t, "the decision", remedy.WaitsFor, o.decision())
 		}
-		equal(t, "startup loses more", firstOf(t, objections).Refutes, true)
+		repairtest.Equal(t, "startup loses more", firstOf(t, objections).Refutes, true)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func TestAnInterruptedRepairNamesTheUndo(t *testing.T) {
@@ -18,7 +20,7 @@ func TestAnInterruptedRepairNamesTheUndo(t *testing.T) {
 		return syscall.EIO
 	}}
 	_, err := Apply(t.Context(), s.open(), unasked, t.TempDir(), afterFirstMove)
-	mentions(t, fmt.Sprint(err), "--undo", true)
+	repairtest.Mentions(t, fmt.Sprint(err), "--undo", true)
 }
 
 func TestANamedPartitionCanBeMovedAway(t *testing.T) {
@@ -29,34 +31,19 @@ func TestANamedPartitionIsCheckedAfterItsRepair(t *testing.T) {
 	s := zooKeeper(t, "ab|c").badIndex(0, 0).only("0/t-0")
 	after, err := (&Applied{Plan: s.plan().Plan}).planAgain(t.Context(), s.open())
 	s.Must(err)
-	equal(t, "it is read again", after != nil, true)
-}
-
-func TestARefusedPartitionStillLeavesTheELR(t *testing.T) {
-	type after struct{ refetched, leavesELR bool }
-	eligible := planned{refetched: true, leavesELR: true}
-	rows[*replica, after]{
-		"startup truncates an eligible leader": {&replica{leftToStartup: true, planned: eligible}, after{true, true}},
-		"startup truncates a follower":         {&replica{leftToStartup: true, planned: planned{refetched: true}}, after{true, false}},
-		"startup only cuts a torn tail":        {&replica{leftToStartup: true}, after{}},
-		"it is no longer moved away":           {&replica{planned: eligible}, after{}},
-	}.check(t, func(r *replica) after {
-		p := partition{plan: new(Plan), replicas: []*replica{r}}
-		p.withdrawSteps()
-		return after{r.refetched, r.leavesELR}
-	})
+	repairtest.Equal(t, "it is read again", after != nil, true)
 }
 
 func TestARepairThatChangedNothingNeedsNoUndo(t *testing.T) {
 	full := journal.Options{Fault: func(_, _ string) error { return syscall.ENOSPC }}
 	s := zooKeeper(t, "ab|c").badIndex(0, 0)
 	_, err := Apply(t.Context(), s.open(), unasked, s.at("kept"), full)
-	equal(t, "the disk is full", errors.Is(err, syscall.ENOSPC), true)
-	mentions(t, fmt.Sprint(err), "--undo", false)
+	repairtest.Equal(t, "the disk is full", errors.Is(err, syscall.ENOSPC), true)
+	repairtest.Mentions(t, fmt.Sprint(err), "--undo", false)
 }
 
 func TestAFileOfTheLogDirThatStaysDamagedIsNotRepaired(t *testing.T) {
-	applied := Applied{Plan: &Plan{Steps: []*Step{{Kind: MoveAway, Path: "a"}, {Kind: MoveAway, Path: "b"}}}}
-	applied.setAsideInVain([]*Step{{Kind: MoveAway, Path: "b"}})
-	equal(t, "in vain", firstOf(t, applied.InVain).Path, "b")
+	applied := Applied{Plan: &Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.MoveAway, Path: "a"}, {Kind: planned.MoveAway, Path: "b"}}}}}
+	applied.setAsideInVain([]*planned.Step{{Kind: planned.MoveAway, Path: "b"}})
+	repairtest.Equal(t, "in vain", firstOf(t, applied.InVain).Path, "b")
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -26,7 +28,7 @@ func TestALostBeginning(t *testing.T) {
 	t.Run("no copy has it", func(t *testing.T) {
 		c := newCluster(t, "ab|cd|ef")
 		c.Remove(0, firstSegment)
-		c.asks(unasked, Unseen)
+		c.asks(unasked, decision.Unseen)
 		c.gives(accept, "._cdef")
 	})
 	t.Run("another broker has deleted it on purpose", func(t *testing.T) {
@@ -47,7 +49,7 @@ func TestAMarkerInALostCompactedSegment(t *testing.T) {
 		ProducerID: 5, LastSequence: 1, LastOffset: 3, CoordinatorEpoch: 0, CurrentTxnFirstOffset: 3,
 	}), 0o600))
 	c.Remove(0, "00000000000000000002.*")
-	c.asks(unasked, Unseen)
+	c.asks(unasked, decision.Unseen)
 }
 
 // After a crash, the high watermark is older than the last record.
@@ -89,7 +91,7 @@ func TestThePlanIsCompleteWhereverRetentionHasCutTheLogs(t *testing.T) {
 					s.remove("2/t-0/"+firstSegment).write("2/t-0/leader-epoch-checkpoint", fmt.Sprintf("0\n1\n0 %d\n", start))
 					damage(s)
 					planned := describe(s.plan().Plan)
-					equal(t, "steps", describe(s.repair().Plan), planned)
+					repairtest.Equal(t, "steps", describe(s.repair().Plan), planned)
 					s.plans()
 				})
 			}

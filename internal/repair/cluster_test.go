@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 )
 
@@ -26,7 +27,7 @@ func (c *testCluster) apply(o Options) *Applied {
 }
 
 // asks checks that a repair changes nothing, and has exactly this decision.
-func (c *testCluster) asks(o Options, kind DecisionKind) {
+func (c *testCluster) asks(o Options, kind decision.Kind) {
 	c.Helper()
 	before := c.Hashes()
 	got := c.apply(o)

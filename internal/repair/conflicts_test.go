@@ -4,6 +4,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/ask"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
 )
 
 func TestNeitherOfTwoIntactBatchesIsRecommended(t *testing.T) {
@@ -19,15 +23,15 @@ func TestABackupWithOtherRecordsIsNoSource(t *testing.T) {
 func TestARemoteCopyIsPreferredByItsBroker(t *testing.T) {
 	s := zooKeeper(t, "ab", "abcd").write("0"+leaderEpochs, "0\n2\n0 0\n1 2\n").digest(1)
 	o := s.plans("other-broker? 1:t-0", "conflict? 1/t-0")
-	o.runs(o.Decisions[1].Recommended(), "repair --prefer 1:t-0")
+	o.runs(o.Decisions[1].Recommended, "repair --prefer 1:t-0")
 }
 
 func TestCommittedRecordsAreOnlyDroppedOnRequest(t *testing.T) {
 	s := zooKeeper(t, "abcd", "ab").write("1"+leaderEpochs, "0\n2\n0 0\n1 2\n")
 	s.plans("conflict? 0/t-0").offers(prefer0, giveUp).recommends(prefer0)
 	o := s.acceptLoss().repair().logs("ab").leaves("0"+watermarks, entry(2)).leaves("0"+leaderEpochs, "0\n2\n0 0\n1 2\n")
-	mentions(t, firstOf(t, o.Steps).Text, "2-3", true)
-	equal(t, "the snapshot past the end exists", s.exists(segmentFile(0, 4, ".snapshot")), false)
+	repairtest.Mentions(t, firstOf(t, o.Steps).Text, "2-3", true)
+	repairtest.Equal(t, "the snapshot past the end exists", s.exists(segmentFile(0, 4, ".snapshot")), false)
 }
 
 // afterLostElection returns a leader that has lost offsets 2 to 4 and its epochs, and a former
@@ -40,7 +44,7 @@ func afterLostElection(t *testing.T) *scene {
 
 func TestRecordsOfAFormerLeaderNeedADecision(t *testing.T) {
 	o := afterLostElection(t).plan().offers(prefer1, fromBackup, giveUp).recommends("")
-	equal(t, "kind", o.decision().Kind, Conflict)
+	repairtest.Equal(t, "kind", o.decision().Kind, decision.Conflict)
 }
 
 func TestAFormerLeaderDropsWhatIsGivenUp(t *testing.T) {
@@ -67,20 +71,20 @@ func TestAPreferredCopyReplacesMalformedRecords(t *testing.T) {
 func TestSalvageGetsOnlyWhatExists(t *testing.T) {
 	s := zooKeeper(t, "a", "a").remove("1/t-0", "0/t-0/partition.metadata")
 	o := s.prefer(0).plan()
-	p, r := o.replica(0)
-	o.runs(p.salvage(r), "salvage")
-	mentions(t, p.refused(r, &refusal{kind: CheckFailed}).Advice, "--prefer", true)
-	equal(t, "other copies to prefer", len(p.preferable()), 0)
+	r := o.replica(0)
+	o.runs(o.ask().Salvage(r.Seen), "salvage")
+	repairtest.Mentions(t, o.ask().Refused(r.Seen, &rewrite.Refusal{Kind: decision.CheckFailed}).Advice, "--prefer", true)
+	repairtest.Equal(t, "other copies to prefer", len(ask.Preferable(r.Partition.Seen)), 0)
 }
 
 func TestACopyThatEndsInTheCompactedPartIsListedLast(t *testing.T) {
 	for best, pictures := range [][]string{{".12|", ".1|"}, {".1|", ".12|"}} {
-		p, _ := zooKeeper(t, pictures...).remove("*" + watermarks).plan().replica(0)
-		equal(t, "the first copy", p.preferable()[0].Node, int32(best))
+		p := zooKeeper(t, pictures...).remove("*" + watermarks).plan().partitions[0]
+		repairtest.Equal(t, "the first copy", ask.Preferable(p.Seen)[0].Node, int32(best))
 	}
 }
 
 func TestARemoteFormerLeaderIsNotExpectedToDropRecords(t *testing.T) {
-	p, r := afterLostElection(t).digest(1).acceptLoss().plan().replica(1)
-	equal(t, "it drops records", p.hasRecordsInAcceptedHoles(r), false)
+	r := afterLostElection(t).digest(1).acceptLoss().plan().replica(1)
+	repairtest.Equal(t, "it drops records", r.Log.Terms.RecordsInAcceptedHoles(r.Seen) != nil, false)
 }

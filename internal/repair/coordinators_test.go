@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func (o outline) fixesUnloadable(want string) outline {
@@ -37,8 +38,8 @@ func TestAnUnloadableFollowerStaysWithoutARunningLeader(t *testing.T) {
 
 func TestOffsetsAreSavedIfNoReplicaLoads(t *testing.T) {
 	o := kraft(t, "ab", "ab").unloadable(0).unloadable(1).plans().fixesUnloadable(byHand)
-	mentions(t, o.Unloadable().Message(), "1 more", true)
-	mentions(t, cannotLoad([]string{"t-0"}), "more", false)
+	repairtest.Mentions(t, o.Unloadable().Message(), "1 more", true)
+	repairtest.Mentions(t, cannotLoad([]string{"t-0"}), "more", false)
 }
 
 func TestWhichCopyReplacesAnUnloadableOne(t *testing.T) {

@@ -1,6 +1,12 @@
 package repair
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/logs"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+)
 
 const (
 	offlineOfThree = "Topic: t Partition: 0 Leader: none Replicas: 0,1,2 Isr: 0\n"
@@ -21,7 +27,7 @@ func (s *scene) fetchBoth() *scene {
 func TestANewDiskIsFilledFromAllReplicasRatherThanByAnElection(t *testing.T) {
 	s := besideALaggard(t, "ab|cd").newDisk(0)
 	o := s.plans("lost-partition? 0/t-0").offers(byHand, copyBothHere+" --fill", "leader-election, topics", giveUp)
-	mentions(t, o.decision().Choices[1].Line(), "BROKER2:LOGDIR/t-0 FETCHED/2", true)
+	repairtest.Mentions(t, o.decision().Choices[1].Line(), "BROKER2:LOGDIR/t-0 FETCHED/2", true)
 	s.fetchBoth().fill(0).repair().logs("abcd")
 }
 
@@ -63,9 +69,10 @@ func TestAReplicaThatShutDownCleanlyHasAllAcknowledgedRecords(t *testing.T) {
 
 // A trial plan must still know to which brokers the line in the --leaders file applies.
 func TestATrialPlanUsesTheLeadersFile(t *testing.T) {
-	p, _ := besideALaggard(t, "ab|cd").newDisk(0).fetchBoth().fill(0).plan().replica(0)
-	best, refused, err := p.firstToPass(t.Context(), p.rankedBases())
-	if err != nil || best == nil || len(refused) > 0 {
-		t.Errorf("got the base %v after %d refused ones, and the error %v", best, len(refused), err)
-	}
+	o := besideALaggard(t, "ab|cd").newDisk(0).fetchBoth().fill(0).plan()
+	seen, err := o.ask().Seen.Preferring(t.Context(), o.ask().RankedBases()[0])
+	o.s.Must(err)
+	trial, _, err := logs.Plan(t.Context(), seen, logs.Inputs{Cluster: o.cluster, Elections: o.elections, Commands: o.Commands()})
+	o.s.Must(err)
+	repairtest.Equal(t, "the check refuses the base", trial.Pending != nil && trial.Pending.Kind == decision.CheckFailed, false)
 }

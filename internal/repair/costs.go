@@ -3,23 +3,20 @@ package repair
 import (
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/text"
 )
-
-// This file says what a problem and its repair cost, before anybody applies the plan. plan.Losses are the ranges
-// of offsets that the repair gives up. A "copy" of a partition is a replica or a backup, and p.Verdict is the
-// result of comparing all available copies. A Remedy is a problem of one replica, together with the advice for
-// it.
 
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, plan.gainText()+". It gives up "+plan.lossText()+", for lack of an intact copy. To use a backup, add --from DIR")
+		costs = append(costs, gainText(plan.Work)+". It gives up "+lossText(plan.Losses)+", for lack of an intact copy. To use a backup, add --from DIR")
 	}
 	for _, s := range plan.Steps {
-		if s.cost != "" {
-			costs = append(costs, s.cost)
+		if s.Cost != "" {
+			costs = append(costs, s.Cost)
 		}
 	}
 	return costs
@@ -27,16 +24,16 @@ func (plan *Plan) Costs() (costs []string) {
 
 // gainText says what a repair with losses saves. The worst problem, which the operator has just read about, may be in
 // a partition that loses nothing.
-func (plan *Plan) gainText() string {
-	mentioned := make(map[*partition]bool)
-	for _, l := range plan.Losses {
-		mentioned[l.partition] = true
+func gainText(work planned.Work) string {
+	mentioned := make(map[*planned.Partition]bool)
+	for _, l := range work.Losses {
+		mentioned[l.Of] = true
 	}
 	var restored []string
-	for _, s := range plan.Steps {
-		if s.Restored > 0 && !mentioned[s.partition] {
-			mentioned[s.partition] = true
-			restored = append(restored, s.partition.Name.String())
+	for _, s := range work.Steps {
+		if s.Restored > 0 && !mentioned[s.Of] {
+			mentioned[s.Of] = true
+			restored = append(restored, s.Of.Seen.Name.String())
 		}
 	}
 	const keeps = "keeps the intact records"
@@ -51,14 +48,14 @@ func (plan *Plan) gainText() string {
 }
 
 // lossText names the losses of the first partition, and counts the other partitions.
-func (plan *Plan) lossText() string {
-	name := plan.Losses[0].Partition
+func lossText(losses []*planned.Loss) string {
+	name := losses[0].Partition
 	var first offsets.Spans
 	others := 0
-	for i, l := range plan.Losses {
+	for i, l := range losses {
 		if l.Partition == name {
 			first = append(first, l.Span)
-		} else if l.Partition != plan.Losses[i-1].Partition {
+		} else if l.Partition != losses[i-1].Partition {
 			others++
 		}
 	}
@@ -73,7 +70,7 @@ func (plan *Plan) lossText() string {
 // higher, because startup truncates everything after the damage, whereas the repair keeps those records or the
 // leader has them. For example, one damaged batch of 10 records that is followed by 5000 intact ones gives a
 // Records of 5010, but only 10 are at stake. It returns nil if problem.Records should be shown instead.
-func (p *partition) atStake(problem *Remedy) *int64 {
+func atStake(p *survey.Partition, problem *Remedy) *int64 {
 	if p.Verdict == nil || !problem.Code.Class().HarmsLog() {
 		return nil
 	}
@@ -84,7 +81,7 @@ func (p *partition) atStake(problem *Remedy) *int64 {
 		leaderRuns:     p.RunningLeader >= 0,
 		startupLoses:   problem.Lost,
 		assigned:       len(p.Assigned),
-		copies:         len(p.replicas),
+		copies:         len(p.Replicas),
 		endUnknown:     p.Verdict.TailLost,
 		partlyRead:     !p.InFull(),
 	}.atStake()

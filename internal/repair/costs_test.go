@@ -3,12 +3,15 @@ package repair
 import (
 	"cmp"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func TestOffsetsAtStake(t *testing.T) {
 	const unknown = -1
 	type d = damagedRecords
-	rows[d, int64]{
+	repairtest.Rows[d, int64]{
 		"another replica has all":            {d{reported: 9, hasHolder: true}, 0},
 		"the running leader has all":         {d{reported: 9, lostEverywhere: 2, hasHolder: true, leaderRuns: true}, 0},
 		"another replica has some":           {d{reported: 9, lostEverywhere: 2, hasHolder: true}, 2},
@@ -20,12 +23,12 @@ func TestOffsetsAtStake(t *testing.T) {
 		"there is a backup":                  {d{reported: 9, lostEverywhere: 2, startupLoses: true, assigned: 1, copies: 2}, 2},
 		"the end is lost too":                {d{reported: 9, lostEverywhere: 2, endUnknown: true}, unknown},
 		"a quick check":                      {d{reported: 9, lostEverywhere: 2, partlyRead: true}, unknown},
-	}.check(t, func(in d) int64 { return *cmp.Or(in.atStake(), new(int64(unknown))) })
+	}.Check(t, func(in d) int64 { return *cmp.Or(in.atStake(), new(int64(unknown))) })
 }
 
 func TestCostsCountTheOtherPartitions(t *testing.T) {
-	plan := Plan{Losses: []*Loss{{Partition: "t-0"}}}
-	mentions(t, plan.lossText(), "more", false)
-	plan.Losses = append(plan.Losses, &Loss{Partition: "t-1"}, &Loss{Partition: "t-1"})
-	mentions(t, plan.lossText(), "1 more", true)
+	losses := []*planned.Loss{{Partition: "t-0"}}
+	repairtest.Mentions(t, lossText(losses), "more", false)
+	losses = append(losses, &planned.Loss{Partition: "t-1"}, &planned.Loss{Partition: "t-1"})
+	repairtest.Mentions(t, lossText(losses), "1 more", true)
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
@@ -39,35 +41,35 @@ func TestTheISRIsOnlyShownIfItIsCurrent(t *testing.T) {
 
 func TestOneCommandAnswersAllDecisionsOfAKind(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
-	o.Decisions = []*Decision{
-		{Kind: Lost},
-		{Kind: Lost, answerFlags: advice.Run("--accept-loss", "t-0")},
-		{Kind: Lost, answerFlags: advice.Run("--accept-loss", "t-1")},
-		{Kind: EmptyLogDir, answerFlags: advice.Run("--fill", "dir"), recommended: advice.Do("fill it")},
-		{Kind: EmptyLogDir},
+	o.Decisions = []*decision.Decision{
+		{Kind: decision.Lost},
+		{Kind: decision.Lost, AnswerFlags: advice.Run("--accept-loss", "t-0")},
+		{Kind: decision.Lost, AnswerFlags: advice.Run("--accept-loss", "t-1")},
+		{Kind: decision.EmptyLogDir, AnswerFlags: advice.Run("--fill", "dir"), Recommended: advice.Do("fill it")},
+		{Kind: decision.EmptyLogDir},
 	}
-	equal(t, "commands", len(o.Together()), 1)
+	repairtest.Equal(t, "commands", len(o.Together()), 1)
 	o.runs(o.Together()[0], "repair --accept-loss --accept-loss")
 	o.runs(o.NextFor(&Remedy{WaitsFor: o.Decisions[3]}), byHand)
 }
 
 func TestACombinedCommandSaysWhichCaseItsTextIsAbout(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
-	prefer := func(path, instruction string) *Decision {
-		return &Decision{Kind: Conflict, Path: path, answerFlags: advice.Run("--prefer", path), recommended: advice.Do(instruction)}
+	prefer := func(path, instruction string) *decision.Decision {
+		return &decision.Decision{Kind: decision.Conflict, Path: path, AnswerFlags: advice.Run("--prefer", path), Recommended: advice.Do(instruction)}
 	}
-	o.Decisions = []*Decision{prefer("1/t-0", "use broker 1"), prefer("1/t-1", "use broker 1")}
-	mentions(t, o.Together()[0].Instruction, "covers all 2 cases", true)
+	o.Decisions = []*decision.Decision{prefer("1/t-0", "use broker 1"), prefer("1/t-1", "use broker 1")}
+	repairtest.Mentions(t, o.Together()[0].Instruction, "covers all 2 cases", true)
 	o.Decisions = append(o.Decisions, prefer("2/t-2", "use broker 2"))
-	mentions(t, o.Together()[0].Instruction, "the choice for 1/t-0", true)
-	mentions(t, o.Together()[0].Instruction, "2 similar cases", true)
+	repairtest.Mentions(t, o.Together()[0].Instruction, "the choice for 1/t-0", true)
+	repairtest.Mentions(t, o.Together()[0].Instruction, "2 similar cases", true)
 }
 
 func TestEachEmptyLogDirIsOneDecision(t *testing.T) {
 	s := kraft(t, "ab", "ab", "ab").copyDir("0/t-0", "0/t-1")
 	s.settings = append(s.settings, cluster.PartitionRecord(statefile.UUID{7}, 1, &s.state))
 	s.write("0"+watermarks, "0\n2\nt 0 2\nt 1 2\n").writeMetadata().newDisk(1)
-	equal(t, "offsets", s.plans("empty-log-dir? 1").decision().RecordsAtStake, 4)
+	repairtest.Equal(t, "offsets", s.plans("empty-log-dir? 1").decision().RecordsAtStake, 4)
 }
 
 func TestTheISRIsShownIfSeveralBrokersAreGiven(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -23,14 +24,14 @@ func withGhost(t *testing.T) *scene {
 
 // editedSnapshot returns what the plan writes to that snapshot without reading the log.
 func (o outline) editedSnapshot() []byte {
-	return o.partitions[0].replicas[0].files[batchtest.FileName(3, ".snapshot")]
+	return o.partitions[0].Replicas[0].Contents[batchtest.FileName(3, ".snapshot")]
 }
 
 func TestAFinishedTransactionIsClosedInItsSnapshot(t *testing.T) {
 	content := withGhost(t).plans("rebuild 0/t-0").editedSnapshot()
 	snapshot, err := statefile.ReadProducerSnapshot(bytes.NewReader(content), int64(len(content)))
-	equal(t, "error", err, nil)
-	equal(t, "the open transaction", firstOf(t, snapshot.Entries).CurrentTxnFirstOffset, -1)
+	repairtest.Equal(t, "error", err, nil)
+	repairtest.Equal(t, "the open transaction", firstOf(t, snapshot.Entries).CurrentTxnFirstOffset, -1)
 }
 
 func TestASnapshotIsNotEditedBesideOtherDamage(t *testing.T) {
@@ -42,6 +43,6 @@ func TestASnapshotIsNotEditedBesideOtherDamage(t *testing.T) {
 		"the snapshot is damaged":         withGhost(t).write(snapshot, garbage),
 		"the snapshot is of another time": withGhost(t).assume(0, func(r *survey.Replica) { r.Findings[0].Detail.WrongSnapshot = true }),
 	} {
-		equal(t, name, len(s.plan().editedSnapshot()), 0)
+		repairtest.Equal(t, name, len(s.plan().editedSnapshot()), 0)
 	}
 }

@@ -6,13 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/journal"
-	"github.com/kafsck/kafsck/internal/replicas/inventory"
-	"github.com/kafsck/kafsck/internal/replicas/verdict"
-	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 const twoEpochs = "0\n2\n0 0\n1 2\n"
@@ -61,46 +56,6 @@ func TestRemoteOffsetsBeforeEpochZeroHaveEpochZero(t *testing.T) {
 
 func TestUnknownRemoteEpochsAreNotGuessed(t *testing.T) {
 	uploaded(t, "ab/c|d").repair().offers(byHand).leaves("0"+leaderEpochs, garbage)
-}
-
-func TestContinuedHistory(t *testing.T) {
-	later := leaderepoch.History{{Epoch: 2, StartOffset: 10}}
-	type e = statefile.EpochEntry
-	rows[e, string]{
-		"an earlier epoch":             {e{Epoch: 1, StartOffset: 5}, "0\n2\n1 5\n2 10\n"},
-		"the same epoch began earlier": {e{Epoch: 2, StartOffset: 5}, "0\n1\n2 5\n"},
-		"an epoch of another history":  {e{Epoch: 3, StartOffset: 5}, "0\n1\n2 10\n"},
-		"an epoch without records":     {e{Epoch: 1, StartOffset: 10}, "0\n1\n2 10\n"},
-	}.check(t, func(earlier e) string {
-		return string(statefile.AppendLeaderEpochs(nil, continued(leaderepoch.History{earlier}, later)))
-	})
-}
-
-// holding returns one copy with the offsets from first up to end, all in epoch 1.
-func holding(first, end int64) []*verdict.Copy {
-	run := inventory.Run{Span: offsets.Span{First: first, Last: end - 1}, Epoch: 1}
-	return []*verdict.Copy{{DivergesAt: leaderepoch.NoLimit, Replica: &inventory.Replica{
-		Segments: []inventory.Segment{{Base: first, End: end, Runs: []inventory.Run{run}}},
-		Epochs:   leaderepoch.History{{Epoch: 1, StartOffset: first}},
-	}}}
-}
-
-func TestRemoteEpochsNeedACopyThatReachesTheLocalLog(t *testing.T) {
-	local := leaderepoch.History{{Epoch: 3, StartOffset: 10}}
-	equal(t, "the copy reaches it", withRemoteEpochs(local, 0, holding(0, 10))[0].Epoch, 1)
-	equal(t, "epoch 2 may be in between", withRemoteEpochs(local, 0, holding(0, 9))[0].Epoch, 3)
-	equal(t, "no local epoch", len(withRemoteEpochs(nil, 0, holding(0, 9))), 0)
-	equal(t, "the start is known", withRemoteEpochs(leaderepoch.History{{}}, 5, nil)[0].StartOffset, 0)
-}
-
-func TestTheFirstEpochCoversALostBeginning(t *testing.T) {
-	history := leaderepoch.History{{Epoch: 1, StartOffset: 10}}
-	early := offsets.Between(5, 10)
-	equal(t, "a lost beginning", coveringLoss(history, early, holding(10, 20))[0].StartOffset, 5)
-	equal(t, "a later loss", coveringLoss(history, offsets.Between(20, 22), holding(10, 20))[0].StartOffset, 10)
-	equal(t, "no loss", coveringLoss(history, nil, nil)[0].StartOffset, 10)
-	equal(t, "older records have no epochs", coveringLoss(history, early, holding(0, 5))[0].StartOffset, 10)
-	equal(t, "no record has an epoch", len(coveringLoss(nil, early, nil)), 0)
 }
 
 func TestALostLogKeepsItsCheckpointedEpoch(t *testing.T) {

@@ -5,20 +5,21 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func TestOnlyTheNeededSegmentsAreFetched(t *testing.T) {
 	s := zooKeeper(t, "abcd|e", "abcd|e").zero(0, 0, 2).digest(1)
 	o := s.plans("fetch? 0/t-0").offers(copyHere).advises(advice.ToRestore, 1, copyHere)
-	equal(t, "offsets", o.decision().RecordsAtStake, 2)
-	mentions(t, o.decision().Situation, "broker 1", true)
+	repairtest.Equal(t, "offsets", o.decision().RecordsAtStake, 2)
+	repairtest.Mentions(t, o.decision().Situation, "broker 1", true)
 	s.from("1/t-0").repair().is("write-log 0/t-0").logs("abcde")
 }
 
 func TestTheFirstFetchDecisionFetchesForAll(t *testing.T) {
 	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).copyDir("0/t-0", "0/t-1").copyDir("1/t-0", "1/t-1").digest(1)
 	o := s.plans("fetch? 0/t-0", "fetch? 0/t-1").offers("mkdir, scp, " + copyHere)
-	o.runs(o.Decisions[1].Recommended(), copyHere)
+	o.runs(o.Decisions[1].Recommended, copyHere)
 	o.runs(o.NextFor(&Remedy{WaitsFor: o.Decisions[1]}), "mkdir, scp, "+copyHere)
 }
 

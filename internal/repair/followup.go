@@ -5,27 +5,27 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
 	"github.com/kafsck/kafsck/internal/store"
 )
-
-// Damage can hide other damage, and a repaired replica can prove what another one has lost. For
-// example, a gap in a compacted log may count as a loss only beside an intact copy. So a repair
-// reads what it has changed, and takes the steps that a second run would take.
-//
-// A Plan lists steps, which are changes to files. Applied is the result of carrying out a plan, and has the steps
-// that were taken. The journal applies changes so that they can be undone.
 
 // mostFollowUps limits the further rounds of reading and repairing. A round can only reveal new damage if it has
 // changed a file, so more than one is rare.
 const mostFollowUps = 3
 
-// followUp takes further steps until a new plan has none. If that last plan still contains a step that was already
-// taken, the step hasn't helped, and is set aside so that the operator sees it as "not repaired".
+// followUp takes further steps until a new plan has none. Damage can hide other damage, and a repaired replica can prove
+// what another one has lost. For example, a gap in a compacted log may count as a loss only beside an intact copy. So a
+// repair reads what it has changed, and takes the steps that a second run would take.
+//
+// If the last plan still contains a step that was already taken, the step hasn't helped, and is set aside so that the
+// operator sees it as "not repaired".
 func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journal) error {
 	for round := 0; ; round++ {
-		// planAgain reads the changed partitions and plans their repair. It returns nil if there is nothing to
-		// read.
 		after, err := a.planAgain(ctx, s)
 		if err != nil {
 			a.Unread = append(a.Unread, fmt.Errorf("the steps were taken, but their result wasn't checked: %w", err))
@@ -33,17 +33,16 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 		if after == nil {
 			return nil
 		}
-		planned := slices.Clone(after.Steps)
+		again := slices.Clone(after.Steps)
 		var changes []journal.Change
 		if round < mostFollowUps {
-			after.keepFollowUps(a.Steps)
-			// prepare builds and checks the new files. It drops the steps of a partition that fails the check.
-			if changes, err = after.prepare(ctx, j); err != nil {
+			keepFollowUps(after, a.Steps)
+			if changes, err = prepare(ctx, after, j); err != nil {
 				return err
 			}
 		}
 		if len(changes) == 0 || len(after.Steps) == 0 { // nothing more can be done, or the limit is reached
-			a.setAsideInVain(planned)
+			a.setAsideInVain(again)
 			return nil
 		}
 		a.add(after)
@@ -53,60 +52,132 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 	}
 }
 
+// planAgain reads the partitions that the steps have changed, and plans their repair. It returns
+// nil if there is nothing to read.
+func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) {
+	// If the user named a partition directory rather than a log dir, and the repair has moved it away, the paths can't
+	// be opened again.
+	movedAway := func(t *logdir.Target) bool { return isGone(s, t.Path) && t.LogDir == nil }
+	if len(a.Steps) == 0 || slices.ContainsFunc(s.Targets(), movedAway) {
+		return nil, nil
+	}
+	changed := make(map[string]bool)
+	for _, step := range a.Steps {
+		if step.Of != nil {
+			changed[step.Of.Seen.Name.String()] = true
+		}
+	}
+	if err := s.Reopen(); err != nil {
+		return nil, err
+	}
+	// Keep what is known about other machines and the running cluster. Drop the operator's decisions, such as
+	// --accept-loss, because they were about the old files.
+	sources := survey.Sources{Remote: a.options.Remote, Leaders: a.options.Leaders, Quorum: a.options.Quorum}
+	wasChanged := func(name logdir.PartitionDir) bool { return changed[name.String()] }
+	after, err := read(ctx, s, Options{Sources: sources, scratch: a.options.scratch}, facts.Options{Depth: facts.Full, Only: wasChanged})
+	if err != nil {
+		return nil, err
+	}
+	a.Unread = append(a.Unread, slices.DeleteFunc(after.Unread, a.couldNotRead)...)
+	return after, nil
+}
+
 // keepFollowUps removes the steps that a further round must not take, given the steps that are done. It also
 // removes all steps for a whole log dir, which have no partition, such as the one that makes a broker leave the
 // eligible leader replicas (ELR).
-func (plan *Plan) keepFollowUps(done []*Step) {
+func keepFollowUps(plan *Plan, done []*planned.Step) {
 	for _, p := range plan.partitions {
-		if !p.mayFollowUp(done) {
-			p.withdrawSteps()
+		if !mayFollowUp(p, plan.Steps, done) {
+			plan.Withdraw(p)
 		}
-		for _, r := range p.replicas {
-			r.leavesELR = false // the step for that is removed below
+		for _, r := range p.Replicas {
+			r.LeavesELR = false // the step for that is removed below
 		}
 	}
-	plan.Steps = slices.DeleteFunc(plan.Steps, func(s *Step) bool { return s.partition == nil })
+	plan.Steps = slices.DeleteFunc(plan.Steps, func(s *planned.Step) bool { return s.Of == nil })
 }
 
 // mayFollowUp reports whether a further round may take the steps of a partition. At least one of them must be new.
 // They must neither move a replica away nor change the metadata log, because such a round has only read the changed
 // partitions, and doesn't know enough about the cluster for that.
-func (p *partition) mayFollowUp(done []*Step) bool {
-	movesAway := slices.ContainsFunc(p.replicas, func(r *replica) bool { return r.dirReplaced })
-	if movesAway || p.Name.IsMetadata() {
+func mayFollowUp(p *planned.Partition, steps, done []*planned.Step) bool {
+	movesAway := slices.ContainsFunc(p.Replicas, func(r *planned.Replica) bool { return r.DirReplaced })
+	if movesAway || p.Seen.Name.IsMetadata() {
 		return false
 	}
-	isNew := func(s *Step) bool { return s.partition == p && !slices.ContainsFunc(done, s.repeats) }
-	return slices.ContainsFunc(p.plan.Steps, isNew)
+	isNew := func(s *planned.Step) bool {
+		return s.Of == p && !slices.ContainsFunc(done, func(earlier *planned.Step) bool { return repeats(s, earlier) })
+	}
+	return slices.ContainsFunc(steps, isNew)
 }
 
 // repeats reports whether a step does the same as an earlier one: it is of the same kind, is about the same files,
 // and restores as many offsets.
-func (s *Step) repeats(earlier *Step) bool {
-	return slices.Equal(s.keys(), earlier.keys()) && s.Restored == earlier.Restored
+func repeats(s, earlier *planned.Step) bool {
+	return slices.Equal(keysOf(s), keysOf(earlier)) && s.Restored == earlier.Restored
 }
 
 // add adds the steps and the losses of a further round to the result.
 func (a *Applied) add(after *Plan) {
 	a.Steps = append(a.Steps, after.Steps...)
 	a.Losses = withLosses(a.Losses, after.Losses)
-	// The first plan may have left a replica's damage for the next startup to truncate (leftToStartup), after which the
-	// broker fetches the rest (refetched). Neither applies once this round has rewritten the log, so the amount that
+	// The first plan may have left a replica's damage for the next startup to truncate, after which the
+	// broker fetches the rest. Neither applies once this round has rewritten the log, so the amount that
 	// the brokers must fetch is measured again.
 	anyRewritten := false
 	for _, p := range a.partitions {
-		for _, r := range p.local() {
-			rewritesLog := func(s *Step) bool { return s.Kind == WriteLog && s.Path == r.Path }
-			if r.leftToStartup && slices.ContainsFunc(after.Steps, rewritesLog) {
-				r.leftToStartup = false
-				r.refetched = false
+		for _, r := range p.Local() {
+			rewritesLog := func(s *planned.Step) bool { return s.Kind == planned.WriteLog && s.Path == r.Seen.Path }
+			if r.LeftToStartup && slices.ContainsFunc(after.Steps, rewritesLog) {
+				r.LeftToStartup = false
+				r.Refetched = false
 				a.LeftToStartup--
 				anyRewritten = true
 			}
 		}
 	}
 	if anyRewritten {
-		a.Refetches = nil
-		a.measureRefetches()
+		a.Refetches = refetch.Measure(a.cluster.Store.FS(), a.cluster.Report.Dirs, a.partitions)
 	}
+}
+
+// setAsideInVain moves the steps that appear again in a later plan from Steps to InVain. Any such step makes
+// the repair exit with the code for damage.
+func (a *Applied) setAsideInVain(later []*planned.Step) {
+	again := make(map[stepKey]bool)
+	for _, step := range later {
+		for _, key := range keysOf(step) {
+			again[key] = true
+		}
+	}
+	var done []*planned.Step
+	for _, step := range a.Steps {
+		if slices.ContainsFunc(keysOf(step), func(key stepKey) bool { return again[key] }) {
+			a.InVain = append(a.InVain, step)
+		} else {
+			done = append(done, step)
+		}
+	}
+	a.Steps = done
+}
+
+// couldNotRead reports whether the plan has named this error already.
+func (a *Applied) couldNotRead(err error) bool {
+	return slices.ContainsFunc(a.Unread, func(known error) bool { return known.Error() == err.Error() })
+}
+
+// stepKey is the same for two steps that do the same to a file.
+type stepKey struct {
+	kind       planned.StepKind
+	path, file string
+}
+
+func keysOf(s *planned.Step) (keys []stepKey) {
+	if len(s.Files) == 0 {
+		return []stepKey{{kind: s.Kind, path: s.Path}}
+	}
+	for _, file := range s.Files {
+		keys = append(keys, stepKey{s.Kind, s.Path, file})
+	}
+	return keys
 }

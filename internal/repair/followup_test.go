@@ -5,6 +5,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 // followUpWith lets more damage appear after a repair, as if the first damage had hidden it.
@@ -42,18 +44,18 @@ func TestAFollowUpChangesNoMetadataLog(t *testing.T) {
 func TestAReplicaThatAFollowUpFillsIsNotFetchedAgain(t *testing.T) {
 	s := zooKeeper(t, "abc").zero(0, 1).leaders(ledByOther)
 	applied := &Applied{Plan: s.plan().Plan}
-	applied.add(&Plan{Steps: []*Step{{Kind: Rebuild, Path: s.Replica(0)}, {Kind: WriteLog, Path: "other"}}})
-	equal(t, "left to startup", applied.LeftToStartup, 1)
-	applied.add(&Plan{Steps: []*Step{{Kind: WriteLog, Path: s.Replica(0)}}})
-	equal(t, "left to startup", applied.LeftToStartup, 0)
-	equal(t, "refetches", len(applied.Refetches), 0)
+	applied.add(&Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.Rebuild, Path: s.Replica(0)}, {Kind: planned.WriteLog, Path: "other"}}}})
+	repairtest.Equal(t, "left to startup", applied.LeftToStartup, 1)
+	applied.add(&Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.WriteLog, Path: s.Replica(0)}}}})
+	repairtest.Equal(t, "left to startup", applied.LeftToStartup, 0)
+	repairtest.Equal(t, "refetches", len(applied.Refetches), 0)
 }
 
 func TestEachLossIsListedOnce(t *testing.T) {
-	known := []*Loss{{Partition: "t-0"}}
-	rows[*Loss, int]{
-		"the same":          {&Loss{Partition: "t-0"}, 1},
-		"another partition": {&Loss{Partition: "t-1"}, 2},
-		"other offsets":     {&Loss{Partition: "t-0", Span: offsets.Span{Last: 1}}, 2},
-	}.check(t, func(l *Loss) int { return len(withLosses(known, []*Loss{l})) })
+	known := []*planned.Loss{{Partition: "t-0"}}
+	repairtest.Rows[*planned.Loss, int]{
+		"the same":          {&planned.Loss{Partition: "t-0"}, 1},
+		"another partition": {&planned.Loss{Partition: "t-1"}, 2},
+		"other offsets":     {&planned.Loss{Partition: "t-0", Span: offsets.Span{Last: 1}}, 2},
+	}.Check(t, func(l *planned.Loss) int { return len(withLosses(known, []*planned.Loss{l})) })
 }

@@ -10,18 +10,20 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestATornTailIsLeftToStartup(t *testing.T) {
 	o := kraft(t, "ab").tear(segmentFile(0, 0, ".log")).plans("startup")
-	equal(t, "left to startup", o.LeavesAllToStartup(), true)
+	repairtest.Equal(t, "left to startup", o.LeavesAllToStartup(), true)
 }
 
 func TestATornTailBesideABadIndexIsLeftToStartup(t *testing.T) {
 	o := zooKeeper(t, "ab|c").tear(segmentFile(0, 2, ".log")).badIndex(0, 0).plans("rebuild 0/t-0", "startup")
-	equal(t, "left to startup", o.LeavesAllToStartup(), false)
+	repairtest.Equal(t, "left to startup", o.LeavesAllToStartup(), false)
 }
 
 func TestZerosAtTheEndAreOnlyTruncatedAfterACrash(t *testing.T) {
@@ -37,21 +39,21 @@ func TestAFollowerIsTruncatedByStartup(t *testing.T) {
 func TestAFollowerWithDamageThatStaysIsMovedAway(t *testing.T) {
 	s := zooKeeper(t, "ab|c").zero(0, 0).badIndex(0, 0).leaders(ledByOther)
 	o := s.plans("move-away 0/t-0", "refetch 0").advises(advice.ToRestore, 1, repairOne)
-	equal(t, "moved bytes", firstOf(t, o.Refetches).Moved, int64(len(s.Log(0))))
+	repairtest.Equal(t, "moved bytes", firstOf(t, o.Refetches).Moved, int64(len(s.Log(0))))
 	s.repair().leaves("0"+watermarks, "0\n0\n")
-	equal(t, "the directory exists", s.exists("0/t-0"), false)
+	repairtest.Equal(t, "the directory exists", s.exists("0/t-0"), false)
 }
 
 func TestAMissingFollowerIsFetchedAgain(t *testing.T) {
 	o := zooKeeper(t, "ab").remove("0/t-0").leaders(ledByOther).plans("startup", "refetch 0")
-	equal(t, "fit", firstOf(t, o.Refetches).Fit(), FitUnknown)
+	repairtest.Equal(t, "fit", firstOf(t, o.Refetches).Fit(), refetch.FitUnknown)
 }
 
 func TestBrokerZeroCanBeTheRunningLeader(t *testing.T) {
 	const row = "Topic: t Partition: 0 Leader: 0 Replicas: 0,1 Isr: 0 Elr: LastKnownElr:\n"
 	s := zooKeeper(t, "", "ab|c").zero(1, 0).only("1")
 	o := s.leaders(row).plans("move-away 1/t-0", "refetch 1").advises(advice.ToRestore, 0, repairOne)
-	equal(t, "at stake", *o.remedy().AtStake, 0)
+	repairtest.Equal(t, "at stake", *o.remedy().AtStake, 0)
 	s.leaders(unclean+row).acceptLoss().plans("unseen-replica? 1/t-0").offers(copyHere, "configs, "+askAgain)
 }
 
@@ -106,7 +108,7 @@ func TestALinkedReplicaKeepsItsDirectory(t *testing.T) {
 		}
 		o := s.link("0/t-0").repair()
 		o.lists("files", s.Files(0, "*"), []string{s.at("0/t-0/" + want)})
-		mentions(t, firstOf(t, o.Steps).Text, "link", true)
+		repairtest.Mentions(t, firstOf(t, o.Steps).Text, "link", true)
 	}
 }
 
@@ -160,13 +162,12 @@ func TestAFollowerWithoutItsLastSegmentFetchesItAgain(t *testing.T) {
 
 func TestNobodyFetchesFromAHistoryThatIsInQuestion(t *testing.T) {
 	supplier := func(s *scene) int32 {
-		p, _ := s.inSync(0).plan().replica(0)
-		return p.supplier()
+		return refetch.Supplier(s.inSync(0).plan().replica(0).Partition)
 	}
-	rows[*scene, int32]{
+	repairtest.Rows[*scene, int32]{
 		"intact batches differ":              {kraft(t, "ab", "ax"), nobody},
 		"the leader lacks committed records": {kraft(t, "ab", "abcd").write("0"+leaderEpochs, twoEpochs), nobody},
-	}.check(t, supplier)
+	}.Check(t, supplier)
 }
 
 func TestTheTargetOfAMoveIsNeverMovedAway(t *testing.T) {
@@ -202,9 +203,10 @@ func TestATornTailIsNoReasonToCatchUp(t *testing.T) {
 
 func TestOnlyTheRunningClusterBarsAReplicaIfTheMetadataMayChange(t *testing.T) {
 	s := zooKeeper(t, "a").leaders(ledByOther)
-	p, r := s.plan().replica(0)
-	p.plan.isrMayChange = true
-	equal(t, "it stays a follower", p.staysFollower(r), true)
+	o := s.plan()
+	r := o.replica(0)
+	o.elections.ISRMayChange = true
+	repairtest.Equal(t, "it stays a follower", o.elections.StaysFollower(r.Partition.Seen, r.Seen), true)
 }
 
 func TestNoFollowerIsMovedAwayWhileAControllerIsRestored(t *testing.T) {

@@ -3,6 +3,8 @@ package repair
 import (
 	"fmt"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 // damagedCompacted returns two compacted replicas with different holes.
@@ -33,7 +35,7 @@ func TestWithZooKeeperAJoinIsOfferedAtOnce(t *testing.T) {
 
 func TestAnIntactCompactedCopyNeedsNoJoin(t *testing.T) {
 	o := damagedCompacted(t, ".123|456|7").plans("write-log 0/t-0", "write-log 1/t-0")
-	mentions(t, firstOf(t, o.Steps).Text, "compacted part of broker 2", true)
+	repairtest.Mentions(t, firstOf(t, o.Steps).Text, "compacted part of broker 2", true)
 }
 
 func TestAnOutvotedCopyIsListedFirstButNotRecommended(t *testing.T) {
@@ -47,10 +49,10 @@ func TestAnIntactCopyIsRecommendedUnlessOutvoted(t *testing.T) {
 
 func TestAJoinIsBasedOnACopyThatTheCoordinatorLoads(t *testing.T) {
 	d := damagedCompacted(t).unloadable(0).plan().recommends(prefer1).decision()
-	mentions(t, d.Advice, "coordinator", true)
-	mentions(t, d.Choices[0].Instruction, "coordinator", true)
-	mentions(t, d.Choices[0].Instruction, "doesn't load", false)
-	mentions(t, d.Choices[1].Instruction, "doesn't load", true)
+	repairtest.Mentions(t, d.Advice, "coordinator", true)
+	repairtest.Mentions(t, d.Choices[0].Instruction, "coordinator", true)
+	repairtest.Mentions(t, d.Choices[0].Instruction, "doesn't load", false)
+	repairtest.Mentions(t, d.Choices[1].Instruction, "doesn't load", true)
 }
 
 // afterAcceptedLoss returns a compacted replica that has given up offset 2, and an intact one.
@@ -63,7 +65,7 @@ func afterAcceptedLoss(t *testing.T) *scene {
 
 func TestGivenUpRecordsAreOfferedWhenACopyTurnsUp(t *testing.T) {
 	s := afterAcceptedLoss(t)
-	equal(t, "damage", s.plans("compaction? 0/t-0").offers(prefer1).LeavesDamage(), false)
+	repairtest.Equal(t, "damage", s.plans("compaction? 0/t-0").offers(prefer1).LeavesDamage(), false)
 	s.prefer(0).plans()
 	s.prefer(1).plans("write-log 0/t-0")
 }
@@ -84,34 +86,13 @@ func TestKeysThatMayHaveBeenDeletedNeedADecision(t *testing.T) {
 	s.plans("compaction? 0/t-0").offers(prefer1, giveUp).recommends(prefer1)
 }
 
-func TestWhichCopyCanBeTakenAsItIs(t *testing.T) {
-	p, r := zooKeeper(t, "a").plan().replica(0)
-	equal(t, "an ordinary copy is outvoted", p.outvoted(r.Replica), false)
-	r.Refused = true
-	equal(t, "the check found that it lacks records", p.copyable(r.Replica), false)
-	r.KeepsDeleted = true
-	equal(t, "the check only found deleted keys", p.copyable(r.Replica), true)
-}
-
-func TestAJoinOnlyMentionsTheCoordinatorIfThatDecides(t *testing.T) {
-	s := zooKeeper(t, "a", "a")
-	says := func() string {
-		p, r := s.plan().replica(0)
-		return p.whyJoinOn(r.Replica) + "; " + p.joinText(r.Replica, r.Replica)
-	}
-	mentions(t, says(), "load", false)
-	s.unloadable(0)
-	mentions(t, says(), "coordinator loads", false)
-	mentions(t, says(), "doesn't load", false)
-}
-
 func TestAJoinIsRecommendedAlthoughALossRemains(t *testing.T) {
 	s := zooKeeper(t, ".123|4.56|78|9", ".123|4.56|78|9").zero(0, 2, 8).zero(1, 4, 8)
-	equal(t, "no recommendation", s.plans("compaction? 0/t-0").decision().Recommended().IsZero(), false)
+	repairtest.Equal(t, "no recommendation", s.plans("compaction? 0/t-0").decision().Recommended.IsZero(), false)
 }
 
 func TestProvedDamageEndsTheQuestionAboutDeletedKeys(t *testing.T) {
 	s := kraft(t, "1.3|4.6|78|9", "123|4.6|78|9").setting("cleanup.policy", "compact")
 	s.badIndex(0, 6).plan().recommends(prefer1)
-	equal(t, "decisions", len(s.zero(0, 6).plan().Decisions), 0)
+	repairtest.Equal(t, "decisions", len(s.zero(0, 6).plan().Decisions), 0)
 }

@@ -4,6 +4,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
 )
 
 const (
@@ -15,11 +18,10 @@ const (
 func (s *scene) lastResortIs(want string) advice.Step {
 	s.Helper()
 	o := s.plan()
-	var d Decision
-	o.partitions[len(o.partitions)-1].offerToKeepOne(&d)
+	d := o.ask().Refused(o.partitions[len(o.partitions)-1].Replicas[0].Seen, &rewrite.Refusal{Kind: decision.CheckFailed})
 	var choice advice.Step
-	if len(d.Choices) > 0 {
-		choice = d.Choices[0]
+	if len(d.Choices) > 1 { // the first is to salvage the records
+		choice = d.Choices[1]
 	}
 	o.runs(choice, want)
 	return choice
@@ -27,7 +29,7 @@ func (s *scene) lastResortIs(want string) advice.Step {
 
 func TestTheLastResortKeepsTheMostRecordsAndNamesTheLoss(t *testing.T) {
 	s := kraft(t, "abc|de", "abc|de").zero(0, 0, 1).zero(1, 3)
-	mentions(t, s.lastResortIs("mkdir, mv, "+keep1).Instruction, "offset 3,", true)
+	repairtest.Mentions(t, s.lastResortIs("mkdir, mv, "+keep1).Instruction, "offset 3,", true)
 	s.remove("0/t-0").prefer(1).acceptLoss().repair().logs("abc_e", "abc_e")
 }
 

@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/dirs"
+	"github.com/kafsck/kafsck/internal/repair/disk"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 const uniqueID = ".0123456789abcdef0123456789abcdef"
@@ -31,7 +35,7 @@ func TestTheLastSignThatABrokerHasRunStays(t *testing.T) {
 func TestOnlyANewClusterNeedsItsBootstrapCheckpoint(t *testing.T) {
 	s := kraft(t, "a").controllers(0).write("0/bootstrap.checkpoint", garbage)
 	s.plans("move-away 0/bootstrap.checkpoint")
-	equal(t, "steps", len(s.remove("0"+metadataLog).plan().Steps), 0)
+	repairtest.Equal(t, "steps", len(s.remove("0"+metadataLog).plan().Steps), 0)
 }
 
 func TestAForeignDirectoryIsMovedAway(t *testing.T) {
@@ -51,7 +55,7 @@ func TestANestedLogDirIsOnlyMovedIfItIsABackup(t *testing.T) {
 func TestASpareCopyStaysUntilItsPartitionIsDecided(t *testing.T) {
 	s := zooKeeper(t, "abc|d").zero(0, 0).copyDir("0/t-0", "0/t-0.bak").zero(0, 1).write("0/notes/todo", "")
 	o := s.plans("move-away 0/notes", unseenReplica, "file-name? 0/t-0.bak")
-	o.runs(o.Decisions[1].Recommended(), byHand)
+	o.runs(o.Decisions[1].Recommended, byHand)
 	s.acceptLoss().plans("move-away 0/notes", "move-away 0/t-0.bak", "write-log 0/t-0", "lose 0..0")
 }
 
@@ -59,15 +63,16 @@ func TestAChosenPartitionLeavesTheLogDirAlone(t *testing.T) {
 	s := kraft(t, "a", "a").write("0/notes/todo", "")
 	s.opening.Filter.Topic = "t"
 	o := s.plans().advises(advice.ToRepair, nobody, "repair")
-	equal(t, "the plan covers everything", o.Scope() == "", false)
-	mentions(t, o.remedy().Step.Line(), s.Dirs[0], true)
+	repairtest.Equal(t, "the plan covers everything", o.Scope() == "", false)
+	repairtest.Mentions(t, o.remedy().Step.Line(), s.Dirs[0], true)
 }
 
 func TestNothingChangesUnderARunningBroker(t *testing.T) {
 	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).badIndex(0, 0).write("0/notes/todo", "").running(0)
 	o := s.plans("running? 0/t-0", "running? 0/notes").advises(advice.ToWait, nobody, byHand)
-	o.lists("paths to repair", o.stoppedPaths(), s.Dirs[1:])
-	o.runs(o.Decisions[1].Recommended(), byHand)
+	preview := o.Commands().SeePlan().Commands[0]
+	repairtest.Equal(t, "the command", preview.Line(), advice.Kafsck("repair").Paths(s.Dirs[1]).Line())
+	o.runs(o.Decisions[1].Recommended, byHand)
 }
 
 // otherUser lets the broker run as a user who doesn't own the files.
@@ -86,7 +91,7 @@ func TestTheFilesAreGivenToTheBrokersUser(t *testing.T) {
 }
 
 func TestOwnersDoNotChangeUnderARunningBroker(t *testing.T) {
-	equal(t, "steps", len(zooKeeper(t, "a").otherUser().running(0).plan().Steps), 0)
+	repairtest.Equal(t, "steps", len(zooKeeper(t, "a").otherUser().running(0).plan().Steps), 0)
 }
 
 func TestAFileThatItsOwnerCannotWriteNeedsChmod(t *testing.T) {
@@ -94,39 +99,39 @@ func TestAFileThatItsOwnerCannotWriteNeedsChmod(t *testing.T) {
 	log := s.at(segmentFile(0, 0, ".log"))
 	s.Must(os.Chmod(log, 0o444))
 	o := s.plan()
-	o.runs(o.chown(o.report.Dirs[0], newFinding(finding.OwnerMismatch, finding.Error, log)), "chown, chmod")
+	o.runs(dirs.ChownAdvice(o.cluster.Store.FS(), o.cluster.Report.Dirs[0], repairtest.Finding(finding.OwnerMismatch, finding.Error, log)), "chown, chmod")
 }
 
 func TestRetentionIsOneDecisionForAllReplicas(t *testing.T) {
 	s := kraft(t, "ab", "ab").setting("retention.ms", "1000")
-	expiring := func() *Decision {
+	expiring := func() *decision.Decision {
 		s.Helper()
 		return s.preview(facts.Options{Depth: facts.Full, Now: time.UnixMilli(1 << 43)}).is("retention-due? 0").decision()
 	}
 	both := expiring()
-	equal(t, "offsets", both.RecordsAtStake, 4)
-	mentions(t, both.Situation, "1 other", true)
+	repairtest.Equal(t, "offsets", both.RecordsAtStake, 4)
+	repairtest.Mentions(t, both.Situation, "1 other", true)
 	s.running(1)
-	mentions(t, expiring().Situation, "other replica", false)
+	repairtest.Mentions(t, expiring().Situation, "other replica", false)
 }
 
 func TestWhichFaultsOfALogDirHaveNoStep(t *testing.T) {
 	o := kraft(t, "a").write("0/notes/todo", "").write("0/file", "").plan()
-	dir := o.report.Dirs[0]
-	hasStep := func(f finding.Finding) bool { return o.stepFor(dir, &f) != nil }
-	rows[finding.Finding, bool]{
+	dir := o.cluster.Report.Dirs[0]
+	hasStep := func(f finding.Finding) bool { return dirs.StepFor(dir, &f, o.partitions) != nil }
+	repairtest.Rows[finding.Finding, bool]{
 		"unreadable log starts":              {finding.At(finding.IOError, o.s.at("0"+logStarts)), false},
 		"an unreadable bootstrap.checkpoint": {finding.At(finding.IOError, o.s.at("0/bootstrap.checkpoint")), false},
 		"an unreadable directory":            {finding.At(finding.IOError, o.s.at("0/notes")), false},
 		"another file with metadata":         {finding.At(finding.KRaftCheckpointMalformed, o.s.at("0/file")), false},
 		"a partition with an odd name":       {finding.At(finding.FileName, o.s.at("0/t-0")), false},
-	}.check(t, hasStep)
+	}.Check(t, hasStep)
 
 	bootstrap := finding.At(finding.KRaftCheckpointMalformed, o.s.at("0/bootstrap.checkpoint"))
 	dir.Evidence.Cluster.LastOffset = 0
-	equal(t, "the metadata log has a record", hasStep(bootstrap), true)
+	repairtest.Equal(t, "the metadata log has a record", hasStep(bootstrap), true)
 	dir.Evidence.Cluster.LastOffset = -1
-	equal(t, "the metadata log is empty", hasStep(bootstrap), false)
+	repairtest.Equal(t, "the metadata log is empty", hasStep(bootstrap), false)
 }
 
 func TestAChownHidesNoOtherProblemOfTheLogDir(t *testing.T) {
@@ -136,9 +141,9 @@ func TestAChownHidesNoOtherProblemOfTheLogDir(t *testing.T) {
 func TestEachProblemOfALogDirHasItsOwnDecision(t *testing.T) {
 	o := zooKeeper(t, "a", "a").newDisk(0).free(0).plans("disk-full? 0", unknownDisk, "disk-full? 1")
 	for _, d := range o.Decisions {
-		equal(t, "found by its code", o.decisionAt(d.Path, d.Code), d)
+		repairtest.Equal(t, "found by its code", o.DecisionAt(d.Path, d.Code), d)
 	}
-	equal(t, "the decision about room", o.roomDecision(o.s.Dirs[1]), o.Decisions[2])
+	repairtest.Equal(t, "the decision about room", disk.Full{Path: o.s.Dirs[1]}.Decision(o.Decisions), o.Decisions[2])
 }
 
 func TestFillOnlyAnswersTheQuestionAboutItsOwnDisk(t *testing.T) {
@@ -152,7 +157,7 @@ func TestOwnersOnlyChangeIfTheMismatchIsCertain(t *testing.T) {
 	s := zooKeeper(t, "a")
 	mismatch := func(severity finding.Severity) *scene {
 		return s.assume(0, func(r *survey.Replica) {
-			r.Findings = append(r.Findings, newFinding(finding.OwnerMismatch, severity, r.Path))
+			r.Findings = append(r.Findings, repairtest.Finding(finding.OwnerMismatch, severity, r.Path))
 		})
 	}
 	mismatch(finding.Warning).plans("owner-mismatch? 0").offers("chown, chmod")

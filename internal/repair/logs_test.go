@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -15,10 +16,10 @@ func TestHealthyReplicasNeedNothing(t *testing.T) {
 	for _, step := range []advice.Step{o.Next(), o.CatchUp(), o.CaughtUp(), o.FetchAll(), o.Rejoin(), o.AskForEvidence()} {
 		o.runs(step, "")
 	}
-	equal(t, "damage", o.LeavesDamage(), false)
-	equal(t, "left to startup", o.LeavesAllToStartup(), false)
-	equal(t, "scope", o.Scope(), "")
-	equal(t, "costs", len(o.Costs()), 0)
+	repairtest.Equal(t, "damage", o.LeavesDamage(), false)
+	repairtest.Equal(t, "left to startup", o.LeavesAllToStartup(), false)
+	repairtest.Equal(t, "scope", o.Scope(), "")
+	repairtest.Equal(t, "costs", len(o.Costs()), 0)
 }
 
 func TestAHoleIsFilledFromAnotherReplica(t *testing.T) {
@@ -30,11 +31,11 @@ func TestAHoleIsFilledFromAnotherReplica(t *testing.T) {
 	o.lists("unchecked keys", o.KeysUnchecked(), nil)
 	o.lists("costs", o.Costs(), nil)
 	o.runs(o.Next(), "repair")
-	equal(t, "restored", step.Restored, 2)
-	equal(t, "at stake", *o.remedy().AtStake, 0)
-	equal(t, "planned", o.remedy().Planned, true)
-	mentions(t, step.Text, "from broker 1", true)
-	mentions(t, step.Text, "marker", false)
+	repairtest.Equal(t, "restored", step.Restored, 2)
+	repairtest.Equal(t, "at stake", *o.remedy().AtStake, 0)
+	repairtest.Equal(t, "planned", o.remedy().Planned, true)
+	repairtest.Mentions(t, step.Text, "from broker 1", true)
+	repairtest.Mentions(t, step.Text, "marker", false)
 }
 
 func TestAFollowerIsFilledRatherThanMovedAway(t *testing.T) {
@@ -53,16 +54,16 @@ func TestGarbageWithoutRecordsIsRemoved(t *testing.T) {
 
 func TestRecordsDamagedInAllReplicasAreLeftOut(t *testing.T) {
 	o := kraft(t, "abc|d").zero(0, 1).plans("write-log 0/t-0", "lose 1..1").advises(advice.ToSave, nobody, repairOne)
-	equal(t, "damage", o.LeavesDamage(), true)
-	mentions(t, firstOf(t, o.Costs()), "offset 1 in t-0", true)
-	mentions(t, o.Steps[0].Text, "offset 1", true)
+	repairtest.Equal(t, "damage", o.LeavesDamage(), true)
+	repairtest.Mentions(t, firstOf(t, o.Costs()), "offset 1 in t-0", true)
+	repairtest.Mentions(t, o.Steps[0].Text, "offset 1", true)
 }
 
 func TestADeletedSegmentIsOnlyGivenUpOnRequest(t *testing.T) {
 	s := kraft(t, "ab|cd|e").remove("0/t-0/*2.*")
 	o := s.plans("lost-records? 0/t-0").offers(fromBackup, giveUp).advises(advice.ToRestore, nobody, giveUp)
 	o.runs(o.remedy().Step, "") // a script may run this one
-	equal(t, "planned", o.remedy().Planned, false)
+	repairtest.Equal(t, "planned", o.remedy().Planned, false)
 	s.acceptLoss().plans("write-log 0/t-0", "lose 2..3")
 }
 
@@ -107,15 +108,15 @@ func TestALeaderGetsBackWhatItsFollowerFetched(t *testing.T) {
 func TestALaggingReplicaThatMayLeadIsOnlyFilledOnRequest(t *testing.T) {
 	s := zooKeeper(t, "abcd", "ab")
 	o := s.plans().advises(advice.ToRepair, nobody, "repair --catch-up")
-	mentions(t, o.CatchUp().Instruction, "broker 0", true)
-	mentions(t, o.CatchUp().Instruction, "former leader", false)
+	repairtest.Mentions(t, o.CatchUp().Instruction, "broker 0", true)
+	repairtest.Mentions(t, o.CatchUp().Instruction, "former leader", false)
 	o = s.catchUp().plans("write-log 1/t-0").advises(advice.ToRestore, 0, repairOne)
 	o.runs(o.CatchUp(), "")
 }
 
 func TestTheAdviceToCatchUpMentionsDivergedRecords(t *testing.T) {
-	mentions(t, zooKeeper(t, "ab/cd", "abx").plan().CatchUp().Instruction, "records of a former leader", true)
-	mentions(t, zooKeeper(t, "ab/cd", "abx", "ab").plan().CatchUp().Instruction, "records of a former leader", true)
+	repairtest.Mentions(t, zooKeeper(t, "ab/cd", "abx").plan().CatchUp().Instruction, "records of a former leader", true)
+	repairtest.Mentions(t, zooKeeper(t, "ab/cd", "abx", "ab").plan().CatchUp().Instruction, "records of a former leader", true)
 }
 
 func TestABackupThatGoesFurtherExtendsTheLog(t *testing.T) {
@@ -138,7 +139,7 @@ func TestAPendingSwapPreventsARewrite(t *testing.T) {
 	s := zooKeeper(t, "ab|cd|e", "ab|cd|e").zero(0, 2).write(segmentFile(0, 0, ".index.deleted"), "")
 	s.write(segmentFile(0, 0, ".log.swap"), s.content(segmentFile(0, 0, ".log")))
 	o := s.plans("check-failed? 0/t-0").offers(moveOut, "salvage --from --heal --for")
-	mentions(t, o.decision().Recommended().Line(), ".deleted", false)
+	repairtest.Mentions(t, o.decision().Recommended.Line(), ".deleted", false)
 
 	// Now the .swap file has the only copy of its records.
 	s.remove(segmentFile(0, 0, ".log")).plan().recommends("")
@@ -154,7 +155,7 @@ func TestADamagedEndHasAnUnknownLastOffset(t *testing.T) {
 	s := kraft(t, "abc").write("0"+watermarks, entry(2)).remove("0/t-0/*.snapshot").cleanShutdown(0).remove("0" + recoveryPoints)
 	s.Edit(0, 2, func(b []byte) { copy(b, strings.Repeat(garbage, 9)) })
 	o := s.repair().logs("ab")
-	equal(t, "the loss", firstOf(t, o.Losses).Span, offsets.Span{First: 2, Last: -1})
+	repairtest.Equal(t, "the loss", firstOf(t, o.Losses).Span, offsets.Span{First: 2, Last: -1})
 }
 
 func TestARewriteRemovesWhatMadeTheLoadFail(t *testing.T) {
@@ -172,13 +173,13 @@ func TestAPreferenceAcceptsNoLoss(t *testing.T) {
 
 func TestAnAcceptedLossEndsTheQuestionAboutASpare(t *testing.T) {
 	s := zooKeeper(t, "abc").rename("0/t-0", "0/t-0.bak").acceptLoss()
-	equal(t, "decisions", len(s.plan().Decisions), 0)
+	repairtest.Equal(t, "decisions", len(s.plan().Decisions), 0)
 }
 
 func TestAStepSaysWhenItCopiesAWholeLog(t *testing.T) {
 	says := func(s *scene) string { return firstOf(t, s.plan().Steps).Text }
-	mentions(t, says(zooKeeper(t, "ax", "ab").prefer(1)), "compacted", false)
-	mentions(t, says(zooKeeper(t, ".1|23|4", ".1|23|4").zero(0, 2)), "compacted", false)
+	repairtest.Mentions(t, says(zooKeeper(t, "ax", "ab").prefer(1)), "compacted", false)
+	repairtest.Mentions(t, says(zooKeeper(t, ".1|23|4", ".1|23|4").zero(0, 2)), "compacted", false)
 }
 
 func TestARefilledReplicaNeedsNoDecisionAboutALossThatWasAccepted(t *testing.T) {
@@ -189,7 +190,8 @@ func TestARefilledReplicaNeedsNoDecisionAboutALossThatWasAccepted(t *testing.T) 
 }
 
 func TestWithoutPlaceholdersLostRecordsCannotBeGivenUp(t *testing.T) {
-	p, r := zooKeeper(t, "a").plan().replica(0)
-	p.epochs = nil
-	equal(t, "no recommendation", p.lostRecords(r, offsets.Between(1, 2)).Recommended().IsZero(), true)
+	o := zooKeeper(t, "a").plan()
+	log := o.replica(0).Log
+	log.Terms.Epochs = nil
+	repairtest.Equal(t, "no recommendation", o.ask().LostRecords(log, offsets.Between(1, 2)).Recommended.IsZero(), true)
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func TestLogStarts(t *testing.T) {
@@ -40,7 +42,7 @@ func TestLogStarts(t *testing.T) {
 	t.Run("one past every end is a decision", func(t *testing.T) {
 		c := newCluster(t, "abc", "abc")
 		set(c, 1, "0\n1\nt 0 900\n")
-		c.asks(unasked, LogStart)
+		c.asks(unasked, decision.LogStart)
 		c.Zero(0, 1)
 		c.apply(unasked)
 		has(c, 1, "0\n1\nt 0 900\n")
@@ -55,12 +57,12 @@ func TestALogStartIsRestoredFromAnotherReplica(t *testing.T) {
 
 func TestALostLogStartIsNamedAsACost(t *testing.T) {
 	o := kraft(t, "abc").write("0"+logStarts, garbage).repair().leaves("0"+logStarts, "0\n0\n")
-	mentions(t, firstOf(t, o.Costs()), "1 partition", true)
+	repairtest.Mentions(t, firstOf(t, o.Costs()), "1 partition", true)
 }
 
 func TestALostLogStartThatCostsNothing(t *testing.T) {
-	equal(t, "an empty log", len(zooKeeper(t, "").write("0"+logStarts, garbage).plan().Costs()), 0)
-	equal(t, "a digest has it", len(zooKeeper(t, "a", "a").write("0"+logStarts, garbage).digest(1).plan().Costs()), 0)
+	repairtest.Equal(t, "an empty log", len(zooKeeper(t, "").write("0"+logStarts, garbage).plan().Costs()), 0)
+	repairtest.Equal(t, "a digest has it", len(zooKeeper(t, "a", "a").write("0"+logStarts, garbage).digest(1).plan().Costs()), 0)
 }
 
 func TestAReadableLogStartStaysUnlessItIsPastTheEnd(t *testing.T) {

@@ -7,7 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/internal/repair/ask"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func TestAStrayIsSavedBeforeStartup(t *testing.T) {
@@ -28,23 +30,23 @@ func TestADeletedPartitionIsSavedEvenUnderARunningBroker(t *testing.T) {
 func TestDamageInADirectoryThatIsSetAsideGetsTheAdviceForTheDirectory(t *testing.T) {
 	for _, suffix := range []string{"-delete", "-stray"} {
 		o := zooKeeper(t, "abc").zero(0, 1).rename("0/t-0", "0/t-0"+uniqueID+suffix).plan()
-		i := slices.IndexFunc(o.Decisions, func(d *Decision) bool { return d.Code.Area() == finding.AreaLog })
+		i := slices.IndexFunc(o.Decisions, func(d *decision.Decision) bool { return d.Code.Area() == finding.AreaLog })
 		if i < 0 {
 			t.Fatalf("%s: the damage isn't reported", suffix)
 		}
 		d := o.Decisions[i]
-		equal(t, "the recommendation", o.gist(d.Recommended()), moveOut)
-		equal(t, "choices", len(d.Choices), 2)
-		mentions(t, d.Situation, "consumers stop", false)
+		repairtest.Equal(t, "the recommendation", o.gist(d.Recommended), moveOut)
+		repairtest.Equal(t, "choices", len(d.Choices), 2)
+		repairtest.Mentions(t, d.Situation, "consumers stop", false)
 	}
 }
 
 func TestADeletedPartitionThatFailsToLoadMustBeMoved(t *testing.T) {
 	o := zooKeeper(t, "abc").write("0"+leaderEpochs, "junk").rename("0/t-0", "0/t-0"+uniqueID+"-delete").plan()
-	equal(t, "decisions", len(o.Decisions), 2)
+	repairtest.Equal(t, "decisions", len(o.Decisions), 2)
 	for _, d := range o.Decisions {
-		equal(t, "the recommendation", o.gist(d.Recommended()), moveOut)
-		mentions(t, d.Advice, "do nothing", false)
+		repairtest.Equal(t, "the recommendation", o.gist(d.Recommended), moveOut)
+		repairtest.Mentions(t, d.Advice, "do nothing", false)
 	}
 }
 
@@ -57,7 +59,7 @@ func TestTheShorterOfTwoDirectoriesIsMovedAway(t *testing.T) {
 	for shorter, pictures := range [][]string{{"ab", "abc", "a"}, {"abc", "ab", "a"}} {
 		s := zooKeeper(t, pictures...)
 		o := s.write("1/meta.properties", s.content("0/meta.properties")).plan().recommends(moveOut)
-		mentions(t, o.decision().Recommended().Line(), s.Replica(shorter), true)
+		repairtest.Mentions(t, o.decision().Recommended.Line(), s.Replica(shorter), true)
 	}
 }
 
@@ -65,26 +67,16 @@ func TestALogWithAShortNameIsRenamed(t *testing.T) {
 	zooKeeper(t, "ab|c").rename(segmentFile(0, 2, ".log"), "0/t-0/2.log").plans("file-name? 0/t-0").offers("mv")
 }
 
-func TestWhichLogNamesAreTooShort(t *testing.T) {
-	rows[string, bool]{
-		"no leading zeros":  {"0.log", true},
-		"20 digits":         {batchtest.FileName(450, ".log"), false},
-		"an index":          {"450.index", false},
-		"no number":         {"server.log", false},
-		"a negative number": {"-1.log", false},
-	}.check(t, hasShortOffset)
-}
-
 func TestTheRecommendationForAFindingWithoutAStep(t *testing.T) {
 	o := kraft(t, "ab").plan()
 	p := o.partitions[1]
-	r := p.replicas[0]
+	r := p.Replicas[0]
 	log, index := segmentFile(0, 0, ".log"), segmentFile(0, 0, ".index")
 	type at struct {
 		code finding.Code
 		file string
 	}
-	rows[at, string]{
+	repairtest.Rows[at, string]{
 		"an index is too large":                   {at{finding.LoadFails, index}, "rebuild-index --in-place --interval"},
 		"a time index is too large":               {at{finding.LoadFails, segmentFile(0, 0, ".timeindex")}, "rebuild-index --in-place --interval"},
 		"an index without a log":                  {at{finding.LoadFails, segmentFile(0, 9, ".index")}, "salvage --heal --for"},
@@ -96,12 +88,12 @@ func TestTheRecommendationForAFindingWithoutAStep(t *testing.T) {
 		"missing records":                         {at{finding.RecordsMissing, log}, byHand},
 		"the id of an earlier topic of this name": {at{finding.TopicIDMismatch, "0/t-0"}, "explain"},
 		"an epoch past the end":                   {at{finding.CheckpointOffsetOutOfRange, "0" + leaderEpochs}, "explain"},
-	}.check(t, func(in at) string {
-		f := newFinding(in.code, finding.Error, o.s.at(in.file))
-		d := o.manualDecision(f, r.LogDir, r.Path)
-		p.refine(d, r, f)
-		equal(t, "only a warning", d.Warning, false)
-		return o.gist(d.Recommended())
+	}.Check(t, func(in at) string {
+		f := repairtest.Finding(in.code, finding.Error, o.s.at(in.file))
+		r.Seen.Findings = []*finding.Finding{f}
+		d := firstOf(t, o.manual().ForReplica(p.Seen, r.Seen, nil))
+		repairtest.Equal(t, "only a warning", d.Warning, false)
+		return o.gist(d.Recommended)
 	})
 }
 
@@ -118,16 +110,16 @@ func TestChoicesAreTheCommandsOfTheExplanation(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	var gists []string
 	for _, code := range finding.Codes {
-		for _, choice := range o.manualDecision(new(finding.At(code, "file")), o.report.Dirs[0], "path").Choices {
+		for _, choice := range o.manual().Decision(new(finding.At(code, "file")), o.cluster.Report.Dirs[0], "path").Choices {
 			gists = append(gists, o.gist(choice))
-			if o.gist(choice) == "plan" && len(choice.Commands[0]) == len(o.PreviewCommand()) {
+			if o.gist(choice) == "plan" && len(choice.Commands[0]) == len(o.Commands().SeePlan().Commands[0]) {
 				t.Errorf("%s: a choice only prints this plan again", code)
 			}
 		}
 	}
-	equal(t, "a choice plans with more log dirs", slices.Contains(gists, "plan"), true)
-	equal(t, "a choice runs recovery", slices.Contains(gists, "recovery"), true)
-	equal(t, "a choice keeps its flags", slices.Contains(gists, "rebuild-index --in-place"), true)
+	repairtest.Equal(t, "a choice plans with more log dirs", slices.Contains(gists, "plan"), true)
+	repairtest.Equal(t, "a choice runs recovery", slices.Contains(gists, "recovery"), true)
+	repairtest.Equal(t, "a choice keeps its flags", slices.Contains(gists, "rebuild-index --in-place"), true)
 }
 
 func TestIndexesOutsideOfALogDirAreLeftToRebuildIndex(t *testing.T) {
@@ -140,14 +132,14 @@ func TestIndexesOutsideOfALogDirAreLeftToRebuildIndex(t *testing.T) {
 func TestAMalformedCopyIsNotOfferedAsASource(t *testing.T) {
 	o := zooKeeper(t, "a", "a").malformed(0).malformed(1).plan()
 	for _, choice := range o.decision().Choices {
-		mentions(t, choice.Line(), "--prefer "+o.s.Replica(1), false)
+		repairtest.Mentions(t, choice.Line(), "--prefer "+o.s.Replica(1), false)
 	}
 }
 
 func TestOnlyMalformedRecordsOfferAnotherCopy(t *testing.T) {
 	o := kraft(t, "a", "a").tiered().found(0, finding.LoadFails, "0/t-0").plan().recommends("salvage --from --heal --for")
 	for _, choice := range o.decision().Choices {
-		mentions(t, choice.Line(), "--prefer", false)
+		repairtest.Mentions(t, choice.Line(), "--prefer", false)
 	}
 }
 
@@ -162,33 +154,33 @@ func TestTheMetadataLogOfARevertedMigrationIsIgnored(t *testing.T) {
 func TestADuplicateIsOnlyComparedWithItsOwnPartition(t *testing.T) {
 	s := zooKeeper(t, "ab", "abc").withTopicU()
 	o := s.write("1/meta.properties", s.content("0/meta.properties")).plan()
-	mentions(t, o.decision().Recommended().Line(), s.Replica(0), true)
+	repairtest.Mentions(t, o.decision().Recommended.Line(), s.Replica(0), true)
 }
 
 func TestOnlyACleanedLogIsTakenBack(t *testing.T) {
-	_, r := zooKeeper(t, "a").write(segmentFile(0, 0, ".index.swap"), "").plan().replica(0)
-	var d Decision
-	d.recommendWithoutSwaps(r)
-	equal(t, "choices", len(d.Choices), 0)
+	r := zooKeeper(t, "a").write(segmentFile(0, 0, ".index.swap"), "").plan().replica(0)
+	var d decision.Decision
+	ask.RecommendWithoutSwaps(&d, r.Seen)
+	repairtest.Equal(t, "choices", len(d.Choices), 0)
 }
 
 func TestLostMetadataMayBeOnAnUnseenController(t *testing.T) {
 	s := kraft(t, "a").controllers(0, 1, 2)
 	d := s.metadataOf(0, s.metadataRecords()[:2]...).plan().decision()
-	mentions(t, d.Recommended().Instruction, "other controller", true)
+	repairtest.Mentions(t, d.Recommended.Instruction, "other controller", true)
 }
 
 func TestOnlyAWarningIsResolvedByAskingTheCluster(t *testing.T) {
 	o := kraft(t, "a").newDisk(0).plan()
-	dir, meta := o.report.Dirs[0], o.s.at("0/meta.properties")
-	recommended := func(f *finding.Finding) string { return o.gist(o.manualDecision(f, dir, f.File).Recommended()) }
-	rows[*finding.Finding, string]{
-		"a disk is known to be missing":                 {newFinding(finding.LogDirMissing, finding.Error, dir.Path), "explain"},
-		"the quorum doesn't know the directory id":      {newFinding(finding.QuorumMismatch, finding.Warning, meta), "metadata-quorum, status --quorum"},
-		"the quorum can't work without this node":       {newFinding(finding.QuorumMismatch, finding.Error, meta), "explain"},
-		"the configuration has other voters":            {newFinding(finding.QuorumMismatch, finding.Warning, "config"), "explain"},
-		"a node without partitions has no metadata log": {newFinding(finding.MetadataLogMissing, finding.Warning, dir.Path), ""},
-	}.check(t, recommended)
+	dir, meta := o.cluster.Report.Dirs[0], o.s.at("0/meta.properties")
+	recommended := func(f *finding.Finding) string { return o.gist(o.manual().Decision(f, dir, f.File).Recommended) }
+	repairtest.Rows[*finding.Finding, string]{
+		"a disk is known to be missing":                 {repairtest.Finding(finding.LogDirMissing, finding.Error, dir.Path), "explain"},
+		"the quorum doesn't know the directory id":      {repairtest.Finding(finding.QuorumMismatch, finding.Warning, meta), "metadata-quorum, status --quorum"},
+		"the quorum can't work without this node":       {repairtest.Finding(finding.QuorumMismatch, finding.Error, meta), "explain"},
+		"the configuration has other voters":            {repairtest.Finding(finding.QuorumMismatch, finding.Warning, "config"), "explain"},
+		"a node without partitions has no metadata log": {repairtest.Finding(finding.MetadataLogMissing, finding.Warning, dir.Path), ""},
+	}.Check(t, recommended)
 	dir.Census = facts.ByLeaders
-	equal(t, "its partitions are known", recommended(newFinding(finding.LogDirMissing, finding.Warning, dir.Path)), "explain")
+	repairtest.Equal(t, "its partitions are known", recommended(repairtest.Finding(finding.LogDirMissing, finding.Warning, dir.Path)), "explain")
 }

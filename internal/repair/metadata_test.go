@@ -7,6 +7,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -27,7 +30,7 @@ func TestABrokerFetchesItsMetadataLogAgain(t *testing.T) {
 func TestAControllersLogIsFilledFromAnotherCopy(t *testing.T) {
 	s := kraft(t, "a", "a").controllers(0).zeroMetadata(0)
 	o := s.plans(restoreMetadata0).advises(advice.ToRebuildMetadata, nobody, "repair")
-	equal(t, "restored", firstOf(t, o.Steps).Restored, 1)
+	repairtest.Equal(t, "restored", firstOf(t, o.Steps).Restored, 1)
 	s.repair().leaves(metadataSegment(0), s.content(metadataSegment(1)))
 }
 
@@ -68,7 +71,7 @@ func TestAnIntactVoterMakesUnseenBrokersIrrelevant(t *testing.T) {
 
 func TestADeletedPartitionDoesNotOutdateACopy(t *testing.T) {
 	s := kraft(t, "a", "a").controllers(0).remove("0"+metadataLog).copyDir("0/t-0", "0/t-1"+uniqueID+"-delete")
-	equal(t, "the step", firstOf(t, s.plan().Steps).Kind, RestoreMetadata)
+	repairtest.Equal(t, "the step", firstOf(t, s.plan().Steps).Kind, planned.RestoreMetadata)
 }
 
 func TestNoMetadataLogIsMovedAwayIfAllAreDamaged(t *testing.T) {
@@ -110,8 +113,8 @@ func TestALeaderGetsItsQuorumStateFromAnotherVoter(t *testing.T) {
 	s.remembersLeader(1, 0, 1).plans(restoreMetadata0)
 	s.remembersLeader(1, 0, 0).plans("move-away 0" + metadataLog)
 	s.remembersLeader(1, 1, 1).repair().is("move-away 0" + metadataLog)
-	equal(t, "quorum-state exists", s.exists(quorumState0), false)
-	equal(t, "the log exists", s.exists(metadataSegment(0)), true)
+	repairtest.Equal(t, "quorum-state exists", s.exists(quorumState0), false)
+	repairtest.Equal(t, "the log exists", s.exists(metadataSegment(0)), true)
 }
 
 func TestADamagedSnapshotGoesOnlyIfTheLogHasItsRecords(t *testing.T) {
@@ -125,23 +128,23 @@ func TestADamagedSnapshotGoesOnlyIfTheLogHasItsRecords(t *testing.T) {
 
 func TestAControllerIsNotRestoredFromACopyThatLacksAPartition(t *testing.T) {
 	s := kraft(t, "a", "a", "a").controllers(0).remove("0"+metadataLog, "2"+metadataLog).copyDir("2/t-0", "2/t-1")
-	equal(t, "in a log dir", s.plan().decision().Kind, Metadata)
-	equal(t, "in a digest", s.digest(2).plan().decision().Kind, Metadata)
+	repairtest.Equal(t, "in a log dir", s.plan().decision().Kind, decision.Metadata)
+	repairtest.Equal(t, "in a digest", s.digest(2).plan().decision().Kind, decision.Metadata)
 }
 
 func TestAnOnlyControllersTornTailIsCutUnlessItHidesAPartition(t *testing.T) {
 	s := kraft(t, "a").controllers(0).tear(metadataSegment(0))
 	s.plans(restoreMetadata0)
-	equal(t, "the decision", s.withTopicU().plan().decision().Kind, Metadata)
+	repairtest.Equal(t, "the decision", s.withTopicU().plan().decision().Kind, decision.Metadata)
 }
 
 func TestAStrayDoesNotPreventARepairThatCutsNothing(t *testing.T) {
 	repairs := func(s *scene) bool { return firstOf(t, s.withTopicU().plan().Steps).Files != nil }
-	rows[*scene, bool]{
+	repairtest.Rows[*scene, bool]{
 		"only quorum-state is damaged": {kraft(t, "a", "a").controllers(0).write(quorumState0, garbage), true},
 		"the log is filled":            {kraft(t, "a", "a").controllers(0).zeroMetadata(0), true},
 		"the node isn't a controller":  {kraft(t, "a").tear(metadataSegment(0)), true},
-	}.check(t, repairs)
+	}.Check(t, repairs)
 }
 
 func TestAMetadataLogIsNotFilledFromAnotherHistory(t *testing.T) {
@@ -168,7 +171,7 @@ func TestADamagedVoterDoesNotVouchForACopy(t *testing.T) {
 
 func TestAControllerWaitsForARemoteCopyThatCanBeCompleted(t *testing.T) {
 	s := kraft(t, "a", "a").controllers(0).write("0"+metadataLog+"/"+batchtest.FileName(99, "-0000000001.checkpoint"), garbage)
-	equal(t, "the decision", s.zeroMetadata(1).digest(1).plan().decision().Kind, Elsewhere)
+	repairtest.Equal(t, "the decision", s.zeroMetadata(1).digest(1).plan().decision().Kind, decision.Elsewhere)
 }
 
 func TestNoCopyIsAwaitedThatStaysDamaged(t *testing.T) {
@@ -178,16 +181,16 @@ func TestNoCopyIsAwaitedThatStaysDamaged(t *testing.T) {
 func TestTheLastRoundWaitsForNoOtherRepair(t *testing.T) {
 	s := kraft(t, "a", "a").controllers(0).remove("0"+metadataLog).write("1"+metadataLog+"/partition.metadata", garbage)
 	s.options.lastRound = true
-	equal(t, "the decision", s.plan().decision().Kind, Metadata)
+	repairtest.Equal(t, "the decision", s.plan().decision().Kind, decision.Metadata)
 }
 
 func TestAMetadataLogThatIsNoLinkMovesWithItsFiles(t *testing.T) {
 	o := oneOfThreeVoters(t).zeroMetadata(0).quorum().leaders(ledByOther).plan()
-	mentions(t, firstOf(t, o.Steps).Text, "link", false)
+	repairtest.Mentions(t, firstOf(t, o.Steps).Text, "link", false)
 }
 
 func TestAPartitionOfAnotherClusterDoesNotOutdateACopy(t *testing.T) {
 	s := kraft(t, "a", "a").controllers(0).remove("0"+metadataLog).copyDir("1/t-0", "other/u-0")
 	s.write("other/meta.properties", "version=0\nbroker.id=7\ncluster.id=other\n").only("0", "1", "other")
-	equal(t, "the step", firstOf(t, s.plan().Steps).Kind, RestoreMetadata)
+	repairtest.Equal(t, "the step", firstOf(t, s.plan().Steps).Kind, planned.RestoreMetadata)
 }

@@ -11,24 +11,27 @@ import (
 	"testing/fstest"
 
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
 	s := kraft(t, "ab|cd|ef|g").rename(segmentFile(0, 2, ".log"), segmentFile(0, 2, ".log.gz"))
 	d := s.plans("lost-records? 0/t-0").offers(byHand, fromBackup, giveUp).recommends(byHand).decision()
-	mentions(t, d.Recommended().Instruction, "more such", false)
+	repairtest.Mentions(t, d.Recommended.Instruction, "more such", false)
 	d = s.rename(segmentFile(0, 4, ".log"), segmentFile(0, 4, ".log.gz")).plan().decision()
-	equal(t, "the file", d.MisnamedLog, batchtest.FileName(2, ".log.gz"))
-	mentions(t, d.Recommended().Instruction, "1 more", true)
+	repairtest.Equal(t, "the file", d.MisnamedLog, batchtest.FileName(2, ".log.gz"))
+	repairtest.Mentions(t, d.Recommended.Instruction, "1 more", true)
 }
 
 func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {
-	p, r := zooKeeper(t, "ab|c").write(segmentFile(0, 9, ".log.gz"), garbage).plan().replica(0)
-	rows[offsets.Span, bool]{
+	o := zooKeeper(t, "ab|c").write(segmentFile(0, 9, ".log.gz"), garbage).plan()
+	changed := []*rewrite.Log{o.replica(0).Log}
+	repairtest.Rows[offsets.Span, bool]{
 		"the end is lost":            {offsets.Span{First: 3, Last: -1}, true},
 		"one earlier offset is lost": {offsets.Span{First: 1, Last: 1}, false},
-	}.check(t, func(lost offsets.Span) bool { return p.inMisnamedLogs([]*replica{r}, offsets.Spans{lost}) != nil })
+	}.Check(t, func(lost offsets.Span) bool { return o.ask().MisnamedLogs(changed, offsets.Spans{lost}) != nil })
 }
 
 func compress(s *scene, format, content string) string {
@@ -54,8 +57,8 @@ func TestACompressedSegmentIsDecompressedWhateverItsName(t *testing.T) {
 					log := segmentFile(0, base, ".log")
 					s.write(log, compress(s, format, s.content(log))).rename(log, segmentFile(0, base, extension))
 					o := s.plan().offers(byHand, fromBackup, giveUp).recommends(byHand)
-					equal(t, "losses", len(o.Losses), 0)
-					mentions(t, o.decision().Recommended().Instruction, "decompress the "+format, true)
+					repairtest.Equal(t, "losses", len(o.Losses), 0)
+					repairtest.Mentions(t, o.decision().Recommended.Instruction, "decompress the "+format, true)
 				})
 			}
 		}
@@ -68,8 +71,8 @@ func TestASegmentWithTooHighANumberGetsItsNameBack(t *testing.T) {
 			t.Run(fmt.Sprint(base, " as ", wrong), func(t *testing.T) {
 				s := kraft(t, "abcd|efgh|ijkl").rename(segmentFile(0, base, ".log"), segmentFile(0, wrong, ".log"))
 				o := s.plan().recommends(byHand)
-				equal(t, "losses", len(o.Losses), 0)
-				mentions(t, o.decision().Recommended().Instruction, " to "+batchtest.FileName(base, ".log"), true)
+				repairtest.Equal(t, "losses", len(o.Losses), 0)
+				repairtest.Mentions(t, o.decision().Recommended.Instruction, " to "+batchtest.FileName(base, ".log"), true)
 			})
 		}
 	}
@@ -78,5 +81,5 @@ func TestASegmentWithTooHighANumberGetsItsNameBack(t *testing.T) {
 func TestADamagedBaseOffsetIsNoReasonToRenameASegment(t *testing.T) {
 	s := kraft(t, "abcd|efgh|ijkl").remove(segmentFile(0, 4, ".*"))
 	s.Edit(0, 8, func(batch []byte) { batch[7] = 5 }) // the offset now lies in the deleted segment
-	equal(t, "the file", s.plan().decision().MisnamedLog, "")
+	repairtest.Equal(t, "the file", s.plan().decision().MisnamedLog, "")
 }

@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -52,7 +55,7 @@ func TestANewControllerAsksForTheQuorum(t *testing.T) {
 	s := kraft(t, "a").newDisk(0).config("process.roles=controller", "node.id=0", voters)
 	s.plans(unknownDisk).asks("metadata-quorum, status --config --quorum")
 	otherwise := s.plan().Question().Otherwise
-	mentions(t, otherwise[len(otherwise)-1].Instruction, "rebuild-metadata", true)
+	repairtest.Mentions(t, otherwise[len(otherwise)-1].Instruction, "rebuild-metadata", true)
 	s.quorum().plans()
 }
 
@@ -61,15 +64,18 @@ func TestAControllerWithANewDirectoryIDIsAddedAgain(t *testing.T) {
 	o := s.write("0/meta.properties", s.content("0/meta.properties")+"directory.id="+statefile.UUID{9, 9}.String()).plan()
 	rejoin := firstOf(t, o.Rejoin().More).Line()
 	for _, word := range []string{"remove-controller", "add-controller", s.at("config")} {
-		mentions(t, rejoin, word, true)
+		repairtest.Mentions(t, rejoin, word, true)
 	}
 }
 
 func TestANewNodeWithRecordsIsABroker(t *testing.T) {
 	s := kraft(t, "a").remove("0/*-checkpoint", "0"+metadataLog).quorum()
 	o := s.plan()
-	equal(t, "may be only a controller", o.mayBeOnlyController(o.report.Dirs[0]), false)
-	mentions(t, o.besideLeaders(o.report.Dirs[0])[0].Instruction, "never run", false)
+	dir := o.cluster.Report.Dirs[0]
+	dir.Census = facts.Uncounted
+	d := o.manual().Decision(repairtest.Finding(finding.LogDirMissing, finding.Warning, dir.Path), dir, dir.Path)
+	repairtest.Equal(t, "the new disk of a broker", d.NewDisk, dir)
+	repairtest.Mentions(t, o.manual().NewDiskQuestion(dir).Otherwise[0].Instruction, "never run", false)
 }
 
 func TestANewNodeThatIsNoVoterIsABroker(t *testing.T) {
@@ -80,5 +86,5 @@ func TestANewNodeThatIsNoVoterIsABroker(t *testing.T) {
 
 func TestAConfigurationIsNotAskedForTwice(t *testing.T) {
 	o := zooKeeper(t, "a").config("zookeeper.connect=a:1").plan()
-	o.runs(o.statusWithConfig("give it"), byHand)
+	o.runs(o.Commands().StatusWithConfig("give it"), byHand)
 }

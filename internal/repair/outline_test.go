@@ -9,6 +9,10 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/ask"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 // outline checks a plan by its kinds, paths and commands, and not by its wording.
@@ -39,7 +43,7 @@ func (o outline) is(want ...string) outline {
 	}
 	for _, d := range o.Decisions {
 		kind := string(d.Kind)
-		if d.Kind == Manual {
+		if d.Kind == decision.Manual {
 			kind = string(d.Code)
 		}
 		got = append(got, kind+"? "+o.relative(d.Path))
@@ -104,11 +108,11 @@ func (o outline) commandGist(words []string) string {
 
 func (o outline) runs(step advice.Step, want string) outline {
 	o.s.Helper()
-	equal(o.s.T, step.Instruction, o.gist(step), want)
+	repairtest.Equal(o.s.T, step.Instruction, o.gist(step), want)
 	return o
 }
 
-func (o outline) decision() *Decision {
+func (o outline) decision() *decision.Decision {
 	o.s.Helper()
 	return firstOf(o.s.T, o.Decisions)
 }
@@ -134,7 +138,7 @@ func (o outline) offers(want ...string) outline {
 // recommends checks the recommended choice of the first decision.
 func (o outline) recommends(want string) outline {
 	o.s.Helper()
-	return o.runs(o.decision().Recommended(), want)
+	return o.runs(o.decision().Recommended, want)
 }
 
 // asks checks the question for the running cluster, and the command that reads the answer.
@@ -159,8 +163,8 @@ func (o outline) remedy() *Remedy {
 func (o outline) advises(action advice.Action, holder int32, next string) outline {
 	o.s.Helper()
 	remedy := o.remedy()
-	equal(o.s.T, "the action", remedy.Action, action)
-	equal(o.s.T, "the holder", remedy.Holder, holder)
+	repairtest.Equal(o.s.T, "the action", remedy.Action, action)
+	repairtest.Equal(o.s.T, "the holder", remedy.Holder, holder)
 	return o.runs(o.NextFor(remedy), next)
 }
 
@@ -174,14 +178,14 @@ func (o outline) objects(want ...finding.Precondition) outline {
 	for _, objection := range objections {
 		got = append(got, objection.Precondition)
 	}
-	equal(o.s.T, "the objections", fmt.Sprint(got), fmt.Sprint(want))
+	repairtest.Equal(o.s.T, "the objections", fmt.Sprint(got), fmt.Sprint(want))
 	return o
 }
 
 // leaves checks the content of a file.
 func (o outline) leaves(path, want string) outline {
 	o.s.Helper()
-	equal(o.s.T, path, o.s.content(path), want)
+	repairtest.Equal(o.s.T, path, o.s.content(path), want)
 	return o
 }
 
@@ -193,14 +197,6 @@ func (o outline) logs(want ...string) outline {
 		got = append(got, o.s.Picture(node))
 	}
 	return o.lists("the logs", got, want)
-}
-
-// mentions checks whether a text has a fact that no field carries, such as a name or a number.
-func mentions(t *testing.T, text, fact string, want bool) {
-	t.Helper()
-	if strings.Contains(text, fact) != want {
-		t.Errorf("%q mentions %q: %t", text, fact, !want)
-	}
 }
 
 // The gists of frequent steps.
@@ -219,7 +215,11 @@ const (
 )
 
 // replica returns the plan for a broker's t-0.
-func (o outline) replica(node int32) (*partition, *replica) {
-	p := o.partitions[len(o.partitions)-1]
-	return p, p.replicaOn(node)
+func (o outline) replica(node int32) *planned.Replica {
+	return o.partitions[len(o.partitions)-1].OnBroker(node)
+}
+
+// ask words the decisions about t-0.
+func (o outline) ask() ask.Partition {
+	return ask.Partition{Seen: o.partitions[len(o.partitions)-1].Seen, Cluster: o.cluster, Commands: o.Commands()}
 }

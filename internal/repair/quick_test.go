@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func (s *scene) preview(reading facts.Options) outline {
@@ -20,7 +21,7 @@ func (s *scene) readsInFull(want bool) {
 	plan, err := Read(s.Context(), s.open(), s.options)
 	s.Must(err)
 	inFull, all := plan.Coverage()
-	equal(s.T, "read in full", inFull == all, want)
+	repairtest.Equal(s.T, "read in full", inFull == all, want)
 }
 
 func TestAQuickRepairSkipsPartitionsThatNeedNothing(t *testing.T) {
@@ -56,32 +57,32 @@ func TestAForecastAdvisesAQuickRepairOnlyForTheRealStartup(t *testing.T) {
 			return quickFindsAgain(report, reading)
 		}
 	}
-	rows[facts.Options, bool]{
+	repairtest.Rows[facts.Options, bool]{
 		"the next startup":          {facts.Options{Depth: facts.Quick}, true},
 		"a full check":              {facts.Options{Depth: facts.Full}, false},
 		"an imagined crash":         {facts.Options{Depth: facts.Quick, Unclean: true}, false},
 		"an imagined full recovery": {facts.Options{Depth: facts.Quick, NoRecoveryPoint: true}, false},
-	}.check(t, forecast(facts.FullUpTo+1))
-	equal(t, "small logs", forecast(facts.FullUpTo)(facts.Options{Depth: facts.Quick}), false)
+	}.Check(t, forecast(facts.FullUpTo+1))
+	repairtest.Equal(t, "small logs", forecast(facts.FullUpTo)(facts.Options{Depth: facts.Quick}), false)
 }
 
 func TestLargeLogsAreNotReadTwice(t *testing.T) {
 	narrowing := func(s *scene, logBytes int64) string {
 		o := s.plan()
-		o.report.LogBytes = logBytes
+		o.cluster.Report.LogBytes = logBytes
 		return o.Narrowing().Line()
 	}
 	const large = facts.FullUpTo + 1
 	s := zooKeeper(t, "ab|c").badIndex(0, 0)
-	equal(t, "one partition", narrowing(s, large), "--topic t --partition 0")
-	equal(t, "small logs", narrowing(s, large-1), "")
+	repairtest.Equal(t, "one partition", narrowing(s, large), "--topic t --partition 0")
+	repairtest.Equal(t, "small logs", narrowing(s, large-1), "")
 	s.options.Quick = true
-	equal(t, "already quick", narrowing(s, large), "")
+	repairtest.Equal(t, "already quick", narrowing(s, large), "")
 	s.options.Quick = false
 	s.opening.Filter.Topic = "t"
-	equal(t, "already chosen", narrowing(s, large), "")
-	equal(t, "only the log dir", narrowing(zooKeeper(t, "a").write("0/notes/todo", ""), large), "--quick")
-	equal(t, "the metadata log", narrowing(kraft(t, "a").zeroMetadata(0), large), "")
+	repairtest.Equal(t, "already chosen", narrowing(s, large), "")
+	repairtest.Equal(t, "only the log dir", narrowing(zooKeeper(t, "a").write("0/notes/todo", ""), large), "--quick")
+	repairtest.Equal(t, "the metadata log", narrowing(kraft(t, "a").zeroMetadata(0), large), "")
 }
 
 func TestAQuickRepairSkipsAnIndexThatStartupRebuilds(t *testing.T) {

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/metadata"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 // oneOfThreeVoters returns node 0 alone, which is a broker and a controller.
@@ -21,15 +24,15 @@ func TestAVoterOnlyFetchesItsLogFromAProvenMajority(t *testing.T) {
 	s := oneOfThreeVoters(t).zeroMetadata(0)
 	const ask = askBoth + "repair --leaders --quorum"
 	o := s.plans(askMetadata0).offers(ask, makeDigest).asks(ask)
-	equal(t, "asks the controllers", o.decision().AsksQuorum(), true)
-	equal(t, "may be on another disk", o.Question().Quorum.OtherDisk, false)
+	repairtest.Equal(t, "asks the controllers", o.decision().AsksQuorum(), true)
+	repairtest.Equal(t, "may be on another disk", o.Question().Quorum.OtherDisk, false)
 
 	o = s.quorum().plans(askMetadata0).asks(askBoth + "repair --leaders")
-	mentions(t, o.decision().Situation, "--leaders", true)
-	mentions(t, o.Question().Ask.Line(), "saved-quorum", true)
+	repairtest.Mentions(t, o.decision().Situation, "--leaders", true)
+	repairtest.Mentions(t, o.Question().Ask.Line(), "saved-quorum", true)
 
 	s.leaders(ledByOther).repair().is("move-away 0" + metadataLog)
-	equal(t, "the log exists", s.exists("0"+metadataLog), false)
+	repairtest.Equal(t, "the log exists", s.exists("0"+metadataLog), false)
 }
 
 func TestKnownLeadersAreNotAskedForAgain(t *testing.T) {
@@ -47,7 +50,7 @@ func TestAControllerWithUnknownVotersIsNotChanged(t *testing.T) {
 
 func TestALinkedMetadataLogNamesWhereItsFilesStay(t *testing.T) {
 	o := oneOfThreeVoters(t).zeroMetadata(0).link("0" + metadataLog).quorum().leaders(ledByOther).plan()
-	mentions(t, firstOf(t, o.Steps).Text, "elsewhere", true)
+	repairtest.Mentions(t, firstOf(t, o.Steps).Text, "elsewhere", true)
 }
 
 func TestAMissingMetadataLogMayBeOnAnotherDisk(t *testing.T) {
@@ -73,24 +76,28 @@ func TestAPipeIsReplacedByAFileInCommands(t *testing.T) {
 	o := Options{ReadingFlags: advice.Run("--leaders", "-", "--quorum", "-")}
 	o.ReplaceLeadersPipe()
 	o.ReplaceQuorumPipe()
-	equal(t, "flags", o.ReadingFlags.Line(), "--leaders topics.txt --quorum quorum.txt")
+	repairtest.Equal(t, "flags", o.ReadingFlags.Line(), "--leaders topics.txt --quorum quorum.txt")
 	for _, flags := range []advice.Command{advice.Run("--user", "kafka"), advice.Run("--quorum")} {
 		o = Options{ReadingFlags: slices.Clone(flags)}
 		o.ReplaceQuorumPipe()
-		equal(t, "flags without a pipe", o.ReadingFlags.Line(), flags.Line())
+		repairtest.Equal(t, "flags without a pipe", o.ReadingFlags.Line(), flags.Line())
 	}
 }
 
 func TestWhatComesBeforeAnUnconfirmedQuestion(t *testing.T) {
-	rows[*scene, bool]{
+	repairtest.Rows[*scene, bool]{
 		"a decision about damage":                   {zooKeeper(t, "ab|c").zero(0, 0), true},
 		"startup truncates, and the broker fetches": {zooKeeper(t, "ab").zero(0, 0).leaders(ledByOther), false},
 		"a step for a harmless problem":             {zooKeeper(t, "ab|c", "ab|cd").badIndex(0, 2).write("1"+watermarks, entry(3)).catchUp(), false},
-	}.check(t, func(s *scene) bool { return s.plan().hasOtherWork() })
+	}.Check(t, func(s *scene) bool {
+		o := s.plan()
+		return hasOtherWork(o.cluster.Report, o.Work)
+	})
 }
 
 func TestLeadersAreAskedForAgainIfAPartitionNeedsThem(t *testing.T) {
 	o := oneOfThreeVoters(t).leaders(ledByOther).plan()
-	ask, _ := o.quorumCommands(o.report.Dirs[0], true)
-	o.runs(ask, "topics, metadata-quorum")
+	adviser := metadata.Adviser{Cluster: o.cluster, Commands: o.Commands()}
+	q := adviser.Question(&decision.Decision{QuorumOf: o.cluster.Report.Dirs[0]}, &advice.Question{OnlyLeaders: true})
+	o.runs(q.Ask, "topics, metadata-quorum")
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func (o outline) nextIs(want string) outline {
@@ -24,12 +25,12 @@ func (o outline) heeds(step advice.Step, want string) outline {
 func TestAReadOnlyLogDirIsNotRepaired(t *testing.T) {
 	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).readOnly("0")
 	o := s.plans("write-log 0/t-0").nextIs("make writable").heeds(advice.Repair(nil), "make writable").heeds(advice.Explain("x"), "explain")
-	o.runs(o.ApplyAdvice("repair"), byHand)
+	o.runs(o.Commands().Apply("repair"), byHand)
 	remedy := o.remedy()
 	o.HeedDisks(First{}, []*Remedy{remedy})
 	o.runs(remedy.Step, "make writable")
 	_, err := Apply(t.Context(), s.open(), unasked, t.TempDir(), journal.Options{})
-	equal(t, "refused", errors.Is(err, place.ErrRefused), true)
+	repairtest.Equal(t, "refused", errors.Is(err, place.ErrRefused), true)
 }
 
 func TestAReadOnlyLogDirCanSupplyBatches(t *testing.T) {
@@ -53,9 +54,9 @@ func TestChoicesThatWouldWriteLoseTheirCommands(t *testing.T) {
 
 func TestOnlyARepairNeedsAllLogDirsWritable(t *testing.T) {
 	o := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).readOnly("0").plan()
-	rows[advice.Step, bool]{
+	repairtest.Rows[advice.Step, bool]{
 		"a repair":                           {advice.Repair(nil), true},
-		"a repair whose command is withheld": {o.ApplyAdvice("repair"), true},
+		"a repair whose command is withheld": {o.Commands().Apply("repair"), true},
 		"a move on the writable disk":        {advice.MoveAway("x"), false},
-	}.check(t, func(step advice.Step) bool { return o.mustFail(step, o.s.Replica(1)) })
+	}.Check(t, func(step advice.Step) bool { return o.readOnly.MustFail(step, o.s.Replica(1)) })
 }

@@ -10,8 +10,10 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/journal"
-	"github.com/kafsck/kafsck/internal/replicas/inventory"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -39,12 +41,12 @@ func TestTheEpochGoesOnlyIfNoPartitionNeedsIt(t *testing.T) {
 	const other = "Topic: u Partition: 0 "
 	for name, c := range map[string]struct {
 		answer string
-		want   []StepKind
+		want   []planned.StepKind
 	}{
-		"not eligible":            {"Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: LastKnownElr:\n", []StepKind{MoveAway}},
-		"eligible":                {eligible, []StepKind{LeaveELR, MoveAway}},
-		"unknown":                 {"Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: N/A LastKnownElr: N/A\n", []StepKind{LeaveELR, MoveAway}},
-		"its own partition waits": {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 0\n", []StepKind{LeaveELR, MoveAway}},
+		"not eligible":            {"Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: LastKnownElr:\n", []planned.StepKind{planned.MoveAway}},
+		"eligible":                {eligible, []planned.StepKind{planned.LeaveELR, planned.MoveAway}},
+		"unknown":                 {"Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: N/A LastKnownElr: N/A\n", []planned.StepKind{planned.LeaveELR, planned.MoveAway}},
+		"its own partition waits": {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 0\n", []planned.StepKind{planned.LeaveELR, planned.MoveAway}},
 		"another would lead":      {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 1\n", nil},
 		"another would be needed": {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0,1 LastKnownElr: 0\n", nil},
 		"still in sync":           {eligible + other + "Leader: 1 Replicas: 0,1 Isr: 0,1 Elr: LastKnownElr:\n", nil},
@@ -53,11 +55,11 @@ func TestTheEpochGoesOnlyIfNoPartitionNeedsIt(t *testing.T) {
 			cluster, o := afterCleanStop(t, c.answer)
 			plan, err := Read(t.Context(), cluster.Open(), o)
 			cluster.Must(err)
-			var got []StepKind
+			var got []planned.StepKind
 			for _, s := range plan.Steps {
 				got = append(got, s.Kind)
 			}
-			asks := slices.ContainsFunc(plan.Decisions, func(d *Decision) bool { return d.Kind == Unseen })
+			asks := slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.Kind == decision.Unseen })
 			if !slices.Equal(got, c.want) || asks != (c.want == nil) {
 				t.Error(describe(plan))
 			}
@@ -74,7 +76,7 @@ func TestAnAnswerWithoutSettingsProvesNothing(t *testing.T) {
 	cluster.Must(err)
 	plan, err := Read(t.Context(), cluster.Open(), o)
 	cluster.Must(err)
-	if len(plan.Steps) > 0 || plan.Decisions[0].Kind != Unseen {
+	if len(plan.Steps) > 0 || plan.Decisions[0].Kind != decision.Unseen {
 		t.Error(describe(plan))
 	}
 }
@@ -116,11 +118,11 @@ func TestThePlanSaysWhatIsLeftToFetch(t *testing.T) {
 	if len(plan.Refetches) != 1 || plan.Refetches[0].Bytes != size || plan.CaughtUp().IsZero() {
 		t.Fatalf("the replica has %d bytes; fetched again: %+v", size, plan.Refetches)
 	}
-	for want, f := range map[Fit]Refetch{
-		Fits:          {Bytes: 10, Free: 10},
-		FitsAfterMove: {Bytes: 10, Free: 2, Moved: 8},
-		DoesNotFit:    {Bytes: 10, Free: 2, Moved: 7},
-		FitUnknown:    {Bytes: 10, Free: 10, Unsized: 1},
+	for want, f := range map[refetch.Fit]refetch.Amount{
+		refetch.Fits:          {Bytes: 10, Free: 10},
+		refetch.FitsAfterMove: {Bytes: 10, Free: 2, Moved: 8},
+		refetch.DoesNotFit:    {Bytes: 10, Free: 2, Moved: 7},
+		refetch.FitUnknown:    {Bytes: 10, Free: 10, Unsized: 1},
 	} {
 		if got := f.Fit(); got != want {
 			t.Errorf("%+v fits: %s, want %s", f, got, want)
@@ -133,7 +135,7 @@ func TestZooKeeperHasNoEligibleLeadersToLeave(t *testing.T) {
 	c.Must(os.WriteFile(filepath.Join(c.Dirs[0], "meta.properties"), []byte("version=0\nbroker.id=0\n"), 0o600))
 	plan, err := Read(t.Context(), c.Open(), o)
 	c.Must(err)
-	if len(plan.Steps) != 1 || plan.Steps[0].Kind != MoveAway || len(plan.Decisions) > 0 {
+	if len(plan.Steps) != 1 || plan.Steps[0].Kind != planned.MoveAway || len(plan.Decisions) > 0 {
 		t.Error(describe(plan))
 	}
 }
@@ -148,29 +150,6 @@ func TestDeletedSegmentsAreFetchedToo(t *testing.T) {
 		c.Must(err)
 		if len(plan.Refetches) != 1 || plan.Refetches[0].Bytes != size {
 			t.Errorf("without segment %d: the replica had %d bytes; fetched again: %+v", base, size, plan.Refetches)
-		}
-	}
-}
-
-func TestEstimateBytes(t *testing.T) {
-	intact := inventory.Segment{Base: 10, End: 20, Size: 1000}
-	damaged := inventory.Segment{Base: 20, End: 22, Size: 1000, Damaged: true}
-	zeroed := inventory.Segment{Base: 30, End: 30, Size: 1000, Damaged: true}
-	empty := inventory.Segment{Base: 40, End: 40}
-	for _, c := range []struct {
-		name     string
-		segments []inventory.Segment
-		bytes    int64
-		known    bool
-	}{
-		{"the average of all intact segments", []inventory.Segment{{End: 10, Size: 3000}, intact}, 10_000, true},
-		{"a damaged segment is left out", []inventory.Segment{intact, damaged}, 5000, true},
-		{"unless no other has a batch", []inventory.Segment{damaged, empty}, 25_000, true},
-		{"no batch is intact", []inventory.Segment{zeroed, empty}, 0, false},
-		{"the directory is gone", nil, 0, false},
-	} {
-		if bytes, known := estimateBytes(c.segments, 50); bytes != c.bytes || known != c.known {
-			t.Errorf("%s: got %d, %v", c.name, bytes, known)
 		}
 	}
 }

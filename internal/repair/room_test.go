@@ -1,12 +1,14 @@
 package repair
 
 import (
-	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/disk"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 const makeRoom = "usage --free"
@@ -18,9 +20,9 @@ func TestStepsThatDoNotFitWaitForRoom(t *testing.T) {
 
 func TestStepsOnAnotherDiskNeedNoRoom(t *testing.T) {
 	o := zooKeeper(t, "ab|c", "ab|c").badIndex(1, 0).disk("0", logdir.Space{}).plan().nextIs("repair").recommends(makeRoom)
-	mentions(t, o.Next().Instruction, "another file system", true)
-	mentions(t, o.withRoom(advice.Explain("x")).Instruction, "another file system", false)
-	mentions(t, o.s.free(1<<40).plan().Next().Instruction, "another file system", false)
+	repairtest.Mentions(t, o.Next().Instruction, "another file system", true)
+	repairtest.Mentions(t, o.full.WithRoom(advice.Explain("x")).Instruction, "another file system", false)
+	repairtest.Mentions(t, o.s.free(1<<40).plan().Next().Instruction, "another file system", false)
 }
 
 func TestAFollowerOnAFullDiskIsMovedAwayInsteadOfFilled(t *testing.T) {
@@ -40,7 +42,7 @@ func (s *scene) makesRoomBy(want string) {
 	s.Helper()
 	o := s.disk("0", logdir.Space{}).plan()
 	var step advice.Step
-	if more := o.roomDecision(s.Dirs[0]).recommended.More; more != nil {
+	if more := (disk.Full{Path: s.Dirs[0]}).Decision(o.Decisions).Recommended.More; more != nil {
 		step = more[0]
 	}
 	o.runs(step, want)
@@ -68,26 +70,20 @@ func TestAPartitionOnADiskOfItsOwn(t *testing.T) {
 	s.zero(0, 0).plans("move-away 0/t-0", "refetch 0/t-0")
 }
 
-func TestAsFewReplicasAsPossibleAreMovedForRoom(t *testing.T) {
-	sizes := map[string]int64{"small": 1, "large": roomToMake}
-	equal(t, "one is enough", fmt.Sprint(largestToMove([]string{"small", "large"}, sizes)), "[large]")
-	equal(t, "many small ones", len(largestToMove(slices.Repeat([]string{"small"}, MostNamed+1), sizes)), MostNamed)
-}
-
 func TestWhichStepsNeedRoom(t *testing.T) {
 	o := zooKeeper(t, "a").free(0).plan()
-	dir, path := o.report.Dirs[0], o.s.Replica(0)
+	dir, path := o.cluster.Report.Dirs[0], o.s.Replica(0)
 	type room struct{ fits, relieved bool }
-	move := &Step{Kind: MoveAway, Path: path}
-	rows[[]*Step, room]{
-		"a directory moves away":     {[]*Step{move}, room{true, true}},
-		"only one of its files does": {[]*Step{{Kind: MoveAway, Path: path, Files: []string{"x"}}}, room{}},
-		"a checkpoint is written":    {[]*Step{{Kind: WriteCheckpoint, Path: path}}, room{}},
-		"more is written than moved": {[]*Step{move, {Kind: WriteLog, Path: path, Bytes: 1 << 30}}, room{}},
-	}.check(t, func(steps []*Step) room {
-		o.Steps = steps
-		disk := o.measure(dir, dir.Path)
-		return room{disk.fits, disk.relieved}
+	move := &planned.Step{Kind: planned.MoveAway, Path: path}
+	repairtest.Rows[[]*planned.Step, room]{
+		"a directory moves away":     {[]*planned.Step{move}, room{true, true}},
+		"only one of its files does": {[]*planned.Step{{Kind: planned.MoveAway, Path: path, Files: []string{"x"}}}, room{}},
+		"a checkpoint is written":    {[]*planned.Step{{Kind: planned.WriteCheckpoint, Path: path}}, room{}},
+		"more is written than moved": {[]*planned.Step{move, {Kind: planned.WriteLog, Path: path, Bytes: 1 << 30}}, room{}},
+	}.Check(t, func(steps []*planned.Step) room {
+		full := disk.Full{Dir: dir, Path: dir.Path}
+		full.Measure(o.cluster.Store.FS(), steps, nil)
+		return room{full.Fits, full.Relieved}
 	})
 }
 
@@ -96,5 +92,5 @@ func TestAnEmptyLogDirHasNothingToMove(t *testing.T) {
 }
 
 func TestNothingFitsOnAFullDisk(t *testing.T) {
-	equal(t, "fit", (&Refetch{Bytes: 1}).Fit(), DoesNotFit)
+	repairtest.Equal(t, "fit", (&refetch.Amount{Bytes: 1}).Fit(), refetch.DoesNotFit)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/store"
@@ -369,14 +370,13 @@ func (s *scene) open() *store.Store {
 // plan plans after a full read.
 func (s *scene) plan() outline {
 	s.Helper()
-	plan := &Plan{store: s.open(), options: s.options}
-	var err error
-	plan.cluster, err = survey.Read(s.Context(), plan.store, s.options.Sources, facts.Options{Depth: facts.Full})
+	surveyed, err := survey.Read(s.Context(), s.open(), s.options.Sources, facts.Options{Depth: facts.Full})
 	s.Must(err)
 	for _, change := range s.assumed {
-		change(plan.cluster)
+		change(surveyed)
 	}
-	s.Must(plan.decide(s.Context()))
+	plan, err := makePlan(s.Context(), surveyed, s.options)
+	s.Must(err)
 	s.Must(errors.Join(plan.Unread...))
 	return outline{plan, s}
 }
@@ -393,6 +393,6 @@ func (s *scene) repair() outline {
 	applied, err := Apply(s.Context(), s.open(), s.options, s.TempDir(), journal.Options{})
 	s.Must(err)
 	s.Must(errors.Join(applied.Unread...))
-	equal(s.T, "steps in vain", len(applied.InVain), 0)
+	repairtest.Equal(s.T, "steps in vain", len(applied.InVain), 0)
 	return outline{applied.Plan, s}
 }

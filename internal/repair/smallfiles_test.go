@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/files"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -16,7 +19,7 @@ func (o outline) rebuilds(want ...string) outline {
 	o.s.Helper()
 	var got []string
 	for _, step := range o.Steps {
-		if step.Kind != Rebuild {
+		if step.Kind != planned.Rebuild {
 			continue
 		}
 		for _, name := range step.Files {
@@ -24,23 +27,6 @@ func (o outline) rebuilds(want ...string) outline {
 		}
 	}
 	return o.lists("rebuilt files", got, want)
-}
-
-func TestRemedyForATopicID(t *testing.T) {
-	type f = topicIDFile
-	rows[f, StepKind]{
-		"a readable id is never replaced":       {f{valid: true, idKnown: true}, ""},
-		"damaged":                               {f{damaged: true, idKnown: true}, WriteTopicID},
-		"the records would become a stray":      {f{missing: true, idKnown: true, assigned: true, hasRecords: true}, WriteTopicID},
-		"restored records would become a stray": {f{missing: true, idKnown: true, assigned: true, getsRecords: true}, WriteTopicID},
-		"an empty stray loses nothing":          {f{missing: true, idKnown: true, assigned: true}, ""},
-		"ZooKeeper needs no id":                 {f{missing: true, idKnown: true, hasRecords: true}, ""},
-		"a new directory":                       {f{missing: true, idKnown: true, newDirectory: true}, WriteTopicID},
-		"a new directory before Kafka 2.8":      {f{missing: true, newDirectory: true, zooKeeper: true}, ""},
-		"ZooKeeper has the unknown id":          {f{damaged: true, zooKeeper: true}, MoveAway},
-		"the metadata log has a fixed id":       {f{damaged: true, metadataLog: true}, MoveAway},
-		"KRaft would make it a stray":           {f{damaged: true}, ""},
-	}.check(t, f.remedy)
 }
 
 func TestAMissingTopicIDIsWritten(t *testing.T) {
@@ -54,13 +40,13 @@ func TestAMissingTopicIDIsWritten(t *testing.T) {
 func TestOnlyTheDamagedIndexIsRebuilt(t *testing.T) {
 	s := zooKeeper(t, "ab|c").badIndex(0, 0).write(segmentFile(0, 0, ".timeindex.deleted"), "")
 	o := s.plans("rebuild 0/t-0").rebuilds(segmentFile(0, 0, ".index")).advises(advice.ToRebuildIndex, nobody, "rebuild-index --in-place")
-	mentions(t, firstOf(t, o.Steps).Text, "more", false)
+	repairtest.Mentions(t, firstOf(t, o.Steps).Text, "more", false)
 	before, err := os.Stat(s.at(segmentFile(0, 0, ".timeindex")))
 	s.Must(err)
 	s.repair().leaves(segmentFile(0, 0, ".index"), "")
 	after, err := os.Stat(s.at(segmentFile(0, 0, ".timeindex")))
 	s.Must(err)
-	equal(t, "the time index is the same file", os.SameFile(before, after), true)
+	repairtest.Equal(t, "the time index is the same file", os.SameFile(before, after), true)
 }
 
 func TestRebuildIndexIsNotAdvisedIfMoreIsNeeded(t *testing.T) {
@@ -79,7 +65,7 @@ func TestStartupRebuildsTheIndexesThatItRecovers(t *testing.T) {
 func TestIndexesOfADamagedSegmentStayAsEvidence(t *testing.T) {
 	s := zooKeeper(t, "ab|cd|ef|g").zero(0, 2).badIndex(0, 0).badIndex(0, 2).badIndex(0, 4)
 	o := s.repair().rebuilds(segmentFile(0, 0, ".index"), segmentFile(0, 4, ".index")).leaves(segmentFile(0, 2, ".index"), garbage)
-	mentions(t, firstOf(t, o.Steps).Text, "1 more", true)
+	repairtest.Mentions(t, firstOf(t, o.Steps).Text, "1 more", true)
 }
 
 func TestTransactionFilesAfterALossStayAsEvidence(t *testing.T) {
@@ -104,60 +90,62 @@ func TestAMissingSnapshotIsRebuilt(t *testing.T) {
 func TestOnlyFilesThatStopTheBrokerAreMovedAway(t *testing.T) {
 	s := zooKeeper(t, "a").write("0/t-0/notes.txt", "x").write("0/t-0/server.log", "x")
 	s.repair().is("move-away 0/t-0").leaves("0/t-0/notes.txt", "x")
-	equal(t, "server.log exists", s.exists("0/t-0/server.log"), false)
+	repairtest.Equal(t, "server.log exists", s.exists("0/t-0/server.log"), false)
 }
 
 func TestWhichFileFixesAFinding(t *testing.T) {
-	r := zooKeeper(t, "ab").plan().partitions[0].replicas[0]
+	r := zooKeeper(t, "ab").plan().partitions[0].Replicas[0]
 	index, snapshot, log := batchtest.FileName(0, ".index"), batchtest.FileName(0, ".snapshot"), batchtest.FileName(0, ".log")
 	wrong := func(file string) *finding.Finding {
-		return newFinding(finding.IndexOffsetMismatch, finding.Error, file)
+		return repairtest.Finding(finding.IndexOffsetMismatch, finding.Error, file)
 	}
 	fix := func(f *finding.Finding) string {
-		if name, ok := r.derivedFiles().fileThatFixes(f); ok {
+		if name, ok := files.NewDerived(r.Log, r.Rewritten).FileThatFixes(f); ok {
 			return name
 		}
 		return ""
 	}
-	oldSnapshot := newFinding(finding.SnapshotMismatch, finding.Warning, snapshot)
-	tooLarge := newFinding(finding.LoadFails, finding.Error, index)
-	rows[*finding.Finding, string]{
+	oldSnapshot := repairtest.Finding(finding.SnapshotMismatch, finding.Warning, snapshot)
+	tooLarge := repairtest.Finding(finding.LoadFails, finding.Error, index)
+	repairtest.Rows[*finding.Finding, string]{
 		"a wrong index":                  {wrong(index), index},
-		"only a note":                    {newFinding(finding.IndexOffsetMismatch, finding.Info, index), ""},
-		"a missing index":                {newFinding(finding.IndexMissing, finding.Warning, log), index},
+		"only a note":                    {repairtest.Finding(finding.IndexOffsetMismatch, finding.Info, index), ""},
+		"a missing index":                {repairtest.Finding(finding.IndexMissing, finding.Warning, log), index},
 		"an index that startup swaps in": {wrong(index + ".swap"), index + ".swap"},
 		"a deleted index":                {wrong(index + ".deleted"), ""},
 		"an index without an offset":     {wrong("x.index"), ""},
 		"a log is never derived":         {wrong(log), ""},
 		"nor is a cleaned log":           {wrong(log + ".swap"), ""},
-		"a wrong owner":                  {newFinding(finding.OwnerMismatch, finding.Error, index), ""},
+		"a wrong owner":                  {repairtest.Finding(finding.OwnerMismatch, finding.Error, index), ""},
 		"an index that is too large":     {tooLarge, index},
-		"a snapshot that startup loads":  {newFinding(finding.SnapshotMismatch, finding.Error, snapshot), snapshot},
+		"a snapshot that startup loads":  {repairtest.Finding(finding.SnapshotMismatch, finding.Error, snapshot), snapshot},
 		"a snapshot that nothing needs":  {oldSnapshot, ""},
-	}.check(t, fix)
+	}.Check(t, fix)
 
-	r.Config.IndexInterval.Value, _ = r.overfull(tooLarge)
-	equal(t, "the topic's interval just fits", fix(tooLarge), index)
-	r.Config.IndexInterval.Value--
-	equal(t, "it would be too large again", fix(tooLarge), "")
-	r.logRewritten = true
-	equal(t, "a snapshot of a new log", fix(oldSnapshot), snapshot)
-	r.logRewritten = false
-	r.Findings = append(r.Findings, new(finding.At(finding.TxnIndexEntryMissing, batchtest.FileName(0, ".txnindex"))))
-	equal(t, "a snapshot that a .txnindex is made from", fix(oldSnapshot), snapshot)
+	r.Seen.Config.IndexInterval.Value, _ = files.Overfull(r.Seen, tooLarge)
+	repairtest.Equal(t, "the topic's interval just fits", fix(tooLarge), index)
+	r.Seen.Config.IndexInterval.Value--
+	repairtest.Equal(t, "it would be too large again", fix(tooLarge), "")
+	r.Rewritten = true
+	repairtest.Equal(t, "a snapshot of a new log", fix(oldSnapshot), snapshot)
+	r.Rewritten = false
+	r.Seen.Findings = append(r.Seen.Findings, new(finding.At(finding.TxnIndexEntryMissing, batchtest.FileName(0, ".txnindex"))))
+	repairtest.Equal(t, "a snapshot that a .txnindex is made from", fix(oldSnapshot), snapshot)
 }
 
 func TestWhichFilesCanBeDerivedBesideDamage(t *testing.T) {
-	p, r := zooKeeper(t, "ab|cd|e").zero(0, 2).plan().replica(0)
-	canDerive := func(name string) bool { return r.canDerive(logdir.ParseName(name), p.damageOf(r)) }
+	r := zooKeeper(t, "ab|cd|e").zero(0, 2).plan().replica(0)
+	canDerive := func(name string) bool {
+		return files.DamageOf(r.Partition.Seen, r.Seen).AllowsRebuild(r.Seen, logdir.ParseName(name))
+	}
 	txnIndex := batchtest.FileName(0, ".txnindex")
-	rows[string, bool]{
+	repairtest.Rows[string, bool]{
 		"a .txnindex just before the loss": {txnIndex, true},
 		"a snapshot":                       {batchtest.FileName(4, ".snapshot"), false},
 		"an index without a log":           {batchtest.FileName(9, ".index"), false},
-	}.check(t, canDerive)
-	p, r = zooKeeper(t, "ab|cd|e").tear(segmentFile(0, 2, ".log")).plan().replica(0)
-	equal(t, "no offset is lost", canDerive(txnIndex), true)
+	}.Check(t, canDerive)
+	r = zooKeeper(t, "ab|cd|e").tear(segmentFile(0, 2, ".log")).plan().replica(0)
+	repairtest.Equal(t, "no offset is lost", canDerive(txnIndex), true)
 }
 
 func TestAnIndexThatProvesALossStays(t *testing.T) {
@@ -169,5 +157,5 @@ func TestAnIndexThatProvesALossStays(t *testing.T) {
 func TestATransactionIndexWithoutAbortsIsRemoved(t *testing.T) {
 	s, file := zooKeeper(t, "A+|c"), segmentFile(0, 0, ".txnindex")
 	s.write(file, garbage).repair()
-	equal(t, "the file exists", s.exists(file), false)
+	repairtest.Equal(t, "the file exists", s.exists(file), false)
 }

@@ -43,7 +43,7 @@ func TestTruncatedMetadataMakesNoPartitionStray(t *testing.T) {
 				continue
 			}
 			strays++
-			if command := d.Recommended().Line(); strings.Contains(command, d.Path) {
+			if command := d.Recommended.Line(); strings.Contains(command, d.Path) {
 				t.Errorf("cut at %d: the plan recommends %s", position, command)
 			}
 		}

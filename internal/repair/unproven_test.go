@@ -5,15 +5,17 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/repair/ask"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func TestACrashedNextLeaderIsComparedFirst(t *testing.T) {
 	s := zooKeeper(t, "ab", "ab").only("0").leaders(offline)
 	o := s.plans("unseen-replica? 0").offers("mkdir, scp, status --from", "ssh scrub --digest, scp, status", "status --assume-complete")
 	o.runs(o.AskForEvidence(), "mkdir, scp, status --from")
-	equal(t, "damage", o.LeavesDamage(), false)
+	repairtest.Equal(t, "damage", o.LeavesDamage(), false)
 	o = s.from("1").plans()
-	o.runs(o.StatusAdvice(), "status --from")
+	o.runs(o.Commands().Status(), "status --from")
 }
 
 func TestARewrittenNextLeaderNeedsNoComparison(t *testing.T) {
@@ -23,6 +25,6 @@ func TestARewrittenNextLeaderNeedsNoComparison(t *testing.T) {
 func TestManyUnprovenPartitionsAreComparedByDigest(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	open := slices.Repeat([]facts.UnprovenReplica{{Partition: "t-0", Others: []int32{1}}}, MostNamed+1)
-	o.runs(o.evidenceChoices(open)[0], "ssh scrub --digest, scp, status")
-	o.runs(o.evidenceChoices(open[1:])[0], "mkdir, scp, status --from")
+	o.runs(ask.EvidenceChoices(open, o.Commands())[0], "ssh scrub --digest, scp, status")
+	o.runs(ask.EvidenceChoices(open[1:], o.Commands())[0], "mkdir, scp, status --from")
 }

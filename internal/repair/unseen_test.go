@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 const unseenReplica = "unseen-replica? 0/t-0"
@@ -16,7 +17,7 @@ func TestOneBrokerAloneAsksWhoLeads(t *testing.T) {
 	o := zooKeeper(t, "ab|c").zero(0, 0).plans(unseenReplica).asks(whoLeads)
 	o.offers(whoLeads, makeDigest, moveOut, giveUp).recommends("").advises(advice.ToRestore, nobody, byHand)
 	o.runs(firstOf(t, o.NextStep(o.decision()).More), "plan")
-	equal(t, "asks the controllers", o.decision().AsksQuorum(), false)
+	repairtest.Equal(t, "asks the controllers", o.decision().AsksQuorum(), false)
 }
 
 func TestStartingIsAChoiceIfItTruncatesTheDamage(t *testing.T) {
@@ -30,7 +31,7 @@ func TestAMissingDirectoryCannotBeMovedAway(t *testing.T) {
 func TestSeveralZooKeeperBrokersAreProbablyAll(t *testing.T) {
 	s := zooKeeper(t, "abc|d", "abc|d").zero(0, 0, 1).zero(1, 0)
 	o := s.plans(unseenReplica).offers(whoLeads, makeDigest, giveUp).recommends(giveUp).asks("")
-	mentions(t, o.decision().Situation, "1 offset", true)
+	repairtest.Mentions(t, o.decision().Situation, "1 offset", true)
 	s.digest(1).plans(unseenReplica).recommends(giveUp)
 }
 
@@ -40,14 +41,14 @@ func TestALogDirWithoutAnIDIsNotSeveralBrokers(t *testing.T) {
 
 func TestNoLossIsRecommendedWhileAKnownReplicaIsUnseen(t *testing.T) {
 	o := kraft(t, "ab|c", "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0", "1").plans(unseenReplica).recommends("")
-	mentions(t, o.decision().Situation, "broker 2", true)
-	mentions(t, o.Scope(), "broker 2", true)
+	repairtest.Mentions(t, o.decision().Situation, "broker 2", true)
+	repairtest.Mentions(t, o.Scope(), "broker 2", true)
 }
 
 func TestOutdatedLeadersAreAskedForAgain(t *testing.T) {
 	o := zooKeeper(t, "ab|c").zero(0, 0).leaders(stillInSync).plans(unseenReplica).asks(askAgain)
-	mentions(t, o.decision().Situation, "--leaders", true)
-	mentions(t, o.Question().Ask.Line(), "saved-leaders", true)
+	repairtest.Mentions(t, o.decision().Situation, "--leaders", true)
+	repairtest.Mentions(t, o.Question().Ask.Line(), "saved-leaders", true)
 }
 
 func TestAReplicaThatTheLeadersFileOmitsIsNeverEmptied(t *testing.T) {
@@ -57,7 +58,7 @@ func TestAReplicaThatTheLeadersFileOmitsIsNeverEmptied(t *testing.T) {
 func TestAnOfflinePartitionNeedsACopyOfAnotherReplica(t *testing.T) {
 	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0").leaders(offline)
 	o := s.plans(unseenReplica).offers(copyHere, giveUp).recommends("")
-	mentions(t, o.decision().Choices[0].Line(), "BROKER1:", true)
+	repairtest.Mentions(t, o.decision().Choices[0].Line(), "BROKER1:", true)
 	s.from("1").plans(unseenReplica).offers(fromBackup, giveUp).recommends(giveUp)
 }
 
@@ -81,24 +82,27 @@ func TestThePlanSaysWhyAReplicaCouldBeElected(t *testing.T) {
 		eligible + waits: "for u-0",
 		strings.Replace(ledByOther, "LastKnownElr:", "LastKnownElr: 0", 1): "in sync",
 	} {
-		mentions(t, s.leaders(output).plans(unseenReplica).offers(copyHere, askAgain).decision().Situation, fact, true)
+		repairtest.Mentions(t, s.leaders(output).plans(unseenReplica).offers(copyHere, askAgain).decision().Situation, fact, true)
 	}
-	mentions(t, s.withTopicU().leaders(eligible).plan().decision().Situation, "lacks u-0", true)
+	repairtest.Mentions(t, s.withTopicU().leaders(eligible).plan().decision().Situation, "lacks u-0", true)
 }
 
 func TestRecordsThatAnotherCopyHasAreNotCountedAsLost(t *testing.T) {
 	s := zooKeeper(t, "ab|cd|e", "ab|cd|e").remove("0/t-0").zero(1, 2)
 	remedies, _ := s.plan().Remedies()
 	i := slices.IndexFunc(remedies, func(r *Remedy) bool { return r.Code == finding.RecordsMissing })
-	equal(t, "records", remedies[i].Records, 1)
+	repairtest.Equal(t, "records", remedies[i].Records, 1)
 }
 
 func TestFetchingByHandWarnsOfUncleanElections(t *testing.T) {
-	p, _ := kraft(t, "a").setting("unclean.leader.election.enable", "true").plan().replica(0)
-	mentions(t, p.refetchCondition(), "turned off", true)
+	o := kraft(t, "a").setting("unclean.leader.election.enable", "true").plan()
+	choices := o.ask().MayLeadEmpty(o.replica(0).Log, o.elections).Choices
+	moveAway := choices[len(choices)-2] // the last one accepts the loss
+	o.runs(moveAway, moveOut)
+	repairtest.Mentions(t, moveAway.Instruction, "turned off", true)
 }
 
 func TestTheCopyComesFromTheLeader(t *testing.T) {
 	s := zooKeeper(t, "ab|c").zero(0, 0).leaders(unclean + "Topic: t Partition: 0 Leader: 2 Replicas: 0,1,2 Isr: 2\n")
-	mentions(t, s.plan().decision().Choices[0].Line(), "BROKER2:", true)
+	repairtest.Mentions(t, s.plan().decision().Choices[0].Line(), "BROKER2:", true)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/status"
@@ -181,7 +182,7 @@ func TestOnlyADirectoryThatTheBrokerCanSpareIsMoved(t *testing.T) {
 		s.must(os.CopyFS(s.at("data/old/copies/"+name), os.DirFS(s.at("data/orders-0"))))
 		plan, err := repair.Read(t.Context(), s.open(), unasked)
 		s.must(err)
-		asks := slices.ContainsFunc(plan.Decisions, func(d *repair.Decision) bool { return d.Code == finding.FileName })
+		asks := slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.Code == finding.FileName })
 		if (len(plan.Steps) == 1) != moves || asks == moves {
 			t.Errorf("with %s in it: %d steps, %d decisions", name, len(plan.Steps), len(plan.Decisions))
 		}

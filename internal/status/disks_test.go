@@ -173,7 +173,7 @@ func TestReadOnlyLogDir(t *testing.T) {
 				all = append(all, p.Step)
 			}
 			for _, decision := range plan.Decisions {
-				all = append(append(all, decision.Choices...), decision.Recommended())
+				all = append(append(all, decision.Choices...), decision.Recommended)
 			}
 			for _, step := range all {
 				if step.StopBrokerFirst && len(step.Commands) > 0 {

@@ -11,6 +11,8 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -43,7 +45,7 @@ func withStep(step advice.Step) func(*repair.Remedy) {
 	return func(p *repair.Remedy) { p.Step = step }
 }
 
-func planned(p *repair.Remedy)       { p.Planned = true }
+func inPlan(p *repair.Remedy)        { p.Planned = true }
 func leftToStartup(p *repair.Remedy) { p.Action = advice.ToStart }
 func rebuilt(p *repair.Remedy)       { p.Action = advice.ToRebuildIndex }
 
@@ -53,7 +55,7 @@ func TestWhichProblemComesFirst(t *testing.T) {
 	a := newAdviser(t, c.Open())
 	index := problemWith(finding.IndexMissing, rebuilt, func(p *repair.Remedy) { p.Indexes = []string{c.Replica(0)} })
 	snapshot := problemWith(finding.SnapshotMissing, rebuilt)
-	damage := problemWith(finding.LogGarbage, planned)
+	damage := problemWith(finding.LogGarbage, inPlan)
 	decision := problemWith(finding.RecordsMissing, withStep(run("decide")))
 	noCommand := problemWith(finding.RecordsMissing, withStep(advice.Do("think")))
 	wrongDisk := problemWith(finding.NodeIDMismatch, ofLogDir, withStep(run("mount")))
@@ -74,7 +76,7 @@ func TestWhichProblemComesFirst(t *testing.T) {
 		"startup's own repair doesn't help":     {problems{problemWith(finding.LogTornTail, leftToStartup)}, 0, ""},
 	} {
 		a.report.Problems = c.problems
-		a.Steps = slices.Repeat([]*repair.Step{{}}, c.steps)
+		a.Steps = slices.Repeat([]*planned.Step{{}}, c.steps)
 		checkStep(t, name, a.next(), c.want)
 	}
 }
@@ -90,7 +92,7 @@ func TestTheNextStepWithoutARepair(t *testing.T) {
 			a.report.Start = facts.Yes
 			a.report.Problems = append(a.report.Problems, problemWith(finding.LogTornTail, leftToStartup))
 		}, "start the broker"},
-		"a lost metadata log":      {func(a adviser) { a.Steps = []*repair.Step{{Kind: repair.RestoreMetadata}} }, "repair --apply"},
+		"a lost metadata log":      {func(a adviser) { a.Steps = []*planned.Step{{Kind: planned.RestoreMetadata}} }, "repair --apply"},
 		"the objection has a step": {func(a adviser) { a.report.mainObjection.next = run("resolve") }, "resolve"},
 		"so has one about the leader": {func(a adviser) {
 			a.report.mainObjection.Precondition = finding.NeedsNoShortLeader
@@ -108,16 +110,16 @@ func TestWhichDecisionIsOfferedWithoutAProblem(t *testing.T) {
 	a := newAdviser(t, drawn.New(t, "a").Open())
 	unverified := new(finding.Finding)
 	for name, c := range map[string]struct {
-		decision repair.Decision
+		decision decision.Decision
 		cause    *finding.Finding
 		want     bool
 	}{
-		"a decision about damage":         {repair.Decision{}, nil, true},
-		"a warning":                       {repair.Decision{Warning: true}, nil, false},
-		"a warning about another finding": {repair.Decision{Warning: true}, unverified, false},
-		"a warning about the objection":   {repair.Decision{Warning: true, Cause: unverified}, unverified, true},
+		"a decision about damage":         {decision.Decision{}, nil, true},
+		"a warning":                       {decision.Decision{Warning: true}, nil, false},
+		"a warning about another finding": {decision.Decision{Warning: true}, unverified, false},
+		"a warning about the objection":   {decision.Decision{Warning: true, Cause: unverified}, unverified, true},
 	} {
-		a.Decisions = []*repair.Decision{&c.decision}
+		a.Decisions = []*decision.Decision{&c.decision}
 		a.report.mainObjection.unverified = c.cause
 		if got := a.next().More != nil || a.stepToResolve(a.report.mainObjection).More != nil; got != c.want {
 			t.Errorf("%s: got %v", name, got)

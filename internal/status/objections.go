@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -192,7 +193,7 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
 	case !p.AllSeen: // it isn't known whether there are more replicas
 		return fmt.Sprintf("%s lacks %s that another broker may have", name, records)
-	case p.WaitsFor != nil && p.WaitsFor.Kind == repair.Unseen: // the advice names another place, such as remote storage
+	case p.WaitsFor != nil && p.WaitsFor.Kind == decision.Unseen: // the advice names another place, such as remote storage
 		return fmt.Sprintf("%s lacks %s; %s", name, records, p.Why)
 	}
 	return fmt.Sprintf("%s has lost %s; restore them from a backup, or accept the loss", name, records)

@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
@@ -25,7 +26,7 @@ var (
 )
 
 // decisionChoices shows the recommendation, and then the choices to which it refers, the safest first.
-func (p *Printer) decisionChoices(d *repair.Decision) {
+func (p *Printer) decisionChoices(d *decision.Decision) {
 	switch {
 	case d.AdviceIsLastChoice: // the recommendation would only repeat that choice
 	case d.Advice != "":
@@ -128,7 +129,7 @@ func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
 }
 
 // decisionSituation shows what has to be decided, without the choices.
-func (p *Printer) decisionSituation(d *repair.Decision, title decisionTitle) {
+func (p *Printer) decisionSituation(d *decision.Decision, title decisionTitle) {
 	p.Line("")
 	p.Wrap(p.paint(paint.Yellow, title.label)+" ", "  ", fmt.Sprintf("%s %s (%s):", title.beforePath, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
 	p.Wrap("  ", "  ", d.Situation)
@@ -145,7 +146,7 @@ func (p *Printer) choice(label string, step advice.Step) {
 	p.Lines(p.placeholderLines(strings.Repeat(" ", len(label)), step)...)
 }
 
-func (p *Printer) copies(copies []repair.CopyState) {
+func (p *Printer) copies(copies []decision.CopyState) {
 	if len(copies) < 2 { // the table is for choosing between copies
 		return
 	}
@@ -170,7 +171,7 @@ func (p *Printer) copies(copies []repair.CopyState) {
 
 // copyRow describes one replica or backup of a partition. A copy that isn't intact is shown as missing if it has no
 // record at all, and otherwise with the number of offsets that are damaged or gone, if there are any.
-func copyRow(c repair.CopyState) []string {
+func copyRow(c decision.CopyState) []string {
 	state, held, cleaned, epoch, inSync := "damaged", "none", "-", "unknown", "unknown"
 	switch {
 	case c.Intact:

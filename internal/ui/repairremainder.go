@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -29,7 +30,7 @@ func someNames(names []string) string {
 	return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
 }
 
-func refetchedAmount(f *repair.Refetch) string {
+func refetchedAmount(f *refetch.Amount) string {
 	amount := "about " + text.Size(f.Bytes) + ", plus what was produced since the shutdown"
 	switch { // Unsized counts the replicas whose size is unknown
 	case f.Unsized > 0 && f.Bytes == 0:
@@ -42,11 +43,11 @@ func refetchedAmount(f *repair.Refetch) string {
 	}
 	free := text.Size(f.Free) + " are free"
 	switch f.Fit() {
-	case repair.Fits:
+	case refetch.Fits:
 		return amount + ". The disk has enough space: " + free
-	case repair.FitsAfterMove: // OUT is the directory to which the repair moves the old files
+	case refetch.FitsAfterMove: // OUT is the directory to which the repair moves the old files
 		return amount + ". The disk has enough space only if OUT is on another file system: " + free
-	case repair.DoesNotFit:
+	case refetch.DoesNotFit:
 		return amount + ". The disk doesn't have enough space: " + free + ". Free some space before you start the broker"
 	}
 	return amount + ". " + free
@@ -58,10 +59,10 @@ type refetchJSON struct {
 	Bytes      int64            `json:"bytes"`
 	Unsized    int              `json:"unsizedReplicas"`
 	Free       jsonvalue.Offset `json:"freeBytes"` // a size; the type turns −1 (unknown) into null
-	Fits       repair.Fit       `json:"fits"`
+	Fits       refetch.Fit      `json:"fits"`
 }
 
-func refetchesJSON(refetches []*repair.Refetch) []refetchJSON {
+func refetchesJSON(refetches []*refetch.Amount) []refetchJSON {
 	all := []refetchJSON{}
 	for _, f := range refetches {
 		all = append(all, refetchJSON{f.LogDir, f.Partitions, f.Bytes, f.Unsized, jsonvalue.Offset(f.Free), f.Fit()})

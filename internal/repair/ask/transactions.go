@@ -1,0 +1,149 @@
+package ask
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
+	"github.com/kafsck/kafsck/internal/repair/suggest"
+	"github.com/kafsck/kafsck/internal/salvage"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
+
+// Transactions returns the decisions about the transactions of a new log whose markers may be lost, and can't be
+// written yet. A wrong guess would expose aborted records or hide committed ones, so the operator answers with --commit
+// or --abort. There is at least one decision.
+func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinators *Coordinators) (decisions []*decision.Decision) {
+	// A new marker must take one of the lost offsets. A transaction that is answered and still undecided has
+	// found none free. Ask about the unanswered ones first, because their outcomes may free an offset.
+	unanswered := slices.DeleteFunc(slices.Clone(l.Undecided), func(u salvage.Undecided) bool { return u.Chosen != "" })
+	if len(unanswered) == 0 {
+		return []*decision.Decision{q.noRoom(l.Replica, l.Undecided[0])}
+	}
+	t := transactions{log: l, commands: q.Commands, copies: decision.CopyStates(q.Seen), newest: coordinators.states(ctx, q.Seen.ClusterID)}
+	for _, o := range q.Seen.Replicas {
+		t.held = append(t.held, o.PresentOffsets())
+	}
+	for _, u := range unanswered {
+		decisions = append(decisions, t.about(u))
+	}
+	return decisions
+}
+
+// transactions has the data that all decisions about the transactions of one log share. It is computed once, because
+// there may be thousands of decisions, and each field takes a walk through all holes or all producers.
+type transactions struct {
+	log      *rewrite.Log
+	commands suggest.Commands
+	copies   []decision.CopyState
+	held     []offsets.Spans // the offsets of the intact batches, for each replica of the partition
+	newest   coordinatorStates
+}
+
+// about returns the question whether a transaction was committed or aborted. Its Look is a command that shows
+// the operator the records.
+func (t transactions) about(u salvage.Undecided) *decision.Decision {
+	id := decision.TransactionID{t.log.Partition.Name.String(), u.FirstOffset}
+	records := advice.Kafsck("dump", "--print-data-log").Flag("--producer-id", text.Int(u.ProducerID)).
+		Flag("--from-offset", text.Int(u.FirstOffset)).Flag("--to-offset", text.Int(u.LastOffset))
+	return &decision.Decision{
+		Kind: decision.Transaction, Path: t.log.Replica.Path, RecordsAtStake: u.Records, Copies: t.copies, ShortAdvice: "decide how a transaction ended",
+		Situation: fmt.Sprintf("the marker of producer %d's transaction (epoch %d, %s at %s) may have been at the lost %s, and no file shows its outcome. %s",
+			u.ProducerID, u.ProducerEpoch, text.Count(u.Records, "record"), offsets.Spans{{First: u.FirstOffset, Last: u.LastOffset}},
+			offsets.Spans{u.Hole}, t.newest.lastState(u.ProducerID)),
+		Advice: "none: the application knows whether it committed these records. One command takes the answers for all transactions",
+		Choices: []advice.Step{
+			t.commands.Apply("if the transaction was aborted, hide its records from read_committed consumers", advice.Run().Flag("--abort", id.String())...),
+			t.commands.Apply("if it was committed, make its records visible to read_committed consumers", advice.Run().Flag("--commit", id.String())...),
+		},
+		Look: advice.Do("its records", records.Paths(t.holderOf(u.FirstOffset).Path)),
+	}
+}
+
+// holderOf returns a local copy that has an offset, or else the replica.
+func (t transactions) holderOf(offset int64) *survey.Replica {
+	for i, r := range t.log.Partition.Replicas {
+		if onThisMachine := r.Listing != nil; onThisMachine && t.held[i].Touches(offsets.Span{First: offset, Last: offset}) {
+			return r
+		}
+	}
+	return t.log.Replica
+}
+
+// noRoom returns the decision for a transaction that the operator has answered, but whose marker can't be
+// written, because other markers take all the lost offsets. The last choice is to copy out what is intact with
+// kafsck salvage.
+func (q Partition) noRoom(r *survey.Replica, u salvage.Undecided) *decision.Decision {
+	id := decision.TransactionID{q.Seen.Name.String(), u.FirstOffset}
+	return &decision.Decision{
+		Kind: decision.Transaction, Path: r.Path, RecordsAtStake: u.Records, ShortAdvice: "decide how a transaction ended",
+		Situation: fmt.Sprintf("--%s %s needs a marker at the lost %s, but the markers of other transactions need those offsets", u.Chosen, id, offsets.Spans{u.Hole}),
+		Advice:    "check your answers first",
+		Choices:   []advice.Step{advice.Do("these transactions can't all have ended at the lost offsets, so give one of them the other outcome"), q.Salvage(r)},
+	}
+}
+
+// Coordinators reads __transaction_state on first use, once for each cluster.
+type Coordinators struct {
+	Store *store.Store
+
+	byCluster map[string]coordinatorStates
+}
+
+// states returns what the log dirs of a cluster have of __transaction_state.
+func (c *Coordinators) states(ctx context.Context, cluster string) coordinatorStates {
+	if states, known := c.byCluster[cluster]; known {
+		return states
+	}
+	states := coordinatorStates{}
+	for _, d := range c.Store.Dirs() {
+		if evidence.ClusterID(d) != cluster {
+			continue
+		}
+		// Findings and errors are ignored: damage in that topic is a problem of its own, and the states are only
+		// a hint.
+		if result, _ := txnstate.Load(ctx, []*logdir.Target{{Path: d.Path, LogDir: d}}, typed.Newest, func(finding.Finding) {}); result != nil {
+			states.add(result.States)
+		}
+	}
+	if c.byCluster == nil {
+		c.byCluster = make(map[string]coordinatorStates)
+	}
+	c.byCluster[cluster] = states
+	return states
+}
+
+// coordinatorStates has what the transaction coordinators last stored, by producer.
+type coordinatorStates map[int64]*txnstate.State
+
+func (newest coordinatorStates) add(states []txnstate.State) {
+	for i := range states {
+		s := &states[i]
+		if last := newest[s.ProducerID]; last == nil || s.LastUpdate > last.LastUpdate {
+			newest[s.ProducerID] = s
+		}
+	}
+}
+
+// lastState says what the transaction coordinator last stored about a producer.
+func (newest coordinatorStates) lastState(producer int64) string {
+	last := newest[producer]
+	if last == nil {
+		return "The given log dirs have no record of this producer in __transaction_state"
+	}
+	return fmt.Sprintf("The coordinator's last state for %q is %s, for epoch %d, at %s UTC. "+
+		"That state may belong to another transaction of this producer, so don't decide by it alone",
+		last.ID, last.State, last.ProducerEpoch, time.UnixMilli(last.LastUpdate).UTC().Format(time.DateTime))
+}

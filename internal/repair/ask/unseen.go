@@ -1,0 +1,165 @@
+package ask
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
+	"github.com/kafsck/kafsck/internal/repair/suggest"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// UnseenReplica returns the decision about the lost offsets of r, which a broker whose files weren't given may have.
+func (q Partition) UnseenReplica(l *rewrite.Log, lost offsets.Spans, elections *refetch.Elections) *decision.Decision {
+	who := "another broker"
+	if q.Seen.Assigned != nil {
+		who = survey.Brokers(q.Seen.Unseen())
+	}
+	d := &decision.Decision{
+		Kind: decision.Unseen, Path: l.Replica.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), ShortAdvice: "look for the records on " + who,
+		Situation: fmt.Sprintf("the paths that you gave have no intact records at %s, but %s may have them", lost, who),
+	}
+	if restored := l.Target.Restored; restored != nil {
+		d.Situation += fmt.Sprintf("; the copies here restore %s, even if you accept the loss of the rest", text.Count(restored.Count(), "offset"))
+	}
+	switch {
+	case !q.Seen.InCurrentLeadersFile:
+		q.offerWithoutLeaders(d, l)
+	case q.Seen.RunningLeader >= 0:
+		q.offerWhileLed(d, l.Replica, elections)
+	default:
+		q.offerWhileOffline(d)
+	}
+	return d
+}
+
+// MayLeadEmpty returns the decision about a replica whose directory and checkpoint entries are gone, and whose
+// broker may be elected before it has fetched the records.
+func (q Partition) MayLeadEmpty(l *rewrite.Log, elections *refetch.Elections) *decision.Decision {
+	d := &decision.Decision{Kind: decision.Unseen, Path: l.Replica.Path, RecordsAtStake: decision.UnknownCount, Copies: decision.CopyStates(q.Seen), Situation: q.Seen.MayLeadEmptyText(l.Replica)}
+	d.ShortAdvice = "look for the records on another broker"
+	if q.Seen.InCurrentLeadersFile {
+		q.offerWhileLed(d, l.Replica, elections)
+	} else {
+		q.offerWithoutLeaders(d, l)
+	}
+	return d
+}
+
+// offerWhileLed adds the choices for a replica that may be elected if its running leader stops.
+func (q Partition) offerWhileLed(d *decision.Decision, r *survey.Replica, elections *refetch.Elections) {
+	why, preventElection := elections.WhyElectable(q.Seen, r, q.Commands)
+	d.Situation += fmt.Sprintf(". Letting this broker fetch them isn't safe, because it could become the leader without them if broker %d stopped: %s", q.Seen.RunningLeader, why)
+	if HasBackup(q.Seen) {
+		d.Choices = []advice.Step{preventElection, q.acceptLoss("only if retention has deleted the records from the leader too, accept their loss")}
+		d.Advice = "the backups that you gave lack the records too. Keep this broker from being elected, so that it can safely fetch the partition again"
+		d.ShortAdvice = "keep this broker from being elected"
+		return
+	}
+	var flags advice.Command
+	// No broker has stored a topic in this log dir, as on a new disk, so the command must name it with --fill.
+	if survey.IsEmpty(r.LogDir.Evidence.Listing) {
+		flags = advice.Run("--fill").Paths(r.LogDir.Path)
+	}
+	d.Choices = []advice.Step{q.fromRunning(flags...), preventElection}
+	d.Advice = "copy the leader's replica first"
+	d.ShortAdvice = fmt.Sprintf("copy the partition from its leader, broker %d", q.Seen.RunningLeader)
+}
+
+// offerWhileOffline adds the choices for a partition that the running cluster has without a leader.
+// Its other replicas are out of sync, but their brokers may well run.
+func (q Partition) offerWhileOffline(d *decision.Decision) {
+	d.Situation += "; no broker leads the partition now"
+	giveUp := q.lastResort()
+	// If the operator has supplied a backup or a digest, and it lacks the records too, recommend the loss.
+	if hasAnotherCopy := len(q.Seen.Replicas) > len(q.Seen.Local()); hasAnotherCopy {
+		d.Choices = []advice.Step{q.fromBackup().WithInstruction("take them from a copy of one more replica, or from a backup")}
+		q.recommendLoss(d, giveUp.Instruction)
+		return
+	}
+	d.Choices = []advice.Step{q.fromRunning(), giveUp}
+	d.Advice = "copy the partition from " + survey.Brokers(q.Seen.Unseen()) + " first"
+	d.ShortAdvice = "get the records from " + survey.Brokers(q.Seen.Unseen()) + ", which may have them"
+}
+
+// offerWithoutLeaders adds the choices for a partition whose leader is unknown.
+func (q Partition) offerWithoutLeaders(d *decision.Decision, l *rewrite.Log) {
+	if q.Seen.OmittedFromLeadersFile {
+		q.offerWhileOmitted(d)
+		return
+	}
+	giveStopped := q.Commands.WithOtherLogDirs("if the other brokers are stopped,")
+	giveStopped.InQuestion = true
+	d.Choices = append(d.Choices, q.Commands.AskLeaders(), giveStopped)
+	d.Choices = append(d.Choices, q.refetchByHand(l)...)
+
+	// With ZooKeeper, no file lists the replicas (Assigned is nil), so nothing shows that all were given. If the
+	// operator gave the files of several brokers, that is probably so, and the loss is recommended on that
+	// condition.
+	ofSeveralBrokers := q.Cluster.Report.BrokerID < 0 && l.Replica.Node >= 0 // the log dirs have no common broker id
+	severalGiven := ofSeveralBrokers || len(q.Cluster.Remote) > 0
+	if probablyAll := q.Seen.Assigned == nil && severalGiven; probablyAll {
+		q.recommendLoss(d, "if kafka-topics.sh --describe lists no other replica, and no backup has the records, accept their loss")
+		return
+	}
+	d.Choices = append(d.Choices, q.acceptLoss("only if no other broker leads, and no replica or backup has the records, accept their loss"))
+	if why := q.unanswered(); why != "" {
+		d.Situation, d.ShortAdvice = d.Situation+"; "+why, why
+	}
+	d.AsksLeaders = true
+	d.Advice = "first find out whether another broker leads the partition"
+}
+
+// offerWhileOmitted adds the choices for a partition that the --leaders file lacks. Neither empties
+// the replica, so an operator who mistakes a truncated file for a complete one loses only what was
+// damaged.
+func (q Partition) offerWhileOmitted(d *decision.Decision) {
+	d.Situation += "; " + q.unanswered()
+	d.ShortAdvice = q.unanswered()
+	d.Choices = []advice.Step{
+		q.Commands.AskLeaders().WithInstruction(suggest.SaveWhole),
+		q.acceptLoss(q.Commands.IfDeleted(q.Seen.Name.Topic) + ", accept the loss"),
+	}
+	d.Advice = "find out first whether the output is complete"
+}
+
+// unanswered says why the --leaders file doesn't show who leads the partition. It returns "" if no such file was
+// given.
+func (q Partition) unanswered() string {
+	switch {
+	case q.Cluster.Leaders == nil:
+		return ""
+	case q.Seen.StillInSync: // the cluster hadn't noticed the shutdown yet
+		return "the --leaders file still lists this broker in the ISR, so wait ten seconds and run kafka-topics.sh again"
+	case q.Seen.LeadersFileOutdated:
+		return "the --leaders file was saved before this broker stopped"
+	}
+	return "the --leaders file doesn't list this broker as a replica of the partition, so check that the file is complete and from this cluster"
+}
+
+// refetchCondition says when a replica can safely be fetched again, for an operator who doesn't use --leaders.
+func (q Partition) refetchCondition() string {
+	const lists = "kafka-topics.sh --describe shows another leader and doesn't list this broker under Isr, Elr or LastKnownElr"
+	if q.Seen.MayElectUncleanly() {
+		return "Do this only after you have turned off unclean elections for this topic, and only if " + lists
+	}
+	return "Do this only if unclean elections are off, and " + lists
+}
+
+// refetchByHand returns the choices that let a broker fetch a replica again. Without --leaders, kafsck can't tell
+// whether that is safe, so each choice says what the operator must check first.
+func (q Partition) refetchByHand(l *rewrite.Log) (choices []advice.Step) {
+	// Simply starting the broker is enough if startup would cut off all the damage.
+	if refetch.StartupTruncatesDamage(l) {
+		choices = append(choices, advice.Do("start the broker, and let it fetch the records again. "+q.refetchCondition()))
+	}
+	// Moving the directory away is only offered if it still exists, and no other copy of the partition was given.
+	if !l.Replica.DirectoryMissing() && len(q.Seen.Replicas) == 1 {
+		choices = append(choices, advice.MoveAway(l.Replica.Path).WithInstruction("move the replica away, so that the broker fetches all of it again. "+q.refetchCondition()))
+	}
+	return choices
+}

@@ -1,0 +1,193 @@
+package decision
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// Kind names a question that only the operator can answer.
+type Kind string
+
+// The kinds of decision.
+const (
+	Unseen      Kind = "unseen-replica" // a replica that wasn't given may have the records
+	Lost        Kind = "lost-records"   // no replica has the records; only a backup can have them
+	Vanished    Kind = "lost-partition" // no replica has left a trace
+	Fetch       Kind = "fetch"          // segments have to come from another machine
+	Elsewhere   Kind = "other-broker"   // a replica on another machine needs a repair
+	Conflict    Kind = "conflict"       // intact copies differ
+	Compaction  Kind = "compaction"     // it is unclear which compacted copy to trust
+	Transaction Kind = "transaction"    // a marker may be lost
+	LogStart    Kind = "log-start"      // a checkpointed log start is past the end of every log
+	Displaced   Kind = "displaced"      // intact batches don't fit their segment
+	EmptyLogDir Kind = "empty-log-dir"  // it may be a disk that isn't mounted
+	Metadata    Kind = "metadata"       // a controller can't be restored safely
+	Running     Kind = "running"        // a broker is using the files
+	CheckFailed Kind = "check-failed"   // the repaired log didn't pass kafsck's own check
+	Manual      Kind = "manual"         // repair has no step for it; Decision.Code names the problem
+)
+
+// UnknownCount is the RecordsAtStake of a decision for which the number of records isn't known.
+const UnknownCount = -1
+
+// Decision is a question that the plan puts to the operator.
+type Decision struct {
+	Kind Kind
+	// Path is a replica, a log dir or a file in one.
+	Path string
+	Code finding.Code // of a finding, if one is the cause
+	// Situation describes what is at stake. RecordsAtStake is −1 if the number is unknown.
+	Situation      string
+	RecordsAtStake int64
+	// Copies are those of the partition, if the decision is about its records.
+	Copies []CopyState
+	// Choices are the ways to decide, the safest first.
+	Choices []advice.Step
+	// Advice names the choice that kafsck recommends, or says why there is none.
+	Advice string
+	// AdviceIsLastChoice means that Advice only repeats the last choice, so the text output omits it.
+	AdviceIsLastChoice bool
+	// AwaitsMetadata means that the partition may only look stray, because the metadata log is damaged. The
+	// advice is then to restore that log first, and to leave the partition alone.
+	AwaitsMetadata bool
+	// Expiring names the replicas that retention empties after startup, if the decision is about those.
+	Expiring []string
+	// Look is a command whose output helps to decide, or the zero Step.
+	Look advice.Step
+	// Fetch are the segments that the operator must copy here from other machines.
+	Fetch []RemoteSegment
+	// MisnamedLog is the name of a compressed or renamed segment in Path that may have the records, or "".
+	MisnamedLog string
+
+	Cause   *finding.Finding // the finding that led to the decision, or nil
+	Warning bool             // the decision is only a warning, because nothing is damaged
+	// AsksLeaders means that the output of kafka-topics.sh may resolve it.
+	AsksLeaders bool
+	// QuorumOf is the log dir whose metadata log the running controllers may replace, or nil.
+	QuorumOf *facts.LogDir
+	// NewDisk is a log dir that may replace a failed disk, or nil. No file shows what belongs in it, so the plan
+	// asks the running cluster.
+	NewDisk *facts.LogDir
+	// ShortAdvice is the advice in a few words, for the table of status.
+	ShortAdvice string
+	Recommended advice.Step    // the choice that status prints, or the zero Step
+	AnswerFlags advice.Command // the flags of repair that make the recommended choice; nil if no flag does
+	Action      advice.Action  // the category of the advice, for the JSON output of status
+}
+
+// RemoteSegment is a .log on another machine.
+type RemoteSegment struct {
+	Node  int32  `json:"brokerId"`
+	Path  string `json:"path"`
+	Bytes int64  `json:"bytes"`
+	// WithSiblings means that all other files of its directory are needed too.
+	WithSiblings bool `json:"-"`
+}
+
+// Recommend adds s as the first choice, and makes it the one that status prints.
+func (d *Decision) Recommend(action advice.Action, s advice.Step) {
+	hasSameCommand := func(other advice.Step) bool { return len(s.Commands) > 0 && other.Line() == s.Line() }
+	d.Choices = slices.Insert(slices.DeleteFunc(d.Choices, hasSameCommand), 0, s)
+	d.Action = action
+	d.ShortAdvice = s.Instruction
+	d.Recommended = s
+}
+
+// RecommendsFirstChoice reports whether kafsck recommends the commands of the first of several choices.
+func (d *Decision) RecommendsFirstChoice() bool {
+	if len(d.Choices) < 2 || len(d.Recommended.Commands) == 0 {
+		return false
+	}
+	return slices.EqualFunc(d.Recommended.Commands, d.Choices[0].Commands, slices.Equal)
+}
+
+// AsksQuorum reports whether the output of kafka-metadata-quorum.sh may resolve the decision. d may be nil.
+func (d *Decision) AsksQuorum() bool { return d != nil && d.QuorumOf != nil }
+
+// IsAskedBy reports whether the running cluster's answer to q may resolve the decision. The output then shows q
+// instead of repeating the same steps as choices of each such decision. q may be nil.
+func (d *Decision) IsAskedBy(q *advice.Question) bool {
+	switch {
+	case q == nil:
+		return false
+	case q.Quorum != nil: // it asks whether the controllers are running without one node
+		return d.QuorumOf != nil && d.QuorumOf.Evidence.NodeID() == q.Quorum.Node
+	}
+	return q.OnlyLeaders && d.AsksLeaders // it asks only who leads the damaged partitions
+}
+
+// ChoicesBesideQuestion returns the choices that still have to be printed if IsAskedBy is true: those whose
+// steps aren't already a part of the question to the running cluster.
+func (d *Decision) ChoicesBesideQuestion() []advice.Step {
+	if d.QuorumOf != nil { // the question about the controllers stands for all choices
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(d.Choices), func(s advice.Step) bool { return s.InQuestion })
+}
+
+// CopyState is what a person needs to know of a copy to choose between copies.
+type CopyState struct {
+	// Title names it in a sentence.
+	Title, Path string
+	Node        int32 // −1 for a backup
+	Intact      bool
+	// Held are its first and last offset; nil if it has no record.
+	Held *offsets.Span
+	// Lacks counts the offsets that are damaged or gone.
+	Lacks int64
+	// CleanedTo is the offset below which it may be compacted.
+	CleanedTo int64
+	Epoch     int32 // its latest, −1 if unknown
+	// InSync is nil if unknown.
+	InSync *bool
+}
+
+// CopyStates describes all copies of the partition.
+func CopyStates(p *survey.Partition) (states []CopyState) {
+	// A broker's own metadata ends at its shutdown, so its ISR may be stale. It counts as current if the
+	// --leaders file describes the partition, if there are other copies, or if all replicas were seen.
+	current := p.InCurrentLeadersFile || len(p.Replicas) > 1 || p.AllSeen()
+	for _, r := range p.Replicas {
+		state := CopyState{
+			Title: r.Title(), Path: r.Path, Node: r.Node, Intact: len(r.Segments) > 0 && !p.Verdict.Damaged(&r.Copy),
+			Lacks: p.Verdict.Holes(&r.Copy).Count(), CleanedTo: r.CleanedEnd(), Epoch: r.Epochs.Latest(),
+		}
+		if held := r.PresentOffsets(); held != nil {
+			state.Held = &offsets.Span{First: held[0].First, Last: held.End() - 1}
+		}
+		if len(p.Eligible) > 0 && current && !r.Backup {
+			state.InSync = new(slices.Contains(p.Eligible, r.Node))
+		}
+		states = append(states, state)
+	}
+	return states
+}
+
+// TransactionID names a transaction by its partition and its first offset.
+type TransactionID struct {
+	Partition   string
+	FirstOffset int64
+}
+
+// String returns the form that ParseTransactionID reads.
+func (t TransactionID) String() string { return fmt.Sprintf("%s:%d", t.Partition, t.FirstOffset) }
+
+// ParseTransactionID parses PARTITION:OFFSET.
+func ParseTransactionID(s string) (TransactionID, error) {
+	name, number, _ := strings.Cut(s, ":")
+	offset, err := strconv.ParseUint(number, 10, 63)
+	if _, ok := logdir.ParsePartitionDir(name); !ok || err != nil {
+		return TransactionID{}, errors.New("must be a partition and the first offset of the transaction, as in orders-0:1200")
+	}
+	return TransactionID{name, int64(offset)}, nil
+}

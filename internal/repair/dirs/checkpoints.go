@@ -1,0 +1,91 @@
+package dirs
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// CheckpointChanges returns the writes that update the checkpoint files for the new logs. It leaves out the files that
+// are damaged or unreadable, because it needs their other entries.
+func CheckpointChanges(dirs []*facts.LogDir, partitions []*planned.Partition) (changes []journal.Change) {
+	for _, d := range dirs {
+		replicas := planned.ReplicasIn(partitions, d)
+		for _, kind := range logdir.Checkpoints {
+			old := d.Evidence.Listing.Checkpoint(kind)
+			usable := old.OK() || old.Absent()
+			if content, changed := editCheckpoint(d, kind, replicas); changed && usable {
+				changes = append(changes, journal.Write(filepath.Join(d.Path, kind.String()), content))
+			}
+		}
+	}
+	return changes
+}
+
+// editCheckpoint returns a checkpoint of a log dir with the entries after the repair.
+func editCheckpoint(d *facts.LogDir, kind logdir.Kind, replicas []*planned.Replica) (content []byte, changed bool) {
+	entries := d.Evidence.Listing.Checkpoint(kind).Value.Sorted()
+	for _, r := range replicas {
+		if offset := r.CheckpointAfter(kind); offset != r.Seen.Checkpointed(kind) {
+			entries = slices.DeleteFunc(entries, func(e statefile.CheckpointEntry) bool {
+				return e.Topic == r.Seen.Topic && e.Partition == r.Seen.Partition
+			})
+			changed = true
+			if offset > 0 {
+				entries = append(entries, statefile.CheckpointEntry{Topic: r.Seen.Topic, Partition: r.Seen.Partition, Offset: offset})
+			}
+		}
+	}
+	return statefile.AppendOffsetCheckpoint(nil, entries), changed
+}
+
+// restoreLogStarts returns the step for a damaged log-start-offset-checkpoint.
+func restoreLogStarts(d *facts.LogDir, path string, partitions []*planned.Partition) *planned.Step {
+	readable := logdir.Parse(d.Evidence.Listing.LogStarts, func(r io.ReaderAt, size int64) (statefile.PartitionOffsets, error) {
+		lines, _ := statefile.ReadOffsetCheckpoint(r, size) // those around the damage
+		return lines.ByPartition(), nil
+	}).Value
+	// knows reports whether a copy has a usable log start: either its checkpoint is intact, or it is on another
+	// machine and known from that broker's summary (it has no Listing).
+	knows := func(o *survey.Replica) bool {
+		return o.Listing == nil || o.Listing.LogDir().Checkpoint(logdir.KindLogStarts).OK()
+	}
+	var entries []statefile.CheckpointEntry
+	unknown := 0 // partitions with records whose log start is in no readable line and no other copy
+	for _, r := range planned.ReplicasIn(partitions, d) {
+		p := r.Partition.Seen
+		if p.Name.IsMetadata() || p.Name.Marker != logdir.NoMarker {
+			continue
+		}
+		// Start from the entry that the replica should have after the repair, or 0. Its own line wins if that is
+		// still readable, and higher.
+		offset := r.CheckpointAfter(logdir.KindLogStarts)
+		own, listed := readable.Lookup(r.Seen.Topic, r.Seen.Partition)
+		listed = listed && own <= r.Seen.State.EndOffset // an entry past the end of the log is damaged too
+		if listed {
+			offset = max(offset, own)
+		} else if hasRecords := r.Seen.PresentOffsets() != nil; hasRecords && !slices.ContainsFunc(p.Replicas, knows) {
+			unknown++
+		}
+		if listed || offset > 0 {
+			entries = append(entries, statefile.CheckpointEntry{Topic: r.Seen.Topic, Partition: r.Seen.Partition, Offset: offset})
+		}
+	}
+	content := statefile.AppendOffsetCheckpoint(nil, entries)
+	step := &planned.Step{Kind: planned.WriteCheckpoint, Path: path, Bytes: int64(len(content)), Text: "rewrite it from its readable lines and the log starts of other replicas",
+		Changes: []journal.Change{journal.Write(path, content)}}
+	if unknown > 0 {
+		step.Text += fmt.Sprintf(". The log start is unknown for %s, so records that DeleteRecords hid in the oldest segment come back", text.Count(unknown, "partition"))
+		step.Cost = fmt.Sprintf("may bring back records that DeleteRecords hid, in %s: their log starts are lost", text.Count(unknown, "partition"))
+	}
+	return step
+}

@@ -1,0 +1,107 @@
+package files
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// planEpochs plans a new leader-epoch-checkpoint if the file is damaged or gone, or if the repair changes the replica's
+// log. Kafka uses that file to find where a follower must truncate, so it has to match the log.
+func (pl *planner) planEpochs() {
+	p, r := pl.p, pl.r
+	own := r.Listing.Epochs()
+	// blamesFile selects the findings that say that the file is faulty, or lacks the epochs of remote segments.
+	blamesFile := func(f *finding.Finding) bool {
+		spoils := f.Code.Class() == finding.BadCheckpoint || f.Code == finding.RemoteUnreachable
+		return spoils && filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String()
+	}
+	// If the file is missing, r.Epochs were collected from the batches. Without any, the log needs no such file.
+	gone := own.Absent() && len(r.Epochs) > 0
+	faulty := gone || r.Found(blamesFile)
+	if !faulty && !pl.in.Rewritten {
+		return
+	}
+	history := r.Epochs
+	start, end := pl.rangeAfterRepair()
+	// The chosen history only applies if the resulting log has no records that diverge from it. If the replica diverges
+	// at 80, the history fits a log that ends at 70, but fits one that ends at 100 only if the repair drops the old
+	// records from 80 on.
+	dropsTail := pl.in.Rewritten && !pl.in.Log.Target.KeepsTail()
+	followsHistory := r.DivergesAt >= end || dropsTail
+	if shared := pl.in.Log.Terms.Epochs; len(shared) > 0 && followsHistory {
+		history = continued(history, shared)
+	}
+	if p.Tiered() { // a broker finds remote segments by their epochs, and deletes those of unknown ones
+		start = p.Verdict.LogStart // the log start chosen from all copies, which includes the remote segments
+		history = withRemoteEpochs(history, start, p.Verdict.Copies)
+		if _, known := history.At(start); !known && faulty {
+			return // no copy has the epochs of the remote segments, so the file can't be rebuilt
+		}
+	}
+	pl.out.Handled.Mark(r, blamesFile)
+	epochs := leaderepoch.NewCache(history)
+	// Keep an epoch that begins exactly at the log end. It has no batches, but still shows where the others
+	// diverge.
+	epochs.TruncateFromEnd(end + 1)
+	// Drop the epochs before the first offset that is still readable, but never cut past the log end. The log start
+	// chosen from all copies caps the replica's own, whose checkpoint may be wrong. For example, if all logs end at
+	// 200, this checkpoint says 900 and the others say 120, the epochs are kept from 120 on.
+	logStart := min(r.LogStart, p.Verdict.LogStart)
+	firstReadable := max(start, logStart)
+	epochs.TruncateFromStart(min(firstReadable, end))
+	name, content := logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, epochs.Entries)
+	if faulty {
+		pl.write(planned.Rebuild, name, content, "rebuild leader-epoch-checkpoint")
+	} else if !slices.Equal(epochs.Entries, own.Value.Entries) {
+		pl.setFile(name, content, nil) // as a part of rewriting the log
+	}
+}
+
+// rangeAfterRepair returns the first offset and the end offset that the replica's log will have after the repair.
+func (pl *planner) rangeAfterRepair() (start, end int64) {
+	r, target := pl.r, pl.in.Log.Target
+	if !pl.in.Rewritten {
+		return r.Start(), r.HighestKnownEnd()
+	}
+	start = r.Start()
+	if len(target.Pieces) > 0 {
+		// The new log may begin below the old one. But don't start below its first segment, because a later check would
+		// take an epoch that begins before that segment as proof that an earlier segment was lost.
+		start = max(min(start, target.Pieces[0].First), target.Start())
+	}
+	return start, target.End
+}
+
+// continued extends a history backwards with the entries of earlier that precede it. For example, with epoch@start,
+// earlier 1@0 2@50 3@90 and history 2@70 4@80 give 1@0 2@50 4@80.
+func continued(earlier, history leaderepoch.History) leaderepoch.History {
+	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e statefile.EpochEntry) bool {
+		return e.Epoch > history[0].Epoch || e.StartOffset >= history[0].StartOffset
+	})
+	return slices.CompactFunc(append(earlier, history...), func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
+}
+
+// withRemoteEpochs extends the history of a tiered partition back to its log start, as far as the
+// copies show the epochs of the offsets in remote storage.
+func withRemoteEpochs(history leaderepoch.History, logStart int64, copies []*verdict.Copy) leaderepoch.History {
+	if len(history) == 0 {
+		return history
+	}
+	for _, c := range copies {
+		// A copy's older epochs only count if its log reaches the start of the history before it diverges.
+		if min(c.DivergesAt, c.HighestKnownEnd()) >= history[0].StartOffset {
+			history = continued(c.Epochs, history)
+		}
+	}
+	if _, known := history.At(logStart); !known && history[0].Epoch == 0 { // no epoch comes before 0
+		return slices.Concat(leaderepoch.History{{StartOffset: logStart}}, history[1:])
+	}
+	return history
+}

@@ -1,0 +1,119 @@
+package logs
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/ask"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
+)
+
+// obstacle returns the first obstacle to writing the changed logs that the summaries of the copies show, or nil.
+func (pl *planner) obstacle(ctx context.Context, changed []*rewrite.Log) (*decision.Decision, error) {
+	p := pl.seen
+	if c := p.Conflict; c != nil {
+		return pl.ask.Conflict(c.Replica, c.Reason), nil
+	}
+	if disputed := p.Where(p.Disputed); disputed != nil && !pl.terms.LossAccepted {
+		return pl.ask.Disputed(disputed[0]), nil
+	}
+	for _, r := range pl.partition.Local() {
+		// A replica whose directory is gone could be elected with an empty log. That needs a decision, unless the plan
+		// already has the broker fetch the records, or restores them itself.
+		if p.MayLeadEmpty(r.Seen) && !r.LeftToStartup && !r.LogMustChange() {
+			return pl.ask.MayLeadEmpty(r.Log, pl.in.Elections), nil
+		}
+	}
+	for _, l := range changed {
+		switch {
+		case l.Target.Unconfirmed != nil:
+			return pl.ask.Unconfirmed(l, changed, pl.unacceptedLoss(changed)), nil
+		case l.Target.OnlyInOtherCompactedParts != nil:
+			return pl.onlyInOtherCompactedParts(ctx, l)
+		case len(l.Replica.Listing.Swapped()) > 0:
+			const reason = "the log cleaner was interrupted, and its .swap files would replace the repaired segments"
+			return pl.ask.Refused(l.Replica, &rewrite.Refusal{Kind: decision.CheckFailed, Reason: reason}), nil
+		case pl.mayBeUnmounted(l.Replica):
+			return pl.ask.EmptyLogDir(l), nil
+		}
+	}
+	return cmp.Or(pl.unacceptedLoss(changed), ask.Fetch(changed...)), nil
+}
+
+// onlyInOtherCompactedParts returns the decision about offsets that only the compacted part of another copy has. They
+// aren't simply copied, because a mix of compacted logs can bring back deleted keys.
+func (pl *planner) onlyInOtherCompactedParts(ctx context.Context, l *rewrite.Log) (*decision.Decision, error) {
+	if pl.goal.onlyUnproved(l.Replica) {
+		return pl.ask.ProbablyLost(l.Replica), nil
+	}
+	// A replica that wasn't given may be complete, which would avoid the mix.
+	if !pl.seen.AllSeen() && pl.seen.Assigned != nil {
+		return pl.ask.UnseenReplica(l, l.Target.OnlyInOtherCompactedParts, pl.in.Elections), nil
+	}
+	best, refused, err := firstToPass(ctx, pl.seen, pl.ask.RankedBases(), pl.in)
+	if err != nil {
+		return nil, err
+	}
+	return pl.ask.Base(l, best, refused), nil
+}
+
+// unacceptedLoss returns the decision about a loss that may still be avoided, or nil.
+func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
+	lost := rewrite.Losses(changed...)
+	// Some copy has each offset, so the loss only comes from basing the log on the copy that the operator prefers.
+	onlyByPreference := pl.seen.Preferred != nil && pl.seen.Verdict.Lost == nil
+	if lost == nil || pl.terms.LossAccepted || onlyByPreference {
+		return nil
+	}
+	// Tiered storage only uploads closed segments, so it can't have records that were lost from the active one.
+	first := changed[0]
+	beforeActiveSegment := len(first.Replica.Segments) > 0 && lost[0].First < first.Replica.Segments[len(first.Replica.Segments)-1].Base
+	// Records that have left no damaged bytes may have been in closed segments that are gone, even at the end of the log.
+	leftNoBytes := outsideDamage(lost, pl.seen.Verdict.Copies) != nil
+	mayBeUploaded := beforeActiveSegment || leftNoBytes
+	// Apart from giving up the lost offsets, the rewrite may restore records, or remove diverged or damaged ones.
+	fixesMore := slices.ContainsFunc(changed, func(l *rewrite.Log) bool { return l.NeedsRecords() || l.Replica.Damaged() })
+	// The records may still be in a compressed or renamed segment, in a spare directory on another machine, in a
+	// replica that wasn't given, or in remote storage.
+	switch d := cmp.Or(pl.ask.MisnamedLogs(changed, lost), pl.ask.SpareElsewhere(lost)); {
+	case d != nil:
+		return d
+	case !pl.seen.AllSeen():
+		return pl.ask.UnseenReplica(first, lost, pl.in.Elections)
+	case pl.seen.Tiered() && mayBeUploaded:
+		return pl.ask.RemoteStorage(first.Replica, lost)
+	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
+	// fixes nothing else, or if records are gone without such bytes, as in a deleted segment.
+	case !fixesMore, leftNoBytes:
+		return pl.ask.LostRecords(first, lost)
+	}
+	return nil
+}
+
+// outsideDamage returns the lost offsets that are in no damaged segment of any copy.
+//
+// The difference decides whether the operator is asked. Damaged bytes stop consumers, so a repair removes them without
+// asking, and reports the loss. Records that are gone without such bytes, as in a deleted segment, stop nobody. Giving
+// them up therefore always needs a decision, even if the replica is repaired for other reasons. Offsets that an earlier
+// repair has given up in any copy count as damaged, so that the repair of the next broker doesn't ask about them again.
+func outsideDamage(lost offsets.Spans, copies []*verdict.Copy) offsets.Spans {
+	var damaged []offsets.Span
+	for _, c := range copies {
+		damaged = append(damaged, c.AcceptedAsLost...)
+		for i, s := range c.Segments {
+			next := int64(math.MaxInt64)
+			if i+1 < len(c.Segments) {
+				next = c.Segments[i+1].Base
+			}
+			if s.Damaged {
+				damaged = append(damaged, offsets.Span{First: s.Base, Last: next - 1})
+			}
+		}
+	}
+	return offsets.Union(lost...).Minus(offsets.Union(damaged...))
+}

@@ -1,0 +1,202 @@
+package manual
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/metadata"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/suggest"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+)
+
+// Adviser makes the decisions about single findings.
+type Adviser struct {
+	Cluster  *survey.Cluster
+	Commands suggest.Commands
+	// Metadata is what the plan does about the metadata log.
+	Metadata planned.Work
+}
+
+func (a Adviser) controllers() metadata.Adviser {
+	return metadata.Adviser{Cluster: a.Cluster, Commands: a.Commands}
+}
+
+// Decision returns the decision about a finding at a path. Its choices are the steps that kafsck explain lists
+// for the finding's code, unless tailorToCode has better ones.
+func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *decision.Decision {
+	d := &decision.Decision{Kind: decision.Manual, Path: path, Code: f.Code, Cause: f, RecordsAtStake: f.Records(), Warning: f.Severity < finding.Error,
+		Situation: strings.TrimSuffix(f.Message+" → "+f.Broker, " → ")}
+	// While the broker runs, the only advice is to stop it, except for a -delete directory, whose records can be
+	// copied out meanwhile.
+	if dir.Evidence.BrokerRunning && f.Code != finding.PartitionDelete {
+		d.Kind = decision.Running
+		d.Recommend(advice.ToWait, advice.Do("check again after you stop the broker"))
+		return d
+	}
+	explanation, _ := finding.Explain(f.Code)
+	d.Action = advice.Unclassified
+	d.ShortAdvice = "see kafsck explain " + string(f.Code)
+	d.Recommended = advice.Explain(string(f.Code))
+	for _, step := range explanation.Next {
+		choice := advice.Do(step.Do)
+		call := finding.CallOf(step)
+		// A plain "kafsck repair PATH" would only print this same decision again.
+		showsThisPlan := call != nil && call.Subcommand == "repair" && len(call.Args) == 1
+		if showsThisPlan {
+			continue
+		}
+		if call != nil {
+			choice.Commands = []advice.Command{a.commandFor(call, f, dir, path)}
+		}
+		d.Choices = append(d.Choices, choice)
+	}
+	a.tailorToCode(d, f, dir, path)
+	return d
+}
+
+// tailorToCode adapts the general choices of a decision for the codes that have more specific advice.
+func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *facts.LogDir, path string) {
+	switch f.Code {
+	case finding.PartitionStray, finding.StrayRecords:
+		a.adviseStray(d, dir)
+	case finding.PartitionDelete:
+		offerToSave(d, dir, path)
+	case finding.RetentionDue:
+		if dir.Evidence.Broker.Mode == evidence.Graylog { // it has neither a server.properties nor topic settings
+			d.Choices = []advice.Step{advice.Do("to keep the records, raise message_journal_max_age in Graylog's server.conf before you start it")}
+		}
+	case finding.MetaPropertiesMalformed:
+		// A release that is too old rejects a valid file, which must not be edited.
+		if slices.ContainsFunc(dir.Findings, func(o *finding.Finding) bool { return o.Code == finding.ReleaseMismatch }) {
+			d.ShortAdvice = "don't edit it: use a matching Kafka release first"
+		} else {
+			offerToEditMeta(d, f)
+		}
+	case finding.JournalReadOffset:
+		offerToResetReadOffset(d)
+	case finding.DiskFull: // the first general choice lists what can be deleted without losing records
+		d.ShortAdvice, d.Recommended = "free some space", d.Choices[0]
+	case finding.LogDirMissing:
+		if d.Warning && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
+			a.askNewDisk(d, dir)
+		}
+	case finding.QuorumMismatch:
+		if d.Warning && survey.LacksVote(dir, *f) {
+			a.controllers().OfferRejoining(d, dir)
+		}
+	case finding.MetadataLogMissing:
+		a.askMissingLog(d, dir)
+	}
+}
+
+// commandFor returns the command of an explanation for one finding at a path.
+func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.LogDir, path string) advice.Command {
+	// An explanation's command has placeholders for paths (places), which are filled in here. The others, such as
+	// the output directory OUT, are left to the operator.
+	places := map[finding.Place]string{finding.TheFile: f.File, finding.TheDir: path, finding.TheLogDir: dir.Path}
+	command := advice.Run(call.Program)
+	if call.Subcommand != "" {
+		command = command.Args(call.Subcommand)
+	}
+	for _, arg := range call.Args {
+		switch {
+		case arg.Place != finding.NoPlace:
+			command = command.Paths(filepath.Join(places[arg.Place], arg.Text))
+		case advice.IsPlaceholder(arg.Text):
+			command = command.With(advice.Placeholder(arg.Text))
+		default:
+			command = command.Args(arg.Text)
+		}
+	}
+	switch call.Subcommand {
+	case "salvage":
+		return command.With(triage.SalvageFlags([]*finding.Finding{f})...)
+	case "status", "repair", "recovery":
+		return a.Commands.WithTypedFlags(command)
+	}
+	return command
+}
+
+// offerToEditMeta says where to find the values for a malformed meta.properties. No command can supply them.
+func offerToEditMeta(d *decision.Decision, f *finding.Finding) {
+	const sources = "copy the values from the meta.properties in another log dir of this broker, but not directory.id. " +
+		"If it has no other log dir, take cluster.id from another broker, and node.id from server.properties. " +
+		"With KRaft, the file also needs the line version=1"
+	d.ShortAdvice = "correct the file by hand"
+	d.Recommended = advice.Change("correct " + f.File + " by hand")
+	d.Recommended.More = []advice.Step{advice.Do(sources)}
+	d.Choices = []advice.Step{advice.Change("correct the file by hand while the broker is stopped: " + sources)}
+	d.Look = advice.Do("to see what can still be read", advice.Kafsck("dump").Paths(f.File))
+}
+
+// offerToResetReadOffset recommends the first of the general choices for Graylog's read offset, which moves the file
+// away and loses no message.
+func offerToResetReadOffset(d *decision.Decision) {
+	d.ShortAdvice = "rename the read offset file"
+	d.Recommended = advice.Change("rename the read offset file. Graylog then reads the journal from its start, and may process some messages a second time", d.Choices[0].Commands...)
+}
+
+// askMissingLog adds the choices to the decision about a node without a metadata log. If the node has partitions, and
+// the log may be on a disk that wasn't given, the first advice is to look there. Otherwise the node needs the log from
+// another controller or, if there is none, rebuilt metadata.
+func (a Adviser) askMissingLog(d *decision.Decision, dir *facts.LogDir) {
+	d.Choices = nil
+	mayBeFine := metadata.MayBeOnAnotherDisk(dir) && len(dir.Replicas) > 0
+	askedCluster := a.Cluster.Leaders != nil || a.Cluster.Quorum != nil
+	switch {
+	case mayBeFine && !askedCluster: // most likely, this is one disk of several
+		d.Situation = d.Cause.Message
+		d.Choices = []advice.Step{advice.Do("if the metadata log is lost and other nodes are running, give --leaders and --quorum: see kafsck status --help")}
+		d.Recommend(advice.Unclassified, advice.Do("check again with the node's configuration, which lists all its log dirs and shows whether it needs a metadata log",
+			a.Commands.WithTypedFlags(advice.Kafsck("status", "--config", "server.properties"))))
+		return
+	case a.Cluster.VotersUnseen(dir): // a controller whose files weren't given may have the log
+		a.controllers().OfferQuorum(d, dir)
+	default:
+		a.controllers().RecommendRebuild(d, dir)
+	}
+	if mayBeFine {
+		first := advice.Do("if the node has more log dirs, give them too")
+		d.Choices = slices.Insert(d.Choices, 0, first)
+		if !d.Recommended.IsZero() {
+			d.Recommended.Instruction = first.Instruction + "; otherwise " + d.Recommended.Instruction
+		}
+	}
+}
+
+// Retention returns one decision for all partitions that retention empties after startup, or nil.
+func (a Adviser) Retention() *decision.Decision {
+	var expiring []*facts.Replica
+	for _, dir := range a.Cluster.Report.Dirs {
+		for _, r := range dir.Replicas {
+			if r.Expires != nil && !dir.Evidence.BrokerRunning {
+				expiring = append(expiring, r)
+			}
+		}
+	}
+	if len(expiring) == 0 {
+		return nil
+	}
+	d := a.Decision(expiring[0].Expires, expiring[0].LogDir, expiring[0].LogDir.Path)
+	d.Situation = expiring[0].Expires.Message
+	d.Advice = "this is normal, so do nothing unless you still need the expired records"
+	if len(expiring) > 1 {
+		d.Situation += ". It may also empty " + text.Count(len(expiring)-1, "other replica")
+	}
+	for _, r := range expiring {
+		d.Expiring = append(d.Expiring, r.Name.String())
+	}
+	for _, r := range expiring[1:] {
+		d.RecordsAtStake += r.Expires.Records()
+	}
+	return d
+}

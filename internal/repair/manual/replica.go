@@ -1,0 +1,235 @@
+package manual
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/ask"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/files"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+)
+
+// ForReplica returns one decision for each code among a replica's findings that isn't handled.
+func (a Adviser) ForReplica(p *survey.Partition, r *survey.Replica, handled planned.Handled) (decisions []*decision.Decision) {
+	handled = maps.Clone(handled)
+	if r.Listing.LogDir() == nil {
+		hasDamagedIndex := handled.Mark(r, harmsIndex)
+		if hasDamagedIndex && !r.Found(harmsLog) { // an index can't be rebuilt from a damaged log
+			decisions = append(decisions, a.outsideLogDir(r))
+		}
+	}
+	for _, f := range r.Findings {
+		// Wrong owners are fixed for a log dir as a whole, unless its broker is running.
+		plannedForLogDir := f.Code == finding.OwnerMismatch && !r.LogDir.Evidence.BrokerRunning
+		dealtWith := handled[f] || r.Reverted() || plannedForLogDir
+		if dealtWith || !survey.NeedsAction(f) || r.CheckResult.NeverReachesConsumers(f) {
+			continue
+		}
+		d := a.Decision(f, r.LogDir, r.Path)
+		// This decision also covers the other findings with this code, or all findings if the broker must be
+		// stopped first.
+		handled.Mark(r, func(o *finding.Finding) bool { return o.Code == f.Code || d.Kind == decision.Running })
+		if d.Kind == decision.Manual {
+			a.refine(d, p, r)
+		}
+		decisions = append(decisions, d)
+	}
+	return decisions
+}
+
+func harmsIndex(f *finding.Finding) bool {
+	return survey.NeedsAction(f) && f.Code.Area() == finding.AreaIndex
+}
+
+func harmsLog(f *finding.Finding) bool {
+	return survey.NeedsAction(f) && f.Code.Area() == finding.AreaLog
+}
+
+// outsideLogDir returns the decision about the damaged indexes of a partition directory that isn't inside a log dir,
+// such as a copy in /tmp. kafsck repair can't change it, so the operator is referred to rebuild-index.
+func (a Adviser) outsideLogDir(r *survey.Replica) *decision.Decision {
+	d := &decision.Decision{Kind: decision.Manual, Path: r.Path, RecordsAtStake: decision.UnknownCount, Situation: "its indexes are damaged. kafsck repair only works inside a broker's log dir, so this copy of the partition needs another command"}
+	if problem := r.CheckResult.Problem(); problem != nil {
+		d.Code = problem.Code
+		// rebuild-index must not become the advice for a file that it doesn't write.
+		ofOtherFile := problem.Code == finding.CheckpointMalformed || problem.Code == finding.PartitionMetadataMalformed
+		if i := slices.IndexFunc(r.Findings, harmsIndex); i >= 0 && ofOtherFile {
+			d.Code = r.Findings[i].Code
+		}
+	}
+	step := triage.RebuildIndex(a.Cluster.Store, r.Path)
+	// A .txnindex is built from the producer snapshots, so wrong snapshots must be rebuilt first.
+	if triage.WithMisleadingSnapshots(r.Findings) != nil {
+		step = advice.RebuildSnapshots(r.Path)
+	}
+	d.Recommend(advice.ToRebuildIndex, step)
+	return d
+}
+
+// refine replaces the general advice for a finding about a replica by an exact command, where there is one. It also
+// offers another copy of the partition if that can help.
+func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Replica) {
+	f := d.Cause
+	q := ask.Partition{Seen: p, Cluster: a.Cluster, Commands: a.Commands}
+	switch interval, overfull := files.Overfull(r, f); {
+	case setAsideFailsToLoad(p, r):
+		requireMove(d)
+	case isDamageSetAside(p, f):
+		adviseSetAside(d, r)
+	case f.Code == finding.LoadFails && r.Config.MaxIndexSize.Value < indexfile.TimeEntrySize: // not even one entry fits
+		d.Choices = nil
+		d.Recommend(advice.Unclassified, advice.Do(advice.RaiseIndexSize))
+	case overfull:
+		step := advice.Change("rebuild the indexes with fewer entries",
+			advice.Kafsck("rebuild-index", "--in-place").Flag("--interval", text.Int(interval)).Paths(logdir.SiblingPath(f.File, logdir.KindLog)))
+		step.Why = fmt.Sprintf("the broker can't load an index, probably because it is larger than segment.index.bytes (%d). "+
+			"Raising that setting also solves the problem", r.Config.MaxIndexSize.Value)
+		d.Recommend(advice.ToRepair, step)
+		d.Recommended.Instruction = "if you keep the setting, " + step.Instruction
+	// If this replica's checkpointed log start offset is past the end of every copy, startup would delete its whole
+	// log, so the advice is --ignore-log-start.
+	case f.Code == finding.CheckpointOffsetOutOfRange && p.Verdict != nil && r.LogStart > p.Verdict.LogStart:
+		a.refineLogStart(d, p, r)
+	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && p.Tiered():
+		d.Choices = nil
+		d.Recommend(advice.ToRestore, advice.Do("restore the file from a replica, a backup or the newest remote segment: the local log lacks the leader epochs of the remote offsets"))
+	case f.Code == finding.FileName && logdir.ParseName(filepath.Base(f.File)).Kind.IsIndex():
+		d.Recommend(advice.ToRepair, advice.MoveAway(f.File))
+	case f.Code == finding.FileName && hasShortOffset(f.File):
+		name := logdir.FileName(logdir.ParseName(filepath.Base(f.File)).BaseOffset, logdir.KindLog)
+		d.Choices = nil
+		d.Recommend(advice.ToRepair, advice.Change("rename the log, because the broker only opens names with 20 digits", advice.Run("mv", "-n").Paths(f.File, filepath.Join(r.Path, name))))
+	case f.Code == finding.FileLeftover:
+		d.Choices = nil
+		d.Recommend(advice.ToSave, q.Salvage(r))
+		// If the interrupted compaction can be undone, that is recommended instead, and salvage is the second choice.
+		ask.RecommendWithoutSwaps(d, r)
+	case f.Code == finding.TopicIDMismatch && r.Config.Topic != nil && r.Config.Topic.Name != r.Topic:
+		d.Recommend(advice.ToRestore, advice.MoveAway(r.Path).WithInstruction("move the directory away, because its topic id shows that it belongs to the topic "+r.Config.Topic.Name))
+		d.Recommended.More = []advice.Step{advice.Do(p.Name.String() + " is then missing, so run kafsck status after the move to see how to restore it")}
+	case f.Detail.UnreadLog != "": // an unreadable .log may have the missing records, so don't restore them yet
+		d.Choices = nil
+		d.Recommend(advice.Unclassified, advice.MakeReadable())
+	case f.Code == finding.RecordsMissing:
+		d.Recommend(advice.ToRestore, advice.Do("get a copy that has the missing records, from another broker or a backup"))
+		if !r.DirectoryMissing() && !p.Name.IsMetadata() {
+			d.Recommended.More = []advice.Step{advice.SalvageWithOtherCopy(r.Path).WithInstruction("then merge that copy and this one into a new directory")}
+		}
+	case f.Code == finding.PartitionDuplicate:
+		d.Recommend(advice.ToRestore, moveDuplicate(a.Cluster.Partitions, r))
+	case f.Code.Area() == finding.AreaIndex && r.Listing.LogDir() == nil:
+		d.Recommend(advice.ToRebuildIndex, triage.RebuildIndex(a.Cluster.Store, r.Path))
+	case f.Code.Area() == finding.AreaLog && p.Name.Marker == logdir.NoMarker: // not -delete, -stray or -future
+		d.Recommend(advice.ToSave, q.Salvage(r))
+	}
+	// Bad content has a valid checksum, so a repair only replaces it if the operator names another copy with
+	// --prefer. Offer the first local replica that has records and no problem.
+	if f.Code.Class() != finding.BadContent {
+		return
+	}
+	for _, o := range p.Local() {
+		healthy := o.PresentOffsets() != nil && !o.Found(survey.NeedsAction)
+		if healthy {
+			d.Choices = append(d.Choices, q.PreferChoice(o))
+			return
+		}
+	}
+}
+
+// hasShortOffset reports whether a log has a name such as 450.log.
+func hasShortOffset(path string) bool {
+	name := logdir.ParseName(filepath.Base(path))
+	return name.Kind == logdir.KindLog && name.HasOffset && name.BaseOffset >= 0 && !name.Canonical
+}
+
+// refineLogStart fills in d, the question for the operator about a log start past the end of the log. It recommends
+// running this repair again with --ignore-log-start, because all offsets that the replica has are at stake.
+func (a Adviser) refineLogStart(d *decision.Decision, p *survey.Partition, r *survey.Replica) {
+	d.Situation = fmt.Sprintf("%s has the log start %d, but the log ends at %d: startup would delete all its segments", logdir.KindLogStarts, r.LogStart, r.IntactEnd())
+	d.RecordsAtStake, d.Choices = r.PresentOffsets().Count(), []advice.Step{advice.Do("if the records were deleted on purpose, start the broker")}
+	d.Kind = decision.LogStart
+	d.Recommend(advice.ToRestore, a.Commands.Apply("correct the log start offset to keep the records, unless someone deleted them on purpose", advice.Run().Flag("--ignore-log-start", p.Name.String())...))
+	d.Recommended.Why = d.Situation // status doesn't show the situation otherwise
+}
+
+// moveDuplicate returns the step for a broker that has two directories for one partition, and therefore doesn't start.
+// It moves the shorter one away.
+func moveDuplicate(partitions []*survey.Partition, r *survey.Replica) advice.Step {
+	copies := duplicatesOf(partitions, r)
+	shortest := copies[0]
+	longest := copies[len(copies)-1]
+	step := advice.MoveAway(shortest.Path).WithInstruction("move the shorter of the two copies out of its log dir")
+	foundOnlyOne := len(copies) == 1
+	switch {
+	case foundOnlyOne && r.Listing.ParsedName.Marker != logdir.NoMarker:
+		// This is a -future directory in the same log dir as the partition itself. duplicatesOf doesn't list the
+		// partition, because its name has no suffix.
+		step.Instruction = "move this -future copy out of the log dir"
+	case foundOnlyOne:
+		// The other directory isn't among the selected paths, so the two log ends can't be compared.
+	case shortest.State.EndOffset == longest.State.EndOffset:
+		step.Why = fmt.Sprintf("both copies of %s end at offset %d", r.Listing.ParsedName, shortest.State.EndOffset)
+		step.Instruction = "move one of the two copies out of its log dir"
+	default:
+		step.Why = fmt.Sprintf("%s ends at offset %d, and %s at offset %d", shortest.Path, shortest.State.EndOffset, longest.Path, longest.State.EndOffset)
+		if shortest != r { // the table of status shows this advice beside r's path
+			step.Instruction = "move the shorter copy, " + shortest.Path + ", out of its log dir"
+		}
+	}
+	return step
+}
+
+// duplicatesOf returns r and its broker's other directories for the same partition that have the same suffix, the
+// shortest log first. Of two equally long ones, the path that sorts later counts as the shorter.
+func duplicatesOf(partitions []*survey.Partition, r *survey.Replica) []*survey.Replica {
+	copies := []*survey.Replica{r}
+	for _, p := range partitions {
+		if p.Name.String() != r.Listing.ParsedName.String() {
+			continue
+		}
+		for _, o := range slices.Concat(p.InGivenLogDirs, p.Local()) { // its copies in the given log dirs; the lists overlap
+			duplicate := o.Node == r.Node && o.Listing.ParsedName.Marker == r.Listing.ParsedName.Marker
+			if duplicate && !slices.Contains(copies, o) {
+				copies = append(copies, o)
+			}
+		}
+	}
+	slices.SortFunc(copies, func(a, b *survey.Replica) int {
+		return cmp.Or(cmp.Compare(a.State.EndOffset, b.State.EndOffset), cmp.Compare(b.Path, a.Path))
+	})
+	return copies
+}
+
+// TooNew returns the decision about a replica that the release in --kafka-version can't read, or nil. Its intact files
+// look damaged: for example, Kafka 0.10 misreads the offsets of v2 batches, so a correct index seems to be wrong.
+func TooNew(r *survey.Replica, s *store.Store) *decision.Decision {
+	problem := r.CheckResult.Problem()
+	if problem == nil || !r.CheckResult.NeedsNewerRelease() {
+		return nil
+	}
+	d := &decision.Decision{
+		Kind:           decision.Manual,
+		Path:           r.Path,
+		Code:           problem.Code,
+		Cause:          problem.Finding,
+		RecordsAtStake: problem.Records,
+		Situation:      "it has intact batches in a format that is too new for Kafka " + s.Version().Name(),
+	}
+	d.Recommend(advice.Unclassified, advice.Do(InstallNewerRelease))
+	return d
+}
+
+// InstallNewerRelease is the advice in a few words, for each problem that a release causes by being too old.
+const InstallNewerRelease = "install a newer Kafka release"

@@ -1,0 +1,128 @@
+package manual
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+)
+
+// adviseStray completes the decision about a directory that startup would rename to -stray, or has renamed already. A
+// damaged metadata log may have lost the very records that created the topic. Moving the directory away would then
+// remove a live partition, so the metadata always comes first.
+func (a Adviser) adviseStray(d *decision.Decision, dir *facts.LogDir) {
+	notRenamedYet := d.Code == finding.PartitionStray
+	noTopics := dir.Evidence.Cluster == nil || len(dir.Evidence.Cluster.Topics) == 0
+	aboutMetadata := slices.IndexFunc(a.Metadata.Decisions, func(other *decision.Decision) bool { return other.Kind == decision.Metadata })
+	switch {
+	case notRenamedYet && a.Metadata.RepairsMetadata():
+		awaitMetadata(d, advice.ToRepair, a.Commands.Apply("apply the plan, which repairs the metadata log, and then checks this partition again"))
+		d.Choices = []advice.Step{d.Recommended}
+	case noTopics: // the metadata is lost altogether, so every partition looks stray
+		step := a.controllers().Rebuild()
+		if a.Cluster.VotersUnseen(dir) { // a controller whose files weren't given may still have the metadata
+			step.Instruction = "restore the metadata, if no other controller has it"
+		}
+		d.Recommend(advice.ToRebuildMetadata, step)
+	case notRenamedYet && aboutMetadata >= 0:
+		first := a.Metadata.Decisions[aboutMetadata]
+		awaitMetadata(d, first.Action, first.Recommended)
+		d.Recommended.Why = "the metadata log is damaged, so it may have lost the records that created these partitions"
+		d.Choices = []advice.Step{
+			advice.Salvage([]string{d.Path}).WithInstruction("only if you know that the partition was deleted or reassigned: copy any records that you need"),
+			moveAfterSalvage(d.Path, "only in that case, also move the directory out of the log dir"),
+		}
+	default: // the metadata can be trusted, so the operator may save the records and remove the directory
+		offerToSave(d, dir, d.Path)
+	}
+}
+
+// awaitMetadata recommends leaving a stray partition alone until the operator has followed the advice next, which
+// restores the metadata. The printed plan lists such partitions together, instead of asking about each.
+func awaitMetadata(d *decision.Decision, action advice.Action, next advice.Step) {
+	d.Advice = "restore the metadata log first, and leave this directory until then, because it may only look stray while the metadata is damaged"
+	d.AwaitsMetadata = true
+	d.ShortAdvice = "restore the metadata log first"
+	d.Action = action
+	d.Recommended = next
+}
+
+// offerToSave adds the choices to the decision about a directory whose records a broker drops. If the directory is already named -delete
+// or -stray and the broker is stopped, moving it away is always safe: that keeps the records, and the broker can
+// start. Otherwise the recommended first step is to copy the records out, which changes nothing in the log dir.
+func offerToSave(d *decision.Decision, dir *facts.LogDir, path string) {
+	move := advice.MoveAway(path)
+	copyOut := advice.Salvage([]string{path})
+	if d.Code == finding.PartitionDelete {
+		d.Advice = "if the partition was deleted or reassigned on purpose, do nothing"
+	}
+	alreadyRenamed := d.Code != finding.PartitionStray
+	if alreadyRenamed && !dir.Evidence.BrokerRunning {
+		d.Choices = []advice.Step{copyOut.WithInstruction("or copy only its intact records, and leave the directory where it is")}
+		d.Recommend(advice.ToSave, move.WithInstruction("if you still need the records, move the directory out of the log dir"))
+		d.ShortAdvice = "save it if you need it" // beside the long name of such a directory, the table has little room
+		return
+	}
+	d.Advice = cmp.Or(d.Advice, "carry out the two steps below in order")
+	d.Choices = []advice.Step{moveAfterSalvage(path, "then move the directory out of the log dir")}
+	d.Recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
+	d.Recommended.Instruction += ". Don't start the broker until you have moved the directory out of the log dir (kafsck repair prints that command)"
+}
+
+// moveAfterSalvage moves a directory away whose records were salvaged. The command has its own placeholder for the
+// target, because salvage's output directory (OUT) already has a copy with the same name.
+func moveAfterSalvage(path, instruction string) advice.Step {
+	return advice.MoveInto(advice.Placeholder("SAVED"), path).WithInstruction(instruction)
+}
+
+// isDamageSetAside reports whether a finding is about a log or an index in a -delete or -stray directory.
+func isDamageSetAside(p *survey.Partition, f *finding.Finding) bool {
+	area := f.Code.Area()
+	isAboutSegments := area == finding.AreaLog || area == finding.AreaIndex || f.Code.Class().HarmsLog()
+	return p.Name.Marker.IsDeleteOrStray() && isAboutSegments
+}
+
+// adviseSetAside gives such damage the same choices as its directory. The usual advice is about consumers and
+// elections, and doesn't apply because a broker never serves the directory.
+func adviseSetAside(d *decision.Decision, r *survey.Replica) {
+	offerToSave(d, r.LogDir, r.Path)
+	d.Situation = d.Cause.Message + " → no consumer is affected, because the broker doesn't serve this directory"
+	d.Advice = "if you don't need the records in this directory, the damage needs no repair"
+}
+
+// setAsideFailsToLoad reports whether startup fails at a -delete or -stray directory.
+func setAsideFailsToLoad(p *survey.Partition, r *survey.Replica) bool {
+	return p.Name.Marker.IsDeleteOrStray() && r.CheckResult.Prediction != nil && !r.CheckResult.Prediction.Loads
+}
+
+// requireMove leaves only one choice for such a directory, because it can't stay where it is.
+func requireMove(d *decision.Decision) {
+	d.Choices = nil
+	d.Recommend(advice.ToSave, advice.MoveAway(d.Path).WithInstruction("move the directory out of the log dir"))
+	d.Advice = "move the directory away even if you don't need its records, because the broker fails to load it"
+}
+
+// MovesDeleted reports whether the recommended choice moves a -delete directory away. Of the two steps that offerToSave
+// can recommend, only the move requires a stopped broker.
+func MovesDeleted(d *decision.Decision) bool {
+	return d.Code == finding.PartitionDelete && d.Recommended.StopBrokerFirst
+}
+
+// MoveDeleted returns one step that moves all -delete directories for which a move is recommended. like is the
+// decision about one of them, whose own step is used if there are no others.
+func MoveDeleted(decisions []*decision.Decision, like *decision.Decision) advice.Step {
+	deleted := slices.DeleteFunc(slices.Clone(decisions), func(d *decision.Decision) bool { return !MovesDeleted(d) })
+	if len(deleted) < 2 {
+		return like.Recommended
+	}
+	var paths []string
+	for _, d := range deleted {
+		paths = append(paths, d.Path)
+	}
+	paths, which := advice.LimitDirectories(paths)
+	return advice.MoveAway(paths...).WithInstruction("if you still need the records, move " + which + " out of the log dir")
+}

@@ -1,0 +1,41 @@
+package planned
+
+import (
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// IsLinkOrMount reports whether the operator has put a replica on another disk than its log dir. Moving a link would
+// leave the old files where they are, and a mount point can't be moved.
+func IsLinkOrMount(r *survey.Replica) bool {
+	return r.Listing != nil && (r.Listing.Link != "" || place.IsMountPoint(r.Path))
+}
+
+// Removal returns the changes that remove a replica's log. A link or a mount point stays, so that
+// the broker fetches the records to the same disk.
+func Removal(p *survey.Partition, r *survey.Replica) []journal.Change {
+	if !IsLinkOrMount(r) {
+		return []journal.Change{journal.MoveAway(r.Path)}
+	}
+	var changes []journal.Change
+	for _, e := range r.Listing.Files() {
+		changes = append(changes, journal.MoveAway(e.Path))
+	}
+	return append(changes, EmptyReplica(p, r))
+}
+
+// EmptyReplica returns the change that writes the one file which a replica without records needs. That is
+// partition.metadata, because a broker renames a directory without a topic id to -stray. If there is no topic id,
+// it is an empty first segment.
+func EmptyReplica(p *survey.Partition, r *survey.Replica) journal.Change {
+	if p.TopicID == statefile.ZeroUUID { // before Kafka 2.8
+		return journal.Write(filepath.Join(r.Path, logdir.FileName(0, logdir.KindLog)), []byte{})
+	}
+	content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.TopicID})
+	return journal.Write(filepath.Join(r.Path, logdir.KindPartitionMetadata.String()), content)
+}

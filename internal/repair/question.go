@@ -1,0 +1,79 @@
+package repair
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/metadata"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/suggest"
+)
+
+// Question returns what to ask the running cluster, or nil if that would resolve nothing. It asks who leads, and whether
+// the controllers are running, as far as either helps. Failing that, it asks which partitions belong on a new disk.
+func (plan *Plan) Question() *advice.Question {
+	// No answer helps if the log dirs are read-only, or if the release can't read the logs.
+	if plan.readOnly.BlocksPlan || !plan.NewerRelease().IsZero() {
+		return nil
+	}
+	first := func(is func(*decision.Decision) bool) *decision.Decision {
+		if i := slices.IndexFunc(plan.Decisions, is); i >= 0 {
+			return plan.Decisions[i]
+		}
+		return nil
+	}
+	var q *advice.Question
+	unloadable := plan.Unloadable()
+	helpsUnloadable := unloadable != nil && unloadable.asksLeaders
+	if helpsUnloadable || slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.AsksLeaders }) {
+		q = leadersQuestion(plan.cluster, plan.Commands())
+	}
+	// A decision is only a warning if nothing is known to be damaged: the missing log may just be on another disk. Real
+	// damage comes before that, and before a new disk.
+	damaged := hasOtherWork(plan.cluster.Report, plan.Work)
+	if d := first((*decision.Decision).AsksQuorum); d != nil && (q != nil || !d.Warning || !damaged) {
+		q = metadata.Adviser{Cluster: plan.cluster, Commands: plan.Commands()}.Question(d, q)
+	}
+	if q != nil {
+		q.Then = plan.full.WithRoom(q.Then)
+		return q
+	}
+	if d := first(func(d *decision.Decision) bool { return d.NewDisk != nil }); d != nil && !damaged {
+		return plan.manual().NewDiskQuestion(d.NewDisk)
+	}
+	return nil
+}
+
+// leadersQuestion returns the request for a --leaders file.
+func leadersQuestion(cluster *survey.Cluster, commands suggest.Commands) *advice.Question {
+	unknown := "Other brokers may have an intact copy of the records, but kafsck can't see whether they are running."
+	if cluster.Leaders != nil {
+		unknown = "The --leaders file that you gave doesn't show whether the broker can safely fetch the records again, so kafsck needs a new one."
+	}
+	return &advice.Question{
+		Ask:       advice.Do(suggest.SaveLeaders, commands.DescribeTopics()),
+		Then:      commands.ApplyWithLeaders(),
+		Unknown:   unknown,
+		If:        "other brokers are running",
+		Otherwise: []advice.Step{commands.WithOtherLogDirs("if the other brokers are stopped or don't answer,")},
+
+		OnlyLeaders: true,
+	}
+}
+
+// hasOtherWork reports whether there is real damage: the check found a problem that startup doesn't repair without
+// a loss, and the plan either has steps, or leaves an error or a loss behind.
+func hasOtherWork(report *facts.Report, work planned.Work) bool {
+	harms := slices.ContainsFunc(report.Problems, func(p *facts.Problem) bool { return !p.Harmless })
+	inPlan := len(work.Steps) > 0 || work.LeavesDamage()
+	return harms && inPlan
+}
+
+// SuggestsNewDisk reports whether a finding is the reason for the question about a new disk.
+func (plan *Plan) SuggestsNewDisk(f *finding.Finding) bool {
+	return slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.NewDisk != nil && d.Cause == f })
+}

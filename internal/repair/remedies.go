@@ -1,0 +1,338 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/dirs"
+	"github.com/kafsck/kafsck/internal/repair/files"
+	"github.com/kafsck/kafsck/internal/repair/manual"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
+	"github.com/kafsck/kafsck/internal/repair/suggest"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+)
+
+// Remedy is a problem, and what the plan does about it. A problem is the worst fault of one replica, or a fault of a
+// log dir itself. Its Records counts the affected records, and is −1 if that number is unknown.
+type Remedy struct {
+	facts.Problem
+	// Action is the class of the advice, which scripts read from the JSON output. For example, ToStart means that
+	// starting the broker is enough, ToSave that the replica's own records must be saved before startup, and ToRestore
+	// that records must come from another copy. ToRestore is also the default while a decision is pending.
+	Action advice.Action
+	Why    string // a short reason for the action
+	Step   advice.Step
+	// Holder is the broker with an intact copy that the advice uses, −1 for none.
+	Holder int32
+	// Planned means that a step of the plan deals with the problem. WaitsFor is the decision that it needs, or nil.
+	Planned  bool
+	WaitsFor *decision.Decision
+	// AtStake counts the offsets that no available copy (a replica or a backup) has intact. It is nil if the
+	// problem's own count, Records, is the better measure of the damage.
+	AtStake *int64
+	// Compacted means that some of the offsets in Records may have been compacted away before the damage.
+	Compacted bool
+	// Unseen are the brokers whose replicas weren't compared. AllSeen means that every replica is known
+	// to have been compared.
+	Unseen  []int32
+	AllSeen bool
+	// Indexes are the paths that rebuild-index gets.
+	Indexes []string
+}
+
+// NoRemedy returns a problem without advice.
+func NoRemedy(p *facts.Problem) *Remedy {
+	return &Remedy{Problem: *p, Action: advice.Unclassified, Holder: -1}
+}
+
+func (problem *Remedy) set(action advice.Action, step advice.Step) {
+	problem.Action = action
+	problem.Why = step.Instruction
+	problem.Step = step
+}
+
+// wait gives a problem the advice of a decision. Scripts may run a problem's command unattended, so that command must
+// never make the decision for the operator. Only the kinds Manual and Metadata pass on their recommended choice. For the
+// others, problem.Step stays empty, and NextFor supplies the instruction.
+func (problem *Remedy) wait(d *decision.Decision) {
+	problem.WaitsFor = d
+	problem.Action, problem.Why = cmp.Or(d.Action, advice.ToRestore), d.ShortAdvice
+	if d.Kind == decision.Manual || d.Kind == decision.Metadata {
+		problem.Step = d.Recommended
+	}
+}
+
+// Objection is a reason not to start the broker that only the plan reveals, with the step that
+// resolves it.
+type Objection struct {
+	facts.Objection
+	Next advice.Step
+}
+
+// Remedies returns a remedy for each problem in the report, in the same order, and the plan's own objections to starting
+// the brokers.
+func (plan *Plan) Remedies() (remedies []*Remedy, objections []Objection) {
+	a := plan.adviser()
+	remedyFor := make(map[*facts.Problem]*Remedy)
+	for _, problem := range plan.cluster.Report.Problems {
+		remedyFor[problem] = NoRemedy(problem)
+		remedies = append(remedies, remedyFor[problem])
+		if problem.Replica == nil {
+			a.adviseLogDir(remedyFor[problem])
+		}
+	}
+	for _, p := range plan.partitions {
+		for _, r := range p.Given {
+			if remedy := remedyFor[r.Seen.CheckResult.Problem()]; remedy != nil {
+				remedy.Compacted = p.Seen.Compacted()
+				remedy.Unseen = p.Seen.Unseen()
+				remedy.AllSeen = p.Seen.AllSeen()
+				a.adviseReplica(remedy, r)
+				remedy.AtStake = atStake(p.Seen, remedy)
+			}
+		}
+	}
+	for _, d := range plan.Decisions {
+		if d.Kind == decision.Elsewhere || d.Kind == decision.Conflict {
+			a.markUnverified(finding.NeedsNoShortLeader, d.Situation, nextStep(d, a.commands))
+		}
+	}
+	a.objectForCoordinators(plan.Unloadable())
+	for _, leaving := range refetch.LeaveELR(plan.cluster.Report.Dirs, plan.partitions) {
+		reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", leaving.Dir.Evidence.NodeID(), leaving.For)
+		a.markUnverified(finding.NeedsNoShortLeader, reason, a.commands.Apply("take the broker out of the eligible leaders"))
+	}
+	return remedies, a.objections
+}
+
+func (plan *Plan) adviser() *adviser {
+	return &adviser{
+		store: plan.cluster.Store, work: plan.Work, partitions: plan.partitions,
+		commands: plan.Commands(), manual: plan.manual(), catchUp: sync.OnceValue(plan.CatchUp),
+	}
+}
+
+// adviser turns a finished plan into remedies, and collects its objections.
+type adviser struct {
+	store      *store.Store
+	work       planned.Work
+	partitions []*planned.Partition
+	commands   suggest.Commands
+	manual     manual.Adviser
+	catchUp    func() advice.Step
+
+	objections []Objection
+}
+
+// markUnverified records that a precondition of a safe startup is unverified. Status then says that the broker can't
+// start yet, and next is what the operator should do first.
+func (a *adviser) markUnverified(precondition finding.Precondition, reason string, next advice.Step) {
+	a.objections = append(a.objections, Objection{facts.Objection{Precondition: precondition, Reason: reason}, next})
+}
+
+// refute records that a precondition of a safe startup is false, so that status says not to start the broker.
+func (a *adviser) refute(precondition finding.Precondition, reason string) {
+	a.objections = append(a.objections, Objection{Objection: facts.Objection{Precondition: precondition, Refutes: true, Reason: reason}})
+}
+
+// objectForCoordinators objects to starting the broker while a replica is unloadable, even if the plan would replace
+// it.
+func (a *adviser) objectForCoordinators(left *Unloadable) {
+	var repaired []string
+	for _, p := range a.partitions {
+		for _, r := range unloadable(p) {
+			if r.GetsOtherLog() {
+				repaired = append(repaired, r.Seen.Path)
+			}
+		}
+	}
+	if repaired != nil {
+		a.markUnverified(finding.NeedsLoadableFiles, cannotLoad(repaired), a.commands.Apply("replace the replicas that don't load"))
+	}
+	if left != nil {
+		a.markUnverified(finding.NeedsLoadableFiles, left.Message(), left.Remedy)
+	}
+}
+
+// adviseLogDir gives advice for a problem of a log dir itself, outside its partitions. It uses the step or the
+// decision that the plan has for that file. Without either, the operator must fix it by hand.
+func (a *adviser) adviseLogDir(problem *Remedy) {
+	path := dirs.Subject(problem.LogDir, problem.Finding)
+	switch step, d := a.work.StepAt(path), a.work.DecisionAt(path, problem.Code); {
+	case problem.Harmless:
+		problem.set(advice.ToStart, advice.Do("startup repairs it"))
+	case problem.Code == finding.OwnerMismatch:
+		problem.set(advice.ToChown, dirs.ChownAdvice(a.store.FS(), problem.LogDir, problem.Finding))
+	case step != nil:
+		problem.Planned = true
+		problem.set(advice.ToRepair, a.commands.Apply(step.Text))
+	case d != nil:
+		problem.wait(d)
+	// A step could fix it, but isn't in the plan because the user selected only some partitions. So suggest a
+	// repair of the whole log dirs.
+	case dirs.StepFor(problem.LogDir, problem.Finding, a.partitions) != nil:
+		problem.set(advice.ToRepair, a.commands.ApplyWhole())
+	default:
+		problem.wait(a.manual.Decision(problem.Finding, problem.LogDir, path))
+	}
+}
+
+// adviseReplica gives the problem of a replica its advice.
+func (a *adviser) adviseReplica(problem *Remedy, r *planned.Replica) {
+	p := r.Partition
+	var own *decision.Decision
+	// A running broker holds back every problem of the replica.
+	if i := slices.IndexFunc(r.Decisions, func(d *decision.Decision) bool { return d.Code == problem.Code || d.Kind == decision.Running }); i >= 0 {
+		own = r.Decisions[i]
+	}
+	problem.Planned = len(r.Steps) > 0
+	// needsLog means that the problem only goes away together with the damage of the log: it is about missing or
+	// damaged batches, or the replica has no step that could fix it otherwise.
+	needsLog := len(r.Steps) == 0 || problem.Code.Class().NeedsBatches()
+	switch {
+	case problem.Harmless:
+		problem.set(advice.ToStart, advice.Do("startup repairs it"))
+	case problem.Code == finding.OwnerMismatch && own == nil:
+		problem.set(advice.ToChown, dirs.ChownAdvice(a.store.FS(), r.Seen.LogDir, problem.Finding))
+	case own != nil:
+		problem.wait(own)
+	case problem.Code == finding.ReplicaBehind && !r.Rewritten && p.Pending == nil: // undamaged, but lagging
+		problem.set(advice.ToRepair, a.catchUp())
+		problem.Why = "let this replica catch up, or start another broker first"
+	// The broker could be elected before it has fetched the records. So the repair first empties its
+	// .kafka_cleanshutdown, which makes the controller assume a crash and remove the broker from the ELR.
+	case r.LeftToStartup && r.LeavesELR && needsLog:
+		problem.Planned = true
+		problem.Holder = holder(p)
+		problem.set(advice.ToRepair, a.commands.Apply(fmt.Sprintf("repair it, so that the broker can safely fetch it from broker %d", problem.Holder)))
+	case r.LeftToStartup && needsLog && !holderWaits(p):
+		problem.Holder = holder(p)
+		problem.set(advice.ToStart, advice.Do(fmt.Sprintf("the broker fetches the records from broker %d", problem.Holder)))
+	case p.Pending != nil && needsLog:
+		a.adviseBlocked(problem, p, r)
+	case len(r.Steps) == 0: // another copy could not be read
+		problem.wait(a.manual.Decision(problem.Finding, r.Seen.LogDir, r.Seen.Path))
+	default:
+		a.adviseSteps(problem, p, r)
+		// adviseSteps sets Holder if it advises restoring from a broker. A source without a broker id is a backup.
+		// Startup can't fetch from it, so the repair must come first.
+		onlyInBackup := problem.Holder < 0 && r.Log.Source() != nil
+		if problem.Code == finding.RecordsMissing && onlyInBackup {
+			a.refute(finding.NeedsCompleteLogs, fmt.Sprintf("%s lacks %s, which another copy still has", p.Seen.Name, r.Log.Target.Restored))
+		}
+	}
+}
+
+// adviseBlocked gives the advice for a log whose repair waits for a decision.
+func (a *adviser) adviseBlocked(problem *Remedy, p *planned.Partition, r *planned.Replica) {
+	problem.wait(p.Pending)
+	if len(p.Pending.Fetch) > 0 {
+		problem.Holder = p.Pending.Fetch[0].Node
+	}
+	if problem.Code != finding.RecordsMissing || r.Log == nil || r.Log.Target.Restored == nil {
+		return
+	}
+	discountHeld(problem, p, r)
+	// A Lost decision is about records that no replica has. The operator might accept their loss by just starting the
+	// brokers, but if this replica were then elected, the offsets that a repair can restore would be lost too.
+	if p.Pending.Kind == decision.Lost && r.Seen.MayLead() && r.Log.Source() != nil {
+		risk := fmt.Sprintf("%s would lose %s if %s became its leader", p.Seen.Name, r.Log.Target.Restored, r.Seen.Title())
+		a.refute(finding.NeedsCompleteLogs, risk+". A repair prevents that, but needs your decision because "+p.Pending.Situation)
+	}
+}
+
+// adviseSteps names the smallest command that takes the steps of a replica.
+func (a *adviser) adviseSteps(problem *Remedy, p *planned.Partition, r *planned.Replica) {
+	command := a.commands.Apply(stepThatFixes(r, problem.Finding).Text)
+	// Limit the command to this partition, unless the user has already selected partitions.
+	if !a.store.Filter().ChoosesPartitions() && !p.Seen.Name.IsMetadata() {
+		command = a.commands.Apply(command.Instruction, advice.Run().Flag("--topic", r.Seen.Topic).Flag("--partition", text.Int(r.Seen.Partition))...)
+	}
+	source := r.Log.Source()
+	switch {
+	case r.NeedsOnlyIndexes():
+		problem.Indexes = triage.PathsToIndex(r.Seen.Listing, r.Seen.Path, r.FilesToRebuild)
+		problem.set(advice.ToRebuildIndex, triage.RebuildIndex(a.store, problem.Indexes...))
+	case problem.Code == finding.SnapshotMissing && !r.LogMustChange():
+		problem.set(advice.ToRebuildIndex, advice.RebuildSnapshots(r.Seen.Path))
+	case p.Seen.Name.IsMetadata() && r.Seen.LogDir.Evidence.Broker.Role != evidence.RoleBroker:
+		problem.set(advice.ToRebuildMetadata, command.WithInstruction("repair the controller's metadata log"))
+	case p.Seen.Superseded: // the topic was deleted and created again, so the old records needn't be restored
+		problem.set(advice.ToRepair, command)
+	case r.DirReplaced && !p.Seen.Name.IsMetadata():
+		problem.Holder = holder(p)
+		problem.set(advice.ToRestore, command.WithInstruction(fmt.Sprintf("repair it by fetching it again from broker %d", problem.Holder)))
+	case !r.Rewritten:
+		problem.set(advice.ToRepair, command)
+	case rewrite.Losses(r.Log) != nil:
+		problem.set(advice.ToSave, command.WithInstruction("repair it, keeping only the intact records"))
+	case source == nil && r.Log.Target.Restored != nil: // the replica gets records back without any other copy
+		problem.set(advice.ToSave, command.WithInstruction("repair it: kafsck can correct the damaged bytes"))
+	case source != nil:
+		problem.Holder = source.Node
+		problem.set(advice.ToRestore, command.WithInstruction("repair it from "+sourceName(p.Seen.ReplicaOf(source), r.Seen)))
+	default:
+		problem.set(advice.ToRepair, command)
+	}
+}
+
+// holder returns the broker from which a follower fetches, or −1. It prefers a broker that is known to have all
+// records (the supplier). Otherwise it takes the first Eligible broker, which is in sync or was among the last to be.
+func holder(p *planned.Partition) int32 {
+	if leader := refetch.Supplier(p); leader >= 0 || len(p.Seen.Eligible) == 0 {
+		return leader
+	}
+	return p.Seen.Eligible[0]
+}
+
+// holderWaits reports whether the replica from which a follower would fetch can't be repaired before a decision.
+func holderWaits(p *planned.Partition) bool {
+	r := p.OnBroker(holder(p))
+	return p.Pending != nil && r != nil && r.LogMustChange()
+}
+
+// discountHeld makes sure that records aren't reported as lost if another copy has them. It reduces Records to the
+// missing offsets that no copy has (Verdict.Lost). If there are none, it names the broker that has the records.
+func discountHeld(problem *Remedy, p *planned.Partition, r *planned.Replica) {
+	lost := r.Seen.Missing.Intersect(p.Seen.Verdict.Lost)
+	if p.Seen.Name.IsMetadata() { // the problem begins after the newest snapshot, which covers all earlier records
+		lost = lost.Intersect(verdict.Onward(problem.FirstOffset))
+	}
+	if lost != nil {
+		problem.Records = lost.Count()
+	} else if source := r.Log.Source(); source != nil {
+		problem.Holder = source.Node
+	}
+}
+
+// stepThatFixes returns the step that rebuilds the file with a finding, or else the replica's first step.
+func stepThatFixes(r *planned.Replica, f *finding.Finding) *planned.Step {
+	name, derived := files.NewDerived(r.Log, r.Rewritten).FileThatFixes(f)
+	for _, s := range r.Steps {
+		if derived && slices.Contains(s.Files, name) {
+			return s
+		}
+	}
+	return r.Steps[0]
+}
+
+// sourceName names the copy from which a replica is repaired. Another copy on the same broker is named by its path.
+func sourceName(source, repaired *survey.Replica) string {
+	if source.Node == repaired.Node {
+		return source.Path
+	}
+	return source.Title()
+}

@@ -1,0 +1,216 @@
+package rewrite
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/merge"
+	"github.com/kafsck/kafsck/internal/repair/replay"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
+	"github.com/kafsck/kafsck/internal/salvage"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Terms are what all new logs of one partition have in common.
+type Terms struct {
+	// Epochs is the leader epoch history for the batches and checkpoints that the repair writes.
+	Epochs leaderepoch.History
+	// LossAccepted means that the operator has given up the records that no copy has (--accept-loss).
+	LossAccepted bool
+	// AcceptedHoles are the offsets at which an accepted loss leaves a hole in a replica that may lead.
+	AcceptedHoles offsets.Spans
+	// EndUndecided means that the end of the log is lost, and stays missing until the operator decides the outcome of
+	// the OpenTransactions.
+	EndUndecided     bool
+	OpenTransactions []salvage.Undecided
+	// Scratch makes a temporary file for the check of the record keys. It is nil without --apply.
+	Scratch func() (replay.Scratch, error)
+}
+
+// RecordsInAcceptedHoles returns the unconfirmed records that a replica has at the offsets that the operator chose to
+// leave empty. The repair must drop them from that replica. In the repaired leader the hole gets the same leader epoch
+// as these records, so Kafka would see no divergence and keep them, and no later plan would question them.
+//
+// For example, offsets 3-6 of the in-sync replica are damaged, and an out-of-sync replica has offsets 0-5 with a high
+// watermark of 3. If the operator accepts the loss, the in-sync replica gets a hole from offset 3 on, and the other
+// one must drop offsets 3-5.
+func (t *Terms) RecordsInAcceptedHoles(r *survey.Replica) offsets.Spans {
+	if t.AcceptedHoles == nil {
+		return nil
+	}
+	if r.LogDir == nil { // it is on another machine, where a repair can't learn of this decision
+		return nil
+	}
+	return r.Unconfirmed().Intersect(t.AcceptedHoles)
+}
+
+// Log is the log that a replica should have after the repair.
+type Log struct {
+	Partition *survey.Partition
+	Replica   *survey.Replica
+	Terms     *Terms
+	Target    *merge.Target
+
+	// Markers replace the lost transaction markers, and Undecided are the transactions for which no marker can be
+	// written yet. FindMarkers sets both.
+	Markers   []salvage.Marker
+	Undecided []salvage.Undecided
+	// KeysUnchecked means that Rehearse couldn't compare the record keys with the other copies, because too many of
+	// them differ to fit into memory.
+	KeysUnchecked bool
+
+	// passed remembers what Rehearse has verified, so that Verify can skip most of that work.
+	passed replay.Passed
+}
+
+// NeedsRecords reports whether the replica lacks records that another copy has, or has diverged ones.
+func (l *Log) NeedsRecords() bool {
+	return l.Target.Restored != nil || l.Target.Dropped != nil || l.Target.OnlyInOtherCompactedParts != nil
+}
+
+// Source returns the first other copy that supplies batches, or nil.
+func (l *Log) Source() *verdict.Copy {
+	for _, piece := range l.Target.Pieces {
+		if piece.Source != nil && piece.Source != &l.Replica.Copy {
+			return piece.Source
+		}
+	}
+	return nil
+}
+
+// Holes returns the ranges of offsets that no copy supplies.
+func (l *Log) Holes() []offsets.Span { return holes(l.Target.Pieces) }
+
+// writtenHoles returns the holes in the segments that are written.
+func (l *Log) writtenHoles() (spans []offsets.Span) {
+	for _, s := range l.Target.Writes {
+		spans = append(spans, holes(s.Pieces)...)
+	}
+	return spans
+}
+
+func holes(pieces []merge.Piece) (spans []offsets.Span) {
+	for _, piece := range pieces {
+		if piece.Source == nil {
+			spans = append(spans, piece.Span)
+		}
+	}
+	return spans
+}
+
+// Losses returns the offsets that writing these logs of one partition gives up. If an unknown number of records at the
+// end is given up too, the last span has Last = −1: {100, −1} means everything from offset 100 on.
+func Losses(logs ...*Log) (lost offsets.Spans) {
+	for _, l := range logs {
+		lost = lost.Plus(l.Target.Lost.Intersect(offsets.Union(l.writtenHoles()...)))
+	}
+	if i := slices.IndexFunc(logs, (*Log).givesUpEnd); i >= 0 {
+		lost = append(lost, offsets.Span{First: logs[i].Target.End, Last: -1})
+	}
+	return lost
+}
+
+// givesUpEnd reports whether the new log ends at the highest known offset, although the old one may have continued.
+func (l *Log) givesUpEnd() bool {
+	v := l.Partition.Verdict
+	closesEnd := l.Replica.EndLost() && l.Target.End == v.End
+	// That is only a loss if the copies together can't rule out later records.
+	return closesEnd && v.TailLost && !l.Terms.EndUndecided
+}
+
+// ValidTo returns the highest offset that a checkpoint or snapshot of a new log may name.
+func (l *Log) ValidTo() int64 {
+	return newLogEnd{
+		end:             l.Target.End,
+		dropFrom:        l.Target.DropFrom,
+		holes:           offsets.Union(holes(l.Target.Pieces)...),
+		undecided:       l.Terms.EndUndecided,
+		lossAccepted:    l.Terms.LossAccepted,
+		hasPlaceholders: len(l.Terms.Epochs) > 0, // the old formats have neither leader epochs nor empty batches
+	}.validTo()
+}
+
+// newLogEnd describes the end of a rewritten log.
+type newLogEnd struct {
+	// end is the end offset of the new log, including lost offsets. From dropFrom on, the replica's old batches are
+	// dropped, so that an old checkpoint says nothing about the offsets there.
+	end, dropFrom int64
+	holes         offsets.Spans // the offsets that no copy has
+	// undecided means that the end of the log is lost, and isn't given up yet because the operator must first
+	// say how a transaction ended.
+	undecided    bool
+	lossAccepted bool // the operator has given the holes up with --accept-loss
+	// hasPlaceholders means that the repair writes an empty batch at the last offset of each hole that is given up,
+	// which needs the format of Kafka 0.11.
+	hasPlaceholders bool
+}
+
+func (e newLogEnd) validTo() int64 {
+	if e.undecided { // the old checkpoints are the evidence of the loss
+		return e.dropFrom
+	}
+	// Without a placeholder, a log that ends in an accepted hole really ends where the hole begins. For example,
+	// if the offsets 90 to 99 are given up, end is 100, but no checkpoint may name more than 90.
+	endsInHole := e.holes != nil && e.holes.End() == e.end
+	if endsInHole && e.lossAccepted && !e.hasPlaceholders {
+		return min(e.dropFrom, e.holes[len(e.holes)-1].First)
+	}
+	return min(e.dropFrom, e.end)
+}
+
+// Text says what the new log changes. from names the other copies that supply batches.
+func (l *Log) Text(from []string) string {
+	repaired := l.Target
+	var does []string
+	if repaired.Dropped != nil {
+		does = append(does, fmt.Sprintf("drop %s of another leader", repaired.Dropped))
+	}
+	switch base := l.Partition.ReplicaOf(repaired.BaseCopy); {
+	case base != l.Replica && base.CleanedEnd() > 0:
+		does = append(does, "copy the compacted part of "+base.Title()+" as a whole")
+	case base != l.Replica:
+		does = append(does, "copy the log of "+base.Title())
+	}
+	switch {
+	case repaired.Restored != nil && len(from) > 0:
+		does = append(does, fmt.Sprintf("restore %s from %s", repaired.Restored, text.List(from, "and")))
+	case repaired.Restored != nil:
+		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", repaired.Restored))
+	}
+	if lost := Losses(l); lost != nil {
+		change := "rewrite the log without "
+		if l.Replica.DirectoryMissing() {
+			change = "create the missing directory again, and give up "
+		}
+		does = append(does, change+lost.String())
+	}
+	if len(l.Markers) > 0 {
+		does = append(does, markersText(l.Markers))
+	}
+	// Earlier versions of kafsck marked a loss with an empty batch, on which Kafka before 4.0 can hang.
+	if l.Replica.Found(survey.HangsCoordinator) {
+		does = append(does, "replace the empty batch at which the transaction coordinator hangs")
+	}
+	return cmp.Or(strings.Join(does, ", "), "remove bytes that are no part of the log, such as garbage or repeated batches")
+}
+
+// markersText describes the COMMIT and ABORT markers that the repair writes in place of lost ones.
+func markersText(markers []salvage.Marker) string {
+	var counts []string
+	for _, outcome := range []salvage.Outcome{salvage.Commit, salvage.Abort} {
+		others := func(m salvage.Marker) bool { return m.Outcome != outcome }
+		if n := len(slices.DeleteFunc(slices.Clone(markers), others)); n > 0 {
+			counts = append(counts, text.Count(n, strings.ToUpper(string(outcome))+" marker"))
+		}
+	}
+	line := "write " + text.List(counts, "and") + " for " + text.Count(len(markers), "transaction") + " whose marker was lost"
+	if slices.ContainsFunc(markers, func(m salvage.Marker) bool { return !m.Proved }) {
+		return line
+	}
+	return line + " (the transaction indexes or __transaction_state show the outcome)"
+}
