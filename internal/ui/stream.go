@@ -70,3 +70,12 @@ func TerminalWidth(w io.Writer) int {
 	}
 	return max(width, 0)
 }
+
+// terminalHeight returns the rows of the terminal that w writes to, or 0 if w isn't a terminal.
+func terminalHeight(w io.Writer) int {
+	_, height, err := term.GetSize(descriptor(w))
+	if err != nil {
+		return 0
+	}
+	return max(height, 0)
+}
