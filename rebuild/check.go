@@ -65,8 +65,24 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 			return err
 		}
 	}
+	if run.known.InCopy() && run.isActive(plan.BaseOffset) {
+		trimIndexesTogether(plan)
+	}
 	run.noteUploadedCopy(plan)
 	return nil
+}
+
+// trimIndexesTogether marks a preallocated .timeindex as damaged if its .index is replaced. Beside a trimmed .index in
+// a copy, its zeros would look like lost entries.
+func trimIndexesTogether(plan *Plan) {
+	replacesOffsets := slices.ContainsFunc(plan.Files, func(x Index) bool { return x.Kind == indexfile.Offset && x.Damaged })
+	for i := range plan.Files {
+		x := &plan.Files[i]
+		isPreallocated := x.Kind == indexfile.Time && x.Before != nil && x.Before.Bytes > int64(x.Before.Entries*x.Kind.EntrySize())
+		if replacesOffsets && isPreallocated {
+			x.Damaged = true
+		}
+	}
 }
 
 // markPastLog marks the indexes whose last entries the check has skipped, because the log was cut before them. That
@@ -166,7 +182,8 @@ func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	timeIndexStaysMissing := lacksTimeIndex && !errors.Is(plan.Err, ErrUnknownTransactions)
 	needsNewIndex := s.segment.Index == nil || timeIndexStaysMissing || lacksTxnIndex || len(plan.Findings) > 0
 	releaseTooOld := plan.Damage != nil && plan.Damage.TooNew // the options are at fault, and not the log
-	if !run.options.OnlyDamaged || !refused || needsNewIndex || releaseTooOld {
+	incompleteCopy := plan.Damage != nil && plan.Damage.IncompleteCopy
+	if !run.options.OnlyDamaged || !refused || needsNewIndex || releaseTooOld || incompleteCopy {
 		return
 	}
 	if plan.Damage != nil {

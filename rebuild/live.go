@@ -18,17 +18,16 @@ import (
 // running broker is writing there, or a crash has left an incomplete tail that startup truncates.
 // It sets d.InUse in the first case and d.Tail in the second. Either keeps the segment from being refused.
 func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
-	// The tail of a stopped broker's log is only tolerated if the intact indexes are kept.
-	if !run.brokerRunning && !run.options.OnlyDamaged {
-		return
-	}
 	o := recordbatch.Options{File: s.segment.Log.Path, From: d.Position, Base: s.segment.BaseOffset}
 	// Only the first result of the scan matters: it is about the bytes at which the recovery stopped.
 	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			f := finding.FromCorrupt(damage)
 			d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
-			d.Tail = !run.brokerRunning && run.isExpectedTail(s, f)
+			run.rateTail(s, &f)
+			isLeftOpen := !run.brokerRunning && f.Code.IsTail() && f.Severity < finding.Error
+			d.Tail = isLeftOpen && run.options.OnlyDamaged
+			d.IncompleteCopy = f.Code == finding.LogTornTail && run.known.InCopy()
 		} else {
 			d.InUse = run.brokerRunning && err == nil // the broker has completed the batch since the scan
 		}
@@ -36,12 +35,11 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 	}
 }
 
-// isExpectedTail reports whether damage is an incomplete end that sanity-check doesn't count as an error.
-func (run *partitionRun) isExpectedTail(s *scan, f finding.Finding) bool {
+// rateTail gives a finding about the end of a log the severity that sanity-check gives it.
+func (run *partitionRun) rateTail(s *scan, f *finding.Finding) {
 	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
 	segment.Next = run.partition.NextBaseOffset(s.segment.BaseOffset)
-	segment.RateTail(&f, run.known)
-	return f.Code.IsTail() && f.Severity < finding.Error
+	segment.RateTail(f, run.known)
 }
 
 // noteChange handles a log that changed while it was read. That is normal in a dry run with a

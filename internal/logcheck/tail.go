@@ -31,6 +31,7 @@ func (s *Segment) RateTail(f *finding.Finding, known situation.Facts) {
 		return
 	}
 	s.refineTail(f)
+	f.Detail.InCopy = known.InCopy()
 	switch {
 	case s.Next >= 0: // not the newest segment
 		f.Severity = finding.Error

@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -91,8 +92,14 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	resumed := consumer.resume(p.job.Replicas[0].partition)
 	// As in a broker, the newest producer snapshot decides which transactions are open at its offset. No snapshot
 	// describes a log that is merged from several replicas.
+	replayFrom := int64(0)
 	if p.job.replicaCount() == 1 {
 		consumer.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
+		replayFrom = startWithoutProducers(p.job.Replicas[0].partition, consumer.Snapshot)
+	}
+	if replayFrom > 0 {
+		consumer.Snapshot = isolation.Snapshot{}
+		consumer.ForgetOpen()
 	}
 	// The walk reports each batch that it leaves out as a *Left. Collect those with valid checksums whose offsets
 	// don't fit, or with which a broker wouldn't load the log.
@@ -128,6 +135,9 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 			consumer.Lose(c.First, nil) // any open transaction's marker may have been missed
 		}
 		consumer.Add(&c.Batch)
+		if c.Last < replayFrom {
+			consumer.ForgetOpen()
+		}
 		expected = c.Last + 1
 		// Note the bytes of the batch as valid, and join them with the previous range if the two are adjacent.
 		if all := kept[c.Log]; len(all) > 0 && all[len(all)-1].Last+1 == c.FromPosition {
@@ -197,6 +207,19 @@ func (c *Consumer) resume(p *logdir.Partition) (first int64) {
 		}
 	}
 	return first
+}
+
+// startWithoutProducers returns the log start offset if the next startup deletes even the newest snapshot, and so knows
+// nothing about the transactions below that offset. Otherwise it returns 0. p may be nil.
+func startWithoutProducers(p *logdir.Partition, newest isolation.Snapshot) int64 {
+	if p == nil {
+		return 0
+	}
+	known := situation.Of(p)
+	if start := known.LogStart.Checkpointed(); !known.Running() && !newest.SurvivesStart(start) {
+		return start
+	}
+	return 0
 }
 
 // newestSnapshot returns the producer snapshot that a broker loads. p may be nil.

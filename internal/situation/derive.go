@@ -2,6 +2,7 @@ package situation
 
 import (
 	"cmp"
+	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -20,15 +21,21 @@ func Of(p *logdir.Partition) Facts {
 	}
 }
 
-// OfFile returns what is known about a file in the directory p. A segment file that somebody has renamed or downloaded
-// is a copy even if it is in a broker's partition directory.
+// OfFile returns what is known about a file in the directory p. A segment file that somebody has renamed, compressed or
+// downloaded is a copy even if it is in a broker's partition directory.
 func OfFile(e *logdir.Entry, p *logdir.Partition) Facts {
-	name := &e.ParsedName
-	loadedByBroker := name.HasOffset && !name.Renamed && name.RemoteID == ""
-	if !name.Kind.IsSegment() || loadedByBroker {
+	if !isSetAside(e) {
 		return Of(p)
 	}
 	return Facts{Place: Fact[Place]{Copy, Name}, LogStart: LogStartOf(p), CleanedTo: CleanedToOf(p)}
+}
+
+// isSetAside reports whether a segment file has a form in which no broker would load it.
+func isSetAside(e *logdir.Entry) bool {
+	name := &e.ParsedName
+	hasBrokersName := name.HasOffset && !name.Renamed && name.RemoteID == ""
+	isCompressed := e.FS().InArchive(e.Path) && !e.FS().InArchive(filepath.Dir(e.Path))
+	return name.Kind.IsSegment() && (!hasBrokersName || isCompressed)
 }
 
 // OfSegment is OfFile for the files of a segment.
@@ -45,6 +52,19 @@ func PlaceOf(p *logdir.Partition) Fact[Place] {
 		return Fact[Place]{Copy, Name}
 	}
 	return PlaceOfDir(p.LogDir())
+}
+
+// PlaceOfTarget returns the Place of a file, a partition, or the partitions in a directory.
+func PlaceOfTarget(t *logdir.Target) Fact[Place] {
+	switch {
+	case t.Partition != nil:
+		return PlaceOf(t.Partition)
+	case t.File == nil, t.File.ParsedName.Kind.About().InLogDir:
+		return PlaceOfDir(t.EnclosingLogDir())
+	case isSetAside(t.File):
+		return Fact[Place]{Copy, Name}
+	}
+	return PlaceOf(t.File.Partition())
 }
 
 // PlaceOfDir returns the Place of the partitions in a directory, which may be nil.

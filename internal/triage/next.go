@@ -27,7 +27,9 @@ func WorstFirst(a, b *finding.Finding) int {
 // Next returns the one step to take about the worst findings. The commands that call it know neither the
 // other replicas nor what broker startup would do. So it only advises what can't lose records, and
 // refers to kafsck repair for all other damage in a log dir.
-func Next(s *store.Store, all []*finding.Finding) advice.Step {
+func Next(s *store.Store, all []*finding.Finding) advice.Step { return FitToPlace(s, next(s, all)) }
+
+func next(s *store.Store, all []*finding.Finding) advice.Step {
 	findings := needingAction(s, all)
 	if len(findings) == 0 {
 		return denserIndexes(s, all) // advises rebuilding indexes with too few entries, or else nothing
@@ -40,6 +42,9 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	onlyIndexes := firstOther < 0
 	worst := findings[max(firstOther, 0)]
 	p, d := partitionAndLogDir(s, worst.File)
+	if torn := tornEndOfCopy(s, findings, worst); torn != nil {
+		return forIncompleteCopy(s, p, findings, torn)
+	}
 	couldNotCheck := worst.Code.Unchecked()
 	inArchive := s.FS().InArchive(worst.File)
 	switch {
@@ -48,6 +53,9 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	case couldNotCheck && !inArchive:
 		return forUnchecked(s, worst)
 	case inArchive && worst.Severity == finding.Error && !couldNotCheck:
+		if step := ForArchivedCopy(s, []*finding.Finding{worst}); !step.IsZero() {
+			return step
+		}
 		return OnOwnFiles("the damage is inside an archive, and kafsck doesn't change archives")
 	case inArchive:
 		return advice.Explain(string(worst.Code))
@@ -67,7 +75,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
 	case worst.Severity < finding.Error: // a warning doesn't justify changing a log
 		return forWarning(s, p, d, findings, worst)
-	case isUsedByBroker(d):
+	case isUsedByBroker(d) && !isCopy(s, worst.File):
 		return repairPlan(s, d)
 	}
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -40,7 +41,7 @@ func TestTheNextStepAfterACheck(t *testing.T) {
 		"a log comes before its index": {findings{index, log}, "kafsck repair"},
 		"a log outside of a log dir":   {findings{at(loose, ".log", finding.BatchCRCMismatch, finding.Error)}, "kafsck salvage"},
 		"an unknown format":            {findings{at(replica, ".log", finding.Unsupported, finding.Error)}, "kafsck explain unsupported"},
-		"a torn copy":                  {findings{at(loose, ".log", finding.LogTornTail, finding.Warning)}, "kafsck status"},
+		"a preallocated copy":          {findings{at(loose, ".log", finding.LogZeroTail, finding.Warning)}, "kafsck status"},
 		"a deleted partition":          {findings{new(finding.At(finding.PartitionDelete, replica))}, "kafsck salvage"},
 		"an unread archive":            {findings{new(finding.At(finding.FileUnread, loose+".tgz"))}, "kafsck sanity-check"},
 		"a broker's orphan":            {findings{at(replica, ".index", finding.FileOrphan, finding.Warning)}, "kafsck explain file-orphan"},
@@ -59,5 +60,33 @@ func TestTheNextStepAfterACheck(t *testing.T) {
 	unreadable := Next(c.Open(), findings{at(replica, ".log", finding.IOError, finding.Error)})
 	if !strings.HasPrefix(unreadable.Instruction, "fix the cause of the read error") {
 		t.Errorf("an unreadable file: got %q", unreadable.Instruction)
+	}
+}
+
+func TestAdviceForACopySpeaksOfNoBroker(t *testing.T) {
+	c := drawn.New(t, "a|b")
+	copied := filepath.Join(t.TempDir(), "t-0")
+	c.Must(os.CopyFS(copied, os.DirFS(c.Replica(0))))
+	for _, row := range []struct {
+		suffix string
+		code   finding.Code
+		want   string // in the instruction
+	}{
+		{".log", finding.LogTornTail, "capture the file again"},
+		{".log", finding.BatchCRCMismatch, "capture these files again"},
+		{".index", finding.IndexNotIncreasing, "rebuild the damaged indexes"},
+	} {
+		for _, dir := range []string{copied, c.Replica(0)} {
+			s, err := store.Open(t.Context(), []string{dir}, store.Options{})
+			c.Must(err)
+			f := finding.At(row.code, filepath.Join(dir, batchtest.FileName(0, row.suffix)))
+			f.Position = 1
+			step := Next(s, []*finding.Finding{&f})
+			c.Must(s.Close())
+			aboutBroker := step.StopBrokerFirst || strings.Contains(step.Instruction, "start a broker")
+			if dir == copied && (aboutBroker || !strings.Contains(step.Instruction, row.want)) || dir != copied && !aboutBroker {
+				t.Errorf("%s in %s: %+v", row.code, dir, step)
+			}
+		}
 	}
 }

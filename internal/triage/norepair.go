@@ -58,7 +58,12 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		return status(logDirsWith(s, d)...)
 	case f.Code.IsTail() && p != nil && p.HasName: // the directory is named like orders-0
 		// One command checks all partitions that have a warning in a log.
-		return status(partitionsOf(warnings, f)...)
+		step := status(partitionsOf(warnings, f)...)
+		if isCopy(s, f.File) {
+			step.Why = "the zeros are normal if the log was copied from a running broker with log.preallocate"
+			step.Instruction = "only if a broker is to load this copy, check whether that is safe (this changes nothing)"
+		}
+		return step
 	case f.Code == finding.PartitionDelete:
 		return saveDeleted(warnings)
 	case f.Code == finding.FileUnread:
@@ -144,7 +149,7 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 		return salvageLooseLog(s, errs, f)
 	case p == nil: // the remedies below need a partition
 	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
-		return salvageCopies(p, errs, f)
+		return salvageCopies(s, p, errs, f)
 	// Suggest another replica only if no compressed or renamed segment here, which a broker ignores, may still have the
 	// missing records.
 	case f.Code == finding.RecordsMissing && p.HasName && !p.ParsedName.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
@@ -164,13 +169,17 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 }
 
 // salvageCopies returns the step for the partitions with damaged logs. f is the worst of the errors, and is in p.
-func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
+func salvageCopies(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
 	// One command covers all directories with an error in a log. If an error is in the content of a batch, SalvageFlags
 	// adds --decode, because salvage would otherwise copy that batch as it is.
 	paths := partitionsOf(errs, f)
 	step := advice.Salvage(paths, SalvageFlags(errs)...)
 	step.Instruction = "don't start a broker on these files. Write a repaired copy with all intact records, and use that instead"
-	if p.ParsedName.Marker.IsDeleteOrStray() && len(paths) == 1 { // a -delete or -stray directory
+	if isCopy(s, f.File) {
+		step.Instruction = "capture these files again if the originals are intact. Otherwise, write a repaired copy with all intact records"
+		step.More = []advice.Step{acceptOnPurpose()}
+	}
+	if p.ParsedName.Marker.IsDeleteOrStray() && len(paths) == 1 {
 		step.Instruction = "the broker no longer serves this directory. If you still need its records, copy the intact ones out"
 	}
 	if !hasNoIntactBatch(f) {
@@ -181,7 +190,7 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 		step.Commands = advice.Salvage(paths, SalvageFlags(errs).Args("--heal")...).Commands
 		step.Instruction = "let kafsck try to correct the damage in a copy. That only works for small damage such as a flipped bit"
 	}
-	step.More = []advice.Step{advice.Do("if another replica or a backup has the damaged records, add --from with its directory to restore them")}
+	step.More = slices.Insert(step.More, 0, advice.Do("if another replica or a backup has the damaged records, add --from with its directory to restore them"))
 	return step
 }
 
@@ -241,7 +250,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		needsLog := lacksLog && t.Fails
 		switch {
 		case t.Reading == store.IndexAbsent && p != nil:
-			return RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of " + filepath.Base(p.Path))
+			return FitToPlace(s, RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of "+filepath.Base(p.Path)))
 		case needsLog && p != nil && p.Unread() != nil: // the log may be among the files that could not be read
 			return advice.MakeReadable()
 		case isUsedByBroker(d): // a log may be missing there because the broker has deleted it

@@ -17,12 +17,15 @@ func (p *Printer) Conclude(s *store.Store) {
 	p.conclude(s, func() advice.Step { return nextAfterCheck(s, p.faults, s.Coverage()) })
 }
 
-// conclude reports the files that were left out, and prints the step that next returns. An archive gets no step,
-// because no command can change its files. next is only called if needed, because choosing a step reads files.
+// conclude reports the files that were left out, and prints the step that next returns. No command can change the
+// files of an archive, so it only gets a step if it holds a damaged copy. next is only called if needed, because choosing a step reads files.
 func (p *Printer) conclude(s *store.Store, next func() advice.Step) {
 	p.LeftOut(s)
-	if p.JSON() || p.FromArchive || p.Quiet {
+	if p.JSON() || p.Quiet {
 		return
+	}
+	if p.FromArchive {
+		next = func() advice.Step { return triage.ForArchivedCopy(s, p.faults) }
 	}
 	if lines := p.nextLines(next()); len(lines) > 0 {
 		p.stderrLines(lines)

@@ -76,7 +76,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	if step := v.next(s, flags); step.IsZero() {
 		v.printNothingToRebuild()
 	} else {
-		p.Next(step)
+		p.Next(triage.FitToPlace(s, step))
 	}
 }
 
@@ -128,6 +128,7 @@ type rebuildView struct {
 	replacedUnneeded int // the unneeded files that took the place of an old one
 	backups          bool
 	damagedLog       string // the first partition with a damaged log
+	incompleteCopy   string // the first copied log that was refused because it ends inside a batch
 	tooNew           bool   // the chosen release can't read the format of some log
 
 	neededFiles []string
@@ -358,6 +359,9 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 			if d != nil { // snapshots are refused without a Damage
 				v.prefixHelps = true
+			}
+			if d != nil && d.IncompleteCopy {
+				v.incompleteCopy = cmp.Or(v.incompleteCopy, plan.Log)
 			}
 		case errors.Is(plan.Err, rebuild.ErrFull):
 			v.settingsTooSmall = &plan.Settings

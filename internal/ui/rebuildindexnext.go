@@ -45,6 +45,11 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 	case triage.UpgradeKafka:
 		return triage.NewerRelease(s)
 	case triage.ExamineLog:
+		if v.incompleteCopy != "" {
+			step := triage.IncompleteCopy(v.incompleteCopy)
+			step.More = append(step.More, v.examineLog().More...)
+			return step
+		}
 		return v.examineLog()
 	case triage.ExamineLeftOut: // some files weren't checked, or a log is missing
 		return triage.ForLeftOutOfRebuild(s, v.coverage)
@@ -57,6 +62,9 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 	case triage.WriteFiles: // after a dry run, --out-dir, or an attempt to write to a read-only partition
 		return v.writeStep(flags)
 	case triage.CheckAgain: // files were replaced in place
+		if triage.OnlyCopies(s) {
+			return advice.Do("check the result", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(v.pathsToCheck()...))
+		}
 		return advice.Do("check the result before you start the broker", v.checkAgain(s))
 	case triage.WriteDenser:
 		step := advice.RebuildSparseIndex()
@@ -213,16 +221,21 @@ func (v *rebuildView) damagedPaths(partitions []string) []string {
 // for the rebuild, because a quick check doesn't compare all entries of a closed segment with its log.
 func (v *rebuildView) checkAgain(s *store.Store) advice.Command {
 	status := advice.Kafsck("status").With(s.SettingFlags()...)
-	paths := v.Paths
-	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind.IsSegment() })
 	if v.options.Quick {
 		status = status.Args("--quick")
 	}
+	return status.Paths(v.pathsToCheck()...)
+}
+
+// pathsToCheck returns the directories whose indexes the run has rebuilt.
+func (v *rebuildView) pathsToCheck() []string {
+	paths := v.Paths
+	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind.IsSegment() })
 	if namesLogs || len(v.partitions) == 1 {
 		paths = v.partitions
 		v.Paths = slices.Concat(v.Paths, paths) // paths in v.Paths are printed as they are spelled there
 	} else if len(paths) == 0 { // the log dirs came from --config
 		paths = []string{logdir.Parent(v.partition)} // v.partition is the last one of the run
 	}
-	return status.Paths(paths...)
+	return paths
 }

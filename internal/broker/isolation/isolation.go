@@ -162,6 +162,9 @@ func (o *Outcomes) Lose(resumesAt int64, mayEnd func(Open) bool) {
 	}
 }
 
+// ForgetOpen drops the open transactions, as a broker does that begins its replay here without a snapshot.
+func (o *Outcomes) ForgetOpen() { clear(o.open) }
+
 // endUncommitted closes a producer's open transaction, which was aborted or has an unknown outcome.
 func (o *Outcomes) endUncommitted(producer int64, s span) {
 	if !s.aborted {

@@ -31,6 +31,10 @@ func NewSnapshot(offset int64, producers []statefile.ProducerEntry) Snapshot {
 	return s
 }
 
+// SurvivesStart reports whether a broker with this log start offset loads the snapshot. It deletes the snapshots up to
+// that offset (ProducerStateManager.truncateAndReload).
+func (s Snapshot) SurvivesStart(logStart int64) bool { return s.offset > logStart }
+
 // Opens reports whether the transactional data batch b begins a transaction, given that its
 // producer has no open transaction.
 //

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
@@ -70,6 +71,10 @@ type End struct {
 	// both indexes together, so Interval and Unindexed show where the .timeindex should have entries.
 	Unindexed int64
 	Growing   bool // the indexes may still be preallocated: a broker is writing, or a recovery will trim them
+	// Copied means that this is the newest segment of a copy, so that only its files show whether it is Growing.
+	Copied bool
+	// OffsetIndex is the layout of the .index, for the check of the .timeindex. It is nil if there is none.
+	OffsetIndex *indexfile.Layout
 	// Displaced means that bytes of the log are damaged or out of order. This
 	// explains entries whose positions are all wrong by the same number of
 	// bytes.

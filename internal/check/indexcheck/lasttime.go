@@ -3,6 +3,7 @@ package indexcheck
 import (
 	"time"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -29,10 +30,9 @@ func MissingTimesSeverity(use Use, hasOffsetIndex bool) finding.Severity {
 // That is an error if the broker reads the file as it is (Trusted), and a warning if recovery replaces it (Rebuilt).
 // It is normal in an active segment, because the broker adds the entry when it closes the segment.
 //
-// The newest segment of a partition outside a log dir (Copied) may or may not have been active. indexedLater means
-// that the .index has an entry at or after the first batch whose timestamp is missing. That proves that the
-// .timeindex was cut, because a broker writes entries of both kinds together. looksClosed means that both files are
-// trimmed to their entries. That is no proof, because a copy may have dropped the zeros.
+// The newest segment of a copy may or may not have been active. There, indexedLater proves that the .timeindex was
+// cut. looksClosed means that both files are trimmed to their entries. That is no proof, because a copy may have
+// dropped the zeros.
 func lastTimeSeverity(use Use, indexedLater, looksClosed bool) finding.Severity {
 	switch {
 	case use == Trusted, use == Copied && indexedLater:
@@ -55,20 +55,51 @@ func (x *Times) lacksLastTime() bool {
 	return x.largest > x.Last() && !otherFault && !fromBeforeTimeIndexes
 }
 
+// indexedLater reports whether the .index has an entry at or after the first batch whose timestamp the .timeindex
+// lacks. That proves that a time entry was written there, because a broker writes entries of both kinds together.
+func (x *Times) indexedLater() bool {
+	lastIndexed := x.logEnd.Unindexed - 1 // a position in the log; not positive if no entry is known
+	return x.due >= 0 && lastIndexed > 0 && lastIndexed >= x.due
+}
+
+// offsetIndexTrimmed reports whether the segment has an .index that doesn't end in zeros.
+func (x *Times) offsetIndexTrimmed() bool {
+	return x.logEnd.OffsetIndex != nil && !x.logEnd.OffsetIndex.Preallocated()
+}
+
+// zerosReplaceEntries reports whether the .index proves that the zeros at the end of a copied .timeindex are not
+// preallocated space.
+func (x *Times) zerosReplaceEntries() bool {
+	if !x.Layout.Preallocated() || x.Count().Right < x.Layout.Entries {
+		return false
+	}
+	if !x.offsetIndexTrimmed() {
+		// A running broker may have added entries between the copying of one file and the other, so only a file
+		// without any entry is proven wrong.
+		return x.Layout.Entries == 0 && x.indexedLater()
+	}
+	// A broker preallocates both files to the same size, and trims both together. However, an .index that is full has
+	// no zeros either, so their sizes must differ.
+	offsetIndex := x.logEnd.OffsetIndex
+	sizeOfTrimmedFile := x.Layout.Slots <= offsetIndex.Entries+1
+	return x.indexedLater() || sizeOfTrimmedFile && !preallocatedAlike(offsetIndex.FileBytes, x.Layout.FileBytes)
+}
+
+// preallocatedAlike reports whether one value of segment.index.bytes, rounded down to whole entries, gives an .index
+// and a .timeindex these sizes.
+func preallocatedAlike(offsetBytes, timeBytes int64) bool {
+	return max(offsetBytes, timeBytes) < min(offsetBytes+indexfile.OffsetEntrySize, timeBytes+indexfile.TimeEntrySize)
+}
+
 // LastTime returns a finding if no entry has the largest timestamp of the log, or else nil. It
-// must be called after End, and only for an undamaged log. offsets may be nil.
-func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
+// must be called after End, and only for an undamaged log.
+func (x *Times) LastTime(use Use) *finding.Finding {
 	if !x.lacksLastTime() {
 		return nil
 	}
-	// These are positions in the log. The first is where a batch first has a larger timestamp than the .timeindex. The
-	// second comes from the last .index entry, and isn't positive if no entry is known.
-	firstMissingTime := x.due
-	lastIndexed := x.logEnd.Unindexed - 1
-	indexedLater := lastIndexed > 0 && lastIndexed >= firstMissingTime
-	looksClosed := x.Layout.Entries > 0 && offsets != nil && !offsets.Layout.Preallocated()
+	looksClosed := x.Layout.Entries > 0 && x.offsetIndexTrimmed()
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)
-	f.Severity = lastTimeSeverity(use, indexedLater, looksClosed)
+	f.Severity = lastTimeSeverity(use, x.indexedLater(), looksClosed)
 	f.Message = "no entry has the log's largest timestamp, " + time.UnixMilli(x.largest).UTC().Format(time.RFC3339)
 	last := x.Last()
 	switch {

@@ -111,15 +111,14 @@ func TestLastTime(t *testing.T) {
 		}
 		x := timesOf(t, c.times)
 		end := feed(x, magic, timestamps)
-		var offsets *Offsets
 		if c.offsets != nil {
-			offsets = offsetsOf(t, c.offsets)
+			offsets := offsetsOf(t, c.offsets)
 			offsets.End(feed(offsets, magic, timestamps))
-			end.Unindexed = offsets.Unindexed()
+			offsets.Describe(end)
 		}
 		x.End(end)
 		got := none
-		if f := x.LastTime(c.use, offsets); f != nil {
+		if f := x.LastTime(c.use); f != nil {
 			got = f.Severity.String()
 		}
 		if got != c.want {
@@ -142,6 +141,40 @@ func TestZerosAtTheEndOfAClosedTimeIndex(t *testing.T) {
 	} {
 		x := timesOf(t, slices.Concat(c.entries, make([]byte, 24)))
 		if found := x.End(feed(x, c.magic, ruleTimes)); len(found) != 1 || found[0].Severity != c.want {
+			t.Errorf("%s: %+v", c.name, found)
+		}
+	}
+}
+
+func TestZerosAtTheEndOfACopiedTimeIndex(t *testing.T) {
+	zeros := func(size int) []byte { return make([]byte, size) }
+	untimedStart := []int64{-1, -1, -1, 2000, 3000}
+	for _, c := range []struct {
+		name           string
+		times, offsets []byte
+		timestamps     []int64
+		want           finding.Severity
+	}{
+		{"zeroed beside a trimmed .index", zeros(24), offsetIndex(1), ruleTimes, finding.Error},
+		{"zeroed beside a preallocated .index", zeros(96), slices.Concat(offsetIndex(1), zeros(88)), ruleTimes, finding.Error},
+		{"zeroed beside an .index without entries", zeros(12), []byte{}, ruleTimes, finding.Error},
+		{"zeroed, and no entry was due yet", zeros(24), offsetIndex(1), untimedStart, finding.Error},
+		{"zeroed from an indexed batch on", slices.Concat(timeIndex(earlyTime), zeros(48)), offsetIndex(4), ruleTimes, finding.Error},
+		{"without its .index", zeros(24), nil, ruleTimes, finding.Info},
+		{"both still unused", zeros(96), zeros(96), ruleTimes, finding.Info},
+		{"copied before its .index", slices.Concat(timeIndex(earlyTime), zeros(84)), slices.Concat(offsetIndex(4), zeros(88)), ruleTimes, finding.Info},
+		{"beside a rebuilt .index", slices.Concat(timeIndex(earlyTime), zeros(84)), offsetIndex(1), ruleTimes, finding.Info},
+		{"beside a full .index", zeros(12), offsetIndex(1), untimedStart, finding.Info},
+	} {
+		x := timesOf(t, c.times)
+		end := feed(x, 2, c.timestamps)
+		end.Newest, end.Growing, end.Copied = true, true, true
+		if c.offsets != nil {
+			offsets := offsetsOf(t, c.offsets)
+			offsets.End(feed(offsets, 2, c.timestamps))
+			offsets.Describe(end)
+		}
+		if found := x.End(end); len(found) != 1 || found[0].Severity != c.want {
 			t.Errorf("%s: %+v", c.name, found)
 		}
 	}

@@ -286,6 +286,13 @@ func (x *Offsets) Distance() int64 {
 	return distance
 }
 
+// Describe adds what the check of the .timeindex needs to know about the .index to end. Call it after End.
+func (x *Offsets) Describe(end *End) {
+	end.Interval = x.Distance()
+	end.Unindexed = x.Unindexed()
+	end.OffsetIndex = &x.Layout
+}
+
 // Unindexed returns the log position from which on the index has no entry, which is the position of the last
 // right entry plus 1. It returns 0 for "unknown" if the index has wrong entries.
 func (x *Offsets) Unindexed() int64 {

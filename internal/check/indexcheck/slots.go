@@ -376,7 +376,9 @@ func preallocated(kind indexfile.Kind, end *End) string {
 		return "preallocated space: the broker trims it at the next roll, clean shutdown or recovery"
 	}
 	remains := " (a broker doesn't trim preallocated space in a rolled segment)"
-	if end.Newest {
+	if end.Copied {
+		remains = " (the .index shows that these zeros are not preallocated space)"
+	} else if end.Newest {
 		remains = " (a broker doesn't trim preallocated space after a clean shutdown)"
 	}
 	if kind == indexfile.Time {

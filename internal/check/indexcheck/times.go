@@ -175,7 +175,10 @@ func (x *Times) End(end *End) []finding.Finding {
 	// Wrong entries at the end of the newest segment's preallocated index are reported as harmless leftovers of a
 	// truncation, unless the broker should have overwritten them by now.
 	x.markStaleTail(end, x.overdue())
-	all := x.report(end, x.describe)
+	if end.Copied && x.zerosReplaceEntries() {
+		x.logEnd.Growing = false
+	}
+	all := x.report(&x.logEnd, x.describe)
 	// Add how the wrong entries affect consumers, and raise the severity of trailing zeros that make retention
 	// delete the segment.
 	x.consequences(all, x.misdirected, x.explain)

@@ -21,6 +21,10 @@ func fix(f *finding.Finding, damagedLogs map[string]bool) string {
 		return "use the Kafka release that wrote these files, or a newer one"
 	case f.Detail.UnreadLog != "":
 		return "make that log readable, and check again"
+	case f.Detail.InCopy && f.Severity == finding.Warning:
+		return "nothing, if the log was copied from a running broker that preallocates its logs"
+	case f.Detail.InCopy:
+		return "capture the file again"
 	case f.Code.IsTail() && f.Severity == finding.Warning:
 		return "after a crash, the broker's recovery removes this end by itself"
 	case f.Code == finding.RecordsMissing:
