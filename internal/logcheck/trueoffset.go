@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -43,9 +44,8 @@ func TrueOffset(p *logdir.Partition, last DeclaredOffsets) (first int64, ok bool
 	// The damage may hide any number of offsets, so count back from the log end instead. The recovery point is
 	// only known to be that end after a clean shutdown.
 	case last.AfterDamage:
-		end, known := p.Checkpointed(logdir.KindRecoveryPoints)
+		end, endKnown := situation.Of(p).ClosedEnd()
 		first = end - last.Count()
-		endKnown := known && p.LogDir().Clean()
 		return first, endKnown && first >= last.Expected && OneBitApart(first, last.First)
 	case last.SkipsSequence:
 		return 0, false // the gap is real

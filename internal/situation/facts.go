@@ -78,6 +78,11 @@ func (f Facts) Closed() bool { return f.NewestClosed.Value }
 // open. In a copy, that segment is usually neither Open nor Closed.
 func (f Facts) Open() bool { return f.NewestClosed.Known() && !f.NewestClosed.Value }
 
+// ClosedEnd returns the log end offset at a clean shutdown, which is the recovery point that the shutdown wrote.
+func (f Facts) ClosedEnd() (offset int64, ok bool) {
+	return f.RecoveryPoint.Value, f.Closed() && f.RecoveryPoint.Source == CheckpointLine
+}
+
 // IndexesTrimmed reports whether the broker has removed the preallocated space from the newest segment's indexes.
 func (f Facts) IndexesTrimmed() bool {
 	// A clean shutdown trims neither the metadata log nor a directory whose name ends in -delete or -stray.

@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // This file tracks which files a run opens, so that its result can say what wasn't checked (the Coverage). The PATHs
@@ -53,7 +54,7 @@ func (s *Store) takeInventory() {
 	for _, t := range s.targets {
 		// No broker loads a directory that has no partition name and is in no log dir. So files such as a
 		// server.log in it are no misnamed segments, and are dropped from the listing.
-		if p := t.Partition; p != nil && !p.HasName && p.LogDir() == nil {
+		if p := t.Partition; p != nil && !p.HasName && situation.PlaceOfDir(p.LogDir()).Value == situation.Copy {
 			p.DropMisnamed()
 		}
 	}

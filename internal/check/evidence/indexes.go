@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // When a .log is truncated or deleted, its indexes may still name the offsets that it had. This file
@@ -110,7 +111,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 		rolledAtEnd := ok && offset < end.NextOffset && a.rolledAt(end.NextOffset)
 		// Or the segment was the active one at a crash, so its own .index would be untrimmed like its time index.
 		// OffsetPast only accepts a trimmed .index, which must then be another segment's.
-		activeAtCrash := untrimmed && newest && !a.partition.LogDir().Clean()
+		activeAtCrash := untrimmed && newest && !situation.Of(a.partition).Closed()
 		agrees = rolledAtEnd || activeAtCrash
 	})
 	return agrees
@@ -119,8 +120,8 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 // closedAt reports whether the broker stopped cleanly with the log ending at this offset. The offset must be both
 // the recovery point and the end of the whole partition.
 func (a *stateBuilder) closedAt(offset int64) bool {
-	recoveryPoint, ok := a.partition.Checkpointed(logdir.KindRecoveryPoints)
-	return ok && recoveryPoint == offset && offset == a.EndOffset && a.partition.LogDir().Clean()
+	end, known := situation.Of(a.partition).ClosedEnd()
+	return known && end == offset && offset == a.EndOffset
 }
 
 // withFile calls read with a listed file. It does nothing if the file is missing, is empty or can't be opened.

@@ -27,6 +27,8 @@ type lateBeginning struct {
 	// retention.bytes or retention.ms.
 	retention         Retention
 	overSize, overAge bool
+	// ageUnknown means that retention deletes by age, and that no batch or snapshot dates those offsets.
+	ageUnknown bool
 	// deletedElsewhere means that another replica's broker has deleted the same offsets.
 	deletedElsewhere bool
 	// mayBeSplit is the result of firstSegments.mayBeSplit.
@@ -61,6 +63,8 @@ func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 		return mayBeDue, finding.Info
 	case overLimit:
 		return mayBeDue, finding.Warning
+	case b.ageUnknown:
+		return "retention may have been due to delete them: no remaining batch shows how old they were", finding.Warning
 	case mayBeTiered && b.tieringPossible:
 		return "the topic may be tiered", finding.Warning
 	}

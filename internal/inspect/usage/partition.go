@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/retention"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
@@ -138,7 +139,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 		}
 		l.segments = append(l.segments, g)
 	}
-	l.cleanedTo, _ = p.Checkpointed(logdir.KindCleanerOffsets)
+	l.cleanedTo = situation.CleanedToOf(p).Value
 	// The active segment may be preallocated, so its file size can be larger than its batches. Its real size is
 	// only read if retention.bytes applies, or if no timestamp was found at its start, as in a file of zeros.
 	if n := len(l.segments); n > 0 && (l.limits.Bytes >= 0 || l.segments[n-1].oldest < 0) {
@@ -149,7 +150,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	if err == nil && s.options.Propose && l.limits.Bytes >= 0 && !p.Running() {
 		err = s.applyStartupTruncation(ctx, p, &l)
 	}
-	l.limits.LogStart, _ = p.Checkpointed(logdir.KindLogStarts)
+	l.limits.LogStart = situation.LogStartOf(p).Checkpointed()
 	if err == nil && l.compact && p.ParsedName.Marker == logdir.NoMarker {
 		l.firstUnstable, err = firstUnstable(p)
 	}

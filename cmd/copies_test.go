@@ -1,0 +1,230 @@
+package cmd
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// copiedPartitions are real partitions with timestamps, transactions, compaction, and preallocated indexes.
+var copiedPartitions = []string{
+	"kafka-4.4.0/closed/many-0",
+	"kafka-4.4.0/closed/txn-0",
+	"kafka-4.4.0/closed/eight-0",
+	"kafka-4.4.0/closed/compacted-0",
+	"kafka-4.4.0/closed/time-disorder-0",
+	"kafka-4.4.0/live/txn-0",
+}
+
+// copyOfPartition copies a random one of copiedPartitions to repo/testdata below a new directory.
+func copyOfPartition(t *testing.T, random *rand.Rand) (repo, partition string) {
+	t.Helper()
+	source := copiedPartitions[random.IntN(len(copiedPartitions))]
+	repo = filepath.Join(t.TempDir(), "repo")
+	partition = filepath.Join(repo, "testdata", path.Base(source))
+	if err := fixture.CopyTo(partition, source); err != nil {
+		t.Fatal(err)
+	}
+	// Shorten the preallocated indexes, so that packing them doesn't take most of the time.
+	const smallIndexSize = 2400
+	for _, index := range filesWithContent(t, partition, "*index") {
+		if info, err := os.Stat(index); err == nil && info.Size() > 1<<20 {
+			if err := os.Truncate(index, smallIndexSize); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return repo, partition
+}
+
+func filesWithContent(t *testing.T, dir, pattern string) []string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, pattern))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.DeleteFunc(files, func(file string) bool {
+		info, err := os.Stat(file)
+		return err != nil || info.Size() == 0
+	})
+}
+
+// damageOneFile changes or removes a segment file, more often one of the newest segment, and says what it did.
+func damageOneFile(t *testing.T, random *rand.Rand, partition string) string {
+	t.Helper()
+	files := filesWithContent(t, partition, []string{"*.log", "*.index", "*.timeindex", "*.timeindex", "*.txnindex"}[random.IntN(5)])
+	if len(files) == 0 {
+		return "no damage"
+	}
+	file := files[min(random.IntN(2*len(files)), len(files)-1)]
+	content := contentOf(t, file)
+	at := random.IntN(len(content))
+	how := []string{"cut", "emptied", "zeroed", "flipped", "removed"}[random.IntN(5)]
+	switch how {
+	case "cut":
+		content = content[:at]
+	case "emptied":
+		content = nil
+	case "zeroed":
+		clear(content)
+	case "flipped":
+		content[at] ^= 1 << random.IntN(8)
+	}
+	err := os.WriteFile(file, content, 0o644)
+	if how == "removed" {
+		err = os.Remove(file)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("%s %s at %d", filepath.Base(file), how, at)
+}
+
+func exitAndOutput(t *testing.T, command []string, path string) (int, string) {
+	var out bytes.Buffer
+	code := Run(t.Context(), append(slices.Clip(command), path), Streams{Out: &out, Err: &out})
+	return code, out.String()
+}
+
+// redate gives each file below dir a random date between 1990 and 2090.
+func redate(t *testing.T, random *rand.Rand, dir string) {
+	t.Helper()
+	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		date := time.Date(1990+random.IntN(100), 1, 1, 0, 0, 0, 0, time.UTC)
+		return errors.Join(err, os.Chtimes(path, date, date))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestACopyGetsOneVerdictHoweverItIsNamed(t *testing.T) {
+	commands := [][]string{{"sanity-check"}, {"index"}, {"dump", "--verify-index-only"}, {"rebuild-index", "--only-damaged"}}
+	failing := 0
+	for seed := range fixture.Seeds(t, 40) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		repo, partition := copyOfPartition(t, random)
+		damage := damageOneFile(t, random, partition)
+		archive := repo + ".tar"
+		tarOf(t, archive, repo)
+		for _, command := range commands {
+			want, _ := exitAndOutput(t, command, partition)
+			if want != 0 {
+				failing++
+			}
+			redate(t, random, repo)
+			for _, name := range []string{partition, filepath.Dir(partition), repo, archive} {
+				if got, out := exitAndOutput(t, command, name); got != want {
+					t.Errorf("seed %d, %s: %v %s exits with %d, but with %d for the partition:\n%s", seed, damage, command, name, got, want, out)
+				}
+			}
+		}
+	}
+	if failing == 0 {
+		t.Error("no command noticed any damage")
+	}
+}
+
+// git doesn't keep dates. A log that lacks its first segments has no batch that says when they were written.
+func TestFileDatesDoNotDecideWhetherALogDirPasses(t *testing.T) {
+	for seed := range fixture.Seeds(t, 10) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		_, partition := copyOfPartition(t, random)
+		logDir := filepath.Dir(partition)
+		putFile(t, filepath.Join(logDir, "recovery-point-offset-checkpoint"), []byte("0\n0\n"))
+		logs := filesWithContent(t, partition, "*.log")
+		last := logs[random.IntN(len(logs))]
+		for _, file := range filesWithContent(t, partition, "0*") {
+			if file[:len(partition)+21] < last[:len(partition)+21] {
+				if err := os.Remove(file); err != nil {
+					t.Fatal(err)
+				}
+			} else {
+				putFile(t, file, nil)
+			}
+		}
+		want, _ := exitAndOutput(t, []string{"sanity-check", "--only", "records-missing"}, logDir)
+		for range 4 {
+			redate(t, random, logDir)
+			if got, out := exitAndOutput(t, []string{"sanity-check", "--only", "records-missing"}, logDir); got != want {
+				t.Errorf("seed %d: exit %d, but %d with other dates:\n%s", seed, got, want, out)
+			}
+		}
+	}
+}
+
+// cutInsideBatch cuts a log at a random position at which no batch begins.
+func cutInsideBatch(t *testing.T, random *rand.Rand, log string) {
+	t.Helper()
+	content := contentOf(t, log)
+	var cuts []int64
+	for b, err := range recordbatch.Headers(bytes.NewReader(content), int64(len(content)), 0) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		// The first bytes of a header are zeros, and so the hardest to tell from preallocated space.
+		cuts = append(cuts, b.Position+1+random.Int64N(12), b.Position+1+random.Int64N(b.EndPosition()-b.Position-1))
+	}
+	putFile(t, log, content[:cuts[random.IntN(len(cuts))]])
+}
+
+func TestACopyThatEndsInsideABatchFailsEveryCommand(t *testing.T) {
+	commands := [][]string{{"sanity-check"}, {"index"}, {"dump"}, {"lookup", "--offset", "latest"}, {"rebuild-index"}, {"rebuild-index", "--only-damaged"}}
+	for seed := range fixture.Seeds(t, 20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		repo, partition := copyOfPartition(t, random)
+		logs := filesWithContent(t, partition, "*.log")
+		log := logs[random.IntN(len(logs))]
+		cutInsideBatch(t, random, log)
+		// Keep the log alone, or with its indexes, so that no later file shows what is missing.
+		keepsIndexes := random.IntN(2) == 0
+		others, err := filepath.Glob(filepath.Join(partition, "*"))
+		for _, file := range others {
+			isIndex, _ := filepath.Match(filepath.Base(log)[:20]+".*index", filepath.Base(file))
+			if isKept := file == log || isIndex && keepsIndexes; !isKept {
+				err = errors.Join(err, os.Remove(file))
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, command := range commands {
+			for _, name := range []string{log, partition} {
+				if code, out := exitAndOutput(t, command, name); code == 0 {
+					t.Errorf("seed %d: %v %s exits with 0:\n%s", seed, command, name, out)
+				}
+			}
+		}
+		if summary, err := sanity.CheckPaths(t.Context(), []string{repo}, sanity.Options{}, nil); err != nil || summary.Healthy() {
+			t.Errorf("seed %d: CheckPaths finds %s healthy: %v", seed, log, err)
+		}
+	}
+}
+
+func TestCopiesOfRealPartitionsPass(t *testing.T) {
+	for p := range fixture.Partitions(t, "kafka-4.4.0") {
+		partition := p.Copy(t)
+		if p.Kind == fixture.Live { // as with log.preallocate
+			logs, _ := filepath.Glob(filepath.Join(partition, "*.log"))
+			newest := logs[len(logs)-1]
+			putFile(t, newest, append(contentOf(t, newest), make([]byte, 4096)...))
+		}
+		for _, command := range [][]string{{"sanity-check"}, {"rebuild-index", "--only-damaged"}} {
+			if code, out := exitAndOutput(t, command, filepath.Dir(partition)); code != 0 {
+				t.Errorf("%v of %s exits with %d:\n%s", command, p, code, out)
+			}
+		}
+	}
+}
