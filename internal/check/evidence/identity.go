@@ -84,11 +84,11 @@ func (b *Broker) generatesID() bool {
 // Registered reports whether a broker has registered the directory as one of its log.dirs.
 func (d *Dir) Registered() bool { return d.Cluster.ownerOf(d.Listing.Meta().Value.DirectoryID) >= 0 }
 
-// ownerOf returns the broker that has registered a directory id, now or before the disk failed, or −1. c and id may be nil.
+// ownerOf returns the broker that has registered a directory id, or −1. c and id may be nil.
 func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	if c != nil && id != nil {
 		for _, b := range c.SortedBrokers() {
-			if c.hasDisk(b, *id) {
+			if slices.Contains(b.LogDirs, *id) {
 				return b.ID
 			}
 		}
