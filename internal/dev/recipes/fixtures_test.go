@@ -75,7 +75,7 @@ func TestRecipesForFixtures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := project{T: t, dir: filepath.Join(t.TempDir(), "project")}
 			output(t, root, "kafsck", "salvage", "testdata/example/orders-1", "--records", "100-200", "--out-dir", p.dir+"/testdata/segments")
-			p.sh("git init -q && git config user.name test && git config user.email test@example.com && git add . && git commit -qm first")
+			p.sh("rm testdata/segments/*.ndjson && git init -q && git config user.name test && git config user.email test@example.com && git add . && git commit -qm first")
 			output(t, p.dir, "ln", "-s", root, "../kafsck")
 			try(p)
 		})
@@ -94,7 +94,7 @@ func tryGitDiff(p project) {
 	history := p.sh("git log -p")
 	for _, unwanted := range []string{os.TempDir(), "git-blob", "Binary files"} {
 		if strings.Contains(history, unwanted) {
-			p.Errorf("git log shows %q:\n%s", unwanted, history)
+			p.Errorf("git log shows %q", unwanted)
 		}
 	}
 }
