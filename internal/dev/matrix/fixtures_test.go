@@ -54,6 +54,7 @@ func TestBrokersWorkWithFixtures(t *testing.T) {
 			compacted.end, redactedCompacted.end = source.end, source.end
 
 			s.start("reading the fixtures", func(w *workload) {
+				w.configureTopics([]string{compacted.topic, redactedCompacted.topic}, "min.compaction.lag.ms", "0")
 				w.must("the cleaner gets through", func() error {
 					for _, p := range []*partition{compacted, redactedCompacted} {
 						if raw.Noted(p.dir, raw.CleanerOffsets) < p.end {

@@ -147,7 +147,12 @@ func (w *workload) commitOffsetIn(producer *kgo.Client, id, group string) error 
 // configure changes a setting of all topics.
 func (w *workload) configure(name, value string) {
 	w.t.Helper()
-	for _, topic := range allTopics {
+	w.configureTopics(allTopics, name, value)
+}
+
+func (w *workload) configureTopics(topics []string, name, value string) {
+	w.t.Helper()
+	for _, topic := range topics {
 		request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
