@@ -88,11 +88,8 @@ func FromRecords(file string, b *recordbatch.Batch, err error) Finding {
 // SpoilsContent reports whether consumers fail at the records of a batch although its own
 // checksum is right. Only decoding the batch shows that.
 func (f *Finding) SpoilsContent() bool {
-	switch f.Code {
-	case BatchBadCodec, BatchDecompressFailed, BatchCountMismatch, BatchTrailingBytes, RecordMalformed:
-		return true
-	case BatchCRCMismatch:
+	if f.Code == BatchCRCMismatch {
 		return f.Detail.Record != nil // a message inside a wrapper
 	}
-	return false
+	return f.Code.Class() == BadContent && f.Code.Area() == AreaLog
 }

@@ -119,7 +119,7 @@ func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.L
 	}
 	switch call.Subcommand {
 	case "salvage":
-		return command.With(triage.SalvageFlags([]*finding.Finding{f})...)
+		return command.WithDefaults(triage.SalvageFlags([]*finding.Finding{f}))
 	case "status", "repair", "recovery":
 		return a.Commands.WithTypedFlags(command)
 	}
