@@ -29,6 +29,17 @@ func hasBatches(head []byte) bool {
 	return found
 }
 
+// isImage reports whether the first batch begins at a sector, after bytes that are no batch. In a log whose start is
+// destroyed, that is a rare coincidence.
+func isImage(head []byte) bool {
+	const sector = 512
+	if beginsLikeBatch(head) {
+		return false
+	}
+	start, found := firstIntact(head)
+	return found && start.position > 0 && start.position%sector == 0
+}
+
 // beginsLikeBatch reports whether head begins with a plausible batch header. The batch may be damaged or cut.
 func beginsLikeBatch(head []byte) bool {
 	const mostOffsets = 1 << 48
@@ -111,7 +122,7 @@ func firstOffsetOf(b *recordbatch.Batch) int64 {
 // FirstOffset returns the offset with which a log begins, or false if the head has no batches. If the first batch is
 // damaged, its header still gives the offset, provided that it is plausible and not above the first intact batch.
 func (h *Head) FirstOffset() (offset int64, ok bool) {
-	if h.Content != Batches {
+	if h.Content != Batches && h.Content != Image {
 		return 0, false
 	}
 	intact, found := firstIntact(h.Bytes)

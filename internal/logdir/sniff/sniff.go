@@ -17,6 +17,7 @@ const (
 	Empty                      // no bytes at all
 	Text                       // such as a server.log
 	Batches                    // a log, which may be damaged
+	Image                      // a disk or a part of one, in which logs begin at sectors
 	Index                      // an .index or a .timeindex with at least two entries
 	Pasted                     // batches that are written as hex or base64
 	Tar                        // a tar archive
@@ -94,6 +95,8 @@ func (h *Head) classify() Content {
 		return AppleDouble
 	case h.isIndex():
 		return Index
+	case isImage(head):
+		return Image
 	case hasBatches(head):
 		return Batches
 	case !beginsLikeText(head):

@@ -55,6 +55,14 @@ func TestFirstOffset(t *testing.T) {
 	}
 }
 
+func TestADiskIsNoLog(t *testing.T) {
+	for before, want := range map[int]sniff.Content{8192: sniff.Image, 8200: sniff.Batches} {
+		if got := headOf(t, slices.Concat(batchtest.Noise(1, before), batchOf(450, 10), batchOf(451, 10))).Content; got != want {
+			t.Errorf("after %d bytes: %v", before, got)
+		}
+	}
+}
+
 // The head ends in the middle of a line, which isn't a fault of the text.
 func TestAPasteLongerThanTheHead(t *testing.T) {
 	batch := batchOf(450, 100_000)

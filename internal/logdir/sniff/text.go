@@ -65,6 +65,8 @@ func (h *Head) Unreadable() string {
 		return "is empty"
 	case Index:
 		return "looks like an index, but its name doesn't say which. Give it its original name, and put it next to its .log"
+	case Image:
+		return "looks like the image of a disk. To copy the batches out of it, use kafsck salvage --carve"
 	case AppleDouble:
 		return "holds file attributes of macOS, and is not one of Kafka's files"
 	case Pasted:

@@ -252,7 +252,7 @@ func nameOfPiped(head *sniff.Head) (string, error) {
 	case head.Content == sniff.Index:
 		return "", refusal("is an index, but kafsck can only read a log or an archive from a pipe. Put the index next to its .log, and pass its path instead")
 	case logdir.Classify(clues).Kind != logdir.KindLog:
-		return "", refusal(head.Unreadable())
+		return "stdin", nil // such as text, which the command refuses as it would in a file
 	}
 	first, _ := head.FirstOffset()
 	return logdir.FileName(first, logdir.KindLog), nil
