@@ -122,7 +122,9 @@ type rebuildView struct {
 	optional   int // there is no old file, and a broker needs none
 	needed     int // the old file must be replaced, or is missing
 
-	identical        int // the correct files that equal the rebuilt ones
+	identical        int      // the correct files whose entries equal the rebuilt ones
+	sameBytes        int      // the correct indexes that equal the rebuilt ones byte for byte
+	onlyCorrect      []string // the other correct indexes
 	written          int
 	unneeded         int // files that were written, or would be after a dry run, although the old ones were not damaged
 	replacedUnneeded int // the unneeded files that took the place of an old one
@@ -213,6 +215,19 @@ func (v *rebuildView) countNeeded() {
 	}
 }
 
+// countCorrect counts an old file that has no fault. Even an Identical index may have other bytes than the rebuilt one,
+// because it may be preallocated.
+func (v *rebuildView) countCorrect(x *rebuild.Index) {
+	v.correct++
+	switch {
+	case x.Snapshot, x.Before == nil: // a broker writes the entries of a snapshot in any order
+	case x.Identical && x.Before.Bytes == x.Bytes:
+		v.sameBytes++
+	default:
+		v.onlyCorrect = append(v.onlyCorrect, x.File)
+	}
+}
+
 // addFile counts and prints one rebuilt file. x.Damaged means that the old file fails a check, or is missing although
 // a broker needs it. An old index that merely differs from the rebuilt one needn't be replaced.
 func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
@@ -223,7 +238,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	switch {
 	case x.Identical:
 		v.identical++
-		v.correct++
+		v.countCorrect(x)
 	case needed:
 		v.countNeeded()
 		v.printSuggestedInterval(x)
@@ -238,7 +253,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	case plan.Damage != nil && !plan.Damage.InUse && !plan.Damage.Tail:
 		v.unverified++
 	default:
-		v.correct++
+		v.countCorrect(x)
 	}
 	if x.Sparse && !slices.Contains(v.sparse, v.partition) {
 		v.sparse = append(v.sparse, v.partition)

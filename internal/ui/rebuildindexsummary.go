@@ -29,6 +29,10 @@ func (v *rebuildView) summary() {
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
 	}
+	// With --only-damaged, the user asks only whether the indexes are correct.
+	if v.isDryRun() && !v.options.OnlyDamaged {
+		v.printByteComparison()
+	}
 	if v.partlyChecked > 0 { // these segments keep their old indexes
 		v.Wrap("", "  ", fmt.Sprintf("checked in part: %s whose log can't be read to its end",
 			text.Count(v.partlyChecked, "segment")))
@@ -100,6 +104,30 @@ func (v *rebuildView) checkedFiles() string {
 		return fmt.Sprintf("checked %s: %s", text.Count(v.files, "producer snapshot"), text.List(states, "and"))
 	}
 	return fmt.Sprintf("checked %s of %s: %s", text.Count(v.files, noun), text.Count(v.compared, "segment"), text.List(states, "and"))
+}
+
+// printByteComparison says which of the correct indexes have exactly the bytes that a broker's recovery would write.
+// That matters to those who write Kafka's files with their own code.
+func (v *rebuildView) printByteComparison() {
+	const mostNamed = 5
+	if v.sameBytes > 0 {
+		v.Wrap("  ", "    ", countIs(v.sameBytes, "byte for byte what a broker's recovery writes"))
+	}
+	if len(v.onlyCorrect) == 0 {
+		return
+	}
+	onlyCorrect := countIs(len(v.onlyCorrect), "correct, but with other entries or preallocated space")
+	if v.needed > 0 { // their names would distract from the damaged files
+		v.Wrap("  ", "    ", onlyCorrect)
+		return
+	}
+	v.Wrap("  ", "    ", onlyCorrect+":")
+	for _, file := range v.onlyCorrect[:min(len(v.onlyCorrect), mostNamed)] {
+		v.Line("    %s", text.Quote(file))
+	}
+	if more := len(v.onlyCorrect) - mostNamed; more > 0 {
+		v.Line("    and %s more; --format table compares all files", text.Number(more))
+	}
 }
 
 // countIs returns, for example, "1 is correct" or "2 are correct".
