@@ -3,7 +3,11 @@ package recordbatch
 import (
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"strings"
+
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 // Field is one field of a header: its position in the entry, its name, and its
@@ -55,17 +59,45 @@ func HeaderFields(b *Batch) []Field {
 	return fields
 }
 
+// ReadUnframed reads the bytes from one position up to another as one batch, whatever its length field says. It is for
+// [HeaderFields] and [Decoder.Fields], to explain damaged bytes. An unknown magic is taken for 2. If the bytes are too
+// many to be held in memory, Data has only the header, and the checksum isn't computed.
+func ReadUnframed(r io.ReaderAt, from, to int64) (*Batch, error) {
+	size := max(0, to-from)
+	loaded := size
+	if size > maxLoaded {
+		loaded = maxHeader
+	}
+	data := make([]byte, loaded)
+	if err := blocks.ReadFull(r, data, from); err != nil {
+		return nil, err
+	}
+	var header [maxHeader]byte // zeros stand in for the fields that are cut off
+	copy(header[:], data)
+	if header[MagicPosition] > 2 || len(data) <= MagicPosition {
+		header[MagicPosition] = 2
+	}
+	b := new(Batch)
+	parseHeader(b, header[:], from)
+	b.Size = size
+	b.Data = data
+	if _, start := Checksum(b.Magic); loaded == size && size >= start {
+		b.ComputedCRC = checksum(b.Magic, data)
+		b.Checked = true
+	}
+	return b, nil
+}
+
 func fieldValue(b *Batch, f Field) string {
 	n := signed(b.Data[f.Start : f.Start+f.Size])
 	switch f.Name {
 	case "length":
+		if declared := LogOverhead + n; declared != b.Size {
+			return fmt.Sprintf("%d, so %d bytes in all, but %d are there", n, declared, b.Size)
+		}
 		return fmt.Sprintf("%d, so %d bytes in all", n, b.Size)
 	case "crc":
-		verdict := "right"
-		if !b.Valid() {
-			verdict = fmt.Sprintf("wrong, computed %d", b.ComputedCRC)
-		}
-		return fmt.Sprintf("%d, %s", b.CRC, verdict)
+		return batchChecksumText(b)
 	case "attributes":
 		return attributesText(b)
 	case "lastOffsetDelta":
@@ -76,6 +108,27 @@ func fieldValue(b *Batch, f Field) string {
 		}
 	}
 	return fmt.Sprint(n)
+}
+
+// wrongKindOfChecksum explains a common mistake of clients: CRC-32 is the default in most languages.
+const wrongKindOfChecksum = "the stored one is a correct CRC-32, but this format needs a CRC-32C"
+
+func batchChecksumText(b *Batch) string {
+	if !b.Checked {
+		return fmt.Sprintf("%d, not verified", b.CRC)
+	}
+	text := checksumText(b.CRC, b.ComputedCRC)
+	if b.CRC != b.ComputedCRC && !b.IsLegacy() && b.CRC == crc32.ChecksumIEEE(b.Data[crcStart:]) {
+		text += "; " + wrongKindOfChecksum
+	}
+	return text
+}
+
+func checksumText(stored, computed uint32) string {
+	if stored != computed {
+		return fmt.Sprintf("%d, wrong, computed %d", stored, computed)
+	}
+	return fmt.Sprintf("%d, right", stored)
 }
 
 func attributesText(b *Batch) string {

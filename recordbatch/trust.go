@@ -24,7 +24,10 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	if trueEnd >= 0 {
 		return region(b.Position, trueEnd, ErrBadSize, "length %d; the checksum is right for length %d", length, trueEnd-b.Position-LogOverhead), nil
 	}
-	mismatch := fmt.Sprintf("the stored checksum is %d, but the computed one is %d", b.CRC, b.ComputedCRC)
+	mismatch, err := insp.describeMismatch(b, head)
+	if err != nil {
+		return Item{}, err
+	}
 	damagedBatch := Item{Batch: *b, Err: batchError(b, ErrChecksum, "%s", mismatch)}
 	// The usual case: the next batch begins where the length says, so the damage is inside this batch.
 	if plausible(b, head) {
@@ -67,6 +70,19 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	item := region(b.Position, end, ErrChecksum, "%s", mismatch)
 	item.Err.Offset = b.Offset
 	return item, nil
+}
+
+// describeMismatch returns the detail for a batch with a wrong checksum.
+func (insp *inspector) describeMismatch(b *Batch, head []byte) (string, error) {
+	mismatch := fmt.Sprintf("the stored checksum is %d, but the computed one is %d", b.CRC, b.ComputedCRC)
+	if b.IsLegacy() || b.Size > maxLoaded || !plausible(b, head) {
+		return mismatch, nil
+	}
+	other, err := insp.checksum(crc32IEEE, b.Position+crcStart, b.EndPosition())
+	if err == nil && other == b.CRC {
+		mismatch += "; " + wrongKindOfChecksum
+	}
+	return mismatch, err
 }
 
 // logContinuesAfter reports whether the log continues where b ends: with a plausible header

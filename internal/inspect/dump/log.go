@@ -20,6 +20,7 @@ type logDump struct {
 	*Options
 	sink     *sink
 	file     string // path, starting with the argument
+	source   io.ReaderAt
 	fileJSON []byte // the same, as a JSON string
 	base     int64  // base offset from the name; 0 for a checkpoint
 
@@ -133,6 +134,7 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	if err != nil {
 		return err
 	}
+	d.source = f
 	d.start = r.tailStarts[e.Path]
 	r.sink.summary.Read = true // marks this as a file whose batches are counted
 	heading := "KRaft bootstrap snapshot"
