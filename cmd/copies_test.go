@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -226,5 +227,23 @@ func TestCopiesOfRealPartitionsPass(t *testing.T) {
 				t.Errorf("%v of %s exits with %d:\n%s", command, p, code, out)
 			}
 		}
+	}
+}
+
+// Beside a trimmed .index, the preallocated zeros of a .timeindex could look like lost entries.
+func TestRebuildLeavesNoHalfTrimmedSegmentInACopy(t *testing.T) {
+	partition := fixture.Copy(t, "kafka-4.4.0/live/many-0")
+	indexes := filesWithContent(t, partition, "*.index")
+	newest := indexes[len(indexes)-1]
+	if err := os.Remove(newest); err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range [][]string{{"rebuild-index", "--only-damaged", "--in-place"}, {"sanity-check"}} {
+		if code, out := exitAndOutput(t, command, partition); code != 0 {
+			t.Fatalf("%v exits with %d:\n%s", command, code, out)
+		}
+	}
+	if size := len(contentOf(t, strings.TrimSuffix(newest, ".index")+".timeindex")); size == 0 || size > 1<<20 {
+		t.Errorf("the .timeindex has %d bytes", size)
 	}
 }

@@ -184,3 +184,29 @@ func TestCommittedWithoutTheMarker(t *testing.T) {
 		}
 	}
 }
+
+// A broker deletes the snapshots up to its log start, and replays only the batches from there on.
+func TestCommittedAfterATransactionBelowTheLogStart(t *testing.T) {
+	open := batchtest.NewBatch(0, 1, batchtest.KV("k", "open")).WithProducer(1, 0, 0).WithAttributes(batchtest.AttrTransactional)
+	log := batchtest.NewSegment(0, open, batchtest.NewBatch(1, 1, batchtest.KV("k", "plain")))
+	for logStart, want := range [][]string{nil, {"plain"}} {
+		logDir := t.TempDir()
+		dir, err := (&batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{log}}).Write(logDir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		snapshots, _ := filepath.Glob(filepath.Join(dir, "*.snapshot"))
+		for _, snapshot := range snapshots {
+			if err := os.Remove(snapshot); err != nil {
+				t.Fatal(err)
+			}
+		}
+		checkpoint := fmt.Appendf(nil, "0\n1\nt 0 %d\n", logStart)
+		if err := os.WriteFile(filepath.Join(logDir, "log-start-offset-checkpoint"), checkpoint, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if dumped, salvaged := committedBy(t, dir); !slices.Equal(dumped, want) || !slices.Equal(salvaged, want) {
+			t.Errorf("log start %d: dump gives %v, salvage %v, want %v", logStart, dumped, salvaged, want)
+		}
+	}
+}
