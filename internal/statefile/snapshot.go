@@ -24,6 +24,9 @@ const (
 	snapshotEntrySize   = 46
 )
 
+// EmptySnapshotSize is the size of a producer snapshot without entries, in bytes.
+const EmptySnapshotSize = snapshotHeaderSize
+
 // ProducerEntry is a broker's state of one producer id in a partition. Byte layout
 // of an entry in the file (46 bytes):
 //

@@ -27,6 +27,8 @@ type End struct {
 	// Damage is the damage near the end of the log.
 	Damage []*recordbatch.CorruptError
 
+	// oldFormat means that the first batch, or one of the last ones, is a message of format v0 or v1.
+	oldFormat bool
 	// emptyPlaceholder means that the last batch is one without records that kafsck repair wrote to mark lost
 	// offsets. In __transaction_state, such a batch can make a coordinator before Kafka 4.0 hang.
 	emptyPlaceholder bool
@@ -44,6 +46,7 @@ func readEnd(s *logdir.Segment) (End, error) {
 	from := lastIndexed(s, log, size)
 	if first, ok := headerAt(log, size, 0); ok {
 		end.Producers = first.ProducerID >= 0
+		end.oldFormat = first.IsLegacy()
 	}
 	options := recordbatch.Options{File: s.Log.Path, From: from, Base: max(s.BaseOffset, 0)}
 	scanner := recordbatch.NewScanner(log, size, options)
@@ -87,6 +90,7 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 	e.NextOffset, e.Position = max(e.NextOffset, b.LastOffset()+1), b.EndPosition()
 	e.emptyPlaceholder = !damaged && logcheck.IsEmptyPlaceholder(b)
 	e.Producers = e.Producers || b.ProducerID >= 0
+	e.oldFormat = e.oldFormat || b.IsLegacy()
 }
 
 // smallLog is the size in bytes up to which a log without a matching index entry is read

@@ -166,20 +166,14 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 			m.File, m.Position = newest.Log.Path, a.SegmentEnds[newest.BaseOffset].Position
 		}
 	}
-	// addIfPastEnd adds a file to the evidence if the log end offset that it implies is past the actual end.
-	addIfPastEnd := func(file, says string, offset int64) {
-		if offset > max(next, m.First) {
-			m.Evidence = append(m.Evidence, finding.Claim{File: file, Says: fmt.Sprintf(says, offset), LastOffset: offset - 1})
-		}
-	}
-	for i := range a.partition.Snapshots {
-		s := &a.partition.Snapshots[i]
-		addIfPastEnd(s.Path, "it was written when the log had reached offset %d", s.ParsedName.BaseOffset)
-	}
+	snapshots, outdated := a.snapshotsPast(max(next, m.First))
+	m.Evidence = append(m.Evidence, snapshots...)
 	provedWithoutEpochs := m.Evidence != nil
 	for _, e := range a.Epochs {
-		says := fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch)
-		addIfPastEnd(a.partition.LeaderEpochs.Path, says, e.StartOffset)
+		if e.StartOffset > max(next, m.First) {
+			says := fmt.Sprintf("leader epoch %d begins at offset %d", e.Epoch, e.StartOffset)
+			m.Evidence = append(m.Evidence, finding.Claim{File: a.partition.LeaderEpochs.Path, Says: says, LastOffset: e.StartOffset - 1})
+		}
 	}
 	// checkpointed returns the checkpoint entries, such as the high watermark, that are past the end. caveat says
 	// why they don't prove a loss, for example because a follower may have truncated its log since.
@@ -193,6 +187,12 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 		m.Evidence = append(m.Evidence, evidence...)
 	case evidence != nil && m.Evidence == nil:
 		a.reportUnverified(m, evidence, caveat)
+		return
+	}
+	if m.Evidence != nil {
+		m.Evidence = append(m.Evidence, outdated...)
+	} else if outdated != nil {
+		a.reportUnverified(m, outdated, "with a message format before Kafka 0.11, a follower keeps its snapshots when it truncates its log")
 	}
 	a.reportMissing(m, math.MaxInt64)
 }

@@ -1,8 +1,45 @@
 package evidence
 
-import "github.com/kafsck/kafsck/internal/finding"
+import (
+	"fmt"
 
-// This file warns about a partition whose producer snapshots (.snapshot files) are all gone.
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// This file decides what the producer snapshots (.snapshot files) of a partition prove, and warns if all are gone.
+
+// snapshotsPast returns the snapshots that were written past the end of the log. A truncation removes such snapshots,
+// so they prove a loss. But with an old message format, a broker leaves them (Log.rebuildProducerState), so they may
+// just be outdated. Those formats have no producers, so only a snapshot without entries can be of that kind.
+func (a *stateBuilder) snapshotsPast(end int64) (proofs, outdated []finding.Claim) {
+	for i := range a.partition.Snapshots {
+		s := &a.partition.Snapshots[i]
+		offset := s.ParsedName.BaseOffset
+		if offset <= end {
+			continue
+		}
+		claim := finding.Claim{File: s.Path, Says: fmt.Sprintf("it was written when the log had reached offset %d", offset), LastOffset: offset - 1}
+		if s.Size <= statefile.EmptySnapshotSize && a.mayHaveUsedOldFormat() {
+			outdated = append(outdated, claim)
+		} else {
+			proofs = append(proofs, claim)
+		}
+	}
+	return proofs, outdated
+}
+
+// mayHaveUsedOldFormat reports whether the replica may have been written with a message format before Kafka 0.11. A
+// replica that has been truncated to nothing shows that only by its lack of leader epochs.
+func (a *stateBuilder) mayHaveUsedOldFormat() bool {
+	for _, end := range a.SegmentEnds {
+		if end.oldFormat {
+			return true
+		}
+	}
+	isEmpty := a.newestSegment() != nil && !a.hasBatches() && !a.endsInDamage()
+	return isEmpty && len(a.Epochs) == 0 && !a.partition.ParsedName.IsMetadata()
+}
 
 // producerFiles describes the files from which a broker restores the producer state of a partition.
 type producerFiles struct {
