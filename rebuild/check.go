@@ -143,9 +143,17 @@ func (run *partitionRun) stillOpen(plan *Plan) bool {
 }
 
 // checkInPartition marks a file as damaged if a check of the whole partition finds a fault in it.
-// Some faults, such as a missing aborted transaction, can't be seen in one segment alone. The check reads only the
-// batch headers, and runs once: run.faults keeps its findings by file name.
+// Some faults, such as a missing aborted transaction, can't be seen in one segment alone.
 func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
+	own, err := run.faultsOf(x)
+	plan.Findings = append(plan.Findings, own...)
+	x.Damaged = len(own) > 0
+	return err
+}
+
+// faultsOf returns what a check of the whole partition finds in an old index. The check reads only the batch headers,
+// and runs once.
+func (run *partitionRun) faultsOf(x *Index) ([]finding.Finding, error) {
 	if run.faults == nil {
 		faults := map[string][]finding.Finding{}
 		_, err := sanity.CheckStore(run.ctx, run.store.Only(run.partition), sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
@@ -159,14 +167,11 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 			return nil
 		})
 		if err != nil {
-			return err
+			return nil, err
 		}
 		run.faults = faults
 	}
-	own := run.faults[filepath.Base(x.File)]
-	plan.Findings = append(plan.Findings, own...)
-	x.Damaged = len(own) > 0
-	return nil
+	return run.faults[filepath.Base(x.File)], nil
 }
 
 // withdrawRefusal clears the error of a segment that can't be rebuilt, if Options.OnlyDamaged

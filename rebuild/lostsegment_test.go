@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -21,18 +22,18 @@ import (
 )
 
 const (
+	noOffset       = -1
 	segmentOffsets = 6
 	lostBase       = segmentOffsets
 	baseAfterLoss  = 2 * segmentOffsets
 )
 
-// withoutSecondSegment writes four segments of random transactions, and deletes the second. Like the producers of
-// Kafka 3, these keep their epoch, so a batch doesn't show to which transaction it belongs. It returns the producer
-// of each remaining record, by offset.
-func withoutSecondSegment(t *testing.T, seed uint64, keepSnapshots bool) (dir string, producerAt map[int64]int64) {
-	t.Helper()
+// randomTransactions returns four segments of random transactions, with one batch for each offset but omitted. Like the
+// producers of Kafka 3, these keep their epoch, so a batch doesn't show to which transaction it belongs. It also returns
+// the producer of each record, by offset.
+func randomTransactions(seed uint64, omitted int64) (p *batchtest.Partition, producerAt map[int64]int64) {
 	dice := rand.New(rand.NewPCG(seed, 0))
-	p := &batchtest.Partition{Topic: "t", Files: map[string][]byte{}}
+	p = &batchtest.Partition{Topic: "t", Files: map[string][]byte{}}
 	producerAt = map[int64]int64{}
 	var sequence [2]int32
 	var open [2]bool
@@ -40,22 +41,31 @@ func withoutSecondSegment(t *testing.T, seed uint64, keepSnapshots bool) (dir st
 		if offset%segmentOffsets == 0 {
 			p.Segments = append(p.Segments, batchtest.NewSegment(offset))
 		}
-		segment := p.Segments[len(p.Segments)-1]
-		id := dice.Int64N(2)
-		if open[id] && dice.IntN(2) == 0 {
+		var batch batchtest.Batch
+		if id := dice.Int64N(2); open[id] && dice.IntN(2) == 0 {
 			commit := dice.IntN(2) == 0
-			segment.Add(batchtest.Marker(offset, 1000, id, 0, commit, 0))
+			batch = batchtest.Marker(offset, 1000, id, 0, commit, 0)
 			open[id] = false
-			continue
-		}
-		batch := batchtest.NewBatch(offset, 1000, batchtest.Record{Value: []byte("v")})
-		segment.Add(batch.WithProducer(id, 0, sequence[id]).WithAttributes(batchtest.AttrTransactional))
-		sequence[id]++
-		open[id] = true
-		if offset < lostBase || offset >= baseAfterLoss {
+		} else {
+			batch = batchtest.NewBatch(offset, 1000, batchtest.Record{Value: []byte("v")})
+			batch = batch.WithProducer(id, 0, sequence[id]).WithAttributes(batchtest.AttrTransactional)
+			sequence[id]++
+			open[id] = true
 			producerAt[offset] = id
 		}
+		if offset != omitted {
+			p.Segments[len(p.Segments)-1].Add(batch)
+		}
 	}
+	return p, producerAt
+}
+
+// withoutSecondSegment writes randomTransactions, and deletes the second segment. It returns the producer of each
+// remaining record, by offset.
+func withoutSecondSegment(t *testing.T, seed uint64, keepSnapshots bool) (dir string, producerAt map[int64]int64) {
+	t.Helper()
+	p, producerAt := randomTransactions(seed, noOffset)
+	maps.DeleteFunc(producerAt, func(offset, _ int64) bool { return lostBase <= offset && offset < baseAfterLoss })
 	for _, extension := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot"} {
 		p.Files[batchtest.FileName(lostBase, extension)] = nil
 	}

@@ -10,7 +10,7 @@ import (
 // The checks of offsets, epochs, producers and indexes work on a summary of each batch. This file
 // builds it from the header and from the result of decoding the records. A wrapper
 // is a compressed message of format v0 or v1.
-// A marker is the control batch that commits or aborts a transaction. set leaves aborted, begins and
+// A marker is the control batch that commits or aborts a transaction. set leaves aborted, newLeader and
 // suspectOffsets empty: the later checks fill them in, because they depend on other batches.
 
 // batchSummary is what the checks across batches keep of an intact batch: its header without its data.
@@ -34,7 +34,7 @@ type batchSummary struct {
 	transactional    bool
 	control          bool
 	hasMarker        bool // the batch holds a marker, so marker and coordinator are valid
-	begins           bool // it is the first batch of a transaction
+	newLeader        bool // its leader epoch is unknown, or differs from that of the previous batch
 	placeholder      bool // kafsck repair wrote it at the end of lost offsets, so that they aren't reused
 	compacted        bool // the log cleaner has rewritten it
 	lacksRecords     bool // the log cleaner has removed records from it

@@ -70,6 +70,7 @@ const (
 	TxnIndexVersion       = finding.TxnIndexVersion
 	TxnIndexNotIncreasing = finding.TxnIndexNotIncreasing
 	TxnIndexMismatch      = finding.TxnIndexMismatch
+	TxnMarkerMissing      = finding.TxnMarkerMissing
 	TxnIndexEntryMissing  = finding.TxnIndexEntryMissing
 
 	SnapshotCRCMismatch = finding.SnapshotCRCMismatch

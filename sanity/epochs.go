@@ -20,6 +20,7 @@ type epochCheck struct {
 // nil if the following batch is unknown. Epochs never decrease, so without a checkpoint the
 // sequence 3, 9, 3 is reported at the 9 (a spike), and not at the batches after it.
 func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
+	cur.newLeader = cur.magic < 2 || cur.epoch != max(e.last, 0)
 	// Formats v0 and v1 have no leader epoch, and −1 means none. suspectOffsets means that the batch's offsets
 	// contradict its neighbours, so they can't be looked up in the checkpoint.
 	if cur.magic < 2 || cur.suspectOffsets || cur.epoch == -1 {

@@ -7,11 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// transactional writes a partition with one offset for each letter of a script, but none
+// transactionalPartition returns a partition with one offset for each letter of a script, but none
 // for a dot. a and b are records of two producers, A and B their abort markers, and + the
 // commit marker of a.
-func transactional(t *testing.T, script string, index ...batchtest.AbortedTxn) string {
-	t.Helper()
+func transactionalPartition(script string, index ...batchtest.AbortedTxn) *batchtest.Partition {
 	segment, sequences := batchtest.NewSegment(0), map[rune]int32{}
 	for i, c := range script {
 		switch offset := int64(i); c {
@@ -26,7 +25,13 @@ func transactional(t *testing.T, script string, index ...batchtest.AbortedTxn) s
 		}
 	}
 	files := map[string][]byte{batchtest.FileName(0, ".txnindex"): batchtest.AppendTxnIndex(nil, index...)}
-	dir, err := (&batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{segment}, Files: files}).Write(t.TempDir())
+	return &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{segment}, Files: files}
+}
+
+// transactional writes a transactionalPartition, and returns its path.
+func transactional(t *testing.T, script string, index ...batchtest.AbortedTxn) string {
+	t.Helper()
+	dir, err := transactionalPartition(script, index...).Write(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,4 +79,27 @@ func TestAGapOfUnknownOriginExcusesAnEarlierStart(t *testing.T) {
 	if r := check(t, Options{}, transactional(t, "a+.aA", aborted('a', 0, 4, 5))); len(r.loud()) == 0 {
 		t.Error("an entry that hides a committed record passes")
 	}
+}
+
+// With a message format before 0.11, Kafka 2.8.2 keeps the snapshots above a truncation.
+func TestASnapshotPastTheEndOfAnOldFormatProvesNoLoss(t *testing.T) {
+	const proved, possible = "error records-missing", "records-uncertain|!records-missing"
+	empty := withFile("5.snapshot", batchtest.Snapshot())
+	expect(t, "v1", "vv", possible, empty)
+	expect(t, "upgraded since", "vp", possible, empty)
+	expect(t, "v2", "pp", proved, empty)
+	expect(t, "with a producer", "vi", proved, withFile("5.snapshot", batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 1})))
+}
+
+func TestCompactionExplainsOnlyOffsetsInGaps(t *testing.T) {
+	index := func(entries ...batchtest.AbortedTxn) step {
+		return withFile("0.txnindex", batchtest.AppendTxnIndex(nil, entries...))
+	}
+	const wrong, right = "error txnindex-mismatch", "!txnindex-mismatch|!txn-marker-missing"
+	expect(t, "the first batch was removed", "p.aaA", right, compactedTopic, index(aborted(1, 1, 4, 5)))
+	expect(t, "a lower first offset", "p.paA", wrong, compactedTopic, index(aborted(1, 2, 4, 5)))
+	expect(t, "a higher first offset", "p.aaA", wrong, compactedTopic, index(aborted(1, 3, 4, 5)))
+	expect(t, "another transaction was removed", "p.aA", right, compactedTopic, index(aborted(1, 2, 3, 1)))
+	expect(t, "a stable offset that skips a transaction", ".baA", wrong, compactedTopic, index(aborted(1, 2, 3, 4)))
+	expect(t, "an entry without marker and records", "p..p", wrong, compactedTopic, index(aborted(1, 1, 2, 3)))
 }

@@ -42,7 +42,7 @@ func TestAbortNeedsAnEntry(t *testing.T) {
 	expect(t, "partly below the log start", "aaaA", missing+" 0.txnindex [1-3]", noIndex, logStartAt(1))
 	expect(t, "the marker bumps the epoch", "aA", missing, producerEpoch(1, 1), noIndex, compactedTopic)
 	expect(t, "a much later epoch, without a gap", "aA", missing, producerEpoch(1, 2), noIndex)
-	expect(t, "a much later epoch, with compaction", "aA", "!"+missing, producerEpoch(1, 2), noIndex, compactedTopic)
+	expect(t, "a much later epoch, compacted without a gap", "aA", missing, producerEpoch(1, 2), noIndex, compactedTopic)
 	expect(t, "a much later epoch, after a gap", "a.pA", "!"+missing, producerEpoch(3, 2), noIndex)
 	expect(t, "recovery rebuilds the index", "aA|p", "info "+missing, noIndex, recoveryPoint(1))
 	expect(t, "also in the newest segment", "aA", "info "+missing, noIndex, recoveryPoint(2))

@@ -105,6 +105,7 @@ const (
 	TxnIndexVersion       Code = "txnindex-version"
 	TxnIndexNotIncreasing Code = "txnindex-not-increasing"
 	TxnIndexMismatch      Code = "txnindex-mismatch"
+	TxnMarkerMissing      Code = "txn-marker-missing"
 	TxnIndexEntryMissing  Code = "txnindex-entry-missing"
 
 	SnapshotCRCMismatch Code = "snapshot-crc-mismatch"

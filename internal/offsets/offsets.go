@@ -69,6 +69,17 @@ func (s *Spans) Add(span Span) {
 	*s = append((*s)[:untouched], rest...)
 }
 
+// Widen turns a set of at most one span into the one span that covers it and another span. It keeps track of where
+// gaps are, when a list of all of them could take memory in proportion to a log.
+func (s *Spans) Widen(span Span) {
+	if len(*s) == 0 {
+		*s = Spans{span}
+	}
+	hull := &(*s)[0]
+	hull.First = min(hull.First, span.First)
+	hull.Last = max(hull.Last, span.Last)
+}
+
 // Within returns the offsets of s that are in a span.
 func (s Spans) Within(limit Span) (part Spans) {
 	i := s.firstReaching(limit.First)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 // In a .txnindex that a leader wrote, an entry's last stable offset is at most the offset after its
@@ -20,61 +21,91 @@ import (
 // For example, one fetch has the abort marker of producer 1 at offset 10, and the first batch of a transaction
 // of producer 2 at offset 15. The leader's entry has the last stable offset 11, and the follower's has 15.
 //
-// Txns checks one .txnindex while the log is read. A slot is the number of an entry, and x.states has the result
-// for each: right, mismatch (it differs from the log) or unchecked (the log can't show which, so it is no fault).
-// x.ahead has the slots of the entries that are ahead and wait for confirmation, by producer.
+// The follower may then truncate its log anywhere from 11 to 15, and its entry keeps the 15. So the log only disproves
+// such an entry if it passes that offset, or has another transaction first, without a change of leader in between.
 
 func isAhead(e indexfile.TxnEntry) bool { return e.LastStableOffset > e.LastOffset+1 }
 
 // leaderStableOffset returns the last stable offset that a leader would have written.
 func (e *txnEntry) leaderStableOffset() int64 { return min(e.LastStableOffset, e.LastOffset+1) }
 
-// awaitAhead leaves an entry unchecked until another producer begins a transaction.
-func (x *Txns) awaitAhead(slot int) {
-	if x.ahead == nil {
-		x.ahead = map[int64][]int{}
+// aheadEntries are the entries that are ahead, and stay unchecked until the log confirms or disproves them. They are
+// all of one producer, because another producer's transaction decides them.
+type aheadEntries struct {
+	slots    []int
+	producer int64
+	next     int64         // the offset after the batches that have been read
+	gaps     offsets.Spans // one span from the first gap after their markers to the latest one, or nil
+}
+
+func (a *aheadEntries) waiting() bool { return len(a.slots) > 0 }
+
+// checkAhead is called for an entry that matches its marker b in all other respects.
+func (x *Txns) checkAhead(slot int, b *Batch) {
+	e := &x.entries[slot]
+	// A fetch that reaches the awaited transaction includes this marker too, and gives its entry the same value.
+	if x.ahead.waiting() && !isAhead(e.TxnEntry) && !b.Incomplete {
+		x.decideAhead(func(stable int64) bool { return stable == e.LastStableOffset })
 	}
-	producer := x.entries[slot].ProducerID
+	if !isAhead(e.TxnEntry) {
+		return
+	}
 	x.states[slot] = unchecked
-	x.ahead[producer] = append(x.ahead[producer], slot)
+	x.ahead.slots = append(x.ahead.slots, slot)
+	x.ahead.producer = e.ProducerID
+	x.ahead.next = b.LastOffset + 1
 }
 
-// confirmAhead is called for a batch b that begins a transaction. The waiting entries of all other producers are
-// right if their last stable offset is b's first offset.
-func (x *Txns) confirmAhead(b *Batch) {
-	for producer, slots := range x.ahead {
-		if producer == b.ProducerID {
-			continue
-		}
-		for _, slot := range slots {
-			switch stable := x.entries[slot].LastStableOffset; {
-			case stable == b.FirstOffset:
-				x.states[slot] = right
-			// If batches may be missing before b (Incomplete), one of them may have begun a transaction at a
-			// lower offset. Such an entry stays unchecked.
-			case !b.Incomplete || stable > b.FirstOffset:
-				x.states[slot] = mismatch
-			}
-		}
-		delete(x.ahead, producer)
+// followAhead decides the waiting entries if b is from a new leader, or begins a transaction of another producer.
+func (x *Txns) followAhead(b *Batch) {
+	a := &x.ahead
+	reached := a.next
+	if b.FirstOffset > reached {
+		a.gaps.Widen(offsets.Span{First: reached, Last: b.FirstOffset - 1})
 	}
+	a.next = b.LastOffset + 1
+	begins := b.Transactional && b.ProducerID != a.producer
+	if !begins && !b.NewLeader {
+		return
+	}
+	for _, slot := range a.slots {
+		if begins && x.entries[slot].LastStableOffset == b.FirstOffset {
+			x.states[slot] = right
+		}
+	}
+	x.decideAhead(func(stable int64) bool {
+		confirmed := begins && stable == b.FirstOffset
+		truncated := b.NewLeader && stable >= reached
+		hiddenByDamage := b.Incomplete && stable < b.FirstOffset
+		return confirmed || truncated || hiddenByDamage
+	})
 }
 
-// endAhead checks the entries that still wait at the end of the segment. A fetch goes into one
-// segment, so they are wrong, unless compaction or damage may have removed the awaited transaction.
+// endAhead decides the entries that still wait at the end of the segment.
 func (x *Txns) endAhead(end *End) {
-	for _, slots := range x.ahead {
-		for _, slot := range slots {
-			stable := x.entries[slot].LastStableOffset
-			// end.LastOffset is the last offset that was read, and end.Next the base offset of the next segment.
-			// The cleaner can only have removed a batch within this segment's range.
-			beforeNextSegment := !end.Newest && stable < end.Next
-			cleaned := end.Compacted && (stable <= end.LastOffset || beforeNextSegment)
-			if !cleaned && !end.Damaged {
-				x.states[slot] = mismatch
-			}
+	if !x.ahead.waiting() || end.Damaged {
+		return
+	}
+	reached := x.ahead.next
+	mayBeTruncated := end.Newest || end.NewLeaderFollows != nil && end.NewLeaderFollows()
+	x.decideAhead(func(stable int64) bool {
+		inGap := !end.Newest && stable < end.Next
+		return stable >= reached && (inGap || mayBeTruncated)
+	})
+}
+
+// decideAhead ends the wait. An entry is wrong unless its last stable offset is explained, or is in a gap, from which
+// compaction may have removed the awaited transaction.
+func (x *Txns) decideAhead(explained func(stable int64) bool) {
+	for _, slot := range x.ahead.slots {
+		stable := x.entries[slot].LastStableOffset
+		fitsSegment := stable-x.base <= math.MaxInt32 // a fetch goes into one segment
+		inGap := x.ahead.gaps.Touches(offsets.Span{First: stable, Last: stable})
+		if !fitsSegment || !inGap && !explained(stable) {
+			x.states[slot] = mismatch
 		}
 	}
+	x.ahead = aheadEntries{}
 }
 
 // hiddenAborts reports the first entry that is ahead and hides a later entry, whose aborted transaction begins

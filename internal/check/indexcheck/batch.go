@@ -24,18 +24,27 @@ type Batch struct {
 	Suspect                 bool   // its offsets contradict the surrounding batches, so its index entries stay unchecked
 	Unreliable              bool   // its content is wrong despite a valid checksum, so its header can't refute an entry
 	AfterGap                bool   // bytes directly before it could not be read or trusted
-	Incomplete              bool   // records or markers may be missing in the log up to here
+	Incomplete              bool   // the log is damaged before it, so records or markers may be hidden
 	Abort                   *Abort // nil unless the batch is an abort marker
-	Begins                  bool   // it is the first batch of a transaction
+	Transactional           bool   // it has the records of a transaction, and is no marker
 	ProducerID              int64
+	// NewLeader means that another leader than that of the previous batch may have written it. A follower may then
+	// have truncated its log here.
+	NewLeader bool
+}
+
+// Transaction describes a transaction that the log shows as open at some offset.
+type Transaction struct {
+	FirstOffset int64
+	After       int64 // offset of the producer's previous marker, −1 if there is none
 }
 
 // Abort describes an aborted transaction, as the log shows it at its marker.
 type Abort struct {
 	ProducerID  int64
 	FirstOffset int64 // of the transaction; −1 if consumers can get no record of it
-	// Stable is the last stable offset after the marker. It is −1 if the oldest open transaction began below the
-	// log start offset, because a broker's recovery doesn't see that transaction, and may compute another value.
+	// Stable is the last stable offset after the marker. It is −1 if a broker may not see the oldest open transaction
+	// as open, because it began below the log start offset, or may have ended in a gap.
 	Stable int64
 	// Since is the offset from which on the log was seen: the first one that was read, but at least the log start
 	// offset. Only the start of a transaction at or after it can be confirmed, unless Known is set.
@@ -45,13 +54,16 @@ type Abort struct {
 	// OfLater means that this marker doesn't belong to the transaction that began at FirstOffset, because its
 	// producer epoch is too high. That transaction's own marker was lost to compaction or damage.
 	OfLater bool
-	// Known means that FirstOffset and Stable are certain: the log is neither damaged nor compacted, and was read
-	// from its first record or from a producer snapshot on.
+	// Known means that FirstOffset and Stable are certain: the log isn't damaged, and was read from its first record
+	// or from a producer snapshot on.
 	Known bool
 	// Gaps reaches from the first gap in the log's offsets to the last one read so far. A transaction may have
 	// begun in a gap, and so earlier than its remaining batches show.
 	Gaps offsets.Spans
-	// GapsBetweenSegments has the first offset of each such gap, in order. A transaction may have ended in one.
+	// Resumed is the offset of the transaction's first batch that follows a gap, or 0 if no gap interrupts it.
+	Resumed int64
+	// GapsBetweenSegments has the first offset of each such gap, in order. A transaction may have ended in one, if a
+	// segment is lost.
 	GapsBetweenSegments []int64
 	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
 	// may have compacted. It returns the first offset if that record is still there, or else −1.
@@ -64,7 +76,7 @@ type End struct {
 	LastOffset int64 // of the partition up to here; −1 if there is none
 	Next       int64 // base offset of the next segment, unless this one is the newest
 	Damaged    bool  // the end of the log is unknown
-	Compacted  bool  // compaction removed records
+	Compacted  bool  // the partition is compacted
 	Newest     bool  // the segment is the newest one
 	Interval   int64 // largest distance between correct entries of the .index, in bytes of the log
 	// Unindexed is the log position of the last .index entry plus 1, or 0 if that is unknown. A broker adds entries to
@@ -82,6 +94,10 @@ type End struct {
 	// Excused are the offsets of batches that are reported as out of order.
 	// Entries with these offsets are not reported.
 	Excused []Span
+	// NewLeader means that a batch of the segment is from a NewLeader.
+	NewLeader bool
+	// NewLeaderFollows reports whether the batch after the segment may be from a NewLeader. It may be nil.
+	NewLeaderFollows func() bool
 }
 
 // Span is a range of offsets.

@@ -18,7 +18,8 @@
 //     The last entry of a closed segment must have its largest timestamp.
 //   - An entry of a .txnindex is right if its last offset points at an abort
 //     marker of its producer, and the rest is what the transaction shows.
-//     Compaction may have removed the marker.
+//     Compaction only explains an offset that is in a gap. It never explains a
+//     missing marker, because the cleaner drops an entry before its marker.
 //
 // Each entry is first checked by itself, against the log. Only the right ones are then compared with each other,
 // so that a wrong entry never makes its neighbours look wrong. A finding only says that a wrong entry misleads the

@@ -88,6 +88,7 @@ func TestStaleOffsets(t *testing.T) {
 		{"in a rolled segment", "...", pairs{{49, 400}, {}}, rolled, "beyond-log", ""},
 		{"in a trimmed file", "...", pairs{{49, 400}}, active, "beyond-log", ""},
 		{"where an entry was due", long, pairs{{2000, 20000}, {}}, active, "beyond-log", ""},
+		{"a new leader has restarted the count", long, pairs{{2000, 20000}, {}}, End{Newest: true, Growing: true, NewLeader: true}, "stale", ""},
 		{"after the entry of an append", long, pairs{{999, 9800}, {2000, 20000}, {}}, active, "ok stale", ""},
 		{"unchecked entries are not stale", ".x", pairs{{19, 100}, {}}, active, "?", ""},
 	})

@@ -45,6 +45,7 @@ const (
 	mismatch    // differs from the log
 	notRising   // not above the previous entry
 	pastLog     // offset and position are past the end of the log
+	markerLost  // the log has the transaction, but not the marker that ended it
 	badVersion  // has an unknown version
 )
 
@@ -79,6 +80,7 @@ var codes = [...]kindCodes{
 	}},
 	indexfile.Txn: {size: finding.TxnIndexSize, faults: [badVersion + 1]finding.Code{
 		mismatch: finding.TxnIndexMismatch, notRising: finding.TxnIndexNotIncreasing, badVersion: finding.TxnIndexVersion,
+		markerLost: finding.TxnMarkerMissing,
 	}},
 }
 
@@ -219,13 +221,14 @@ func (s *slots) lastValidBefore(i int) int {
 	return i
 }
 
-// markStaleTail marks the wrong entries at the end of the newest segment's preallocated index as
-// stale, because a truncation leaves such entries, and the broker will overwrite them. due means
-// that the broker should have written another entry after the last right one. Leftovers would then
-// have been overwritten, so the entries stay wrong.
+// markStaleTail marks the wrong entries at the end of the newest segment's preallocated index as stale, because a
+// truncation leaves such entries, and the broker will overwrite them. due means that the log continues for so long
+// after the last right entry that the broker should have done so by now. That proves nothing after a change of leader,
+// because each truncation restarts the count of bytes, and a whole fetch may get only one entry.
 func (s *slots) markStaleTail(end *End, due bool) {
 	from := s.lastRight() + 1
-	if due || !end.Newest || !s.Layout.Preallocated() || !slices.ContainsFunc(s.states[from:], state.wrong) {
+	mustBeOverwritten := due && !end.NewLeader
+	if mustBeOverwritten || !end.Newest || !s.Layout.Preallocated() || !slices.ContainsFunc(s.states[from:], state.wrong) {
 		return
 	}
 	for i := from; i < len(s.states); i++ {

@@ -48,6 +48,10 @@ func runTxnRows(t *testing.T, rows []txnRow) {
 	for _, r := range rows {
 		t.Run(r.name, func(t *testing.T) {
 			x := txnsOf(t, 10, r.entries.encode())
+			// Producer 3 has records from offset 4 on, and its previous marker is at 2.
+			x.OpenAt = func(producer, _ int64) (Transaction, bool) {
+				return Transaction{FirstOffset: 4, After: 2}, producer == 3
+			}
 			for _, b := range r.log {
 				x.Batch(&b)
 			}
@@ -88,7 +92,7 @@ func TestTxnEntryAtItsMarker(t *testing.T) {
 		{"before the marker", aborts{{1, 15, 19, 21}}, known, rolled, "mismatch", "no abort marker|entry-missing"},
 		{"it began before the log", aborts{{1, 9, 20, 5}}, headless, rolled, "ok", ""},
 		{"the log would show its start", aborts{{1, 10, 20, 21}}, headless, rolled, "mismatch", ""},
-		{"its start may be compacted", aborts{{1, 10, 20, 21}}, []Batch{incomplete(headless[0])}, rolled, "ok", ""},
+		{"damage may hide its start", aborts{{1, 10, 20, 21}}, []Batch{incomplete(headless[0])}, rolled, "ok", ""},
 		{"it includes the previous marker", aborts{{1, 2, 20, 21}}, headless, rolled, "mismatch", "previous transaction"},
 		{"the log has first offset 0", aborts{{1, 1, 20, 0}}, fromZero, rolled, "mismatch", ""},
 		{"the log has stable offset 0", aborts{{1, 0, 20, 21}}, fromZero, rolled, "mismatch", ""},
@@ -103,20 +107,36 @@ func TestTxnEntryWithoutAMarker(t *testing.T) {
 	belowBase := aborts{{1, 5, 9, 10}}
 	compacted := End{Compacted: true, Next: 30}
 	runTxnRows(t, []txnRow{
-		{"a gap in a complete log", entry, []Batch{{FirstOffset: 11, LastOffset: 11}}, rolled, "mismatch", "!CorruptIndexException"},
-		{"a gap in a compacted log", entry, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "?", ""},
+		{"a gap", entry, []Batch{{FirstOffset: 11, LastOffset: 11}}, compacted, "mismatch", "!CorruptIndexException"},
+		{"a gap in a damaged log", entry, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "?", ""},
 		{"below the segment", belowBase, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "mismatch", "CorruptIndexException"},
 		{"a record", entry, []Batch{{FirstOffset: 10, LastOffset: 10, Incomplete: true}}, rolled, "mismatch", ""},
-		{"an emptied marker", entry, []Batch{{FirstOffset: 10, LastOffset: 10, Incomplete: true, AllowsAnyOffset: true}}, rolled, "?", ""},
+		{"an emptied marker after damage", entry, []Batch{{FirstOffset: 10, LastOffset: 10, Incomplete: true, AllowsAnyOffset: true}}, rolled, "?", ""},
 		{"a compacted batch", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, AllowsAnyOffset: true}}, rolled, "mismatch", ""},
 		{"a misplaced batch", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, Suspect: true}}, rolled, "?", ""},
 		{"wrong content", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, Unreliable: true}}, rolled, "?", ""},
 		{"after the log", entry, nil, End{Next: 30}, "mismatch", ""},
 		{"after a damaged end", entry, nil, End{Damaged: true}, "?", ""},
-		{"after a compacted end", entry, nil, compacted, "?", ""},
+		{"after a compacted end", entry, nil, compacted, "mismatch", ""},
 		{"the active segment is never compacted", entry, nil, End{Compacted: true, Newest: true, Next: 30}, "mismatch", ""},
 		{"below a compacted segment", belowBase, nil, compacted, "mismatch", ""},
 		{"in the next segment", aborts{{1, 5, 30, 31}}, nil, compacted, "mismatch", ""},
+	})
+}
+
+func TestTransactionThatLostItsMarker(t *testing.T) {
+	entry := aborts{{3, 4, 10, 11}}
+	afterGap := Batch{FirstOffset: 11, LastOffset: 11}
+	ownMarker := Batch{FirstOffset: 14, LastOffset: 14, Abort: &Abort{ProducerID: 3, FirstOffset: 4, After: 2}}
+	interrupted := []Batch{abortAt(20, Abort{FirstOffset: 10, Resumed: 15, Stable: 21, After: -1, Known: true})}
+	runTxnRows(t, []txnRow{
+		{"a gap", entry, []Batch{afterGap}, rolled, "marker-missing", "error|offsets 4-10|not its marker"},
+		{"an emptied marker", entry, []Batch{{FirstOffset: 10, LastOffset: 10, AllowsAnyOffset: true}}, rolled, "marker-missing", ""},
+		{"the end of a compacted segment", entry, nil, End{Compacted: true, Next: 30}, "marker-missing", ""},
+		{"the entry is of an earlier transaction", aborts{{3, 1, 10, 11}}, []Batch{afterGap}, rolled, "mismatch", ""},
+		{"its marker follows, without an entry", entry, []Batch{afterGap, ownMarker}, rolled, "mismatch", "entry-missing"},
+		{"a gap before the first offset", aborts{{1, 15, 20, 21}}, interrupted, rolled, "marker-missing", "offsets 10-20|or the entry is wrong"},
+		{"a gap after the first offset", aborts{{1, 14, 20, 21}}, interrupted, rolled, "mismatch", "begins at 10"},
 	})
 }
 
@@ -147,20 +167,35 @@ func TestStableOffsetAheadOfItsMarker(t *testing.T) {
 	entry := aborts{{1, 15, 20, 25}}
 	marker := abortAt(20, Abort{FirstOffset: 15})
 	begins := func(producer, offset int64) Batch {
-		return Batch{FirstOffset: offset, LastOffset: offset, Begins: true, ProducerID: producer}
+		return Batch{FirstOffset: offset, LastOffset: offset, Transactional: true, ProducerID: producer}
 	}
+	records := func(first, last int64) Batch { return Batch{FirstOffset: first, LastOffset: last} }
+	newLeader := func(b Batch) Batch {
+		b.NewLeader = true
+		return b
+	}
+	newest := End{Newest: true}
 	runTxnRows(t, []txnRow{
 		{"another producer begins there", entry, []Batch{marker, {FirstOffset: 21, LastOffset: 21}, begins(1, 22), begins(2, 25)}, rolled, "ok", ""},
 		{"the entry is wrong anyway", aborts{{3, 15, 20, 25}}, []Batch{marker, begins(2, 25)}, rolled, "mismatch", ""},
-		{"it begins later", entry, []Batch{marker, begins(2, 26)}, rolled, "mismatch", ""},
-		{"later, in a compacted log", entry, []Batch{marker, incomplete(begins(2, 26))}, rolled, "?", ""},
-		{"earlier, in a compacted log", entry, []Batch{marker, incomplete(begins(2, 24))}, rolled, "mismatch", ""},
-		{"nobody begins", aborts{{1, 5, 20, 25}}, []Batch{incomplete(marker)}, End{LastOffset: 25}, "mismatch", "last stable offset 25"},
+		{"it begins later", entry, []Batch{marker, records(21, 25), begins(2, 26)}, rolled, "mismatch", ""},
+		{"later, after a gap", entry, []Batch{marker, records(21, 24), begins(2, 26)}, rolled, "?", ""},
+		{"later, after a gap elsewhere", entry, []Batch{marker, records(23, 25), begins(2, 26)}, rolled, "mismatch", ""},
+		{"later, in a damaged log", entry, []Batch{marker, records(21, 25), incomplete(begins(2, 26))}, rolled, "?", ""},
+		{"it begins earlier", entry, []Batch{marker, incomplete(begins(2, 24))}, newest, "mismatch", ""},
+		{"nobody begins", entry, []Batch{marker, records(21, 25)}, newest, "mismatch", "last stable offset 25"},
 		{"damage follows", entry, []Batch{marker}, End{Damaged: true}, "?", ""},
-		{"compacted inside the log", entry, []Batch{marker}, End{Compacted: true, LastOffset: 25, Newest: true}, "?", ""},
-		{"compacted at its end", entry, []Batch{marker}, End{Compacted: true, Next: 26}, "?", ""},
-		{"in the next segment", entry, []Batch{marker}, End{Compacted: true, Next: 25}, "mismatch", ""},
-		{"after the active segment", entry, []Batch{marker}, End{Compacted: true, Newest: true, Next: 26}, "mismatch", ""},
+		{"a gap at the end", entry, []Batch{marker}, End{Next: 26}, "?", ""},
+		{"in the next segment", entry, []Batch{marker}, End{Next: 25}, "mismatch", ""},
+
+		{"truncated, and not written since", entry, []Batch{marker, records(21, 24)}, newest, "?", "!txnindex"},
+		{"truncated and overwritten", entry, []Batch{marker, newLeader(records(21, 30))}, rolled, "?", ""},
+		{"overwritten by another transaction", entry, []Batch{marker, newLeader(begins(2, 21))}, rolled, "?", ""},
+		{"truncated and rolled", entry, []Batch{marker}, End{Next: 21, NewLeaderFollows: func() bool { return true }}, "?", ""},
+		{"the leader changes too late", entry, []Batch{marker, records(21, 25), newLeader(records(26, 30))}, newest, "mismatch", ""},
+		{"beyond any fetch", aborts{{1, 15, 20, 1 << 32}}, []Batch{marker}, newest, "mismatch", ""},
+		{"a later entry of the fetch agrees", aborts{{1, 15, 20, 25}, {1, 21, 22, 25}}, []Batch{marker, begins(1, 21), abortAt(22, Abort{FirstOffset: 21})}, newest, "? ?", "warning"},
+		{"a later entry disagrees", aborts{{1, 15, 20, 25}, {1, 21, 22, 23}}, []Batch{marker, begins(1, 21), abortAt(22, Abort{FirstOffset: 21})}, newest, "mismatch ok", ""},
 	})
 }
 

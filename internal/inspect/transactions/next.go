@@ -17,7 +17,10 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	}
 	// Decided is the outcome according to the coordinator's log.
 	outcomeUnknown := oldestOpen != nil && oldestOpen.Decided == nil
+	lacksMarker := func(f finding.Finding) bool { return f.Code == finding.TxnMarkerMissing }
 	switch {
+	case slices.ContainsFunc(r.Findings, lacksMarker): // whatever is rebuilt from this log would be wrong
+		return advice.Explain(string(finding.TxnMarkerMissing))
 	case r.hasWrongProducerState() && !archived:
 		return r.stepToRebuildSnapshots()
 	case outcomeUnknown && r.Damaged:
