@@ -25,6 +25,7 @@ const (
 	BatchTrailingBytes        = finding.BatchTrailingBytes
 	BatchLastOffsetMismatch   = finding.BatchLastOffsetMismatch
 	BatchMaxTimestampMismatch = finding.BatchMaxTimestampMismatch
+	TimestampUnit             = finding.TimestampUnit
 
 	RecordMalformed           = finding.RecordMalformed
 	RecordOffsetNotIncreasing = finding.RecordOffsetNotIncreasing

@@ -157,6 +157,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	p.epochs.batch(s, cur, next)
 	p.producers.batch(s, cur)
 	s.indexes.batch(s, cur)
+	s.noteTimeUnit(cur)
 	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
 	s.before, s.held = cur, s.before
 	// An intact batch ends the effect of earlier damage on what follows, unless its own offsets contradict its

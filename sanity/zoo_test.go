@@ -86,7 +86,7 @@ func merged(trees ...tree) tree {
 }
 
 func allExhibits() []exhibit {
-	return slices.Concat(logExhibits(), loadExhibits(), indexExhibits(), stateExhibits(), nameExhibits(), evidenceExhibits())
+	return slices.Concat(logExhibits(), timeExhibits(), loadExhibits(), indexExhibits(), stateExhibits(), nameExhibits(), evidenceExhibits())
 }
 
 func TestZoo(t *testing.T) {

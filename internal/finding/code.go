@@ -60,6 +60,7 @@ const (
 	BatchTrailingBytes        Code = "batch-trailing-bytes"
 	BatchLastOffsetMismatch   Code = "batch-last-offset-mismatch"
 	BatchMaxTimestampMismatch Code = "batch-max-timestamp-mismatch"
+	TimestampUnit             Code = "timestamp-unit"
 
 	RecordMalformed           Code = "record-malformed"
 	RecordOffsetNotIncreasing Code = "record-offset-not-increasing"

@@ -2,9 +2,12 @@ package ui
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 // retentionNote warns that a broker will soon delete all records of the partition first, and of some other replicas.
@@ -16,4 +19,18 @@ func retentionNote(first string, others int) string {
 	}
 	return fmt.Sprintf("all records of %s have expired, so normal retention may delete them after startup (to keep them, see kafsck explain %s)",
 		which, finding.RetentionDue)
+}
+
+// timeUnitNotes returns a sentence for each wrong unit in which some partitions have timestamps.
+func timeUnitNotes(partitionsByUnit map[timeunit.Unit][]string) (notes []string) {
+	for _, unit := range slices.Sorted(maps.Keys(partitionsByUnit)) {
+		partitions := slices.Compact(slices.Sorted(slices.Values(partitionsByUnit[unit])))
+		which := partitions[0]
+		if len(partitions) > 1 {
+			which += " and " + text.Count(len(partitions)-1, "other partition")
+		}
+		notes = append(notes, fmt.Sprintf("note: timestamps in %s seem to be in %s instead of milliseconds. %s; see kafsck explain %s",
+			which, unit, unit.Effect(), finding.TimestampUnit))
+	}
+	return notes
 }

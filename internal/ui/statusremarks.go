@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 // remarks says what is fine, what is legal but may be unwanted, and what the verdict covers.
@@ -47,8 +48,21 @@ func (v statusView) remarks() (remarks []remark) {
 
 // cautions are about intact files from which records or consumers may still come to harm.
 func (v statusView) cautions() (sentences []string) {
-	if v.Expiring.Partitions > 0 {
-		sentences = append(sentences, v.retention())
+	lookingOld := 0
+	partitionsByUnit := make(map[timeunit.Unit][]string)
+	for _, o := range v.TimeUnits {
+		partitionsByUnit[o.Unit] = append(partitionsByUnit[o.Unit], o.Partition)
+		if o.Expiring && o.Unit == timeunit.Seconds {
+			lookingOld++
+		}
+	}
+	sentences = timeUnitNotes(partitionsByUnit)
+	if lookingOld > 0 {
+		sentences = append(sentences, "because of that, retention may empty "+text.Count(lookingOld, "partition")+
+			" right after startup. To keep the records, see kafsck explain "+string(finding.RetentionDue))
+	}
+	if expired := v.Expiring.Partitions - lookingOld; expired > 0 {
+		sentences = append(sentences, v.retention(expired))
 	}
 	if v.Strays.Partitions > 0 {
 		records := text.Count(v.Strays.Records, "record")
@@ -166,8 +180,8 @@ func (v statusView) amountRead() string {
 
 // retention warns of the partitions whose records have all expired. If the broker may start, it also
 // says what to do first if the records are still needed.
-func (v statusView) retention() string {
-	warning := "note: all records in " + text.Count(v.Expiring.Partitions, "partition") + " have expired; retention may delete them"
+func (v statusView) retention(partitions int) string {
+	warning := "note: all records in " + text.Count(partitions, "partition") + " have expired; retention may delete them"
 	if v.Start != facts.Yes {
 		return warning
 	}

@@ -70,6 +70,16 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 			found, shown = r, line
 		}
 	}
+	// An error about a segment has its own cause, even if it also shows the segment's timestamp.
+	mayBeAboutTime := e.level != levelError
+	if found != nil {
+		mayBeAboutTime = found.Kind == Routine || found.recheckInContext == recordTime
+	}
+	if mayBeAboutTime {
+		if reason, line := timeUnitReason(e); reason != nil {
+			return reason, line
+		}
+	}
 	if found == nil {
 		return nil, nil
 	}

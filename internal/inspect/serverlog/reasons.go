@@ -58,6 +58,7 @@ const (
 	coordinatorFails
 	operationFailed // on any file of a log dir
 	writeFailed     // of a checkpoint
+	recordTime      // may be caused by a record's timestamp
 )
 
 // Possibility is one of several causes of a message.

@@ -28,11 +28,12 @@ var cleanerReasons = []Reason{
 		},
 	},
 	{
-		Kind:         CauseInLogDirs,
-		Title:        "a timestamp in the future stops retention",
-		Why:          "A producer wrote a wrong time, often in micro- or nanoseconds. Retention by time keeps that segment and all later ones. kafka-delete-records.sh or retention.bytes deletes them; message.timestamp.after.max.ms refuses such records.",
-		nextCommand:  onLogDirs("see which partitions are held back", "usage"),
-		recognisedBy: anyText("contains future timestamp"),
+		Kind:             CauseInLogDirs,
+		Title:            "a timestamp in the future stops retention",
+		Why:              "A producer wrote a wrong time, often in micro- or nanoseconds. Retention by time keeps that segment and all later ones. kafka-delete-records.sh or retention.bytes deletes them; message.timestamp.after.max.ms refuses such records.",
+		nextCommand:      onLogDirs("see which partitions are held back", "usage"),
+		recheckInContext: recordTime,
+		recognisedBy:     anyText("contains future timestamp"),
 	},
 	{
 		Kind:        CauseInLogDirs,

@@ -125,9 +125,10 @@ var routineReasons = []Reason{
 		},
 	},
 	{
-		Kind:  CauseOutsideLogDirs,
-		Title: "a producer sent records that the topic refuses",
-		Why:   "The refused records aren't in the log. Check the client, and the topic's cleanup.policy and limits for timestamps.",
+		Kind:             CauseOutsideLogDirs,
+		Title:            "a producer sent records that the topic refuses",
+		Why:              "The refused records aren't in the log. Check the client, and the topic's cleanup.policy and limits for timestamps.",
+		recheckInContext: recordTime,
 		recognisedBy: []finding.Message{
 			{Exception: "InvalidTimestampException"},
 			{Exception: "RecordValidationException"},

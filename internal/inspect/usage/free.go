@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -224,15 +225,19 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	onlyDeletes := !l.policyUnknown && !l.compact && !l.config.RemoteStorage.Value
 	internal := strings.HasPrefix(u.name.Topic, "__")
 	mayProposeLoss := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
+	// A segment with timestamps in seconds only looks old. Deleting it, or a segment after it, may lose new records.
+	mayBeNew := false
 	for i := range len(l.segments) - 1 { // all but the active segment
 		g := &l.segments[i]
 		files := paths(g.files())
+		mayBeNew = mayBeNew || timeunit.OfRecord(g.largest) == timeunit.Seconds && g.end > l.limits.LogStart
+		hasExpired := reasons[i] == Due && !mayBeNew
 		switch {
 		// l.assumed means that the topic's own settings weren't seen, so the broker's stand in for them. A segment
 		// below the log start offset is deleted whatever the retention is, so it never counts as assumed.
-		case reasons[i] == Due && l.assumed && g.end > l.limits.LogStart:
+		case hasExpired && l.assumed && g.end > l.limits.LogStart:
 			add(rankAssumed, Due, files, *g)
-		case reasons[i] == Due:
+		case hasExpired:
 			add(rankDue, Due, files, *g)
 		case mayProposeLoss:
 			add(rankLosing, reasons[i], files, *g)

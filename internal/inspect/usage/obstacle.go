@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 // kafsck usage explains what fills a disk. It divides the bytes of each partition by the Reason why they are
@@ -89,7 +90,11 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 	}
 	switch r {
 	case FutureTimestamp:
-		return fmt.Sprintf("a record in %s is dated %s, so neither its segment nor any later one expires", u.Partition, text.Time(u.futureSegment.largest)),
+		fault := "is dated " + text.Time(u.futureSegment.largest)
+		if unit := timeunit.OfRecord(u.futureSegment.largest); unit != "" {
+			fault = "has a timestamp in " + string(unit) + " instead of milliseconds"
+		}
+		return fmt.Sprintf("a record in %s %s, so neither its segment nor any later one expires", u.Partition, fault),
 			advice.Do("set retention.bytes, or have the running broker delete all records of that segment", tools.DeleteRecords(u.name.Topic, u.name.Partition, u.futureSegment.end))
 	case OpenTransaction:
 		return fmt.Sprintf("compaction of %s stops at a transaction that has been open since offset %d", u.Partition, u.firstUnstable),

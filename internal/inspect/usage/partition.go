@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 // This file measures one partition directory, and assigns each of its bytes to a Reason why it is still on the
@@ -64,6 +66,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 		}
 		u.Codecs = withCodecs(u.Codecs, g.codecs...)
 		u.CodecsSampled = u.CodecsSampled || g.codecsSampled
+		u.TimeUnit = cmp.Or(u.TimeUnit, timeunit.OfRecord(g.largest), timeunit.OfRecord(g.oldest))
 		u.Oldest = earlier(u.Oldest, jsonvalue.Offset(g.oldest))
 		if dirReason == "" {
 			u.why.add(reasons[i], g.bytes)

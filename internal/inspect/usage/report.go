@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 // This file has the result of kafsck usage: how much space each topic and partition takes, and why
@@ -75,6 +76,8 @@ type Partition struct {
 	Codecs []string `json:"codecs"` // of the batches at the start of each log, by name
 	// CodecsSampled means that a log has more batches than were read, so Codecs may be incomplete.
 	CodecsSampled bool `json:"codecsSampled"`
+	// TimeUnit is set if the timestamps that were read aren't in milliseconds.
+	TimeUnit timeunit.Unit `json:"timestampUnit,omitempty"`
 
 	name logdir.PartitionDir
 	why  shares

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 var (
@@ -34,8 +35,8 @@ func Time(s string, now time.Time) (ms int64, note string, err error) {
 	// Drop the brackets around a time in server.log, and the " (...)" that kafsck prints after a timestamp.
 	s, _, _ = strings.Cut(strings.Trim(s, "[] \t\r\n"), " (")
 	if ms, err := Number(s); err == nil {
-		if unit, name := likelyUnit(ms); unit != "" {
-			note = fmt.Sprintf("taken as milliseconds, %s; for %s write %d%s", text.Time(ms), name, ms, unit)
+		if unit := timeunit.Possible(ms); unit != "" {
+			note = fmt.Sprintf("taken as milliseconds, %s; for %s write %d%s", text.Time(ms), unit, ms, unit.Symbol())
 		} else if date, err := time.Parse("20060102", s); err == nil && date.Year()/100 == 20 { // as in 20260131
 			note = fmt.Sprintf("taken as milliseconds, %s; for a date write %s", text.Time(ms), date.Format(time.DateOnly))
 		}
@@ -73,20 +74,6 @@ func Time(s string, now time.Time) (ms int64, note string, err error) {
 	return ms, "taken as " + text.Time(ms), nil
 }
 
-// likelyUnit returns the unit other than milliseconds in which a number is a time
-// between 2001 and 2128, if there is one.
-func likelyUnit(n int64) (unit, name string) {
-	switch {
-	case 1e9 <= n && n < 5e9:
-		return "s", "seconds"
-	case 1e15 <= n && n < 5e15:
-		return "us", "microseconds"
-	case 1e18 <= n && n < 5e18:
-		return "ns", "nanoseconds"
-	}
-	return "", ""
-}
-
 // Moment is a point in a log: after an offset, or at a time in epoch milliseconds. The
 // one that wasn't given is math.MaxInt64.
 type Moment struct{ Offset, Time int64 }
@@ -107,8 +94,8 @@ func ParseMoment(s string, now time.Time) (m Moment, note string, err error) {
 	case n < 0:
 		return m, "", errors.New("offsets begin at 0")
 	}
-	if unit, name := likelyUnit(n); unit != "" && !padded {
-		note = fmt.Sprintf("taken as an offset; for a time in %s write %d%s", name, n, unit)
+	if unit := timeunit.Possible(n); unit != "" && !padded {
+		note = fmt.Sprintf("taken as an offset; for a time in %s write %d%s", unit, n, unit.Symbol())
 	}
 	m.Offset = n
 	return m, note, nil

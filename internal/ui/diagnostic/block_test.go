@@ -93,7 +93,7 @@ func TestEveryCodeHasAReadableBlock(t *testing.T) {
 			}
 		}
 		hasFix := slices.ContainsFunc(plain, func(line string) bool { return strings.HasPrefix(line, "  fix: ") })
-		if hasFix != (f.Severity > finding.Info) || coloured[0] == plain[0] {
+		if hasFix != NeedsAction(&f) || coloured[0] == plain[0] {
 			t.Errorf("%s: %q", e.Code, coloured)
 		}
 	}

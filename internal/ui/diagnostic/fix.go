@@ -7,7 +7,13 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// fix says in words what resolves a finding, or "" for a note. It has no command that changes files, because the right
+// NeedsAction reports whether a finding has a fix. Of the notes, only that about the unit of timestamps has one: the
+// files are valid, but a producer is faulty.
+func NeedsAction(f *finding.Finding) bool {
+	return f.Severity > finding.Info || f.Code == finding.TimestampUnit
+}
+
+// fix says in words what resolves a finding, or "". It has no command that changes files, because the right
 // order of such commands depends on all findings together. That is the job of the next step, below the summary.
 func fix(f *finding.Finding, damagedLogs map[string]bool) string {
 	class, area := f.Code.Class(), f.Code.Area()
@@ -15,8 +21,10 @@ func fix(f *finding.Finding, damagedLogs map[string]bool) string {
 	// A rebuilt .txnindex or snapshot can change which records are committed, so these have no fix that is always right.
 	isLookupIndex := area == finding.AreaIndex && (kind == logdir.KindOffsetIndex || kind == logdir.KindTimeIndex)
 	switch {
-	case f.Severity == finding.Info:
+	case !NeedsAction(f):
 		return ""
+	case f.Code == finding.TimestampUnit:
+		return "make the producer send milliseconds"
 	case f.Detail.TooNew:
 		return "use the Kafka release that wrote these files, or a newer one"
 	case f.Detail.UnreadLog != "":
