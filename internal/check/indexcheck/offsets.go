@@ -248,7 +248,25 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	// Add to each finding which lookups the wrong entries lead astray, and how that affects consumers.
 	x.misdirectedOffsets = x.countMisdirected()
 	x.consequences(all, x.misdirected, x.explain)
+	x.excuseEntryOfFirstBatch(all)
 	return all
+}
+
+// excuseEntryOfFirstBatch turns the finding about a true entry for the first batch into a note. Kafka never writes
+// such an entry, but other brokers do, and it leads a lookup to position 0, where it would begin without any entry.
+func (x *Offsets) excuseEntryOfFirstBatch(all []finding.Finding) {
+	for i := range all {
+		f := &all[i]
+		isOnlyFirstEntry := f.Slot == 0 && f.Count() == 1 && (f.Code == finding.IndexZeroHole || f.Code == finding.IndexPositionOutOfRange)
+		if !isOnlyFirstEntry {
+			continue
+		}
+		if e := &x.entries[0]; e.position == 0 && e.atBatch() && e.offset == e.last {
+			f.Severity = finding.Info
+			f.Message = "the entry is true, but it points at the first batch, for which Kafka writes no entry"
+			f.Broker = "lookups find the right records"
+		}
+	}
 }
 
 // pastBatches checks an entry whose position is after the start of the last

@@ -3,6 +3,8 @@ package indexcheck
 import (
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 func TestOffsetsInADamagedLog(t *testing.T) {
@@ -31,6 +33,27 @@ func TestOffsetsInALogThatWasNotReadToItsEnd(t *testing.T) {
 	x.End(&End{Size: 500, LastOffset: 9, Damaged: true})
 	if got := statuses(x); got != "position-not-a-batch ?" {
 		t.Error(got)
+	}
+}
+
+func TestATrueEntryForTheFirstBatchIsANote(t *testing.T) {
+	for _, c := range []struct {
+		firstBatchEnds int64
+		entries        pairs
+		want           finding.Severity
+	}{
+		{0, pairs{{0, 0}, {19, 100}}, finding.Info},
+		{9, pairs{{9, 0}, {19, 100}}, finding.Info},
+		{9, pairs{{0, 0}, {19, 100}}, finding.Error},
+		{9, pairs{{19, 0}, {19, 100}}, finding.Error},
+		{0, pairs{{0, 0}, {0, 0}, {19, 100}}, finding.Error},
+	} {
+		x := offsetsOf(t, c.entries.offsets())
+		x.Batch(&Batch{End: 100, LastOffset: c.firstBatchEnds})
+		x.Batch(&Batch{Position: 100, End: 200, FirstOffset: c.firstBatchEnds + 1, LastOffset: 19})
+		if found := x.End(&End{Size: 200, LastOffset: 19}); len(found) != 1 || found[0].Severity != c.want {
+			t.Errorf("%+v: %+v", c, found)
+		}
 	}
 }
 
