@@ -134,8 +134,7 @@ func flagHint(cmd *cobra.Command, name string) string {
 	owners := commandsWithFlag(cmd.Root(), name)
 	switch {
 	case len(meant) > 0:
-		const noFallback = ""
-		return similar.Question(meant, noFallback)
+		return similar.Question(meant, "")
 	case !cmd.HasParent() && len(owners) == 1:
 		return fmt.Sprintf("; it is a flag of kafsck %s", owners[0])
 	case slices.Contains(dryRunGuesses, name):
@@ -212,8 +211,7 @@ func commandsWithFlag(root *cobra.Command, flag string) (names []string) {
 // formatsOf returns the values of a command's --format.
 func formatsOf(cmd *cobra.Command) []string {
 	format := cmd.Flag("format").Value.(*flagValue)
-	const typedSoFar = "" // so that shell completion offers every value
-	names, _ := format.complete(cmd, nil, typedSoFar)
+	names, _ := format.complete(cmd, nil, "")
 	return names
 }
 

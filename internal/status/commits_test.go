@@ -46,7 +46,7 @@ func TestCommittedOffsetsPastTheEndOfALog(t *testing.T) {
 		for _, depth := range depths {
 			s := newScene(t)
 			s.commit(c.replicas, c.commits...)
-			screen := s.status(facts.Options{Depth: depth}).Screen(status.Verbatim, true)
+			screen := s.status(facts.Options{Depth: depth}).Screen(status.Verbatim, status.WithCommands)
 			if !slices.Equal(screen.CommitsPastEnd, c.want) || screen.Count > 0 {
 				t.Errorf("%s, depth %d: %+v, and %d problems", c.name, depth, screen.CommitsPastEnd, screen.Count)
 			}

@@ -89,7 +89,7 @@ func TestADeletedMiddleSegmentNeedsAnotherReplica(t *testing.T) {
 
 func TestALaggingReplicaIsOfferedToCatchUp(t *testing.T) {
 	for picture, lags := range map[string]bool{"ab": false, "a": true} {
-		screen := read(t, facts.Auto, drawn.New(t, picture, "ab").Dirs...).Screen(status.Verbatim, true)
+		screen := read(t, facts.Auto, drawn.New(t, picture, "ab").Dirs...).Screen(status.Verbatim, status.WithCommands)
 		if (screen.CatchUp != nil) != lags {
 			t.Errorf("%s beside ab: %v", picture, screen.CatchUp)
 		}

@@ -13,9 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file chooses the advice with which kafsck recovery ends. A Forecast embeds the report of kafsck status: Start
-// says whether the broker may start, Reason why not, and Next what to do first. Unknown are the partitions whose
-// startup can't be predicted, and Damage means that records are or will be lost, or that the broker doesn't start.
+// This file chooses the advice with which kafsck recovery ends.
 
 // Advice returns the "next:" line of recovery. paths are the PATHs that the user gave.
 func (f *Forecast) Advice(paths []string) advice.Step {

@@ -16,11 +16,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file collects the objections to the preconditions of a safe startup, such as that the broker can load its
-// files, or that it has all its partitions. If an objection refutes a precondition, kafsck status answers "may the
-// broker start?" with "no". If it only leaves one open, because that can't be verified, the answer is "later". The
-// reason of an objection may become the "start?" line of the output, and people act on that line alone. So no reason
-// may permit a startup, not even under a condition.
+// The reason of an objection may become the "start?" line of the output, and people act on that line alone. So no
+// reason may permit a startup, not even under a condition.
 
 // objection is a facts.Objection with its origin.
 type objection struct {
@@ -54,7 +51,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	}
 	for i := range s.Unverified { // faults that the given files can neither confirm nor rule out
 		f := &s.Unverified[i]
-		o := leavesOpen(f.Code.Claim(), f.Message) // Claim is the precondition that this kind of fault puts in question
+		o := leavesOpen(f.Code.Claim(), f.Message)
 		o.unverified = f
 		all = append(all, o)
 	}
@@ -83,8 +80,7 @@ func (s *Report) onlyRunning() bool { return s.allRunning() && s.State != Damage
 
 func (s *Report) runsOrMayStart() bool { return s.Start == facts.Yes || s.onlyRunning() }
 
-// objectionsOf returns what a problem means for startup. A Remedy is a problem together with what a repair would
-// do about it.
+// objectionsOf returns what a problem means for startup.
 func objectionsOf(p *repair.Remedy) []*objection {
 	reason, refutes := reasonOf(p)
 	if reason == "" {
@@ -122,12 +118,11 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		records = missingAmount(p)
 	}
 	about, _ := finding.Explain(p.Code)
-	noIntactCopy := p.Holder < 0 // Holder is the id of a broker with an intact replica
+	noIntactCopy := p.Holder < 0
 	switch {
 	// The message about Graylog's read offset only has two offsets, so add their effect (Finding.Broker).
 	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "":
 		return p.Finding.Message + ". " + p.Finding.Broker, true
-	// OfBroker means that the log dir doesn't suit its broker, for example because of a wrong id.
 	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true
 	case p.Code == finding.OwnerMismatch:
@@ -182,8 +177,6 @@ func missingAmount(p *repair.Remedy) string {
 // missingRecords calls records lost only if no replica is left that may have them.
 func missingRecords(p *repair.Remedy, name, records string) string {
 	switch {
-	// WaitsFor is the decision that the repair needs from the operator. Its MisnamedLog is a file that the broker
-	// can't read as it is, but that may have the records.
 	case p.WaitsFor != nil && p.WaitsFor.MisnamedLog != "":
 		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.MisnamedLog)
 	case p.Action == advice.ToRebuildMetadata: // its advice already considers the other nodes

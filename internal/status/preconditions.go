@@ -11,12 +11,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file finds the evidence for each precondition of a safe startup. It isn't enough that nothing objects:
-// a newly formatted disk has no damage, but starting a broker on it can empty other replicas.
-//
-// A Report has the results of checking a broker's log dirs. Each of its show methods returns the evidence for one
-// precondition, which only says that the necessary check was possible. Faults that the check found are weighed
-// separately, as objections. A precondition is Shown if it has enough evidence and no objection.
+// This file finds the evidence for each precondition of a safe startup. It isn't enough that nothing objects: a newly
+// formatted disk has no damage, but starting a broker on it can empty other replicas.
 
 // Standing is how far a precondition is known to hold.
 type Standing uint8
@@ -31,8 +27,7 @@ const (
 // String returns the word that JSON has.
 func (s Standing) String() string { return [...]string{"open", "shown", "refuted"}[s] }
 
-// Precondition is a condition for starting the broker safely. kafsck status approves the startup only if all are
-// Shown. It advises against it if one is Refuted, and otherwise says that another step must come first.
+// Precondition is a condition for starting the broker safely.
 type Precondition struct {
 	Name     finding.Precondition
 	Standing Standing
@@ -42,7 +37,7 @@ type Precondition struct {
 	Next advice.Step
 
 	// strongestObjection is the first objection that refutes the precondition, or else the first that leaves it open,
-	// or nil. An objection is a reason not to start the broker.
+	// or nil.
 	strongestObjection *objection
 }
 
@@ -103,11 +98,10 @@ func (s *Report) showOwnLogDir() grounds {
 		// asked for a forecast of what startup would do with the files.
 		case d.OutsideLogDir && !s.Forecasts():
 			return lacking("no broker has used " + d.Path + " as its log dir")
-		case d.Evidence.MetaProperties != nil: // Evidence is what the log dir's own files show
+		case d.Evidence.MetaProperties != nil:
 			all = append(all, "the ids in meta.properties")
 		case d.Evidence.BrokerRunning:
 			all = append(all, "the lock of a running broker")
-		// Graylog is a log management product that stores its journal in Kafka's log format.
 		case mode == evidence.Graylog, mode == evidence.ZooKeeper:
 			all = append(all, string(mode)+" needs no meta.properties")
 		case !d.FullyChecked: // the user selected some partitions, so the log dir's own files weren't checked
@@ -121,9 +115,7 @@ func (s *Report) showOwnLogDir() grounds {
 
 const onlyChosen = "only the selected partitions were checked"
 
-// showAllPartitions returns the evidence that every partition which belongs in a log dir is there. Census names the
-// source that lists those partitions. The --leaders and --quorum files are the saved output of kafka-topics.sh and
-// kafka-metadata-quorum.sh.
+// showAllPartitions returns the evidence that every partition which belongs in a log dir is there.
 func (s *Report) showAllPartitions() grounds {
 	var all []string
 	for _, d := range s.Dirs {

@@ -32,13 +32,13 @@ func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
 	r.Preconditions[0].Next = step
 	r.Costs = []string{"private"}
 	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Finding: new(finding.Finding)}, Step: step}}
-	for commands, want := range map[bool]int{true: 5, false: 0} {
+	for commands, want := range map[status.Commands]int{status.WithCommands: 5, status.WithoutCommands: 0} {
 		if got := jsonOf(t, r.Screen(status.Verbatim, commands).Each); strings.Count(got, "private") != want {
 			t.Errorf("with commands: %v: %s", commands, got)
 		}
 	}
 	r.Question = new(advice.Question)
-	if r.Screen(status.Verbatim, true).Command != nil {
+	if r.Screen(status.Verbatim, status.WithCommands).Command != nil {
 		t.Error("a question has placeholders, so a script must not get it as the command")
 	}
 }
@@ -46,7 +46,7 @@ func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
 func TestAProblemObjectHasItsPartitionAndStake(t *testing.T) {
 	r := status.Unplanned(facts.Stored())
 	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Partition: "orders-0", Finding: new(finding.Finding)}, AtStake: new(int64(7))}}
-	got := jsonOf(t, r.Screen(status.Verbatim, false).Each)
+	got := jsonOf(t, r.Screen(status.Verbatim, status.WithoutCommands).Each)
 	if !strings.Contains(got, `"partition":"orders-0"`) || !strings.Contains(got, `"atStake":7`) || strings.Contains(got, `"loose"`) {
 		t.Error(got)
 	}
@@ -72,7 +72,7 @@ func TestWhatAScreenSaysAboutTheLogDirs(t *testing.T) {
 	} {
 		s := newScene(t)
 		c.change(s)
-		screen := s.status(facts.Options{}).Screen(status.Verbatim, false)
+		screen := s.status(facts.Options{}).Screen(status.Verbatim, status.WithoutCommands)
 		if got := (marks{screen.LogDirs[0].New, screen.WithoutHistory, screen.OutsideLogDir, screen.Searched}); got != c.want {
 			t.Errorf("%s: got %+v", name, got)
 		}
@@ -91,7 +91,7 @@ func TestOnlyAFinishedFullCheckIsHealthy(t *testing.T) {
 		"quick":       {s.status(facts.Options{Depth: facts.Quick}), status.Unchecked, 0},
 		"interrupted": {status.SoFar(&facts.InterruptedError{Report: &full.Report}), status.Unchecked, 130},
 	} {
-		screen := c.report.Screen(status.Verbatim, false)
+		screen := c.report.Screen(status.Verbatim, status.WithoutCommands)
 		promisesAll := strings.Contains(jsonOf(t, screen.Each), "every batch")
 		if screen.State != c.state || screen.Exit != c.exit || promisesAll != (c.state == status.Healthy) {
 			t.Errorf("%s: %+v", name, screen)

@@ -23,8 +23,6 @@ func (p *Printer) closeWith(step advice.Step) {
 // zero Step. effect says what the damage means for the output.
 func (p *Printer) afterDamagedReplay(effect string) advice.Step {
 	var partitions []string
-	// Collect the directories of the faults reported so far. An Unchecked code only means that kafsck couldn't check
-	// a file, which isn't damage.
 	for _, f := range p.faults {
 		if dir := filepath.Dir(f.File); !f.Code.Unchecked() && !slices.Contains(partitions, dir) {
 			partitions = append(partitions, dir)

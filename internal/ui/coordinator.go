@@ -39,9 +39,8 @@ func (p *Printer) Coordinator(result *txnstate.Result) {
 		p.Table(coordinatorColumns, rows)
 		p.noteBelowTable(coordinatorSummary(result))
 	} else if len(result.Partitions) > 0 {
-		const noTitle, noIndent = "", ""
-		p.Columns(noTitle, coordinatorColumns, rows)
-		p.Wrap(noIndent, noIndent, coordinatorSummary(result))
+		p.Columns("", coordinatorColumns, rows)
+		p.Wrap("", "", coordinatorSummary(result))
 	}
 	// This suggests a repair, but only if damage was reported while __transaction_state was read.
 	p.closeWith(p.afterDamagedReplay("transactional ids may be missing, and the states shown may be too old"))

@@ -7,10 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/triage"
 )
 
-// A run's Coverage says which files it has read, and which it has left out. A Tally counts the files that were left
-// out for one reason (its Reading), and the Weight of that reason says how serious the omission is. From the weight
-// Incomplete up, the output must say that something is unchecked. p.faults are the faults reported so far.
-
 // Conclude ends the output of a command that prints data. It reports the files that weren't
 // checked, and suggests the same next step as sanity-check.
 func (p *Printer) Conclude(s *store.Store) {

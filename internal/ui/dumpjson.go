@@ -6,7 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/inspect/dump"
 )
 
-// This file writes the JSON output of kafsck dump --summary, which has statistics instead of records.
+// This file writes the JSON output of kafsck dump --summary.
 
 type segmentSummaryJSON struct {
 	Type string `json:"type"`

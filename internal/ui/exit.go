@@ -30,6 +30,9 @@ func WorseExit(a, b int) int {
 // returns ExitDamage or ExitOK.
 func ExitFor(unchecked, damage bool) int { return status.ExitFor(unchecked, damage) }
 
+// exitIfDamaged returns ExitDamage or ExitOK.
+func exitIfDamaged(damage bool) int { return status.ExitIfDamaged(damage) }
+
 // RaiseExitCode adds the outcome of a part of the run; the worst one counts.
 func (p *Printer) RaiseExitCode(code int) { p.code = WorseExit(p.code, code) }
 

@@ -10,8 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// stepsText describes how a lookup chose its segments, and how it searched each of them (a Walk). A slot is the
-// number of an index entry. lookupStep writes one line, after a label that is empty if the line continues a step.
+// stepsText describes how a lookup chose its segments, and how it searched each of them.
 func stepsText(p *Printer, in *lookup.Partition, r *lookup.Result) {
 	// Considered has the segments whose largest timestamp was compared with the target, so it is empty in a lookup by
 	// offset.
@@ -78,7 +77,6 @@ func consideredText(p *Printer, in *lookup.Partition, list []lookup.Considered) 
 }
 
 // walkText describes the search in one segment: its indexes, and then the scan of its log.
-// w.Offset is the search in the .index, and w.FromOffset the offset that it looks for.
 func walkText(p *Printer, in *lookup.Partition, r *lookup.Result, w *lookup.Walk) {
 	if w.Time != nil { // only a lookup by time searches the .timeindex
 		searchText(p, "timeindex", "the target time", w.Time, func(t indexfile.TimeEntry) string {
@@ -112,8 +110,7 @@ func firstOffsetToScan(w *lookup.Walk) string {
 	return fmt.Sprintf("the log start offset %d, because the records before it are deleted", w.FromOffset)
 }
 
-// searchText describes a search for a target in an index of any kind. s.Read are the entries that the binary search
-// compared, and s.Slot is the one that it chose, or negative if all are past the target.
+// searchText describes a search for a target in an index of any kind.
 func searchText[E any](p *Printer, label, target string, s *lookup.Search[E], entry func(E) string) {
 	file := text.Quote(filepath.Base(s.File))
 	switch s.State {

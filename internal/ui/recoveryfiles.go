@@ -11,11 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file lists what broker startup would do to the files of a partition, for the text of kafsck recovery. A
-// startup.Decision is one action on one file. Its Reason is the code of a finding, or a key of recoveryReasons.
-//
-// A forecastView is the prediction for one partition, and a forecastSection is the text about it. The section is
-// quiet if no records are lost, and fails means that startup fails at this partition. all stands for the flag --all.
+// This file lists what broker startup would do to the files of a partition, for the text of kafsck recovery.
 
 // housekeeping are the reasons for changes that merely follow from the changes to the log.
 var housekeeping = []string{

@@ -18,8 +18,7 @@ import (
 	"github.com/kafsck/kafsck/internal/ui/page"
 )
 
-// This file describes the forecast of kafsck recovery for one partition. A finding is a fault that a check has
-// reported, and f.Replica.Problem is the worst one, together with its effect on startup.
+// This file describes the forecast of kafsck recovery for one partition.
 
 const metadataLogNote = "this is the metadata log: a node always loads it as after an unclean shutdown, " +
 	"and then loads its newest snapshot"
@@ -63,8 +62,8 @@ func (f forecastView) isUnaffected() bool {
 	return !f.Damage() && !f.Forgotten.Any() && len(f.After)+len(f.Findings) == 0
 }
 
-// fails reports whether startup fails at this partition. Either loading the log throws an exception (f.Loads is false,
-// and f.Failure has it), or another problem keeps the broker, the log dir or the partition from coming up.
+// fails reports whether startup fails at this partition. Either loading the log throws an exception, or another problem
+// keeps the broker, the log dir or the partition from coming up.
 func (f forecastView) fails() bool {
 	problem := f.Replica.Problem()
 	stops := problem != nil && problem.FailsStartup
@@ -81,8 +80,7 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 		name = p.Path // the log dirs belong to several brokers, so the name may not be unique
 	}
 	s.name = text.Quote(name)
-	// r.Cause is the problem on which the final advice is based. Its partition must show it, even if startup takes
-	// no notice of it.
+	// The problem on which the final advice is based must be shown, even if startup takes no notice of it.
 	if cause := r.Cause(); cause != nil && cause.Replica == f.Replica {
 		s.quiet = false
 		if !f.describesFinding(cause.Finding) {
@@ -124,7 +122,6 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	if f.ToRead() > 0 && f.Interval.Source != store.FromDefault {
 		s.row("note", fmt.Sprintf("the broker rebuilds indexes with an interval of %d bytes, from %s", f.Interval.Value, f.Interval.Source.Phrase()))
 	}
-	// Expires is set if retention deletes all records right after startup.
 	if expires := f.Replica.Expires; expires != nil {
 		s.row("note", expires.Message)
 	}
@@ -132,8 +129,7 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 }
 
 // snapshotBeforeMissing returns the name of the KRaft snapshot that reaches from the end of a metadata log up to its
-// missing offsets, or "". It explains why the offsets in between don't count as missing. State.Missing has the ranges
-// of the offsets that f.Missing counts.
+// missing offsets, or "". It explains why the offsets in between don't count as missing.
 func (f forecastView) snapshotBeforeMissing() string {
 	if f.Replica.Partition == nil { // its directory is gone
 		return ""

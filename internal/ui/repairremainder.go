@@ -32,7 +32,7 @@ func someNames(names []string) string {
 
 func refetchedAmount(f *refetch.Amount) string {
 	amount := "about " + text.Size(f.Bytes) + ", plus what was produced since the shutdown"
-	switch { // Unsized counts the replicas whose size is unknown
+	switch {
 	case f.Unsized > 0 && f.Bytes == 0:
 		amount = "the size is unknown"
 	case f.Unsized > 0:

@@ -13,8 +13,7 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// shownFindings sums up the findings of a check as people see them. A finding with an "unchecked" code says
-// that kafsck couldn't check something. That is no damage, so it isn't counted among the errors.
+// shownFindings sums up the findings of a check as people see them. Unchecked findings aren't counted among the errors.
 type shownFindings struct {
 	all       sanity.Summary // includes the unchecked findings, as the formats for CI need
 	checked   sanity.Summary
@@ -74,8 +73,6 @@ func (s *shownFindings) lastLine(r *triage.Result, exit int) string {
 // verdict returns the first words of the last line. exit is the exit code of the run.
 func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	hasErrors := s.checked.Errors > 0
-	// leftOut grades the most serious thing that the run didn't read. In rising order, it is harmless, the user's
-	// choice (Asked), a limit on the result (Partial), or a gap that the output must mention (Incomplete and above).
 	leftOut := r.Summary.Coverage.Worst()
 	switch {
 	case r.Interrupted:

@@ -44,15 +44,14 @@ func TestIdenticalRowsAreMergedAndLossesComeFirst(t *testing.T) {
 		"  3 places  index-size             lookups    rebuild the index",
 		"    (a-0, a-1, a-2)",
 	}
-	const eachPlace = true
-	table := newProblemTable(problems, 80, !eachPlace)
+	table := newProblemTable(problems, 80, StatusOptions{})
 	if diff := cmp.Diff(want, table.lines(len(table.rows))); diff != "" {
 		t.Error(diff)
 	}
 	if rest := table.lines(2); rest[len(rest)-1] != "  and 4 more: --all lists them (b-1, a-0, a-1, a-2)" {
 		t.Errorf("got %q", rest)
 	}
-	if rows := newProblemTable(problems, 80, eachPlace).rows; len(rows) != 6 {
+	if rows := newProblemTable(problems, 80, StatusOptions{All: true}).rows; len(rows) != 6 {
 		t.Errorf("--all has %d rows", len(rows))
 	}
 }
@@ -68,7 +67,7 @@ func randomStatus(random *rand.Rand) statusParts {
 			problems = append(problems, lossIn(name, 1+random.IntN(20)))
 		}
 	}
-	parts := statusParts{ids: filler(1), verdict: filler(2), table: newProblemTable(problems, 80, false), shortAdvice: filler(random.IntN(10))}
+	parts := statusParts{ids: filler(1), verdict: filler(2), table: newProblemTable(problems, 80, StatusOptions{}), shortAdvice: filler(random.IntN(10))}
 	parts.advice = slices.Concat(parts.shortAdvice, filler(random.IntN(8)))
 	for range random.IntN(8) {
 		parts.remarks = append(parts.remarks, remark{filler(1 + random.IntN(2)), remarkWeight(random.IntN(int(requiredRemark)))})

@@ -49,9 +49,9 @@ func describeProblem(x *status.ProblemObject) problemCells {
 // fewestMerged is the number of places from which merging their rows saves room, because the names take a line too.
 const fewestMerged = 3
 
-// newProblemTable makes the rows for problems that come the worst first. With eachPlace, only problems of the same
+// newProblemTable makes the rows for problems that come the worst first. With o.All, only problems of the same
 // place share a row.
-func newProblemTable(problems []status.ProblemObject, width int, eachPlace bool) problemTable {
+func newProblemTable(problems []status.ProblemObject, width int, o StatusOptions) problemTable {
 	table := problemTable{width: width}
 	problemsOf := make(map[string]int)
 	for i := range problems {
@@ -78,7 +78,7 @@ func newProblemTable(problems []status.ProblemObject, width int, eachPlace bool)
 	}
 	for _, at := range places {
 		row := problemRow{problemCells: at.problemCells, names: namesOf[at.problemCells]}
-		if eachPlace || len(row.names) < fewestMerged {
+		if o.All || len(row.names) < fewestMerged {
 			row.names = []string{at.name}
 		}
 		if row.names[0] != at.name { // it is in the row of an earlier place

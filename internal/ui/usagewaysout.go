@@ -10,12 +10,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file lists the other ways to get space, if the script of kafsck usage --free frees too little. The list
-// is a comment in that script. A usage.Obstacle is data of a topic that can't be deleted without a loss.
+// This file lists the other ways to get space, if the script of kafsck usage --free frees too little. The list is a
+// comment in that script.
 
-// usageWaysOut writes the ways to get space as a numbered list, the easiest first. u.Need is the size given with
-// --free, and u.Bytes the size of all of Kafka's files that were scanned. If even deleting them all wouldn't be
-// enough, growing the volume comes first.
+// usageWaysOut writes the ways to get space as a numbered list, the easiest first. If even deleting all of Kafka's
+// files wouldn't be enough, growing the volume comes first.
 func (p *Printer) usageWaysOut(u Usage) {
 	var steps []advice.Step
 	// With retention settings that it lacks now, kafsck might find more expired data. missing says how to give them.

@@ -51,8 +51,7 @@ func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 		return err
 	}
 	l := b.lines(statusName, "whether the data is safe and the broker may start, for kafsck status")
-	const withCommands = false // the advice is stored without the commands that carry it out
-	screen := report.Screen(b.names, withCommands)
+	screen := report.Screen(b.names, status.WithoutCommands)
 	// Leave out the ids of the log dirs, which may be damaged. The bundle's meta.properties has the plausible ones.
 	screen.LogDirs = screen.LogDirs[:0]
 	screen.Each(l.put)

@@ -8,16 +8,11 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// kafsck explain matches each entry of a server.log (a message with its stack trace) with a Reason, the
-// explanation of a known message. The same message can have different causes, so this file corrects the
-// match from the rest of the entry. "shown" is the line that matched.
+// The same message can have different causes, so this file corrects a match from the rest of the entry.
 
-// inContext corrects a reason if the entry shows that it is about something else. "Failed to
-// decompress record stream" is damage when a consumer reads the log, but not when a leader
-// refuses a request. It returns nil if the reason doesn't hold.
-//
-// Some reasons have a tag, recheckInContext, that says what they are about, such as a coordinator that can't load its
-// partition.
+// inContext corrects a reason if the entry shows that it is about something else. "Failed to decompress record stream"
+// is damage when a consumer reads the log, but not when a leader refuses a request. It returns nil if the reason
+// doesn't hold.
 func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case r == &exitMessage && exceptionName.Match(e.text): // such as "Exiting Kafka"
@@ -27,7 +22,6 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):
 		return &openAtStart // Windows refused to replace an open file, and did so during startup
 	case r.Kind != CauseInLogDirs: // the remaining corrections are for reasons that blame the log dirs
-		// narrowFailure has a more specific reason if a log dir has failed on Windows or in a temporary directory.
 		return cmp.Or(narrowFailure(r, e), r)
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, producing...):
 		return &sentCorrupt
@@ -91,8 +85,7 @@ var fetching = []string{"invalid messages during fetch", "Error for partition"}
 var loadingLogs = []string{"deleting the clean shutdown file", "Error while loading log dir", "logs loading", "LogLoader", "loadSegment"}
 
 // inContext returns the following reasons in place of those that the context rules out. Those with recognisedBy are
-// also matched directly by these texts, in which " … " separates parts that must all occur in the entry.
-// causeIsInException marks a message that only says what failed, so that a more specific match is preferred.
+// also matched directly.
 
 var sentCorrupt = Reason{
 	Kind:  CauseOutsideLogDirs,

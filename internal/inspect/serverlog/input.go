@@ -17,8 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file opens the input of kafsck explain. A "log" here is a text such as server.log, possibly
-// compressed, and never a partition's segment. The resulting Diagnosis lists the causes of failure in it.
+// This file opens the input of kafsck explain, which may be compressed.
 
 var errNoText = errors.New("isn't a text log such as server.log; to check a log dir or a segment, run kafsck status")
 

@@ -8,10 +8,6 @@ import (
 	"sync"
 )
 
-// This file finds the Reason, a known explanation, for an entry of server.log. Each reason lists the
-// messages that Kafka logs for it. In such a pattern, " … " separates parts: the first must be in the
-// matched line, and the others anywhere in the entry.
-
 // pattern is a message of a reason, ready to be looked for.
 type pattern struct {
 	reason    *Reason

@@ -9,12 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file chooses the command that kafsck explain suggests for a Cause, a failure that it recognised in
-// server.log. The Place has the log dir and the partition that the message names. Unknown parts are
-// printed as placeholders, such as LOGDIR.
+// This file chooses the command that kafsck explain suggests for a cause. Unknown parts of its place are printed as
+// placeholders, such as LOGDIR.
 
 // Next returns what to run on the broker's machine; nothing if the files aren't the cause.
-// c.Code is the finding (the kind of problem) that a check of the files would most likely report.
 func (c *Cause) Next() advice.Step {
 	switch status := advice.Kafsck("status"); {
 	case c.nextCommand != nil:
@@ -25,7 +23,6 @@ func (c *Cause) Next() advice.Step {
 		return advice.Do("check whether the files suit the broker's Kafka release", status.Args("--kafka-version").With(advice.Placeholder("VERSION")).With(c.logDirWords()...))
 	case c.Code == finding.OwnerMismatch:
 		return checkOwners(&c.Place)
-	// The findings of AreaStart are about ids, modes and configuration that prevent startup.
 	case c.Code.Area() == finding.AreaStart, c.Code == finding.PartitionDuplicate, c.Code == finding.MetaPropertiesConflict:
 		return advice.Do("check all log dirs against the broker's configuration", status.Args("--config", "server.properties"))
 	case len(c.PossibleCauses) > 0:

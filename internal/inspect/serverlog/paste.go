@@ -6,12 +6,8 @@ import (
 	"regexp"
 )
 
-// An excerpt of server.log from a mail, a chat or a ticket often has wrapped or joined lines, and changed
-// quotes. This file undoes that, so that Kafka's messages can still be recognised.
-//
-// An entry is one message of the log with its stack trace. A history collects the failures that the entries
-// show. Its Diagnosis lists them as Causes, the most important first, and each has a Reason, which is one of the
-// Kafka messages that kafsck knows.
+// An excerpt of server.log from a mail, a chat or a ticket often has wrapped or joined lines, and changed quotes. This
+// file undoes that, so that Kafka's messages can still be recognised.
 
 // longestPaste limits the input that is read again as a paste.
 const longestPaste = 16 << 10
@@ -35,7 +31,7 @@ func (p *paste) Write(data []byte) (int, error) {
 // specific result wins. Unlike the first reading, these also consider INFO messages (history.pasted).
 func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	best := h.diagnosis()
-	// h.run counts the broker's startups, and h.up means that one has succeeded. A text with a startup is no excerpt.
+	// A text with a startup is no excerpt.
 	wholeLog := h.run > 0 || h.up
 	if h.paste.tooLong || wholeLog || best.hasRootCause() {
 		return best, nil

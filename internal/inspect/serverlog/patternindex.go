@@ -7,8 +7,7 @@ import (
 	"slices"
 )
 
-// Every line of a server.log is searched for many known Kafka messages (patterns). A pattern has one or
-// more literal parts, and this index finds those whose first part occurs in a line.
+// Every line of a log is searched for many patterns. This index finds those whose first part occurs in a line.
 
 const (
 	// keyLength is how many bytes of a pattern choose its bucket. No first part is shorter.

@@ -19,8 +19,7 @@ const (
 	Unknown              Kind = "unknown"
 )
 
-// Reason is what a message in a broker's server.log means. One entry of that log, which is a logged line with its
-// stack trace, can match several reasons.
+// Reason is what a message in a broker's log means. One entry can match several reasons.
 type Reason struct {
 	Kind  Kind
 	Code  finding.Code // the finding of its commonest cause, or "" if there is none

@@ -7,9 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// This file has the fixes that kafsck explain gives for a Cause, a failure that it recognised in server.log.
-// c.Code is the finding (the kind of problem) that a check of the broker's files would report.
-
 // provedByMessage lists findings for which the broker's message is enough to know the remedy. The same goes for all
 // of finding.AreaStart: intact files that don't match the broker's id, mode (ZooKeeper or KRaft), release or settings.
 var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMismatch}

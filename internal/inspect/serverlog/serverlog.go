@@ -1,4 +1,3 @@
-// Package serverlog finds the cause of a failure in what a broker logged.
 package serverlog
 
 import (
@@ -12,11 +11,7 @@ import (
 	"time"
 )
 
-// Cause is an occurrence of a Reason (a known message and its explanation) in a log. A log can cover several
-// runs of the broker, each from one startup to the next. A Cause describes the newest run that has the message.
-//
-// An entry is one logged message with its stack trace. It is fatal if its wording says that the broker or a log dir
-// stops. A Reason is vague if its message is unknown, or only says what failed and not why.
+// Cause is an occurrence of a Reason in a log. It describes the newest run that has the message.
 type Cause struct {
 	*Reason
 	Place // the log dir, partition and file that the message names
@@ -48,8 +43,7 @@ type Diagnosis struct {
 // Read reads a broker's log or a pasted message. Its memory doesn't grow with the input.
 func Read(ctx context.Context, r io.Reader) (*Diagnosis, error) {
 	var h history
-	const noSourceFile = ""
-	if err := h.read(ctx, noSourceFile, r); err != nil {
+	if err := h.read(ctx, "", r); err != nil {
 		return nil, err
 	}
 	return h.conclude(ctx)
@@ -110,7 +104,6 @@ func (h *history) add(e *entry) {
 // belongs to the new run.
 func (h *history) beginRun() {
 	h.run++
-	// brokerMayStillStart marks errors of kafka-storage.sh, after which a script may start the broker anyway.
 	if c := h.newest; c != nil && c.brokerMayStillStart && !h.up {
 		c.run = h.run
 	} else {

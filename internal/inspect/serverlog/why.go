@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Some Kafka errors say what failed, but not why. This file completes the explanation (Reason) of such a
-// message: it names the innermost exception, or asks the user for the missing part of the log.
+// Some Kafka errors say what failed, but not why. This file completes the explanation of such a message: it names the
+// innermost exception, or asks the user for the missing part of the log.
 
 // request asks for the part of a log that a text lacks.
 type request string

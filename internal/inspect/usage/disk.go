@@ -22,8 +22,7 @@ type Disk struct {
 // Used returns the bytes of all files on the disk, whoever owns them.
 func (d *Disk) Used() int64 { return d.Size - d.Free - d.Reserved }
 
-// disksOf returns each file system that the targets use once, and skips those that don't report their size. A
-// target is a file, a partition or a log dir that the user gave.
+// disksOf returns each file system that the targets use once, and skips those that don't report their size.
 func disksOf(fsys *logdir.FS, targets []*logdir.Target) (disks []Disk) {
 	seen := map[string]bool{}
 	for _, path := range pathsOnDisks(targets) {

@@ -16,11 +16,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file answers "kafsck usage --free": it proposes files to delete from a full disk, and the commands for that.
-// It deletes nothing itself.
-//
-// A Reason says why data is still on the disk. Due means that retention is going to delete it, and Deleting that it is
-// in a -delete directory or in leftover files. A directory's Marker is its suffix, such as -delete or -stray.
+// This file answers "kafsck usage --free": it proposes files to delete from a full disk, and the commands for that. It
+// deletes nothing itself.
 
 // Proposal is a group of files of a partition that could be deleted.
 type Proposal struct {
@@ -176,9 +173,7 @@ func freedBy(files []string) (bytes int64, err error) {
 	return bytes, nil
 }
 
-// propose collects the files of a partition that could be deleted. l has its segments and its cleanup policy, and
-// reasons says why each segment is still on the disk. u is the partition's entry in the report, and gets the proposals
-// in u.free; p lists its files.
+// propose collects the files of a partition that could be deleted.
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := p.Running()
 	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
@@ -233,8 +228,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		mayBeNew = mayBeNew || timeunit.OfRecord(g.largest) == timeunit.Seconds && g.end > l.limits.LogStart
 		hasExpired := reasons[i] == Due && !mayBeNew
 		switch {
-		// l.assumed means that the topic's own settings weren't seen, so the broker's stand in for them. A segment
-		// below the log start offset is deleted whatever the retention is, so it never counts as assumed.
+		// A segment below the log start offset is deleted whatever the retention is, so it never counts as assumed.
 		case hasExpired && l.assumed && g.end > l.limits.LogStart:
 			add(rankAssumed, Due, files, *g)
 		case hasExpired:

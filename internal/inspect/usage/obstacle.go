@@ -11,10 +11,6 @@ import (
 	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
-// kafsck usage explains what fills a disk. It divides the bytes of each partition by the Reason why they are
-// still there: p.Why lists these shares, and p.why has the same sizes by reason. This file adds them up for each
-// topic, and says how to free them. An advice.Step is an instruction for the operator, often with a command.
-
 // Obstacle is data of a topic that can't be deleted without a loss, and what would free it.
 type Obstacle struct {
 	Topic      string

@@ -11,8 +11,7 @@ import (
 
 // kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's real
 // retention. This file looks for evidence that the broker uses another retention, and then marks those suggestions
-// (proposals) as losing data. "Due" segments are those that retention would delete. A log is a partition's segments
-// together with its retention policy.
+// (proposals) as losing data.
 
 // Disproof is a segment that a running broker kept long after its supposed retention had
 // ended. So the broker has other settings than those that kafsck sees: from --override,

@@ -15,12 +15,6 @@ import (
 	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
-// This file measures one partition directory, and assigns each of its bytes to a Reason why it is still on the
-// disk. u is the partition's entry in the report, and u.why has the bytes for each reason.
-//
-// A log (l) has the partition's segments, and the settings that decide when the broker deletes them. A timestamp or a
-// retention limit is −1 if none is known.
-
 // measurePartition measures a partition directory.
 func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 	const unknown = -1
@@ -88,7 +82,6 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	}
 	u.why.add(rest, u.Bytes-u.why.sum())
 	u.BytesADay = growth(l.segments)
-	// Propose means that the user asked which segments can be deleted to free space.
 	if s.options.Propose && err == nil {
 		s.propose(u, p, &l, reasons)
 	}

@@ -10,9 +10,7 @@ import (
 )
 
 // This file decides which cleanup policy and retention limits the report on disk usage applies to a partition. kafsck
-// can't ask a broker, so it may have to guess. A setting is only Known if kafsck has seen every source that could
-// override its value. For example, a retention from server.properties (FromConfig) isn't Known while the topic's own
-// settings are unavailable. BrokerKnown means that the broker's static settings are known.
+// can't ask a broker, so it may have to guess.
 
 // policy is what is known about the cleanup policy and the retention of a partition.
 type policy struct {

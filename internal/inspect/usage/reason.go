@@ -10,17 +10,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file works out why each segment of a partition still takes disk space. The answer is a Reason, such as
-// Due (the broker will delete it) or Retention (it is within the retention limits).
-//
-// A segment's end is the offset after its last one, and largest is its largest timestamp. endOfLog is larger than any
-// offset or position.
-
 // log is a partition in use, with everything that decides how long its segments are
 // kept.
 type log struct {
-	// policy has the topic's settings. compact and delete are the parts of cleanup.policy, unless that is unknown.
-	// limits has retention.ms and retention.bytes, with −1 for a limit that doesn't apply or isn't known.
 	policy
 	segments      []segment
 	cleanedTo     int64 // offset up to which the log was compacted

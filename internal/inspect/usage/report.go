@@ -11,10 +11,6 @@ import (
 	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
-// This file has the result of kafsck usage: how much space each topic and partition takes, and why
-// Kafka hasn't deleted it. A jsonvalue.Offset is any number, not only a Kafka offset, that is −1 in Go and null
-// in JSON if it is unknown. Times are epoch milliseconds.
-
 // Reason is why data is still on the disk.
 type Reason string
 

@@ -68,7 +68,6 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 			u.distrustBrokerRetention()
 		}
 	}
-	// tools builds the command lines for Kafka's own tools. Local says that they run on the broker's machine.
 	s.report.tools = from.Tools()
 	s.report.tools.Local = true
 	s.report.ListMovable = listMovable(from)
@@ -85,8 +84,7 @@ func listMovable(from *store.Store) advice.Step {
 	if from.IgnoresProperties() {
 		status = status.WithoutFlag("--config")
 	}
-	const noInstruction = ""
-	return advice.Do(noInstruction,
+	return advice.Do("",
 		from.Tools().DescribeTopics().With(advice.RedirectTo).Args(advice.LeadersFile),
 		status.Args("--leaders", advice.LeadersFile).Paths(from.GivenPaths()...))
 }
@@ -111,7 +109,6 @@ func (s *scan) measureOtherFiles(d *logdir.Dir) {
 
 // sizes measures the entries of a directory by name, also those that aren't Kafka's.
 func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
-	// UnpackedPath returns dir itself unless that is in an archive.
 	entries, err := os.ReadDir(s.store.FS().UnpackedPath(dir))
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.fail(err)
