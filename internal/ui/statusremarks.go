@@ -64,6 +64,10 @@ func (v statusView) cautions() (sentences []string) {
 	if expired := v.Expiring.Partitions - lookingOld; expired > 0 {
 		sentences = append(sentences, v.retention(expired))
 	}
+	if v.ExpiredEarly.Partitions > 0 {
+		sentences = append(sentences, fmt.Sprintf("note: startup removes .log.deleted files with %s that hadn't expired; see kafsck explain %s",
+			text.Count(v.ExpiredEarly.Records, "record"), finding.ExpiredEarly))
+	}
 	if v.Strays.Partitions > 0 {
 		records := text.Count(v.Strays.Records, "record")
 		sentences = append(sentences, "consumers can't read "+records+" in -stray directories; kafsck salvage can save them")

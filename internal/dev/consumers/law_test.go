@@ -28,6 +28,7 @@ type line struct {
 	Type, Code, State, File, Start, Reason, Command string
 	ProducerID, FirstOffset, LastStableOffset       int64
 	BlockedBy                                       *int64
+	ExpiredEarly                                    struct{ Records int64 }
 	Hanging, Findings                               []line
 }
 

@@ -50,7 +50,7 @@ func TestRecordsThatMayHaveExpiredEarlyAreOnlyNoted(t *testing.T) {
 	b.write(fault{})
 	b.deleteSegments(2, 120)
 	for _, depth := range []string{"--quick", "--full"} {
-		if verdict := b.status(depth); verdict.Start != "yes" {
+		if verdict := b.status(depth); verdict.Start != "yes" || verdict.ExpiredEarly.Records != b.bases[2] {
 			t.Fatalf("%s: %+v", depth, verdict)
 		}
 	}
