@@ -18,13 +18,17 @@ type orderCheck struct {
 	fault   *finding.Finding
 }
 
-// newOrderCheck returns the check for the log that s reads, from position 0 on. The walk asks mayBeCompacted whether
-// the partition's settings or files allow gaps in the offsets.
+// newWalk returns a walk over the log that s reads.
+func (run *partitionRun) newWalk(s *scan) *logcheck.Walk {
+	return logcheck.NewWalk(run.ctx, logcheck.Log{
+		Segment: logcheck.SegmentOf(s.segment.Log, run.partition), Reader: s.source, Size: s.source.size,
+		MayBeCompacted: func() bool { return run.store.Compaction(run.partition).Possible() },
+	})
+}
+
 func (run *partitionRun) newOrderCheck(s *scan) *orderCheck {
-	mayBeCompacted := func() bool { return run.store.Compaction(run.partition).Possible() }
-	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
 	return &orderCheck{
-		walk:    logcheck.NewWalk(segment, s.source, s.source.size, 0, mayBeCompacted),
+		walk:    run.newWalk(s),
 		pending: new(recordbatch.Item),
 		spare:   new(recordbatch.Item),
 	}
@@ -51,6 +55,20 @@ func (c *orderCheck) end() *finding.Finding {
 // batch, pending is empty.
 func (c *orderCheck) checkPending(next *recordbatch.Item) {
 	if c.fault == nil && c.pending.IsBatch() {
-		c.fault = c.walk.Batch(&c.pending.Batch, next)
+		c.fault = c.walk.Step(&c.pending.Batch, nil, next).Finding
 	}
+}
+
+// offsetFaultBeforeDamage returns the first fault of a log at which recovery has stopped, if it is a fault in the
+// offsets. Whether recovery stops at such a batch, at a later one or not at all depends on the wrong value.
+func (run *partitionRun) offsetFaultBeforeDamage(s *scan) *finding.Finding {
+	for step, err := range run.newWalk(s).Steps() {
+		if err != nil || step.Damaged {
+			break
+		}
+		if step.Finding != nil {
+			return step.Finding
+		}
+	}
+	return nil
 }

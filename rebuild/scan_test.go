@@ -89,7 +89,8 @@ func TestFirstMisplacedOffsetIsReported(t *testing.T) {
 	}{
 		{"offsets in order", logWithOffsets(0, 1, 2, 3, 4, 5), false},
 		{"a flipped bit in an offset", misplaced, true},
-		{"the same in a log that is reported as damaged", misplaced[:len(misplaced)-1], false},
+		{"the same in a log at which recovery stops", misplaced[:len(misplaced)-1], true},
+		{"offsets in order in such a log", logWithOffsets(0, 1, 2, 3, 4, 5)[:len(misplaced)-1], false},
 	} {
 		b := draw(t, "......")
 		b.write(b.file(0, ".log"), c.log)

@@ -16,8 +16,9 @@ import (
 // batchSummary is what the checks across batches keep of an intact batch: its header without its data.
 type batchSummary struct {
 	position, end    int64
-	base, last       int64 // offsets; for a wrapper, base is its first message's offset if it was decoded, otherwise last
-	lastRecord       int64 // offset of the last record, −1 unknown
+	base, last       int64             // offsets; for a wrapper, base is its first message's offset if it was decoded, otherwise last
+	reached          int64             // the last offset of the batches that are in place, up to this one
+	verdict          *logcheck.Verdict // nil if its offsets are in order
 	maxTimestamp     int64
 	producerID       int64
 	crc              uint32
@@ -38,7 +39,6 @@ type batchSummary struct {
 	placeholder      bool // kafsck repair wrote it at the end of lost offsets, so that they aren't reused
 	compacted        bool // the log cleaner has rewritten it
 	lacksRecords     bool // the log cleaner has removed records from it
-	lastDisproved    bool // a record has a higher offset than the header's last offset
 	undecodedWrapper bool // a wrapper that was not decoded: its first offset is unknown
 	unreliable       bool // its content is wrong, and its header may be too
 	suspectOffsets   bool // the offsets contradict the surrounding batches
@@ -47,14 +47,14 @@ type batchSummary struct {
 func (f *batchSummary) set(b *recordbatch.Batch, p *batchcheck.Result) {
 	*f = batchSummary{} // a literal with all fields would be built in a temporary and then copied
 	f.position, f.end = b.Position, b.EndPosition()
-	f.base, f.last, f.lastRecord = b.Offset, b.LastOffset(), p.Last
+	f.base, f.last = b.Offset, b.LastOffset()
 	f.maxTimestamp, f.producerID, f.crc = b.MaxTimestamp, b.ProducerID, b.CRC
 	f.epoch, f.baseSequence, f.lastSequence = b.PartitionLeaderEpoch, b.BaseSequence, b.LastSequence()
 	f.offsetDelta, f.count = b.LastOffsetDelta, b.Count
 	f.coordinator, f.marker, f.hasMarker = p.CoordinatorEpoch, p.Marker, p.HasMarker
 	f.producerEpoch, f.magic = b.ProducerEpoch, b.Magic
 	f.transactional, f.control = b.IsTransactional(), b.IsControl()
-	f.lastDisproved, f.unreliable = p.LastDisproved, p.Unreliable()
+	f.unreliable = p.Unreliable()
 	if b.IsLegacy() {
 		// The header of a wrapper only has its last offset. p.First is −1 unless the records were decoded.
 		if p.First >= 0 {

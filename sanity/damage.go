@@ -12,21 +12,23 @@ import (
 // The Broker field of a finding says what a broker does about the fault.
 
 // damage reports bytes that are not an intact batch.
-func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError) {
-	// Each batch is held back until the next one can confirm its base offset. The damage leaves the held batch without
-	// such a successor (nil), so check it now.
+func (s *segmentCheck) damage(item *recordbatch.Item) {
 	s.releaseHeld(nil)
-	f := finding.FromCorrupt(e)
-	f.File = s.file
 	p := s.partition
 	p.distrust.addEverywhere(damaged) // state that is derived from the log is unreliable from here on
-	s.indexes.damage(e.Position, e.EndPosition)
-	if s.joinToZeroHole(&f) {
+	s.indexes.damage(item.Err.Position, item.Err.EndPosition)
+	var b *recordbatch.Batch
+	if item.IsBatch() {
+		b = &item.Batch
+	}
+	found := s.walk.Damage(b, item.Err)
+	if found == nil {
 		return
 	}
+	f := *found
 	// Recovery reads a magic above 2 as v2, so the checksum matches and it keeps the batch. With a
 	// smaller wrong magic, or in a release without v2 (before 0.11), the checksum doesn't match.
-	recoveryKeeps := f.Code == finding.BatchBadMagic && b.Magic > 2 && !p.checker.release.before(0, 11)
+	recoveryKeeps := f.Code == finding.BatchBadMagic && item.Batch.Magic > 2 && !p.checker.release.before(0, 11)
 	isNewest := s.nextBase < 0
 	switch {
 	case f.Code.IsTail():
@@ -51,21 +53,4 @@ func (s *segmentCheck) recordTruncation(f *finding.Finding) {
 			finding: f, segment: s, batches: p.report.summary.Batches, records: p.report.summary.Records,
 		})
 	}
-}
-
-// joinToZeroHole adds garbage to the finding about the zeros directly before it, and reports whether it
-// did. If zeros end inside a batch, the rest of that batch looks like garbage, but is the same damage.
-func (s *segmentCheck) joinToZeroHole(f *finding.Finding) bool {
-	if f.Code != finding.LogGarbage || len(s.partition.truncations) == 0 {
-		return false
-	}
-	last := s.partition.truncations[len(s.partition.truncations)-1]
-	if last.segment != s || last.finding.Code != finding.LogZeroHole || last.finding.EndPosition != f.Position {
-		return false
-	}
-	last.finding.EndPosition = f.EndPosition
-	if last.finding.Count() == 1 { // otherwise the message is about the first one
-		last.finding.Message += ", followed by the last " + decimal(f.EndPosition-f.Position) + " bytes of a batch"
-	}
-	return true
 }

@@ -56,11 +56,11 @@ func TestWrongOffsetsBlameOneBatch(t *testing.T) {
 			}
 		}
 	}
-	expect(t, "too high", "pppp", "offset-not-increasing 0.log [9-9] ×1|!index-|!gap", keepIndexes(movedTo(1, 9)))
+	expect(t, "too high", "pppp", "offset-not-increasing 0.log [1-1] ×1|!index-|!gap", keepIndexes(movedTo(1, 9)))
 	expect(t, "the last batch", "ppp", "belongs at offset 2|!index-", keepIndexes(movedTo(2, 66)))
 	expect(t, "the header ends too late", "pppp", "batch-last-offset-mismatch|!not-increasing|!index-", keepIndexes(lastOffsetDelta(1, 1)))
 	expect(t, "the header ends too early", "pppp", "batch-last-offset-mismatch 0.log [1-1] ×1|!index-", keepIndexes(lastOffsetDelta(1, -1)))
-	expect(t, "two separate faults", "pppppp", "[0-0] ×1|[1-1] ×1", onlyTheLog, movedTo(2, 0), movedTo(4, 1))
+	expect(t, "two separate faults", "pppppp", "[2-2] ×1|[4-4] ×1", onlyTheLog, movedTo(2, 0), movedTo(4, 1))
 	expect(t, "a repeated batch", "ppp", "is there twice", onlyTheLog, exchanged(1, kv(0)))
 }
 
@@ -89,9 +89,9 @@ func TestConsequencesOfDamage(t *testing.T) {
 	expect(t, "at the end", "pp", "consumers stop here, and a broker's recovery truncates the log here; no intact batch follows", corrupted(1))
 	expect(t, "magic 1", "ppp", "truncates the log here", magic(1))
 	expect(t, "magic 3 before other damage", "ppppp", "keeps the batch|would delete 1 intact batch", magic(3), corrupted(3))
-	expect(t, "zeros end inside a batch", "pppp", "followed by the last 70 bytes of a batch|!log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(2, batchtest.Raw(junk)))
+	expect(t, "zeros end inside a batch", "pppp", "log-zero-hole 0.log [1-2]|the next 70 bytes are not a batch either|!log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(2, batchtest.Raw(junk)))
 	expect(t, "garbage after a hole", "ppppp", "log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(3, batchtest.Raw(junk)))
-	expect(t, "garbage after a wrong checksum", "ppp", "log-garbage", corrupted(1), exchanged(2, batchtest.Raw(junk)))
+	expect(t, "garbage after a wrong checksum", "ppp", "batch-crc-mismatch 0.log [1-2]|!log-garbage", corrupted(1), exchanged(2, batchtest.Raw(junk)))
 }
 
 func TestDamageBesideARunningBroker(t *testing.T) {
@@ -102,7 +102,8 @@ func TestDamageBesideARunningBroker(t *testing.T) {
 
 func TestGapsBesideOtherFaults(t *testing.T) {
 	const far = 1 << 32
-	expect(t, "before an overflow", "pp", "offset-overflow|offset-gap", onlyTheLog, movedTo(1, far))
+	expect(t, "before an overflow", "ppp", "offset-overflow|offset-gap", onlyTheLog, movedTo(1, far), movedTo(2, far+1))
+	expect(t, "a lone overflow is a wrong base offset", "pp", "offset-overflow 0.log [1-1]|!offset-gap", onlyTheLog, movedTo(1, far))
 	expect(t, "one of two gaps is filled later", "p.p.pp", "offset-gap", onlyTheLog, exchanged(5, gBatch(1, 3, at)))
 	expect(t, "the gap is in an earlier segment", "p.p|pp", "offset-gap 0.log", stray, movedTo(4, 1))
 	expect(t, "a sequence gap isn't filled", "iip", "sequence-gap", sequence(1, 5), movedTo(2, 1))

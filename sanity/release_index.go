@@ -1,13 +1,11 @@
 package sanity
 
 import (
-	"errors"
 	"slices"
-	"strings"
-
-	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -24,36 +22,25 @@ import (
 // loadsIndexes reports whether the release checks indexes when it loads them.
 func (r *release) loadsIndexes() bool { return r.before(2, 3) }
 
-// loadOffsets applies the release's load-time check to the .index of the segment s. KafkaSanity returns the exception
-// that Kafka's sanityCheck throws, if any. A slot is the space for one entry.
+// loadOffsets applies the release's load-time check to the .index of the segment s. The check of the index itself
+// reports any read error.
 func (r *release) loadOffsets(s *segmentCheck, x *indexfile.OffsetReader) {
 	if !r.loadsIndexes() {
 		return
 	}
-	failed := failsLoad(x.KafkaSanity(x.File))
-	if n := x.Slots(); n > 0 && r.before(2) {
-		// Before 2.0, the last entry's offset must be above the base offset. So a slot of zeros at the end fails
-		// the check.
-		last, err := x.Entry(n - 1)
-		if err == nil && last.Offset <= s.base {
-			failed = true
-		}
-	}
-	if failed {
+	if reason, _ := startup.CheckOffsetIndex(r.version, x, s.base, x.File); reason != "" {
 		s.failingIndexes = append(s.failingIndexes, x.File)
 	}
 }
 
-// loadTimes applies the release's load-time check to a .timeindex. Releases before 0.10.1 have no time index.
+// loadTimes does the same for a .timeindex. Releases before 0.10.1 have no time index.
 func (r *release) loadTimes(s *segmentCheck, x *indexfile.TimeReader) {
-	if r.loadsIndexes() && !r.before(0, 10, 1) && failsLoad(x.KafkaSanity(x.File)) {
+	if !r.loadsIndexes() || r.before(0, 10, 1) {
+		return
+	}
+	if reason, _ := startup.CheckTimeIndex(x, x.File); reason != "" {
 		s.failingIndexes = append(s.failingIndexes, x.File)
 	}
-}
-
-func failsLoad(err error) bool {
-	var thrown *indexfile.KafkaError
-	return errors.As(err, &thrown) && strings.HasSuffix(thrown.Class, ".CorruptIndexException")
 }
 
 // applyLoadCheck updates the findings about a segment's indexes if one of them fails the load-time check: the

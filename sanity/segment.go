@@ -14,22 +14,21 @@ import (
 )
 
 // segmentCheck reads one .log. It receives the batches in order and holds one back, so that both neighbors are known
-// when it checks that batch's offsets. Then it passes the batch to the observers: the checks of leader epochs,
-// producers and indexes.
+// when it passes the batch to the observers: the checks of leader epochs, producers and indexes.
 //
 // One fault shouldn't cause a chain of findings. For example, a damaged batch may have ended a transaction, which then
 // only seems to be open. So the observers share partition.distrust, which has a flag for each reason not to trust the
 // log: damaged, disordered or compacted. Zero means full trust. The flags are kept for the partition so far, for this
 // segment, and for the bytes since the last batch that was intact and in order.
 type segmentCheck struct {
-	partition     *partitionCheck
-	file          string
-	base          int64 // base offset, from the name
-	nextBase      int64 // base offset of the next segment, −1 if this is the newest
-	size          int64
-	combiner      *combiner         // merges consecutive faults with the same code into one finding
-	rules         logcheck.Segment  // applies the rules about offsets and about the end of the log
-	windowBatches [3]logcheck.Batch // memory for the window of those rules
+	partition *partitionCheck
+	file      string
+	base      int64 // base offset, from the name
+	nextBase  int64 // base offset of the next segment, −1 if this is the newest
+	size      int64
+	combiner  *combiner        // merges consecutive faults with the same code into one finding
+	rules     logcheck.Segment // the place of the file in its partition
+	walk      *logcheck.Walk   // decides which batches are in place
 
 	summaries [3]batchSummary // memory for spare, held and before, which rotate so that no summary is copied
 	spare     *batchSummary
@@ -101,15 +100,26 @@ func (s *segmentCheck) reportIfTooLarge() {
 	s.partition.report.add(f)
 }
 
+// beginWalk prepares the check of the offsets in the open log.
+func (s *segmentCheck) beginWalk(f *file) {
+	p := s.partition
+	mayBeCompacted := func() bool {
+		return p.distrust.partition.any(compacted) || len(p.gaps) > 0 || p.checker.store.Compaction(p.listing).Possible()
+	}
+	s.walk = logcheck.NewWalk(p.ctx, logcheck.Log{Segment: s.rules, Reader: f, Size: f.size, MayBeCompacted: mayBeCompacted})
+}
+
 // item handles the next batch or damaged range of the scan. decoded is the result of decoding its records.
-func (s *segmentCheck) item(item *recordbatch.Item, decoded *batchcheck.Result) {
+// following is the next item, or nil if the caller doesn't have it yet.
+func (s *segmentCheck) item(item, following *recordbatch.Item, decoded *batchcheck.Result) {
 	if item.Err != nil {
-		s.damage(&item.Batch, item.Err)
+		s.damage(item)
 		return
 	}
 	next := s.spare
 	next.set(&item.Batch, decoded)
 	s.releaseHeld(next)
+	s.place(next, &item.Batch, decoded.Records, following)
 	for i := range decoded.Faults {
 		s.fault(decoded.Faults[i])
 		if decoded.Faults[i].Code == finding.ControlMalformed {
@@ -136,24 +146,14 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	s.isHolding = false
 	cur, p := s.held, s.partition
 	if cur.undecodedWrapper { // the header of a compressed v0 or v1 message lacks its first offset
-		cur.base = s.rules.WrapperFirst(p.lastOffset, cur.last)
-	}
-	if next == nil {
-		// No batch follows that could reveal a wrong base offset. If cur ends the partition, and other evidence such as
-		// a producer snapshot shows that its offset is too high, report that and correct cur for the checks below.
-		s.correctLast(cur)
+		cur.base = min(cur.last, max(s.base, p.lastOffset+1))
 	}
 	p.sawLegacy = p.sawLegacy || cur.magic < 2
 	if cur.compacted {
 		p.distrust.partition |= compacted
 	}
 	s.log.v2 = s.log.v2 || cur.magic >= 2
-	// A producer snapshot at offset N has the state before N, so check it before this batch changes that state. The
-	// offset reached is cur.base, unless that is damaged and too high, which would check later snapshots too early.
-	if p.snapshotDue(cur.base) {
-		p.checkSnapshotsUpTo(s.offsetReachedAt(cur, next))
-	}
-	s.checkOffsetOrder(cur, next)
+	s.checkOffsetOrder(cur)
 	p.epochs.batch(s, cur, next)
 	p.producers.batch(s, cur)
 	s.indexes.batch(s, cur)

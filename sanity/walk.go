@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -54,6 +55,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	defer f.close()
 	s.size = f.size
 	s.reportIfTooLarge()
+	s.beginWalk(f)
 	if err := p.scan(s, f); err != nil {
 		if p.ctx.Err() != nil { // the run was cancelled, which is no fault of the file
 			s.stop()
@@ -127,7 +129,7 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 			return p.passToTap(s.file, nil, err)
 		}
 		for i := range r.chunk.Items {
-			s.item(&r.chunk.Items[i], &r.probes[i])
+			s.item(&r.chunk.Items[i], logcheck.ItemAfter(r.chunk, i), &r.probes[i])
 		}
 		if err := p.passToTap(s.file, r, nil); err != nil {
 			return err

@@ -35,9 +35,14 @@ type Finding struct {
 type Detail struct {
 	// AtStartup is set if the last entry of an .index would give the broker a wrong log end offset at startup. It
 	// repeats the part of Finding.Broker that says so.
-	AtStartup      string `json:"atStartup,omitempty"`
-	Baseline       bool   `json:"baseline,omitempty"`       // an earlier run had it (--baseline), so it is tolerated
-	Bytes          *int64 `json:"bytes,omitempty"`          // size of a file
+	AtStartup string `json:"atStartup,omitempty"`
+	Baseline  bool   `json:"baseline,omitempty"` // an earlier run had it (--baseline), so it is tolerated
+	Bytes     *int64 `json:"bytes,omitempty"`    // size of a file
+	// ContinueOffset is the first offset after a fault in a log at which the batches are intact again.
+	ContinueOffset *int64 `json:"continueOffset,omitempty"`
+	// DeclaredOffset is what a damaged header gives as the first offset, or −1 without a header. It is only set if
+	// that isn't the finding's Offset, and keeps the finding's fingerprint unchanged.
+	DeclaredOffset *int64 `json:"-"`
 	Count          int64  `json:"count,omitempty"`          // how many faults are in the finding; 0 also means one
 	EntryOffset    *int64 `json:"entryOffset,omitempty"`    // what an index entry says
 	EntryPosition  *int32 `json:"entryPosition,omitempty"`  //
@@ -69,9 +74,11 @@ type Detail struct {
 	// finding. It is only set if a later entry does more harm, and so determines Offset. It keeps the older form
 	// of the finding's fingerprint unchanged, by which other tools match findings between runs.
 	OffsetOfFirstEntry *int64 `json:"-"`
-	Partition          *int32 `json:"partition,omitempty"` // number, with Topic
-	ProducerID         *int64 `json:"producerId,omitempty"`
-	Record             *int   `json:"record,omitempty"` // within its batch, from 0
+	// OtherPosition is that of a neighbouring batch, if the files don't show which of the two has the wrong offsets.
+	OtherPosition *int64 `json:"otherPosition,omitempty"`
+	Partition     *int32 `json:"partition,omitempty"` // number, with Topic
+	ProducerID    *int64 `json:"producerId,omitempty"`
+	Record        *int   `json:"record,omitempty"` // within its batch, from 0
 	// RecordsAtRisk means that a broker would delete or never serve intact records, although this is only a warning.
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
 	// StoredRecords is the number of records in the directory that the finding is about, if they were counted.
@@ -96,9 +103,10 @@ func (f *Finding) Records() int64 {
 	if f.Offset >= 0 {
 		records = max(1, f.LastOffset-f.Offset+1)
 	}
-	// The last offset of a batch with a wrong checksum may be damaged too, and absurdly high. So count at most one
-	// record for each byte of the batch.
-	if f.Code == BatchCRCMismatch {
+	// In a compacted log, the offsets between two intact batches can be far more than the records that were there.
+	// So count at most one record for each damaged byte.
+	betweenNeighbours := f.Detail.ContinueOffset != nil && !f.Code.IsTail() && !f.SpoilsContent()
+	if betweenNeighbours || f.Code == BatchCRCMismatch {
 		records = min(records, max(1, f.EndPosition-f.Position))
 	}
 	if f.Detail.LostRecords != nil {
@@ -160,6 +168,10 @@ func (f *Finding) LastSlot() int64 { return max(f.Slot, f.Detail.LastSlot) }
 func (f *Finding) Extend(o *Finding) {
 	f.Fold(o.Count(), o.LastSlot(), o.EndPosition, o.LastOffset)
 	f.Severity = max(f.Severity, o.Severity)
+	f.Detail.ContinueOffset = o.Detail.ContinueOffset
+	if f.Offset < 0 && f.Slot < 0 {
+		f.Offset = o.Offset
+	}
 }
 
 // Fold adds count later faults of the same kind to the finding. The last of

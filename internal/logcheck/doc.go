@@ -1,11 +1,21 @@
-// Package logcheck decides, for all commands, whether the offsets of a log are in order and
+// Package logcheck decides, for all commands, which batches of a log are in place, which offsets a fault affects, and
 // what an incomplete end of a log means.
 //
-// No checksum covers the base offset of a batch, so only its neighbours can show that it is
-// wrong. [Segment.Order] compares a batch with them, and [Segment.MisplacedLast] handles the
-// last batch of a log, which has no successor. [Segment.RateTail] sets the severity of a torn
-// batch or of zeros at the end of a file. A reader that keeps no state of its own passes its
-// batches to a [Walk], which applies all three.
+// No checksum covers the base offset of a batch, so only its neighbours can show that it is wrong. A command passes the
+// batches of a file to a [Walk], which keeps the last offset that it trusts. Each batch is drawn here as its offsets:
+//
+//		0-9  xxxxx  20-29  4126-4135  40-49  40-49
+//		     ^ 1           ^ 2               ^ 3
+//
+//	 1. Damage is bytes that are not a batch with a right checksum. Its header can't be believed, so the affected
+//	    offsets are those between the neighbours, 10 to 19.
+//	 2. This batch is misplaced: the log keeps more batches without it. It belongs at 30, and the walk goes on from 39.
+//	 3. A second copy is misplaced too, but affects no offset.
+//
+// The rules are methods of [Segment], and look at a [Window]: a place in the log with what surrounds it. Package intact
+// builds its own windows, because it also places corrected batches and those from a disk image.
+//
+// A wrapper is a compressed message of format v0 or v1. Its header has only its last offset.
 //
 // A placeholder is a batch that a repair writes at the last offset of a range that it gives up as lost. The log thus
 // keeps its end, and no offset is used twice. A gap before a placeholder is no sign of damage or of compaction.

@@ -1,8 +1,9 @@
 package logcheck
 
 import (
+	"math"
+
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // Segment is the place of a .log file in its partition: the range of offsets that its batches should have.
@@ -42,34 +43,16 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 	return s
 }
 
-// Batch is what this package's checks of offsets and producer sequences need to know about a batch whose checksum
-// is right.
-type Batch struct {
-	Position, End int64 // bytes
-	First, Last   int64 // offsets
-	// LastRecord is the offset of the last record if that was decoded and is not above Last;
-	// otherwise it is −1.
-	LastRecord int64
-	CRC        uint32
-
-	ProducerID    int64
-	ProducerEpoch int16
-	BaseSequence  int32
-	Magic         int8
+// overflows reports whether an index of the segment can't store an offset, because it is too far above the base
+// offset. A file name can have a negative base offset, so the difference is compared as unsigned.
+func (s *Segment) overflows(offset int64) bool {
+	return offset >= s.Base && uint64(offset-s.Base) > math.MaxInt32
 }
 
-// sequences returns a header with the fields from which the producer's sequences follow.
-func (b *Batch) sequences() *recordbatch.Batch {
-	return &recordbatch.Batch{
-		Magic: b.Magic, ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch,
-		BaseSequence: b.BaseSequence, LastOffsetDelta: int32(b.Last - b.First),
-	}
-}
+func (s *Segment) reachesNext(offset int64) bool { return s.Next >= 0 && offset >= s.Next }
 
-// WrapperFirst returns the first offset to assume for a compressed message of format v0 or v1
-// that was not decoded. Its header only has the last offset, so the previous batch, which ends
-// with offset previous, is the only limit.
-func (s *Segment) WrapperFirst(previous, last int64) int64 { return min(last, s.expected(previous)) }
+// holds reports whether an offset isn't too high for the segment.
+func (s *Segment) holds(offset int64) bool { return !s.overflows(offset) && !s.reachesNext(offset) }
 
 // expected returns the offset at which a batch begins if there is no gap after offset previous.
 func (s *Segment) expected(previous int64) int64 { return max(s.Base, previous+1) }

@@ -5,67 +5,69 @@ import (
 	"sort"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/recordbatch"
 )
-
-// No checksum covers a batch's base offset, so it is normally verified against the next batch. This file uses
-// segment names, producer snapshots and checkpoints where the next batch doesn't help. For example, the last batch
-// has 5 records and should begin at 100, but its header says 4196. If the high watermark is 105, it begins at 100.
-
-// DeclaredOffsets describes a v2 batch that no later batch confirms or contradicts: the offsets in its header
-// (Span), and what is known about the log before it.
-type DeclaredOffsets struct {
-	offsets.Span
-	// Expected is the base offset that the batch should have: the offset after the previous batch, or the segment's base
-	// offset.
-	Expected int64
-	// AfterDamage means that damaged bytes are between the previous batch and this one.
-	AfterDamage bool
-	// SkipsSequence means that the producer's sequence numbers show a missing batch before this
-	// one.
-	SkipsSequence bool
-	// MayBeCompacted means that the log may have gaps.
-	MayBeCompacted bool
-}
 
 // unlikelyGap is the gap size from which a one-bit difference in the offset is taken as damage.
 // Fewer than one in a thousand compaction gaps of that size look like a flipped bit.
 const unlikelyGap = 1024
 
-// TrueOffset returns the offset at which the last batch of a log really begins, if the base offset
-// in its header is wrong. A snapshot or a checkpoint shows where the log ended. Without one, a
-// single flipped bit explains a gap that compaction can't have caused.
-func TrueOffset(p *logdir.Partition, last DeclaredOffsets) (first int64, ok bool) {
+// TrueFirst returns the offset at which the misplaced batch of a window really begins, if its neighbours or the other
+// files of the partition leave only one place for it.
+func (s *Segment) TrueFirst(fault Fault, w *Window) (first int64, known bool) {
+	b := w.Batch
+	expected := s.expected(w.Previous)
+	end := expected + b.Count()
 	switch {
-	case last.First == last.Expected || BatchEndsAt(p, last.Last+1):
-		return 0, false // the header is confirmed
-	// The damage may hide any number of offsets, so count back from the log end instead. The recovery point is
-	// only known to be that end after a clean shutdown.
-	case last.AfterDamage:
-		end, endKnown := situation.Of(p).ClosedEnd()
-		first = end - last.Count()
-		return first, endKnown && first >= last.Expected && OneBitApart(first, last.First)
-	case last.SkipsSequence:
-		return 0, false // the gap is real
-	case BatchEndsAt(p, last.Expected+last.Count()):
-		return last.Expected, true // at the expected offset, it ends exactly where the log ended
+	case fault == LastTooHigh:
+		return b.First, true
+	case !fault.Misplaced() || b.hidesFirst || b.repeats(w.Before):
+		return 0, false
+	case fault == JumpsAtEnd:
+		return s.trueFirstAtEnd(w)
+	case b.skipsSequence(w.Before) && !w.AfterFault: // a batch is missing before it
+		return 0, false
+	case len(w.Ahead) > 0 && w.Ahead[0].First == end:
+		return expected, !w.Ahead[0].skipsSequence(b)
+	case len(w.inFile()) > 0:
+		return 0, false
+	case !w.AfterFault && (end == s.Next || BatchEndsAt(s.Partition, end)):
+		return expected, true
 	}
-	mayBeGap := last.MayBeCompacted && last.First-last.Expected < unlikelyGap
-	return last.Expected, OneBitApart(last.First, last.Expected) && !mayBeGap
+	return s.trueFirstAtEnd(w)
+}
+
+// trueFirstAtEnd returns the offset at which the last batch of a partition really begins, if its header is wrong. No
+// later batch can show that, but a snapshot or a checkpoint may show where the log ended. For example, the batch has 5
+// records and should begin at 100, but its header says 4196. If the high watermark is 105, it begins at 100. Without
+// such a file, a single flipped bit explains a gap that compaction can't have caused.
+func (s *Segment) trueFirstAtEnd(w *Window) (first int64, wrong bool) {
+	b, p := w.Batch, s.Partition
+	expected := s.expected(w.Previous)
+	endsPartition := len(w.Ahead) == 0 && w.Complete && s.Next < 0 && p != nil
+	switch {
+	case !endsPartition || b.First == expected || b.legacy || b.placeholder:
+		return 0, false
+	case BatchEndsAt(p, b.Last+1) && b.First > expected:
+		return 0, false
+	// The fault may hide any number of offsets, so count back from the log end instead. The recovery point is only
+	// known to be that end after a clean shutdown.
+	case w.AfterFault:
+		end, endKnown := situation.Of(p).ClosedEnd()
+		first = end - b.Count()
+		return first, endKnown && !w.BeforeDamage && first >= expected && OneBitApart(first, b.First)
+	case b.skipsSequence(w.Before): // the gap is real
+		return 0, false
+	case BatchEndsAt(p, expected+b.Count()):
+		return expected, true
+	case !OneBitApart(b.First, expected):
+		return 0, false
+	}
+	return expected, b.First-expected >= unlikelyGap || !w.allowsGaps()
 }
 
 // OneBitApart reports whether one flipped bit turns an offset into another.
 func OneBitApart(a, b int64) bool { return bits.OnesCount64(uint64(a^b)) == 1 }
-
-// SkipsSequence reports whether the sequences of a producer show that b isn't the batch after a.
-// The sequence 0 proves nothing, because the coordinators of Kafka 4 give it to each of their batches.
-func SkipsSequence(a, b *recordbatch.Batch) bool {
-	sameProducer := a.ProducerID == b.ProducerID && a.ProducerEpoch == b.ProducerEpoch
-	numbered := a.BaseSequence >= 0 && b.BaseSequence > 0
-	return sameProducer && numbered && b.BaseSequence != recordbatch.AddSequence(a.LastSequence(), 1)
-}
 
 // BatchEndsAt reports whether the name of a segment or snapshot, or a checkpoint shows that a batch
 // ended just before an offset. p may be nil.
@@ -91,4 +93,21 @@ func SnapshotFrom(p *logdir.Partition, offset int64) *logdir.Entry {
 		return &p.Snapshots[i]
 	}
 	return nil
+}
+
+// recordedEnd returns the log end offset that the broker wrote down at its last clean shutdown, or −1. That is the
+// recovery point, or the offset of the newest producer snapshot.
+func (s *Segment) recordedEnd() int64 {
+	p := s.Partition
+	if p == nil {
+		return unknown
+	}
+	end := int64(unknown)
+	if point, known := situation.Of(p).ClosedEnd(); known {
+		end = point
+	}
+	if n := len(p.Snapshots); n > 0 {
+		end = max(end, p.Snapshots[n-1].ParsedName.BaseOffset)
+	}
+	return end
 }

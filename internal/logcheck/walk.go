@@ -1,170 +1,321 @@
 package logcheck
 
 import (
+	"context"
+	"fmt"
 	"io"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// No checksum covers the base offset of a batch, so damage to it only shows in a comparison with the
-// neighbouring batches. The rules for that are methods of Segment, which knows the base offsets of this segment
-// and the next. They take a Window, which is a batch with the batches before and after it. A Batch has the
-// header fields that the rules need; its End is the position after it.
+// Log is a .log file that a Walk goes through.
+type Log struct {
+	Segment
+	Reader io.ReaderAt
+	Size   int64
+	// From is the position at which the walk begins.
+	From int64
+	// MayBeCompacted is as in a Window. If it is nil, the log may be compacted.
+	MayBeCompacted func() bool
+}
 
-// Walk checks the offsets of the batches of one log, which the caller passes to it in order. It serves dump,
-// lookup and rebuild-index, and returns the result for each batch immediately. If that depends on the following
-// batch, which the caller may not have yet, Walk reads that batch from the file.
+// Walk decides which batches of one log are in place, and which offsets its faults affect. The caller passes it the
+// batches and the damage in the order of the file, and gets each result immediately. If that depends on what follows,
+// the Walk reads ahead in the file, so that the result is the same however the caller reads.
 type Walk struct {
-	segment        Segment
-	log            io.ReaderAt
-	size           int64
-	mayBeCompacted func() bool
+	log   Log
+	ahead lookahead
 
-	previous    int64 // the last offset so far, −1 before the first batch
-	before      Batch // the previous batch; its End is 0 if there is none
-	afterDamage bool  // damage or a batch with wrong offsets came last, so the next offset is unknown
+	previous    int64 // the last offset of the batches that are in place, or −1
+	batches     [2]Batch
+	current     int   // the index in batches of the latest batch; the other one precedes it
 	skippedHead bool  // the walk begins inside the file, and has not seen a batch yet
+	afterFault  bool  // as in a Window
+	reportedTo  int64 // the end of the bytes that the last finding covers
+	runFault    Fault // the fault of the last misplaced batch
 
-	gap       int64 // position of the batch before the first gap in the offsets, −1 if there is none
-	gapsLegal bool  // a batch was compacted, or has a format in which gaps can't be seen
+	firstGap  int64        // position of the batch before the first gap in the offsets, or −1
+	lastGap   offsets.Span // as in a Window
+	compacted bool         // a batch was compacted
+	legacy    bool         // a batch has a format in which gaps can't be seen
 }
 
-// NewWalk returns a walk that begins at position from of a log. mayBeCompacted reports whether
-// the settings or the files of the partition allow for gaps.
-func NewWalk(s Segment, log io.ReaderAt, size, from int64, mayBeCompacted func() bool) *Walk {
-	return &Walk{segment: s, log: log, size: size, mayBeCompacted: mayBeCompacted, previous: -1, skippedHead: from > 0, gap: -1}
+// Verdict is a Walk's result for a batch that isn't in order.
+type Verdict struct {
+	Fault Fault
+	// Finding is nil if the batch belongs to a run of misplaced batches, which the finding of the first one covers.
+	Finding *finding.Finding
+	// True are the offsets that the batch really has. It is nil if they are unknown.
+	True *offsets.Span
 }
 
-// Damage returns the finding for bytes that are not an intact batch. An incomplete batch or zeros at the end of the
-// log, as a crash leaves them, are an error here too: the broker recovers from them, but the caller wanted to read
-// those bytes and can't. A running broker may have rolled the segment since the walk began, so the caller passes the
-// finding to [logdir.Partition.DowngradeIfInUse].
-func (w *Walk) Damage(e *recordbatch.CorruptError) finding.Finding {
-	w.afterDamage = true
-	f := finding.FromCorrupt(e)
-	if !f.Code.IsTail() {
-		return f
+// NewWalk returns a walk over a log.
+func NewWalk(ctx context.Context, log Log) *Walk {
+	if log.MayBeCompacted == nil {
+		log.MayBeCompacted = func() bool { return true }
 	}
-	w.segment.refineTail(&f)
-	f.Severity = finding.Error
-	if p := w.segment.Partition; p != nil && w.segment.Next < 0 {
-		excuseIfDeleted(&f, p.ParsedName.Marker)
-	}
-	return f
+	return &Walk{log: log, ahead: newLookahead(ctx, log.Reader, log.Size), previous: -1, skippedHead: log.From > 0, firstGap: -1}
 }
 
-// Batch returns what is wrong with the offsets of an intact batch, or nil. next is the item that
-// follows it in the scan, or nil if the caller doesn't have it.
-func (w *Walk) Batch(b *recordbatch.Batch, next *recordbatch.Item) *finding.Finding {
-	if w.skippedHead {
-		// The earlier batches are unknown, so assume that this one continues them.
-		w.skippedHead, w.previous = false, b.Offset-1
-	}
-	first, last := w.offsetsOf(b, w.previous)
-	if b.IsLegacy() || Compacted(b) {
-		w.gapsLegal = true
-	}
-	var f *finding.Finding
-	if w.segment.Continues(w.previous, first, last) {
-		w.previous = last
-	} else {
-		f = w.check(b, next)
-	}
-	w.before.set(b, first, last)
-	w.afterDamage = f != nil
-	return f
+// ResumeAfter tells a walk that begins inside the file with which offset the earlier batches end. Otherwise it
+// believes its first batch.
+func (w *Walk) ResumeAfter(offset int64) {
+	w.previous = offset
+	w.skippedHead = false
 }
 
-// check handles a batch that doesn't simply continue the log.
-func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Finding {
-	var batch, following Batch
-	first, last := w.offsetsOf(b, w.previous)
-	batch.set(b, first, last)
-	window := Window{Previous: w.previous, Batch: &batch}
-	if w.before.End > 0 {
-		window.Before = &w.before
+// Batch checks a batch with a right checksum, and returns nil if it is in order. next is the item that follows it in
+// the scan. It may be nil, and only saves a read.
+func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict {
+	return w.check(w.advance(header), header, next)
+}
+
+// Decoded is like Batch, for a caller who knows the offset of the batch's first record, and the number of its records.
+// The header of a wrapper has neither.
+func (w *Walk) Decoded(header *recordbatch.Batch, first, records int64, next *recordbatch.Item) *Verdict {
+	b := w.advance(header)
+	b.SetContent(first, records, w.log.Base)
+	return w.check(b, header, next)
+}
+
+func (w *Walk) advance(header *recordbatch.Batch) *Batch {
+	w.current ^= 1
+	b := &w.batches[w.current]
+	b.Set(header)
+	return b
+}
+
+func (w *Walk) check(b *Batch, header *recordbatch.Batch, next *recordbatch.Item) *Verdict {
+	if w.skippedHead && !b.hidesFirst {
+		w.previous = max(b.First-1, -1)
 	}
-	if successor := w.successor(b, next); successor != nil {
-		following.set(successor, successor.Offset, successor.LastOffset())
-		window.Next = &following
+	w.skippedHead = false
+	var verdict *Verdict
+	switch {
+	case b.End <= w.reportedTo:
+		verdict = &Verdict{Fault: w.runFault}
+	case w.log.Continues(w.previous, b):
+		w.previous = b.Last
+	default:
+		verdict = w.place(b, next)
 	}
-	// No later batch can confirm this offset. If this is the partition's last batch, MisplacedLast uses the
-	// other files to decide whether its base offset is too high. Damage or a placeholder would explain a gap.
-	if window.Next == nil && !w.afterDamage && !IsPlaceholder(b) {
-		allowsGaps := func() bool { return w.gapsLegal || w.gap >= 0 || w.mayBeCompacted() }
-		if f := w.segment.MisplacedLast(window, allowsGaps); f != nil {
-			w.previous = f.LastOffset // the finding has the offsets at which the batch belongs
-			return f
+	misplaced := verdict != nil && verdict.Fault.Misplaced()
+	// With more records than offsets, the header's last offset may be too low. The check of the content reports that.
+	w.afterFault = misplaced || b.Records > b.Count() || header.LastOffsetDelta < 0
+	w.legacy = w.legacy || b.legacy
+	w.compacted = w.compacted || !misplaced && Compacted(header)
+	return verdict
+}
+
+// place handles a batch that doesn't simply continue the log.
+func (w *Walk) place(b *Batch, next *recordbatch.Item) *Verdict {
+	if w.fitsPlainly(b, next) {
+		w.accept(b)
+		return nil
+	}
+	w.scanFrom(b)
+	window := w.window(b, b.End)
+	fault := w.log.Order(&window)
+	if fault == InOrder {
+		w.accept(b)
+		return nil
+	}
+	run, batches := w.runFrom(b, fault, &window)
+	if batches > 1 {
+		window = w.window(run, run.End)
+	}
+	verdict := &Verdict{Fault: fault, Finding: new(w.log.Describe(fault, &window))}
+	first, known := w.log.TrueFirst(fault, &window)
+	known = known && verdict.Finding.Detail.OtherPosition == nil
+	switch {
+	case !fault.Misplaced():
+		verdict.True = new(b.Span)
+		w.accept(b)
+	case fault == LastTooHigh:
+		verdict.True = &offsets.Span{First: first, Last: verdict.Finding.LastOffset}
+		w.previous = verdict.True.Last
+	case known:
+		verdict.True = &offsets.Span{First: first, Last: first + b.Count() - 1}
+		w.previous = first + run.Count() - 1
+	}
+	if batches > 1 {
+		verdict.Finding.Detail.Count = batches
+		w.reportedTo = run.End
+		w.runFault = fault
+	}
+	return verdict
+}
+
+// runFrom joins a misplaced batch with those directly after it that are wrong in the same way, as in a part of the log
+// that is there twice. It also returns their number.
+func (w *Walk) runFrom(b *Batch, fault Fault, window *Window) (run *Batch, batches int64) {
+	var belongs func(next *Batch) bool
+	switch expected := w.log.expected(w.previous); fault {
+	case BelowBase:
+		belongs = func(next *Batch) bool { return next.First < w.log.Base }
+	case GoesBack:
+		belongs = func(next *Batch) bool { return next.First < expected }
+	case Jumps:
+		resumesAt := window.Ahead[firstInPlace(expected-1, window.Ahead)].Position
+		belongs = func(next *Batch) bool { return next.Position < resumesAt }
+	default:
+		return b, 1
+	}
+	run = new(*b)
+	batches = 1
+	for _, next := range w.ahead.from(b.End) {
+		follows := next.Position == run.End && next.First > run.Last
+		if !follows || !belongs(&next) {
+			break
 		}
+		run.End = next.End
+		run.Last = next.Last
+		run.Records += next.Records
+		run.isRun = true
+		batches++
 	}
-	var fault Fault
-	// Order doesn't advance previous to misplaced offsets, so that the following batches don't look wrong too.
-	fault, w.previous = w.segment.Order(window)
-	if fault != InOrder {
-		return new(w.segment.Describe(fault, window))
+	return run, batches
+}
+
+// fitsPlainly reports whether the headers after a batch leave no doubt that it is in place. The next header is enough
+// once gaps have turned out to be normal in this log. At the first gap, a whole window must agree.
+func (w *Walk) fitsPlainly(b *Batch, next *recordbatch.Item) bool {
+	expected := w.log.expected(w.previous)
+	switch {
+	case b.First < expected || !w.log.holds(b.Last) || w.afterFault:
+		return false
+	case b.First > expected && !b.hidesFirst && w.firstGap < 0:
+		framed := w.ahead.readHeaders(b.End, scanBytes)
+		return framed && len(w.ahead.headers) > 0 && rises(b.Last, w.ahead.headers)
+	case next != nil:
+		return next.Err == nil && next.Batch.Offset > b.Last
 	}
-	// The batch is in order but doesn't continue the previous one, so there is a gap before it.
-	if w.gap < 0 && !w.afterDamage {
-		w.gap = w.before.Position
+	successor := w.ahead.successor(b.End)
+	return successor != nil && successor.First > b.Last
+}
+
+// scanFrom looks ahead from a batch. If that is a wrapper, the scan decodes it too.
+func (w *Walk) scanFrom(b *Batch) {
+	if !b.hidesFirst {
+		w.ahead.moveTo(b.End, w.log.Base)
+		return
 	}
-	return nil
+	w.ahead.moveTo(b.Position, w.log.Base)
+	if found := w.ahead.batches; len(found) > 0 && found[0].Position == b.Position {
+		b.SetContent(found[0].First, found[0].Records, w.log.Base)
+	}
+}
+
+// window returns the window of a batch, or of damage if b is nil. end is the position after it.
+func (w *Walk) window(b *Batch, end int64) Window {
+	window := Window{
+		Previous: w.previous, Batch: b, AfterFault: w.afterFault,
+		SawGaps: w.compacted || w.firstGap >= 0, LastGap: w.lastGap, MayBeCompacted: w.log.MayBeCompacted,
+	}
+	if before := &w.batches[w.current^1]; b != nil && before.End > 0 {
+		window.Before = before
+	}
+	w.ahead.fill(&window, end)
+	return window
+}
+
+// accept continues the log with a batch.
+func (w *Walk) accept(b *Batch) {
+	b.floor = w.log.expected(w.previous)
+	w.previous = b.Last
+	if b.First == b.floor || b.hidesFirst || w.afterFault {
+		return
+	}
+	w.lastGap = offsets.Span{First: b.floor, Last: b.First - 1}
+	if w.firstGap < 0 {
+		w.firstGap = w.batches[w.current^1].Position
+	}
+}
+
+// Damage returns the finding for bytes that are not an intact batch. header is the batch that the scan returned with
+// them, or nil. One fault often destroys the end of a batch and the batches after it, so the finding also covers any
+// unrecognisable bytes that follow directly. When the scan gets to those, Damage returns nil.
+//
+// An incomplete batch or zeros at the end of the log, as a crash leaves them, are an error here too: the broker
+// recovers from them, but the caller wanted to read those bytes and can't. A running broker may have rolled the segment
+// since the walk began, so the caller passes the finding to [logdir.Partition.DowngradeIfInUse].
+func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *finding.Finding {
+	defer func() { w.afterFault = true }()
+	if e.EndPosition <= w.reportedTo {
+		return nil
+	}
+	f := finding.FromCorrupt(e)
+	f.File = w.log.File
+	if f.Code.IsTail() {
+		w.rateTail(&f)
+		return &f
+	}
+	w.ahead.moveTo(f.EndPosition, w.log.Base)
+	d := DamageAt(w.log.Reader, header, e)
+	w.extend(&f, &d)
+	w.reportedTo = f.EndPosition
+	window := w.window(nil, f.EndPosition)
+	if w.skippedHead && d.Framed {
+		window.Previous = d.Header.First - 1
+	}
+	lost := w.log.Lost(&window, d)
+	if w.skippedHead && !d.Framed {
+		lost.First = unknown
+		lost.Last = unknown
+	}
+	lost.assign(&f)
+	return &f
+}
+
+func (w *Walk) rateTail(f *finding.Finding) {
+	w.log.refineTail(f)
+	if p := w.log.Partition; p != nil && w.log.Next < 0 {
+		excuseIfDeleted(f, p.ParsedName.Marker)
+	}
+	if w.log.Next >= 0 {
+		f.Detail.ContinueOffset = new(w.log.Next)
+	}
+}
+
+// extend adds the damage that belongs to the same fault to a finding.
+func (w *Walk) extend(f *finding.Finding, d *Damage) {
+	end := f.EndPosition
+	for _, next := range w.ahead.damage {
+		if next.position != f.EndPosition {
+			break
+		}
+		if next.framed || !w.log.SameFault(f.Code, next.code) {
+			d.NextFirst = next.first
+			break
+		}
+		f.EndPosition = next.end
+		d.Whole = false
+	}
+	if f.EndPosition > end {
+		f.Message += fmt.Sprintf(", and the next %d bytes are not a batch either", f.EndPosition-end)
+	}
+}
+
+// Last returns the last offset of the batches that are in place so far, or −1. Offsets of the next segment don't
+// count, so that a walk over that segment continues from here.
+func (w *Walk) Last() int64 {
+	if w.log.reachesNext(w.previous) {
+		return w.log.Next - 1
+	}
+	return w.previous
 }
 
 // Gap returns the position of the batch before the first gap in the offsets, or 0 if the file
 // begins with the gap. It returns false if there is no gap, or if damage or the batches
 // themselves explain all gaps.
-func (w *Walk) Gap() (position int64, ok bool) { return w.gap, w.gap >= 0 && !w.gapsLegal }
+func (w *Walk) Gap() (position int64, ok bool) {
+	return w.firstGap, w.firstGap >= 0 && !w.compacted && !w.legacy
+}
 
 // EndOffset returns the offset after the last batch of the log. It returns false if the walk hasn't
-// reached the end of the file, or if the log ends in damage.
+// reached the end of the file, or if the log ends in a fault.
 func (w *Walk) EndOffset() (offset int64, ok bool) {
-	return w.previous + 1, w.before.End == w.size && !w.afterDamage
-}
-
-// offsetsOf returns the first and the last offset of a batch. The header of a compressed v0 or v1 message only
-// has the last one, so such a message is assumed to begin right after the offset previous.
-func (w *Walk) offsetsOf(b *recordbatch.Batch, previous int64) (first, last int64) {
-	last = max(b.Offset, b.LastOffset())
-	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone {
-		return w.segment.WrapperFirst(previous, last), last
-	}
-	return b.Offset, last
-}
-
-// successor returns the batch directly after b, or nil if damage or the end of the file follows.
-func (w *Walk) successor(b *recordbatch.Batch, next *recordbatch.Item) *recordbatch.Batch {
-	if next != nil {
-		if next.Err != nil {
-			return nil
-		}
-		return &next.Batch
-	}
-	for header, err := range recordbatch.Headers(w.log, w.size, b.EndPosition()) {
-		if err != nil {
-			return nil
-		}
-		// Only the header was read. If its offset overlaps b, it makes b look wrong, so verify its checksum
-		// first.
-		if header.Offset <= b.LastOffset() && !w.isIntact(header) {
-			return nil
-		}
-		return new(*header)
-	}
-	return nil
-}
-
-func (w *Walk) isIntact(header *recordbatch.Batch) bool {
-	options := recordbatch.Options{From: header.Position, To: header.EndPosition()}
-	for _, err := range recordbatch.NewScanner(w.log, w.size, options).Batches() {
-		return err == nil
-	}
-	return false
-}
-
-func (b *Batch) set(header *recordbatch.Batch, first, last int64) {
-	b.Position, b.End = header.Position, header.EndPosition()
-	b.First, b.Last, b.LastRecord = first, last, -1 // a header doesn't show the offset of the last record
-	b.CRC, b.Magic = header.CRC, header.Magic
-	b.ProducerID, b.ProducerEpoch, b.BaseSequence = header.ProducerID, header.ProducerEpoch, header.BaseSequence
+	return w.Last() + 1, w.batches[w.current].End == w.log.Size && !w.afterFault
 }

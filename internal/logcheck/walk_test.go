@@ -3,13 +3,17 @@ package logcheck
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"fmt"
+	"iter"
 	"math/rand/v2"
+	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -17,49 +21,167 @@ import (
 // logOf returns a log with a batch of two records at each offset, and the size of one batch.
 func logOf(offsets ...int64) (data []byte, size int64) {
 	for _, offset := range offsets {
-		batch := batchtest.NewBatch(offset, 1000, batchtest.Record{Value: []byte("a")}, batchtest.Record{Value: []byte("b")}).Encode()
+		batch := batchtest.NewBatch(offset, 1000+offset, batchtest.Record{Value: []byte("a")}, batchtest.Record{Value: []byte("b")}).Encode()
 		data, size = append(data, batch...), int64(len(batch))
 	}
 	return data, size
 }
 
-// walkOver passes a log to a walk. With lookAhead, it passes the following item too.
-func walkOver(t *testing.T, s Segment, data []byte, from int64, lookAhead bool) (*Walk, []finding.Finding) {
-	log, size := bytes.NewReader(data), int64(len(data))
-	w := NewWalk(s, log, size, from, func() bool { return false })
-	var found []finding.Finding
-	for chunk, err := range recordbatch.NewScanner(log, size, recordbatch.Options{From: from}).Chunks() {
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i := range chunk.Items {
-			var next *recordbatch.Item
-			if lookAhead && i+1 < len(chunk.Items) {
-				next = &chunk.Items[i+1]
-			}
-			if item := &chunk.Items[i]; item.Err != nil {
-				found = append(found, w.Damage(item.Err))
-			} else if f := w.Batch(&item.Batch, next); f != nil {
-				found = append(found, *f)
+// readers are the ways in which callers feed a walk.
+var readers = map[string]func(*Walk) iter.Seq2[Step, error]{
+	"chunks": (*Walk).Steps,
+	"single batches": func(w *Walk) iter.Seq2[Step, error] {
+		return func(yield func(Step, error) bool) {
+			for b, err := range recordbatch.NewScanner(w.log.Reader, w.log.Size, recordbatch.Options{From: w.log.From}).Batches() {
+				damage, _ := errors.AsType[*recordbatch.CorruptError](err)
+				if !yield(w.Step(b, damage, nil), nil) {
+					return
+				}
 			}
 		}
-		chunk.Release()
+	},
+}
+
+// walkOver returns the findings of a log, and fails if they depend on how it is read.
+func walkOver(t *testing.T, s Segment, data []byte, from int64) (w *Walk, found []finding.Finding) {
+	t.Helper()
+	for name, steps := range readers {
+		var now []finding.Finding
+		isFirst := w == nil
+		w = NewWalk(t.Context(), Log{Segment: s, Reader: bytes.NewReader(data), Size: int64(len(data)), From: from, MayBeCompacted: never})
+		for step, err := range steps(w) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if step.Finding != nil {
+				now = append(now, *step.Finding)
+			}
+		}
+		if !isFirst && !reflect.DeepEqual(now, found) {
+			t.Errorf("%s: %+v, otherwise %+v", name, now, found)
+		}
+		found = now
 	}
 	return w, found
 }
 
+// summary describes findings by the number of their batch, their offsets, and where the log goes on.
+func summary(found []finding.Finding, batchSize int64) string {
+	var parts []string
+	for _, f := range found {
+		part := fmt.Sprintf("#%d %d-%d", f.Position/batchSize, f.Offset, f.LastOffset)
+		if f.Offset < 0 {
+			part = fmt.Sprintf("#%d", f.Position/batchSize)
+		}
+		if other := f.Detail.OtherPosition; other != nil {
+			part += fmt.Sprintf(" or #%d", *other/batchSize)
+		}
+		if next := f.Detail.ContinueOffset; next != nil {
+			part += fmt.Sprintf(" then %d", *next)
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Each bit of each header but those of the leader epoch, which is no matter of the walk.
 func TestWalkBlamesTheBatchWithTheFlippedBit(t *testing.T) {
-	s := Segment{Base: 100, Next: -1, Partition: &logdir.Partition{Path: t.TempDir()}}
-	for seed := range fixture.Seeds(t, 300) {
-		random := rand.New(rand.NewPCG(seed, 1))
-		data, size := logOf(100, 102, 104, 106, 108, 110)
-		position := size * random.Int64N(6)
-		binary.BigEndian.PutUint64(data[position:], binary.BigEndian.Uint64(data[position:])^1<<random.IntN(40))
-		for _, lookAhead := range []bool{true, false} {
-			_, found := walkOver(t, s, data, 0, lookAhead)
-			if len(found) != 1 || found[0].Position != position {
-				t.Errorf("seed %d: the batch at %d was changed, but the findings are %+v", seed, position, found)
+	s := Segment{Base: 100, Next: 108}
+	intact, size := logOf(100, 102, 104, 106)
+	for batch := range int64(4) {
+		for bit := range int64(recordbatch.HeaderSize * 8) {
+			if isEpoch := bit/8 >= 12 && bit/8 < 16; isEpoch {
+				continue
 			}
+			data := bytes.Clone(intact)
+			data[batch*size+bit/8] ^= 1 << (bit % 8)
+			_, found := walkOver(t, s, data, 0)
+			first := 100 + 2*batch
+			if got, want := summary(found, size), fmt.Sprintf("#%d %d-%d then %d", batch, first, first+1, first+2); got != want {
+				t.Errorf("byte %d, bit %d: %s, want %s", bit/8, bit%8, got, want)
+			}
+		}
+	}
+}
+
+// In a log with gaps, a wrong base offset may go unnoticed, or the walk may name two batches. It must never blame
+// only an intact one.
+func TestWalkNeverMissesTheChangedBatchOfACompactedLog(t *testing.T) {
+	for seed := range fixture.Seeds(t, 1500) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		firsts, next := make([]int64, 12), int64(0)
+		for i := range firsts {
+			firsts[i] = next + random.Int64N(3)*random.Int64N(12)
+			next = firsts[i] + 2
+		}
+		firsts = append([]int64{-20, -10}, firsts...) // the gaps are known before the changed batch
+		for i := range firsts {
+			firsts[i] += 120
+		}
+		changed := 2 + random.IntN(12)
+		first := firsts[changed]
+		data, size := logOf(firsts...)
+		position := int64(changed) * size
+		firsts[changed] ^= 1 << random.IntN(9)
+		binary.BigEndian.PutUint64(data[position:], uint64(firsts[changed]))
+		_, found := walkOver(t, Segment{Base: 100, Next: next + 120}, data, 0)
+		if len(found) == 0 && slices.IsSorted(firsts) {
+			continue
+		}
+		isRight := func(f finding.Finding) bool {
+			names := f.Position == position || f.Detail.OtherPosition != nil && *f.Detail.OtherPosition == position
+			return names && f.Offset <= first && f.LastOffset > first
+		}
+		if len(found) != 1 || !isRight(found[0]) {
+			t.Errorf("seed %d: batch %d of %v was at %d: %s", seed, changed, firsts, first, summary(found, size))
+		}
+	}
+}
+
+func TestWalkTakesOffsetsFromTheNeighbours(t *testing.T) {
+	_, size := logOf(0)
+	of := func(offsets ...int64) []byte { data, _ := logOf(offsets...); return data }
+	spoiled := func(offset int64) []byte { data := of(offset); data[len(data)-2] ^= 1; return data }
+	zeroed := func(data []byte, from, to int64) []byte { clear(data[from:to]); return data }
+	for _, c := range []struct {
+		name string
+		data []byte
+		from int64
+		want string
+	}{
+		{name: "zeros over three batches", data: zeroed(of(0, 2, 4, 6, 8), size+24, 3*size+30), want: "#1 2-7 then 8"},
+		{name: "two wrong checksums", data: slices.Concat(of(0), spoiled(2), spoiled(4), of(6)), want: "#1 2-3 then 6, #2 4-5 then 6"},
+		{name: "inserted bytes", data: slices.Concat(of(0), bytes.Repeat([]byte{0xee}, int(size)), of(2)), want: "#1 then 2"},
+		{name: "the last batch", data: slices.Concat(of(0), spoiled(2)), want: "#1 2-3"},
+		{name: "a walk that begins at the damage", data: slices.Concat(of(0), spoiled(2), of(4)), from: size, want: "#1 2-3 then 4"},
+		{name: "a walk that begins at zeros", data: zeroed(of(0, 2, 4), size, 2*size), from: size, want: "#1 then 4"},
+		{name: "a batch twice", data: of(0, 2, 2, 4), want: "#2 then 4"},
+		{name: "the last two batches twice", data: of(0, 2, 4, 2, 4), want: "#3"},
+		{name: "two swapped batches", data: of(0, 4, 2, 6), want: "#2 2-3 then 6"},
+		{name: "two shifted batches", data: of(0, 102, 104, 6, 8), want: "#1 2-5 then 6"},
+		{name: "either of two batches", data: of(0, 10, 25, 20, 40, 50), want: "#3 12-39 or #2 then 40"},
+	} {
+		if _, found := walkOver(t, Segment{Next: -1}, c.data, c.from); summary(found, size) != c.want {
+			t.Errorf("%s: %s, want %s", c.name, summary(found, size), c.want)
+		}
+	}
+}
+
+// A walk over headers must report the same as one over whole batches, if it notices the damage.
+func TestHeadersBlameNoIntactBatch(t *testing.T) {
+	intact, size := logOf(0, 2, 4, 6)
+	for bit := range int64(recordbatch.HeaderSize * 8) {
+		data := bytes.Clone(intact)
+		data[size+bit/8] ^= 1 << (bit % 8)
+		var found []finding.Finding
+		for step := range NewWalk(t.Context(), Log{Segment: Segment{Next: 8}, Reader: bytes.NewReader(data), Size: int64(len(data))}).Headers() {
+			if step.Finding != nil {
+				found = append(found, *step.Finding)
+			}
+		}
+		movesBatches := bit/8 < 12 || bit/8 >= 23 && bit/8 < 27 // the base offset, the length, and the last offset
+		if got := summary(found, size); got != "#1 2-3 then 4" && (movesBatches || got != "") {
+			t.Errorf("byte %d, bit %d: %s", bit/8, bit%8, got)
 		}
 	}
 }
@@ -85,18 +207,16 @@ func TestWalkGapsAndDamage(t *testing.T) {
 		{name: "a damaged batch contradicts nothing", data: slices.Concat(of(0, 9), spoiled(4), of(20)), gap: 0, codes: []finding.Code{finding.BatchCRCMismatch}},
 		{name: "a torn end", data: of(0, 2)[:2*size-3], gap: none, codes: []finding.Code{finding.LogTornTail}},
 	} {
-		for _, lookAhead := range []bool{true, false} {
-			w, found := walkOver(t, Segment{Next: -1}, c.data, c.from, lookAhead)
-			var codes []finding.Code
-			for _, f := range found {
-				if f.Severity == finding.Error {
-					codes = append(codes, f.Code)
-				}
+		w, found := walkOver(t, Segment{Next: -1}, c.data, c.from)
+		var codes []finding.Code
+		for _, f := range found {
+			if f.Severity == finding.Error {
+				codes = append(codes, f.Code)
 			}
-			gap, ok := w.Gap()
-			if !slices.Equal(codes, c.codes) || ok != (c.gap != none) || ok && gap != c.gap {
-				t.Errorf("%s: errors %v, gap %d (%v); want %v, %d", c.name, codes, gap, ok, c.codes, c.gap)
-			}
+		}
+		gap, ok := w.Gap()
+		if !slices.Equal(codes, c.codes) || ok != (c.gap != none) || ok && gap != c.gap {
+			t.Errorf("%s: errors %v, gap %d (%v); want %v, %d", c.name, codes, gap, ok, c.codes, c.gap)
 		}
 	}
 }

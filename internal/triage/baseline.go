@@ -26,7 +26,8 @@ import (
 // grown. Findings which say that something could not be checked (Code.Unchecked) are never known.
 //
 // For a wrong index entry, the finding's offsets aren't compared. They say which lookups the entry would misdirect, and
-// releases of kafsck compute that range differently.
+// releases of kafsck compute that range differently. The same goes for damaged bytes and misplaced batches in a log,
+// whose offsets earlier releases took from the damaged header.
 //
 // It keeps about 80 bytes per finding, whatever their texts.
 type Baseline struct {
@@ -38,6 +39,9 @@ type Baseline struct {
 	pending []line
 	// wrongEntries has the old releases' findings about index entries, by file.
 	wrongEntries map[string][]line
+	// lastDamage is the latest finding about damaged bytes that was read, which is in lastDamagedFile.
+	lastDamage      key
+	lastDamagedFile string
 }
 
 // key is a digest of the fields that identify a finding.
@@ -150,9 +154,11 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 		severity: severity, end: orMinusOne(l.EndPosition), lastOffset: orMinusOne(l.LastOffset),
 		lastSlot: l.Detail.LastSlot, count: l.Detail.Count,
 	}
-	if l.Slot != nil {
-		e.lastOffset = math.MaxInt64 // the offsets of a wrong index entry don't count
+	code := finding.Code(l.Code)
+	if l.Slot != nil || isKnownByPosition(code, orMinusOne(l.Position)) {
+		e.lastOffset = math.MaxInt64 // its offsets don't count
 	}
+	b.joinDamage(&l, k)
 	// If the baseline has a finding several times, keep the worst value of each field.
 	if was, ok := b.known[k]; ok {
 		e = extent{
@@ -162,6 +168,29 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 	}
 	b.known[k] = e
 	return l.Type, nil
+}
+
+// isKnownByPosition reports whether a finding is about bytes of a log whose offsets only follow from their neighbours.
+func isKnownByPosition(code finding.Code, position int64) bool {
+	class := code.Class()
+	inLog := class == finding.BrokenBytes && !code.IsTail() || class == finding.Misplaced || code == finding.BatchLastOffsetMismatch
+	return inLog && position >= 0
+}
+
+// joinDamage extends the previous finding to the end of l, if l is damage that begins where that one ends. Earlier
+// releases reported the parts of one fault separately.
+func (b *Baseline) joinDamage(l *line, k key) {
+	if finding.Code(l.Code).Class() != finding.BrokenBytes || l.Position == nil || l.EndPosition == nil {
+		return
+	}
+	was := b.known[b.lastDamage]
+	if l.File != b.lastDamagedFile || was.end != *l.Position {
+		b.lastDamage = k
+		b.lastDamagedFile = l.File
+		return
+	}
+	was.end = *l.EndPosition
+	b.known[b.lastDamage] = was
 }
 
 func extentOf(f *finding.Finding) extent {
@@ -180,7 +209,7 @@ func worse(is, was extent) bool {
 // adjacent parts can't be confused. Backslashes in the path count as slashes, so that a baseline from Windows fits
 // other systems too. The offset is ignored for an index entry, which has a slot.
 func keyOf(code, file string, position, slot, offset int64) key {
-	if slot >= 0 {
+	if slot >= 0 || isKnownByPosition(finding.Code(code), position) {
 		offset = -1
 	}
 	h := sha256.New()

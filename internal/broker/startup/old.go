@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 )
 
 // This file models the steps of loading a partition that are different in releases before Kafka 3.0. The simulated load
@@ -218,8 +219,7 @@ func (l *load) checkIndexes08() error {
 	return nil
 }
 
-// checkOffsetIndexBefore23 returns why a segment's .index fails the check of releases up to 2.2, or "". KafkaSanity is
-// Kafka's own sanity check. Before 2.0, the last entry's offset must also be above the base offset.
+// checkOffsetIndexBefore23 returns why a segment's .index fails the check of releases up to 2.2, or "".
 func (l *load) checkOffsetIndexBefore23(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extIndex)]
 	// Without a source on disk, the simulated broker has just created the file. f.index has the entries that a
@@ -230,17 +230,25 @@ func (l *load) checkOffsetIndexBefore23(s *segment) (reason string, err error) {
 		}
 		return reason, nil
 	}
-	err = s.read(f, func(r *indexfile.OffsetReader, entries int) error {
-		if err := r.KafkaSanity(l.dir.abs(f.name)); err != nil || entries == 0 || !l.options.Version.Before(2) {
-			return err
-		}
-		last, err := r.Entry(entries - 1)
-		if err == nil && last.Offset <= s.base {
-			reason = "index-not-increasing"
-		}
+	err = s.read(f, func(r *indexfile.OffsetReader, _ int) (err error) {
+		reason, err = CheckOffsetIndex(l.options.Version, r, s.base, l.dir.abs(f.name))
 		return err
 	})
-	return corruptIndex(err, reason, "index-size")
+	return reason, err
+}
+
+// CheckOffsetIndex returns why a release up to 2.2 rejects an .index when it loads it, or "". It applies Kafka's own
+// sanity check. Before 2.0, the last entry's offset must also be above the base offset, so a slot of zeros at the end
+// fails.
+func CheckOffsetIndex(release kafkaversion.Version, r *indexfile.OffsetReader, base int64, path string) (reason string, err error) {
+	if err := r.KafkaSanity(path); err != nil || r.Slots() == 0 || !release.Before(2) {
+		return corruptIndex(err, "index-size")
+	}
+	last, err := r.Entry(r.Slots() - 1)
+	if err == nil && last.Offset <= base {
+		reason = "index-not-increasing"
+	}
+	return reason, err
 }
 
 // checkTimeIndexBefore23 returns why a segment's .timeindex fails Kafka's sanity check, or "".
@@ -256,15 +264,20 @@ func (l *load) checkTimeIndexBefore23(s *segment) (reason string, err error) {
 	defer closeFile()
 	reader := indexfile.NewTimeReader(r, f.size, s.base)
 	reader.File = f.source
-	return corruptIndex(reader.KafkaSanity(l.dir.abs(f.name)), "", "timeindex-not-increasing")
+	return CheckTimeIndex(reader, l.dir.abs(f.name))
+}
+
+// CheckTimeIndex is like CheckOffsetIndex for a .timeindex.
+func CheckTimeIndex(r *indexfile.TimeReader, path string) (reason string, err error) {
+	return corruptIndex(r.KafkaSanity(path), "timeindex-not-increasing")
 }
 
 // corruptIndex converts a CorruptIndexException into a reason to recover: it returns corrupt if err
-// is that exception, and otherwise reason and err unchanged.
-func corruptIndex(err error, reason, corrupt string) (string, error) {
+// is that exception, and otherwise err unchanged.
+func corruptIndex(err error, corrupt string) (string, error) {
 	var thrown *indexfile.KafkaError
 	if errors.As(err, &thrown) && thrown.Class == classCorruptIndex {
 		return corrupt, nil
 	}
-	return reason, err
+	return "", err
 }

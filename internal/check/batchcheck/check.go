@@ -124,7 +124,8 @@ func (c *Check) End(err error) {
 	}
 	// A header that ends later than the records is normal, because compaction keeps the last offset.
 	if !b.IsLegacy() && c.previousOffset > b.LastOffset() && !out.LastDisproved {
-		c.fault(finding.BatchLastOffsetMismatch, "the header's last offset is %d, but the last record has %d", b.LastOffset(), c.previousOffset)
+		f := c.fault(finding.BatchLastOffsetMismatch, "the header's last offset is %d, but the last record has %d", b.LastOffset(), c.previousOffset)
+		f.LastOffset = c.previousOffset
 		out.LastDisproved = true
 	}
 	// Kafka searches for the largest timestamp from −1 upwards, so it stores −1 if all are lower.
@@ -136,7 +137,7 @@ func (c *Check) End(err error) {
 
 func (c *Check) decodingFailed(err error) {
 	if !errors.Is(err, budget.ErrStopped) { // an interrupted run is no fault of the batch
-		c.out.add(finding.FromRecords(c.file, c.batch, err))
+		c.add(finding.FromRecords(c.file, c.batch, err))
 	}
 }
 
@@ -147,5 +148,14 @@ func (c *Check) fault(code finding.Code, format string, args ...any) *finding.Fi
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = b.Offset, max(b.Offset, b.LastOffset())
 	f.Message = fmt.Sprintf(format, args...)
+	return c.add(f)
+}
+
+// add reports a fault. If consumers fail at it, they can continue after the batch, whose checksum confirms its last
+// offset.
+func (c *Check) add(f finding.Finding) *finding.Finding {
+	if f.SpoilsContent() && c.batch.LastOffsetDelta >= 0 {
+		f.Detail.ContinueOffset = new(c.batch.LastOffset() + 1)
+	}
 	return c.out.add(f)
 }

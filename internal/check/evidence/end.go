@@ -1,11 +1,14 @@
 package evidence
 
 import (
+	"context"
 	"errors"
 	"io"
 	"sort"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -24,8 +27,8 @@ type End struct {
 	// Producers means that the first batch, or one of the last ones, has a producer id. Only then does it matter
 	// if the partition has no producer snapshot.
 	Producers bool
-	// Damage is the damage near the end of the log.
-	Damage []*recordbatch.CorruptError
+	// Damage has the damaged and the misplaced batches near the end of the log.
+	Damage []*finding.Finding
 
 	// oldFormat means that the first batch, or one of the last ones, is a message of format v0 or v1.
 	oldFormat bool
@@ -48,47 +51,53 @@ func readEnd(s *logdir.Segment) (End, error) {
 		end.Producers = first.ProducerID >= 0
 		end.oldFormat = first.IsLegacy()
 	}
-	options := recordbatch.Options{File: s.Log.Path, From: from, Base: max(s.BaseOffset, 0)}
-	scanner := recordbatch.NewScanner(log, size, options)
-	items := scanner.Batches()
+	segment := logcheck.SegmentOf(s.Log, s.Log.Partition())
+	segment.Base = s.BaseOffset
+	walk := logcheck.NewWalk(context.Background(), logcheck.Log{Segment: segment, Reader: log, Size: size, From: from})
+	steps := walk.Steps()
 	if from == 0 && size > smallLog {
-		items = scanner.Headers()
+		steps = walk.Headers()
 	}
-	for b, err := range items {
-		damage, damaged := errors.AsType[*recordbatch.CorruptError](err)
-		if err != nil && !damaged {
+	for step, err := range steps {
+		if err != nil {
 			return end, err
 		}
-		if damaged && from > 0 && damage.Position == from {
-			// The damage is exactly where the index entry points, so the entry may be wrong, not the log. Read the
+		if f := step.Finding; f != nil && from > 0 && f.Position == from {
+			// The fault is exactly where the index entry points, so the entry may be wrong, not the log. Read the
 			// log again without the index.
 			s := *s
 			s.Index = nil
 			return readEnd(&s)
 		}
-		if damaged {
-			end.Damage = append(end.Damage, damage)
+		if step.Finding != nil && !step.InPlace() {
+			end.Damage = append(end.Damage, step.Finding)
 		}
-		end.See(b, damaged)
+		end.See(&step)
 	}
 	return end, nil
 }
 
-// See moves the end past the next batch of the log. b is nil for damaged bytes without a batch. A damaged batch counts
-// if it continues the log: its records existed, although they can't be read.
-func (e *End) See(b *recordbatch.Batch, damaged bool) {
-	if b == nil || b.Size == 0 {
+// See moves the end past the next step of the log. A damaged or misplaced batch counts with the offsets that it must
+// have had: its records existed, although they can't be read.
+func (e *End) See(step *logcheck.Step) {
+	b := step.Batch
+	if b == nil {
 		return
 	}
-	delta := b.LastOffset() - b.BaseOffset()
-	// The header of a damaged batch is only believed if the batch begins at the expected offset, and has no more
-	// records than offsets.
-	continuesLog := b.BaseOffset() == e.NextOffset && delta >= 0 && int64(b.Count) <= delta+1
-	if damaged && !continuesLog {
-		return
+	last := b.LastOffset()
+	if !step.InPlace() {
+		f := step.Finding
+		if f == nil || f.LastOffset < 0 || f.EndPosition != b.EndPosition() {
+			return
+		}
+		// The finding's offsets reach up to the next segment, and may so include a segment that is gone.
+		believable := step.Damaged && last >= f.Offset && int64(b.Count) <= int64(b.LastOffsetDelta)+1
+		if !believable || last > f.LastOffset {
+			last = f.LastOffset
+		}
 	}
-	e.NextOffset, e.Position = max(e.NextOffset, b.LastOffset()+1), b.EndPosition()
-	e.emptyPlaceholder = !damaged && logcheck.IsEmptyPlaceholder(b)
+	e.NextOffset, e.Position = max(e.NextOffset, last+1), b.EndPosition()
+	e.emptyPlaceholder = !step.Damaged && logcheck.IsEmptyPlaceholder(b)
 	e.Producers = e.Producers || b.ProducerID >= 0
 	e.oldFormat = e.oldFormat || b.IsLegacy()
 }
@@ -115,8 +124,9 @@ func lastIndexed(s *logdir.Segment, log io.ReaderAt, size int64) int64 {
 		e, err := r.Entry(i)
 		return err != nil || int64(e.Position) >= size
 	})
+	probe := indexcheck.Probe{Log: log, Size: size, Reach: smallLog}
 	for back := 1; back <= n; back *= 2 {
-		if e, err := r.Entry(n - back); err == nil && pointsAt(log, size, e) {
+		if e, err := r.Entry(n - back); err == nil && probe.OffsetFits(e) {
 			return int64(e.Position)
 		}
 	}
@@ -130,13 +140,6 @@ func usedSlots(r *indexfile.OffsetReader) int {
 		e, err := r.Entry(i)
 		return err != nil || e.RelativeOffset == 0 && e.Position == 0
 	})
-}
-
-// pointsAt reports whether an entry points to the header of a batch that can
-// have its offset.
-func pointsAt(log io.ReaderAt, size int64, e indexfile.OffsetEntry) bool {
-	b, ok := headerAt(log, size, int64(e.Position))
-	return ok && b.BaseOffset() <= e.Offset
 }
 
 // headerAt reads the header of the batch at a position; ok is false if there is

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // For all captured segments, the index leads to the same end of the log as a
@@ -34,8 +34,9 @@ func TestReadEnd(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{}).Batches() {
-				want.See(b, err != nil)
+			log := logcheck.Log{Segment: logcheck.SegmentOf(s.Log, p), Reader: f, Size: size}
+			for step := range logcheck.NewWalk(t.Context(), log).Steps() {
+				want.See(&step)
 			}
 			_ = f.Close()
 			got, err := readEnd(s)

@@ -139,9 +139,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 		if err != nil && !(d.BrokerRunning && errors.Is(err, fs.ErrNotExist)) {
 			errs = append(errs, err)
 		}
-		for _, damage := range end.Damage {
-			a.Damage = append(a.Damage, new(finding.FromCorrupt(damage)))
-		}
+		a.Damage = append(a.Damage, end.Damage...)
 		a.SegmentEnds[s.BaseOffset] = end
 		a.producers = a.producers || end.Producers
 		if a.StartOffset < 0 {

@@ -1,6 +1,9 @@
 package intact
 
-import "github.com/kafsck/kafsck/internal/text/jsonvalue"
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
 
 // This package reads the usable batches of a log that may be damaged. This file has the types with which it
 // reports the rest: the byte ranges that it left out, and the damaged batches that it healed. To heal a batch is
@@ -35,6 +38,14 @@ type Left struct {
 	Records     int64            `json:"records"`
 	Reason      string           `json:"reason"`
 	Message     string           `json:"message"`
+	// Located means that the offsets come from the intact neighbours, and not from the headers in the range.
+	Located bool `json:"-"`
+}
+
+// isDamage reports whether the range was read, and isn't an intact batch.
+func (l *Left) isDamage() bool {
+	_, isCode := finding.ParseCode(l.Reason)
+	return isCode && l.Reason != Unreadable
 }
 
 // Healed describes how a damaged batch was repaired, or recovered in part.

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
@@ -68,6 +69,8 @@ type Replica struct {
 	Batches        int64           `json:"batches"`
 	Records        int64           `json:"records"`
 	Damaged        int64           `json:"damaged"` // the number of damaged places
+	// DamagedPlaces are the first of them.
+	DamagedPlaces []*intact.Left `json:"damagedPlaces,omitempty"`
 }
 
 // Divergence describes where the leader epochs of the replicas diverge.

@@ -37,9 +37,10 @@ type logDamage struct {
 func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *logDamage {
 	p := e.Partition()
 	mayBeCompacted := func() bool { return r.store.Compaction(p).Possible() }
+	log := logcheck.Log{Segment: logcheck.SegmentOf(e, p), Reader: f, Size: size, From: from, MayBeCompacted: mayBeCompacted}
 	return &logDamage{
 		run: r, log: e, file: kafkatool.File{ReaderAt: f, Size: size, Path: e.Path},
-		walk:       logcheck.NewWalk(logcheck.SegmentOf(e, p), f, size, from, mayBeCompacted),
+		walk:       logcheck.NewWalk(r.ctx, log),
 		lastIntact: from, beforeFault: -1, firstReported: -1,
 	}
 }
@@ -49,21 +50,14 @@ func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *lo
 func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.Finding) {
 	for i := range chunk.Items {
 		item := &chunk.Items[i]
-		var f *finding.Finding
-		if item.Err != nil {
-			f = new(d.walk.Damage(item.Err))
-			if item.IsBatch() && !item.Batch.Valid() {
-				d.invalidShown = true
-			}
-		} else {
-			var next *recordbatch.Item
-			if i+1 < len(chunk.Items) {
-				next = &chunk.Items[i+1]
-			}
-			f = d.walk.Batch(&item.Batch, next)
+		step := d.walk.StepInChunk(chunk, i)
+		if step.Damaged && item.IsBatch() && !item.Batch.Valid() {
+			d.invalidShown = true
 		}
-		if f == nil {
-			d.lastIntact = item.Batch.Position
+		if step.Finding == nil {
+			if step.InPlace() {
+				d.lastIntact = item.Batch.Position
+			}
 			continue
 		}
 		if d.beforeFault < 0 {
@@ -72,7 +66,7 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.F
 		if faults == nil {
 			faults = map[int]*finding.Finding{}
 		}
-		faults[i] = f
+		faults[i] = step.Finding
 	}
 	return faults
 }

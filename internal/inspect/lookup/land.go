@@ -3,6 +3,7 @@ package lookup
 import (
 	"errors"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -18,7 +19,7 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 	options := recordbatch.Options{File: f.segment.Log.Path, From: b.Position, To: b.EndPosition(), Base: f.segment.BaseOffset}
 	for whole, err := range recordbatch.NewScanner(f.log, f.size, options).Batches() {
 		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			l.reportCorruption(e)
+			l.reportLogDamage(*l.newWalk(b.Position).Damage(whole, e))
 		} else if err != nil {
 			return err
 		}
@@ -59,7 +60,7 @@ func (l *lookup) findRecord(b *recordbatch.Batch, match func(r *recordbatch.Reco
 		readable = d.Err() == nil
 		if e, ok := errors.AsType[*recordbatch.CorruptError](d.Err()); ok {
 			e.File = l.open.segment.Log.Path
-			l.reportCorruption(e)
+			l.reportLogDamage(finding.FromCorrupt(e))
 		}
 	})
 	if err != nil || readable && !result.HasRecord {

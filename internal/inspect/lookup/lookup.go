@@ -115,11 +115,6 @@ type fault struct {
 	file string
 }
 
-// reportCorruption reports damage of the log.
-func (l *lookup) reportCorruption(e *recordbatch.CorruptError) {
-	l.reportLogDamage(finding.FromCorrupt(e))
-}
-
 // reportLogDamage reports f. Unless f already says what a broker does at the damage, it adds the usual effect.
 func (l *lookup) reportLogDamage(f finding.Finding) {
 	f.Broker = cmp.Or(f.Broker, "a fetch that gets here fails, and so does a search by timestamp")
@@ -168,37 +163,51 @@ func (l *lookup) close() {
 	l.open = nil
 }
 
-// scanHeaders calls visit for each batch header of the open log from a position on, until visit returns
-// false. It reports damage and batches with misplaced offsets, and continues after them.
-func (l *lookup) scanHeaders(from int64, visit func(b *recordbatch.Batch) (bool, error)) error {
-	f := l.open
-	scanner := recordbatch.NewScanner(f.log, f.size, recordbatch.Options{
-		File: f.segment.Log.Path, From: from, Base: f.segment.BaseOffset})
-	listing := l.partition.listing
-	mayBeCompacted := func() bool { return l.partition.store.Compaction(listing).Possible() }
-	// The walk turns damage into findings, and checks each batch's offsets against the batches before it.
-	walk := logcheck.NewWalk(logcheck.SegmentOf(f.segment.Log, listing), f.log, f.size, from, mayBeCompacted)
-	var noLookahead *recordbatch.Item
+// newWalk returns a walk over the open log from a position on.
+func (l *lookup) newWalk(from int64) *logcheck.Walk {
+	f, listing := l.open, l.partition.listing
+	return logcheck.NewWalk(l.ctx, logcheck.Log{
+		Segment: logcheck.SegmentOf(f.segment.Log, listing), Reader: f.log, Size: f.size, From: from,
+		MayBeCompacted: func() bool { return l.partition.store.Compaction(listing).Possible() },
+	})
+}
+
+// scanHeaders calls visit for each batch of the open log from a position on, until visit returns false. It reports
+// damage and misplaced batches, and continues after them.
+func (l *lookup) scanHeaders(from int64, visit func(step *logcheck.Step) (bool, error)) error {
 	n := 0
-	for b, err := range scanner.Headers() {
+	for step, err := range l.newWalk(from).Headers() {
 		n++
-		if n%1024 == 0 && l.ctx.Err() != nil {
-			return l.ctx.Err()
+		if n%1024 == 0 {
+			err = cmp.Or(err, l.ctx.Err())
 		}
-		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			l.reportLogDamage(walk.Damage(e))
-		} else if err != nil {
+		if err != nil {
 			return err
-		} else if misplaced := walk.Batch(b, noLookahead); misplaced != nil {
-			l.report(*misplaced)
 		}
-		if b == nil { // the damaged bytes aren't a batch
+		if step.Finding != nil {
+			l.reportLogDamage(*step.Finding)
+		}
+		if step.Batch == nil {
 			continue
 		}
-		more, err := visit(b)
-		if err != nil || !more {
+		if more, err := visit(&step); err != nil || !more {
 			return err
 		}
 	}
 	return nil
+}
+
+// lastOffsetOf returns the last offset that the batch of a step can have had, or −1 if it had none. The header only
+// counts if the batch is in place, or if nothing else limits its offsets.
+func lastOffsetOf(step *logcheck.Step) int64 {
+	f := step.Finding
+	switch {
+	case step.InPlace():
+		return step.Batch.LastOffset()
+	case f == nil: // an earlier finding covers it
+		return -1
+	case f.LastOffset < 0 && f.Detail.ContinueOffset == nil:
+		return step.Batch.LastOffset()
+	}
+	return f.LastOffset
 }

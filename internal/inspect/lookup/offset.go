@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -55,10 +56,11 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 	w.lastSkipped = w.StartPosition
 	last = s.BaseOffset - 1
 	// The scan reports damage and continues after it. It stops when the callback returns false.
-	err = l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
+	err = l.scanHeaders(w.StartPosition, func(step *logcheck.Step) (bool, error) {
+		b := step.Batch
 		w.countBatch(b)
-		last = max(last, b.LastOffset())
-		if b.LastOffset() < target {
+		last = max(last, lastOffsetOf(step))
+		if min(lastOffsetOf(step), b.LastOffset()) < target {
 			w.lastSkipped = b.Position // damage after this position may hide the target
 			n, err := l.countRecords(b)
 			w.Records += n

@@ -2,6 +2,7 @@ package lookup
 
 import (
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -115,8 +116,9 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 			from = l.startPosition(&search, e.Offset)
 		}
 	}
-	err := l.scanHeaders(from, func(b *recordbatch.Batch) (bool, error) {
-		c.end = b.LastOffset() + 1 // in the newest segment, a failed lookup checks whether this offset was lost
+	err := l.scanHeaders(from, func(step *logcheck.Step) (bool, error) {
+		b := step.Batch
+		c.end = max(c.end, lastOffsetOf(step)+1) // in the newest segment, a failed lookup checks whether this offset was lost
 		if b.MaxTimestamp > c.Timestamp {
 			c.Timestamp, c.Source = b.MaxTimestamp, FromLog
 		}
@@ -171,7 +173,8 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 func (l *lookup) scanTime(w *Walk, target int64) error {
 	w.EndPosition, w.FetchPosition = w.StartPosition, -1
 	w.lastSkipped = w.StartPosition
-	err := l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
+	err := l.scanHeaders(w.StartPosition, func(step *logcheck.Step) (bool, error) {
+		b := step.Batch
 		w.countBatch(b)
 		if b.MaxTimestamp < target {
 			w.lastSkipped = b.Position // damage after this position may hide the record

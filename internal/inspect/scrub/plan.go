@@ -59,6 +59,7 @@ func (s *scrub) add(v *logdir.View) error {
 	logs := v.Logs()
 	for i := range logs {
 		l := &log{Log: digest.LogAt(logs, i), key: filepath.Join(dir, logs[i].Name)}
+		l.MayBeCompacted = func() bool { return s.store.Compaction(part.Partition).Possible() }
 		l.useRecord(s.state.records[l.key])
 		part.logs = append(part.logs, l)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // This file replays the KRaft metadata log onto the image from a checkpoint, which is a snapshot of the metadata. It
-// also reports gaps, and offsets or leader epochs that go backwards.
+// also reports gaps, and leader epochs that go backwards.
 
 // logReplay applies the log from an offset on, and checks the whole log.
 type logReplay struct {
@@ -21,13 +21,20 @@ type logReplay struct {
 	from    int64  // first offset to apply
 
 	file    string
-	segment int64        // base offset of the file
-	damaged bool         // whether there was damage since the last batch
-	sawGap  bool         // whether offsets after from are missing
-	first   int64        // base offset of the first batch, −1 before that
-	next    int64        // offset after the last batch
-	epoch   int32        // the highest leader epoch so far, or −1
-	epochs  []epochStart // in rising order
+	damaged bool             // whether there was damage since the last batch
+	gap     *finding.Finding // the latest gap, which isn't reported yet because a misplaced batch may fill it
+	sawGap  bool             // whether offsets after from are missing
+	first   int64            // base offset of the first batch, −1 before that
+	next    int64            // offset after the last batch
+	epoch   int32            // the highest leader epoch so far, or −1
+	epochs  []epochStart     // in rising order
+	rise    *epochRise       // nil unless the last batch has begun an epoch
+}
+
+// epochRise is a batch with a higher leader epoch than the one before it.
+type epochRise struct {
+	batch  finding.Finding // to be reported if the next batch returns to the old epoch
+	before int32
 }
 
 // epochStart is the offset at which an epoch begins in the log.
@@ -39,9 +46,16 @@ type epochStart struct {
 func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	p.first, p.epoch = -1, -1
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.last, Visitor: topiclog.Visitor{
-		File: func(e logdir.Entry) { p.file, p.segment = e.Path, e.ParsedName.BaseOffset }, Batch: p.batch,
+		File: func(e logdir.Entry) { p.file = e.Path }, Batch: p.batch,
 		Finding: func(f finding.Finding) {
 			p.damaged = true
+			if p.first < 0 && f.Code.Class().HarmsLog() && f.Offset >= 0 { // the log begins with the fault
+				p.first = f.Offset
+			}
+			if p.gap != nil && f.Offset == p.gap.Offset && f.LastOffset == p.gap.LastOffset { // its batch comes too late
+				p.gap = nil
+			}
+			p.flushGap()
 			p.finding(f)
 		},
 		Record: func(r *topiclog.Record) {
@@ -50,6 +64,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 			}
 			p.result.LastOffset, p.result.LastTimestamp = r.Offset, r.Timestamp
 			if err := p.state.record(r); err != nil {
+				p.flushGap()
 				p.finding(missingReferenceFinding(p.file, r.Batch, r.Offset, err))
 			}
 		},
@@ -66,6 +81,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	case p.first > p.from: // the log begins after the offset from which it is needed
 		p.reportGap(logs[0].Path, startOfFile, p.from, p.first)
 	}
+	p.flushGap()
 	p.result.Records += p.state.records
 	p.result.Skipped += p.state.skipped
 	if p.state.open { // the log ends within a metadata transaction, whose records were not applied
@@ -104,20 +120,10 @@ func (p *logReplay) control(b *recordbatch.Batch, r *recordbatch.Record, c recor
 	}
 }
 
-// batch checks the order of batches. It also advances the result's IntactOffset, up to the first gap.
+// batch reports gaps, and leader epochs that go backwards. It also advances the result's IntactOffset, up to the first gap.
 func (p *logReplay) batch(b *recordbatch.Batch) {
-	switch base := b.BaseOffset(); {
-	case base < p.segment:
-		f := p.at(finding.OffsetBelowBase, b)
-		f.Message = fmt.Sprintf("base offset %d is below the segment's %d", base, p.segment)
-		p.finding(f)
-	case p.first < 0: // there is no previous batch
-	case base > p.next && !p.damaged: // gaps explained by damage aren't reported again
+	if base := b.BaseOffset(); p.first >= 0 && base > p.next && !p.damaged { // a fault explains the gap after it
 		p.reportGap(p.file, b.Position, p.next, base)
-	case base < p.next:
-		f := p.at(finding.OffsetNotIncreasing, b)
-		f.Message = fmt.Sprintf("base offset %d follows offset %d", base, p.next-1)
-		p.finding(f)
 	}
 	if b.LastOffset() >= p.from {
 		p.sawGap = p.sawGap || b.BaseOffset() > max(p.next, p.from)
@@ -129,19 +135,44 @@ func (p *logReplay) batch(b *recordbatch.Batch) {
 	if p.first < 0 {
 		p.first = b.BaseOffset()
 	}
-	p.next = b.LastOffset() + 1
-	switch e := b.PartitionLeaderEpoch; {
+	p.next = max(b.LastOffset()+1, b.BaseOffset()+int64(b.Count)) // a header that ends too early leaves no gap
+	p.checkEpoch(b)
+	if p.next > p.from {
+		p.result.LastEpoch = b.PartitionLeaderEpoch
+	}
+}
+
+// checkEpoch reports a leader epoch that goes backwards. No checksum covers it, so in the sequence 3, 9, 3 the 9 is
+// to blame, unless leader-epoch-checkpoint confirms it.
+func (p *logReplay) checkEpoch(b *recordbatch.Batch) {
+	e := b.PartitionLeaderEpoch
+	rise := p.rise
+	p.rise = nil
+	if e < p.epoch && rise != nil && e >= rise.before && !p.isCheckpointed(p.epochs[len(p.epochs)-1]) {
+		rise.batch.Message = fmt.Sprintf("leader epoch %d is followed by %d", p.epoch, e)
+		p.finding(rise.batch)
+		p.epochs = p.epochs[:len(p.epochs)-1]
+		p.epoch = rise.before
+	}
+	switch {
 	case e < p.epoch:
 		f := p.at(finding.EpochDecreased, b)
 		f.Message = fmt.Sprintf("leader epoch %d follows %d", e, p.epoch)
 		p.finding(f)
 	case e > p.epoch:
+		p.rise = &epochRise{batch: p.at(finding.EpochDecreased, b), before: p.epoch}
 		p.epochs = append(p.epochs, epochStart{e, b.BaseOffset()})
 		p.epoch = e
 	}
-	if p.next > p.from {
-		p.result.LastEpoch = b.PartitionLeaderEpoch
+}
+
+func (p *logReplay) isCheckpointed(start epochStart) bool {
+	for _, entry := range p.view.ValidEpochs() {
+		if entry.Epoch == start.epoch {
+			return entry.StartOffset <= start.offset
+		}
 	}
+	return false
 }
 
 func (p *logReplay) at(code finding.Code, b *recordbatch.Batch) finding.Finding {
@@ -155,7 +186,15 @@ func (p *logReplay) reportGap(file string, position, from, to int64) {
 	f := finding.At(finding.MetadataGap, file)
 	f.Position, f.Offset, f.LastOffset = position, from, to-1
 	f.Message = fmt.Sprintf("offsets %d to %d are missing", from, to-1)
-	p.finding(f)
+	p.flushGap()
+	p.gap = &f
+}
+
+func (p *logReplay) flushGap() {
+	if p.gap != nil {
+		p.finding(*p.gap)
+		p.gap = nil
+	}
 }
 
 // checkCheckpointEpochs checks the epochs of checkpoints against the log: the epoch of a

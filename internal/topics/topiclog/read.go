@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -22,8 +23,8 @@ type Record struct {
 
 // Visitor receives the records in the order of the log. Functions may be nil.
 type Visitor struct {
-	File    func(e logdir.Entry) // called before a file is read
-	Batch   func(b *recordbatch.Batch)
+	File    func(e logdir.Entry)       // called before a file is read
+	Batch   func(b *recordbatch.Batch) // called for the batches that are in place
 	Record  func(r *Record)
 	Control func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control)
 	Finding func(f finding.Finding)
@@ -59,23 +60,34 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 	r.decoder.Within(ctx) // share the run's limits on memory and decompression
 	var errs []error
 	var file string
+	isSegment := false
 	begin := func(log *logdir.Entry) {
 		file = log.Path
+		isSegment = log.ParsedName.Kind == logdir.KindLog
 		if r.File != nil {
 			r.File(*log)
 		}
 	}
 	// If a single offset is wanted, OnlyFrom lets the scan stop after the batch that has it.
-	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last, Begin: begin}) {
+	options := logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last, Begin: begin}
+	mayBeCompacted := func() bool { return r.Topic != topics.ClusterMetadata }
+	for step, err := range logcheck.Scan(ctx, v, options, mayBeCompacted) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if corrupt, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			r.finding(finding.FromCorrupt(corrupt))
-		} else if err != nil {
+		if err != nil {
 			errs = append(errs, err)
 		}
+		// Kafka doesn't use the offsets in a KRaft snapshot, so they can't be wrong.
+		if step.Finding != nil && (step.Damaged || isSegment) {
+			r.finding(*step.Finding)
+		}
+		b := step.Batch
 		if b == nil || !b.Valid() {
+			continue
+		}
+		if step.Fault.Misplaced() {
+			r.misplaced(file, &step)
 			continue
 		}
 		if b.BaseOffset() > r.Last {
@@ -87,6 +99,20 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 		r.records(file, b)
 	}
 	return errors.Join(errs...)
+}
+
+// misplaced reads the records of a batch with wrong offsets, as Kafka does. They get the offsets at which the batch
+// belongs, if those are known, so that they don't seem to be before or after the wanted part of the log.
+func (r *Reader) misplaced(file string, step *logcheck.Step) {
+	b := *step.Batch
+	switch {
+	case b.IsLegacy():
+	case step.True != nil:
+		b.Offset = step.True.First
+	case step.Finding != nil && step.Finding.Offset >= 0:
+		b.Offset = step.Finding.Offset
+	}
+	r.records(file, &b)
 }
 
 func (r *Reader) records(file string, b *recordbatch.Batch) {

@@ -247,8 +247,8 @@ func fingerprints(f *finding.Finding) map[string]string {
 	if first := f.Detail.OffsetOfFirstEntry; first != nil {
 		return map[string]string{"kafsckFinding/v1": fingerprint(f, *first), "kafsckFinding/v2": fingerprint(f, f.Offset)}
 	}
-	// The garbage offset in the header of an incomplete batch isn't shown, but earlier releases hashed it.
-	offset := *cmp.Or(f.Detail.ImpossibleOffset, &f.Offset)
+	// The offset in a damaged header isn't shown, but earlier releases hashed it.
+	offset := *cmp.Or(f.Detail.ImpossibleOffset, f.Detail.DeclaredOffset, &f.Offset)
 	return map[string]string{"kafsckFinding/v1": fingerprint(f, offset)}
 }
 

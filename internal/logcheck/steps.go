@@ -1,0 +1,148 @@
+package logcheck
+
+import (
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"math"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Step is a batch or a damaged range of a log, with the result of a Walk.
+type Step struct {
+	// Batch is valid until the next step. It is nil for damage that isn't a batch.
+	Batch *recordbatch.Batch
+	// Damaged means that the bytes are not a batch with a right checksum.
+	Damaged bool
+	// Fault and True are as in a Verdict.
+	Fault Fault
+	True  *offsets.Span
+	// Finding is nil if nothing is wrong, or if the finding of an earlier step covers this one.
+	Finding *finding.Finding
+}
+
+// InPlace reports whether the step is an intact batch whose offsets can be believed.
+func (s *Step) InPlace() bool { return !s.Damaged && !s.Fault.Misplaced() }
+
+// Step passes what a scan has found to Batch or to Damage. damage is nil for an intact batch.
+func (w *Walk) Step(b *recordbatch.Batch, damage *recordbatch.CorruptError, next *recordbatch.Item) Step {
+	if damage != nil {
+		return Step{Batch: b, Damaged: true, Finding: w.Damage(b, damage)}
+	}
+	if v := w.Batch(b, next); v != nil {
+		return Step{Batch: b, Fault: v.Fault, True: v.True, Finding: v.Finding}
+	}
+	return Step{Batch: b}
+}
+
+// StepInChunk is Step for the item with index i of a chunk.
+func (w *Walk) StepInChunk(chunk *recordbatch.Chunk, i int) Step {
+	item := &chunk.Items[i]
+	if !item.IsBatch() {
+		return w.Step(nil, item.Err, nil)
+	}
+	return w.Step(&item.Batch, item.Err, ItemAfter(chunk, i))
+}
+
+// ItemAfter returns the item after the one with index i, or nil at the end of the chunk.
+func ItemAfter(chunk *recordbatch.Chunk, i int) *recordbatch.Item {
+	if i+1 == len(chunk.Items) {
+		return nil
+	}
+	return &chunk.Items[i+1]
+}
+
+// Steps scans the log. An error comes from reading the file, and ends the scan.
+func (w *Walk) Steps() iter.Seq2[Step, error] { return w.stepsFrom(w.log.From) }
+
+func (w *Walk) stepsFrom(position int64) iter.Seq2[Step, error] {
+	return func(yield func(Step, error) bool) {
+		options := recordbatch.Options{File: w.log.File, From: position, Base: max(w.log.Base, 0)}
+		for chunk, err := range recordbatch.NewScanner(w.log.Reader, w.log.Size, options).Chunks() {
+			if err != nil {
+				yield(Step{}, err)
+				return
+			}
+			more := true
+			for i := 0; more && i < len(chunk.Items); i++ {
+				more = yield(w.StepInChunk(chunk, i), nil)
+			}
+			chunk.Release()
+			if !more {
+				return
+			}
+		}
+	}
+}
+
+// Headers is like Steps, but only reads headers as long as each one agrees with the next. From the first one that
+// doesn't, it verifies the checksums, because a damaged header must not make an intact batch look wrong.
+func (w *Walk) Headers() iter.Seq2[Step, error] {
+	return func(yield func(Step, error) bool) {
+		var held, next recordbatch.Item
+		held.Batch.Position = w.log.From
+		agreed := true
+		for header, err := range recordbatch.Headers(w.log.Reader, w.log.Size, w.log.From) {
+			if _, damaged := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damaged {
+				yield(Step{}, err)
+				return
+			}
+			agreed = err == nil && (!held.IsBatch() || agrees(&held.Batch, header.Offset))
+			if !agreed {
+				break
+			}
+			next.Batch = *header
+			if held.IsBatch() && !yield(w.Step(&held.Batch, nil, &next), nil) {
+				return
+			}
+			held = next
+		}
+		switch {
+		case agreed && !held.IsBatch(): // the log has no batch
+		case agreed && w.endsSegment(&held.Batch):
+			yield(w.Step(&held.Batch, nil, nil), nil)
+		default:
+			w.stepsFrom(held.Batch.Position)(yield)
+		}
+	}
+}
+
+// agrees reports whether a header is possible before a batch with the base offset next.
+func agrees(header *recordbatch.Batch, next int64) bool {
+	hasRoom := header.IsLegacy() || header.LastOffsetDelta >= 0 && int64(header.Count) <= int64(header.LastOffsetDelta)+1
+	return hasRoom && header.LastOffset() < next
+}
+
+// endsSegment reports whether the last header of a file needs no checksum to be believed.
+func (w *Walk) endsSegment(header *recordbatch.Batch) bool {
+	if w.log.Next < 0 {
+		return agrees(header, math.MaxInt64) && !LacksRecords(header)
+	}
+	return agrees(header, w.log.Next)
+}
+
+// Scan yields the steps of the logs that [logdir.View.Batches] reads. Errors are as there, except for damage.
+// mayBeCompacted is as in a Log.
+func Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompacted func() bool) iter.Seq2[Step, error] {
+	return func(yield func(Step, error) bool) {
+		var walk *Walk
+		o.Opened = func(log *logdir.Entry, r io.ReaderAt, size, from int64) {
+			walk = NewWalk(ctx, Log{Segment: SegmentOf(log, v.Loaded()), Reader: r, Size: size, From: from, MayBeCompacted: mayBeCompacted})
+		}
+		for b, err := range v.Batches(o) {
+			var step Step
+			if damage, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged || err == nil {
+				step = walk.Step(b, damage, nil)
+				err = nil
+			}
+			if !yield(step, err) {
+				return
+			}
+		}
+	}
+}
