@@ -24,7 +24,7 @@ import (
 // ForReplica returns one decision for each code among a replica's findings that isn't handled.
 func (a Adviser) ForReplica(p *survey.Partition, r *survey.Replica, handled planned.Handled) (decisions []*decision.Decision) {
 	handled = maps.Clone(handled)
-	if r.Listing.LogDir() == nil {
+	if !r.CanBeRepairedInPlace() {
 		hasDamagedIndex := handled.Mark(r, harmsIndex)
 		if hasDamagedIndex && !r.Found(harmsLog) { // an index can't be rebuilt from a damaged log
 			decisions = append(decisions, a.outsideLogDir(r))
@@ -129,7 +129,7 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 		}
 	case f.Code == finding.PartitionDuplicate:
 		d.Recommend(advice.ToRestore, moveDuplicate(a.Cluster.Partitions, r))
-	case f.Code.Area() == finding.AreaIndex && r.Listing.LogDir() == nil:
+	case f.Code.Area() == finding.AreaIndex && !r.CanBeRepairedInPlace():
 		d.Recommend(advice.ToRebuildIndex, triage.RebuildIndex(a.Cluster.Store, r.Path))
 	case f.Code.Area() == finding.AreaLog && p.Name.Marker == logdir.NoMarker: // not -delete, -stray or -future
 		d.Recommend(advice.ToSave, q.Salvage(r))
