@@ -26,6 +26,7 @@
 //
 //	merge    which copy supplies which offsets of a new log
 //	rewrite  the batches of a new log, and their check by package replay
+//	tiered   what a new log does to the segments in remote storage
 //	refetch  whether Kafka can repair a replica itself
 //	ask      the wording of the decisions about records
 //	suggest  the commands that the plan suggests

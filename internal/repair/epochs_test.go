@@ -55,7 +55,7 @@ func TestRemoteOffsetsBeforeEpochZeroHaveEpochZero(t *testing.T) {
 }
 
 func TestUnknownRemoteEpochsAreNotGuessed(t *testing.T) {
-	uploaded(t, "ab/c|d").repair().offers(byHand).leaves("0"+leaderEpochs, garbage)
+	uploaded(t, "ab/c|d").repair().offers(fromBackup, byHand, giveUp).leaves("0"+leaderEpochs, garbage)
 }
 
 func TestALostLogKeepsItsCheckpointedEpoch(t *testing.T) {

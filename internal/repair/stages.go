@@ -156,7 +156,7 @@ func planPartition(ctx context.Context, seen *survey.Partition, in partitionInpu
 		m, err = metadata.Plan(ctx, seen, metadata.Inputs{Cluster: cluster, Commands: in.logs.Commands, LastRound: o.lastRound, Scratch: o.scratch})
 		result = partitionResult{partition: m.Partition, work: m.Work, isrMayChange: m.ISRMayChange}
 	default:
-		in.logs.Answers = logs.Answers{AcceptLoss: names(o.AcceptLoss, seen), CatchUp: names(o.CatchUp, seen), Abort: o.Abort, Commit: o.Commit}
+		in.logs.Answers = o.answersFor(seen)
 		result.partition, result.work, err = logs.Plan(ctx, seen, in.logs)
 	}
 	if err != nil {
@@ -189,6 +189,10 @@ func (result *partitionResult) addFiles(r *planned.Replica, beside files.Result)
 	}
 	r.FilesToRebuild = beside.FilesToRebuild
 	r.TakesLogStart = beside.TakesLogStart
+	r.RaisedLogStart = beside.RaisedLogStart
+	for _, span := range beside.GivenUp {
+		result.work.AddLoss(r.Partition, span)
+	}
 	if beside.StartupFixesError && !r.LeftToStartup {
 		result.filesLeftToStartup++
 	}

@@ -21,3 +21,18 @@ func TestAnOfflinePartitionWaitsForANewDisk(t *testing.T) {
 	s.plans("lost-partition? 0/t-0").offers(byHand, "leader-election, topics", copyHere+" --fill", giveUp).recommends("")
 	s.acceptLoss().plans("write-topic-id 0/t-0", "lose 0..-1")
 }
+
+func TestAnEmptyPartitionOnANewDiskNeedsOnlyItsEmptyCopies(t *testing.T) {
+	empty := func(base int64) *scene {
+		s := kraft(t, "a", "a", "a").inSync(0).newDisk(0).only("0").leaders(offlineOfThree).remove("*/t-0/0*")
+		return s.write(segmentFile(1, base, ".log"), "").write(segmentFile(2, base, ".log"), "").write("1"+leaderEpochs, "0\n0\n").write("2"+leaderEpochs, "0\n0\n")
+	}
+	empty(0).from("1/t-0").fill(0).plans("lost-partition? 0/t-0") // broker 2 may have records
+	empty(0).fetchBoth().plans("empty-log-dir? 0")
+	empty(0).write(segmentFile(2, 0, ".log"), garbage).fetchBoth().fill(0).plans("lost-partition? 0/t-0")
+	empty(0).fetchBoth().fill(0).repair().is("write-topic-id 0/t-0")
+
+	// Retention has deleted all records, and their offsets must not be used again.
+	s := empty(500).fetchBoth().fill(0)
+	s.repair().is("write-topic-id 0/t-0").leaves(segmentFile(0, 500, ".log"), "")
+}

@@ -5,6 +5,7 @@
 package leaderepoch
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -136,4 +137,13 @@ func (b *Builder) Add(batch *recordbatch.Batch) {
 	}
 	b.entries = append(b.entries, statefile.EpochEntry{Epoch: epoch, StartOffset: batch.BaseOffset()})
 	b.batches = 1
+}
+
+// After returns the history with the entries of earlier that precede it. For example, with epoch@start, 2@70 4@80 after
+// 1@0 2@50 3@90 gives 1@0 2@50 4@80. The history must not be empty.
+func (h History) After(earlier History) History {
+	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e statefile.EpochEntry) bool {
+		return e.Epoch > h[0].Epoch || e.StartOffset >= h[0].StartOffset
+	})
+	return slices.CompactFunc(append(earlier, h...), func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
 }

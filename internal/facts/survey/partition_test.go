@@ -178,7 +178,7 @@ func TestPreferringLeavesThePartitionUnchanged(t *testing.T) {
 	}
 }
 
-func TestAllSeenAndTiered(t *testing.T) {
+func TestWhenReplicasAreUnassigned(t *testing.T) {
 	s := newSite(t, "a")
 	checkVariants(t, s.partition, func(p *Partition, _ *Replica) bool { return p.cluster.Unassigned() }, []variant{
 		{"ZooKeeper may know more replicas", unchanged, true},
@@ -186,9 +186,5 @@ func TestAllSeenAndTiered(t *testing.T) {
 		{"Graylog has only one", func(_ *Partition, r *Replica) { r.LogDir.Evidence.Broker.Mode = evidence.Graylog }, false},
 		{"the metadata log has no assignment", func(p *Partition, _ *Replica) { p.Name.Topic = logdir.MetadataTopic }, false},
 		{"a directory that isn't in use", func(p *Partition, _ *Replica) { p.Verdict = nil }, false},
-	})
-	checkVariants(t, s.partition, func(p *Partition, _ *Replica) bool { return p.Tiered() }, []variant{
-		{"a local topic", unchanged, false},
-		{"remote.storage.enable", func(_ *Partition, r *Replica) { r.Config.RemoteStorage.Value = true }, true},
 	})
 }

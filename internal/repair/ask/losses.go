@@ -16,19 +16,6 @@ import (
 // from offset 700 on", has a negative Last, so Union drops it and it isn't counted.
 func countOf(lost offsets.Spans) int64 { return cmp.Or(offsets.Union(lost...).Count(), -1) }
 
-// RemoteStorage returns the decision about records that may still be in remote storage, which kafsck can't see.
-func (q Partition) RemoteStorage(r *survey.Replica, lost offsets.Spans) *decision.Decision {
-	return &decision.Decision{
-		Kind: decision.Unseen, Path: r.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), ShortAdvice: "look for the records in remote storage",
-		Situation: fmt.Sprintf("no replica has %s, but the topic is tiered, and their segment may be in remote storage", lost),
-		Advice:    "check the remote storage first",
-		Choices: []advice.Step{
-			q.fromBackup().WithInstruction("download the segment with these offsets to BACKUP/" + q.Seen.Name.String() + ", name it after its base offset as a broker does, and restore the records from it"),
-			q.acceptLoss("if remote storage doesn't have the records, accept their loss"),
-		},
-	}
-}
-
 // LostRecords returns the decision between restoring a backup and giving the records up.
 func (q Partition) LostRecords(l *rewrite.Log, lost offsets.Spans) *decision.Decision {
 	d := &decision.Decision{
@@ -78,6 +65,10 @@ func (q Partition) Vanished() *decision.Decision {
 		Situation: q.Seen.VanishedText(), ShortAdvice: "mount its disk, or restore a backup",
 		Choices: []advice.Step{advice.Do("if one of the broker's disks isn't mounted, mount it, and repeat this check"), q.fromBackup()},
 	}
+	if q.remote().AtStake() != nil {
+		d.Situation += ". The topic is tiered, so remote storage may have most of its records"
+		d.ShortAdvice = "mount its disk, or restore it from remote storage"
+	}
 	q.recommendLoss(d, "if you can neither mount the partition's disk nor restore a backup, accept the loss of its records")
 	return d
 }
@@ -97,14 +88,14 @@ func (q Partition) EmptyLeader() *decision.Decision {
 	others := q.Seen.Unseen()
 	if len(others) == 1 {
 		reason := "if " + survey.Brokers(others) + " can run, let it lead, and save the output again. Records that only this broker had are lost"
-		d.Choices = []advice.Step{mount, elect(reason), copyFromOthers, q.lastResort()}
+		d.Choices = []advice.Step{mount, elect(reason), copyFromOthers, q.acceptLoss(lastResort)}
 		d.Advice = "if the disk is gone, let the other replica lead before this broker starts"
 		d.ShortAdvice = "mount its disk, or let another broker lead first"
 		return d
 	}
 	const risk = "let another broker lead, and save the output again. Kafka elects the first running replica " +
 		"even if it has the fewest records, and the others then delete what it lacks"
-	d.Choices = []advice.Step{mount, copyFromOthers, elect(risk), q.lastResort()}
+	d.Choices = []advice.Step{mount, copyFromOthers, elect(risk), q.acceptLoss(lastResort)}
 	d.Advice = "if the disk is gone, copy the other replicas, because an election can lose records that they have"
 	d.ShortAdvice = "mount its disk, or copy the other replicas"
 	return d

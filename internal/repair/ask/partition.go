@@ -37,26 +37,35 @@ func (q Partition) acceptFlags() advice.Command {
 	return advice.Run().Flag("--accept-loss", q.Seen.Name.String())
 }
 
-// acceptLoss returns the choice that repeats this repair with --accept-loss.
+// acceptLoss returns the choice that repeats this repair with --accept-loss. Every such choice comes from here, so
+// that each says what happens to records in remote storage.
 func (q Partition) acceptLoss(reason string) advice.Step {
-	return q.Commands.Apply(reason, q.acceptFlags()...)
+	return q.Commands.Apply(reason+remoteCaution(q.remote()), q.acceptFlags()...)
 }
 
 // recommendLoss adds --accept-loss as the last choice of a decision, and recommends it. reason is the text of
 // the choice, which says when to take it, so the output doesn't repeat it as advice.
 func (q Partition) recommendLoss(d *decision.Decision, reason string) {
+	// Without a recommendation, the partition is also left out of the command that answers for many partitions.
+	if q.remote().AtStake() != nil {
+		d.Choices = append(d.Choices, q.acceptLoss(reason))
+		d.Advice = remoteFirst
+		return
+	}
 	d.Recommended, d.AnswerFlags = q.acceptLoss(reason), q.acceptFlags()
 	d.Choices, d.Advice = append(d.Choices, d.Recommended), reason
 	d.AdviceIsLastChoice = true
 }
 
-// lastResort returns the choice that gives up records of an offline partition.
-func (q Partition) lastResort() advice.Step {
-	return q.acceptLoss("only if no other replica or backup has the records, accept their loss")
-}
+// lastResort is the text of the choice that gives up records of an offline partition.
+const lastResort = "only if no other replica or backup has the records, accept their loss"
 
 func (q Partition) fromBackup() advice.Step {
-	return q.Commands.Apply("if you have a backup, restore the records from it, which loses nothing", advice.Literal("--from"), advice.Placeholder("BACKUP"))
+	reason := "if you have a backup, restore the records from it, which loses nothing"
+	if remote := q.remote(); remote.AtStake() != nil {
+		reason = download(remote, q.Seen.Name.String())
+	}
+	return q.Commands.Apply(reason, advice.Literal("--from"), advice.Placeholder("BACKUP"))
 }
 
 // fromRunning returns the choice that takes records from the leader, or from the other replicas of

@@ -74,14 +74,13 @@ func (q Partition) offerWhileLed(d *decision.Decision, r *survey.Replica, electi
 // Its other replicas are out of sync, but their brokers may well run.
 func (q Partition) offerWhileOffline(d *decision.Decision) {
 	d.Situation += "; no broker leads the partition now"
-	giveUp := q.lastResort()
 	// If the operator has supplied a backup or a digest, and it lacks the records too, recommend the loss.
 	if hasAnotherCopy := len(q.Seen.Replicas) > len(q.Seen.Local()); hasAnotherCopy {
 		d.Choices = []advice.Step{q.fromBackup().WithInstruction("take them from a copy of one more replica, or from a backup")}
-		q.recommendLoss(d, giveUp.Instruction)
+		q.recommendLoss(d, lastResort)
 		return
 	}
-	d.Choices = []advice.Step{q.fromRunning(), giveUp}
+	d.Choices = []advice.Step{q.fromRunning(), q.acceptLoss(lastResort)}
 	d.Advice = "copy the partition from " + survey.Brokers(q.Seen.Unseen()) + " first"
 	d.ShortAdvice = "get the records from " + survey.Brokers(q.Seen.Unseen()) + ", which may have them"
 }

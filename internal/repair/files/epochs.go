@@ -1,14 +1,15 @@
 package files
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/planned"
-	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -36,13 +37,17 @@ func (pl *planner) planEpochs() {
 	dropsTail := pl.in.Rewritten && !pl.in.Log.Target.KeepsTail()
 	followsHistory := r.DivergesAt >= end || dropsTail
 	if shared := pl.in.Log.Terms.Epochs; len(shared) > 0 && followsHistory {
-		history = continued(history, shared)
+		history = shared.After(history)
 	}
-	if p.Tiered() { // a broker finds remote segments by their epochs, and deletes those of unknown ones
-		start = p.Verdict.LogStart // the log start chosen from all copies, which includes the remote segments
-		history = withRemoteEpochs(history, start, p.Verdict.Copies)
-		if _, known := history.At(start); !known && faulty {
-			return // no copy has the epochs of the remote segments, so the file can't be rebuilt
+	if remote := pl.in.Log.Terms.Remote; remote.Tiered() {
+		history = remote.Extend(history)
+		switch orphans := remote.Before(history); {
+		case orphans == nil:
+			start = p.Verdict.LogStart
+		case pl.in.Log.Terms.LossAccepted:
+			pl.giveUpRemote(orphans.Intersect(offsets.Between(0, start)), start)
+		default:
+			return // the operator must supply the epochs of the remote segments
 		}
 	}
 	pl.out.Handled.Mark(r, blamesFile)
@@ -79,29 +84,13 @@ func (pl *planner) rangeAfterRepair() (start, end int64) {
 	return start, target.End
 }
 
-// continued extends a history backwards with the entries of earlier that precede it. For example, with epoch@start,
-// earlier 1@0 2@50 3@90 and history 2@70 4@80 give 1@0 2@50 4@80.
-func continued(earlier, history leaderepoch.History) leaderepoch.History {
-	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e statefile.EpochEntry) bool {
-		return e.Epoch > history[0].Epoch || e.StartOffset >= history[0].StartOffset
-	})
-	return slices.CompactFunc(append(earlier, history...), func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
-}
-
-// withRemoteEpochs extends the history of a tiered partition back to its log start, as far as the
-// copies show the epochs of the offsets in remote storage.
-func withRemoteEpochs(history leaderepoch.History, logStart int64, copies []*verdict.Copy) leaderepoch.History {
-	if len(history) == 0 {
-		return history
+// giveUpRemote moves the log start to the first local offset, because the history doesn't reach further back.
+func (pl *planner) giveUpRemote(orphans offsets.Spans, start int64) {
+	if orphans == nil {
+		return
 	}
-	for _, c := range copies {
-		// A copy's older epochs only count if its log reaches the start of the history before it diverges.
-		if min(c.DivergesAt, c.HighestKnownEnd()) >= history[0].StartOffset {
-			history = continued(c.Epochs, history)
-		}
-	}
-	if _, known := history.At(logStart); !known && history[0].Epoch == 0 { // no epoch comes before 0
-		return slices.Concat(leaderepoch.History{{StartOffset: logStart}}, history[1:])
-	}
-	return history
+	pl.out.GivenUp = orphans
+	pl.out.RaisedLogStart = start
+	cost := fmt.Sprintf("makes Kafka delete %s of %s from remote storage", orphans, pl.p.Name)
+	pl.out.Steps = append(pl.out.Steps, &planned.Step{Kind: planned.WriteCheckpoint, Text: fmt.Sprintf("set the log start to %d, which %s", start, cost), Cost: cost})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -27,11 +28,14 @@ type Input struct {
 // Result is what changes beside the log.
 type Result struct {
 	Steps []*planned.Step
-	// Contents, FilesToRebuild and TakesLogStart belong in the replica's planned.Changes.
+	// Contents, FilesToRebuild, TakesLogStart and RaisedLogStart belong in the replica's planned.Changes.
 	Contents       map[string][]byte
 	FilesToRebuild []string
 	TakesLogStart  bool
-	Handled        planned.Handled
+	RaisedLogStart int64
+	// GivenUp are the remote offsets below RaisedLogStart.
+	GivenUp offsets.Spans
+	Handled planned.Handled
 	// StartupFixesError means that no derived file needs a step, although one has an error, because startup rebuilds it.
 	StartupFixesError bool
 }

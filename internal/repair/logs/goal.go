@@ -80,6 +80,7 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 		OwnBase:    g.onlyUnproved(r),
 		CatchUp:    g.wantsAll(),
 		Overwrite:  g.overruled(r),
+		Begin:      g.terms.Remote.Begin,
 		OpenEnd:    g.terms.EndUndecided,
 	})
 }
@@ -110,14 +111,21 @@ func (g goal) holesOfLeaders() (empty offsets.Spans) {
 
 // epochsToWrite returns the leader epochs for the repaired logs. The placeholder of each lost range needs an
 // epoch, so the first epoch is extended back to the first lost offset, unless a copy has batches before that epoch.
-func epochsToWrite(p *survey.Partition) leaderepoch.History {
+func epochsToWrite(p *survey.Partition, terms *rewrite.Terms) leaderepoch.History {
 	v := p.Verdict
+	history := v.Epochs
+	if remote := terms.Remote; remote.Tiered() {
+		history = remote.Epochs
+		if remote.Orphans != nil && !terms.LossAccepted { // a guessed epoch would make the history look complete
+			return history
+		}
+	}
 	noIntactBatch := p.Where(func(r *survey.Replica) bool { return r.PresentOffsets() != nil }) == nil
-	if len(v.Epochs) == 0 && noIntactBatch && readsPlaceholders(p) {
+	if len(history) == 0 && noIntactBatch && readsPlaceholders(p) {
 		// No epoch is known, and no leader's epoch can be lower than this one.
 		return leaderepoch.History{{Epoch: 0, StartOffset: 0}}
 	}
-	return coveringLoss(v.Epochs, v.Lost, v.Copies)
+	return coveringLoss(history, v.Lost.Intersect(verdict.Onward(terms.Remote.Begin)), v.Copies)
 }
 
 // readsPlaceholders reports whether the brokers can read placeholders, which are v2 batches. That format came with

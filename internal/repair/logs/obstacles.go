@@ -42,7 +42,13 @@ func (pl *planner) obstacle(ctx context.Context, changed []*rewrite.Log) (*decis
 			return pl.ask.EmptyLogDir(l), nil
 		}
 	}
-	return cmp.Or(pl.unacceptedLoss(changed), ask.Fetch(changed...)), nil
+	if d := pl.unacceptedLoss(changed); d != nil {
+		return d, nil
+	}
+	if changed != nil && pl.terms.Remote.Orphans != nil && !pl.terms.LossAccepted {
+		return pl.ask.RemoteStorage(changed[0].Replica, nil), nil
+	}
+	return ask.Fetch(changed...), nil
 }
 
 // onlyInOtherCompactedParts returns the decision about offsets that only the compacted part of another copy has. They
@@ -70,12 +76,8 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 	if lost == nil || pl.terms.LossAccepted || onlyByPreference {
 		return nil
 	}
-	// Tiered storage only uploads closed segments, so it can't have records that were lost from the active one.
 	first := changed[0]
-	beforeActiveSegment := len(first.Replica.Segments) > 0 && lost[0].First < first.Replica.Segments[len(first.Replica.Segments)-1].Base
-	// Records that have left no damaged bytes may have been in closed segments that are gone, even at the end of the log.
 	leftNoBytes := outsideDamage(lost, pl.seen.Verdict.Copies) != nil
-	mayBeUploaded := beforeActiveSegment || leftNoBytes
 	// Apart from giving up the lost offsets, the rewrite may restore records, or remove diverged or damaged ones.
 	fixesMore := slices.ContainsFunc(changed, func(l *rewrite.Log) bool { return l.NeedsRecords() || l.Replica.Damaged() })
 	// The records may still be in a compressed or renamed segment, in a spare directory on another machine, in a
@@ -85,7 +87,7 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 		return d
 	case !pl.seen.AllSeen():
 		return pl.ask.UnseenReplica(first, lost, pl.in.Elections)
-	case pl.seen.Tiered() && mayBeUploaded:
+	case pl.terms.Remote.AtStake() != nil:
 		return pl.ask.RemoteStorage(first.Replica, lost)
 	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
 	// fixes nothing else, or if records are gone without such bytes, as in a deleted segment.

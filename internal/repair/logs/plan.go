@@ -18,6 +18,8 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/replay"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
+	"github.com/kafsck/kafsck/internal/repair/tiered"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
 
 // Inputs are what planning the logs of a partition depends on, beside its copies.
@@ -36,7 +38,9 @@ type Inputs struct {
 // Answers are the operator's flags that apply to the partition.
 type Answers struct {
 	AcceptLoss, CatchUp bool
-	Abort, Commit       []decision.TransactionID
+	// AcceptLossByName means that --accept-loss has the partition's own name, and not just a pattern.
+	AcceptLossByName bool
+	Abort, Commit    []decision.TransactionID
 }
 
 // Plan plans the changes to the logs of a partition whose copies were compared. After an error, the results have what
@@ -65,7 +69,10 @@ func newPlanner(seen *survey.Partition, in Inputs) *planner {
 	terms.Scratch = in.Scratch
 	// A running leader has the records, so --accept-loss is ignored unless the operator has also given a copy.
 	leaderHasRecords := seen.RunningLeader >= 0 && !ask.HasBackup(seen)
-	terms.LossAccepted = in.Answers.AcceptLoss && !leaderHasRecords
+	terms.Remote = tiered.Of(in.Cluster.Store, seen)
+	// Whoever gives a pattern may not have seen the caution about this partition's remote records.
+	meantForIt := in.Answers.AcceptLossByName || terms.Remote.AtStake() == nil
+	terms.LossAccepted = in.Answers.AcceptLoss && meantForIt && !leaderHasRecords
 	return &planner{
 		in: in, seen: seen, terms: terms, partition: partition,
 		goal: goal{seen: seen, terms: terms, catchUp: in.Answers.CatchUp, isrMayChange: in.Elections.ISRMayChange},
@@ -84,6 +91,9 @@ func (pl *planner) plan(ctx context.Context) error {
 		}
 		pl.work.Await(pl.partition, pl.ask.UncomparedSpare())
 		return nil
+	case pl.seen.WaitsForEmpty() && emptyCopy(pl.seen) != nil:
+		pl.planEmpty(emptyCopy(pl.seen))
+		return nil
 	case pl.seen.WaitsForEmpty() && !pl.terms.LossAccepted:
 		pl.work.Await(pl.partition, pl.ask.EmptyLeader())
 		return nil
@@ -91,7 +101,7 @@ func (pl *planner) plan(ctx context.Context) error {
 		pl.planVanished()
 		return nil
 	}
-	pl.terms.Epochs = epochsToWrite(pl.seen)
+	pl.terms.Epochs = epochsToWrite(pl.seen, pl.terms)
 	// An accepted loss can leave holes in a replica that may be elected. Other replicas must drop their possibly
 	// uncommitted records there, because Kafka would see no divergence. So find the holes before choosing remedies.
 	pl.terms.AcceptedHoles = pl.goal.holesOfLeaders()
@@ -134,24 +144,6 @@ func (pl *planner) offerGivenUp() {
 			pl.work.Ask(d)
 		}
 	}
-}
-
-// planVanished asks about a partition of which neither a directory nor a checkpoint entry is left. Once the loss is
-// accepted, it plans to create the empty directories, as a broker would.
-func (pl *planner) planVanished() {
-	// --fill gives up the partitions of a new disk, except those that the --leaders file from a running cluster lists.
-	// Such a partition is only given up if --accept-loss names it.
-	givenUpWithDisk := pl.in.Cluster.Fills(pl.seen.Local()[0].LogDir.Path) && !pl.seen.InCurrentLeadersFile
-	if !pl.terms.LossAccepted && !givenUpWithDisk {
-		pl.work.Await(pl.partition, pl.ask.Vanished())
-		return
-	}
-	for _, r := range pl.partition.Local() {
-		r.DirReplaced = true
-		create := planned.EmptyReplica(pl.seen, r.Seen)
-		pl.work.AddStep(r, &planned.Step{Kind: planned.WriteTopicID, Text: "create it again, empty", Changes: []journal.Change{create}})
-	}
-	pl.work.AddLoss(pl.partition, offsets.Span{Last: -1}) // it is unknown which offsets the partition had
 }
 
 // chooseRemedies gives each replica that needs a repair the first remedy that is enough. It returns those whose
@@ -211,6 +203,7 @@ func (pl *planner) fills(r *survey.Replica, t *merge.Target) bool {
 		allEndsLost:      pl.seen.Verdict.TailLost,
 		conflict:         pl.seen.Conflict != nil,
 		disputed:         pl.seen.Where(pl.seen.Disputed) != nil,
+		orphansRemote:    pl.terms.Remote.Orphans != nil,
 		malformed:        r.Found(survey.SpoilsRecords),
 		copyPreferred:    pl.seen.Preferred != nil,
 		pendingSwap:      len(r.Listing.Swapped()) > 0,
@@ -232,6 +225,8 @@ type fill struct {
 	ownEndLost, allEndsLost bool
 	// Intact batches differ between the copies, or the last leader lacks committed records.
 	conflict, disputed bool
+	// orphansRemote means that the new log would make Kafka delete remote segments.
+	orphansRemote bool
 	// Malformed records with a valid checksum are only replaced if the operator prefers a copy.
 	malformed, copyPreferred bool
 
@@ -245,7 +240,7 @@ type fill struct {
 func (f fill) isEnough() bool {
 	// Either alone is no obstacle: another copy has this replica's lost end, or this replica never had the lost end.
 	endLost := f.ownEndLost && f.allEndsLost
-	complete := !f.leavesHoles && !f.mixesCompacted && !f.takesUnconfirmed && !endLost
+	complete := !f.leavesHoles && !f.mixesCompacted && !f.takesUnconfirmed && !endLost && !f.orphansRemote
 	agreed := !f.conflict && !f.disputed
 	staysMalformed := f.malformed && !f.copyPreferred
 	writable := !f.pendingSwap && !f.mayBeUnmounted && !f.diskFull
@@ -324,6 +319,13 @@ func (pl *planner) planTargets(ctx context.Context) error {
 	}
 	for _, span := range rewrite.Losses(written...) {
 		pl.work.AddLoss(pl.partition, span)
+	}
+	if written != nil {
+		for _, span := range pl.terms.Remote.Orphans.Intersect(verdict.Onward(pl.seen.Verdict.End)) {
+			if pl.terms.Remote.Listed(offsets.Spans{span}) {
+				pl.work.AddLoss(pl.partition, span)
+			}
+		}
 	}
 	return nil
 }

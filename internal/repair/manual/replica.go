@@ -102,9 +102,8 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 	// log, so the advice is --ignore-log-start.
 	case f.Code == finding.CheckpointOffsetOutOfRange && p.Verdict != nil && r.LogStart > p.Verdict.LogStart:
 		a.refineLogStart(d, p, r)
-	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && p.Tiered():
-		d.Choices = nil
-		d.Recommend(advice.ToRestore, advice.Do("restore the file from a replica, a backup or the newest remote segment: the local log lacks the leader epochs of the remote offsets"))
+	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && q.LacksRemoteEpochs():
+		q.OfferRemoteEpochs(d)
 	case f.Code == finding.FileName && logdir.ParseName(filepath.Base(f.File)).Kind.IsIndex():
 		d.Recommend(advice.ToRepair, advice.MoveAway(f.File))
 	case f.Code == finding.FileName && hasShortOffset(f.File):

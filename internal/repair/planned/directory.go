@@ -26,16 +26,19 @@ func Removal(p *survey.Partition, r *survey.Replica) []journal.Change {
 	for _, e := range r.Listing.Files() {
 		changes = append(changes, journal.MoveAway(e.Path))
 	}
-	return append(changes, EmptyReplica(p, r))
+	return append(changes, EmptyReplica(p, r, 0)...)
 }
 
-// EmptyReplica returns the change that writes the one file which a replica without records needs. That is
-// partition.metadata, because a broker renames a directory without a topic id to -stray. If there is no topic id,
-// it is an empty first segment.
-func EmptyReplica(p *survey.Partition, r *survey.Replica) journal.Change {
-	if p.TopicID == statefile.ZeroUUID { // before Kafka 2.8
-		return journal.Write(filepath.Join(r.Path, logdir.FileName(0, logdir.KindLog)), []byte{})
+// EmptyReplica returns the changes that write the files of a replica without records, whose next offset is end. It needs
+// partition.metadata, because a broker renames a directory without a topic id to -stray. An empty segment sets the next
+// offset, and creates the directory if there is no topic id.
+func EmptyReplica(p *survey.Partition, r *survey.Replica, end int64) (changes []journal.Change) {
+	if p.TopicID != statefile.ZeroUUID { // since Kafka 2.8
+		content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.TopicID})
+		changes = append(changes, journal.Write(filepath.Join(r.Path, logdir.KindPartitionMetadata.String()), content))
 	}
-	content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.TopicID})
-	return journal.Write(filepath.Join(r.Path, logdir.KindPartitionMetadata.String()), content)
+	if changes == nil || end > 0 {
+		changes = append(changes, journal.Write(filepath.Join(r.Path, logdir.FileName(end, logdir.KindLog)), []byte{}))
+	}
+	return changes
 }

@@ -53,6 +53,8 @@ type Changes struct {
 	FilesToRebuild []string
 	// TakesLogStart means that the entry in log-start-offset-checkpoint is set to the partition's log start offset.
 	TakesLogStart bool
+	// RaisedLogStart is a higher entry, which gives up the remote offsets below it, or 0.
+	RaisedLogStart int64
 }
 
 // Handled is a set of handled findings.
@@ -162,6 +164,8 @@ func (r *Replica) CheckpointAfter(kind logdir.Kind) int64 {
 	case r.Log == nil || p.Name.IsMetadata(): // it isn't repaired, or is the metadata log, which has no entries
 	case r.DirReplaced: // the directory is moved away or created again, so old entries would look like proof of a loss
 		return 0
+	case kind == logdir.KindLogStarts && r.RaisedLogStart > 0:
+		return r.RaisedLogStart
 	case kind == logdir.KindLogStarts && getsPartitionStart:
 		return p.Verdict.LogStart
 	case !r.Rewritten || kind == logdir.KindLogStarts: // the entry is still right

@@ -32,7 +32,10 @@ func (w *Work) AddStep(r *Replica, s *Step) {
 
 // AddLoss notes that the steps give up offsets of a partition.
 func (w *Work) AddLoss(p *Partition, span offsets.Span) {
-	w.Losses = append(w.Losses, &Loss{Partition: p.Seen.Name.String(), Span: span, Of: p})
+	loss := Loss{Partition: p.Seen.Name.String(), Span: span, Of: p}
+	if !slices.ContainsFunc(w.Losses, func(listed *Loss) bool { return *listed == loss }) {
+		w.Losses = append(w.Losses, &loss)
+	}
 }
 
 // Ask adds decisions that hold back no step.

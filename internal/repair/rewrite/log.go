@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/merge"
 	"github.com/kafsck/kafsck/internal/repair/replay"
+	"github.com/kafsck/kafsck/internal/repair/tiered"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/text"
@@ -28,6 +29,8 @@ type Terms struct {
 	// the OpenTransactions.
 	EndUndecided     bool
 	OpenTransactions []salvage.Undecided
+	// Remote is the partition's part in remote storage.
+	Remote tiered.Remote
 	// Scratch makes a temporary file for the check of the record keys. It is nil without --apply.
 	Scratch func() (replay.Scratch, error)
 }
@@ -188,6 +191,9 @@ func (l *Log) Text(from []string) string {
 			change = "create the missing directory again, and give up "
 		}
 		does = append(does, change+lost.String())
+	}
+	if remote := l.Terms.Remote; l.Replica.PresentOffsets() == nil && remote.Begin > l.Partition.Verdict.LogStart && remote.Orphans == nil {
+		does = append(does, fmt.Sprintf("leave the offsets before %d in remote storage", remote.Begin))
 	}
 	if len(l.Markers) > 0 {
 		does = append(does, markersText(l.Markers))

@@ -21,6 +21,8 @@ type Segment struct {
 	Size         int64 // of the .log, in bytes
 	MaxTimestamp int64
 	Broker       int32 // the leader that uploaded it
+	// Epochs are the leader epochs of its offsets.
+	Epochs []statefile.EpochEntry
 	// Deleted means that Kafka has begun to delete the segment from remote storage, usually because of retention.
 	Deleted bool
 }

@@ -1,7 +1,9 @@
 package remotelog
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -76,12 +78,22 @@ func (r *Replica) apply(record *topiclog.Record) {
 			Size:         record.Value.Get("segmentSizeInBytes").Int,
 			Broker:       int32(record.Value.Get("brokerId").Int),
 			MaxTimestamp: record.Value.Get("maxTimestampMs").Int,
+			Epochs:       epochsOf(record.Value),
 		}
 		of.setState(id, record.Value.Get("remoteLogSegmentState").Int)
 	case "REMOTE_LOG_SEGMENT_METADATA_UPDATE_RECORD":
 		of, id := r.segmentOf(record.Value)
 		of.setState(id, record.Value.Get("remoteLogSegmentState").Int)
 	}
+}
+
+// epochsOf returns the leader epochs in the record of an upload, in order.
+func epochsOf(record *message.Message) (epochs []statefile.EpochEntry) {
+	for _, entry := range record.Get("segmentLeaderEpochs").Items {
+		epochs = append(epochs, statefile.EpochEntry{Epoch: int32(entry.Get("leaderEpoch").Int), StartOffset: entry.Get("offset").Int})
+	}
+	slices.SortFunc(epochs, func(a, b statefile.EpochEntry) int { return cmp.Compare(a.Epoch, b.Epoch) })
+	return epochs
 }
 
 // segmentOf returns the partition and the segment that a record is about.

@@ -1,0 +1,89 @@
+package ask
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/tiered"
+)
+
+// remote returns the partition's part in remote storage.
+func (q Partition) remote() tiered.Remote { return tiered.Of(q.Cluster.Store, q.Seen) }
+
+// RemoteStorage returns the decision about a repair that would hide remote records, or make Kafka delete them. lost are
+// the local offsets that it gives up.
+func (q Partition) RemoteStorage(r *survey.Replica, lost offsets.Spans) *decision.Decision {
+	remote := q.remote()
+	d := &decision.Decision{
+		Kind: decision.Unseen, Path: r.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen),
+		ShortAdvice: "get the records from remote storage",
+		Advice:      remoteFirst,
+		Choices:     []advice.Step{q.fromBackup(), q.acceptLoss("only if remote storage doesn't have the records, or nobody needs them, accept their loss")},
+	}
+	switch {
+	case lost != nil && remote.Listed(remote.AtStake()):
+		d.Situation = fmt.Sprintf("no replica has %s, but the topic is tiered, and remote storage has %s", lost, remoteText(remote.AtStake()))
+	case lost != nil:
+		d.Situation = fmt.Sprintf("no replica has %s, but the topic is tiered, and their segment may be in remote storage", lost)
+	default:
+		d.Situation = "the topic is tiered, and the repaired log would lack the leader epochs by which the broker finds " + remoteText(remote.Orphans) + " in remote storage"
+	}
+	return d
+}
+
+// LacksRemoteEpochs reports whether nothing here has the leader epochs of the remote offsets.
+func (q Partition) LacksRemoteEpochs() bool {
+	return q.Seen.Verdict != nil && q.remote().Orphans != nil
+}
+
+// OfferRemoteEpochs gives the choices to the decision about a leader-epoch-checkpoint that can't be rebuilt for that
+// reason.
+func (q Partition) OfferRemoteEpochs(d *decision.Decision) {
+	d.Situation += fmt.Sprintf(". The local segments aren't enough to rebuild %s, because it also needs the leader epochs of any segments in remote storage", d.Cause.File)
+	if q.Seen.RunningLeader >= 0 {
+		d.Choices = nil
+		d.Recommend(advice.ToRestore, q.fromRunning())
+	} else {
+		d.Choices = []advice.Step{
+			advice.Do("or add the log dirs of other brokers, because another replica or __remote_log_metadata has these epochs too"),
+			q.acceptLoss("only if remote storage has nothing of this partition that is needed, rebuild the file from the local segments"),
+		}
+		d.Recommend(advice.ToRestore, q.fromBackup())
+	}
+	d.ShortAdvice = "restore the leader epochs of the remote offsets"
+}
+
+const remoteFirst = "look in remote storage first"
+
+// download says how to turn the remote segments that are at stake into a backup.
+func download(remote tiered.Remote, partition string) string {
+	into := " from remote storage to BACKUP/" + partition
+	if remote.Orphans == nil {
+		return "download the segments with " + remote.Hidden.String() + into + ", name each log after its base offset as a broker does, and restore the records from them"
+	}
+	return "download the partition's newest segment" + into + ". Name its log after the base offset as a broker does, and its leader epochs " +
+		"leader-epoch-checkpoint. A repair with these two files keeps the older segments in remote storage"
+}
+
+// remoteCaution returns a sentence about what an accepted loss does to the remote records, with the full stop before it,
+// or "".
+func remoteCaution(remote tiered.Remote) string {
+	switch {
+	case remote.Orphans != nil:
+		return ". Caution: the topic uses tiered storage, or may, and Kafka then deletes " + remoteText(remote.Orphans) + " from remote storage"
+	case remote.Hidden != nil:
+		return ". Caution: consumers then skip " + remoteText(remote.Hidden) + " even if remote storage has them, as long as the broker keeps the repaired segment"
+	}
+	return ""
+}
+
+func remoteText(spans offsets.Spans) string {
+	if unknownEnd := spans.End() == math.MaxInt64; unknownEnd {
+		return "all of the partition's records"
+	}
+	return spans.String()
+}

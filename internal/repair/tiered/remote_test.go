@@ -1,0 +1,77 @@
+package tiered
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/remotelog"
+)
+
+// upload returns a stored segment with the offsets from first up to end, all in one epoch.
+func upload(first, end int64, epoch int32) remotelog.Segment {
+	return remotelog.Segment{Offsets: offsets.Between(first, end)[0], Epochs: []statefile.EpochEntry{{Epoch: epoch, StartOffset: first}}}
+}
+
+func listing(segments ...remotelog.Segment) remotelog.Catalog {
+	return remotelog.Catalog{Segments: segments}
+}
+
+func remoteOf(v verdict.Verdict, catalog remotelog.Catalog) Remote {
+	return New(&survey.Partition{Verdict: &v}, catalog)
+}
+
+func TestOlderEpochsMustReachTheLocalLog(t *testing.T) {
+	local := leaderepoch.History{{Epoch: 3, StartOffset: 10}}
+	expired := upload(0, 10, 1)
+	expired.Deleted = true
+	repairtest.Rows[Remote, string]{
+		"a copy reaches it":         {remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 10)}, listing()), "1@0 3@10"},
+		"epoch 2 may be in between": {remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 9)}, listing()), "3@10"},
+		"the uploads reach it":      {remoteOf(verdict.Verdict{}, listing(upload(0, 5, 1), upload(5, 10, 2))), "1@0 2@5 3@10"},
+		"an upload is missing":      {remoteOf(verdict.Verdict{}, listing(upload(0, 4, 1), upload(5, 10, 2))), "2@5 3@10"},
+		"the upload has expired":    {remoteOf(verdict.Verdict{}, listing(expired)), "3@10"},
+	}.Check(t, func(r Remote) string {
+		var entries []string
+		for _, e := range r.Extend(local) {
+			entries = append(entries, fmt.Sprint(e.Epoch, "@", e.StartOffset))
+		}
+		return strings.Join(entries, " ")
+	})
+
+	repairtest.Equal(t, "no local epoch", len(remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 9)}, listing()).Extend(nil)), 0)
+	repairtest.Equal(t, "the start is known", remoteOf(verdict.Verdict{LogStart: 5}, listing()).Extend(leaderepoch.History{{}})[0].StartOffset, 0)
+}
+
+func TestWhatIsAtStakeInRemoteStorage(t *testing.T) {
+	// local returns a log with the offsets 10 to 19 in epoch 1, and those that it has lost.
+	local := func(lost offsets.Spans) verdict.Verdict {
+		copies := repairtest.Holding(10, 20)
+		copies[0].Segments[0].Size = 1
+		return verdict.Verdict{Copies: copies, Epochs: copies[0].Epochs, End: 20, Lost: lost}
+	}
+	hole := offsets.Between(12, 14)
+	active := local(hole)
+	active.Copies[0].Segments[0].Damaged = true
+	afterRetention := local(hole)
+	afterRetention.LogStart = 10
+	type stake struct{ begin, hidden, orphans int64 }
+	repairtest.Rows[Remote, stake]{
+		"nothing was uploaded":            {remoteOf(local(hole), listing()), stake{}},
+		"the beginning is only remote":    {remoteOf(local(offsets.Between(0, 10)), listing(upload(0, 10, 0))), stake{begin: 10}},
+		"the hole was uploaded":           {remoteOf(local(hole), listing(upload(0, 20, 1))), stake{begin: 10, hidden: 2}},
+		"the uploads are unknown":         {remoteOf(local(hole), remotelog.Unknown()), stake{10, 2, 10}},
+		"the active segment has the hole": {remoteOf(active, remotelog.Unknown()), stake{begin: 10, orphans: 10}},
+		"the log start has advanced":      {remoteOf(afterRetention, remotelog.Unknown()), stake{hidden: 2}},
+		"the local log is an old copy":    {remoteOf(local(nil), listing(upload(0, 25, 1))), stake{begin: 10, orphans: 5}},
+		"only the uploads are left":       {remoteOf(verdict.Verdict{}, listing(upload(0, 25, 1))), stake{begin: 25}},
+		"nothing at all is left":          {remoteOf(verdict.Verdict{}, remotelog.Unknown()), stake{orphans: math.MaxInt64}},
+	}.Check(t, func(r Remote) stake { return stake{r.Begin, r.Hidden.Count(), r.Orphans.Count()} })
+}

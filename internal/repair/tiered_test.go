@@ -1,0 +1,193 @@
+package repair
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// tieredBroker is broker 2 of a real tiered cluster, which has the only replica of solo-0. Remote storage has its offsets
+// 0 to 1439, and the local log has 1080 to 1499.
+type tieredBroker struct {
+	*testing.T
+	root string
+}
+
+const soloUploadsEnd = 1440
+
+// soloEpochs is the history with which the segments were uploaded.
+var soloEpochs = leaderepoch.History{{Epoch: 0, StartOffset: 0}, {Epoch: 2, StartOffset: 500}, {Epoch: 4, StartOffset: 1000}}
+
+func (b tieredBroker) at(path string) string { return filepath.Join(b.root, path) }
+
+func (b tieredBroker) must(err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+func (b tieredBroker) glob(pattern string) []string {
+	paths, err := filepath.Glob(b.at(pattern))
+	b.must(err)
+	return paths
+}
+
+func (b tieredBroker) remove(patterns ...string) {
+	for _, pattern := range patterns {
+		for _, path := range b.glob(pattern) {
+			b.must(os.RemoveAll(path))
+		}
+	}
+}
+
+func (b tieredBroker) read(path string) []byte {
+	content, err := os.ReadFile(path)
+	b.must(err)
+	return content
+}
+
+func (b tieredBroker) zero(pattern string, from, to int) {
+	for _, path := range b.glob(pattern) {
+		content := b.read(path)
+		clear(content[from:min(to, len(content))])
+		b.must(os.WriteFile(path, content, 0o644))
+	}
+}
+
+// download copies a file of the newest remote segment into a backup.
+func (b tieredBroker) download(extension, name string) {
+	b.must(os.MkdirAll(b.at("backup/solo-0"), 0o755))
+	b.must(os.WriteFile(b.at("backup/solo-0/"+name), b.read(b.glob("store/solo-0*/*1260-*" + extension)[0]), 0o644))
+}
+
+func (b tieredBroker) repair(o Options) *Applied {
+	if b.glob("backup") != nil {
+		o.From = []string{b.at("backup")}
+	}
+	applied, err := Apply(b.Context(), storetest.Open(b, b.at("b2")), o, b.TempDir(), journal.Options{})
+	b.must(err)
+	b.must(errors.Join(applied.Unread...))
+	return applied
+}
+
+// unreachable counts the uploaded offsets that a consumer wouldn't get. A broker serves the local log from its first
+// segment on, and finds each offset before that by its leader epoch.
+func (b tieredBroker) unreachable() (count int64) {
+	logs := b.glob("b2/solo-0/*.log")
+	content, _ := os.ReadFile(b.at("b2/solo-0/leader-epoch-checkpoint"))
+	entries, err := statefile.ReadLeaderEpochs(bytes.NewReader(content), int64(len(content)))
+	if logs == nil || err != nil {
+		return soloUploadsEnd
+	}
+	var local offsets.Spans
+	for _, log := range logs {
+		data := b.read(log)
+		for batch, err := range recordbatch.NewScanner(bytes.NewReader(data), int64(len(data)), recordbatch.Options{}).Batches() {
+			if err == nil && batch.Count > 0 {
+				local = local.Plus(offsets.Between(batch.BaseOffset(), batch.LastOffset()+1))
+			}
+		}
+	}
+	localStart := logdir.ParseName(filepath.Base(logs[0])).BaseOffset
+	for offset := range int64(soloUploadsEnd) {
+		epoch, known := leaderepoch.History(entries.Entries).At(offset)
+		uploadedIn, _ := soloEpochs.At(offset)
+		isRemote := offset < localStart && known && epoch == uploadedIn
+		if !isRemote && !local.Touches(offsets.Span{First: offset, Last: offset}) {
+			count++
+		}
+	}
+	return count
+}
+
+// Whatever is lost, and whatever the operator has downloaded, a repair either leaves every uploaded record readable, or
+// asks. Only an answer that names the partition gives records up, and each such choice says what it costs.
+func TestNoRepairGivesUpRemoteRecordsUnasked(t *testing.T) {
+	faults := map[string]func(tieredBroker){
+		"directory":   func(b tieredBroker) { b.remove("b2/solo-0") },
+		"every trace": func(b tieredBroker) { b.remove("b2/solo-0", "b2/*-checkpoint") },
+		"segments":    func(b tieredBroker) { b.remove("b2/solo-0/0*") },
+		"epochs":      func(b tieredBroker) { b.zero("b2/solo-0/leader-epoch-checkpoint", 0, 99) },
+		"hole":        func(b tieredBroker) { b.zero("b2/solo-0/*1260.log", 8192, 12288) },
+		"hole and epochs": func(b tieredBroker) {
+			b.zero("b2/solo-0/*1080.log", 0, 4096)
+			b.remove("b2/solo-0/leader-epoch-checkpoint")
+		},
+	}
+	sources := map[string]func(tieredBroker){
+		"uploads": func(tieredBroker) {},
+		"nothing": func(b tieredBroker) { b.remove("b2/__remote_log_metadata-*/0*") },
+		"a log": func(b tieredBroker) {
+			b.remove("b2/__remote_log_metadata-*/0*")
+			b.download(".log", logdir.FileName(1260, logdir.KindLog))
+		},
+		"a log and its epochs": func(b tieredBroker) {
+			b.remove("b2/__remote_log_metadata-*/0*")
+			b.download(".log", logdir.FileName(1260, logdir.KindLog))
+			b.download(".leader_epoch_checkpoint", "leader-epoch-checkpoint")
+		},
+	}
+	for fault, damage := range faults {
+		for source, provide := range sources {
+			t.Run(fault+" with "+source, func(t *testing.T) {
+				t.Parallel()
+				b := tieredBroker{t, fixture.Incident(t, "tiered")}
+				damage(b)
+				provide(b)
+				// Without the list of uploads, any offset that the checkpoints show to be missing may be remote too.
+				listedOrNotMissing := source == "uploads" || fault == "every trace" || fault == "epochs"
+				hasEpochs := source == "uploads" || source == "a log and its epochs"
+				b.repairsSafely(hasEpochs && listedOrNotMissing && !strings.HasPrefix(fault, "hole"))
+			})
+		}
+	}
+}
+
+// repairsSafely repairs with a pattern, and then by name. keepsAll means that the pattern must be enough.
+func (b tieredBroker) repairsSafely(keepsAll bool) {
+	open := func(a *Applied) []*decision.Decision {
+		return slices.DeleteFunc(a.OpenDecisions(), func(d *decision.Decision) bool { return filepath.Base(d.Path) != "solo-0" })
+	}
+	first := b.repair(Options{AcceptLoss: []string{"solo-*"}})
+	if len(open(first)) == 0 {
+		repairtest.Equal(b.T, "offsets that are lost without a question", b.unreachable(), 0)
+		return
+	}
+	d := open(first)[0]
+	if keepsAll {
+		b.Errorf("it asks although the remote records can stay: %s", d.Situation)
+	}
+	repairtest.Equal(b.T, "a loss is recommended", d.AnswerFlags != nil, false)
+	repairtest.Mentions(b.T, d.Choices[len(d.Choices)-1].Instruction, "Caution", true)
+
+	second := b.repair(Options{AcceptLoss: []string{"solo-0"}})
+	var reported int64
+	for _, loss := range second.Losses {
+		if loss.Last < 0 {
+			loss.Last = soloUploadsEnd
+		}
+		reported += offsets.Spans{loss.Span}.Intersect(offsets.Between(0, soloUploadsEnd)).Count()
+	}
+	if lost := b.unreachable(); lost > reported {
+		b.Errorf("%d offsets are lost, but only %d reported: %s", lost, reported, describe(second.Plan))
+	}
+	if again := b.repair(Options{}); len(open(second))+len(open(again)) > 0 {
+		b.Errorf("the advice doesn't end: %s, then %s", describe(second.Plan), describe(again.Plan))
+	}
+}
