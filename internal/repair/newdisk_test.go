@@ -1,6 +1,8 @@
 package repair
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -87,4 +89,32 @@ func TestANewNodeThatIsNoVoterIsABroker(t *testing.T) {
 func TestAConfigurationIsNotAskedForTwice(t *testing.T) {
 	o := zooKeeper(t, "a").config("zookeeper.connect=a:1").plan()
 	o.runs(o.Commands().StatusWithConfig("give it"), byHand)
+}
+
+// With ZooKeeper, nothing is formatted, so the wrong directory looks like a new disk on which every partition is lost.
+func TestALogDirThatIsOneLevelOffIsNoNewDisk(t *testing.T) {
+	for name, c := range map[string]struct{ actual, configured string }{
+		"the parent":                         {"volume/data", "volume"},
+		"the parent of a partition's name":   {"volume/data-0", "volume"},
+		"a new directory in the log dir":     {"volume", "volume/data"},
+		"a missing directory in the log dir": {"volume", "volume/missing"},
+	} {
+		s := zooKeeper(t, "ab", "ab")
+		if c.actual != "volume" {
+			s.Must(os.Mkdir(s.at("volume"), 0o755))
+		}
+		s.rename("0", c.actual)
+		if c.configured == "volume/data" {
+			s.Must(os.Mkdir(s.at(c.configured), 0o755))
+		}
+		s.Dirs[0] = s.at(c.configured)
+		s.only().config("broker.id=0", "zookeeper.connect=localhost:2181").leaders(offline)
+		plan, err := Read(t.Context(), s.open(), s.options)
+		s.Must(err)
+		var codes []finding.Code
+		for _, d := range plan.Decisions {
+			codes = append(codes, d.Code)
+		}
+		repairtest.Equal(t, name, fmt.Sprint(codes), "[log-dirs-wrong]")
+	}
 }

@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -136,6 +137,32 @@ func (p *Printer) decisionSituation(d *decision.Decision, title decisionTitle) {
 	p.copies(d.Copies)
 	if !d.Look.IsZero() { // a command whose output helps to decide
 		p.Lines(p.CommandLines("  "+d.Look.Instruction+": ", d.Look)...)
+	}
+}
+
+// groupSituation is decisionSituation for several decisions. It says a situation once if only the partition's name differs.
+func groupSituation(p *Printer, group decision.Group, title decisionTitle) {
+	p.Line("")
+	p.Wrap(p.paint(paint.Yellow, title.label)+" ", "  ", fmt.Sprintf("%s %s (%s):", title.beforePath, text.Count(len(group), "partition"), group[0].Kind))
+	withoutName := func(d *decision.Decision) string { return strings.ReplaceAll(d.Situation, filepath.Base(d.Path), "") }
+	for rest := slices.Clone(group); len(rest) > 0; {
+		first := rest[0]
+		p.Wrap("  ", "    ", first.Path+": "+first.Situation)
+		p.copies(first.Copies)
+		var alike []string
+		var others decision.Group
+		for _, d := range rest[1:] {
+			sameLogDir := filepath.Dir(d.Path) == filepath.Dir(first.Path)
+			if sameLogDir && len(d.Copies) < 2 && withoutName(d) == withoutName(first) {
+				alike = append(alike, filepath.Base(d.Path))
+			} else {
+				others = append(others, d)
+			}
+		}
+		if alike != nil {
+			p.Wrap("  ", "    ", "The same applies to "+text.List(alike, "and")+".")
+		}
+		rest = others
 	}
 }
 

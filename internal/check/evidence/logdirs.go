@@ -23,9 +23,9 @@ func (f *startupCheck) isAtRightLevel() bool {
 		return true
 	}
 	near, _ := d.FS().Find(d.Path) // candidates below the path; an error here is reported separately
-	// Segment files directly in the path mean that it is a partition, so the log dir is its parent.
-	if slices.ContainsFunc(d.Other, func(e logdir.Entry) bool { return e.ParsedName.HasOffset }) {
-		near = []string{logdir.Parent(d.Path)}
+	// If the path is a partition, or any other new directory beside partitions, the log dir is its parent.
+	if parent := logdir.Parent(d.Path); hasTopics(d.FS().ListLogDir(parent)) {
+		near = append(near, parent)
 	}
 	for _, path := range near {
 		if o := d.FS().ListLogDir(path); o.Meta().OK() && !f.setup.isConfigured(o) {

@@ -89,8 +89,10 @@ func (b *Broker) reaches(other *logdir.Dir) bool {
 // no topics, because the inner one is then the real log dir.
 func (f *startupCheck) nested() bool {
 	// Subdirectories do no harm if the broker is already running, or if this is only a metadata directory, from
-	// which no partitions are loaded. Without meta.properties, these are just files that somebody collected.
-	if f.BrokerRunning || f.MetaProperties == nil || f.OnlyMetadata() {
+	// which no partitions are loaded. A directory without meta.properties is just a collection of files, unless the
+	// configuration names it: with ZooKeeper, the broker only writes that file after it has loaded the logs.
+	isLogDir := f.MetaProperties != nil || f.Broker.HasAllDirsFromConfig
+	if f.BrokerRunning || !isLogDir || f.OnlyMetadata() {
 		return true
 	}
 	var paths []string

@@ -60,7 +60,8 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 // stands for the one that the broker would create, so that the comparison of replicas shows what would be lost. It runs
 // while g is still grouping the Cluster's replicas by partition, and creates nothing on disk.
 func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
-	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) {
+	// If log.dirs is one level off, no partition is lost, and restoring one into this directory would hide the mistake.
+	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) || g.isAtWrongLevel(d) {
 		return
 	}
 	for dir, line := range g.linesOf(d.Evidence.NodeID()) {
