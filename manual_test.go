@@ -133,7 +133,8 @@ func clone(t *testing.T) string {
 	return dir
 }
 
-// addFilesOfManual creates the files that the manual names, and the help doesn't. Its ssh runs the command locally.
+// addFilesOfManual creates the files that the manual names, and the help doesn't. Its ssh runs the command locally,
+// and its clipboard holds a log in base64.
 func addFilesOfManual(t *testing.T, dir string) {
 	t.Helper()
 	cluster := aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t)
@@ -147,6 +148,7 @@ func addFilesOfManual(t *testing.T, dir string) {
 		"echo 'ERROR java.io.IOException: No space left on device' > server.log",
 		"echo log.dirs=$PWD/var/lib/kafka/data > server.properties",
 		`printf '#!/bin/sh\nshift\nexec "$@"\n' > bin/ssh && chmod +x bin/ssh`,
+		`printf '#!/bin/sh\nbase64 < testdata/eight-0/00000000000000000000.log\n' > bin/pbpaste && chmod +x bin/pbpaste`,
 		"kafsck scrub --digest broker-1.kfd /var/lib/kafka/data",
 		"cp broker-1.kfd broker-2.kfd && cp broker-1.kfd broker-3.kfd > setup.txt",
 	} {
