@@ -16,7 +16,7 @@ import (
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) predictStartup() {
 	// onDisk is false if the caller supplies the files, so that their neighbours can't be found.
-	ofStoppedBroker := p.checker.onDisk && !p.known.Running() && !p.known.Suffix.IsDeleteOrStray()
+	ofStoppedBroker := p.checker.onDisk && p.listing.Remote == nil && !p.known.Running() && !p.known.Suffix.IsDeleteOrStray()
 	// surveying means that the check runs for kafsck status, recovery or repair, and survey has that command's options.
 	// A Quick survey reads little more than startup does, and reports a failed load even if it hasn't read the logs.
 	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.checker.survey.Quick)

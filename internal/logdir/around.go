@@ -123,7 +123,7 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 func (p *Partition) SegmentOf(e *Entry) Segment {
 	s := Segment{BaseOffset: e.ParsedName.BaseOffset}
 	if e.ParsedName.Suffix == NoSuffix && e.ParsedName.HasOffset {
-		if i, found := p.FindSegment(s.BaseOffset); found {
+		if i, found := p.FindSegment(s.BaseOffset); found && p.Segments[i].remoteID() == e.ParsedName.RemoteID {
 			s = p.Segments[i]
 		}
 	}
@@ -164,6 +164,14 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 		}
 	}
 	return s
+}
+
+// remoteID returns the id of a remote segment, or "". Two remote segments may have the same base offset.
+func (s *Segment) remoteID() string {
+	if e := cmp.Or(s.Log, s.Index, s.TimeIndex, s.TxnIndex); e != nil {
+		return e.ParsedName.RemoteID
+	}
+	return ""
 }
 
 // Indexes returns the indexes that the segment has.

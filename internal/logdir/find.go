@@ -122,7 +122,7 @@ func (s *search) searchDir(path string, l *listing, depth int, followedLink, bel
 	switch {
 	case depth > 0 && slices.ContainsFunc(l.files, func(e Entry) bool { return e.Name == RepairJournal }):
 		return // a repair keeps the files that it has replaced here
-	case kind == dirIsPartition && (depth == 0 || hasBrokerFile(l)):
+	case kind == dirIsRemoteFolder, kind == dirIsPartition && (depth == 0 || hasBrokerFile(l)):
 		if !belowSegments {
 			s.found = append(s.found, path)
 		}

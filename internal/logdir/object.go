@@ -1,7 +1,7 @@
 package logdir
 
 import (
-	"encoding/json"
+	"errors"
 	"io"
 	"strings"
 
@@ -20,6 +20,19 @@ const (
 	errEncrypted  TransformedError = "an encrypted object of tiered storage, according to its .rsm-manifest: kafsck can't read it"
 	errLFSPointer TransformedError = "a pointer of Git LFS, not the file itself: fetch that with git lfs pull"
 )
+
+// IsCompressedObject reports whether a file is a remote .log that a plugin has compressed as a whole.
+func (fsys *FS) IsCompressedObject(path string) bool {
+	name := baseName(path)
+	if !IsRemoteObject(name) || ParseName(name).Kind != KindLog {
+		return false
+	}
+	f, _, err := fsys.open(path)
+	if err == nil {
+		_ = f.Close()
+	}
+	return errors.Is(err, errCompressed)
+}
 
 // isLFSPointer reports whether a file is the placeholder that git checks out if Git LFS isn't
 // installed. A pointer has three lines, with a hash of 64 digits, and less than 1024 bytes.
@@ -54,12 +67,7 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	case name.RemoteID == "": // only an object of tiered storage can be encrypted
 		return nil
 	}
-	var manifest struct{ Encryption *struct{} } // of Aiven's plugin
-	if m, size, err := fsys.OpenFile(stem + ".rsm-manifest"); err == nil {
-		defer m.Close()
-		_ = json.NewDecoder(io.NewSectionReader(m, 0, min(size, 1<<20))).Decode(&manifest)
-	}
-	if manifest.Encryption != nil {
+	if manifest, _ := fsys.readManifest(stem + manifestExtension); manifest.encrypted {
 		return errEncrypted
 	}
 	return nil

@@ -64,7 +64,7 @@ var ErrNotKafka = errors.New("not a directory of a Kafka broker")
 //     so the name alone proves nothing.
 //   - It is a partition directory if it contains segment files, a
 //     leader-epoch-checkpoint or a partition.metadata, or if it is empty and has
-//     the name of a partition.
+//     the name of a partition. So is a folder of remote segments.
 //   - Otherwise the result is an error. If there are log directories further down,
 //     the error names them. If not, it wraps ErrNotKafka.
 //
@@ -97,7 +97,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	switch kindOfDir(path, &l) {
 	case dirIsLogDir:
 		return &Target{Path: path, LogDir: fsys.cachedDir(path, func() *Dir { return newDir(path, l) })}, nil
-	case dirIsPartition:
+	case dirIsPartition, dirIsRemoteFolder:
 		p := newPartition(path, l)
 		if link, err := fsys.readLink(path); err == nil {
 			p.Link = link
@@ -167,6 +167,7 @@ const (
 	dirIsOther dirKind = iota
 	dirIsLogDir
 	dirIsPartition
+	dirIsRemoteFolder
 )
 
 // kindOfDir classifies a directory by the rules that FS.Open describes. The strongest evidence is tested first.
@@ -181,6 +182,8 @@ func kindOfDir(path string, l *listing) dirKind {
 	switch {
 	case slices.ContainsFunc(l.files, onlyInLogDir):
 		return dirIsLogDir
+	case l.isRemoteFolder(path):
+		return dirIsRemoteFolder
 	case hasPartitionFiles && hasPartitionName:
 		return dirIsPartition
 	case slices.ContainsFunc(l.dirs, l.fs.isPartitionDir): // for example, a folder of copied partitions

@@ -19,6 +19,8 @@ type Segment struct {
 	// Snapshot is the producer snapshot with the base offset as its number: the
 	// state before the segment.
 	Snapshot *Entry
+	// Manifest is nil unless this is a remote segment of Aiven's plugin.
+	Manifest *Manifest
 }
 
 // ModTime returns the latest modification time of the log and its indexes.
@@ -54,6 +56,8 @@ type Partition struct {
 	ParsedName PartitionDir
 	HasName    bool
 	Link       string // target if the directory is a symbolic link
+	// Remote is nil unless the directory is a folder of remote segments.
+	Remote *RemoteFolder
 
 	Segments       []Segment // by base offset, as a number
 	Snapshots      []Entry   // all producer snapshots in use, by number
@@ -131,8 +135,12 @@ func newPartition(path string, l listing) *Partition {
 	p.shared.partition = p
 	p.ParsedName, p.HasName = ParsePartitionDir(baseName(l.fs.UnpackedPath(path))) // orders-0.tgz is orders-0
 	segments := map[int64]*Segment{}
-	for i := range l.files {
-		p.addFile(&l.files[i], segments)
+	if l.isRemoteFolder(path) {
+		p.addRemoteFiles(l.files)
+	} else {
+		for i := range l.files {
+			p.addFile(&l.files[i], segments)
+		}
 	}
 	for i := range l.dirs {
 		d := &l.dirs[i]
@@ -244,8 +252,13 @@ func (p *Partition) FindSegment(base int64) (int, bool) {
 }
 
 // NextBaseOffset returns the base offset of the first segment with a log after base, −1 if
-// there is none.
+// there is none. For a remote segment that overlaps the next one, it is the offset at which that segment was rolled.
 func (p *Partition) NextBaseOffset(base int64) int64 {
+	if p.Remote != nil {
+		if end, overlaps := p.Remote.overlapEnds[base]; overlaps {
+			return end
+		}
+	}
 	after := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > base })
 	for _, s := range p.Segments[after:] {
 		if s.Log != nil {

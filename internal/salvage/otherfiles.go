@@ -194,6 +194,8 @@ func (r *run) reportOtherFiles() {
 				r.reportFile(i, &e, NotInUse, "the broker doesn't read a file with this name")
 			case isControllerFile && i > 0:
 				r.reportFile(i, &e, NotInUse, "a controller's file is taken from the first replica only")
+			case p.Remote != nil && logdir.IsRemoteObject(e.Name):
+				// A manifest or a bundle of indexes describes a log, and has no records.
 			case e.ParsedName.Kind == logdir.KindUnknown:
 				r.reportFile(i, &e, Unknown, "not a file that a broker writes")
 			}

@@ -15,7 +15,7 @@ func Of(p *logdir.Partition) Facts {
 		LogStart:      LogStartOf(p),
 		CleanedTo:     CleanedToOf(p),
 		RecoveryPoint: recoveryPointOf(p),
-		NewestClosed:  newestClosed(place, p.ParsedName.Marker),
+		NewestClosed:  newestClosed(place, p),
 		Suffix:        p.ParsedName.Marker,
 		MetadataLog:   p.ParsedName.Topic == logdir.MetadataTopic,
 	}
@@ -27,7 +27,11 @@ func OfFile(e *logdir.Entry, p *logdir.Partition) Facts {
 	if !isSetAside(e) {
 		return Of(p)
 	}
-	return Facts{Place: Fact[Place]{Copy, Name}, LogStart: LogStartOf(p), CleanedTo: CleanedToOf(p)}
+	known := Facts{Place: Fact[Place]{Copy, Name}, LogStart: LogStartOf(p), CleanedTo: CleanedToOf(p)}
+	if e.ParsedName.RemoteID != "" {
+		known.NewestClosed = closedByUpload
+	}
+	return known
 }
 
 // isSetAside reports whether a segment file has a form in which no broker would load it.
@@ -48,7 +52,7 @@ func OfSegment(s *logdir.Segment, p *logdir.Partition) Facts {
 
 // PlaceOf returns only the Place of a partition.
 func PlaceOf(p *logdir.Partition) Fact[Place] {
-	if !p.HasName { // a broker only loads directories that are named TOPIC-PARTITION
+	if !p.HasName || p.Remote != nil { // a broker only loads directories that are named TOPIC-PARTITION
 		return Fact[Place]{Copy, Name}
 	}
 	return PlaceOfDir(p.LogDir())
@@ -90,13 +94,19 @@ func hasBrokerFiles(d *logdir.Dir) bool {
 	return d.Lock != nil || d.RecoveryPoints != nil || d.HighWatermarks != nil || !d.Meta().Absent()
 }
 
-func newestClosed(place Fact[Place], suffix logdir.Marker) Fact[bool] {
+// closedByUpload applies to remote segments, because a broker only uploads a segment after it has rolled it.
+var closedByUpload = Fact[bool]{true, Name}
+
+func newestClosed(place Fact[Place], p *logdir.Partition) Fact[bool] {
+	if p.Remote != nil {
+		return closedByUpload
+	}
 	if place.Value == Copy {
 		// Indexes without preallocated space prove nothing, because a copy may have dropped the zeros.
 		return Fact[bool]{}
 	}
 	// A broker neither closes nor reads a log that waits for its deletion.
-	closed := place.Value == CleanShutdown && suffix != logdir.Delete
+	closed := place.Value == CleanShutdown && p.ParsedName.Marker != logdir.Delete
 	return Fact[bool]{closed, place.Source}
 }
 

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -48,4 +49,20 @@ func (s *Store) IsLogDirOfBroker(d *logdir.Dir) bool {
 func (s *Store) isStrayDir(d *logdir.Dir) bool {
 	leadsThere := func(t *logdir.Target) bool { return t.FoundBySearch && t.EnclosingLogDir() == d }
 	return d != nil && slices.ContainsFunc(s.targets, leadsThere) && !slices.Contains(s.Dirs(), d)
+}
+
+// isAboutBrokerDisks reports whether the command is about what a broker has on its own disks, as status and usage are.
+func (s *Store) isAboutBrokerDisks() bool { return s.options.ConfigDirs || s.options.NoLooseFolders }
+
+// dropRemoteFolders leaves out the folders of remote segments, which is an error if nothing else remains.
+func (s *Store) dropRemoteFolders() {
+	isRemote := func(t *logdir.Target) bool { return t.Partition != nil && t.Partition.Remote != nil }
+	local := slices.DeleteFunc(slices.Clone(s.targets), isRemote)
+	if len(local) == 0 && len(s.targets) > 0 {
+		path := s.targets[0].Path
+		err := fmt.Errorf("%s: %w: it has remote segments, which no broker loads at startup. To check them, use kafsck sanity-check", path, logdir.ErrNotKafka)
+		s.pathErrors = append(s.pathErrors, &PathError{path, err})
+		s.searched = nil // so that no note calls the segments skipped
+	}
+	s.targets = local
 }

@@ -17,6 +17,7 @@ import (
 // siblings are the paths that were named in one directory.
 type siblings struct {
 	names                           map[string]bool
+	hasRemoteObject                 bool
 	hasPartition, hasLog            bool
 	hasLogDirFile, hasPartitionFile bool // such as meta.properties (log dir) and partition.metadata (partition)
 }
@@ -27,6 +28,7 @@ func (g *siblings) add(name string) {
 	kind := logdir.ParseName(name).Kind
 	g.hasPartition = g.hasPartition || partition
 	g.hasLog = g.hasLog || kind == logdir.KindLog
+	g.hasRemoteObject = g.hasRemoteObject || logdir.IsRemoteObject(name)
 	g.hasLogDirFile = g.hasLogDirFile || kind.About().InLogDir
 	g.hasPartitionFile = g.hasPartitionFile || kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
 }
@@ -41,7 +43,8 @@ func (g *siblings) isWholeDir(dir string) bool {
 	// such as orders-0/partition.metadata, asks about that file even if no other one is left.
 	passesWithoutLog := hasPartitionName && len(g.names) > 1
 	isPartition := g.hasPartitionFile && (g.hasLog || passesWithoutLog)
-	if !isLogDir && !isPartition {
+	isRemoteFolder := g.hasRemoteObject && g.hasLog && len(g.names) > 1
+	if !isLogDir && !isPartition && !isRemoteFolder {
 		return false
 	}
 	entries, err := os.ReadDir(dir)

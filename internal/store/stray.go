@@ -20,7 +20,7 @@ type stray struct {
 	path   string
 	root   string      // the PATH below which it is
 	kind   logdir.Kind // KindUnknown for an archive
-	plain  bool        // it isn't compressed, and has the name that a broker gives a local segment
+	plain  bool        // it isn't compressed, and has the name that a broker gives a segment
 	backup bool        // see foundFile.isBackup
 
 	reading Reading      // whether it is read
@@ -179,7 +179,7 @@ func (s *straySearch) straysIn(dir string, names []string, consider func(name st
 			continue
 		}
 		file.kind = class.Kind
-		file.plain = parsed.Canonical && parsed.RemoteID == ""
+		file.plain = parsed.Canonical
 		file.backup = found.isBackup()
 		// Skip a file that the run reads by another path: as an archive that the user gave, as a target, or as a
 		// segment's file in a partition.
@@ -274,7 +274,7 @@ func (s *straySearch) adoptIn(dir string, names []string) {
 func (s *straySearch) factsOf(file *stray) strayFacts {
 	facts := strayFacts{
 		index:        file.kind.IsIndex(),
-		packed:       packed.Is(s.fs.UnpackedPath(file.path)),
+		packed:       packed.Is(s.fs, file.path),
 		backup:       file.backup,
 		topicsChosen: s.Filter().ChoosesPartitions(),
 	}
@@ -377,7 +377,7 @@ func (s *straySearch) adoptArchive(path string) {
 
 // adopt makes a target of a directory or a file.
 func (s *straySearch) adopt(path string) {
-	t, err := s.fs.Open(path)
+	t, err := s.openTarget(path)
 	if err != nil {
 		s.pathErrors = append(s.pathErrors, &PathError{path, err})
 		return

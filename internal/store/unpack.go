@@ -111,6 +111,43 @@ func (s *Store) replaceCompressed(path string) {
 	}
 }
 
+// openTarget is FS.Open, but it also decompresses the remote segments that their plugin has compressed.
+func (s *Store) openTarget(path string) (*logdir.Target, error) {
+	t, err := s.fs.Open(path)
+	switch {
+	case err != nil, !s.options.Archives, s.isAboutBrokerDisks():
+	case t.File != nil:
+		if t.File.ParsedName.RemoteID != "" && s.replaceObjects(t.File.Segment().Log) {
+			s.fs.Forget() // the listing of its directory has the size of the compressed file
+			return s.fs.Open(path)
+		}
+	case t.Partition != nil && t.Partition.Remote != nil:
+		var logs []*logdir.Entry
+		for _, segment := range s.Filter().Segments(t.Partition.Segments) {
+			logs = append(logs, segment.Log)
+		}
+		if s.replaceObjects(logs...) {
+			return s.fs.Open(path)
+		}
+	}
+	return t, err
+}
+
+// replaceObjects reports whether it has decompressed any of the logs, which may be nil. If that fails, for example
+// because an object is incomplete, its readers report it as compressed, and so as not checked.
+func (s *Store) replaceObjects(logs ...*logdir.Entry) (replaced bool) {
+	for _, log := range logs {
+		if log == nil || !s.fs.IsCompressedObject(log.Path) {
+			continue
+		}
+		if unpacked, err := s.unpackFound(log.Path); err == nil && !unpacked.Archive {
+			s.fs.Replace(log.Path, unpacked.Path)
+			replaced = true
+		}
+	}
+	return replaced
+}
+
 // causeOf turns an error from unpacking a file into a clause without the path, for use in a longer message. A
 // refusal, which says what kind of file it is, begins with a verb, and gets "it" as its subject.
 func causeOf(path string, err error) string {

@@ -30,6 +30,8 @@ type RebuildRun struct {
 	ReadOnly bool
 	// Archived means that the files to rebuild are in an archive.
 	Archived bool
+	// Remote means that they belong to remote segments.
+	Remote bool
 }
 
 // FollowUp is the kind of step that follows rebuild-index.
@@ -48,12 +50,14 @@ const (
 	OtherOutDir             // run again, with an empty output directory
 	UpgradeKafka            // use a Kafka release that can read the logs
 	ExamineLeftOut          // check the files that the run skipped, or whether a missing .log means lost records
+	WriteForUpload          // write the indexes of remote segments to an output directory
+	Upload                  // replace those in remote storage by the new files
 )
 
 // FollowUp chooses the next step. TooNew comes before LogDamaged, because a release that is too old also makes
 // intact files look damaged.
 func (r RebuildRun) FollowUp() FollowUp {
-	writable := !r.Archived && !r.ReadOnly
+	writable := !r.Archived && !r.Remote && !r.ReadOnly
 	switch {
 	case r.TooNew:
 		return UpgradeKafka
@@ -78,6 +82,10 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return WriteDenser
 	case !r.Needed:
 		return NoFollowUp
+	case r.Remote && r.ToOutDir:
+		return Upload
+	case r.Remote:
+		return WriteForUpload
 	case r.Archived:
 		return UseOriginals
 	// A run in place would fail, so the user must copy the new files once the file system is writable again.

@@ -42,6 +42,9 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 	onlyIndexes := firstOther < 0
 	worst := findings[max(firstOther, 0)]
 	p, d := partitionAndLogDir(s, worst.File)
+	if p != nil && p.Remote != nil && !worst.Code.Unchecked() {
+		return forRemoteFolder(p.Path, worst)
+	}
 	if torn := tornEndOfCopy(s, findings, worst); torn != nil {
 		return forIncompleteCopy(s, p, findings, torn)
 	}

@@ -137,8 +137,9 @@ type rebuildView struct {
 	neededExist bool     // some of the needed files exist; otherwise all are missing
 	sparse      []string // the partitions with an .index that is intact, but skips long parts of the log
 
-	readOnly bool                // one of the partitions is read-only
-	outFiles map[string][]string // what was written to --out-dir, by partition
+	onlyRemote bool                // all segments are remote ones
+	readOnly   bool                // one of the partitions is read-only
+	outFiles   map[string][]string // what was written to --out-dir, by partition
 }
 
 // printPlan prints the result for one segment, and counts it for the summary.
@@ -153,6 +154,8 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 			v.readOnly = v.fsys.ReadOnly(dir)
 		}
 	}
+	isRemote := logdir.ParseName(filepath.Base(plan.Log)).RemoteID != ""
+	v.onlyRemote = isRemote && (v.onlyRemote || v.segments == 0)
 	v.segments++
 	if len(plan.Files) > 0 {
 		v.compared++

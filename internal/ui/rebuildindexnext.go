@@ -35,6 +35,7 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		Sparse:     len(v.sparse) > 0,         // some index is intact, but has too few entries
 		ReadOnly:   v.readOnly,
 		Archived:   v.FromArchive || onlyInArchives,
+		Remote:     v.onlyRemote,
 	}
 }
 
@@ -75,6 +76,10 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 		step := advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
 		step.Why = "kafsck can't change compressed or archived files, so the originals still need the rebuild"
 		return step
+	case triage.WriteForUpload:
+		return triage.RebuildRemoteIndexes(v.partitions...)
+	case triage.Upload:
+		return triage.UploadIndexes()
 	case triage.CopyBack:
 		return v.copyBack()
 	}
@@ -83,6 +88,9 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 
 func (v *rebuildView) examineLog() advice.Step {
 	step := advice.Do("find out how to repair the log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
+	if v.onlyRemote {
+		step.Commands = []advice.Command{advice.Kafsck("sanity-check").Paths(v.damagedLog)}
+	}
 	step.Why = "the log itself is damaged, and a new index can't fix that"
 	if v.onlySnapshots() {
 		step.Instruction = "find out how to repair it"

@@ -47,8 +47,9 @@ func (a *PartitionState) missingExplains(f *finding.Finding) bool {
 		i := sort.Search(len(a.Missing), func(i int) bool { return a.Missing[i].Last >= f.Offset })
 		return i < len(a.Missing) && a.Missing[i].First <= f.Offset
 	case f.Code == finding.SnapshotMismatch:
-		// A producer snapshot covers the offsets below the one in its name, so it includes lost batches.
-		return name.BaseOffset > a.Missing[0].First
+		// A producer snapshot covers the offsets below the one in its name, so it includes lost batches. The name
+		// of a remote one doesn't show that offset.
+		return name.BaseOffset > a.Missing[0].First || name.RemoteID != ""
 	case name.Kind == logdir.KindLog, name.Kind.IsIndex() && f.Code != finding.FileOrphan:
 		return false
 	}

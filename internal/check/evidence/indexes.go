@@ -23,7 +23,7 @@ func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.NextOffset) {
 		return nil
 	}
-	var evidence []finding.Claim
+	evidence := manifestEvidence(s, end)
 	add := func(e *logdir.Entry, offset int64) {
 		evidence = append(evidence, finding.Claim{File: e.Path, Says: fmt.Sprintf("it has an entry for offset %d", offset), LastOffset: offset})
 	}

@@ -144,6 +144,8 @@ func (a *stateBuilder) logAt(base int64) string {
 	if i := a.segmentFrom(base); i < len(a.partition.Segments) {
 		if s := &a.partition.Segments[i]; s.BaseOffset == base && s.Log != nil {
 			return s.Log.Path
+		} else if s.BaseOffset == base && a.partition.Remote != nil && s.Index != nil { // its name has the segment's id
+			return logdir.SiblingPath(s.Index.Path, logdir.KindLog)
 		}
 	}
 	return filepath.Join(a.partition.Path, logdir.FileName(base, logdir.KindLog))
@@ -306,6 +308,8 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	switch {
 	case unreadable != "":
 		f.Broker = "kafsck can't tell whether they are lost"
+	case a.partition.Remote != nil:
+		f.Broker = "if remote storage lacks them too, consumers can't read these offsets once the local segments have expired"
 	case maxOffset < a.StartOffset: // before the first log; once this replica leads, its followers delete the offsets too
 		f.Broker = followersDeleteToo
 	case maxOffset < math.MaxInt64 && m.Position >= 0: // a log is cut short, perhaps in a batch, where recovery truncates it

@@ -62,9 +62,7 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 // namesSegment reports whether a file is named like a segment. A negative base offset doesn't
 // count, although a broker parses it.
 func namesSegment(e *logdir.Entry) bool {
-	// RemoteID is the segment id in a name from tiered storage, as in OFFSET-ID.log.
-	isLocalLog := e.ParsedName.Kind == logdir.KindLog && e.ParsedName.RemoteID == ""
-	return isLocalLog && e.ParsedName.HasOffset && e.ParsedName.BaseOffset >= 0
+	return e.ParsedName.Kind == logdir.KindLog && e.ParsedName.HasOffset && e.ParsedName.BaseOffset >= 0
 }
 
 // Carved returns a log that was found in other files. It is one range of batches, or the two

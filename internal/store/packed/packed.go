@@ -37,11 +37,11 @@ var Extensions = append([]string{"gz", "zst", "zstd", "bz2", "xz"}, archiveExten
 
 // Is reports whether path is an input that Open can unpack. It is always false for a name that a
 // broker writes, because an archive under such a name is damage.
-func Is(path string) bool {
+func Is(fsys *logdir.FS, path string) bool {
 	if path == Stdin {
 		return true
 	}
-	info, err := os.Stat(path)
+	info, err := fsys.Stat(path)
 	switch {
 	case err != nil:
 		return false
@@ -53,7 +53,7 @@ func Is(path string) bool {
 	case slices.Contains(Extensions, extension(path)):
 		return true
 	}
-	content := func() sniff.Content { return logdir.Disk.Head(path).Content }
+	content := func() sniff.Content { return fsys.Head(path).Content }
 	return logdir.Classify(logdir.Clues{Name: info.Name(), Content: content}).Form == logdir.Packed
 }
 
@@ -158,6 +158,10 @@ func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
 	if err != nil {
 		return err
 	}
+	// The FS refuses to open a compressed object, so that no reader takes it for a damaged log.
+	if fsys.IsCompressedObject(name) {
+		return u.openObject(fsys.UnpackedPath(name), info)
+	}
 	if !info.Mode().IsRegular() {
 		pipe, err := os.Open(name)
 		if err != nil {
@@ -176,6 +180,16 @@ func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
 	}
 	u.name, u.file, u.modTime, u.input = info.Name(), io.NewSectionReader(f, 0, size), info.ModTime(), size
 	return u.unpack(u.file)
+}
+
+func (u *unpacker) openObject(path string, info fs.FileInfo) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	u.name, u.modTime, u.input = info.Name(), info.ModTime(), info.Size()
+	return u.unpack(f)
 }
 
 func (u *unpacker) unpack(in io.Reader) error {

@@ -1,0 +1,244 @@
+package cmd
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// downloadedBucket returns a copy of the folder of one topic in testdata/bucket.
+func downloadedBucket(t *testing.T, topic string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/bucket")); err != nil {
+		t.Fatal(err)
+	}
+	return matching(t, filepath.Join(dir, topic+"-*", "0"))[0]
+}
+
+// storedLedger returns a folder of LocalTieredStorage whose transactions span segments.
+func storedLedger(t *testing.T) string {
+	t.Helper()
+	return matching(t, filepath.Join(fixture.Incident(t, "tiered"), "store", "ledger-0-*"))[0]
+}
+
+func objectOf(t *testing.T, folder string, base int64, extension string) string {
+	t.Helper()
+	return matching(t, filepath.Join(folder, fmt.Sprintf("%020d-*%s", base, extension)))[0]
+}
+
+func removeAll(t *testing.T, paths ...string) {
+	t.Helper()
+	for _, path := range paths {
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func expectOutput(t *testing.T, wantCode int, pattern string, args ...string) {
+	t.Helper()
+	if code, said := withInput(t, nil, args...); code != wantCode || !regexp.MustCompile(pattern).MatchString(said) {
+		t.Errorf("%v: exit %d, want %d and %q:\n%s", args, code, wantCode, pattern, said)
+	}
+}
+
+func TestARemoteFolderIsAPartition(t *testing.T) {
+	for _, folder := range []string{downloadedBucket(t, "lz4"), storedLedger(t)} {
+		expectOutput(t, 0, "healthy: 0 errors, 0 warnings", "sanity-check", folder)
+		expectOutput(t, 0, "healthy: 0 errors, 0 warnings", append([]string{"sanity-check"}, matching(t, filepath.Join(folder, "*"))...)...)
+		expectOutput(t, 0, "the record at offset 300", "lookup", "--offset", "300", folder)
+		expectOutput(t, 0, `no problem: examined \d+ indexes`, "index", folder)
+		expectOutput(t, 0, "^(lz4|ledger) 0 300\n$", "dump", "-f", `%t %p %o\n`, "--from-offset", "300", "--to-offset", "300", folder)
+		expectOutput(t, 0, "no index is damaged", "rebuild-index", folder)
+		expectOutput(t, 0, `-0: kept .* offsets 0 to (599|1456), in \d segments\n  written to .*\n(Read|  transactions)`, "salvage", folder, "--out-dir", filepath.Join(t.TempDir(), "out"))
+		expectOutput(t, 1, "doesn't change remote segments", "rebuild-index", "--in-place", folder)
+		expectOutput(t, 1, "it has remote segments", "repair", folder)
+	}
+}
+
+func TestCompressedObjectsAreRead(t *testing.T) {
+	folder := downloadedBucket(t, "hole")
+	expectOutput(t, 3, `(?s)records-missing.*offsets 120–239.*1 error, 0 warnings.* 480 records`, "sanity-check", folder)
+	expectOutput(t, 0, "120 records", "sanity-check", objectOf(t, folder, 240, ".log"))
+	if _, said := withInput(t, nil, "salvage", folder, "--out-dir", filepath.Join(t.TempDir(), "out")); !strings.Contains(said, "with 480 records") {
+		t.Error(said)
+	}
+}
+
+func TestAMissingOrShortObjectIsFound(t *testing.T) {
+	for _, download := range []func() string{func() string { return downloadedBucket(t, "lz4") }, func() string { return storedLedger(t) }} {
+		folder := download()
+		logs := matching(t, filepath.Join(folder, "*.log"))
+		for i, log := range logs {
+			intact := contentOf(t, log)
+			firstBatch := intact[:batchtest.ValidBytes(intact[:len(intact)/2])]
+			for _, short := range [][]byte{nil, firstBatch, intact[:len(intact)-1]} {
+				putFile(t, log, short)
+				expectOutput(t, 3, "download the files of that segment again", "sanity-check", folder)
+			}
+			removeAll(t, log)
+			expectOutput(t, 3, "records-missing", "sanity-check", folder)
+			putFile(t, log, intact)
+			// Without any of its files, only the neighbours show that a segment is missing.
+			if isInner := i > 0 && i < len(logs)-1; isInner {
+				without := download()
+				removeAll(t, matching(t, filepath.Join(without, strings.TrimSuffix(filepath.Base(log), "log")+"*"))...)
+				expectOutput(t, 3, `(?s)records-missing.*damaged: 1 error, 0 warnings`, "sanity-check", without)
+			}
+		}
+	}
+}
+
+func TestTheIndexesOfAivensPluginAreChecked(t *testing.T) {
+	folder := downloadedBucket(t, "lz4")
+	bundle := objectOf(t, folder, 230, ".indexes")
+	intact := contentOf(t, bundle)
+	putFile(t, bundle, slices.Concat(batchtest.Noise(1, 32), intact[32:]))
+	expectOutput(t, 3, "next: kafsck rebuild-index --only-damaged --out-dir OUT", "sanity-check", folder)
+	out := filepath.Join(t.TempDir(), "out")
+	expectOutput(t, 0, "replace the damaged indexes in remote storage", "rebuild-index", "--only-damaged", "--out-dir", out, folder)
+	if rebuilt := contentOf(t, objectOf(t, filepath.Join(out, "lz4-*", "0"), 230, ".index")); !bytes.Equal(rebuilt, intact[:32]) {
+		t.Errorf("rebuilt %x", rebuilt)
+	}
+}
+
+// Whichever segments were downloaded, a .txnindex is either the uploaded one or refused.
+func TestATxnIndexOfRemoteSegmentsIsNeverGuessed(t *testing.T) {
+	whole := storedLedger(t)
+	logs := matching(t, filepath.Join(whole, "*.log"))
+	rebuilt, refused := 0, 0
+	for seed := range uint64(16) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		folder := filepath.Join(t.TempDir(), filepath.Base(whole))
+		extensions := [][]string{{".log"}, {".log", ".snapshot"}}[seed%2]
+		for _, log := range logs {
+			if isSkipped := seed > 1 && random.IntN(4) == 0; isSkipped {
+				continue
+			}
+			for _, extension := range extensions {
+				file := strings.TrimSuffix(log, ".log") + extension
+				saved(t, filepath.Join(folder, filepath.Base(file)), contentOf(t, file))
+			}
+		}
+		out := filepath.Join(t.TempDir(), "out")
+		code, said := withInput(t, nil, "rebuild-index", "--out-dir", out, folder)
+		written, _ := filepath.Glob(filepath.Join(out, filepath.Base(whole), "*.txnindex"))
+		for _, file := range written {
+			if !bytes.Equal(contentOf(t, file), contentOf(t, filepath.Join(whole, filepath.Base(file)))) {
+				t.Errorf("seed %d: %s isn't the uploaded one:\n%s", seed, filepath.Base(file), said)
+			}
+		}
+		absent := len(matching(t, filepath.Join(folder, "*.log"))) - len(written)
+		if absent > 0 && (code == 0 || seed <= 1) {
+			t.Errorf("seed %d: %d files are absent, and the exit code is %d:\n%s", seed, absent, code, said)
+		}
+		rebuilt += len(written)
+		refused += absent
+	}
+	if rebuilt == 0 || refused == 0 {
+		t.Errorf("%d rebuilt, %d refused", rebuilt, refused)
+	}
+}
+
+// People also rename downloaded segments, so that they look like local ones.
+func TestATxnIndexIsNotBuiltAcrossAnUnexplainedGap(t *testing.T) {
+	whole := storedLedger(t)
+	dir := filepath.Join(t.TempDir(), "ledger-0")
+	for _, base := range []int64{546, 911} {
+		saved(t, filepath.Join(dir, logdir.FileName(base, logdir.KindLog)), contentOf(t, objectOf(t, whole, base, ".log")))
+	}
+	expectOutput(t, 1, "911.log: .* the offsets 730 to 910, which aren't in this copy", "rebuild-index", "--in-place", dir)
+	if written := matching(t, filepath.Join(dir, "*911.*index")); len(written) != 2 {
+		t.Errorf("want only the .index and the .timeindex: %v", written)
+	}
+}
+
+// replicaWithOtherRolls writes the records of a remote folder as a local partition whose segments begin at other
+// offsets, with all its indexes and snapshots. It returns the directory and the base offsets.
+func replicaWithOtherRolls(t *testing.T, random *rand.Rand, folder string) (dir string, bases []int64) {
+	t.Helper()
+	var log []byte
+	for _, path := range matching(t, filepath.Join(folder, "*.log")) {
+		log = append(log, contentOf(t, path)...)
+	}
+	segments := map[int64][]byte{}
+	for b, err := range recordbatch.NewScanner(bytes.NewReader(log), int64(len(log)), recordbatch.Options{}).Batches() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(bases) == 0 || random.IntN(25) == 0 {
+			bases = append(bases, b.Offset)
+		}
+		base := bases[len(bases)-1]
+		segments[base] = append(segments[base], b.Data...)
+	}
+	dir = filepath.Join(t.TempDir(), "ledger-0")
+	for base, data := range segments {
+		saved(t, filepath.Join(dir, logdir.FileName(base, logdir.KindLog)), data)
+	}
+	expectOutput(t, 0, "wrote", "rebuild-index", "--in-place", "--kinds", "offset,time,txn,snapshot", dir)
+	return dir, bases
+}
+
+// committedOffsets returns each offset that a read_committed consumer gets once, sorted as text.
+func committedOffsets(t *testing.T, path string) []string {
+	t.Helper()
+	var out, notes bytes.Buffer
+	if code := Run(t.Context(), []string{"dump", "--committed", "-f", `%o\n`, path}, Streams{Out: &out, Err: &notes}); code != 0 {
+		t.Errorf("%s: exit %d: %s", path, code, &notes)
+	}
+	return slices.Compact(slices.Sorted(strings.Lines(out.String())))
+}
+
+// A new leader continues with its own segment that has the first offset which isn't uploaded yet.
+func TestOverlappingUploadsAreNoDamage(t *testing.T) {
+	const firstNotUploaded = 730
+	whole := storedLedger(t)
+	committed := committedOffsets(t, whole)
+	for seed := range uint64(8) {
+		folder := filepath.Join(t.TempDir(), filepath.Base(whole))
+		for _, file := range matching(t, filepath.Join(whole, "*")) {
+			if name := filepath.Base(file); logdir.ParseName(name).BaseOffset < firstNotUploaded {
+				saved(t, filepath.Join(folder, name), contentOf(t, file))
+			}
+		}
+		replica, bases := replicaWithOtherRolls(t, rand.New(rand.NewPCG(seed, 0)), whole)
+		ends := append(bases[1:], 1457)
+		for i, base := range bases {
+			if ends[i] <= firstNotUploaded {
+				continue
+			}
+			numbers := map[logdir.Kind]int64{logdir.KindLog: base, logdir.KindOffsetIndex: base, logdir.KindTimeIndex: base, logdir.KindTxnIndex: base, logdir.KindProducerSnapshot: ends[i]}
+			for kind, number := range numbers {
+				if content, err := os.ReadFile(filepath.Join(replica, logdir.FileName(number, kind))); err == nil {
+					saved(t, filepath.Join(folder, fmt.Sprintf("%020d-%s%s", base, strings.Repeat("b", 22), kind)), content)
+				}
+			}
+		}
+		expectOutput(t, 0, "0 errors, 0 warnings", "sanity-check", folder)
+		expectOutput(t, 0, "", "dump", "--only-damaged", folder)
+		expectOutput(t, 0, "no index is damaged", "rebuild-index", "--only-damaged", folder)
+		out := filepath.Join(t.TempDir(), "out")
+		expectOutput(t, 0, "kept 277 batches", "salvage", folder, "--out-dir", out)
+		for _, path := range []string{folder, filepath.Join(out, "ledger-0")} {
+			if got := committedOffsets(t, path); !slices.Equal(got, committed) {
+				t.Errorf("%s has %d committed records instead of %d", path, len(got), len(committed))
+			}
+		}
+		if t.Failed() {
+			t.Fatalf("seed %d, segments at %v", seed, bases)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package evidence
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// manifestEvidence returns what the manifest of a remote segment says about offsets after the end of its log.
+func manifestEvidence(s *logdir.Segment, end End) []finding.Claim {
+	m := s.Manifest
+	// Damage at the end of the log has its own finding, and may hide the last batches.
+	if m == nil || m.LastOffset < end.NextOffset || len(end.Damage) > 0 {
+		return nil
+	}
+	return []finding.Claim{{File: m.Path, Says: fmt.Sprintf("the segment was uploaded up to offset %d", m.LastOffset), LastOffset: m.LastOffset}}
+}
+
+// UnexplainedGaps returns the gaps between the logs of p that are neither a proven loss, nor next to a sign of
+// compaction. In a copy, they are probably segments that nobody has copied.
+func (a *PartitionState) UnexplainedGaps(p *logdir.Partition) (gaps []offsets.Span) {
+	logs := p.Logs()
+	for i := 1; i < len(logs); i++ {
+		before, after := &logs[i-1], &logs[i]
+		gap := offsets.Span{First: a.SegmentEnds[before.ParsedName.BaseOffset].NextOffset, Last: after.ParsedName.BaseOffset - 1}
+		isProven := slices.ContainsFunc(a.Missing, func(m Missing) bool { return gap.Overlaps(offsets.Span{First: m.First, Last: m.Last}) })
+		if gap.First <= gap.Last && !isProven && !showsCompaction(before) && !showsCompaction(after) {
+			gaps = append(gaps, gap)
+		}
+	}
+	return gaps
+}
+
+func showsCompaction(log *logdir.Entry) bool {
+	f, size, err := log.Open()
+	if err != nil {
+		return false // whoever reads the log reports the error
+	}
+	defer f.Close()
+	var t traces
+	t.read(f, size, log.ParsedName.BaseOffset, 0)
+	return t.any() || size == 0
+}

@@ -1,0 +1,33 @@
+package triage
+
+import (
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// forRemoteFolder returns the step for the worst finding in a folder of remote segments. kafsck changes nothing there,
+// because the folder is only a download, or else a store that brokers are using.
+func forRemoteFolder(folder string, worst *finding.Finding) advice.Step {
+	if worst.Code.Area() == finding.AreaIndex {
+		return RebuildRemoteIndexes(folder)
+	}
+	step := advice.Do("download the files of that segment again, and repeat the check")
+	step.Why = "the download may be incomplete"
+	step.More = []advice.Step{advice.Do("if remote storage has the same fault, save the intact records",
+		advice.Kafsck("salvage").Paths(folder).With(advice.Literal("--out-dir"), advice.Out))}
+	return step
+}
+
+// RebuildRemoteIndexes returns the step that writes new indexes for folders of remote segments.
+func RebuildRemoteIndexes(folders ...string) advice.Step {
+	return advice.Do("write new indexes, which you can then upload",
+		advice.Kafsck("rebuild-index", "--only-damaged", "--out-dir").With(advice.Out).Paths(folders...))
+}
+
+// UploadIndexes returns the step after new indexes for remote segments were written.
+func UploadIndexes() advice.Step {
+	step := advice.Do("replace the damaged indexes in remote storage by the new files")
+	step.Why = "remote storage still has the old indexes"
+	step.More = []advice.Step{advice.Do("then stop each broker in turn, and delete the files in its remote-log-index-cache")}
+	return step
+}
