@@ -117,7 +117,11 @@ func (l Layout) description(f *finding.Finding) []string {
 	// The errors of the operating system begin with the path or the name, which the place already has.
 	found := strings.TrimPrefix(f.Message, f.File+": ")
 	found = strings.TrimPrefix(found, filepath.Base(f.File)+": ")
-	return slices.Concat(l.place("place", f), l.sentence("found", found), l.sentence("effect", f.Broker))
+	lines := slices.Concat(l.place("place", f), l.sentence("found", found), l.sentence("effect", f.Broker))
+	if next := f.Detail.ContinueOffset; next != nil {
+		lines = append(lines, l.sentence("resume", "a consumer can continue at offset "+text.Int(*next))...)
+	}
+	return lines
 }
 
 func (l Layout) otherPlaces(findings []*finding.Finding) (lines []string) {

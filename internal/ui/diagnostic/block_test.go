@@ -27,11 +27,13 @@ func badBatch(file string, position, records int64) *finding.Finding {
 
 func TestRepeatedFindingsShareABlock(t *testing.T) {
 	findings := []*finding.Finding{badBatch("a-0/0.log", 0, 1), badBatch("b-0/0.log", 200, 5), badBatch("c-0/0.log", 300, 2)}
+	findings[1].Detail.ContinueOffset = new(int64(20))
 	want := [][]string{{
 		"error batch-crc-mismatch: a batch's checksum is wrong (3 places)",
 		"  place:  b-0/0.log, position 200 (offsets 10–14)",
 		"  found:  the checksums differ",
 		"  effect: consumers stop here",
+		"  resume: a consumer can continue at offset 20",
 		"  also:   c-0/0.log, position 300 (offsets 10–11)",
 		"  also:   a-0/0.log, position 0 (offset 10)",
 		"  fix:    restore this part of the log from another replica or a backup",
