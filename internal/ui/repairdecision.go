@@ -15,9 +15,6 @@ import (
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
-// This file prints the decisions of kafsck repair: the problems that it leaves to the operator, for example because a
-// fix would give up records.
-
 // decisionTitle is the coloured word with which a decision begins, and the words between that and its path.
 type decisionTitle struct{ label, beforePath string }
 
