@@ -191,3 +191,14 @@ func (b tieredBroker) repairsSafely(keepsAll bool) {
 		b.Errorf("the advice doesn't end: %s, then %s", describe(second.Plan), describe(again.Plan))
 	}
 }
+
+func TestAnUnknownSettingCountsAsTieredOnATieredBroker(t *testing.T) {
+	withCache := func() *scene {
+		return zooKeeper(t, "ab/c|d").remove("0/t-0/*00.*").write("0/remote-log-index-cache/x", "")
+	}
+	o := withCache().plans("unseen-replica? 0/t-0")
+	choices := o.decision().Choices
+	repairtest.Mentions(t, choices[len(choices)-1].Instruction, "tiered storage", true)
+
+	withCache().write("0"+leaderEpochs, garbage).repair().leaves("0"+leaderEpochs, garbage)
+}

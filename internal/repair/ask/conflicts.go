@@ -169,7 +169,7 @@ func (q Partition) offerToKeepOne(d *decision.Decision) {
 	if q.Seen.Compacted() {
 		reason += ". Keys may lose their latest values, and deleted keys may come back"
 	}
-	reason += remoteCaution(q.remote())
+	reason += q.remoteCaution()
 	repair := q.Commands.ApplyAlone(q.Seen.Name.String(), slices.Concat(q.acceptFlags(), PreferFlags(kept)))
 	d.Choices = append(d.Choices, advice.Change(reason, moveApart(moved)...).Then(repair))
 }

@@ -71,19 +71,21 @@ func download(remote tiered.Remote, partition string) string {
 
 // remoteCaution returns a sentence about what an accepted loss does to the remote records, with the full stop before it,
 // or "".
-func remoteCaution(remote tiered.Remote) string {
-	switch {
+func (q Partition) remoteCaution() string {
+	switch remote := q.remote(); {
 	case remote.Orphans != nil:
-		return ". Caution: the topic uses tiered storage, or may, and Kafka then deletes " + remoteText(remote.Orphans) + " from remote storage"
+		return ". Caution: Kafka then deletes " + remoteText(remote.Orphans) + " from remote storage"
 	case remote.Hidden != nil:
 		return ". Caution: consumers then skip " + remoteText(remote.Hidden) + " even if remote storage has them, as long as the broker keeps the repaired segment"
+	case !remote.Tiered() && tiered.SettingUnknown(q.Cluster.Store, q.Seen):
+		return ". Caution: this broker uses tiered storage. If the topic does too, this can hide its remote records, so give --leaders first, which shows that"
 	}
 	return ""
 }
 
 func remoteText(spans offsets.Spans) string {
 	if unknownEnd := spans.End() == math.MaxInt64; unknownEnd {
-		return "all of the partition's records"
+		return "all records of the partition"
 	}
 	return spans.String()
 }

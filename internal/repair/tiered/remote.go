@@ -53,11 +53,21 @@ func Of(s *store.Store, p *survey.Partition) Remote {
 // mayBeTiered reports whether a replica has lost both files that would show remote offsets, on a broker that uses
 // tiered storage, and nothing else has the topic's settings.
 func mayBeTiered(r *survey.Replica, bounds tier.Range) bool {
-	if bounds.Enabled.Source != tier.Unknown || r.LogDir.Evidence.Listing.RemoteIndexCache == nil {
+	if !settingUnknown(r, bounds) {
 		return false
 	}
 	hasLogStart := situation.LogStartOf(r.Listing).Source == situation.CheckpointLine
 	return !hasLogStart && !r.Listing.Epochs().OK() && r.Listing.FirstBase() > 0
+}
+
+// SettingUnknown reports whether a partition is on a broker that uses tiered storage, and nothing shows whether its topic
+// does.
+func SettingUnknown(s *store.Store, p *survey.Partition) bool {
+	return slices.ContainsFunc(p.Local(), func(r *survey.Replica) bool { return settingUnknown(r, s.Bounds(r.Listing)) })
+}
+
+func settingUnknown(r *survey.Replica, bounds tier.Range) bool {
+	return bounds.Enabled.Source == tier.Unknown && r.LogDir.Evidence.Listing.RemoteIndexCache != nil
 }
 
 // New returns the remote part of a tiered partition with these uploads.
