@@ -5,9 +5,6 @@ import (
 	"strings"
 )
 
-// A Command is a command line that kafsck suggests, as a list of words. A Word has a text, and a syntax that follows
-// the text unquoted. A placeholder such as OUT, which the operator should replace, has only a syntax.
-
 // WithFlags returns a copy of c with those of the flags that it doesn't have with the same value.
 // The operator may have typed a flag already, because earlier advice had it.
 func (c Command) WithFlags(flags Command) Command {

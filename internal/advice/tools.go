@@ -16,10 +16,6 @@ type Tools struct {
 	Local bool
 }
 
-// A Command is a list of shell words. Run begins one, Args adds plain arguments, Flag adds a flag with its value,
-// and With adds special words: a Placeholder that the operator fills in, or the operators RedirectTo (>), Pipe (|) and
-// "and" (&&).
-
 // LeadersFile is the name that advice gives to the saved output of DescribeTopics.
 const LeadersFile = "topics.txt"
 

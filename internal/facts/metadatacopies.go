@@ -13,9 +13,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Every KRaft node has a copy of the metadata log, __cluster_metadata-0. This file compares those copies, and
-// adds a finding to the Report if they have diverged unnoticed. A Replica is one partition directory. The Evidence of
-// its log dir is what the files show about the node, including the cluster's replayed metadata (Cluster).
+// Every KRaft node has a copy of the metadata log, __cluster_metadata-0. This file compares those copies, and adds a
+// finding to the Report if they have diverged unnoticed.
 
 // findDivergedMetadataLogs finds copies of the metadata log that differ from the controllers' copy at the same offset
 // and epoch. That happens when a leader loses its last records and writes new ones. Raft considers such copies
@@ -97,7 +96,6 @@ func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
 	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.LogDir.Evidence.NodeID(), f.Offset, own[0].epoch)
 	f.Broker = "the node keeps metadata that the cluster doesn't have"
 	// If the node's log ends in the middle of one of the leader's batches, it can't continue from there.
-	// f.Broker says what the node will do.
 	endsInsideBatch := ofLeader[len(ofLeader)-1].last >= r.State.EndOffset
 	if endsInsideBatch {
 		f.Broker = "the node crashes at its first fetch"

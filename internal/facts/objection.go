@@ -7,10 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// kafsck only says that a broker may start if a fixed list of preconditions holds, for example that all its
-// partitions are present. This file has the types for that answer, and records why a precondition is false or
-// couldn't be verified. A Report is the result of checking all given log dirs, and has a LogDir for each.
-// Objections that belong to one replica aren't recorded here.
+// kafsck only says that a broker may start if a fixed list of preconditions holds, for example that all its partitions
+// are present. This file has the types for that answer, and records why a precondition is false or couldn't be
+// verified. Objections that belong to one replica aren't recorded here.
 
 // When is the answer to whether the broker may be started.
 type When string

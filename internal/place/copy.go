@@ -16,13 +16,8 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// A repair copies files and directories to back them up and to install their replacements. This
-// file makes such a copy, with its owners, modes and file modification times. A Tree lists what to
-// create, parents first, with one Node for each file, directory or link. "Access" means the owner,
-// mode and extended attributes.
-//
-// An Editor makes the changes: e.changeDir opens a directory and syncs it afterwards, and e.do runs one operation
-// and names it in errors. n.In(top) is the path of a node if its tree is at top.
+// A repair copies files and directories to back them up and to install their replacements. This file makes such a copy,
+// with its owners, modes and file modification times.
 
 // Source is the content of a new file: the file at Path, or Data if Path is empty. Only as many bytes as the node's
 // Size are copied.

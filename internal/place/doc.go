@@ -38,4 +38,8 @@
 //
 // [System] has all operations on directories and files, so that tests can fail or
 // crash at every single one.
+//
+// # Terms
+//
+// Access means the owner, mode and extended attributes of a file, including its ACL.
 package place

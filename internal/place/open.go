@@ -17,10 +17,8 @@ import (
 // there is safe, locks the directory against other kafsck runs, and removes the temporary files
 // that a killed run has left.
 //
-// A dirHandle is an open directory (an os.Root). Files are written through it, and not by path, so that exchanging a
-// directory for a symbolic link can't redirect a write. System is the interface of its operations, which tests wrap
-// to inject failures. The files themselves are written by a Set, which keeps them under temporary names until
-// Set.Commit.
+// Files are written through it, and not by path, so that exchanging a directory for a symbolic link can't redirect a
+// write.
 
 // partialSuffix is the suffix of a new directory's name until it is complete.
 const partialSuffix = ".partial"

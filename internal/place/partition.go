@@ -11,8 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This file replaces single files, such as rebuilt indexes, in a broker's partition directory. The
-// new files belong to a Set, which gives them their final names when it is committed.
+// This file replaces single files, such as rebuilt indexes, in a broker's partition directory.
 
 // OpenPartition opens the directory of a partition for [Set.Replace], for files
 // whose names o.Own accepts. No broker can start on its log directory until Close;

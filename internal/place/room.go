@@ -70,9 +70,8 @@ func (m *Meter) at(dir string) disk {
 // SameDisk reports whether two directories are on one file system.
 func (m *Meter) SameDisk(a, b string) bool { return m.at(a).ID == m.at(b).ID }
 
-// Takes returns the least room needed to create the files and directories of c.Tree at c.Path. c.Sources says where
-// each file is copied or linked from. A file whose content comes from memory has no source path, and counts with its
-// full size.
+// Takes returns the least room needed to create the files and directories of c.Tree at c.Path. A file whose content
+// comes from memory has no source path, and counts with its full size.
 func (m *Meter) Takes(c Copy) Use {
 	u := Use{dir: filepath.Dir(c.Path)}
 	for _, n := range c.Tree {

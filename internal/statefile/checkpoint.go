@@ -10,8 +10,7 @@ import (
 	"strings"
 )
 
-// This file reads and writes Kafka's line-based checkpoints. An Error describes a fault twice: Cause is kafsck's
-// explanation, and the field broker has the exception that Kafka throws, in which pathArg stands for the file's path.
+// This file reads and writes Kafka's line-based checkpoints.
 
 // checkpointVersion is the only version of the line-based checkpoints.
 const checkpointVersion = 0

@@ -10,8 +10,7 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A baseline is the saved output of an earlier sanity-check, whose findings no longer fail a run. Older
-// releases of kafsck reported some faults under other codes. This file matches those with today's
+// In the baselines of older releases of kafsck, some faults have other codes. This file matches those with today's
 // findings, so that an upgrade doesn't make known faults look new.
 //
 // The output is one JSON object for each finding (a line), followed by a summary. Only the summary has the version

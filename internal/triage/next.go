@@ -16,8 +16,6 @@ import (
 )
 
 // This file chooses the "next:" line after a check of files, such as sanity-check or index.
-// That line is an advice.Step: an instruction, and the commands that carry it out. The store gives access to
-// the files and their settings.
 
 // WorstFirst orders findings by severity, then by the records at stake.
 func WorstFirst(a, b *finding.Finding) int {

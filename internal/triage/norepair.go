@@ -11,12 +11,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// This file has the next steps for the findings that "kafsck repair" doesn't answer: data that couldn't be
-// checked, warnings, and errors in copied partitions, which are in no broker's log dir. The store gives access
-// to the files, and its SettingFlags make a suggested command see the same settings as this run.
-//
-// A step is printed as its reason (Why), its instruction and its commands. Below it come alternatives and further hints
-// (More), and the steps for other problems (Later). OUT is the placeholder for the output directory of kafsck salvage.
+// This file has the next steps for the findings that "kafsck repair" doesn't answer: data that couldn't be checked,
+// warnings, and errors in copied partitions, which are in no broker's log dir.
 
 // forUnchecked returns the step for a finding which says that something could not be checked.
 func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {

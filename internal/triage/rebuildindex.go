@@ -182,9 +182,8 @@ func rebuildIn(s *store.Store, paths ...string) advice.Step {
 	return advice.RebuildIndex()
 }
 
-// settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a digest (a file
-// that summarizes another broker's logs) or from the intact indexes. A command that gets only the partition would not
-// find them.
+// settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a digest or from
+// the intact indexes. A command that gets only the partition would not find them.
 func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 	p, d := partitionAndLogDir(s, path)
 	// An interval is only suggested if index.interval.bytes was guessed, and the intact indexes contradict the guess.

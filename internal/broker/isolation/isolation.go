@@ -7,13 +7,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file works out which records a read_committed consumer gets: it skips aborted records, and stops at the
-// first open transaction. A marker is the control batch that commits or aborts a transaction. If that marker may
-// have been among lost or damaged batches, the transaction has a third outcome, unknown.
-//
-// A broker loads the open transactions from its newest producer snapshot, and replays only the batches after it.
-// So at the snapshot's offset (Snapshot.offset), its list (Snapshot.open, the first offset of each producer's
-// transaction) overrides what the log has shown so far.
+// A marker is the control batch that commits or aborts a transaction. If that marker may have been among lost or
+// damaged batches, the transaction has a third outcome, unknown.
 
 // Outcomes tracks how the transactions of a log ended. Add the intact batches in
 // order, then ask about any of them, from any goroutine. The zero value is ready.

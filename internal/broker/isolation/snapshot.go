@@ -7,10 +7,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A read_committed consumer stops at the first open transaction. The log alone doesn't always show
-// which transactions the broker considers open, because the broker loads them from its newest
-// producer snapshot, and replays only the batches after it. This file supplies the snapshot's part.
-
 // Snapshot has the transactions that a producer snapshot lists as open at its offset. The zero
 // value means that there is no snapshot.
 type Snapshot struct {

@@ -8,10 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// After a leader change, replicas can have different records at the same offsets. This file picks
-// the replica whose history counts (the authority), and finds the offset at which each other
-// replica diverges from it (that replica's limit). A History lists leader epochs with their start
-// offsets, as leader-epoch-checkpoint does. Its Latest epoch is −1 if it is empty.
+// After a leader change, replicas can have different records at the same offsets. This file picks the replica whose
+// history counts (the authority), and finds the offset at which each other replica diverges from it (that replica's
+// limit).
 
 // NoLimit is the limit of a log that doesn't diverge from the partition's history.
 const NoLimit = math.MaxInt64

@@ -2,9 +2,6 @@ package logsegment
 
 import "github.com/kafsck/kafsck/recordbatch"
 
-// A Recovery reads the batches of a segment and works out the index entries that a broker would write. Its option
-// Rule says which broker to imitate: one that recovers the segment, or (Append) the leader that appended the batches.
-
 // largest returns the largest timestamp of a batch, and the offset that the .timeindex has for it.
 //
 // That is normally the last offset of the batch. But up to Kafka 3.6, a leader that appended an uncompressed batch

@@ -8,10 +8,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file updates the producer state with one batch, as a broker does when it replays a log. A State has one
-// entry for each producer id, in the form that a producer snapshot stores. s.open has the open transactions by
-// their first offsets, s.end is the offset after the last applied batch, and s.version is the Kafka release whose
-// behaviour is simulated.
+// This file updates the producer state with one batch, as a broker does when it replays a log.
 
 const (
 	noSequence  = -1

@@ -6,9 +6,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A State has a table with one entry for each producer. There may be millions, so the table and the Saved values
-// share entries, and the table copies an entry before it changes it. The table's field changed lists the entries
-// that were set since the last Save.
+// A State has a table with one entry for each producer. There may be millions, so the table and the Saved values share
+// entries, and the table copies an entry before it changes it.
 
 // Saved is the producer state at one moment, as in a producer snapshot. It stores
 // only the changes since the state was last saved: a broker that recovers many

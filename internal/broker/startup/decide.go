@@ -10,12 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The methods in this file record what the simulated broker does with each file. A load is one simulated startup of a
-// partition. It changes only l.dir, an in-memory model of the partition directory, and never the disk.
+// The methods in this file record what the simulated broker does with each file.
 //
-// A file's origin is its name before startup, or "" if the simulated broker has created it. l.logs has one decision
-// for each .log, by its origin; p always stands for such a decision. p.escalate sets the action and its reason,
-// unless p already has an action that comes later in this list:
+// l.logs has one decision for each .log, by its origin; p always stands for such a decision. p.escalate sets the action
+// and its reason, unless p already has an action that comes later in this list:
 //
 //	Keep, Recover, RebuildIndex, Rename, Split, Truncate, Empty, Remove, Delete
 //
@@ -126,7 +124,7 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	case r.Truncated() > 0:
 		const reasonPending = "" // a later scan of the truncated bytes fills it in
 		p.escalate(Truncate, reasonPending)
-		// The log may be a piece of a file that the broker has split. s.log.from is its position in that file.
+		// The log may be a piece of a file that the broker has split.
 		p.Position = s.log.from + r.ValidBytes
 		p.next = r.NextOffset // the loss is counted from this offset on
 		if r.Caught != nil {

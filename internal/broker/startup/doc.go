@@ -44,4 +44,11 @@
 // Two things are not modelled: the expiry of producers, which has no effect on the result since 2.3, and a
 // release before 0.10.2 running out of heap because of a huge length in a damaged batch. The steps of startup
 // that depend on the cluster's metadata are in package evidence.
+//
+// # Terms
+//
+// A load (l) is one simulated startup of a partition. It changes only l.dir, the in-memory model of the partition
+// directory. A file in that model has an origin, which is its name before startup, and a source, which is the path on
+// disk that has its content. Both are "" if the broker creates the file. An error from throw, or in a variable named
+// thrown, is a Java exception that the broker would throw, as opposed to a failure of kafsck.
 package startup

@@ -13,11 +13,6 @@ import (
 // This file simulates how a starting broker reads leader-epoch-checkpoint, and predicts the Java
 // exception that a malformed state file causes. The class of the exception differs between Kafka
 // releases. It matters because it decides whether the broker stops or only the log dir fails.
-//
-// A load is the simulation for one partition. l.view reads the real files, and l.dir is an in-memory model of
-// the directory, so nothing on disk changes. A Java exception is an error of type *indexfile.KafkaError, and
-// l.failureOnDisk adds the file and the position at which it is thrown. Version.Before(2, 7) means a release older than
-// 2.7.
 
 // readEpochs reads leader-epoch-checkpoint. A broker creates it if it is
 // missing (LeaderEpochFileCache).

@@ -9,9 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This package simulates how a broker loads a partition at startup. A load is one such simulation, and works on
-// l.dir, an in-memory model of the partition directory. Its result is a Prediction. This file describes why a load
-// fails, in terms of the files as they are on disk now and of findings, the faults that kafsck's checks report.
+// This file describes why a load fails, in terms of the files as they are on disk now and of findings, the faults that
+// kafsck's checks report.
 
 // Failure is an exception that a broker does not catch, and its cause.
 type Failure struct {

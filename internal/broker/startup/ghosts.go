@@ -10,10 +10,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A Prediction is the result of simulating how a broker loads one partition. Its Open field has the producers
-// that are in a transaction afterwards, and TrustedSnapshot is the producer snapshot from which the broker
-// starts to replay the log. A marker is the control batch that commits or aborts a transaction.
-
 // Ghost is a transaction that is open after startup although it has ended. The broker takes it
 // from a producer snapshot, and finds no marker in the part of the log that it replays.
 //

@@ -10,10 +10,6 @@ import (
 // A starting broker looks up offsets in the indexes, for example to find the end of the log, so a wrong entry can
 // change the outcome. This file gives the simulated broker the same answers. They come from the file on disk, or
 // from memory (file.index) if the simulation has rebuilt that index.
-//
-// A load (l, s.l) is the simulated startup of one partition, and l.dir its in-memory model of the directory. Files are
-// only created in that model, never on disk. throw returns the Java exception that the broker would throw, and
-// l.failureOnDisk adds a file name and a position to it.
 
 // builtIndex is an offset index that a recovery or a split wrote. If the index is
 // long and the offsets in the log rise from batch to batch, only the last entry

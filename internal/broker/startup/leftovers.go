@@ -10,9 +10,6 @@ import (
 // segments, and finally drops the suffix. This file simulates how startup deals with a crash in
 // between: .cleaned files are discarded, and complete .swap files replace the old segments. Since
 // Kafka 2.0, a .swap file counts as incomplete if a .cleaned file has the same or a lower offset.
-//
-// A load is the simulated loading of one partition by the Kafka release l.options.Version. It only changes l.dir, an
-// in-memory model of the directory, and records each removal and rename with its reason.
 
 // removeTemporary deletes what remains of an interrupted deletion, cleaning or
 // split, and returns the .swap files to complete

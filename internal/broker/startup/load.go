@@ -17,14 +17,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file has the main sequence of the simulated startup of one partition. Nothing on disk changes. l.options
-// describes the broker: its Kafka release (Version), whether the log dir has a clean-shutdown marker (Clean),
-// the checkpointed log start offset (LogStart), and whether older segments may be in remote storage (Tiered).
-//
-// Java exceptions are modelled as errors. throw creates one, and l.failureOnDisk turns it into a Failure by adding the
-// file and the position that cause it. A segment's translateOffset method is Kafka's
-// LogSegment.translateOffset: it returns the position of the batch that contains an offset, or else of the next
-// one.
+// This file has the main sequence of the simulated startup of one partition.
 
 // load simulates a broker loading one partition (LogLoader, UnifiedLog.create). It applies the
 // broker's steps to dir, an in-memory model of the directory, and records the outcome in the

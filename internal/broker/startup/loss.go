@@ -17,9 +17,7 @@ import (
 )
 
 // This file compares the model of a partition directory after the simulated startup with the real directory, and counts
-// the records that startup would remove. A load is the simulation for one partition: l.dir.files has the files after
-// startup, and l.dir.before the sizes of the files before it. Its result is l.prediction, where Loads is false if the
-// broker fails to load the log.
+// the records that startup would remove.
 
 // logDecision is what happens to a .log. Its Decision says what the broker does with it (Action), and why (Reason).
 type logDecision struct {
@@ -87,7 +85,6 @@ func (l *load) listChanges() error {
 
 // countKeptBytes works out how many bytes of each original log remain. A file in the model has f.size bytes from
 // position f.from of the real file f.source, whose name was f.origin. A split makes several such files from one log.
-// f.source is empty for a file that the broker creates.
 func (l *load) countKeptBytes() {
 	for name, f := range l.dir.files {
 		if p := l.logs[f.origin]; p != nil && f.source != "" && !strings.HasSuffix(name, sufDeleted) {

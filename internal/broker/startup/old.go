@@ -9,12 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 )
 
-// This file models the steps of loading a partition that are different in releases before Kafka 3.0. The simulated load
-// changes nothing on disk, but only l.dir, an in-memory model of the partition directory, and l.segments, the segments
-// that the broker has opened.
+// This file models the steps of loading a partition that are different in releases before Kafka 3.0.
 //
-// An error from throw, or in a variable named thrown, is the Java exception with which the broker fails. The reason
-// that is passed with a removal, rename or recovery labels that action in the report.
+// The reason that is passed with a removal, rename or recovery labels that action in the report.
 
 // openLogBefore3 handles leftover files and opens the segments, in releases before
 // 3.0 (Log.loadSegments). A .swap file is a compacted segment that was about to replace the old segments when the

@@ -7,9 +7,7 @@ import (
 )
 
 // This file simulates the step of startup that opens each segment and checks its indexes, for the Kafka release
-// l.options.Version. A segment that fails the check is recovered immediately, even after a clean shutdown. Only
-// l.dir, an in-memory model of the directory, is changed. throw creates the exception that the broker would throw, and
-// l.failureOnDisk adds the file and the position that cause it.
+// l.options.Version. A segment that fails the check is recovered immediately, even after a clean shutdown.
 
 // loadSegments opens all segments (LogLoader.loadSegmentFiles).
 func (l *load) loadSegments() error {

@@ -6,8 +6,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A load (l) is the simulated startup of one partition, and l.prediction is its outcome. A segment's methods
-// search the log as the broker does, so a wrong index entry misleads them in the same way.
+// A segment's methods search the log as the broker does, so a wrong index entry misleads them in the same way.
 
 // findPastEnd counts the records that the newest segment still has at or past the log
 // end offset after the simulated startup. A broker computes that end from the last

@@ -16,10 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file has the entry point of the simulation, Partition, and its result, a Prediction. The simulation (a
-// load) repeats the steps of a broker's startup on an in-memory model of the partition directory, and never
-// changes the disk. A directory's marker is the suffix -delete, -stray or -future in its name. A finding is a
-// fault that kafsck's checks report, and its code is a name such as file-leftover.
+// This file has the entry point of the simulation, Partition, and its result, a Prediction.
 
 // Options describe the broker that starts, and what it knows about the
 // partition.

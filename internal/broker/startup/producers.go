@@ -14,11 +14,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file simulates how a starting broker rebuilds the producer state: it loads the newest valid
-// .snapshot, replays the later batches, and writes new snapshots. Files are only written and
-// deleted in l.dir, the in-memory model of the partition directory, and the result goes into l.prediction.
-// The end offset of a state is the offset up to which it reflects the log (Kafka's mapEndOffset).
-// An error from throw is a Java exception that the broker would throw, as opposed to a failure of kafsck.
+// This file simulates how a starting broker rebuilds the producer state: it loads the newest valid .snapshot, replays
+// the later batches, and writes new snapshots. The end offset of a state is the offset up to which it reflects the log
+// (Kafka's mapEndOffset).
 
 // producers models Kafka's ProducerStateManager: the state, and the snapshots that it knows. The
 // loader has one for the log and creates another for each recovery of a segment. They share the

@@ -14,15 +14,8 @@ import (
 // This file simulates log recovery at broker startup. To recover a segment, the broker rereads it, rebuilds its
 // indexes, and truncates it at the first invalid batch.
 //
-// A load is the simulated loading of one partition. Its methods change only l.dir, the in-memory model of the
-// partition directory. A file in that model has an origin, which is its name before startup, and a source, which
-// is the path on disk that has its content. Both are "" if the broker creates the file. The
-// l.record… methods add what happens to a file to the prediction, and a reason argument is the explanation given
-// there.
-//
-// A producers value models a ProducerStateManager. l.logProducers is the log's own, and each recovery of a
-// segment gets a temporary one. A *Failure is a Java exception together with the file and position that cause
-// it, which l.failureOnDisk adds.
+// A producers value models a ProducerStateManager. l.logProducers is the log's own, and each recovery of a segment gets
+// a temporary one.
 
 // recoverSegment recovers a segment, with the producer state before it
 // (LogLoader.recoverSegment), and returns how many bytes were truncated. If the

@@ -7,7 +7,7 @@ import (
 )
 
 // This file keeps track of a partition's producer snapshots (.snapshot files) while kafsck simulates a broker's
-// startup. The type load is that simulation, and directory is its in-memory model of the partition directory.
+// startup.
 
 // snapshots is a sorted list of producer snapshots. A partition may have as
 // many snapshots as segments, and each recovery of a segment searches them, so

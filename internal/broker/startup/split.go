@@ -8,13 +8,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// An index stores offsets in 32 bits, relative to the segment's base offset. If a starting broker
-// finds an offset that doesn't fit into that range, it tries to split the segment into several.
-// This file simulates the split on an in-memory model of the directory, including the exceptions
-// with which it fails. A load is the simulated loading of one partition, and it retries after a successful split.
-//
-// fits(base, offset) reports whether an offset is in that range. throw creates the exception that the broker
-// would throw, and Version.Before(4, 1) means that the simulated release is older than 4.1.
+// An index stores offsets in 32 bits, relative to the segment's base offset. If a starting broker finds an offset that
+// doesn't fit into that range, it tries to split the segment into several. This file simulates the split on an
+// in-memory model of the directory, including the exceptions with which it fails.
 
 // splitBuffer is how many bytes of batches a split copies at once, up to Kafka 4.0. Each buffer gets at most one
 // index entry, which has its last offset and its first position.

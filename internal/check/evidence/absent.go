@@ -12,10 +12,6 @@ import (
 
 // A partition directory that was deleted or not restored leaves no file to check. This file finds such partitions
 // by comparing a log dir (Dir) with the cluster's metadata or, with ZooKeeper, with its checkpoints.
-//
-// The "given" log dirs are those that the user passed to kafsck, which may not be all that the broker has. For a
-// Dir d, d.Listing has its files, and d.Broker.Dirs are the given log dirs of its broker. d.Cluster is the replayed
-// KRaft metadata log, or nil. d.Offsets returns a partition's entries in the checkpoints of d, with −1 for no entry.
 
 // Absent returns the state of each partition that belongs in this log dir, but that the broker
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one

@@ -8,10 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// A Dir is one log dir together with what is known about it: Listing has its files, Cluster is the replayed KRaft
-// metadata log, and Broker describes the process that uses it. MetaProperties and Cluster are nil if they aren't
-// available.
-
 // Copies are the other replicas of a partition, according to the cluster's
 // metadata.
 type Copies struct {

@@ -31,4 +31,10 @@
 //
 // Dir.Fit checks whether a log dir matches the broker that will use it: its user, ids, mode, disks
 // and release.
+//
+// # Terms
+//
+// The "given" log dirs are those that the user passed to kafsck, which may not be all that the broker has. An
+// unverified finding is a warning that the files can neither confirm nor rule out, and that keeps kafsck status from
+// calling startup safe.
 package evidence

@@ -15,8 +15,6 @@ import (
 // A gap between two segments can come from compaction or from a lost file. This file decides which for one replica,
 // whose files and log dir the stateBuilder holds. The weigh functions return no evidence if the gap is normal. With
 // evidence alone, the offsets are reported as missing. With a caveat too, the loss is only reported as unverified.
-//
-// A piece of evidence is a finding.Claim: a file, what it says, and the highest offset that existed according to it.
 
 // gap is a range of offsets between the last batch of a segment and the next segment.
 type gap struct {

@@ -8,8 +8,7 @@ import (
 )
 
 // Graylog buffers its messages in a journal that has the format of a Kafka log. This file has the checks that replace a
-// broker's startup checks for such a directory. f.Listing has the directory's files, and the "broker" in
-// f.BrokerRunning is Graylog itself.
+// broker's startup checks for such a directory.
 
 // GraylogRelease is the Kafka whose classes write Graylog's journal.
 var GraylogRelease = kafkaversion.Version{0, 9, 0, 1}

@@ -9,9 +9,6 @@ import (
 // This file finds out whether a broker has ever run on a log dir. Some files don't prove that: the
 // output of kafka-storage.sh format, the empty checkpoints of a failed startup, and restored
 // partitions.
-//
-// A Cluster is the content of one copy of the KRaft metadata log. A log dir is Registered if that metadata has
-// its directory.id among the log dirs of a broker. "Given" log dirs are those that the user passed to kafsck.
 
 // HasRun reports whether this is the metadata of a cluster that has run. Since Kafka 3.9, a format
 // may write a checkpoint with nothing but features and voters. c may be nil.

@@ -16,10 +16,6 @@ import (
 // This file checks that a log dir belongs to the broker that will use it, and that none of the broker's disks is
 // missing. It compares the ids in meta.properties with the configuration, the other log dirs and the cluster's
 // metadata.
-//
-// A Dir is one log dir, with its files (Listing), its broker, and the replayed KRaft metadata log (Cluster, nil if
-// there is none). A startupCheck embeds the Dir to check, and collects the findings. f.setup.Dirs are all log dirs that
-// the user passed to kafsck (the "given" ones), and f.Broker.Dirs those among them that belong to the same broker.
 
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
@@ -29,8 +25,8 @@ func wasUsedByBroker(d *logdir.Dir) bool {
 	return d.RecoveryPoints != nil || d.HighWatermarks != nil || d.Clean()
 }
 
-// reportUnformatted reports a log dir without meta.properties. With ZooKeeper the broker writes the file,
-// and treats any empty directory as a new disk. b.Mode is "" if it is unknown whether the broker uses ZooKeeper.
+// reportUnformatted reports a log dir without meta.properties. With ZooKeeper the broker writes the file, and treats
+// any empty directory as a new disk.
 //
 // f.report adds an error if its first argument is true, and otherwise a warning that the problem is unverified.
 // Its other arguments are the code, the file, what the broker does as a result, and the message.

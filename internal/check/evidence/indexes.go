@@ -11,13 +11,11 @@ import (
 	"github.com/kafsck/kafsck/internal/situation"
 )
 
-// When a .log is truncated or deleted, its indexes may still name the offsets that it had. This file
-// turns such entries into evidence of a loss, unless other files confirm that the log ends where it
-// should. The receiver a collects what the files of one partition show.
+// When a .log is truncated or deleted, its indexes may still name the offsets that it had. This file turns such entries
+// into evidence of a loss, unless other files confirm that the log ends where it should.
 
-// indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
-// an index that is otherwise valid is evidence. end.Position is the byte position at which the log ends. A Claim is one
-// file's statement that an offset existed.
+// indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only an index that
+// is otherwise valid is evidence. A Claim is one file's statement that an offset existed.
 func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim {
 	// The broker stopped cleanly with the partition ending at this empty segment, so the segment has lost nothing.
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.NextOffset) {

@@ -12,9 +12,6 @@ import (
 // A checkpointed offset past the end of a log suggests that records were lost. This file decides whether it
 // proves that. After a crash, the checkpoint may predate a truncation, or refer to a "namesake": a deleted topic
 // of the same name.
-//
-// A stateBuilder collects what is known about one replica. A finding.Claim is one file's statement that offsets
-// existed.
 
 // checkpointLine is a partition's entry in a checkpoint of its log dir.
 type checkpointLine struct {

@@ -9,10 +9,7 @@ import (
 )
 
 // This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is listed twice, and
-// one that is left out. A startupCheck examines one log dir, whose files are in f.Listing. A directory is "configured"
-// if the broker's configuration is available and names it. For this log dir, that is so if
-// f.Broker.HasAllDirsFromConfig is set. Each error is reported with two texts: what the broker will do, and then the
-// mistake.
+// one that is left out. A directory is "configured" if the broker's configuration is available and names it.
 
 // isAtRightLevel checks that a path in log.dirs is the log dir itself, and not a directory above or below
 // it. It returns false after reporting a wrong path, and the other startup checks are then skipped.

@@ -17,10 +17,6 @@ import (
 // range (Missing) stays "open" while evidence for it is collected, such as an index entry or a
 // checkpoint that names an offset in it. The range is closed and reported at the next segment with a
 // .log, or at the end of the partition.
-//
-// A stateBuilder collects what the replica's files show together. a.SegmentEnds has the offset and the position after
-// the last complete batch of each log, by base offset. A proved loss is added to a.Missing, and a merely possible one
-// to a.Uncertain.
 
 // findMissingOffsets finds the offsets that existed and are gone.
 func (a *stateBuilder) findMissingOffsets() {

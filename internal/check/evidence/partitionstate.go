@@ -13,9 +13,6 @@ import (
 
 // This file combines the ends of a replica's segments with its other files and the cluster's metadata.
 // The result says which offsets are lost, and whether the next startup keeps the directory.
-//
-// A Dir is a log dir together with its cluster's metadata (Cluster, which may be nil). An End describes the last
-// batches of one .log. A finding.Claim is what one file says about offsets that must have existed.
 
 // Known is what the caller already knows about a partition.
 type Known struct {

@@ -12,14 +12,10 @@ import (
 )
 
 // This file checks that a KRaft node can rejoin its quorum, by comparing its configuration, quorum-state and directory
-// id with the recorded voters. A Cluster is one node's replayed metadata log, with the quorum-state file next to it.
+// id with the recorded voters.
 //
 // A static quorum takes its voters from controller.quorum.voters, and a dynamic one records them in the metadata
 // log (Cluster.Voters).
-//
-// A startupCheck collects the findings about one log dir (Dir), and a stateBuilder those about one partition. Each
-// report gives the consequence for the node, and then the message. An unverified finding is only a warning, because
-// the files can neither confirm it nor rule it out.
 
 // ownMetadataLog returns the metadata log in this log dir, nil if there is none in use.
 func (d *Dir) ownMetadataLog() *Cluster {

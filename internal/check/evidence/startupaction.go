@@ -14,11 +14,6 @@ import (
 // At startup, a KRaft broker deletes the partitions that the metadata doesn't assign to it, or renames them to -stray.
 // This file predicts that. It is harmless if the partition was deleted or moved on purpose ("retired"), but not if the
 // metadata was lost.
-//
-// The stateBuilder a collects the findings about one partition directory. a.TopicID is the id in its
-// partition.metadata, or zero if there is none, and a.Topic is the metadata's entry for that topic, or nil. A Dir is a
-// log dir, with what is known about its broker and cluster. A finding's field Broker tells the operator what the broker
-// will do.
 
 // findStartupAction finds out what the next startup does with the directory (Kafka's LogManager.loadLog and
 // isStrayReplica). The action remains Stays unless the broker will delete the directory or treat it as a new stray.
@@ -124,7 +119,7 @@ func (a *stateBuilder) strayReason() string {
 	d := a.logDir
 	node := d.NodeID()
 	switch {
-	// d.Cluster is the replayed metadata log that applies to this log dir. node is the broker's id, or −1 if unknown.
+	// node is the broker's id, or −1 if unknown.
 	case d.Cluster == nil || d.BrokerRunning || node < 0:
 		return ""
 	case a.partition.TopicID().Absent() && !d.Broker.Release.Before(3, 7):

@@ -10,10 +10,6 @@ import (
 
 // This file rescues the undamaged records of a damaged batch. So that hostile input can't make the search slow,
 // each attempt is charged against a budget, which is measured in bytes read. If it runs out, the search gives up.
-//
-// The result is a Batch, whose Data is a new batch with a valid checksum. It was made from the damaged bytes up
-// to position To, How names the method, and Lost counts the records that couldn't be kept. The lower-case batch
-// is the damaged input.
 
 // recordsToResume is how many consecutive records must be readable before the damage counts as over.
 const recordsToResume = 8

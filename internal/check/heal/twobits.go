@@ -11,8 +11,6 @@ import (
 // A batch's CRC is enough to locate one flipped bit. This file handles two, by using the structure of the records as a
 // second clue: it flips each bit near the first unreadable record, and tests whether consecutive records can then be
 // parsed (b.recordsParse).
-//
-// The receiver b is a damaged, uncompressed v2 batch, and b.data has its bytes. b.work is a budget of bytes to read.
 
 const (
 	// maxTried is how many bytes of a record are searched for a flipped bit.

@@ -8,8 +8,8 @@ import (
 )
 
 // This file applies records of __consumer_offsets and __share_group_state to the image, which is the state of all
-// groups so far in the replay. A state is one group in it. If a record is for another type of group than the state has,
-// ensureGroup converts the group and keeps only its offsets, whereas applyTombstone ignores the record.
+// groups so far in the replay. If a record is for another type of group than the state has, ensureGroup converts the
+// group and keeps only its offsets, whereas applyTombstone ignores the record.
 
 const (
 	anyGroupType = "" // for a record that applies to groups of every type

@@ -11,10 +11,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file rebuilds the state of consumer, share and streams groups by replaying the records of
-// __consumer_offsets and __share_group_state. An Offset is one committed offset. Its RecordOffset is the offset
-// of the commit record itself in __consumer_offsets. The user may ask for the state at an earlier time (the
-// requested time); commits after it are only noted in image.laterCommits.
+// This file rebuilds the state of consumer, share and streams groups by replaying the records of __consumer_offsets and
+// __share_group_state. The user may ask for the state at an earlier time (the requested time); commits after it are
+// only noted in image.laterCommits.
 
 // image is the state of all groups so far in the replay. apply needs the records of each
 // partition of the two topics in order. A group never spans several partitions of

@@ -11,10 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// This file compares the committed offsets of groups with the logs that they consume. An Offset is one group's
-// commit for one partition. Its Log is the Extent of that partition, or nil if the given log dirs have no
-// readable replica of it. The store has the given log dirs, and store.Cluster returns the newest KRaft metadata
-// of a log dir's cluster, or nil.
+// This file compares the committed offsets of groups with the logs that they consume.
 
 // Extent is the log start offset and the log end offset of a partition. A consumer can fetch at both.
 type Extent struct{ Start, End int64 }

@@ -17,9 +17,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file reconstructs consumer groups and share groups from the files of Kafka's internal topics. It replays
-// their records, as a coordinator does, into an image, which is the state of all groups so far. im.groups has
-// the groups by name, and im.laterCommits those with commits after the time that the user asked for.
+// This file reconstructs consumer groups and share groups from the files of Kafka's internal topics. It replays their
+// records, as a coordinator does, into an image, which is the state of all groups so far.
 
 // Result is the result of Load.
 type Result struct {

@@ -10,11 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// A digest is a file from "kafsck scrub --digest" that describes the log dirs of one broker. This file
-// loads digests, so that a repair can take brokers on other machines into account.
-//
-// The header of a full digest has an Inventory, which lists the broker's replicas and their segments, and may have a
-// summary of its cluster metadata. The store holds the inputs of this run, and s.Dirs() are the local log dirs.
+// This file loads digests, so that a repair can take brokers on other machines into account.
 
 // Split separates the digests from the other paths of a command line.
 func Split(paths []string) (others, digests []string) {

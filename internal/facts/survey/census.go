@@ -16,8 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file checks that every partition that belongs to a broker is on its disks. It works on a Cluster, which has the
-// given log dirs (Report.Dirs), and their replicas grouped by partition.
+// This file checks that every partition that belongs to a broker is on its disks.
 //
 // A broker that starts without one of its partitions creates it again, empty. If that partition is
 // offline and waits for this broker, the empty replica becomes the leader, and the other replicas delete
@@ -25,8 +24,7 @@ import (
 // disk has no such list, even after partitions are restored to it, so the list must come from the cluster.
 //
 // A log dir's Census names the source of that list. Without a source it stays Uncounted, and kafsck doesn't confirm
-// that startup is safe. One source is the --leaders file (c.Leaders, or nil), the saved output of kafka-topics.sh
-// --describe, which has one line per partition. d.Evidence is what the files of a log dir d show.
+// that startup is safe.
 
 // isNewDisk reports whether the log dir of a known, stopped broker has no "history": no checkpoints that list its
 // partitions. Usually the broker has never run on it. d.New, which checkNewDisk sets, is stricter: it also requires

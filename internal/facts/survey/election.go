@@ -14,8 +14,7 @@ import (
 )
 
 // This file answers whether Kafka could elect a stopped broker before it has caught up. Package election has the
-// controller's rules. Their input comes from the broker's files and from the partition's line in --leaders, the
-// saved output of kafka-topics.sh --describe (c.Leaders).
+// controller's rules.
 //
 // "Epoch" here is the broker epoch in the marker file .kafka_cleanshutdown. A broker that registers with that
 // epoch stays among the eligible leader replicas (ELR). Without it, the controller assumes a crash, and removes

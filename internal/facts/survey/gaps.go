@@ -5,9 +5,9 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// With ZooKeeper, a broker's files don't show whether a topic is compacted, so a gap between two segments
-// is normally only a note. This file finds the gaps that become suspicious because the --leaders file (the
-// saved output of kafka-topics.sh --describe) shows that the topic isn't compacted.
+// With ZooKeeper, a broker's files don't show whether a topic is compacted, so a gap between two segments is normally
+// only a note. This file finds the gaps that become suspicious because the --leaders file shows that the topic isn't
+// compacted.
 
 // gapContext is what is known about the topic of a replica that has a gap between two segments.
 type gapContext struct {

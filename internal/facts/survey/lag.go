@@ -9,9 +9,6 @@ import (
 // A replica can be intact and still lack committed records, because its broker stopped before the others.
 // If Kafka elects it after a restart, the other replicas truncate their logs to match. This file counts
 // such lagging replicas, and reports which brokers to start first to avoid that.
-//
-// A partition's Verdict is the result of comparing its replicas. A replica's LogDir is nil if it is a backup or is on
-// another machine.
 
 // leftISRCleanly reports whether a lagging replica is just the normal result of stopping brokers one by
 // one: its broker shut down cleanly, and so did a broker that has every committed record. The lagging

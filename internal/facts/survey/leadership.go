@@ -12,14 +12,11 @@ import (
 
 // If a replica lacks the newest records, that is mere lag for a follower, but can lose them if the replica is elected.
 //
-// This file finds the newest known leader and ISR of a partition, in the KRaft metadata or in --leaders (the saved
-// output of kafka-topics.sh --describe). It then gives each copy one of three roles:
+// This file finds the newest known leader and ISR of a partition, in the KRaft metadata or in --leaders. It then gives
+// each copy one of three roles:
 //   - A Follower can't be elected before it has caught up.
 //   - A Candidate can be elected, although it may lag.
 //   - An InSync replica can be elected, and must have every committed record.
-//
-// A copy (Replica) is a local replica, a Backup that only supplies batches, or a replica on another machine. Only a
-// local one has a LogDir. Other machines are known from digests, which are files that summarise their segments.
 
 // Leadership is what is known about who has a partition, and who may lead it. It is embedded in Partition, which
 // collects the copies of one partition to compare them.

@@ -9,9 +9,6 @@ import (
 // This file finds an order in which to start the stopped brokers, so that no lagging replica is elected. The
 // first broker to come up may become the leader of its partitions, so it must have all their committed records.
 // Once a partition has such a leader, its other replicas can start safely.
-//
-// p.OnBroker returns nil if kafsck wasn't given that broker's replica. p.Assigned are all brokers that should have one,
-// and p.Verdict is the result of comparing the replicas.
 
 // startOrder returns the brokers to start first, so that each partition gets a leader with all
 // its records. The result together says how many of them must start at the same time; the rest follow one

@@ -7,8 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// The --leaders file is the saved output of kafka-topics.sh --describe. This file uses its topic ids to recognise
-// replicas of deleted topics, which need no repair. c.Leaders is the parsed file, with one line for each partition.
+// This file uses the topic ids in the --leaders file to recognise replicas of deleted topics, which need no repair.
 
 // markSuperseded finds the partitions whose topic was deleted and created again while their
 // brokers were down. Nobody misses their records.
@@ -17,8 +16,7 @@ import (
 // new id, and a file from an earlier outage may have the id of an even older topic. So the --leaders file
 // must be current, and must have the right id for some other partition of these brokers.
 func (c *Cluster) markSuperseded() {
-	// The file is current for a partition if it was saved after the partition's brokers stopped. p.TopicID is the id
-	// that the copies on disk have.
+	// The file is current for a partition if it was saved after the partition's brokers stopped.
 	knowsID := func(p *Partition) bool {
 		return p.InCurrentLeadersFile && p.TopicID != statefile.ZeroUUID && c.Leaders.Topics[p.Name.Topic].ID == p.TopicID
 	}

@@ -54,7 +54,6 @@ func isDynamic(voters map[int32]statefile.UUID) bool {
 // reportNonVoters adds the controllers to the report that the quorum doesn't list with their current disk.
 func (c *Cluster) reportNonVoters() {
 	for _, d := range c.Report.Dirs {
-		// d.Evidence is what the log dir's files show.
 		meta := d.Evidence.MetaProperties
 		broker := &d.Evidence.Broker
 		if meta == nil || meta.DirectoryID == nil || !holdsMetadataLog(d) {
@@ -83,8 +82,7 @@ func holdsMetadataLog(d *facts.LogDir) bool {
 	return d.Evidence.Listing.Has(logdir.MetadataTopic, 0)
 }
 
-// voterDirectories returns the voters in the --quorum file (saved output of kafka-metadata-quorum.sh), or else
-// those in the metadata log.
+// voterDirectories returns the voters in the --quorum file, or else those in the metadata log.
 func (c *Cluster) voterDirectories(d *facts.LogDir) map[int32]statefile.UUID {
 	voters := make(map[int32]statefile.UUID)
 	switch {

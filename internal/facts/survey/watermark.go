@@ -29,8 +29,7 @@ func (f watermarkFile) mayOmit() bool {
 	return f.intact && (mayBeUnhosted || f.justArrived)
 }
 
-// watermarkFile collects these facts for a replica in a local log dir. r.Assigned are the partition's brokers in the
-// KRaft metadata, or nil, and dir.Clean reports whether there is a clean-shutdown marker.
+// watermarkFile collects these facts for a replica in a local log dir.
 func (r *Replica) watermarkFile() watermarkFile {
 	dir := r.Listing.LogDir()
 	checkpoint := dir.Checkpoint(logdir.KindHighWatermarks)

@@ -13,9 +13,8 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A support bundle has no records, so its recipient can't repeat the checks. This file runs them while the
-// bundle is made, and stores their JSON output. b.names removes private text from that output. b.lines begins a file in
-// the bundle, given its name and description. Its put method writes one JSON object as a line, and w.end closes it.
+// A support bundle has no records, so its recipient can't repeat the checks. This file runs them while the bundle is
+// made, and stores their JSON output.
 
 // addCheckResults adds the output of three kafsck commands: sanity-check (what is damaged), recovery (a forecast of the
 // next startup) and status (whether the broker may start).

@@ -14,9 +14,8 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A support bundle is the archive that kafsck report writes. It describes a broker's files without revealing record
-// data. Its members (the files in the archive) are collected in a temporary file, the spool, until the manifest that
-// lists them is complete.
+// Its members (the files in the archive) are collected in a temporary file, the spool, until the manifest that lists
+// them is complete.
 
 const (
 	// topDir is the directory in the archive, so that unpacking creates only one

@@ -10,10 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A support bundle must not contain record data, but a damaged file may hold bytes of any other file. So
-// an index is only copied into the bundle if all its entries are plausible, and a producer snapshot only
-// if it is valid. An item is a file to add, and it.shown is its name in the bundle. The spool collects the members
-// of the bundle.
+// A support bundle must not contain record data, but a damaged file may hold bytes of any other file. So an index is
+// only copied into the bundle if all its entries are plausible, and a producer snapshot only if it is valid.
 
 // smallestTextAsInt32 is a lower bound for four bytes of text that are read as a number. It is 0x20000000, because
 // printable characters begin at 0x20.

@@ -2,8 +2,6 @@ package bundle
 
 import "encoding/json"
 
-// A bundle is an archive for a bug report. It describes a broker's files, but has none of their record data.
-
 // Tool is the program that made a bundle.
 type Tool struct {
 	Version string `json:"version"`

@@ -19,7 +19,6 @@ func (b *builder) addStateFile(it *item) error {
 	if err != nil {
 		return err
 	}
-	// it.shown is the file's path as the bundle shows it, in which names may be redacted.
 	name, what := "files/"+it.shown, "the content of "+it.shown+", rewritten from its parsed values"
 	if it.entry.ParsedName.Kind == logdir.KindQuorumState {
 		name += ".json"

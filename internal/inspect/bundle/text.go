@@ -10,9 +10,6 @@ import (
 
 // An error message about a damaged file can quote its bytes, as text or as a huge number, and those bytes
 // may be record data. This file removes such quotations before a message goes into a support bundle.
-//
-// A namer converts values for the bundle. Its Path makes a path relative, and its Text applies withoutQuotations to a
-// message. If the bundle is redacted, both also replace topic names with hashes.
 
 const leftOut = "<left out>"
 

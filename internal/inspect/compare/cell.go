@@ -2,14 +2,8 @@ package compare
 
 import "github.com/kafsck/kafsck/internal/replicas/digest"
 
-// A digest summarises a replica with checksums, so that replicas can be compared without their records.
-// This file compares the checksums of one range of offsets, and finds the "odd" copies that differ from
-// the majority. Checksums can be subtracted: if a copy lacks exactly one batch, the difference shows that
-// batch's offsets.
-//
-// The result is a difference. first and last are the offsets at which the copies differ, and exact means that
-// they belong to a single batch. lacks means that the odd copies have fewer batches than the others, and
-// provesLoss that only missing batches can explain the difference.
+// This file compares the checksums of one range of offsets, and finds the "odd" copies that differ from the majority.
+// Checksums can be subtracted: if a copy lacks exactly one batch, the difference shows that batch's offsets.
 
 // cell is a range of offsets for which a digest stores one checksum. Each copy of the partition
 // covers all or part of it.

@@ -7,13 +7,8 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
-// This file decides whether the copies of a partition agree, using only their digests. A digest has a
-// replica's leader epochs, and one checksum (sum) for each fixed range of offsets (cell). Copies are
-// identified by their index in the list, and "present" lists those that exist.
-//
-// In a digest, Start is the first offset that the sums cover, LogStart the log start offset, and End the offset
-// after the last batch. Damaged has the offsets that can't be read. The "odd" copies are those that differ from
-// the majority.
+// This file decides whether the copies of a partition agree, using only their digests. Copies are identified by their
+// index in the list, and "present" lists those that exist.
 
 // Agreement is the result of comparing all copies of a partition.
 type Agreement string

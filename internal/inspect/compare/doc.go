@@ -14,4 +14,9 @@
 // Otherwise records are compared one by one, up to the next common batch boundary.
 //
 // Only the batches that package intact considers valid are compared. Damaged ones count as missing.
+//
+// # Terms
+//
+// A set is the partitions at one given path. The "odd" copies are those that differ from the majority. A side is one of
+// two replicas being read, and its head is its next intact batch.
 package compare

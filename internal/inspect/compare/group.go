@@ -10,10 +10,8 @@ import (
 // Two replicas can hold the same records in different batches, for example with another compression. Where their
 // batches aren't identical, this file compares them record by record.
 //
-// It does so for one group of overlapping batches at a time. If replica a has the batches 0–4 and 5–9, and b has
-// 0–6 and 7–9, all four are one group, because 9 is the first offset at which both end a batch. The result for a
-// group is a Range, with a Part for each replica that sums up its batches, records and bytes. A side is one
-// replica being read: its head is its next batch, part describes that batch, and advance moves on.
+// It does so for one group of overlapping batches at a time. If replica a has the batches 0–4 and 5–9, and b has 0–6
+// and 7–9, all four are one group, because 9 is the first offset at which both end a batch.
 
 // cursor iterates over the records of one replica in a group of batches that
 // overlap those of the other.

@@ -8,10 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file finds the copies of each partition among the paths given to kafsck compare. A set is the
-// partitions at one path: a log dir, a partition directory, or a digest file that summarises a broker.
-// Its Refs are the partitions that it has. Absent are those that the cluster's metadata assigns to it, but that have
-// no directory. A digest.Name consists of a topic's name, its id (all zeros if unknown) and a partition number.
+// This file finds the copies of each partition among the paths given to kafsck compare.
 
 // replica is a copy of a partition in a set.
 type replica struct {

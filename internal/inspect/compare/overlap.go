@@ -9,9 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
-// A cell is a range of offsets for which each copy of a partition has one checksum. A member is one copy's part of a
-// cell, from begin up to but not including end. A digest is a file with these checksums, but without the batches.
-//
 // The checksums of a cell can't be compared if the copies begin or end at different offsets in it. This file splits
 // such a cell at those offsets, and reads the logs again to get the checksums of the smaller cells:
 //

@@ -12,14 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
-// This file compares all partitions of several brokers. It first compares their digests, which are checksums over
-// ranges of offsets, computed here or read from a file made on the broker. Where those differ and the logs are
-// available, it reads them to find the exact offsets. A set is the partitions at one given path, and a group is all
-// copies of one partition. Each copy r is the partition with the index r.at in r.set.
-//
-// A verdict is an Alarm if it is Differs (other records under the same leader epochs), Lacks (a copy has a gap, or
-// doesn't exist) or Diverged (the leader epochs diverge). The harmless ones are Equal, Single (there is only one
-// copy) and Compacted (the copies were compacted at different times, but don't contradict each other).
+// This file compares all partitions of several brokers. It first compares their digests, computed here or read from a
+// file made on the broker. Where those differ and the logs are available, it reads them to find the exact offsets. Each
+// copy r is the partition with the index r.at in r.set.
 
 // Partition describes how the copies of one partition relate. An Offset of −1 means none, and is null in JSON.
 type Partition struct {

@@ -6,8 +6,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// This file defines the JSON output of kafsck compare for two replicas of a partition, which are called a and b.
-// The output is a series of Range objects, followed by one Summary. Each object names its kind in the field Type.
+// This file defines the JSON output of kafsck compare for two replicas of a partition, which are called a and b. The
+// output is a series of Range objects, followed by one Summary.
 
 // Kind is how two replicas relate over a range of offsets.
 type Kind string

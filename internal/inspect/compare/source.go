@@ -12,10 +12,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// This file opens the paths given to kafsck compare. Replicas are compared by their digests, which are checksums
-// over ranges of offsets. A path is either a digest file that was made on a broker, or a directory, whose
-// digests are computed here. The store has a Target for each path, in which exactly one of File, Partition and
-// LogDir is set.
+// This file opens the paths given to kafsck compare. A path is either a digest file that was made on a broker, or a
+// directory, whose digests are computed here.
 
 // set is the partitions at one path: a log dir, a partition directory, or a digest.
 // For a directory, File only has the path, the header and the partition names, and load computes the checksums.

@@ -9,4 +9,9 @@
 //
 // The state directory also contains metrics for the Prometheus node exporter, and a digest: a small file with a
 // checksum for each range of offsets. Package compare uses digests to compare replicas on different machines.
+//
+// # Terms
+//
+// A pass is the series of runs that covers all data once. A log is one .log file, and its record is what the state file
+// remembers of its last verification.
 package scrub

@@ -14,9 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
-// kafsck scrub verifies a part of a broker's segments in each run. This file chooses which ones are due. A
-// "log" here is one .log file, and its "record" is what the state file remembers of its last verification.
-// A pass is the series of runs that covers all data once.
+// This file chooses the segments that are due.
 
 // log is a log in a listing, with its recorded state.
 type log struct {

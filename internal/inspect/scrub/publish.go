@@ -14,12 +14,8 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
-// kafsck scrub verifies a broker's logs over repeated runs, and remembers its progress in a state file. A pass
-// ends when all data that existed at its start has been verified.
-//
 // This file writes the two outputs: Prometheus metrics, and a digest, whose checksums let kafsck compare check this
-// broker against others. A "record" here is what the state file remembers about one .log file, and is nil if the file
-// was never verified or has been replaced since.
+// broker against others.
 
 // forgetDeletedLogs drops the records of logs that no longer exist in the listed log dirs.
 // Those of other log dirs, such as one on a disk that isn't mounted now, are kept.

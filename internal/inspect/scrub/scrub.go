@@ -16,13 +16,6 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A scrub verifies the checksums of a broker's logs a part at a time, so that regular runs cover all data once
-// in a period (a pass). The state directory has a record for each log that says when it was verified. A run also
-// publishes metrics there, and a digest: a file of checksums with which replicas can be compared.
-//
-// A log here is one .log file. l.record is its record from an earlier run, or nil, and l.grown means that the
-// broker has appended to it since. A record's Segment has the log's checksums and the Position up to which it was read.
-
 // Options configure a run.
 type Options struct {
 	State string // path of the state directory

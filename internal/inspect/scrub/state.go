@@ -16,8 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
-// kafsck scrub verifies a broker's segments over many runs. This file stores when each .log file was
-// verified and with what result, so that the next run continues from there.
+// This file stores when each .log file was verified and with what result, so that the next run continues from there.
 
 // The files of the state directory.
 const (

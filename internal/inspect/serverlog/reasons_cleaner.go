@@ -3,11 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // cleanerReasons are about compaction and retention.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry. If a message has several possible causes, the
-// finding code of each is what a check of the files would then report. A message with causeIsInException only says what
-// failed, so a reason that matches the exception below it takes precedence.
 var cleanerReasons = []Reason{
 	{
 		Kind:       CauseInLogDirs,

@@ -3,12 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // clientReasons are about requests of clients, as the client or the broker logs them.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
-//
-// Routine messages are common in a healthy cluster, so they are listed last. Unlike CauseOutsideLogDirs, they don't
-// rule out a problem with the files: a broker that doesn't answer may have a full disk.
 var clientReasons = []Reason{
 	{
 		Kind:  Routine,

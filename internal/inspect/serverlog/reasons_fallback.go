@@ -5,9 +5,6 @@ import "github.com/kafsck/kafsck/internal/finding"
 // fallbackReasons are for unknown exceptions. The classes in the entry show which component failed.
 // They all set namesOnlyComponent, so any other matching reason takes precedence. Unless a reason has a nextCommand,
 // its Kind decides what comes next: CauseInLogDirs suggests a check of the files, which may or may not be at fault.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
 var fallbackReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

@@ -3,13 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // fileReasons are about files that the broker can't use, whatever is in them.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry. An Exception is only searched for if it has no
-// Text. It also lets the user look the reason up by that name, as in "kafsck explain IOException".
-//
-// For a cause in the log dirs, explain suggests a check of the files with kafsck status, unless nextCommand names
-// another command. A finding code is what that check would report. Possible causes are listed most common first.
 var fileReasons = []Reason{
 	{
 		Kind:             CauseInLogDirs,

@@ -2,12 +2,7 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// indexReasons explain a broker's messages about indexes that can have several causes. The commonest cause is listed
-// first, and each has the finding that a check of the files would then report, if any. The reason's own Code is the
-// likeliest finding.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// indexReasons explain a broker's messages about indexes that can have several causes.
 var indexReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

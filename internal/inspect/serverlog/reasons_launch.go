@@ -1,9 +1,6 @@
 package serverlog
 
 // launchReasons are what scripts, the JVM and supervisors print around a broker.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
 var launchReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,

@@ -2,14 +2,7 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// logReasons explain messages about the content of segments. Most have several possible causes, listed with the most
-// common first. For CauseInLogDirs, the user is advised to check the files with kafsck status to find out which.
-// The code beside a cause is the finding that this check would report, and a cause without a code gives no finding.
-// A reason's own Code, which is optional, is the finding that the check would most likely report.
-//
-// kafsck explain prints a reason if an entry of a server.log contains one of its texts. In a text, " … " separates
-// parts that must all occur in the entry. An Exception is only searched for if it has no Text.
-// causeIsInException marks a message that only says what failed, so a reason that gives the cause takes precedence.
+// logReasons explain messages about the content of segments.
 var logReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

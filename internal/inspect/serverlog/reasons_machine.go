@@ -3,13 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // machineReasons are about the machine and the configuration.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry. If several of these texts match a line, the
-// one with the most parts wins, and then the longest: "OutOfMemoryError: Metaspace" wins over "OutOfMemoryError".
-//
-// An Exception without a Text is searched for in the log, but loses against any text. With a Text, only the text must
-// match, and the Exception just lets the user look the reason up by that name.
 var machineReasons = []Reason{
 	{
 		Kind:         CauseOutsideLogDirs,

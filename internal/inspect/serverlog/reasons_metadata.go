@@ -3,12 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // metadataReasons are about the content of the metadata log.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
-//
-// If a message has several causes, PossibleCauses lists them, the commonest first, each with the finding that a check
-// of the files would report. If the message doesn't give the cause, askUserFor names the part of server.log that does.
 var metadataReasons = []Reason{
 	{
 		Kind:        CauseInLogDirs,

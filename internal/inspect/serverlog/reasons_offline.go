@@ -6,20 +6,14 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// failuresOfLogDir are the usual reasons why a broker takes a log dir offline. The code of a cause is the
-// finding that a check of the files then reports. A cause without a code produces no finding.
+// failuresOfLogDir are the usual reasons why a broker takes a log dir offline.
 var failuresOfLogDir = []Possibility{
 	{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
 	{finding.OwnerMismatch, "The broker's user isn't allowed to write a file, or has reached its limit of open files or memory maps."},
 	{finding.IOError, "The disk fails or is gone, or another program deletes files. Windows and its shares also refuse to rename an open file."},
 }
 
-// offlineReasons explain the messages that say that a log dir failed, but not why. askUserFor names the part of the
-// server.log that has the cause.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts. In a text, " … " separates parts
-// that must all occur in the entry. A reason of the kind ResultOfEarlierError is left out if the log also shows a real
-// cause.
+// offlineReasons explain the messages that say that a log dir failed, but not why.
 var offlineReasons = []Reason{
 	{
 		Kind:               CauseInLogDirs,

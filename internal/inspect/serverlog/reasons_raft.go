@@ -3,14 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // raftReasons are about the quorum of the controllers.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry. A message that has only an Exception
-// is matched by that name. A reason ends by suggesting its nextCommand, or else the default for its Kind and for its
-// Code, which is the finding that kafsck reports for the commonest cause.
-//
-// If several reasons match an entry, one that names the cause ranks above one that only says what failed
-// (causeIsInException), or in which part of Kafka (namesOnlyComponent).
 var raftReasons = []Reason{
 	{
 		Kind:         CauseInLogDirs,

@@ -3,14 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // readerReasons are what consumers and Graylog report. Graylog is included because its message journal is a Kafka log.
-//
-// kafsck explain prints a reason if an entry of the given log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry. The prefix "INFO " isn't matched: it marks a
-// text that is also looked for in entries below the level WARN, which are normally skipped.
-//
-// For a cause in the log dirs, explain suggests a check of the files, unless nextCommand names another command. A
-// finding code is what that check would report, and Code belongs to the most common cause. A message with
-// causeIsInException only says what failed, so a reason that matches the exception below it takes precedence.
 var readerReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

@@ -3,9 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // remoteReasons are about tiered storage.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
 var remoteReasons = []Reason{
 	{
 		Kind:               CauseOutsideLogDirs,

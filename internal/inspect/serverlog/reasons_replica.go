@@ -3,16 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // replicaReasons are about replication: fetching, leader changes, and intact logs that differ between nodes.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
-//
-// For a cause in the log dirs, it also suggests a command, which is kafsck status unless nextCommand is set. Code is
-// what a check of the files would report for the commonest cause. If a message can have several causes, PossibleCauses
-// lists them, the commonest first, and one without a code doesn't show in such a check.
-//
-// Some messages only say what failed (causeIsInException), or in which part of Kafka (namesOnlyComponent). They rank
-// below a message that names the cause.
 var replicaReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

@@ -4,13 +4,6 @@ import "github.com/kafsck/kafsck/internal/finding"
 
 // routineReasons explain messages that are common in a healthy cluster. Unlike CauseOutsideLogDirs, the kind Routine
 // doesn't rule out a fault in the log dirs: a node that doesn't answer may have a full disk.
-//
-// kafsck explain prints a reason if an entry of a server.log contains one of its texts. In a text, " … " separates
-// parts that must all occur in the entry. An Exception is only searched for if it has no Text.
-// Entries below the level WARN only match a text that begins with "INFO ".
-//
-// If several routine reasons match a line, the text with the most parts wins, and then the longest. So a bare
-// ClosedChannelException only applies if none of its longer forms does.
 var routineReasons = []Reason{
 	{
 		Kind:  Routine,

@@ -3,14 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // stateReasons are about what a broker derives from its logs: producers, leader epochs, groups and transactions.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
-// For CauseInLogDirs, kafsck also suggests a command: nextCommand if there is one, or else a check of the files.
-//
-// A finding code is what a check of the files would report for that cause. PossibleCauses has the commonest first. Some
-// messages only say what failed (causeIsInException), or in which part of Kafka (namesOnlyComponent). If the entry also
-// matches a reason that names the cause, that reason takes precedence.
 var stateReasons = []Reason{
 	{
 		Kind:               CauseInLogDirs,

@@ -5,12 +5,6 @@ import "github.com/kafsck/kafsck/internal/finding"
 const giveVolume = "Give it to the broker's user with chown -R (1001 for Bitnami, 1000 for Confluent and Apache), or in Kubernetes with fsGroup. With SELinux, mount it with :z."
 
 // systemReasons are about what the operating system reports, or finds in a log dir.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
-//
-// A code is the finding that a check of the files reports for a cause, and Code belongs to the commonest cause.
-// A reason without a nextCommand suggests a check of the files with kafsck status.
 var systemReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

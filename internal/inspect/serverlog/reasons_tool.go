@@ -3,11 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // toolReasons are what kafka-dump-log.sh, kafka-storage.sh and kafka-metadata-shell.sh report.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts. In a text, " … " separates parts
-// that must all occur in the entry. For CauseInLogDirs, it also suggests a command that examines the files. Each
-// possible cause names the finding that a check would then report, if any, and Code is the finding of the commonest
-// cause. A Routine message is common in a healthy cluster, and is ranked last.
 var toolReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

@@ -3,10 +3,6 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // zooKeeperReasons are about a cluster that keeps its metadata in ZooKeeper.
-//
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry. Why is the explanation and the advice for the
-// operator, and the commonest of the PossibleCauses comes first. A Routine message occurs in healthy clusters too.
 var zooKeeperReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,

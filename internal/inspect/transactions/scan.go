@@ -13,9 +13,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file finds the transactions of a partition by replaying its batches. Each batch is applied to a model of
-// the broker's producer state, which says whether it starts or completes a transaction, or whether a broker
-// would refuse it. The embedded source is what is read: a partition, or one .log of it.
+// This file finds the transactions of a partition by replaying its batches. Each batch is applied to a model of the
+// broker's producer state, which says whether it starts or completes a transaction, or whether a broker would refuse
+// it.
 
 // txn is a compact form of Transaction, because a log may have millions of them.
 type txn struct {

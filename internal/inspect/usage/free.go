@@ -292,8 +292,8 @@ func paths(entries []logdir.Entry) []string {
 	return list
 }
 
-// offsets returns how many offsets a segment holds. g.end is the next segment's base offset. The active segment has
-// the placeholder endOfLog instead, so its batch headers are read, up to the first damage or read error.
+// offsets returns how many offsets a segment holds. The active segment has the placeholder endOfLog instead, so its
+// batch headers are read, up to the first damage or read error.
 func (g *segment) offsets() int64 {
 	if g.end != endOfLog {
 		return g.end - g.BaseOffset

@@ -11,9 +11,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file merges the replicas of a partition batch by batch, and decides which batch wins where they differ. An
-// intact.Entry is a usable batch from a possibly damaged replica, with the offsets First to Last. The caller
-// releases the winners. Any other entry ends with LeaveOut, which releases it and reports the reason. A stream's
+// This file merges the replicas of a partition batch by batch, and decides which batch wins where they differ. The
+// caller releases the winners. Any other entry ends with LeaveOut, which releases it and reports the reason. A stream's
 // overrule does the same, and also notes that a gap after that batch doesn't prove a loss in the replica.
 
 // Reasons for leaving out a batch, besides the reasons in package intact.

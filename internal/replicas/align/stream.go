@@ -14,8 +14,7 @@ import (
 // damage, a gap, or no information. The search for losses needs that distinction, because compaction
 // can explain a gap, but not damage.
 //
-// An intact.Entry is a usable batch with the offsets First to Last. If replicas have conflicting batches at the same
-// offsets, the merge picks one, and the others are overruled.
+// If replicas have conflicting batches at the same offsets, the merge picks one, and the others are overruled.
 
 // stream is one replica in a merge.
 type stream struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A digest file summarises a broker's partitions, so that replicas on different machines can be compared. This
-// file encodes and parses its entries. A string or a list is stored as its length, followed by its elements.
+// This file encodes and parses the entries of a digest file. A string or a list is stored as its length, followed by
+// its elements.
 
 func appendText(dst []byte, s string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)

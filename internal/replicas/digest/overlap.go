@@ -12,9 +12,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Replicas are compared by checksums, one for each fixed range of offsets (a cell). A Sum is the checksum of a set of
-// batches, and adding the sums of two separate sets gives the sum of all their batches.
-
 // Part is the offsets that one replica has within a cell, and the sum of its batches there.
 type Part struct {
 	Offsets offsets.Spans

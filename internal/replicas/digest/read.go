@@ -16,10 +16,8 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// A digest is a small summary of a replica, with a checksum for each range of offsets. It allows
-// replicas on different machines to be compared without copying their data. This file reads from
-// the log dirs what such a comparison needs: the identity of the broker (HeaderOf), the digest of
-// each partition (Of), and the partitions that the broker should have but lacks (Absent).
+// This file reads from the log dirs what a digest needs: the identity of the broker (HeaderOf), the digest of each
+// partition (Of), and the partitions that the broker should have but lacks (Absent).
 
 // Unreadable is the topic id for a damaged partition.metadata, from which the real
 // id can't be read.

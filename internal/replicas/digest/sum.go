@@ -6,11 +6,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Replicas are compared by checksums over ranges of offsets ("cells"). Each batch has a hash h, and a
-// number v that encodes its offsets. A Sum has the count of the batches, S1 = Σ h and S2 = Σ h·v. If
-// two sums differ by one batch, dividing the difference in S2 by the difference in S1 gives that
-// batch's v.
-
 // prime is 2^61 − 1, the modulus of all sums.
 const prime = 1<<61 - 1
 

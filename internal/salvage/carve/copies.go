@@ -10,9 +10,9 @@ import (
 // runs are sampled alike. A sample is enough, because two copies of a file share many batches.
 const mostSeen = 1 << 20
 
-// copies finds runs (series of consecutive batches) that have the same batches: older copies of a file that
-// defragmentation, log cleaning or a move left on the disk. A batch doesn't name its partition, so kafsck salvage
-// --carve takes shared batches as evidence that two runs belong to the same one.
+// copies finds runs that have the same batches: older copies of a file that defragmentation, log cleaning or a move
+// left on the disk. A batch doesn't name its partition, so kafsck salvage --carve takes shared batches as evidence that
+// two runs belong to the same one.
 type copies struct {
 	seen  map[uint64]int32 // a batch → the first run that has it
 	shift uint             // batches whose hash ends in this many zero bits are remembered

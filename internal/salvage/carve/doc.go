@@ -24,4 +24,10 @@
 //
 // The package reads each source once, and then little more than the ends of
 // runs. Memory grows with the number of runs, not of batches.
+//
+// # Terms
+//
+// A source is one of the searched files or disks. For a batch or a run, from and to are byte positions in its source,
+// and first and last are offsets. A run is torn if an incomplete batch follows it. A cut is a batch that the file
+// system stored in two pieces, and a group is a set of runs that are known to belong together.
 package carve

@@ -9,11 +9,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file drives the search for partitions in sources such as disk images. It scans for runs (series of
-// consecutive batches), groups the runs by partition, and sorts each group by offset.
-//
-// A span is a first and a last offset. A run has a span, and the positions from and to in its source. It is torn if the
-// start of an incomplete batch follows it. A cut is a batch that the file system stored in two pieces.
+// This file drives the search for partitions in sources such as disk images. It scans for runs, groups the runs by
+// partition, and sorts each group by offset.
 
 // Extent is a range of a source.
 type Extent struct {

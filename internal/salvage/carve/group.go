@@ -1,13 +1,9 @@
 package carve
 
-// Carving searches raw bytes, such as a disk image, for batches. It finds runs: series of consecutive batches
-// with rising offsets. A batch doesn't name its partition, so the caller joins the runs that continue each
-// other, and this file keeps track of the resulting groups. A run is identified by its number, its index in
-// groups.runs. A span is a first and a last offset, and a Stretch is a span with the byte ranges that hold its
-// batches.
+// A batch doesn't name its partition, so the caller joins the runs that continue each other, and this file keeps track
+// of the resulting groups.
 
-// groups is a union-find structure of the runs (series of consecutive batches) that belong to one
-// partition.
+// groups is a union-find structure of the runs that belong to one partition.
 type groups struct {
 	runs   []*run
 	parent []int32 // by run number; the run that represents a group is its own parent

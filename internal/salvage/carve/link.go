@@ -10,13 +10,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A scan of a disk image finds runs (series of consecutive batches), but no file names. This file groups the runs that
-// belong to one partition, by checksums, offsets and producer sequences. A run's from and to are byte positions, first
-// and last are offsets, and number is its index in f.runs. A run is torn if an incomplete batch follows it. If such a
-// run ends a log, salvage reports that batch as lost.
-//
-// A source is one of the scanned images or files, and a sector has 512 bytes. A group is a set of runs that are known
-// to belong together.
+// A scan of a disk image finds runs, but no file names. This file groups the runs that belong to one partition, by
+// checksums, offsets and producer sequences.
 
 // link finds out which runs belong to one partition.
 func (f *finder) link(ctx context.Context) error {

@@ -2,8 +2,8 @@ package carve
 
 import "github.com/kafsck/kafsck/recordbatch"
 
-// A batch doesn't name its partition. Producer sequences are counted per partition, so they help to
-// decide whether two runs (series of consecutive batches) on a disk image belong together.
+// A batch doesn't name its partition. Producer sequences are counted per partition, so they help to decide whether two
+// runs on a disk image belong together.
 
 // producerBatches is how many batches at each end of a run are used to find its
 // producers.

@@ -7,9 +7,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Carving searches a source, such as a disk image, for record batches. Batches that lie one after another form a
-// run. Later the runs are joined into logs, where their offsets and the sequence numbers of their producers
-// continue from one run to the next. This file has what the search remembers about each run.
+// This file has what the search remembers about each run.
 
 // sector is the smallest piece of a file, in bytes, that a file system stores
 // separately.

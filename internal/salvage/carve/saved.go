@@ -9,10 +9,9 @@ import (
 	"time"
 )
 
-// Searching a large disk for batches takes hours. This file saves the runs (series of consecutive batches) found
-// so far, so that --resume can continue an interrupted search. A finder is the state of a search, and its sources
-// are the disks or files that it searches. f.copied has the pairs of runs that were found to have the same
-// batches. Each method named code lists the fields of a value for a coder, which either writes or reads them.
+// Searching a large disk for batches takes hours. This file saves the runs found so far, so that --resume can continue
+// an interrupted search. Each method named code lists the fields of a value for a coder, which either writes or reads
+// them.
 
 // saveEvery is how often a search saves its progress, and so how much work a
 // killed one can lose.

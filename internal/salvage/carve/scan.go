@@ -10,9 +10,6 @@ import (
 // This file searches a disk image or a damaged file for record batches. The pieces of a file begin at sector
 // boundaries, so another file can only begin there. No checksum covers the first 17 bytes of a batch, so if a sector
 // boundary falls within them, the base offset may be "foreign": it may consist of the bytes of another file.
-//
-// A finder collects the runs of all sources. For a batch or a run, from and to are byte positions, and first and last
-// are offsets.
 
 // Source is a file to look for batches in.
 type Source struct {
@@ -21,8 +18,8 @@ type Source struct {
 	Size   int64
 }
 
-// scanner builds runs (series of consecutive batches) from the batches of one source. It holds back the
-// newest batch until the next one shows whether its base offset, which no checksum covers, can be right.
+// scanner builds runs from the batches of one source. It holds back the newest batch until the next one shows whether
+// its base offset, which no checksum covers, can be right.
 type scanner struct {
 	finder *finder
 	source int

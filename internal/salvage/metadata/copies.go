@@ -6,10 +6,7 @@ import (
 	"slices"
 )
 
-// To rebuild a KRaft cluster's metadata, kafsck continues the best surviving copy of the metadata log, called the
-// base. A Copy is one node's __cluster_metadata-0, replayed up to its first damage. Topics, LastEpoch and LastOffset
-// are the state at that point, while LastReadable is the offset of the last readable record, even after the damage.
-// NewMetadata is the plan for the rebuilt log.
+// To rebuild a KRaft cluster's metadata, kafsck continues the best surviving copy of the metadata log, called the base.
 
 // chooseBase returns the copy of the metadata log to build on, or nil if none is
 // usable. dirsByTopic counts the directories of each topic id in the log dirs.

@@ -17,4 +17,8 @@
 //   - Retention is unlimited, so that nothing expires before the settings of the topics are restored.
 //   - New producer ids begin after all that were ever allocated. If a new producer got an old id, brokers would
 //     mistake its first records for duplicates, and drop them.
+//
+// # Terms
+//
+// "The copy" or "the base" is the surviving copy of the metadata log that the new log continues, if there is one.
 package metadata

@@ -8,13 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// When lost cluster metadata is rebuilt, this file chooses each partition's replicas, ISR, leader and
-// leader epoch from the brokers' logs. "The copy" is the surviving copy of the metadata log on which
-// the new metadata builds, if there is one.
-//
-// A cluster.Partition is the controller's state of a partition. Its Directories has the id of the log dir of each
-// of its Replicas, in the same order. The type Replica, in contrast, is a partition directory as its broker's next
-// startup will leave it. Its Epoch is the leader epoch of its last record, and its LogDir is a directory id.
+// When lost cluster metadata is rebuilt, this file chooses each partition's replicas, ISR, leader and leader epoch from
+// the brokers' logs.
 
 // Partition is a partition in the new metadata.
 type Partition struct {

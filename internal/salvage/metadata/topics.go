@@ -6,9 +6,7 @@ import (
 	"slices"
 )
 
-// When a cluster's KRaft metadata is lost, this package rebuilds it from the brokers' log dirs. This file finds
-// the topics by grouping the partition directories (each a Replica) by their topic id. A stray directory is one
-// that its broker has renamed with the suffix -stray, because the metadata didn't assign it to that broker.
+// This file finds the topics by grouping the partition directories by their topic id.
 
 // topicOnDisk is a topic whose partition directories were found in the brokers' log dirs.
 type topicOnDisk struct {

@@ -47,8 +47,7 @@ type writer struct {
 	flexible bool
 }
 
-// object appends a struct. v.Fields are its fields in all versions of the schema, and v.Items their values in the same
-// order. In a flexible version (KIP-482), the tagged fields follow the others, sorted by tag.
+// object appends a struct. In a flexible version (KIP-482), the tagged fields follow the others, sorted by tag.
 func (w writer) object(dst []byte, v *Value) []byte {
 	tagged := slices.Clone(v.Unknown) // tagged fields that the schema doesn't know are written back
 	for i := range v.Fields {

@@ -10,8 +10,7 @@ import (
 	"sync"
 )
 
-// This file assembles kafsck's HTML pages. Each is a single file with its style and script inline, so that it can be
-// passed on and loads nothing from a network.
+// This file assembles kafsck's HTML pages.
 
 // MaxBytes is the maximum size of the page that draws a segment's log and index.
 const MaxBytes = 500_000
