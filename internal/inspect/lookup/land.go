@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -35,8 +36,12 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 // findRecord decodes a batch up to the first record for which match returns true, and
 // returns how many records it decoded. The result found is nil if all records were decoded and
 // none matches. If the batch is damaged, found describes the batch, but no record.
-func (l *lookup) findRecord(b *recordbatch.Batch, match func(r *recordbatch.Record) bool) (found *Found, decoded int64, err error) {
+func (l *lookup) findRecord(step *logcheck.Step, match func(r *recordbatch.Record) bool) (found *Found, decoded int64, err error) {
+	b := step.Batch
 	result := &Found{BatchPosition: b.Position, BatchSize: b.Size, BatchBaseOffset: b.Offset, BatchLastOffset: b.LastOffset()}
+	if step.Damaged { // its header may give any last offset
+		result.BatchLastOffset = max(b.Offset, lastOffsetOf(step))
+	}
 	readable := false // a record matched, or all records were decoded without an error
 	err = l.withBatch(b, func(whole *recordbatch.Batch) {
 		d := &l.decoder

@@ -69,7 +69,7 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 		if w.FetchPosition < 0 {
 			w.FetchPosition = b.Position
 		}
-		found, decoded, err := l.findRecord(b, func(r *recordbatch.Record) bool { return r.Offset >= target })
+		found, decoded, err := l.findRecord(step, func(r *recordbatch.Record) bool { return r.Offset >= target })
 		w.Records += decoded
 		l.result.Found = found
 		return found == nil, err

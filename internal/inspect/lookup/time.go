@@ -185,7 +185,7 @@ func (l *lookup) scanTime(w *Walk, target int64) error {
 		if w.FetchPosition < 0 {
 			w.FetchPosition = b.Position
 		}
-		found, decoded, err := l.findRecord(b, func(r *recordbatch.Record) bool {
+		found, decoded, err := l.findRecord(step, func(r *recordbatch.Record) bool {
 			return r.Timestamp >= target && r.Offset >= l.lowestOffset()
 		})
 		w.Records += decoded
