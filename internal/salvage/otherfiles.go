@@ -42,8 +42,10 @@ func (r *run) writeEpochsAndTopicID() error {
 		// checkpointFor prefers sourceEpochs, unless the batches contradict them, and cuts them to the offsets that were
 		// written.
 		start := max(r.writer.start, 0) // writer.start is negative if the result has no segment
-		// A broker deletes the remote segments whose epochs aren't in this file.
-		if remote := r.job.remoteRange(); remote.Tiered() && !r.resetsEpochs() && !r.options.makesFixture() {
+		// The topic's own broker deletes the remote segments whose epochs aren't in this file. For any other broker, which
+		// lacks the remote storage, these epochs would be evidence of lost records.
+		staysInTopic := r.job.Fit != nil && !r.resetsEpochs()
+		if remote := r.job.remoteRange(); remote.Tiered() && staysInTopic {
 			start = min(start, remote.LogStart)
 		}
 		entries := checkpointFor(sourceEpochs, copiedEpochs, start, r.writer.end)

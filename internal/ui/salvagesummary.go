@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -45,8 +46,8 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 
 // fixture says how a cut or a redacted partition differs from what the user may expect.
 func (v *SalvageView) fixture(s *salvage.Summary) {
-	if s.Cut != nil && s.Cut.ExtendedTo >= 0 {
-		v.Fit("  extended the range from offset %d to %d, to include the markers that end its transactions", s.Cut.LastOffset, s.Cut.ExtendedTo)
+	if extension := extensionOf(s); extension != "" {
+		v.Fit("  %s", extension)
 	}
 	if s.Cut != nil && s.Partition == metadata.Directory {
 		v.Fit("  a cut has no metadata snapshots, so a controller can only replay it if it begins at offset 0")
@@ -54,6 +55,14 @@ func (v *SalvageView) fixture(s *salvage.Summary) {
 	if s.Redacted && s.Batches > 0 {
 		v.Fit("  keys, values and header values are redacted; their sizes, the times, and the names of the topic and of headers still show")
 	}
+}
+
+// extensionOf says why a cut ends later than requested. It returns "" if it doesn't.
+func extensionOf(s *salvage.Summary) string {
+	if s.Cut == nil || s.Cut.ExtendedTo < 0 {
+		return ""
+	}
+	return fmt.Sprintf("extended the end of the range from offset %d to %d, to include the markers of its transactions", s.Cut.LastOffset, s.Cut.ExtendedTo)
 }
 
 // sources says what the other replicas contributed, and which files weren't read.
