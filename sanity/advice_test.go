@@ -1,0 +1,274 @@
+package sanity_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// The advice of kafsck explain works on the zoo. For each code, this carries out the first step that runs kafsck, and
+// every step that repairs. A step that shows damage must show it, and a step that repairs must remove the finding.
+// KAFSCK_SEEDS sets how many inputs each code gets.
+func TestAdviceOfEachCodeWorks(t *testing.T) {
+	fixture.SkipIfShort(t)
+	most := fixture.Seeds(t, 3)
+	tried := map[sanity.Code]uint64{}
+	for _, input := range sanity.ZooInputs() {
+		for _, code := range newTrial(t, input).worstCodes() {
+			if tried[code] == most {
+				continue
+			}
+			tried[code]++
+			for _, step := range stepsToTry(code) {
+				t.Run(fmt.Sprintf("%s/%s/%s", code, input.Name, step.Command), func(t *testing.T) {
+					t.Parallel()
+					newTrial(t, input).carryOut(code, finding.CallOf(step))
+				})
+			}
+		}
+	}
+	if len(tried) < len(finding.Codes)/2 {
+		t.Errorf("only %d codes were tried", len(tried))
+	}
+}
+
+// The copy that sanity-check and dump advise for a fault in a batch's content no longer has any such fault.
+func TestAdvisedCopyHasNoFaultInItsContent(t *testing.T) {
+	fixture.SkipIfShort(t)
+	advised := regexp.MustCompile(`(?m)^next: kafsck (salvage .*)OUT$`)
+	tried := map[sanity.Code]bool{}
+	for _, input := range sanity.ZooInputs() {
+		if input.WriteIntact == nil {
+			continue
+		}
+		x := newTrial(t, input)
+		i := slices.IndexFunc(x.findings, (*sanity.Finding).SpoilsContent)
+		if i < 0 || tried[x.findings[i].Code] {
+			continue
+		}
+		tried[x.findings[i].Code] = true
+		for _, command := range [][]string{{"sanity-check"}, {"dump", "--only-damaged"}} {
+			_, said := x.kafsck(append(command, x.paths...)...)
+			next := advised.FindStringSubmatch(said)
+			if next == nil {
+				t.Errorf("%s: %s advises no copy:\n%s", input.Name, command, said)
+				continue
+			}
+			out := filepath.Join(t.TempDir(), "out")
+			x.kafsck(append(shellWords(next[1]), out)...)
+			if found := x.check(out); !hasLog(out) || slices.ContainsFunc(found, (*sanity.Finding).SpoilsContent) {
+				t.Errorf("%s: after %s, there is %v", input.Name, next[0], found)
+			}
+		}
+	}
+	if !tried[finding.BatchLastOffsetMismatch] {
+		t.Errorf("only tried %v", tried)
+	}
+}
+
+var shellWord = regexp.MustCompile(`'[^']*'|\S+`)
+
+func shellWords(line string) []string {
+	words := shellWord.FindAllString(line, -1)
+	for i := range words {
+		words[i] = strings.Trim(words[i], "'")
+	}
+	return words
+}
+
+func stepsToTry(code sanity.Code) (steps []finding.Step) {
+	explanation, _ := finding.Explain(code)
+	for _, step := range explanation.Next {
+		call := finding.CallOf(step)
+		if call != nil && call.Subcommand != "" && (steps == nil || repairs(code, call)) {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// repairs reports whether a command is advised in order to remove a finding. A copy can't bring back missing records.
+func repairs(code sanity.Code, call *finding.Call) bool {
+	return call.Subcommand == "salvage" && code.Class() != finding.LacksBatches || hasFlag(call, "--in-place")
+}
+
+func hasFlag(call *finding.Call, flag string) bool {
+	return slices.Contains(call.Args, finding.Arg{Text: flag})
+}
+
+func hasLog(dir string) bool {
+	logs, _ := filepath.Glob(filepath.Join(dir, "*", "*.log"))
+	return len(logs) > 0
+}
+
+// trial is a fresh copy of an input, with its findings.
+type trial struct {
+	*testing.T
+	input    sanity.ZooInput
+	paths    []string
+	findings []*sanity.Finding
+}
+
+func newTrial(t *testing.T, input sanity.ZooInput) *trial {
+	x := &trial{T: t, input: input, paths: input.Write(t)}
+	x.findings = x.check(x.paths...)
+	return x
+}
+
+func (x *trial) check(paths ...string) (found []*sanity.Finding) {
+	_, _ = sanity.CheckPaths(x.Context(), paths, x.input.Options, func(f *sanity.Finding) error { // some inputs can't be read
+		found = append(found, new(*f))
+		return nil
+	})
+	return found
+}
+
+// worstCodes returns the codes that a user would deal with first: those that keep a file from being checked, or else
+// the most severe ones. The advice for the others may not work until then.
+func (x *trial) worstCodes() (codes []sanity.Code) {
+	urgency := func(f *sanity.Finding) sanity.Severity {
+		if f.Code.Unchecked() {
+			return sanity.Error + 1
+		}
+		return f.Severity
+	}
+	for _, f := range x.findings {
+		isWorse := func(o *sanity.Finding) bool { return urgency(o) > urgency(f) }
+		if !slices.ContainsFunc(x.findings, isWorse) && !slices.Contains(codes, f.Code) {
+			codes = append(codes, f.Code)
+		}
+	}
+	return codes
+}
+
+func (x *trial) kafsck(args ...string) (exit int, said string) {
+	var out bytes.Buffer
+	exit = cmd.Run(x.Context(), args, cmd.Streams{Out: &out, Err: &out})
+	return exit, out.String()
+}
+
+// testDirectory matches the temporary directory of a subtest, whose name contains the code.
+var testDirectory = regexp.MustCompile(`TestAdvice[^/\\]*`)
+
+func (x *trial) carryOut(code sanity.Code, call *finding.Call) {
+	hasCode := func(f *sanity.Finding) bool { return f.Code == code }
+	f := x.findings[slices.IndexFunc(x.findings, hasCode)]
+	explanation, _ := finding.Explain(code)
+	if beginsWithWords := explanation.Next[0].Command == ""; beginsWithWords && f.Severity == sanity.Info && hasFlag(call, "--only-damaged") {
+		x.Skip("the first step is to do nothing about a note")
+	}
+	out := filepath.Join(x.TempDir(), "out")
+	args := x.arguments(call, f, out)
+	exit, said := x.kafsck(args...)
+	said = testDirectory.ReplaceAllString(said, "TEST")
+	require := func(holds bool, what string) {
+		if !holds {
+			x.Errorf("%s\nfinding: %v\nkafsck %s exits with %d:\n%.3000s", what, f, args, exit, said)
+		}
+	}
+	switch {
+	case call.Subcommand == "salvage":
+		require(hasLog(out), "there is no copy")
+		require(!repairs(code, call) || !slices.ContainsFunc(x.check(out), hasCode), "the copy has the same finding")
+	case repairs(code, call):
+		require(exit == 0 && !slices.ContainsFunc(x.check(x.paths...), hasCode), "the finding remains")
+	default:
+		require(exit == 0 || exit == 3, "the command fails")
+		require(f.Severity == sanity.Info || shows(call, f, exit, said), "the output doesn't show the damage")
+	}
+	if call.Subcommand == "repair" && f.Severity == sanity.Error {
+		exit, said = x.kafsck(append(args, "--apply", "--keep-in", out, "--format", "json")...)
+		decision := regexp.MustCompile(`"type":"repair-decision".*"path":"[^"]*` + regexp.QuoteMeta(filepath.Base(partitionOf(f))) + `"`)
+		needsDecision := exit == 3 && decision.MatchString(said)
+		require(needsDecision || !slices.ContainsFunc(x.check(x.paths...), hasCode), "the finding remains after --apply")
+	}
+}
+
+// shows reports whether the output of a command shows the damage of a finding.
+func shows(call *finding.Call, f *sanity.Finding, exit int, said string) bool {
+	switch {
+	case hasFlag(call, "--only-damaged"):
+		return strings.Contains(said, string(f.Code))
+	case call.Subcommand == "dump" && slices.Contains(call.Args, finding.Arg{Place: finding.TheFile}) && filepath.Ext(f.File) == ".log":
+		return regexp.MustCompile(fmt.Sprintf(`position:? %d\b`, f.Position)).MatchString(said)
+	case call.Subcommand == "dump": // prints a small file, or an overview, for the user to compare with the finding
+		return strings.Count(said, "\n") >= 2
+	case call.Subcommand == "rebuild-index", call.Subcommand == "index" && f.Severity == sanity.Warning:
+		return strings.Contains(said, filepath.Base(f.File))
+	case call.Subcommand == "repair" && f.Severity == sanity.Warning:
+		return exit == 3 || strings.Contains(said, "by itself")
+	case call.Subcommand == "version", f.Code == finding.PartitionDuplicate: // the copies may be equal
+		return said != ""
+	}
+	return exit == 3 || f.Severity == sanity.Warning && strings.Contains(said, filepath.Base(partitionOf(f)))
+}
+
+// partitionOf returns the directory that a finding is about, or that has its file.
+func partitionOf(f *sanity.Finding) string {
+	if _, isPartition := logdir.ParsePartitionDir(filepath.Base(f.File)); isPartition {
+		return f.File
+	}
+	if info, err := os.Stat(f.File); err == nil && info.IsDir() {
+		return f.File
+	}
+	return filepath.Dir(f.File)
+}
+
+var producerInMessage = regexp.MustCompile(`producer (\d+)`)
+
+// arguments fills in the placeholders of a command, as a user would.
+func (x *trial) arguments(call *finding.Call, f *sanity.Finding, out string) []string {
+	dir := partitionOf(f)
+	logDir := dir
+	if _, isPartition := logdir.ParsePartitionDir(filepath.Base(dir)); isPartition {
+		logDir = filepath.Dir(dir)
+	}
+	places := map[finding.Place]string{finding.TheFile: f.File, finding.TheDir: dir, finding.TheLogDir: logDir}
+	args := []string{call.Subcommand}
+	for _, arg := range call.Args {
+		word := arg.Text
+		switch word {
+		case "OUT":
+			word = out
+		case "OTHER-DIR":
+			word = x.otherReplica(dir)
+		case "OTHER-LOGDIR":
+			word = filepath.Dir(x.otherReplica(dir))
+		case "BASE.log":
+			word = logdir.Sibling(filepath.Base(f.File), logdir.KindLog)
+		case "ID":
+			word = producerInMessage.FindStringSubmatch(f.Message)[1]
+		}
+		if arg.Place != finding.NoPlace {
+			word = filepath.Join(places[arg.Place], word)
+		}
+		args = append(args, word)
+	}
+	return args
+}
+
+// otherReplica returns an intact copy of a partition, or its copy in another log dir of the input.
+func (x *trial) otherReplica(dir string) string {
+	if x.input.WriteIntact != nil {
+		return x.input.WriteIntact(x.T)
+	}
+	for _, path := range x.paths {
+		other := filepath.Join(path, filepath.Base(dir))
+		if _, err := os.Stat(other); err == nil && other != dir {
+			return other
+		}
+	}
+	x.Skip("the input has no other replica")
+	return ""
+}
