@@ -74,6 +74,14 @@ func Carved(fs *logdir.FS, parts []Range) *Log {
 // Entry returns the file in the listing of its directory; nil for a carved log.
 func (l *Log) Entry() *logdir.Entry { return l.entry }
 
+// files returns the files that belong to a log which is Named, also if the user gave only the log.
+func (l *Log) files() logdir.Segment {
+	if l.partition == nil {
+		return l.entry.Segment()
+	}
+	return l.partition.SegmentOf(l.entry)
+}
+
 // AllocatedBytes returns about how many bytes of the log are stored on the disk. The holes of a sparse file don't count.
 func (l *Log) AllocatedBytes() (n int64) {
 	if l.entry != nil {

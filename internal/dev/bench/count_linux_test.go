@@ -182,6 +182,9 @@ func TestOnlyWhatIsNeededIsReadOnce(t *testing.T) {
 			"sanity-check DIR": once, "status --full DIR": once, "dump DIR": once, "dump --key 77 DIR": once, "index DIR": once, "rebuild-index --all DIR": once,
 			"status --quick DIR": little, "lookup --offset 15000 PART": little, "dump --from-time 1790000019900 DIR": little,
 		},
+		{"plain", 6e7}: {
+			"salvage --records 200000-200099 PART --out-dir OUT": little, "salvage --records 200000-200099 LOG --out-dir OUT": little,
+		},
 		{"transactions", 5000}: {"transactions -f json DIR": once, "rebuild-index --all DIR": once},
 		{"commits", 20_000}:    {"groups DIR": once},
 		{"metadata", 50_000}:   {"status PART": little, "sanity-check PART": little, "rebuild-index PART": little},
