@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -151,27 +152,37 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 	return err
 }
 
-// faultsOf returns what a check of the whole partition finds in an old index. The check reads only the batch headers,
-// and runs once.
+// faultsOf returns what a check of the whole partition finds in an old index.
 func (run *partitionRun) faultsOf(x *Index) ([]finding.Finding, error) {
-	if run.faults == nil {
-		faults := map[string][]finding.Finding{}
-		_, err := sanity.CheckStore(run.ctx, run.store.Only(run.partition), sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
-			// A missing .txnindex entry counts even if it is only a note, as it is after a crash because the broker's
-			// recovery would add the entry. The file is still incomplete. A finding that says "could not check"
-			// (Unchecked) doesn't count.
-			fault := f.Severity > finding.Info || f.Code == finding.TxnIndexEntryMissing
-			if name := filepath.Base(f.File); fault && !f.Code.Unchecked() {
-				faults[name] = append(faults[name], *f)
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		run.faults = faults
+	err := run.checkPartition()
+	return run.faults[filepath.Base(x.File)], err
+}
+
+// checkPartition sets run.faults and run.missing. It reads only the batch headers, and runs once.
+func (run *partitionRun) checkPartition() error {
+	if run.faults != nil {
+		return nil
 	}
-	return run.faults[filepath.Base(x.File)], nil
+	faults := map[string][]finding.Finding{}
+	var missing []offsets.Span
+	_, err := sanity.CheckStore(run.ctx, run.store.Only(run.partition), sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
+		// A missing .txnindex entry counts even if it is only a note, as it is after a crash because the broker's
+		// recovery would add the entry. The file is still incomplete. A finding that says "could not check"
+		// (Unchecked) doesn't count.
+		fault := f.Severity > finding.Info || f.Code == finding.TxnIndexEntryMissing
+		if name := filepath.Base(f.File); fault && !f.Code.Unchecked() {
+			faults[name] = append(faults[name], *f)
+		}
+		if f.Code == finding.RecordsMissing {
+			missing = append(missing, offsets.Span{First: f.Offset, Last: f.LastOffset})
+		}
+		return nil
+	})
+	if err == nil {
+		run.faults = faults
+		run.missing = offsets.Union(missing...)
+	}
+	return err
 }
 
 // withdrawRefusal clears the error of a segment that can't be rebuilt, if Options.OnlyDamaged
