@@ -125,16 +125,21 @@ func checkDisplaced(ctx context.Context, r *survey.Replica, log *survey.Log, hel
 // If the check of the file has reported a misplaced batch, that is any offset. But the check doesn't report such
 // batches after damaged bytes, because they could be part of a record's value. They count here if they fill the gap
 // before the segment: for segment 200 after a segment that ends at 150, the result is 150-199. For the first
-// segment, the gap begins at the first offset that the replica should have.
+// segment, the gap begins at the first offset that the replica should have, or may have had.
 func mayBeDisplacedIn(r *survey.Replica, log *survey.Log) offsets.Spans {
 	if r.FoundIn(log.Path, func(f *finding.Finding) bool { return f.Code.Class() == finding.Misplaced }) {
 		return offsets.Spans{offsets.All}
 	}
 	base := log.ParsedName.BaseOffset
 	i := sort.Search(len(r.Segments), func(i int) bool { return r.Segments[i].Base >= base })
-	gapStart := r.Start()
 	if i > 0 {
-		gapStart = r.Segments[i-1].End
+		return offsets.Between(r.Segments[i-1].End, base)
+	}
+	gapStart := r.Start()
+	if r.CheckResult != nil && r.CheckResult.State != nil {
+		for _, uncertain := range r.CheckResult.State.Uncertain {
+			gapStart = min(gapStart, uncertain.First)
+		}
 	}
 	return offsets.Between(gapStart, base)
 }
