@@ -3,6 +3,7 @@ package sanity
 import (
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -40,8 +41,9 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 		e.reportMismatch(s, cur, entry)
 		return
 	}
-	neighboursKnown := next != nil && next.magic == 2 && next.epoch >= 0 && e.last >= 0
-	spike := neighboursKnown && e.last <= next.epoch && next.epoch < cur.epoch
+	nextKnown := next != nil && next.magic == 2 && next.epoch >= 0
+	fallsBack := nextKnown && e.last <= next.epoch && next.epoch < cur.epoch
+	spike := fallsBack && (e.last >= 0 || contradictsEpochFile(s.partition.listing, cur))
 	spikeWithoutCheckpoint := spike && len(e.checkpoint) == 0
 	if cur.epoch < e.last || spikeWithoutCheckpoint {
 		around := "an earlier batch has " + decimal(int64(e.last))
@@ -54,6 +56,13 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 		return
 	}
 	e.last = max(e.last, cur.epoch)
+}
+
+// contradictsEpochFile reports whether leader-epoch-checkpoint has another epoch for a batch. For the first batch of a
+// segment that is checked by itself, only that file can show whether it or its successor is wrong.
+func contradictsEpochFile(p *logdir.Partition, cur *batchSummary) bool {
+	entry, known := leaderepoch.History(p.ValidEpochs()).Covering(cur.base)
+	return known && entry.Epoch != cur.epoch
 }
 
 // reportMismatch reports a batch whose epoch differs from the checkpoint's entry for its offset.

@@ -60,7 +60,7 @@ func (c *Check) Record(r *recordbatch.Record) {
 	if c.decoded == 0 {
 		c.out.First = r.Offset
 	}
-	if r.Offset <= c.previousOffset {
+	if c.decoded > 0 && r.Offset <= c.previousOffset {
 		c.fault(finding.RecordOffsetNotIncreasing, "record %d has offset %d after offset %d", c.decoded, r.Offset, c.previousOffset)
 	} else if r.Offset < b.Offset && !b.IsLegacy() { // the header of a wrapper has its last offset instead
 		c.fault(finding.RecordOffsetNotIncreasing, "record %d has offset %d, below the base offset %d", c.decoded, r.Offset, b.Offset)
