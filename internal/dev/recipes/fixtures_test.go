@@ -97,6 +97,14 @@ func tryGitDiff(p project) {
 			p.Errorf("git log shows %q", unwanted)
 		}
 	}
+	// The name begins like the random prefix of older versions of git, but only that prefix is removed.
+	added := p.sh("cp " + fixtureLog + " testdata/segments/broken_crc.log && git add . && git diff --cached")
+	asOldGit := p.sh("export TMPDIR=$PWD && cp " + fixtureLog + " Ab3dEf_broken_crc.log && kafsck-textconv $TMPDIR/Ab3dEf_broken_crc.log")
+	for _, out := range []string{added, asOldGit} {
+		if !strings.Contains(out, "Dumping broken_crc.log") {
+			p.Errorf("the dump doesn't name broken_crc.log:\n%.500s", out)
+		}
+	}
 }
 
 func tryPreCommit(p project) {
