@@ -94,7 +94,7 @@ func (s *Store) isForeign(e *logdir.Entry) bool {
 		return true
 	}
 	head := e.FS().Head(e.Path)
-	return head.Content == sniff.Empty || head.Content == sniff.AppleDouble || head.Content == sniff.Text && !head.IsFaultyPaste()
+	return head.Content == sniff.Empty || head.Content == sniff.AppleDouble || head.Content == sniff.Text
 }
 
 // IsNamed reports whether a file is a target by itself, and not just part of a target directory.

@@ -79,12 +79,26 @@ func TestOtherTextSaysWhy(t *testing.T) {
 	batch := batchOf(450, 10)
 	for text, want := range map[string]string{
 		"[2026-01-01 10:00:00,000] INFO started\n": "contains text, and is not one of Kafka's files",
-		"hello\n":                         "contains text, and is not one of Kafka's files",
-		hex.EncodeToString(batch[12:]):    "that don't begin like a batch",
-		hex.Dump(batch) + "What is it?\n": `but line 6 begins with "What"`,
+		"hello\n":                      "contains text, and is not one of Kafka's files",
+		hex.EncodeToString(batch[12:]): "that don't begin like a batch",
 	} {
 		if head := headOf(t, []byte(text)); head.Content != sniff.Text || !strings.Contains(head.Unreadable(), want) {
 			t.Errorf("%q: %v, %s", text, head.Content, head.Unreadable())
+		}
+	}
+}
+
+func TestTheBeginningDecidesWhetherATextIsAPaste(t *testing.T) {
+	batch := batchOf(450, 100)
+	for _, pasted := range []string{hex.Dump(batch), hex.EncodeToString(batch), base64.StdEncoding.EncodeToString(batch)} {
+		for text, want := range map[string]sniff.Content{
+			pasted[:len(pasted)-3]:     sniff.Pasted,
+			pasted + "\nWhat is it?\n": sniff.Pasted,
+			"# Fixtures\n\nThis is an example:\n\n```\n" + pasted + "\n```\n": sniff.Text,
+		} {
+			if got := headOf(t, []byte(text)).Content; got != want {
+				t.Errorf("%q: %v, want %v", text, got, want)
+			}
 		}
 	}
 }

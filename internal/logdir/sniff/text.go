@@ -2,7 +2,6 @@ package sniff
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -30,29 +29,11 @@ func beginsLikeText(head []byte) bool {
 	return !slices.ContainsFunc(words, isBinary)
 }
 
-// isPasted reports whether a text stands for batches. All of it must decode, so that a README with an example isn't
-// taken for a log.
+// isPasted reports whether a text begins with batches. A fault further down doesn't count, so that a broken paste is
+// reported when it is decoded, and not skipped as other text. A README stops decoding at its first sentence.
 func (h *Head) isPasted() bool {
-	decoded, err := paste.Decode(h.Bytes)
-	return !h.hasPasteError(err) && hasBatches(decoded.Data)
-}
-
-// hasPasteError reports whether an error from decoding the head is a fault of the text. If the head ends in the middle
-// of the text, the error may only be due to that.
-func (h *Head) hasPasteError(err error) bool {
-	if err == nil || h.Whole {
-		return err != nil
-	}
-	// The line before the last may be an asterisk, whose count follows in the last line.
-	linesBeforeCut := bytes.Count(h.Bytes, []byte("\n")) - 1
-	at, hasLine := errors.AsType[*paste.LineError](err)
-	return !hasLine || at.Line <= linesBeforeCut
-}
-
-// IsFaultyPaste reports whether a text begins like a pasted batch, but can't be decoded to its end.
-func (h *Head) IsFaultyPaste() bool {
 	decoded, _ := paste.Decode(h.Bytes)
-	return h.Content == Text && hasBatches(decoded.Data)
+	return hasBatches(decoded.Data)
 }
 
 // Unreadable says why content that isn't Batches can't be read as a log, and what to do about it. The clause begins
@@ -80,10 +61,7 @@ func (h *Head) Unreadable() string {
 
 func (h *Head) unreadableText() string {
 	decoded, err := paste.Decode(h.Bytes)
-	switch {
-	case h.IsFaultyPaste():
-		return fmt.Sprintf("begins like a batch that was pasted as %s, but %v. Correct or remove that text", decoded.Notation, err)
-	case err == nil && decoded.Notation != paste.Base64: // ordinary words are often valid base64
+	if err == nil && decoded.Notation != paste.Base64 { // ordinary words are often valid base64
 		return fmt.Sprintf("contains text: %s of %s that don't begin like a batch. A paste must begin at the base offset, and include the whole header",
 			decoded.Notation, text.Count(len(decoded.Data), "byte"))
 	}

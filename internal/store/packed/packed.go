@@ -236,8 +236,11 @@ func (u *unpacker) pasted(name string, content io.Reader) error {
 		return err
 	}
 	decoded, err := paste.Decode(saved)
-	if err != nil {
+	switch {
+	case errors.Is(err, paste.ErrTooLarge):
 		return refusal(fmt.Sprintf("begins like a batch that was pasted as text, but %v. Decode it yourself, for example with xxd -r or base64 -d", err))
+	case err != nil:
+		return refusal(fmt.Sprintf("begins like a batch that was pasted as %s, but %v. Correct or remove that text", decoded.Notation, err))
 	}
 	u.Notation = decoded.Notation
 	head, _ := sniff.Read(bytes.NewReader(decoded.Data)) // reading from memory can't fail
