@@ -68,8 +68,9 @@ of its records.
 
 --records with --out-dir cuts a fixture for tests: a partition with only the
 batches of that range. If one of them belongs to a transaction, the range is
-extended to its marker. Without --out-dir, --records prints the records as JSON,
-and with --committed only those that a read_committed consumer gets.
+extended to its marker. For a fixture, DIR may have other files, but nothing is
+overwritten. Without --out-dir, --records prints the records as JSON, and with
+--committed only those that a read_committed consumer gets.
 
 --redact replaces every key, value and header value by meaningless bytes of the
 same length. Equal keys stay equal, and different keys stay different. Offsets,

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -36,6 +37,10 @@ type Options struct {
 	// Resume allows files from an earlier run in the directory: complete files and
 	// directories are kept, incomplete ones removed.
 	Resume bool
+	// AmongOthers allows files in the directory whose names aren't Own. They are never touched.
+	AmongOthers bool
+	// RemoveIfUnused makes Close remove the directories that Open has created, if they are still empty.
+	RemoveIfUnused bool
 	// System, if not nil, wraps each directory that this package opens. It is for
 	// tests.
 	System func(System) System
@@ -52,6 +57,10 @@ type Dir struct {
 	isOwnName func(name string) bool // see Options.Own
 	resumed   bool
 	now       func() time.Time
+
+	amongOthers bool // see Options.AmongOthers
+	// removable are the paths of the directories that Close removes if they are empty, the outermost first.
+	removable []string
 
 	// runLock is the directory itself, opened as a file and locked with flock to keep other kafsck runs out.
 	runLock *os.File
@@ -86,9 +95,12 @@ func Open(path string, o Options) (*Dir, error) {
 	if err == nil && len(missing) > 0 && !o.private {
 		access, err = AccessOf(o.Sources...)
 	}
+	existing := root.Name()
+	var created []string
 	for _, name := range missing {
 		if err == nil {
 			outer := root
+			created = append(created, filepath.Join(existing, filepath.Join(missing[:len(created)+1]...)))
 			root, err = outer.mkdirAndEnter(name, access)
 			err = errors.Join(err, outer.Close())
 		}
@@ -99,6 +111,9 @@ func Open(path string, o Options) (*Dir, error) {
 	d, err := newDir(path, root, o)
 	if err != nil {
 		return nil, err
+	}
+	if o.RemoveIfUnused {
+		d.removable = created
 	}
 	if err = d.checkExistingFiles(); err == nil {
 		err = d.removeUnfinished()
@@ -111,7 +126,7 @@ func Open(path string, o Options) (*Dir, error) {
 
 // newDir locks an open directory for this run.
 func newDir(path string, root dirHandle, o Options) (_ *Dir, err error) {
-	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, now: time.Now}
+	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, amongOthers: o.AmongOthers, now: time.Now}
 	if o.Now != nil {
 		d.now = o.Now
 	}
@@ -128,7 +143,7 @@ func newDir(path string, root dirHandle, o Options) (_ *Dir, err error) {
 }
 
 // checkExistingFiles returns an error unless the directory is empty, or holds only files of a run that is
-// resumed.
+// resumed and other files that the options allow.
 func (d *Dir) checkExistingFiles() error {
 	names, err := d.fs.Names()
 	if err != nil {
@@ -136,8 +151,11 @@ func (d *Dir) checkExistingFiles() error {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		switch {
-		case !d.isOwnName(finalName(name)):
+		switch own := d.isOwnName(finalName(name)); {
+		case d.amongOthers && !own:
+		case d.amongOthers && !d.resumed:
+			return refuse(d.path, "it already holds %q, which kafsck doesn't overwrite; remove that, or name another directory", name)
+		case !own:
 			return refuse(d.path, "it is not empty, and holds %q; name a new or empty directory", name)
 		case !d.resumed:
 			return refuse(d.path, "it is not empty, and holds %q from an earlier run; continue that run with --resume, or name a new directory", name)
@@ -217,6 +235,9 @@ func (d *Dir) Close() error {
 	}
 	for _, dir := range d.parentLogDirs {
 		err = errors.Join(err, dir.Close())
+	}
+	for _, path := range slices.Backward(d.removable) {
+		_ = syscall.Rmdir(path) // unlike os.Remove, it fails for anything but an empty directory
 	}
 	return errors.Join(err, d.brokerLocks.Release())
 }

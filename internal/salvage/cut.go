@@ -23,6 +23,10 @@ import (
 // ErrNotInRange means that a log has neither a batch nor damage in the range to cut.
 var ErrNotInRange = errors.New("no records in the range of --records")
 
+// errMetadataStart refuses a cut of the metadata log whose records refer to earlier ones, which it would lack.
+var errMetadataStart = errors.New("but a metadata log can only be replayed from offset 0. " +
+	"Use --records 0-N if the log still has offset 0, and otherwise leave out --records, which also copies the snapshots")
+
 // everything is the range of a salvage that isn't a cut.
 var everything = offsets.Span{First: math.MinInt64, Last: math.MaxInt64}
 

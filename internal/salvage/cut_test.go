@@ -153,3 +153,68 @@ func TestCutsOfGeneratedLogs(t *testing.T) {
 		}
 	}
 }
+
+// Zeros are only harmless where a broker preallocates them, and if no other file shows that records were there.
+func TestZerosAtTheEndOfAFixture(t *testing.T) {
+	zeros := make([]byte, 4096)
+	const older, newest = "00000000000000000000.log", "00000000000000000002.log"
+	for _, c := range []struct {
+		name, log string
+		appended  []byte
+		options   Options
+		exit      int
+	}{
+		{"a cut", newest, zeros, Options{Range: &offsets.Span{First: 1, Last: everything.Last}}, 0},
+		{"a redaction", newest, zeros, Options{Redact: true}, 0},
+		{"no fixture", newest, zeros, Options{}, 3},
+		{"an older segment", older, zeros, Options{Redact: true}, 3},
+		{"the start of a header", newest, zeros[:5], Options{Redact: true}, 3},
+		{"a torn batch before the zeros", newest, slices.Concat(batchtest.OneRecord(4)[:40], zeros), Options{Redact: true}, 3},
+	} {
+		dir := replicaOf(t, "a=1 b=1 | c=1 d=1")
+		path := filepath.Join(dir, c.log)
+		data, err := os.ReadFile(path)
+		if err := errors.Join(err, os.WriteFile(path, append(data, c.appended...), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		s := salvage(t, call{Paths: []string{dir}, Request: Request{Options: c.options}}).summaries[0]
+		if s.Exit != c.exit || s.LogEndOffset != 4 || c.exit == 0 && s.TailDamaged {
+			t.Errorf("%s: %+v", c.name, s)
+		}
+	}
+}
+
+func TestCutOnlyMissesRequestedOffsets(t *testing.T) {
+	p := batchtest.GeneratePartition(1, batchtest.Compressed(), 3)
+	p.IndexInterval = 200
+	dir, err := p.Write(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	lost := p.Segments[2].Layout.BaseOffset
+	if err := os.Remove(filepath.Join(dir, batchtest.FileName(lost, ".log"))); err != nil {
+		t.Fatal(err)
+	}
+	for _, first := range []int64{lost - 2, lost, lost + 1} {
+		s := salvage(t, cutOf(first, lost+2, dir)).summaries[0]
+		if want := lost + 3 - max(first, lost); s.LostOffsets != want || s.Exit != 3 {
+			t.Errorf("from offset %d: %d offsets are missing, want %d; exit %d", first, s.LostOffsets, want, s.Exit)
+		}
+	}
+}
+
+func TestZerosOverIndexedBatchesAreDamage(t *testing.T) {
+	p := batchtest.GeneratePartition(1, batchtest.Compressed(), 1)
+	p.IndexInterval = 200
+	s := p.Segments[0]
+	zeroed := bytes.Clone(s.Data)
+	clear(zeroed[len(s.Layout.Bytes(s.Data, 0)):])
+	p.Files = map[string][]byte{batchtest.FileName(s.Layout.BaseOffset, ".log"): zeroed}
+	dir, err := p.Write(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := salvage(t, cutOf(0, everything.Last, dir)).summaries[0]; got.Exit != 3 || !got.TailDamaged {
+		t.Errorf("%+v", got)
+	}
+}

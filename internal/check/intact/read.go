@@ -25,6 +25,8 @@ type Options struct {
 	// MayBeCompacted means that gaps in the offsets are normal, even if no batch shows signs of
 	// compaction.
 	MayBeCompacted bool
+	// MayBePreallocated means that zeros after the newest log are no loss, unless that log is known to be closed.
+	MayBePreallocated bool
 	// From lets the Reader skip the batches before this offset. It may still return some of them.
 	From int64
 	// OnLeft, if not nil, is called for each range that is left out, before the batches after it
