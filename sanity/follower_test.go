@@ -97,6 +97,7 @@ func TestCompactionExplainsOnlyOffsetsInGaps(t *testing.T) {
 	}
 	const wrong, right = "error txnindex-mismatch", "!txnindex-mismatch|!txn-marker-missing"
 	expect(t, "the first batch was removed", "p.aaA", right, compactedTopic, index(aborted(1, 1, 4, 5)))
+	expect(t, "the first segment was emptied", "a|aA", right, compactedTopic, dropped(0))
 	expect(t, "a lower first offset", "p.paA", wrong, compactedTopic, index(aborted(1, 2, 4, 5)))
 	expect(t, "a higher first offset", "p.aaA", wrong, compactedTopic, index(aborted(1, 3, 4, 5)))
 	expect(t, "another transaction was removed", "p.aA", right, compactedTopic, index(aborted(1, 2, 3, 1)))
