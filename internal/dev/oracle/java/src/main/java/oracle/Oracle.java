@@ -17,6 +17,7 @@ import java.util.Properties;
 import java.util.function.Consumer;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import oracle.history.History;
 
 /** Command line and line-oriented server; see README.md for the requests and responses. */
 public final class Oracle {
@@ -26,10 +27,18 @@ public final class Oracle {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final PrintStream STDOUT =
         new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
-    private static final Map<String, List<String>> POSITIONAL = Map.of(
-        "records", List.of("file"), "recover", List.of("dir", "base"), "load", List.of("dir"), "load-earlier", List.of("dir"),
-        "lookup", List.of("dir", "base"), "indexes", List.of("dir", "base"), "snapshot", List.of("file"),
-        "consume", List.of("bootstrap"), "generate", List.of("seed", "outDir"), "version", List.of());
+    private static final Map<String, List<String>> POSITIONAL = Map.ofEntries(
+        Map.entry("records", List.of("file")),
+        Map.entry("recover", List.of("dir", "base")),
+        Map.entry("load", List.of("dir")),
+        Map.entry("load-earlier", List.of("dir")),
+        Map.entry("lookup", List.of("dir", "base")),
+        Map.entry("indexes", List.of("dir", "base")),
+        Map.entry("snapshot", List.of("file")),
+        Map.entry("consume", List.of("bootstrap")),
+        Map.entry("generate", List.of("seed", "outDir")),
+        Map.entry("history", List.of("seed", "outDir")),
+        Map.entry("version", List.of()));
     private static final List<String> FLAGS = List.of("batchesOnly", "clean", "elr", "unclean");
 
     private Oracle() { }
@@ -43,7 +52,7 @@ public final class Oracle {
         Capture cap = new Capture();
         cap.install();
         if (args.length == 0) {
-            STDOUT.println("usage: serve | broker | records | recover | load | lookup | indexes | snapshot | dump | consume | generate | elections | version  (see README.md)");
+            STDOUT.println("usage: serve | broker | records | recover | load | lookup | indexes | snapshot | dump | consume | generate | history | elections | version  (see README.md)");
             STDOUT.flush();
             System.exit(2);
         }
@@ -165,6 +174,11 @@ public final class Oracle {
             case "dump": return DumpCmd.run(q, cap);
             case "consume": return ConsumeCmd.run(q);
             case "generate": return GenerateCmd.run(q);
+            case "history": {
+                try (Work work = Work.temp()) {
+                    return History.write(version(), q.num("seed"), work.root, new File(q.str("outDir")).toPath());
+                }
+            }
             case "elections": return ElectionsCmd.run(q);
             case "version": return version();
             default: throw new IllegalArgumentException("unknown cmd: " + q.str("cmd"));

@@ -1,0 +1,14 @@
+// Package histories tests the checks of files on partitions that Kafka's own log classes write in random histories of
+// three replicas (see oracle.History). Its tests have the build tag kafka.
+//
+// A partition is either in its log dir, or is a copy: its directory alone, in a folder of fixtures. These laws must
+// hold:
+//
+//   - undamaged: In its log dir, a partition has no error. Kafka's own missing last time entry is allowed.
+//   - copied: A copy of that partition has no error either.
+//   - same: A damaged copy gets the same exit code from each command, whether the command is given the partition, a
+//     folder above it or an archive, and whatever the dates of its files are.
+//   - noticed: Damage to a file's content that is an error in the log dir of a cleanly stopped broker is an error in the
+//     copy too, if the copy's own files prove it.
+//   - alone: A log that is cut inside a batch fails sanity-check, even if nothing else was copied with it.
+package histories

@@ -1,0 +1,11 @@
+//go:build kafka
+
+package histories
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+func TestMain(m *testing.M) { fixture.RunUncached(m) }
