@@ -45,6 +45,8 @@ type Remedy struct {
 	AtStake *int64
 	// Compacted means that some of the offsets in Records may have been compacted away before the damage.
 	Compacted bool
+	// Tiered means that some of them may be in remote storage.
+	Tiered bool
 	// Unseen are the brokers whose replicas weren't compared. AllSeen means that every replica is known
 	// to have been compared.
 	Unseen  []int32
@@ -98,6 +100,7 @@ func (plan *Plan) Remedies() (remedies []*Remedy, objections []Objection) {
 		for _, r := range p.Given {
 			if remedy := remedyFor[r.Seen.CheckResult.Problem()]; remedy != nil {
 				remedy.Compacted = p.Seen.Compacted()
+				remedy.Tiered = r.Seen.Config.RemoteStorage.Value
 				remedy.Unseen = p.Seen.Unseen()
 				remedy.AllSeen = p.Seen.AllSeen()
 				a.adviseReplica(remedy, r)
