@@ -247,3 +247,78 @@ func TestRebuildLeavesNoHalfTrimmedSegmentInACopy(t *testing.T) {
 		t.Errorf("the .timeindex has %d bytes", size)
 	}
 }
+
+func TestWhatACopyProvesDecidesTheExitCode(t *testing.T) {
+	const newest = "00000000000000001800"
+	remove := func(t *testing.T, partition string, patterns ...string) {
+		for _, pattern := range patterns {
+			files, _ := filepath.Glob(filepath.Join(partition, pattern))
+			for _, file := range files {
+				if err := os.Remove(file); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+	}
+	zeroFrom := func(t *testing.T, partition string, position int) {
+		log := filepath.Join(partition, newest+".log")
+		content := contentOf(t, log)
+		clear(content[position:])
+		putFile(t, log, content)
+	}
+	type exits map[string]int
+	for _, c := range []struct {
+		name, source string
+		change       func(t *testing.T, partition string)
+		want         exits
+		says, never  string
+	}{
+		{"only logs with aborts", "txn-0", func(t *testing.T, p string) { remove(t, p, "*index", "*.snapshot") },
+			exits{"sanity-check": 0, "rebuild-index": 0}, "", "error "},
+		{"a lost .txnindex", "txn-0", func(t *testing.T, p string) { remove(t, p, "*.txnindex") },
+			exits{"sanity-check": 3}, "txnindex-entry-missing", "broker is stopped"},
+		{"zeros where the .index has entries", "many-0", func(t *testing.T, p string) { zeroFrom(t, p, 0); remove(t, p, "*.snapshot") },
+			exits{"sanity-check": 3, "index": 3, "rebuild-index": 1}, "", "nothing, if"},
+		{"zeros after the last entry, before a snapshot", "many-0", func(t *testing.T, p string) { zeroFrom(t, p, 54617) },
+			exits{"sanity-check": 3, "index": 3}, "apture these files again", "the broker appends"},
+		{"a preallocated log", "many-0", func(t *testing.T, p string) {
+			log := filepath.Join(p, newest+".log")
+			putFile(t, log, append(contentOf(t, log), make([]byte, 5000)...))
+		}, exits{"sanity-check": 0, "index": 0, "rebuild-index": 0, "dump": 3}, "preallocate", "apture these files again"},
+		{"a missing segment of an uncompacted topic", "many-0", func(t *testing.T, p string) { remove(t, p, "*900.*") },
+			exits{"sanity-check --cleanup-policy delete": 3}, "records-missing", "broker is stopped"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			partition := fixture.Copy(t, "kafka-4.4.0/closed/"+c.source)
+			c.change(t, partition)
+			var said strings.Builder
+			for command, want := range c.want {
+				for _, name := range []string{partition, filepath.Dir(partition)} {
+					code, out := exitAndOutput(t, strings.Fields(command), name)
+					if code != want {
+						t.Errorf("%s %s exits with %d, want %d:\n%s", command, name, code, want, out[max(0, len(out)-900):])
+					}
+					said.WriteString(out)
+				}
+			}
+			if !strings.Contains(said.String(), c.says) || strings.Contains(said.String(), c.never) {
+				t.Errorf("the output must have %q, and not %q", c.says, c.never)
+			}
+		})
+	}
+}
+
+func TestAdviceForASingleBadBatch(t *testing.T) {
+	log := contentOf(t, filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed/many-0"), "00000000000000000450.log"))
+	const batchSize, inLength, inChecksum = 1960, 11, 18
+	for position, want := range map[int]string{inLength: "header is wrong", inChecksum: "has no intact batch to save"} {
+		batch := slices.Clone(log[:batchSize])
+		batch[position] += 12
+		file := filepath.Join(t.TempDir(), "batch.bin")
+		putFile(t, file, batch)
+		code, out := exitAndOutput(t, []string{"sanity-check"}, file)
+		if code != 3 || !strings.Contains(out, want) || !strings.Contains(out, "--baseline") || strings.Contains(out, "salvage") {
+			t.Errorf("byte %d: exit %d:\n%s", position, code, out)
+		}
+	}
+}

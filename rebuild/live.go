@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -26,13 +27,20 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 			d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
 			run.rateTail(s, &f)
 			isLeftOpen := !run.brokerRunning && f.Code.IsTail() && f.Severity < finding.Error
-			d.Tail = isLeftOpen && run.options.OnlyDamaged
+			d.Tail = isLeftOpen && (run.options.OnlyDamaged || run.isCompleteCopy(s))
 			d.IncompleteCopy = f.Code == finding.LogTornTail && run.known.InCopy()
 		} else {
 			d.InUse = run.brokerRunning && err == nil // the broker has completed the batch since the scan
 		}
 		return
 	}
+}
+
+// isCompleteCopy reports whether a segment is a copy of which no other file shows that records are missing, so that
+// zeros at its end are preallocated space.
+func (run *partitionRun) isCompleteCopy(s *scan) bool {
+	offsets := store.OffsetsOf(run.partition, s.segment.BaseOffset)
+	return run.known.InCopy() && len(run.store.LostRecords(run.partition, offsets)) == 0
 }
 
 // rateTail gives a finding about the end of a log the severity that sanity-check gives it.

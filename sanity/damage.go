@@ -40,6 +40,9 @@ func (s *segmentCheck) damage(item *recordbatch.Item) {
 	}
 	// The combiner merges consecutive faults with the same code, so added may be an earlier finding.
 	added := s.combiner.add(f)
+	if f.Code == finding.LogZeroTail {
+		s.zeroTail = added
+	}
 	if !recoveryKeeps {
 		s.recordTruncation(added)
 	}

@@ -66,8 +66,10 @@ type Detail struct {
 	// ImpossibleOffset is the base offset in the header of an incomplete batch, if that must be garbage. It isn't
 	// shown, but it helps to recognize the same finding in the saved output of an earlier run.
 	ImpossibleOffset *int64 `json:"-"`
-	// InCopy means that a log with an incomplete end is outside a broker's log dir, so no recovery removes that end.
+	// InCopy means that a log that is incomplete or lacks records is outside a broker's log dir.
 	InCopy bool `json:"-"`
+	// MayBePreallocated means that a command which reads no other files has met zeros at the end of the newest log.
+	MayBePreallocated bool `json:"-"`
 	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.
 	NotKafka bool `json:"-"`
 	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the

@@ -32,6 +32,7 @@ func (s *Segment) RateTail(f *finding.Finding, known situation.Facts) {
 	}
 	s.refineTail(f)
 	f.Detail.InCopy = known.InCopy()
+	f.Detail.MayBePreallocated = false // the severity says it
 	switch {
 	case s.Next >= 0: // not the newest segment
 		f.Severity = finding.Error

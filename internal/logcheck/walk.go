@@ -271,6 +271,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 
 func (w *Walk) rateTail(f *finding.Finding) {
 	w.log.refineTail(f)
+	f.Detail.MayBePreallocated = f.Code == finding.LogZeroTail && w.log.Next < 0
 	if p := w.log.Partition; p != nil && w.log.Next < 0 {
 		excuseIfDeleted(f, p.ParsedName.Marker)
 	}

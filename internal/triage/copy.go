@@ -51,9 +51,33 @@ func IncompleteCopy(log string) advice.Step {
 	return step
 }
 
-// forIncompleteCopy is IncompleteCopy for torn, the worst of errs. It also says how to save the intact batches.
-func forIncompleteCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, torn *finding.Finding) advice.Step {
+// forTornEnd is IncompleteCopy for a finding. If the file has no complete batch, it may be one that a client has built.
+func forTornEnd(torn *finding.Finding) advice.Step {
 	step := IncompleteCopy(torn.File)
+	if torn.Position == 0 {
+		step.Why += ". If the file is complete, the length in the batch's header is wrong"
+	}
+	return step
+}
+
+// forPossiblePreallocation returns the step if the only errors are zeros at the end of copied logs, which dump and
+// lookup can't tell from lost records. Otherwise it returns the zero Step.
+func forPossiblePreallocation(s *store.Store, errs []*finding.Finding) advice.Step {
+	if slices.ContainsFunc(errs, func(f *finding.Finding) bool { return !f.Detail.MayBePreallocated || !isCopy(s, f.File) }) {
+		return advice.Step{}
+	}
+	step := advice.Do("check whether the other files show that records are missing",
+		advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(s.GivenPaths()...))
+	if slices.Contains(s.GivenPaths(), "-") { // standard input can't be read again, and has no other files
+		step = advice.Do("do nothing if that is where the log comes from")
+	}
+	step.Why = "the zeros are harmless if the log was copied from a running broker with log.preallocate"
+	return step
+}
+
+// forIncompleteCopy is forTornEnd for torn, the worst of errs. It also says how to save the intact batches.
+func forIncompleteCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, torn *finding.Finding) advice.Step {
+	step := forTornEnd(torn)
 	if s.FS().InArchive(torn.File) || hasNoIntactBatch(torn) {
 		return step
 	}
@@ -90,7 +114,10 @@ func ForArchivedCopy(s *store.Store, all []*finding.Finding) advice.Step {
 		return advice.Step{}
 	}
 	if torn := tornEndOfCopy(s, errs, worst); torn != nil {
-		return IncompleteCopy(torn.File)
+		return forTornEnd(torn)
+	}
+	if step := forPossiblePreallocation(s, errs); !step.IsZero() {
+		return step
 	}
 	step := advice.Do("capture the files again. If the originals are damaged too, run kafsck on them to get advice on a repair")
 	step.Why = "kafsck doesn't change archives or piped input"

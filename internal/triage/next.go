@@ -46,6 +46,9 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 	if torn := tornEndOfCopy(s, findings, worst); torn != nil {
 		return forIncompleteCopy(s, p, findings, torn)
 	}
+	if step := forPossiblePreallocation(s, findings); !step.IsZero() {
+		return step
+	}
 	couldNotCheck := worst.Code.Unchecked()
 	inArchive := s.FS().InArchive(worst.File)
 	switch {

@@ -151,6 +151,10 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	case f.Code == finding.RecordsMissing && p.HasName && !p.ParsedName.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
 		step := advice.SalvageWithOtherCopy(p.Path)
 		step.Why = "only another replica or a backup of this partition can have the lost records"
+		if isCopy(s, f.File) {
+			step.Why = "capture these files again if the originals are complete. Otherwise, " + step.Why
+			step.More = []advice.Step{acceptOnPurpose()}
+		}
 		return step
 	case name.Kind == logdir.KindLeaderEpochCheckpoint:
 		step := advice.Salvage([]string{p.Path}).WithInstruction("write a repaired copy of the partition, to use in place of " + filepath.Base(p.Path))
@@ -219,6 +223,12 @@ func salvageLooseLog(s *store.Store, errs []*finding.Finding, f *finding.Finding
 		step.Why = f.File + " has no intact batch to save, and may not be a Kafka segment at all"
 		return step
 	}
+	if hasNoIntactBatch(f) {
+		step := advice.Do("capture the file again. If it is the same, the program that wrote it is at fault")
+		step.Why = f.File + " has no intact batch to save"
+		step.More = []advice.Step{acceptOnPurpose()}
+		return step
+	}
 	step := advice.Salvage([]string{f.File}, SalvageFlags(errs)...)
 	if !strings.EqualFold(filepath.Ext(f.File), logdir.KindLog.String()) { // salvage may not take it for a log
 		var noPaths []string
@@ -229,6 +239,9 @@ func salvageLooseLog(s *store.Store, errs []*finding.Finding, f *finding.Finding
 	}
 	if slices.ContainsFunc(errs, func(o *finding.Finding) bool { return o.File != f.File && isInLooseLog(s, o) }) {
 		step.More = []advice.Step{advice.Do("repeat that for each of the other damaged logs, with another OUT")}
+	}
+	if isCopy(s, f.File) {
+		step.More = append(step.More, acceptOnPurpose())
 	}
 	return step
 }

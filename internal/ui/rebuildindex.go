@@ -389,7 +389,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 	case d != nil && d.InUse:
 		v.Note("note: %s: position %d: a broker is writing there, or has preallocated the space, so the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
 	case d != nil && d.Tail:
-		v.Note("note: %s: the last %s are not a complete batch, which is common after a crash, so they are not indexed", plan.Log, text.Count(d.Left, "byte"))
+		v.Note("note: %s: the last %s are not a complete batch, which is common after a crash and in a preallocated log, so they are not indexed", plan.Log, text.Count(d.Left, "byte"))
 	case d != nil && d.TooNew:
 		v.RaiseExitCode(ExitDamage)
 		v.Note("note: %s: the last %s are not indexed, from %v", plan.Log, text.Count(d.Left, "byte"), d)

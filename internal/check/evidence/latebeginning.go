@@ -27,7 +27,8 @@ type lateBeginning struct {
 	// retention.bytes or retention.ms.
 	retention         Retention
 	overSize, overAge bool
-	// ageUnknown means that retention deletes by age, and that no batch or snapshot dates those offsets.
+	// ageUnknown means that retention deletes by age, and that no snapshot dates those offsets while the first
+	// log is empty. A damaged first log is no such excuse, because its damage may be what hides them.
 	ageUnknown bool
 	// deletedElsewhere means that another replica's broker has deleted the same offsets.
 	deletedElsewhere bool

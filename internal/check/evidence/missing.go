@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -299,6 +300,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	default:
 		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
 	}
+	f.Detail.InCopy = situation.PlaceOf(a.partition).Value == situation.Copy
 	// f.Broker tells the operator how Kafka reacts. The default is for a loss at the end of the partition.
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
@@ -312,6 +314,8 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Broker = "replication never fills the gap; consumers skip it, unless damage stops them first"
 	case maxOffset < math.MaxInt64: // between two logs
 		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
+	case f.Detail.InCopy:
+		f.Broker = "this copy ends too early, so its readers don't get these records"
 	}
 	a.Findings = append(a.Findings, f)
 }

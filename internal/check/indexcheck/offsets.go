@@ -2,6 +2,7 @@ package indexcheck
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -302,6 +303,13 @@ func (x *Offsets) spacing() (last, distance int64) {
 func (x *Offsets) Distance() int64 {
 	_, distance := x.spacing()
 	return distance
+}
+
+// ClosedWithEntryIn reports whether the index is trimmed, and has an entry with a position from one up to another. A
+// preallocated index proves nothing, because it may have been copied later than its log.
+func (x *Offsets) ClosedWithEntryIn(from, to int64) bool {
+	isInside := func(e offsetEntry) bool { return from <= int64(e.position) && int64(e.position) < to }
+	return !x.Layout.Preallocated() && slices.ContainsFunc(x.entries, isInside)
 }
 
 // Describe adds what the check of the .timeindex needs to know about the .index to end. Call it after End.

@@ -29,9 +29,11 @@ func fix(f *finding.Finding, damagedLogs map[string]bool) string {
 		return "use the Kafka release that wrote these files, or a newer one"
 	case f.Detail.UnreadLog != "":
 		return "make that log readable, and check again"
-	case f.Detail.InCopy && f.Severity == finding.Warning:
+	case f.Detail.InCopy && f.Code == finding.RecordsMissing:
+		return "capture the files again, or restore the records from a backup"
+	case f.Detail.InCopy && f.Code == finding.LogZeroTail && f.Severity == finding.Warning && !damagedLogs[filepath.Dir(f.File)]:
 		return "nothing, if the log was copied from a running broker that preallocates its logs"
-	case f.Detail.InCopy:
+	case f.Detail.InCopy && f.Code.IsTail():
 		return "capture the file again"
 	case f.Code.IsTail() && f.Severity == finding.Warning:
 		return "after a crash, the broker's recovery removes this end by itself"
