@@ -63,8 +63,8 @@ func TestDryRunBesideABroker(t *testing.T) {
 		switch end := plans[2]; {
 		case live && (end.Err != nil || end.Damage == nil || !end.Damage.InUse || end.Damage.Position != size || len(end.Files) == 0):
 			t.Errorf("a preallocated log: %+v %+v", end, end.Damage)
-		case !live && (!errors.Is(end.Err, rebuild.ErrDamaged) || end.Damage.InUse):
-			t.Errorf("zeros where no broker runs: %+v %+v", end, end.Damage)
+		case !live && (end.Err != nil || end.Damage == nil || end.Damage.InUse || !end.Damage.Tail):
+			t.Errorf("zeros in a copy: %+v %+v", end, end.Damage)
 		}
 		entries, err := os.ReadDir(path)
 		if err != nil || len(entries) != 2 {

@@ -28,7 +28,8 @@ func TestLegal(t *testing.T) {
 		tree tree
 		want string // the codes found
 	}{
-		{"a time index that was never written", small(func(t tree) { t[seg8+".timeindex"] = zeros(10485756) }), "transaction-open×1 timeindex-preallocated×1"},
+		{"indexes that were never written", small(func(t tree) { t[seg8+".index"], t[seg8+".timeindex"] = zeros(10485760), zeros(10485756) }),
+			"index-preallocated×1 transaction-open×1 timeindex-preallocated×1"},
 		{"an offset index with a preallocated tail", small(func(t tree) { t[seg8+".index"] = append(t[seg8+".index"], zeros(10485760-8)...) }), "index-preallocated×1 transaction-open×1"},
 		{"one zero entry", built(of(three, kv(3)), func(t tree) { t[seg0+".index"] = zeros(8) }), "index-preallocated×1"},
 		{"an entry for the last offset of its batch", built(of(kv(0), three, kv(3)), func(t tree) {

@@ -162,8 +162,9 @@ func indexPains() []pain {
 
 	rolled := pain{exhibit: exhibit{name: "KAFKA-10207 time index rolled with its padding", tree: built(two(g(2), []batchtest.Entry{gBatch(5, 4, at+2000)}, 5), padded(timeFile, 10*12))},
 		loud: []string{"timeindex-preallocated error " + timeFile + " 12 1"}}
-	unwritten := sick("KAFKA-19200 time index full of zeros", g(4), nil)
-	unwritten.sparse = map[string]int64{dir0 + timeFile: 10485756}
+	unwritten := pain{exhibit: exhibit{name: "KAFKA-19200 time index full of zeros", targets: []string{"data"},
+		tree: logDir("data", built(of(g(4)...), nil), tree{".lock": nil})}}
+	unwritten.sparse = map[string]int64{"data/" + dir0 + timeFile: 10485756}
 	closed := pain{exhibit: exhibit{name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", targets: []string{"data"},
 		tree: logDir("data", built(of(g(4)...), padded(idxFile, 10<<20-24)), tree{".kafka_cleanshutdown": nil})}}
 	remote := pain{exhibit: exhibit{name: "KAFKA-15401 index in a remote log index cache", targets: []string{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index"},
@@ -179,7 +180,7 @@ func indexPains() []pain {
 
 	return []pain{
 		rolled,
-		unwritten.with("timeindex-preallocated info " + timeFile + " 0 0"),
+		unwritten.with("timeindex-preallocated info data/" + dir0 + timeFile + " 0 0"),
 		sick("KAFKA-9156 index of full size behind a crash", g(4), padded(idxFile, 10<<20-24)).with("index-preallocated info " + idxFile + " 24 3"),
 		closed.with("index-preallocated info data/small-0/" + idxFile + " 24 3"),
 		sick("KAFKA-7076 one entry of zeros", g(4), replaced(idxFile, make([]byte, 8))),

@@ -15,10 +15,13 @@ import (
 
 // isCopy reports whether the file or partition at a path, which may be missing, is outside a broker's log dir.
 func isCopy(s *store.Store, path string) bool {
+	p, d := partitionAndLogDir(s, path)
+	if d.IsGraylogJournal() { // it has none of a broker's files
+		return false
+	}
 	if t, err := s.FS().Open(path); err == nil {
 		return situation.PlaceOfTarget(t).Value == situation.Copy
 	}
-	p, d := partitionAndLogDir(s, path)
 	return situation.PlaceOfTarget(&logdir.Target{Partition: p, LogDir: d}).Value == situation.Copy
 }
 
@@ -26,7 +29,7 @@ func isCopy(s *store.Store, path string) bool {
 // configuration.
 func OnlyCopies(s *store.Store) bool {
 	return s.ConfigPath() == "" && !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool {
-		return situation.PlaceOfTarget(t).Value != situation.Copy
+		return situation.PlaceOfTarget(t).Value != situation.Copy || t.EnclosingLogDir().IsGraylogJournal()
 	})
 }
 
@@ -40,7 +43,7 @@ func FitToPlace(s *store.Store, step advice.Step) advice.Step {
 
 // acceptOnPurpose is the alternative to replacing a damaged copy.
 func acceptOnPurpose() advice.Step {
-	return advice.Do("if the damage is intended, add it to the baseline (see --baseline in kafsck help sanity-check)")
+	return advice.Do("if the damage is intended, kafsck sanity-check --baseline can accept it in your CI job")
 }
 
 // IncompleteCopy returns the step for a copied log that ends inside a batch.

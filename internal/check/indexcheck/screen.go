@@ -24,6 +24,8 @@ type Screen struct {
 	// Growing means that the indexes of the newest segment aren't final: a broker is writing them, or the
 	// recovery after a crash will rebuild them.
 	Growing bool
+	// Copied means that this is the newest segment of a copy, where zeros are not always preallocated space.
+	Copied bool
 	// Compacted means that the log may have been compacted. An abort marker may then have no records left, in which
 	// case it needs no entry in the .txnindex.
 	Compacted bool
@@ -72,11 +74,33 @@ func (s *Screen) Passes() bool {
 		indexBuffers.Put(buffer)
 	}()
 	s.index = (*buffer)[:0]
+	if s.Copied && s.timesMayBeZeroed() {
+		return false
+	}
 	if !s.readOffsets() || !s.readTimes() || !s.readTxns() {
 		return false
 	}
 	entriesFit := s.offsetsFit() && s.timesFit() && s.txnsFit()
 	return entriesFit && !s.lacksAbort()
+}
+
+// timesMayBeZeroed reports whether the .timeindex ends in zeros that the .index may disprove: the .index is trimmed,
+// or has an entry while the .timeindex has none.
+func (s *Screen) timesMayBeZeroed() bool {
+	if s.Times == nil || s.Offsets == nil || !isZeroSlot(&s.Times.Reader, s.Times.Slots()-1) {
+		return false
+	}
+	onlyOffsetsWritten := isZeroSlot(&s.Times.Reader, 0) && !isZeroSlot(&s.Offsets.Reader, 0)
+	return onlyOffsetsWritten || !isZeroSlot(&s.Offsets.Reader, s.Offsets.Slots()-1)
+}
+
+// isZeroSlot is false for a slot that doesn't exist or can't be read.
+func isZeroSlot[E any](r *indexfile.Reader[E], slot int) bool {
+	if slot < 0 || slot >= r.Slots() {
+		return false
+	}
+	zero, err := r.IsZero(slot)
+	return zero && err == nil
 }
 
 // active reports whether the indexes are in use, or will be rebuilt.
