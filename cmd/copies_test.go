@@ -279,6 +279,12 @@ func TestWhatACopyProvesDecidesTheExitCode(t *testing.T) {
 			exits{"sanity-check": 3}, "txnindex-entry-missing", "broker is stopped"},
 		{"zeros where the .index has entries", "many-0", func(t *testing.T, p string) { zeroFrom(t, p, 0); remove(t, p, "*.snapshot") },
 			exits{"sanity-check": 3, "index": 3, "rebuild-index": 1}, "", "nothing, if"},
+		{"zeros where a preallocated .index has entries", "many-0", func(t *testing.T, p string) {
+			zeroFrom(t, p, 51532)
+			remove(t, p, "*2250.snapshot")
+			index := filepath.Join(p, newest+".index")
+			putFile(t, index, append(contentOf(t, index), make([]byte, 800)...))
+		}, exits{"sanity-check": 3, "index": 3, "rebuild-index": 1}, "there were batches", "nothing, if"},
 		{"zeros after the last entry, before a snapshot", "many-0", func(t *testing.T, p string) { zeroFrom(t, p, 54617) },
 			exits{"sanity-check": 3, "index": 3}, "apture these files again", "the broker appends"},
 		{"a preallocated log", "many-0", func(t *testing.T, p string) {

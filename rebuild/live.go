@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
@@ -27,7 +28,7 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 			d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
 			run.rateTail(s, &f)
 			isLeftOpen := !run.brokerRunning && f.Code.IsTail() && f.Severity < finding.Error
-			d.Tail = isLeftOpen && (run.options.OnlyDamaged || run.isCompleteCopy(s))
+			d.Tail = isLeftOpen && (run.options.OnlyDamaged || run.isCompleteCopy(s, d.Position))
 			d.IncompleteCopy = f.Code == finding.LogTornTail && run.known.InCopy()
 		} else {
 			d.InUse = run.brokerRunning && err == nil // the broker has completed the batch since the scan
@@ -38,7 +39,10 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 
 // isCompleteCopy reports whether a segment is a copy of which no other file shows that records are missing, so that
 // zeros at its end are preallocated space.
-func (run *partitionRun) isCompleteCopy(s *scan) bool {
+func (run *partitionRun) isCompleteCopy(s *scan, zerosFrom int64) bool {
+	if last, found := s.segment.LastIndexEntry(math.MaxInt64); found && last.Position > 0 && int64(last.Position) >= zerosFrom {
+		return false
+	}
 	offsets := store.OffsetsOf(run.partition, s.segment.BaseOffset)
 	return run.known.InCopy() && len(run.store.LostRecords(run.partition, offsets)) == 0
 }

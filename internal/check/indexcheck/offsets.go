@@ -305,11 +305,12 @@ func (x *Offsets) Distance() int64 {
 	return distance
 }
 
-// ClosedWithEntryIn reports whether the index is trimmed, and has an entry with a position from one up to another. A
-// preallocated index proves nothing, because it may have been copied later than its log.
-func (x *Offsets) ClosedWithEntryIn(from, to int64) bool {
-	isInside := func(e offsetEntry) bool { return from <= int64(e.position) && int64(e.position) < to }
-	return !x.Layout.Preallocated() && slices.ContainsFunc(x.entries, isInside)
+// HasEntryIn reports whether an entry has a position from one up to another. A broker writes a batch before its entry,
+// so the log had a batch there.
+func (x *Offsets) HasEntryIn(from, to int64) bool {
+	return slices.ContainsFunc(x.entries, func(e offsetEntry) bool {
+		return e.position > 0 && from <= int64(e.position) && int64(e.position) < to
+	})
 }
 
 // Describe adds what the check of the .timeindex needs to know about the .index to end. Call it after End.
