@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/cmd" //nolint:depguard // the advice is commands, and its fixtures are the zoo of this package
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"

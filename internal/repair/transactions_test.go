@@ -14,6 +14,6 @@ func TestALostMarkerShowsItsRecordsInACopyThatHasThem(t *testing.T) {
 	repairtest.Equal(t, "abort", d.Choices[0].Instruction, "if the transaction was aborted, hide its records from read_committed consumers")
 	repairtest.Equal(t, "commit", d.Choices[1].Instruction, "if it was committed, make its records visible to read_committed consumers")
 	repairtest.Mentions(t, d.Look.Line(), s.Replica(1), true)
-	s.options.Commit = []decision.TransactionID{{"t-0", 0}}
+	s.options.Commit = []decision.TransactionID{{Partition: "t-0", FirstOffset: 0}}
 	repairtest.Mentions(t, firstOf(t, s.plan().Steps).Text, "1 COMMIT marker", true)
 }

@@ -64,18 +64,16 @@ func (r *reach) report(t *testing.T) {
 	}
 }
 
-var kindConstant = regexp.MustCompile(`\b(Step|Decision)Kind += "([^"]+)"`)
+var kindConstant = regexp.MustCompile(`Kind += "([^"]+)"`)
 
-// kindsInSource returns the kinds of step and decision that package repair declares.
+// kindsInSource returns the kinds of step and decision that a repair can have.
 func kindsInSource(t *testing.T) []string {
-	files, err := filepath.Glob(filepath.Join(fixture.Root(), "..", "internal", "repair", "*.go"))
-	check(t, err)
 	kinds := map[string]bool{}
-	for _, file := range files {
-		source, err := os.ReadFile(file)
+	for objectType, file := range map[string]string{"repair-step": "planned/step.go", "repair-decision": "decision/decision.go"} {
+		source, err := os.ReadFile(filepath.Join(fixture.Root(), "..", "internal", "repair", file))
 		check(t, err)
 		for _, found := range kindConstant.FindAllStringSubmatch(string(source), -1) {
-			kinds["repair-"+strings.ToLower(found[1])+" "+found[2]] = true
+			kinds[objectType+" "+found[1]] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(kinds))

@@ -55,7 +55,7 @@ type transactions struct {
 // about returns the question whether a transaction was committed or aborted. Its Look is a command that shows
 // the operator the records.
 func (t transactions) about(u salvage.Undecided) *decision.Decision {
-	id := decision.TransactionID{t.log.Partition.Name.String(), u.FirstOffset}
+	id := decision.TransactionID{Partition: t.log.Partition.Name.String(), FirstOffset: u.FirstOffset}
 	records := advice.Kafsck("dump", "--print-data-log").Flag("--producer-id", text.Int(u.ProducerID)).
 		Flag("--from-offset", text.Int(u.FirstOffset)).Flag("--to-offset", text.Int(u.LastOffset))
 	return &decision.Decision{
@@ -86,7 +86,7 @@ func (t transactions) holderOf(offset int64) *survey.Replica {
 // written, because other markers take all the lost offsets. The last choice is to copy out what is intact with
 // kafsck salvage.
 func (q Partition) noRoom(r *survey.Replica, u salvage.Undecided) *decision.Decision {
-	id := decision.TransactionID{q.Seen.Name.String(), u.FirstOffset}
+	id := decision.TransactionID{Partition: q.Seen.Name.String(), FirstOffset: u.FirstOffset}
 	return &decision.Decision{
 		Kind: decision.Transaction, Path: r.Path, RecordsAtStake: u.Records, ShortAdvice: "decide how a transaction ended",
 		Situation: fmt.Sprintf("--%s %s needs a marker at the lost %s, but the markers of other transactions need those offsets", u.Chosen, id, offsets.Spans{u.Hole}),

@@ -84,7 +84,7 @@ func (pl *planner) rehearseOne(ctx context.Context, l *rewrite.Log) (waits bool,
 
 // outcome returns how a transaction ended according to the operator, or "".
 func (pl *planner) outcome(t salvage.Transaction) salvage.Outcome {
-	switch id := (decision.TransactionID{pl.seen.Name.String(), t.FirstOffset}); {
+	switch id := (decision.TransactionID{Partition: pl.seen.Name.String(), FirstOffset: t.FirstOffset}); {
 	case slices.Contains(pl.in.Answers.Abort, id):
 		return salvage.Abort
 	case slices.Contains(pl.in.Answers.Commit, id):
