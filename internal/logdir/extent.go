@@ -3,19 +3,26 @@ package logdir
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // FirstBase returns the base offset of the first log after startup, or 0 if there is none. That includes
 // the .swap files, which startup renames to logs.
-func (p *Partition) FirstBase() (first int64) {
-	for i, log := range append(p.Logs(), p.Swapped()...) {
-		if i == 0 || log.ParsedName.BaseOffset < first {
-			first = log.ParsedName.BaseOffset
-		}
+func (p *Partition) FirstBase() int64 {
+	// Commands ask once for each segment, so don't list all logs. Both lists are sorted by offset.
+	first := slices.IndexFunc(p.Segments, func(s Segment) bool { return s.Log != nil })
+	swapped := p.Swapped()
+	switch {
+	case first >= 0 && len(swapped) > 0:
+		return min(p.Segments[first].BaseOffset, swapped[0].ParsedName.BaseOffset)
+	case first >= 0:
+		return p.Segments[first].BaseOffset
+	case len(swapped) > 0:
+		return swapped[0].ParsedName.BaseOffset
 	}
-	return first
+	return 0
 }
 
 // NewestBase returns the base offset of the newest segment with a log, or 0 if there is none.

@@ -148,12 +148,18 @@ func (p Partition) segments() (segments []segment) {
 		}
 		segments = append(segments, s)
 	}
+	hasWrongIndex := map[string]bool{} // by stem
 	for _, f := range damage {
 		switch {
 		case isLoss(f):
 			segments = markLoss(segments, f)
 		case f.Code.Area() == finding.AreaIndex:
-			markIndex(segments, f)
+			hasWrongIndex[stem(f.File)] = true
+		}
+	}
+	for i := range segments {
+		if s := &segments[i]; hasWrongIndex[stem(s.name)] { // a damaged index marks its whole log
+			s.spans = append(s.spans, span{0, s.size, wrongIndex})
 		}
 	}
 	return segments
@@ -178,15 +184,8 @@ func markLoss(segments []segment, f *finding.Finding) []segment {
 	return segments
 }
 
-// markIndex marks the whole log of a damaged index.
-func markIndex(segments []segment, f *finding.Finding) {
-	stem := func(path string) string { return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) }
-	for i := range segments {
-		if s := &segments[i]; stem(s.name) == stem(f.File) {
-			s.spans = append(s.spans, span{0, s.size, wrongIndex})
-		}
-	}
-}
+// stem returns the name that the files of a segment share.
+func stem(path string) string { return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) }
 
 // draw returns width cells for the segments. If there is room, each segment gets at least one cell and a boundary, and
 // the other cells are shared by size. Otherwise all segments count as equally large, and several may share a cell.
