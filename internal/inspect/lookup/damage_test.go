@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"os"
@@ -71,6 +72,9 @@ func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
 					continue
 				}
 				serious := slices.ContainsFunc(what.Codes, func(c string) bool { return finding.Code(c).Severity() == finding.Error })
+				// The segment is a copy, whose .index proves that a .timeindex of only zeros has lost its entries.
+				zeroed := d.File == ".timeindex" && len(ti) > 0 && len(bytes.Trim(ti, "\x00")) == 0
+				serious = serious || zeroed
 				seen := d.File == ".index" || target.ByTime
 				sized := slices.Contains(what.Codes, "index-size") || slices.Contains(what.Codes, "timeindex-size") // the entries match the log
 				if seen && !sized && what.Slot >= 0 && serious == *r.IndexesMatchLog {
@@ -84,6 +88,18 @@ func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
 	}
 	if told < 100 {
 		t.Errorf("only %d lies were told", told)
+	}
+}
+
+// A .timeindex of only zeros is normal until the broker writes the first entry of the .index.
+func TestUnwrittenIndexesMatchTheLog(t *testing.T) {
+	s := batchtest.Generate(0, batchtest.Plain())
+	index := batchtest.Preallocate(nil, indexfile.OffsetEntrySize, 4096)
+	timeIndex := batchtest.Preallocate(nil, indexfile.TimeEntrySize, 4096)
+	p := inMemory(s.Layout.BaseOffset, s.Data, index, timeIndex)
+	r, err := p.Lookup(t.Context(), byTime(contents(&s.Layout).largest), Options{Verify: true})
+	if err != nil || r.Found == nil || r.IndexesMatchLog == nil || !*r.IndexesMatchLog {
+		t.Errorf("%+v, %v", r, err)
 	}
 }
 
