@@ -68,6 +68,8 @@ type Detail struct {
 	ImpossibleOffset *int64 `json:"-"`
 	// InCopy means that a log that is incomplete or lacks records is outside a broker's log dir.
 	InCopy bool `json:"-"`
+	// RaisedInCopy means that a torn batch is only an error because no recovery will remove it from a copy.
+	RaisedInCopy bool `json:"-"`
 	// MayBePreallocated means that a command which reads no other files has met zeros at the end of the newest log.
 	MayBePreallocated bool `json:"-"`
 	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.

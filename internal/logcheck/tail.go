@@ -40,8 +40,11 @@ func (s *Segment) RateTail(f *finding.Finding, known situation.Facts) {
 		f.Severity = finding.Info
 		f.Broker = logdir.MidWrite
 	case excuseIfDeleted(f, known.Suffix):
-	case known.Closed(), known.InCopy() && f.Code == finding.LogTornTail:
+	case known.Closed():
 		f.Severity = finding.Error
+	case known.InCopy() && f.Code == finding.LogTornTail:
+		f.Severity = finding.Error
+		f.Detail.RaisedInCopy = true
 	default:
 		f.Severity = finding.Warning
 	}

@@ -65,6 +65,10 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 	if declared := f.Detail.ImpossibleOffset; !ok && declared != nil { // earlier releases reported this offset
 		was, ok = b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, *declared)]
 	}
+	if !ok && f.Code == finding.LogTornTail { // earlier releases took a header's leading zeros for a tail of zeros
+		was, ok = b.known[keyOf(string(finding.LogZeroTail), f.File, f.Position, f.Slot, f.Offset)]
+		ok = ok && was.end == f.EndPosition
+	}
 	// Two fallbacks are for a baseline from an old release of kafsck. hadUnderAnotherCode finds a fault whose code has
 	// changed since, and hadEntries finds the same wrong index entries, however they were divided among codes.
 	if !ok {
@@ -194,8 +198,12 @@ func (b *Baseline) joinDamage(l *line, k key) {
 }
 
 func extentOf(f *finding.Finding) extent {
+	severity := f.Severity
+	if f.Detail.RaisedInCopy { // earlier releases reported the same damage as a warning
+		severity = min(severity, finding.Warning)
+	}
 	return extent{
-		severity: f.Severity, end: f.EndPosition, lastOffset: f.LastOffset,
+		severity: severity, end: f.EndPosition, lastOffset: f.LastOffset,
 		lastSlot: f.Detail.LastSlot, count: f.Detail.Count,
 	}
 }
