@@ -65,6 +65,18 @@ func NewScanner(r io.ReaderAt, size int64, options Options) *Scanner {
 	}
 }
 
+// Restart returns a Scanner for the same file and options that begins at another batch. It takes over what s knows
+// about the file's checksums, so that many short scans of a damaged log read about as much as one long scan. s must not
+// be used afterwards.
+func (s *Scanner) Restart(from int64) *Scanner {
+	options := s.options
+	options.From = from
+	next := NewScanner(s.r, s.end, options)
+	next.inspector.checksumBytesRead = s.inspector.checksumBytesRead
+	next.inspector.ranges = s.inspector.ranges
+	return next
+}
+
 // Item is one step of a scan: a batch, with or without damage, or damaged bytes
 // that belong to no batch. In the latter case Batch.Size is 0.
 type Item struct {

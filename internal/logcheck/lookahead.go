@@ -30,6 +30,7 @@ type lookahead struct {
 	batches    []Batch
 	damage     []damagedRange
 	failed     bool
+	scanner    *recordbatch.Scanner
 	decoder    *recordbatch.Decoder // for wrappers
 }
 
@@ -116,7 +117,14 @@ func (l *lookahead) scan(position, base int64) {
 	if position >= l.size {
 		return
 	}
-	for b, err := range recordbatch.NewScanner(l.log, l.size, recordbatch.Options{From: position, Base: max(base, 0)}).Batches() {
+	// A new scanner may read many megabytes to try other lengths for damaged batches. A restarted one shares that
+	// allowance with the earlier scans.
+	if l.scanner == nil {
+		l.scanner = recordbatch.NewScanner(l.log, l.size, recordbatch.Options{From: position, Base: max(base, 0)})
+	} else {
+		l.scanner = l.scanner.Restart(position)
+	}
+	for b, err := range l.scanner.Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			l.addDamage(b, damage)
 		} else if err != nil {

@@ -280,9 +280,11 @@ func (w *Walk) rateTail(f *finding.Finding) {
 	}
 }
 
-// extend adds the damage that belongs to the same fault to a finding.
+// extend adds the damage that belongs to the same fault to a finding. The code stays that of the first part, which is
+// what a broker meets. Zeros point to the cause, so the message names them.
 func (w *Walk) extend(f *finding.Finding, d *Damage) {
 	end := f.EndPosition
+	var zeros int64
 	for _, next := range w.ahead.damage {
 		if next.position != f.EndPosition {
 			break
@@ -291,11 +293,17 @@ func (w *Walk) extend(f *finding.Finding, d *Damage) {
 			d.NextFirst = next.first
 			break
 		}
+		if next.code == finding.LogZeroHole || next.code == finding.LogZeroTail {
+			zeros += next.end - next.position
+		}
 		f.EndPosition = next.end
 		d.Whole = false
 	}
 	if f.EndPosition > end {
 		f.Message += fmt.Sprintf(", and the next %d bytes are not a batch either", f.EndPosition-end)
+	}
+	if zeros > 0 {
+		f.Message += fmt.Sprintf(" (%d of them are zeros)", zeros)
 	}
 }
 

@@ -1,6 +1,8 @@
 package compat
 
 import (
+	"bytes"
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -9,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 const (
@@ -39,6 +42,18 @@ var faults = []struct {
 
 func flip(position int) func([]byte) []byte {
 	return func(b []byte) []byte { b[position] ^= 4; return b }
+}
+
+// pad inserts zeros after the first batch of a log, and garbage after the second. Intact
+// batches separate them, so each is a finding with its own code.
+func pad(log []byte) []byte {
+	endOf := func(position int) int {
+		length := binary.BigEndian.Uint32(log[position+8:])
+		return position + recordbatch.LogOverhead + int(length)
+	}
+	first := endOf(0)
+	next := endOf(first)
+	return slices.Concat(log[:first], make([]byte, 512), log[first:next], bytes.Repeat([]byte{0xff}, 512), log[next:])
 }
 
 // Calls returns the command lines of calls.txt.
@@ -79,6 +94,8 @@ func EnterInputs(t *testing.T) {
 			write(t, file, f.change(read(t, file)))
 		}
 	}
+	check(t, fixture.CopyTo("padded/many-0", closed+"many-0"))
+	write(t, "padded"+second+".log", pad(read(t, "good"+second+".log")))
 	check(t, fixture.StateTo(".", "kraft", "a/clean", "a/unclean-killed"))
 	check(t, fixture.StateTo(".", "killed", "a-torn/torn"))
 	check(t, fixture.StateTo(".", "groups", "a/live"))
