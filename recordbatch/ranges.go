@@ -14,8 +14,8 @@ const (
 	// compute checksums that turn out wrong: directCredit bytes at first, and
 	// directPerByte more for each byte of the file before the position. Past
 	// that limit, checksums are derived from prefixes, in a time that doesn't
-	// depend on the number of bytes. Only a deliberately crafted log reaches
-	// the limit.
+	// depend on the number of bytes. Only a log with very many damaged places
+	// reaches the limit.
 	directCredit  = 16 << 20
 	directPerByte = 4
 
@@ -66,7 +66,9 @@ func (insp *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 	if to <= from {
 		return 0, nil
 	}
-	if insp.withinReadBudget(from, to-from) {
+	// In a small file the fixed credit would be enough to read everything many times, while the prefixes read it once.
+	prefixesAreCheaper := insp.checksumBytesRead/directPerByte > insp.end
+	if insp.withinReadBudget(from, to-from) && !prefixesAreCheaper {
 		insp.checksumBytesRead += to - from
 		return insp.checksumByReading(p, from, to)
 	}
