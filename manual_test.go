@@ -139,8 +139,9 @@ func addFilesOfManual(t *testing.T, dir string) {
 	t.Helper()
 	cluster := aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t)
 	for _, broker := range []string{"b1", "b2", "b3"} {
-		if err := os.Rename(filepath.Join(cluster.Root, broker), filepath.Join(dir, broker)); err != nil {
-			t.Fatal(err)
+		// The cluster may be on another file system, which os.Rename can't leave.
+		if output, err := exec.Command("mv", filepath.Join(cluster.Root, broker), dir).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, output)
 		}
 	}
 	for _, command := range []string{

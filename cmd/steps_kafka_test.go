@@ -4,6 +4,7 @@ package cmd
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // trial carries out a step on damage for which it is recommended, and compares the
@@ -30,7 +32,8 @@ var trials = []struct {
 	steps []string
 }{
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},
-	{"expired", expiredTrial, []string{"before the broker starts, save the records", "move those files out of the log dir"}},
+	{"decoded", decodeTrial, []string{"kafsck salvage DIR --decode --out-dir OUT"}},
+	{"expired", expiredTrial, []string{"if you need the records, give the .log.deleted files"}},
 	{"index", indexTrial, []string{"kafsck rebuild-index --only-damaged --in-place DIR"}},
 	{"sparse index", sparseIndexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
@@ -48,10 +51,10 @@ var trials = []struct {
 	{"checkpoint", checkpointTrial, []string{"for log-start-offset-checkpoint: while the broker is stopped, correct"}},
 	{"checkpoints away", checkpointsAwayTrial, []string{"for recovery-point-, replication- and cleaner-offset-checkpoint"}},
 	{"fetched anew", refetchTrial, []string{
-		"if another broker leads the partition", "if the disk is lost", "if the disk is new, format it",
+		"if another broker leads the partition", "if you have replaced the disk", "if the disk is new, format it",
 		"or move replicas to another disk", "if this is a new node that was cloned",
 	}},
-	{"lost disk", lostDiskTrial, []string{"with KRaft, you can also restore the partitions onto another disk"}},
+	{"lost disk", lostDiskTrial, []string{"if you have taken the disk out of log.dirs"}},
 	{"controller", controllerTrial, []string{"if a majority of the controllers is running without this node"}},
 	{"go on", goOnTrial, []string{"to unblock the consumers for now, move them past", "move the consumers past"}},
 	{"owner", ownerTrial, []string{"make the broker's user the owner"}},
@@ -62,7 +65,9 @@ var trials = []struct {
 var elsewhere = []string{
 	"don't start the broker yet", "copy the file again from its source", "mount the right volumes", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
-	"check that the right disk",
+	"check that the right disk", "search the broker's log", "if the file is a copy, such as a test fixture, capture it again",
+	"make the producer send milliseconds", "for seconds: to keep the existing records", "for microseconds or nanoseconds: to free the space",
+	"stop the broker, and delete the files in remote-log-index-cache", // needs a remote store
 }
 
 // undoing lists steps that only bring back the files and settings on which the broker ran.
@@ -72,6 +77,7 @@ var undoing = []string{
 	"start the release that ran before", "correct log.dirs", "if the quorum is static", "if the setting is missing", "if epochs are missing",
 	"take the cluster.id from another node", "with ZooKeeper, first check that ZooKeeper still has its data",
 	"if this node had a different volume before", "if only the configuration changed", "if the broker had data there",
+	"move the directory back to the log dir", "do nothing if this is only a note",
 }
 
 // triedByOthers lists steps that other tests carry out, with Kafka as the judge.
@@ -83,6 +89,7 @@ var triedByOthers = []string{
 	"kafsck usage --free ",    // usage.TestBrokerDeletesWhatFreeDeletes
 
 	"first start a broker that has all records",        // aged.TestTheOrderOfStartsLosesNothing
+	"if so, replace this replica with a copy of it",    // matrix.TestBrokersWorkWithWhatKafsckWrites
 	"when you format a controller",                     // incidents.TestNewDiskOfAVoter
 	"mv FILE LOGDIR/read-offset.old",                   // incidents.TestGraylogReadOffset
 	"or, if you know that all messages in the journal", // incidents.TestGraylogReadOffset
@@ -220,6 +227,31 @@ func salvageTrial(t *testing.T, k *oracle.Client, logDir string) {
 		t.Fatal(err)
 	}
 	same(t, "leader epochs", string(epochs), string(anew))
+}
+
+// A batch with a correct checksum may still not be readable. Kafka reads every batch of the salvaged copy.
+func decodeTrial(t *testing.T, k *oracle.Client, _ string) {
+	record := batchtest.KV("key", "value")
+	overcounted := batchtest.NewBatch(1, 1000, record)
+	overcounted.Count = new(int32(2))
+	segment := batchtest.NewSegment(0, batchtest.NewBatch(0, 1000, record), overcounted, batchtest.NewBatch(2, 1000, record))
+	dir, out := filepath.Join(t.TempDir(), "t-0"), filepath.Join(t.TempDir(), "out")
+	const log = "00000000000000000000.log"
+	if err := errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, log), segment.Data, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	works(t, "salvage", dir, "--decode", "--out-dir", out)
+	saved := filepath.Join(out, "t-0")
+	if l := k.Load(saved, oracle.LoadOpts{LogOpts: small}); !l.Loaded || l.LogEndOffset != 3 {
+		t.Errorf("%+v", l)
+	}
+	var offsets []int64
+	for _, b := range k.Records(filepath.Join(saved, log), oracle.RecordsOpts{}).Batches {
+		for _, r := range b.Records {
+			offsets = append(offsets, r.Offset)
+		}
+	}
+	same(t, "offsets", []int64{0, 2}, offsets)
 }
 
 // An index with only its last entry is right, and slow. Afterwards it is the one that Kafka wrote.

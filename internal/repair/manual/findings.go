@@ -109,6 +109,7 @@ func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.L
 	}
 	for _, arg := range call.Args {
 		switch {
+		case call.Subcommand == "salvage" && arg.Text == "--decode": // SalvageFlags adds it if this finding needs it
 		case arg.Place != finding.NoPlace:
 			command = command.Paths(filepath.Join(places[arg.Place], arg.Text))
 		case advice.IsPlaceholder(arg.Text):
