@@ -20,6 +20,6 @@ class Kafsck < Formula
   test do
     assert_match "kafsck #{version}", shell_output("#{bin}/kafsck version")
     (testpath/"t-0/00000000000000000000.log").write "no batch"
-    assert_match "log-torn-tail", shell_output("#{bin}/kafsck sanity-check t-0")
+    assert_match "log-torn-tail", shell_output("#{bin}/kafsck sanity-check t-0", 3)
   end
 end
