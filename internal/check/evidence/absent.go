@@ -125,7 +125,7 @@ func (d *Dir) seesAllDisks() bool {
 	// The only given directory holds just the metadata log, and no broker has registered it as a log dir. So the
 	// partitions are in log dirs that weren't given.
 	metadataAlone := len(d.Broker.Dirs) == 1 && d.OnlyMetadata() && !d.Registered()
-	return len(d.Elsewhere()) == 0 && !metadataAlone
+	return len(d.Elsewhere) == 0 && !metadataAlone
 }
 
 // partitionNames returns the partitions in the broker's log dirs, including those that are being moved or

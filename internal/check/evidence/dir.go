@@ -23,6 +23,10 @@ type Dir struct {
 	Cluster *Cluster
 	// Broker is the process that uses the log dir.
 	Broker Broker
+	// Elsewhere has the ids of the broker's log dirs that weren't given, including failed ones. OnUnseenDisks are
+	// the partitions that the metadata assigns to them, and that none of the given log dirs has.
+	Elsewhere     []statefile.UUID
+	OnUnseenDisks []string
 
 	setup      Setup
 	brokerUser brokerUser
@@ -73,6 +77,7 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	}
 	// Find out whether the node is a broker, a controller or both, and who the voters are.
 	d.findRole()
+	d.findUnseenDisks()
 	return d
 }
 

@@ -65,19 +65,3 @@ func (d *Dir) PastMetadata() *Cluster {
 	}
 	return nil
 }
-
-// OnUnseenDisks returns the partitions that the metadata assigns to log dirs of the broker that
-// weren't given.
-func (d *Dir) OnUnseenDisks() (names []string) {
-	unseen := d.Elsewhere()
-	if len(unseen) == 0 {
-		return nil
-	}
-	here := d.Broker.partitionNames()
-	for name, disk := range d.Cluster.disksOf(d.NodeID()) {
-		if !here[name] && slices.Contains(unseen, disk) {
-			names = append(names, name)
-		}
-	}
-	return names
-}

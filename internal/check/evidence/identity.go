@@ -197,25 +197,30 @@ func shareTopic(a, b *logdir.Dir) bool {
 	return false
 }
 
-// Elsewhere returns the ids of the broker's log dirs that weren't given. Kafka unregisters a disk when it fails, so
-// these include the disks to which the metadata still assigns a partition that none of the given log dirs has.
-func (d *Dir) Elsewhere() []statefile.UUID {
+// findUnseenDisks sets Elsewhere and OnUnseenDisks.
+func (d *Dir) findUnseenDisks() {
 	node := d.NodeID()
 	if d.Cluster == nil || d.Cluster.Brokers[node] == nil {
-		return nil
+		return
 	}
-	disks := slices.Clone(d.Cluster.Brokers[node].LogDirs)
+	d.Elsewhere = slices.DeleteFunc(slices.Clone(d.Cluster.Brokers[node].LogDirs), d.Broker.hasDisk)
 	here := d.Broker.partitionNames()
 	for name, disk := range d.Cluster.disksOf(node) {
-		if !here[name] && !disk.ReservedDirectory() && !slices.Contains(disks, disk) {
-			disks = append(disks, disk)
+		if here[name] || disk.ReservedDirectory() || d.Broker.hasDisk(disk) {
+			continue
+		}
+		d.OnUnseenDisks = append(d.OnUnseenDisks, name)
+		if !slices.Contains(d.Elsewhere, disk) { // Kafka unregisters a disk when it fails
+			d.Elsewhere = append(d.Elsewhere, disk)
 		}
 	}
-	return slices.DeleteFunc(disks, func(id statefile.UUID) bool {
-		return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool {
-			own := o.Meta().Value.DirectoryID
-			return own != nil && *own == id
-		})
+}
+
+// hasDisk reports whether one of the broker's available log dirs has a directory id.
+func (b *Broker) hasDisk(id statefile.UUID) bool {
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.Dir) bool {
+		own := d.Meta().Value.DirectoryID
+		return own != nil && *own == id
 	})
 }
 
@@ -225,14 +230,14 @@ func (d *Dir) DiskCount() int {
 		return 0
 	}
 	registered := d.Cluster.Brokers[d.NodeID()].LogDirs
-	failed := slices.DeleteFunc(d.Elsewhere(), func(id statefile.UUID) bool { return slices.Contains(registered, id) })
+	failed := slices.DeleteFunc(slices.Clone(d.Elsewhere), func(id statefile.UUID) bool { return slices.Contains(registered, id) })
 	return len(registered) + len(failed)
 }
 
 // Unseen returns how many of the broker's log dirs weren't given. That can be fewer than Elsewhere lists, because a
 // given log dir that has partitions but has lost its directory.id counts as one of the registered ones.
 func (d *Dir) Unseen() int {
-	unseen := len(d.Elsewhere())
+	unseen := len(d.Elsewhere)
 	for _, o := range d.Broker.Dirs {
 		if o.Meta().Value.DirectoryID == nil && len(o.Partitions) > 0 {
 			unseen--
@@ -249,10 +254,9 @@ func (f *startupCheck) reportMissingDisk() {
 	if !f.Broker.HasAllDirsFromConfig || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
 		return
 	}
-	// These are the partitions that the metadata assigns to the log dirs in Elsewhere.
-	if lost := f.OnUnseenDisks(); lost != nil {
+	if lost := f.OnUnseenDisks; lost != nil {
 		var ids []string
-		for _, id := range f.Elsewhere() {
+		for _, id := range f.Elsewhere {
 			ids = append(ids, id.String())
 		}
 		f.reportError(finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
@@ -299,7 +303,7 @@ func (f *startupCheck) reportLostDirectoryID() {
 	if f.MetaProperties == nil || f.MetaProperties.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
 		return
 	}
-	for _, id := range f.Elsewhere() {
+	for _, id := range f.Elsewhere {
 		for topic, n := range f.Assigned() {
 			if f.Listing.Has(topic.Name, n) && slices.Contains(topic.Partitions[n].Directories, id) {
 				f.reportUnverified(finding.LogDirUnformatted, f.Path, "the replicas in this log dir can't become leaders", "%s lacks the line directory.id=%s", f.metaPath(), id)

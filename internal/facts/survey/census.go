@@ -161,7 +161,7 @@ func (c census) checkNewDisk(d *facts.LogDir) {
 	d.Census = unusedDisk{
 		onlyMetadata:        c.IsMetadataLogDir(d.Evidence.Listing) || d.Evidence.OnlyController(),
 		usedSibling:         slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Evidence.HasHistory() }),
-		partitionsElsewhere: !d.New && d.Evidence.OnUnseenDisks() != nil,
+		partitionsElsewhere: !d.New && d.Evidence.OnUnseenDisks != nil,
 		metadataSuffices:    c.metadataAccountsFor(d) || d.Evidence.BootstrapsTopics(),
 		quorumSuffices:      c.MayRefetch(d),
 		leadersSuffice:      againstLeaders == "",
@@ -360,7 +360,7 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	// one, the operator could never give it, and checkNewDisk checks its partitions instead. If the configuration lists
 	// all log dirs, any other one has already been reported as missing.
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
-	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.HasAllDirsFromConfig {
+	if unseen := d.Evidence.OnUnseenDisks; unseen != nil && !mayReplace && !d.Evidence.Broker.HasAllDirsFromConfig {
 		c.Report.MarkUnverified(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
 	}
 }
