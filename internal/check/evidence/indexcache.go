@@ -37,7 +37,7 @@ func (f *startupCheck) checkIndexCache() {
 		if fault != "" {
 			f.reportError(finding.RemoteIndexCached, index.Path,
 				"consumers of this remote segment may stop, skip records or get aborted ones, also after a restart",
-				"the cached index %s of a remote segment is damaged: %s", index.Name, fault)
+				"the cached index of a remote segment is damaged: %s", fault)
 		}
 	}
 }
