@@ -162,3 +162,15 @@ func TestDocIsLinkedFromTheTable(t *testing.T) {
 		}
 	}
 }
+
+// Without --decode, kafsck salvage copies a batch whose checksum is right, whatever it contains.
+func TestSalvageOfBadContentDecodes(t *testing.T) {
+	for _, code := range Codes {
+		e, _ := Explain(code)
+		copiesAsItIs := slices.ContainsFunc(e.Next, func(s Step) bool { return s.Command == stepSalvage.Command })
+		f := Finding{Code: code}
+		if copiesAsItIs && f.SpoilsContent() {
+			t.Errorf("%s: its step lacks --decode", code)
+		}
+	}
+}

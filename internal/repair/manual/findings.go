@@ -15,7 +15,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/triage"
 )
 
 // Adviser makes the decisions about single findings.
@@ -109,7 +108,6 @@ func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.L
 	}
 	for _, arg := range call.Args {
 		switch {
-		case call.Subcommand == "salvage" && arg.Text == "--decode": // SalvageFlags adds it if this finding needs it
 		case arg.Place != finding.NoPlace:
 			command = command.Paths(filepath.Join(places[arg.Place], arg.Text))
 		case advice.IsPlaceholder(arg.Text):
@@ -119,8 +117,6 @@ func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.L
 		}
 	}
 	switch call.Subcommand {
-	case "salvage":
-		return command.WithDefaults(triage.SalvageFlags([]*finding.Finding{f}))
 	case "status", "repair", "recovery":
 		return a.Commands.WithTypedFlags(command)
 	}
