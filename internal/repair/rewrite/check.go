@@ -125,7 +125,7 @@ func checkDisplaced(ctx context.Context, r *survey.Replica, log *survey.Log, hel
 // If the check of the file has reported a misplaced batch, that is any offset. But the check doesn't report such
 // batches after damaged bytes, because they could be part of a record's value. They count here if they fill the gap
 // before the segment: for segment 200 after a segment that ends at 150, the result is 150-199. For the first
-// segment, the gap begins at the first offset that the replica should have, or may have had.
+// segment, the gap begins at the first offset that the replica should have.
 func mayBeDisplacedIn(r *survey.Replica, log *survey.Log) offsets.Spans {
 	if r.FoundIn(log.Path, func(f *finding.Finding) bool { return f.Code.Class() == finding.Misplaced }) {
 		return offsets.Spans{offsets.All}
@@ -135,11 +135,5 @@ func mayBeDisplacedIn(r *survey.Replica, log *survey.Log) offsets.Spans {
 	if i > 0 {
 		return offsets.Between(r.Segments[i-1].End, base)
 	}
-	gapStart := r.Start()
-	if r.CheckResult != nil && r.CheckResult.State != nil {
-		for _, uncertain := range r.CheckResult.State.Uncertain {
-			gapStart = min(gapStart, uncertain.First)
-		}
-	}
-	return offsets.Between(gapStart, base)
+	return offsets.Between(r.Start(), base)
 }
