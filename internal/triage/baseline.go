@@ -177,8 +177,9 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 // isKnownByPosition reports whether a finding is about bytes of a log whose offsets only follow from their neighbours.
 func isKnownByPosition(code finding.Code, position int64) bool {
 	class := code.Class()
-	inLog := class == finding.BrokenBytes && !code.IsTail() || class == finding.Misplaced || code == finding.BatchLastOffsetMismatch
-	return inLog && position >= 0
+	isDamageInside := class == finding.BrokenBytes && !code.IsTail()
+	hasWrongOffsets := class == finding.Misplaced || code == finding.BatchLastOffsetMismatch
+	return position >= 0 && (isDamageInside || hasWrongOffsets)
 }
 
 // joinDamage extends the previous finding to the end of l, if l is damage that begins where that one ends. Earlier

@@ -225,11 +225,13 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	for i := range len(l.segments) - 1 { // all but the active segment
 		g := &l.segments[i]
 		files := paths(g.files())
-		mayBeNew = mayBeNew || timeunit.OfRecord(g.largest) == timeunit.Seconds && g.end > l.limits.LogStart
+		isServed := g.end > l.limits.LogStart
+		onlyLooksOld := isServed && timeunit.OfRecord(g.largest) == timeunit.Seconds
+		mayBeNew = mayBeNew || onlyLooksOld
 		hasExpired := reasons[i] == Due && !mayBeNew
 		switch {
 		// A segment below the log start offset is deleted whatever the retention is, so it never counts as assumed.
-		case hasExpired && l.assumed && g.end > l.limits.LogStart:
+		case hasExpired && l.assumed && isServed:
 			add(rankAssumed, Due, files, *g)
 		case hasExpired:
 			add(rankDue, Due, files, *g)
