@@ -33,7 +33,7 @@ func TestAFollowUpMayRestoreMoreOfTheSameSegment(t *testing.T) {
 
 func TestAFollowUpMovesNoReplicaAway(t *testing.T) {
 	s := zooKeeper(t, "ab|c").badIndex(0, 0).leaders(ledByOther)
-	s.followUpWith(func() { s.zero(0, 0) }).is("rebuild 0/t-0").logs("!bc")
+	s.followUpWith(func() { s.zero(0, 0) }).is("rebuild 0/t-0").logs("?bc")
 }
 
 func TestAFollowUpChangesNoMetadataLog(t *testing.T) {

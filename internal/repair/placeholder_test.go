@@ -8,32 +8,20 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// transactionLog makes __transaction_state-0 from a picture. A letter is a record for that
-// transactional id, _ an empty placeholder of an earlier version, a dot an offset that it gave up,
-// and a bar begins a segment.
+// transactionLog makes __transaction_state-0 from a picture. The drawn value of a record becomes its transactional id.
 func transactionLog(picture string) *batchtest.Partition {
-	segment := batchtest.NewSegment(0)
-	p := &batchtest.Partition{Topic: "__transaction_state", TopicID: [16]byte{7}, Segments: []*batchtest.Segment{segment}}
-	var offset int64
-	for _, char := range []byte(picture) {
-		switch char {
-		case '|':
-			segment = batchtest.NewSegment(offset)
-			p.Segments = append(p.Segments, segment)
-			continue
-		case '.':
-		case '_':
-			segment.Add(batchtest.EmptyBatch(offset, 0, -1))
-		default:
-			segment.Add(batchtest.NewBatch(offset, 1<<42+offset, batchtest.Record{Key: []byte{0, 0, 0, 1, char}}))
+	segments := notation.Parse(picture).Encode(func(b notation.Batch) batchtest.Batch {
+		if b.Empty {
+			return batchtest.EmptyBatch(b.Offset, 0, -1) // the placeholder of earlier versions
 		}
-		offset++
-	}
-	return p
+		return b.Build(1<<42+b.Offset, batchtest.Record{Key: []byte{0, 0, 0, 1, b.Value[0]}})
+	})
+	return &batchtest.Partition{Topic: "__transaction_state", TopicID: [16]byte{7}, Segments: segments}
 }
 
 func (c *testCluster) transactionLogs(node int) []string {

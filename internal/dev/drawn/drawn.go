@@ -1,4 +1,4 @@
-// Package drawn makes small clusters from pictures of their logs, such as "abc|d", for tests.
+// Package drawn makes small clusters for tests, from pictures of their logs in the [notation].
 package drawn
 
 import (
@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -28,51 +28,32 @@ type Cluster struct {
 func New(t *testing.T, pictures ...string) *Cluster {
 	c := &Cluster{T: t, Root: t.TempDir()}
 	for _, picture := range pictures {
-		// The cleaner has come to the end of the last segment with a gap.
+		log := notation.Parse(picture)
+		p := partitionOf(log)
+		// The cleaner has come to the last batch of the last segment with a gap.
 		var cleaned []batchtest.TopicPartitionOffset
-		if gap := strings.LastIndex(picture, "."); gap >= 0 {
-			offset := Partition(picture[:gap+strings.Index(picture[gap:], "|")]).NextOffset()
-			cleaned = append(cleaned, batchtest.TopicPartitionOffset{Topic: "t", Offset: offset})
+		for i, s := range log.Segments {
+			if s.HasGap() {
+				cleaned = []batchtest.TopicPartitionOffset{{Topic: "t", Offset: p.Segments[i].Layout.NextOffset()}}
+			}
 		}
-		c.Add(Partition(picture), cleaned...)
+		c.Add(p, cleaned...)
 	}
 	return c
 }
 
-// Partition makes t-0 from a picture. A character is a batch of one offset: a
-// small letter is a record with that value, a capital one is in a transaction, + commits
-// and - aborts, and a dot is a record that compaction removed. A bar begins a segment, and
-// a slash a leader epoch. All letters have one key; a digit is its own key.
-func Partition(picture string) *batchtest.Partition {
-	p := &batchtest.Partition{Topic: "t", TopicID: [16]byte{7}, Segments: []*batchtest.Segment{batchtest.NewSegment(0)}}
-	var offset int64
-	var epoch, sequence int32
-	for _, char := range picture {
-		key := "key"
-		if unicode.IsDigit(char) {
-			key = string(char)
+// Partition makes t-0 from a picture. Each value has 500 bytes, and the first producer has the id 5.
+func Partition(picture string) *batchtest.Partition { return partitionOf(notation.Parse(picture)) }
+
+func partitionOf(log notation.Log) *batchtest.Partition {
+	segments := log.Encode(func(b notation.Batch) batchtest.Batch {
+		b.Value = strings.Repeat(b.Value, 500)
+		if b.Producer != 0 {
+			b.Producer += 4
 		}
-		b := batchtest.NewBatch(offset, 1<<42+1000*offset, batchtest.KV(key, strings.Repeat(string(char), 500)))
-		switch {
-		case char == '|':
-			p.Segments = append(p.Segments, batchtest.NewSegment(offset))
-			continue
-		case char == '/':
-			epoch++
-			continue
-		case char == '.':
-			offset++
-			continue
-		case char == '+' || char == '-':
-			b = batchtest.Marker(offset, 1<<42+1000*offset, 5, 0, char == '+', 0)
-		case unicode.IsUpper(char):
-			b = b.WithProducer(5, 0, sequence).WithAttributes(batchtest.AttrTransactional)
-			sequence++
-		}
-		p.Segments[len(p.Segments)-1].Add(b.WithEpoch(epoch))
-		offset++
-	}
-	return p
+		return b.Build(1<<42+1000*b.Offset, b.Record())
+	})
+	return &batchtest.Partition{Topic: "t", TopicID: [16]byte{7}, Segments: segments}
 }
 
 // Add adds a broker with this replica, and with the offsets that its cleaner has reached.
@@ -142,14 +123,14 @@ func (c *Cluster) Log(node int) string {
 	return string(all)
 }
 
-// Picture draws a replica without its segments and epochs. _ is an empty batch, ! damage.
+// Picture draws a replica without its segments and epochs.
 func (c *Cluster) Picture(node int) string {
 	var drawn []byte
 	for _, name := range c.Files(node, "*.log") {
 		data := c.Read(name)
 		for b, err := range recordbatch.NewScanner(bytes.NewReader(data), int64(len(data)), recordbatch.Options{}).Batches() {
 			if err != nil {
-				drawn = append(drawn, '!')
+				drawn = append(drawn, '?')
 				continue
 			}
 			char := byte('_')

@@ -3,10 +3,10 @@ package survey
 import (
 	"fmt"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -15,26 +15,23 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
 
-// remoteCopy returns a copy without files, like one in a digest. In the picture, x is a missing
-// offset, a dot is a gap, a bar begins a segment, and any other character is a committed record.
+// remoteCopy returns a copy without files, like one in a digest. All of its records are committed.
 func remoteCopy(node int32, picture string) *Replica {
-	summary := new(inventory.Replica)
-	var offset int64
-	for part := range strings.SplitSeq(picture, "|") {
-		segment := inventory.Segment{Base: offset, End: offset}
-		for _, char := range part {
-			span := offsets.Span{First: offset, Last: offset}
-			offset++
-			if char == 'x' {
+	log := notation.Parse(picture)
+	summary := &inventory.Replica{HighWatermark: log.End}
+	for _, drawn := range log.Segments {
+		segment := inventory.Segment{Base: drawn.Base, End: drawn.Base}
+		for _, b := range drawn.Batches {
+			span := offsets.Span{First: b.Offset, Last: b.Offset}
+			if b.Kind == notation.Damage {
 				summary.Missing = summary.Missing.Plus(offsets.Spans{span})
-			} else if char != '.' {
-				segment.Runs = append(segment.Runs, inventory.Run{Span: span})
-				segment.End = offset
+				continue
 			}
+			segment.Runs = append(segment.Runs, inventory.Run{Span: span})
+			segment.End = b.Offset + 1
 		}
 		summary.Segments = append(summary.Segments, segment)
 	}
-	summary.HighWatermark = offset
 	return &Replica{Copy: verdict.Copy{Replica: summary, Node: node, Role: verdict.Candidate}}
 }
 
@@ -123,7 +120,7 @@ func TestWhenEveryCleanerOffsetIsKnown(t *testing.T) {
 }
 
 func TestExcusedGapsExtendTheCompactedPart(t *testing.T) {
-	for picture, want := range map[string]int64{"aaa.|a": 4, "aaaa|a": 3, "aaax|a": 3, "a.|aaa": 3, "aaaaa.|a": 3} {
+	for picture, want := range map[string]int64{"aaa.|a": 4, "aaaa|a": 3, "aaa?|a": 3, "a.|aaa": 3, "aaaaa.|a": 3} {
 		p := partitionOf(picture, "aaaaa|aa")
 		p.Replicas[0].CleanedTo = 3
 		p.Replicas[1].CleanedTo = 5

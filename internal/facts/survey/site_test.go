@@ -26,8 +26,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// This file builds the small clusters that the tests read. The pictures of logs, such as "ab|cd", are
-// explained in package drawn. Paths are relative to the cluster: "1/t-0" is the replica of broker 1.
+// This file builds the small clusters that the tests read. Paths are relative to the cluster:
+// "1/t-0" is the replica of broker 1.
 
 const (
 	clusterID      = "MkU3OEVBNTcwNTJENDM2Qg"

@@ -4,21 +4,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// withSums returns a partition of two copies, with checksums that follow the letters of their pictures.
+// withSums returns a partition of two copies, with checksums that follow the values of their records.
 func withSums(a, b string) *Partition {
 	p := partitionOf(a, b)
 	p.cluster.batchTap = batchTap{sums: true, of: map[string]*tappedReplica{}}
 	for i, picture := range []string{a, b} {
 		seen := new(tappedReplica)
-		for offset, char := range strings.ReplaceAll(picture, "|", "") {
-			if char != '.' {
-				seen.cells.AddBatch(&recordbatch.Batch{Magic: 2, Offset: int64(offset), CRC: uint32(char)}, 0)
-			}
+		for _, b := range notation.Parse(picture).Batches() {
+			seen.cells.AddBatch(&recordbatch.Batch{Magic: 2, Offset: b.Offset, CRC: uint32(b.Value[0])}, 0)
 		}
 		p.Replicas[i].Path = text.Int(i)
 		p.cluster.batchTap.of[text.Int(i)] = seen
@@ -33,10 +32,10 @@ func TestWhatTheChecksumsShow(t *testing.T) {
 		sameClosed       bool
 	}{
 		{"equal logs", "abc|d", "abc|d", "0123", "", true},
-		{"a difference may reach into the next cell", "abc|d", "aBc|d", "03", "1", false},
-		{"the last closed batch differs", "abc|d", "abC|d", "01", "2", false},
-		{"the active segment differs", "abc|d", "abc|D", "012", "3", true},
-		{"a difference below the cleaner offset", "abc|d", "Abc|d", "23", "", false},
+		{"a difference may reach into the next cell", "abc|d", "azc|d", "03", "1", false},
+		{"the last closed batch differs", "abc|d", "abz|d", "01", "2", false},
+		{"the active segment differs", "abc|d", "abc|z", "012", "3", true},
+		{"a difference below the cleaner offset", "abc|d", "zbc|d", "23", "", false},
 		{"one has a gap", "abc|d", "a.c|d", "03", "", false},
 		{"both have a gap", "a.c|d", "a.c|d", "023", "", true},
 	} {
