@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -72,25 +73,8 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// drawn returns a log of one producer in the notation of the package comment. A is an abort
-// marker, and x a record outside transactions. Each batch has one offset.
 func drawn(picture string) *batchtest.Segment {
-	s := batchtest.NewSegment(0)
-	for i, word := range strings.Fields(picture) {
-		offset := int64(i)
-		b := batchtest.NewBatch(offset, 1, batchtest.KV("k", "v"))
-		switch kind := strings.Trim(word, "()"); kind {
-		case "d":
-			b = b.WithProducer(1, 0, int32(i)).WithAttributes(batchtest.AttrTransactional)
-		case "C", "A":
-			b = batchtest.Marker(offset, 1, 1, 0, kind == "C", 0)
-		}
-		if word[0] == '(' {
-			b.Records = nil
-		}
-		s.Add(b)
-	}
-	return s
+	return notation.Parse(picture).Encode(func(b notation.Batch) batchtest.Batch { return b.Build(1, b.Record()) })[0]
 }
 
 func TestCleanedLogs(t *testing.T) {
@@ -102,19 +86,19 @@ func TestCleanedLogs(t *testing.T) {
 		snapshot Snapshot
 		gets     string // offsets; "?" follows one whose outcome is unknown
 	}{
-		{"(d) x", Snapshot{}, "1"},
-		{"(d) x", snapshot(2, -1), "1"},
-		{"x (d) x", snapshot(3, 1), "0"},
-		{"x (d) x", snapshot(1, -1), "0"},
-		{"(d) x d x", snapshot(4, 2), "1"},
-		{"x d (C) x", Snapshot{}, "0"},
-		{"x d (C) x", snapshot(4, 1), "0"},
-		{"x d (C) x", snapshot(4, -1), "0 1? 3"},
-		{"d (C) d C x", Snapshot{}, "0? 2 4"},
-		{"d (C) d A x", Snapshot{}, "4"},
-		{"x d C x", snapshot(4, 1), "0"},
-		{"x d C x C", snapshot(4, 1), "0 1 3"},
-		{"x d C x", snapshot(9, 1), "0 1 3"}, // a broker deletes a snapshot past the end
+		{"(A) a", Snapshot{}, "1"},
+		{"(A) a", snapshot(2, -1), "1"},
+		{"a (A) a", snapshot(3, 1), "0"},
+		{"a (A) a", snapshot(1, -1), "0"},
+		{"(A) a A a", snapshot(4, 2), "1"},
+		{"a A (+) a", Snapshot{}, "0"},
+		{"a A (+) a", snapshot(4, 1), "0"},
+		{"a A (+) a", snapshot(4, -1), "0 1? 3"},
+		{"A (+) A + a", Snapshot{}, "0? 2 4"},
+		{"A (+) A - a", Snapshot{}, "4"},
+		{"a A + a", snapshot(4, 1), "0"},
+		{"a A + a +", snapshot(4, 1), "0 1 3"},
+		{"a A + a", snapshot(9, 1), "0 1 3"}, // a broker deletes a snapshot past the end
 	} {
 		log, o := drawn(c.log), Outcomes{Snapshot: c.snapshot}
 		each(t, log, func(_ int, b *recordbatch.Batch) { o.Add(b) })

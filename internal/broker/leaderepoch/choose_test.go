@@ -3,62 +3,57 @@ package leaderepoch
 import (
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// draw makes a log from a picture with one character for each offset: a digit is a record
-// of that epoch, and a dot one that is gone. "+3" at the end is an epoch without a record,
-// and "?" at the start means that there is no checkpoint.
-func draw(picture string) (l Log) {
-	picture, inferred := strings.CutPrefix(picture, "?")
-	picture, empty, _ := strings.Cut(picture, "+")
-	note := func(epoch int32, offset int) {
-		if !inferred && epoch > l.Epochs.Latest() {
-			l.Epochs = append(l.Epochs, statefile.EpochEntry{Epoch: epoch, StartOffset: int64(offset)})
-		}
+func draw(picture string) Log {
+	drawn := notation.Parse(picture)
+	l := Log{End: drawn.End}
+	for _, b := range drawn.Batches() {
+		l.Runs = append(l.Runs, Run{b.Offset, b.Offset, b.Epoch})
 	}
-	for offset, char := range picture {
-		if char != '.' {
-			l.Runs = append(l.Runs, Run{int64(offset), int64(offset), char - '0'})
-			note(char-'0', offset)
-		}
+	for _, e := range drawn.Epochs {
+		l.Epochs = append(l.Epochs, statefile.EpochEntry{Epoch: e.Epoch, StartOffset: e.Offset})
 	}
-	for _, char := range empty {
-		note(char-'0', len(picture))
-	}
-	l.End = int64(len(picture))
 	return l
 }
 
-func drawAll(pictures []string) (logs []Log) {
+func drawAll(pictures ...string) (logs []Log) {
 	for _, picture := range pictures {
 		logs = append(logs, draw(picture))
 	}
 	return logs
 }
 
+// withoutCheckpoint takes the checkpoint away from one of the logs.
+func withoutCheckpoint(which int, logs []Log) []Log {
+	logs[which].Epochs = nil
+	return logs
+}
+
 func TestChoose(t *testing.T) {
 	const none = NoLimit
 	for _, c := range []struct {
-		name, logs string
-		authority  int
-		limits     []int64
+		name      string
+		logs      []Log
+		authority int
+		limits    []int64
 	}{
-		{"the example", "0001122 000..22 00011 00000 000+3", 0, []int64{none, none, none, 3, none}},
-		{"a follower fetched a compacted log", "000..111 00011", 0, []int64{none, none}},
-		{"the others know where the epoch began", "000..111 000111 00000", 0, []int64{none, none, 3}},
-		{"an empty epoch cuts nothing", "000+1 00000", 1, []int64{none, none}},
-		{"an empty epoch doesn't beat an older one", "0000+2 00011", 1, []int64{3, none}},
-		{"a deposed leader without a checkpoint", "?000000 00011", 1, []int64{3, none}},
-		{"a new leader without a checkpoint", "000000 ?00011", 1, []int64{3, none}},
-		{"damage hides an epoch", "?0..2 011", 0, []int64{none, none}},
-		{"a checkpoint hides none", "0..2 011", 0, []int64{none, 1}},
-		{"two deposed leaders", "00113 0022", 0, []int64{none, 2}},
+		{"the example", drawAll("aaa/aa/aa", "aaa..//aa", "aaa/aa", "aaaaa", "aaa///"), 0, []int64{none, none, none, 3, none}},
+		{"a follower fetched a compacted log", drawAll("aaa../aaa", "aaa/aa"), 0, []int64{none, none}},
+		{"the others know where the epoch began", drawAll("aaa../aaa", "aaa/aaa", "aaaaa"), 0, []int64{none, none, 3}},
+		{"an empty epoch cuts nothing", drawAll("aaa/", "aaaaa"), 1, []int64{none, none}},
+		{"an empty epoch doesn't beat an older one", drawAll("aaaa//", "aaa/aa"), 1, []int64{3, none}},
+		{"a deposed leader without a checkpoint", withoutCheckpoint(0, drawAll("aaaaaa", "aaa/aa")), 1, []int64{3, none}},
+		{"a new leader without a checkpoint", withoutCheckpoint(1, drawAll("aaaaaa", "aaa/aa")), 1, []int64{3, none}},
+		{"damage hides an epoch", withoutCheckpoint(0, drawAll("a..//a", "a/aa")), 0, []int64{none, none}},
+		{"a checkpoint hides none", drawAll("a..//a", "a/aa"), 0, []int64{none, 1}},
+		{"two deposed leaders", drawAll("aa/aa//a", "aa//aa"), 0, []int64{none, 2}},
 	} {
-		got := Choose(drawAll(strings.Fields(c.logs)))
+		got := Choose(c.logs)
 		if got.Authority != c.authority || !slices.Equal(got.Limits, c.limits) {
 			t.Errorf("%s: %+v", c.name, got)
 		}
@@ -66,7 +61,7 @@ func TestChoose(t *testing.T) {
 }
 
 func TestEpochWhoseRecordsAreLostStillCounts(t *testing.T) {
-	logs := drawAll([]string{"00000", "000+1"})
+	logs := drawAll("aaaaa", "aaa/")
 	logs[1].End = 4
 	if got := Choose(logs); got.Authority != 1 || got.Limits[0] != 3 {
 		t.Errorf("%+v", got)
@@ -74,7 +69,7 @@ func TestEpochWhoseRecordsAreLostStillCounts(t *testing.T) {
 }
 
 func TestDamagedEpochOfABatchIsNoDivergence(t *testing.T) {
-	logs := drawAll([]string{"00111", "0011"})
+	logs := drawAll("aa/aaa", "aa/aa")
 	logs[1].Runs[3].Epoch = 9
 	if got := Choose(logs); got.Authority != 0 || got.Limits[1] != NoLimit {
 		t.Errorf("%+v", got)
@@ -82,9 +77,28 @@ func TestDamagedEpochOfABatchIsNoDivergence(t *testing.T) {
 }
 
 func TestFollowersTruncateToTheEmptyEpochOfTheirLeader(t *testing.T) {
-	if got := Follow(drawAll([]string{"00000", "000+1"}), 1); got.Limits[0] != 3 {
+	if got := Follow(drawAll("aaaaa", "aaa/"), 1); got.Limits[0] != 3 {
 		t.Errorf("%+v", got)
 	}
+}
+
+// randomReplica has the epoch of each record. If it has led since it last fetched, led has that epoch.
+type randomReplica struct {
+	records []int32
+	led     []int32
+}
+
+func (r randomReplica) log() Log {
+	l := Log{End: int64(len(r.records))}
+	for offset, epoch := range r.records {
+		l.Runs = append(l.Runs, Run{int64(offset), int64(offset), epoch})
+	}
+	for offset, epoch := range slices.Concat(r.records, r.led) {
+		if epoch > l.Epochs.Latest() {
+			l.Epochs = append(l.Epochs, statefile.EpochEntry{Epoch: epoch, StartOffset: int64(offset)})
+		}
+	}
+	return l
 }
 
 // Replicas lead, write and fetch at random. Each limit is where a log first differs from the
@@ -92,21 +106,26 @@ func TestFollowersTruncateToTheEmptyEpochOfTheirLeader(t *testing.T) {
 func TestLimitsAreWhereTheLogsDiffer(t *testing.T) {
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		records, led := make([]string, 3), make([]string, 3)
-		for _, epoch := range "012345" {
-			leader := random.IntN(3)
-			written := strings.Repeat(string(epoch), random.IntN(3))
-			records[leader], led[leader] = records[leader]+written, "+"+string(epoch)
-			if follower := random.IntN(3); follower != leader {
-				records[follower], led[follower] = records[leader][:random.IntN(len(records[leader])+1)], ""
+		replicas := make([]randomReplica, 3)
+		for epoch := range int32(6) {
+			leader := &replicas[random.IntN(3)]
+			written := slices.Repeat([]int32{epoch}, random.IntN(3))
+			*leader = randomReplica{records: slices.Concat(leader.records, written), led: []int32{epoch}}
+			if follower := &replicas[random.IntN(3)]; follower != leader {
+				*follower = randomReplica{records: leader.records[:random.IntN(len(leader.records)+1)]}
 			}
 		}
-		var pictures, ordered []string
+		var logs []Log
+		var ordered [][]int32
 		for _, i := range random.Perm(3) {
-			pictures = append(pictures, []string{"", "?"}[random.IntN(2)]+records[i]+led[i])
-			ordered = append(ordered, records[i])
+			l := replicas[i].log()
+			if random.IntN(2) == 1 {
+				l.Epochs = nil
+			}
+			logs = append(logs, l)
+			ordered = append(ordered, replicas[i].records)
 		}
-		got := Choose(drawAll(pictures))
+		got := Choose(logs)
 		history := ordered[got.Authority]
 		for i, log := range ordered {
 			same := 0
@@ -118,7 +137,7 @@ func TestLimitsAreWhereTheLogsDiffer(t *testing.T) {
 				want = NoLimit
 			}
 			if got.Limits[i] != want {
-				t.Fatalf("seed %d: %q: %+v; want %d for log %d", seed, pictures, got, want, i)
+				t.Fatalf("seed %d: %+v: %+v; want %d for log %d", seed, logs, got, want, i)
 			}
 		}
 	}
