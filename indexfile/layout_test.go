@@ -6,16 +6,21 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 )
 
-// draw makes an index from a picture: x is a used slot, . is a zero one.
-func draw(kind Kind, picture string, remainder int) []byte {
+// slotUse says for each slot of an index whether it is used or has only zeros.
+type slotUse []bool
+
+func usedSlots(n int) slotUse { return slices.Repeat(slotUse{true}, n) }
+func zeroSlots(n int) slotUse { return make(slotUse, n) }
+
+// indexOf returns an index with these slots, and with the first bytes of another one.
+func indexOf(kind Kind, slots slotUse, remainder int) []byte {
 	var b []byte
-	for i, c := range picture {
+	for i, used := range slots {
 		slot := make([]byte, kind.EntrySize())
-		if c == 'x' {
+		if used {
 			slot[i*5%len(slot)] = 1 // any byte of it
 		}
 		b = append(b, slot...)
@@ -43,33 +48,33 @@ func layoutOf(t testing.TB, kind Kind, b []byte) Layout {
 }
 
 func TestLayoutShapes(t *testing.T) {
-	long := strings.Repeat(".", 5000)
 	cases := []struct {
-		name, picture string
+		name          string
+		slots         slotUse
 		remainder     int
 		entries, used int
 		holes         []Run
 	}{
-		{"empty", "", 0, 0, 0, nil},
-		{"less than an entry", "", 5, 0, 0, nil},
-		{"trimmed", "xxx", 0, 3, 3, nil},
-		{"cut in an entry", "xxx", 3, 3, 3, nil},
-		{"preallocated", "xx...", 0, 2, 2, nil},
-		{"preallocated, never used", "....", 0, 0, 0, nil},
-		{"one zero slot", ".", 0, 0, 0, nil},
-		{"starts with zeros", "..xx", 0, 4, 2, []Run{{0, 2}}},
-		{"holes and a tail", "x.x..xx...", 0, 7, 4, []Run{{1, 1}, {3, 2}}},
-		{"tail with a remainder", "x..", 7, 1, 1, nil},
-		{"long hole", "x" + long + "x", 0, 5002, 2, []Run{{1, 5000}}},
-		{"long tail", "x" + long, 0, 1, 1, nil},
-		{"used after pages of zeros", long + long + "x" + long, 0, 10001, 1, []Run{{0, 10000}}},
+		{"empty", nil, 0, 0, 0, nil},
+		{"less than an entry", nil, 5, 0, 0, nil},
+		{"trimmed", usedSlots(3), 0, 3, 3, nil},
+		{"cut in an entry", usedSlots(3), 3, 3, 3, nil},
+		{"preallocated", slices.Concat(usedSlots(2), zeroSlots(3)), 0, 2, 2, nil},
+		{"preallocated, never used", zeroSlots(4), 0, 0, 0, nil},
+		{"one zero slot", zeroSlots(1), 0, 0, 0, nil},
+		{"starts with zeros", slices.Concat(zeroSlots(2), usedSlots(2)), 0, 4, 2, []Run{{0, 2}}},
+		{"holes and a tail", slices.Concat(usedSlots(1), zeroSlots(1), usedSlots(1), zeroSlots(2), usedSlots(2), zeroSlots(3)), 0, 7, 4, []Run{{1, 1}, {3, 2}}},
+		{"tail with a remainder", slices.Concat(usedSlots(1), zeroSlots(2)), 7, 1, 1, nil},
+		{"long hole", slices.Concat(usedSlots(1), zeroSlots(5000), usedSlots(1)), 0, 5002, 2, []Run{{1, 5000}}},
+		{"long tail", slices.Concat(usedSlots(1), zeroSlots(5000)), 0, 1, 1, nil},
+		{"used after pages of zeros", slices.Concat(zeroSlots(10000), usedSlots(1), zeroSlots(5000)), 0, 10001, 1, []Run{{0, 10000}}},
 	}
 	for _, c := range cases {
 		for _, kind := range []Kind{Offset, Time, Txn} {
 			t.Run(c.name+"/"+kind.String(), func(t *testing.T) {
-				b := draw(kind, c.picture, c.remainder)
+				b := indexOf(kind, c.slots, c.remainder)
 				l := layoutOf(t, kind, b)
-				slots := len(c.picture)
+				slots := len(c.slots)
 				tail := Run{c.entries, slots - c.entries}
 				if l.Slots != slots || l.Entries != c.entries || l.Used != c.used || l.Tail != tail ||
 					!slices.Equal(l.Holes, c.holes) || l.HoleCount != len(c.holes) || l.Remainder != c.remainder || l.FileBytes != int64(len(b)) {
@@ -86,29 +91,33 @@ func TestLayoutShapes(t *testing.T) {
 	}
 }
 
-// Slot by slot, compared with a walk over a random picture.
+// Slot by slot, compared with a walk over a random index.
 func TestLayoutRandom(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	for range 300 {
-		picture := make([]byte, 0, 8000)
-		for len(picture) < 4000 {
-			c := []byte{'x', '.'}[rnd.IntN(2)]
-			picture = append(picture, bytes.Repeat([]byte{c}, 1+rnd.IntN(1<<rnd.IntN(11)))...)
+		var slots slotUse
+		used, end := 0, 0
+		for len(slots) < 4000 {
+			isUsed := rnd.IntN(2) == 0
+			run := slices.Repeat(slotUse{isUsed}, 1+rnd.IntN(1<<rnd.IntN(11)))
+			slots = append(slots, run...)
+			if isUsed {
+				used += len(run)
+				end = len(slots)
+			}
 		}
 		var holes []Run
-		used := bytes.Count(picture, []byte("x"))
-		end := bytes.LastIndexByte(picture, 'x') + 1
-		for i := 0; i < end; i++ {
-			if picture[i] != '.' {
+		for i := range end {
+			if slots[i] {
 				continue
 			}
-			if i == 0 || picture[i-1] == 'x' {
+			if i == 0 || slots[i-1] {
 				holes = append(holes, Run{First: i})
 			}
 			holes[len(holes)-1].Slots++
 		}
 		kind := Kind(rnd.IntN(3))
-		l := layoutOf(t, kind, draw(kind, string(picture), 0))
+		l := layoutOf(t, kind, indexOf(kind, slots, 0))
 		if l.Entries != end || l.Used != used || l.HoleCount != len(holes) || !slices.Equal(l.Holes, holes[:min(len(holes), MaxHoles)]) {
 			t.Fatalf("%v index: %d entries, %d used, %d holes, want %d, %d, %d", kind, l.Entries, l.Used, l.HoleCount, end, used, len(holes))
 		}
@@ -116,7 +125,7 @@ func TestLayoutRandom(t *testing.T) {
 }
 
 func TestLayoutListsNoMoreThanMaxHoles(t *testing.T) {
-	l := layoutOf(t, Offset, draw(Offset, strings.Repeat(".x", 5000), 0))
+	l := layoutOf(t, Offset, indexOf(Offset, slices.Repeat(slotUse{false, true}, 5000), 0))
 	if len(l.Holes) != MaxHoles || l.HoleCount != 5000 || l.HoleSlots != 5000 || l.Used != 5000 || l.Entries != 10000 {
 		t.Errorf("%d listed, %d holes of %d slots, %d used, %d entries", len(l.Holes), l.HoleCount, l.HoleSlots, l.Used, l.Entries)
 	}

@@ -4,26 +4,26 @@ import "testing"
 
 func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
 	runOffsetRows(t, []indexRow{
-		{"too early", ".....", pairs{{25, 100}, {49, 400}}, rolled, "", "read more of the log"},
-		{"position 0", ".....", pairs{{25, 0}}, rolled, "", "read more of the log"},
-		{"too late", ".....", pairs{{15, 300}}, rolled, "", "offsets 15-29:|offsets 15 to 29 start too late"},
-		{"too late for one offset", ".....", pairs{{29, 300}}, closed, "", "offset 29 start too late|!clean shutdown"},
-		{"inside a batch", ".....", pairs{{19, 100}, {29, 250}, {49, 400}}, rolled, "", "offsets 29 to 48 start inside"},
-		{"past a rolled log", ".....", pairs{{29, 500}}, rolled, "", "skip to the next segment|!clean shutdown"},
-		{"past the newest log", ".....", pairs{{29, 500}}, closed, "", "consumers hang; after a clean shutdown"},
-		{"past the newest log, but not last", ".....", pairs{{29, 500}, {49, 400}}, closed, "", "consumers hang|!clean shutdown"},
-		{"an offset after the newest log", ".....", pairs{{50, 400}}, closed, "", "→ after a clean shutdown"},
-		{"the last offset of the newest log", ".....", pairs{{49, 450}}, closed, "", "!clean shutdown"},
-		{"the end of the log is damaged anyway", "...x", pairs{{50, 150}}, closed, "", "!clean shutdown"},
-		{"only the last entry decides the log end", ".....", pairs{{19, 150}, {39, 300}, {50, 400}}, closed, "", "or miss their records\n"},
-		{"a negative position", ".....", pairs{{29, -1}}, rolled, "", "IllegalArgumentException"},
-		{"a negative position and worse", ".....", pairs{{19, -1}, {29, 500}}, rolled, "", "!IllegalArgumentException"},
-		{"the second entry is worse", ".....", pairs{{19, 150}, {21, 260}}, rolled, "", "offsets 21-49:"},
-		{"equally bad entries", ".....", pairs{{10, 150}, {30, 260}}, rolled, "", "offsets 10-29:"},
-		{"harmless before a harmful one", ".....", pairs{{15, 100}, {29, 200}, {39, 350}}, rolled, "", "offsets 15-15:|!read more|!offsets 0 to 0"},
-		{"harmless after a harmful one", ".....", pairs{{19, 150}, {29, 200}, {35, 300}}, rolled, "", "offsets 35-35:"},
-		{"zeros that the broker searches", ".....", pairs{{19, 150}, {29, 200}, {}, {}, {}}, End{Growing: true}, "", "offset 19 "},
-		{"zeros that the broker skips", ".....", pairs{{19, 150}, {29, 200}, {}, {}, {}}, active, "", "offsets 19 to 28 "},
+		{"too early", validLog(5), pairs{{25, 100}, {49, 400}}, rolled, "", "read more of the log"},
+		{"position 0", validLog(5), pairs{{25, 0}}, rolled, "", "read more of the log"},
+		{"too late", validLog(5), pairs{{15, 300}}, rolled, "", "offsets 15-29:|offsets 15 to 29 start too late"},
+		{"too late for one offset", validLog(5), pairs{{29, 300}}, closed, "", "offset 29 start too late|!clean shutdown"},
+		{"inside a batch", validLog(5), pairs{{19, 100}, {29, 250}, {49, 400}}, rolled, "", "offsets 29 to 48 start inside"},
+		{"past a rolled log", validLog(5), pairs{{29, 500}}, rolled, "", "skip to the next segment|!clean shutdown"},
+		{"past the newest log", validLog(5), pairs{{29, 500}}, closed, "", "consumers hang; after a clean shutdown"},
+		{"past the newest log, but not last", validLog(5), pairs{{29, 500}, {49, 400}}, closed, "", "consumers hang|!clean shutdown"},
+		{"an offset after the newest log", validLog(5), pairs{{50, 400}}, closed, "", "→ after a clean shutdown"},
+		{"the last offset of the newest log", validLog(5), pairs{{49, 450}}, closed, "", "!clean shutdown"},
+		{"the end of the log is damaged anyway", fakeLog{valid, valid, valid, damaged}, pairs{{50, 150}}, closed, "", "!clean shutdown"},
+		{"only the last entry decides the log end", validLog(5), pairs{{19, 150}, {39, 300}, {50, 400}}, closed, "", "or miss their records\n"},
+		{"a negative position", validLog(5), pairs{{29, -1}}, rolled, "", "IllegalArgumentException"},
+		{"a negative position and worse", validLog(5), pairs{{19, -1}, {29, 500}}, rolled, "", "!IllegalArgumentException"},
+		{"the second entry is worse", validLog(5), pairs{{19, 150}, {21, 260}}, rolled, "", "offsets 21-49:"},
+		{"equally bad entries", validLog(5), pairs{{10, 150}, {30, 260}}, rolled, "", "offsets 10-29:"},
+		{"harmless before a harmful one", validLog(5), pairs{{15, 100}, {29, 200}, {39, 350}}, rolled, "", "offsets 15-15:|!read more|!offsets 0 to 0"},
+		{"harmless after a harmful one", validLog(5), pairs{{19, 150}, {29, 200}, {35, 300}}, rolled, "", "offsets 35-35:"},
+		{"zeros that the broker searches", validLog(5), pairs{{19, 150}, {29, 200}, {}, {}, {}}, End{Growing: true}, "", "offset 19 "},
+		{"zeros that the broker skips", validLog(5), pairs{{19, 150}, {29, 200}, {}, {}, {}}, active, "", "offsets 19 to 28 "},
 	})
 }
 
@@ -38,7 +38,7 @@ func TestOffsetOfFirstEntry(t *testing.T) {
 		{"the second is the worst", pairs{{19, 150}, {21, 260}}, 19},
 	} {
 		got := int64(-1)
-		if first := drawnLog(".....").check(offsetsOf(t, c.entries.offsets()), rolled)[0].Detail.OffsetOfFirstEntry; first != nil {
+		if first := validLog(5).check(offsetsOf(t, c.entries.offsets()), rolled)[0].Detail.OffsetOfFirstEntry; first != nil {
 			got = *first
 		}
 		if got != c.want {
@@ -49,27 +49,27 @@ func TestOffsetOfFirstEntry(t *testing.T) {
 
 func TestConsequenceOfAWrongTimeEntry(t *testing.T) {
 	runTimeRows(t, []indexRow{
-		{"too late", "....", pairs{{1500, 29}, {4000, 39}}, rolled, "", "times up to 2000 start at offset 29|!retention"},
-		{"too early", "....", pairs{{2500, 9}, {3000, 29}}, rolled, "", "find the right records"},
-		{"the right time at a wrong offset", "....", pairs{{4000, 9}}, rolled, "", "!retention"},
-		{"the last time is too small", "....", pairs{{0, 39}}, rolled, "", "delete the segment early"},
-		{"the last time is too large", "....", pairs{{9000, 39}}, rolled, "", "don't reach later segments"},
-		{"the last time is negative", "....", pairs{{-1, 39}}, rolled, "", "modification time"},
-		{"zeros follow the wrong entry", "....", pairs{{9000, 39}, {}}, rolled, "", "!retention uses|from 1970"},
+		{"too late", validLog(4), pairs{{1500, 29}, {4000, 39}}, rolled, "", "times up to 2000 start at offset 29|!retention"},
+		{"too early", validLog(4), pairs{{2500, 9}, {3000, 29}}, rolled, "", "find the right records"},
+		{"the right time at a wrong offset", validLog(4), pairs{{4000, 9}}, rolled, "", "!retention"},
+		{"the last time is too small", validLog(4), pairs{{0, 39}}, rolled, "", "delete the segment early"},
+		{"the last time is too large", validLog(4), pairs{{9000, 39}}, rolled, "", "don't reach later segments"},
+		{"the last time is negative", validLog(4), pairs{{-1, 39}}, rolled, "", "modification time"},
+		{"zeros follow the wrong entry", validLog(4), pairs{{9000, 39}, {}}, rolled, "", "!retention uses|from 1970"},
 	})
 }
 
 func TestConsequenceOfPreallocatedSpace(t *testing.T) {
 	runOffsetRows(t, []indexRow{
-		{"the newest .index", "..", pairs{{19, 100}, {}}, closed, "", "rolls early"},
-		{"a rolled .index", "..", pairs{{19, 100}, {}}, rolled, "", "8 bytes of zeros|!rolls early"},
+		{"the newest .index", validLog(2), pairs{{19, 100}, {}}, closed, "", "rolls early"},
+		{"a rolled .index", validLog(2), pairs{{19, 100}, {}}, rolled, "", "8 bytes of zeros|!rolls early"},
 	})
 	entries := pairs{{1000, 9}, {}}
 	runTimeRows(t, []indexRow{
-		{"active", ".", entries, active, "", "info|trims it at the next roll"},
-		{"after a clean shutdown", ".", entries, closed, "", "error|doesn't trim preallocated space after a clean shutdown"},
-		{"rolled by a running broker", ".", entries, End{Growing: true}, "", "error|in a rolled segment"},
-		{"without a log", "-", entries, rolled, "", "!error"},
-		{"stale entries remain a note", ".", pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "info timeindex-stale-tail"},
+		{"active", validLog(1), entries, active, "", "info|trims it at the next roll"},
+		{"after a clean shutdown", validLog(1), entries, closed, "", "error|doesn't trim preallocated space after a clean shutdown"},
+		{"rolled by a running broker", validLog(1), entries, End{Growing: true}, "", "error|in a rolled segment"},
+		{"without a log", missingLog, entries, rolled, "", "!error"},
+		{"stale entries remain a note", validLog(1), pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "info timeindex-stale-tail"},
 	})
 }

@@ -35,37 +35,49 @@ type logChecker interface {
 	End(*End) []finding.Finding
 }
 
-// drawnLog describes a log with a letter for each batch. Batch n is at position 100n, and has ten
-// offsets from 10n on and the timestamp 1000(n+1).
-//
-//	.  intact           s  out of order     g  after bytes that can't be trusted
-//	x  damaged bytes    u  wrong content    1  only its last offset, after a gap
-//	=  timestamp 1000
-//
-// The empty drawing is an empty log, and "-" is a missing one.
-type drawnLog string
+// batchState is what the reader of a log tells a checker about one batch.
+type batchState int
+
+const (
+	valid batchState = iota
+	damaged
+	suspect
+	unreliable
+	afterGap
+	onlyLastOffset // its other offsets are a gap
+	firstTimestamp // it has the timestamp of batch 0
+)
+
+// fakeLog has the state of each batch. Batch n is at position 100n, and has ten offsets from 10n on and the
+// timestamp 1000(n+1).
+type fakeLog []batchState
+
+// missingLog is a log without a file, which differs from validLog(0).
+var missingLog fakeLog
+
+func validLog(batches int) fakeLog { return make(fakeLog, batches) }
 
 // check passes the log to x. It adds the size and the last offset to end.
-func (d drawnLog) check(x logChecker, end End) []finding.Finding {
+func (l fakeLog) check(x logChecker, end End) []finding.Finding {
 	end.LastOffset = -1
-	if d == "-" {
+	if l == nil {
 		return x.End(&End{Size: -1, LastOffset: -1, Damaged: true, Newest: true})
 	}
-	for i, letter := range d {
+	for i, state := range l {
 		n := int64(i)
 		b := Batch{
 			Position: 100 * n, End: 100*n + 100, FirstOffset: 10 * n, LastOffset: 10*n + 9, MaxTimestamp: 1000 * (n + 1), Magic: 2,
-			Suspect: letter == 's', Unreliable: letter == 'u', AfterGap: letter == 'g',
+			Suspect: state == suspect, Unreliable: state == unreliable, AfterGap: state == afterGap,
 		}
 		end.Size = b.End
-		end.Damaged = letter == 'x'
-		switch letter {
-		case 'x':
+		end.Damaged = state == damaged
+		switch state {
+		case damaged:
 			x.Damage(b.Position, b.End)
 			continue
-		case '1':
+		case onlyLastOffset:
 			b.FirstOffset = b.LastOffset
-		case '=':
+		case firstTimestamp:
 			b.MaxTimestamp = 1000
 		}
 		x.Batch(&b)
@@ -103,7 +115,7 @@ func requireText(t *testing.T, findings []finding.Finding, parts ...string) {
 // indexRow is an index with its log, and what the check must report.
 type indexRow struct {
 	name    string
-	log     drawnLog
+	log     fakeLog
 	entries pairs
 	end     End
 	want    string // as statuses returns it

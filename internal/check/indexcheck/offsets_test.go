@@ -1,7 +1,7 @@
 package indexcheck
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -10,20 +10,20 @@ import (
 func TestOffsetsInADamagedLog(t *testing.T) {
 	excused := End{Excused: []Span{{10, 19}}}
 	runOffsetRows(t, []indexRow{
-		{"in the damage", ".x.", pairs{{19, 100}, {29, 200}}, rolled, "? ok", ""},
-		{"inside a batch before the damage", "..x.", pairs{{19, 150}}, rolled, "position-not-a-batch", ""},
-		{"negative before the damage", "..x.", pairs{{-1, 150}}, rolled, "offset-out-of-range", ""},
-		{"in the first of two damages", ".xx.", pairs{{19, 150}}, rolled, "?", ""},
-		{"after a damaged end", "..x", pairs{{29, 200}, {39, 300}}, rolled, "? ?", ""},
-		{"inside the batch before a damaged end", "..x", pairs{{19, 150}}, rolled, "position-not-a-batch", ""},
-		{"at a misplaced batch", ".s.", pairs{{5, 100}}, rolled, "?", ""},
-		{"differs from a batch with wrong content", ".u.", pairs{{15, 100}}, rolled, "?", ""},
-		{"matches a batch with wrong content", ".u.", pairs{{19, 100}}, rolled, "ok", ""},
-		{"its append has a misplaced batch", "..s.", pairs{{25, 100}}, rolled, "?", ""},
-		{"its append has wrong content", "..u.", pairs{{25, 100}}, rolled, "?", ""},
-		{"its append has a gap", "..g.", pairs{{25, 100}}, rolled, "?", ""},
-		{"the offsets of a misplaced batch", ".....", pairs{{19, 100}, {10, 200}, {19, 450}}, excused, "ok ? ?", ""},
-		{"next to those offsets", ".....", pairs{{9, 200}, {20, 450}}, excused, "offset-mismatch position-not-a-batch", ""},
+		{"in the damage", fakeLog{valid, damaged, valid}, pairs{{19, 100}, {29, 200}}, rolled, "? ok", ""},
+		{"inside a batch before the damage", fakeLog{valid, valid, damaged, valid}, pairs{{19, 150}}, rolled, "position-not-a-batch", ""},
+		{"negative before the damage", fakeLog{valid, valid, damaged, valid}, pairs{{-1, 150}}, rolled, "offset-out-of-range", ""},
+		{"in the first of two damages", fakeLog{valid, damaged, damaged, valid}, pairs{{19, 150}}, rolled, "?", ""},
+		{"after a damaged end", fakeLog{valid, valid, damaged}, pairs{{29, 200}, {39, 300}}, rolled, "? ?", ""},
+		{"inside the batch before a damaged end", fakeLog{valid, valid, damaged}, pairs{{19, 150}}, rolled, "position-not-a-batch", ""},
+		{"at a misplaced batch", fakeLog{valid, suspect, valid}, pairs{{5, 100}}, rolled, "?", ""},
+		{"differs from a batch with wrong content", fakeLog{valid, unreliable, valid}, pairs{{15, 100}}, rolled, "?", ""},
+		{"matches a batch with wrong content", fakeLog{valid, unreliable, valid}, pairs{{19, 100}}, rolled, "ok", ""},
+		{"its append has a misplaced batch", fakeLog{valid, valid, suspect, valid}, pairs{{25, 100}}, rolled, "?", ""},
+		{"its append has wrong content", fakeLog{valid, valid, unreliable, valid}, pairs{{25, 100}}, rolled, "?", ""},
+		{"its append has a gap", fakeLog{valid, valid, afterGap, valid}, pairs{{25, 100}}, rolled, "?", ""},
+		{"the offsets of a misplaced batch", validLog(5), pairs{{19, 100}, {10, 200}, {19, 450}}, excused, "ok ? ?", ""},
+		{"next to those offsets", validLog(5), pairs{{9, 200}, {20, 450}}, excused, "offset-mismatch position-not-a-batch", ""},
 	})
 }
 
@@ -59,28 +59,28 @@ func TestATrueEntryForTheFirstBatchIsANote(t *testing.T) {
 
 func TestOrderOfOffsets(t *testing.T) {
 	runOffsetRows(t, []indexRow{
-		{"repeated", "...", pairs{{19, 100}, {19, 100}}, rolled, "ok not-increasing", "follows offset 19"},
-		{"two for one batch", "...", pairs{{10, 100}, {19, 100}}, rolled, "ok not-increasing", ""},
-		{"the first is too early", ".....", pairs{{49, 400}, {19, 100}, {29, 200}}, rolled, "not-increasing ok ok", "out of order"},
-		{"two go back", ".....", pairs{{49, 400}, {29, 200}, {19, 100}}, rolled, "ok not-increasing not-increasing", "!follows offset 29"},
-		{"a wrong entry is no witness", ".....", pairs{{49, 400}, {19, 100}, {99, 900}, {29, 200}}, rolled, "not-increasing ok beyond-log ok", ""},
-		{"appends follow each other", ".....", pairs{{29, 100}, {49, 300}}, rolled, "ok ok", ""},
-		{"appends overlap", ".....", pairs{{39, 100}, {49, 200}}, rolled, "ok not-increasing", ""},
-		{"an append covers a batch with an entry", ".....", pairs{{39, 100}, {29, 200}}, rolled, "not-increasing ok", ""},
-		{"in order, without a log", "-", pairs{{19, 100}, {29, 200}}, rolled, "? ?", ""},
-		{"one offset twice, without a log", "-", pairs{{19, 100}, {19, 200}}, rolled, "? not-increasing", "without the log"},
-		{"zeros, without a log", "-", pairs{{19, 100}, {}, {29, 200}}, rolled, "? zero-hole ?", ""},
-		{"unchecked entries aren't compared", ".x.", pairs{{99, 100}, {29, 200}}, rolled, "? ok", ""},
+		{"repeated", validLog(3), pairs{{19, 100}, {19, 100}}, rolled, "ok not-increasing", "follows offset 19"},
+		{"two for one batch", validLog(3), pairs{{10, 100}, {19, 100}}, rolled, "ok not-increasing", ""},
+		{"the first is too early", validLog(5), pairs{{49, 400}, {19, 100}, {29, 200}}, rolled, "not-increasing ok ok", "out of order"},
+		{"two go back", validLog(5), pairs{{49, 400}, {29, 200}, {19, 100}}, rolled, "ok not-increasing not-increasing", "!follows offset 29"},
+		{"a wrong entry is no witness", validLog(5), pairs{{49, 400}, {19, 100}, {99, 900}, {29, 200}}, rolled, "not-increasing ok beyond-log ok", ""},
+		{"appends follow each other", validLog(5), pairs{{29, 100}, {49, 300}}, rolled, "ok ok", ""},
+		{"appends overlap", validLog(5), pairs{{39, 100}, {49, 200}}, rolled, "ok not-increasing", ""},
+		{"an append covers a batch with an entry", validLog(5), pairs{{39, 100}, {29, 200}}, rolled, "not-increasing ok", ""},
+		{"in order, without a log", missingLog, pairs{{19, 100}, {29, 200}}, rolled, "? ?", ""},
+		{"one offset twice, without a log", missingLog, pairs{{19, 100}, {19, 200}}, rolled, "? not-increasing", "without the log"},
+		{"zeros, without a log", missingLog, pairs{{19, 100}, {}, {29, 200}}, rolled, "? zero-hole ?", ""},
+		{"unchecked entries aren't compared", fakeLog{valid, damaged, valid}, pairs{{99, 100}, {29, 200}}, rolled, "? ok", ""},
 	})
 }
 
 func TestWrongOffsetEntryIsDescribed(t *testing.T) {
 	runOffsetRows(t, []indexRow{
-		{"offset 0", "...", pairs{{0, 100}}, rolled, "offset-mismatch", "holds offsets 10 to 19"},
-		{"a negative offset", "...", pairs{{-1, 100}}, rolled, "", "below the segment's base"},
-		{"position 0", "...", pairs{{9, 0}}, rolled, "", "first batch"},
-		{"a negative position", "...", pairs{{9, -1}}, rolled, "", "negative"},
-		{"an empty log", "", pairs{{9, 100}}, closed, "beyond-log", "!without the log|!clean shutdown|find no records"},
+		{"offset 0", validLog(3), pairs{{0, 100}}, rolled, "offset-mismatch", "holds offsets 10 to 19"},
+		{"a negative offset", validLog(3), pairs{{-1, 100}}, rolled, "", "below the segment's base"},
+		{"position 0", validLog(3), pairs{{9, 0}}, rolled, "", "first batch"},
+		{"a negative position", validLog(3), pairs{{9, -1}}, rolled, "", "negative"},
+		{"an empty log", validLog(0), pairs{{9, 100}}, closed, "beyond-log", "!without the log|!clean shutdown|find no records"},
 	})
 }
 
@@ -88,32 +88,32 @@ func TestShiftedPositions(t *testing.T) {
 	const three = "position-not-a-batch position-not-a-batch position-not-a-batch"
 	displaced := End{Displaced: true}
 	runOffsetRows(t, []indexRow{
-		{"inserted bytes", "....", pairs{{19, 93}, {29, 193}}, rolled, "", "7 bytes too small|!inserted|!all positions"},
-		{"removed bytes, with first offsets", "....", pairs{{10, 107}, {20, 207}}, rolled, "", "7 bytes too large"},
-		{"different distances", "....", pairs{{19, 93}, {29, 194}}, rolled, "", "no batch starts"},
-		{"offsets that no batch ends with", "....", pairs{{15, 93}, {25, 193}}, rolled, "", "no batch starts"},
-		{"offsets of misplaced batches", ".ss.", pairs{{19, 93}, {29, 193}}, rolled, "", "no batch starts"},
-		{"a single entry", "....", pairs{{19, 200}}, rolled, "offset-mismatch", ""},
-		{"a removed batch", ".1...", pairs{{15, 100}, {19, 200}, {29, 300}}, rolled, three, "100 bytes too large"},
-		{"after a different shift", ".....", pairs{{9, 100}, {29, 207}, {39, 307}}, rolled, "offset-mismatch position-not-a-batch position-not-a-batch", ""},
-		{"after another fault", "....", pairs{{-1, 50}, {19, 93}, {29, 193}}, displaced, "offset-out-of-range ? ?", ""},
-		{"explained by damage", "....", pairs{{19, 93}}, displaced, "?", ""},
-		{"an append is no shift", "....", pairs{{29, 100}}, displaced, "ok", ""},
-		{"overlapping appends are no shift", ".....", pairs{{39, 100}, {49, 200}}, displaced, "ok not-increasing", ""},
+		{"inserted bytes", validLog(4), pairs{{19, 93}, {29, 193}}, rolled, "", "7 bytes too small|!inserted|!all positions"},
+		{"removed bytes, with first offsets", validLog(4), pairs{{10, 107}, {20, 207}}, rolled, "", "7 bytes too large"},
+		{"different distances", validLog(4), pairs{{19, 93}, {29, 194}}, rolled, "", "no batch starts"},
+		{"offsets that no batch ends with", validLog(4), pairs{{15, 93}, {25, 193}}, rolled, "", "no batch starts"},
+		{"offsets of misplaced batches", fakeLog{valid, suspect, suspect, valid}, pairs{{19, 93}, {29, 193}}, rolled, "", "no batch starts"},
+		{"a single entry", validLog(4), pairs{{19, 200}}, rolled, "offset-mismatch", ""},
+		{"a removed batch", fakeLog{valid, onlyLastOffset, valid, valid, valid}, pairs{{15, 100}, {19, 200}, {29, 300}}, rolled, three, "100 bytes too large"},
+		{"after a different shift", validLog(5), pairs{{9, 100}, {29, 207}, {39, 307}}, rolled, "offset-mismatch position-not-a-batch position-not-a-batch", ""},
+		{"after another fault", validLog(4), pairs{{-1, 50}, {19, 93}, {29, 193}}, displaced, "offset-out-of-range ? ?", ""},
+		{"explained by damage", validLog(4), pairs{{19, 93}}, displaced, "?", ""},
+		{"an append is no shift", validLog(4), pairs{{29, 100}}, displaced, "ok", ""},
+		{"overlapping appends are no shift", validLog(5), pairs{{39, 100}, {49, 200}}, displaced, "ok not-increasing", ""},
 	})
 }
 
 func TestStaleOffsets(t *testing.T) {
-	long := drawnLog(strings.Repeat(".", 100))
+	long := validLog(100)
 	runOffsetRows(t, []indexRow{
-		{"after a truncation", "...", pairs{{29, 100}, {49, 400}, {59, 500}, {}}, active, "ok stale stale", "stale-tail at slots 1-2"},
-		{"after a truncation to nothing", "", pairs{{49, 400}, {59, 500}, {}}, active, "stale stale", "stale-tail at slots 0-1"},
-		{"in a rolled segment", "...", pairs{{49, 400}, {}}, rolled, "beyond-log", ""},
-		{"in a trimmed file", "...", pairs{{49, 400}}, active, "beyond-log", ""},
+		{"after a truncation", validLog(3), pairs{{29, 100}, {49, 400}, {59, 500}, {}}, active, "ok stale stale", "stale-tail at slots 1-2"},
+		{"after a truncation to nothing", validLog(0), pairs{{49, 400}, {59, 500}, {}}, active, "stale stale", "stale-tail at slots 0-1"},
+		{"in a rolled segment", validLog(3), pairs{{49, 400}, {}}, rolled, "beyond-log", ""},
+		{"in a trimmed file", validLog(3), pairs{{49, 400}}, active, "beyond-log", ""},
 		{"where an entry was due", long, pairs{{2000, 20000}, {}}, active, "beyond-log", ""},
 		{"a new leader has restarted the count", long, pairs{{2000, 20000}, {}}, End{Newest: true, Growing: true, NewLeader: true}, "stale", ""},
 		{"after the entry of an append", long, pairs{{999, 9800}, {2000, 20000}, {}}, active, "ok stale", ""},
-		{"unchecked entries are not stale", ".x", pairs{{19, 100}, {}}, active, "?", ""},
+		{"unchecked entries are not stale", fakeLog{valid, damaged}, pairs{{19, 100}, {}}, active, "?", ""},
 	})
 }
 
@@ -132,7 +132,7 @@ func TestDistancesBetweenOffsets(t *testing.T) {
 		{"a wrong entry doesn't count", pairs{{19, 100}, {59, 555}}, 100, 800, 0, NoSpacing},
 	} {
 		x := offsetsOf(t, c.entries.offsets())
-		drawnLog(".........").check(x, rolled)
+		validLog(9).check(x, rolled)
 		if at, gap := x.Gap(); at != c.gapAt || gap != c.gap || x.Unindexed() != c.unindexed {
 			t.Errorf("%s: a gap of %d at %d, no entry from %d on", c.name, gap, at, x.Unindexed())
 		}
@@ -144,11 +144,11 @@ func TestDistancesBetweenOffsets(t *testing.T) {
 
 func TestDamageInTheLogDoesNotContradictTheInterval(t *testing.T) {
 	for at := range 10 {
-		log := drawnLog(strings.Repeat(".", at) + "xx" + strings.Repeat(".", 9-at))
+		log := slices.Concat(validLog(at), fakeLog{damaged, damaged}, validLog(9-at))
 		x := offsetsOf(t, pairs{{29, 200}, {49, 400}, {69, 600}, {89, 800}, {109, 1000}}.offsets())
 		log.check(x, rolled)
 		if low, high := x.Interval(); low != 100 || high != 199 {
-			t.Errorf("%s: the interval is %d to %d", log, low, high)
+			t.Errorf("%v: the interval is %d to %d", log, low, high)
 		}
 	}
 }
@@ -159,7 +159,7 @@ func TestEntryNamesItsBatch(t *testing.T) {
 		timesOf(t, pairs{{2000, 19}, {9000, 99}}.times()),
 		txnsOf(t, 0, aborts{{1, 5, 19, 20}, {1, 50, 99, 100}}.encode()),
 	} {
-		drawnLog(".1").check(x, rolled)
+		fakeLog{valid, onlyLastOffset}.check(x, rolled)
 		if e := x.Entry(0); !e.HasBatch || e.BatchBase != 19 || e.BatchLast != 19 {
 			t.Errorf("%T, in the log: %+v", x, e)
 		}

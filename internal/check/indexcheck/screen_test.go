@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -94,22 +95,14 @@ func TestScreenOfTimes(t *testing.T) {
 	}
 }
 
-// txnLog returns a log of producer 1 with a letter for each offset: d is data in a transaction,
-// A aborts, C commits, p is plain data, P is 300 kB of it, and a space is a gap.
-func txnLog(drawing string) (log []byte) {
-	for i, letter := range drawing {
-		offset := int64(i)
-		data := batchtest.NewBatch(offset, 5, batchtest.KV("\x00\x00\x00\x00", "\x00\x00\x00\x00\x00\x00")).WithProducer(1, 0, 0)
-		switch letter {
-		case 'd':
-			log = data.WithAttributes(batchtest.AttrTransactional).Append(log)
-		case 'p':
-			log = data.Append(log)
-		case 'P':
-			log = append(log, timedBatch(offset, 5, 300<<10)...)
-		case 'A', 'C':
-			log = batchtest.Marker(offset, 5, 1, 0, letter == 'C', 0).Append(log)
+// txnLog returns a drawn log whose records look like markers. The batches at the large offsets have 300 kB instead.
+func txnLog(drawing string, large ...int64) (log []byte) {
+	for _, b := range notation.Parse(drawing).Batches() {
+		if slices.Contains(large, b.Offset) {
+			log = append(log, timedBatch(b.Offset, 5, 300<<10)...)
+			continue
 		}
+		log = b.Build(5, batchtest.KV("\x00\x00\x00\x00", "\x00\x00\x00\x00\x00\x00")).Append(log)
 	}
 	return log
 }
@@ -120,26 +113,26 @@ func TestScreenOfTxns(t *testing.T) {
 		index     []byte
 		want      bool
 	}{
-		{"intact", "dAdA", aborts{{1, 0, 1, 2}, {1, 2, 3, 4}}.encode(), true},
-		{"the stable offset stays", "dAdA", aborts{{1, 0, 1, 0}, {1, 2, 3, 0}}.encode(), true},
-		{"the stable offset falls", "dAdA", aborts{{1, 0, 1, 2}, {1, 2, 3, 1}}.encode(), false},
-		{"one entry twice", "dA", aborts{{1, 0, 1, 2}, {1, 0, 1, 2}}.encode(), false},
-		{"it begins at its marker", "dA", aborts{{1, 1, 1, 2}}.encode(), false},
-		{"the marker begins the segment", "A", aborts{{1, -5, 0, 1}}.encode(), true},
-		{"below the segment", "p", aborts{{1, -5, -1, 0}}.encode(), false},
-		{"another version", "dA", append([]byte{1}, aborts{{1, 0, 1, 2}}.encode()[1:]...), false},
-		{"another producer", "dA", aborts{{2, 0, 1, 2}}.encode(), false},
-		{"no marker", "dd", aborts{{1, 0, 1, 2}}.encode(), false},
-		{"a compacted marker", "d p", aborts{{1, 0, 1, 2}}.encode(), true},
-		{"the stable offset of a follower", "dApd", aborts{{1, 0, 1, 3}}.encode(), true},
-		{"a stable offset after the log", "dAp", aborts{{1, 0, 1, 3}}.encode(), false},
-		{"zeros", "dA", aborts{{1, 0, 1, 2}, {}}.encode(), false},
+		{"intact", "A-A-", aborts{{1, 0, 1, 2}, {1, 2, 3, 4}}.encode(), true},
+		{"the stable offset stays", "A-A-", aborts{{1, 0, 1, 0}, {1, 2, 3, 0}}.encode(), true},
+		{"the stable offset falls", "A-A-", aborts{{1, 0, 1, 2}, {1, 2, 3, 1}}.encode(), false},
+		{"one entry twice", "A-", aborts{{1, 0, 1, 2}, {1, 0, 1, 2}}.encode(), false},
+		{"it begins at its marker", "A-", aborts{{1, 1, 1, 2}}.encode(), false},
+		{"the marker begins the segment", "-", aborts{{1, -5, 0, 1}}.encode(), true},
+		{"below the segment", "*", aborts{{1, -5, -1, 0}}.encode(), false},
+		{"another version", "A-", append([]byte{1}, aborts{{1, 0, 1, 2}}.encode()[1:]...), false},
+		{"another producer", "A-", aborts{{2, 0, 1, 2}}.encode(), false},
+		{"no marker", "AA", aborts{{1, 0, 1, 2}}.encode(), false},
+		{"a compacted marker", "A.*", aborts{{1, 0, 1, 2}}.encode(), true},
+		{"the stable offset of a follower", "A-*A", aborts{{1, 0, 1, 3}}.encode(), true},
+		{"a stable offset after the log", "A-*", aborts{{1, 0, 1, 3}}.encode(), false},
+		{"zeros", "A-", aborts{{1, 0, 1, 2}, {}}.encode(), false},
 	} {
 		if got := (screenFiles{log: txnLog(c.log), txns: c.index}).pass(activeScreen); got != c.want {
 			t.Errorf("%s: passes is %v", c.name, got)
 		}
 	}
-	if (screenFiles{log: txnLog("dA"), txns: aborts{{1, 0, 1, 2}}.encode()}).pass(Screen{Next: 1}) {
+	if (screenFiles{log: txnLog("A-"), txns: aborts{{1, 0, 1, 2}}.encode()}).pass(Screen{Next: 1}) {
 		t.Error("a marker in the next segment passes")
 	}
 }
@@ -150,34 +143,35 @@ func TestScreenLooksForMissingAborts(t *testing.T) {
 	compacted := Screen{Next: -1, Aborts: SomeAborts, Compacted: true}
 	for _, c := range []struct {
 		name, log string
+		large     []int64
 		indexed   []int64 // the offsets in the .index
 		entries   aborts
 		screen    Screen
 		want      bool
 	}{
-		{"missing", "dA", nil, nil, some, false},
-		{"committed", "ddC", nil, nil, some, true},
-		{"indexed", "dA", nil, aborts{{1, 0, 1, 2}}, some, true},
-		{"the first of two is missing", "dAdA", []int64{2}, aborts{{1, 2, 3, 4}}, some, false},
-		{"missing after a compacted marker", "p pdA", nil, aborts{{1, 0, 1, 2}}, closedScreen, false},
-		{"it began in an earlier segment", "A", nil, nil, some, false},
-		{"the broker is about to add it", "A", nil, nil, activeScreen, true},
-		{"its records may be compacted", "pA", nil, nil, compacted, true},
-		{"its records survived compaction", "dA", nil, nil, compacted, false},
-		{"it had no records", "dCA", nil, nil, some, true},
-		{"a sampled batch shows transactions", "pdAp", []int64{1, 3}, nil, closedScreen, false},
-		{"late in a large log, with aborts in its neighbours", "PdA", nil, nil, around, false},
-		{"after the last entry in a large log", "PdAdA", []int64{2}, aborts{{1, 1, 2, 3}}, some, false},
+		{"missing", "A-", nil, nil, nil, some, false},
+		{"committed", "AA+", nil, nil, nil, some, true},
+		{"indexed", "A-", nil, nil, aborts{{1, 0, 1, 2}}, some, true},
+		{"the first of two is missing", "A-A-", nil, []int64{2}, aborts{{1, 2, 3, 4}}, some, false},
+		{"missing after a compacted marker", "*.*A-", nil, nil, aborts{{1, 0, 1, 2}}, closedScreen, false},
+		{"it began in an earlier segment", "-", nil, nil, nil, some, false},
+		{"the broker is about to add it", "-", nil, nil, nil, activeScreen, true},
+		{"its records may be compacted", "*-", nil, nil, nil, compacted, true},
+		{"its records survived compaction", "A-", nil, nil, nil, compacted, false},
+		{"it had no records", "A+-", nil, nil, nil, some, true},
+		{"a sampled batch shows transactions", "*A-*", nil, []int64{1, 3}, nil, closedScreen, false},
+		{"late in a large log, with aborts in its neighbours", "aA-", []int64{0}, nil, nil, around, false},
+		{"after the last entry in a large log", "aA-A-", []int64{0}, []int64{2}, aborts{{1, 1, 2, 3}}, some, false},
 		// The screen must stay cheap, so it leaves these to the whole check.
-		{"nothing suggests transactions", "dA", nil, nil, closedScreen, true},
-		{"late in a large log", "PdA", nil, nil, some, true},
-		{"far from the last entry", "dAPdA", nil, aborts{{1, 0, 1, 2}}, around, true},
+		{"nothing suggests transactions", "A-", nil, nil, nil, closedScreen, true},
+		{"late in a large log", "aA-", []int64{0}, nil, nil, some, true},
+		{"far from the last entry", "A-aA-", []int64{2}, nil, aborts{{1, 0, 1, 2}}, around, true},
 	} {
 		var index pairs
 		for _, offset := range c.indexed {
-			index = append(index, [2]int64{offset, int64(len(txnLog(c.log[:offset])))})
+			index = append(index, [2]int64{offset, int64(len(txnLog(c.log[:offset], c.large...)))})
 		}
-		if got := (screenFiles{log: txnLog(c.log), offsets: index.offsets(), txns: c.entries.encode()}).pass(c.screen); got != c.want {
+		if got := (screenFiles{log: txnLog(c.log, c.large...), offsets: index.offsets(), txns: c.entries.encode()}).pass(c.screen); got != c.want {
 			t.Errorf("%s: passes is %v", c.name, got)
 		}
 	}

@@ -3,7 +3,6 @@ package indexcheck
 import (
 	"bytes"
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -12,9 +11,9 @@ import (
 
 func TestSeriesOfWrongEntries(t *testing.T) {
 	runOffsetRows(t, []indexRow{
-		{"adjacent", ".....", pairs{{15, 100}, {25, 200}}, rolled, "", "mismatch at slots 0-1"},
-		{"another fault between them", ".....", pairs{{15, 100}, {}, {35, 300}}, rolled, "", "mismatch at slots 0-2"},
-		{"a right entry between them", ".....", pairs{{15, 100}, {29, 200}, {35, 300}}, rolled, "", "slots 0-0|slots 2-2"},
+		{"adjacent", validLog(5), pairs{{15, 100}, {25, 200}}, rolled, "", "mismatch at slots 0-1"},
+		{"another fault between them", validLog(5), pairs{{15, 100}, {}, {35, 300}}, rolled, "", "mismatch at slots 0-2"},
+		{"a right entry between them", validLog(5), pairs{{15, 100}, {29, 200}, {35, 300}}, rolled, "", "slots 0-0|slots 2-2"},
 	})
 }
 
@@ -23,7 +22,7 @@ func TestFindingsOfOneCodeAreLimited(t *testing.T) {
 	for n := int64(1); n < 4*finding.MostOfCode; n++ {
 		entries = append(entries, [2]int64{10*n + 9 - n%2, 100 * n})
 	}
-	findings := drawnLog(strings.Repeat(".", len(entries)+1)).check(offsetsOf(t, entries.offsets()), rolled)
+	findings := validLog(len(entries)+1).check(offsetsOf(t, entries.offsets()), rolled)
 	if len(findings) != finding.MostOfCode || findings[0].Detail.Count != 0 {
 		t.Errorf("%d findings; the first is %+v", len(findings), findings[0])
 	}

@@ -1,37 +1,37 @@
 package indexcheck
 
 import (
-	"strings"
+	"slices"
 	"testing"
 )
 
 func TestTimesInADamagedLog(t *testing.T) {
 	runTimeRows(t, []indexRow{
-		{"in the damage", ".x.", pairs{{2000, 19}, {3000, 20}}, rolled, "? ok", ""},
-		{"wrong after the damage", ".x.", pairs{{3001, 29}}, rolled, "mismatch", ""},
-		{"in a misplaced batch", ".s.", pairs{{5, 19}}, rolled, "?", ""},
-		{"after a misplaced last batch", ".s", pairs{{5, 99}}, rolled, "?", ""},
-		{"differs from a batch with wrong content", ".u.", pairs{{2001, 19}}, rolled, "?", ""},
-		{"matches a batch with wrong content", ".u.", pairs{{2000, 19}}, rolled, "ok", ""},
-		{"the offsets of a misplaced batch", "...", pairs{{2000, 10}, {2001, 19}, {3001, 29}}, End{Excused: []Span{{10, 19}}}, "ok ? mismatch", ""},
+		{"in the damage", fakeLog{valid, damaged, valid}, pairs{{2000, 19}, {3000, 20}}, rolled, "? ok", ""},
+		{"wrong after the damage", fakeLog{valid, damaged, valid}, pairs{{3001, 29}}, rolled, "mismatch", ""},
+		{"in a misplaced batch", fakeLog{valid, suspect, valid}, pairs{{5, 19}}, rolled, "?", ""},
+		{"after a misplaced last batch", fakeLog{valid, suspect}, pairs{{5, 99}}, rolled, "?", ""},
+		{"differs from a batch with wrong content", fakeLog{valid, unreliable, valid}, pairs{{2001, 19}}, rolled, "?", ""},
+		{"matches a batch with wrong content", fakeLog{valid, unreliable, valid}, pairs{{2000, 19}}, rolled, "ok", ""},
+		{"the offsets of a misplaced batch", validLog(3), pairs{{2000, 10}, {2001, 19}, {3001, 29}}, End{Excused: []Span{{10, 19}}}, "ok ? mismatch", ""},
 	})
 }
 
 func TestWrongTimeEntry(t *testing.T) {
 	runTimeRows(t, []indexRow{
-		{"the first offset of the log", "..", pairs{{1000, 0}}, rolled, "ok", ""},
-		{"in a gap", ".1.", pairs{{2000, 15}}, rolled, "mismatch", "no batch holds"},
-		{"another timestamp", "..", pairs{{1000, 9}, {2001, 19}}, rolled, "ok mismatch", "its batch has 2000"},
-		{"timestamp 0", "..", pairs{{0, 19}}, rolled, "mismatch", ""},
-		{"not the first batch with its timestamp", ".=", pairs{{1000, 19}}, rolled, "mismatch", "the first with that timestamp"},
-		{"after a later timestamp", "..=", pairs{{1000, 29}}, rolled, "mismatch", "an earlier batch has 2000"},
-		{"a falling timestamp", "..", pairs{{1000, 9}, {500, 19}}, rolled, "ok not-increasing", "follows timestamp 1000"},
-		{"a negative offset", "..", pairs{{1000, 9}, {2000, -1}}, rolled, "ok offset-out-of-range", "below the segment's base"},
-		{"after the log", "..", pairs{{0, 20}}, rolled, "offset-out-of-range", "ends with offset 19"},
-		{"an empty log", "", pairs{{}, {1000, 0}}, rolled, "zero-hole offset-out-of-range", "!below|has no records|!offset -1"},
-		{"zeros, without a log", "-", pairs{{}, {5, 5}, {}, {9, 9}}, rolled, "? ? zero-hole ?", ""},
-		{"one entry, without a log", "-", pairs{{5, -1}}, rolled, "offset-out-of-range", ""},
-		{"offsets, without a log", "-", pairs{{1, 5}, {2, 5}, {3, 4}}, rolled, "? ? not-increasing", ""},
+		{"the first offset of the log", validLog(2), pairs{{1000, 0}}, rolled, "ok", ""},
+		{"in a gap", fakeLog{valid, onlyLastOffset, valid}, pairs{{2000, 15}}, rolled, "mismatch", "no batch holds"},
+		{"another timestamp", validLog(2), pairs{{1000, 9}, {2001, 19}}, rolled, "ok mismatch", "its batch has 2000"},
+		{"timestamp 0", validLog(2), pairs{{0, 19}}, rolled, "mismatch", ""},
+		{"not the first batch with its timestamp", fakeLog{valid, firstTimestamp}, pairs{{1000, 19}}, rolled, "mismatch", "the first with that timestamp"},
+		{"after a later timestamp", fakeLog{valid, valid, firstTimestamp}, pairs{{1000, 29}}, rolled, "mismatch", "an earlier batch has 2000"},
+		{"a falling timestamp", validLog(2), pairs{{1000, 9}, {500, 19}}, rolled, "ok not-increasing", "follows timestamp 1000"},
+		{"a negative offset", validLog(2), pairs{{1000, 9}, {2000, -1}}, rolled, "ok offset-out-of-range", "below the segment's base"},
+		{"after the log", validLog(2), pairs{{0, 20}}, rolled, "offset-out-of-range", "ends with offset 19"},
+		{"an empty log", validLog(0), pairs{{}, {1000, 0}}, rolled, "zero-hole offset-out-of-range", "!below|has no records|!offset -1"},
+		{"zeros, without a log", missingLog, pairs{{}, {5, 5}, {}, {9, 9}}, rolled, "? ? zero-hole ?", ""},
+		{"one entry, without a log", missingLog, pairs{{5, -1}}, rolled, "offset-out-of-range", ""},
+		{"offsets, without a log", missingLog, pairs{{1, 5}, {2, 5}, {3, 4}}, rolled, "? ? not-increasing", ""},
 	})
 }
 
@@ -39,13 +39,13 @@ func TestWrongTimeEntry(t *testing.T) {
 // overwritten it by now.
 func TestStaleTimes(t *testing.T) {
 	entries := pairs{{1000, 9}, {999999, 5000}, {}}
-	rising := drawnLog(strings.Repeat(".", 100))
+	rising := validLog(100)
 	indexedUpTo := func(position int64) End { return End{Newest: true, Growing: true, Unindexed: position} }
 	runTimeRows(t, []indexRow{
-		{"a short log", "...", entries, active, "ok stale", ""},
+		{"a short log", validLog(3), entries, active, "ok stale", ""},
 		{"a long log", rising, entries, active, "ok offset-out-of-range", ""},
 		{"a long log without any right entry", rising, entries[1:], active, "offset-out-of-range", ""},
-		{"no later timestamp", drawnLog(strings.Repeat("=", 100)), entries, active, "ok stale", ""},
+		{"no later timestamp", slices.Repeat(fakeLog{firstTimestamp}, 100), entries, active, "ok stale", ""},
 		{"the .index has no later entry either", rising, entries, indexedUpTo(100), "ok stale", ""},
 		{"the .index has a later entry", rising, entries, indexedUpTo(101), "ok offset-out-of-range", ""},
 	})

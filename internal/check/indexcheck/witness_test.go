@@ -80,7 +80,7 @@ func TestOutlives(t *testing.T) {
 		{"garbage", pairs{{1 << 30, 1 << 30}}, false},
 	} {
 		x := offsetsOf(t, c.entries.offsets())
-		if drawnLog("...").check(x, rolled); x.Outlives() != c.want {
+		if validLog(3).check(x, rolled); x.Outlives() != c.want {
 			t.Errorf("%s: want %v", c.name, c.want)
 		}
 	}
