@@ -14,22 +14,22 @@ import (
 
 func TestWhichMissingIndexesAreDamaged(t *testing.T) {
 	for _, c := range []struct {
-		name     string
-		segments []string
-		crashed  bool
-		removed  string
-		want     string
+		name    string
+		log     string
+		crashed bool
+		removed string
+		want    string
 	}{
-		{"indexes with entries", []string{"..", ".."}, false, "*00.*index", "0.index 0.timeindex"},
-		{"a log that is too short for an entry", []string{".", ".."}, false, "*00.index", "0.index"},
-		{"an empty log", []string{"..", ""}, false, "*02.*index", ""},
-		{"aborted transactions", []string{"ta", "."}, false, "*.txnindex", "0.txnindex"},
-		{"aborted transactions after a crash", []string{"ta"}, true, "*.txnindex", "0.txnindex"},
-		{"no offset index after a crash", []string{"."}, true, "*.index", "0.index"},
-		{"one append and a clean shutdown", []string{"."}, false, "*.timeindex", "0.timeindex"},
-		{"one append in a closed segment", []string{".", "."}, true, "*00.timeindex", "0.timeindex"},
+		{"indexes with entries", "aa|aa", false, "*00.*index", "0.index 0.timeindex"},
+		{"a log that is too short for an entry", "a|aa", false, "*00.index", "0.index"},
+		{"an empty log", "aa|", false, "*02.*index", ""},
+		{"aborted transactions", "A-|a", false, "*.txnindex", "0.txnindex"},
+		{"aborted transactions after a crash", "A-", true, "*.txnindex", "0.txnindex"},
+		{"no offset index after a crash", "a", true, "*.index", "0.index"},
+		{"one append and a clean shutdown", "a", false, "*.timeindex", "0.timeindex"},
+		{"one append in a closed segment", "a|a", true, "*00.timeindex", "0.timeindex"},
 	} {
-		b := draw(t, c.segments...)
+		b := draw(t, c.log)
 		b.remove(c.removed)
 		if c.crashed {
 			b.crash()
@@ -42,7 +42,7 @@ func TestWhichMissingIndexesAreDamaged(t *testing.T) {
 
 // A broker creates the time index only at the second append.
 func TestNewSegmentNeedsNoTimeIndexAfterACrash(t *testing.T) {
-	b := draw(t, ".")
+	b := draw(t, "a")
 	b.crash()
 	b.remove("*.timeindex")
 	b.write(b.file(0, ".index"), make([]byte, 800))
@@ -53,7 +53,7 @@ func TestNewSegmentNeedsNoTimeIndexAfterACrash(t *testing.T) {
 
 // A copy of a log has no broker whose history could explain a missing index.
 func TestLogThatWasCopiedAloneNeedsBothIndexes(t *testing.T) {
-	b := draw(t, "..")
+	b := draw(t, "aa")
 	log := filepath.Join(t.TempDir(), batchtest.FileName(0, ".log"))
 	b.write(log, read(t, b.file(0, ".log")))
 	if got := filesThat(b.mustRebuild(rebuild.Options{}, log), areDamaged); got != "0.index 0.timeindex" {
@@ -73,7 +73,7 @@ func TestLogWithoutTimestampsNeedsNoTimeIndex(t *testing.T) {
 
 func TestEachWrongIndexIsFoundOnce(t *testing.T) {
 	for _, suffix := range []string{".index", ".timeindex", ".txnindex"} {
-		b := draw(t, "ta.")
+		b := draw(t, "A-a")
 		b.crash()
 		b.write(b.file(0, suffix), read(t, b.file(0, suffix))[:5])
 		plans := b.mustRebuild(rebuild.Options{})
@@ -91,7 +91,7 @@ func TestEachWrongIndexIsFoundOnce(t *testing.T) {
 }
 
 func TestTimeIndexIsCheckedWithoutAnOffsetIndex(t *testing.T) {
-	b := draw(t, "...")
+	b := draw(t, "aaa")
 	b.remove("*.index")
 	b.spoil(b.file(0, ".timeindex"))
 	if got := filesThat(b.mustRebuild(rebuild.Options{}), areDamaged); got != "0.index 0.timeindex" {
@@ -101,8 +101,8 @@ func TestTimeIndexIsCheckedWithoutAnOffsetIndex(t *testing.T) {
 
 // An entry for a committed transaction hides its records from read_committed consumers.
 func TestTransactionIndexWithoutAnAbortIsEmptied(t *testing.T) {
-	b := draw(t, "tc")
-	entry := batchtest.AbortedTxn{ProducerID: transactionalProducer, LastOffset: 1, LastStableOffset: 2}
+	b := draw(t, "A+")
+	entry := batchtest.AbortedTxn{ProducerID: 1, LastOffset: 1, LastStableOffset: 2}
 	b.write(b.file(0, ".txnindex"), batchtest.AppendTxnIndex(nil, entry))
 	b.mustRebuild(rebuild.Options{OnlyDamaged: true, InPlace: true})
 	if got := read(t, b.file(0, ".txnindex")); len(got) > 0 {
@@ -112,13 +112,12 @@ func TestTransactionIndexWithoutAnAbortIsEmptied(t *testing.T) {
 
 func TestSparseIndexIsMarkedIfTheNewOneHasMoreEntries(t *testing.T) {
 	for _, c := range []struct {
-		name, segment string
-		want          string
+		name, value, want string
 	}{
-		{"100 kB without an entry", "LLLLLLLLLL", "0.index"},
-		{"a few bytes without an entry", "..........", ""},
+		{"100 kB without an entry", largeValue, "0.index"},
+		{"a few bytes without an entry", "v", ""},
 	} {
-		b := draw(t, c.segment)
+		b := drawWithValue(t, "aaaaaaaaaa", c.value)
 		times := read(t, b.file(0, ".timeindex"))
 		b.write(b.file(0, ".timeindex"), times[len(times)-indexfile.TimeEntrySize:])
 		b.write(b.file(0, ".index"), nil)
@@ -149,7 +148,7 @@ func TestActiveIndexMustFitTheMaximumSize(t *testing.T) {
 		{"one byte more", size - 1, "0.index"},
 	} {
 		o := rebuild.Options{Interval: 4096, MaxIndexSize: c.maxIndexSize, Kinds: []indexfile.Kind{indexfile.Offset}}
-		if got := filesThat(draw(t, "..........").mustRebuild(o), areDamaged); got != c.want {
+		if got := filesThat(draw(t, "aaaaaaaaaa").mustRebuild(o), areDamaged); got != c.want {
 			t.Errorf("%s: got %q", c.name, got)
 		}
 	}
@@ -164,7 +163,7 @@ func TestOldIndexThatShowsLostRecordsIsNoted(t *testing.T) {
 		{"the log ends between two batches", false, 1},
 		{"the log also has damage, which has its own report", true, 0},
 	} {
-		b := draw(t, "......")
+		b := draw(t, "aaaaaa")
 		b.must(os.Truncate(b.file(0, ".log"), b.partition.Segments[0].Layout.Batches[3].Position))
 		if c.damaged {
 			b.breakChecksum(0)
@@ -191,7 +190,7 @@ func TestLostRecordsAreReportedOnlyForAFaultyIndexOfAnUndamagedLog(t *testing.T)
 		}, false},
 	} {
 		// In every case the recovery point proves that the last three records are lost.
-		b := draw(t, "......")
+		b := draw(t, "aaaaaa")
 		b.must(os.Truncate(b.file(0, ".log"), b.partition.Segments[0].Layout.Batches[3].Position))
 		c.change(b)
 		if lost := b.mustRebuild(rebuild.Options{Prefix: true, Interval: 4096})[0].Lost; (len(lost) > 0) != c.want {
@@ -206,13 +205,13 @@ func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 		change        func(broker)
 		want          error
 	}{
-		{"valid indexes", "...", func(broker) {}, nil},
-		{"valid indexes with a transaction", "ta.", func(broker) {}, nil},
-		{"no offset index", "...", func(b broker) { b.remove("*.index") }, rebuild.ErrDamaged},
-		{"no time index", "...", func(b broker) { b.remove("*.timeindex") }, rebuild.ErrDamaged},
-		{"no time index, and no intact batch for it", ".", func(b broker) { b.remove("*.timeindex") }, nil},
-		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, rebuild.ErrDamaged},
-		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, rebuild.ErrDamaged},
+		{"valid indexes", "aaa", func(broker) {}, nil},
+		{"valid indexes with a transaction", "A-a", func(broker) {}, nil},
+		{"no offset index", "aaa", func(b broker) { b.remove("*.index") }, rebuild.ErrDamaged},
+		{"no time index", "aaa", func(b broker) { b.remove("*.timeindex") }, rebuild.ErrDamaged},
+		{"no time index, and no intact batch for it", "a", func(b broker) { b.remove("*.timeindex") }, nil},
+		{"no transaction index", "A-a", func(b broker) { b.remove("*.txnindex") }, rebuild.ErrDamaged},
+		{"a wrong index", "aaa", func(b broker) { b.spoil(b.file(0, ".index")) }, rebuild.ErrDamaged},
 	} {
 		b := draw(t, c.segment)
 		b.breakChecksum(0)
@@ -226,7 +225,7 @@ func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 
 func TestOnlyDamagedReportsTheSameDamageAsAFullRebuild(t *testing.T) {
 	for segment := range 2 {
-		b := draw(t, "...", "...")
+		b := draw(t, "aaa|aaa")
 		log := b.file(segment, ".log")
 		intact := read(t, log)
 		for at := 1; at < len(intact); at += 7 {
@@ -246,7 +245,7 @@ func TestOnlyDamagedReportsTheSameDamageAsAFullRebuild(t *testing.T) {
 }
 
 func TestOnlyDamagedAcceptsValidIndexesThatCannotBeRebuilt(t *testing.T) {
-	afterDamage := draw(t, "t.", "tc", "")
+	afterDamage := draw(t, "Aa|A+|")
 	afterDamage.breakChecksum(0)
 	afterDamage.remove("*.snapshot")
 	for _, c := range []struct {
@@ -254,7 +253,7 @@ func TestOnlyDamagedAcceptsValidIndexesThatCannotBeRebuilt(t *testing.T) {
 		options rebuild.Options
 		refusal error
 	}{
-		{draw(t, ".", ".......", ""), rebuild.Options{MaxIndexSize: 36}, rebuild.ErrFull},
+		{draw(t, "a|aaaaaaa|"), rebuild.Options{MaxIndexSize: 36}, rebuild.ErrFull},
 		{afterDamage, rebuild.Options{}, rebuild.ErrUnknownTransactions},
 	} {
 		if err := c.broker.plans(c.options)[1].Err; !errors.Is(err, c.refusal) {
@@ -269,7 +268,7 @@ func TestOnlyDamagedAcceptsValidIndexesThatCannotBeRebuilt(t *testing.T) {
 
 func TestOnlyDamagedReportsAMissingIndexThatWouldBeFull(t *testing.T) {
 	for _, missing := range []string{"*.index", "*.timeindex"} {
-		b := draw(t, ".......", "")
+		b := draw(t, "aaaaaaa|")
 		b.remove(missing)
 		if err := b.plans(rebuild.Options{OnlyDamaged: true, MaxIndexSize: 36})[0].Err; !errors.Is(err, rebuild.ErrFull) {
 			t.Errorf("without %s: got %v", missing, err)
@@ -278,7 +277,7 @@ func TestOnlyDamagedReportsAMissingIndexThatWouldBeFull(t *testing.T) {
 }
 
 func TestAMissingTimeIndexIsReportedUnderAnyTinyLimit(t *testing.T) {
-	b := draw(t, ".......", "")
+	b := draw(t, "aaaaaaa|")
 	b.remove("*.timeindex")
 	for limit := 1; limit <= 36; limit++ {
 		if b.plans(rebuild.Options{OnlyDamaged: true, MaxIndexSize: limit})[0].Err == nil {
@@ -292,7 +291,7 @@ func TestAMissingTimeIndexIsReportedUnderAnyTinyLimit(t *testing.T) {
 }
 
 func TestUnknownTransactionsDoNotPreventATimeIndex(t *testing.T) {
-	afterDamage := draw(t, "t.", "tc", "")
+	afterDamage := draw(t, "Aa|A+|")
 	afterDamage.breakChecksum(0)
 	afterDamage.remove("*.snapshot")
 	afterDamage.remove("*.timeindex")
@@ -302,7 +301,7 @@ func TestUnknownTransactionsDoNotPreventATimeIndex(t *testing.T) {
 }
 
 func TestTailOfACrashStaysInThePlan(t *testing.T) {
-	b := draw(t, "...")
+	b := draw(t, "aaa")
 	b.crash()
 	b.appendTo(b.file(0, ".log"), make([]byte, 100))
 	if plan := b.mustRebuild(rebuild.Options{OnlyDamaged: true})[0]; plan.Damage == nil || !plan.Damage.Tail || plan.Damage.InUse {
@@ -313,7 +312,7 @@ func TestTailOfACrashStaysInThePlan(t *testing.T) {
 // After a clean shutdown, a broker takes the zeros for entries. After a crash, it rebuilds the file.
 func TestZerosCountTowardsTheMaximumSizeOnlyAfterACleanShutdown(t *testing.T) {
 	for crashed, want := range map[bool]string{false: "0.index", true: ""} {
-		b := draw(t, "...")
+		b := draw(t, "aaa")
 		b.appendTo(b.file(0, ".index"), make([]byte, 800))
 		if crashed {
 			b.crash()

@@ -9,52 +9,24 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// The producers of a drawn partition.
-const (
-	transactionalProducer = 1
-	idempotentProducer    = 2
-)
+const firstTimestamp = 1_700_000_000_000
 
-// draw writes a log dir with the partition t-0, after a clean shutdown. Each string is a
-// segment, and each character is a batch with one offset:
-//
-//	.  a record without a producer    t  a record of a transaction
-//	L  the same with 10 kB            a  the marker that aborts the transaction
-//	i  an idempotent record           c  the marker that commits it
-func draw(t *testing.T, segments ...string) broker {
-	p := &batchtest.Partition{Topic: "t", IndexInterval: 1}
-	sequences := map[rune]int32{}
-	var offset int64
-	for _, drawing := range segments {
-		s := batchtest.NewSegment(offset)
-		for _, kind := range drawing {
-			s.Add(drawnBatch(kind, offset, sequences[kind]))
-			sequences[kind]++
-			offset++
-		}
-		p.Segments = append(p.Segments, s)
-	}
-	return brokerWith(t, true, p)
-}
+// largeValue has 10 kB.
+var largeValue = strings.Repeat("v", 10_000)
 
-func drawnBatch(kind rune, offset int64, sequence int32) batchtest.Batch {
-	timestamp := 1_700_000_000_000 + offset
-	batch := batchtest.NewBatch(offset, timestamp, batchtest.KV("k", "v"))
-	switch kind {
-	case 'L':
-		return batchtest.NewBatch(offset, timestamp, batchtest.KV("k", strings.Repeat("v", 10_000)))
-	case 'i':
-		return batch.WithProducer(idempotentProducer, 0, sequence)
-	case 't':
-		return batch.WithProducer(transactionalProducer, 0, sequence).WithAttributes(batchtest.AttrTransactional)
-	case 'a', 'c':
-		return batchtest.Marker(offset, timestamp, transactionalProducer, 0, kind == 'c', 0)
-	}
-	return batch
+// draw writes a log dir with a drawn partition t-0, after a clean shutdown.
+func draw(t *testing.T, drawing string) broker { return drawWithValue(t, drawing, "v") }
+
+func drawWithValue(t *testing.T, drawing, value string) broker {
+	segments := notation.Parse(drawing).Encode(func(b notation.Batch) batchtest.Batch {
+		return b.Build(firstTimestamp+b.Offset, batchtest.KV("k", value))
+	})
+	return brokerWith(t, true, &batchtest.Partition{Topic: "t", IndexInterval: 1, Segments: segments})
 }
 
 func (b broker) write(path string, content []byte) { b.must(os.WriteFile(path, content, 0o600)) }

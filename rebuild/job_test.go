@@ -29,7 +29,7 @@ func TestJobCountsTheBytesOfItsLogs(t *testing.T) {
 }
 
 func TestRefusalOfAFileSaysWhatToNameInstead(t *testing.T) {
-	b := draw(t, "..")
+	b := draw(t, "aa")
 	b.write(b.file(0, ".log.deleted"), read(t, b.file(0, ".log")))
 	checkpoint := b.file(0, "-0000000001.checkpoint")
 	b.write(checkpoint, read(t, b.file(0, ".log")))
@@ -50,7 +50,7 @@ func TestFailedPartitionDoesNotStopTheOthers(t *testing.T) {
 }
 
 func TestLogDirIsLockedOnlyForWritingInPlace(t *testing.T) {
-	b := draw(t, ".")
+	b := draw(t, "a")
 	b.remove("../.lock")
 	for range rebuild.Paths(t.Context(), []string{b.root}, rebuild.Options{}) {
 		if _, err := os.Stat(filepath.Join(b.root, ".lock")); !errors.Is(err, fs.ErrNotExist) {
@@ -79,7 +79,7 @@ func TestWhichRunsSelectTheirLogs(t *testing.T) {
 }
 
 func TestLogWithoutABaseOffsetIsRefused(t *testing.T) {
-	b := draw(t, "..")
+	b := draw(t, "aa")
 	path := filepath.Join(b.root, "t-0", "server.log")
 	b.write(path, []byte("INFO started"))
 	if _, err := b.rebuild(rebuild.Options{}, path); err == nil || !strings.Contains(err.Error(), "partition directory") {

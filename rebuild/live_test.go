@@ -85,7 +85,7 @@ func (r reading) ReadAt(p []byte, position int64) (int, error) {
 }
 
 func TestRunningBrokerExplainsOnlyTheEndOfTheActiveLog(t *testing.T) {
-	b := draw(t, "..", "......", "..")
+	b := draw(t, "aa|aaaaaa|aa")
 	b.crash()
 	locktest.Hold(t, b.root)
 	b.breakChecksum(0)
@@ -105,7 +105,7 @@ func TestRunningBrokerExplainsOnlyTheEndOfTheActiveLog(t *testing.T) {
 }
 
 func TestNoteAboutAGrowingLogCountsOnlyIndexedBytes(t *testing.T) {
-	b := draw(t, "..")
+	b := draw(t, "aa")
 	b.crash()
 	locktest.Hold(t, b.root)
 	grow := func() { b.appendTo(b.file(0, ".log"), make([]byte, 100)) }
@@ -118,7 +118,7 @@ func TestNoteAboutAGrowingLogCountsOnlyIndexedBytes(t *testing.T) {
 
 // The batch has a valid checksum, but no broker runs that could have written it meanwhile.
 func TestCrashDoesNotExplainAnOffsetOutOfOrder(t *testing.T) {
-	b := draw(t, "...")
+	b := draw(t, "aaa")
 	b.crash()
 	b.remove("*.index")
 	b.appendTo(b.file(0, ".log"), logWithOffsets(1))

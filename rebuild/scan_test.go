@@ -24,26 +24,26 @@ func release(t *testing.T, name string) rebuild.Version {
 // logWithOffsets returns a log with one batch at each offset.
 func logWithOffsets(offsets ...int64) (log []byte) {
 	for _, offset := range offsets {
-		log = drawnBatch('.', offset, 0).Append(log)
+		log = batchtest.NewBatch(offset, firstTimestamp+offset, batchtest.KV("k", "v")).Append(log)
 	}
 	return log
 }
 
 func TestEachLogIsReadOnce(t *testing.T) {
 	for _, c := range []struct {
-		name     string
-		segments []string
-		removed  []string
+		name    string
+		log     string
+		removed []string
 		// twice are the segments that were read before their transactions were known to matter.
 		twice []int
 	}{
-		{name: "no producers", segments: []string{"..", ".."}},
-		{name: "idempotent producers", segments: []string{"ii", "ii"}},
-		{name: "one segment with a transaction", segments: []string{"tc"}},
-		{name: "a .txnindex shows transactions", segments: []string{"tt", "at", "c"}, removed: []string{"*.snapshot"}},
-		{name: "transactions appear later", segments: []string{"..", "tt", "ct", "c"}, twice: []int{1}},
+		{name: "no producers", log: "aa|aa"},
+		{name: "idempotent producers", log: "**|**"},
+		{name: "one segment with a transaction", log: "A+"},
+		{name: "a .txnindex shows transactions", log: "AA|-A|+", removed: []string{"*.snapshot"}},
+		{name: "transactions appear later", log: "aa|AA|+A|+", twice: []int{1}},
 	} {
-		b := draw(t, c.segments...)
+		b := draw(t, c.log)
 		b.remove(c.removed...)
 		var want int64
 		for _, s := range b.partition.Segments {
@@ -59,7 +59,7 @@ func TestEachLogIsReadOnce(t *testing.T) {
 }
 
 func TestVerifyReadsTheLogAgain(t *testing.T) {
-	b := draw(t, "....")
+	b := draw(t, "aaaa")
 	plain := b.bytesRead(rebuild.Options{OutDir: t.TempDir()})
 	if verified := b.bytesRead(rebuild.Options{OutDir: t.TempDir(), Verify: true}); verified <= plain {
 		t.Errorf("read %d bytes with Verify, and %d without", verified, plain)
@@ -72,7 +72,7 @@ func TestDryRunYieldsAPlanBeforeItReadsTheNextLog(t *testing.T) {
 		opened++
 		return r
 	}}
-	for range rebuild.Paths(t.Context(), []string{draw(t, "ta", ".", ".").root}, o) {
+	for range rebuild.Paths(t.Context(), []string{draw(t, "A-|a|a").root}, o) {
 		break
 	}
 	if opened != 1 {
@@ -92,7 +92,7 @@ func TestFirstMisplacedOffsetIsReported(t *testing.T) {
 		{"the same in a log at which recovery stops", misplaced[:len(misplaced)-1], true},
 		{"offsets in order in such a log", logWithOffsets(0, 1, 2, 3, 4, 5)[:len(misplaced)-1], false},
 	} {
-		b := draw(t, "......")
+		b := draw(t, "aaaaaa")
 		b.write(b.file(0, ".log"), c.log)
 		fault := b.plans(rebuild.Options{Interval: 4096})[0].OffsetFault
 		if (fault != nil) != c.wantFault {
@@ -106,7 +106,7 @@ func TestFirstMisplacedOffsetIsReported(t *testing.T) {
 
 // OffsetIndex.append throws if an offset is not larger than the previous entry.
 func TestPrefixEndsWhereRecoveryThrows(t *testing.T) {
-	b := draw(t, "...")
+	b := draw(t, "aaa")
 	o := rebuild.Options{Interval: 100, Prefix: true, Content: true}
 	b.write(b.file(0, ".log"), logWithOffsets(0, 1, 2, 3))
 	want := b.mustRebuild(o)[0]
@@ -129,7 +129,7 @@ func TestPrefixEndsWhereRecoveryThrows(t *testing.T) {
 }
 
 func TestNoTransactionIndexWithoutAnAbortedTransaction(t *testing.T) {
-	b := draw(t, "tc")
+	b := draw(t, "A+")
 	for _, version := range []string{"4.0", "0.10.2"} {
 		o := rebuild.Options{Version: release(t, version), Kinds: []indexfile.Kind{indexfile.Txn}, Prefix: true}
 		if got := filesThat(b.mustRebuild(o), arePlanned); got != "" {
@@ -150,7 +150,7 @@ func TestReleasesWithoutProducersIgnoreSnapshots(t *testing.T) {
 }
 
 func TestOversizedOldIndexIsNotLoadedOrReplaced(t *testing.T) {
-	b := draw(t, "...")
+	b := draw(t, "aaa")
 	f, err := os.OpenFile(b.file(0, ".index"), os.O_WRONLY, 0)
 	b.must(err)
 	_, err = f.WriteAt([]byte{0, 0, 0, 2, 0, 0, 0, 1}, 64<<20)
@@ -163,7 +163,7 @@ func TestOversizedOldIndexIsNotLoadedOrReplaced(t *testing.T) {
 
 // An io.ReaderAt may return io.EOF together with the last bytes.
 func TestVerifyAcceptsAnEarlyEndOfFile(t *testing.T) {
-	b := draw(t, "....")
+	b := draw(t, "aaaa")
 	b.mustRebuild(rebuild.Options{OutDir: t.TempDir(), Verify: true, Reading: func(r io.ReaderAt) io.ReaderAt {
 		return readerFunc(func(p []byte, position int64) (int, error) {
 			n, err := r.ReadAt(p, position)

@@ -32,7 +32,7 @@ func (b broker) guess(partition string) (plans []*rebuild.Plan) {
 }
 
 func TestIntervalIsSuggestedByValidIndexes(t *testing.T) {
-	b := draw(t, "............", "............")
+	b := draw(t, "aaaaaaaaaaaa|aaaaaaaaaaaa")
 	suggested := b.guess("t-0")[0].Settings.Suggested
 	if suggested == nil {
 		t.Fatal("no suggestion")
@@ -43,7 +43,7 @@ func TestIntervalIsSuggestedByValidIndexes(t *testing.T) {
 }
 
 func TestTopicThatTheMetadataLacksIsNotedOnce(t *testing.T) {
-	b := draw(t, "...", "...")
+	b := draw(t, "aaa|aaa")
 	b.addMetadata()
 	if notes := notesOf(b.guess("t-0")); len(notes) != 1 || !strings.Contains(notes[0], "doesn't have the topic") {
 		t.Errorf("got %q", notes)
@@ -61,7 +61,7 @@ func TestTopicThatTheMetadataHasNeedsNoNote(t *testing.T) {
 }
 
 func TestSettingsAreNotQuestionedIfTheOffsetIndexAgrees(t *testing.T) {
-	b := draw(t, "LLL")
+	b := drawWithValue(t, "aaa", largeValue)
 	b.addMetadata()
 	b.remove("*.timeindex")
 	if notes := notesOf(b.guess("t-0")); len(notes) > 0 {
@@ -70,7 +70,7 @@ func TestSettingsAreNotQuestionedIfTheOffsetIndexAgrees(t *testing.T) {
 }
 
 func TestMetadataLogHasNoTopicSettings(t *testing.T) {
-	b := draw(t, ".")
+	b := draw(t, "a")
 	b.addMetadata()
 	b.remove("../__cluster_metadata-0/*.index")
 	if notes := notesOf(b.guess("__cluster_metadata-0")); len(notes) > 0 {
@@ -79,7 +79,7 @@ func TestMetadataLogHasNoTopicSettings(t *testing.T) {
 }
 
 func TestNewerClusterAllowsOnlyADryRun(t *testing.T) {
-	b := draw(t, "...")
+	b := draw(t, "aaa")
 	b.addMetadata()
 	b.remove("*.index")
 	const logEnd = 57

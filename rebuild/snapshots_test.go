@@ -105,13 +105,13 @@ func TestWhichSnapshotsAreDamaged(t *testing.T) {
 		change        func(broker)
 		want          string
 	}{
-		{"valid snapshots", "ii", func(broker) {}, ""},
-		{"a corrupt one", "ii", func(b broker) { b.spoil(b.file(1, ".snapshot")) }, "2.snapshot"},
-		{"all are missing, but a broker reads only the newest", "ii", removeAll, "4.snapshot"},
-		{"all are missing, and there is no producer", "..", removeAll, ""},
-		{"the producer has expired", "ii", func(b broker) { b.write(b.newestSnapshot(), batchtest.Snapshot()) }, ""},
+		{"valid snapshots", "**", func(broker) {}, ""},
+		{"a corrupt one", "**", func(b broker) { b.spoil(b.file(1, ".snapshot")) }, "2.snapshot"},
+		{"all are missing, but a broker reads only the newest", "**", removeAll, "4.snapshot"},
+		{"all are missing, and there is no producer", "aa", removeAll, ""},
+		{"the producer has expired", "**", func(b broker) { b.write(b.newestSnapshot(), batchtest.Snapshot()) }, ""},
 	} {
-		b := draw(t, c.segment, "..")
+		b := draw(t, c.segment+"|aa")
 		c.change(b)
 		if got := filesThat(b.mustRebuild(rebuild.Options{Snapshots: true, OnlyDamaged: true}), areDamaged); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
@@ -127,7 +127,7 @@ func (b broker) newestSnapshot() string {
 }
 
 func TestSnapshotIsIdenticalWithTheSameProducersInAnyOrder(t *testing.T) {
-	b := draw(t, "ti")
+	b := draw(t, "A*'")
 	var producers batchtest.Producers
 	for batch := range b.partition.Segments[0].Layout.All() {
 		producers.Append(batch)
@@ -154,7 +154,7 @@ func TestSnapshotIsIdenticalWithTheSameProducersInAnyOrder(t *testing.T) {
 }
 
 func TestFitAllowsSnapshotsOfOversizedSegments(t *testing.T) {
-	b := draw(t, "iiiiiiii")
+	b := draw(t, "********")
 	for _, fit := range []bool{false, true} {
 		if err := b.plans(rebuild.Options{Snapshots: true, MaxIndexSize: 36, Fit: fit})[0].Err; (err == nil) != fit {
 			t.Errorf("Fit %t: %v", fit, err)
@@ -163,7 +163,7 @@ func TestFitAllowsSnapshotsOfOversizedSegments(t *testing.T) {
 }
 
 func TestDryRunOfSnapshotsNoticesAChangedLog(t *testing.T) {
-	b := draw(t, "ii")
+	b := draw(t, "**")
 	grow := func() { b.appendTo(b.file(0, ".log"), logWithOffsets(2)) }
 	if err := b.plans(rebuild.Options{Snapshots: true, Reading: storetest.AtFirstRead(grow)})[0].Err; !errors.Is(err, rebuild.ErrChanged) {
 		t.Error(err)

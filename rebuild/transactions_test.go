@@ -91,7 +91,7 @@ func TestTransactionsBeforeTheSegment(t *testing.T) {
 func TestTransactionsOfSkippedSegmentsAreIndexed(t *testing.T) {
 	for _, removed := range [][]string{{"*.txnindex"}, {"*.snapshot"}, {"*.txnindex", "*.snapshot"}} {
 		for _, named := range [][]int{{0, 3}, {0, 2, 3}, {1, 2, 3}} {
-			b := draw(t, "ii", "tt", "..", "ta")
+			b := draw(t, "*'*'|AA|aa|A-")
 			want := read(t, b.file(3, ".txnindex"))
 			b.remove(removed...)
 			var logs []string
@@ -114,18 +114,18 @@ func TestTransactionsAfterADamagedSegment(t *testing.T) {
 		change     func(broker)
 		want       error
 	}{
-		{"a snapshot before the segment", "ta", func(broker) {}, nil},
-		{"a snapshot, and no abort", "tc", func(broker) {}, nil},
-		{"no snapshot", "ta", removeSnapshots, rebuild.ErrUnknownTransactions},
-		{"no snapshot, and no transaction", "ii", removeSnapshots, nil},
-		{"a corrupt snapshot", "ta", spoilSnapshot, rebuild.ErrUnknownTransactions},
-		{"a corrupt snapshot, and no transaction", "ii", spoilSnapshot, nil},
+		{"a snapshot before the segment", "A-", func(broker) {}, nil},
+		{"a snapshot, and no abort", "A+", func(broker) {}, nil},
+		{"no snapshot", "A-", removeSnapshots, rebuild.ErrUnknownTransactions},
+		{"no snapshot, and no transaction", "**", removeSnapshots, nil},
+		{"a corrupt snapshot", "A-", spoilSnapshot, rebuild.ErrUnknownTransactions},
+		{"a corrupt snapshot, and no transaction", "**", spoilSnapshot, nil},
 	} {
-		b := draw(t, "..", c.last)
+		b := draw(t, "aa|"+c.last)
 		b.breakChecksum(0)
 		c.change(b)
 		want := "2.index 2.timeindex"
-		if c.want == nil && c.last == "ta" {
+		if c.want == nil && c.last == "A-" {
 			want += " 2.txnindex"
 		}
 		plans := b.plans(rebuild.Options{OutDir: t.TempDir()})
@@ -140,20 +140,20 @@ func TestTransactionsAfterADamagedSegment(t *testing.T) {
 
 // The snapshot before the last segment is corrupt, so a note shows whether it was read.
 func TestOnlyDamagedPrefersTheSnapshotToEarlierSegments(t *testing.T) {
-	for _, segments := range [][]string{{"tt", "..", "ta"}, {"ii", "..", "tc"}} {
-		b := draw(t, segments...)
+	for _, log := range []string{"AA|aa|A-", "*'*'|aa|A+"} {
+		b := draw(t, log)
 		b.spoil(b.file(2, ".snapshot"))
 		for _, onlyDamaged := range []bool{false, true} {
 			plans := b.mustRebuild(rebuild.Options{OnlyDamaged: onlyDamaged})
 			if wasRead := len(notesOf(plans)) > 0; wasRead != onlyDamaged || filesThat(plans, differ) != "" {
-				t.Errorf("%q, OnlyDamaged %t: %q differ, notes: %q", segments, onlyDamaged, filesThat(plans, differ), notesOf(plans))
+				t.Errorf("%q, OnlyDamaged %t: %q differ, notes: %q", log, onlyDamaged, filesThat(plans, differ), notesOf(plans))
 			}
 		}
 	}
 }
 
 func TestSegmentsWithoutProducersNeedNoSnapshot(t *testing.T) {
-	b := draw(t, "..", "..", "..")
+	b := draw(t, "aa|aa|aa")
 	b.spoil(b.file(1, ".snapshot"))
 	b.remove("*04.snapshot")
 	if notes := notesOf(b.mustRebuild(rebuild.Options{}, b.file(2, ".log"))); len(notes) > 0 {
@@ -173,7 +173,7 @@ func TestUnknownTransactionsAtTheLogStartAreNotedOnce(t *testing.T) {
 		{"only an offset index is replaced", true, []string{"*.index"}, 0},
 		{"transaction indexes are replaced", true, []string{"*.txnindex"}, 1},
 	} {
-		b := draw(t, "..", "ta", "ta")
+		b := draw(t, "aa|A-|A-")
 		b.remove("*00.*", "*.snapshot")
 		b.remove(c.removed...)
 		if notes := notesOf(b.mustRebuild(rebuild.Options{OnlyDamaged: c.onlyDamaged})); len(notes) != c.want {
@@ -184,7 +184,7 @@ func TestUnknownTransactionsAtTheLogStartAreNotedOnce(t *testing.T) {
 
 // The transaction is open at the start of a segment that has no transactional batch itself.
 func TestTransactionStaysOpenAcrossOtherProducers(t *testing.T) {
-	b := draw(t, "tt", "ii", "a")
+	b := draw(t, "AA|*'*'|-")
 	want := read(t, b.file(2, ".txnindex"))
 	b.remove("*.txnindex", "*.snapshot")
 	b.mustRebuild(rebuild.Options{InPlace: true}, b.file(1, ".log"), b.file(2, ".log"))

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/place/placetest"
@@ -36,7 +37,7 @@ func (b broker) requireSameFiles() {
 }
 
 func TestInterruptedRunRemovesItsUncommittedFiles(t *testing.T) {
-	b := draw(t, "ta", "..")
+	b := draw(t, "A-|aa")
 	b.remove("*.index")
 	b.requireSameFiles()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -61,7 +62,7 @@ func TestNewIndexIsNoMorePublicThanTheLogs(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("files have no modes")
 	}
-	b := draw(t, "..")
+	b := draw(t, "aa")
 	b.remove("*.index")
 	b.must(os.Chmod(b.file(0, ".log"), 0o640))
 	b.mustRebuild(rebuild.Options{InPlace: true})
@@ -78,7 +79,7 @@ type noRenames struct{ rebuild.FS }
 func (noRenames) Rename(string, string) error { return placetest.ErrInjected }
 
 func TestFailedCommitIsReportedAndUndone(t *testing.T) {
-	b := draw(t, "..")
+	b := draw(t, "aa")
 	b.spoil(b.file(0, ".index"))
 	b.requireSameFiles()
 	var counter placetest.Faults
@@ -93,7 +94,7 @@ func TestFailedCommitIsReportedAndUndone(t *testing.T) {
 
 func TestFailedCommitEndsThePartition(t *testing.T) {
 	const moreThanOneGroup = 501
-	b := draw(t, slices.Repeat([]string{"."}, moreThanOneGroup)...)
+	b := draw(t, "a"+strings.Repeat("|a", moreThanOneGroup-1))
 	b.spoil(b.file(0, ".index"))
 	s := storetest.Open(t, filepath.Join(b.root, "t-0"))
 	p := s.Targets()[0].Partition
@@ -112,7 +113,7 @@ func TestFailedCommitEndsThePartition(t *testing.T) {
 
 // A crash can stop the cleaner after it has renamed the log, and before it renames the index.
 func TestIndexThatIsStillASwapFileIsReplacedUnderThatName(t *testing.T) {
-	b := draw(t, "..", ".")
+	b := draw(t, "aa|a")
 	b.remove("*00.index")
 	b.spoil(b.file(0, ".index.swap"))
 	if got := filesThat(b.mustRebuild(rebuild.Options{InPlace: true}), areWritten); got != "0.index.swap" {

@@ -111,7 +111,7 @@ func TestConflictsBetweenLogDirs(t *testing.T) {
 }
 
 func TestSegmentsThatAFilterLeavesOut(t *testing.T) {
-	_, p := openPartition(t, "i|i|i", written(2, func(b *batchtest.Batch) { b.LeaderEpoch = 1 }))
+	_, p := openPartition(t, "*|*|*", written(2, func(b *batchtest.Batch) { b.LeaderEpoch = 1 }))
 	since := time.Now().Add(-time.Hour)
 	for _, old := range []int{1, 2} { // first the middle one, then the newest too
 		if err := os.Chtimes(p.Segments[old].Log.Path, since, since.Add(-time.Hour)); err != nil {

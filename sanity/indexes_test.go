@@ -15,12 +15,12 @@ func TestMissingIndexes(t *testing.T) {
 	expect(t, "a rolled .timeindex", "p|p", "error timeindex-missing|! index-missing", noTimes, unused)
 	expect(t, "no intact batch", "p", "!index-missing", corrupted(0), lacking("index"))
 	expect(t, "timestamp 0", "p", "timeindex-missing", exchanged(0, batchtest.NewBatch(0, 0, batchtest.Record{})), noTimes)
-	expect(t, "from before time indexes", "v", "!timeindex-missing", noTimes)
-	expect(t, "other v1 segments have one", "v|v", "warning timeindex-missing", noTimes)
-	expect(t, "v2 before v1", "pv", "timeindex-missing", noTimes)
+	expect(t, "from before time indexes", "p", "!timeindex-missing", asV1, noTimes)
+	expect(t, "other v1 segments have one", "p|p", "warning timeindex-missing", asV1, noTimes)
+	expect(t, "v2 before v1", "pp", "timeindex-missing", v1At(1), noTimes)
 	expect(t, "a new segment", "p", "info timeindex-missing", noTimes, unused)
 	expect(t, "a closed one", "p", "error timeindex-missing", noTimes, unused, cleanShutdown)
-	expect(t, "only the log is named", "aA", noAlarm, onlyTheLog)
+	expect(t, "only the log is named", "A-", noAlarm, onlyTheLog)
 	expect(t, "startup indexes a swap file", "p", "!index-missing", lacking("index"), renamed("0.log", "0.log.swap"))
 	expect(t, "a directory has its name", "p|p", "error file-name|!index-missing 0|index-missing 1", lacking(".index"), withFile("0.index/x", nil))
 }
@@ -72,30 +72,30 @@ func TestIndexesAtLoadBefore23(t *testing.T) {
 	expect(t, "a wrong size", "pp", "warning index-size|error batch-crc", old, corrupted(0), odd)
 	expect(t, "a note stays one", "pp", "info timeindex-last", old, odd, withFile("0.timeindex", nil))
 	expect(t, "a wrong entry passes", "pp", "error index-position", old, withFile("0.index", []byte{0, 0, 0, 1, 0, 0, 0, 1}))
-	expect(t, "0.8.0 fails before recovery", "vv", "error index-size", readBy("0.8.0"), odd)
-	expect(t, "0.8.1 recovers first", "vv", "warning index-size", readBy("0.8.1"), odd)
+	expect(t, "0.8.0 fails before recovery", "pp", "error index-size", asV1, readBy("0.8.0"), odd)
+	expect(t, "0.8.1 recovers first", "pp", "warning index-size", asV1, readBy("0.8.1"), odd)
 }
 
 func TestQuickCheckOfIndexes(t *testing.T) {
 	untimed := exchanged(0, batchtest.NewBatch(0, -1, batchtest.Record{}))
 	large := exchanged(2, batchtest.NewBatch(2, at+2, batchtest.Record{Value: make([]byte, 300<<10)}))
-	expect(t, "intact", "pp|aA|p", noAlarm, quickly)
+	expect(t, "intact", "pp|A-|p", noAlarm, quickly)
 	expect(t, "no .index", "p|p", " index-missing", quickly, lacking("0.index"))
 	expect(t, "no .timeindex", "pp", "timeindex-missing", quickly, untimed, lacking("0.timeindex"))
 	expect(t, "a timestamp only in the first batch", "pp", "timeindex-missing", quickly,
 		exchanged(0, batchtest.NewBatch(0, 0, batchtest.Record{})), exchanged(1, batchtest.NewBatch(1, -1, batchtest.Record{})), lacking("0.timeindex"))
-	expect(t, "v1 after v0", "vv|v", "timeindex-missing", quickly, exchanged(0, batchtest.V0(0, nil, nil)), lacking("0.timeindex"))
-	expect(t, "v1 before time indexes", "vv", "!timeindex-missing", quickly, exchanged(0, batchtest.V0(0, nil, nil)), lacking("0.timeindex"))
+	expect(t, "v1 after v0", "pp|p", "timeindex-missing", asV1, quickly, exchanged(0, batchtest.V0(0, nil, nil)), lacking("0.timeindex"))
+	expect(t, "v1 before time indexes", "pp", "!timeindex-missing", asV1, quickly, exchanged(0, batchtest.V0(0, nil, nil)), lacking("0.timeindex"))
 	expect(t, "a wrong .timeindex after a clean shutdown", "pp", "timeindex-size", quickly, cleanShutdown, extended("0.timeindex", []byte{1}))
 	expect(t, "a .txnindex without transactions", "pp", "txnindex-mismatch", quickly, abortEntry("0.txnindex", 0, 1, 2))
-	expect(t, "no log", "aA|aA|p", "0.", quickly, lacking("0.log"))
+	expect(t, "no log", "A-|A-|p", "0.", quickly, lacking("0.log"))
 	for _, kind := range []string{"index", "timeindex", "txnindex"} {
-		expect(t, "a wrong "+kind, "aA|p", " "+kind+"-size", quickly, extended("0."+kind, []byte{1}))
+		expect(t, "a wrong "+kind, "A-|p", " "+kind+"-size", quickly, extended("0."+kind, []byte{1}))
 	}
-	expect(t, "the previous segment has aborts", "aA|paA|", "entry-missing", quickly, large, lacking("2.txnindex"))
-	expect(t, "only one neighbour has one", "aA|paA|p", "!entry-missing", quickly, large, lacking("2.txnindex"))
-	expect(t, "one neighbour has many", "pp|paA|"+strings.Repeat("aA", 16), "entry-missing", quickly, large, lacking("2.txnindex"))
-	expect(t, "no neighbour", "aA", noAlarm, quickly)
+	expect(t, "the previous segment has aborts", "A-|pA-|", "entry-missing", quickly, large, lacking("2.txnindex"))
+	expect(t, "only one neighbour has one", "A-|pA-|p", "!entry-missing", quickly, large, lacking("2.txnindex"))
+	expect(t, "one neighbour has many", "pp|pA-|"+strings.Repeat("A-", 16), "entry-missing", quickly, large, lacking("2.txnindex"))
+	expect(t, "no neighbour", "A-", noAlarm, quickly)
 	expect(t, "a segment that passes isn't read", "pppp|p", noAlarm, quickly, corrupted(1), cleanShutdown)
 }
 

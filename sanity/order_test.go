@@ -31,7 +31,7 @@ func TestGaps(t *testing.T) {
 	expect(t, "the topic is compacted", "p.pp", "!gap", onlyTheLog, compactedTopic)
 	expect(t, "the broker compacts all topics", "p.pp", "!gap", onlyTheLog, withConfig("log.cleanup.policy=compact"))
 	expect(t, "a batch was compacted", "p..pp", "!gap", onlyTheLog, lastOffsetDelta(0, 1))
-	expect(t, "old formats may hide compaction", "vp.pp", "!gap", onlyTheLog)
+	expect(t, "old formats may hide compaction", "pp.pp", "!gap", v1At(0), onlyTheLog)
 	expect(t, "damage explains it", "pppp", "!gap", onlyTheLog, corrupted(1))
 	expect(t, "the offset comes later", "ppppp", "offset-not-increasing|!gap", onlyTheLog, movedTo(1, 2), movedTo(2, 3), movedTo(3, 1))
 	expect(t, "a lower offset comes later", "p.ppp", "offset-gap", onlyTheLog, movedTo(4, 0))
@@ -67,7 +67,7 @@ func TestWrongOffsetsBlameOneBatch(t *testing.T) {
 func TestLastBatchAfterAGap(t *testing.T) {
 	const code = "offset-not-increasing"
 	alone := lacking("index", "snapshot")
-	expect(t, "its sequence has no gap", "ii", code, movedTo(1, 65), alone, plainTopic)
+	expect(t, "its sequence has no gap", "**", code, movedTo(1, 65), alone, plainTopic)
 	expect(t, "it may be compacted", "pp", "!"+code, movedTo(1, 65), alone)
 	expect(t, "there are other gaps", "p.pp", "!"+code, movedTo(3, 67), alone, plainTopic)
 	expect(t, "another batch was compacted", "p.pp", "!"+code, lastOffsetDelta(0, 1), movedTo(3, 67), alone, plainTopic)
@@ -77,8 +77,8 @@ func TestLastBatchAfterAGap(t *testing.T) {
 func TestOffsetsOfWrappers(t *testing.T) {
 	wrapper := exchanged(2, gzipWrapper(1, batchtest.V1(0, at+2, nil, nil), batchtest.V1(2, at+2, nil, nil)))
 	firstIndexed := withFile("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 2, Position: 34}))
-	expect(t, "it overlaps the previous message", "v.v", "offset-not-increasing", wrapper)
-	expect(t, "it isn't decoded", "v..v", noAlarm, atDepth(Checksums),
+	expect(t, "it overlaps the previous message", "p.p", "offset-not-increasing", asV1, wrapper)
+	expect(t, "it isn't decoded", "p..p", noAlarm, asV1, atDepth(Checksums),
 		exchanged(3, gzipWrapper(1, batchtest.V1(2, at+2, nil, nil), batchtest.V1(3, at+3, nil, nil))), firstIndexed)
 }
 
@@ -106,8 +106,8 @@ func TestGapsBesideOtherFaults(t *testing.T) {
 	expect(t, "a lone overflow is a wrong base offset", "pp", "offset-overflow 0.log [1-1]|!offset-gap", onlyTheLog, movedTo(1, far))
 	expect(t, "one of two gaps is filled later", "p.p.pp", "offset-gap", onlyTheLog, exchanged(5, gBatch(1, 3, at)))
 	expect(t, "the gap is in an earlier segment", "p.p|pp", "offset-gap 0.log", stray, movedTo(4, 1))
-	expect(t, "a sequence gap isn't filled", "iip", "sequence-gap", sequence(1, 5), movedTo(2, 1))
-	expect(t, "a sequence gap is no gap in the metadata", "ii", "!metadata-gap", sequence(1, 5), metadataLog, onlyTheLog)
+	expect(t, "a sequence gap isn't filled", "**p", "sequence-gap", sequence(1, 5), movedTo(2, 1))
+	expect(t, "a sequence gap is no gap in the metadata", "**", "!metadata-gap", sequence(1, 5), metadataLog, onlyTheLog)
 	expect(t, "after wrong content", "p.pp", "!offset-gap", onlyTheLog, altered(0, func(b *batchtest.Batch) { b.Count = new(int32(2)) }))
 	expect(t, "after a mere warning", "p.pp", "offset-gap", onlyTheLog, altered(0, func(b *batchtest.Batch) { b.MaxTimestamp++ }))
 	expect(t, "without compaction, it may be a loss", "p|.pp", "warning offset-gap", plainTopic)
@@ -118,7 +118,7 @@ func TestFaultsAreCombined(t *testing.T) {
 	zeros, junk := batchtest.Raw(make([]byte, 70)), batchtest.Raw(bytes.Repeat([]byte{0xee}, 70))
 	expect(t, "adjacent batches", "pppp", "batch-crc-mismatch 0.log [1-2] ×2", corrupted(1), corrupted(2))
 	expect(t, "records of one batch", "p", "record-offset-not-increasing 0.log [0-0] ×2", altered(0, func(b *batchtest.Batch) { b.Records = make([]batchtest.Record, 3) }))
-	expect(t, "gaps of two kinds", "i.ip", "offset-gap|sequence-gap", sequence(2, 5), onlyTheLog)
+	expect(t, "gaps of two kinds", "*.*p", "offset-gap|sequence-gap", sequence(2, 5), onlyTheLog)
 	expect(t, "garbage alone", "pp", "log-garbage", exchanged(0, junk))
 	expect(t, "a hole in another segment", "pp|ppp", "log-garbage", exchanged(0, zeros), exchanged(3, junk))
 }

@@ -24,7 +24,7 @@ func TestContentByDepth(t *testing.T) {
 	expect(t, "a wrong count is reported once", "p", "there are 1|!covers only", tooMany)
 	expect(t, "the header shows a wrong count", "p", "covers only|!there are 1", tooMany, atDepth(Checksums))
 	expect(t, "the header shows a wrong last offset", "p", "batch-last-offset-mismatch", lastOffsetDelta(0, -1), atDepth(Checksums))
-	expect(t, "markers are always decoded", "aA", noAlarm, atDepth(Checksums))
+	expect(t, "markers are always decoded", "A-", noAlarm, atDepth(Checksums))
 	expect(t, "zstd", "p", noAlarm, exchanged(0, kv(0).WithCodec(batchtest.Zstd, batchtest.Compression{Stored: true})), atDepth(Checksums))
 	expect(t, "codec 5", "p", "batch-bad-codec", atDepth(Checksums), altered(0, func(b *batchtest.Batch) {
 		b.Attributes = 5
@@ -41,9 +41,9 @@ func TestContentOfAWrapper(t *testing.T) {
 		w.Timestamp = at + 9
 		return exchanged(0, w)
 	}
-	expect(t, "intact", "v", noAlarm, exchanged(0, gzipWrapper(1, batchtest.V1(0, at, nil, nil))))
-	expect(t, "two faults", "v", "batch-crc-mismatch|batch-max-timestamp-mismatch", late(broken))
-	expect(t, "a v0 message has no timestamp", "v", "!timestamp-mismatch", late(batchtest.V0(0, nil, nil), batchtest.V1(1, at, nil, nil)))
+	expect(t, "intact", "p", noAlarm, asV1, exchanged(0, gzipWrapper(1, batchtest.V1(0, at, nil, nil))))
+	expect(t, "two faults", "p", "batch-crc-mismatch|batch-max-timestamp-mismatch", asV1, late(broken))
+	expect(t, "a v0 message has no timestamp", "p", "!timestamp-mismatch", asV1, late(batchtest.V0(0, nil, nil), batchtest.V1(1, at, nil, nil)))
 }
 
 func TestControlRecords(t *testing.T) {
@@ -51,7 +51,7 @@ func TestControlRecords(t *testing.T) {
 		return exchanged(0, batchtest.ControlBatch(0, at, batchtest.ControlRecord(kind, value)))
 	}
 	expect(t, "an incomplete leader change", "p", "control-malformed", control(batchtest.ControlLeaderChange, 0, 0))
-	expect(t, "the index may know what a malformed marker was", "aAp", "control-malformed|!txnindex-",
+	expect(t, "the index may know what a malformed marker was", "A-p", "control-malformed|!txnindex-",
 		exchanged(1, batchtest.ControlBatch(1, at, batchtest.ControlRecord(0, []byte{0}))))
 	expect(t, "incomplete voters", "p", "control-malformed", control(batchtest.ControlKRaftVoters, 0, 0))
 	expect(t, "an unknown version", "p", noAlarm, control(batchtest.ControlSnapshotFooter, 0, 99, 0))

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store"
@@ -37,15 +38,8 @@ type scene struct {
 // step changes a scene before it is written.
 type step func(*scene)
 
-// expect checks the log in a drawing, which has a letter for each offset:
-//
-//	p    plain data            a b  data in a transaction of producer 1 or 2
-//	i    data of producer 1    A B  their abort markers
-//	v    a v1 message          +    the commit marker of producer 1
-//	.    a gap                 |    a new segment begins (no offset)
-//
-// want has parts that are separated by "|". The findings, as describe prints them, must contain
-// each part, and lack each one that begins with "!".
+// expect checks the log in a drawing. want has parts that are separated by "|". The findings, as describe prints
+// them, must contain each part, and lack each one that begins with "!".
 func expect(t *testing.T, name, drawing, want string, steps ...step) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
@@ -74,32 +68,12 @@ func describe(f *finding.Finding) string {
 }
 
 func newScene(t *testing.T, drawing string, steps ...step) *scene {
-	s := &scene{t: t, batches: map[int64]batchtest.Entry{}, bases: []int64{0}, dir: "small-0", targets: []string{".."}}
-	sequences := map[int64]int32{}
-	offset := int64(0)
-	data := func(producer int64) batchtest.Batch {
-		sequences[producer]++
-		return kv(offset).WithProducer(producer, 0, sequences[producer]-1)
-	}
-	for _, letter := range drawing {
-		switch letter {
-		case '|':
-			s.bases = append(s.bases, offset)
-			continue
-		case 'p':
-			s.batches[offset] = kv(offset)
-		case 'v':
-			s.batches[offset] = batchtest.V1(offset, at+offset, nil, nil)
-		case 'i':
-			s.batches[offset] = data(1)
-		case 'a', 'b':
-			s.batches[offset] = data(int64(letter - 'a' + 1)).WithAttributes(batchtest.AttrTransactional)
-		case 'A', 'B':
-			s.batches[offset] = batchtest.Marker(offset, at+offset, int64(letter-'A'+1), 0, false, 0)
-		case '+':
-			s.batches[offset] = batchtest.Marker(offset, at+offset, 1, 0, true, 0)
+	s := &scene{t: t, batches: map[int64]batchtest.Entry{}, dir: "small-0", targets: []string{".."}}
+	for _, segment := range notation.Parse(drawing).Segments {
+		s.bases = append(s.bases, segment.Base)
+		for _, b := range segment.Batches {
+			s.batches[b.Offset] = b.Build(at+b.Offset, batchtest.KV("k", "v"))
 		}
-		offset++
 	}
 	s.rebuild()
 	for _, change := range steps {
@@ -198,6 +172,19 @@ func written(offset int64, change func(*batchtest.Batch)) step {
 		s.rebuild()
 	}
 }
+
+// v1At makes the broker write v1 messages at these offsets. It must precede the other steps.
+func v1At(offsets ...int64) step {
+	return func(s *scene) {
+		for _, offset := range offsets {
+			s.batches[offset] = batchtest.V1(offset, at+offset, nil, nil)
+		}
+		s.rebuild()
+	}
+}
+
+// asV1 is v1At for the whole log.
+func asV1(s *scene) { v1At(slices.Collect(maps.Keys(s.batches))...)(s) }
 
 // altered changes a batch later: only the .index and the .timeindex agree with it.
 func altered(offset int64, change func(*batchtest.Batch)) step {

@@ -33,34 +33,34 @@ func wrongSequence(e *batchtest.ProducerEntry) { e.LastSequence++ }
 func TestSnapshotAgainstTheLog(t *testing.T) {
 	noBatch := func(e *batchtest.ProducerEntry) { e.LastOffset, e.LastSequence = -1, -1 }
 	noMarker := func(e *batchtest.ProducerEntry) { e.CoordinatorEpoch = -1 }
-	expect(t, "a wrong sequence", "i|i", "snapshot-mismatch 1.snapshot|last sequence", snapshotWith(1, wrongSequence))
-	expect(t, "a wrong delta", "i", "offset delta", snapshotWith(1, func(e *batchtest.ProducerEntry) { e.OffsetDelta++ }))
-	expect(t, "another producer", "a", "×2: producer 9 isn't in the log", snapshotWith(1, func(e *batchtest.ProducerEntry) { e.ProducerID = 9 }))
-	expect(t, "a closed transaction", "a", "no open transaction in the snapshot, but a transaction open since offset 0", snapshotWith(1, openSince(-1)))
-	expect(t, "expired before its marker", "a+", noAlarm, snapshotWith(2, noBatch))
-	expect(t, "expired after its marker", "a+i", noAlarm, snapshotWith(3, noMarker))
-	expect(t, "the last batch is missing", "a+i", "last offset", snapshotWith(3, noBatch))
-	expect(t, "the last marker is missing", "a+", "coordinator epoch", snapshotWith(2, noMarker))
-	expect(t, "an earlier marker is known", "a+i", noAlarm)
+	expect(t, "a wrong sequence", "*|*", "snapshot-mismatch 1.snapshot|last sequence", snapshotWith(1, wrongSequence))
+	expect(t, "a wrong delta", "*", "offset delta", snapshotWith(1, func(e *batchtest.ProducerEntry) { e.OffsetDelta++ }))
+	expect(t, "another producer", "A", "×2: producer 9 isn't in the log", snapshotWith(1, func(e *batchtest.ProducerEntry) { e.ProducerID = 9 }))
+	expect(t, "a closed transaction", "A", "no open transaction in the snapshot, but a transaction open since offset 0", snapshotWith(1, openSince(-1)))
+	expect(t, "expired before its marker", "A+", noAlarm, snapshotWith(2, noBatch))
+	expect(t, "expired after its marker", "A+*", noAlarm, snapshotWith(3, noMarker))
+	expect(t, "the last batch is missing", "A+*", "last offset", snapshotWith(3, noBatch))
+	expect(t, "the last marker is missing", "A+", "coordinator epoch", snapshotWith(2, noMarker))
+	expect(t, "an earlier marker is known", "A+*", noAlarm)
 }
 
 func TestSnapshotOfAnIncompleteLog(t *testing.T) {
 	const code = "snapshot-mismatch"
 	empty := withFile("2.snapshot", batchtest.Snapshot())
-	expect(t, "damage", "iip", "!"+code, corrupted(1))
-	expect(t, "a gap that may be compaction", "ii|p", "!"+code, dropped(1))
-	expect(t, "a gap that can't be", "iipp", code, dropped(1), plainTopic, stray)
-	expect(t, "a gap where no cleaner has been", "iipp", code, dropped(1), withFile("../cleaner-offset-checkpoint", batchtest.OffsetCheckpoint()))
-	expect(t, "only headers are read", "pa", "!"+code, empty, atDepth(Headers))
-	expect(t, "no gap", "i|p", code, snapshotWith(1, wrongSequence))
-	expect(t, "inside a batch", "i", "!"+code, altered(0, func(b *batchtest.Batch) { *b = gBatch(0, 2, at) }))
-	expect(t, "an expired head", "i|pp", "!"+code, expiredHead)
-	expect(t, "an open transaction after an expired head", "p|a", "!"+code, expiredHead)
-	expect(t, "a closed one", "p|a", "snapshot has none", expiredHead, snapshotWith(2, openSince(-1)))
-	expect(t, "compaction may have removed the marker", "p|a", "!"+code, compactedTopic, snapshotWith(2, openSince(-1)))
-	expect(t, "a missing producer", "pa", "doesn't have it", empty, atDepth(Checksums))
-	expect(t, "a missing producer with compaction", "pa", "!"+code, empty, compactedTopic)
-	expect(t, "an unreadable snapshot", "pa", "snapshot-size|!"+code, withFile("2.snapshot", nil))
+	expect(t, "damage", "**p", "!"+code, corrupted(1))
+	expect(t, "a gap that may be compaction", "**|p", "!"+code, dropped(1))
+	expect(t, "a gap that can't be", "**pp", code, dropped(1), plainTopic, stray)
+	expect(t, "a gap where no cleaner has been", "**pp", code, dropped(1), withFile("../cleaner-offset-checkpoint", batchtest.OffsetCheckpoint()))
+	expect(t, "only headers are read", "pA", "!"+code, empty, atDepth(Headers))
+	expect(t, "no gap", "*|p", code, snapshotWith(1, wrongSequence))
+	expect(t, "inside a batch", "*", "!"+code, altered(0, func(b *batchtest.Batch) { *b = gBatch(0, 2, at) }))
+	expect(t, "an expired head", "*|pp", "!"+code, expiredHead)
+	expect(t, "an open transaction after an expired head", "p|A", "!"+code, expiredHead)
+	expect(t, "a closed one", "p|A", "snapshot has none", expiredHead, snapshotWith(2, openSince(-1)))
+	expect(t, "compaction may have removed the marker", "p|A", "!"+code, compactedTopic, snapshotWith(2, openSince(-1)))
+	expect(t, "a missing producer", "pA", "doesn't have it", empty, atDepth(Checksums))
+	expect(t, "a missing producer with compaction", "pA", "!"+code, empty, compactedTopic)
+	expect(t, "an unreadable snapshot", "pA", "snapshot-size|!"+code, withFile("2.snapshot", nil))
 	expect(t, "after the end", "", code, empty, stray)
 	expect(t, "after a damaged end", "pp", "!"+code, corrupted(1), stray)
 }
@@ -68,36 +68,36 @@ func TestSnapshotOfAnIncompleteLog(t *testing.T) {
 func TestSnapshotThatStartupTrusts(t *testing.T) {
 	forgets := snapshotWith(2, openSince(-1))
 	ghost := snapshotWith(2, openSince(0))
-	expect(t, "forgets a transaction", "ap", "error snapshot-mismatch", forgets, cleanShutdown)
-	expect(t, "one below the log start", "ap", "warning snapshot-mismatch", forgets, cleanShutdown, logStartAt(1))
-	expect(t, "an older snapshot forgets it", "ap|p", "warning snapshot-mismatch", forgets, cleanShutdown)
-	expect(t, "has another fault", "ap", "warning snapshot-mismatch", snapshotWith(2, wrongSequence), cleanShutdown)
-	expect(t, "has a ghost", "a+", "transaction-ghost", ghost, cleanShutdown)
-	expect(t, "in a partition that becomes a stray", "a+", "!transaction-ghost", ghost, cleanShutdown, withMetadata(21, [16]byte{7}))
-	expect(t, "beside a running broker", "a+|p", "!transaction-ghost", ghost, recoveryPoint(2), running, fully)
-	expect(t, "in a stray", "a+", "!transaction-ghost", ghost, cleanShutdown, stray, fully)
-	expect(t, "in a damaged log", "a+|pp", "!transaction-ghost", corrupted(2), ghost, recoveryPoint(2))
-	expect(t, "beside a wrong index", "a+|p", "transaction-ghost", ghost, recoveryPoint(2), extended("0.index", []byte{1}))
-	expect(t, "beside a torn end", "a+", "transaction-ghost", ghost, cleanShutdown, extended("0.log", []byte{1}))
+	expect(t, "forgets a transaction", "Ap", "error snapshot-mismatch", forgets, cleanShutdown)
+	expect(t, "one below the log start", "Ap", "warning snapshot-mismatch", forgets, cleanShutdown, logStartAt(1))
+	expect(t, "an older snapshot forgets it", "Ap|p", "warning snapshot-mismatch", forgets, cleanShutdown)
+	expect(t, "has another fault", "Ap", "warning snapshot-mismatch", snapshotWith(2, wrongSequence), cleanShutdown)
+	expect(t, "has a ghost", "A+", "transaction-ghost", ghost, cleanShutdown)
+	expect(t, "in a partition that becomes a stray", "A+", "!transaction-ghost", ghost, cleanShutdown, withMetadata(21, [16]byte{7}))
+	expect(t, "beside a running broker", "A+|p", "!transaction-ghost", ghost, recoveryPoint(2), running, fully)
+	expect(t, "in a stray", "A+", "!transaction-ghost", ghost, cleanShutdown, stray, fully)
+	expect(t, "in a damaged log", "A+|pp", "!transaction-ghost", corrupted(2), ghost, recoveryPoint(2))
+	expect(t, "beside a wrong index", "A+|p", "transaction-ghost", ghost, recoveryPoint(2), extended("0.index", []byte{1}))
+	expect(t, "beside a torn end", "A+", "transaction-ghost", ghost, cleanShutdown, extended("0.log", []byte{1}))
 	crash := surveyed(Survey{CrashAlone: true})
-	expect(t, "a forecast still uses the marker", "a+", "transaction-ghost", ghost, cleanShutdown, naming("."), crash)
-	expect(t, "and the recovery point", "a+|p", "transaction-ghost", ghost, recoveryPoint(2), naming("."), crash)
-	expect(t, "unless told not to", "a+|p", "!transaction-ghost", ghost, recoveryPoint(2), naming("."), surveyed(Survey{CrashAlone: true, NoRecoveryPoint: true}))
-	expect(t, "an assumed crash loads none", "a+", "!transaction-ghost", ghost, cleanShutdown, surveyed(Survey{Unclean: true}))
+	expect(t, "a forecast still uses the marker", "A+", "transaction-ghost", ghost, cleanShutdown, naming("."), crash)
+	expect(t, "and the recovery point", "A+|p", "transaction-ghost", ghost, recoveryPoint(2), naming("."), crash)
+	expect(t, "unless told not to", "A+|p", "!transaction-ghost", ghost, recoveryPoint(2), naming("."), surveyed(Survey{CrashAlone: true, NoRecoveryPoint: true}))
+	expect(t, "an assumed crash loads none", "A+", "!transaction-ghost", ghost, cleanShutdown, surveyed(Survey{Unclean: true}))
 }
 
 // The snapshot after a gap shows whether a transaction's marker was in the gap.
 func TestTransactionBeforeAGap(t *testing.T) {
 	const open = "transaction-open 0.log [0-0]"
-	expect(t, "ended", "a+|p", "!"+open, dropped(1), compactedTopic)
-	expect(t, "another one began", "a+a|p", "!"+open, dropped(1), dropped(2), compactedTopic)
-	expect(t, "still open", "ap|p", open, dropped(1), compactedTopic)
-	expect(t, "without a gap", "ap|p", open, snapshotWith(2, openSince(-1)), compactedTopic)
-	expect(t, "without compaction", "a+|p", open, dropped(1), plainTopic, stray)
-	expect(t, "it had ended before", "a+p|p", noAlarm, dropped(2), compactedTopic)
-	expect(t, "its producer is gone", "pi|p", noAlarm, dropped(1), compactedTopic)
-	expect(t, "it was emptied", "a+|p", noAlarm+"|!"+open, emptied(0), dropped(1), compactedTopic)
-	expect(t, "it is below the log start", "a+|p", noAlarm, dropped(1), compactedTopic, logStartAt(1))
+	expect(t, "ended", "A+|p", "!"+open, dropped(1), compactedTopic)
+	expect(t, "another one began", "A+A|p", "!"+open, dropped(1), dropped(2), compactedTopic)
+	expect(t, "still open", "Ap|p", open, dropped(1), compactedTopic)
+	expect(t, "without a gap", "Ap|p", open, snapshotWith(2, openSince(-1)), compactedTopic)
+	expect(t, "without compaction", "A+|p", open, dropped(1), plainTopic, stray)
+	expect(t, "it had ended before", "A+p|p", noAlarm, dropped(2), compactedTopic)
+	expect(t, "its producer is gone", "p*|p", noAlarm, dropped(1), compactedTopic)
+	expect(t, "it was emptied", "A+|p", noAlarm+"|!"+open, emptied(0), dropped(1), compactedTopic)
+	expect(t, "it is below the log start", "A+|p", noAlarm, dropped(1), compactedTopic, logStartAt(1))
 }
 
 func TestEmptySnapshot(t *testing.T) {
@@ -114,7 +114,7 @@ func TestFilesThatCannotBeOpened(t *testing.T) {
 	expect(t, "deleted by a running broker", "p", noAlarm, unopenable("1.snapshot", fs.ErrNotExist), running)
 	expect(t, "no permission", "p", "io-error 1.snapshot|: open: permission", unopenable("1.snapshot", fs.ErrPermission), running)
 	expect(t, "a text file", "p", "io-error leader-epoch", unopenable("leader-epoch-checkpoint", fs.ErrPermission))
-	expect(t, "a .txnindex", "aA", "io-error|!entry-missing", unopenable("0.txnindex", fs.ErrPermission))
+	expect(t, "a .txnindex", "A-", "io-error|!entry-missing", unopenable("0.txnindex", fs.ErrPermission))
 	expect(t, "a log in a quick check", "p", "!index-", unopenable("0.log", fs.ErrPermission), quickly)
 }
 
@@ -122,15 +122,15 @@ func TestNoSnapshotAfterACleanShutdown(t *testing.T) {
 	const code = "snapshot-missing"
 	none := lacking(".snapshot")
 	expect(t, "without producers", "p", "!"+code, none, cleanShutdown)
-	expect(t, "with a producer", "a", code, none, cleanShutdown)
-	expect(t, "in a quick check", "a", code, none, cleanShutdown, quickly)
+	expect(t, "with a producer", "A", code, none, cleanShutdown)
+	expect(t, "in a quick check", "A", code, none, cleanShutdown, quickly)
 }
 
 func TestAWrongBaseOffsetIsNotBlamedOnASnapshot(t *testing.T) {
 	for offset := range int64(8) {
 		for _, bit := range []int{1, 4, 12, 32, 50} {
 			wrong := offset ^ 1<<bit
-			expect(t, fmt.Sprint(offset, " as ", wrong), "iii|iii|iii", "error|!snapshot-mismatch", movedTo(offset, wrong))
+			expect(t, fmt.Sprint(offset, " as ", wrong), "***|***|***", "error|!snapshot-mismatch", movedTo(offset, wrong))
 		}
 	}
 }
@@ -139,5 +139,5 @@ func TestSnapshotIsNotBlamedForAnUnverifiedHeader(t *testing.T) {
 	const attributesLowByte, transactional = 22, 0x10
 	flipped := func(s *scene) { s.files[fullName("0.log")][attributesLowByte] ^= transactional }
 	producerExpired := withFile("3.snapshot", batchtest.Snapshot())
-	expect(t, "a flipped bit", "ipp", "transaction-open|!snapshot-mismatch", flipped, producerExpired, atDepth(Headers))
+	expect(t, "a flipped bit", "*pp", "transaction-open|!snapshot-mismatch", flipped, producerExpired, atDepth(Headers))
 }

@@ -29,14 +29,14 @@ func indexExhibits() []exhibit {
 				copy(data[12:], batchtest.AppendTimeIndex(nil, 8, stale...))
 			})}
 	}
-	lostMarker := func(name, script string, entry batchtest.AbortedTxn) exhibit {
-		return exhibit{code: finding.TxnMarkerMissing, name: name, tree: built(transactionalPartition(script, entry), nil), targets: []string{"t-0"},
+	lostMarker := func(name, drawing string, entry batchtest.AbortedTxn) exhibit {
+		return exhibit{code: finding.TxnMarkerMissing, name: name, tree: built(transactionalPartition(drawing, entry), nil), targets: []string{"t-0"},
 			file: "t-0/00000000000000000000.txnindex", severity: finding.Error, quiet: true}
 	}
 	return []exhibit{
-		lostMarker("an abort marker", "aa.b", aborted('a', 0, 2, 3)),
-		lostMarker("an abort marker before a commit", "a.a+", aborted('a', 0, 1, 2)),
-		lostMarker("a commit marker before an abort", "a.aA", aborted('a', 2, 3, 4)),
+		lostMarker("an abort marker", "AA.B'", aborted(1, 0, 2, 3)),
+		lostMarker("an abort marker before a commit", "A.A+", aborted(1, 0, 1, 2)),
+		lostMarker("a commit marker before an abort", "A.A-", aborted(1, 2, 3, 4)),
 
 		{code: finding.IndexMissing, name: "first segment", tree: small(func(t tree) { delete(t, seg0+".index") }), file: seg0 + ".index", position: -1, slot: -1, severity: finding.Warning, quiet: true},
 		{code: finding.IndexMissing, name: "newest segment", tree: small(func(t tree) { delete(t, seg8+".index") }), file: seg8 + ".index", position: -1, slot: -1, severity: finding.Warning, quiet: true},

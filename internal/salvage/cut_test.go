@@ -25,30 +25,32 @@ func cutOf(first, last int64, paths ...string) call {
 func TestCutRules(t *testing.T) {
 	const none = -1
 	for _, c := range []struct {
-		name, log, replica string
-		first, last        int64
-		want               string
-		extendedTo         Offset
-		lost               int64
+		name, log   string
+		harms       []harm
+		replica     string
+		first, last int64
+		want        string
+		extendedTo  Offset
+		lost        int64
 	}{
-		{"across segments", "a=1 b=1 | c=1 d=1", "", 1, 2, "1:b=1 2:c=1", none, 0},
-		{"beyond the end", "a=1 b=1", "", 1, 9, "1:b=1", none, 0},
-		{"a commit", "1:a=1 b=1 | 1+ c=1", "", 0, 0, "0:a=1 1:b=1", 2, 0},
-		{"an abort", "1:a=1 1:b=1 c=1 1- d=1", "", 1, 2, "2:c=1", 3, 0},
-		{"a transaction that begins in the extension", "1:a=1 2:b=1 1+ 2+", "", 0, 0, "0:a=1", 2, 0},
-		{"a transaction that never ends", "a=1 1:b=1 c=1 d=1", "", 0, 1, "0:a=1", none, 0},
-		{"one that ends, beside one that doesn't", "1:a=1 2:b=1 1+ c=1", "", 0, 1, "0:a=1", 2, 0},
-		{"a range that ends in a gap", "1:a=1 . . 1+ b=1", "", 0, 1, "0:a=1", 3, 0},
-		{"damage just outside", "a=1 b=1~ c=1 d=1~ e=1", "", 2, 2, "2:c=1", none, 0},
-		{"a damaged end of the log", "a=1 b=1 c=1~", "", 0, 1, "0:a=1 1:b=1", none, 0},
-		{"damage across the start", "a=1 b=1! c=1! d=1", "", 2, 3, "3:d=1", none, 1},
-		{"damage across the end", "a=1 b=1! c=1! d=1", "", 0, 1, "0:a=1", none, 1},
-		{"only damage", "a=1 b=1~ c=1", "", 1, 1, "", none, 1},
-		{"a lost marker after the range", "1:a=1 b=1 1-! 1:c=1 1+", "", 0, 1, "1:b=1", 2, 1},
-		{"damage that a replica lacks", "a=1~ b=1 c=1~ d=1 e=1", "a=1 b=1 c=1 d=1 e=1", 1, 3, "1:b=1 2:c=1 3:d=1", none, 0},
+		{"across segments", "a=1 b=1 | c=1 d=1", nil, "", 1, 2, "1:b=1 2:c=1", none, 0},
+		{"beyond the end", "a=1 b=1", nil, "", 1, 9, "1:b=1", none, 0},
+		{"a commit", "A=1 b=1 | + c=1", nil, "", 0, 0, "0:a=1 1:b=1", 2, 0},
+		{"an abort", "A=1 B=1 c=1 - d=1", nil, "", 1, 2, "2:c=1", 3, 0},
+		{"a transaction that begins in the extension", "A=1 B=1' + +'", nil, "", 0, 0, "0:a=1", 2, 0},
+		{"a transaction that never ends", "a=1 B=1 c=1 d=1", nil, "", 0, 1, "0:a=1", none, 0},
+		{"one that ends, beside one that doesn't", "A=1 B=1' + c=1", nil, "", 0, 1, "0:a=1", 2, 0},
+		{"a range that ends in a gap", "A=1 . . + b=1", nil, "", 0, 1, "0:a=1", 3, 0},
+		{"damage just outside", "a=1 b=1! c=1 d=1! e=1", []harm{wrongLastBytes, wrongLastBytes}, "", 2, 2, "2:c=1", none, 0},
+		{"a damaged end of the log", "a=1 b=1 c=1!", []harm{wrongLastBytes}, "", 0, 1, "0:a=1 1:b=1", none, 0},
+		{"damage across the start", "a=1 b=1! c=1! d=1", nil, "", 2, 3, "3:d=1", none, 1},
+		{"damage across the end", "a=1 b=1! c=1! d=1", nil, "", 0, 1, "0:a=1", none, 1},
+		{"only damage", "a=1 b=1! c=1", []harm{wrongLastBytes}, "", 1, 1, "", none, 1},
+		{"a lost marker after the range", "A=1 b=1 -! C=1 +", nil, "", 0, 1, "1:b=1", 2, 1},
+		{"damage that a replica lacks", "a=1! b=1 c=1! d=1 e=1", []harm{wrongLastBytes, wrongLastBytes}, "a=1 b=1 c=1 d=1 e=1", 1, 3, "1:b=1 2:c=1 3:d=1", none, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			paths := []string{replicaOf(t, c.log)}
+			paths := []string{harmedReplicaOf(t, c.log, c.harms)}
 			if c.replica != "" {
 				paths = append(paths, replicaOf(t, c.replica))
 			}

@@ -35,7 +35,7 @@ func salvageWithWrongByte(t *testing.T, log string, position int) result {
 // A marker can be malformed although its checksum is valid. Whichever byte of its record is wrong, leaving the marker
 // out must not give its transaction the outcome of the producer's next one.
 func TestAMalformedMarkerIsReplaced(t *testing.T) {
-	for log, want := range map[string]string{"1:a=1 1- 1:b=1 1+": "2:b=1", "1:a=1 1+ 1:b=1 1-": "0:a=1"} {
+	for log, want := range map[string]string{"A=1 - B=1 +": "2:b=1", "A=1 + B=1 -": "0:a=1"} {
 		refused := 0
 		for position := recordbatch.HeaderSize; position < markerSize; position++ {
 			r := salvageWithWrongByte(t, log, position)
@@ -56,8 +56,8 @@ func TestAMalformedMarkerIsReplaced(t *testing.T) {
 // A malformed marker costs the same offsets as a marker with a wrong checksum, even if another gap follows.
 func TestAMalformedMarkerLosesOnlyItsOwnOffset(t *testing.T) {
 	const keyVersion = recordbatch.HeaderSize + 5
-	summary := salvageWithWrongByte(t, "1:a=1 1- b=1 . c=1", keyVersion).summaries[0]
-	want := salvage(t, call{Paths: []string{replicaOf(t, "1:a=1 1-! b=1 . c=1")}}).summaries[0]
+	summary := salvageWithWrongByte(t, "A=1 - b=1 . c=1", keyVersion).summaries[0]
+	want := salvage(t, call{Paths: []string{replicaOf(t, "A=1 -! b=1 . c=1")}}).summaries[0]
 	if summary.LostOffsets != want.LostOffsets || summary.Gaps != want.Gaps {
 		t.Errorf("got %+v, but with a wrong checksum %+v", summary, want)
 	}

@@ -12,10 +12,10 @@ func TestAMarkerIsOnlyLostAtAnOffsetThatExisted(t *testing.T) {
 		log, gone          string
 		watermark, markers int64
 	}{
-		"no proof":                      {"2:x=1 2- 1:a=1 b=1 1+!", ".snapshot", 0, 0},
-		"a snapshot":                    {"2:x=1 2- 1:a=1 b=1 1+!", "none", 0, 1},
-		"an abort":                      {"2:x=1 1:a=1 b=1 2-! 1+!", ".snapshot", 0, 1},
-		"an abort and a high watermark": {"2:x=1 1:a=1 b=1 2-! 1+!", ".snapshot", 5, 2},
+		"no proof":                      {"X=1' -' A=1 b=1 +!", ".snapshot", 0, 0},
+		"a snapshot":                    {"X=1' -' A=1 b=1 +!", "none", 0, 1},
+		"an abort":                      {"X=1' A=1 b=1 -'! +!", ".snapshot", 0, 1},
+		"an abort and a high watermark": {"X=1' A=1 b=1 -'! +!", ".snapshot", 5, 2},
 	} {
 		dir := replicaOf(t, c.log, c.gone)
 		for file, content := range map[string]string{
