@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -41,42 +42,111 @@ func (cl *Cluster) Delete(topic string) {
 	})
 }
 
-// Move gives partition 0 of a topic to some brokers, and returns when the first of them leads it.
-func (cl *Cluster) Move(topic string, replicas ...int32) {
+// Placement has the brokers of partition 0 of each topic, the preferred leader first.
+type Placement map[string][]int32
+
+// Topics returns the names of the topics in order.
+func (p Placement) Topics() []string { return slices.Sorted(maps.Keys(p)) }
+
+// CreateOn creates topics with one partition each. It doesn't wait for their leaders.
+func (cl *Cluster) CreateOn(placement Placement, config map[string]string) {
 	cl.tb.Helper()
+	r := kmsg.NewPtrCreateTopicsRequest()
+	for _, name := range placement.Topics() {
+		topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
+		topic.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: placement[name]}}
+		for key, value := range config {
+			topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
+		}
+		r.Topics = append(r.Topics, topic)
+	}
 	cl.administer(func(ctx context.Context, client *kgo.Client) error {
-		r := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-		r.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: replicas}}}}
 		answer, err := r.RequestWith(ctx, client)
 		if err != nil {
 			return err
 		}
-		if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
-			return err
+		for _, topic := range answer.Topics {
+			if topic.ErrorCode != kerr.TopicAlreadyExists.Code { // an attempt that timed out has created it
+				err = cmp.Or(err, kerr.ErrorForCode(topic.ErrorCode))
+			}
 		}
-		return cmp.Or(kerr.ErrorForCode(answer.Topics[0].Partitions[0].ErrorCode), elect(ctx, client, topic, replicas))
+		return err
 	})
 }
 
-// elect asks for the preferred leader, and returns an error unless the replicas are as wanted by now.
-func elect(ctx context.Context, client *kgo.Client, topic string, replicas []int32) error {
+// Move gives partition 0 of a topic to some brokers, and returns when the first of them leads it.
+func (cl *Cluster) Move(topic string, replicas ...int32) {
+	cl.tb.Helper()
+	cl.MoveAll(Placement{topic: replicas})
+}
+
+// MoveAll is Move for several topics at once.
+func (cl *Cluster) MoveAll(placement Placement) {
+	cl.tb.Helper()
+	r := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	for topic, replicas := range placement {
+		partitions := []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: replicas}}
+		r.Topics = append(r.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: topic, Partitions: partitions})
+	}
+	cl.administer(func(ctx context.Context, client *kgo.Client) error {
+		answer, err := r.RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		err = kerr.ErrorForCode(answer.ErrorCode)
+		for _, topic := range answer.Topics {
+			err = cmp.Or(err, kerr.ErrorForCode(topic.Partitions[0].ErrorCode))
+		}
+		return err
+	})
+	cl.administer(func(ctx context.Context, client *kgo.Client) error { return elect(ctx, client, placement) })
+}
+
+// elect asks for the preferred leaders, and returns an error unless the replicas are as wanted by now.
+func elect(ctx context.Context, client *kgo.Client, placement Placement) error {
 	election := kmsg.NewPtrElectLeadersRequest()
-	election.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: topic, Partitions: []int32{0}}}
+	r := kmsg.NewPtrMetadataRequest()
+	for topic := range placement {
+		election.Topics = append(election.Topics, kmsg.ElectLeadersRequestTopic{Topic: topic, Partitions: []int32{0}})
+		r.Topics = append(r.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
+	}
 	if _, err := election.RequestWith(ctx, client); err != nil {
 		return err
 	}
-	r := kmsg.NewPtrMetadataRequest()
-	r.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
 	answer, err := r.RequestWith(ctx, client.SeedBrokers()[0])
 	if err != nil {
 		return err
 	}
-	for _, p := range answer.Topics[0].Partitions {
-		if p.Partition == 0 && p.Leader == replicas[0] && slices.Equal(p.Replicas, replicas) {
-			return nil
+	for _, topic := range answer.Topics {
+		replicas := placement[*topic.Topic]
+		isPlaced := func(p kmsg.MetadataResponseTopicPartition) bool {
+			return p.Partition == 0 && p.Leader == replicas[0] && slices.Equal(p.Replicas, replicas)
+		}
+		if !slices.ContainsFunc(topic.Partitions, isPlaced) {
+			return fmt.Errorf("%s is not yet led by broker %d: %+v", *topic.Topic, replicas[0], topic.Partitions)
 		}
 	}
-	return fmt.Errorf("%s is not yet led by broker %d: %+v", topic, replicas[0], answer.Topics[0].Partitions)
+	return nil
+}
+
+// DeleteRecords advances the log start of partition 0 of each topic to an offset.
+func (cl *Cluster) DeleteRecords(logStarts map[string]int64) {
+	cl.tb.Helper()
+	r := kmsg.NewPtrDeleteRecordsRequest()
+	for topic, offset := range logStarts {
+		partitions := []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}}
+		r.Topics = append(r.Topics, kmsg.DeleteRecordsRequestTopic{Topic: topic, Partitions: partitions})
+	}
+	cl.administer(func(ctx context.Context, client *kgo.Client) error {
+		answer, err := r.RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		for _, topic := range answer.Topics {
+			err = cmp.Or(err, kerr.ErrorForCode(topic.Partitions[0].ErrorCode))
+		}
+		return err
+	})
 }
 
 // administer repeats a request until it succeeds.

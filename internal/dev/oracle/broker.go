@@ -3,6 +3,7 @@
 package oracle
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,6 +16,10 @@ import (
 
 // BrokerOpts configure a broker and what to do with it.
 type BrokerOpts struct {
+	// Release is the broker's release, from 3.9 on, if it isn't that of KafkaVersion.
+	Release string
+	// RemoteStore turns tiered storage on. It is the directory in which Kafka's LocalTieredStorage keeps the uploads.
+	RemoteStore string
 	// Format formats the log dir first; formatting it again is harmless.
 	Format bool
 	// Create lists the topics to create, Produce the records to write.
@@ -51,6 +56,8 @@ type BrokerOpts struct {
 	// existing are topics to wait for, even if the broker doesn't list them yet.
 	existing []string
 }
+
+func (o BrokerOpts) release() string { return cmp.Or(o.Release, KafkaVersion()) }
 
 // Topic is a topic to create.
 type Topic struct {
@@ -178,12 +185,13 @@ func (c *Client) consume(r *BrokerReport, opts BrokerOpts, brokers ...*broker) e
 	return err
 }
 
-// format formats a log dir. more are flags of Kafka's tool.
-func (c *Client) format(root, properties string, more ...string) error {
-	if err := os.MkdirAll(root, 0o755); err != nil {
-		return err
+// format formats a log dir, or several with commas between them. more are flags of Kafka's tool.
+func (h harness) format(root, properties string, more ...string) error {
+	for dir := range strings.SplitSeq(root, ",") {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return err
+		}
 	}
-	h := c.server.harness
 	args := append([]string{"kafka.tools.StorageTool", "format", "--ignore-formatted", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", properties}, more...)
 	out, err := exec.Command(h.java, h.jvmArgs(args...)...).CombinedOutput()
 	if err != nil {

@@ -47,6 +47,9 @@ func brokerProperties(root string, ports []int, opts BrokerOpts) []byte {
 		"log.initial.task.delay.ms":                        "3600000",
 		"auto.create.topics.enable":                        "false",
 	}
+	if opts.RemoteStore != "" {
+		maps.Copy(p, tieredProperties(opts.RemoteStore))
+	}
 	maps.Copy(p, opts.Properties)
 	if opts.Dynamic {
 		p["controller.quorum.bootstrap.servers"] = voterID.ReplaceAllString(p["controller.quorum.voters"], "")

@@ -53,8 +53,26 @@ func (c *Client) startBroker(root string, opts BrokerOpts) (_ *broker, err error
 	return b, nil
 }
 
+// harnessFor returns the harness that has the jars for a broker with these options.
+func (c *Client) harnessFor(opts BrokerOpts) (h harness, err error) {
+	h = c.server.harness
+	if opts.release() != KafkaVersion() {
+		if h, err = buildEarlier(opts.release()); err != nil {
+			return harness{}, err
+		}
+	}
+	if opts.RemoteStore == "" {
+		return h, nil
+	}
+	return h.withLocalTieredStorage(opts.release())
+}
+
 func (c *Client) launch(b *broker, opts BrokerOpts) error {
-	ports, err := opts.ports, error(nil)
+	h, err := c.harnessFor(opts)
+	if err != nil {
+		return err
+	}
+	ports := opts.ports
 	if ports == nil {
 		if ports, err = FreePorts(2); err != nil {
 			return err
@@ -86,7 +104,7 @@ func (c *Client) launch(b *broker, opts BrokerOpts) error {
 		case opts.Dynamic:
 			quorum = []string{"--standalone"}
 		}
-		if err := c.format(b.root, properties, quorum...); err != nil {
+		if err := h.format(b.root, properties, quorum...); err != nil {
 			return err
 		}
 	}
@@ -104,7 +122,6 @@ func (c *Client) launch(b *broker, opts BrokerOpts) error {
 		return err
 	}
 	defer out.Close() // the child process has its own
-	h := c.server.harness
 	b.cmd = exec.Command(h.java, h.jvmArgs("-Djava.io.tmpdir="+b.tmp,
 		"oracle.Oracle", "broker", "--parent", strconv.Itoa(os.Getpid()), properties)...)
 	b.cmd.Stdout, b.cmd.Stderr = out, out

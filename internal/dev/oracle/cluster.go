@@ -24,8 +24,8 @@ type Cluster struct {
 
 // ClusterUp starts a broker on each log dir, and returns when the records of opts
 // are written and all replicas are in sync. With opts.Format it first formats the
-// log dirs, for the nodes 1, 2 and so on. The brokers are killed at the end of the
-// test.
+// log dirs, for the nodes 1, 2 and so on. A broker with several disks has commas
+// between its log dirs. The brokers are killed at the end of the test.
 func (c *Client) ClusterUp(opts BrokerOpts, roots ...string) *Cluster {
 	c.tb.Helper()
 	cluster := &Cluster{tb: c.tb, client: c}

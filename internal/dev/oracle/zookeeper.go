@@ -18,7 +18,8 @@ import (
 // Their values must have no spaces.
 func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ...string) *Cluster {
 	c.tb.Helper()
-	h, err := buildEarlier("3.9.1")
+	opts.Release = "3.9.1"
+	h, err := buildEarlier(opts.Release)
 	if err != nil {
 		c.tb.Fatal(err)
 	}
@@ -35,7 +36,6 @@ func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ..
 	properties := map[string]string{"zookeeper.connect": address, "zookeeper.connection.timeout.ms": "60000"}
 	maps.Copy(properties, opts.Properties)
 	opts.Properties, opts.InSync = properties, true
-	starter := &Cluster{tb: c.tb, client: &Client{tb: c.tb, server: &server{harness: h}}}
 	cluster := &Cluster{tb: c.tb, client: c}
 	for name := range all {
 		if path.Dir(name) == "/brokers/topics" {
@@ -43,7 +43,8 @@ func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ..
 		}
 	}
 	for _, root := range roots {
-		cluster.nodes = append(cluster.nodes, starter.start(root, opts))
+		cluster.options = append(cluster.options, opts)
+		cluster.nodes = append(cluster.nodes, cluster.start(root, opts))
 	}
 	cluster.consume(opts)
 	return cluster
