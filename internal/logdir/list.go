@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -90,6 +91,8 @@ type listing struct {
 	files  []Entry // regular files, also through links, by name
 	dirs   []Entry // directories, also through links, by name
 	issues []Issue
+
+	dirIsInside map[string]bool // caches leadsInside for the directories into which links lead
 }
 
 // readDir lists a directory. The error is about the directory itself; entries read
@@ -172,11 +175,38 @@ func (l *listing) follow(dir string, entry *Entry) (fs.FileInfo, error) {
 		}
 		return nil, err
 	}
-	if !l.fs.leadsInside(dir, entry.Path) {
+	if !l.linkLeadsInside(dir, entry) {
 		l.addIssue(entry.Path, LeadsOutside,
 			fmt.Errorf("symbolic link to %q, outside of the directory; it is followed", link))
 	}
 	return info, nil
+}
+
+// linkLeadsInside reports whether a link leads to dir, or below it. Resolving a path takes a system call for each of
+// its elements. So if several links name files of one directory, as in a repair's draft, that is resolved only once.
+func (l *listing) linkLeadsInside(dir string, entry *Entry) bool {
+	if !isAbsolutePathOfFile(entry.Link) {
+		return l.fs.leadsInside(dir, entry.Path)
+	}
+	targetDir, _ := filepath.Split(entry.Link) // filepath.Dir would resolve "LINK/.." wrongly
+	inside, known := l.dirIsInside[targetDir]
+	if !known {
+		inside = l.fs.leadsInside(dir, targetDir)
+		if l.dirIsInside == nil {
+			l.dirIsInside = map[string]bool{}
+		}
+		l.dirIsInside[targetDir] = inside
+	}
+	return inside
+}
+
+// isAbsolutePathOfFile reports whether path is absolute and names a regular file, and not another link.
+func isAbsolutePathOfFile(path string) bool {
+	if !filepath.IsAbs(path) {
+		return false
+	}
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode().IsRegular()
 }
 
 // withoutPath returns the cause of a path error, because the path is reported

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -316,6 +317,45 @@ func TestSymlinks(t *testing.T) {
 	}
 	if kinds[logdir.LeadsOutside] != 1 || kinds[logdir.Unreadable] != 2 {
 		t.Errorf("%v", p.Issues)
+	}
+}
+
+// A link leads outside if its final target does, however the link is written.
+func TestLinksThatLeadOutside(t *testing.T) {
+	root := write(t, t.TempDir(), "t-0/00000000000000000000.log", "t-0/file", "elsewhere/file", "elsewhere/deep/file")
+	links := []struct {
+		from, to string
+		outside  bool
+	}{
+		{from: "alias", to: root + "/t-0"},
+		{from: "elsewhere/back", to: root + "/t-0/file"},
+		{from: "t-0/absolute", to: root + "/t-0/file"},
+		{from: "t-0/relative", to: "file"},
+		{from: "t-0/through-alias", to: root + "/alias/file"},
+		{from: "t-0/out-and-back", to: root + "/elsewhere/back"},
+		{from: "t-0/out", to: root + "/elsewhere/file", outside: true},
+		{from: "t-0/out-again", to: root + "/elsewhere/file", outside: true},
+		{from: "t-0/out-relative", to: "../elsewhere/file", outside: true},
+		{from: "t-0/through-link", to: root + "/t-0/out", outside: true},
+		{from: "t-0/deep", to: root + "/elsewhere/deep", outside: true},
+		{from: "t-0/above-deep", to: root + "/t-0/deep/../file", outside: true},
+	}
+	for _, link := range links {
+		if err := os.Symlink(link.to, filepath.Join(root, link.from)); err != nil || runtime.GOOS == "windows" {
+			t.Skip("needs the symbolic links of Unix: ", err)
+		}
+	}
+	p, err := logdir.Disk.Partition(filepath.Join(root, "t-0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, link := range links {
+		reported := slices.ContainsFunc(p.Issues, func(i logdir.Issue) bool {
+			return i.Kind == logdir.LeadsOutside && i.Path == filepath.Join(root, link.from)
+		})
+		if reported != link.outside {
+			t.Errorf("%s: reported as leading outside: %v", link.from, reported)
+		}
 	}
 }
 

@@ -37,14 +37,15 @@ func Open(path string) (*File, int64, error) {
 	if !disk && !info.Mode().IsRegular() {
 		return nil, 0, fmt.Errorf("%s: is a %s, not a file", path, TypeName(info.Mode()))
 	}
-	f, err := os.Open(path)
+	f, err := openFile(path)
 	if err != nil {
 		return nil, 0, err
 	}
-	// For a disk, the system reports a size of 0.
-	size, err := f.Seek(0, io.SeekEnd)
-	if err == nil {
-		info, err = f.Stat()
+	var size int64
+	if disk { // Stat reports a size of 0 for it
+		size, err = f.Seek(0, io.SeekEnd)
+	} else if info, err = f.Stat(); err == nil {
+		size = info.Size()
 	}
 	if err != nil {
 		_ = f.Close()
