@@ -158,7 +158,7 @@ func (r *Reader[E]) slot(n int) ([]byte, error) {
 	p := &r.pages[r.oldest]
 	r.oldest = (r.oldest + 1) % cachePages
 	if p.bytes == nil {
-		p.bytes = make([]byte, perPage*width)
+		p.bytes = make([]byte, min(perPage, r.slots)*width)
 	}
 	p.number = 0 // don't find this page again if reading fails
 	first := number * perPage

@@ -164,10 +164,10 @@ func (insp *inspector) prefixChecksum(p *polynomial, s *sums, position int64) (u
 // page returns the rest of a cached page, from position on.
 func (insp *inspector) page(position int64) ([]byte, error) {
 	if insp.ranges.pages == nil {
-		insp.ranges.pages = make([]page, pageCount)
+		insp.ranges.pages = make([]page, min(pageCount, insp.end/pageSize+1))
 	}
 	number, in := position/pageSize+1, position%pageSize
-	p := &insp.ranges.pages[number%pageCount]
+	p := &insp.ranges.pages[number%int64(len(insp.ranges.pages))]
 	if p.number != number {
 		if p.bytes == nil {
 			p.bytes = make([]byte, pageSize)

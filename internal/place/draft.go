@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 )
 
 // Draft is a private directory in which a repair prepares a partition without changing the
@@ -42,6 +43,9 @@ func (d Draft) Remove(name string) error {
 	return nil
 }
 
+// draftWriters are reused, because most files of a draft are far smaller than the buffer.
+var draftWriters = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 256<<10) }}
+
 // Write makes a new file, which replaces whatever has its name.
 func (d Draft) Write(name string, content func(io.Writer) error) error {
 	if err := d.Remove(name); err != nil {
@@ -51,7 +55,9 @@ func (d Draft) Write(name string, content func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	w := bufio.NewWriterSize(f, 256<<10)
+	w := draftWriters.Get().(*bufio.Writer)
+	defer draftWriters.Put(w)
+	w.Reset(f)
 	if err = content(w); err == nil {
 		err = w.Flush()
 	}
