@@ -6,4 +6,4 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-func TestMain(m *testing.M) { fixture.RunUncached(m) }
+func TestMain(m *testing.M) { fixture.Run(m) }

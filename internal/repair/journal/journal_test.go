@@ -171,7 +171,7 @@ func (d day) repaired() map[string]string {
 
 func TestMain(m *testing.M) {
 	syscall.Umask(0o022)
-	fixture.RunUncached(m)
+	fixture.RunOnDisk(m)
 }
 
 func TestApplyAndUndo(t *testing.T) {
