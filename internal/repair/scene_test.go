@@ -313,6 +313,7 @@ func (s *scene) leaders(output string) *scene {
 	s.options.Leaders, err = described.Read(strings.NewReader(output))
 	s.Must(err)
 	s.options.LeadersFile = s.at("saved-leaders")
+	s.opening.Leaders = s.options.Leaders
 	return s
 }
 

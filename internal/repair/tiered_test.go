@@ -202,3 +202,57 @@ func TestAnUnknownSettingCountsAsTieredOnATieredBroker(t *testing.T) {
 
 	withCache().write("0"+leaderEpochs, garbage).repair().leaves("0"+leaderEpochs, garbage)
 }
+
+// With ZooKeeper and without --leaders, no file has the topic's settings.
+func TestAPatternGivesUpNothingThatMayBeRemote(t *testing.T) {
+	const config = "remote.log.storage.system.enable=true"
+	brokers := map[string]struct {
+		prepare     func(*scene) *scene
+		usesTiering bool
+	}{
+		"no sign of tiering": {func(s *scene) *scene { return s }, false},
+		"an index cache":     {func(s *scene) *scene { return s.write("0/remote-log-index-cache/x", "") }, true},
+		"__remote_log_metadata": {func(s *scene) *scene {
+			return s.write("0/__remote_log_metadata-0/"+logdir.FileName(0, logdir.KindLog), "")
+		}, true},
+		"its configuration": {func(s *scene) *scene { return s.config("zookeeper.connect=a:1", "broker.id=0", config) }, true},
+		"a cache on its other disk": {func(s *scene) *scene {
+			s.write("other/meta.properties", s.content("0/meta.properties")).write("other/remote-log-index-cache/x", "")
+			s.write("other"+recoveryPoints, "0\n0\n")
+			s.paths = append(s.paths, s.at("other"))
+			return s
+		}, true},
+	}
+	faults := map[string]struct {
+		damage      func(*scene) *scene
+		mayBeRemote bool
+	}{
+		"a closed segment is damaged":   {func(s *scene) *scene { return s.zero(0, 3) }, true},
+		"the first segment is gone":     {func(s *scene) *scene { return s.remove("0/t-0/*00.*") }, true},
+		"the directory is gone":         {func(s *scene) *scene { return s.remove("0/t-0") }, true},
+		"the active segment is damaged": {func(s *scene) *scene { return s.zero(0, 7) }, false},
+	}
+	for brokerName, broker := range brokers {
+		for faultName, fault := range faults {
+			t.Run(brokerName+", and "+faultName, func(t *testing.T) {
+				s := fault.damage(broker.prepare(zooKeeper(t, "abc|def|ghi")))
+				givesUp := func(pattern string) bool {
+					s.options.AcceptLoss = []string{pattern}
+					return len(s.plan().Losses) > 0
+				}
+				needsName := broker.usesTiering && fault.mayBeRemote
+				choices := s.plan().decision().Choices
+				repairtest.Mentions(t, choices[len(choices)-1].Instruction, "tiered storage", needsName)
+				repairtest.Equal(t, "a pattern gives it up", givesUp("*"), !needsName)
+				repairtest.Equal(t, "its name gives it up", givesUp("t-0"), true)
+			})
+		}
+	}
+}
+
+func TestTheDownloadForANewDiskNeedsNoFurtherQuestion(t *testing.T) {
+	s := kraft(t, "abc|de").tiered().newDisk(0)
+	s.leaders("Topic: t PartitionCount: 1 ReplicationFactor: 1 Configs: remote.storage.enable=true\n" +
+		"Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0 Elr: LastKnownElr:\n")
+	s.plan().offers(byHand, fromBackup+" --fill", giveUp)
+}

@@ -56,10 +56,17 @@ func (s *ServerProperties) Migrates() bool {
 	return strings.EqualFold(s.Settings["zookeeper.metadata.migration.enable"], "true")
 }
 
+// EnablesTiering reports whether the broker uses tiered storage.
+func (s *ServerProperties) EnablesTiering() bool {
+	return strings.EqualFold(s.Settings[tieringSetting], "true")
+}
+
+const tieringSetting = "remote.log.storage.system.enable"
+
 // LacksTiering reports whether the file shows that the broker has no tiered storage. It is false for the file of a
 // controller, or for a fragment that doesn't show that the node is a broker.
 func (s *ServerProperties) LacksTiering() bool {
-	enabled := s.Settings["remote.log.storage.system.enable"]
+	enabled := s.Settings[tieringSetting]
 	return (slices.Contains(s.Roles(), "broker") || s.UsesZooKeeper()) && (enabled == "" || strings.EqualFold(enabled, "false"))
 }
 

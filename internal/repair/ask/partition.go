@@ -47,9 +47,12 @@ func (q Partition) acceptLoss(reason string) advice.Step {
 // the choice, which says when to take it, so the output doesn't repeat it as advice.
 func (q Partition) recommendLoss(d *decision.Decision, reason string) {
 	// Without a recommendation, the partition is also left out of the command that answers for many partitions.
-	if q.remote().AtStake() != nil {
+	if remote := q.remote(); remote.NeedsConsent() {
 		d.Choices = append(d.Choices, q.acceptLoss(reason))
 		d.Advice = remoteFirst
+		if !remote.Tiered() {
+			d.Advice = "first find out whether the topic is tiered"
+		}
 		return
 	}
 	d.Recommended, d.AnswerFlags = q.acceptLoss(reason), q.acceptFlags()
@@ -62,10 +65,26 @@ const lastResort = "only if no other replica or backup has the records, accept t
 
 func (q Partition) fromBackup() advice.Step {
 	reason := "if you have a backup, restore the records from it, which loses nothing"
+	flags := advice.Run("--from").With(advice.Placeholder("BACKUP"))
 	if remote := q.remote(); remote.AtStake() != nil {
 		reason = download(remote, q.Seen.Name.String())
+		if fill := fillFlags(q.Seen.Local()...); fill != nil {
+			reason += ". With --fill, you confirm that the disk is new"
+			flags = flags.WithFlags(fill)
+		}
 	}
-	return q.Commands.Apply(reason, advice.Literal("--from"), advice.Placeholder("BACKUP"))
+	return q.Commands.Apply(reason, flags...)
+}
+
+// fillFlags returns --fill for each of these replicas whose log dir no broker has stored a topic in, as on a new disk.
+// A repair only writes to such a log dir if the operator names it, because the real disk may just not be mounted.
+func fillFlags(replicas ...*survey.Replica) (flags advice.Command) {
+	for _, r := range replicas {
+		if survey.IsEmpty(r.LogDir.Evidence.Listing) {
+			flags = flags.Args("--fill").Paths(r.LogDir.Path)
+		}
+	}
+	return flags
 }
 
 // fromRunning returns the choice that takes records from the leader, or from the other replicas of

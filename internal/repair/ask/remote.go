@@ -77,8 +77,9 @@ func (q Partition) remoteCaution() string {
 		return ". Caution: Kafka then deletes " + remoteText(remote.Orphans) + " from remote storage"
 	case remote.Hidden != nil:
 		return ". Caution: consumers then skip " + remoteText(remote.Hidden) + " even if remote storage has them, as long as the broker keeps the repaired segment"
-	case !remote.Tiered() && tiered.SettingUnknown(q.Cluster.Store, q.Seen):
-		return ". Caution: this broker uses tiered storage. If the topic does too, this can hide its remote records, so give --leaders first, which shows that"
+	case remote.IfTiered != nil:
+		return ". Caution: this broker uses tiered storage. If the topic does too, consumers then lose " + remoteText(remote.IfTiered) +
+			" even if remote storage has them. The complete output of kafka-topics.sh --describe, given with --leaders, shows whether it does"
 	}
 	return ""
 }

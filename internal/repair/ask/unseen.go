@@ -60,12 +60,7 @@ func (q Partition) offerWhileLed(d *decision.Decision, r *survey.Replica, electi
 		d.ShortAdvice = "keep this broker from being elected"
 		return
 	}
-	var flags advice.Command
-	// No broker has stored a topic in this log dir, as on a new disk, so the command must name it with --fill.
-	if survey.IsEmpty(r.LogDir.Evidence.Listing) {
-		flags = advice.Run("--fill").Paths(r.LogDir.Path)
-	}
-	d.Choices = []advice.Step{q.fromRunning(flags...), preventElection}
+	d.Choices = []advice.Step{q.fromRunning(fillFlags(r)...), preventElection}
 	d.Advice = "copy the leader's replica first"
 	d.ShortAdvice = fmt.Sprintf("copy the partition from its leader, broker %d", q.Seen.RunningLeader)
 }

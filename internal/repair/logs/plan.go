@@ -71,7 +71,7 @@ func newPlanner(seen *survey.Partition, in Inputs) *planner {
 	leaderHasRecords := seen.RunningLeader >= 0 && !ask.HasBackup(seen)
 	terms.Remote = tiered.Of(in.Cluster.Store, seen)
 	// Whoever gives a pattern may not have seen the caution about this partition's remote records.
-	meantForIt := in.Answers.AcceptLossByName || terms.Remote.AtStake() == nil
+	meantForIt := in.Answers.AcceptLossByName || !terms.Remote.NeedsConsent()
 	terms.LossAccepted = in.Answers.AcceptLoss && meantForIt && !leaderHasRecords
 	return &planner{
 		in: in, seen: seen, terms: terms, partition: partition,

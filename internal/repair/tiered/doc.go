@@ -7,5 +7,6 @@
 //     the orphans: segments from before the first epoch, and segments after the end of the log.
 //
 // So a repaired log begins after the offsets that are only remote, and its history reaches back to the log start. Where
-// that isn't possible, the operator must give the remote records up by naming the partition with --accept-loss.
+// that isn't possible, the operator must give the remote records up by naming the partition with --accept-loss. The same
+// applies on a broker with tiered storage if nothing shows the topic's settings, as with ZooKeeper.
 package tiered

@@ -6,14 +6,17 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/remotelog"
 )
 
@@ -26,6 +29,9 @@ type Remote struct {
 	// Hidden are the lost local offsets that remote storage may have, and Orphans the remote offsets that a repaired log
 	// would make Kafka delete. The last orphan is at the highest possible offset if their end is unknown.
 	Hidden, Orphans offsets.Spans
+	// IfTiered are the offsets that would be at stake if the topic were tiered. It is the only field that is set if the
+	// broker uses tiered storage, but nothing shows whether the topic does.
+	IfTiered offsets.Spans
 
 	// stored are the offsets that __remote_log_metadata lists, and unverified those of which it doesn't show whether they
 	// were uploaded.
@@ -38,36 +44,46 @@ type Remote struct {
 func Of(s *store.Store, p *survey.Partition) Remote {
 	catalog := remotelog.Unknown()
 	isTiered := false
+	mayBeTiered := false
 	for _, r := range p.Local() {
-		if bounds := s.Bounds(r.Listing); bounds.Enabled.On || mayBeTiered(r, bounds) {
-			isTiered = true
-			catalog = catalog.Plus(bounds.Catalog)
-		}
+		bounds := s.Bounds(r.Listing)
+		settingUnknown := bounds.Enabled.Source == tier.Unknown && couldBeTiered(r)
+		mayBeTiered = mayBeTiered || settingUnknown
+		isTiered = isTiered || bounds.Enabled.On || (settingUnknown && lostSignsOfTiering(r))
+		catalog = catalog.Plus(bounds.Catalog)
 	}
-	if !isTiered {
-		return Remote{}
+	switch {
+	case isTiered:
+		return New(p, catalog)
+	case mayBeTiered:
+		// The repair treats the log as a local one, so it also writes a placeholder for the offsets before its first segment.
+		ifTiered := New(p, catalog)
+		return Remote{IfTiered: p.Verdict.Lost.Intersect(ifTiered.mayHave()).Plus(ifTiered.Orphans)}
 	}
-	return New(p, catalog)
+	return Remote{}
 }
 
-// mayBeTiered reports whether a replica has lost both files that would show remote offsets, on a broker that uses
-// tiered storage, and nothing else has the topic's settings.
-func mayBeTiered(r *survey.Replica, bounds tier.Range) bool {
-	if !settingUnknown(r, bounds) {
-		return false
+// couldBeTiered reports whether a replica's broker uses tiered storage, and Kafka would allow that for its topic.
+func couldBeTiered(r *survey.Replica) bool {
+	isCompacted := r.Compaction.Policy == evidence.PolicyCompact
+	return !topics.IsInternal(r.Topic) && !isCompacted && usesTiering(&r.LogDir.Evidence.Broker)
+}
+
+// usesTiering reports whether the configuration or the files of a broker show tiered storage. Such a broker creates
+// remote-log-index-cache at every startup, but only in the first of its log dirs.
+func usesTiering(b *evidence.Broker) bool {
+	listsUploads := func(ref logdir.PartitionRef) bool { return ref.ParsedName.Topic == topics.RemoteLogMetadata.String() }
+	showsTiering := func(d *logdir.Dir) bool {
+		return d.RemoteIndexCache != nil || slices.ContainsFunc(d.Partitions, listsUploads)
 	}
+	isConfigured := b.Config != nil && b.Config.EnablesTiering()
+	return isConfigured || slices.ContainsFunc(b.Dirs, showsTiering)
+}
+
+// lostSignsOfTiering reports whether a replica has lost both files that would show remote offsets.
+func lostSignsOfTiering(r *survey.Replica) bool {
 	hasLogStart := situation.LogStartOf(r.Listing).Source == situation.CheckpointLine
 	return !hasLogStart && !r.Listing.Epochs().OK() && r.Listing.FirstBase() > 0
-}
-
-// SettingUnknown reports whether a partition is on a broker that uses tiered storage, and nothing shows whether its topic
-// does.
-func SettingUnknown(s *store.Store, p *survey.Partition) bool {
-	return slices.ContainsFunc(p.Local(), func(r *survey.Replica) bool { return settingUnknown(r, s.Bounds(r.Listing)) })
-}
-
-func settingUnknown(r *survey.Replica, bounds tier.Range) bool {
-	return bounds.Enabled.Source == tier.Unknown && r.LogDir.Evidence.Listing.RemoteIndexCache != nil
 }
 
 // New returns the remote part of a tiered partition with these uploads.
@@ -94,6 +110,9 @@ func (r Remote) Tiered() bool { return r.p != nil }
 
 // AtStake returns the remote offsets that consumers lose if the operator accepts a loss.
 func (r Remote) AtStake() offsets.Spans { return r.Hidden.Plus(r.Orphans) }
+
+// NeedsConsent reports whether an accepted loss may cost remote records, so that the operator must name the partition.
+func (r Remote) NeedsConsent() bool { return r.AtStake() != nil || r.IfTiered != nil }
 
 // Listed reports whether __remote_log_metadata lists the upload of all these offsets.
 func (r Remote) Listed(spans offsets.Spans) bool { return spans.Minus(r.stored) == nil }
