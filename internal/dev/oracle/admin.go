@@ -129,6 +129,40 @@ func elect(ctx context.Context, client *kgo.Client, placement Placement) error {
 	return nil
 }
 
+// AwaitInSync returns when all replicas of all topics are in sync. Unlike StartNode, it reads no records.
+func (cl *Cluster) AwaitInSync() {
+	cl.tb.Helper()
+	cl.administer(func(ctx context.Context, client *kgo.Client) error {
+		answer, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client.SeedBrokers()[0])
+		if err != nil {
+			return err
+		}
+		for _, topic := range answer.Topics {
+			for _, p := range topic.Partitions {
+				if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
+					return fmt.Errorf("%s isn't in sync: %+v", *topic.Topic, p)
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// Configure changes a setting of a topic.
+func (cl *Cluster) Configure(topic, key, value string) {
+	cl.tb.Helper()
+	r := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	change := []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value}}
+	r.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, Configs: change}}
+	cl.administer(func(ctx context.Context, client *kgo.Client) error {
+		answer, err := r.RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(answer.Resources[0].ErrorCode)
+	})
+}
+
 // DeleteRecords advances the log start of partition 0 of each topic to an offset.
 func (cl *Cluster) DeleteRecords(logStarts map[string]int64) {
 	cl.tb.Helper()

@@ -54,9 +54,9 @@ func (l *Ledger) Write(rounds int, topics ...string) {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(tb.Context(), Patience)
 	defer cancel()
-	plain := l.client()
+	plain := l.producer(topics)
 	defer plain.Close()
-	transactional := l.client(kgo.TransactionalID("ledger"), kgo.TransactionTimeout(2*Patience))
+	transactional := l.producer(topics, kgo.TransactionalID("ledger"), kgo.TransactionTimeout(2*Patience))
 	defer transactional.Close()
 	for range rounds {
 		l.rounds++
@@ -113,10 +113,26 @@ func (l *Ledger) client(opts ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-func (l *Ledger) writeBatch(ctx context.Context, client *kgo.Client, kind EntryKind, topics []string) {
+const recordsInBatch = 5
+
+// producer is a client that tells when it has added a record to a batch. A flush before that could split the batch.
+type producer struct {
+	*kgo.Client
+	batched chan struct{}
+}
+
+func (l *Ledger) producer(topics []string, opts ...kgo.Opt) *producer {
+	p := &producer{batched: make(chan struct{}, recordsInBatch*len(topics))}
+	p.Client = l.client(append(opts, kgo.WithHooks(p))...)
+	return p
+}
+
+// OnProduceRecordPartitioned implements kgo.HookProduceRecordPartitioned.
+func (p *producer) OnProduceRecordPartitioned(*kgo.Record, int32) { p.batched <- struct{}{} }
+
+func (l *Ledger) writeBatch(ctx context.Context, client *producer, kind EntryKind, topics []string) {
 	tb := l.Cluster.tb
 	tb.Helper()
-	const recordsInBatch = 5
 	var records []*kgo.Record
 	var acknowledged sync.WaitGroup
 	for _, topic := range topics {
@@ -132,6 +148,12 @@ func (l *Ledger) writeBatch(ctx context.Context, client *kgo.Client, kind EntryK
 			})
 		}
 	}
+	for range records {
+		select {
+		case <-client.batched:
+		case <-ctx.Done():
+		}
+	}
 	if err := client.Flush(ctx); err != nil {
 		tb.Fatal(err)
 	}
@@ -143,26 +165,32 @@ func (l *Ledger) writeBatch(ctx context.Context, client *kgo.Client, kind EntryK
 
 // Forget removes the records at offsets whose loss was accepted.
 func (l *Ledger) Forget(topic string, lost offsets.Span) {
-	l.Entries[topic] = slices.DeleteFunc(l.Entries[topic], func(e Entry) bool { return lost.First <= e.Offset && e.Offset <= lost.Last })
+	l.Entries[topic] = slices.DeleteFunc(l.Entries[topic], func(e Entry) bool { return lost.Has(e.Offset) })
 }
 
-// Check fails the test unless consumers get exactly the ledger's records: from offset 0 with both isolation levels, and
-// by time. It writes a round first, which shows that the brokers accept records, and tells the consumers where to stop.
+// Check fails the test if there are Differences. It writes a round first, which shows that the brokers accept records.
 func (l *Ledger) Check(topics ...string) {
-	tb := l.Cluster.tb
-	tb.Helper()
+	l.Cluster.tb.Helper()
 	l.Write(1, topics...)
+	for _, difference := range l.Differences(topics...) {
+		l.Cluster.tb.Error(difference)
+	}
+}
+
+// Differences compares the ledger with what consumers get: from offset 0 with both isolation levels, and by time.
+func (l *Ledger) Differences(topics ...string) (found []string) {
+	l.Cluster.tb.Helper()
 	all := l.consume(kgo.ReadUncommitted(), topics)
 	committed := l.consume(kgo.ReadCommitted(), topics)
 	for _, topic := range topics {
 		if diff := difference(l.Entries[topic], without(Marker, all[topic])); diff != "" {
-			tb.Errorf("%s, read_uncommitted: %s", topic, diff)
+			found = append(found, topic+", read_uncommitted: "+diff)
 		}
 		if diff := difference(without(Aborted, l.Entries[topic]), without(Marker, committed[topic])); diff != "" {
-			tb.Errorf("%s, read_committed: %s", topic, diff)
+			found = append(found, topic+", read_committed: "+diff)
 		}
 	}
-	l.checkTimes(all)
+	return append(found, l.wrongTimes(all)...)
 }
 
 func without(kind EntryKind, entries []Entry) []Entry {
@@ -223,10 +251,9 @@ func (l *Ledger) consume(level kgo.IsolationLevel, topics []string) map[string][
 	return got
 }
 
-// checkTimes looks up the time of about one record in each segment. The answer must be the first record that isn't older.
-func (l *Ledger) checkTimes(all map[string][]Entry) {
-	tb := l.Cluster.tb
-	tb.Helper()
+// wrongTimes looks up the time of about one record in each segment. The answer must be the first record that isn't older.
+func (l *Ledger) wrongTimes(all map[string][]Entry) (wrong []string) {
+	l.Cluster.tb.Helper()
 	const stride = 23
 	for i := 0; ; i += stride {
 		times := map[string]int64{}
@@ -236,7 +263,7 @@ func (l *Ledger) checkTimes(all map[string][]Entry) {
 			}
 		}
 		if len(times) == 0 {
-			return
+			return wrong
 		}
 		var found map[string]int64
 		l.Cluster.administer(func(ctx context.Context, client *kgo.Client) (err error) {
@@ -246,7 +273,7 @@ func (l *Ledger) checkTimes(all map[string][]Entry) {
 		for topic, millis := range times {
 			first := slices.IndexFunc(all[topic], func(e Entry) bool { return e.Millis >= millis })
 			if want := all[topic][first].Offset; found[topic] != want {
-				tb.Errorf("%s: the time of offset %d leads to offset %d", topic, want, found[topic])
+				wrong = append(wrong, fmt.Sprintf("%s: the time of offset %d leads to offset %d", topic, want, found[topic]))
 			}
 		}
 	}
