@@ -19,10 +19,12 @@ import (
 // batches. A longer series of intact batches counts as part of the log.
 const maxPayload = 16 << 20
 
-// Values for allowEOF, which says whether the end of the file confirms that a record ends there.
+// eofRule says whether the end of the file confirms that a record ends there.
+type eofRule int
+
 const (
-	eofAllowed  = true
-	eofRejected = false
+	eofAllowed eofRule = iota
+	eofRejected
 )
 
 // nextLogBatch returns the position of the first intact batch from position from on
@@ -264,14 +266,14 @@ func (insp *inspector) recordLengthsAddUp(position int64, h *recordHead) (bool, 
 const sector = 512
 
 // valueEndsAt reports whether a value ends at position: headers must follow, then
-// another record or batch or, with allowEOF, the end of the file.
-func (insp *inspector) valueEndsAt(position int64, allowEOF bool) (bool, error) {
+// another record or batch or, with eofAllowed, the end of the file.
+func (insp *inspector) valueEndsAt(position int64, eof eofRule) (bool, error) {
 	end, err := insp.headersEnd(position)
 	// In a disk image, what begins at a sector boundary may be another file, and so proves nothing.
 	if err != nil || end < 0 || insp.image && end%sector == 0 {
 		return false, err
 	}
-	return insp.recordOrBatchBeginsAt(end, allowEOF)
+	return insp.recordOrBatchBeginsAt(end, eof)
 }
 
 // maxHeaders is how many bytes of a record's headers are read.
@@ -305,12 +307,12 @@ func (insp *inspector) headersEnd(position int64) (int64, error) {
 }
 
 // recordOrBatchBeginsAt reports whether position is the start of a batch, or of a record
-// that isn't the first of its batch, or, with allowEOF, the end of the file.
-func (insp *inspector) recordOrBatchBeginsAt(position int64, allowEOF bool) (bool, error) {
+// that isn't the first of its batch, or, with eofAllowed, the end of the file.
+func (insp *inspector) recordOrBatchBeginsAt(position int64, eof eofRule) (bool, error) {
 	var header [maxHeader]byte
 	head, err := insp.peek(header[:], position)
 	if err != nil || len(head) == 0 {
-		return allowEOF && position == insp.end, err
+		return eof == eofAllowed && position == insp.end, err
 	}
 	if h, ok := parseRecordHead(head); ok && h.offsetDelta > 0 && position+h.size <= insp.end {
 		return true, nil

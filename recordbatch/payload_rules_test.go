@@ -163,7 +163,7 @@ func TestWhatMayFollowARecord(t *testing.T) {
 		"a wrong length after it":   {patched(message, 82, 0, 0, 0, 1), false},
 		"an impossible record":      {unhex(t, "0c 00 00 02 03 01 00"), false},
 	} {
-		if got, err := scannerOf(joined(junk(position), c.data), Options{}).inspector.recordOrBatchBeginsAt(position, true); got != c.want || err != nil {
+		if got, err := scannerOf(joined(junk(position), c.data), Options{}).inspector.recordOrBatchBeginsAt(position, eofAllowed); got != c.want || err != nil {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}

@@ -58,8 +58,7 @@ func basesByPosition(log io.ReaderAt, logSize int64, index *Entry) (bases []int6
 		return nil
 	}
 	defer f.Close()
-	const unknownBase = 0 // only the relative offsets are used
-	entries := indexfile.NewOffsetReader(f, size, unknownBase)
+	entries := indexfile.NewOffsetReader(f, size, 0) // only the relative offsets are used
 	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), maxSampledEntries)) {
 		if err != nil || e.Position <= 0 || int64(e.Position) >= logSize {
 			break
@@ -86,8 +85,7 @@ func basesByTime(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
 	}
 	defer f.Close()
 	relative := map[int64]int32{} // by timestamp
-	const unknownBase = 0
-	entries := indexfile.NewTimeReader(f, size, unknownBase)
+	entries := indexfile.NewTimeReader(f, size, 0)
 	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), maxSampledEntries)) {
 		if err != nil {
 			break

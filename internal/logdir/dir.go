@@ -115,8 +115,7 @@ func newDir(path string, l listing) *Dir {
 			cmp.Compare(a.ParsedName.Marker, b.ParsedName.Marker),
 			cmp.Compare(a.Path, b.Path))
 	})
-	const metadataPartition = 0
-	d.ofBroker = d.Lock != nil || l.namesLogDirFile() || d.Has(MetadataTopic, metadataPartition)
+	d.ofBroker = d.Lock != nil || l.namesLogDirFile() || d.Has(MetadataTopic, 0)
 	return d
 }
 

@@ -33,8 +33,7 @@ func (fsys *FS) Find(path string) ([]string, error) {
 	s := search{root: path}
 	l, err := fsys.readDir(path)
 	if err == nil {
-		const depth, followedLink, belowSegments = 0, false, false
-		s.searchDir(path, &l, depth, followedLink, belowSegments)
+		s.searchDir(path, &l, route{})
 	}
 	if s.read > maxSearchedDirs {
 		return nil, fmt.Errorf("%s: more than %d directories are in it: give its log directories one by one", path, maxSearchedDirs)
@@ -114,19 +113,26 @@ type search struct {
 	read  int
 }
 
+// route is how the search has come from its root to a directory.
+type route struct {
+	depth         int
+	followedLink  bool
+	belowSegments bool
+}
+
 // searchDir searches a directory at some depth below the root. It also descends into a directory that only
 // has partitions or segments, because these may be loose copies next to real log directories. Below
 // a directory with segments, it only looks for log directories.
-func (s *search) searchDir(path string, l *listing, depth int, followedLink, belowSegments bool) {
+func (s *search) searchDir(path string, l *listing, via route) {
 	kind := kindOfDir(path, l)
 	switch {
-	case depth > 0 && slices.ContainsFunc(l.files, func(e Entry) bool { return e.Name == RepairJournal }):
+	case via.depth > 0 && slices.ContainsFunc(l.files, func(e Entry) bool { return e.Name == RepairJournal }):
 		return // a repair keeps the files that it has replaced here
-	case kind == dirIsRemoteFolder, kind == dirIsPartition && (depth == 0 || hasBrokerFile(l)):
-		if !belowSegments {
+	case kind == dirIsRemoteFolder, kind == dirIsPartition && (via.depth == 0 || hasBrokerFile(l)):
+		if !via.belowSegments {
 			s.found = append(s.found, path)
 		}
-		belowSegments = true
+		via.belowSegments = true
 	case kind == dirIsLogDir:
 		s.found = append(s.found, path)
 		if slices.ContainsFunc(l.files, onlyInLogDir) {
@@ -138,11 +144,11 @@ func (s *search) searchDir(path string, l *listing, depth int, followedLink, bel
 		_, hasPartitionName := ParsePartitionDir(d.Name)
 		isLink := d.Link != ""
 		readWithLogDir := hasPartitionName && kind == dirIsLogDir
-		if depth == maxSearchDepth || slices.Contains(skippedDirs, d.Name) || readWithLogDir {
+		if via.depth == maxSearchDepth || slices.Contains(skippedDirs, d.Name) || readWithLogDir {
 			continue
 		}
 		// Follow at most one link on each path, so that links can't form a cycle.
-		if isLink && (followedLink || s.overlapsRoot(l.fs, d.Path)) {
+		if isLink && (via.followedLink || s.overlapsRoot(l.fs, d.Path)) {
 			continue
 		}
 		if s.read++; s.read > maxSearchedDirs {
@@ -151,7 +157,7 @@ func (s *search) searchDir(path string, l *listing, depth int, followedLink, bel
 		if inside, err := l.fs.readDir(d.Path); err != nil {
 			s.found = append(s.found, d.Path)
 		} else {
-			s.searchDir(d.Path, &inside, depth+1, followedLink || isLink, belowSegments)
+			s.searchDir(d.Path, &inside, route{depth: via.depth + 1, followedLink: via.followedLink || isLink, belowSegments: via.belowSegments})
 		}
 	}
 }

@@ -45,8 +45,7 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 		}
 	case !p.Running():
 		defer shared.leaveView()
-		const live = false
-		err = read(shared.enterView(newView(ctx, p, live)))
+		err = read(shared.enterView(newView(ctx, p)))
 	default: // a broker is running, so retry for up to a second
 		// Until(ctx, mayRetry, try) calls try until it succeeds, for as long as mayRetry and the time allow.
 		new(retryBudget).Until(ctx, always, func() bool {
@@ -66,8 +65,15 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 
 func always() bool { return true }
 
-func newView(ctx context.Context, p *Partition, live bool) *View {
-	v := &View{Partition: p, BrokerRunning: live, ctx: ctx}
+// newLiveView returns a view of a partition whose broker is running.
+func newLiveView(ctx context.Context, p *Partition) *View {
+	v := newView(ctx, p)
+	v.BrokerRunning = true
+	return v
+}
+
+func newView(ctx context.Context, p *Partition) *View {
+	v := &View{Partition: p, ctx: ctx}
 	v.loaded = sync.OnceValue(p.AfterSwaps)
 	return v
 }
@@ -84,8 +90,7 @@ func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
 		if v != nil {
 			v.shared.leaveView()
 		}
-		const live = true
-		v = now.shared.enterView(newView(ctx, now, live))
+		v = now.shared.enterView(newLiveView(ctx, now))
 		allOpened := v.openAll()
 		now, err = p.Relist()
 		return allOpened && err == nil && slices.EqualFunc(v.Files(), now.Files(), func(a, b Entry) bool { return a.Name == b.Name })

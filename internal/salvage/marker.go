@@ -44,7 +44,7 @@ type Marker struct {
 // batch. Here the record is a millisecond later, so that kafsck can recognize its own markers afterwards.
 // s.last is the header of the transaction's last batch. The coordinator epoch comes from the producer's previous
 // marker.
-func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
+func (s *stretch) marker(offset int64, outcome Outcome) Marker {
 	const transactional = 1 << 4        // the bit in a batch's attributes
 	time := max(s.last.MaxTimestamp, 1) // at least 1, so that the base timestamp isn't negative
 	b := recordbatch.Batch{
@@ -61,7 +61,15 @@ func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
 		Key:   binary.BigEndian.AppendUint16([]byte{0, 0}, uint16(kind)),
 		Value: binary.BigEndian.AppendUint32([]byte{0, 0}, uint32(s.coordinatorEpoch)),
 	}
-	return Marker{s.Transaction, offset, outcome, proved, recordbatch.AppendBatch(nil, &b, recordbatch.AppendRecord(nil, &b, &record))}
+	encoded := recordbatch.AppendBatch(nil, &b, recordbatch.AppendRecord(nil, &b, &record))
+	return Marker{Transaction: s.Transaction, Offset: offset, Outcome: outcome, Batch: encoded}
+}
+
+// provedMarker is marker for an outcome that the files prove.
+func (s *stretch) provedMarker(offset int64, outcome Outcome) Marker {
+	m := s.marker(offset, outcome)
+	m.Proved = true
+	return m
 }
 
 // endMarker decodes a control batch; ok is false if it doesn't end a transaction.

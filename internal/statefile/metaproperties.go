@@ -121,11 +121,10 @@ func (b *metaBuilder) build(m *MetaProperties) {
 		}
 		m.Version = int32(v)
 	}
-	const optional, required = false, true
 	if m.Version == 0 {
-		m.BrokerID = b.number("broker.id", optional)
+		m.BrokerID = b.number("broker.id")
 	} else {
-		m.NodeID = b.number("node.id", required)
+		m.NodeID = b.requiredNumber("node.id")
 	}
 	if p, ok := b.take("directory.id"); ok {
 		id, err := ParseUUID(p.Value)
@@ -146,15 +145,26 @@ func (b *metaBuilder) build(m *MetaProperties) {
 	}
 }
 
-// number reads an integer property.
-func (b *metaBuilder) number(key string, required bool) *int32 {
+// number reads an optional integer property.
+func (b *metaBuilder) number(key string) *int32 {
 	p, ok := b.take(key)
 	if !ok {
-		if required {
-			b.fault(p, ErrMalformed, fmt.Errorf("%s is missing", key), "Failed to find "+key)
-		}
 		return nil
 	}
+	return b.parseNumber(key, p)
+}
+
+// requiredNumber is number, but reports a fault if the property is missing.
+func (b *metaBuilder) requiredNumber(key string) *int32 {
+	p, ok := b.take(key)
+	if !ok {
+		b.fault(p, ErrMalformed, fmt.Errorf("%s is missing", key), "Failed to find "+key)
+		return nil
+	}
+	return b.parseNumber(key, p)
+}
+
+func (b *metaBuilder) parseNumber(key string, p Property) *int32 {
 	v, err := strconv.ParseInt(p.Value, 10, 32)
 	if err != nil {
 		b.fault(p, ErrMalformed, fmt.Errorf("%s %s is not a number", key, quoted(p.Value)), "Unable to read "+key+" as a base-10 number.")

@@ -63,7 +63,6 @@ type propertyScanner struct {
 
 // next returns a logical line with its escapes, and where it begins.
 func (s *propertyScanner) next() (text []byte, number, position int, ok bool) {
-	const acrossLines, withinLine = true, false
 	for s.skipSpace(acrossLines); s.at < len(s.data); s.skipSpace(acrossLines) {
 		if c := s.data[s.at]; c == '#' || c == '!' {
 			s.skipComment()
@@ -116,14 +115,21 @@ func (s *propertyScanner) skipLineEnd() {
 	s.number++
 }
 
-// skipSpace skips white space, including blank lines if lines is set.
-func (s *propertyScanner) skipSpace(lines bool) {
+// reach says whether white space includes line ends.
+type reach int
+
+const (
+	withinLine reach = iota
+	acrossLines
+)
+
+func (s *propertyScanner) skipSpace(r reach) {
 	for s.at < len(s.data) {
 		switch s.data[s.at] {
 		case ' ', '\t', '\f':
 			s.at++
 		case '\n', '\r':
-			if !lines {
+			if r == withinLine {
 				return
 			}
 			s.skipLineEnd()
@@ -215,7 +221,6 @@ func unescape(text []byte) (string, error) {
 // white space and control characters are escaped, and non-ASCII characters are
 // written as \uXXXX.
 func AppendProperties(dst []byte, properties []Property) []byte {
-	const asKey, asValue = true, false
 	for _, p := range properties {
 		dst = appendEscaped(dst, p.Key, asKey)
 		dst = append(dst, '=')
@@ -225,11 +230,19 @@ func AppendProperties(dst []byte, properties []Property) []byte {
 	return dst
 }
 
-func appendEscaped(dst []byte, s string, key bool) []byte {
+// part says which half of a property a text is. Only a key has all of its spaces escaped.
+type part int
+
+const (
+	asKey part = iota
+	asValue
+)
+
+func appendEscaped(dst []byte, s string, as part) []byte {
 	for i, u := range utf16.Encode([]rune(s)) {
 		switch {
 		case u == ' ':
-			if key || i == 0 {
+			if as == asKey || i == 0 {
 				dst = append(dst, '\\')
 			}
 			dst = append(dst, ' ')

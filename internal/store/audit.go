@@ -98,11 +98,9 @@ func (a *audit) partition(listed *logdir.Partition) {
 			case e == segment.Log:
 				a.log(p, segment)
 			case segment.Log == nil:
-				const named = false
-				a.orphan(p, e, named)
+				a.orphan(p, e, foundByListing)
 			default:
-				const besideNamedLog = false
-				a.index(p, segment, e, besideNamedLog)
+				a.index(p, segment, e, inScope)
 			}
 		}
 	}
@@ -134,11 +132,9 @@ func (a *audit) file(t *logdir.Target) {
 		a.log(p, &segment)
 		a.indexesOfNamedLog(p, &segment)
 	case segment.Log == nil:
-		named := !t.FoundBySearch
-		a.orphan(p, e, named)
+		a.orphan(p, e, arrival(!t.FoundBySearch))
 	default:
-		const besideNamedLog = false
-		a.index(p, &segment, e, besideNamedLog)
+		a.index(p, &segment, e, inScope)
 		if a.scope.LogDepth == HeadersOnly && !a.store.IsNamed(segment.Log) {
 			a.add(segment.Log.Path, HeadersOnly) // the index was compared with batches whose checksums weren't verified
 		}
@@ -149,7 +145,6 @@ func (a *audit) file(t *logdir.Target) {
 func (a *audit) indexesOfNamedLog(p *logdir.Partition, segment *logdir.Segment) {
 	unnamed := slices.DeleteFunc(segment.Indexes(), a.store.IsNamed)
 	for _, e := range unnamed {
-		const besideNamedLog = true
 		a.index(p, segment, e, besideNamedLog)
 	}
 	checksAllIndexes := a.scope.Indexes == IndexesChecked && !a.scope.Selects
@@ -169,24 +164,40 @@ func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
 	}))
 }
 
-// index audits an index that has a log. besideNamedLog means that the user named only the log, so the run doesn't have
-// to open the index.
-func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.Entry, besideNamedLog bool) {
+// indexRole says why an index belongs to a run.
+type indexRole int
+
+const (
+	inScope        indexRole = iota
+	besideNamedLog           // the user named only the log, so the run doesn't have to open the index
+)
+
+// index audits an index that has a log.
+func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.Entry, role indexRole) {
 	state := a.inventory.state(e)
 	a.add(e.Path, a.scope.indexReading(indexFacts{
 		kind:           e.ParsedName.Kind,
 		state:          state,
 		log:            a.inventory.state(segment.Log),
 		expendable:     a.isExpendable(p, state),
-		besideNamedLog: besideNamedLog,
+		besideNamedLog: role == besideNamedLog,
 		baseInferred:   e.ParsedName.Inferred, // the file was renamed, and only the indexes show its base offset
 		noOffsetIndex:  segment.Index == nil,
 	}))
 }
 
+// arrival says how a run has come to a file.
+type arrival bool
+
+const (
+	namedByUser    arrival = true
+	foundByListing arrival = false
+)
+
 // orphan audits an index without a log. If the command needs that log, the run fails, unless a broker may have deleted
 // it. A broker renames and deletes the files of a segment one by one (MayOutliveLog).
-func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
+func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, how arrival) {
+	named := how == namedByUser
 	base := e.ParsedName.BaseOffset
 	firstLogBase := p.NextBaseOffset(-1) // the lowest base offset of any .log, or −1
 	olderThanAllLogs := !named && base < firstLogBase

@@ -43,8 +43,7 @@ func uncleanElection(ofBroker Setting[bool], brokerLayers, controllers layers) S
 	for _, controller := range controllers {
 		withController := slices.Clone(brokerLayers)
 		withController[brokersOwn] = controller
-		const defaultValue, topicKey, nodeKey = false, uncleanKey, uncleanKey
-		ofController := resolve(&resolver{layers: withController}, defaultValue, boolean, topicKey, nodeKey)
+		ofController := resolve(&resolver{layers: withController}, false, boolean, uncleanKey, uncleanKey)
 		switch {
 		case !ofController.Value: // off for this controller, which can't cancel an "on" from elsewhere
 		case ofController.Source == FromController:

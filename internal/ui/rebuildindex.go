@@ -404,6 +404,5 @@ func (v *rebuildView) isDryRun() bool { return !v.options.InPlace && v.options.O
 
 // failsForLeftOut reports whether the files that the run has left out are enough to fail it.
 func (v *rebuildView) failsForLeftOut() bool {
-	const foundDamage = false
-	return v.coverage.Fails(foundDamage)
+	return v.coverage.Fails(false)
 }

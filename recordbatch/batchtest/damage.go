@@ -132,8 +132,7 @@ func (e edit) expect(l *Layout) Expect {
 
 // FlipBit changes one bit of any file.
 func FlipBit(file string, position int64, bit int) Damage {
-	const oneByte = 1
-	d := overwrite(fmt.Sprintf("bit %d flipped at %d", bit, position), position, func(b []byte) { b[0] ^= 1 << bit }, oneByte)
+	d := overwrite(fmt.Sprintf("bit %d flipped at %d", bit, position), position, func(b []byte) { b[0] ^= 1 << bit }, 1)
 	d.File = file
 	return d
 }

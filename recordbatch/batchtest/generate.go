@@ -29,8 +29,7 @@ func GeneratePartition(seed uint64, p Profile, segments int) *Partition {
 		if p.Compacted && chance(g.r, 8) {
 			// The last offset that a segment may hold.
 			g.next = g.seg.Layout.BaseOffset + math.MaxInt32
-			const records = 1
-			g.add(g.batch(records))
+			g.add(g.batch(1))
 		}
 		partition.Segments = append(partition.Segments, g.seg)
 	}

@@ -27,15 +27,23 @@ type State struct {
 	Unclean bool
 }
 
-// MayLead reports whether a stopped broker can be elected before it has caught up. knowsEpoch means that its
-// .kafka_cleanshutdown has its last broker epoch. Without that it registers as after a crash, and the
-// controller takes it out of the ELR.
+// Registration says whether a broker's .kafka_cleanshutdown has its last broker epoch. Without that it registers as
+// after a crash, and the controller takes it out of the ELR.
+type Registration bool
+
+// The values of Registration.
+const (
+	WithEpoch    Registration = true
+	WithoutEpoch Registration = false
+)
+
+// MayLead reports whether a stopped broker can be elected before it has caught up.
 //
 // A missing epoch only proves something if this State is from after the controller fenced the broker, which
 // takes a few seconds. Until then, the controller may still elect the dead broker, which makes it the last
-// known leader, and that one can be elected even after a crash. So pass true for knowsEpoch if the broker may
+// known leader, and that one can be elected even after a crash. So pass WithEpoch if the broker may
 // not have been fenced yet.
-func (s *State) MayLead(broker int32, knowsEpoch bool) bool {
+func (s *State) MayLead(broker int32, registers Registration) bool {
 	switch {
 	case s == nil, s.Unclean:
 		return true
@@ -44,7 +52,7 @@ func (s *State) MayLead(broker int32, knowsEpoch bool) bool {
 	case s.ELRUnknown && len(s.ISR) == 0: // it may be the last known leader
 		return true
 	}
-	return knowsEpoch && s.mayBeInELR(broker)
+	return registers == WithEpoch && s.mayBeInELR(broker)
 }
 
 // mayBeInELR reports whether a broker outside the ISR is eligible, or may be.

@@ -36,7 +36,7 @@ func TestMayLeadIsWhatTheControllerDoes(t *testing.T) {
 			loss := elections.Moment{State: s, Down: self, Crashed: crashed, Short: self}.Loss()
 			whole, withoutELR := views(s)
 			for _, view := range []*State{whole, withoutELR} {
-				if loss != "" && !view.MayLead(broker, knowsEpoch) {
+				if loss != "" && !view.MayLead(broker, Registration(knowsEpoch)) {
 					t.Fatalf("%v: %+v is taken for a proof about broker %d, but: %s", s, view, broker, loss)
 				}
 			}
@@ -45,7 +45,7 @@ func TestMayLeadIsWhatTheControllerDoes(t *testing.T) {
 			}
 			proofs++
 			// A broker that crashed in the ISR leaves it only if the ELR is on, which no row shows.
-			if whole.MayLead(broker, knowsEpoch) && !slices.Contains(s.ISR, broker) {
+			if whole.MayLead(broker, Registration(knowsEpoch)) && !slices.Contains(s.ISR, broker) {
 				t.Fatalf("%v: broker %d (knows its epoch: %t) can't be elected, but no proof is found", s, broker, knowsEpoch)
 			}
 		}
@@ -137,7 +137,7 @@ func TestTheJudgeKnowsTheLossesOfRealClusters(t *testing.T) {
 		}
 		m := elections.Moment{State: s, Down: elections.SetOf(1) | c.crashed, Crashed: c.crashed, Short: elections.SetOf(1)}
 		whole, _ := views(s)
-		if m.Loss() == "" || !whole.MayLead(1, !c.crashed.Has(1)) {
+		if m.Loss() == "" || !whole.MayLead(1, Registration(!c.crashed.Has(1))) {
 			t.Errorf("%s: %v passes for safe", name, s)
 		}
 	}

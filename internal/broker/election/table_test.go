@@ -23,7 +23,7 @@ func TestMayLeadWithoutKnowingTheELR(t *testing.T) {
 		{"with an empty ISR it may be the last known leader", State{Leader: NoLeader, MinISR: 2}, false, true},
 	} {
 		c.state.ELRUnknown = true
-		if got := c.state.MayLead(stopped, c.knowsEpoch); got != c.want {
+		if got := c.state.MayLead(stopped, Registration(c.knowsEpoch)); got != c.want {
 			t.Errorf("%s: MayLead is %t", c.name, got)
 		}
 	}

@@ -24,15 +24,22 @@ type builtIndex struct {
 // maxKeptIndexBytes is the size in bytes up to which a rebuilt index is kept whole.
 const maxKeptIndexBytes = 64 << 10
 
-// newBuiltIndex keeps the index that b has built for the segment with this base offset. rising means that the
-// offsets in the log are known to rise from batch to batch.
-func newBuiltIndex(b *indexfile.OffsetBuilder, base int64, rising bool) *builtIndex {
+// offsetOrder says whether the offsets in a log are known to rise from batch to batch.
+type offsetOrder bool
+
+const (
+	knownToRise  offsetOrder = true
+	orderUnknown offsetOrder = false
+)
+
+// newBuiltIndex keeps the index that b has built for the segment with this base offset.
+func newBuiltIndex(b *indexfile.OffsetBuilder, base int64, order offsetOrder) *builtIndex {
 	o := &builtIndex{entries: b.Entries(), last: indexfile.OffsetEntry{Offset: base}}
 	data := b.Bytes()
 	if o.entries > 0 {
 		o.last, _ = indexfile.ParseOffsetEntry(data[len(data)-indexfile.OffsetEntrySize:], base)
 	}
-	if !rising || len(data) <= maxKeptIndexBytes {
+	if order != knownToRise || len(data) <= maxKeptIndexBytes {
 		o.bytes = bytes.Clone(data)
 	}
 	return o

@@ -80,7 +80,7 @@ func (l *load) completeSwaps(swaps []string) error {
 		if err != nil {
 			return err
 		}
-		s, err := l.openSegment(base, sufSwap)
+		s, err := l.openWithSuffix(base, sufSwap)
 		if err != nil {
 			return err
 		}

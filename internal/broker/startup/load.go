@@ -82,8 +82,7 @@ func (l *load) run() error {
 	var end, recoveryPoint int64
 	if l.deleting { // a log that is marked for deletion isn't recovered, so both stay 0
 		if len(l.segments) == 0 {
-			const baseOffset, noSuffix = 0, ""
-			s, err := l.openSegment(baseOffset, noSuffix) // creates an empty .log
+			s, err := l.openSegment(0) // creates an empty .log
 			if err != nil {
 				return err
 			}
@@ -145,7 +144,7 @@ func (l *load) finish(end, recoveryPoint int64) error {
 	if err := l.logProducers.removeStray(l.segments); err != nil {
 		return err
 	}
-	if err := l.logProducers.rebuild(l.segments, start, end, l.options.Clean); err != nil {
+	if err := l.logProducers.rebuild(l.segments, start, end, shutdown(l.options.Clean)); err != nil {
 		return err
 	}
 	return l.recordOutcome(start, end, recoveryPoint)

@@ -87,7 +87,7 @@ func (l *load) completeSwapBefore3(name string) error {
 	if thrown != nil {
 		return thrown
 	}
-	s, err := l.openSegment(base, sufSwap)
+	s, err := l.openWithSuffix(base, sufSwap)
 	if err != nil {
 		return err
 	}

@@ -40,8 +40,7 @@ func (l *load) loadSegments() error {
 func (l *load) loadSegment(base int64) error {
 	hadIndex := l.dir.has(fileName(base, extIndex))
 	hadTimes := l.dir.has(fileName(base, extTime))
-	const noSuffix = "" // such as .swap
-	s, err := l.openSegment(base, noSuffix)
+	s, err := l.openSegment(base)
 	if err != nil {
 		return err
 	}

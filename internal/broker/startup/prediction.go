@@ -218,10 +218,9 @@ func Partition(ctx context.Context, p *logdir.Partition, o Options) (prediction 
 }
 
 func newPrediction(p *logdir.Partition, o Options) *Prediction {
-	const endOffset = 0
 	return &Prediction{
 		Path: p.Path, Partition: partitionOf(p), Marker: p.ParsedName.Marker, Metadata: p.HasName && p.ParsedName.Topic == logdir.MetadataTopic,
-		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, endOffset),
+		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, 0),
 	}
 }
 
@@ -257,8 +256,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	}
 	// l.run is the simulated startup. If Kafka would throw an exception, that is a result and not an error:
 	// l.failureOnDisk returns it as a *Failure, which names the directory unless a file is already known as the cause.
-	const noFile = ""
-	err := l.failureOnDisk(l.run(), noFile, noPosition)
+	err := l.failureOnDisk(l.run(), "", noPosition)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err
 	}

@@ -35,8 +35,7 @@ type producers struct {
 // newProducers returns the manager for one recovery. Nobody else changes the
 // snapshots meanwhile, so it uses the directory's current list.
 func (l *load) newProducers() (p *producers, err error) {
-	const endOffset = 0
-	p = &producers{l: l, state: producerstate.New(l.options.Version, endOffset), unreplicated: math.MaxInt64}
+	p = &producers{l: l, state: producerstate.New(l.options.Version, 0), unreplicated: math.MaxInt64}
 	p.state.Partition = l.partition
 	// In a broker, even a batch that compaction has emptied opens a transaction. The replay option turns that off, for
 	// callers that want the state that the log implies instead of a prediction of the broker's.
@@ -189,10 +188,16 @@ func (p *producers) removeStray(segments []*segment) error {
 	return nil
 }
 
-// rebuild updates the state to the offset end
-// (UnifiedLog.rebuildProducerState).
-// clean means that the broker was shut down cleanly.
-func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool) error {
+// shutdown says how the broker has stopped.
+type shutdown bool
+
+const (
+	afterCleanShutdown shutdown = true
+	afterCrash         shutdown = false
+)
+
+// rebuild updates the state to the offset end (UnifiedLog.rebuildProducerState).
+func (p *producers) rebuild(segments []*segment, logStart, end int64, stopped shutdown) error {
 	// Before 2.0, a broker takes a snapshot before each segment that it replays, and none at the end.
 	before20 := p.l.options.Version.Before(2)
 	var snapshotOffsets []int64 // the base offsets of the last two segments, and the log end
@@ -200,7 +205,7 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 		snapshotOffsets = append(snapshotOffsets, s.base)
 	}
 	snapshotOffsets = append(snapshotOffsets, end)
-	if p.snapshots.len() == 0 && clean {
+	if p.snapshots.len() == 0 && stopped == afterCleanShutdown {
 		// After a clean shutdown without any snapshot, a broker assumes that there are no producers.
 		// If the log isn't empty, record that the broker skips it, and so forgets any producers in it.
 		p.l.prediction.Forgotten.NotReplayed = end > logStart

@@ -30,8 +30,8 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 		if l.options.Version.Before(2) {
 			err = p.rebuildBefore2(l.segments, l.options.LogStart, s.base)
 		} else {
-			const cleanShutdown = false // so the log is replayed even if there is no snapshot
-			err = p.rebuild(l.segments, l.options.LogStart, s.base, cleanShutdown)
+			// so the log is replayed even if there is no snapshot
+			err = p.rebuild(l.segments, l.options.LogStart, s.base, afterCrash)
 		}
 		if err != nil {
 			return 0, err
@@ -43,7 +43,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	}
 	s.disordered = !rising    // if so, there may be records past the log end offset that the broker computes
 	if result.Offset != nil { // the rebuilt .index; nil if not even an empty one could be created
-		if err := l.resetIndexes(s, result, newBuiltIndex(result.Offset, s.base, rising)); err != nil {
+		if err := l.resetIndexes(s, result, newBuiltIndex(result.Offset, s.base, offsetOrder(rising))); err != nil {
 			return 0, err
 		}
 	}
@@ -163,8 +163,7 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 		if l.options.Version.Before(2, 2, 1) {
 			base = 0
 		}
-		const noSuffix = ""
-		s, err := l.openSegment(base, noSuffix) // creates an empty .log
+		s, err := l.openSegment(base) // creates an empty .log
 		if err != nil {
 			return 0, 0, err
 		}

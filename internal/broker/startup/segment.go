@@ -26,10 +26,12 @@ func (s *segment) name(ext string) string { return fileName(s.base, ext) + s.suf
 
 // openSegment opens the .log of a segment (LogSegment.open), and creates it if
 // it is missing. Indexes are opened when they are first used.
-func (l *load) openSegment(base int64, suffix string) (*segment, error) {
+func (l *load) openSegment(base int64) (*segment, error) { return l.openWithSuffix(base, "") }
+
+// openWithSuffix is openSegment for files whose names have a suffix, such as .swap.
+func (l *load) openWithSuffix(base int64, suffix string) (*segment, error) {
 	s := &segment{l: l, base: base, suffix: suffix}
-	const sizeIfMissing = 0
-	s.log = l.dir.create(s.name(extLog), sizeIfMissing)
+	s.log = l.dir.create(s.name(extLog), 0)
 	if s.log.size > maxSegment {
 		return nil, l.failureOnDisk(throw(classKafka,
 			"The size of segment %s (%d) is larger than the maximum allowed segment size of %d",
@@ -41,23 +43,29 @@ func (l *load) openSegment(base int64, suffix string) (*segment, error) {
 // walk passes the batches from position from up to position to to visit, until visit returns false. It reads only
 // their headers, and verifies no checksums.
 func (s *segment) walk(from, to int64, visit visitor) error {
-	const search = false
-	return s.walkOrSearch(search, from, to, visit)
+	return s.walkOrSearch(plainWalk, from, to, visit)
 }
 
 type visitor = func(h *logsegment.Headers, b *recordbatch.Batch) (more bool, err error)
 
-// walkOrSearch implements walk. With search, it imitates a broker that looks for an offset. In Kafka 0.8.1 to 0.10.1,
-// such a search throws at a batch length that is too small, whereas other walks just end there. Kafka's exceptions are
-// returned with the file and position, which failureOnDisk adds. That function leaves nil and other errors alone.
-func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error {
+// walkMode says why a broker reads batch headers. In Kafka 0.8.1 to 0.10.1, a search throws at a batch length that is
+// too small, whereas other walks just end there.
+type walkMode int
+
+const (
+	plainWalk walkMode = iota
+	searchForOffset
+)
+
+// walkOrSearch implements walk. It returns Kafka's exceptions with their file and position.
+func (s *segment) walkOrSearch(mode walkMode, from, to int64, visit visitor) error {
 	r, closeFile, err := s.l.open(s.log)
 	if err != nil {
 		return err
 	}
 	defer closeFile()
 	h := logsegment.NewHeaders(r, s.log.size, from, to, s.l.dir.abs(s.log.name), s.l.options.Version)
-	if search {
+	if mode == searchForOffset {
 		h.Search() // only switches the mode of h.Next
 	}
 	for n := 0; ; n++ {
@@ -94,8 +102,7 @@ func (s *segment) translateOffset(target int64) (position int64, found bool, err
 	byBase := !s.l.options.Version.Before(4, 1)
 	previous := int64(-1) // the position of the previous batch
 	var previousLast int64
-	const search = true
-	err = s.walkOrSearch(search, from, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
+	err = s.walkOrSearch(searchForOffset, from, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
 		if !byBase {
 			position = b.Position
 			found = b.LastOffset() >= target

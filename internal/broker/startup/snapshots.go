@@ -105,23 +105,20 @@ func present(files []snapshot) (there []snapshot) {
 	return there
 }
 
-// trackSnapshot updates the directory's list of snapshots when the simulated broker adds or removes a file.
-// A snapshot with a nonstandard name, such as 7.snapshot without the leading zeros, sets a flag, so that listSnapshots
-// parses all names again.
-func (d *directory) trackSnapshot(name string, added bool) {
+// noteSnapshot returns the offset of a file that the simulated broker adds or removes, if it is a snapshot.
+// A snapshot with a nonstandard name, such as 7.snapshot without the leading zeros, sets a flag instead, so that
+// listSnapshots parses all names again.
+func (d *directory) noteSnapshot(name string) (offset int64, ok bool) {
 	if !strings.HasSuffix(name, extSnapshot) {
-		return
+		return 0, false
 	}
-	// thrown is the exception that Kafka throws for a name that doesn't begin with a number.
+	// Kafka throws an exception for a name that doesn't begin with a number.
 	offset, thrown := offsetOf(name)
-	switch {
-	case thrown != nil || fileName(offset, extSnapshot) != name:
+	if thrown != nil || fileName(offset, extSnapshot) != name {
 		d.hasOddSnapshotName = true
-	case added:
-		d.snapshots.put(offset, name)
-	default:
-		d.snapshots.remove(offset)
+		return 0, false
 	}
+	return offset, true
 }
 
 // listSnapshots finds the snapshots (ProducerStateManager.loadSnapshots). If

@@ -192,8 +192,8 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 			name: fileName(p.base, extLog), size: p.to - p.from, source: old.source, from: old.from + p.from, origin: old.origin,
 		})
 		size := int64(len(p.index.Bytes()))
-		const offsetsKnownToRise = false // so the model keeps all entries of the index
-		l.dir.put(&file{name: fileName(p.base, extIndex), size: size, index: newBuiltIndex(p.index, p.base, offsetsKnownToRise)})
+		// With an unknown order, the model keeps all entries of the index.
+		l.dir.put(&file{name: fileName(p.base, extIndex), size: size, index: newBuiltIndex(p.index, p.base, orderUnknown)})
 		l.dir.put(&file{name: fileName(p.base, extTime), size: indexfile.TimeEntrySize})
 		l.add(&segment{l: l, base: p.base, log: l.dir.files[fileName(p.base, extLog)]})
 	}

@@ -31,8 +31,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	}
 	// add lists a partition as absent, unless the broker has it, the filter excludes it, or its name is invalid.
 	add := func(topic string, n int32, known PartitionState) {
-		const spelledAsKafkaDoes = true
-		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: spelledAsKafkaDoes}
+		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: true}
 		if onBroker[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {
 			return
 		}

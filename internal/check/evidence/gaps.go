@@ -77,8 +77,7 @@ const compactedEarlier = "the topic was compacted earlier"
 // gaps after the policy was changed, or the checkpoint may have been deleted.
 func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat string) {
 	evidence = []finding.Claim{g.evidence(", and cleanup.policy=delete leaves no gaps")}
-	const fromOffset = 0
-	if a.cleanersTraces(g, fromOffset).compacted {
+	if a.cleanersTraces(g, 0).compacted {
 		return evidence, compactedEarlier
 	}
 	// A replica that once had a batch in the gap didn't fetch the gap, so other replicas' cleaners don't matter.

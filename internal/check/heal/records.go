@@ -48,8 +48,7 @@ func rescueRecords(data []byte, work *budget) (Batch, bool) {
 		return Batch{}, false
 	}
 	b := batch{data: data[:size], work: work}
-	const position = 0
-	if !recordbatch.LikelyHeader(&b.Batch, b.data, position) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() {
+	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() {
 		return Batch{}, false
 	}
 	// The records are recognized by their consecutive offset deltas and by timestamps that fit the header, so

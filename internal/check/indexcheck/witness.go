@@ -146,8 +146,7 @@ func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBa
 	// Walk the batches and the entries side by side. entry is the next one that has to match its batch.
 	matched := 0
 	entry, _ := r.Entry(matched) // LastTimedOffset has read all entries
-	const fromStart = 0
-	for b, err := range recordbatch.Headers(log, end, fromStart) {
+	for b, err := range recordbatch.Headers(log, end, 0) {
 		if err != nil || b.MaxTimestamp > entry.Timestamp {
 			return 0, false
 		}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/broker/election"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -68,8 +69,7 @@ func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 		usable := !line.InSync(d.Evidence.NodeID()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
-		const countsFuture = false // a -future directory doesn't count as having the partition
-		if !mayLead || g.hasPartition(d, dir, countsFuture) || !g.Store.Filter().Match(dir) {
+		if !mayLead || g.hasPartition(d, dir, ignoreFutures) || !g.Store.Filter().Match(dir) {
 			continue
 		}
 		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), LogDir: d, Name: dir, State: new(evidence.PartitionState)})
@@ -348,9 +348,9 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	node := d.Evidence.NodeID()
 	for name, line := range c.linesOf(node) {
-		const knowsBrokerEpoch = true // assume that the broker still knows its last one, as after a clean shutdown
 		// A partition waits for this broker if it is offline, and the broker can be elected.
-		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, knowsBrokerEpoch)
+		// assume that the broker still knows its last one, as after a clean shutdown
+		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, election.WithEpoch)
 		if waits && !d.Evidence.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
 			c.Report.MarkUnverified(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, but isn't among the partitions that were checked", name, node))
 			return

@@ -23,7 +23,7 @@ import (
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
 func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
-	return c.electionIn(line, d).MayLead(d.Evidence.NodeID(), c.mayKnowBrokerEpoch(d))
+	return c.electionIn(line, d).MayLead(d.Evidence.NodeID(), election.Registration(c.mayKnowBrokerEpoch(d)))
 }
 
 // electionIn returns the controller's state of a partition, from its line in --leaders and the settings in
@@ -76,8 +76,7 @@ func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 // elected. That requires another broker to be the leader, because an offline partition may have to wait for this
 // one.
 func leadsOnlyByEpoch(state *election.State, node int32) bool {
-	const registersWithEpoch = false
-	return !state.MayLead(node, registersWithEpoch) && state.Leader != election.NoLeader
+	return !state.MayLead(node, election.WithoutEpoch) && state.Leader != election.NoLeader
 }
 
 // Reassigned reports whether a current --leaders file no longer gives the partition to a replica's broker. If that file

@@ -126,7 +126,7 @@ func (p *Partition) assignRoles() {
 		mayStayInELR := offline || r.LogDir == nil || p.cluster.mayKnowBrokerEpoch(r.LogDir)
 		r.Role = candidacy{
 			neverElected:   r.Backup || r.Future(),
-			mayLead:        p.stateSinceShutdownOf(r).MayLead(r.Node, mayStayInELR),
+			mayLead:        p.stateSinceShutdownOf(r).MayLead(r.Node, election.Registration(mayStayInELR)),
 			offline:        offline,
 			eligible:       slices.Contains(p.Eligible, r.Node),
 			current:        current,
@@ -258,8 +258,7 @@ func (c *Cluster) hasMetadataOf(node int32) bool {
 	if b := c.Digest(node); b != nil {
 		return b.Metadata != nil
 	}
-	const onlyPartition = 0
-	hasItsCopy := func(d *logdir.Dir) bool { return d.Node() == node && d.Has(logdir.MetadataTopic, onlyPartition) }
+	hasItsCopy := func(d *logdir.Dir) bool { return d.Node() == node && d.Has(logdir.MetadataTopic, 0) }
 	return slices.ContainsFunc(c.Store.Dirs(), hasItsCopy)
 }
 

@@ -3,6 +3,7 @@ package survey
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/broker/election"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
@@ -48,11 +49,9 @@ func (p *Partition) hasSuccessor() bool {
 		return false
 	}
 	for _, line := range topic.Partitions {
-		// electionIn is the controller's state of the partition. A broker that still knows its broker epoch keeps its
-		// place among the eligible leader replicas (ELR), so that is the cautious assumption.
-		const knowsBrokerEpoch = true
+		// A broker that still knows its broker epoch keeps its place in the ELR, so that is the cautious assumption.
 		mayLead := func(r *Replica) bool {
-			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.LogDir).MayLead(r.Node, knowsBrokerEpoch)
+			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.LogDir).MayLead(r.Node, election.WithEpoch)
 		}
 		if p.isOutdatedLine(line) || slices.ContainsFunc(p.InGivenLogDirs, mayLead) {
 			return false

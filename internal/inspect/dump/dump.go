@@ -223,12 +223,12 @@ func (r *run) files(list []logdir.Entry) {
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.ParsedName.Kind, e.Open
 	r.summaries = append(r.summaries, r.newSummary(e))
+	r.sink.begin(e, &r.summaries[len(r.summaries)-1])
 	// Some flags print nothing for a file, not even its title, unless something in it matches.
-	silentUnlessMatch := r.OnlyDamaged
+	r.sink.silentUnlessMatch = r.OnlyDamaged
 	if kind.HasBatches() {
-		silentUnlessMatch = r.filtersByContent()
+		r.sink.silentUnlessMatch = r.filtersByContent()
 	}
-	r.sink.begin(e, &r.summaries[len(r.summaries)-1], silentUnlessMatch)
 	if kind == logdir.KindProducerSnapshot {
 		open = func() (*logdir.File, int64, error) { return e.OpenSnapshot(r.ctx) }
 	}

@@ -68,8 +68,7 @@ func (r *run) checkWaitingIndex(dumped *logdir.Entry) error {
 	}
 	r.indexChecks.waiting = nil
 	// Go back to the index, so that the faults count in its summary.
-	const silentUnlessMatch = false
-	r.sink.begin(index, &r.summaries[r.indexChecks.row], silentUnlessMatch)
+	r.sink.begin(index, &r.summaries[r.indexChecks.row])
 	return r.checkIndexNow(index)
 }
 

@@ -76,9 +76,8 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 			return with
 		}
 	}
-	const noPrefix = "" // w.object has already written the name of the field
-	dst = w.content(dst, noPrefix, r.Key, r.HasKey && w.PrintData, w.ValueFormat, `,"keyEncoding":`)
-	dst = w.content(dst, `,"value":`, r.Value, r.HasValue && w.PrintData, w.ValueFormat, `,"valueEncoding":`)
+	dst = w.contentOrNull(dst, r.Key, r.HasKey, `,"keyEncoding":`)
+	dst = w.contentOrNull(append(dst, `,"value":`...), r.Value, r.HasValue, `,"valueEncoding":`)
 	dst = append(dst, `,"headers":[`...)
 	if r.HeaderCount > 0 {
 		dst = w.headers(dst, r)
@@ -122,9 +121,8 @@ func (w *recordWriter) headers(dst []byte, r *recordbatch.Record) []byte {
 		dst = append(dst, comma...)
 		comma = ","
 		// A header's key is always shown as text (or base64 if it isn't UTF-8), even if values are hidden or redacted.
-		const alwaysShown = true
-		dst = w.content(dst, `{"key":`, h.Key, alwaysShown, ValueDecoded, `,"keyEncoding":`)
-		dst = w.content(dst, `,"value":`, h.Value, h.HasValue && w.PrintData, w.ValueFormat, `,"encoding":`)
+		dst = w.content(append(dst, `{"key":`...), h.Key, ValueDecoded, `,"keyEncoding":`)
+		dst = w.contentOrNull(append(dst, `,"value":`...), h.Value, h.HasValue, `,"encoding":`)
 		dst = w.flushIfFull(append(dst, '}'))
 	}
 	return dst

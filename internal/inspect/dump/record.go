@@ -57,14 +57,18 @@ func (w *recordWriter) value(dst, b []byte, decoder *Decoder) []byte {
 	return decoder.append(dst, b)
 }
 
-// content appends the fields for a key or a value: a string if it is UTF-8,
-// otherwise base64, and a second field that names the encoding. The parameters name
-// and encoding are the JSON text before these two fields, such as `,"value":`.
-func (w *recordWriter) content(dst []byte, name string, b []byte, present bool, format ValueFormat, encoding string) []byte {
-	dst = append(dst, name...)
-	switch {
-	case !present:
+// contentOrNull appends a key or a value that may be absent, and that flags may hide or encode.
+func (w *recordWriter) contentOrNull(dst, b []byte, present bool, encoding string) []byte {
+	if !present || !w.PrintData {
 		return append(dst, "null"...)
+	}
+	return w.content(dst, b, w.ValueFormat, encoding)
+}
+
+// content appends a key or a value: a string if it is UTF-8, otherwise base64 and a second field that names the
+// encoding. The parameter encoding is the JSON text before that field, such as `,"valueEncoding":`.
+func (w *recordWriter) content(dst, b []byte, format ValueFormat, encoding string) []byte {
+	switch {
 	case format == ValueHex, format == ValueRedacted, format == ValueUTF8:
 		decoder := format.text(StringText) // each of these formats has its own decoder, so the fallback is unused
 		return w.quoted(dst, b, &decoder)

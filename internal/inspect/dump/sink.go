@@ -29,11 +29,11 @@ type sink struct {
 	isNamed func(*logdir.Entry) bool
 }
 
-func (s *sink) begin(e *logdir.Entry, summary *Summary, silentUnlessMatch bool) {
+func (s *sink) begin(e *logdir.Entry, summary *Summary) {
 	s.out.Flush() // show the output so far, because the next file may take a long time
 	s.entry = e
 	s.summary = summary
-	s.silentUnlessMatch = silentUnlessMatch
+	s.silentUnlessMatch = false
 	s.titles = nil
 }
 

@@ -64,8 +64,7 @@ func (p *Partition) trustsIndexes(s *logdir.Segment) bool {
 // reportMisled checks a segment about which a broker decides differently, and reports its .timeindex if that is at
 // fault. It isn't if the log has lost the records, or was written before Kafka had time indexes.
 func (l *lookup) reportMisled(c Considered) error {
-	const workers = 1
-	checked, err := sanity.CheckWholeSegment(l.ctx, l.partition.store, l.partition.listing, c.Segment, workers)
+	checked, err := sanity.CheckWholeSegment(l.ctx, l.partition.store, l.partition.listing, c.Segment, 1)
 	if err != nil {
 		return err
 	}

@@ -164,11 +164,11 @@ func (s *scrub) withinLimits(yield func(*log) bool) {
 	maxTime := cmp.Or(s.options.For, math.MaxInt64)
 	var used int64
 	stopped := false
-	take := func(logs []*log, atLeast int, byteLimit int64, timeLimit time.Duration) (rest []*log) {
+	take := func(logs []*log, least minimum, byteLimit int64, timeLimit time.Duration) (rest []*log) {
 		for i, l := range logs {
 			bytes := l.bytesToRead(s.fromStart(l))
 			fits := used+bytes <= byteLimit && time.Since(s.now) < timeLimit
-			allowed := fits || i < atLeast
+			allowed := fits || i == 0 && least == atLeastOne
 			if stopped || !allowed {
 				return logs[i:]
 			}
@@ -178,7 +178,6 @@ func (s *scrub) withinLimits(yield func(*log) bool) {
 		return nil
 	}
 	damaged, grown, overdue := s.due()
-	const atLeastOne, onlyIfTheyFit = 1, 0
 	damaged = take(damaged, atLeastOne, maxBytes/2, maxTime/2)
 	excess := max(0, used-maxBytes/2) // of one large damaged log, which must not reduce the other half
 	used -= excess
@@ -198,3 +197,11 @@ func (s *scrub) passComplete() bool {
 	}
 	return !s.hadReadError
 }
+
+// minimum says whether a run takes the first log of a list although it exceeds the limits.
+type minimum int
+
+const (
+	onlyIfTheyFit minimum = iota
+	atLeastOne
+)

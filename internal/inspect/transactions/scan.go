@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/kafsck/kafsck/internal/broker/isolation"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
@@ -49,15 +50,17 @@ type scan struct {
 }
 
 func newScan(from source) *scan {
-	const startOffset = 0
-	s := &scan{source: from, state: producerstate.New(kafkaversion.Latest, startOffset), open: map[int64]txn{}, first: -1}
+	s := &scan{source: from, state: producerstate.New(kafkaversion.Latest, 0), open: map[int64]txn{}, first: -1}
 	s.report = Report{Summary: Summary{Type: "transactions-summary", Partition: from.name(), LargestTimestamp: -1}, scan: s}
 	s.state.Partition = s.report.Partition
 	return s
 }
 
-// replayView replays the batches of a partition that begin before the offset end.
-func (s *scan) replayView(v *logdir.View, end int64) {
+// replayView replays all batches of a partition.
+func (s *scan) replayView(v *logdir.View) { s.replayViewTo(v, math.MaxInt64) }
+
+// replayViewTo replays the batches that begin before the offset end.
+func (s *scan) replayViewTo(v *logdir.View, end int64) {
 	file := ""
 	for b, err := range v.Batches(logdir.ScanOptions{Logs: s.logs(v), Begin: func(log *logdir.Entry) { file = log.Path }}) {
 		switch _, damage := errors.AsType[*recordbatch.CorruptError](err); {
@@ -208,7 +211,7 @@ func (r *Report) Ended(ctx context.Context, visit func(*Transaction)) error {
 		}
 	}
 	return again.partition.View(ctx, func(v *logdir.View) error {
-		again.replayView(v, r.scan.end)
+		again.replayViewTo(v, r.scan.end)
 		return again.err
 	})
 }

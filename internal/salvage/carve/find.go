@@ -70,7 +70,11 @@ func Find(ctx context.Context, sources []Source, memory *Memory) ([]Partition, e
 			}
 			at = resumePoint{source: i + 1}
 			// After the last source, the progress is always saved. Before that, it is only saved at intervals.
-			if err := f.save(at, i+1 == len(sources)); err != nil {
+			save := f.saveIfDue
+			if i+1 == len(sources) {
+				save = f.save
+			}
+			if err := save(at); err != nil {
 				return nil, err
 			}
 		}

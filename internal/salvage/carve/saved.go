@@ -151,13 +151,17 @@ func (c *copies) code(to *coder) {
 	}
 }
 
-// save saves what was found before a place. Unless force is set, it does so at most once per saveEvery.
-func (f *finder) save(at resumePoint, force bool) error {
-	if f.memory == nil {
+// saveIfDue calls save at most once per saveEvery.
+func (f *finder) saveIfDue(at resumePoint) error {
+	if f.memory == nil || time.Since(f.saved) < cmp.Or(f.memory.every, saveEvery) {
 		return nil
 	}
-	savedRecently := time.Since(f.saved) < cmp.Or(f.memory.every, saveEvery)
-	if savedRecently && !force {
+	return f.save(at)
+}
+
+// save saves what was found before a place.
+func (f *finder) save(at resumePoint) error {
+	if f.memory == nil {
 		return nil
 	}
 	c := coder{data: fmt.Appendf(nil, header, version)}

@@ -37,8 +37,7 @@ func (f *finder) scan(ctx context.Context, source int, at resumePoint) error {
 	defer s.flush()
 	var decoder recordbatch.Decoder
 	in := &f.sources[source]
-	const mayHoldSeveralFiles = true
-	options := recordbatch.Options{Image: mayHoldSeveralFiles, From: at.from}
+	options := recordbatch.Options{Image: true, From: at.from}
 	for chunk, err := range recordbatch.NewScanner(in.Reader, in.Size, options).Chunks() {
 		if err == nil {
 			err = ctx.Err()
@@ -53,8 +52,7 @@ func (f *finder) scan(ctx context.Context, source int, at resumePoint) error {
 			case chunk.Items[i].Err == nil:
 				s.next(newBatch(&decoder, b))
 				if s.run == nil { // nothing depends on the bytes before b
-					const saveNow = false // save the progress only if the last save was long enough ago
-					if err := f.save(resumePoint{source, b.Position, s.previousRunEnd}, saveNow); err != nil {
+					if err := f.saveIfDue(resumePoint{source, b.Position, s.previousRunEnd}); err != nil {
 						chunk.Release()
 						return err
 					}

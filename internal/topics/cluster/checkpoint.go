@@ -42,17 +42,19 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 	}
 	var next int64
 	footers := 0
-	checkPosition := func(b *recordbatch.Batch, offset int64, isHeader, isFooter bool) {
+	checkPosition := func(b *recordbatch.Batch, offset int64, place recordPlace) {
 		switch {
 		case offset != next:
 			malformed(b.Position, "offset %d where %d should be", offset, next)
 		case footers > 0:
 			malformed(b.Position, "a record after the footer")
-		case isHeader != (offset == 0):
+		case (place == inHeader) != (offset == 0):
 			malformed(b.Position, "the header is not the first record")
 		}
 		next = offset + 1
-		footers += oneIf(isFooter)
+		if place == inFooter {
+			footers++
+		}
 	}
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: topiclog.All, Visitor: topiclog.Visitor{
 		Finding: reportDamage,
@@ -62,14 +64,13 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 			}
 		},
 		Record: func(r *topiclog.Record) {
-			const isHeader, isFooter = false, false
-			checkPosition(r.Batch, r.Offset, isHeader, isFooter)
+			checkPosition(r.Batch, r.Offset, inBody)
 			if err := c.state.record(r); err != nil {
 				reportDamage(missingReferenceFinding(entry.Path, r.Batch, r.Offset, err))
 			}
 		},
 		Control: func(b *recordbatch.Batch, r *recordbatch.Record, k recordbatch.Control) {
-			checkPosition(b, r.Offset, k.Type == recordbatch.ControlSnapshotHeader, k.Type == recordbatch.ControlSnapshotFooter)
+			checkPosition(b, r.Offset, placeOf(k.Type))
 			if t := c.state.control(k, r.Value); t >= 0 { // only the header has a timestamp
 				c.Timestamp = t
 			}
@@ -82,9 +83,21 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 	return c, err
 }
 
-func oneIf(b bool) int {
-	if b {
-		return 1
+// recordPlace says to which part of a checkpoint a record belongs.
+type recordPlace int
+
+const (
+	inBody recordPlace = iota
+	inHeader
+	inFooter
+)
+
+func placeOf(t recordbatch.ControlType) recordPlace {
+	switch t {
+	case recordbatch.ControlSnapshotHeader:
+		return inHeader
+	case recordbatch.ControlSnapshotFooter:
+		return inFooter
 	}
-	return 0
+	return inBody
 }

@@ -74,12 +74,11 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		reader.From = p.from
 	}
 	err := reader.Read(ctx, p.view, logs)
-	const startOfFile = 0
 	switch {
 	case p.first < 0 && p.from == 0 && logs[0].ParsedName.BaseOffset > 0: // no checkpoint, and an empty log that begins later
-		p.reportGap(logs[0].Path, startOfFile, p.from, logs[0].ParsedName.BaseOffset)
+		p.reportGap(logs[0].Path, 0, p.from, logs[0].ParsedName.BaseOffset)
 	case p.first > p.from: // the log begins after the offset from which it is needed
-		p.reportGap(logs[0].Path, startOfFile, p.from, p.first)
+		p.reportGap(logs[0].Path, 0, p.from, p.first)
 	}
 	p.flushGap()
 	p.result.Records += p.state.records

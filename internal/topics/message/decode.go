@@ -75,8 +75,7 @@ func (d *decoder) object(v *Value, fields []Field) {
 	for i := range fields {
 		f := &fields[i]
 		if d.err == nil && f.InVersions.Has(d.version) && !f.Tagged.Has(d.version) {
-			const tagged = false
-			d.field(&v.Items[i], f, tagged)
+			d.field(&v.Items[i], f, asRegular)
 		} else {
 			v.Items[i].setDefault(f)
 		}
@@ -107,8 +106,7 @@ func (d *decoder) tagged(v *Value) {
 		} else if f := &v.Fields[i]; !f.Tagged.Has(d.version) {
 			d.fail("Tag %d is not valid for version %d", tag, d.version)
 		} else {
-			const tagged = true
-			d.field(&v.Items[i], f, tagged)
+			d.field(&v.Items[i], f, asTagged)
 		}
 	}
 }
@@ -122,11 +120,19 @@ func taggedField(fields []Field, tag uint32) int {
 	return -1
 }
 
-func (d *decoder) field(v *Value, f *Field, tagged bool) {
+// fieldKind says whether a field is tagged, which changes how a null object is encoded.
+type fieldKind int
+
+const (
+	asRegular fieldKind = iota
+	asTagged
+)
+
+func (d *decoder) field(v *Value, f *Field, kind fieldKind) {
 	switch {
 	case f.Array:
 		*v = d.array(f)
-	case f.Kind == Object && f.Nullable.Has(d.version) && d.isNull(tagged):
+	case f.Kind == Object && f.Nullable.Has(d.version) && d.isNull(kind == asTagged):
 		*v = Value{Kind: Object, Null: true, Nested: &Nested{Fields: f.Fields}}
 	default:
 		d.value(v, f, wholeField)

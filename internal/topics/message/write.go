@@ -54,11 +54,9 @@ func (w writer) object(dst []byte, v *Value) []byte {
 		switch f, item := &v.Fields[i], &v.Items[i]; {
 		case !f.InVersions.Has(w.version): // this version doesn't have the field
 		case !f.Tagged.Has(w.version):
-			const isTagged = false
-			dst = w.field(dst, f, item, isTagged)
+			dst = w.field(dst, f, item, asRegular)
 		case !item.isDefault(f):
-			const isTagged = true
-			tagged = append(tagged, Tagged{f.Tag, w.field(nil, f, item, isTagged)})
+			tagged = append(tagged, Tagged{f.Tag, w.field(nil, f, item, asTagged)})
 		}
 	}
 	if !w.flexible {
@@ -74,7 +72,7 @@ func (w writer) object(dst []byte, v *Value) []byte {
 	return dst
 }
 
-func (w writer) field(dst []byte, f *Field, v *Value, tagged bool) []byte {
+func (w writer) field(dst []byte, f *Field, v *Value, kind fieldKind) []byte {
 	switch {
 	case f.Array && v.Null:
 		return w.length(dst, -1, 4)
@@ -87,7 +85,7 @@ func (w writer) field(dst []byte, f *Field, v *Value, tagged bool) []byte {
 	case f.Kind == Object && f.Nullable.Has(w.version):
 		// A nullable object begins with a byte: 1 if it is present, and otherwise −1, or 0 in a tagged field.
 		switch {
-		case v.Null && tagged:
+		case v.Null && kind == asTagged:
 			return append(dst, 0)
 		case v.Null:
 			return append(dst, 0xff)

@@ -53,8 +53,7 @@ func compileAvro(sources []source) (codec, error) {
 	}
 	types := avroTypes{named: map[string]*avroType{}}
 	var root *avroType
-	const noNamespace = ""
-	types.build(&root, schema.Root(), noNamespace)
+	types.build(&root, schema.Root(), "")
 	for _, use := range types.uses {
 		if *use.to = cmp.Or(types.named[use.namespace+"."+use.name], types.named[use.name]); *use.to == nil {
 			return nil, fmt.Errorf("unknown type %q", use.name)

@@ -127,7 +127,6 @@ func (s *Simulator) endSegment() {
 // compares the target with the first entry of the warm section (the last 8 KiB). If the target is later,
 // it does a binary search there. Otherwise it compares entry 0, and then searches the earlier entries.
 func (s *Simulator) searches(n int) int64 {
-	const skipLo, countLo = true, false
 	firstWarm := indexfile.Offset.WarmFirstSlot(n)
 	// Lookups of offsets after the entry firstWarm have made one comparison, with that entry.
 	warm := s.comparisons(firstWarm, n-1, 1, skipLo, n)
@@ -138,14 +137,21 @@ func (s *Simulator) searches(n int) int64 {
 	return warm + cold + beforeFirstEntry
 }
 
+// loRule says whether the lookups of the lowest entry's own offset still have to be counted.
+type loRule int
+
+const (
+	countLo loRule = iota
+	skipLo
+)
+
 // comparisons returns the total number of comparisons of all lookups whose binary search has narrowed to the entries
-// lo to hi. compared is how many comparisons each of them has made so far. Two parameters keep lookups from being
-// counted twice: loDone leaves out the lookups of entry lo's own offset, and end leaves out the lookups of offsets
-// that fall after entry number end.
-func (s *Simulator) comparisons(lo, hi int, compared int64, loDone bool, end int) int64 {
+// lo to hi. compared is how many comparisons each of them has made so far. The lookups of offsets that fall after
+// entry number end are left out, so that they aren't counted twice.
+func (s *Simulator) comparisons(lo, hi int, compared int64, rule loRule, end int) int64 {
 	if lo == hi {
 		n := int64(0)
-		if !loDone {
+		if rule == countLo {
 			n += s.equal[lo]
 		}
 		if lo < end {
@@ -155,10 +161,9 @@ func (s *Simulator) comparisons(lo, hi int, compared int64, loDone bool, end int
 	}
 	compared++
 	mid := (lo + hi + 1) / 2
-	below := s.comparisons(lo, mid-1, compared, loDone, end)
+	below := s.comparisons(lo, mid-1, compared, rule, end)
 	atMid := s.equal[mid] * compared // a lookup of an entry's own offset ends when that entry is compared
-	const midDone = true
-	above := s.comparisons(mid, hi, compared, midDone, end)
+	above := s.comparisons(mid, hi, compared, skipLo, end)
 	return below + atMid + above
 }
 
