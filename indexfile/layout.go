@@ -16,8 +16,7 @@ type Run struct {
 	Slots int // number of slots
 }
 
-// Layout describes which slots of an index are used. A slot is the space for one entry, and is used if any of its
-// bytes isn't zero.
+// Layout describes which slots of an index are used.
 type Layout struct {
 	Kind      Kind
 	FileBytes int64

@@ -17,9 +17,6 @@ import (
 // An old index can differ from the rebuilt one and still be valid, for example because the broker used
 // another index.interval.bytes. This file decides which old indexes are really damaged, since
 // Options.OnlyDamaged replaces only those.
-//
-// A partitionRun rebuilds the indexes of one partition, and makes a Plan for each segment. The plan's Findings are the
-// faults of the old indexes, whereas its Damage is the place in the log at which a broker's recovery would stop.
 
 // markDamagedIndexes checks the existing indexes of a segment as sanity-check does, and marks the damaged
 // ones in the plan. It skips an index that is identical to the rebuilt one.
@@ -41,7 +38,6 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 			return err
 		}
 		plan.Findings = checked.Faults()
-		// Unsupported means that the file may be in the format of a newer Kafka.
 		if i := slices.IndexFunc(plan.Findings, func(f finding.Finding) bool { return f.Code == finding.Unsupported }); i >= 0 {
 			return fmt.Errorf("%s: %s", plan.Findings[i].File, plan.Findings[i].Message)
 		}

@@ -13,8 +13,7 @@ import (
 )
 
 // This file handles logs that are still being written, or that a crash has left unfinished. Only a dry run is possible
-// while a broker is running. A scan is the reading of one segment in the way of a broker's recovery, and its Damage
-// says at which position that recovery would stop. A Plan is the result for one segment.
+// while a broker is running.
 
 // markExpectedEnd recognizes the two cases in which a log may end early without being damaged: a
 // running broker is writing there, or a crash has left an incomplete tail that startup truncates.

@@ -5,9 +5,8 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A partitionRun rebuilds the indexes of one partition. It reports a Plan for each segment, which says what happens to
-// its indexes. With Options.Quick, only the logs of the "suspects" are read: the segments that lack an index, or whose
-// indexes fail a quick comparison with a sample of the log.
+// With Options.Quick, only the logs of the "suspects" are read: the segments that lack an index, or whose indexes fail
+// a quick comparison with a sample of the log.
 
 // quickCheck is the first pass of Options.Quick. It returns the segments whose indexes look wrong, and
 // adds the others to run.unread, so that their logs are never read.

@@ -8,9 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// The content of an index depends on the topic's settings. This file finds them in the store, which combines
-// flags, the cluster's metadata and server.properties. A Source says which of these a value came from. A
-// partitionRun rebuilds the indexes of one partition, and a Plan is its result for one segment.
+// The content of an index depends on the topic's settings. This file finds them in the store, which combines flags, the
+// cluster's metadata and server.properties.
 
 // Settings are those with which the indexes of a segment were built.
 type Settings struct {

@@ -19,9 +19,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file rebuilds the producer snapshots (.snapshot) of a partition. They are reported like rebuilt indexes: a Plan
-// has one Index for each file, and that Index's Before describes the existing file, or is nil. The new files keep
-// temporary names until everything in run.uncommitted is committed together.
+// This file rebuilds the producer snapshots (.snapshot) of a partition. They are reported like rebuilt indexes, with
+// one Index for each file. The new files keep temporary names until everything in run.uncommitted is committed
+// together.
 
 // snapshots writes the producer snapshots that result from replaying all logs.
 // They belong to the whole partition; the plan names its newest log.

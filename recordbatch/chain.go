@@ -2,10 +2,8 @@ package recordbatch
 
 import "github.com/kafsck/kafsck/internal/stream/blocks"
 
-// No checksum covers the length of a batch. To test the length of a damaged batch, this file follows
-// the chain of headers after it, in which each length gives the position of the next header. A header is plausible if
-// a broker could have written its fields. The inspector is the part of a scan that examines a damaged place and finds
-// the next intact batch.
+// No checksum covers the length of a batch. To test the length of a damaged batch, this file follows the chain of
+// headers after it, in which each length gives the position of the next header.
 
 // manyHeaders is how many plausible headers in a row are accepted as proof that
 // the framing is right.

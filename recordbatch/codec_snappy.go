@@ -34,7 +34,7 @@ func (s *snappyReader) reset() { s.started = false }
 
 // nextSnappy decodes the block at d.pos of the compressed payload d.src into p, and returns its uncompressed size. If p
 // is too small, the bytes go to d.pending, from which Read returns them. The result is then 0 with no error, as it is
-// after a header. d.cut returns the error for a payload that ends too early.
+// after a header.
 func (d *Decompressor) nextSnappy(p []byte) (int, error) {
 	if !d.snappy.started {
 		d.snappy.started = true

@@ -47,6 +47,9 @@
 // Kafka offset. A delta is stored relative to a base and has to be added to it.
 // All packages, flags, messages and JSON fields use these words in this sense.
 //
+// A header is plausible if a broker could have written its fields. The inspector is the part
+// of a scan that examines a damaged place, and finds the next intact batch.
+//
 // # Reading
 //
 // A Scanner walks the entries of a file and verifies their checksums; a Decoder

@@ -144,8 +144,7 @@ func (s *Scanner) Headers() iter.Seq2[*Batch, error] {
 // walk is over.
 func (s *Scanner) resync(position int64, yield func(*Batch, error) bool) (int64, bool) {
 	for position < s.end {
-		// item.Err is the damage, and err a failure to read the file. The batch may be intact after all, if a running
-		// broker has finished writing it meanwhile.
+		// The batch may be intact after all, if a running broker has finished writing it meanwhile.
 		item, err := s.inspector.classifyWithRetries(position)
 		if err == nil && item.Err == nil {
 			return position, true

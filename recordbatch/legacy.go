@@ -56,7 +56,7 @@ func (d *Decoder) resetLegacy() {
 		d.legacy.base = b.Offset - last
 	}
 	d.legacy.rebased = d.legacy.base >= 0 // it is only negative after an overflow
-	// Rewind for the second walk. d.index is the number of the current message, from 0.
+	// Rewind for the second walk.
 	d.index = -1
 	d.openWrapper()
 }
@@ -123,10 +123,8 @@ func (d *Decoder) nextLegacy() bool {
 	return true
 }
 
-// nextInner decodes the next entry inside a wrapper. If the series ends inside
-// an entry, Kafka ignores the rest; here it is damage, because nothing writes
-// it. d.window has the uncompressed bytes that are still to be decoded, and
-// d.fill(n) extends it to n bytes if there are that many.
+// nextInner decodes the next entry inside a wrapper. If the series ends inside an entry, Kafka ignores the rest; here
+// it is damage, because nothing writes it.
 func (d *Decoder) nextInner(r *Record) bool {
 	d.fill(LogOverhead)
 	if d.err != nil || len(d.window) == 0 {

@@ -11,9 +11,6 @@ import (
 // intact batch finds the inner ones. They must not be mistaken for batches of
 // the log: otherwise any producer could plant records that way. Their offsets
 // may fit, so only the bytes around them can decide.
-//
-// The inspector makes that search when a scan meets damage. It reads one .log, or a disk image if insp.image is set,
-// up to the byte position insp.end.
 
 // maxPayload is the largest record, in bytes, that is expected to contain
 // batches. A longer series of intact batches counts as part of the log.

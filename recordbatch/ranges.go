@@ -78,8 +78,8 @@ func (insp *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 	}
 	if len(s.sums) == 0 || insp.position > s.end() {
 		// Start again at the position that the scan has reached, because later requests only concern bytes after it.
-		const checksumOfNoBytes = 0
-		s.start, s.sums = insp.position, append(s.sums[:0], checksumOfNoBytes)
+		// The checksum of no bytes is 0.
+		s.start, s.sums = insp.position, append(s.sums[:0], 0)
 		for s.step = smallestStep; s.step < inspectorBuffer && (insp.end-s.start)/s.step > maxSums; {
 			s.step *= 2
 		}

@@ -7,9 +7,8 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
-// After damage, a scan no longer knows where the next batch begins. This file searches the following
-// bytes for a header that a broker could have written, and whose checksum matches.
-// An inspector holds the state of that search for one file, which ends at insp.end.
+// After damage, a scan no longer knows where the next batch begins. This file searches the following bytes for a header
+// that a broker could have written, and whose checksum matches.
 
 const (
 	inspectorBuffer = 256 << 10

@@ -4,11 +4,9 @@ import (
 	"fmt"
 )
 
-// When a batch has a wrong checksum or an impossible length, a scan must know where to continue. This
-// file decides where the damage ends. The result is either the whole batch with an error, or a region:
-// a range of bytes that isn't treated as a batch. A header is "plausible" if a broker could have written it,
-// and head is always the raw bytes of a header. The inspector reads ahead of the scan in the same file, up to
-// position insp.end. A batch's Size is its length field plus the 12 bytes of LogOverhead.
+// When a batch has a wrong checksum or an impossible length, a scan must know where to continue. This file decides
+// where the damage ends. The result is either the whole batch with an error, or a region: a range of bytes that isn't
+// treated as a batch.
 
 // badChecksum decides whether the length of a batch can be trusted although its
 // checksum is wrong. A damaged length may by chance lead to the start of

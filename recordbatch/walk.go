@@ -1,8 +1,7 @@
 package recordbatch
 
-// After a damaged batch, a scan searches for the next intact one. What it finds may be only the value
-// of a record, as in a topic that stores segments. This file tests that by following the lengths of
-// the damaged batch's records. The inspector, which makes that search, reads the file up to the position insp.end.
+// After a damaged batch, a scan searches for the next intact one. What it finds may be only the value of a record, as
+// in a topic that stores segments. This file tests that by following the lengths of the damaged batch's records.
 
 // walk follows the records of a damaged batch, one after the other.
 type walk struct {

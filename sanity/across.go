@@ -70,7 +70,6 @@ func (a *crossCheck) see(r *unitResult) {
 // and -stray directories, which may belong to an earlier topic of that name.
 func (a *crossCheck) topic(r *unitResult) {
 	p := r.partition
-	// HasName means that the directory is named TOPIC-PARTITION.
 	hasTopicID := p.listing.HasName && p.topicID != statefile.ZeroUUID && p.listing.Metadata != nil
 	deletedOrStray := p.known.Suffix.IsDeleteOrStray()
 	if !hasTopicID || deletedOrStray {

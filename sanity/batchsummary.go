@@ -7,11 +7,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The checks of offsets, epochs, producers and indexes work on a summary of each batch. This file
-// builds it from the header and from the result of decoding the records. A wrapper
-// is a compressed message of format v0 or v1.
-// A marker is the control batch that commits or aborts a transaction. set leaves aborted, newLeader and
-// suspectOffsets empty: the later checks fill them in, because they depend on other batches.
+// The checks of offsets, epochs, producers and indexes work on a summary of each batch. This file builds it from the
+// header and from the result of decoding the records. set leaves aborted, newLeader and suspectOffsets empty: the later
+// checks fill them in, because they depend on other batches.
 
 // batchSummary is what the checks across batches keep of an intact batch: its header without its data.
 type batchSummary struct {
@@ -56,7 +54,7 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *batchcheck.Result) {
 	f.transactional, f.control = b.IsTransactional(), b.IsControl()
 	f.unreliable = p.Unreliable()
 	if b.IsLegacy() {
-		// The header of a wrapper only has its last offset. p.First is −1 unless the records were decoded.
+		// The header of a wrapper only has its last offset.
 		if p.First >= 0 {
 			f.base = p.First
 		} else {

@@ -2,10 +2,9 @@ package sanity
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// The codes of findings, by subject. A finding is one fault that a check reports, and its code says what kind of
-// fault it is. The codes are defined in an internal package, and repeated here for programs that import this
-// one. [Explain] says what each means. Some are about a whole broker or about several replicas, so only kafsck
-// status reports them.
+// The codes of findings, by subject. The codes are defined in an internal package, and repeated here for programs that
+// import this one. [Explain] says what each means. Some are about a whole broker or about several replicas, so only
+// kafsck status reports them.
 const (
 	LogTornTail = finding.LogTornTail
 	LogZeroTail = finding.LogZeroTail

@@ -8,8 +8,6 @@ import (
 // This file reports damaged bytes in a segment. It also records each place where a broker's recovery would truncate the
 // log, with the number of batches and records before it. From those, the check later works out how much intact data a
 // recovery would discard.
-//
-// The Broker field of a finding says what a broker does about the fault.
 
 // damage reports bytes that are not an intact batch.
 func (s *segmentCheck) damage(item *recordbatch.Item) {

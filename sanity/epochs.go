@@ -7,9 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A segmentCheck (s) is the check of one .log file. s.aboutBatch makes a finding at a batch's position, and
-// s.fault reports it. A finding's field Broker tells the operator what a broker does about the fault.
-
 // epochCheck checks the leader epochs of the batches, which no checksum covers.
 type epochCheck struct {
 	last int32 // the highest epoch of the faultless batches so far, −1 if unknown
@@ -22,8 +19,7 @@ type epochCheck struct {
 // sequence 3, 9, 3 is reported at the 9 (a spike), and not at the batches after it.
 func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	cur.newLeader = cur.magic < 2 || cur.epoch != max(e.last, 0)
-	// Formats v0 and v1 have no leader epoch, and −1 means none. suspectOffsets means that the batch's offsets
-	// contradict its neighbours, so they can't be looked up in the checkpoint.
+	// Formats v0 and v1 have no leader epoch, and −1 means none. Suspect offsets can't be looked up in the checkpoint.
 	if cur.magic < 2 || cur.suspectOffsets || cur.epoch == -1 {
 		return
 	}
@@ -36,7 +32,6 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 		s.fault(f)
 		return
 	}
-	// Covering returns the checkpoint's entry for the epoch that contains the offset.
 	if entry, known := e.checkpoint.Covering(cur.base); known && entry.Epoch != cur.epoch {
 		e.reportMismatch(s, cur, entry)
 		return

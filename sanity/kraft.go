@@ -15,8 +15,7 @@ import (
 // each snapshot must be complete, and the records must replay. "Checkpoint" here means a KRaft snapshot, whose name
 // ends in .checkpoint.
 //
-// The BaseOffset in a snapshot's name is the offset up to which it covers the log. In a finding, Message describes the
-// fault, and Broker what a node does because of it.
+// The BaseOffset in a snapshot's name is the offset up to which it covers the log.
 
 // metadataStart reports a metadata log that begins after offset 0 and after
 // every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log

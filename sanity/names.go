@@ -8,12 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// A broker decides by a file's name whether to load, delete or ignore it. This file reports the
-// invalid names in a partition directory, leftovers (files with a temporary suffix such as .deleted),
-// and indexes without a .log.
-//
-// A directory's Issues are the entries that can't be read or aren't regular files. A name is Canonical if it is spelled
-// exactly as Kafka writes it. The Broker field of a finding says what a broker does about the fault.
+// A broker decides by a file's name whether to load, delete or ignore it. This file reports the invalid names in a
+// partition directory, leftovers, and indexes without a .log.
 
 // checkFileNames reports names that a broker can't use, and leftovers.
 func (p *partitionCheck) checkFileNames() {
@@ -99,7 +95,6 @@ func (p *partitionCheck) checkFileNames() {
 func (p *partitionCheck) isIndexOfLog(path string) bool {
 	name := logdir.ParseName(baseName(path))
 	isIndexName := name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix
-	// NextBaseOffset returns the base offset of the first .log after an offset.
 	return isIndexName && p.listing.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
 }
 

@@ -51,8 +51,8 @@ func (r *release) is(releases kafkaversion.Range) bool { return r != nil && rele
 // name returns for example "Kafka 2.3".
 func (r *release) name() string { return "Kafka " + r.version.Name() }
 
-// addConsequences adjusts the findings of a unit (a file, a partition, or a log dir's own files) to the release.
-// For each finding, the first rule for its code applies whose condition holds.
+// addConsequences adjusts the findings of a unit to the release. For each finding, the first rule for its code applies
+// whose condition holds.
 func (r *release) addConsequences(u *unitResult) {
 	if r == nil {
 		return

@@ -16,8 +16,7 @@ import (
 // rebuilds all of its indexes; up to 0.8.2 it does not start. Since 2.3 indexes
 // are trusted (KAFKA-7283).
 //
-// This file repeats that check if the user has named such a release. r.before(2, 3) means a release older than
-// 2.3, and is false if none was named.
+// This file repeats that check if the user has named such a release.
 
 // loadsIndexes reports whether the release checks indexes when it loads them.
 func (r *release) loadsIndexes() bool { return r.before(2, 3) }

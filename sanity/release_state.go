@@ -10,10 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file reports the directory names and the small files, such as meta.properties, that the Kafka
-// release named by the user would refuse. A nil *release means that none was named. A marker is the
-// ending -delete, -future or -stray of a partition directory. A finding's field Broker says what the broker does
-// about the fault.
+// This file reports the directory names and the small files, such as meta.properties, that the Kafka release named by
+// the user would refuse.
 
 // markerReleases are the releases that know a marker of a partition directory.
 // To others the name is invalid (Log.parseTopicPartitionName).

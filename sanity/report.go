@@ -12,9 +12,8 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// report collects the findings of one unit of work: a file, a partition, or a log dir's own files. A finding
-// describes a fault. Its Code is the kind of fault, its Slot the number of the index entry if it is about one,
-// and its Broker field says what a broker does about it.
+// report collects the findings of one unit of work: a file, a partition, or a log dir's own files. A finding describes
+// a fault.
 type report struct {
 	findings []*finding.Finding
 	summary  Summary

@@ -17,7 +17,6 @@ import (
 func (p *partitionCheck) predictStartup() {
 	// onDisk is false if the caller supplies the files, so that their neighbours can't be found.
 	ofStoppedBroker := p.checker.onDisk && p.listing.Remote == nil && !p.known.Running() && !p.known.Suffix.IsDeleteOrStray()
-	// surveying means that the check runs for kafsck status, recovery or repair, and survey has that command's options.
 	// A Quick survey reads little more than startup does, and reports a failed load even if it hasn't read the logs.
 	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.checker.survey.Quick)
 	if !reportsFailure && !p.checker.surveying { // a survey uses the prediction even if a failed load isn't a finding
@@ -52,7 +51,7 @@ func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.checker.surv
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	allSegmentsChosen := len(p.checker.store.Filter().Segments(p.listing.Segments)) == len(p.listing.Segments)
-	// endOffset is −1 if the check hasn't found the log end. The depth Headers verifies no checksums.
+	// The depth Headers verifies no checksums.
 	sawEveryBatch := p.endOffset >= o.LogStart && p.checker.options.Depth != Headers && allSegmentsChosen
 	// The partition has no leftover or unknown files, and no v0 or v1 messages.
 	plainFiles := len(p.listing.Leftovers)+len(p.listing.OtherFiles) == 0 && !p.sawLegacy
@@ -84,7 +83,6 @@ func (p *partitionCheck) predictionShowsProblems() bool {
 	if p.prediction == nil {
 		return false
 	}
-	// Lost is what startup deletes. PastEnd is what stays in the newest segment beyond the broker's log end offset.
 	return !p.prediction.Loads || p.prediction.Lost.Records > 0 || p.prediction.PastEnd.Any()
 }
 

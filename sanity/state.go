@@ -11,9 +11,6 @@ import (
 )
 
 // This file checks the text files of a partition: partition.metadata, leader-epoch-checkpoint and quorum-state.
-// p.checker.release adds the rules of the Kafka release that the user has named, if any.
-//
-// A finding's Broker field says what a broker does about it. loadFails is that text for a partition that doesn't load.
 
 // checkState reports what is wrong with a small file, and returns whether it is intact. broker says
 // what a broker does if the file is malformed.

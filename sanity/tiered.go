@@ -13,10 +13,6 @@ import (
 // With tiered storage, a broker can only serve the remote segments of a partition if remote storage is
 // enabled in its configuration, and leader-epoch-checkpoint covers their offsets. This file checks
 // both.
-//
-// bounds.LogStart is the first offset that consumers can fetch, and bounds.LocalStart the first one on this disk.
-// bounds.Tiered means that they differ, so the offsets between them are only in remote storage. In a finding, Message
-// describes the fault, and Broker what the broker does because of it.
 
 // checkRemoteOffsets reports what keeps a broker from serving the remote offsets of a partition.
 func (p *partitionCheck) checkRemoteOffsets() {

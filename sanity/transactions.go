@@ -12,9 +12,8 @@ import (
 )
 
 // At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks an open transaction
-// that is later aborted, its records become visible. If it has a transaction whose end the broker will never
-// see (a "ghost"), read_committed consumers stop there. In the prediction of what startup does with the partition,
-// TrustedSnapshot is the file that the broker would load.
+// that is later aborted, its records become visible. If it has a transaction whose end the broker will never see (a
+// "ghost"), read_committed consumers stop there.
 
 // transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
 // about which transactions are open.

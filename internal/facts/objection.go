@@ -61,7 +61,7 @@ const (
 	Uncounted     Census = iota // no source is available
 	ByCheckpoints               // its broker has run, and has listed the partitions in its checkpoint files
 	ByMetadata                  // the KRaft metadata log of a cluster that has run
-	ByLeaders                   // the --leaders file, which is the output of kafka-topics.sh --describe
+	ByLeaders                   // the --leaders file
 	ByQuorum                    // it has only the metadata log, which the running controllers supply
 	OnlyChosen                  // none is needed: the user asked about some partitions, not about the log dir
 )

@@ -78,7 +78,7 @@ type Detail struct {
 	// finding. It is only set if a later entry does more harm, and so determines Offset. It keeps the older form
 	// of the finding's fingerprint unchanged, by which other tools match findings between runs.
 	OffsetOfFirstEntry *int64 `json:"-"`
-	// OtherPosition is that of a neighbouring batch, if the files don't show which of the two has the wrong offsets.
+	// OtherPosition is where a neighbouring batch begins, if the files don't show which of the two has the wrong offsets.
 	OtherPosition *int64 `json:"otherPosition,omitempty"`
 	Partition     *int32 `json:"partition,omitempty"` // number, with Topic
 	ProducerID    *int64 `json:"producerId,omitempty"`

@@ -24,9 +24,8 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 		return s
 	}
 	s.Base = name.BaseOffset
-	// Canonical means that the name has 20 digits, as Kafka writes it. Renamed means that kafsck has already
-	// inferred the base offset of a renamed file. Any other number, as in 2.log, was probably chosen by a person
-	// and is not an offset, so the first batch gives the base offset.
+	// Canonical means that the name has 20 digits, as Kafka writes it. Any other number, as in 2.log, was probably
+	// chosen by a person and is not an offset, so the first batch gives the base offset.
 	if !name.Canonical && !name.Renamed {
 		if first, ok := log.FirstOffset(); ok {
 			s.Base = first

@@ -10,9 +10,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A log that a running broker is writing can look damaged: its last batch may be incomplete, or be
-// followed by preallocated zeros. This file prevents such false alarms. To excuse a finding (a
-// reported problem) is to lower its severity to info, because the broker's activity explains it.
+// A log that a running broker is writing can look damaged: its last batch may be incomplete, or be followed by
+// preallocated zeros. This file prevents such false alarms. To excuse a finding is to lower its severity to info,
+// because the broker's activity explains it.
 
 // MidWrite is the explanation for an incomplete end of a file that a running broker is using.
 const MidWrite = "a broker is running: it may be writing to the end of the file, or has preallocated it"

@@ -7,9 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
-// kafsck may read a log directory while its broker is running. This file detects such a broker by
-// its lock on .lock, so that a file that the broker deletes during the run isn't reported as a
-// fault. No broker can be running on files in an archive, for which FS.InArchive is true.
+// kafsck may read a log directory while its broker is running. This file detects such a broker by its lock on .lock, so
+// that a file that the broker deletes during the run isn't reported as a fault. No broker can be running on files in an
+// archive.
 
 // Running reports whether a process holds the .lock now. If that is unknown, it returns false, so
 // that real damage isn't mistaken for a broker's unfinished write. Code that changes files must

@@ -8,9 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// sharedState is the state that all entries of one directory listing share. It caches the parsed
-// checkpoints and other small files. While a View (the partition's files at one moment) is in use,
-// it also keeps files open, so that they stay readable if a running broker renames or deletes them.
+// sharedState is the state that all entries of one directory listing share. It caches the parsed checkpoints and other
+// small files. While a View is in use, it also keeps files open, so that they stay readable if a running broker renames
+// or deletes them.
 type sharedState struct {
 	fs        *FS
 	partition *Partition // set if the listed directory is a partition

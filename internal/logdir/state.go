@@ -13,9 +13,8 @@ import (
 // meta.properties, partition.metadata and quorum-state. It distinguishes an absent, a damaged and
 // an unreadable file, because a file that kafsck can't read may still be valid for the broker.
 //
-// The type Dir is a log directory, which p.LogDir() returns for a partition. p.ParsedName is only valid if p.HasName is
-// set. An Entry is a listed file. e.shared has the caches, and is nil if the entry didn't come from a listing, in which
-// case every call reads the file again.
+// e.shared has the caches, and is nil if the entry didn't come from a listing, in which case every call reads the file
+// again.
 
 // Parsed is the content of a small file, or why there is none. The caller decides whether that is a
 // fault.

@@ -13,9 +13,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
-// This file decides whether kafsck may write its output into a directory. It refuses a directory
-// inside a source (a path that the command reads), inside a log directory or a partition, or on a
-// file system with too little space.
+// This file decides whether kafsck may write its output into a directory. It refuses a directory inside a source,
+// inside a log directory or a partition, or on a file system with too little space.
 
 // ErrRefused means that kafsck won't write to a path, because that is unsafe or would fail. Nothing
 // was changed.

@@ -10,8 +10,7 @@ import (
 )
 
 // kafsck may run as another user than the broker, and may be killed at any moment. This file creates files and
-// directories so that, where possible, the broker never sees one before it has the right access: its owner, mode and
-// ACL.
+// directories so that, where possible, the broker never sees one before it has the right access.
 
 // create creates a file that must not exist. One file that a broker can't read takes
 // its log directory offline, so the file has its access before it has a name, wherever

@@ -42,4 +42,6 @@
 // # Terms
 //
 // Access means the owner, mode and extended attributes of a file, including its ACL.
+//
+// A source is a path that the command reads.
 package place

@@ -12,10 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// A Set is a group of new files that are committed together. This file has the steps for one of
-// them: write it under a temporary name, sync it, back up the file that it replaces if requested,
-// and rename it to its final name. Steps register an undo function with set.onRollback, so
-// that a failed commit can be rolled back.
+// This file has the steps for one file of a Set: write it under a temporary name, sync it, back up the file that it
+// replaces if requested, and rename it to its final name. Steps register an undo function with set.onRollback, so that
+// a failed commit can be rolled back.
 
 // File is a new file of a set. Its content can be read until Close.
 type File struct {

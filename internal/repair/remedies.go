@@ -25,8 +25,7 @@ import (
 	"github.com/kafsck/kafsck/internal/triage"
 )
 
-// Remedy is a problem, and what the plan does about it. A problem is the worst fault of one replica, or a fault of a
-// log dir itself. Its Records counts the affected records, and is −1 if that number is unknown.
+// Remedy is a problem, and what the plan does about it.
 type Remedy struct {
 	facts.Problem
 	// Action is the class of the advice, which scripts read from the JSON output. For example, ToStart means that

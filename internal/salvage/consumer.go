@@ -21,9 +21,8 @@ import (
 )
 
 // Whether a consumer sees a transactional record depends on a commit or abort marker later in the log. This file reads
-// a partition ahead to find those outcomes. A hole is a range of offsets for which the files have no readable batch. If
-// a marker may have been lost in one, the outcome of its transaction may be unknown. Such a transaction counts as ended
-// at the hole, and the consumer gets its records.
+// a partition ahead to find those outcomes. If a marker may have been lost in a hole, the outcome of its transaction
+// may be unknown. Such a transaction counts as ended at the hole, and the consumer gets its records.
 
 // Consumer says which batches of a partition a read_committed consumer gets.
 type Consumer struct {

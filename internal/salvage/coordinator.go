@@ -13,8 +13,8 @@ import (
 )
 
 // If a partition has lost the marker of a transaction, __transaction_state may still show the outcome. This file looks
-// it up for a stretch: a series of a transaction's batches that is followed by lost offsets (holes). For example, if a
-// producer has batches at 10 to 19 and its next one at 50, and 30 to 39 are lost, the marker may have been there.
+// it up for a stretch. For example, if a producer has batches at 10 to 19 and its next one at 50, and 30 to 39 are
+// lost, the marker may have been there.
 //
 // The lookup needs transaction version 2 (KIP-890), in which every commit or abort raises the producer epoch, so that
 // the epoch identifies the transaction.

@@ -17,4 +17,14 @@
 // partition.metadata. A manifest next to it lists every byte range of every file that was read, and whether it was
 // kept, or why not. Each batch is checked by the rules of a broker that recovers the log after a crash. If the
 // broker would truncate or refuse the log, the salvage fails.
+//
+// # Terms
+//
+// A session is one run of the command. A Job is one partition to salvage, and a run carries it out. The job's replicas
+// are its sources, and its result is the directory that it writes. "Left" always means left out.
+//
+// A hole is a range of offsets for which the files have no readable batch, and the tail is the hole after the last
+// batch. A stretch is a series of a transaction's batches that is followed by a hole, in which its marker may be lost.
+// The witnesses are what may still show the outcome: transaction indexes, producer snapshots, and the headers of
+// damaged batches.
 package salvage

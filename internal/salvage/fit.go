@@ -10,10 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// With --for LOGDIR, a salvaged partition is meant to replace a partition in that log dir. The broker only accepts
-// it with the right topic id and leader epochs, so this file reads them from the existing partition. A Job is one
-// partition to salvage. Its Replicas are the source directories or files, and the result is the directory that it
-// writes. A session is one run of the command.
+// With --for LOGDIR, a salvaged partition is meant to replace a partition in that log dir. The broker only accepts it
+// with the right topic id and leader epochs, so this file reads them from the existing partition.
 
 // Fit makes the result match a partition of an existing log dir.
 type Fit struct {

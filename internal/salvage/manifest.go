@@ -9,9 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// kafsck salvage copies the intact batches of a damaged partition into a new directory. Beside it,
-// NAME.manifest.ndjson records what was copied, what was left out, and why. Each line is one Event. Options.Tell
-// is the caller's callback, which gets the same events.
+// This file writes NAME.manifest.ndjson, with one Event on each line.
 
 const (
 	manifestSuffix = ".manifest.ndjson"

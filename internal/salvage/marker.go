@@ -39,11 +39,9 @@ type Marker struct {
 	Batch []byte `json:"-"`
 }
 
-// marker encodes the commit or abort marker (Kafka's EndTransactionMarker) for a stretch, which is a
-// transaction's batches before a lost range. In a broker's marker, the record has the base timestamp of its
-// batch. Here the record is a millisecond later, so that kafsck can recognize its own markers afterwards.
-// s.last is the header of the transaction's last batch. The coordinator epoch comes from the producer's previous
-// marker.
+// marker encodes the commit or abort marker (Kafka's EndTransactionMarker) for a stretch. In a broker's marker, the
+// record has the base timestamp of its batch. Here the record is a millisecond later, so that kafsck can recognize its
+// own markers afterwards. The coordinator epoch comes from the producer's previous marker.
 func (s *stretch) marker(offset int64, outcome Outcome) Marker {
 	const transactional = 1 << 4        // the bit in a batch's attributes
 	time := max(s.last.MaxTimestamp, 1) // at least 1, so that the base timestamp isn't negative

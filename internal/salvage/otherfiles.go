@@ -17,11 +17,10 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// Salvage copies the intact batches of a partition into a new directory. This file deals with the other files: it
-// writes those that Kafka needs beside the segments, and reports why the rest weren't copied.
+// This file deals with the files other than logs: it writes those that Kafka needs beside the segments, and reports why
+// the rest weren't copied.
 //
-// A run is the salvage of one partition, from one or more source replicas. A replica's partition is the listing of its
-// directory, or nil if the user gave single files.
+// A replica's partition is the listing of its directory, or nil if the user gave single files.
 
 // writeEpochsAndTopicID writes leader-epoch-checkpoint and partition.metadata. If the topic id is unknown, it makes
 // one up, because a KRaft broker doesn't use a partition without an id.

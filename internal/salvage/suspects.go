@@ -2,8 +2,7 @@ package salvage
 
 import "sort"
 
-// This file narrows down in which hole, a range of offsets without a batch, a lost transaction marker can have been.
-// The evidence comes from the witnesses: transaction indexes, producer snapshots, and the headers of damaged batches.
+// This file narrows down in which hole a lost transaction marker can have been, with the help of the witnesses.
 
 // suspects are the holes of a log that may have had a transaction marker. A transaction whose producer never
 // writes again spans all later holes, so each hole is classified only once, and not for each transaction. The
@@ -53,8 +52,8 @@ func (all *suspects) consider(h hole) {
 }
 
 // of returns the holes that may have had the marker that ends s, a series of batches of one transaction. The candidates
-// are s.holes, which lie between s and the producer's next batch. s.holesBefore counts the log's earlier holes. covered
-// reports whether all abort markers in the returned holes are known, so that any other marker there was a commit.
+// are s.holes, which lie between s and the producer's next batch. covered reports whether all abort markers in the
+// returned holes are known, so that any other marker there was a commit.
 //
 // If a producer snapshot shows the transaction as still open, the holes before that snapshot are ruled out:
 //

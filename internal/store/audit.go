@@ -10,8 +10,7 @@ import (
 )
 
 // A run must not look successful if it skipped files that it should have checked. This file goes through the logs and
-// indexes of the targets, which are the files, partitions and log dirs that the run reads, and counts the files that
-// were left out. A file is "named" if the user gave it as a target by itself.
+// indexes of the targets, and counts the files that were left out.
 
 // audit works out which files a run should have read but didn't (its Coverage). It compares the inventory, which
 // knows the files that were opened, with the Scope, which says what the command intends to read. Each file gets a
@@ -251,9 +250,8 @@ func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
 	return hasTimes && (rolled || situation.Of(p).Closed())
 }
 
-// lacksSegments reports whether a partition has only small files, as in a git clone that ignores *.log. A broker
-// always has an active segment, except in a metadata log that never ran. Leftovers are files with a suffix such as
-// .deleted, and a Marker is a directory's suffix such as -delete.
+// lacksSegments reports whether a partition has only small files, as in a git clone that ignores *.log. A broker always
+// has an active segment, except in a metadata log that never ran.
 func lacksSegments(p *logdir.Partition) bool {
 	hasSmallFiles := p.LeaderEpochs != nil || p.Metadata != nil || len(p.Snapshots) > 0
 	inUse := p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata()

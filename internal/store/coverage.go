@@ -7,9 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// "No damage found" only holds for the files that were read, so a run counts those that it skipped. A Reading is
-// the reason for skipping a file or a part of it, such as an index without its .log. readings is the number of
-// these reasons, and readingRows has the wording for each.
+// "No damage found" only holds for the files that were read, so a run counts those that it skipped.
 
 // Coverage counts the files that a run should have read, and didn't read completely. The last
 // line and the exit code of a command follow from it. The zero value leaves nothing out.

@@ -6,10 +6,7 @@ import (
 	"strings"
 )
 
-// This file decides whether a broker really uses the dynamic settings in the metadata log. A layer is one source
-// of settings, such as the topic's config or server.properties, and layers lists them in Kafka's order of
-// precedence. The dynamic layers are the config of this broker (FromBroker) and the default for all brokers
-// (FromCluster).
+// This file decides whether a broker really uses the dynamic settings in the metadata log.
 
 // dynamic reports whether a layer holds settings of brokers from the metadata log.
 func (l layer) dynamic() bool { return l.source == FromBroker || l.source == FromCluster }

@@ -13,9 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/situation"
 )
 
-// This file tracks which files a run opens, so that its result can say what wasn't checked (the Coverage). The PATHs
-// are the command's arguments, and the targets are the files, partitions and log dirs that they lead to. The Scope
-// says which kinds of file the command intends to read.
+// This file tracks which files a run opens, so that its result can say what wasn't checked (the Coverage).
 
 // inventory is the list of the files below the PATHs, and what the run has done with them. It is
 // made before the command begins. The FS reports each file that is opened, so a command can't skip
@@ -142,8 +140,7 @@ func (v *inventory) isAccepted(path string) bool {
 func (s *Store) Narrow(span offsets.Span) (unread []string) {
 	s.options.Scope.Offsets = &span
 	for _, group := range s.Coverage().LeftOut() {
-		// A group counts the files that were left out for one reason (their Reading), and names only the first. NotRead
-		// is a file that wasn't opened, and LogAbsent an index without its .log.
+		// A group counts the files that were left out for one reason (their Reading), and names only the first.
 		if group.Reading == NotRead || group.Reading == LogAbsent {
 			unread = append(unread, group.First)
 		}

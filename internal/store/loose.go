@@ -8,10 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Segments also turn up outside a broker's log dirs, for example as test fixtures or in a backup.
-// The rules for a broker's directories would raise false alarms there, so this file tells the two
-// apart. A target is a path that the run reads. A folder with segments is listed as a partition
-// even if its name isn't TOPIC-PARTITION; its HasName is then false.
+// Segments also turn up outside a broker's log dirs, for example as test fixtures or in a backup. The rules for a
+// broker's directories would raise false alarms there, so this file tells the two apart. A folder with segments is
+// listed as a partition even if its name isn't TOPIC-PARTITION; its HasName is then false.
 
 // isFolderOfLogDirs reports whether a target is a folder of log dirs that only looks like a
 // partition because it also has loose segments.

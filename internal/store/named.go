@@ -11,9 +11,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
 )
 
-// This file adjusts the targets of a run. Each is a File, a Partition or a LogDir that the run reads. A shell pattern
-// often also matches "foreign" paths that aren't Kafka's. Those are listed in s.nonKafkaPaths instead, so that they are
-// neither checked nor treated as errors.
+// This file adjusts the targets of a run. A shell pattern often also matches "foreign" paths that aren't Kafka's. Those
+// are listed in s.nonKafkaPaths instead, so that they are neither checked nor treated as errors.
 
 // logFor returns the path of the .log that belongs to an index, even if the index itself doesn't exist. It
 // returns any other path as it is, and also the path of an index without a .log.

@@ -10,11 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// A Store has resolved the paths on the command line into targets, each a single file, a partition or a log dir,
-// and has unpacked any archives among them. Its Filter has the flags that select partitions and segments, such as
-// --topic. A stray is a segment file or an archive that was found below a path, outside the regular files of any
-// partition; this is unrelated to Kafka's -stray directories.
-
 // Notes returns notes about inputs and flags that had no effect, so that the user doesn't mistake a
 // run that checked nothing for a clean result.
 func (s *Store) Notes() (notes []string) {
@@ -41,7 +36,6 @@ func (s *Store) Notes() (notes []string) {
 			if s.options.IgnoresRetention && s.configMatchFor(t.EnclosingLogDir()).settingsUsed {
 				continue
 			}
-			// Misfit says why the server.properties may not belong to this log dir's broker.
 			if why := s.Misfit(t.EnclosingLogDir()); why != "" && !slices.Contains(notes, why) {
 				notes = append(notes, why)
 			}
@@ -149,14 +143,13 @@ func (s *Store) targetNote(t *logdir.Target) string {
 			return nothingNew
 		}
 	case p == nil, p.Unread() != nil: // reported when it is read
-	// Issues are the problems that the listing has met with the directory's entries.
 	case len(p.Files()) == 0 && len(p.Issues) > 0:
 		return "the directory has no regular files, so there is nothing to read"
 	case len(p.Files()) == 0:
 		return "the directory is empty, so there is nothing to read"
 	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
 		return nothingNew
-	case p.HasName && !f.Match(p.ParsedName): // HasName means that the directory is named like topic-0
+	case p.HasName && !f.Match(p.ParsedName):
 		return "this partition is read because you named it; --topic and --partition choose only within a log dir"
 	}
 	return ""

@@ -1,8 +1,8 @@
 package store
 
-// These constants limit how many partitions a command works on at a time. Each partition that is being read holds
-// its parsed indexes, up to 7 MiB for a segment of the usual size. Fixed limits keep the memory from growing with
-// the number of cores. s.Workers is the number of cores that the run may use.
+// These constants limit how many partitions a command works on at a time. Each partition that is being read holds its
+// parsed indexes, up to 7 MiB for a segment of the usual size. Fixed limits keep the memory from growing with the
+// number of cores.
 const (
 	mostReaders = 8
 	waiters     = 16

@@ -13,10 +13,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// This file looks up a topic setting in Kafka's order of precedence, and decides whether the value
-// is certain. For example, log.retention.hours from server.properties is only a guess if no
-// metadata log is available, because the topic may override it with retention.ms. A synonym is the
-// broker's key for a topic setting. kafsck still uses an uncertain value as its best guess.
+// This file looks up a topic setting in Kafka's order of precedence, and decides whether the value is certain. For
+// example, log.retention.hours from server.properties is only a guess if no metadata log is available, because the
+// topic may override it with retention.ms. kafsck still uses an uncertain value as its best guess.
 
 // layer is one source of settings.
 type layer struct {
@@ -85,7 +84,6 @@ func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32,
 	if metadata == nil {
 		return l
 	}
-	// Current means that this copy of the metadata log is undamaged and isn't known to have lost its end.
 	if topic != nil {
 		l[0].values, l[0].complete = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Current()
 	}

@@ -10,10 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
-// The search below a PATH, which is an argument of the command, finds log dirs and partitions as a broker would load
-// them. Copied data also has strays: loose and renamed segments, archives, and partitions in odd places. They
-// are unrelated to Kafka's -stray directories. The store either adopts a stray, which adds it to the targets (the log
-// dirs, partitions and files that the command reads), or records why it isn't read, so that the result can say so.
+// The search below a PATH finds log dirs and partitions as a broker would load them, and also strays. The store either
+// adopts a stray, which adds it to the targets, or records why it isn't read, so that the result can say so.
 
 // stray is a file that looks like a segment, an index or an archive, and belongs to no target.
 type stray struct {

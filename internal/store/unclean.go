@@ -8,10 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// This file decides whether an out-of-sync replica may be elected leader. A layer is one source of settings,
-// such as the topic's or a node's, and layers are listed in Kafka's order of precedence. resolve returns the
-// first value that it finds in them, as a Setting with its Source. The source FromBroker is the dynamic config
-// of the broker's own node in the metadata log, and FromController the dynamic config of a controller.
+// This file decides whether an out-of-sync replica may be elected leader.
 
 // uncleanKey is the name of the setting for topics and for nodes.
 const uncleanKey = "unclean.leader.election.enable"
@@ -23,7 +20,6 @@ func controllerLayers(metadata *evidence.Cluster) (all layers) {
 	}
 	for _, node := range metadata.PossibleControllers() {
 		values := metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}]
-		// complete means that no value is missing from the layer.
 		all = append(all, layer{source: FromController, values: values, usesBrokerKeys: true, complete: true})
 	}
 	return all

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// This file prints a Decoded, a record of one of Kafka's internal topics, as kafka-dump-log.sh does.
+// This file prints a Decoded as kafka-dump-log.sh does.
 
 // AppendKey appends what Kafka 4.4.0's dump tool prints after "key: ", and reports
 // whether it prints a key at all. For records that the tool can't decode, this is

@@ -22,8 +22,7 @@ import (
 )
 
 // A rebuild.Plan is the result for one segment. Each of its Files is a rebuilt index or producer snapshot: Before
-// describes the old file, or is nil, and Written is the path of the new one, or "". plan.Damage is where a broker's
-// recovery would stop reading the log.
+// describes the old file, or is nil, and Written is the path of the new one, or "".
 
 // RebuildIndex prints the result of rebuild-index for each segment, then a summary and the next
 // step. flags are the flags that a suggested command must repeat.
@@ -231,8 +230,8 @@ func (v *rebuildView) countCorrect(x *rebuild.Index) {
 	}
 }
 
-// addFile counts and prints one rebuilt file. x.Damaged means that the old file fails a check, or is missing although
-// a broker needs it. An old index that merely differs from the rebuilt one needn't be replaced.
+// addFile counts and prints one rebuilt file. An old index that merely differs from the rebuilt one needn't be
+// replaced.
 func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	// Snapshots are only checked for damage with --only-damaged. Otherwise any difference counts.
 	snapshotDiffers := x.Snapshot && !x.Identical && !v.options.OnlyDamaged
@@ -356,8 +355,8 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	}
 }
 
-// printLogProblem reports a segment that was refused, or indexed only in part. plan.Err says why the rebuild
-// was refused or has failed. Damage without an error means that the new indexes end where the damage begins.
+// printLogProblem reports a segment that was refused, or indexed only in part. Damage without an error means that the
+// new indexes end where the damage begins.
 func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 	_, gone := errors.AsType[*logdir.GoneError](plan.Err)
 	switch d := plan.Damage; {

@@ -12,9 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/triage"
 )
 
-// This file builds the advice with which kafsck rebuild-index ends. The fields of v sum up the run: a file is
-// "needed" if the old one is damaged or missing, and byInterval groups the partitions with such files by the
-// index.interval.bytes that their intact indexes suggest. v.Paths are the paths that the user typed.
+// This file builds the advice with which kafsck rebuild-index ends. The fields of v sum up the run: a file is "needed"
+// if the old one is damaged or missing, and byInterval groups the partitions with such files by the
+// index.interval.bytes that their intact indexes suggest.
 
 // wholeRun returns the facts about the run from which package triage chooses the next step.
 func (v *rebuildView) wholeRun() triage.RebuildRun {

@@ -5,9 +5,8 @@ import (
 	"github.com/kafsck/kafsck/internal/salvage"
 )
 
-// This file ends the output of kafsck salvage: it says how to recover missing records, or how to use the result.
-// By now, the SalvageView has collected one row for each salvaged partition, and what the results lack (shortfall).
-// v.Fit prints a paragraph, and v.Next prints a step, which is an instruction with its reason and its commands.
+// This file ends the output of kafsck salvage: it says how to recover missing records, or how to use the result. By
+// now, the SalvageView has collected one row for each salvaged partition, and what the results lack (shortfall).
 
 const fromReplica = "if another replica has records that this result lacks, run salvage again with a new --out-dir, and add --from with the path of that replica"
 

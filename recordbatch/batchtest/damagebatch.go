@@ -5,10 +5,6 @@ import (
 	"math/rand/v2"
 )
 
-// A Damage is a way to corrupt a test log, with the codes of the findings that a check may report for it. Each one here
-// is an edit, which replaces a range of bytes. A Layout lists the batches of the intact log, and which.in returns the
-// index and the description of the one to damage.
-
 // Noise returns n random bytes, the same for the same seed.
 func Noise(seed uint64, n int) []byte {
 	b := make([]byte, n)

@@ -2,10 +2,9 @@ package batchtest
 
 import "math"
 
-// This file lists ways to corrupt the indexes of a test segment. Each Damage is given the Layout of the intact log,
-// which has the positions of its batches. It lists finding codes, one of which a check must report; without codes, the
-// change is legal or can't be detected. An .index or .timeindex needs at least eight entries, which a log of ordinary
-// batches gets with index.interval.bytes=0.
+// This file lists ways to corrupt the indexes of a test segment. Each lists finding codes, one of which a check must
+// report; without codes, the change is legal or can't be detected. An .index or .timeindex needs at least eight
+// entries, which a log of ordinary batches gets with index.interval.bytes=0.
 
 // damagedSlot is the number of the entry, counted from 0, that a damage changes unless it names another.
 const damagedSlot = 3

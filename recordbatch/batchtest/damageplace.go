@@ -1,8 +1,7 @@
 package batchtest
 
 // This file lists ways to corrupt a test log, each with a name and the codes of the findings that a check may report
-// for it. Data(n) selects the n-th batch, counted from 0, that has at least two records, and targetBatch is Data(3).
-// A fraction such as 0.6 is a position within a batch.
+// for it. A fraction such as 0.6 is a position within a batch.
 
 // zeroDamages returns damages by blocks that the file system never wrote.
 func zeroDamages() []Damage {

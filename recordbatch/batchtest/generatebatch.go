@@ -2,10 +2,7 @@ package batchtest
 
 import "fmt"
 
-// This file generates the random batches and records of a test segment. g.p is the profile of features to use, in
-// which Odd allows legal content that few clients write, and Huge is the size in bytes of a rare huge value.
-// chance(g.r, n) is true once in n times, on average. g.next is the next offset, g.now the simulated time in
-// milliseconds, and g.epoch the leader epoch.
+// This file generates the random batches and records of a test segment.
 
 // batch returns a v2 batch of n records at the next offset.
 func (g *generator) batch(n int) Batch {

@@ -14,9 +14,8 @@ func ZeroValues(batchSize int) *Segment {
 	return NewSegment(0, NewBatch(0, 1600000000000, Record{Value: make([]byte, batchSize)}))
 }
 
-// WriteSparse writes the log to a new file without the zeros at the end of each
-// batch, so that the file system need not store them. A Repeat is a log that
-// repeats the batches of its template with growing offsets.
+// WriteSparse writes the log to a new file without the zeros at the end of each batch, so that the file system need not
+// store them.
 func (r *Repeat) WriteSparse(path string) (err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {

@@ -7,8 +7,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A marker is the control batch that commits or aborts a transaction. If that marker may have been among lost or
-// damaged batches, the transaction has a third outcome, unknown.
+// If a transaction's marker may have been among lost or damaged batches, it has a third outcome, unknown.
 
 // Outcomes tracks how the transactions of a log ended. Add the intact batches in
 // order, then ask about any of them, from any goroutine. The zero value is ready.

@@ -183,7 +183,7 @@ func (h History) completedBy(other History) History {
 func (l Log) limit(leader Log) int64 {
 	limit := int64(NoLimit)
 	for _, run := range slices.Backward(l.Runs) {
-		// At returns the epoch in which an offset was written. A run that can't be compared counts as agreeing.
+		// A run that can't be compared counts as agreeing.
 		leaderEpoch, known := leader.Epochs.At(run.Last)
 		comparable := known && run.Epoch >= 0
 		if !comparable || run.Epoch == leaderEpoch {

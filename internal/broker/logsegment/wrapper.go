@@ -11,12 +11,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// BaseOffset returns the offset of the first record of a batch. For a v0 or v1
-// wrapper (a compressed message that contains other messages, and has the offset
-// of the last one), a broker has to decompress it
-// (AbstractLegacyRecordBatch.baseOffset, DeepRecordsIterator). It reads only
-// the offsets and sizes of the messages inside. b.Data must be set for such a
-// batch. An exception of the broker is an *indexfile.KafkaError.
+// BaseOffset returns the offset of the first record of a batch. For a v0 or v1 wrapper, a broker has to decompress it
+// (AbstractLegacyRecordBatch.baseOffset, DeepRecordsIterator). It reads only the offsets and sizes of the messages
+// inside. b.Data must be set for such a batch. An exception of the broker is an *indexfile.KafkaError.
 func BaseOffset(b *recordbatch.Batch, d *recordbatch.Decompressor) (int64, error) {
 	codec := b.Codec()
 	switch {

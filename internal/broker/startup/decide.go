@@ -112,8 +112,6 @@ func (l *load) recordReplaced(s *segment, by string, swapEnd int64) {
 }
 
 // recordRecovery records the result of a segment's recovery. reason says why the broker recovered the segment.
-// r.Failure is an exception that makes the recovery fail, and r.Caught one that the broker catches and answers by
-// truncating the log.
 func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	p := l.logs[s.log.origin]
 	if p == nil {

@@ -9,8 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This file describes why a load fails, in terms of the files as they are on disk now and of findings, the faults that
-// kafsck's checks report.
+// This file describes why a load fails, in terms of findings and of the files as they are on disk now.
 
 // Failure is an exception that a broker does not catch, and its cause.
 type Failure struct {

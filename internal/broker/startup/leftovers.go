@@ -18,8 +18,7 @@ func (l *load) removeTemporary() (swaps []string, err error) {
 	smallest := int64(math.MaxInt64) // the lowest offset of a .cleaned file
 	var cleaned []string
 	for _, name := range l.dir.names() {
-		// Before 3.0, a broker ignores a .swap file that isn't a log or an index. l.exts returns the extensions of
-		// those.
+		// Before 3.0, a broker ignores a .swap file that isn't a log or an index.
 		countsAsSwap := !l.options.Version.Before(3) || hasSuffix(strings.TrimSuffix(name, sufSwap), l.exts())
 		switch {
 		// The broker deletes .deleted files here, except for KRaft snapshots (.checkpoint.deleted).

@@ -163,8 +163,7 @@ func (l *load) recordOutcome(start, end, recoveryPoint int64) error {
 	if !open {
 		first = math.MaxInt64
 	}
-	// A transaction also stays unstable if its marker is at or past the log end. unreplicated is the lowest
-	// first offset of such transactions, or math.MaxInt64.
+	// A transaction also stays unstable if its marker is at or past the log end.
 	first = min(first, l.logProducers.unreplicated)
 	if first < math.MaxInt64 {
 		var err error

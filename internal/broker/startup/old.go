@@ -13,9 +13,7 @@ import (
 //
 // The reason that is passed with a removal, rename or recovery labels that action in the report.
 
-// openLogBefore3 handles leftover files and opens the segments, in releases before
-// 3.0 (Log.loadSegments). A .swap file is a compacted segment that was about to replace the old segments when the
-// broker stopped.
+// openLogBefore3 handles leftover files and opens the segments, in releases before 3.0 (Log.loadSegments).
 func (l *load) openLogBefore3() error {
 	if l.options.Version.Before(0, 8, 1) {
 		return l.loadSegments() // this release has no .swap, .cleaned or .deleted files
@@ -219,8 +217,7 @@ func (l *load) checkIndexes08() error {
 // checkOffsetIndexBefore23 returns why a segment's .index fails the check of releases up to 2.2, or "".
 func (l *load) checkOffsetIndexBefore23(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extIndex)]
-	// Without a source on disk, the simulated broker has just created the file. f.index has the entries that a
-	// recovery wrote, if any.
+	// Without a source on disk, the simulated broker has just created the file.
 	if f.source == "" {
 		if f.index != nil && f.index.entries > 0 && f.index.last.Offset <= s.base {
 			reason = "index-not-increasing"

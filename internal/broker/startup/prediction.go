@@ -254,8 +254,8 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	if o.replay {
 		l.dir.forgetSnapshots() // all producer snapshots above the first segment
 	}
-	// l.run is the simulated startup. If Kafka would throw an exception, that is a result and not an error:
-	// l.failureOnDisk returns it as a *Failure, which names the directory unless a file is already known as the cause.
+	// If Kafka would throw an exception, that is a result and not an error: l.failureOnDisk returns it as a *Failure,
+	// which names the directory unless a file is already known as the cause.
 	err := l.failureOnDisk(l.run(), "", noPosition)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err

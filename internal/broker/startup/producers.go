@@ -226,8 +226,7 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, stopped sh
 			if before20 || slices.Contains(snapshotOffsets, s.base) {
 				p.takeSnapshot()
 			}
-			// Replay to the end of the file, or only up to the batch with the offset end. translateOffset returns the
-			// position of the batch that contains an offset, or else of the next one.
+			// Replay to the end of the file, or only up to the batch with the offset end.
 			to := s.log.size
 			containsEnd := floor(segments, end) == s
 			if p.l.options.Version.Before(2, 8) || containsEnd { // older releases search every segment for end

@@ -183,7 +183,6 @@ func (s *segment) truncateTo(offset int64) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	// f.index is only set for an offset index that the simulated broker has written itself.
 	if f := s.l.dir.files[s.name(extIndex)]; f != nil && f.index != nil {
 		f.index = f.index.truncateTo(offset, s.base)
 	}

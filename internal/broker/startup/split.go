@@ -172,8 +172,7 @@ func (l *load) indexException(err error, base int64) error {
 func (l *load) replaceBySplit(s *segment, pieces []piece) {
 	l.recordSplit(s, pieces)
 	old := *s.log
-	// Kafka only deletes the old segment if it is already among the loaded ones. floor returns the last of those
-	// that begins at or before an offset.
+	// Kafka only deletes the old segment if it is already among the loaded ones.
 	loaded := floor(l.segments, s.base)
 	inLog := loaded != nil && loaded.base == s.base
 	if inLog {

@@ -50,7 +50,7 @@ func (o object) owners() xattr.Owners { return xattr.Owners{UID: o.UID, GID: o.G
 // may reports whether the user has permissions on a file, or they are unknown.
 func (r *brokerUser) may(need xattr.Permissions, o object) bool {
 	switch {
-	// Known is false if the owners aren't available, as on Windows or in an archive. Root may do anything.
+	// Root may do anything.
 	case need == 0 || !o.Known || r.UID == 0:
 		return true
 	case o.UID == r.UID: // for the owner the mode decides, so the ACL needn't be read

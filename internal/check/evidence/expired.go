@@ -98,7 +98,6 @@ func (a *stateBuilder) deletedSegments() []*logdir.Segment {
 // describeDeleted reads the ends of a deleted segment's files.
 func describeDeleted(files *logdir.Segment) (s deletedSegment, err error) {
 	end, err := readEnd(files)
-	// end.Position is the byte after the last complete batch, so 0 means that the log has none.
 	if err != nil || end.Position == 0 {
 		return deletedSegment{indexed: -1}, err
 	}

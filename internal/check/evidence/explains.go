@@ -13,7 +13,7 @@ import (
 // indexes, and producer snapshots that no longer match. This file recognizes such symptoms, so that they needn't
 // be reported separately.
 //
-// PartitionState, which is what all files of a partition show together, has three such causes:
+// PartitionState has three such causes:
 //   - Missing are the ranges of offsets that existed and are gone, in order. Proofs maps each file that has
 //     evidence of such a loss to the first offset that it proves missing.
 //   - conversions are the byte ranges of logs that were damaged by a conversion of line endings.

@@ -22,8 +22,7 @@ type Fit struct {
 	Nested []string
 }
 
-// startupCheck is a Fit under construction. The embedded Dir is the log dir to check: Listing has its files, and Broker
-// describes the process that uses it.
+// startupCheck is a Fit under construction.
 type startupCheck struct {
 	Fit
 	*Dir

@@ -38,7 +38,6 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 		return g.first, []finding.Claim{unended}, ""
 	}
 	// Ignore the offsets that this replica's own cleaner may have reached, and those below the log start offset.
-	// Reach is the offset in cleaner-offset-checkpoint, or the active segment's base if that file can't be read.
 	cleanedTo := int64(0)
 	if c.Policy != PolicyDelete {
 		cleanedTo = c.Reach()
@@ -118,8 +117,8 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 // recorded in its checkpoint.
 func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 	return len(a.swaps) > 0 || slices.ContainsFunc(a.partition.Leftovers, func(e logdir.Entry) bool {
-		// Leftovers are files with a suffix such as .deleted. A .cleaned log is the cleaner's output. A .deleted
-		// log that is neither below the checkpoint nor below the first segment is one that it has replaced.
+		// A .cleaned log is the cleaner's output. A .deleted log that is neither below the checkpoint nor below the
+		// first segment is one that it has replaced.
 		replaced := e.ParsedName.Suffix == logdir.Deleted && e.ParsedName.BaseOffset >= max(cleanedTo, a.StartOffset)
 		ofThePass := replaced || e.ParsedName.Suffix == logdir.Cleaned
 		return e.ParsedName.Kind == logdir.KindLog && ofThePass
@@ -204,8 +203,6 @@ func (a *stateBuilder) cleanedElsewhere(g gap) bool {
 // allCleanersSeen reports whether the cleaner's checkpoint of every replica is available.
 func (a *stateBuilder) allCleanersSeen() bool {
 	copies := a.logDir.Copies(a.partition.ParsedName.Topic, a.TopicID, a.partition.ParsedName.Partition)
-	// Known means that the KRaft metadata lists the partition's replicas, and Others are the brokers with the
-	// other ones. A Marker is the directory suffix -delete, -future or -stray.
 	if !copies.Known || a.partition.ParsedName.Marker != logdir.NoMarker {
 		return false
 	}

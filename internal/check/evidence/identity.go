@@ -95,7 +95,6 @@ func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 // reportMetaPropertiesConflict checks meta.properties for conflicts with the log dirs that were given before this one.
 func (f *startupCheck) reportMetaPropertiesConflict() {
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
-		// conflict returns why no broker can use both meta.properties files, or "".
 		why := conflict(f.Listing, o)
 		otherNodeID := f.MetaProperties != nil && min(o.Node(), f.NodeID()) >= 0 && o.Node() != f.NodeID()
 		// Two log dirs of one broker must also have the same node id. If the configuration has a node id, that is

@@ -15,7 +15,7 @@ import (
 // into evidence of a loss, unless other files confirm that the log ends where it should.
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only an index that
-// is otherwise valid is evidence. A Claim is one file's statement that an offset existed.
+// is otherwise valid is evidence.
 func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim {
 	// The broker stopped cleanly with the partition ending at this empty segment, so the segment has lost nothing.
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.NextOffset) {

@@ -40,8 +40,7 @@ func (f *startupCheck) reportListedTwice() {
 	if !b.HasAllDirsFromConfig {
 		return
 	}
-	// Dirs is log.dirs plus metadata.log.dir, which only KRaft uses. Neither Dirs nor LogDirs has exact
-	// repetitions: those are in Repeated.
+	// Neither Dirs nor LogDirs has exact repetitions: those are in Repeated.
 	names := b.Config.Dirs()
 	if b.Mode != KRaft {
 		names = b.Config.LogDirs
@@ -68,7 +67,6 @@ func (f *startupCheck) reportNotInLogDirs() {
 		return
 	}
 	configured := f.setup.brokerOf(f.Broker.Dirs[i]) // the same broker, with the log dirs in its configuration
-	// A Marker is a suffix such as -delete or -stray, which means that the directory isn't in use.
 	isCopy := slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.ParsedName.Marker == logdir.NoMarker && configured.Has(ref.ParsedName.Topic, ref.ParsedName.Partition)
 	})

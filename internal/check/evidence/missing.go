@@ -301,7 +301,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
 	}
 	f.Detail.InCopy = situation.PlaceOf(a.partition).Value == situation.Copy
-	// f.Broker tells the operator how Kafka reacts. The default is for a loss at the end of the partition.
+	// The default is for a loss at the end of the partition.
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
 	case unreadable != "":

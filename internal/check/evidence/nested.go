@@ -37,7 +37,6 @@ func (i Inside) IsBackup() bool {
 // LookInto searches a subdirectory of the log dir, at any depth, for log dirs and partitions.
 func (d *Dir) LookInto(path string) (inside Inside) {
 	fsys := d.Listing.FS()
-	// Find returns the log dirs below path, and the partition directories that are outside any log dir.
 	found, err := fsys.Find(path)
 	inside.Err = err
 	for _, at := range found {

@@ -12,8 +12,8 @@ import (
 // directory. So does a broker whose cluster has lost its metadata, or has gone back to an old copy
 // of it. Startup sets the directory aside in both cases, but only the second is a loss.
 //
-// This file tells the two apart with the help of two replayed copies of the KRaft metadata log (type Cluster): the
-// newest one available, and the broker's own, which shows what it knew when it stopped.
+// This file tells the two apart with the help of two replayed copies of the KRaft metadata log: the newest one
+// available, and the broker's own, which shows what it knew when it stopped.
 
 // retirement returns the severity for a directory that the metadata doesn't assign to its broker. It is a note if the
 // cluster has retired the replica (deleted or reassigned it on purpose), an error if the metadata rules that out, and a
@@ -22,7 +22,6 @@ func (a *stateBuilder) retirement() finding.Severity {
 	d, newest := a.logDir, a.logDir.Cluster
 	replica := cluster.Replica{Topic: a.TopicID, Partition: a.partition.ParsedName.Partition, Node: d.NodeID()}
 	own := d.brokersCopy()
-	// Retired reports whether a replayed record has deleted or reassigned the replica.
 	seenBeforeStop := own != nil && own.Retired(replica)
 	if newest.Retired(replica) || seenBeforeStop {
 		return finding.Info

@@ -9,8 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// A Cluster is the replayed content of one node's copy of the KRaft metadata log. This file reduces it to a
-// Summary, and turns a Summary back into a Cluster on another machine.
+// This file reduces a Cluster to a Summary, and turns a Summary back into a Cluster on another machine.
 
 // Summary is the part of an intact metadata log that is needed to check log dirs. It is stored in
 // the files that "kafsck scrub --digest" writes, which are copied to other machines, so it must contain no

@@ -79,7 +79,7 @@ func rescueRecords(data []byte, work *budget) (Batch, bool) {
 			continue
 		}
 		// The record can't be read. First try to correct the whole batch by flipping two bits: one that makes the
-		// record readable, and one that the checksum then identifies. Data is nil unless exactly one repair fits.
+		// record readable, and one that the checksum then identifies.
 		lastRecordEndsInZeros := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
 		corrected, mayBeFlippedBits := b.repairTwoBits(previous, at, delta)
 		if corrected.Data != nil {

@@ -30,9 +30,9 @@ type solutions struct {
 // the checksum identifies the other one. By itself, the checksum would identify a wrong pair too often. delta is the
 // offset delta that the unreadable record should have.
 //
-// corrected.Data is nil unless exactly one repair fits the checksum. scattered is true if a single bit explains why
-// the record can't be read. The damage then consists of flipped bits, and more of them may be anywhere in the batch,
-// even in records that parse. scattered is also true if the budget ran out before all bits were tried.
+// scattered is true if a single bit explains why the record can't be read. The damage then consists of flipped bits,
+// and more of them may be anywhere in the batch, even in records that parse. scattered is also true if the budget ran
+// out before all bits were tried.
 func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, scattered bool) {
 	from, to := b.bytesToFlip(before, at)
 	if !b.work.spend(byteFlipCost * int64(to-from)) {

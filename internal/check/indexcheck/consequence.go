@@ -10,14 +10,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file tells the operator what a wrong index entry does to consumers (Finding.Broker). It
-// follows the broker's binary search to find the keys, offsets or timestamps, whose lookup ends at
-// that entry. Such a lookup fails if the entry leads past the wanted record or to a place where no
-// batch begins, but is only slower if it leads to an earlier batch.
+// This file tells the operator what a wrong index entry does to consumers. It follows the broker's binary search to
+// find the keys, offsets or timestamps, whose lookup ends at that entry. Such a lookup fails if the entry leads past
+// the wanted record or to a place where no batch begins, but is only slower if it leads to an earlier batch.
 //
-// Offsets is the check of an .index, and Times the check of a .timeindex. A slot is the number of an entry in the file.
-// Both checks embed slots, and have already compared the entries with the segment's .log: states has the verdict for
-// each slot, and logEnd describes that .log. Ranges of keys include both ends.
+// Ranges of keys include both ends.
 
 func emptyKeyRange() (low, high int64) { return 0, -1 }
 
@@ -62,7 +59,6 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 // searched returns how many slots a broker searches. If nothing trims a preallocated
 // file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
-	// Growing means that a broker is writing the index, or that a recovery will trim it.
 	zerosIgnored := s.logEnd.Newest && s.logEnd.Growing
 	// If the check didn't cover all entries before the zeros, only the checked ones are considered.
 	checkedInPart := len(s.states) < s.Layout.Entries
@@ -265,7 +261,7 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 		parts = append(parts, fmt.Sprintf("lookups of times up to %d start at offset %d, and may miss records", h.high, x.base+int64(x.entries[h.slot].offset)))
 	}
 	// A broker takes the last entry for the segment's largest timestamp (LogSegment.largestTimestamp), and uses that
-	// for retention and to choose the segment for a lookup. x.largest is the true value, from the log.
+	// for retention and to choose the segment for a lookup.
 	switch last := len(x.states) - 1; {
 	case !x.states[last].wrong() || x.searched() > len(x.states) || x.key(last) == x.largest:
 		// The broker gets the right largest timestamp, or reads the zeros that zeroTail reports.

@@ -24,4 +24,10 @@
 // Each entry is first checked by itself, against the log. Only the right ones are then compared with each other,
 // so that a wrong entry never makes its neighbours look wrong. A finding only says that a wrong entry misleads the
 // broker if a lookup through that entry really ends in the wrong place.
+//
+// # Terms
+//
+// Offsets, Times and Txns are the checks of an .index, a .timeindex and a .txnindex. Each keeps a state for every slot.
+// An entry is right if it agrees with the log, and wrong if it has a fault. It stays unchecked, and isn't reported, if
+// the log is damaged or inconsistent there, so that the index can't be blamed.
 package indexcheck

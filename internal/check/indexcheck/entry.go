@@ -6,9 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This file gives the result of an index check for a single entry. Offsets, Times and Txns are the checks of an
-// .index, a .timeindex and a .txnindex. Each compares the entries with the batches of the log, and keeps the results
-// in its embedded slots struct. A slot is the number of an entry in its file, from 0.
+// This file gives the result of an index check for a single entry.
 
 // Entry is the verdict on one entry, with the batch that decided it. The zero value means that the entry wasn't
 // checked. BatchBase and BatchLast are only set if HasBatch is.

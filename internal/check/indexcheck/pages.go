@@ -24,7 +24,7 @@ type point struct{ offset, value int64 }
 // entries) at its boundary is unusual, or it shares fewer offsets with the segment's other index
 // than the neighbouring pages do.
 //
-// The other index is the .timeindex for an .index, and the reverse. A slot is the number of an entry, from 0.
+// The other index is the .timeindex for an .index, and the reverse.
 type sampler struct {
 	width      int    // of an entry, bytes
 	slots      int    // entries so far

@@ -2,13 +2,9 @@ package indexcheck
 
 // This file decides whether a single index entry fits a batch of the log. Both the check of a whole index and the
 // Probe, which tests only a few entries, use these rules.
-//
-// A batch's AllowsAnyOffset means that an entry may have any of its offsets, and not just the first or the last. It is
-// set if the log cleaner has removed records from the batch, because the cleaner indexes the last record that it kept.
-// It is also set for a compressed v0 or v1 message (a wrapper) that wasn't decoded.
 
 // mayBeIndexedAs reports whether an .index of any Kafka release may have offset in an entry that points
-// at this batch.
+// at this batch. A compacted batch allows any offset, because the cleaner indexes the last record that it kept.
 func (b *Batch) mayBeIndexedAs(offset int64) bool {
 	return offset == b.FirstOffset || b.endsAppend(offset)
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // If a .txnindex is deleted or cut between entries, nothing in it looks wrong, but read_committed consumers get aborted
-// records. A Screen, the quick check of a segment's indexes, therefore searches a limited part of the log for abort
-// markers that the index lacks. A segment that fails the Screen gets the full check, which reads its whole log.
+// records. A Screen therefore searches a limited part of the log for abort markers that the index lacks. A segment that
+// fails the Screen gets the full check, which reads its whole log.
 
 // Aborts is what the other segments of a partition show about aborted transactions.
 type Aborts uint8
@@ -50,7 +50,6 @@ func (s *Screen) lacksAbort() bool {
 		if !b.IsControl() || !needsEntry {
 			continue
 		}
-		// s.markers has the offsets of the abort markers that the .txnindex lists.
 		if _, indexed := slices.BinarySearch(s.markers, b.Offset); !indexed && s.isAbort(*b, &decoder) {
 			return true
 		}
@@ -64,7 +63,6 @@ func (s *Screen) abortReach() int64 {
 	// A small log is read completely. Of a larger one, 1/share is read, but no fewer than least bytes.
 	const small, least, share = 256 << 10, 32 << 10, 256
 	hasEntries := s.txns.slots > 0
-	// s.transactional is set if one of the batches that the Screen has sampled is part of a transaction.
 	noSignOfAborts := !hasEntries && !s.transactional && s.Aborts == NoAborts
 	switch {
 	case s.active(), noSignOfAborts: // active indexes are still being written, or will be rebuilt

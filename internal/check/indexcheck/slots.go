@@ -11,9 +11,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file has the bookkeeping that the checks of .index, .timeindex and .txnindex share. A slot
-// is the place of one entry in the file, counted from 0. Each check loads the entries, gives each
-// slot a state while the log is read once, and finally reports neighbouring slots with the same
+// This file has the bookkeeping that the checks of .index, .timeindex and .txnindex share. Each check loads the
+// entries, gives each slot a state while the log is read once, and finally reports neighbouring slots with the same
 // fault as one finding.
 
 // EntryStatus is what the log shows about an entry.
@@ -93,8 +92,7 @@ const MostEntries = 1 << 21
 type slots struct {
 	File string
 	Kind indexfile.Kind
-	// Layout describes the file. Entries counts the slots up to the last one that isn't zero, Tail is the zero slots
-	// after them (if there are any, the file is Preallocated), and Remainder is the bytes after the last whole slot.
+	// Layout describes the file.
 	Layout indexfile.Layout
 
 	states  []state
@@ -370,10 +368,8 @@ func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 	return all
 }
 
-// preallocated describes what happens to zeros at the end of an index. Only a
-// roll, a clean shutdown or a recovery trims them; otherwise a broker reads them as
-// entries (AbstractIndex, TimeIndex.lastEntry). end.Newest means that this is the partition's last segment, and
-// end.Growing that a broker is writing it or that a recovery will trim its indexes.
+// preallocated describes what happens to zeros at the end of an index. Only a roll, a clean shutdown or a recovery
+// trims them; otherwise a broker reads them as entries (AbstractIndex, TimeIndex.lastEntry).
 func preallocated(kind indexfile.Kind, end *End) string {
 	if end.Newest && end.Growing {
 		return "preallocated space: the broker trims it at the next roll, clean shutdown or recovery"

@@ -65,9 +65,8 @@ const (
 // distances may all come from restarts.
 const fewestEntries = 4
 
-// sample returns the first entries of an .index, if each of them indexes a single
-// batch of the log, and else nil. Appends of several batches, as by a follower or
-// the cleaner, hide the interval. Offsets is the type that compares an .index with the batches of its log.
+// sample returns the first entries of an .index, if each of them indexes a single batch of the log, and else nil.
+// Appends of several batches, as by a follower or the cleaner, hide the interval.
 func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base int64) *Offsets {
 	x, err := NewOffsets(indexfile.NewOffsetReader(index, min(indexSize, sampledEntries*indexfile.OffsetEntrySize), base))
 	if err != nil {
@@ -79,15 +78,13 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 			break
 		}
 		batch := Batch{Position: b.Position, End: b.EndPosition(), FirstOffset: b.Offset, LastOffset: b.LastOffset()}
-		// The header of a compressed v0 or v1 message lacks its first offset, so assume that it continues the
-		// previous batch. x.last is the last offset of that batch, relative to base.
+		// The header of a compressed v0 or v1 message lacks its first offset, so assume that it continues the previous
+		// batch.
 		if b.IsLegacy() {
 			batch.FirstOffset, batch.AllowsAnyOffset = base+int64(x.last)+1, true
 		}
 		x.Batch(&batch)
 	}
-	// states has the result for each entry. rightLater is a valid entry that has the offset of a later batch
-	// than the one at its position, which shows an append of several batches.
 	if slices.ContainsFunc(x.states, func(s state) bool { return s.wrong() || s == rightLater }) {
 		return nil
 	}

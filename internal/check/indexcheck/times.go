@@ -20,8 +20,7 @@ import (
 // the log in order, and then End, which returns the findings.
 type Times struct {
 	// slots has the result for each entry in x.states, by its number in the file (its slot). A result is right,
-	// unchecked, or one of the faults for which the method why has a message. x.nextSlot returns the next entry in
-	// offset order that the log hasn't reached, and x.next++ moves past it.
+	// unchecked, or one of the faults for which the method why has a message.
 	slots
 	base    int64
 	entries []timeEntry
@@ -194,8 +193,6 @@ func (x *Times) overdue() bool {
 	// The .index has no entries from the log position Unindexed on. That is one past the position of its last entry, 1
 	// if it has no entries, and 0 if it is unknown. The max makes an empty .index count even if x.due is 0.
 	neitherIndexed := x.logEnd.Unindexed > 0 && x.logEnd.Unindexed <= max(x.due, 1)
-	// EntryRequired reports whether so many bytes of log must have an entry, given the largest distance between
-	// entries of the .index (Interval) and the largest batch.
 	return x.due >= 0 && !neitherIndexed && EntryRequired(x.end-x.due, x.logEnd.Interval, x.largestBatch)
 }
 

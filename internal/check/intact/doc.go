@@ -21,4 +21,9 @@
 // Read yields the usable batches. A Reader does the same for callers who hold several batches at
 // once. Neither decodes records, except to find the first offset of a compressed message of v0 or
 // v1. Memory depends only on the size of batches.
+//
+// # Terms
+//
+// A Log is one .log file, and an Entry is a usable batch. Bytes and batches that aren't kept are "left out", and each
+// such range is reported as a Left.
 package intact

@@ -10,11 +10,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A Reader goes through the possibly damaged .log files of a replica, and returns each usable batch as an Entry.
-// It may correct ("heal") a damaged batch. Bytes and batches that aren't kept are "left out", and each such
-// range is reported to the caller as a Left. No checksum covers the base offset of a batch, so only its
-// neighbours can confirm it.
-
 // Entry is a usable batch that a Reader has found, with its location and what surrounds it.
 type Entry struct {
 	offsets.Span // First and Last, the offsets of the batch
@@ -219,8 +214,8 @@ func (e *Entry) setData(data []byte, position int64) {
 	e.Batch.Data, e.Batch.ComputedCRC, e.Batch.Checked = data, e.Batch.CRC, true
 }
 
-// heldChunk releases a chunk (a buffer with many batches) when its last batch is no longer needed. Until
-// then its log stays open, because large batches are read from there.
+// heldChunk releases a chunk when its last batch is no longer needed. Until then its log stays open, because large
+// batches are read from there.
 type heldChunk struct {
 	chunk *recordbatch.Chunk
 	users int

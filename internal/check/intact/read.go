@@ -6,10 +6,6 @@ import (
 	"iter"
 )
 
-// A Reader goes through the .log files of a replica (each a Log), and returns the batches that can still be
-// used (each an Entry). The byte ranges that it leaves out, because they have no usable batch, are described by
-// a Left. It continues after a read error, and its Failure method returns the first one.
-
 // Options say how hard a Reader tries to recover damaged batches. With the zero value, it only
 // returns undamaged ones.
 type Options struct {

@@ -5,11 +5,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// This package reads the usable batches of a log that may be damaged. This file has the types with which it
-// reports the rest: the byte ranges that it left out, and the damaged batches that it healed. To heal a batch is
-// to reconstruct it in memory: by correcting flipped bits ("bit"), by building a new batch from its intact records
-// ("records"), or by undoing a conversion of line endings ("text"). A batch with a wrong checksum whose records can all
-// be read is passed on unchanged ("unproved"), and may be printed but is never written to a segment.
+// This file has the types with which a Reader reports the byte ranges that it left out, and the damaged batches that it
+// healed. To heal a batch is to reconstruct it in memory: by correcting flipped bits ("bit"), by building a new batch
+// from its intact records ("records"), or by undoing a conversion of line endings ("text"). A batch with a wrong
+// checksum whose records can all be read is passed on unchanged ("unproved"), and may be printed but is never written
+// to a segment.
 
 // Reasons for leaving out bytes. For damage, the reason is the code of its finding.
 const (

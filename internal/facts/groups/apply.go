@@ -7,9 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// This file applies records of __consumer_offsets and __share_group_state to the image, which is the state of all
-// groups so far in the replay. If a record is for another type of group than the state has, ensureGroup converts the
-// group and keeps only its offsets, whereas applyTombstone ignores the record.
+// This file applies records of __consumer_offsets and __share_group_state to the image. If a record is for another type
+// of group than the state has, ensureGroup converts the group and keeps only its offsets, whereas applyTombstone
+// ignores the record.
 
 const (
 	anyGroupType = "" // for a record that applies to groups of every type

@@ -10,8 +10,7 @@ import (
 // These functions replay the records of consumer, share and streams groups. An apply function stores a
 // record's value in the group or its member, and a drop function handles a tombstone.
 //
-// All apply functions have the same parameters, so that the replay can choose one by the record's type: the image (all
-// groups so far), the state of the record's group, the member that its key names, and its decoded value.
+// All apply functions have the same parameters, so that the replay can choose one by the record's type.
 
 const stable = "STABLE"
 

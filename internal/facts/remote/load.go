@@ -81,11 +81,10 @@ func readHeader(s *store.Store, path string) (*digest.Header, error) {
 	return &f.Header, nil
 }
 
-// ranSince reports whether the available metadata shows that the broker has run since its digest was written.
-// A broker's epoch is the offset of its registration in the metadata log, and the broker is only unfenced
-// once it has read that far. So its own metadata log can't end before the epoch of a run that was unfenced.
-// b.MetadataOffset is where that log ended when the digest was written. For example, if that is 500, and the
-// broker is registered with epoch 700 and unfenced, then the digest is from before that run.
+// ranSince reports whether the available metadata shows that the broker has run since its digest was written. A
+// broker's epoch is the offset of its registration in the metadata log, and the broker is only unfenced once it has
+// read that far. So its own metadata log can't end before the epoch of a run that was unfenced. For example, if that is
+// 500, and the broker is registered with epoch 700 and unfenced, then the digest is from before that run.
 func ranSince(s *store.Store, b *inventory.Broker) bool {
 	return b.MetadataOffset >= 0 && slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool {
 		metadata := s.Cluster(d)

@@ -31,7 +31,6 @@ import (
 // partitions. Usually the broker has never run on it. d.New, which checkNewDisk sets, is stricter: it also requires
 // that no other file shows an earlier run.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
-	// IsTarget means that the user gave the log dir itself, and not just a partition in it.
 	ofStoppedBroker := d.Evidence.NodeID() >= 0 && !d.Evidence.BrokerRunning && c.Store.IsTarget(d.Evidence.Listing)
 	return ofStoppedBroker && !d.Evidence.HasHistory()
 }
@@ -309,8 +308,8 @@ func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 // from the ISRs, so a majority without it has committed more metadata than this broker ever had.
 func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 	c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
-	// Problems are established faults. Findings that the files could neither confirm nor rule out (unverified) are in a
-	// separate list, from which Withdraw removes them.
+	// Findings that the files could neither confirm nor rule out (unverified) are in a separate list, from which
+	// Withdraw removes them.
 	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && lacksMetadataLog(d, f) })
 }
 

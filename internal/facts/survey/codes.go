@@ -5,8 +5,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// This file classifies findings, the faults that the check reports in single files, by the kind of repair
-// that they need.
+// This file classifies findings by the kind of repair that they need.
 
 // NeedsAction reports whether a repair plan must deal with a finding, either by fixing it or by asking the
 // operator.
@@ -25,8 +24,7 @@ func SpoilsRecords(f *finding.Finding) bool {
 // DamagesMetadata reports whether a finding is an error in the KRaft metadata itself, and not just in a
 // file that can be rebuilt from the log, such as an index.
 func DamagesMetadata(f *finding.Finding) bool {
-	// HarmsLog covers missing, damaged and misplaced batches. BadMetadataLog is a fault that only the metadata
-	// log can have, and BadContent a fault inside a batch whose checksum is valid.
+	// HarmsLog covers missing, damaged and misplaced batches.
 	spoils := f.Code.Class().HarmsLog() || f.Code.Class() == finding.BadMetadataLog || f.Code.Class() == finding.BadContent
 	return spoils && f.Severity == finding.Error
 }

@@ -115,7 +115,6 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 			}
 		}
 	}
-	// PastMetadata is the KRaft metadata of the log dir's cluster, if that cluster has ever run.
 	if metadata := d.Evidence.PastMetadata(); metadata != nil {
 		for _, topic := range metadata.Topics {
 			for number, state := range topic.Partitions {

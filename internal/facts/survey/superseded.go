@@ -44,7 +44,6 @@ func (c *Cluster) markSuperseded() {
 // topic was saved.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
-	// Complete means that the file has all lines of the topic.
 	if topic == nil || equalOrUnknown(topic.ID, p.TopicID) || !topic.Complete() {
 		return false
 	}

@@ -8,10 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// With unclean.leader.election.enable, Kafka may elect a replica that lacks records, so a repair can't
-// rely on the ISR. This file works out whether the setting is on for a topic. The sources are the broker's
-// files and "the output": what kafka-topics.sh --describe printed, given with --leaders. A topic's
-// "summary" is its first line there, which lists its settings.
+// With unclean.leader.election.enable, Kafka may elect a replica that lacks records, so a repair can't rely on the ISR.
+// This file works out whether the setting is on for a topic. The sources are the broker's files and the --leaders file
+// ("the output"). A topic's "summary" is its first line there, which lists its settings.
 
 // uncleanSources is what the sources say about the unclean.leader.election.enable of one topic.
 type uncleanSources struct {

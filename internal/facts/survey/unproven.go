@@ -52,7 +52,6 @@ func (c *Cluster) reportUnproven() {
 	if c.Leaders == nil {
 		return
 	}
-	// wasCompared is true even for a single copy, unless it is unreadable or the metadata log.
 	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.InCurrentLeadersFile }
 	c.Report.LeadersKnown = !slices.ContainsFunc(c.Partitions, leaderUnknown)
 	for _, p := range c.Partitions {
@@ -82,7 +81,6 @@ func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence
 	saved := p.cluster.Leaders.Saved // when the --leaders file was saved
 	gapEnd := gap.End()              // 0 without a gap
 	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.IntactEnd() >= gapEnd }
-	// AllSeen means that the copies include every replica of the partition.
 	confirmed := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
 	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.LogDir)
 	assumed := matchesAny(p.cluster.AssumeComplete, p.Name.String())
@@ -129,7 +127,6 @@ func (p *Partition) tailOnlyInBackups(r *Replica) (lacks offsets.Spans) {
 // isOtherCopy reports whether a copy has segments, and comes from somewhere else than the disks of
 // a replica's broker. Those may all have been restored together.
 func (p *Partition) isOtherCopy(other, r *Replica) bool {
-	// Spares are directories such as orders-0.bak that were found in the log dirs.
 	onOwnDisk := other.Node == r.Node || slices.Contains(p.Spares, other.Path)
 	return !onOwnDisk && len(other.Segments) > 0
 }

@@ -24,8 +24,7 @@ type controllerDisk struct {
 	voters map[int32]statefile.UUID
 }
 
-// listing says how the quorum lists the node. ListedAsIs means that there is nothing to report: the node is a
-// voter with this disk, isn't a new controller, or belongs to a static quorum.
+// listing says how the quorum lists the node.
 func (d controllerDisk) listing() facts.VoterListing {
 	listed, isVoter := d.voters[d.node]
 	switch {

@@ -16,8 +16,7 @@ import (
 // A support bundle has no records, so its recipient can't repeat the checks. This file runs them while the bundle is
 // made, and stores their JSON output.
 
-// addCheckResults adds the output of three kafsck commands: sanity-check (what is damaged), recovery (a forecast of the
-// next startup) and status (whether the broker may start).
+// addCheckResults adds the output of three kafsck commands: sanity-check, recovery and status.
 func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 	report, err := b.addFindings(ctx, t)
 	// The output of status is made from report, and the output of recovery from forecast. For a log dir, one reading

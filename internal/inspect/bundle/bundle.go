@@ -14,8 +14,7 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// Its members (the files in the archive) are collected in a temporary file, the spool, until the manifest that lists
-// them is complete.
+// Its members are collected in the spool until the manifest that lists them is complete.
 
 const (
 	// topDir is the directory in the archive, so that unpacking creates only one
@@ -63,9 +62,8 @@ type builder struct {
 // ManifestPath is the name of the manifest in the archive.
 const ManifestPath = topDir + manifestName
 
-// Write writes a support bundle of the store's only target, which is the log dir, partition or file that the user
-// named. The new file out only appears once it is complete. An error means that no bundle was written. If just some
-// files could not be read, their errors are in Result.Failures.
+// Write writes a support bundle of the store's only target. The new file out only appears once it is complete. An error
+// means that no bundle was written. If just some files could not be read, their errors are in Result.Failures.
 func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result, error) {
 	target := st.Targets()[0]
 	// set holds the new files until Commit gives them their final names. place refuses an archive inside the Sources,

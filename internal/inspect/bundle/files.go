@@ -32,8 +32,7 @@ type fileObject struct {
 	Link       bool   `json:"link"`
 }
 
-// listFiles returns the files of a path on the command line, which is a file, a partition or a log dir. It also
-// registers the names that --redact-names must replace.
+// listFiles returns the files of a target. It also registers the names that --redact-names must replace.
 func (b *builder) listFiles(t *logdir.Target) []item {
 	var entries []logdir.Entry
 	if t.File == nil && b.options.RedactNames {

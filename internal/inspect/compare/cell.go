@@ -2,8 +2,8 @@ package compare
 
 import "github.com/kafsck/kafsck/internal/replicas/digest"
 
-// This file compares the checksums of one range of offsets, and finds the "odd" copies that differ from the majority.
-// Checksums can be subtracted: if a copy lacks exactly one batch, the difference shows that batch's offsets.
+// This file compares the checksums of one range of offsets, and finds the odd copies. Checksums can be subtracted: if a
+// copy lacks exactly one batch, the difference shows that batch's offsets.
 
 // cell is a range of offsets for which a digest stores one checksum. Each copy of the partition
 // covers all or part of it.

@@ -50,8 +50,7 @@ func Misplaced(ctx context.Context, from *store.Store, failed func(error)) ([]*S
 	return s.run(ctx)
 }
 
-// newSweep prepares the search of one copy of each partition. A set is what one PATH has: the partitions of a
-// broker, or a digest with only their checksums.
+// newSweep prepares the search of one copy of each partition.
 func newSweep(ctx context.Context, sets []*set, failed func(error)) (*sweep, error) {
 	groups, err := match(sets) // the copies of each partition
 	if err != nil {

@@ -185,8 +185,8 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	}
 	p.EndsApart = g.endsApart(copies)
 	files := g.files()
-	// A cell is a range of offsets with each copy's checksum for it. If a log begins or ends inside a cell, the
-	// checksums cover different offsets, so the cell is split there and they are computed again from the files.
+	// If a log begins or ends inside a cell, the checksums cover different offsets, so the cell is split there and they
+	// are computed again from the files.
 	cells, err := splitInconclusive(ctx, cellsOf(copies), files)
 	if err != nil {
 		return nil, err

@@ -83,7 +83,6 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 			errs = append(errs, add(ref.Open()))
 		}
 	}
-	// Absent are the partitions that the cluster's metadata assigns to this log dir, but that it doesn't have.
 	opened.Absent = digest.Absent(ctx, s, t.LogDir, present)
 	return opened, errors.Join(errs...)
 }

@@ -19,7 +19,7 @@ func (r *run) loadConsumer(v *logdir.View) error {
 	for _, l := range c.Misplaced { // intact batches that contradict the other batches
 		r.sink.out.Note("note: %s: positions %d to %d are left out: %s", l.File, l.Position, l.EndPosition, l.Message)
 	}
-	if c.Last < r.ToOffset { // c.First and c.Last are the range of offsets that a consumer can read
+	if c.Last < r.ToOffset {
 		r.sink.out.Note("note: %s: a consumer stops at offset %d, where a transaction is open. To see that transaction, run kafsck transactions", v.Path, max(c.First, v.FirstBase(), c.Last+1))
 	}
 	r.consumer = c

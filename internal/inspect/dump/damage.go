@@ -14,9 +14,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// logDamage finds the damage in one log while it is dumped, and afterwards repeats it in the
-// words of Kafka's tool, kafka-dump-log.sh. Package kafkatool is a model of that tool. A run is one dump with its
-// options.
+// logDamage finds the damage in one log while it is dumped, and afterwards repeats it in the words of Kafka's tool,
+// kafka-dump-log.sh. Package kafkatool is a model of that tool.
 type logDamage struct {
 	run *run
 	log *logdir.Entry
@@ -45,8 +44,7 @@ func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *lo
 	}
 }
 
-// inChunk returns the faults in the next chunk of the log, by the index of their item. An item is a batch
-// or a damaged range.
+// inChunk returns the faults in the next chunk of the log, by the index of their item.
 func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.Finding) {
 	for i := range chunk.Items {
 		item := &chunk.Items[i]

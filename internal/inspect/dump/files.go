@@ -7,8 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// filesOf returns the files of a partition that may hold what the dump's flags ask for. v.Logs are the segments as the
-// next startup will leave them, with complete .swap files in place, whereas v.Segments are those on the disk now.
+// filesOf returns the files of a partition that may hold what the dump's flags ask for.
 func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 	if !r.selectsRecords() { // the dump includes indexes and snapshots
 		// A backup is the damaged file that a repair has replaced, so it is only dumped if it is named.

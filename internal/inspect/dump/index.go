@@ -10,8 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// indexDump prints an index file as kafka-dump-log.sh ("Kafka's tool") does, or as JSON. Options are the flags of
-// kafsck dump, and sink receives the output and the findings.
+// indexDump prints an index file as kafka-dump-log.sh ("Kafka's tool") does, or as JSON.
 type indexDump struct {
 	*Options
 	sink     *sink
@@ -151,8 +150,8 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	if d.OnlyDamaged { // the user only wants to see damage, which the caller checks for afterwards
 		return nil
 	}
-	// The zeros at the end of a preallocated file are not entries. But if a file has only zeros, Kafka's
-	// tool prints its first slot (the space for one entry). It never prints a later slot of zeros.
+	// The zeros at the end of a preallocated file are not entries. But if a file has only zeros, Kafka's tool prints
+	// its first slot. It never prints a later slot of zeros.
 	last := layout.Entries
 	if last == 0 && layout.Slots > 0 && d.Format == Text {
 		last = 1

@@ -10,9 +10,6 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A run is one execution of dump. It writes through r.sink.
-// "Kafka's tool" is kafka-dump-log.sh, whose text output dump reproduces.
-
 // indexChecks compares the indexes of a partition with their logs. An .index is dumped before
 // its log, but its check waits until the log is dumped, so that the log is read only once.
 type indexChecks struct {

@@ -14,8 +14,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// logDump prints one log or KRaft checkpoint for kafsck dump. Options are the command's flags, and sink is its output.
-// Both come from the run, which is the state that the dumps of all files share.
+// logDump prints one log or KRaft checkpoint for kafsck dump.
 type logDump struct {
 	*Options
 	sink     *sink

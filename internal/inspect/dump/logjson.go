@@ -10,12 +10,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file writes batches and records as JSON lines for dump. A recordWriter embeds the logDump of one file, which has
-// the options, and the file's path as a JSON string (fileJSON). A decoded value has a record's content in the format of
+// This file writes batches and records as JSON lines for dump. A decoded value has a record's content in the format of
 // an internal topic or of a schema, and is zero if the record wasn't decoded.
-//
-// w.content appends a key or a value. Its arguments are the JSON text before the field, the bytes, whether to show
-// them instead of null, their format, and the text before a second field that only appears with base64.
 
 // AppendBatch appends the object of a batch in file, with a newline. The first offset and
 // the count come from in, because the header of a legacy wrapper doesn't have them.

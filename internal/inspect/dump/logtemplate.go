@@ -10,9 +10,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file prints records in the shape of a kcat format string such as '%k %s\n' (a Template). A Decoder turns bytes
-// into text, and is verbatim if that text is just the bytes. The ValueFormat is ValueDecoded unless the user asked for
-// UTF-8, hex, base64 or redacted output, which then takes the place of the decoder.
+// This file prints records in the shape of a Template.
 
 // rawText prints bytes as they are. A long value is split only between characters, because on a
 // terminal each part is escaped separately.
@@ -71,13 +69,12 @@ func (t *boundTemplate) separator() (text string, onlyValues bool) {
 // appendedValues is a short cut for exporting all values, which should cost little more than
 // copying the log. It returns false if the records of b must be rendered one by one.
 func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
-	if w.Format != Formatted || b.Size > pieceSize { // pieceSize is how much text is buffered before it is passed on
+	if w.Format != Formatted || b.Size > pieceSize {
 		return false
 	}
 	separator, onlyValues := w.template.separator()
 	inRange := b.BaseOffset() >= w.FromOffset && b.LastOffset() <= w.ToOffset && !w.byTime()
 	unlimited := w.Limit < 0 // the dump doesn't stop after a number of records
-	// selectsOnlyByRanges is false if records must be decoded, or filtered by more than their offset and time.
 	if onlyValues && inRange && unlimited && w.selectsOnlyByRanges() {
 		w.out.text, done = b.AppendValues(w.out.text, separator)
 	}

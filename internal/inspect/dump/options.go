@@ -1,12 +1,11 @@
-// Package dump writes the contents of a partition's files: as text, equal byte for
-// byte to the output of Kafka's DumpLogSegments if Kafka can read them, or as one JSON
-// object per line.
 package dump
 
 import (
 	"math"
 	"regexp"
 
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
@@ -113,4 +112,26 @@ func (o *Options) unfiltered() *Options {
 	all.Deep = o.Deep
 	all.OnlyDamaged = o.OnlyDamaged
 	return &all
+}
+
+// Scope returns the files that a dump with these options reads. The store uses it to report the files that
+// a run has left out.
+func (o *Options) Scope() store.Scope {
+	scope := store.Scope{
+		Logs:    true,
+		Indexes: store.IndexesListed, // the indexes are printed, and compared with their log if it exists
+		// If the flags select records, the dump skips the segments that can't contain them.
+		Selects: o.selectsRecords(),
+		Offsets: &offsets.Span{First: o.FromOffset, Last: o.ToOffset},
+		// A dump of committed records opens only the files that a broker would serve.
+		AsBroker: o.Committed,
+	}
+	// These flags imitate --index-sanity-check and --verify-index-only of kafka-dump-log.sh.
+	switch {
+	case o.IndexSanityCheck:
+		scope.Indexes = store.IndexEndsVerified
+	case o.VerifyIndexOnly:
+		scope.Indexes = store.IndexesVerified
+	}
+	return scope
 }

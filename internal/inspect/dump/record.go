@@ -12,8 +12,8 @@ import (
 // recordWriter renders records. Each worker has one. The text of a record may be
 // larger than memory, so it is passed on in pieces.
 //
-// A Decoder converts a key or value to text with its function append. Its function cut returns a place at or before
-// a limit at which a long value can be split without changing the text. cut is nil if the value can't be split.
+// A Decoder converts a key or value to text with its function append. Its function cut returns a place at or before a
+// limit at which a long value can be split without changing the text.
 type recordWriter struct {
 	*logDump
 	// full takes a full piece of text, and returns an empty buffer.

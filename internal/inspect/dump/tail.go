@@ -86,7 +86,7 @@ func (s *tailSearch) inLog(e *logdir.Entry) (start *tailStart, err error) {
 	}
 	segment := e.Partition().SegmentOf(e)
 	w := window{log: ratelimit.Until(s.ctx, f), from: size}
-	// ToOffset is the highest offset to dump. step is how many offsets the next window goes back.
+	// step is how many offsets the next window goes back.
 	for offset, step := s.ToOffset, s.missing; w.from > 0; step = min(step, math.MaxInt64/2) * 2 {
 		// The window ends where the previous one began. It begins where the index leads for offset, or at 0.
 		w.to = w.from

@@ -73,7 +73,7 @@ func DecoderByName(name string) (Decoder, error) {
 		short = strings.TrimSuffix(short, suffix)
 	}
 	switch short {
-	case "default", "bytes": // DefaultDecoder returns the bytes unchanged
+	case "default", "bytes":
 		short = "bytearray"
 	case "int":
 		short = "integer"

@@ -19,15 +19,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// visit goes through the paths that the user gave (the store's targets). It calls read for each partition with the
-// segments that the user's flags select, and for each single file with its segment. It stops when read or failed
-// returns false.
+// visit goes through the store's targets. It calls read for each partition with the segments that the user's flags
+// select, and for each single file with its segment. It stops when read or failed returns false.
 func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdir.View, []logdir.Segment) bool, failed func(error) bool) {
 	// view reads one partition, and reports whether to continue. openErr is the error of listing it.
 	view := func(t *logdir.Target, p *logdir.Partition, openErr error) bool {
 		more := true
-		// A View keeps the files readable while a broker changes them. Loaded is the partition with its complete
-		// .swap files in place, and Unread returns the errors of the files that couldn't be read.
+		// A View keeps the files readable while a broker changes them.
 		err := p.View(ctx, func(v *logdir.View) error {
 			if t.File != nil {
 				segment := v.SegmentOfNamed(t.File).In(v.Partition) // In makes it use the view's open files

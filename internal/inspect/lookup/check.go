@@ -7,15 +7,12 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A lookup finds an offset or a timestamp in a partition through the indexes, as a broker does. l.open is the
-// segment that it is searching. This file runs the full check of that segment's indexes, to explain a wrong
-// entry.
+// This file runs the full check of the searched segment's indexes, to explain a wrong entry.
 
 // reportIndexFaults reports what is wrong with the indexes of the open segment. The lookup itself
 // only notices that an entry is wrong, so the findings come from the check that sanity-check uses.
 func (l *lookup) reportIndexFaults() {
 	if x := l.checkedIndexes(); x != nil {
-		// Faults are the warnings and errors about the indexes, and Damage those about the .log.
 		for _, f := range append(x.Faults(), x.Damage...) {
 			l.report(f)
 		}

@@ -28,4 +28,10 @@
 // entry is reported, so the result is right whatever the indexes contain. Only
 // these are read: pages of the index, headers of the scanned batches, and the batch
 // with the record.
+//
+// # Terms
+//
+// A lookup (l) is one search in a partition, and l.open is the segment that it is searching. Its Result has a Walk for
+// each segment that was searched: the search in the .index, and then the scan of the batch headers. A "legacy" batch is
+// a message of format v0 or v1.
 package lookup

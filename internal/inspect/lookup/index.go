@@ -12,13 +12,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This file searches a segment's .index and .timeindex as a broker does, to find where the scan of the log
-// begins. Unlike a broker, it checks the entry against the log, and scans from position 0 if the entry is
-// wrong. A slot is the space for one entry. In a preallocated file, the last slots may hold zeros, or
-// stale entries from before a truncation.
+// This file searches a segment's .index and .timeindex as a broker does, to find where the scan of the log begins.
+// Unlike a broker, it checks the entry against the log, and scans from position 0 if the entry is wrong. In a
+// preallocated file, the last slots may hold zeros, or stale entries from before a truncation.
 //
-// The type lookup is one search for an offset or a time. l.open is the segment that it is searching, and caches that
-// segment's opened indexes. An IndexState says whether an index can be used (IndexUsed, the zero value) or why not.
 // The full check of the segment's indexes is only run when an entry looks wrong.
 
 // index is an open index, with the number of slots that are entries.
@@ -195,9 +192,9 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 	}
 }
 
-// search runs find, which is a binary search from package indexfile, and records the entries that it
-// compared. fallback is what a broker uses if no entry is at or before the target. The result describes the search
-// for the user, including whether it was in the "warm" entries at the end of the index, which Kafka tries first.
+// search runs a binary search from package indexfile, and records the entries that it compared. fallback is what a
+// broker uses if no entry is at or before the target. The result describes the search for the user, including whether
+// it was in the "warm" entries at the end of the index, which Kafka tries first.
 func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target int64, entries int, buffer []int32) (indexfile.Search[E], error)) Search[E] {
 	const noSlot = -1
 	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: noSlot, Entry: fallback}
@@ -282,8 +279,7 @@ func (l *lookup) timeFits(e indexfile.TimeEntry) bool {
 	return l.probe().TimeFits(e, from)
 }
 
-// probe returns a Probe, which tests single index entries against the open log. WrapperFirst gives it the first
-// offset of a compressed v0 or v1 message, whose header has only the last one.
+// probe returns a Probe, which tests single index entries against the open log.
 func (l *lookup) probe() *indexcheck.Probe {
 	return &indexcheck.Probe{Log: l.open.log, Size: l.open.size, WrapperFirst: l.firstOffset}
 }

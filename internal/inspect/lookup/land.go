@@ -8,9 +8,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A lookup scans batch headers until it reaches the batch that should have the wanted offset or timestamp.
-// This file has the last step, which decodes that batch and finds the record in it.
-// l.open is the segment that is being searched. A "legacy" batch is a message of format v0 or v1.
+// A lookup scans batch headers until it reaches the batch that should have the wanted offset or timestamp. This file
+// has the last step, which decodes that batch and finds the record in it.
 
 // withBatch reads the whole batch of a header, and passes it to the function use. Its bytes are only
 // valid during that call. Damage is reported, and if the content of the batch can't be read, the function
@@ -24,7 +23,7 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 		} else if err != nil {
 			return err
 		}
-		// The scanner can return a batch together with its damage. HasContent means that its bytes can be read.
+		// The scanner can return a batch together with its damage.
 		if whole != nil && whole.Position == b.Position && whole.HasContent() {
 			use(whole)
 		}

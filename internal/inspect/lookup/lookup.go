@@ -15,9 +15,7 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// A lookup finds the record for an offset or a timestamp (the Target) in a partition's files, as a broker would.
-// The damage and the wrong index entries that it meets on the way are reported as findings. A finding has a
-// position in its file and, if it is about an index entry, the number of that entry (Slot).
+// The damage and the wrong index entries that a lookup meets on the way are reported as findings.
 
 // Options configure a lookup.
 type Options struct {

@@ -7,10 +7,6 @@ import (
 
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
 // return a later record. This file detects that case, and reports the lost offsets.
-//
-// A Result has the Target of the lookup and the record that was Found, or nil. The target is an offset, a time
-// (ByTime), or a Special value of ListOffsets, such as the earliest or the latest offset. LogEnd is −1 unless the
-// lookup had to determine it.
 
 // offsetBeforeAnswer returns an offset that the lookup may have skipped, and whose record could have changed the
 // answer. It only does so between two segments or at an end of the log, where a loss leaves no damaged bytes.
@@ -40,7 +36,6 @@ func (p *Partition) addLosses(r *Result) {
 	if !ok || !evidence.HasReached(p.listing, offset) { // no file shows that the offset was ever written
 		return
 	}
-	// LostRecords returns a finding for each proved loss that includes this offset.
 	lost := p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})
 	r.Lost = len(lost) > 0
 	r.Findings = append(r.Findings, lost...)

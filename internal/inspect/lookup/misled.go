@@ -39,8 +39,8 @@ func (l *lookup) compareWithBroker() error {
 	if l.options.NoIndex || r.Damage() == DamageInFound { // the timestamp of a damaged batch proves nothing
 		return nil
 	}
-	// Considered are the segments up to the one that this lookup has Chosen. For MaxTimestamp, a later segment can
-	// mislead a broker too, if its .timeindex exceeds every timestamp in the log (overstated).
+	// For MaxTimestamp, a later segment can mislead a broker too, if its .timeindex exceeds every timestamp in the log
+	// (overstated).
 	for _, c := range slices.Concat(r.Considered, l.overstated) {
 		brokerChooses := c.brokerTimestamp >= r.Target.Timestamp
 		if brokerChooses == c.Chosen || !l.partition.trustsIndexes(c.Segment) {
@@ -73,7 +73,7 @@ func (l *lookup) reportMisled(c Considered) error {
 	// If the log is damaged, the check doesn't test whether the last entry has the segment's largest timestamp. But
 	// this lookup found a record with a larger one there, which proves that the index is wrong.
 	provedByRecord := c.Chosen && len(checked.Damage) > 0
-	// checked.Times is the check of the .timeindex. A file that exists but couldn't be checked isn't blamed.
+	// A file that exists but couldn't be checked isn't blamed.
 	isUnreadable := c.Segment.TimeIndex != nil && checked.Times == nil
 	isAtFault := len(faults) > 0 || provedByRecord
 	if isUnreadable || !isAtFault {

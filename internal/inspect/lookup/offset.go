@@ -6,10 +6,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file looks up an offset in a partition's files, and records each step so that it can be shown to the
-// user. A Walk is the search in one segment: a lookup in the .index, and then a scan of the batch headers from
-// StartPosition to EndPosition. Its FetchPosition is where a fetch would begin, at the first batch that doesn't
-// end below the target. The record may be in a later batch if compaction has removed the ones between.
+// This file looks up an offset in a partition's files, and records each step so that it can be shown to the user.
 
 // byOffset finds the first record at or after the target offset, as a broker does for a fetch. It begins
 // in the segment that should have the offset, and continues in later ones, because compaction may have

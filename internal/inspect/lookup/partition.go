@@ -13,10 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// A lookup finds a record by offset or by time, as a broker does. Two types are called Target: a logdir.Target
-// is the path to search, and this package's Target is what to look for. Its Special is one of the symbolic
-// timestamps of a ListOffsets request, such as MaxTimestamp. A Result has the record (Found) or the reason why
-// there is none (Why), and a Walk for each segment that was searched.
+// Two types are called Target: a logdir.Target is the path to search, and this package's Target is what to look for.
 
 // Partition is the part of a partition's state that a lookup needs: its segments in
 // order of base offsets, and the start of its log.

@@ -9,9 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// A lookup finds an offset or a timestamp as a broker does: it chooses a segment, searches its indexes for a
-// position, and scans the .log from there. The types in this file record each of those steps, so that they can
-// be shown to the user.
+// The types in this file record each step of a lookup, so that they can be shown to the user.
 
 // Target is what to look up: an offset, or with ByTime a timestamp in epoch
 // milliseconds.

@@ -7,10 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// A lookup (l) finds the record for an offset or a timestamp in a partition's files, as a broker would. Its result
-// has the Target that was asked for, the segments that were searched (Walks), and the record (Found).
-// Partition.LogStart is the first offset on this disk that a consumer can read.
-
 // Special is a timestamp with a meaning of its own in a ListOffsets request. The values are
 // Kafka's (ListOffsetsRequest), and the names are those of kafka-get-offsets.sh.
 type Special int8

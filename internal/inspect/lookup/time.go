@@ -7,9 +7,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file finds a record by its timestamp. A lookup l is one search in a partition, and l.result records its steps
-// for the user: the segments that were considered, a Walk for each one that was searched, and the record that was
-// found, or else why there is none.
+// This file finds a record by its timestamp.
 //
 // If the user asks for the record with the largest timestamp (MaxTimestamp, or −3 in ListOffsets), the caller has
 // already determined that timestamp, and made it the target time.

@@ -32,8 +32,6 @@ func (p *Partition) missingLog(unread []string) string {
 // of 100 that finds a batch at 250 gives 100 to 249. For a lookup by time, it has all offsets before that batch.
 // If nothing was found, it has no upper end, unless the target is below the log start offset (r.Why is
 // BeforeStart).
-//
-// Target.Special is one of the special queries of ListOffsets, such as the earliest offset.
 func (p *Partition) offsetsThatMatter(r *Result) offsets.Span {
 	span := offsets.All
 	if !r.Target.ByTime {

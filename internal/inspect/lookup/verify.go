@@ -46,7 +46,6 @@ func (l *lookup) verify() error {
 			f.Code = finding.TimeIndexMismatch
 		}
 		f.Message = fmt.Sprintf("with the index the lookup lands %s, without it %s", with.where(), without.where())
-		// Broker is the effect on a broker.
 		f.Broker = "a broker uses the index, and so returns the wrong result"
 		l.report(f)
 		// Take over the answer, and the fields that explain why nothing was found.

@@ -71,7 +71,6 @@ func (l *log) useRecord(r *record) {
 	case r == nil:
 	case r.Size == l.Size && r.Modified == l.ModTime.UnixNano(): // the file is unchanged
 		l.record = r
-	// Active means that the broker was writing to the log then, and Segment.Position is where that run stopped.
 	case r.Active && r.Segment != nil && r.Segment.Position < l.Size: // the broker has appended to it
 		l.record = r
 		l.grown = true

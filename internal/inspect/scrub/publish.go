@@ -14,8 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
-// This file writes the two outputs: Prometheus metrics, and a digest, whose checksums let kafsck compare check this
-// broker against others.
+// This file writes the two outputs: Prometheus metrics and a digest.
 
 // forgetDeletedLogs drops the records of logs that no longer exist in the listed log dirs.
 // Those of other log dirs, such as one on a disk that isn't mounted now, are kept.
@@ -109,7 +108,6 @@ func (l *log) validChecksums() *digest.Segment {
 	if !l.grown { // the broker hasn't appended to it since it was read
 		return l.record.Segment
 	}
-	// Next is the base offset of the next segment, or math.MaxInt64 for the active one.
 	if l.Next < math.MaxInt64 {
 		return nil // the segment has been rolled since, so its unread end would look like a gap in the log
 	}
@@ -155,8 +153,6 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 	// read, these offsets may be too low, so the digest doesn't say that the broker was stopped.
 	h.Stopped = h.Stopped && s.summary.BytesNever == 0
 	for _, d := range s.dirs {
-		// Absent are the partitions that the cluster's metadata assigns to the log dir, but that it doesn't
-		// have.
 		h.Absent = append(h.Absent, digest.Absent(ctx, s.store, d, present)...)
 	}
 	var out bytes.Buffer

@@ -109,7 +109,6 @@ func (s *scrub) open() (err error) {
 		}
 		s.dirs = append(s.dirs, t.LogDir)
 		sources = append(sources, s.store.FS().UnpackedPath(t.Path))
-		// Unread is the error, if any, from reading the log dir's own files.
 		s.failed(s.store.DirEvidence(t.LogDir).Unread())
 	}
 	if len(s.dirs) == 0 {

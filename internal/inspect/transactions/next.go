@@ -15,7 +15,6 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	if r.Open > 0 {
 		oldestOpen = r.OpenList[0]
 	}
-	// Decided is the outcome according to the coordinator's log.
 	outcomeUnknown := oldestOpen != nil && oldestOpen.Decided == nil
 	lacksMarker := func(f finding.Finding) bool { return f.Code == finding.TxnMarkerMissing }
 	switch {

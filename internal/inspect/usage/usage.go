@@ -23,8 +23,7 @@ type Options struct {
 }
 
 // scan is the state of one run of "kafsck usage", which shows what takes the space in log dirs and why it is still
-// there. Its store holds the inputs: the targets (the files, partitions and log dirs that the user gave), and the
-// settings and metadata that belong to them.
+// there. Its store holds the inputs.
 type scan struct {
 	options Options
 	store   *store.Store

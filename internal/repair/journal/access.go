@@ -17,10 +17,9 @@ import (
 // This file decides the owners and modes ("access") of the files that a repair creates or corrects. A
 // place.Node describes one file or directory.
 //
-// A Change is what the caller asks for. Two kinds concern access, and both apply to a path and everything below
-// it: one sets the owner and the group (an id of −1 stays as it is), and OpPermit lets the owner read and write. A
-// step is the journal's record of a change, with the nodes Before and After it, so that it can be undone. A
-// location is a path relative to one of the log dirs.
+// A Change is what the caller asks for. Two kinds concern access, and both apply to a path and everything below it: one
+// sets the owner and the group (an id of −1 stays as it is), and OpPermit lets the owner read and write. A step is the
+// journal's record of a change, with the nodes Before and After it, so that it can be undone.
 
 // accessSteps returns one step for each change of owners or modes that has an effect.
 func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {

@@ -39,9 +39,8 @@ func unescape(name string) string {
 	return strings.Join(parts, "")
 }
 
-// withNames returns a copy of a record (one line of the journal) in which convert, either escape or unescape, has
-// been applied to all file names. A record's Round is a list of steps, and each step describes its files Before
-// and After the change. A node is one such file, and its Target is where a symbolic link points.
+// withNames returns a copy of a record (one line of the journal) in which convert, either escape or unescape, has been
+// applied to all file names.
 func (r record) withNames(convert func(string) string) record {
 	r.Dir = convert(r.Dir)
 	r.LogDirs = mapped(r.LogDirs, convert)

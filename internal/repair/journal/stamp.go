@@ -19,9 +19,6 @@ import (
 // one list of steps that are applied together, records stamps: hashes of the names, sizes and modification times of the
 // files that it leaves alone. This file compares the disk with those stamps, and with the state that each step expects.
 // Some steps only change owners or permissions, which stamps don't cover.
-//
-// A step replaces the file or directory at one location, which is the index of a log dir and a path in it. Its
-// Before and After are place.Trees: lists of the names, sizes and times of everything at that location.
 
 // ErrWritten means that the log directories are not as the repair left them. Old or
 // prepared files would no longer fit, and could replace new records.

@@ -263,7 +263,7 @@ func (j *Journal) mayLink(path string) bool {
 	}
 	j.linked[name] = true
 	disk := logdir.StatOnDisk(info)
-	return disk.Known && disk.Shared == nil // Shared is set if the file has other hard links
+	return disk.Known && disk.Shared == nil
 }
 
 // sameBytes reports whether a file can be read, and begins with the bytes of a source.

@@ -177,7 +177,7 @@ func (x *transactions) checkResultMarker(row *row, inResult Outcome) error {
 	if !open {
 		return nil
 	}
-	// If a transaction's marker may be lost, the repair plan decides its outcome. Decided has those by first offset.
+	// If a transaction's marker may be lost, the repair plan decides its outcome.
 	if decided, ok := x.Decided[t.first]; ok && decided != Open && decided != inResult {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: "the decision"}
 	}

@@ -6,17 +6,16 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file decides whether records that are missing from a replica of a compacted topic were lost. It looks at
-// each seam: a place without visible damage where one replica lacks records that another replica, the holder,
-// still has. Compaction never removes the latest value of a key, so a missing one suggests a loss. The exception
-// is a key that was deleted by a tombstone which the holder never fetched, and which has since expired elsewhere:
+// This file decides whether records that are missing from a replica of a compacted topic were lost. It looks at each
+// seam. Compaction never removes the latest value of a key, so a missing one suggests a loss. The exception is a key
+// that was deleted by a tombstone which the holder never fetched, and which has since expired elsewhere:
 //
 //	offset   012345
 //	replica  .b.d.f    the seam is at offset 0
 //	holder   ab.d.f    still has the key a
 //
-// Offsets 2 and 4 are "vacant": no replica has a record there. Either may have held a tombstone for a, so the
-// loss isn't proved. It would be if more keys were missing than there are vacant offsets after them.
+// Offsets 2 and 4 are vacant. Either may have held a tombstone for a, so the loss isn't proved. It would be if more
+// keys were missing than there are vacant offsets after them.
 
 // seamCause says why a replica lacks the records of a seam. The constants go from the weakest evidence of a loss
 // to the strongest.
@@ -65,8 +64,7 @@ type seamCauses struct {
 // classifySeams determines the cause of each seam in a survey. It reads no log.
 func classifySeams(s *survey) *seamCauses {
 	v := &seamCauses{survey: s, bySeam: map[seamID]seamCause{}, seamsInsideFiles: map[int]int{}, removedEarlySeams: map[int]int{}}
-	// at.id.replica is the replica that lacks the records. at.byHolder counts, for each holder, its values and
-	// tombstones in the seam that compaction should have kept.
+	// at.id.replica is the replica that lacks the records.
 	for _, at := range s.seams {
 		if slices.ContainsFunc(at.byHolder, func(c needCount) bool { return c.removedEarly > 0 }) {
 			v.removedEarlySeams[at.id.replica]++

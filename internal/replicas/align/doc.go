@@ -33,4 +33,13 @@
 //
 // The function Lost reports these results, and Merger.Compact applies them to a merge. Both keep at
 // most four million keys in memory, and read the logs several times if there are more.
+//
+// # Terms
+//
+// A Merger reads each replica as a stream, whose head is its next batch. For each range of offsets it picks one batch,
+// the merged batch, and conflicting batches are overruled.
+//
+// A seam is a place without visible damage where one replica lacks records that another replica, the holder, still has.
+// A need is a record that a replica lacks although compaction should have kept it, usually because no later record has
+// its key. An offset is vacant if no replica has a record there.
 package align

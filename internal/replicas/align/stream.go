@@ -9,12 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logcheck"
 )
 
-// A merge reads all replicas of a partition side by side, and picks one batch, the merged batch,
-// for each range of offsets. This file records what each replica has at those offsets: the batch,
-// damage, a gap, or no information. The search for losses needs that distinction, because compaction
-// can explain a gap, but not damage.
-//
-// If replicas have conflicting batches at the same offsets, the merge picks one, and the others are overruled.
+// This file records what each replica has at the offsets of the merged batch: the batch, damage, a gap, or no
+// information. The search for losses needs that distinction, because compaction can explain a gap, but not damage.
 
 // stream is one replica in a merge.
 type stream struct {
@@ -169,7 +165,7 @@ func (s *stream) sameBatchAtOtherOffset(e *intact.Entry) *intact.Entry {
 		// would turn it into e's offset.
 		confirmedByNeighbor := !e.AfterLoss && !o.OffsetUnconfirmed()
 		credible := confirmedByNeighbor || logcheck.OneBitApart(o.First, e.First)
-		if credible && e.Room.Has(o.First) { // Room is the range of offsets between the neighbors of e
+		if credible && e.Room.Has(o.First) {
 			twin = o
 		}
 		return o.First == e.First

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// To rebuild a KRaft cluster's metadata, kafsck continues the best surviving copy of the metadata log, called the base.
+// This file chooses the base.
 
 // chooseBase returns the copy of the metadata log to build on, or nil if none is
 // usable. dirsByTopic counts the directories of each topic id in the log dirs.

@@ -24,10 +24,9 @@ import (
 // The archive isn't trusted: no name or link may lead outside of that directory. It is refused if its
 // members are too many or too large.
 //
-// An unpacker handles one input, and counts what it writes. addData and addZeros add to that count, and checkRoom
-// tests whether more would fit. All three fail once the archive has unpacked to more than its limit, which grows
-// with its compressed size. Zeros take no disk space, so they count less, and not at all where they can be a
-// broker's preallocation in a log or an index.
+// An archive is also refused once it has unpacked to more than its limit, which grows with its compressed size. Zeros
+// take no disk space, so they count less, and not at all where they can be a broker's preallocation in a log or an
+// index.
 
 // member is one entry of a tar or zip archive.
 type member struct {
@@ -145,7 +144,6 @@ func (u *unpacker) hardLink(name string, m member) error {
 // reports those names as errors. They are kept in memory, so their total length (missingNames) is limited.
 func (u *unpacker) leaveOut(m member) {
 	u.LeftOut++
-	// Canonical means that the name is exactly one that a broker gives to a file.
 	_, partition := logdir.ParsePartitionDir(path.Base(m.name))
 	if !partition && !logdir.ParseName(path.Base(m.name)).Canonical {
 		return

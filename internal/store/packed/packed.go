@@ -47,7 +47,6 @@ func Is(fsys *logdir.FS, path string) bool {
 		return false
 	case info.Mode()&fs.ModeNamedPipe != 0: // only a pipe from <(command): others may never open
 		return strings.HasPrefix(path, "/dev/") || strings.HasPrefix(path, "/proc/")
-	// Canonical means that the name is one that a broker writes.
 	case !info.Mode().IsRegular(), logdir.ParseName(info.Name()).Canonical:
 		return false
 	case slices.Contains(Extensions, extension(path)):

@@ -12,9 +12,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
 )
 
-// tarInput counts what archive/tar reads between the contents of members, so that headers and padding count
-// towards the limit on the unpacked size, which the meter enforces.
-// A member is one file or directory in the archive.
+// tarInput counts what archive/tar reads between the contents of members, so that headers and padding count towards the
+// limit on the unpacked size, which the meter enforces.
 type tarInput struct {
 	r              io.Reader
 	meter          *meter

@@ -13,9 +13,8 @@ import (
 	"time"
 )
 
-// This file unpacks a zip archive into a scratch directory, so that kafsck can read the Kafka files in it. An
-// unpacker handles one input: u.file is nil if that is a pipe, u.write stores a scratch file, and u.add unpacks
-// one member. A refusal is an error about an archive that may be intact, but that kafsck doesn't unpack.
+// This file unpacks a zip archive into a scratch directory, so that kafsck can read the Kafka files in it. A refusal is
+// an error about an archive that may be intact, but that kafsck doesn't unpack.
 
 // zip unpacks a zip archive. Its list of members is at the end, so one from a pipe is
 // written to a file first.

@@ -6,9 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
-// This file applies the records of the metadata log to an Image, which is the state of a controller. A message.Value
-// holds the fields of one record, under their names in Kafka's schema. For a name that the schema lacks, Get panics
-// and Find returns nil.
+// This file applies the records of the metadata log to an Image.
 
 // apply applies a record. It returns an error if the record refers to something
 // that doesn't exist, on which a controller fails.

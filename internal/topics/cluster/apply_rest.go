@@ -8,8 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
-// This file applies the metadata log's records about configs, ACLs, quotas and credentials to an Image, which is
-// the state of a controller. Each method that takes a message.Value handles one type of record.
+// This file applies the metadata log's records about configs, ACLs, quotas and credentials. Each method that takes a
+// message.Value handles one type of record.
 
 const resourceTopic = "topic"
 

@@ -11,8 +11,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file replays the KRaft metadata log onto the image from a checkpoint, which is a snapshot of the metadata. It
-// also reports gaps, and leader epochs that go backwards.
+// This file replays the KRaft metadata log onto the image from a checkpoint. It also reports gaps, and leader epochs
+// that go backwards.
 
 // logReplay applies the log from an offset on, and checks the whole log.
 type logReplay struct {

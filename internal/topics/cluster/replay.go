@@ -18,8 +18,8 @@ const (
 	abortTransaction = "ABORT_TRANSACTION_RECORD"
 )
 
-// replay applies the records of the KRaft metadata log or of a snapshot to an image, which is the cluster's state as
-// a controller has it. It holds back the records of a metadata transaction until its end, because it may be aborted.
+// replay applies the records of the KRaft metadata log or of a snapshot to an image. It holds back the records of a
+// metadata transaction until its end, because it may be aborted.
 type replay struct {
 	image   *Image
 	records int64 // decoded records, without control records

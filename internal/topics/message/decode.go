@@ -1,9 +1,5 @@
 package message
 
-// A Schema is one of Kafka's JSON message definitions. For each field, it has the versions in which the field exists,
-// may be null, and is tagged. Decoding gives a tree of Values. The Items of an array are its elements. An Object (a
-// struct) has one item per field, with the default for an absent field.
-
 // Read reads a message of this version from the start of b and returns its size in
 // bytes. The message aliases b. Unknown versions are read by the rules of the
 // nearest known one, as Kafka's readers do; the caller must decide whether that

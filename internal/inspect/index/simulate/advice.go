@@ -19,8 +19,6 @@ const sparseScan = 1 << 20
 
 func (s *Simulation) advice() Advice {
 	switch {
-	// EarlyRolls counts the segments that rolled because an index was full. MaxIndexBytes is Kafka's default for
-	// segment.index.bytes.
 	case s.EarlyRolls > 0 || s.LargestIndexBytes > MaxIndexBytes:
 		return IndexTooBig
 	case s.ScanBytesMean > sparseScan:

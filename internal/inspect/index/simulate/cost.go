@@ -2,9 +2,8 @@ package simulate
 
 import "github.com/kafsck/kafsck/indexfile"
 
-// This file calculates what offset lookups would cost under a Rule, which is a choice of
-// index.interval.bytes and segment.bytes. It assumes one lookup of every offset, and counts the index
-// entries compared and the log bytes scanned.
+// This file calculates what offset lookups would cost under a Rule. It assumes one lookup of every offset, and counts
+// the index entries compared and the log bytes scanned.
 
 // Simulation is the result of one rule for a log, with the cost of looking up each
 // offset that its batches cover.

@@ -1,0 +1,12 @@
+// Package dump writes the contents of a partition's files: as text, equal byte for
+// byte to the output of Kafka's DumpLogSegments if Kafka can read them, or as one JSON
+// object per line.
+//
+// # Terms
+//
+// "Kafka's tool" is kafka-dump-log.sh. A run is one dump with its options, and writes through its sink. An item is a
+// batch, or a range of bytes that isn't one.
+//
+// The "ranges" are the filters by offset, time and producer. A "search" filters by content, with --key, --value,
+// --header or --only-undecodable. The functions named "selects" apply all filters.
+package dump
