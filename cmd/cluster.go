@@ -29,7 +29,6 @@ committed, so other nodes may lack the last records.`,
 		examples: `
   kafsck cluster /var/lib/kafka/metadata
   kafsck cluster --at 4711 --format json /var/lib/kafka/metadata`,
-		// onlyPrints lets the command stop once nobody reads its output, and withRate adds --rate-limit.
 		group: groupLook, onlyPrints: true,
 		paths: pathRules{one: true, archives: true, extensions: []string{"log", "checkpoint"}}, shared: withRate,
 		flags: func(f *flagSet) {

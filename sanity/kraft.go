@@ -196,7 +196,6 @@ func (p *partitionCheck) checkMetadataReplay() {
 		p.known.Running() || p.checker.options.Depth != Records {
 		return
 	}
-	// OwnMetadata replays this log dir's metadata log, and Damage has the faults that the replay met.
 	own, _ := p.checker.store.OwnMetadata(p.listing.LogDir()) // the check of the files reports the same errors
 	if own == nil || len(own.Damage) == 0 {
 		return

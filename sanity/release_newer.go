@@ -40,6 +40,5 @@ func isSelfContained(f *finding.Finding) bool {
 		finding.PartitionMetadataMalformed, finding.QuorumStateMalformed, finding.OwnerMismatch, finding.FileLeftover:
 		return true
 	}
-	// Unchecked codes only say that something could not be checked, as "unsupported" does.
 	return f.Code.Unchecked()
 }

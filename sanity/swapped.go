@@ -15,8 +15,7 @@ func (p *partitionCheck) afterSwaps(check func()) {
 	p.listing = listed.AfterSwaps()
 	check()
 	p.listing = listed
-	// For a warning or an error in a .swap file, add why that file matters. Unchecked findings only say that a file
-	// couldn't be checked.
+	// For a warning or an error in a .swap file, add why that file matters.
 	for _, f := range p.report.findings {
 		if f.Severity > finding.Info && f.Broker != "" && !f.Code.Unchecked() && logdir.ParseName(baseName(f.File)).Suffix == logdir.Swap {
 			f.Broker = "at the next startup, this file becomes " + strings.TrimSuffix(baseName(f.File), ".swap") + "; after that, " + f.Broker

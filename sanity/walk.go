@@ -123,7 +123,6 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 		}
 		return r
 	}
-	// ordered.Map runs work in parallel, yields the results in file order, and releases each after its use.
 	for r, err := range ordered.Map(p.ctx, workers, scanner.Chunks(), work, (*probed).release) {
 		if err != nil {
 			return p.passToTap(s.file, nil, err)

@@ -55,8 +55,7 @@ func (s *Store) listAsDecompressed(root string) {
 	if scope := &s.options.Scope; !scope.readsSegments() || scope.InPlace {
 		return
 	}
-	// ofBroker has the log dirs found so far, which are recognized by a file that only log dirs have. Walk
-	// visits a directory before its subdirectories, and skips those for which isPartitionOfBroker is true.
+	// ofBroker has the log dirs found so far, which are recognized by a file that only log dirs have.
 	ofBroker := map[string]bool{}
 	isPartitionOfBroker := func(dir string) bool {
 		_, named := logdir.ParsePartitionDir(filepath.Base(dir))

@@ -18,7 +18,6 @@ func OpenBaseline(paths []string, stdin io.Reader) (*Baseline, error) {
 	}
 	b := newBaseline()
 	for _, path := range paths {
-		// Input opens the file, and limits how much of it may be read.
 		f, err := limit.Baseline.Input(path, stdin)
 		if err != nil {
 			return nil, fmt.Errorf("baseline: %w", err)

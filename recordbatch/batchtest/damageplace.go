@@ -33,8 +33,7 @@ func zeroDamages() []Damage {
 	}
 }
 
-// tornDamages returns damages by incomplete writes. cutAt truncates the log within a batch: its function takes the size
-// of that batch, and returns how many of its bytes remain.
+// tornDamages returns damages by incomplete writes.
 func tornDamages() []Damage {
 	torn := []string{"log-torn-tail"}
 	last := Nth(-1)

@@ -12,7 +12,6 @@ import (
 func HostileDamages() []Damage {
 	const malformed, decompress, limit = "record-malformed", "batch-decompress-failed", "batch-decompress-limit"
 	const count, trailing, lastOffset = "batch-count-mismatch", "batch-trailing-bytes", "batch-last-offset-mismatch"
-	// RawRecords replaces the records of a batch before compression, and Payload replaces them as they are stored.
 	raw := func(name string, records []byte, codes ...string) Damage {
 		return hostile(name, func(b Batch) Batch { b.RawRecords = records; return b }, codes...)
 	}

@@ -16,7 +16,7 @@ func (s *Recovery) largest(b *recordbatch.Batch) (Timestamp, error) {
 	if !appendedByOldLeader || !isDataBatch || !uncompressedCreateTime {
 		return whole, nil
 	}
-	// The records must be decoded. requireInMemory fails if the batch was too large to be read into memory.
+	// The records must be decoded.
 	if err := requireInMemory(b, s.options.File); err != nil {
 		return whole, err
 	}

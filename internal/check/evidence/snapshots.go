@@ -60,8 +60,7 @@ func (f producerFiles) forgetsProducers() bool {
 	return f.cleanShutdown && !f.hasSnapshot && f.hasProducers && f.logStart < f.logEnd
 }
 
-// reportForgottenProducers reports that the broker will forget the producers. The stateBuilder has compared the files
-// of one replica, and collects the findings about it.
+// reportForgottenProducers reports that the broker will forget the producers.
 func (a *stateBuilder) reportForgottenProducers() {
 	files := producerFiles{
 		cleanShutdown: a.logDir.CleanShutdown && !a.known.Unclean, // Unclean asks to assume a crash

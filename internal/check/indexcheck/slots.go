@@ -334,8 +334,8 @@ func (s *slots) allWrongBetween(from, to int) bool {
 	return true
 }
 
-// sizeFindings reports faults in the size of the file. Zeros at the end are one fault, however many slots they fill,
-// so their finding has no Count. In a finding, Message describes the fault, and Broker what a broker does about it.
+// sizeFindings reports faults in the size of the file. Zeros at the end are one fault, however many slots they fill, so
+// their finding has no Count.
 func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 	l, width := &s.Layout, s.Kind.EntrySize()
 	if l.Remainder != 0 {

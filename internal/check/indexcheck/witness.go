@@ -78,7 +78,6 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 		return 0, false
 	}
 	var all offsetSeries
-	// The Screen compares single entries with the batch headers of the log.
 	const noNextSegment = -1
 	screen := Screen{Log: log, LogSize: end, Next: noNextSegment}
 	// inLog means that some entry points into the remaining log, and matches means that such an entry fits its

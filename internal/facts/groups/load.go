@@ -63,8 +63,6 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 	logs, err := topiclog.Logs(ctx, s.Targets(), topics.ConsumerOffsets, topics.ShareGroupState)
 	im := newImage()
 	im.historyOf = o.History
-	// Replay calls Record for each data record, Control for each transaction marker, and End after each
-	// partition.
 	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, topiclog.Visitor{
 		Finding: finding, End: im.endLog,
 		Record: func(r *topiclog.Record) {

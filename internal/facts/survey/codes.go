@@ -24,7 +24,6 @@ func SpoilsRecords(f *finding.Finding) bool {
 // DamagesMetadata reports whether a finding is an error in the KRaft metadata itself, and not just in a
 // file that can be rebuilt from the log, such as an index.
 func DamagesMetadata(f *finding.Finding) bool {
-	// HarmsLog covers missing, damaged and misplaced batches.
 	spoils := f.Code.Class().HarmsLog() || f.Code.Class() == finding.BadMetadataLog || f.Code.Class() == finding.BadContent
 	return spoils && f.Severity == finding.Error
 }

@@ -37,8 +37,7 @@ func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *electi
 	return &election.State{
 		Leader: line.Leader, Replicas: line.Replicas, ISR: line.ISR,
 		ELR: line.ELR, LastKnownELR: line.LastKnownELR, ELRUnknown: line.ELRUnknown && !hasNoELR,
-		MinISR: c.Leaders.Topics[line.Topic].MinISR(),
-		// Unclean is set if unclean.leader.election.enable may be on for the topic.
+		MinISR:  c.Leaders.Topics[line.Topic].MinISR(),
 		Unclean: c.uncleanSourcesOf(line, d).mayBeOn(),
 	}
 }

@@ -34,7 +34,6 @@ func (c *Cluster) reportLag() {
 		if !p.wasCompared() {
 			continue
 		}
-		// Risks selects the intact replicas that can be elected although they lack committed records.
 		lagging := p.Where(p.Risks)
 		c.Report.Lagging += len(lagging)
 		if len(lagging) > 0 {

@@ -299,7 +299,6 @@ func (result *digestResult) narrowByReading(ctx context.Context, copies []*diges
 		last = r.LastOffset
 		return nil
 	}}
-	// Replicas compares the two logs, and passes the result for each range of offsets to Tell.
 	s, err := Replicas(ctx, &logdir.Target{Partition: pair[minority]}, &logdir.Target{Partition: pair[majority]}, o)
 	if err != nil || first < 0 {
 		return -1, err

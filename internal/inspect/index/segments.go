@@ -25,7 +25,6 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 	// view reads one partition, and reports whether to continue. openErr is the error of listing it.
 	view := func(t *logdir.Target, p *logdir.Partition, openErr error) bool {
 		more := true
-		// A View keeps the files readable while a broker changes them.
 		err := p.View(ctx, func(v *logdir.View) error {
 			if t.File != nil {
 				segment := v.SegmentOfNamed(t.File).In(v.Partition) // In makes it use the view's open files

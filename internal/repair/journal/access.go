@@ -14,8 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file decides the owners and modes ("access") of the files that a repair creates or corrects. A
-// place.Node describes one file or directory.
+// This file decides the owners and modes ("access") of the files that a repair creates or corrects.
 //
 // A Change is what the caller asks for. Two kinds concern access, and both apply to a path and everything below it: one
 // sets the owner and the group (an id of −1 stays as it is), and OpPermit lets the owner read and write. A step is the

@@ -12,8 +12,8 @@ import (
 )
 
 // This file checks that every key of a compacted partition has its latest value in the repaired log (k.result), or
-// stays deleted. It compares the result with the inputs (k.inputs): the replica before the repair, the
-// other replicas and any backups. A Refusal rejects the result, and its Witness is the log that proves it wrong.
+// stays deleted. It compares the result with the inputs (k.inputs): the replica before the repair, the other replicas
+// and any backups.
 //
 // The difficulty is that a log may lack a value for a good reason: a later tombstone deleted the key, and has itself
 // expired since. Here B may have lost x=1, or A may have missed a tombstone for x at offset 11:

@@ -105,8 +105,7 @@ func (m *Merger) Close() {
 // Reader returns the reader of a replica.
 func (m *Merger) Reader(replica int) *intact.Reader { return m.streams[replica].Reader }
 
-// Holds reports whether a replica has the batch that Next returned last, in any version. A stream's atBatch says
-// what its replica has at the offsets of that batch.
+// Holds reports whether a replica has the batch that Next returned last, in any version.
 func (m *Merger) Holds(replica int) bool {
 	return len(m.streams) == 1 || m.streams[replica].atBatch.kind == hasBatch
 }

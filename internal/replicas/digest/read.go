@@ -114,7 +114,6 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, found map[Name]b
 	partition := func(n Name) *logdir.Partition {
 		return d.Absent(logdir.PartitionDir{Topic: n.Topic, Partition: n.Number})
 	}
-	// Await polls the condition for about a second, and only while a broker is running.
 	allAppeared := partition(list[0]).Await(ctx, func() bool {
 		list = slices.DeleteFunc(list, func(n Name) bool {
 			_, err := os.Lstat(s.FS().UnpackedPath(partition(n).Path))

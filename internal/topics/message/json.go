@@ -26,8 +26,7 @@ type jsonWriter struct {
 	replace func(dst []byte, f *Field, v *Value) ([]byte, bool)
 }
 
-// object appends a struct. v.Fields describes its fields in all versions of the schema, and v.Items has their values in
-// the same order.
+// object appends a struct.
 func (w *jsonWriter) object(dst []byte, v *Value) []byte {
 	dst = append(dst, '{')
 	comma := false
