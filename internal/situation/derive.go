@@ -14,7 +14,7 @@ func Of(p *logdir.Partition) Facts {
 		Place:         place,
 		LogStart:      LogStartOf(p),
 		CleanedTo:     CleanedToOf(p),
-		RecoveryPoint: recoveryPointOf(p),
+		RecoveryPoint: RecoveryPointOf(p),
 		NewestClosed:  newestClosed(place, p),
 		Suffix:        p.ParsedName.Marker,
 		MetadataLog:   p.ParsedName.Topic == logdir.MetadataTopic,
@@ -84,6 +84,12 @@ func PlaceOfDir(d *logdir.Dir) Fact[Place] {
 	return Fact[Place]{Copy, NoBrokerFiles}
 }
 
+// IsInUse reports whether a broker, or Graylog, keeps its logs in a directory, which may be nil. Otherwise the
+// partitions there are copies.
+func IsInUse(d *logdir.Dir) bool {
+	return PlaceOfDir(d).Value != Copy || d.IsGraylogJournal()
+}
+
 // hasBrokerFiles reports whether a directory has a file that shows a broker's log dir. The checkpoints of the log
 // starts and of the cleaner don't, and neither does a metadata log, because people add these to a folder of fixtures
 // to describe the partitions there.
@@ -136,8 +142,8 @@ func CleanedToOf(p *logdir.Partition) Fact[int64] {
 	return checkpointed(p, logdir.KindCleanerOffsets)
 }
 
-// recoveryPointOf returns the recovery point that the next startup uses. That is 0 if the checkpoint is damaged.
-func recoveryPointOf(p *logdir.Partition) Fact[int64] {
+// RecoveryPointOf returns the recovery point that the next startup uses. That is 0 if the checkpoint is damaged.
+func RecoveryPointOf(p *logdir.Partition) Fact[int64] {
 	if offset, listed := p.Checkpointed(logdir.KindRecoveryPoints); listed {
 		return Fact[int64]{offset, CheckpointLine}
 	}

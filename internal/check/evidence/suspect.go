@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // Proving that records are lost takes the cluster's metadata and the end of every log. The
@@ -56,8 +57,7 @@ func HasReached(p *logdir.Partition, offset int64) bool {
 // the leader epochs show.
 func recordedEnd(p *logdir.Partition) int64 {
 	watermark, _ := p.Checkpointed(logdir.KindHighWatermarks)
-	recoveryPoint, _ := p.Checkpointed(logdir.KindRecoveryPoints)
-	end := max(watermark, recoveryPoint)
+	end := max(watermark, situation.RecoveryPointOf(p).Value)
 	for i := range p.Snapshots {
 		end = max(end, p.Snapshots[i].ParsedName.BaseOffset)
 	}
