@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -54,6 +56,15 @@ func errorsIn(t *testing.T, path string) (all []reported) {
 	if exit != 0 && all == nil {
 		t.Fatalf("sanity-check %s exits with %d, but reports no error: %s", path, exit, &problems)
 	}
+	return all
+}
+
+// errorsInFuture is errorsIn with a clock that shows the year 2096.
+func errorsInFuture(t *testing.T, path string) (all []reported) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2096, time.January, 1, 0, 0, 0, 0, time.UTC)))
+		all = errorsIn(t, path)
+	})
 	return all
 }
 

@@ -110,10 +110,12 @@ func (h history) checkUndamaged(logDir string) (faultless []string) {
 	}
 	inLogDir := errorsIn(h.T, logDir)
 	inCopies := errorsIn(h.T, fixtures)
+	inOldCopies := errorsInFuture(h.T, fixtures)
 	for _, p := range partitions {
 		name := filepath.Base(p)
 		h.law("undamaged", falseAlarms(inLogDir, name) == nil, "%v", falseAlarms(inLogDir, name))
 		h.law("copied", falseAlarms(inCopies, name) == nil, "%v", falseAlarms(inCopies, name))
+		h.law("copied", falseAlarms(inOldCopies, name) == nil, "decades later: %v", falseAlarms(inOldCopies, name))
 		if !slices.ContainsFunc(inLogDir, func(e reported) bool { return e.concerns(name) }) {
 			faultless = append(faultless, p)
 		}
