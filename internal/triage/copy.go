@@ -92,9 +92,9 @@ func forIncompleteCopy(s *store.Store, p *logdir.Partition, errs []*finding.Find
 	return step
 }
 
-// tornEndOfCopy returns the finding that worst is, or follows from, if its file is a copy that ends inside a batch.
+// TornEndOfCopy returns the finding that worst is, or follows from, if its file is a copy that ends inside a batch.
 // Otherwise it returns nil.
-func tornEndOfCopy(s *store.Store, errs []*finding.Finding, worst *finding.Finding) *finding.Finding {
+func TornEndOfCopy(s *store.Store, errs []*finding.Finding, worst *finding.Finding) *finding.Finding {
 	if worst.Code != finding.LogTornTail && worst.Code != finding.RecordsMissing {
 		return nil
 	}
@@ -116,7 +116,7 @@ func ForArchivedCopy(s *store.Store, all []*finding.Finding) advice.Step {
 	if worst.Severity < finding.Error || worst.Code.Unchecked() || !isCopy(s, worst.File) {
 		return advice.Step{}
 	}
-	if torn := tornEndOfCopy(s, errs, worst); torn != nil {
+	if torn := TornEndOfCopy(s, errs, worst); torn != nil {
 		return forTornEnd(torn)
 	}
 	if step := forPossiblePreallocation(s, errs); !step.IsZero() {

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -43,7 +44,7 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 	if p != nil && p.Remote != nil && !worst.Code.Unchecked() {
 		return forRemoteFolder(p.Path, worst)
 	}
-	if torn := tornEndOfCopy(s, findings, worst); torn != nil {
+	if torn := TornEndOfCopy(s, findings, worst); torn != nil {
 		return forIncompleteCopy(s, p, findings, torn)
 	}
 	if step := forPossiblePreallocation(s, findings); !step.IsZero() {
@@ -79,7 +80,7 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
 	case worst.Severity < finding.Error: // a warning doesn't justify changing a log
 		return forWarning(s, p, d, findings, worst)
-	case isUsedByBroker(d) && !isCopy(s, worst.File):
+	case situation.IsInUse(d) && !isCopy(s, worst.File):
 		return repairPlan(s, d)
 	}
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
@@ -87,7 +88,7 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 
 // wasCopiedWithoutLogs reports whether p is outside a broker's log dir, and has neither a .log nor a .log.swap.
 func wasCopiedWithoutLogs(p *logdir.Partition, d *logdir.Dir) bool {
-	return p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !isUsedByBroker(d)
+	return p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !situation.IsInUse(d)
 }
 
 // NewerRelease returns the step for logs that the release in --kafka-version can't read. It comes before any repair,
@@ -118,15 +119,6 @@ func repairPlan(s *store.Store, d *logdir.Dir) advice.Step {
 	// With SettingFlags, the suggested command sees the same settings as this run.
 	return advice.Do("before you start "+owner+", look at "+plan+" (this changes nothing)",
 		advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
-}
-
-// isUsedByBroker tells a real log dir, which kafsck repair can work on, from a folder of copied
-// partitions. Graylog's journal is a log dir too, but has no meta.properties.
-func isUsedByBroker(d *logdir.Dir) bool {
-	if d == nil {
-		return false
-	}
-	return !d.Meta().Absent() || d.IsGraylogJournal()
 }
 
 // SalvageFlags returns --decode if a finding is about the content of a batch, because kafsck salvage would otherwise

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -47,10 +48,10 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		if step := renameSegments(s, p); len(step.Commands) > 0 {
 			return step
 		}
-	case f.Detail.RecordsAtRisk && isUsedByBroker(d):
+	case f.Detail.RecordsAtRisk && situation.IsInUse(d):
 		// The command names the user's other log dirs too, because they may have copies of the records.
 		return status(logDirsWith(s, d)...).WithInstruction("before you start the broker, find out how to keep those records (this changes nothing)")
-	case f.Code.IsTail() && isUsedByBroker(d): // the log ends with an incomplete batch or with zeros
+	case f.Code.IsTail() && situation.IsInUse(d): // the log ends with an incomplete batch or with zeros
 		return status(logDirsWith(s, d)...)
 	case f.Code.IsTail() && p != nil && p.HasName: // the directory is named like orders-0
 		// One command checks all partitions that have a warning in a log.
@@ -66,7 +67,7 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		step := advice.Do("then check the file by itself", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(f.File))
 		step.Why = "the result says nothing about the unread file. If it is a damaged archive, get a new copy of it"
 		return step
-	case f.Code == finding.FileOrphan && !isUsedByBroker(d):
+	case f.Code == finding.FileOrphan && !situation.IsInUse(d):
 		return addMissingLogs()
 	}
 	return advice.Explain(string(f.Code)).WithInstruction("read whether this warning needs any action")
@@ -262,7 +263,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 			return FitToPlace(s, RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of "+filepath.Base(p.Path)))
 		case needsLog && p != nil && p.Unread() != nil: // the log may be among the files that could not be read
 			return advice.MakeReadable()
-		case isUsedByBroker(d): // a log may be missing there because the broker has deleted it
+		case situation.IsInUse(d): // a log may be missing there because the broker has deleted it
 		case needsLog, t.Reading == store.IndexAlone: // IndexAlone is an index without its log that fails no run
 			return addMissingLogs()
 		}

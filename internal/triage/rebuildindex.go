@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -90,7 +91,20 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
 		step.Instruction += " (--all looks for them in every partition)"
 	}
+	if mayHideLogStart(p, findings) {
+		step.More = append(step.More, advice.Do("if records were deleted with DeleteRecords, the .txnindex may be right. "+
+			"In that case, copy the partition's leader-epoch-checkpoint too, because it shows where the log starts"))
+	}
 	return step
+}
+
+// mayHideLogStart reports whether a .txnindex disagrees with a copied log whose start is unknown. After a crash, a
+// broker rebuilds that index without the transactions below the log start.
+func mayHideLogStart(p *logdir.Partition, findings []*finding.Finding) bool {
+	known := situation.Of(p)
+	return known.InCopy() && !known.LogStart.Known() && slices.ContainsFunc(findings, func(f *finding.Finding) bool {
+		return f.Code == finding.TxnIndexMismatch || f.Code == finding.TxnIndexEntryMissing
+	})
 }
 
 // allMissing reports whether each finding is about an index that doesn't exist.
