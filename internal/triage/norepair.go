@@ -42,7 +42,6 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		return advice.Do("before you start the broker, check whether startup is safe (this changes nothing)",
 			advice.Kafsck("status").With(s.SettingFlags()...).Paths(paths...))
 	}
-	// RecordsAtRisk means that a broker would delete or never serve intact records.
 	switch {
 	case f.Code == finding.FileName && f.Detail.RecordsAtRisk && p != nil && !s.FS().ReadOnly(p.Path):
 		if step := renameSegments(s, p); len(step.Commands) > 0 {
@@ -196,7 +195,6 @@ func salvageCopies(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 }
 
 // hasNoIntactBatch reports whether the damage f begins at the start of its log, and no intact batch follows.
-// LostBatches counts the intact batches after the damage, which a broker's recovery would cut off.
 func hasNoIntactBatch(f *finding.Finding) bool {
 	countedNone := f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
 	return f.Position == 0 && (f.Code.IsTail() || countedNone)
@@ -255,7 +253,6 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		}
 		p, d := partitionAndLogDir(s, t.First)
 		// t counts the files that were left out for one reason (Reading), and First is the path of one of them.
-		// Fails is false if the user has accepted the omission, or if the missing log may be normal.
 		lacksLog := t.Reading == store.LogAbsent || t.Reading == store.NoLog
 		needsLog := lacksLog && t.Fails
 		switch {

@@ -18,7 +18,6 @@ import (
 // offset after its last batch. The gap between two logs is returned for the earlier one, so only the first log
 // can have a gap before it. A gap after the last log has no known end, and reaches to offsets.All.Last.
 func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
-	// NextBaseOffset returns the base offset of the first log that begins after an offset, or −1 if there is none.
 	if isFirstLog := base == p.NextBaseOffset(-1); isFirstLog && beganBefore(p, base) {
 		gaps = append(gaps, offsets.Span{First: 0, Last: base - 1})
 	}
@@ -77,8 +76,8 @@ func newestIndexReaches(p *logdir.Partition, offset int64) bool {
 	if s.Log == nil {
 		return true
 	}
-	// Read only the last slot (the space for one entry) of each index. In a trimmed index it has the highest
-	// offset. In a preallocated index it is zero and is ignored, because such an index doesn't count as proof.
+	// Read only the last slot of each index. In a trimmed index it has the highest offset. In a preallocated index it
+	// is zero and is ignored, because such an index doesn't count as proof.
 	last := logdir.Parse(s.Index, func(r io.ReaderAt, size int64) (indexfile.OffsetEntry, error) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
 		return entries.Entry(entries.Slots() - 1)

@@ -24,6 +24,7 @@ type Checker interface {
 	// Entry returns the verdict on a slot, once the check has seen the whole log. Slots that were not compared are
 	// unchecked.
 	Entry(slot int) Entry
+	// Count returns the totals for the whole index.
 	Count() Count
 }
 

@@ -39,6 +39,7 @@ type Proposal struct {
 	// Disproved means that the broker has kept a segment for longer than the settings that kafsck sees allow. Its real
 	// retention may be longer, so a later step sets this, Assumed and Loses on proposals that rely on those settings.
 	Disproved bool `json:"disproved"`
+	// Settings are the partition's retention.ms and retention.bytes, and where each value comes from.
 	Settings
 
 	// inherited means that the records have only expired by settings that the topic inherits from the broker.
