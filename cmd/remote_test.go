@@ -244,3 +244,37 @@ func TestOverlappingUploadsAreNoDamage(t *testing.T) {
 		}
 	}
 }
+
+// No broker loads or recovers a remote segment.
+func TestRemoteSegmentsHaveTheirOwnConsequences(t *testing.T) {
+	folder := storedLedger(t)
+	ofLocalLogs := regexp.MustCompile(`(?i).*(startup|recovery (truncates|keeps|accepts|empties)|in a recovery|shutdown|n[o']t (start|load)).*`)
+	for _, extension := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot"} {
+		object := objectOf(t, folder, 184, extension)
+		intact, err := os.ReadFile(object)
+		if err != nil {
+			t.Fatal(err)
+		}
+		damaged := [][]byte{{}, intact[:len(intact)-5], slices.Concat(intact, make([]byte, 408)), slices.Concat(intact, intact)}
+		for _, position := range []int{0, 7, 9, 15, 16, 22, len(intact) - 1} {
+			flipped := slices.Clone(intact)
+			flipped[position] ^= 0x41
+			damaged = append(damaged, flipped)
+		}
+		check := func() {
+			for _, command := range []string{"sanity-check", "index", "rebuild-index"} {
+				if _, said := withInput(t, nil, command, "-f", "json", folder); ofLocalLogs.MatchString(said) {
+					t.Errorf("%s, damaged %s: %s", command, extension, ofLocalLogs.FindString(said))
+				}
+			}
+		}
+		removeAll(t, object)
+		check()
+		for _, content := range append(damaged, intact) {
+			if err := os.WriteFile(object, content, 0o644); err != nil {
+				t.Fatal(err)
+			}
+			check()
+		}
+	}
+}
