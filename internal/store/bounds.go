@@ -34,22 +34,26 @@ func (s *Store) remoteFacts(p *logdir.Partition, c *TopicConfig) remoteFacts {
 	case s.stagedRemote != nil:
 		return *s.stagedRemote
 	case !p.HasName || p.ParsedName.IsMetadata():
-		return remoteFacts{catalog: remotelog.Unknown()}
+		return remoteFacts{}
 	}
 	return remoteSources{
-		topic:    c.Topic,
-		inConfig: c.RemoteStorage.Value,
-		leaders:  s.options.Leaders,
-		library:  func() *remotelog.Library { return s.RemoteLogMetadata(p.LogDir()) },
+		topic:         c.Topic,
+		inConfig:      c.RemoteStorage.Value,
+		leaders:       s.options.Leaders,
+		hasIndexCache: func() bool { return s.DirEvidence(p.LogDir()).Broker.HasIndexCache() },
+		catalog: func(key remotelog.Key) remotelog.Catalog {
+			return s.RemoteLogMetadata(p.LogDir()).Catalog(key, s.brokerOf(p.LogDir()))
+		},
 	}.factsOf(p)
 }
 
 // remoteSources are the inputs of a run that know about a topic's remote storage.
 type remoteSources struct {
-	topic    *cluster.Topic // in the metadata log, or nil
-	inConfig bool           // remote.storage.enable of that topic
-	leaders  *described.Cluster
-	library  func() *remotelog.Library
+	topic         *cluster.Topic // in the metadata log, or nil
+	inConfig      bool           // remote.storage.enable of that topic
+	leaders       *described.Cluster
+	catalog       func(remotelog.Key) remotelog.Catalog
+	hasIndexCache func() bool
 }
 
 // factsOf combines the sources for one partition.
@@ -66,11 +70,11 @@ func (from remoteSources) factsOf(p *logdir.Partition) remoteFacts {
 	}
 	// Most topics aren't tiered, so avoid reading __remote_log_metadata if a config says so.
 	if setting := signs.Setting(); setting.Source != tier.Unknown && !setting.On {
-		return remoteFacts{setting, remotelog.Unknown()}
+		return remoteFacts{enabled: setting}
 	}
-	catalog := from.library().Catalog(remotelog.Key{TopicID: topicID, Partition: p.ParsedName.Partition})
+	catalog := from.catalog(remotelog.Key{TopicID: topicID, Partition: p.ParsedName.Partition})
 	signs.HasStoredSegments = slices.ContainsFunc(catalog.Segments, func(s remotelog.Segment) bool { return !s.Deleted })
-	if d := p.LogDir(); d.OfBroker() && d.RemoteIndexCache != nil {
+	if p.LogDir().OfBroker() && from.hasIndexCache() {
 		start := situation.LogStartOf(p)
 		signs.HasIndexCache = true
 		signs.StartBelowSegments = start.Source == situation.CheckpointLine && start.Value < p.FirstBase()
@@ -98,6 +102,18 @@ func (s *Store) RemoteLogMetadata(d *logdir.Dir) *remotelog.Library {
 		}
 		return remotelog.NewLibrary(s.ctx, dirs, remoteLogPartitions(s.Cluster(d), s.options.Leaders))
 	}))()
+}
+
+// brokerOf returns what the broker of a log dir knew about the replicas of __remote_log_metadata. d may be nil.
+func (s *Store) brokerOf(d *logdir.Dir) remotelog.Broker {
+	if d == nil {
+		return remotelog.Broker{}
+	}
+	own := s.BrokerMetadata(d)
+	if own == nil || !own.Current() {
+		return remotelog.Broker{}
+	}
+	return remotelog.Broker{Node: d.Node(), Metadata: own.Image, Topic: own.Topic(topics.RemoteLogMetadata.String(), statefile.ZeroUUID)}
 }
 
 // libraryKey names either a cluster, or a log dir that isn't known to belong to the others.

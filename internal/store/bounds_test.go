@@ -2,8 +2,10 @@ package store_test
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -49,5 +51,38 @@ func TestBoundsAreTheBrokers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+	}
+}
+
+// Without any metadata, a log start before the first segment counts as tiering if the broker has an index cache.
+func TestTheIndexCacheMayBeOnAnotherDisk(t *testing.T) {
+	root := fixture.Incident(t, "zk-tiered")
+	first, second := filepath.Join(root, "first"), filepath.Join(root, "b2")
+	meta, err := os.ReadFile(filepath.Join(second, "meta.properties"))
+	err = errors.Join(err,
+		os.Mkdir(first, 0o755),
+		os.WriteFile(filepath.Join(first, "meta.properties"), regexp.MustCompile(`directory.id=.*`).ReplaceAll(meta, nil), 0o644),
+		os.Rename(filepath.Join(second, logdir.RemoteIndexCacheDir), filepath.Join(first, logdir.RemoteIndexCacheDir)),
+		os.RemoveAll(filepath.Join(second, "__remote_log_metadata-0")),
+		os.RemoveAll(filepath.Join(second, "__remote_log_metadata-1")),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	isTiered := func(dirs ...string) bool {
+		s, err := store.Open(t.Context(), dirs, store.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for p := range s.Partitions() {
+			if p.ParsedName.Topic == "solo" {
+				return s.Bounds(p).Tiered()
+			}
+		}
+		t.Fatal("solo-0 is missing")
+		return false
+	}
+	if !isTiered(first, second) || isTiered(second) {
+		t.Errorf("tiered with the cache: %v, without it: %v", isTiered(first, second), isTiered(second))
 	}
 }

@@ -11,7 +11,8 @@
 //
 //   - *uploaded*, if __remote_log_metadata lists its segment;
 //   - *not uploaded*, if a complete copy of that topic's records doesn't list it;
-//   - *unverified*, if no such copy is available.
+//   - *unverified*, if no such copy is available. A replica of that topic that was out of sync is only
+//     complete up to the last upload that it lists.
 //
 // kafsck makes no network connection, so it never knows whether the remote store still has an uploaded segment.
 package tier

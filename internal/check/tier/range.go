@@ -43,8 +43,7 @@ func (r Range) Remote(first, last int64) bool {
 
 // NotUploaded returns the offsets of the remote range that are known not to have been uploaded.
 func (r Range) NotUploaded() offsets.Spans {
-	listedIfUploaded := offsets.Between(max(r.LogStart, r.Catalog.CompleteFrom), r.LocalStart)
-	return listedIfUploaded.Minus(r.Catalog.Uploaded())
+	return r.Offsets().Intersect(r.Catalog.Complete).Minus(r.Catalog.Uploaded())
 }
 
 // Unverified returns the offsets of the remote range of which it is unknown whether they were uploaded.
@@ -55,10 +54,9 @@ func (r Range) Unverified() offsets.Spans {
 // MayBeStored reports whether remote storage has, or may have, a copy of an offset from first to last, whether or not
 // that offset is also on this disk.
 func (r Range) MayBeStored(first, last int64) bool {
-	if r.Catalog.Stored().Touches(offsets.Span{First: first, Last: last}) {
-		return true
-	}
-	return r.Enabled.On && first < r.Catalog.CompleteFrom
+	span := offsets.Span{First: first, Last: last}
+	mayBeUnlisted := r.Enabled.On && !r.Catalog.Complete.Covers(span)
+	return mayBeUnlisted || r.Catalog.Stored().Touches(span)
 }
 
 // RemoteNote describes the remote range of a partition that is Tiered.

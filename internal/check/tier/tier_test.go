@@ -2,6 +2,7 @@ package tier
 
 import (
 	"bytes"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -41,7 +42,9 @@ func TestSetting(t *testing.T) {
 func TestClassesOfOffsets(t *testing.T) {
 	for seed := range fixture.Seeds(t, 300) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		catalog := remotelog.Catalog{CompleteFrom: []int64{0, random.Int64N(40), remotelog.NeverComplete}[random.IntN(3)]}
+		completeFrom := []int64{0, random.Int64N(40), math.MaxInt64}[random.IntN(3)]
+		completeTo := []int64{random.Int64N(40), math.MaxInt64}[random.IntN(2)]
+		catalog := remotelog.Catalog{Complete: offsets.Between(completeFrom, completeTo)}
 		for range random.IntN(5) {
 			first := random.Int64N(40)
 			span := offsets.Span{First: first, Last: first + random.Int64N(8)}
@@ -54,7 +57,7 @@ func TestClassesOfOffsets(t *testing.T) {
 			at := offsets.Span{First: offset, Last: offset}
 			listed := slices.ContainsFunc(catalog.Segments, func(s remotelog.Segment) bool { return s.Offsets.Has(offset) })
 			remote := enabled.On && start <= offset && offset < firstBase
-			notUploaded := remote && !listed && offset >= catalog.CompleteFrom
+			notUploaded := remote && !listed && completeFrom <= offset && offset < completeTo
 			unverified := remote && !listed && !notUploaded
 			if r.Remote(offset, offset) != remote || r.NotUploaded().Touches(at) != notUploaded || r.Unverified().Touches(at) != unverified {
 				t.Fatalf("seed %d, offset %d: %+v", seed, offset, r)

@@ -1,6 +1,9 @@
 package tier
 
-import "github.com/kafsck/kafsck/internal/topics/remotelog"
+import (
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/topics/remotelog"
+)
 
 // Upload says whether remote storage has a copy of a local segment. The leader uploads its own index files with the
 // segment, whatever their state.
@@ -27,7 +30,7 @@ func (r Range) UploadOf(baseOffset int64, node int32) (Upload, remotelog.Segment
 	switch {
 	case !r.Enabled.On:
 		return NotTiered, remotelog.Segment{}
-	case baseOffset < r.Catalog.CompleteFrom:
+	case !r.Catalog.Complete.Covers(offsets.Span{First: baseOffset, Last: baseOffset}):
 		return UploadUnverified, remotelog.Segment{}
 	case r.MayBeStored(baseOffset, baseOffset):
 		return UploadedByOther, remotelog.Segment{}

@@ -23,22 +23,12 @@ func (c *Cluster) lastRunOf(d *facts.LogDir) facts.LastRun {
 	switch {
 	case !d.Evidence.CleanShutdown:
 		c.lastRuns[d] = facts.Crashed
-	case ranSince(d.Evidence.NodeID(), c.ownMetadata(d), d.Evidence.Cluster, c.Leaders):
+	case ranSince(d.Evidence.NodeID(), c.Store.BrokerMetadata(d.Evidence.Listing), d.Evidence.Cluster, c.Leaders):
 		c.lastRuns[d] = facts.RanSince
 	default:
 		c.lastRuns[d] = facts.ShutDownCleanly
 	}
 	return c.lastRuns[d]
-}
-
-// ownMetadata returns the broker's own copy of the metadata log, which may be on any of its disks, or nil.
-func (c *Cluster) ownMetadata(d *facts.LogDir) *evidence.Cluster {
-	for _, disk := range d.Evidence.Broker.Dirs {
-		if own, _ := c.Store.OwnMetadata(disk); own != nil { // the check of that partition reports the error
-			return own
-		}
-	}
-	return nil
 }
 
 // ranSince reports whether the cluster knows of a run of a broker that its own copy of the metadata log ends before.

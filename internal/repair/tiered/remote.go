@@ -42,7 +42,7 @@ type Remote struct {
 
 // Of returns the remote part of a partition.
 func Of(s *store.Store, p *survey.Partition) Remote {
-	catalog := remotelog.Unknown()
+	var catalog remotelog.Catalog
 	isTiered := false
 	mayBeTiered := false
 	for _, r := range p.Local() {
@@ -90,7 +90,7 @@ func lostSignsOfTiering(r *survey.Replica) bool {
 func New(p *survey.Partition, catalog remotelog.Catalog) Remote {
 	v := p.Verdict
 	r := Remote{p: p, stored: catalog.Stored().Intersect(verdict.Onward(v.LogStart))}
-	r.unverified = offsets.Between(v.LogStart, min(catalog.CompleteFrom, uploadsEnd(v))).Minus(catalog.Uploaded())
+	r.unverified = offsets.Between(v.LogStart, uploadsEnd(v)).Minus(catalog.Complete).Minus(catalog.Uploaded())
 	r.uploads = slices.DeleteFunc(slices.Clone(catalog.Segments), func(s remotelog.Segment) bool { return s.Deleted })
 	slices.SortStableFunc(r.uploads, func(a, b remotelog.Segment) int { return cmp.Compare(b.Offsets.Last, a.Offsets.Last) })
 

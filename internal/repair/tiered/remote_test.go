@@ -21,7 +21,7 @@ func upload(first, end int64, epoch int32) remotelog.Segment {
 }
 
 func listing(segments ...remotelog.Segment) remotelog.Catalog {
-	return remotelog.Catalog{Segments: segments}
+	return remotelog.Catalog{Segments: segments, Complete: verdict.Onward(0)}
 }
 
 func remoteOf(v verdict.Verdict, catalog remotelog.Catalog) Remote {
@@ -67,11 +67,11 @@ func TestWhatIsAtStakeInRemoteStorage(t *testing.T) {
 		"nothing was uploaded":            {remoteOf(local(hole), listing()), stake{}},
 		"the beginning is only remote":    {remoteOf(local(offsets.Between(0, 10)), listing(upload(0, 10, 0))), stake{begin: 10}},
 		"the hole was uploaded":           {remoteOf(local(hole), listing(upload(0, 20, 1))), stake{begin: 10, hidden: 2}},
-		"the uploads are unknown":         {remoteOf(local(hole), remotelog.Unknown()), stake{10, 2, 10}},
-		"the active segment has the hole": {remoteOf(active, remotelog.Unknown()), stake{begin: 10, orphans: 10}},
-		"the log start has advanced":      {remoteOf(afterRetention, remotelog.Unknown()), stake{hidden: 2}},
+		"the uploads are unknown":         {remoteOf(local(hole), remotelog.Catalog{}), stake{10, 2, 10}},
+		"the active segment has the hole": {remoteOf(active, remotelog.Catalog{}), stake{begin: 10, orphans: 10}},
+		"the log start has advanced":      {remoteOf(afterRetention, remotelog.Catalog{}), stake{hidden: 2}},
 		"the local log is an old copy":    {remoteOf(local(nil), listing(upload(0, 25, 1))), stake{begin: 10, orphans: 5}},
 		"only the uploads are left":       {remoteOf(verdict.Verdict{}, listing(upload(0, 25, 1))), stake{begin: 25}},
-		"nothing at all is left":          {remoteOf(verdict.Verdict{}, remotelog.Unknown()), stake{orphans: math.MaxInt64}},
+		"nothing at all is left":          {remoteOf(verdict.Verdict{}, remotelog.Catalog{}), stake{orphans: math.MaxInt64}},
 	}.Check(t, func(r Remote) stake { return stake{r.Begin, r.Hidden.Count(), r.Orphans.Count()} })
 }

@@ -92,6 +92,7 @@ func (im *Image) changePartition(v *message.Value) error {
 		p.Directories = directories(p, list)
 		p.Replicas = list
 	}
+	oldISR := p.ISR
 	for _, change := range []struct {
 		field string
 		to    *[]int32
@@ -103,6 +104,7 @@ func (im *Image) changePartition(v *message.Value) error {
 			*change.to = list.Ints()
 		}
 	}
+	im.noteShutdowns(t.ID, number, oldISR, p.ISR)
 	if hadNoELR && len(p.ELR)+len(p.LastKnownELR) > 0 {
 		im.trackELR(t.ID, p)
 	}

@@ -41,6 +41,8 @@ type Image struct {
 	// contain duplicates.
 	withELR map[UUID][]*Partition
 	retired map[Replica]bool // replicas that were deleted with their topic, or reassigned
+	// leftInShutdown has the replicas that a controlled shutdown took out of the ISR, each with that broker epoch.
+	leftInShutdown map[Replica]int64
 }
 
 // Broker is a registered broker.

@@ -1,7 +1,6 @@
 package remotelog
 
 import (
-	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -27,20 +26,14 @@ type Segment struct {
 	Deleted bool
 }
 
-// NeverComplete is the Catalog.CompleteFrom of a catalog that may lack any upload.
-const NeverComplete = math.MaxInt64
-
-// Catalog lists the uploads of one partition.
+// Catalog lists the uploads of one partition. In the zero Catalog, nothing is known.
 type Catalog struct {
 	// Path is the directory of __remote_log_metadata that was read, or "" if none is available.
 	Path     string
 	Segments []Segment
-	// CompleteFrom is the offset from which on every finished upload is listed.
-	CompleteFrom int64
+	// Complete has the offsets for which every finished upload is listed.
+	Complete offsets.Spans
 }
-
-// Unknown returns the catalog of a partition whose records aren't available.
-func Unknown() Catalog { return Catalog{CompleteFrom: NeverComplete} }
 
 // Uploaded returns the offsets that have been uploaded, including those that Kafka has deleted since.
 func (c Catalog) Uploaded() offsets.Spans {
@@ -62,13 +55,20 @@ func (c Catalog) spans(counts func(Segment) bool) offsets.Spans {
 	return offsets.Union(spans...)
 }
 
+// asOfLaggingReplica returns what the catalog shows if later records may exist. Segments are uploaded in the order of
+// their offsets, so it is still complete up to its last upload.
+func (c Catalog) asOfLaggingReplica() Catalog {
+	c.Complete = c.Complete.Intersect(offsets.Between(0, c.Uploaded().End()))
+	return c
+}
+
 // Plus combines two copies of a catalog, which come from different replicas of __remote_log_metadata.
 func (c Catalog) Plus(other Catalog) Catalog {
 	sum := c
-	if other.CompleteFrom < c.CompleteFrom || c.Path == "" {
+	if other.Complete.Minus(c.Complete) != nil || c.Path == "" {
 		sum.Path = other.Path
-		sum.CompleteFrom = other.CompleteFrom
 	}
+	sum.Complete = c.Complete.Plus(other.Complete)
 	sum.Segments = slices.Clone(c.Segments)
 	indexOf := make(map[statefile.UUID]int, len(c.Segments))
 	for i, s := range c.Segments {

@@ -2,7 +2,6 @@ package remotelog
 
 import (
 	"context"
-	"maps"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -15,27 +14,34 @@ import (
 type Library struct {
 	replicas []lazyReplica
 	count    int32
+	segments func() map[statefile.UUID]Segment
 
 	mutex    sync.Mutex
-	catalogs map[Key]Catalog
+	catalogs map[query]Catalog
+}
+
+type query struct {
+	key    Key
+	broker Broker
 }
 
 type lazyReplica struct {
-	partition int32
-	read      func() *Replica // returns nil if the directory can't be listed
+	node, partition int32
+	read            func() *Replica // returns nil if the directory can't be listed
 }
 
 // NewLibrary finds the replicas in some log dirs. count is the number of partitions of __remote_log_metadata, or 0 if
 // it is unknown.
 func NewLibrary(ctx context.Context, dirs []*logdir.Dir, count int32) *Library {
-	l := &Library{count: count, catalogs: map[Key]Catalog{}}
+	l := &Library{count: count, catalogs: map[query]Catalog{}}
+	l.segments = sync.OnceValue(l.collectSegments)
 	for _, d := range dirs {
 		for _, ref := range d.Partitions {
 			name := ref.ParsedName
 			if name.Topic != topics.RemoteLogMetadata.String() || name.Marker != logdir.NoMarker {
 				continue
 			}
-			l.replicas = append(l.replicas, lazyReplica{name.Partition, sync.OnceValue(func() *Replica {
+			l.replicas = append(l.replicas, lazyReplica{d.Node(), name.Partition, sync.OnceValue(func() *Replica {
 				p, err := ref.Open()
 				if err != nil {
 					return nil
@@ -47,20 +53,19 @@ func NewLibrary(ctx context.Context, dirs []*logdir.Dir, count int32) *Library {
 	return l
 }
 
-// Catalog returns what all replicas together show about the uploads of a partition.
-func (l *Library) Catalog(key Key) Catalog {
+// Catalog returns what all replicas together show about the uploads of a partition that a broker has.
+func (l *Library) Catalog(key Key, broker Broker) Catalog {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	catalog, cached := l.catalogs[key]
+	catalog, cached := l.catalogs[query{key, broker}]
 	if !cached {
-		catalog = l.combine(key)
-		l.catalogs[key] = catalog
+		catalog = l.combine(key, broker)
+		l.catalogs[query{key, broker}] = catalog
 	}
 	return catalog
 }
 
-func (l *Library) combine(key Key) Catalog {
-	catalog := Unknown()
+func (l *Library) combine(key Key, broker Broker) (catalog Catalog) {
 	if key.TopicID == statefile.ZeroUUID {
 		return catalog
 	}
@@ -70,19 +75,34 @@ func (l *Library) combine(key Key) Catalog {
 			continue
 		}
 		replica := lazy.read()
-		if replica != nil && (homeKnown || replica.Mentions(key)) {
-			catalog = catalog.Plus(replica.Catalog(key))
+		isHome := replica != nil && (homeKnown || replica.Mentions(key))
+		if !isHome {
+			continue
 		}
+		listed := replica.Catalog(key)
+		if broker.mayKnowMoreThan(lazy.node, lazy.partition) {
+			listed = listed.asOfLaggingReplica()
+		}
+		catalog = catalog.Plus(listed)
 	}
 	return catalog
 }
 
-// Segments returns the finished uploads of all partitions, by their ids.
-func (l *Library) Segments() map[statefile.UUID]Segment {
+// Segments returns the finished uploads of all partitions, by their ids. The caller must not change the map.
+func (l *Library) Segments() map[statefile.UUID]Segment { return l.segments() }
+
+func (l *Library) collectSegments() map[statefile.UUID]Segment {
 	all := map[statefile.UUID]Segment{}
 	for _, lazy := range l.replicas {
-		if replica := lazy.read(); replica != nil {
-			maps.Copy(all, replica.Segments())
+		replica := lazy.read()
+		if replica == nil {
+			continue
+		}
+		for _, of := range replica.partitions {
+			for _, s := range of.finished {
+				s.Deleted = s.Deleted || all[s.ID].Deleted // a lagging replica lacks the deletion
+				all[s.ID] = s
+			}
 		}
 	}
 	return all

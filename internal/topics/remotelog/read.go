@@ -3,6 +3,7 @@ package remotelog
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -137,27 +138,16 @@ func (r *Replica) Mentions(key Key) bool { return r.partitions[key] != nil }
 
 // Catalog returns the uploads of a partition. The replica must be that partition's Home.
 func (r *Replica) Catalog(key Key) Catalog {
-	c := Catalog{Path: r.path, CompleteFrom: NeverComplete}
+	c := Catalog{Path: r.path}
 	if of := r.partitions[key]; of != nil {
 		c.Segments = of.finished
 	}
 	switch {
 	case !r.hasRest:
 	case r.hasBeginning:
-		c.CompleteFrom = 0
+		c.Complete = offsets.Between(0, math.MaxInt64)
 	case len(c.Segments) > 0: // segments are uploaded in the order of their offsets
-		c.CompleteFrom = c.Segments[0].Offsets.First
+		c.Complete = offsets.Between(c.Segments[0].Offsets.First, math.MaxInt64)
 	}
 	return c
-}
-
-// Segments returns the finished uploads of all partitions, by their ids.
-func (r *Replica) Segments() map[statefile.UUID]Segment {
-	all := map[statefile.UUID]Segment{}
-	for _, of := range r.partitions {
-		for _, s := range of.finished {
-			all[s.ID] = s
-		}
-	}
-	return all
 }

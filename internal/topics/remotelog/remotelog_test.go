@@ -3,6 +3,7 @@ package remotelog
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,10 +11,14 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
+
+var everyOffset = offsets.Between(0, math.MaxInt64)
 
 func libraryOf(t *testing.T, count int32, paths ...string) *Library {
 	fsys := logdir.NewFS(t.Context(), logdir.FSOptions{})
@@ -43,7 +48,7 @@ func TestStoredSegmentsAreThoseInTheRemoteStore(t *testing.T) {
 		library := libraryOf(t, count, filepath.Join(root, "b1"), filepath.Join(root, "b2"))
 		for _, folder := range folders {
 			name := regexp.MustCompile(`^[a-z]+-\d+`).FindString(filepath.Base(folder))
-			catalog := library.Catalog(keyOf(t, filepath.Join(root, "b2", name)))
+			catalog := library.Catalog(keyOf(t, filepath.Join(root, "b2", name)), Broker{})
 			var got, want []string
 			for _, s := range catalog.Segments {
 				got = append(got, fmt.Sprintf("%020d-%s.log has %d bytes", s.Offsets.First, s.ID, s.Size))
@@ -53,8 +58,8 @@ func TestStoredSegmentsAreThoseInTheRemoteStore(t *testing.T) {
 				want = append(want, fmt.Sprintf("%s has %d bytes", filepath.Base(log), len(readFile(t, log))))
 			}
 			slices.Sort(got)
-			if !slices.Equal(got, want) || catalog.CompleteFrom != 0 {
-				t.Errorf("%s: complete from %d with\n%q, but the store has\n%q", name, catalog.CompleteFrom, got, want)
+			if !slices.Equal(got, want) || !slices.Equal(catalog.Complete, everyOffset) {
+				t.Errorf("%s: complete for %v with\n%q, but the store has\n%q", name, catalog.Complete, got, want)
 			}
 		}
 	}
@@ -96,14 +101,60 @@ func TestOnlyAnUndamagedReplicaIsComplete(t *testing.T) {
 		if err := os.WriteFile(log, damage(readFile(t, log)), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if alone := libraryOf(t, 2, b2).Catalog(key); alone.CompleteFrom != NeverComplete {
-			t.Errorf("%s: complete from %d", name, alone.CompleteFrom)
+		if alone := libraryOf(t, 2, b2).Catalog(key, Broker{}); alone.Complete != nil {
+			t.Errorf("%s: complete for %v", name, alone.Complete)
 		}
-		both := libraryOf(t, 2, b2, b1).Catalog(key)
-		if both.CompleteFrom != 0 || !slices.Equal(both.Uploaded(), offsets.Between(0, 1440)) {
-			t.Errorf("%s: with another replica, complete from %d with %v", name, both.CompleteFrom, both.Uploaded())
+		both := libraryOf(t, 2, b2, b1).Catalog(key, Broker{})
+		if !slices.Equal(both.Complete, everyOffset) || !slices.Equal(both.Uploaded(), offsets.Between(0, 1440)) {
+			t.Errorf("%s: with another replica, complete for %v with %v", name, both.Complete, both.Uploaded())
 		}
 	}
+}
+
+// In this incident, the brokers were shut down in the order 2, 3, 1. Broker 1 was then the last one in sync.
+func TestALaggingReplicaOnlyProvesUploads(t *testing.T) {
+	root := fixture.Incident(t, "store-down")
+	logDir := func(node int32) string { return filepath.Join(root, fmt.Sprint("b", node)) }
+	key := keyOf(t, filepath.Join(logDir(2), "orders-0"))
+	upToLastUpload := offsets.Between(0, 1440)
+	for name, c := range map[string]struct {
+		broker, replicaOn int32
+		change            func(Broker)
+		want              offsets.Spans
+	}{
+		"its own replica was in sync until the shutdown": {broker: 2, replicaOn: 2, want: everyOffset},
+		"it was the last one in sync":                    {broker: 1, replicaOn: 1, want: everyOffset},
+		"the other broker ran for longer":                {broker: 2, replicaOn: 3, want: everyOffset},
+		"the other broker stopped earlier":               {broker: 3, replicaOn: 2, want: upToLastUpload},
+		"it has run again without catching up": {
+			broker: 2, replicaOn: 2, change: func(b Broker) { b.Metadata.Brokers[2].Epoch++ }, want: upToLastUpload,
+		},
+		"the other replica is eligible to lead": {
+			broker: 3, replicaOn: 2, change: func(b Broker) { b.Topic.Partitions[Home(key, 2)].ELR = []int32{2} }, want: everyOffset,
+		},
+	} {
+		broker := brokerAt(t, logDir(c.broker), c.broker)
+		if c.change != nil {
+			c.change(broker)
+		}
+		got := libraryOf(t, 2, logDir(c.replicaOn)).Catalog(key, broker)
+		if !slices.Equal(got.Complete, c.want) || !slices.Equal(got.Uploaded(), upToLastUpload) {
+			t.Errorf("%s: complete for %v, with %v", name, got.Complete, got.Uploaded())
+		}
+	}
+}
+
+func brokerAt(t *testing.T, logDir string, node int32) Broker {
+	p, err := logdir.NewFS(t.Context(), logdir.FSOptions{}).Partition(filepath.Join(logDir, logdir.MetadataTopic+"-0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	own, err := cluster.Newest(t.Context(), p, func(f finding.Finding) { t.Log(f) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	topicID := keyOf(t, filepath.Join(logDir, "__remote_log_metadata-0")).TopicID
+	return Broker{Node: node, Metadata: own.Image, Topic: own.Topics[topicID]}
 }
 
 func batchSize(log []byte) int { return 12 + int(log[10])<<8 + int(log[11]) }
