@@ -24,7 +24,7 @@ var flagName = regexp.MustCompile(`(?:^|\s)--([a-z][a-z-]*)`)
 func checkCommands(text string) (found int, problems []string) {
 	text = strings.ReplaceAll(text, "kafsck "+kafkasClasses[0], "kafsck dump")
 	for _, m := range invocation.FindAllStringSubmatch(text, -1) {
-		root := NewRootCommand(Streams{})
+		root := newRoot(Streams{})
 		i := slices.IndexFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == m[1] })
 		if i < 0 {
 			problems = append(problems, m[0]+": no such command")

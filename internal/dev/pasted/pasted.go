@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kafsck/kafsck/cmd"
 )
@@ -61,7 +63,7 @@ func (a *advice) check() error {
 	}
 	for _, line := range lines {
 		for command := range strings.SplitSeq(line, " && ") {
-			if err := checkCommand(Words(command)); err != nil {
+			if err := checkOnce(Words(command)); err != nil {
 				faults = append(faults, fmt.Errorf("%s: %w", command, err))
 			}
 		}
@@ -78,6 +80,35 @@ func Words(command string) []string {
 		words[i] = strings.ReplaceAll(words[i], "'", "")
 	}
 	return words
+}
+
+// passed has the forms of the commands that checkCommand has accepted.
+var passed sync.Map
+
+// checkOnce is checkCommand, but skips a command that differs from an accepted one only in its paths. Parsing opens no
+// path, and needs a new command tree each time, which cobra keeps in memory for good.
+func checkOnce(words []string) error {
+	form := formOf(words)
+	if _, ok := passed.Load(form); ok {
+		return nil
+	}
+	err := checkCommand(words)
+	if err == nil {
+		passed.Store(form, true)
+	}
+	return err
+}
+
+// formOf replaces each absolute path with the place where it first occurs, so that a repeated path still shows. For
+// example, "kafsck compare /a /b /a" becomes "kafsck compare /2 /3 /2".
+func formOf(words []string) string {
+	form := slices.Clone(words)
+	for i, word := range words {
+		if filepath.IsAbs(word) {
+			form[i] = fmt.Sprint("/", slices.Index(words, word))
+		}
+	}
+	return strings.Join(form, "\n")
 }
 
 // checkCommand parses a command of kafsck with the real flags. It ignores other programs.

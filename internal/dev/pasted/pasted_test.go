@@ -19,3 +19,12 @@ func TestCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAcceptedCommandHidesNoRepeatedPath(t *testing.T) {
+	if err := Check([]byte(`{"command":"kafsck repair --from /a --from /b /data"}`)); err != nil {
+		t.Error(err)
+	}
+	if Check([]byte(`{"command":"kafsck repair --from /c --from /c /data"}`)) == nil {
+		t.Error("a repeated path passes")
+	}
+}
