@@ -17,7 +17,7 @@ import (
 type crossCheck struct {
 	topics     map[topicKey]seenTopic
 	partitions map[partitionKey]string // path of the first one
-	apart      bool                    // compare only within one log dir, as the others may be copies of it
+	relation   dirRelation
 }
 
 // owner is a broker as identified by meta.properties. Partitions are compared within one owner, and topic ids within
@@ -41,8 +41,13 @@ type partitionKey struct {
 	partition string
 }
 
-func newCrossCheck(apart bool) *crossCheck {
-	return &crossCheck{topics: map[topicKey]seenTopic{}, partitions: map[partitionKey]string{}, apart: apart}
+// dirRelation says whether log dirs may be copies of each other. If so, each is only compared with itself.
+type dirRelation bool
+
+const unrelatedDirs dirRelation = true
+
+func newCrossCheck(relation dirRelation) *crossCheck {
+	return &crossCheck{topics: map[topicKey]seenTopic{}, partitions: map[partitionKey]string{}, relation: relation}
 }
 
 // ownerOf returns the broker that a partition belongs to. Directories without a
@@ -61,8 +66,8 @@ func (a *crossCheck) see(r *unitResult) {
 	case r.partition != nil:
 		a.topic(r)
 		a.duplicate(r)
-	case r.dir != nil && a.apart: // a new log dir begins, so forget the previous one
-		*a = *newCrossCheck(true)
+	case r.dir != nil && a.relation == unrelatedDirs: // a new log dir begins, so forget the previous one
+		*a = *newCrossCheck(unrelatedDirs)
 	}
 }
 

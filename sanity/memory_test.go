@@ -83,7 +83,7 @@ func (m *memory) checkWith(live bool, o Options) ([]*finding.Finding, Summary) {
 	s := store.Of(context.Background(), []*logdir.Target{{Path: m.listing.Path, Partition: m.listing}}, o.forStore())
 	c := newChecker(s, o)
 	c.parallelFrom = 0
-	r := c.partition(tight(), s.Targets()[0].Partition, false)
+	r := c.partition(tight(), s.Targets()[0].Partition, asTarget)
 	c.release.addConsequences(r)
 	return r.report.finish(), r.report.summary
 }

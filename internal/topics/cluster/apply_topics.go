@@ -7,9 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
-// This file applies the metadata log's records about topics and partitions to an Image, which is the state of
-// a controller. Each method that takes a message.Value handles one type of record, such as TopicRecord. An error
-// means that the record contradicts the image, for example because its topic doesn't exist.
+// This file applies the metadata log's records about topics and partitions. Each method that takes a message.Value
+// handles one type of record, such as TopicRecord. An error means that the record contradicts the image, for example
+// because its topic doesn't exist.
 
 const leaderRecovering = 1 // Kafka's LeaderRecoveryState.RECOVERING
 
