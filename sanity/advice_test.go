@@ -91,7 +91,10 @@ func stepsToTry(code sanity.Code) (steps []finding.Step) {
 	explanation, _ := finding.Explain(code)
 	for _, step := range explanation.Next {
 		call := finding.CallOf(step)
-		if call != nil && call.Subcommand != "" && (steps == nil || repairs(code, call)) {
+		if call == nil || hasFlag(call, "FOLDER") { // that is a download from remote storage, which no input has
+			continue
+		}
+		if call.Subcommand != "" && (steps == nil || repairs(code, call)) {
 			steps = append(steps, step)
 		}
 	}
