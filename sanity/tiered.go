@@ -5,9 +5,11 @@ import (
 	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // With tiered storage, a broker can only serve the remote segments of a partition if remote storage is
@@ -31,23 +33,66 @@ func (p *partitionCheck) checkRemoteOffsets() {
 	logStartIsCurrent := p.known.LogStart.Source == situation.CheckpointLine && p.known.Closed()
 	epochsDamaged := !epochs.OK() && !epochs.Absent()
 	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
-	switch entries := epochs.Value.Entries; {
+	entries := epochs.Value.Entries
+	beginsLate := len(entries) > 0 && logStartIsCurrent && entries[0].StartOffset > bounds.LogStart
+	switch {
 	case tieringIsOff && bounds.Enabled.On:
 		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.listing.ParsedName)
 		f.Broker = "the broker moves the log start past the remote offsets"
 	case !bounds.Tiered(), epochsDamaged: // nothing is remote, or the damaged file has its own finding
 		return
-	// There are no leader epochs, or the first one begins after the log start.
-	case len(entries) == 0, logStartIsCurrent && entries[0].StartOffset > bounds.LogStart:
-		if len(entries) > 0 {
-			f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)
-		}
-		f.File = filepath.Join(p.listing.Path, logdir.KindLeaderEpochCheckpoint.String())
-		f.Message = fmt.Sprintf("%s lacks the leader epochs of its remote offsets %d to %d",
-			p.listing.ParsedName, f.Offset, f.LastOffset)
-		f.Broker = "as the leader, the broker can't find these offsets, and deletes the remote segments of earlier epochs"
+	case len(entries) == 0:
+		p.blameEpochs(&f)
+	case beginsLate && !bounds.WasDeletedBefore(entries[0].StartOffset):
+		f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)
+		p.blameEpochs(&f)
+	case p.hasRemoteEpochAfter(entries[len(entries)-1].Epoch, bounds):
+		f.Offset = min(max(f.Offset, entries[len(entries)-1].StartOffset), f.LastOffset)
+		p.blameEpochs(&f)
+		f.Broker = "as the leader, the broker can't find the remote segments of later epochs"
 	default:
 		return
 	}
 	p.report.add(f)
+}
+
+// blameEpochs completes a finding about remote offsets for which leader-epoch-checkpoint doesn't have the epochs.
+func (p *partitionCheck) blameEpochs(f *finding.Finding) {
+	f.File = filepath.Join(p.listing.Path, logdir.KindLeaderEpochCheckpoint.String())
+	f.Message = fmt.Sprintf("%s lacks the leader epochs of its remote offsets %d to %d", p.listing.ParsedName, f.Offset, f.LastOffset)
+	f.Broker = "as the leader, the broker can't find these offsets, and deletes the remote segments of earlier epochs"
+}
+
+// hasRemoteEpochAfter reports whether the remote offsets reach into a later leader epoch, as they do if the checkpoint
+// is an old copy. The uploads and the first local batch can both show that. Neither may contradict it, because the
+// uploads may be from after an unclean election, and no checksum covers the epoch of a batch.
+func (p *partitionCheck) hasRemoteEpochAfter(epoch int32, bounds tier.Range) bool {
+	uploaded, listed := bounds.LastEpoch()
+	if listed && uploaded <= epoch {
+		return false
+	}
+	if local, found := firstEpochIn(p.listing); found {
+		return local > epoch
+	}
+	return listed
+}
+
+// firstEpochIn returns the leader epoch of the first batch of a partition. Another check reports a log that it can't read.
+func firstEpochIn(p *logdir.Partition) (epoch int32, found bool) {
+	logs := p.Logs()
+	if len(logs) == 0 {
+		return -1, false
+	}
+	log, size, err := logs[0].Open()
+	if err != nil {
+		return -1, false
+	}
+	defer log.Close()
+	for b, err := range recordbatch.Headers(log, size, 0) {
+		if err == nil && b.Magic == 2 {
+			return b.PartitionLeaderEpoch, true
+		}
+		break
+	}
+	return -1, false
 }

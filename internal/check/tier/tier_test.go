@@ -27,6 +27,8 @@ func TestSetting(t *testing.T) {
 		"enabled since the shutdown": {Signs{InMetadataLog: off, InLeadersFile: on}, Setting{true, LeadersFile}},
 		"disabled after uploads":     {Signs{InMetadataLog: off, HasStoredSegments: true}, Setting{false, MetadataLog}},
 		"ZooKeeper with --leaders":   {Signs{InLeadersFile: off, StartBelowSegments: true, HasIndexCache: true}, Setting{false, LeadersFile}},
+		"off in both configs":        {Signs{InMetadataLog: off, InLeadersFile: off}, Setting{false, MetadataLog}},
+		"on in both configs":         {Signs{InMetadataLog: on, InLeadersFile: on}, Setting{true, MetadataLog}},
 		"uploads":                    {Signs{HasStoredSegments: true}, Setting{true, Uploads}},
 		"both signs in the files":    {Signs{StartBelowSegments: true, HasIndexCache: true}, Setting{true, SignsInFiles}},
 		"an outdated log start":      {Signs{StartBelowSegments: true}, Setting{}},

@@ -1,0 +1,42 @@
+package tier
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/topics/remotelog"
+)
+
+// A leader looks a remote offset up by the epoch that its leader-epoch-checkpoint has for it. This file compares that
+// checkpoint with the uploads.
+
+// LastEpoch returns the leader epoch of the last offset in the remote range, if the catalog lists its upload.
+func (r Range) LastEpoch() (epoch int32, listed bool) {
+	last := r.LocalStart - 1
+	for _, s := range slices.Backward(r.Catalog.Segments) {
+		if s.Deleted || !s.Offsets.Has(last) {
+			continue
+		}
+		for _, e := range slices.Backward(s.Epochs) {
+			if e.StartOffset <= last {
+				return e.Epoch, true
+			}
+		}
+	}
+	return -1, false
+}
+
+// WasDeletedBefore reports whether the catalog shows that the log start has advanced to an offset, although
+// LogStart is lower. Kafka has then deleted the remote segments before that offset.
+//
+// DeleteRecords can leave the log start inside a segment, which stays. But if that offset is LocalStart, it
+// more probably comes from epochs that were rebuilt from the local segments.
+func (r Range) WasDeletedBefore(offset int64) bool {
+	contradicts := func(s remotelog.Segment) bool {
+		isBefore := s.Offsets.Last < offset
+		reachesLocalStart := s.Offsets.First < offset && offset >= r.LocalStart
+		return !s.Deleted && (isBefore || reachesLocalStart)
+	}
+	allListed := r.Catalog.Uploaded().Covers(offsets.Span{First: r.LogStart, Last: offset - 1})
+	return allListed && !slices.ContainsFunc(r.Catalog.Segments, contradicts)
+}
