@@ -22,13 +22,26 @@ type nextLeader struct {
 	mayLead       bool // Kafka can elect this replica
 	lastRun       facts.LastRun
 	otherReplicas int
+	tiered        bool
 }
 
-// needsEvidence reports whether other replicas would truncate their logs to the end of this one,
-// and a crash or a restore may have moved that end.
+// endIsAtStake reports whether other replicas would truncate their logs to the end of this one, or new records would
+// take the offsets of remote ones.
+func (n nextLeader) endIsAtStake() bool {
+	existsElsewhere := n.otherReplicas > 0 || n.tiered
+	return n.offline && n.mayLead && existsElsewhere
+}
+
+// needsEvidence reports whether the end of the log is at stake, and a crash or a restore may have moved it. A crash
+// doesn't count for an only replica: it takes the newest records, which aren't uploaded yet.
 func (n nextLeader) needsEvidence() bool {
-	waitsForBroker := n.offline && n.mayLead && n.otherReplicas > 0
-	return waitsForBroker && n.lastRun != facts.ShutDownCleanly
+	mayHaveLostEnd := n.lastRun == facts.RanSince || (n.lastRun == facts.Crashed && n.otherReplicas > 0)
+	return n.endIsAtStake() && mayHaveLostEnd
+}
+
+// restsOnMarker reports whether the end of the log is at stake, and only the clean-shutdown marker vouches for it.
+func (n nextLeader) restsOnMarker() bool {
+	return n.endIsAtStake() && n.lastRun == facts.ShutDownCleanly
 }
 
 // endEvidence returns the strongest evidence that there is.
@@ -66,9 +79,11 @@ func (c *Cluster) reportUnproven() {
 					Replica:   r.CheckResult,
 					Others:    p.othersThan(r),
 					Evidence:  p.evidenceFor(r, gap),
-					LastRun:   c.lastRunOf(r.LogDir),
+					LastRun:   p.lastRunOf(r),
 					Gap:       gap,
 				})
+			} else if p.asNextLeader(r).restsOnMarker() && p.evidenceFor(r, nil) == facts.NoEvidence {
+				c.Report.RestingOnMarker++
 			}
 		}
 	}
@@ -81,23 +96,28 @@ func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence
 	saved := p.cluster.Leaders.Saved // when the --leaders file was saved
 	gapEnd := gap.End()              // 0 without a gap
 	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.IntactEnd() >= gapEnd }
-	confirmed := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
+	allOthersSeen := p.AllSeen() && len(p.othersThan(r)) > 0
+	confirmed := allOthersSeen || slices.ContainsFunc(p.Replicas, isWitness)
 	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.LogDir)
 	assumed := matchesAny(p.cluster.AssumeComplete, p.Name.String())
 	return endEvidence(confirmed, repaired, assumed)
 }
 
 // isUnprovenLeader reports whether a copy is a local replica that needs evidence because it may be the next leader.
-func (p *Partition) isUnprovenLeader(r *Replica) bool {
+func (p *Partition) isUnprovenLeader(r *Replica) bool { return p.asNextLeader(r).needsEvidence() }
+
+// asNextLeader returns the zero value unless the copy is a local replica with a current line in the --leaders file.
+func (p *Partition) asNextLeader(r *Replica) nextLeader {
 	if !p.InCurrentLeadersFile || r.LogDir == nil {
-		return false
+		return nextLeader{}
 	}
 	return nextLeader{
 		offline:       p.RunningLeader < 0,
 		mayLead:       r.MayLead() && !r.DirectoryMissing(),
-		lastRun:       p.cluster.lastRunOf(r.LogDir),
+		lastRun:       p.lastRunOf(r),
 		otherReplicas: len(p.othersThan(r)),
-	}.needsEvidence()
+		tiered:        r.Config.RemoteStorage.Value,
+	}
 }
 
 // othersThan returns the other brokers with a replica, according to the --leaders file. Call it only if that

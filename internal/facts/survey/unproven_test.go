@@ -21,6 +21,22 @@ func TestNeedsEvidence(t *testing.T) {
 		{"it has run since that shutdown", func(n *nextLeader) { n.lastRun = facts.RanSince }, true},
 		{"it is the only replica", func(n *nextLeader) { n.otherReplicas = 0 }, false},
 	})
+	restored := nextLeader{offline: true, mayLead: true, tiered: true, lastRun: facts.RanSince}
+	checkRule(t, nextLeader.needsEvidence, restored, []row[nextLeader, bool]{
+		{"the only replica of a tiered partition is an old copy", nil, true},
+		{"the topic isn't tiered", func(n *nextLeader) { n.tiered = false }, false},
+		{"it has only crashed", func(n *nextLeader) { n.lastRun = facts.Crashed }, false},
+	})
+}
+
+func TestRestsOnMarker(t *testing.T) {
+	stopped := nextLeader{offline: true, mayLead: true, otherReplicas: 1, lastRun: facts.ShutDownCleanly}
+	checkRule(t, nextLeader.restsOnMarker, stopped, []row[nextLeader, bool]{
+		{"the last replica in sync was shut down cleanly", nil, true},
+		{"another broker leads", func(n *nextLeader) { n.offline = false }, false},
+		{"it has crashed", func(n *nextLeader) { n.lastRun = facts.Crashed }, false},
+		{"it is the only replica", func(n *nextLeader) { n.otherReplicas = 0 }, false},
+	})
 }
 
 func TestTheStrongestEvidenceCounts(t *testing.T) {

@@ -25,8 +25,11 @@ func Unproven(report *facts.Report, partitions []*planned.Partition, commands su
 		return nil
 	}
 	consequence := "If it has lost records, for example in a restore from a snapshot, the other replicas will delete them too"
-	if open[0].Gap != nil {
+	switch {
+	case open[0].Gap != nil:
 		consequence = "Replication never fills such a gap, so consumers would skip these offsets whenever this broker leads"
+	case len(open[0].Others) == 0:
+		consequence = "If remote storage has later records, new records will take their offsets"
 	}
 	// A replica that wasn't given (Unseen) may have more records. No damage is known, so this is only a warning, and
 	// the repair can succeed without an answer.
@@ -48,11 +51,21 @@ func EvidenceChoices(open []facts.UnprovenReplica, commands suggest.Commands) []
 		sources.Add(a.Partition, a.Others...)
 		assume = assume.Flag("--assume-complete", a.Partition)
 	}
+	if len(open) > triage.MostNamed { // too many to name one by one
+		assume = advice.Run("--assume-complete", "*")
+	}
+	if len(sources.Nodes()) == 0 {
+		const download = "download the newest remote segment of each of these partitions to BACKUP/PARTITION, name its log after " +
+			"the base offset as a broker does, and compare the copies"
+		return []advice.Step{
+			commands.Status(advice.Literal("--from"), advice.Placeholder("BACKUP")).WithInstruction(download),
+			commands.Status(assume...).WithInstruction("skip the comparison only if you accept losing the records that only remote storage has"),
+		}
+	}
 	byDigest := commands.CompareByDigest(sources.Nodes())
 	choices := []advice.Step{commands.CompareByCopy(sources), byDigest.WithInstruction("or " + byDigest.Instruction)}
-	if len(open) > triage.MostNamed { // too many to name one by one
+	if len(open) > triage.MostNamed {
 		choices = []advice.Step{byDigest}
-		assume = advice.Run("--assume-complete", "*")
 	}
 	const risk = "skip the comparison only if no other replica is left, or if you accept losing the records that only other replicas have"
 	return append(choices, commands.Status(assume...).WithInstruction(risk))
