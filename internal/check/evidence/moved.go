@@ -23,7 +23,7 @@ func (a *stateBuilder) reportLogStartLeftBehind() {
 		return
 	}
 	for _, other := range a.logDir.Broker.Dirs {
-		if other == a.logDir.Listing || other.Has(name.Topic, name.Partition) {
+		if other.Has(name.Topic, name.Partition) { // as this log dir does
 			continue
 		}
 		oldStart, listed := other.Checkpoint(logdir.KindLogStarts).Value.Lookup(name.Topic, name.Partition)

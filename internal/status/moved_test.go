@@ -1,0 +1,45 @@
+package status_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// In this incident, the checkpoint on d2 says that erased-0 starts at offset 250, and so do its leader epochs.
+func TestLogStartLeftBehind(t *testing.T) {
+	const oldStarts, newStarts = "d2/log-start-offset-checkpoint", "d1/log-start-offset-checkpoint"
+	for name, c := range map[string]struct {
+		change func(*scene)
+		want   bool
+	}{
+		"the line was left behind":             {func(*scene) {}, true},
+		"the new disk has no checkpoint":       {func(s *scene) { s.remove(newStarts) }, true},
+		"the line was copied":                  {func(s *scene) { s.write(newStarts, "0\n1\nerased 0 250\n") }, false},
+		"the old disk has no line":             {func(s *scene) { s.write(oldStarts, "0\n0\n") }, false},
+		"the line is of a deleted topic":       {func(s *scene) { s.write(oldStarts, "0\n1\nerased 0 251\n") }, false},
+		"no epochs rule out a deleted topic":   {func(s *scene) { s.remove("d1/erased-0/leader-epoch-checkpoint") }, false},
+		"the new checkpoint is damaged":        {func(s *scene) { s.write(newStarts, "garbage") }, false},
+		"the partition is still on both":       {func(s *scene) { s.must(os.CopyFS(s.at("d2/erased-0"), os.DirFS(s.at("d1/erased-0")))) }, false},
+		"the broker is going to delete it":     {func(s *scene) { s.rename("d1/erased-0", "d1/erased-0.0123456789abcdef0123456789abcdef-delete") }, false},
+		"it is the target of Kafka's own move": {func(s *scene) { s.rename("d1/erased-0", "d1/erased-0.0123456789abcdef0123456789abcdef-future") }, false},
+		"it belongs to another topic id":       {func(s *scene) { s.write("d1/erased-0/partition.metadata", "version: 0\ntopic_id: "+otherID) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			s.incident("jbod", "d1", "d2")
+			s.rename("d2/erased-0", "d1/erased-0")
+			c.change(s)
+			found := false
+			_, err := sanity.CheckStore(t.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {
+				found = found || f.Code == finding.LogStartLeftBehind
+				return nil
+			})
+			if s.must(err); found != c.want {
+				t.Errorf("found: %v", found)
+			}
+		})
+	}
+}
