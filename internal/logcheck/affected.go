@@ -64,10 +64,10 @@ func (a Affected) endsLog(w *Window) bool { return a.Continue < 0 && w.Complete 
 
 // Damage describes bytes that are not an intact batch.
 type Damage struct {
-	// Header is what the bytes begin with, if that may be the header of a batch.
+	// Header is the first bytes of the damage, parsed as a batch header. It is nil if they can't be one.
 	Header *Batch
-	// Framed means that the length in Header is right. The damage is then behind the length, which leaves the base
-	// offset intact.
+	// Framed means that the length in Header is right. The damage then begins after the length field, so the base
+	// offset is intact.
 	Framed bool
 	// Whole means that the damage also ends with that batch.
 	Whole bool
@@ -125,8 +125,10 @@ func (s *Segment) Lost(w *Window, d Damage) Affected {
 	// Two fields of a header give its number of offsets. One fault makes them disagree, except in a compacted batch,
 	// in which they disagreed before.
 	knowsLast := trusted && h.Records == h.Count() && a.has(h.Last)
+	// In a compacted log, a damaged last offset may agree with the number of records by chance.
+	lastIsUndisputed := func() bool { return a.Last < 0 || a.Last == h.Last || h.legacy || !w.allowsGaps() }
 	switch {
-	case knowsLast && d.Whole && (a.Last < 0 || a.Last == h.Last || h.legacy || !w.allowsGaps()):
+	case knowsLast && d.Whole && lastIsUndisputed():
 		a.Last = h.Last
 	case a.Last < 0 && a.endsLog(w):
 		if end := s.recordedEnd(); end > a.First {
@@ -160,20 +162,12 @@ func (s *Segment) Displaced(fault Fault, w *Window) Affected {
 		a.Last = first + b.Count() - 1
 		return a
 	}
-	ahead := w.inFile()
-	continuesFault := w.AfterFault && b.continues(w.Before)
-	confirmed := b.isRun || continuesFault || len(ahead) > 0 && ahead[0].continues(b)
-	othersAreBelow := b.isRun || len(ahead) > 0 || w.AfterFault && w.Before != nil && w.Before.Last < b.First
-	misnamed := fault == BelowBase && othersAreBelow && firstInPlace(s.Base-1, ahead) < 0 && w.Previous < s.Base
-	fillsGap := w.SawGaps && w.LastGap.Has(b.First) && w.LastGap.Has(b.Last)
-	movedBack := fault == GoesBack && fillsGap && (a.First < 0 || a.Last < 0 && w.LastGap == b.Span)
 	switch {
-	case misnamed || movedBack || fault == Jumps && s.movedForward(w):
-		// The offsets are right, and the file's name or the batch's position is wrong.
+	case s.hasOwnOffsets(fault, w, a):
 		a.First = b.First
 		a.Last = b.Last
 	case a.First < 0 || a.Last >= 0:
-	case confirmed || b.repeats(w.Before) || !a.endsLog(w):
+	case w.neighbourAgrees() || b.repeats(w.Before) || !a.endsLog(w):
 		a.First = unknown
 	default:
 		a.Last = a.First + b.Count() - 1
@@ -182,6 +176,48 @@ func (s *Segment) Displaced(fault Fault, w *Window) Affected {
 		}
 	}
 	return a
+}
+
+// neighbourAgrees reports whether the misplaced batch of a window is continuous with a batch next to it, so that the
+// two are misplaced together.
+func (w *Window) neighbourAgrees() bool {
+	b := w.Batch
+	ahead := w.inFile()
+	continuesFault := w.AfterFault && b.continues(w.Before)
+	isContinued := len(ahead) > 0 && ahead[0].continues(b)
+	return b.isRun || continuesFault || isContinued
+}
+
+// hasOwnOffsets reports whether the offsets of a misplaced batch are right, and the file's name or the batch's position
+// is wrong. room are the offsets between its neighbours.
+func (s *Segment) hasOwnOffsets(fault Fault, w *Window, room Affected) bool {
+	switch fault {
+	case BelowBase:
+		return s.isMisnamed(w)
+	case GoesBack:
+		return movedBack(w, room)
+	case Jumps:
+		return s.movedForward(w)
+	}
+	return false
+}
+
+// isMisnamed reports whether the file has other batches than the window's, and all of them are below the base offset.
+func (s *Segment) isMisnamed(w *Window) bool {
+	ahead := w.inFile()
+	risesFromFault := w.AfterFault && w.Before != nil && w.Before.Last < w.Batch.First
+	hasOthers := w.Batch.isRun || len(ahead) > 0 || risesFromFault
+	noneIsInPlace := w.Previous < s.Base && firstInPlace(s.Base-1, ahead) < 0
+	return hasOthers && noneIsInPlace
+}
+
+// movedBack reports whether the batch of a window belongs in the latest gap, and not between its neighbours.
+func movedBack(w *Window, room Affected) bool {
+	b := w.Batch
+	fitsGap := w.SawGaps && w.LastGap.Has(b.First) && w.LastGap.Has(b.Last)
+	hasNoRoom := room.First < 0
+	fillsGapExactly := room.Last < 0 && w.LastGap == b.Span // which decides if nothing limits the room
+	return fitsGap && (hasNoRoom || fillsGapExactly)
 }
 
 // movedForward reports whether the batch of a window exactly fills a gap between the batches ahead.
@@ -209,14 +245,20 @@ func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 	switch fault {
 	case Jumps:
 		ahead := w.inFile()
-		if len(ahead) == 0 || ahead[0].First > b.Last || !s.holds(b.Last) || !s.nextFitsAfter(w) {
+		overlapsNext := len(ahead) > 0 && ahead[0].First <= b.Last
+		if !overlapsNext || !s.holds(b.Last) || !s.nextFitsAfter(w) {
 			return nil, Affected{}
 		}
 		rival = &ahead[0]
 		both.Ahead = ahead[1:]
 	case GoesBack:
 		rival = w.Before
-		if rival == nil || w.AfterFault || b.repeats(rival) || b.First < rival.floor+rival.Count() || rival.First == rival.floor {
+		if rival == nil || w.AfterFault || b.repeats(rival) {
+			return nil, Affected{}
+		}
+		followsGap := rival.First > rival.floor
+		fitsBeforeBatch := rival.floor+rival.Count() <= b.First
+		if !followsGap || !fitsBeforeBatch {
 			return nil, Affected{}
 		}
 		both.Previous = rival.floor - 1

@@ -100,11 +100,19 @@ func (l *lookahead) moveTo(position, base int64) {
 		l.damage = l.damage[1:]
 	}
 	isInside := l.start <= position && position < l.end
-	hasWindow := len(l.batches) > WindowBatches || len(l.batches) >= 2 && l.end-position >= windowBytes
-	isEnough := hasWindow || l.complete() || len(l.damage) >= scanItems/2
-	if !l.failed && !(isInside && isEnough) {
+	isMostlyDamage := len(l.damage) >= scanItems/2
+	isEnough := l.hasWindows(1, position) || l.complete() || isMostlyDamage
+	coversWindow := isInside && isEnough
+	if !l.failed && !coversWindow {
 		l.scan(position, base)
 	}
+}
+
+// hasWindows reports whether the batches, which begin at a position, fill n windows by their number or their size.
+func (l *lookahead) hasWindows(n int, position int64) bool {
+	fullByNumber := len(l.batches) > n*WindowBatches
+	fullBySize := len(l.batches) >= 2 && l.end-position >= int64(n)*windowBytes
+	return fullByNumber || fullBySize
 }
 
 func (l *lookahead) complete() bool { return l.end >= l.size && !l.failed }
@@ -134,9 +142,9 @@ func (l *lookahead) scan(position, base int64) {
 			l.addBatch(b, base)
 		}
 		// Read more than one window, so that the next faults can use the result too.
-		read := l.end - position
-		hasWindows := len(l.batches) > 2*WindowBatches && read >= scanBytes || len(l.batches) >= 2 && read >= 2*windowBytes
-		if hasWindows || len(l.batches)+len(l.damage) >= scanItems {
+		hasReadEnough := l.hasWindows(2, position) && l.end-position >= scanBytes
+		isOutOfRoom := len(l.batches)+len(l.damage) >= scanItems
+		if hasReadEnough || isOutOfRoom {
 			return
 		}
 	}

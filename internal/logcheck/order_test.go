@@ -25,7 +25,8 @@ func tens(firsts ...int64) (batches []Batch) {
 	return batches
 }
 
-func thinned(first, last, records int64) Batch {
+// compactedTo returns a batch with fewer records than offsets.
+func compactedTo(first, last, records int64) Batch {
 	b := full(first, last)
 	b.Records = records
 	return b
@@ -53,8 +54,8 @@ func TestOrder(t *testing.T) {
 		{name: "the next batch goes back", segment: newest, previous: 109, batch: full(110, 119), ahead: tens(114)},
 		{name: "the next batch goes back after a gap", segment: newest, previous: 109, batch: full(150, 159), ahead: tens(114, 170)},
 		{name: "the next batch leaves no room for this one", segment: newest, previous: 109, batch: full(150, 159), ahead: tens(110)},
-		{name: "the records overlap the next batch too", segment: newest, previous: 109, batch: thinned(110, 125, 11), ahead: tens(120)},
-		{name: "the next batch may have been moved into spare offsets", segment: newest, previous: 109, batch: thinned(110, 125, 3), ahead: tens(120, 140)},
+		{name: "the records overlap the next batch too", segment: newest, previous: 109, batch: compactedTo(110, 125, 11), ahead: tens(120)},
+		{name: "the next batch may have been moved into spare offsets", segment: newest, previous: 109, batch: compactedTo(110, 125, 3), ahead: tens(120, 140)},
 		{name: "the last offset that an index can store", segment: newest, previous: limit - 1, batch: full(limit, limit)},
 		{name: "ends before the next segment", segment: rolled, previous: 189, batch: full(190, 199)},
 
@@ -73,8 +74,8 @@ func TestOrder(t *testing.T) {
 		{"jumps into the next segment", rolled, 189, full(191, 200), nil, JumpsOut, finding.OffsetOverlapsNextSegment, span(190, 199)},
 		{"jumps past all segments", rolled, 189, full(1<<40, 1<<40+9), nil, JumpsOut, finding.OffsetOverflow, span(190, 199)},
 		{"jumps at the end of a lone file", newest, 109, full(1<<40, 1<<40+9), nil, JumpsOut, finding.OffsetOverflow, span(110, 119)},
-		{"claims offsets of the next batch", newest, 109, thinned(110, 125, 10), tens(120, 130), LastTooHigh, finding.BatchLastOffsetMismatch, span(110, 119)},
-		{"claims offsets of the last batch", newest, 109, thinned(110, 111, 1), tens(111), LastTooHigh, finding.BatchLastOffsetMismatch, span(110, 110)},
+		{"claims offsets of the next batch", newest, 109, compactedTo(110, 125, 10), tens(120, 130), LastTooHigh, finding.BatchLastOffsetMismatch, span(110, 119)},
+		{"claims offsets of the last batch", newest, 109, compactedTo(110, 111, 1), tens(111), LastTooHigh, finding.BatchLastOffsetMismatch, span(110, 110)},
 		{"grows past the index's range", newest, limit - 1, full(limit, limit+1), nil, Overflows, finding.OffsetOverflow, span(limit, limit+1)},
 		{"was compacted past the index's range", newest, 109, full(1<<32, 1<<32+9), tens(1<<32 + 50), Overflows, finding.OffsetOverflow, span(1<<32, 1<<32+9)},
 		{"grows into the next segment", rolled, 190, full(191, 200), nil, InNextSegment, finding.OffsetOverlapsNextSegment, span(191, 200)},
@@ -180,7 +181,7 @@ func FuzzOrder(f *testing.F) {
 		var all []Batch
 		for i := 0; i+1 < len(data) && len(all) < 200; i += 2 {
 			first := int64(int8(data[i]))
-			all = append(all, thinned(first, first+int64(data[i+1]%8), int64(data[i+1]/8%8)))
+			all = append(all, compactedTo(first, first+int64(data[i+1]%8), int64(data[i+1]/8%8)))
 		}
 		s, previous := Segment{Next: 100}, int64(-1)
 		for i := range all {

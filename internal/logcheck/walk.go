@@ -280,8 +280,8 @@ func (w *Walk) rateTail(f *finding.Finding) {
 	}
 }
 
-// extend adds the damage that belongs to the same fault to a finding. The code stays that of the first part, which is
-// what a broker meets. Zeros point to the cause, so the message names them.
+// extend adds the damage that belongs to the same fault to a finding. The finding keeps the first part's code, because
+// a broker stops there. Zeros point to the cause, so the message names them.
 func (w *Walk) extend(f *finding.Finding, d *Damage) {
 	end := f.EndPosition
 	var zeros int64

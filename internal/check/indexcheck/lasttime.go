@@ -82,7 +82,9 @@ func (x *Times) zerosReplaceEntries() bool {
 	// no zeros either, so their sizes must differ.
 	offsetIndex := x.logEnd.OffsetIndex
 	sizeOfTrimmedFile := x.Layout.Slots <= offsetIndex.Entries+1
-	return x.indexedLater() || sizeOfTrimmedFile && !preallocatedAlike(offsetIndex.FileBytes, x.Layout.FileBytes)
+	bothMayBePreallocated := preallocatedAlike(offsetIndex.FileBytes, x.Layout.FileBytes)
+	wasTrimmed := sizeOfTrimmedFile && !bothMayBePreallocated
+	return wasTrimmed || x.indexedLater()
 }
 
 // preallocatedAlike reports whether one value of segment.index.bytes, rounded down to whole entries, gives an .index

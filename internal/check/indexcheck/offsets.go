@@ -258,11 +258,14 @@ func (x *Offsets) End(end *End) []finding.Finding {
 func (x *Offsets) excuseEntryOfFirstBatch(all []finding.Finding) {
 	for i := range all {
 		f := &all[i]
-		isOnlyFirstEntry := f.Slot == 0 && f.Count() == 1 && (f.Code == finding.IndexZeroHole || f.Code == finding.IndexPositionOutOfRange)
-		if !isOnlyFirstEntry {
+		isOnlyFirstEntry := f.Slot == 0 && f.Count() == 1
+		mayObjectToPositionZero := f.Code == finding.IndexZeroHole || f.Code == finding.IndexPositionOutOfRange
+		if !isOnlyFirstEntry || !mayObjectToPositionZero {
 			continue
 		}
-		if e := &x.entries[0]; e.position == 0 && e.atBatch() && e.offset == e.last {
+		e := &x.entries[0]
+		pointsAtFirstBatch := e.position == 0 && e.atBatch()
+		if pointsAtFirstBatch && e.offset == e.last {
 			f.Severity = finding.Info
 			f.Message = "the entry is true, but it points at the first batch, for which Kafka writes no entry"
 			f.Broker = "lookups find the right records"
