@@ -89,5 +89,8 @@ func TestCompactionExplainsOnlyOffsetsInGaps(t *testing.T) {
 	expect(t, "a higher first offset", "p.AA-", wrong, compactedTopic, index(aborted(1, 3, 4, 5)))
 	expect(t, "another transaction was removed", "p.A-", right, compactedTopic, index(aborted(1, 2, 3, 1)))
 	expect(t, "a stable offset that skips a transaction", ".B'A-", wrong, compactedTopic, index(aborted(1, 2, 3, 4)))
+	expect(t, "it skips one, and its own records were removed", "p.B'p-", wrong, compactedTopic, index(aborted(1, 1, 4, 3)))
+	expect(t, "it skips one that may have ended in a gap", "B'.p-", right, compactedTopic, index(aborted(1, 1, 3, 4)))
+	expect(t, "it skips one that goes on after a gap", "B'.B'p-", wrong, compactedTopic, index(aborted(1, 1, 4, 3)))
 	expect(t, "an entry without marker and records", "p..p", wrong, compactedTopic, index(aborted(1, 1, 2, 3)))
 }

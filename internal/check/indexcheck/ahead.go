@@ -1,6 +1,7 @@
 package indexcheck
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -108,26 +109,58 @@ func (x *Txns) decideAhead(explained func(stable int64) bool) {
 	x.ahead = aheadEntries{}
 }
 
-// hiddenAborts reports the first entry that is ahead and hides a later entry, whose aborted transaction begins
-// below its last stable offset. TransactionIndex.collectAbortedTxns stops at the first entry whose last stable
-// offset reaches the end of the fetch. So for a fetch that ends between the two offsets, it never sees the later
-// entry, and the consumer gets the aborted records.
-func (x *Txns) hiddenAborts() (all []finding.Finding) {
+// Barrier is an entry that is ahead. TransactionIndex.collectAbortedTxns stops at the first entry whose last stable
+// offset reaches the end of the fetch. So if a later entry's transaction begins below that offset, a fetch that ends
+// between the two offsets never sees the later entry, and the consumer gets the aborted records.
+type Barrier struct {
+	place  finding.Finding
+	stable int64
+	// reach is the offset below which it hides transactions. A fetch never leaves the segment in which it begins.
+	reach int64
+}
+
+// hiding returns the finding for a barrier before an entry whose transaction begins at the offset first.
+func (b *Barrier) hiding(first int64) finding.Finding {
+	f := b.place
+	f.Severity = finding.Warning
+	f.Offset = first
+	f.LastOffset = b.reach - 1
+	f.Message = fmt.Sprintf("the entry has last stable offset %d, as a follower writes it, but an aborted transaction already begins at %d", b.stable, first)
+	f.Broker = "if this replica serves a fetch that ends between these offsets, read_committed consumers get aborted records"
+	return f
+}
+
+// hiddenAborts reports the first entry of the file that hides a later one, and x.Barrier if it hides any. It then
+// leaves in x.Barrier the entry that may still hide one of a later segment.
+func (x *Txns) hiddenAborts(end *End) (all []finding.Finding) {
+	var farthest *Barrier
 	earliest := int64(math.MaxInt64) // the lowest first offset of the entries after slot
 	for slot, s := range slices.Backward(x.states) {
 		e := &x.entries[slot]
 		if s.wrong() {
 			continue
 		}
-		// e.marker is set if the log has an abort marker at the entry's last offset.
-		if e.marker != nil && isAhead(e.TxnEntry) && earliest < e.LastStableOffset {
-			f := x.at(finding.TxnIndexMismatch, slot, slot)
-			f.Severity, f.Offset, f.LastOffset = finding.Warning, earliest, e.LastStableOffset-1
-			f.Message = fmt.Sprintf("the entry has last stable offset %d, as a follower writes it, but an aborted transaction already begins at %d", e.LastStableOffset, earliest)
-			f.Broker = "if this replica serves a fetch that ends between these offsets, read_committed consumers get aborted records"
-			all = []finding.Finding{f}
+		if e.marker != nil && isAhead(e.TxnEntry) {
+			b := &Barrier{place: x.at(finding.TxnIndexMismatch, slot, slot), stable: e.LastStableOffset, reach: e.LastStableOffset}
+			if !end.Newest {
+				b.reach = min(b.reach, end.Next)
+			}
+			if earliest < b.reach {
+				all = []finding.Finding{b.hiding(earliest)}
+			}
+			if farthest == nil || b.reach > farthest.reach {
+				farthest = b
+			}
 		}
 		earliest = min(earliest, e.FirstOffset)
 	}
+	if all != nil {
+		farthest = nil // one finding is enough for this file
+	}
+	if x.Barrier != nil && earliest < x.Barrier.reach {
+		all = append(all, x.Barrier.hiding(earliest))
+		x.Barrier = nil
+	}
+	x.Barrier = cmp.Or(farthest, x.Barrier)
 	return all
 }

@@ -46,6 +46,9 @@ type Abort struct {
 	// Stable is the last stable offset after the marker. It is −1 if a broker may not see the oldest open transaction
 	// as open, because it began below the log start offset, or may have ended in a gap.
 	Stable int64
+	// StableBelow is the offset after one at which another producer's transaction was certainly open, and still is at
+	// the marker. It is 0 if the log shows no such transaction. Unlike Stable, it doesn't depend on Known.
+	StableBelow int64
 	// Since is the offset from which on the log was seen: the first one that was read, but at least the log start
 	// offset. Only the start of a transaction at or after it can be confirmed, unless Known is set.
 	Since   int64

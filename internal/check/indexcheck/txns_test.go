@@ -201,13 +201,27 @@ func TestStableOffsetAheadOfItsMarker(t *testing.T) {
 
 func TestEntryThatHidesALaterAbort(t *testing.T) {
 	log := []Batch{abortAt(20, Abort{FirstOffset: -1}), abortAt(30, Abort{FirstOffset: -1})}
-	damaged := End{Damaged: true}
+	damaged := End{Damaged: true, Next: 40}
 	runTxnRows(t, []txnRow{
 		{"it begins below the stable offset", aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}, log, damaged, "? ok", "warning|offsets 24-24"},
 		{"it begins at the stable offset", aborts{{1, 15, 20, 25}, {1, 25, 30, 31}}, log, damaged, "? ok", "!warning"},
 		{"the later entry is wrong", aborts{{1, 15, 20, 25}, {2, 24, 30, 31}}, log, damaged, "? mismatch", "!warning"},
 		{"the marker is gone", aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}, nil, damaged, "? ?", "!warning"},
 	})
+}
+
+// The entry has the last stable offset 45, and its segment ends with offset 39.
+func TestEntryThatHidesAnAbortInALaterSegment(t *testing.T) {
+	for first, want := range map[int64]string{39: "warning|offsets 39-39|last stable offset 45", 40: "!warning"} {
+		earlier := txnsOf(t, 10, aborts{{1, 15, 20, 45}}.encode())
+		earlier.Batch(new(abortAt(20, Abort{FirstOffset: -1})))
+		requireText(t, earlier.End(&End{Damaged: true, Next: 40}), "!warning")
+
+		later := txnsOf(t, 40, aborts{{1, first, 50, 51}}.encode())
+		later.Barrier = earlier.Barrier
+		later.Batch(new(abortAt(50, Abort{FirstOffset: -1})))
+		requireText(t, later.End(&End{Newest: true}), strings.Split(want, "|")...)
+	}
 }
 
 // Kafka 4.3 and older read only the first byte of the version.

@@ -11,4 +11,6 @@
 //   - noticed: Damage to a file's content that is an error in the log dir of a cleanly stopped broker is an error in the
 //     copy too, if the copy's own files prove it.
 //   - alone: A log that is cut inside a batch fails sanity-check, even if nothing else was copied with it.
+//   - aborts: A flipped bit in a .txnindex that changes what a read_committed consumer gets is a warning or an error,
+//     even in a compacted copy.
 package histories

@@ -41,22 +41,30 @@ func (r reported) isAboutContent() bool {
 	return r.Code != finding.RecordsMissing && (area == finding.AreaLog || area == finding.AreaIndex)
 }
 
-// errorsIn returns the errors that sanity-check reports for a path.
-func errorsIn(t *testing.T, path string) (all []reported) {
+// findingsIn returns what sanity-check reports for a path.
+func findingsIn(t *testing.T, path string) (all []reported) {
 	t.Helper()
 	var out, problems bytes.Buffer
 	exit := cmd.Run(t.Context(), []string{"sanity-check", "--format", "json", path}, cmd.Streams{Out: &out, Err: &problems})
 	for line := range bytes.Lines(out.Bytes()) {
 		var r reported
 		must(t, json.Unmarshal(line, &r))
-		if r.Type == "finding" && r.Severity == finding.Error.String() {
+		if r.Type == "finding" {
 			all = append(all, r)
 		}
 	}
-	if exit != 0 && all == nil {
+	if exit != 0 && !slices.ContainsFunc(all, reported.isError) {
 		t.Fatalf("sanity-check %s exits with %d, but reports no error: %s", path, exit, &problems)
 	}
 	return all
+}
+
+func (r reported) isError() bool { return r.Severity == finding.Error.String() }
+
+// errorsIn returns only the errors.
+func errorsIn(t *testing.T, path string) []reported {
+	t.Helper()
+	return slices.DeleteFunc(findingsIn(t, path), func(r reported) bool { return !r.isError() })
 }
 
 // errorsInFuture is errorsIn with a clock that shows the year 2096.

@@ -53,7 +53,7 @@ func tryHistories(t *testing.T, kafka author) {
 	if histories < usualSeeds {
 		return
 	}
-	for _, what := range []string{"election", "truncation", "crash", "compaction", "DeleteRecords", "undamaged", "copied", "same", "noticed", "alone"} {
+	for _, what := range []string{"election", "truncation", "crash", "compaction", "DeleteRecords", "undamaged", "copied", "same", "noticed", "alone", "aborts"} {
 		if tried[what] == 0 {
 			t.Errorf("no history has tried %q", what)
 		}
@@ -87,6 +87,7 @@ func (h history) checkLaws() {
 			h.checkDamaged(d)
 		}
 	}
+	h.checkAborts(pick(h.dice, faultless))
 }
 
 // law counts a trial of a law, and fails the test unless the law holds.
