@@ -44,6 +44,17 @@ func TestSnapshotAgainstTheLog(t *testing.T) {
 	expect(t, "an earlier marker is known", "A+*", noAlarm)
 }
 
+// After a crash or a truncation, a broker may replay the log only from the log start on.
+func TestSnapshotOfATransactionThatBeganBelowTheLogStart(t *testing.T) {
+	const wrong = "snapshot-mismatch"
+	expect(t, "it begins at the log start", "AAA", noAlarm, logStartAt(1), snapshotWith(3, openSince(1)))
+	expect(t, "it begins after the log start", "AAA", wrong, logStartAt(1), snapshotWith(3, openSince(2)))
+	expect(t, "nothing was deleted", "AAA", wrong, snapshotWith(3, openSince(1)))
+	forgotten := withFile("2.snapshot", batchtest.Snapshot())
+	expect(t, "all of it was deleted", "Ap", noAlarm, logStartAt(1), forgotten)
+	expect(t, "a batch remains", "AA", wrong, logStartAt(1), forgotten)
+}
+
 func TestSnapshotOfAnIncompleteLog(t *testing.T) {
 	const code = "snapshot-mismatch"
 	empty := withFile("2.snapshot", batchtest.Snapshot())
