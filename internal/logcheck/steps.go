@@ -114,8 +114,10 @@ func (w *Walk) Headers() iter.Seq2[Step, error] {
 
 // agrees reports whether a header is possible before a batch with the base offset next.
 func agrees(header *recordbatch.Batch, next int64) bool {
-	hasRoom := header.IsLegacy() || header.LastOffsetDelta >= 0 && int64(header.Count) <= int64(header.LastOffsetDelta)+1
-	return hasRoom && header.LastOffset() < next
+	offsetCount := int64(header.LastOffsetDelta) + 1
+	hasOffsetForEachRecord := offsetCount > 0 && int64(header.Count) <= offsetCount
+	isPossibleAlone := header.IsLegacy() || hasOffsetForEachRecord
+	return isPossibleAlone && header.LastOffset() < next
 }
 
 // endsSegment reports whether the last header of a file needs no checksum to be believed.
@@ -145,4 +147,22 @@ func Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompac
 			}
 		}
 	}
+}
+
+// End returns the offset after the last intact batch of a partition. A misplaced batch counts where it belongs, if that
+// is known. End reads only the end of the newest log, as far as its index allows.
+func End(ctx context.Context, v *logdir.View) (end int64, err error) {
+	// The largest offset makes the scan skip as much as it can. An empty log ends at its base offset.
+	o := logdir.ScanOptions{From: math.MaxInt64, Begin: func(log *logdir.Entry) { end = log.ParsedName.BaseOffset }}
+	for step, err := range Scan(ctx, v, o, nil) {
+		switch {
+		case err != nil:
+			return end, err
+		case step.InPlace():
+			end = step.Batch.LastOffset() + 1
+		case step.True != nil:
+			end = step.True.Last + 1
+		}
+	}
+	return end, nil
 }

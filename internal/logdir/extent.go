@@ -1,11 +1,7 @@
 package logdir
 
 import (
-	"errors"
-	"math"
 	"slices"
-
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // FirstBase returns the base offset of the first log after startup, or 0 if there is none. That includes
@@ -33,19 +29,4 @@ func (p *Partition) NewestBase() int64 {
 		}
 	}
 	return 0
-}
-
-// End returns the offset after the last intact batch. It reads the newest log from the
-// last entry of its index on.
-func (v *View) End() (end int64, err error) {
-	// The largest offset makes the scan skip as much as it can. Begin is called for the log that is read, so that an
-	// empty log ends at its base offset. Damaged batches are skipped.
-	for b, err := range v.Batches(ScanOptions{From: math.MaxInt64, Begin: func(log *Entry) { end = log.ParsedName.BaseOffset }}) {
-		if err == nil {
-			end = b.LastOffset() + 1
-		} else if _, damage := errors.AsType[*recordbatch.CorruptError](err); !damage {
-			return end, err
-		}
-	}
-	return end, nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -40,7 +41,7 @@ func TestBoundsAreTheBrokers(t *testing.T) {
 					continue
 				}
 				want, got, end := truth.Topics[p.ParsedName.Topic].Partitions[p.ParsedName.Partition], s.Bounds(p), int64(0)
-				err := p.View(t.Context(), func(v *logdir.View) (err error) { end, err = v.End(); return err })
+				err := p.View(t.Context(), func(v *logdir.View) (err error) { end, err = logcheck.End(t.Context(), v); return err })
 				if err != nil || end != want.End || got.LogStart != want.Start || got.LocalStart != max(want.Start, want.Local) ||
 					got.NotUploaded() != nil || got.Unverified() != nil ||
 					got.Remote(0, want.Start) != (want.Local > want.Start) || got.Remote(want.Local, end) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics"
 )
@@ -91,7 +92,7 @@ type End struct {
 func EndOf(ctx context.Context, p *logdir.Partition) End {
 	end := End{Epoch: -1}
 	readEndOffset := func(v *logdir.View) (err error) {
-		end.Offset, err = v.End()
+		end.Offset, err = logcheck.End(ctx, v)
 		return err
 	}
 	// Unread returns the errors of unreadable files, and View keeps the files open while the function runs.
