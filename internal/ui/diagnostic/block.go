@@ -118,10 +118,18 @@ func (l Layout) description(f *finding.Finding) []string {
 	found := strings.TrimPrefix(f.Message, f.File+": ")
 	found = strings.TrimPrefix(found, filepath.Base(f.File)+": ")
 	lines := slices.Concat(l.place("place", f), l.sentence("found", found), l.sentence("effect", f.Broker))
-	if next := f.Detail.ContinueOffset; next != nil {
-		lines = append(lines, l.sentence("resume", "a consumer can continue at offset "+text.Int(*next))...)
+	if resume := Resumption(f); resume != "" {
+		lines = append(lines, l.sentence("resume", resume)...)
 	}
 	return lines
+}
+
+// Resumption says where a consumer can continue after a fault in a log. It returns "" if that is unknown.
+func Resumption(f *finding.Finding) string {
+	if f.Detail.ContinueOffset == nil {
+		return ""
+	}
+	return "a consumer can continue at offset " + text.Int(*f.Detail.ContinueOffset)
 }
 
 func (l Layout) otherPlaces(findings []*finding.Finding) (lines []string) {
