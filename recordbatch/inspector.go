@@ -119,7 +119,13 @@ func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 		return Item{}, err
 	}
 	length := b.Size - LogOverhead
+	pointsPastEnd := fmt.Sprintf("length %d points past the end of the file", length)
 	if !found {
+		if complete, err := insp.isCompleteAtEnd(b, head); err != nil {
+			return Item{}, err
+		} else if complete {
+			return region(b.Position, end, ErrBadSize, "%s; the checksum is right for length %d", pointsPastEnd, end-b.Position-LogOverhead), nil
+		}
 		// No intact batch follows. This is a torn write if a broker could have written the header, or if it is cut.
 		if plausible(b, head) || int64(len(head)) < maxHeader {
 			item := region(b.Position, end, ErrTornTail, "the batch has %d bytes, but only %d are in the file", b.Size, end-b.Position)
@@ -132,7 +138,18 @@ func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 	if !looksLikeHeader(b, head) {
 		return region(b.Position, end, ErrGarbage, "%d bytes are not a batch", end-b.Position), nil
 	}
-	return insp.wrongLength(b, fmt.Sprintf("length %d points past the end of the file", length))
+	return insp.wrongLength(b, pointsPastEnd)
+}
+
+// isCompleteAtEnd reports whether the checksum of a batch is right if it ends with the file. Then nothing of it is
+// missing, and only its length is wrong.
+func (insp *inspector) isCompleteAtEnd(b *Batch, head []byte) (bool, error) {
+	probe := *b
+	probe.Size = insp.end - b.Position
+	if probe.Size > maxLoaded || !probe.hasValidFormat() || !looksLikeHeader(b, head) {
+		return false, nil
+	}
+	return insp.checksumMatches(&probe)
 }
 
 // badFrame classifies a batch whose length fits into the file, but whose checksum

@@ -113,6 +113,8 @@ func TestWrongLengths(t *testing.T) {
 	runScanRows(t, Options{}, []scanRow{
 		{"too small", joined(withLength(batch100(1), 3), next), "size:100 2"},
 		{"past the end", joined(withLength(batch100(1), 9999), next), "size:100 2"},
+		{"past the end, in the last batch", withLength(batch100(1), 9999), "size:100"},
+		{"past the end, and the batch is cut", withLength(batch100(1), 9999)[:99], "torn:99"},
 		{"inside the batch", joined(withLength(batch100(1), 70), next), "size:100 2"},
 		{"covers the next batch", joined(withLength(batch100(1), 188), next), "size:100 2"},
 		{"with a wrong checksum", joined(withLength(flipped(1), 150), next), "size:100 2"},
