@@ -68,7 +68,7 @@ func (p *partitionCheck) ghosts(v *logdir.View, prediction *startup.Prediction) 
 	if p.checker.survey.Quick {
 		maxBytes = quickGhostSearch
 	}
-	ghosts, err := prediction.Ghosts(v, maxBytes)
+	ghosts, err := prediction.Ghosts(p.ctx, v, maxBytes)
 	if err != nil {
 		p.report.unreadable(p.listing.Path, noPosition, err)
 	}

@@ -1,10 +1,11 @@
 package startup
 
 import (
-	"errors"
+	"context"
 	"iter"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -28,13 +29,13 @@ type Ghost struct {
 //
 // It reads the batch headers from the oldest open transaction up to the snapshot that the broker loads, which is
 // a lot only if that transaction is old. It stops after maxBytes of the log.
-func (p *Prediction) Ghosts(v *logdir.View, maxBytes int64) ([]Ghost, error) {
+func (p *Prediction) Ghosts(ctx context.Context, v *logdir.View, maxBytes int64) ([]Ghost, error) {
 	if len(p.Open) == 0 || len(v.Logs()) == 0 {
 		return nil, nil
 	}
 	search := ghostSearch{open: p.Open, logBegin: v.Logs()[0].ParsedName.BaseOffset, snapshotOffset: p.TrustedSnapshot.Offset, maxBytes: maxBytes}
-	return search.find(func(from int64) iter.Seq2[*recordbatch.Batch, error] {
-		return v.Batches(logdir.ScanOptions{From: from, Headers: true})
+	return search.find(func(from int64) iter.Seq2[logcheck.Step, error] {
+		return logcheck.Scan(ctx, v, logdir.ScanOptions{From: from, Headers: true}, nil)
 	})
 }
 
@@ -47,8 +48,8 @@ type ghostSearch struct {
 }
 
 // find returns the transactions that have a marker before the snapshot, or have no batch left there.
-// It finds none if that part of the log is damaged, because the damage may hide their batches.
-func (s ghostSearch) find(batchesFrom func(offset int64) iter.Seq2[*recordbatch.Batch, error]) (ghosts []Ghost, err error) {
+// It finds none if that part of the log has damage or a misplaced batch, because either may hide their batches.
+func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, error]) (ghosts []Ghost, err error) {
 	// The log can't contradict a transaction that began before it, and the broker has seen the
 	// beginning of one that began after the snapshot.
 	suspects := slices.DeleteFunc(slices.Clone(s.open), func(e statefile.ProducerEntry) bool {
@@ -63,12 +64,11 @@ func (s ghostSearch) find(batchesFrom func(offset int64) iter.Seq2[*recordbatch.
 	}
 	complete := true
 	var read int64
-	for b, err := range batchesFrom(suspects[0].CurrentTxnFirstOffset) {
-		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
-			return nil, nil
-		} else if err != nil {
+	for step, err := range stepsFrom(suspects[0].CurrentTxnFirstOffset) {
+		if err != nil || !step.InPlace() {
 			return nil, err
 		}
+		b := step.Batch
 		if t := traces[b.ProducerID]; t != nil && b.BaseOffset() < s.snapshotOffset {
 			t.addBatch(b)
 		}

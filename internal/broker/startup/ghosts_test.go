@@ -11,34 +11,35 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/notation"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // drawnLog yields the headers of the batches in a picture, and then calls atEnd.
-func drawnLog(picture string, atEnd func() error) func(int64) iter.Seq2[*recordbatch.Batch, error] {
-	return func(int64) iter.Seq2[*recordbatch.Batch, error] {
-		return func(yield func(*recordbatch.Batch, error) bool) {
+func drawnLog(picture string, atEnd func() error) func(int64) iter.Seq2[logcheck.Step, error] {
+	return func(int64) iter.Seq2[logcheck.Step, error] {
+		return func(yield func(logcheck.Step, error) bool) {
 			for _, drawn := range notation.Parse(picture).Batches() {
-				if !yield(headerOf(drawn)) {
+				if !yield(stepOf(drawn), nil) {
 					return
 				}
 			}
 			if err := atEnd(); err != nil {
-				yield(nil, err)
+				yield(logcheck.Step{}, err)
 			}
 		}
 	}
 }
 
-func headerOf(drawn notation.Batch) (*recordbatch.Batch, error) {
+func stepOf(drawn notation.Batch) logcheck.Step {
 	if drawn.Kind == notation.Damage {
-		return nil, &recordbatch.CorruptError{}
+		return logcheck.Step{Damaged: true}
 	}
 	b := new(recordbatch.Batch)
 	recordbatch.ParseHeader(b, drawn.Build(0, batchtest.KV("k", "v")).Encode(), 0)
-	return b, nil
+	return logcheck.Step{Batch: b}
 }
 
 // Producer 1 is in a transaction from offset 2, according to the snapshot.

@@ -2,14 +2,13 @@ package transactions
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 
 	"github.com/kafsck/kafsck/internal/broker/isolation"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -57,49 +56,41 @@ func newScan(from source) *scan {
 }
 
 // replayView replays all batches of a partition.
-func (s *scan) replayView(v *logdir.View) { s.replayViewTo(v, math.MaxInt64) }
+func (s *scan) replayView(ctx context.Context, v *logdir.View) { s.replayViewTo(ctx, v, math.MaxInt64) }
 
 // replayViewTo replays the batches that begin before the offset end.
-func (s *scan) replayViewTo(v *logdir.View, end int64) {
+func (s *scan) replayViewTo(ctx context.Context, v *logdir.View, end int64) {
 	file := ""
-	for b, err := range v.Batches(logdir.ScanOptions{Logs: s.logs(v), Begin: func(log *logdir.Entry) { file = log.Path }}) {
-		switch _, damage := errors.AsType[*recordbatch.CorruptError](err); {
-		case damage:
-			s.noteDamage(file, err)
-		case err != nil:
+	options := logdir.ScanOptions{Logs: s.logs(v), Begin: func(log *logdir.Entry) { file = log.Path }}
+	for step, err := range logcheck.Scan(ctx, v, options, s.mayBeCompacted) {
+		if err != nil {
 			s.err = err
 			return
-		case b.BaseOffset() < end:
+		}
+		if b := s.placedBatch(file, &step); b != nil && b.BaseOffset() < end {
 			s.replayBatch(file, b)
 		}
 	}
 }
 
-// replayChunk replays batches that the check for damage has read, so that the log is only read once.
-// It returns false after a read error.
-func (s *scan) replayChunk(file string, chunk *recordbatch.Chunk, err error) bool {
-	if err != nil {
-		s.err = fmt.Errorf("%s: %w", file, err)
-		return false
+// placedBatch returns the batch of a step with its true offsets, or nil if those are unknown. It also records whether the
+// log is damaged, so that a marker may be lost. The zeros at the end of a preallocated segment don't count.
+func (s *scan) placedBatch(file string, step *logcheck.Step) *recordbatch.Batch {
+	if step.InPlace() {
+		return step.Batch
 	}
-	defer chunk.Release()
-	for i := range chunk.Items {
-		if item := &chunk.Items[i]; item.Err != nil {
-			s.noteDamage(file, item.Err)
-		} else {
-			s.replayBatch(file, &item.Batch)
-		}
-	}
-	return true
-}
-
-// noteDamage records that a part of the log is unreadable, so a marker may be lost. The zeros at the end
-// of a preallocated segment don't count.
-func (s *scan) noteDamage(file string, err error) {
-	corrupt, ok := errors.AsType[*recordbatch.CorruptError](err)
-	if !ok || !s.preallocated(finding.FromCorrupt(corrupt).Code, file) {
+	if f := step.Finding; f != nil && !s.preallocated(f.Code, file) {
 		s.report.Damaged = true
 	}
+	if step.True == nil {
+		return nil
+	}
+	moved := *step.Batch
+	moved.Offset = step.True.First
+	if moved.IsLegacy() {
+		moved.Offset = step.True.Last
+	}
+	return &moved
 }
 
 // mostRefused limits the length of Report.Refused. Later refusals aren't listed.
@@ -211,7 +202,7 @@ func (r *Report) Ended(ctx context.Context, visit func(*Transaction)) error {
 		}
 	}
 	return again.partition.View(ctx, func(v *logdir.View) error {
-		again.replayViewTo(v, r.scan.end)
+		again.replayViewTo(ctx, v, r.scan.end)
 		return again.err
 	})
 }
