@@ -85,11 +85,15 @@ type Detail struct {
 	Record        *int   `json:"record,omitempty"` // within its batch, from 0
 	// RecordsAtRisk means that a broker would delete or never serve intact records, although this is only a warning.
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
+	// ResumeOffset is the first offset after a fault that a broker can find, if that is later than ContinueOffset.
+	ResumeOffset *int64 `json:"resumeOffset,omitempty"`
 	// StoredRecords is the number of records in the directory that the finding is about, if they were counted.
 	StoredRecords *int64 `json:"-"`
 	// TooNew means that the data is intact, but that the Kafka release given by the user can't read it.
 	TooNew bool   `json:"-"`
 	Topic  string `json:"topic,omitempty"`
+	// Unreachable means that a broker can find none of the intact batches after a fault.
+	Unreachable bool `json:"unreachable,omitempty"`
 	// UnreadLog names a log that kafsck can't read. It may have the records that the finding reports as missing.
 	UnreadLog string `json:"-"`
 	// WrongSnapshot applies if a producer snapshot has an open transaction that no marker in the log will end. It means
@@ -173,6 +177,8 @@ func (f *Finding) Extend(o *Finding) {
 	f.Fold(o.Count(), o.LastSlot(), o.EndPosition, o.LastOffset)
 	f.Severity = max(f.Severity, o.Severity)
 	f.Detail.ContinueOffset = o.Detail.ContinueOffset
+	f.Detail.ResumeOffset = o.Detail.ResumeOffset
+	f.Detail.Unreachable = o.Detail.Unreachable
 	if f.Offset < 0 && f.Slot < 0 {
 		f.Offset = o.Offset
 	}

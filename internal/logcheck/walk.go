@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"sync"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -27,6 +30,7 @@ type Log struct {
 type Walk struct {
 	log   Log
 	ahead lookahead
+	index func() logdir.Parsed[[]indexfile.OffsetEntry] // only read after a fault
 
 	previous    int64 // the last offset of the batches that are in place, or −1
 	batches     [2]Batch
@@ -56,7 +60,9 @@ func NewWalk(ctx context.Context, log Log) *Walk {
 	if log.MayBeCompacted == nil {
 		log.MayBeCompacted = func() bool { return true }
 	}
-	return &Walk{log: log, ahead: newLookahead(ctx, log.Reader, log.Size), previous: -1, skippedHead: log.From > 0, firstGap: -1}
+	w := &Walk{log: log, ahead: newLookahead(ctx, log.Reader, log.Size), previous: -1, skippedHead: log.From > 0, firstGap: -1}
+	w.index = sync.OnceValue(w.log.readIndex)
+	return w
 }
 
 // ResumeAfter tells a walk that begins inside the file with which offset the earlier batches end. Otherwise it
@@ -127,6 +133,9 @@ func (w *Walk) place(b *Batch, next *recordbatch.Item) *Verdict {
 		window = w.window(run, run.End)
 	}
 	verdict := &Verdict{Fault: fault, Finding: new(w.log.Describe(fault, &window))}
+	if fault == Jumps {
+		w.addResumption(verdict.Finding, passableFrom(&window))
+	}
 	first, known := w.log.TrueFirst(fault, &window)
 	known = known && verdict.Finding.Detail.OtherPosition == nil
 	switch {
@@ -266,6 +275,9 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 		lost.Last = unknown
 	}
 	lost.assign(&f)
+	if !d.Whole {
+		w.addResumption(&f, impassable)
+	}
 	return &f
 }
 

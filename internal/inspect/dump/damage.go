@@ -149,6 +149,7 @@ func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 // What precedes the report of Kafka's tool about an index, so that it isn't mistaken for a further problem.
 const (
 	sameDamage = "kafka-dump-log.sh reports the same problem like this:"
+	damagedLog = "the log is damaged, and kafsck found no fault in this index. kafka-dump-log.sh reports the following about it:"
 	falseAlarm = "this index is valid and needs no repair. The lines below repeat a false alarm of kafka-dump-log.sh, which doesn't expect an entry in the style of Kafka before 2.0"
 )
 

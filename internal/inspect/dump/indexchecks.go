@@ -111,12 +111,13 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	}
 	logIsDamaged := slices.ContainsFunc(checks.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
 	hasOddEntry := checks.mixesConventions && e.ParsedName.Kind == logdir.KindOffsetIndex
-	// Text output also shows what Kafka's tool says about the index, after a note that this is either the same problem
-	// again or a false alarm.
+	// Text output also shows what Kafka's tool says about the index, after a note on what that means.
 	switch {
 	case r.Format != Text:
-	case len(faults) > 0, logIsDamaged:
+	case len(faults) > 0:
 		return cmp.Or(r.sink.err, r.writeKafkaIndexReport(e, sameDamage))
+	case logIsDamaged && !r.OnlyDamaged:
+		return cmp.Or(r.sink.err, r.writeKafkaIndexReport(e, damagedLog))
 	case hasOddEntry:
 		return cmp.Or(r.sink.err, r.writeKafkaIndexReport(e, falseAlarm))
 	}

@@ -62,7 +62,8 @@ func (l *lookup) findRecord(step *logcheck.Step, match func(r *recordbatch.Recor
 			return
 		}
 		readable = d.Err() == nil
-		if e, ok := errors.AsType[*recordbatch.CorruptError](d.Err()); ok {
+		// A wrong checksum has been reported, and explains why the records are unreadable.
+		if e, ok := errors.AsType[*recordbatch.CorruptError](d.Err()); ok && whole.Valid() {
 			e.File = l.open.segment.Log.Path
 			l.reportLogDamage(finding.FromCorrupt(e))
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -126,10 +127,21 @@ func (l Layout) description(f *finding.Finding) []string {
 
 // Resumption says where a consumer can continue after a fault in a log. It returns "" if that is unknown.
 func Resumption(f *finding.Finding) string {
-	if f.Detail.ContinueOffset == nil {
+	next := f.Detail.ContinueOffset
+	if next == nil {
 		return ""
 	}
-	return "a consumer can continue at offset " + text.Int(*f.Detail.ContinueOffset)
+	intact := "the intact batches continue at offset " + text.Int(*next)
+	dir, _ := logdir.ParsePartitionDir(filepath.Base(filepath.Dir(f.File)))
+	switch {
+	case dir.IsMetadata(): // it has no consumers
+		return intact
+	case f.Detail.Unreachable:
+		return intact + ", but a broker can't find them until the log is repaired"
+	case f.Detail.ResumeOffset != nil:
+		return intact + ", but until the log is repaired, a broker only finds the offsets from " + text.Int(*f.Detail.ResumeOffset) + " on"
+	}
+	return "a consumer can continue at offset " + text.Int(*next)
 }
 
 func (l Layout) otherPlaces(findings []*finding.Finding) (lines []string) {

@@ -1,0 +1,92 @@
+package logcheck
+
+import (
+	"cmp"
+	"io"
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// A broker finds an offset by following the batch lengths from the last index entry before it, up to the first batch
+// that reaches the offset (FileRecords.searchForOffsetFromStartingPosition). It gets past neither a destroyed length nor
+// a batch whose offsets are too high. So the first intact batches after such a fault may be out of a consumer's reach.
+
+// impassable is the offset from which a broker's search gets past a destroyed length.
+const impassable = math.MaxInt64
+
+// addResumption adds to a finding where a consumer can resume, if that is later than its ContinueOffset. passableFrom is
+// the lowest offset whose search gets past the fault.
+func (w *Walk) addResumption(f *finding.Finding, passableFrom int64) {
+	next := f.Detail.ContinueOffset
+	if next == nil || *next >= passableFrom || w.log.reachesNext(*next) {
+		return
+	}
+	index := w.index()
+	if !index.OK() {
+		return // a broker would build a new index first
+	}
+	resume := min(passableFrom, w.indexedAfter(index.Value, f.EndPosition, *next))
+	if w.log.Next >= 0 {
+		resume = min(resume, w.log.Next)
+	}
+	switch {
+	case resume == impassable:
+		f.Detail.Unreachable = true
+	case resume > *next:
+		f.Detail.ResumeOffset = &resume
+	}
+}
+
+// passableFrom returns the lowest offset whose search gets past the misplaced batch of a window.
+func passableFrom(w *Window) int64 {
+	isLater := func(b Batch) bool { return b.Last > w.Batch.Last }
+	if !slices.ContainsFunc(w.inFile(), isLater) {
+		return impassable
+	}
+	return w.Batch.Last + 1
+}
+
+// indexedAfter returns the offset of the first usable index entry from a position on, where the log continues with the
+// offset next. It returns impassable if there is none.
+func (w *Walk) indexedAfter(entries []indexfile.OffsetEntry, position, next int64) int64 {
+	first, _ := slices.BinarySearchFunc(entries, position, func(e indexfile.OffsetEntry, p int64) int { return cmp.Compare(int64(e.Position), p) })
+	// If bytes were inserted or removed, all later entries are wrong, so don't try more than a few.
+	const mostTried = 16
+	for _, e := range entries[first:min(first+mostTried, len(entries))] {
+		for header, err := range recordbatch.Headers(w.ahead.log, w.log.Size, int64(e.Position)) {
+			isIndexedBatch := err == nil && header.Offset >= next && (header.IsLegacy() || header.Offset <= e.Offset)
+			if isIndexedBatch {
+				return e.Offset
+			}
+			break
+		}
+	}
+	return impassable
+}
+
+// readIndex returns the entries of the segment's .index, as far as they rise.
+func (s *Segment) readIndex() logdir.Parsed[[]indexfile.OffsetEntry] {
+	const mostEntries = 10 << 20 / indexfile.OffsetEntrySize // as many as segment.index.bytes allows by default
+	var file *logdir.Entry
+	if s.Partition != nil {
+		if i, found := s.Partition.FindSegment(s.Base); found {
+			file = s.Partition.Segments[i].Index
+		}
+	}
+	return logdir.Parse(file, func(r io.ReaderAt, size int64) (entries []indexfile.OffsetEntry, _ error) {
+		var last indexfile.OffsetEntry
+		for e, err := range indexfile.NewOffsetReader(r, size, s.Base).Entries() {
+			if err != nil || e.Position <= last.Position || len(entries) == mostEntries {
+				break
+			}
+			entries = append(entries, e)
+			last = e
+		}
+		return entries, nil
+	})
+}
