@@ -38,6 +38,10 @@ func (s *scan) diagnose(d *Damage, release kafkaversion.Version) {
 		d.TooNew = err == nil && b.Magic > startup.NewestMagic(release)
 		break
 	}
+	stopsAtIntactBatch := first == nil && !d.TooNew
+	if f := s.offsetFault; stopsAtIntactBatch && f != nil && f.Position < d.Position {
+		d.misplaced = f
+	}
 	if d.TooNew {
 		d.cause = "the batch there is intact, but its format is too new for Kafka " + release.Name()
 	}

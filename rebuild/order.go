@@ -16,6 +16,8 @@ type orderCheck struct {
 	pending *recordbatch.Item
 	spare   *recordbatch.Item // takes turns with pending, so that each header is copied once
 	fault   *finding.Finding
+	// sawWrongMagic means that recovery has taken a batch with an unknown magic byte for one of format v2.
+	sawWrongMagic bool
 }
 
 // newWalk returns a walk over the log that s reads.
@@ -34,8 +36,11 @@ func (run *partitionRun) newOrderCheck(s *scan) *orderCheck {
 	}
 }
 
+const newestMagic = 2
+
 // visit receives the batches of the log in order.
 func (c *orderCheck) visit(b *recordbatch.Batch) error {
+	c.sawWrongMagic = c.sawWrongMagic || b.Magic > newestMagic
 	next := c.spare
 	next.Batch = *b
 	next.Batch.Data = nil // it is only valid during this call
@@ -59,16 +64,19 @@ func (c *orderCheck) checkPending(next *recordbatch.Item) {
 	}
 }
 
-// offsetFaultBeforeDamage returns the first fault of a log at which recovery has stopped, if it is a fault in the
-// offsets. Whether recovery stops at such a batch, at a later one or not at all depends on the wrong value.
-func (run *partitionRun) offsetFaultBeforeDamage(s *scan) *finding.Finding {
+// findFirstFault stores in s the first fault of a damaged log. If a batch has wrong offsets, their
+// value decides whether recovery stops at that batch, at a later one or not at all.
+func (run *partitionRun) findFirstFault(s *scan) {
 	for step, err := range run.newWalk(s).Steps() {
-		if err != nil || step.Damaged {
-			break
-		}
-		if step.Finding != nil {
-			return step.Finding
+		switch {
+		case err != nil:
+			return
+		case step.Damaged:
+			s.damagedBytes = step.Finding
+			return
+		case step.Finding != nil:
+			s.offsetFault = step.Finding
+			return
 		}
 	}
-	return nil
 }

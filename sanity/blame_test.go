@@ -174,17 +174,21 @@ func blames(t *testing.T, line string, paths ...string) (found []blame) {
 	return found
 }
 
-// commands returns what each command but sanity-check reports.
-func (b *blamedLog) commands(t *testing.T) map[string][]blame {
+// commands returns what each command but sanity-check reports. offset is in the damaged place. status and repair show the
+// findings of sanity-check, and recovery and usage only describe what a broker does.
+func (b *blamedLog) commands(t *testing.T, offset int64) map[string][]blame {
 	scratch := t.TempDir()
 	first := b.layout.Batches[0].BaseOffset
 	all := map[string][]blame{
-		"dump":    blames(t, "dump --only-damaged", b.partition),
-		"index":   blames(t, "index", b.partition),
-		"lookup":  blames(t, fmt.Sprint("lookup --verify --offset ", first), b.partition),
-		"scrub":   blames(t, "scrub --bytes 1GB --state", filepath.Join(scratch, "state"), b.logDir),
-		"compare": blames(t, "compare", b.partition, b.original),
-		"salvage": blames(t, "salvage --out-dir", filepath.Join(scratch, "out"), b.partition),
+		"rebuild-index":                blames(t, "rebuild-index", b.partition),
+		"rebuild-index --only-damaged": blames(t, "rebuild-index --only-damaged", b.partition),
+		"dump --from-offset":           blames(t, fmt.Sprint("dump --only-damaged --from-offset ", offset), b.partition),
+		"dump":                         blames(t, "dump --only-damaged", b.partition),
+		"index":                        blames(t, "index", b.partition),
+		"lookup":                       blames(t, fmt.Sprint("lookup --verify --offset ", first), b.partition),
+		"scrub":                        blames(t, "scrub --bytes 1GB --state", filepath.Join(scratch, "state"), b.logDir),
+		"compare":                      blames(t, "compare", b.partition, b.original),
+		"salvage":                      blames(t, "salvage --out-dir", filepath.Join(scratch, "out"), b.partition),
 	}
 	switch name := filepath.Base(b.partition); {
 	case strings.HasPrefix(name, "__cluster_metadata"):
@@ -228,7 +232,11 @@ func (b *blamedLog) check(t *testing.T, name string, data []byte, truth batchtes
 			return
 		}
 	}
-	for command, found := range b.commands(t) {
+	offset := b.layout.Batches[0].BaseOffset
+	if len(reference) == 1 && truth.Batch >= 0 {
+		offset = b.layout.Batches[truth.Batch].LastOffset
+	}
+	for command, found := range b.commands(t, offset) {
 		found = onePerPlace(slices.DeleteFunc(found, isConsequence))
 		if sortsBatches := command == "salvage" && len(truth.Intact) == len(b.layout.Batches); sortsBatches && len(found) == 0 {
 			continue // it has put swapped batches back, and left nothing out

@@ -185,10 +185,27 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.Show(plan.Lost...)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
+	v.showDamagedBytes(plan)
 	if plan.Damage != nil && plan.Damage.TooNew {
 		v.tooNew = true
 	}
 	v.printLogProblem(plan)
+}
+
+// showDamagedBytes prints the finding about a damaged log, unless the text has another line for it.
+func (v *rebuildView) showDamagedBytes(plan *rebuild.Plan) {
+	d := plan.Damage
+	isExpected := d != nil && (d.InUse || d.Tail)
+	if plan.DamagedBytes == nil || isExpected {
+		return
+	}
+	recoveryAccepts := d == nil && !plan.Spared
+	if recoveryAccepts {
+		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+	}
+	if recoveryAccepts || v.JSON() {
+		v.Show(*plan.DamagedBytes)
+	}
 }
 
 // noSuggestion is the key in byInterval for the partitions whose indexes suggest no other interval than their settings.
