@@ -78,6 +78,17 @@ func TestASnapshotPastTheEndOfAnOldFormatProvesNoLoss(t *testing.T) {
 	expect(t, "with a producer", "p*", proved, v1At(0), withFile("5.snapshot", batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 1})))
 }
 
+// A follower may have fetched such a gap from its leader, so it is only a note.
+func TestAGapAboveTheCleanersOffsetIsNoted(t *testing.T) {
+	cleanedTo := func(offset string) step {
+		return withFile("../cleaner-offset-checkpoint", []byte("0\n1\nsmall 0 "+offset+"\n"))
+	}
+	expect(t, "in the active segment", "p.p|p.p", "info offset-gap 3.log [4-4] ×1|!0.log|"+noAlarm, cleanedTo("3"))
+	expect(t, "it begins in the cleaned part", "p.|.p", "info offset-gap 2.log [2-2]", cleanedTo("2"))
+	expect(t, "the cleaner has rewritten that segment", "pp.p|p", "!offset-gap", cleanedTo("1"))
+	expect(t, "the cleaner's offset is unknown", "p|p.p", "!offset-gap", compactedTopic)
+}
+
 func TestCompactionExplainsOnlyOffsetsInGaps(t *testing.T) {
 	index := func(entries ...batchtest.AbortedTxn) step {
 		return withFile("0.txnindex", batchtest.AppendTxnIndex(nil, entries...))
