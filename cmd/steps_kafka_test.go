@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/internal/dev/advicetest"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -58,6 +59,9 @@ var trials = []struct {
 	{"controller", controllerTrial, []string{"if a majority of the controllers is running without this node"}},
 	{"go on", goOnTrial, []string{"to unblock the consumers for now, move them past", "move the consumers past"}},
 	{"owner", ownerTrial, []string{"make the broker's user the owner"}},
+	{"time unit", timeUnitTrial, []string{
+		"make the producer send milliseconds", "for seconds: to keep the existing records", "for microseconds or nanoseconds: to free the space",
+	}},
 	{"abort", abortTrial, []string{"kafka-transactions.sh --bootstrap-server HOST:9092 abort --"}},
 }
 
@@ -66,12 +70,11 @@ var elsewhere = []string{
 	"don't start the broker yet", "copy the file again from its source", "mount the right volumes", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
 	"check that the right disk", "search the broker's log", "if the file is a copy, such as a test fixture, capture it again",
-	"make the producer send milliseconds", "for seconds: to keep the existing records", "for microseconds or nanoseconds: to free the space",
 	"stop the broker, and delete the files in remote-log-index-cache", // needs a remote store
 }
 
 // undoing lists steps that only bring back the files and settings on which the broker ran.
-// They aren't tried.
+// They aren't tried with Kafka.
 var undoing = []string{
 	"mount the disk", "if the metadata log is complete and belongs to this voter", "go back to the old configuration",
 	"start the release that ran before", "correct log.dirs", "if the quorum is static", "if the setting is missing", "if epochs are missing",
@@ -109,10 +112,7 @@ func TestRecommendedStepsHelp(t *testing.T) {
 	recommended := map[string]bool{}
 	for _, e := range finding.Explanations() {
 		for _, s := range e.Next {
-			text := s.Do
-			if s.Command != "" {
-				text = s.Command
-			}
+			text := textOf(s)
 			if slices.ContainsFunc(slices.Concat(elsewhere, undoing, triedByOthers, looks), begins(text)) {
 				continue
 			}
@@ -129,6 +129,13 @@ func TestRecommendedStepsHelp(t *testing.T) {
 			}
 		}
 	}
+	for _, code := range advicetest.Codes(advicetest.Kafka) {
+		e, _ := finding.Explain(code)
+		first := slices.IndexFunc(e.Next, func(s finding.Step) bool { return !slices.ContainsFunc(elsewhere, begins(textOf(s))) })
+		if first < 0 || slices.ContainsFunc(slices.Concat(undoing, looks), begins(textOf(e.Next[first]))) {
+			t.Errorf("%s: no test carries out its first step", code)
+		}
+	}
 	for _, trial := range trials {
 		t.Run(trial.name, func(t *testing.T) {
 			for _, step := range trial.steps {
@@ -139,6 +146,13 @@ func TestRecommendedStepsHelp(t *testing.T) {
 			trial.try(t, oracle.Open(t), fixture.Copy(t, "kafka-4.4.0/closed"))
 		})
 	}
+}
+
+func textOf(s finding.Step) string {
+	if s.Command != "" {
+		return s.Command
+	}
+	return s.Do
 }
 
 // works runs a command of kafsck that must succeed.

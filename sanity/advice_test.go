@@ -2,15 +2,18 @@ package sanity_test
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd" //nolint:depguard // the advice is commands, and its fixtures are the zoo of this package
+	"github.com/kafsck/kafsck/internal/dev/advicetest"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -24,24 +27,47 @@ func TestAdviceOfEachCodeWorks(t *testing.T) {
 	fixture.SkipIfShort(t)
 	most := fixture.Seeds(t, 3)
 	tried := map[sanity.Code]uint64{}
-	for _, input := range sanity.ZooInputs() {
-		for _, code := range newTrial(t, input).worstCodes() {
-			if tried[code] == most {
-				continue
+	var carriedOut sync.Map // the codes whose first step wasn't skipped
+	t.Cleanup(func() {
+		for _, code := range advicetest.Codes(advicetest.Zoo) {
+			if _, done := carriedOut.Load(code); !done && !isFiltered() {
+				t.Errorf("%s: its first step wasn't carried out", code)
 			}
-			tried[code]++
-			for _, step := range stepsToTry(code) {
-				t.Run(fmt.Sprintf("%s/%s/%s", code, input.Name, step.Command), func(t *testing.T) {
-					t.Parallel()
-					newTrial(t, input).carryOut(code, finding.CallOf(step))
-				})
+		}
+	})
+	try := func(code sanity.Code, input sanity.ZooInput) {
+		tried[code]++
+		for i, step := range stepsToTry(code) {
+			t.Run(fmt.Sprintf("%s/%s/%s", code, input.Name, step.Command), func(t *testing.T) {
+				t.Parallel()
+				newTrial(t, input).carryOut(code, finding.CallOf(step))
+				if i == 0 {
+					carriedOut.Store(code, true)
+				}
+			})
+		}
+	}
+	anyInput := map[sanity.Code]sanity.ZooInput{}
+	for _, input := range sanity.ZooInputs() {
+		x := newTrial(t, input)
+		for _, f := range x.findings {
+			anyInput[f.Code] = input
+		}
+		for _, code := range x.worstCodes() {
+			if tried[code] < most {
+				try(code, input)
 			}
 		}
 	}
-	if len(tried) < len(finding.Codes)/2 {
-		t.Errorf("only %d codes were tried", len(tried))
+	for _, code := range advicetest.Codes(advicetest.Zoo) {
+		if input, exists := anyInput[code]; exists && tried[code] == 0 { // a worse finding always comes with it
+			try(code, input)
+		}
 	}
 }
+
+// isFiltered reports whether the flag -run selects subtests.
+func isFiltered() bool { return strings.Contains(flag.Lookup("test.run").Value.String(), "/") }
 
 // The copy that sanity-check and dump advise for a fault in a batch's content no longer has any such fault.
 func TestAdvisedCopyHasNoFaultInItsContent(t *testing.T) {
@@ -169,7 +195,11 @@ func (x *trial) carryOut(code sanity.Code, call *finding.Call) {
 	f := x.findings[slices.IndexFunc(x.findings, hasCode)]
 	explanation, _ := finding.Explain(code)
 	if beginsWithWords := explanation.Next[0].Command == ""; beginsWithWords && f.Severity == sanity.Info && hasFlag(call, "--only-damaged") {
-		x.Skip("the first step is to do nothing about a note")
+		// The first step is to do nothing about a note.
+		if exit, said := x.kafsck(append([]string{"sanity-check"}, x.paths...)...); exit != 0 {
+			x.Errorf("doing nothing leaves the check failing:\n%s", said)
+		}
+		return
 	}
 	out := filepath.Join(x.TempDir(), "out")
 	args := x.arguments(call, f, out)
@@ -188,11 +218,12 @@ func (x *trial) carryOut(code sanity.Code, call *finding.Call) {
 		require(exit == 0 && !slices.ContainsFunc(x.check(x.paths...), hasCode), "the finding remains")
 	default:
 		require(exit == 0 || exit == 3, "the command fails")
-		require(f.Severity == sanity.Info || shows(call, f, exit, said), "the output doesn't show the damage")
+		hasNothingToShow := f.Severity == sanity.Info && code != finding.TimestampUnit
+		require(hasNothingToShow || shows(call, f, exit, said), "the output doesn't show the damage")
 	}
 	if call.Subcommand == "repair" && f.Severity == sanity.Error {
 		exit, said = x.kafsck(append(args, "--apply", "--keep-in", out, "--format", "json")...)
-		decision := regexp.MustCompile(`"type":"repair-decision".*"path":"[^"]*` + regexp.QuoteMeta(filepath.Base(partitionOf(f))) + `"`)
+		decision := regexp.MustCompile(`"type":"repair-decision".*"path":"[^"]*` + regexp.QuoteMeta(filepath.Base(advicetest.DirOf(f))) + `"`)
 		needsDecision := exit == 3 && decision.MatchString(said)
 		require(needsDecision || !slices.ContainsFunc(x.check(x.paths...), hasCode), "the finding remains after --apply")
 	}
@@ -214,51 +245,28 @@ func shows(call *finding.Call, f *sanity.Finding, exit int, said string) bool {
 	case call.Subcommand == "version", f.Code == finding.PartitionDuplicate: // the copies may be equal
 		return said != ""
 	}
-	return exit == 3 || f.Severity == sanity.Warning && strings.Contains(said, filepath.Base(partitionOf(f)))
-}
-
-// partitionOf returns the directory that a finding is about, or that has its file.
-func partitionOf(f *sanity.Finding) string {
-	if _, isPartition := logdir.ParsePartitionDir(filepath.Base(f.File)); isPartition {
-		return f.File
-	}
-	if info, err := os.Stat(f.File); err == nil && info.IsDir() {
-		return f.File
-	}
-	return filepath.Dir(f.File)
+	return exit == 3 || f.Severity == sanity.Warning && strings.Contains(said, filepath.Base(advicetest.DirOf(f)))
 }
 
 var producerInMessage = regexp.MustCompile(`producer (\d+)`)
 
 // arguments fills in the placeholders of a command, as a user would.
 func (x *trial) arguments(call *finding.Call, f *sanity.Finding, out string) []string {
-	dir := partitionOf(f)
-	logDir := dir
-	if _, isPartition := logdir.ParsePartitionDir(filepath.Base(dir)); isPartition {
-		logDir = filepath.Dir(dir)
-	}
-	places := map[finding.Place]string{finding.TheFile: f.File, finding.TheDir: dir, finding.TheLogDir: logDir}
-	args := []string{call.Subcommand}
-	for _, arg := range call.Args {
-		word := arg.Text
+	return advicetest.Arguments(call, f, func(word string) string {
 		switch word {
 		case "OUT":
-			word = out
+			return out
 		case "OTHER-DIR":
-			word = x.otherReplica(dir)
+			return x.otherReplica(advicetest.DirOf(f))
 		case "OTHER-LOGDIR":
-			word = filepath.Dir(x.otherReplica(dir))
+			return filepath.Dir(x.otherReplica(advicetest.DirOf(f)))
 		case "BASE.log":
-			word = logdir.Sibling(filepath.Base(f.File), logdir.KindLog)
+			return logdir.Sibling(filepath.Base(f.File), logdir.KindLog)
 		case "ID":
-			word = producerInMessage.FindStringSubmatch(f.Message)[1]
+			return producerInMessage.FindStringSubmatch(f.Message)[1]
 		}
-		if arg.Place != finding.NoPlace {
-			word = filepath.Join(places[arg.Place], word)
-		}
-		args = append(args, word)
-	}
-	return args
+		return word
+	})
 }
 
 // otherReplica returns an intact copy of a partition, or its copy in another log dir of the input.

@@ -1,0 +1,270 @@
+package status_test
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kafsck/kafsck/cmd" //nolint:depguard // the advice is commands, and its fixtures are the scenes of this package
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/advicetest"
+	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// adviceTrial is a situation with a finding, and the first step of its advice that applies there.
+type adviceTrial struct {
+	situation func(*scene)
+	// step is the beginning of the step's command, or else of its text.
+	step string
+	// shows matches the output of a kafsck command.
+	shows string
+	// byHand carries out any other step, which must remove the finding.
+	byHand func(*scene)
+}
+
+// named returns the situation of starts with a name.
+func named(name string) func(*scene) {
+	for _, c := range starts {
+		if c.name == name {
+			return c.change
+		}
+	}
+	panic("no situation is called " + name)
+}
+
+var adviceTrials = map[finding.Code]adviceTrial{
+	finding.NodeIDMismatch:       {situation: named("another node id"), step: "kafsck dump LOGDIR/meta.properties", shows: `nodeId: 1\b`},
+	finding.ClusterIDMismatch:    {situation: named("another cluster id"), step: "kafsck dump LOGDIR/meta.properties", shows: otherID},
+	finding.QuorumMismatch:       {situation: named("another directory id of a voter"), step: "kafsck cluster LOGDIR", shows: `(?i)voter`},
+	finding.ReleaseMismatch:      {situation: named("downgrade with another feature"), step: "kafsck cluster LOGDIR", shows: `group.version\W+1\b`},
+	finding.MetadataLogMissing:   {situation: named("unknown role without metadata"), step: "kafsck status LOGDIR", shows: evidence.MetadataDir},
+	finding.RecordUndecodable:    {situation: named("commit cut short"), step: "kafsck dump --decode auto FILE", shows: `(?s)offset: 0 .*record-undecodable`},
+	finding.MetadataReference:    {situation: named("partition of no topic"), step: "kafsck dump --cluster-metadata-decoder FILE", shows: "PARTITION_RECORD"},
+	finding.StrayRecords:         {situation: named("all strays"), step: "kafsck rebuild-metadata LOGDIR", shows: `1 topic\b`},
+	finding.ReplicaIncomplete:    {situation: (*scene).withoutAReplica, step: "kafsck repair LOGDIR OTHER-LOGDIR", shows: `(?s)three-0.*--apply`},
+	finding.ReplicaDiverged:      {situation: (*scene).withDivergedMetadata, step: "kafsck compare DIR OTHER-DIR", shows: `diverge|differ`},
+	finding.CoordinatorFails:     {situation: (*scene).withMissedTombstones, step: "kafsck repair LOGDIR OTHER-LOGDIR", shows: "__consumer_offsets"},
+	finding.RecordsMissing:       {situation: (*scene).withAnEmptiedLog, step: "kafsck compare DIR OTHER-DIR", shows: "only-b: offsets 0 to"},
+	finding.RecordsUncertain:     {situation: (*scene).withALateCleanerOffset, step: "kafsck status --full LOGDIR OTHER-LOGDIR", shows: `start\?\s+yes`},
+	finding.BatchDecompressLimit: {situation: (*scene).withAHugeRecord, step: "kafsck dump --hex FILE", shows: `(?s)batch at 0,.*codec zstd`},
+	finding.FileUnread:           {situation: (*scene).withBackupOfALog, step: "kafsck sanity-check FILE", shows: "batch-crc-mismatch"},
+
+	finding.LogDirUnformatted: {situation: named("no meta.properties"), step: "if the log dir has partitions, restore meta.properties", byHand: func(s *scene) {
+		s.write("data/meta.properties", "version=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qk\n")
+	}},
+	finding.LogDirMissing: {situation: named("disk left out"), step: "mount the disk, let the broker's user write there, and list it in log.dirs", byHand: func(s *scene) {
+		s.config(combined, "d1", "d2")
+	}},
+	finding.LogDirsWrong: {situation: named("log.dirs too high"), step: "correct log.dirs", byHand: func(s *scene) {
+		s.config(combined, "data")
+	}},
+	finding.ModeMismatch: {situation: named("ZooKeeper under KRaft"), step: "go back to the old configuration", byHand: func(s *scene) {
+		s.config(zooKeeper, "data")
+	}},
+	finding.MetadataLogMisplaced: {situation: named("new disk first"), step: "set metadata.log.dir", byHand: func(s *scene) {
+		s.config(combined+"metadata.log.dir="+filepath.ToSlash(s.at("data")), "new", "data")
+	}},
+	finding.JournalReadOffset: {situation: named("Graylog has read past the end"), step: "mv FILE LOGDIR/read-offset.old", byHand: func(s *scene) {
+		s.rename("data/graylog2-committed-read-offset", "data/read-offset.old")
+	}},
+	finding.RemoteUnreachable: {situation: named("tiering off"), step: "if the setting is missing, restore", byHand: func(s *scene) {
+		s.config(combined+"remote.log.storage.system.enable=true", "d1")
+	}},
+	finding.RemoteIndexCached: {situation: named("damaged cache of remote indexes"), step: "stop the broker, and delete the files", byHand: func(s *scene) {
+		for _, file := range s.glob("b2/remote-log-index-cache/*") {
+			s.remove(file)
+		}
+	}},
+	finding.LogStartLeftBehind: {situation: named("moved without its log start"), step: "move the directory back", byHand: func(s *scene) {
+		s.rename("d1/erased-0", "d2/erased-0")
+	}},
+	finding.RetentionDue: {situation: (*scene).aMonthLater, step: "to keep the records, set log.retention.ms=-1", byHand: func(s *scene) {
+		s.config(combined+"log.retention.ms=-1", "data")
+	}},
+	finding.DirEmpty: {situation: (*scene).unmounted, step: "if the broker had data there, mount its disk", byHand: func(s *scene) {
+		s.remove("data")
+		s.rename("disk", "data")
+	}},
+	finding.IOError: {situation: (*scene).withoutPermission, step: "if permissions are missing", byHand: func(s *scene) {
+		s.must(os.Chmod(s.at("data/orders-0"+firstLog), 0o644)) // as for the broker's user
+	}},
+}
+
+func (s *scene) withoutAReplica() {
+	s.captured("kraft", "a/clean", "n1", "n2", "n3")
+	s.remove("n1/three-0")
+	for _, checkpoint := range s.glob("n1/*-offset-checkpoint") {
+		s.remove(checkpoint)
+	}
+}
+
+func (s *scene) withAnEmptiedLog() {
+	s.captured("kraft", "a/clean", "n1", "n2")
+	s.write("n1/three-0"+firstLog, "")
+}
+
+func (s *scene) withALateCleanerOffset() {
+	s.ofZooKeeper()
+	s.must(os.CopyFS(s.at("other"), os.DirFS(s.at("data"))))
+	s.editMeta("other", "broker.id=1", "broker.id=2")
+	s.paths = []string{"data", "other"}
+	for _, checkpoint := range s.glob("data/*-offset-checkpoint") { // they would show where the log ends
+		s.remove(checkpoint)
+	}
+	s.write("data/cleaner-offset-checkpoint", "0\n1\norders 0 1000\n")
+}
+
+func (s *scene) withAHugeRecord() {
+	const aboveLimit = 101 << 20
+	s.write("data/orders-0"+firstLog, string(batchtest.NewSegment(0, batchtest.Bomb(batchtest.Zstd, 0, aboveLimit)).Data))
+}
+
+func (s *scene) withDivergedMetadata() {
+	s.captured("kraft", "a/clean", "n1", "n2")
+	s.write("n2/"+evidence.MetadataDir+firstLog, s.read("n1/"+evidence.MetadataDir+firstLog))
+	s.appendNoOps("n1", 1_900_000_060_000, 2, 3, 1)
+	s.appendNoOps("n2", 1_900_000_000_000, 2)
+}
+
+func (s *scene) withMissedTombstones() {
+	s.root = aged.Copy{Life: "busy-kraft", Name: "23-read"}.Lay(s.T).Root
+	s.paths = s.glob("?/data*")
+}
+
+func (s *scene) withBackupOfALog() {
+	log := []byte(s.read("data/orders-0" + firstLog))
+	log[len(log)-1] ^= 1
+	s.write("data/orders-0"+firstLog+".orig", string(log))
+}
+
+func (s *scene) aMonthLater() { s.now = written.Add(30 * 24 * time.Hour) }
+
+func (s *scene) unmounted() {
+	s.rename("data", "disk")
+	s.must(os.Mkdir(s.at("data"), 0o755))
+}
+
+func (s *scene) withoutPermission() {
+	log := s.at("data/orders-0" + firstLog)
+	s.must(os.Chmod(log, 0))
+	if _, err := os.ReadFile(log); err == nil {
+		s.Skip("this user can read any file")
+	}
+}
+
+// The advice of kafsck explain works for the codes that need whole log dirs. A command must show the fault, and a step
+// that the operator takes by hand must remove the finding.
+func TestAdviceForWholeBrokersWorks(t *testing.T) {
+	fixture.SkipIfShort(t)
+	for _, code := range advicetest.Codes(advicetest.LogDirs) {
+		t.Run(string(code), func(t *testing.T) {
+			t.Parallel()
+			trial, exists := adviceTrials[code]
+			if !exists {
+				t.Fatal("its advice isn't tried")
+			}
+			step := firstAction(code)
+			if text := cmp.Or(step.Command, step.Do); !strings.HasPrefix(text, trial.step) {
+				t.Fatalf("the advice is now %q", text)
+			}
+			s := newScene(t)
+			trial.situation(s)
+			f := s.finding(code)
+			switch {
+			case f == nil:
+				t.Fatal("the situation doesn't have the finding")
+			case trial.byHand != nil:
+				trial.byHand(s)
+				if f := s.finding(code); f != nil {
+					t.Errorf("the finding remains: %v", f)
+				}
+			default:
+				s.requireOutput(finding.CallOf(step), f, trial.shows)
+			}
+		})
+	}
+}
+
+// firstAction returns the first step of a code's advice that does more than ask the operator to look at the hardware.
+func firstAction(code finding.Code) finding.Step {
+	explanation, _ := finding.Explain(code)
+	onlyLooks := regexp.MustCompile(`^check (the disk|that the right disk)`)
+	return explanation.Next[slices.IndexFunc(explanation.Next, func(s finding.Step) bool { return !onlyLooks.MatchString(s.Do) })]
+}
+
+func (s *scene) kafsck(args ...string) (exit int, said []byte) {
+	var out bytes.Buffer
+	exit = cmd.Run(s.Context(), args, cmd.Streams{Out: &out, Err: &out})
+	return exit, out.Bytes()
+}
+
+// finding returns the first finding with a code in the scene, or nil.
+func (s *scene) finding(code finding.Code) (first *finding.Finding) {
+	onlyInSanityCheck := []finding.Code{finding.DirEmpty, finding.FileUnread, finding.BatchDecompressLimit, finding.RecordsUncertain}
+	if slices.Contains(onlyInSanityCheck, code) {
+		_, said := s.kafsck("sanity-check", "--format", "json", s.at("data"))
+		for line := range bytes.Lines(said) {
+			var f struct{ Code, File string }
+			if json.Unmarshal(line, &f) == nil && f.Code == string(code) {
+				return new(finding.At(code, f.File))
+			}
+		}
+		return nil
+	}
+	keep := func(f *finding.Finding) error {
+		if f.Code == code && first == nil {
+			first = new(*f)
+		}
+		return nil
+	}
+	r, err := status.Read(s.Context(), s.open(), unasked, facts.Options{Depth: facts.Full, Now: s.now, Each: keep})
+	s.must(err)
+	for _, p := range r.Problems { // these include what a comparison of replicas shows
+		s.must(keep(p.Finding))
+	}
+	for i := range r.Unverified {
+		s.must(keep(&r.Unverified[i]))
+	}
+	if expiring, _ := r.Cautions(); expiring.Records > 0 {
+		s.must(keep(new(finding.At(finding.RetentionDue, s.at("data")))))
+	}
+	return first
+}
+
+// requireOutput runs a command of kafsck for a finding.
+func (s *scene) requireOutput(call *finding.Call, f *finding.Finding, pattern string) {
+	var others []string
+	for _, path := range s.paths {
+		if s.at(path) != advicetest.LogDirOf(f) {
+			others = append(others, s.at(path))
+		}
+	}
+	args := advicetest.Arguments(call, f, func(word string) string {
+		switch word {
+		case "OUT":
+			return filepath.Join(s.TempDir(), "out")
+		case "OTHER-DIR":
+			return filepath.Join(others[0], filepath.Base(advicetest.DirOf(f)))
+		}
+		return word
+	})
+	if i := slices.Index(args, "OTHER-LOGDIR"); i >= 0 {
+		args = slices.Replace(args, i, i+1, others...)
+	}
+	const usageError = 2
+	if exit, said := s.kafsck(args...); exit == usageError || !regexp.MustCompile(pattern).Match(said) {
+		s.Errorf("kafsck %s exits with %d, and doesn't show %q:\n%.3000s", args, exit, pattern, said)
+	}
+}
