@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -43,9 +44,25 @@ type entry struct {
 	text  []byte
 }
 
+// readers are reused, because a pasted message or a small file is far shorter than their buffer of mostText bytes.
+var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, mostText) }}
+
+// borrowReader returns a reader for r from the pool. The caller passes it to returnReader.
+func borrowReader(r io.Reader) *bufio.Reader {
+	in := readers.Get().(*bufio.Reader)
+	in.Reset(r)
+	return in
+}
+
+func returnReader(in *bufio.Reader) {
+	in.Reset(nil)
+	readers.Put(in)
+}
+
 // readEntries passes each entry to use, which must not keep it. It returns the number of lines.
 func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int64, err error) {
-	in := bufio.NewReaderSize(r, mostText)
+	in := borrowReader(r)
+	defer returnReader(in)
 	var e entry
 	skip := false // whether the next read returns the rest of a line that was too long
 	for ctx.Err() == nil {
@@ -79,8 +96,7 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 
 // withLineFeeds converts a text whose lines end in a bare CR, as some terminals and editors save it.
 // In a text that has line feeds, a CR belongs to its line.
-func withLineFeeds(r io.Reader) io.Reader {
-	in := bufio.NewReaderSize(r, mostText)
+func withLineFeeds(in *bufio.Reader) io.Reader {
 	head, _ := in.Peek(mostText) // the next read meets the error again
 	// A tool may have added a line feed at the very end.
 	head = bytes.TrimRight(head, "\r\n")

@@ -67,7 +67,9 @@ type history struct {
 // read adds the next file of a log.
 func (h *history) read(ctx context.Context, source string, r io.Reader) error {
 	h.source = source
-	lines, err := readEntries(ctx, io.TeeReader(withLineFeeds(r), &h.paste), h.add)
+	in := borrowReader(r)
+	defer returnReader(in)
+	lines, err := readEntries(ctx, io.TeeReader(withLineFeeds(in), &h.paste), h.add)
 	h.lines += lines
 	return err
 }
