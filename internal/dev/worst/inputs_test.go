@@ -34,8 +34,9 @@ var inputs = []input{
 		logs(t, dir, "large-0", log)
 	}},
 	{"32 partitions with batches of 40 MB", func(t *testing.T, dir string) {
+		log := batchtest.Bomb(batchtest.Gzip, 0, 40<<20).Encode()
 		for p := range 32 {
-			logs(t, dir, fmt.Sprintf("many-%d", p), batchtest.Bomb(batchtest.Gzip, 0, 40<<20).Encode())
+			logs(t, dir, fmt.Sprintf("many-%d", p), log)
 		}
 	}},
 	{"batches that unfold to a gigabyte", func(t *testing.T, dir string) {
