@@ -47,7 +47,9 @@ func (p *partitionCheck) checkRemoteOffsets() {
 		f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)
 		p.blameEpochs(&f)
 	case p.hasRemoteEpochAfter(entries[len(entries)-1].Epoch, bounds):
-		f.Offset = min(max(f.Offset, entries[len(entries)-1].StartOffset), f.LastOffset)
+		newest := entries[len(entries)-1]
+		end, _ := bounds.EndOfEpoch(newest.Epoch)
+		f.Offset = min(max(f.Offset, newest.StartOffset, end), f.LastOffset)
 		p.blameEpochs(&f)
 		f.Broker = "as the leader, the broker can't find the remote segments of later epochs"
 	default:

@@ -120,8 +120,8 @@ func (v statusView) notChecked() (sentences []string) {
 	othersUnseen := len(unseen) > 0 || isZooKeeperBroker
 	switch {
 	case v.RestingOnMarker > 0:
-		sentences = append(sentences, "Kafka will elect these replicas for "+text.Count(v.RestingOnMarker, "partition")+
-			"; if they come from a snapshot or a backup, first compare them with other copies (--from)")
+		sentences = append(sentences, "if these files come from a snapshot or a backup, first compare "+
+			text.Count(v.RestingOnMarker, "offline partition")+" with other copies (--from)")
 	case !othersUnseen, v.LeadersKnown, v.allNew():
 	case v.Clean:
 		sentences = append(sentences, "if these files come from a snapshot or a backup, check again with --leaders")

@@ -26,6 +26,19 @@ func (r Range) LastEpoch() (epoch int32, listed bool) {
 	return -1, false
 }
 
+// EndOfEpoch returns the first uploaded offset with a later leader epoch than this one, if the catalog lists any.
+func (r Range) EndOfEpoch(epoch int32) (offset int64, listed bool) {
+	for _, s := range r.Catalog.Segments {
+		for _, e := range s.Epochs {
+			if e.Epoch > epoch && (!listed || e.StartOffset < offset) {
+				offset = e.StartOffset
+				listed = true
+			}
+		}
+	}
+	return offset, listed
+}
+
 // WasDeletedBefore reports whether the catalog shows that the log start has advanced to an offset, although
 // LogStart is lower. Kafka has then deleted the remote segments before that offset.
 //

@@ -85,6 +85,14 @@ func TestLastEpoch(t *testing.T) {
 	}
 }
 
+func TestEndOfEpoch(t *testing.T) {
+	for epoch, want := range []int64{10, 19, 20, 0} {
+		if got, listed := twoUploads(nil).EndOfEpoch(int32(epoch)); got != want || listed != (want > 0) {
+			t.Errorf("epoch %d: %d, %v", epoch, got, listed)
+		}
+	}
+}
+
 func TestWasDeletedBefore(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Range)

@@ -19,6 +19,7 @@ type scene struct {
 	root       string // the directory of this stop
 	earlier    []string
 	partitions []partition
+	removed    int // numbers the places to which apply moves things
 }
 
 func newScene(t *testing.T, stop string) *scene {
@@ -33,9 +34,9 @@ func newScene(t *testing.T, stop string) *scene {
 // setback is one change to the disks of broker 2.
 type setback struct {
 	name string
-	// paths are removed, and then taken from the directory source if that isn't "" and has them. They are relative to it.
+	// paths are relative to the directory of a stop. They are removed, and then taken from source if that has them.
 	paths  []string
-	source string
+	source string // a directory of the archive, or ""
 }
 
 // apply makes the change, and returns the function that takes it back. Renaming is much faster than unpacking again.
@@ -47,8 +48,9 @@ func (s *scene) apply(b setback) (undo func()) {
 			moves = append(moves, [2]string{from, to})
 		}
 	}
-	for i, path := range b.paths {
-		move(filepath.Join(s.root, path), filepath.Join(s.archive, fmt.Sprint("removed", i)))
+	for _, path := range b.paths {
+		s.removed++
+		move(filepath.Join(s.root, path), filepath.Join(s.archive, fmt.Sprint("removed", s.removed)))
 		if b.source != "" {
 			move(filepath.Join(s.archive, b.source, path), filepath.Join(s.root, path))
 		}

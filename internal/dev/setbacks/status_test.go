@@ -83,30 +83,25 @@ func eachScene(t *testing.T, test func(*scene)) {
 	}
 }
 
-// A usual run tries every disk, partition and checkpoint and a sample of the segments, each with one of the inputs.
-// With KAFSCK_SEEDS, it tries all combinations.
+// A usual run gives each setback that loses a record to kafsck with one of the inputs. With KAFSCK_SEEDS, it tries
+// every setback with every input.
 func TestNoYesLosesARecord(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachScene(t, func(s *scene) {
 		random := rand.New(rand.NewPCG(1, 0))
-		segments := s.segmentSetbacks()
-		if !fixture.SeedsAreSet() {
-			random.Shuffle(len(segments), func(i, j int) { segments[i], segments[j] = segments[j], segments[i] })
-			segments = segments[:100]
-		}
-		setbacks := slices.Concat(s.largeSetbacks(), segments)
+		setbacks := slices.Concat(s.largeSetbacks(), s.segmentSetbacks())
 		harmful := 0
 		for _, b := range setbacks {
-			inputs := s.inputs()
-			if !fixture.SeedsAreSet() {
-				inputs = []input{inputs[random.IntN(len(inputs))]}
-			}
 			undo := s.apply(b)
 			loss := s.firstLoss()
 			if loss != "" {
 				harmful++
 			}
-			for _, in := range inputs {
-				if s.status(in).Start == "yes" && loss != "" {
+			inputs := s.inputs()
+			chosen := random.IntN(len(inputs))
+			for i, in := range inputs {
+				isTried := fixture.SeedsAreSet() || (loss != "" && i == chosen)
+				if isTried && s.status(in).Start == "yes" && loss != "" {
 					s.Errorf("%s, by %s: yes, but startup loses %s", b.name, in, loss)
 				}
 			}
@@ -161,7 +156,7 @@ func TestAllDisksFromASnapshot(t *testing.T) {
 			}
 			for _, in := range s.inputs() {
 				screen := s.run(append([]string{"status"}, s.arguments(in)...)...)
-				warns := bytes.Contains(screen, []byte("if they come from a snapshot"))
+				warns := bytes.Contains(screen, []byte("from a snapshot or a backup, first compare"))
 				mayPass := stop == firstStop && in != withDigest && warns
 				if s.status(in).Start == "yes" && !mayPass {
 					s.Errorf("from %s, by %s:\n%s", stop, in, screen)
@@ -206,5 +201,18 @@ func TestOldLeaderEpochsAreRepaired(t *testing.T) {
 	s.run(append([]string{"repair", "--apply", "--keep-in", filepath.Join(s.archive, "kept")}, s.arguments(byPaths)...)...)
 	if a, loss := s.status(byPaths), s.firstLoss(); a.Start != "yes" || loss != "" {
 		t.Errorf("%v, and the reference loses %q", a, loss)
+	}
+}
+
+// Without the uploads, the first local batch shows that the epochs are old.
+func TestOldLeaderEpochsWithoutUploads(t *testing.T) {
+	s := newScene(t, lastInSync)
+	s.apply(setback{paths: s.matching(brokerDir(2), "*", "__remote_log_metadata-*")})
+	if a := s.status(byPaths); a.Start != "yes" {
+		t.Fatalf("with the current epochs: %v", a)
+	}
+	s.apply(setback{paths: s.matching(brokerDir(2), "*", "pair-0", "leader-epoch-checkpoint"), source: follower})
+	if a := s.status(byPaths); !strings.Contains(a.Reason, "pair-0 lacks the leader epochs") {
+		t.Errorf("with old epochs: %v", a)
 	}
 }
