@@ -10,7 +10,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-var releases = []string{"e46bb6b", "f0e517f", "3ca243b", "9c9c0f39", "e53beb63"}
+var releases = []string{"e46bb6b", "f0e517f", "3ca243b", "9c9c0f39", "e53beb63", "2f845c6c"}
 
 func TestInterface(t *testing.T) {
 	EnterInputs(t)
