@@ -1,6 +1,8 @@
 package metadata
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -22,6 +24,26 @@ func TestSettingsAreKafkas(t *testing.T) {
 		got := settings(topic, 1)
 		if diff := cmp.Diff(result.Configs[cluster.Resource{Type: "topic", Name: topic}], got); diff != "" {
 			t.Errorf("%s (-Kafka +kafsck):\n%s", topic, diff)
+		}
+	}
+}
+
+func TestATieredTopicStaysTiered(t *testing.T) {
+	logDir := filepath.Join(fixture.Incident(t, "tiered"), "b2")
+	if err := os.RemoveAll(filepath.Join(logDir, Directory)); err != nil {
+		t.Fatal(err)
+	}
+	p, err := Rebuild(t.Context(), open(t, logDir), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := cluster.Read(t.Context(), open(t, p.Written()).Targets()[0], topiclog.All, func(f finding.Finding) { t.Errorf("%+v", f) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for topic, want := range map[string]string{"solo": "true", "__remote_log_metadata": ""} {
+		if got := result.Configs[cluster.Resource{Type: "topic", Name: topic}]["remote.storage.enable"]; got != want {
+			t.Errorf("%s has remote.storage.enable=%s", topic, got)
 		}
 	}
 }

@@ -38,6 +38,16 @@ func (f *topicOnDisk) records() (n int64) {
 	return n
 }
 
+// tiered reports whether any directory shows that the topic uses tiered storage.
+func (f *topicOnDisk) tiered() bool {
+	for _, replicas := range f.partitions {
+		if slices.ContainsFunc(replicas, func(r *Replica) bool { return r.Tiered }) {
+			return true
+		}
+	}
+	return false
+}
+
 // highest returns the largest partition number.
 func (f *topicOnDisk) highest() int32 { return slices.Max(slices.Collect(maps.Keys(f.partitions))) }
 
