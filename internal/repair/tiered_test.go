@@ -3,14 +3,18 @@ package repair
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/decision"
@@ -255,4 +259,85 @@ func TestTheDownloadForANewDiskNeedsNoFurtherQuestion(t *testing.T) {
 	s.leaders("Topic: t PartitionCount: 1 ReplicationFactor: 1 Configs: remote.storage.enable=true\n" +
 		"Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0 Elr: LastKnownElr:\n")
 	s.plan().offers(byHand, fromBackup+" --fill", giveUp)
+}
+
+// Each log has a transaction that begins in remote storage. If the repaired .txnindex lacked its first offset, consumers
+// would get the remote records of an aborted transaction.
+func TestATransactionThatBeganInRemoteStorageKeepsItsOutcome(t *testing.T) {
+	const localStart = 2
+	for _, picture := range []string{"aA|-b", "aA|+b", "aA|B-b", "aA|bB-", "aA|b-B+", "AB'|+'-b", "aA|b|B-c"} {
+		marker := int64(strings.IndexAny(strings.NewReplacer("|", "", "'", "").Replace(picture), "+-"))
+		uploaded := func(t *testing.T, replicas int) (s *scene, aborts string) {
+			s = kraft(t, slices.Repeat([]string{picture}, replicas)...).tiered()
+			for node := range replicas {
+				s.snapshots(node)
+			}
+			return s.remove("*/t-0/*00.*"), s.abortedTransactions(0)
+		}
+		t.Run(picture+" from another replica", func(t *testing.T) {
+			s, want := uploaded(t, 2)
+			s.remove("0/t-0").repair().is("write-log 0/t-0")
+			repairtest.Equal(t, "aborted", s.abortedTransactions(0), want)
+		})
+		t.Run(picture+" without its marker", func(t *testing.T) {
+			s, want := uploaded(t, 1)
+			for offset := int64(localStart); offset <= marker; offset++ {
+				s.zero(0, offset)
+			}
+			s.remove("0/t-0/*.txnindex").acceptLoss()
+			questions := s.plan().Decisions
+			repairtest.Equal(t, "the question", firstOf(t, questions).Kind, decision.Transaction)
+			for _, d := range questions {
+				words := strings.Fields(d.Choices[0].Line())
+				id, err := decision.ParseTransactionID(words[slices.Index(words, "--abort")+1])
+				s.Must(err)
+				if strings.Contains(want, fmt.Sprint(" from ", id.FirstOffset, ";")) {
+					s.options.Abort = append(s.options.Abort, id)
+				} else {
+					s.options.Commit = append(s.options.Commit, id)
+				}
+			}
+			repairtest.Equal(t, "open decisions", len(s.repair().Decisions), 0)
+			repairtest.Equal(t, "aborted", s.abortedTransactions(0), want)
+		})
+	}
+}
+
+// snapshots gives a replica the producer snapshots that a broker writes.
+func (s *scene) snapshots(node int) {
+	listing := storetest.Open(s.T, s.Replica(node)).Targets()[0].Partition
+	for _, segment := range listing.Segments[1:] {
+		before, err := logsegment.StateBefore(listing, segment.BaseOffset, 0, kafkaversion.Latest)
+		s.Must(err)
+		s.write(segmentFile(node, segment.BaseOffset, ".snapshot"), string(before.State.File()))
+	}
+}
+
+// abortedTransactions lists the entries of a replica's .txnindex files, without the offsets of their markers.
+func (s *scene) abortedTransactions(node int) (list string) {
+	files, err := filepath.Glob(filepath.Join(s.Replica(node), "*.txnindex"))
+	s.Must(err)
+	for _, file := range files {
+		for entry := range slices.Chunk(s.Read(file), indexfile.Txn.EntrySize()) {
+			e, _ := indexfile.ParseTxnEntry(entry)
+			list += fmt.Sprint("producer ", e.ProducerID, " from ", e.FirstOffset, ";")
+		}
+	}
+	return list
+}
+
+func TestWithoutASnapshotTheLossOfTheLocalLogWarnsOfOpenTransactions(t *testing.T) {
+	b := tieredBroker{t, fixture.Incident(t, "tiered")}
+	b.remove("b2/solo-0")
+	choices := b.repair(Options{}).OpenDecisions()[0].Choices
+	repairtest.Mentions(t, choices[0].Instruction, "download the partition's newest segment", true)
+	repairtest.Mentions(t, choices[1].Instruction, "if a transaction was open at offset 1440", true)
+}
+
+func TestARestoreFromADownloadReportsTheLostEnd(t *testing.T) {
+	b := tieredBroker{t, fixture.Incident(t, "tiered")}
+	b.remove("b2/solo-0", "b2/*-checkpoint")
+	b.download(".log", logdir.FileName(1260, logdir.KindLog))
+	losses := b.repair(Options{}).Losses
+	repairtest.Equal(t, "the loss", firstOf(t, losses).Span, offsets.Span{First: soloUploadsEnd, Last: -1})
 }

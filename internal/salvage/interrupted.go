@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -25,6 +26,7 @@ type stretch struct {
 	Transaction                        // the producer, the offsets and the number of records of these batches
 	last             recordbatch.Batch // the header of its last batch
 	coordinatorEpoch int32             // of the producer's marker before it
+	isRemote         bool              // its batches come before the local log
 	holes            []hole
 	holesBefore      int   // the number of earlier holes in the log
 	nextBatchOffset  int64 // of the same producer
@@ -62,8 +64,30 @@ type interruptions struct {
 	decoder           recordbatch.Decoder
 }
 
-func newInterruptions() *interruptions {
-	return &interruptions{open: map[int64]*interrupted{}, coordinatorEpochs: map[int64]int32{}}
+func newInterruptions(earlier Earlier) *interruptions {
+	n := &interruptions{open: map[int64]*interrupted{}, coordinatorEpochs: map[int64]int32{}}
+	for _, p := range earlier.Producers {
+		if p.CoordinatorEpoch > 0 {
+			n.coordinatorEpochs[p.ProducerID] = p.CoordinatorEpoch
+		}
+		if p.InTransaction() && p.HasBatch() {
+			n.open[p.ProducerID] = &interrupted{current: remoteStretch(&p)}
+		}
+	}
+	return n
+}
+
+// remoteStretch returns the part of a producer's open transaction that is in remote storage. A snapshot only has the last
+// batch of it, so the records of the other batches aren't counted.
+func remoteStretch(p *statefile.ProducerEntry) stretch {
+	return stretch{
+		Transaction: Transaction{ProducerID: p.ProducerID, FirstOffset: p.CurrentTxnFirstOffset, LastOffset: p.LastOffset, Records: int64(p.OffsetDelta) + 1},
+		last: recordbatch.Batch{
+			Magic: 2, ProducerEpoch: p.ProducerEpoch, BaseSequence: p.FirstSequence, LastOffsetDelta: p.OffsetDelta, MaxTimestamp: p.LastTimestamp,
+		},
+		coordinatorEpoch: max(p.CoordinatorEpoch, 0),
+		isRemote:         true,
+	}
 }
 
 // hole notes a lost range, if any transaction is open there.
@@ -149,9 +173,8 @@ func (t *interrupted) add(entry *intact.Entry, holes []hole) {
 		s.spansHoles = s.epochContinues && skippedSequences == lostOffsets
 	}
 	s := &t.current
-	if s.Records == 0 {
-		s.ProducerID = b.ProducerID
-		s.FirstOffset = entry.First
+	if s.Records == 0 || s.isRemote { // if possible, name a transaction by a batch that the operator can look at
+		*s = stretch{Transaction: Transaction{ProducerID: b.ProducerID, FirstOffset: entry.First}}
 	}
 	s.LastOffset = entry.Last
 	s.Records += entry.Records

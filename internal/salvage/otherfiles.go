@@ -44,7 +44,7 @@ func (r *run) writeEpochsAndTopicID() error {
 		// The topic's own broker deletes the remote segments whose epochs aren't in this file. For any other broker, which
 		// lacks the remote storage, these epochs would be evidence of lost records.
 		staysInTopic := r.job.Fit != nil && !r.resetsEpochs()
-		if remote := r.job.remoteRange(); remote.Tiered() && staysInTopic {
+		if remote := r.job.possibleRemoteRange(); remote.Tiered() && staysInTopic {
 			start = min(start, remote.LogStart)
 		}
 		entries := checkpointFor(sourceEpochs, copiedEpochs, start, r.writer.end)

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/align"
 )
 
@@ -22,6 +23,7 @@ type reporter struct {
 	summary Summary
 	// leftUnchecked means that a batch was left out because of kafsck's own limits, although it may be intact.
 	leftUnchecked bool
+	firstGap      *offsets.Span // nil if no offset is lost
 
 	// These events aren't reported yet, because the next batch may extend them.
 	openSalvaged *Salvaged
@@ -193,6 +195,9 @@ func (r *reporter) flushDecision() {
 func (r *reporter) gap(first, last int64) {
 	r.summary.Gaps++
 	r.summary.LostOffsets += last - first + 1
+	if r.firstGap == nil {
+		r.firstGap = &offsets.Span{First: first, Last: last}
+	}
 	r.flush() // what explains the gap comes first
 	r.say(&Gap{Type: "gap", Partition: r.name, FirstOffset: Offset(first), LastOffset: Offset(last)})
 }

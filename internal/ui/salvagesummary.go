@@ -180,6 +180,10 @@ func (v *SalvageView) caveats(s *salvage.Summary) {
 	if s.RemoteBelow >= 0 {
 		v.Fit("  %s, so the result lacks them", s.RemoteNote)
 	}
+	if s.HidesRemote {
+		v.Fit("  caution: remote storage may have the missing offsets, and consumers skip them as long as the broker keeps these segments. " +
+			"To restore them, download their segment, and use kafsck repair --from")
+	}
 	// Undecided counts the records of all transactions without a marker. Those without an assumed outcome stay open.
 	if open := s.Undecided - s.Assumed; open > 0 {
 		v.Fit("  transactions that are still open hold %s; to list them, run %s", text.Count(open, "record"),

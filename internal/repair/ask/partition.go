@@ -66,7 +66,7 @@ const lastResort = "only if no other replica or backup has the records, accept t
 func (q Partition) fromBackup() advice.Step {
 	reason := "if you have a backup, restore the records from it, which loses nothing"
 	flags := advice.Run("--from").With(advice.Placeholder("BACKUP"))
-	if remote := q.remote(); remote.AtStake() != nil {
+	if remote := q.remote(); remote.AtStake() != nil || remote.MayMissMarkers() {
 		reason = download(remote, q.Seen.Name.String())
 		if fill := fillFlags(q.Seen.Local()...); fill != nil {
 			reason += ". With --fill, you confirm that the disk is new"

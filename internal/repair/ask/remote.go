@@ -24,10 +24,11 @@ func (q Partition) RemoteStorage(r *survey.Replica, lost offsets.Spans) *decisio
 		Advice:      remoteFirst,
 		Choices:     []advice.Step{q.fromBackup(), q.acceptLoss("only if remote storage doesn't have the records, or nobody needs them, accept their loss")},
 	}
-	switch {
-	case lost != nil && remote.Listed(remote.AtStake()):
+	// Only offsets that are known to be lost can be in remote storage, and not those after a download.
+	switch hasKnownLoss := offsets.Union(lost...) != nil; {
+	case hasKnownLoss && remote.Listed(remote.AtStake()):
 		d.Situation = fmt.Sprintf("no replica has %s, but the topic is tiered, and remote storage has %s", lost, remoteText(remote.AtStake()))
-	case lost != nil:
+	case hasKnownLoss:
 		d.Situation = fmt.Sprintf("no replica has %s, but the topic is tiered, and their segment may be in remote storage", lost)
 	default:
 		d.Situation = "the topic is tiered, and the repaired log would lack the leader epochs by which the broker finds " + remoteText(remote.Orphans) + " in remote storage"
@@ -62,6 +63,10 @@ const remoteFirst = "look in remote storage first"
 // download says how to turn the remote segments that are at stake into a backup.
 func download(remote tiered.Remote, partition string) string {
 	into := " from remote storage to BACKUP/" + partition
+	if remote.AtStake() == nil {
+		return "if you have a backup, restore the records from it. Otherwise, if the topic has transactions, download the partition's newest segment" +
+			into + ", and name its log after the base offset as a broker does. It shows which transactions have lost their markers"
+	}
 	if remote.Orphans == nil {
 		return "download the segments with " + remote.Hidden.String() + into + ", name each log after its base offset as a broker does, and restore the records from them"
 	}
@@ -77,6 +82,8 @@ func (q Partition) remoteCaution() string {
 		return ". Caution: Kafka then deletes " + remoteText(remote.Orphans) + " from remote storage"
 	case remote.Hidden != nil:
 		return ". Caution: consumers then skip " + remoteText(remote.Hidden) + " even if remote storage has them, as long as the broker keeps the repaired segment"
+	case remote.MayMissMarkers():
+		return fmt.Sprintf(". Caution: if a transaction was open at offset %d, its records in remote storage then count as committed", remote.Begin)
 	case remote.IfTiered != nil:
 		return ". Caution: this broker uses tiered storage. If the topic does too, consumers then lose " + remoteText(remote.IfTiered) +
 			" even if remote storage has them. The complete output of kafka-topics.sh --describe, given with --leaders, shows whether it does"

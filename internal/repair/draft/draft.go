@@ -224,6 +224,12 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 			err = cmp.Or(err, d.remove(e.Name))
 		}
 	}
+	// The snapshot at the beginning of a tiered log can't be rebuilt, and the other derived files depend on it.
+	if earlier := r.Log.Earlier(); earlier.Known() {
+		name := logdir.FileName(earlier.Offset, logdir.KindProducerSnapshot)
+		stale = slices.DeleteFunc(stale, func(other string) bool { return other == name })
+		err = cmp.Or(err, d.write(name, statefile.AppendProducerSnapshot(nil, earlier.Producers)))
+	}
 	return stale, err
 }
 

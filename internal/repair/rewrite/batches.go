@@ -138,7 +138,7 @@ func (l *Log) FindMarkers(ctx context.Context, s *store.Store, choose func(salva
 			witnesses = append(witnesses, files)
 		}
 	}
-	sources := salvage.Sources{Replicas: witnesses, Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
+	sources := salvage.Sources{Replicas: witnesses, Earlier: l.Earlier(), Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
 	targetBatches := l.splice(ctx, l.Target.Pieces)
 	l.Markers, l.Undecided, err = salvage.LostMarkers(ctx, targetBatches, lost, sources)
 	return err

@@ -86,6 +86,9 @@ func (l *Log) Source() *verdict.Copy {
 	return nil
 }
 
+// Earlier returns the state of the producers where the new log continues the records in remote storage.
+func (l *Log) Earlier() salvage.Earlier { return l.Terms.Remote.Earlier(l.Target.Start()) }
+
 // Holes returns the ranges of offsets that no copy supplies.
 func (l *Log) Holes() []offsets.Span { return holes(l.Target.Pieces) }
 

@@ -69,15 +69,12 @@ func couldBeTiered(r *survey.Replica) bool {
 	return !topics.IsInternal(r.Topic) && !isCompacted && usesTiering(&r.LogDir.Evidence.Broker)
 }
 
-// usesTiering reports whether the configuration or the files of a broker show tiered storage. Such a broker creates
-// remote-log-index-cache at every startup, but only in the first of its log dirs.
+// usesTiering reports whether the configuration or the files of a broker show tiered storage.
 func usesTiering(b *evidence.Broker) bool {
 	listsUploads := func(ref logdir.PartitionRef) bool { return ref.ParsedName.Topic == topics.RemoteLogMetadata.String() }
-	showsTiering := func(d *logdir.Dir) bool {
-		return d.RemoteIndexCache != nil || slices.ContainsFunc(d.Partitions, listsUploads)
-	}
+	hasUploadsTopic := func(d *logdir.Dir) bool { return slices.ContainsFunc(d.Partitions, listsUploads) }
 	isConfigured := b.Config != nil && b.Config.EnablesTiering()
-	return isConfigured || slices.ContainsFunc(b.Dirs, showsTiering)
+	return isConfigured || b.HasIndexCache() || slices.ContainsFunc(b.Dirs, hasUploadsTopic)
 }
 
 // lostSignsOfTiering reports whether a replica has lost both files that would show remote offsets.
