@@ -9,10 +9,8 @@ import (
 )
 
 // The caller reads a segment's log and describes each batch as a Batch, and finally the whole log as an End. This
-// package compares the entries of the .index, .timeindex and .txnindex with those descriptions. Many fields say
-// how far the log itself can be trusted, so that damage or compaction isn't blamed on an index. A wrapper is a
-// compressed message of format v0 or v1, whose header only has its last offset. A marker is the control batch that
-// ends a transaction.
+// package compares the entries of the .index, .timeindex and .txnindex with those descriptions. Many fields say how far
+// the log itself can be trusted, so that damage or compaction isn't blamed on an index.
 
 // Batch is what the checks need to know about a batch of the log.
 type Batch struct {
@@ -28,8 +26,8 @@ type Batch struct {
 	Abort                   *Abort // nil unless the batch is an abort marker
 	Transactional           bool   // it has the records of a transaction, and is no marker
 	ProducerID              int64
-	// NewLeader means that another leader than that of the previous batch may have written it. A follower may then
-	// have truncated its log here.
+	// NewLeader means that the leader may have changed since the previous batch. A follower may then have truncated its
+	// log here.
 	NewLeader bool
 }
 

@@ -11,9 +11,6 @@ import (
 // never compares it with the log. It chooses the segment for a lookup by time with that value,
 // and retention deletes the segment by it. So a file that was cut, emptied or deleted has only
 // right entries, and still changes the broker's answers.
-//
-// Times compares a .timeindex with its log, and Offsets does the same for an .index. Both are given every
-// batch, and then their End method is called. An entry is "right" if it agrees with the log.
 
 // MissingTimesSeverity returns the severity for a segment of format v2 that has timestamps, but
 // no .timeindex. A broker replaces that file by an empty one, unless the .index is missing too:
@@ -43,8 +40,7 @@ func lastTimeSeverity(use Use, indexedLater, looksClosed bool) finding.Severity 
 	return finding.Info
 }
 
-// lacksLastTime reports after End whether the only fault of the file is that it ends too early. x.largest is the
-// largest timestamp in the log, and x.Last() the timestamp of the last right entry, or −1.
+// lacksLastTime reports after End whether the only fault of the file is that it ends too early.
 func (x *Times) lacksLastTime() bool {
 	count := x.Count()
 	// A file is Preallocated if it ends in zeros, and Remainder counts the bytes of an incomplete last entry.

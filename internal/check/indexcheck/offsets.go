@@ -9,18 +9,14 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file checks that each entry of an .index points at the batch with its offset. A slot is the number of an
-// entry in the file, and x.states has the result for each slot. For example, if the batch with the offsets 10-14 is
-// at position 500, and the batch 15-19 follows it:
+// This file checks that each entry of an .index points at the batch with its offset. For example, if the batch with the
+// offsets 10-14 is at position 500, and the batch 15-19 follows it:
 //
 //	offset  position  state
 //	10, 14  500       right
 //	19      500       rightLater: valid too, because Kafka 2.0 to 4.0.0 index an append of several batches this way
 //	9, 12   500       mismatch
 //	14      510       insideBatch
-//
-// An entry is unchecked, and isn't reported, if the log is damaged or inconsistent there, so that the index can't be
-// blamed. An entry with a fault is called wrong. The method why, at the end of the file, describes each fault.
 
 // leastDistance is the smallest distance between entries that EntryRequired assumes. It doesn't use the
 // topic's index.interval.bytes, which may have changed since the entries were written.
@@ -101,7 +97,6 @@ func (x *Offsets) Batch(b *Batch) {
 	if len(x.waiting) > 0 {
 		x.resolve(b)
 	}
-	// nextSlot returns the next slot in the order of positions, and x.next++ consumes it.
 	for slot, ok := x.nextSlot(); ok && int64(x.entries[slot].position) <= b.Position; slot, ok = x.nextSlot() {
 		x.next++
 		x.states[slot] = x.checkEntry(&x.entries[slot], int32(slot), b)
@@ -143,8 +138,7 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	case int64(e.position) < b.Position:
 		return insideBatch
 	}
-	// The entry points at b. mayBeIndexedAs accepts b's first and last offset, and any between if b is compacted or
-	// an undecoded v0 or v1 wrapper.
+	// The entry points at b.
 	switch {
 	// The fault may be in b's header, so the entry isn't blamed.
 	case b.Suspect, b.Unreliable && !b.mayBeIndexedAs(offset):
@@ -209,9 +203,7 @@ func (x *Offsets) Damage(from, to int64) {
 	x.size = 0 // the size of a damaged batch is unknown
 }
 
-// End checks the remaining entries, and compares the entries with each other. end describes the whole log. Its
-// Size is negative if there is no .log, Damaged means that its last offset is unknown, and Displaced that some
-// of its bytes are damaged or out of order.
+// End checks the remaining entries, and compares the entries with each other. end describes the whole log.
 func (x *Offsets) End(end *End) []finding.Finding {
 	x.logEnd = *end
 	for _, slot := range x.waiting {

@@ -13,9 +13,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
-// Logs finds the partitions of some of Kafka's internal topics, such as __consumer_offsets, in the targets, which are
-// the files, partitions and log dirs that the user gave. It returns one Log for each partition, whose Source has the
-// files of the replica that is furthest ahead. A log dir may lack these topics, as long as another target has one.
+// Logs finds the partitions of some of Kafka's internal topics, such as __consumer_offsets, in the targets. It returns
+// one Log for each partition, whose Source has the files of the replica that is furthest ahead. A log dir may lack
+// these topics, as long as another target has one.
 func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic) ([]Log, error) {
 	if err := checkSameCluster(targets); err != nil {
 		return nil, err
@@ -95,7 +95,6 @@ func EndOf(ctx context.Context, p *logdir.Partition) End {
 		end.Offset, err = logcheck.End(ctx, v)
 		return err
 	}
-	// Unread returns the errors of unreadable files, and View keeps the files open while the function runs.
 	if p.Unread() != nil || p.View(ctx, readEndOffset) != nil {
 		return End{-1, -1}
 	}
