@@ -32,14 +32,18 @@ func TestLogStartLeftBehind(t *testing.T) {
 			s.incident("jbod", "d1", "d2")
 			s.rename("d2/erased-0", "d1/erased-0")
 			c.change(s)
-			found := false
-			_, err := sanity.CheckStore(t.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {
-				found = found || f.Code == finding.LogStartLeftBehind
-				return nil
-			})
-			if s.must(err); found != c.want {
+			if found := s.findsLogStartLeftBehind(); found != c.want {
 				t.Errorf("found: %v", found)
 			}
 		})
 	}
+}
+
+func (s *scene) findsLogStartLeftBehind() (found bool) {
+	_, err := sanity.CheckStore(s.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {
+		found = found || f.Code == finding.LogStartLeftBehind
+		return nil
+	})
+	s.must(err)
+	return found
 }

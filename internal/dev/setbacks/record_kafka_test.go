@@ -4,7 +4,6 @@ package setbacks
 
 import (
 	"flag"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -132,7 +131,7 @@ func (r *recorder) copyCluster(stop string) {
 	describe := exec.Command(filepath.Join(r.tools, "kafka-topics.sh"), "--bootstrap-server", r.cluster.Address(), "--describe")
 	leaders, err := describe.Output()
 	if err != nil {
-		r.Fatal(fmt.Errorf("kafka-topics.sh: %w", err))
+		r.Fatal("kafka-topics.sh: ", err)
 	}
 	must(r.T, os.WriteFile(filepath.Join(to, leadersFile), leaders, 0o644))
 }
