@@ -108,6 +108,8 @@ func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.L
 	}
 	for _, arg := range call.Args {
 		switch {
+		// The explanation covers every finding with its code, but only some checksum mismatches need decoding.
+		case call.Subcommand == "salvage" && arg.Text == "--decode" && !f.SpoilsContent():
 		case arg.Place != finding.NoPlace:
 			command = command.Paths(filepath.Join(places[arg.Place], arg.Text))
 		case advice.IsPlaceholder(arg.Text):
