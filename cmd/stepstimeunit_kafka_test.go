@@ -35,7 +35,7 @@ func timeUnitTrial(t *testing.T, k *oracle.Client, _ string) {
 		{name: "seconds-kept", timestamp: now.Unix(), config: map[string]string{"retention.ms": "-1"}, noted: true},
 		{name: "micros", timestamp: now.UnixMicro(), config: map[string]string{"retention.ms": "1"}, noted: true},
 		{name: "micros-by-size", timestamp: now.UnixMicro(), config: map[string]string{"retention.bytes": "1"}, deleted: true, noted: true},
-		{name: "micros-by-hand", timestamp: now.UnixMicro(), deleted: true},
+		{name: "micros-by-hand", timestamp: now.UnixMicro(), deleted: true, noted: true}, // the active segment stays
 		{name: "seconds", timestamp: now.Unix(), deleted: true},
 	}
 	logDir := filepath.Join(t.TempDir(), "data")

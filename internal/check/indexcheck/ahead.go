@@ -130,6 +130,19 @@ func (b *Barrier) hiding(first int64) finding.Finding {
 	return f
 }
 
+// firstRecord returns the lowest offset at which the log may still have a record of the entry's transaction.
+func (e *txnEntry) firstRecord() int64 {
+	switch m := e.marker; {
+	case m == nil:
+		return e.FirstOffset
+	case m.Emptied && m.Known:
+		return math.MaxInt64
+	case m.Known:
+		return max(e.FirstOffset, m.FirstOffset)
+	}
+	return e.FirstOffset
+}
+
 // hiddenAborts reports the first entry of the file that hides a later one, and x.Barrier if it hides any. It then
 // leaves in x.Barrier the entry that may still hide one of a later segment.
 func (x *Txns) hiddenAborts(end *End) (all []finding.Finding) {
@@ -152,7 +165,7 @@ func (x *Txns) hiddenAborts(end *End) (all []finding.Finding) {
 				farthest = b
 			}
 		}
-		earliest = min(earliest, e.FirstOffset)
+		earliest = min(earliest, e.firstRecord())
 	}
 	if all != nil {
 		farthest = nil // one finding is enough for this file

@@ -201,10 +201,12 @@ func TestStableOffsetAheadOfItsMarker(t *testing.T) {
 
 func TestEntryThatHidesALaterAbort(t *testing.T) {
 	log := []Batch{abortAt(20, Abort{FirstOffset: -1}), abortAt(30, Abort{FirstOffset: -1})}
+	emptied := []Batch{log[0], abortAt(30, Abort{FirstOffset: -1, Emptied: true, Known: true})}
 	damaged := End{Damaged: true, Next: 40}
 	runTxnRows(t, []txnRow{
 		{"it begins below the stable offset", aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}, log, damaged, "? ok", "warning|offsets 24-24"},
 		{"it begins at the stable offset", aborts{{1, 15, 20, 25}, {1, 25, 30, 31}}, log, damaged, "? ok", "!warning"},
+		{"the cleaner has removed its records", aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}, emptied, damaged, "? ok", "!warning"},
 		{"the later entry is wrong", aborts{{1, 15, 20, 25}, {2, 24, 30, 31}}, log, damaged, "? mismatch", "!warning"},
 		{"the marker is gone", aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}, nil, damaged, "? ?", "!warning"},
 	})
