@@ -319,7 +319,7 @@ func TestWhatACopyProvesDecidesTheExitCode(t *testing.T) {
 func TestAdviceForASingleBadBatch(t *testing.T) {
 	log := contentOf(t, filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed/many-0"), "00000000000000000450.log"))
 	const batchSize, inLength, inChecksum = 1960, 11, 18
-	for position, want := range map[int]string{inLength: "header is wrong", inChecksum: "has no intact batch to save"} {
+	for position, want := range map[int]string{inLength: "batch-bad-size", inChecksum: "has no intact batch to save"} {
 		batch := slices.Clone(log[:batchSize])
 		batch[position] += 12
 		file := filepath.Join(t.TempDir(), "batch.bin")

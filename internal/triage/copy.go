@@ -54,15 +54,6 @@ func IncompleteCopy(log string) advice.Step {
 	return step
 }
 
-// forTornEnd is IncompleteCopy for a finding. If the file has no complete batch, it may be one that a client has built.
-func forTornEnd(torn *finding.Finding) advice.Step {
-	step := IncompleteCopy(torn.File)
-	if torn.Position == 0 {
-		step.Why += ". If the file is complete, the length in the batch's header is wrong"
-	}
-	return step
-}
-
 // forPossiblePreallocation returns the step if the only errors are zeros at the end of copied logs, which dump and
 // lookup can't tell from lost records. Otherwise it returns the zero Step.
 func forPossiblePreallocation(s *store.Store, errs []*finding.Finding) advice.Step {
@@ -78,9 +69,9 @@ func forPossiblePreallocation(s *store.Store, errs []*finding.Finding) advice.St
 	return step
 }
 
-// forIncompleteCopy is forTornEnd for torn, the worst of errs. It also says how to save the intact batches.
+// forIncompleteCopy is IncompleteCopy for torn, the worst of errs. It also says how to save the intact batches.
 func forIncompleteCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, torn *finding.Finding) advice.Step {
-	step := forTornEnd(torn)
+	step := IncompleteCopy(torn.File)
 	if s.FS().InArchive(torn.File) || hasNoIntactBatch(torn) {
 		return step
 	}
@@ -117,7 +108,7 @@ func ForArchivedCopy(s *store.Store, all []*finding.Finding) advice.Step {
 		return advice.Step{}
 	}
 	if torn := TornEndOfCopy(s, errs, worst); torn != nil {
-		return forTornEnd(torn)
+		return IncompleteCopy(torn.File)
 	}
 	if step := forPossiblePreallocation(s, errs); !step.IsZero() {
 		return step
