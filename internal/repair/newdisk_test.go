@@ -118,3 +118,11 @@ func TestALogDirThatIsOneLevelOffIsNoNewDisk(t *testing.T) {
 		repairtest.Equal(t, name, fmt.Sprint(codes), "[log-dirs-wrong]")
 	}
 }
+
+func TestOneNewDiskOfSeveralMayNeedASecondStartup(t *testing.T) {
+	s := kraft(t, "ab", "ab").newDisk(0).fill(0)
+	repairtest.Equal(t, "the only disk", s.plans("write-log 0/t-0").MayNeedSecondStartup(), false)
+	s.write("other/meta.properties", s.content("0/meta.properties")).write("other"+recoveryPoints, "0\n0\n")
+	s.paths = append(s.paths, s.at("other"))
+	repairtest.Equal(t, "one of two", s.plan().MayNeedSecondStartup(), true)
+}

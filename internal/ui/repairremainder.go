@@ -10,9 +10,16 @@ import (
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
-// repairRemainder prints what kafsck repair leaves to replication: the partitions that each log dir's broker must
-// fetch from their leaders after startup, and whether the disk has room for them.
+// repairRemainder prints what kafsck repair leaves to the running cluster: open transactions, the elections on a new disk,
+// and the partitions that each log dir's broker must fetch from their leaders, with the room that they need.
 func (p *Printer) repairRemainder(plan *repair.Plan) {
+	if step := plan.EndOpenTransactions(); step.Commands != nil {
+		p.heading(paint.Yellow, "caution", "a transaction that is open at the end of a download would get the outcome of its producer's next one")
+		p.choice("  - ", step)
+	}
+	if plan.MayNeedSecondStartup() {
+		p.heading(paint.Yellow, "after startup", "if partitions on the new disk get no leader, restart the broker once more")
+	}
 	if plan.Refetches == nil {
 		return
 	}
