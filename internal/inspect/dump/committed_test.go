@@ -156,6 +156,15 @@ func TestCommittedHasOneRule(t *testing.T) {
 					t.Errorf("%v is wrong about %d", got, offset)
 				}
 			}
+			// With this checkpoint, a missing first segment may be in remote storage.
+			if len(logs) > 0 && filepath.Base(logs[0]) != batchtest.FileName(0, ".log") {
+				if err := os.WriteFile(filepath.Join(filepath.Dir(dir), "log-start-offset-checkpoint"), []byte("0\n1\nt 0 0\n"), 0o644); err != nil {
+					t.Fatal(err)
+				}
+				if dumped, salvaged := committedBy(t, dir); !slices.Equal(dumped, salvaged) {
+					t.Errorf("if the topic may be tiered, dump gives %v, salvage %v", dumped, salvaged)
+				}
+			}
 		})
 	}
 }
