@@ -123,7 +123,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	// The message about Graylog's read offset only has two offsets, so add their effect (Finding.Broker).
 	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "":
 		return p.Finding.Message + ". " + p.Finding.Broker, true
-	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
+	case p.OfBroker() && !p.Harmless, p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true
 	case p.Code == finding.OwnerMismatch:
 		return p.Finding.Message, p.FailsStartup

@@ -107,6 +107,7 @@ func (c *Cluster) checkBrokersHaveAllPartitions() {
 		isFirstOfBroker := c.disksOf(d)[0] == d
 		if isFirstOfBroker && d.Census != facts.OnlyChosen && d.Stopped() {
 			counter.checkBrokerPartitions(d)
+			counter.excuseRemovedDisk(d)
 		}
 	}
 }

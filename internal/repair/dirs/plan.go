@@ -66,7 +66,8 @@ func Plan(d *facts.LogDir, in Inputs) Result {
 // broker that the given files can neither confirm nor rule out.
 func Faults(report *facts.Report, d *facts.LogDir) (faults []*finding.Finding) {
 	for _, p := range report.Problems {
-		if p.LogDir == d && p.Replica == nil {
+		isFetchedAgain := p.Code == finding.LogDirMissing && p.Harmless
+		if p.LogDir == d && p.Replica == nil && !isFetchedAgain {
 			f := *p.Finding
 			f.Severity = p.Severity
 			faults = append(faults, &f)
