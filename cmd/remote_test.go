@@ -278,3 +278,15 @@ func TestRemoteSegmentsHaveTheirOwnConsequences(t *testing.T) {
 		}
 	}
 }
+
+// Consumers stop at a remote segment without its index. But people often download only the logs.
+func TestAMissingRemoteIndexIsAnError(t *testing.T) {
+	for _, extension := range []string{".index", ".timeindex"} {
+		folder := storedLedger(t)
+		removeAll(t, objectOf(t, folder, 184, extension))
+		expectOutput(t, 3, `error (time)?index-missing`, "sanity-check", folder)
+
+		removeAll(t, matching(t, filepath.Join(folder, "*index"))...)
+		expectOutput(t, 0, `healthy`, "sanity-check", folder)
+	}
+}

@@ -26,7 +26,7 @@ func remoteConsequence(code Code) string {
 		return "no broker rebuilds a remote index, and fetches from this segment may fail"
 	case TimeIndexMissing, TimeIndexSize, TimeIndexStaleTail, TimeIndexPreallocated, TimeIndexLastEntryMissing:
 		return "no broker rebuilds a remote index, and lookups by time in this segment may fail or miss records"
-	case TxnIndexSize, TxnIndexVersion, TxnIndexNotIncreasing, TxnIndexMismatch:
+	case TxnIndexSize, TxnIndexVersion, TxnIndexNotIncreasing, TxnIndexMismatch, TxnIndexEntryMissing:
 		return "read_committed consumers may stop, get records of aborted transactions, or miss committed ones"
 	case SnapshotCRCMismatch, SnapshotVersion, SnapshotSize, SnapshotMismatch:
 		return "a new replica whose local log begins after this segment may get a wrong producer state"
