@@ -244,6 +244,11 @@ func (a *adviser) adviseBlocked(problem *Remedy, p *planned.Partition, r *planne
 	if len(p.Pending.Fetch) > 0 {
 		problem.Holder = p.Pending.Fetch[0].Node
 	}
+	// The records that remote storage has are missing from the disk, but aren't lost.
+	onlyLocalLoss := problem.Tiered && p.Pending.Kind == decision.Lost && p.Pending.RecordsAtStake > 0
+	if problem.Code == finding.RecordsMissing && onlyLocalLoss {
+		problem.Records = min(problem.Records, p.Pending.RecordsAtStake)
+	}
 	if problem.Code != finding.RecordsMissing || r.Log == nil || r.Log.Target.Restored == nil {
 		return
 	}

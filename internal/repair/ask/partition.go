@@ -49,8 +49,12 @@ func (q Partition) recommendLoss(d *decision.Decision, reason string) {
 	// Without a recommendation, the partition is also left out of the command that answers for many partitions.
 	if remote := q.remote(); remote.NeedsConsent() {
 		d.Choices = append(d.Choices, q.acceptLoss(reason))
-		d.Advice = remoteFirst
-		if !remote.Tiered() {
+		switch {
+		case remote.ListsUploads:
+			d.Advice = "look for a backup first"
+		case remote.Tiered():
+			d.Advice = remoteFirst
+		default:
 			d.Advice = "first find out whether the topic is tiered"
 		}
 		return

@@ -78,6 +78,9 @@ func download(remote tiered.Remote, partition string) string {
 // or "".
 func (q Partition) remoteCaution() string {
 	switch remote := q.remote(); {
+	case remote.ListsUploads:
+		return ". Caution: these records tell the brokers which segments are in remote storage. Consumers can't read a segment " +
+			"whose record is lost, although remote storage still has it"
 	case remote.Orphans != nil:
 		return ". Caution: Kafka then deletes " + remoteText(remote.Orphans) + " from remote storage"
 	case remote.Hidden != nil:

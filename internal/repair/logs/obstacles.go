@@ -90,7 +90,7 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 	case pl.terms.Remote.AtStake() != nil:
 		return pl.ask.RemoteStorage(first.Replica, lost)
 	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
-	// fixes nothing else, if records are gone without such bytes, as in a deleted segment, or if the topic may be tiered.
+	// fixes nothing else, if records are gone without such bytes, as in a deleted segment, or if it may cost remote records.
 	case !fixesMore, leftNoBytes, pl.terms.Remote.NeedsConsent():
 		return pl.ask.LostRecords(first, lost)
 	}

@@ -49,6 +49,18 @@ func (a Adviser) ForReplica(p *survey.Partition, r *survey.Replica, handled plan
 	return decisions
 }
 
+// isBetweenRemoteSegments reports whether missing records are followed by remote ones. No change to the local log can
+// close such a gap.
+func isBetweenRemoteSegments(f *finding.Finding, r *survey.Replica) bool {
+	return r.Config.RemoteStorage.Value && !r.DirectoryMissing() && f.LastOffset+1 < r.Listing.FirstBase()
+}
+
+func adviseRemoteGap(d *decision.Decision, f *finding.Finding) {
+	d.Recommended.More = append(d.Recommended.More, advice.Do(fmt.Sprintf(
+		"kafsck can't close a gap between remote segments. If no copy has the records, and kafsck status reports nothing else, start the broker. "+
+			"A consumer that reaches offset %d is then out of range, and must seek to offset %d", f.Offset, f.LastOffset+1)))
+}
+
 func harmsIndex(f *finding.Finding) bool {
 	return survey.NeedsAction(f) && f.Code.Area() == finding.AreaIndex
 }
@@ -125,6 +137,9 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 		d.Recommend(advice.ToRestore, advice.Do("get a copy that has the missing records, from another broker or a backup"))
 		if !r.DirectoryMissing() && !p.Name.IsMetadata() {
 			d.Recommended.More = []advice.Step{advice.SalvageWithOtherCopy(r.Path).WithInstruction("then merge that copy and this one into a new directory")}
+		}
+		if isBetweenRemoteSegments(f, r) {
+			adviseRemoteGap(d, f)
 		}
 	case f.Code == finding.PartitionDuplicate:
 		d.Recommend(advice.ToRestore, moveDuplicate(a.Cluster.Partitions, r))

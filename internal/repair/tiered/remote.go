@@ -32,6 +32,9 @@ type Remote struct {
 	// IfTiered are the offsets that would be at stake if the topic were tiered. It is the only field that is set if the
 	// broker uses tiered storage, but nothing shows whether the topic does.
 	IfTiered offsets.Spans
+	// ListsUploads means that the partition is one of __remote_log_metadata. A broker can't find a remote segment whose
+	// records there are lost. No other field is set.
+	ListsUploads bool
 
 	// stored are the offsets that __remote_log_metadata lists, and unverified those of which it doesn't show whether they
 	// were uploaded.
@@ -42,6 +45,9 @@ type Remote struct {
 
 // Of returns the remote part of a partition.
 func Of(s *store.Store, p *survey.Partition) Remote {
+	if p.Name.Topic == topics.RemoteLogMetadata.String() {
+		return Remote{ListsUploads: true}
+	}
 	var catalog remotelog.Catalog
 	isTiered := false
 	mayBeTiered := false
@@ -109,7 +115,9 @@ func (r Remote) Tiered() bool { return r.p != nil }
 func (r Remote) AtStake() offsets.Spans { return r.Hidden.Plus(r.Orphans) }
 
 // NeedsConsent reports whether an accepted loss may cost remote records, so that the operator must name the partition.
-func (r Remote) NeedsConsent() bool { return r.AtStake() != nil || r.IfTiered != nil }
+func (r Remote) NeedsConsent() bool {
+	return r.AtStake() != nil || r.IfTiered != nil || r.ListsUploads
+}
 
 // Listed reports whether __remote_log_metadata lists the upload of all these offsets.
 func (r Remote) Listed(spans offsets.Spans) bool { return spans.Minus(r.stored) == nil }
