@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -49,7 +50,8 @@ func Read(ctx context.Context, p *logdir.Partition) *Replica {
 		Record:  r.apply,
 		Finding: func(finding.Finding) { r.hasRest = false },
 		Batch: func(b *recordbatch.Batch) {
-			if b.BaseOffset() != next {
+			// A placeholder ends the records that a repair has given up. The brokers don't know those uploads either.
+			if b.BaseOffset() != next && !logcheck.IsPlaceholder(b) {
 				r.hasRest = false
 			}
 			next = b.LastOffset() + 1
