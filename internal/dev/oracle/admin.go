@@ -132,20 +132,32 @@ func elect(ctx context.Context, client *kgo.Client, placement Placement) error {
 // AwaitInSync returns when all replicas of all topics are in sync. Unlike StartNode, it reads no records.
 func (cl *Cluster) AwaitInSync() {
 	cl.tb.Helper()
+	lags := func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader < 0 || len(p.ISR) < len(p.Replicas) }
+	Wait(cl.tb, "all replicas are in sync", func() bool { return cl.topicsWith(lags) == nil })
+}
+
+// Leaderless returns the topics that have a partition without a leader.
+func (cl *Cluster) Leaderless() []string {
+	cl.tb.Helper()
+	return cl.topicsWith(func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader < 0 })
+}
+
+// topicsWith returns the topics that have such a partition, according to the first broker.
+func (cl *Cluster) topicsWith(is func(kmsg.MetadataResponseTopicPartition) bool) (topics []string) {
+	cl.tb.Helper()
 	cl.administer(func(ctx context.Context, client *kgo.Client) error {
 		answer, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client.SeedBrokers()[0])
 		if err != nil {
 			return err
 		}
 		for _, topic := range answer.Topics {
-			for _, p := range topic.Partitions {
-				if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
-					return fmt.Errorf("%s isn't in sync: %+v", *topic.Topic, p)
-				}
+			if slices.ContainsFunc(topic.Partitions, is) {
+				topics = append(topics, *topic.Topic)
 			}
 		}
 		return nil
 	})
+	return topics
 }
 
 // Configure changes a setting of a topic.
@@ -163,10 +175,11 @@ func (cl *Cluster) Configure(topic, key, value string) {
 	})
 }
 
-// DeleteRecords advances the log start of partition 0 of each topic to an offset.
+// DeleteRecords advances the log start of partition 0 of each topic to an offset. It doesn't wait for the followers.
 func (cl *Cluster) DeleteRecords(logStarts map[string]int64) {
 	cl.tb.Helper()
 	r := kmsg.NewPtrDeleteRecordsRequest()
+	r.TimeoutMillis = 100
 	for topic, offset := range logStarts {
 		partitions := []kmsg.DeleteRecordsRequestTopicPartition{{Offset: offset}}
 		r.Topics = append(r.Topics, kmsg.DeleteRecordsRequestTopic{Topic: topic, Partitions: partitions})
@@ -177,7 +190,9 @@ func (cl *Cluster) DeleteRecords(logStarts map[string]int64) {
 			return err
 		}
 		for _, topic := range answer.Topics {
-			err = cmp.Or(err, kerr.ErrorForCode(topic.Partitions[0].ErrorCode))
+			if code := topic.Partitions[0].ErrorCode; code != kerr.RequestTimedOut.Code { // only the leader has done it yet
+				err = cmp.Or(err, kerr.ErrorForCode(code))
+			}
 		}
 		return err
 	})

@@ -34,12 +34,11 @@ func (c *Client) ClusterUp(opts BrokerOpts, roots ...string) *Cluster {
 		properties = map[string]string{}
 	}
 	var voters []string
-	var ports []int
+	ports, err := FreePorts(2 * len(roots))
+	if err != nil {
+		c.tb.Fatal(err)
+	}
 	if opts.Quorum {
-		var err error
-		if ports, err = FreePorts(2 * len(roots)); err != nil {
-			c.tb.Fatal(err)
-		}
 		for i := range roots {
 			voters = append(voters, fmt.Sprintf("%d@127.0.0.1:%d", i+1, ports[2*i+1]))
 		}
@@ -56,7 +55,9 @@ func (c *Client) ClusterUp(opts BrokerOpts, roots ...string) *Cluster {
 		}
 		if opts.Quorum {
 			o.ports, o.Properties["controller.quorum.voters"] = ports[2*i:2*i+2], strings.Join(voters, ",")
-		} else if i > 0 {
+		} else if i == 0 {
+			o.ports = ports[:2] // the others find their controller there after it has restarted
+		} else {
 			o.Properties["process.roles"], o.Properties["controller.quorum.voters"] = "broker", cluster.nodes[0].voter
 		}
 		cluster.options = append(cluster.options, o)
@@ -86,6 +87,7 @@ func (cl *Cluster) Join(root string) {
 	cl.tb.Helper()
 	o := cl.options[0]
 	o.Format, o.Properties = false, maps.Clone(o.Properties)
+	o.ports = nil
 	o.Properties["process.roles"], o.Properties["controller.quorum.voters"] = "broker", cl.nodes[0].voter
 	delete(o.Properties, "node.id")
 	cl.options = append(cl.options, o)
@@ -111,8 +113,7 @@ func (cl *Cluster) Config(i int) string { return cl.nodes[i].config() }
 // Runs reports whether a broker is still running.
 func (cl *Cluster) Runs(i int) bool { return cl.nodes[i].running() }
 
-// StopNode cleanly stops a broker that isn't the only controller. The first one has
-// the index 0.
+// StopNode cleanly stops a broker. The first one has the index 0.
 func (cl *Cluster) StopNode(i int) {
 	cl.tb.Helper()
 	if _, err := cl.nodes[i].stop(); err != nil {

@@ -3,6 +3,8 @@
 package oracle
 
 import (
+	"cmp"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"os/exec"
@@ -118,9 +120,9 @@ func (cl *Cluster) FillTiered(placement Placement) *Ledger {
 	topics := placement.Topics()
 	ledger := cl.NewLedger()
 	cl.CreateOn(otherLeader, cl.TieredConfig())
-	ledger.Write(3, topics...)
+	ledger.Write(1, topics...) // less than a segment, which both leaders could upload
 	cl.MoveAll(placement)
-	ledger.Write(12, topics...)
+	ledger.Write(14, topics...)
 	cl.AwaitTiering(topics...)
 	return ledger
 }
@@ -131,54 +133,65 @@ func (cl *Cluster) AwaitTiering(topics ...string) {
 	cl.tb.Helper()
 	for _, topic := range topics {
 		Wait(cl.tb, topic+" is uploaded, and its local copies are deleted", func() bool {
-			uploads := cl.Uploads(topic)
-			for _, b := range cl.nodes {
-				for dir := range strings.SplitSeq(b.root, ",") {
-					if b.running() && !isTiered(filepath.Join(dir, topic+"-0"), uploads) {
-						return false
-					}
-				}
-			}
-			return true
+			uploads, logs := cl.Uploads(topic), cl.localLogs(topic)
+			// A follower may roll at other offsets than the leader, so only one replica has to fit.
+			isUploaded := func(l localLog) bool { return uploads != nil && l.activeBase <= uploads[len(uploads)-1].End }
+			return slices.ContainsFunc(logs, isUploaded) && !slices.ContainsFunc(logs, localLog.hasMoreToDelete)
 		})
 	}
 }
 
-// isTiered reports whether a replica has nothing to upload or delete, which is also so if it doesn't exist.
-func isTiered(replica string, uploads []Upload) bool {
-	files, _ := os.ReadDir(replica)
-	var bases []int64
-	var bytesAfterFirst int64
+// localLog describes the segments of a replica.
+type localLog struct {
+	activeBase      int64
+	bytesAfterFirst int64
+	isDeleting      bool
+}
+
+func (l localLog) hasMoreToDelete() bool { return l.isDeleting || l.bytesAfterFirst >= localBytes }
+
+// localLogs returns the replicas of partition 0 of a topic on the running brokers.
+func (cl *Cluster) localLogs(topic string) (logs []localLog) {
+	for _, b := range cl.nodes {
+		for dir := range strings.SplitSeq(b.root, ",") {
+			if files, err := os.ReadDir(filepath.Join(dir, topic+"-0")); err == nil && b.running() {
+				logs = append(logs, localLogOf(files))
+			}
+		}
+	}
+	return logs
+}
+
+func localLogOf(files []os.DirEntry) (l localLog) {
+	isFirst := true
 	for _, file := range files {
 		info, err := file.Info()
 		if err != nil || strings.HasSuffix(file.Name(), ".deleted") {
-			return false
+			return localLog{isDeleting: true}
 		}
 		base, err := strconv.ParseInt(strings.TrimSuffix(file.Name(), ".log"), 10, 64)
 		if err != nil {
 			continue
 		}
-		if bases != nil {
-			bytesAfterFirst += info.Size()
+		if !isFirst {
+			l.bytesAfterFirst += info.Size()
 		}
-		bases = append(bases, base)
+		l.activeBase = base
+		isFirst = false
 	}
-	if len(bases) < 2 {
-		return true
-	}
-	newestClosed := bases[len(bases)-2]
-	isUploaded := uploads != nil && uploads[len(uploads)-1].Base >= newestClosed
-	return isUploaded && bytesAfterFirst < localBytes
+	return l
 }
 
 // Upload is a segment in the remote store.
 type Upload struct {
-	Base int64
+	// Base is its first offset, and End the one after its last.
+	Base, End int64
 	// Stem is the path of its objects without their suffix, such as .log.
 	Stem string
+	Log  []byte
 }
 
-// Uploads lists the remote segments of partition 0 of a topic by their base offset.
+// Uploads reads the remote segments of partition 0 of a topic, and sorts them by their end.
 func (cl *Cluster) Uploads(topic string) (uploads []Upload) {
 	cl.tb.Helper()
 	// The offset index is the last object that every upload writes.
@@ -188,11 +201,25 @@ func (cl *Cluster) Uploads(topic string) (uploads []Upload) {
 	}
 	for _, index := range indexes {
 		digits, _, _ := strings.Cut(filepath.Base(index), "-")
-		base, err := strconv.ParseInt(digits, 10, 64)
-		if err != nil {
+		u := Upload{Stem: strings.TrimSuffix(index, ".index")}
+		if u.Base, err = strconv.ParseInt(digits, 10, 64); err != nil {
 			cl.tb.Fatal(err)
 		}
-		uploads = append(uploads, Upload{Base: base, Stem: strings.TrimSuffix(index, ".index")})
+		if u.Log, err = os.ReadFile(u.Stem + ".log"); err == nil { // Kafka may be deleting it
+			u.End = endOffset(u.Log)
+			uploads = append(uploads, u)
+		}
 	}
+	slices.SortFunc(uploads, func(a, b Upload) int { return cmp.Compare(a.End, b.End) })
 	return uploads
+}
+
+// endOffset returns the offset after the last batch of an intact log.
+func endOffset(log []byte) (end int64) {
+	const lengthField, afterLength, lastOffsetDeltaField = 8, 12, 23
+	for len(log) > 0 {
+		end = int64(binary.BigEndian.Uint64(log)) + int64(binary.BigEndian.Uint32(log[lastOffsetDeltaField:])) + 1
+		log = log[afterLength+binary.BigEndian.Uint32(log[lengthField:]):]
+	}
+	return end
 }
