@@ -70,7 +70,6 @@ var elsewhere = []string{
 	"don't start the broker yet", "copy the file again from its source", "mount the right volumes", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
 	"check that the right disk", "search the broker's log", "if the file is a copy, such as a test fixture, capture it again",
-	"stop the broker, and delete the files in remote-log-index-cache", // needs a remote store
 }
 
 // undoing lists steps that only bring back the files and settings on which the broker ran.
@@ -91,11 +90,12 @@ var triedByOthers = []string{
 	"or grow the volume",      // incidents.TestIncidents
 	"kafsck usage --free ",    // usage.TestBrokerDeletesWhatFreeDeletes
 
-	"first start a broker that has all records",        // aged.TestTheOrderOfStartsLosesNothing
-	"if so, replace this replica with a copy of it",    // matrix.TestBrokersWorkWithWhatKafsckWrites
-	"when you format a controller",                     // incidents.TestNewDiskOfAVoter
-	"mv FILE LOGDIR/read-offset.old",                   // incidents.TestGraylogReadOffset
-	"or, if you know that all messages in the journal", // incidents.TestGraylogReadOffset
+	"first start a broker that has all records",                       // aged.TestTheOrderOfStartsLosesNothing
+	"if so, replace this replica with a copy of it",                   // matrix.TestBrokersWorkWithWhatKafsckWrites
+	"stop the broker, and delete the files in remote-log-index-cache", // incidents.TestRepairsOfTieredTopics
+	"when you format a controller",                                    // incidents.TestNewDiskOfAVoter
+	"mv FILE LOGDIR/read-offset.old",                                  // incidents.TestGraylogReadOffset
+	"or, if you know that all messages in the journal",                // incidents.TestGraylogReadOffset
 }
 
 // looks lists the commands that only read.
