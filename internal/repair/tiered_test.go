@@ -341,3 +341,15 @@ func TestARestoreFromADownloadReportsTheLostEnd(t *testing.T) {
 	losses := b.repair(Options{}).Losses
 	repairtest.Equal(t, "the loss", firstOf(t, losses).Span, offsets.Span{First: soloUploadsEnd, Last: -1})
 }
+
+// Otherwise the broker would append to the downloaded segment, and upload it again with a rebuilt .txnindex.
+func TestADownloadedSegmentStaysClosed(t *testing.T) {
+	for _, gone := range [][]string{{"b2/solo-0"}, {"b2/solo-0", "b2/*-checkpoint"}, {"b2/solo-0/0*"}} {
+		b := tieredBroker{t, fixture.Incident(t, "tiered")}
+		b.remove(gone...)
+		b.download(".log", logdir.FileName(1260, logdir.KindLog))
+		b.repair(Options{AcceptLoss: []string{"solo-0"}})
+		logs := b.glob("b2/solo-0/*.log")
+		repairtest.Equal(t, "the active segment", filepath.Base(logs[len(logs)-1]), logdir.FileName(soloUploadsEnd, logdir.KindLog))
+	}
+}
