@@ -73,9 +73,6 @@ func (s *State) Append(b *recordbatch.Batch) (Outcome, error) {
 // appendData applies a producer's batch that isn't a control batch
 // (ProducerAppendInfo.appendDataBatch). It reads only the header.
 func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
-	var outcome Outcome
-	e := s.entry(b.ProducerID)
-	outcome.FencedEpoch = b.ProducerEpoch < e.ProducerEpoch
 	first := b.BaseOffset()
 	last := b.LastOffset()
 	delta := int32(last - first)
@@ -83,10 +80,13 @@ func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
 		delta = b.LastSequence() - b.BaseSequence
 		first = last - int64(delta)
 	}
-	if e.InTransaction() && !b.IsTransactional() {
+	if known := s.loadedTable().get(b.ProducerID); known != nil && known.InTransaction() && !b.IsTransactional() {
+		outcome := Outcome{FencedEpoch: b.ProducerEpoch < known.ProducerEpoch}
 		return outcome, s.exception(classInvalidTxnState, "Expected transactional write from producer %d at offset (offset=%d, segment=[-1:-1]) in partition %s",
 			b.ProducerID, first, s.Partition)
 	}
+	e := s.editableEntry(b.ProducerID)
+	fenced := b.ProducerEpoch < e.ProducerEpoch
 	e.ProducerEpoch = b.ProducerEpoch
 	e.LastSequence = b.LastSequence()
 	e.LastOffset = last
@@ -97,13 +97,13 @@ func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
 	// still opens a transaction for such a batch, which then never ends. With IgnoresEmptied, the batch opens
 	// none, which gives the state that the log implies instead of the broker's.
 	ignored := s.IgnoresEmptied && b.Count == 0
-	if !e.InTransaction() && b.IsTransactional() && !ignored {
-		outcome.Started = true
+	started := !e.InTransaction() && b.IsTransactional() && !ignored
+	if started {
 		e.CurrentTxnFirstOffset = first
 		s.open.start(first, b.ProducerID)
 	}
-	s.store(e, b)
-	return outcome, nil
+	s.end = last + 1
+	return Outcome{Started: started, FencedEpoch: fenced}, nil
 }
 
 // appendMarker applies a decoded ABORT or COMMIT marker
@@ -178,6 +178,17 @@ func (s *State) entry(id int64) statefile.ProducerEntry {
 		ProducerID: id, ProducerEpoch: noEpoch, CoordinatorEpoch: noEpoch, CurrentTxnFirstOffset: noOffset,
 		LastTimestamp: noTimestamp, FirstSequence: noSequence, LastSequence: noSequence, LastOffset: noOffset,
 	}
+}
+
+// editableEntry returns the entry of a producer for a change in place, and adds it if there is none. It only copies
+// an entry that a snapshot shares.
+func (s *State) editableEntry(id int64) *statefile.ProducerEntry {
+	t := s.loadedTable()
+	if slot, ok := t.find(id); ok && t.own[slot] {
+		return t.entries[slot]
+	}
+	t.set(s.entry(id))
+	return t.get(id)
 }
 
 func (s *State) store(e statefile.ProducerEntry, b *recordbatch.Batch) {
