@@ -32,6 +32,9 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 		s.fault(f)
 		return
 	}
+	if len(e.checkpoint) == 0 && cur.epoch == e.last {
+		return // the usual case without a checkpoint, as in a check of indexes
+	}
 	if entry, known := e.checkpoint.Covering(cur.base); known && entry.Epoch != cur.epoch {
 		e.reportMismatch(s, cur, entry)
 		return

@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -158,7 +159,9 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	p.epochs.batch(s, cur, next)
 	p.producers.batch(s, cur)
 	s.indexes.batch(s, cur)
-	s.noteTimeUnit(cur)
+	if timeunit.Possible(cur.maxTimestamp) != "" { // this test is inlined, which saves two calls for nearly all batches
+		s.noteTimeUnit(cur)
+	}
 	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
 	s.before, s.held = cur, s.before
 	// An intact batch ends the effect of earlier damage on what follows, unless its own offsets contradict its

@@ -26,8 +26,14 @@ type Check struct {
 
 // Begin checks the header, and overwrites out with the result so far. It returns false if the records can't be decoded.
 func (c *Check) Begin(file string, b *recordbatch.Batch, out *Result) (decodable bool) {
-	*c = Check{file: file, batch: b, out: out, previousOffset: math.MinInt64, largestTimestamp: math.MinInt64, hasTimestamps: b.Magic >= 1}
-	*out = Result{Records: 1, First: -1, Last: -1}
+	*c = Check{} // a literal with fields would be built in a temporary and then copied
+	c.file = file
+	c.batch = b
+	c.out = out
+	c.previousOffset = math.MinInt64
+	c.largestTimestamp = math.MinInt64
+	c.hasTimestamps = b.Magic >= 1
+	out.resetToOneRecord(-1)
 	if b.Magic == 2 {
 		out.Records = max(0, int64(b.Count))
 		if unknown := b.Attributes.Unknown(); unknown != 0 {

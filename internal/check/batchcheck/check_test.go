@@ -33,9 +33,31 @@ func resultsOf(t *testing.T, log []byte) (results []batchcheck.Result) {
 		if !reflect.DeepEqual(whole, stepwise) {
 			t.Errorf("position %d: the Checker finds %+v, but the Check %+v", b.Position, whole, stepwise)
 		}
+		checkHeaderAlone(t, b)
 		results = append(results, whole)
 	}
 	return results
+}
+
+// checkHeaderAlone compares what a Checker finds in the header of a data batch with the plain rules.
+func checkHeaderAlone(t *testing.T, b *recordbatch.Batch) {
+	t.Helper()
+	if b.IsControl() {
+		return
+	}
+	var got, want batchcheck.Result
+	checker := batchcheck.Checker{HeadersOnly: true}
+	checker.Check(b, &got)
+	var check batchcheck.Check
+	decodable := check.Begin("", b, &want)
+	offsets := int64(b.LastOffsetDelta) + 1
+	if hasTooManyRecords := decodable && offsets > 0 && int64(b.Count) > offsets; hasTooManyRecords {
+		if !slices.ContainsFunc(got.Faults, func(f finding.Finding) bool { return f.Code == finding.BatchCountMismatch }) {
+			t.Errorf("position %d: %d records in %d offsets, but the Checker finds %+v", b.Position, b.Count, offsets, got)
+		}
+	} else if !reflect.DeepEqual(got, want) {
+		t.Errorf("position %d: in the header, the Checker finds %+v, but the Check %+v", b.Position, got, want)
+	}
 }
 
 func TestRules(t *testing.T) {

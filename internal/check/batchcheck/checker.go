@@ -12,8 +12,13 @@ type Checker struct {
 
 // Check checks a batch. It overwrites out, which saves copying a result for each batch.
 func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
+	if c.HeadersOnly && hasPlainHeader(b) {
+		out.resetToOneRecord(-1)
+		out.Records = int64(b.Count)
+		return
+	}
 	if r := c.singleRecord(b); r != nil {
-		*out = Result{Records: 1, First: r.Offset, Last: r.Offset}
+		out.resetToOneRecord(r.Offset)
 		return
 	}
 	var check Check
@@ -36,6 +41,14 @@ func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
 		}
 	}
 	check.End(d.Err())
+}
+
+// hasPlainHeader reports whether b is a v2 data batch whose header has no fault. If its records aren't decoded, that is
+// all there is to check, so this is a fast path.
+func hasPlainHeader(b *recordbatch.Batch) bool {
+	a := b.Attributes
+	isPlainData := b.Magic == 2 && a.Unknown() == 0 && a.Codec() <= recordbatch.CodecZstd && !a.IsControl()
+	return isPlainData && b.Count > 0 && b.Count-1 <= b.LastOffsetDelta
 }
 
 // singleRecord is a fast path for the common batch with one record and no fault. It returns nil for any other batch.

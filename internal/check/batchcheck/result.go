@@ -31,6 +31,14 @@ func (r *Result) Unreliable() bool {
 	return false
 }
 
+// resetToOneRecord makes r the result for one record without a fault. offset is −1 if the record wasn't decoded.
+func (r *Result) resetToOneRecord(offset int64) {
+	*r = Result{}
+	r.Records = 1
+	r.First = offset
+	r.Last = offset
+}
+
 // add adds a fault, or counts it in an earlier one with the same code.
 func (r *Result) add(f finding.Finding) *finding.Finding {
 	f.Broker = Consequence(f.Code)

@@ -270,10 +270,9 @@ func (d *logDump) units(s *sharedChunk, yield func(work, error) bool) bool {
 	s.users.Store(1) // this function is a user too, so that the chunk isn't released before its last unit exists
 	items := s.chunk.Items
 	for from := 0; from < len(items); {
-		to, size := from, int64(0)
-		for to < len(items) && (!d.readsRecords() || size < unitSize) {
-			size += items[to].Batch.Size
-			to++
+		to := len(items)
+		if d.readsRecords() {
+			to = unitEnd(items, from)
 		}
 		s.users.Add(1)
 		if !yield(work{s, from, to}, nil) {
@@ -282,4 +281,13 @@ func (d *logDump) units(s *sharedChunk, yield func(work, error) bool) bool {
 		from = to
 	}
 	return true
+}
+
+// unitEnd returns the index after the last item of the unit that begins at the index from.
+func unitEnd(items []recordbatch.Item, from int) int {
+	to := from
+	for size := int64(0); to < len(items) && size < unitSize; to++ {
+		size += items[to].Batch.Size
+	}
+	return to
 }

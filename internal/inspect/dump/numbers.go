@@ -148,6 +148,12 @@ func appendNumber(dst []byte, n int64) []byte {
 		digits := eightDigits(u)
 		zeros := bits.TrailingZeros64(digits) / 8 // the number's leading zeros, which are the low bytes
 		return binary.LittleEndian.AppendUint64(dst, (digits|asciiZeros)>>(8*zeros))[:len(dst)+8-zeros]
+	case u < 1e10:
+		// Most checksums have nine or ten digits, at random. Computing the length avoids a mispredicted branch.
+		high := twoDigits[u/1e8]
+		zeros := bits.TrailingZeros16(high&0x0f0f) / 8
+		dst = binary.LittleEndian.AppendUint16(dst, high>>(8*zeros))[:len(dst)+2-zeros]
+		return binary.LittleEndian.AppendUint64(dst, eightDigits(u%1e8)|asciiZeros)
 	case n > 0:
 		return binary.LittleEndian.AppendUint64(appendNumber(dst, int64(u/1e8)), eightDigits(u%1e8)|asciiZeros)
 	case n == -1:

@@ -21,3 +21,18 @@ func TestNumbersChangeInPlace(t *testing.T) {
 		}
 	}
 }
+
+func TestAppendNumberOfEveryLength(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	for _, smallest := range smallestOf {
+		numbers := []int64{smallest - 1, smallest, smallest + 1}
+		for range 1000 {
+			numbers = append(numbers, random.Int64N(smallest+1))
+		}
+		for _, n := range numbers {
+			if got := appendNumber([]byte("n: "), n); string(got) != fmt.Sprintf("n: %d", n) {
+				t.Fatalf("got %s for %d", got, n)
+			}
+		}
+	}
+}
