@@ -13,8 +13,8 @@ type orderCheck struct {
 	walk *logcheck.Walk
 	// pending is the header of the latest batch, which is checked once the next header is known. At a
 	// gap in the offsets, the walk needs both, and would otherwise read the next one from the file.
-	pending *recordbatch.Item
-	spare   *recordbatch.Item // takes turns with pending, so that each header is copied once
+	pending recordbatch.Item
+	next    recordbatch.Item // has only the offset of the batch after pending
 	fault   *finding.Finding
 	// sawWrongMagic means that recovery has taken a batch with an unknown magic byte for one of format v2.
 	sawWrongMagic bool
@@ -29,11 +29,7 @@ func (run *partitionRun) newWalk(s *scan) *logcheck.Walk {
 }
 
 func (run *partitionRun) newOrderCheck(s *scan) *orderCheck {
-	return &orderCheck{
-		walk:    run.newWalk(s),
-		pending: new(recordbatch.Item),
-		spare:   new(recordbatch.Item),
-	}
+	return &orderCheck{walk: run.newWalk(s)}
 }
 
 const newestMagic = 2
@@ -41,12 +37,10 @@ const newestMagic = 2
 // visit receives the batches of the log in order.
 func (c *orderCheck) visit(b *recordbatch.Batch) error {
 	c.sawWrongMagic = c.sawWrongMagic || b.Magic > newestMagic
-	next := c.spare
-	next.Batch = *b
-	next.Batch.Data = nil // it is only valid during this call
-	c.checkPending(next)
-	c.spare = c.pending
-	c.pending = next
+	c.next.Batch.Offset = b.Offset
+	c.checkPending(&c.next)
+	c.pending.Batch = *b
+	c.pending.Batch.Data = nil // it is only valid during this call
 	return nil
 }
 
@@ -59,8 +53,11 @@ func (c *orderCheck) end() *finding.Finding {
 // checkPending checks the pending batch, given the one after it, which is nil at the end of the log. Before the first
 // batch, pending is empty.
 func (c *orderCheck) checkPending(next *recordbatch.Item) {
-	if c.fault == nil && c.pending.IsBatch() {
-		c.fault = c.walk.Step(&c.pending.Batch, nil, next).Finding
+	if c.fault != nil || !c.pending.IsBatch() {
+		return
+	}
+	if verdict := c.walk.Batch(&c.pending.Batch, next); verdict != nil {
+		c.fault = verdict.Finding
 	}
 }
 

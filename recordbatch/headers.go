@@ -17,7 +17,8 @@ const (
 // start of one. It reads little more than their headers: it skips large bodies
 // and reads across small ones. It verifies only what the walk needs: a known
 // magic, and a length that the format allows and the file holds. Batches come
-// without Data and are valid until the next step.
+// without Data. Each stays valid until the step after the next one, so that a
+// caller can compare neighbours without copying them.
 //
 // The walk ends at the first entry that breaks the framing, with a
 // *CorruptError. It doesn't search for the next batch; a Scanner from that
@@ -26,18 +27,20 @@ const (
 func Headers(r io.ReaderAt, size, from int64) iter.Seq2[*Batch, error] {
 	return func(yield func(*Batch, error) bool) {
 		w := headerWindow{r: r, size: size, want: minHeaderRead}
-		var b Batch
+		var batches [2]Batch
+		b, spare := &batches[0], &batches[1]
 		for position := from; position < size; position = b.EndPosition() {
+			b, spare = spare, b
 			head, err := w.at(position)
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			if damage := frame(&b, head, position, size); damage != nil {
+			if damage := frame(b, head, position, size); damage != nil {
 				yield(nil, damage)
 				return
 			}
-			if !yield(&b, nil) {
+			if !yield(b, nil) {
 				return
 			}
 		}
@@ -47,7 +50,8 @@ func Headers(r io.ReaderAt, size, from int64) iter.Seq2[*Batch, error] {
 // frame parses the header at position. Its error is why the walk can't continue
 // after this batch.
 func frame(b *Batch, head []byte, position, size int64) *CorruptError {
-	if len(head) >= LogOverhead && zeros(head) == len(head) {
+	// The last byte of the length is rarely zero, so testing it first saves the search in nearly all headers.
+	if len(head) >= LogOverhead && head[LogOverhead-1] == 0 && zeros(head) == len(head) {
 		return regionError(position, size, ErrZeroTail, "zeros where a batch should start")
 	}
 	if len(head) < minHeader {

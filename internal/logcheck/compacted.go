@@ -10,6 +10,11 @@ func Compacted(b *recordbatch.Batch) bool {
 	return hasHorizon || LacksRecords(b)
 }
 
+// isComplete reports whether a header has the format v2, a record for each of its offsets, and no delete horizon.
+func isComplete(b *recordbatch.Batch) bool {
+	return !b.IsLegacy() && b.Count > 0 && b.Count-1 == b.LastOffsetDelta && !b.Attributes.HasDeleteHorizon()
+}
+
 // LacksRecords reports whether the log cleaner has removed records from a batch, which then has fewer records than
 // offsets. A placeholder never had a record.
 func LacksRecords(b *recordbatch.Batch) bool {

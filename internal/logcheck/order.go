@@ -67,7 +67,12 @@ func (w *Window) allowsGaps() bool {
 // Continues reports whether a batch begins directly after the offset previous, has a record for each of its offsets,
 // and fits into the segment. Such a batch is in place whatever follows it, and nearly all batches are like that.
 func (s *Segment) Continues(previous int64, b *Batch) bool {
-	return b.First == s.expected(previous) && !b.hasSpareOffsets() && !b.hidesFirst && s.holds(b.Last)
+	return s.fitsAfter(previous, b) && !b.hasSpareOffsets() && !b.hidesFirst
+}
+
+// fitsAfter reports whether a batch begins directly after the offset previous, and ends within the segment.
+func (s *Segment) fitsAfter(previous int64, b *Batch) bool {
+	return b.First == s.expected(previous) && s.holds(b.Last)
 }
 
 // Order returns the fault of the batch in a window.

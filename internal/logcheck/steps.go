@@ -29,19 +29,25 @@ type Step struct {
 // InPlace reports whether the step is an intact batch whose offsets can be believed.
 func (s *Step) InPlace() bool { return !s.Damaged && !s.Fault.Misplaced() }
 
-// Step passes what a scan has found to Batch or to Damage. damage is nil for an intact batch.
-func (w *Walk) Step(b *recordbatch.Batch, damage *recordbatch.CorruptError, next *recordbatch.Item) Step {
+// Step passes what a scan has found to Batch or to Damage. damage is nil for an intact batch. The next step
+// overwrites the result, so that none is allocated or copied for each batch.
+func (w *Walk) Step(b *recordbatch.Batch, damage *recordbatch.CorruptError, next *recordbatch.Item) *Step {
+	step := &w.step
+	*step = Step{}
+	step.Batch = b
 	if damage != nil {
-		return Step{Batch: b, Damaged: true, Finding: w.Damage(b, damage)}
+		step.Damaged = true
+		step.Finding = w.Damage(b, damage)
+	} else if v := w.Batch(b, next); v != nil {
+		step.Fault = v.Fault
+		step.True = v.True
+		step.Finding = v.Finding
 	}
-	if v := w.Batch(b, next); v != nil {
-		return Step{Batch: b, Fault: v.Fault, True: v.True, Finding: v.Finding}
-	}
-	return Step{Batch: b}
+	return step
 }
 
 // StepInChunk is Step for the item with index i of a chunk.
-func (w *Walk) StepInChunk(chunk *recordbatch.Chunk, i int) Step {
+func (w *Walk) StepInChunk(chunk *recordbatch.Chunk, i int) *Step {
 	item := &chunk.Items[i]
 	if !item.IsBatch() {
 		return w.Step(nil, item.Err, nil)
@@ -58,14 +64,14 @@ func ItemAfter(chunk *recordbatch.Chunk, i int) *recordbatch.Item {
 }
 
 // Steps scans the log. An error comes from reading the file, and ends the scan.
-func (w *Walk) Steps() iter.Seq2[Step, error] { return w.stepsFrom(w.log.From) }
+func (w *Walk) Steps() iter.Seq2[*Step, error] { return w.stepsFrom(w.log.From) }
 
-func (w *Walk) stepsFrom(position int64) iter.Seq2[Step, error] {
-	return func(yield func(Step, error) bool) {
+func (w *Walk) stepsFrom(position int64) iter.Seq2[*Step, error] {
+	return func(yield func(*Step, error) bool) {
 		options := recordbatch.Options{File: w.log.File, From: position, Base: max(w.log.Base, 0)}
 		for chunk, err := range recordbatch.NewScanner(w.log.Reader, w.log.Size, options).Chunks() {
 			if err != nil {
-				yield(Step{}, err)
+				yield(&Step{}, err)
 				return
 			}
 			more := true
@@ -82,34 +88,41 @@ func (w *Walk) stepsFrom(position int64) iter.Seq2[Step, error] {
 
 // Headers is like Steps, but only reads headers as long as each one agrees with the next. From the first one that
 // doesn't, it verifies the checksums, because a damaged header must not make an intact batch look wrong.
-func (w *Walk) Headers() iter.Seq2[Step, error] {
-	return func(yield func(Step, error) bool) {
-		var held, next recordbatch.Item
-		held.Batch.Position = w.log.From
+func (w *Walk) Headers() iter.Seq2[*Step, error] {
+	return func(yield func(*Step, error) bool) {
+		var held *recordbatch.Batch // waits for the header after it
+		var next recordbatch.Item
 		agreed := true
 		for header, err := range recordbatch.Headers(w.log.Reader, w.log.Size, w.log.From) {
-			if _, damaged := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damaged {
-				yield(Step{}, err)
+			if err != nil && !isDamage(err) {
+				yield(&Step{}, err)
 				return
 			}
-			agreed = err == nil && (!held.IsBatch() || agrees(&held.Batch, header.Offset))
+			agreed = err == nil && (held == nil || agrees(held, header.Offset))
 			if !agreed {
 				break
 			}
-			next.Batch = *header
-			if held.IsBatch() && !yield(w.Step(&held.Batch, nil, &next), nil) {
+			next.Batch.Offset = header.Offset
+			if held != nil && !yield(w.Step(held, nil, &next), nil) {
 				return
 			}
-			held = next
+			held = header
 		}
 		switch {
-		case agreed && !held.IsBatch(): // the log has no batch
-		case agreed && w.endsSegment(&held.Batch):
-			yield(w.Step(&held.Batch, nil, nil), nil)
+		case agreed && held == nil: // the log has no batch
+		case held == nil:
+			w.Steps()(yield)
+		case agreed && w.endsSegment(held):
+			yield(w.Step(held, nil, nil), nil)
 		default:
-			w.stepsFrom(held.Batch.Position)(yield)
+			w.stepsFrom(held.Position)(yield)
 		}
 	}
+}
+
+func isDamage(err error) bool {
+	_, damaged := errors.AsType[*recordbatch.CorruptError](err)
+	return damaged
 }
 
 // agrees reports whether a header is possible before a batch with the base offset next.
@@ -139,7 +152,7 @@ func Scan(ctx context.Context, v *logdir.View, o logdir.ScanOptions, mayBeCompac
 		for b, err := range v.Batches(o) {
 			var step Step
 			if damage, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged || err == nil {
-				step = walk.Step(b, damage, nil)
+				step = *walk.Step(b, damage, nil)
 				err = nil
 			}
 			if !yield(step, err) {

@@ -31,6 +31,7 @@ type Walk struct {
 	log   Log
 	ahead lookahead
 	index func() logdir.Parsed[[]indexfile.OffsetEntry] // only read after a fault
+	step  Step                                          // the latest result of Step
 
 	previous    int64 // the last offset of the batches that are in place, or −1
 	batches     [2]Batch
@@ -73,9 +74,16 @@ func (w *Walk) ResumeAfter(offset int64) {
 }
 
 // Batch checks a batch with a right checksum, and returns nil if it is in order. next is the item that follows it in
-// the scan. It may be nil, and only saves a read.
+// the scan. It may be nil, and only saves a read. The walk uses nothing but its Err and its Batch.Offset.
 func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict {
-	return w.check(w.advance(header), header, next)
+	b := w.advance(header)
+	// This is a fast path for nearly all batches: check would change nothing else.
+	isQuiet := !w.skippedHead && !w.afterFault && b.End > w.reportedTo
+	if isQuiet && isComplete(header) && b.Records == b.Count() && w.log.fitsAfter(w.previous, b) {
+		w.previous = b.Last
+		return nil
+	}
+	return w.check(b, header, next)
 }
 
 // Decoded is like Batch, for a caller who knows the offset of the batch's first record, and the number of its records.

@@ -28,10 +28,10 @@ func logOf(offsets ...int64) (data []byte, size int64) {
 }
 
 // readers are the ways in which callers feed a walk.
-var readers = map[string]func(*Walk) iter.Seq2[Step, error]{
+var readers = map[string]func(*Walk) iter.Seq2[*Step, error]{
 	"chunks": (*Walk).Steps,
-	"single batches": func(w *Walk) iter.Seq2[Step, error] {
-		return func(yield func(Step, error) bool) {
+	"single batches": func(w *Walk) iter.Seq2[*Step, error] {
+		return func(yield func(*Step, error) bool) {
 			for b, err := range recordbatch.NewScanner(w.log.Reader, w.log.Size, recordbatch.Options{From: w.log.From}).Batches() {
 				damage, _ := errors.AsType[*recordbatch.CorruptError](err)
 				if !yield(w.Step(b, damage, nil), nil) {

@@ -72,7 +72,7 @@ func readEnd(s *logdir.Segment) (End, error) {
 		if step.Finding != nil && !step.InPlace() {
 			end.Damage = append(end.Damage, step.Finding)
 		}
-		end.See(&step)
+		end.See(step)
 	}
 	return end, nil
 }

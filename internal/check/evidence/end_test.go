@@ -36,7 +36,7 @@ func TestReadEnd(t *testing.T) {
 			}
 			log := logcheck.Log{Segment: logcheck.SegmentOf(s.Log, p), Reader: f, Size: size}
 			for step := range logcheck.NewWalk(t.Context(), log).Steps() {
-				want.See(&step)
+				want.See(step)
 			}
 			_ = f.Close()
 			got, err := readEnd(s)

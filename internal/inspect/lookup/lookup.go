@@ -188,7 +188,7 @@ func (l *lookup) scanHeaders(from int64, visit func(step *logcheck.Step) (bool, 
 		if step.Batch == nil {
 			continue
 		}
-		if more, err := visit(&step); err != nil || !more {
+		if more, err := visit(step); err != nil || !more {
 			return err
 		}
 	}

@@ -56,8 +56,9 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 	err = l.scanHeaders(w.StartPosition, func(step *logcheck.Step) (bool, error) {
 		b := step.Batch
 		w.countBatch(b)
-		last = max(last, lastOffsetOf(step))
-		if min(lastOffsetOf(step), b.LastOffset()) < target {
+		reached := lastOffsetOf(step)
+		last = max(last, reached)
+		if min(reached, b.LastOffset()) < target {
 			w.lastSkipped = b.Position // damage after this position may hide the target
 			n, err := l.countRecords(b)
 			w.Records += n
