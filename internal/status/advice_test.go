@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/cmd" //nolint:depguard // the advice is commands, and its fixtures are the scenes of this package
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/advicetest"
 	"github.com/kafsck/kafsck/internal/dev/aged"
