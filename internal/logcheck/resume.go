@@ -59,8 +59,11 @@ func (w *Walk) indexedAfter(entries []indexfile.OffsetEntry, position, next int6
 	const mostTried = 16
 	for _, e := range entries[first:min(first+mostTried, len(entries))] {
 		for header, err := range recordbatch.Headers(w.ahead.log, w.log.Size, int64(e.Position)) {
-			isIndexedBatch := err == nil && header.Offset >= next && (header.IsLegacy() || header.Offset <= e.Offset)
-			if isIndexedBatch {
+			if err != nil {
+				break
+			}
+			fitsEntry := header.IsLegacy() || header.Offset <= e.Offset
+			if header.Offset >= next && fitsEntry {
 				return e.Offset
 			}
 			break

@@ -47,11 +47,11 @@ func TestChoose(t *testing.T) {
 		{"the others know where the epoch began", drawAll("aaa../aaa", "aaa/aaa", "aaaaa"), 0, []int64{none, none, 3}},
 		{"an empty epoch cuts nothing", drawAll("aaa/", "aaaaa"), 1, []int64{none, none}},
 		{"an empty epoch doesn't beat an older one", drawAll("aaaa//", "aaa/aa"), 1, []int64{3, none}},
-		{"a deposed leader without a checkpoint", withoutCheckpoint(0, drawAll("aaaaaa", "aaa/aa")), 1, []int64{3, none}},
+		{"a former leader without a checkpoint", withoutCheckpoint(0, drawAll("aaaaaa", "aaa/aa")), 1, []int64{3, none}},
 		{"a new leader without a checkpoint", withoutCheckpoint(1, drawAll("aaaaaa", "aaa/aa")), 1, []int64{3, none}},
 		{"damage hides an epoch", withoutCheckpoint(0, drawAll("a..//a", "a/aa")), 0, []int64{none, none}},
 		{"a checkpoint hides none", drawAll("a..//a", "a/aa"), 0, []int64{none, 1}},
-		{"two deposed leaders", drawAll("aa/aa//a", "aa//aa"), 0, []int64{none, 2}},
+		{"two former leaders", drawAll("aa/aa//a", "aa//aa"), 0, []int64{none, 2}},
 	} {
 		got := Choose(c.logs)
 		if got.Authority != c.authority || !slices.Equal(got.Limits, c.limits) {

@@ -16,7 +16,7 @@ import (
 
 // BrokerOpts configure a broker and what to do with it.
 type BrokerOpts struct {
-	// Release is the broker's release, from 3.9 on, if it isn't that of KafkaVersion.
+	// Release is the broker's release, from 3.9 on, if it differs from KafkaVersion.
 	Release string
 	// RemoteStore turns tiered storage on. It is the directory in which Kafka's LocalTieredStorage keeps the uploads.
 	RemoteStore string

@@ -34,7 +34,7 @@ func newScene(t *testing.T, stop string) *scene {
 // setback is one change to the disks of broker 2.
 type setback struct {
 	name string
-	// paths are relative to the directory of a stop. They are removed, and then taken from source if that has them.
+	// paths are relative to the scene's root. They are removed, and then taken from source if that has them.
 	paths  []string
 	source string // a directory of the archive, or ""
 }
@@ -81,7 +81,7 @@ func (s *scene) setbacksOf(thing string, paths ...string) []setback {
 	return all
 }
 
-// largeSetbacks returns those of each disk, partition and checkpoint.
+// largeSetbacks returns the setbacks for each disk, partition and checkpoint.
 func (s *scene) largeSetbacks() (all []setback) {
 	disks := s.matching(brokerDir(2), "*")
 	for _, path := range slices.Concat(
@@ -109,7 +109,7 @@ func (s *scene) newDisk(disk string) setback {
 	return setback{name: disk + " newly formatted", paths: []string{disk}, source: source}
 }
 
-// segmentSetbacks returns those of each segment and each .log. People who free space delete several of the oldest
+// segmentSetbacks returns the setbacks for each segment and each .log. People who free space delete several of the oldest
 // segments, and an unfinished copy lacks several of the newest, so these count as one thing too.
 func (s *scene) segmentSetbacks() (all []setback) {
 	for _, dir := range s.matching(brokerDir(2), "*", "*-[0-9]") {

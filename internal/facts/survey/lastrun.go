@@ -77,7 +77,7 @@ func epochInMarker(d *logdir.Dir) int64 {
 // runSigns are what may show that a broker has run since one of its disks got its marker.
 type runSigns struct {
 	node int32
-	// markerEpoch is the broker epoch in that marker, and epochsOfDisks has those of all the broker's disks. A
+	// markerEpoch is the broker epoch in that marker, and epochsOfDisks has the epoch in each disk's marker. A
 	// broker registers with a higher epoch at every startup.
 	markerEpoch   int64
 	epochsOfDisks []int64

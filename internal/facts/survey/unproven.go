@@ -35,7 +35,8 @@ func (n nextLeader) endIsAtStake() bool {
 // needsEvidence reports whether the end of the log is at stake, and a crash or a restore may have moved it. A crash
 // doesn't count for an only replica: it takes the newest records, which aren't uploaded yet.
 func (n nextLeader) needsEvidence() bool {
-	mayHaveLostEnd := n.lastRun == facts.RanSince || (n.lastRun == facts.Crashed && n.otherReplicas > 0)
+	crashCounts := n.lastRun == facts.Crashed && n.otherReplicas > 0
+	mayHaveLostEnd := n.lastRun == facts.RanSince || crashCounts
 	return n.endIsAtStake() && mayHaveLostEnd
 }
 
