@@ -173,3 +173,39 @@ func TestDynamicQuorumComesBack(t *testing.T) {
 	up = k.ClusterUp(oracle.BrokerOpts{Dynamic: true}, a, b)
 	same("without a copy")
 }
+
+// The brokers may start in any order. In Kafka 3.9, a follower only looks for its leader when the partition changes, so
+// it would never fetch from one that registers later.
+func TestFollowerStartsBeforeItsLeader(t *testing.T) {
+	const release, topic = "3.9.1", "pair"
+	k := oracle.Open(t)
+	base := t.TempDir()
+	controller, late, early := filepath.Join(base, "1"), filepath.Join(base, "2"), filepath.Join(base, "3")
+	up := k.ClusterUp(oracle.BrokerOpts{Release: release, Format: true}, controller, late, early)
+	up.CreateOn(oracle.Placement{topic: {2, 3}, "on-early": {3}}, nil)
+	up.Produce(oracle.Produce{Topic: topic, Count: 100})
+	up.Kill()
+	for _, dir := range []string{controller, late, early} {
+		remove(t, filepath.Join(dir, "__cluster_metadata-0"))
+	}
+	stdout, stderr, code := run(t, "rebuild-metadata", controller, late, early, "--kafka-version", release,
+		"--config", up.Config(0), "--out-dir", filepath.Join(base, "out"), "--format", "json")
+	if code != exitOK {
+		t.Fatalf("exit %d: %s", code, stderr)
+	}
+	follow(t, stdout)
+
+	back := k.ClusterUp(oracle.BrokerOpts{Release: release, Later: []int{1}, Topics: []string{"on-early"}}, controller, late, early)
+	back.StartNode(1)
+	back.ProduceWhileDown(oracle.Produce{Topic: topic, Count: 100})
+	logOf := func(dir string) []byte {
+		log, err := os.ReadFile(filepath.Join(dir, topic+"-0", "00000000000000000000.log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return log
+	}
+	if first, second := logOf(early), logOf(late); !bytes.Equal(first, second) {
+		t.Errorf("the replicas differ: they have %d and %d bytes", len(first), len(second))
+	}
+}

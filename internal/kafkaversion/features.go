@@ -9,8 +9,9 @@ import (
 
 // The features that other packages ask for by name.
 const (
-	MetadataVersion = "metadata.version"
-	KRaftVersion    = "kraft.version"
+	MetadataVersion        = "metadata.version"
+	KRaftVersion           = "kraft.version"
+	EligibleLeaderReplicas = "eligible.leader.replicas.version"
 )
 
 // step says that a feature's levels up to this one are supported from this release on.
@@ -26,12 +27,12 @@ var featureSteps = map[string][]step{
 		{Version{3, 3}, 7}, {Version{3, 4}, 8}, {Version{3, 5}, 11}, {Version{3, 6}, 14}, {Version{3, 7}, 19}, {Version{3, 8}, 20},
 		{Version{3, 9}, 21}, {Version{4}, 25}, {Version{4, 1}, 27}, {Version{4, 2}, 29}, {Version{4, 3}, 30}, {Version{4, 4}, 33},
 	},
-	KRaftVersion:                       {{Version{3, 9}, 1}},
-	"eligible.leader.replicas.version": {{Version{4}, 1}},
-	"group.version":                    {{Version{4}, 1}},
-	"transaction.version":              {{Version{4}, 2}},
-	"share.version":                    {{Version{4, 1}, 1}, {Version{4, 4}, 2}},
-	"streams.version":                  {{Version{4, 2}, 1}},
+	KRaftVersion:           {{Version{3, 9}, 1}},
+	EligibleLeaderReplicas: {{Version{4}, 1}},
+	"group.version":        {{Version{4}, 1}},
+	"transaction.version":  {{Version{4}, 2}},
+	"share.version":        {{Version{4, 1}, 1}, {Version{4, 4}, 2}},
+	"streams.version":      {{Version{4, 2}, 1}},
 }
 
 // LastWithZooKeeper is the newest release that can use ZooKeeper.

@@ -56,6 +56,10 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 		steps = append(steps, procedureStep{text: "Set controller.quorum.voters in the configuration of every node. " +
 			"controller.quorum.bootstrap.servers isn't enough, because the new metadata lists no controllers."})
 	}
+	if plan.LeavesReplicasOutOfSync() {
+		steps = append(steps, procedureStep{text: "Keep unclean.leader.election.enable off until all brokers are running. " +
+			"Otherwise Kafka may elect a shorter replica, and the others would truncate their logs."})
+	}
 	steps = append(steps, procedureStep{text: "Start the nodes."})
 	if len(plan.Missing()) > 0 {
 		steps = append(steps, procedureStep{text: "Set everything again that is listed as lost above."})

@@ -133,7 +133,17 @@ func elect(ctx context.Context, client *kgo.Client, placement Placement) error {
 func (cl *Cluster) AwaitInSync() {
 	cl.tb.Helper()
 	lags := func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader < 0 || len(p.ISR) < len(p.Replicas) }
-	Wait(cl.tb, "all replicas are in sync", func() bool { return cl.topicsWith(lags) == nil })
+	var lagging []string
+	defer func() {
+		if lagging != nil { // Wait has ended the test
+			cl.tb.Logf("these topics are not in sync: %s", lagging)
+			cl.logWarnings()
+		}
+	}()
+	Wait(cl.tb, "all replicas are in sync", func() bool {
+		lagging = cl.topicsWith(lags)
+		return lagging == nil
+	})
 }
 
 // Leaderless returns the topics that have a partition without a leader.

@@ -149,13 +149,18 @@ func (cl *Cluster) consume(opts BrokerOpts) map[string]Served {
 	r := new(BrokerReport)
 	running := slices.DeleteFunc(slices.Clone(cl.nodes), func(b *broker) bool { return !b.running() })
 	if err := cl.client.consume(r, opts, running...); err != nil || !r.OK {
-		for _, b := range cl.nodes {
-			lines, _ := warnings(b.log, b.root)
-			cl.tb.Logf("%s:\n%v", b.root, lines[max(0, len(lines)-20):])
-		}
+		cl.logWarnings()
 		cl.tb.Fatalf("kafka cluster: %v %v", err, r.Failure)
 	}
 	return r.Partitions
+}
+
+// logWarnings adds the last warnings of each broker to the test's output.
+func (cl *Cluster) logWarnings() {
+	for _, b := range cl.nodes {
+		lines, _ := warnings(b.log, b.root)
+		cl.tb.Logf("%s:\n%v", b.root, lines[max(0, len(lines)-20):])
+	}
 }
 
 // Address returns the address for clients.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -209,9 +210,37 @@ func TestPlanOfQuorum(t *testing.T) {
 		}
 		for number, state := range topic.Partitions {
 			replicas := slices.Sorted(slices.Values(state.Replicas))
-			if now := again.Partitions[number]; !slices.Equal(slices.Sorted(slices.Values(now.Replicas)), replicas) || now.Leader < 0 {
+			now := again.Partitions[number]
+			awaitsElection := now.Leader < 0 && len(now.ISR) > 0
+			if !slices.Equal(slices.Sorted(slices.Values(now.Replicas)), replicas) || !awaitsElection {
 				t.Errorf("%s-%d: %+v, was %+v", topic.Name, number, now, state)
 			}
+		}
+	}
+}
+
+func TestWhichLeadersTheNewLogNames(t *testing.T) {
+	const leader = 2
+	active := map[int32]*cluster.Broker{leader: {}}
+	fenced := map[int32]*cluster.Broker{leader: {Fenced: true}}
+	withELR := map[string]int16{kafkaversion.EligibleLeaderReplicas: 1}
+	for _, c := range []struct {
+		name string
+		copy *cluster.Image
+		want int32
+	}{
+		{"no copy", nil, -1},
+		{"the copy doesn't know the broker", &cluster.Image{}, -1},
+		{"the broker is fenced", &cluster.Image{Brokers: fenced}, -1},
+		{"the broker is active", &cluster.Image{Brokers: active}, leader},
+		{"it is fenced, with eligible leader replicas", &cluster.Image{Brokers: fenced, Features: withELR}, leader},
+	} {
+		p := new(NewMetadata)
+		if c.copy != nil {
+			p.BaseCopy = &Copy{Result: &cluster.Result{Image: c.copy}}
+		}
+		if got := p.recorded(cluster.Partition{Leader: leader, ISR: []int32{leader, 3}}); got.Leader != c.want {
+			t.Errorf("%s: the leader is %d, want %d", c.name, got.Leader, c.want)
 		}
 	}
 }
