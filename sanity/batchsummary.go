@@ -63,6 +63,9 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *batchcheck.Result) {
 		return
 	}
 	f.placeholder = logcheck.IsPlaceholder(b)
+	if logcheck.IsComplete(b) {
+		return
+	}
 	f.compacted = logcheck.Compacted(b)
 	f.lacksRecords = logcheck.LacksRecords(b)
 	// This happens if the header's lastOffsetDelta is negative.

@@ -10,8 +10,8 @@ func Compacted(b *recordbatch.Batch) bool {
 	return hasHorizon || LacksRecords(b)
 }
 
-// isComplete reports whether a header has the format v2, a record for each of its offsets, and no delete horizon.
-func isComplete(b *recordbatch.Batch) bool {
+// IsComplete reports whether a header has the format v2, a record for each of its offsets, and no delete horizon.
+func IsComplete(b *recordbatch.Batch) bool {
 	return !b.IsLegacy() && b.Count > 0 && b.Count-1 == b.LastOffsetDelta && !b.Attributes.HasDeleteHorizon()
 }
 

@@ -79,7 +79,7 @@ func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict
 	b := w.advance(header)
 	// This is a fast path for nearly all batches: check would change nothing else.
 	isQuiet := !w.skippedHead && !w.afterFault && b.End > w.reportedTo
-	if isQuiet && isComplete(header) && b.Records == b.Count() && w.log.fitsAfter(w.previous, b) {
+	if isQuiet && IsComplete(header) && b.Records == b.Count() && w.log.fitsAfter(w.previous, b) {
 		w.previous = b.Last
 		return nil
 	}

@@ -12,7 +12,7 @@ type Checker struct {
 
 // Check checks a batch. It overwrites out, which saves copying a result for each batch.
 func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
-	if c.HeadersOnly && hasPlainHeader(b) {
+	if c.HeadersOnly && HasPlainHeader(b) {
 		out.resetToOneRecord(-1)
 		out.Records = int64(b.Count)
 		return
@@ -43,9 +43,9 @@ func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
 	check.End(d.Err())
 }
 
-// hasPlainHeader reports whether b is a v2 data batch whose header has no fault. If its records aren't decoded, that is
+// HasPlainHeader reports whether b is a v2 data batch whose header has no fault. If its records aren't decoded, that is
 // all there is to check, so this is a fast path.
-func hasPlainHeader(b *recordbatch.Batch) bool {
+func HasPlainHeader(b *recordbatch.Batch) bool {
 	a := b.Attributes
 	isPlainData := b.Magic == 2 && a.Unknown() == 0 && a.Codec() <= recordbatch.CodecZstd && !a.IsControl()
 	return isPlainData && b.Count > 0 && b.Count-1 <= b.LastOffsetDelta

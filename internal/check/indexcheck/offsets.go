@@ -117,11 +117,7 @@ func (x *Offsets) Batch(b *Batch) {
 		}
 		e.truePosition = clamp(b.Position)
 	}
-	x.Batches++
-	x.LargestBatch = max(x.LargestBatch, b.End-b.Position)
-	x.last = max(x.last, clamp(b.LastOffset-x.base))
-	x.size = clamp(b.End - b.Position)
-	x.end = b.End
+	x.Pass(runOf(b))
 }
 
 // checkEntry checks an entry that points at b, or before it.

@@ -81,12 +81,9 @@ func (x *Times) Batch(b *Batch) {
 	if x.due < 0 && b.MaxTimestamp > x.lastRightTime {
 		x.due = b.Position
 	}
-	x.last = b.LastOffset
+	x.Pass(runOf(b))
 	x.gap = b.Unreliable // its content is wrong despite a valid checksum, so its header may be wrong too
 	x.v2 = b.Magic == 2
-	x.largest = max(x.largest, b.MaxTimestamp)
-	x.end = b.End
-	x.largestBatch = max(x.largestBatch, b.End-b.Position)
 }
 
 // acceptZeroEntry treats a file of twelve zeros as an entry, and not as preallocated space. A
