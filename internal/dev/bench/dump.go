@@ -48,7 +48,7 @@ func (b *bench) printDumps() error {
 		}
 		own, ratio := costs[0], ""
 		if len(costs) > 1 {
-			ratio = fmt.Sprintf("%.2f", own.cpu.Seconds()/costs[1].cpu.Seconds())
+			ratio = fmt.Sprintf("%.2f", own.relativeTo(costs[1]))
 		}
 		fmt.Printf("|%s|%s|%.2f|%d|%s|%s|%s|%s|\n", d.title, label(d.line), own.cpu.Seconds(), own.memory>>20, text.Size(own.read), against, ratio, d.target)
 	}

@@ -30,6 +30,7 @@ func main() {
 	flag.StringVar(&b.kafka, "kafka", "", "the path of kafka-dump-log.sh")
 	flag.StringVar(&b.only, "only", "", "only the inputs whose title contains this")
 	flag.StringVar(&b.tables, "tables", "speed,dump,fixtures,growth,repairs,tombstones,production", "the tables to print")
+	flag.IntVar(&b.runs, "runs", fewestRuns, "run each command at least this often")
 	flag.BoolVar(&b.verbose, "v", false, "print every measurement to stderr")
 	shape := flag.String("build", "", "only build this shape into -dir")
 	n := flag.Int("n", 1000, "with -build: its size")
@@ -52,6 +53,7 @@ type bench struct {
 	dir, only, tables            string
 	self, kafsck, against, kafka string // programs
 	verbose                      bool
+	runs                         int // the least number of runs of each command
 	// countsOutput sends the output through a pipe, which costs the program more than /dev/null.
 	countsOutput bool
 }
@@ -131,7 +133,7 @@ func (b *bench) printWorkloads() error {
 			}
 			ratio := ""
 			if len(costs) > 1 {
-				ratio = fmt.Sprintf("%.2f", costs[0].cpu.Seconds()/costs[1].cpu.Seconds())
+				ratio = fmt.Sprintf("%.2f", costs[0].relativeTo(costs[1]))
 			}
 			fmt.Printf("|%s|%s|%.2f|%d|%s|\n", title, label(line), costs[0].cpu.Seconds(), costs[0].memory>>20, ratio)
 			title = ""

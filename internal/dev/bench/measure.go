@@ -20,6 +20,19 @@ type cost struct {
 	memory int64         // peak, in bytes
 	read   int64         // bytes; 0 where the kernel doesn't count
 	output int64         // bytes
+	// runs has the CPU time of each run, if this is the cost of several.
+	runs []time.Duration
+}
+
+// relativeTo returns the median ratio of the runs of two calls that took turns. A shared core changes its speed every few
+// seconds, so the best runs of the two may be from different phases, whereas two consecutive runs rarely are.
+func (c cost) relativeTo(other cost) float64 {
+	var ratios []float64
+	for i, own := range c.runs {
+		ratios = append(ratios, ratio(own, other.runs[i]))
+	}
+	slices.Sort(ratios)
+	return (ratios[(len(ratios)-1)/2] + ratios[len(ratios)/2]) / 2
 }
 
 // tally counts what is written to it.
@@ -72,13 +85,14 @@ func (b *bench) inTurns(in input, enough time.Duration, calls ...call) ([]cost, 
 		return nil, err
 	}
 	costs := slices.Repeat([]cost{{cpu: math.MaxInt64}}, len(calls))
-	for run := 0; run < fewestRuns || run < mostRuns && enough > 0; run++ {
+	for run := 0; run < max(fewestRuns, b.runs) || (run < mostRuns && enough > 0); run++ {
 		for i, next := range calls {
 			c, code, err := b.once(next.program, next.line, root)
 			if err != nil || !answered(in, next.line, code) {
 				return nil, errors.Join(err, fmt.Errorf("%s %s on %s: exit %d", next.program[0], next.line, root, code))
 			}
 			enough -= c.cpu
+			c.runs = append(costs[i].runs, c.cpu)
 			c.cpu = min(c.cpu, costs[i].cpu)
 			c.memory = max(c.memory, costs[i].memory)
 			costs[i] = c
