@@ -75,7 +75,7 @@ func (x *Offsets) Due() Due {
 	return due
 }
 
-// Pass handles the next batches, which must not be empty.
+// Pass handles the next batches. The run must not be empty.
 func (x *Offsets) Pass(r *Run) {
 	x.Batches += r.batches
 	x.LargestBatch = max(x.LargestBatch, r.largestBatch)
@@ -96,7 +96,7 @@ func (x *Times) Due() Due {
 	return due
 }
 
-// Pass handles the next batches, which must not be empty.
+// Pass handles the next batches. The run must not be empty.
 func (x *Times) Pass(r *Run) {
 	x.last = r.lastOffset
 	x.gap = false
