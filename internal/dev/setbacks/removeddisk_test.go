@@ -2,6 +2,7 @@ package setbacks
 
 import (
 	"bytes"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -21,7 +22,7 @@ func TestADiskThatWasTakenOutOfLogDirs(t *testing.T) {
 	}
 
 	// The other partitions of the disk have running leaders.
-	s.run(append(repair, "--accept-loss", "single-0", "--apply", "--keep-in", filepath.Join(s.archive, "kept"))...)
+	s.giveUpTheOnlyReplica()
 	if a := s.status(byConfig); a.Start != "yes" {
 		t.Errorf("after the repair: %v", a)
 	}
@@ -30,9 +31,27 @@ func TestADiskThatWasTakenOutOfLogDirs(t *testing.T) {
 func TestARemovedDiskMattersWhileItsPartitionsAreOffline(t *testing.T) {
 	s := newScene(t, lastInSync)
 	s.apply(setback{paths: s.matching(brokerDir(2), "d2")})
-	s.run(slices.Concat([]string{"repair", "--fill", s.disks()[0], "--accept-loss", "single-0"},
-		[]string{"--apply", "--keep-in", filepath.Join(s.archive, "kept")}, s.arguments(byConfig))...)
+	s.giveUpTheOnlyReplica()
 	if a := s.status(byConfig); a.Start == "yes" {
 		t.Errorf("%v, although other partitions of the disk wait for this broker", a)
 	}
+}
+
+// A --leaders file that still has the broker in sync doesn't show who leads the partitions of the disk now.
+func TestOnlyCurrentLeadersExcuseARemovedDisk(t *testing.T) {
+	s := newScene(t, follower)
+	s.apply(setback{paths: s.matching(brokerDir(2), "d2")})
+	s.giveUpTheOnlyReplica()
+	path := filepath.Join(s.root, leadersFile)
+	must(t, os.WriteFile(path, bytes.ReplaceAll(read(t, path), []byte("Isr: 3"), []byte("Isr: 2,3")), 0o644))
+	if a := s.status(byConfig); a.Start != "no" {
+		t.Errorf("%v, although the leaders are from before the shutdown", a)
+	}
+}
+
+// giveUpTheOnlyReplica accepts the loss of single-0, and lets the remaining disk take over.
+func (s *scene) giveUpTheOnlyReplica() {
+	decision := []string{"repair", "--fill", s.disks()[0], "--accept-loss", "single-0"}
+	apply := []string{"--apply", "--keep-in", filepath.Join(s.archive, "kept")}
+	s.run(slices.Concat(decision, apply, s.arguments(byConfig))...)
 }
