@@ -294,7 +294,8 @@ func (c *cluster) fullDisk(p *page) {
 		write(p.t, log, append(read(p.t, log), batch[:min(len(batch), 100)]...))
 		write(p.t, log+".deleted", batch)
 	}
-	p.next("LOGDIR="+c.b, p.config("process.roles=broker", "node.id=2", "log.retention.ms=-1", "log.dirs="+c.b))
+	config := p.config("process.roles=broker", "node.id=2", "log.retention.ms=-1", "log.dirs="+c.b)
+	p.next("LOGDIR="+c.b, config)
 	if freed := p.shell("cat free.sh"); !strings.Contains(freed, "\nrm ") {
 		p.t.Errorf("nothing can go: %s", freed)
 	}
@@ -305,7 +306,7 @@ func (c *cluster) fullDisk(p *page) {
 		p.shell("truncate -s 8M volume && mke2fs -q volume")
 		p.next("DEVICE=volume")
 	}
-	p.next("LOGDIR=" + c.b)
+	p.next("LOGDIR="+c.b, config)
 	if c.up.Runs(0) {
 		c.up.StartNode(1)
 		c.unchanged(p.t)
