@@ -44,3 +44,19 @@ func IsPlaceholder(b *recordbatch.Batch) bool {
 func IsEmptyPlaceholder(b *recordbatch.Batch) bool {
 	return b.Count == 0 && b.LastOffsetDelta == 0 && b.ProducerID == -1 && b.MaxTimestamp == -1 && b.Attributes == 0
 }
+
+// MarkerSize is the size of a batch with a commit or abort marker.
+const MarkerSize = 78
+
+// SubstitutesLostData reports whether a repair wrote a batch at the end of a lost range. It is then either a placeholder,
+// or a transaction marker that replaces a lost one. It needs only the header.
+//
+// kafsck's markers are recognised by a record timestamp one millisecond after the batch's base timestamp. In a
+// broker's marker the two are equal, except with LogAppendTime.
+func SubstitutesLostData(b *recordbatch.Batch) bool {
+	if b.IsControl() {
+		stampedOnAppend := b.TimestampType() == recordbatch.LogAppendTime
+		return b.Size == MarkerSize && b.BaseTimestamp == b.MaxTimestamp-1 && !stampedOnAppend
+	}
+	return IsPlaceholder(b)
+}

@@ -37,6 +37,9 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	if unended, ok := a.endsTransaction(g); ok {
 		return g.first, []finding.Claim{unended}, ""
 	}
+	if a.wasGivenUp(g) {
+		return 0, nil, ""
+	}
 	// Ignore the offsets that this replica's own cleaner may have reached, and those below the log start offset.
 	cleanedTo := int64(0)
 	if c.Policy != PolicyDelete {
@@ -67,6 +70,22 @@ func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 		}
 	}
 	return finding.Claim{}, false
+}
+
+// wasGivenUp reports whether a gap is a loss that an earlier repair has accepted. For example, a repair gives up offsets
+// 252-261, and writes a placeholder at 261. A follower that fetches this log may roll at the placeholder, so that it has
+// the gap between two segments. The gap is a new loss if this replica once had a batch in it.
+func (a *stateBuilder) wasGivenUp(g gap) bool {
+	endsInSubstitute := false
+	a.withFile(g.after.Log, func(log io.ReaderAt, size int64) {
+		first, ok := headerAt(log, size, 0)
+		endsInSubstitute = ok && first.BaseOffset() == g.after.BaseOffset && logcheck.SubstitutesLostData(&first)
+	})
+	if !endsInSubstitute {
+		return false
+	}
+	_, wasHeld := a.producerEvidence(g)
+	return !wasHeld
 }
 
 const compactedEarlier = "the topic was compacted earlier"

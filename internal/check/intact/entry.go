@@ -81,25 +81,9 @@ func (e *Entry) Compacted() bool {
 	return logcheck.Compacted(&e.Batch)
 }
 
-// MarkerSize is the size of a batch with a commit or abort marker.
-const MarkerSize = 78
-
-// SubstitutesLostData reports whether an earlier repair wrote the batch as a substitute for lost data. It is then
-// either a transaction marker that replaces a lost one, or a placeholder: a batch without data that occupies the last
-// offset of a lost range, so that no offset is used twice. Any real batch at these offsets takes precedence.
-//
-// kafsck's markers are recognised by a record timestamp one millisecond after the batch's base timestamp. In a
-// broker's marker the two are equal, except with LogAppendTime.
-func (e *Entry) SubstitutesLostData() bool { return SubstitutesLostData(&e.Batch) }
-
-// SubstitutesLostData is Entry.SubstitutesLostData for a batch.
-func SubstitutesLostData(b *recordbatch.Batch) bool {
-	if b.IsControl() {
-		stampedOnAppend := b.TimestampType() == recordbatch.LogAppendTime
-		return b.Size == MarkerSize && b.BaseTimestamp == b.MaxTimestamp-1 && !stampedOnAppend
-	}
-	return logcheck.IsPlaceholder(b)
-}
+// SubstitutesLostData reports whether an earlier repair wrote the batch as a substitute for lost data. Any real batch at
+// these offsets takes precedence.
+func (e *Entry) SubstitutesLostData() bool { return logcheck.SubstitutesLostData(&e.Batch) }
 
 // Reliability says how far a batch's content can be trusted. Lower values are more reliable.
 type Reliability int

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -100,7 +101,7 @@ func TestGapBeforeTheLastBatch(t *testing.T) {
 
 // With LogAppendTime, a broker changes one of the two timestamps of a marker.
 func TestABrokersMarkerStandsInForNothing(t *testing.T) {
-	marker := Entry{Batch: recordbatch.Batch{Magic: 2, Size: MarkerSize, Attributes: recordbatch.ControlBatch, BaseTimestamp: 999, MaxTimestamp: 1000}}
+	marker := Entry{Batch: recordbatch.Batch{Magic: 2, Size: logcheck.MarkerSize, Attributes: recordbatch.ControlBatch, BaseTimestamp: 999, MaxTimestamp: 1000}}
 	if !marker.SubstitutesLostData() {
 		t.Error("a marker of a repair passes for a broker's")
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
@@ -63,7 +63,7 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 				const logBytes = 0 // allows the fewest cells; if they don't suffice, AddBatch widens them
 				seen.cells.AddBatch(b, logBytes)
 			}
-			if intact.SubstitutesLostData(b) { // a repair wrote b at the end of a lost range
+			if logcheck.SubstitutesLostData(b) { // a repair wrote b at the end of a lost range
 				seen.givenUp = append(seen.givenUp, offsets.Span{First: max(0, min(expected, b.Offset)), Last: b.Offset})
 			}
 			expected = b.LastOffset() + 1
