@@ -3,6 +3,7 @@ package evidence
 import (
 	"context"
 	"path/filepath"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -38,7 +39,7 @@ type Clusters []*Cluster
 // Of returns the newest copy that belongs to the cluster of a log dir: the one
 // with the highest epoch and, among these, the highest offset. It returns nil
 // if there is none.
-func (all Clusters) Of(logDir string, m *statefile.MetaProperties) *Cluster {
+func (all Clusters) Of(logDir *logdir.Dir, m *statefile.MetaProperties) *Cluster {
 	var newest *Cluster
 	for _, c := range all {
 		if c.isClusterOf(logDir, m) && (newest == nil || c.NewerThan(newest)) {
@@ -51,17 +52,40 @@ func (all Clusters) Of(logDir string, m *statefile.MetaProperties) *Cluster {
 // isClusterOf reports whether a copy belongs to the cluster of a log dir. Cluster
 // ids are often copied from a tutorial, so the registration of the broker has
 // to match too.
-func (c *Cluster) isClusterOf(logDir string, m *statefile.MetaProperties) bool {
-	if c.Named || c.Path == filepath.Join(logDir, MetadataDir) || c.ClusterID == nil || m == nil || m.ClusterID == nil {
-		return true // the user chose the copy, it is the log dir's own, or there are no ids to compare
-	}
-	if *c.ClusterID != *m.ClusterID {
+func (c *Cluster) isClusterOf(logDir *logdir.Dir, m *statefile.MetaProperties) bool {
+	switch {
+	case c.Named || c.Path == filepath.Join(logDir.Path, MetadataDir): // the user chose the copy, or it is the log dir's own
+		return true
+	case c.ClusterID == nil: // a copy without meta.properties, such as another fixture, may come from any cluster
+		return c.hasTopicOf(logDir) || !hasTopicIDs(logDir)
+	case m == nil || m.ClusterID == nil:
+		return true
+	case *c.ClusterID != *m.ClusterID:
 		return false
 	}
 	// With equal cluster ids, the copy is only ruled out if it has registered this broker with directory ids,
 	// and the id of this log dir isn't among them.
 	b := c.Brokers[m.ID()]
 	return b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || c.hasDisk(b, *m.DirectoryID)
+}
+
+// hasTopicOf reports whether the copy has the topic id of at least one partition in a log dir.
+func (c *Cluster) hasTopicOf(logDir *logdir.Dir) bool {
+	return slices.ContainsFunc(logDir.Partitions, func(ref logdir.PartitionRef) bool {
+		if c.topicsByName[ref.ParsedName.Topic] == nil {
+			return false
+		}
+		p, err := ref.Open()
+		return err == nil && c.Topics[p.TopicID().Value] != nil
+	})
+}
+
+// hasTopicIDs reports whether a partition of a log dir, other than the metadata log, has a topic id.
+func hasTopicIDs(logDir *logdir.Dir) bool {
+	return slices.ContainsFunc(logDir.Partitions, func(ref logdir.PartitionRef) bool {
+		p, err := ref.Open()
+		return err == nil && !ref.ParsedName.IsMetadata() && p.TopicID().OK()
+	})
 }
 
 // NewerThan reports whether a copy reaches further than another one. If exactly one of them is damaged, that copy

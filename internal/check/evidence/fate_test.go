@@ -3,6 +3,7 @@ package evidence
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
@@ -24,8 +25,13 @@ func TestAnotherNodeConfirmsTheTopicsInAnyOrder(t *testing.T) {
 		"an older one": {Clusters{older, own}, false},
 	} {
 		// Broker 1 is registered in none of the copies.
-		d := &Dir{MetaProperties: &statefile.MetaProperties{NodeID: new(int32(1))}, Broker: Broker{Role: RoleBroker}, setup: Setup{Clusters: c.copies}}
-		d.Cluster = c.copies.Of(d.Path, d.MetaProperties)
+		d := &Dir{
+			Listing:        new(logdir.Dir),
+			MetaProperties: &statefile.MetaProperties{NodeID: new(int32(1))},
+			Broker:         Broker{Role: RoleBroker},
+			setup:          Setup{Clusters: c.copies},
+		}
+		d.Cluster = c.copies.Of(d.Listing, d.MetaProperties)
 		if got := d.knowsTopics(); got != c.want {
 			t.Errorf("%s: knows the topics: %t", name, got)
 		}

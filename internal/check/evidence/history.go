@@ -59,7 +59,7 @@ func (d *Dir) PastMetadata() *Cluster {
 		return d.Cluster
 	}
 	for _, o := range d.logDirsOfCluster() {
-		if c := d.setup.Clusters.Of(o.Path, new(o.Meta().Value)); c.HasRun() {
+		if c := d.setup.Clusters.Of(o, new(o.Meta().Value)); c.HasRun() {
 			return c
 		}
 	}

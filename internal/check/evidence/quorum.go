@@ -70,7 +70,7 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 	for _, id := range d.Broker.Voters {
 		// Find this voter's metadata log. A node of another cluster may have the same id.
 		i := slices.IndexFunc(d.setup.Clusters, func(c *Cluster) bool {
-			return c.NodeID != nil && *c.NodeID == id && c.isClusterOf(d.Path, d.MetaProperties)
+			return c.NodeID != nil && *c.NodeID == id && c.isClusterOf(d.Listing, d.MetaProperties)
 		})
 		if i < 0 {
 			unseen = unseen || id != d.NodeID()

@@ -80,12 +80,5 @@ func (c *Cluster) assigns(r cluster.Replica) bool {
 // knowsOtherPartitions reports whether the metadata has the topic id of at least one of the
 // broker's directories, which shows that the broker ran with this metadata.
 func (d *Dir) knowsOtherPartitions() bool {
-	known := func(ref logdir.PartitionRef) bool {
-		if d.Cluster.topicsByName[ref.ParsedName.Topic] == nil {
-			return false
-		}
-		p, err := ref.Open()
-		return err == nil && d.Cluster.Topics[p.TopicID().Value] != nil
-	}
-	return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool { return slices.ContainsFunc(o.Partitions, known) })
+	return slices.ContainsFunc(d.Broker.Dirs, d.Cluster.hasTopicOf)
 }

@@ -182,7 +182,7 @@ func (d *Dir) emptiedVoter() bool {
 func (d *Dir) onlyOwnCopy() bool {
 	own := func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == d.NodeID() }
 	confirms := func(c *Cluster) bool {
-		ofSameCluster := c.isClusterOf(d.Path, d.MetaProperties)
+		ofSameCluster := c.isClusterOf(d.Listing, d.MetaProperties)
 		return !own(c) && c.Undamaged && ofSameCluster && !d.Cluster.NewerThan(c)
 	}
 	return own(d.Cluster) && !slices.ContainsFunc(d.setup.Clusters, confirms)

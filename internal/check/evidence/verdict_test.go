@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
@@ -74,6 +75,36 @@ func TestGapBetweenSegments(t *testing.T) {
 			if c.leftover != "" {
 				write(t, filepath.Join(dir, "many-0", c.leftover), nil)
 			}
+			if got := answer(accountOf(t, dir)); got != c.want {
+				t.Errorf("%q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+// A repair has given up the offsets 900 to 1349, and a follower has rolled at the batch that it wrote in their place.
+func TestGapBeforeASubstitute(t *testing.T) {
+	placeholder := evidence.Placeholder("many-0", 1349, 0)
+	record := batchtest.NewBatch(1349, 1000, batchtest.KV("k", "v")).Encode()
+	hadRecords := batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 7, LastOffset: 1300, CurrentTxnFirstOffset: -1})
+	for _, c := range []struct {
+		name            string
+		first, snapshot []byte
+		want            string
+	}{
+		{"the follower has fetched the gap", placeholder, batchtest.Snapshot(), ""},
+		{"it once had records in the gap", placeholder, hadRecords, "lost 900-1348"},
+		{"a broker wrote the batch", record, batchtest.Snapshot(), "lost 900-1348"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			dir := many(t)
+			at := func(name string) string { return filepath.Join(dir, "many-0", name) }
+			rest, err := os.ReadFile(at("00000000000000001350.log"))
+			must(t, err)
+			remove(t, at("*0900.*"))
+			remove(t, at("*1350.*"))
+			write(t, at("00000000000000001349.log"), slices.Concat(c.first, rest))
+			write(t, at("00000000000000001349.snapshot"), c.snapshot)
 			if got := answer(accountOf(t, dir)); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
@@ -162,6 +193,31 @@ func broker(t *testing.T, node int32, metadata assignment, offset int64, topics 
 	must(t, os.Mkdir(filepath.Join(dir, evidence.MetadataDir), 0o755))
 	write(t, filepath.Join(dir, evidence.MetadataDir, fmt.Sprintf("%020d-0000000001.checkpoint", offset)), cluster.AppendCheckpoint(nil, 1, 1, records))
 	return dir
+}
+
+// Broker 1 has a-0 and b-0, and no metadata log. One without meta.properties is among the paths.
+func TestAMetadataLogWithoutIDsOnlyCountsIfItKnowsATopic(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		metadata  assignment
+		wantStray bool
+	}{
+		{"it is from another cluster", assignment{"c": 1}, false},
+		{"it knows the other topic", assignment{"b": 1}, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			other := broker(t, 2, c.metadata, 50)
+			remove(t, filepath.Join(other, "meta.properties"))
+			s := storetest.Open(t, filepath.Join(broker(t, 1, nil, 0, "a", "b"), "a-0"), other)
+			p := s.Targets()[0].Partition
+			a, err := s.Evidence(p).Partition(p, evidence.Known{})
+			must(t, err)
+			isStray := len(a.Findings) == 1 && a.Findings[0].Code == finding.PartitionStray
+			if isStray != c.wantStray {
+				t.Errorf("the findings are %+v", a.Findings)
+			}
+		})
+	}
 }
 
 // Broker 1 has a-0 and b-0. The cluster's newer metadata doesn't assign a-0 to it.
