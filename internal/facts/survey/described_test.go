@@ -2,6 +2,7 @@ package survey
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -102,6 +103,17 @@ func TestWhenATopicWasCreatedAgain(t *testing.T) {
 	checkExamples(t, problems, []example{
 		{"nobody misses the old directory", "a", after(secondTopic, kraft(0, 0), recreated, remove("0/t-0")), "0:partition-stray"},
 	})
+}
+
+// Broker 0 was down while the topic was created again, so only broker 2 can have more of the new records.
+func TestABrokerWithTheDeletedTopicHasNothingOfTheNewOne(t *testing.T) {
+	newID := statefile.UUID{9}
+	s := newSite(t, "a b", describe("t", newID, 2, 2), secondTopic, describe("u", otherID, 2, 2), withID("1/t-0", newID))
+	c := s.survey()
+	i := slices.IndexFunc(c.Partitions, func(p *Partition) bool { return p.TopicID == newID })
+	if unseen := c.Partitions[i].Unseen(); !slices.Equal(unseen, nodes(2)) {
+		t.Errorf("the unseen brokers are %v", unseen)
+	}
 }
 
 func TestWhenAPartitionWaitsForAnEmptyReplica(t *testing.T) {

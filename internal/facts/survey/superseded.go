@@ -30,10 +30,27 @@ func (c *Cluster) markSuperseded() {
 		if !p.Superseded {
 			continue
 		}
+		c.tellSuccessor(p)
 		for _, r := range p.InGivenLogDirs {
 			// The missing directory of a deleted topic is no problem.
 			if r.DirectoryMissing() {
 				c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(problem *facts.Problem) bool { return problem.Replica == r.CheckResult })
+			}
+		}
+	}
+}
+
+// tellSuccessor notes in the new topic's partition which brokers still have the deleted one. A broker can't have both,
+// so nobody need look for the new records there.
+func (c *Cluster) tellSuccessor(deleted *Partition) {
+	newID := c.Leaders.Topics[deleted.Name.Topic].ID
+	for _, p := range c.Partitions {
+		if p.Name != deleted.Name || p.TopicID != newID {
+			continue
+		}
+		for _, r := range deleted.InGivenLogDirs {
+			if !r.DirectoryMissing() {
+				p.withDeletedTopic = append(p.withDeletedTopic, r.Node)
 			}
 		}
 	}
