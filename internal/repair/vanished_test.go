@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"strings"
 	"testing"
 )
 
@@ -20,6 +21,17 @@ func TestAnOfflinePartitionWaitsForANewDisk(t *testing.T) {
 	s := kraft(t, "ab", "ab").newDisk(0).only("0").leaders(offline)
 	s.plans("lost-partition? 0/t-0").offers(byHand, "leader-election, topics", copyHere+" --fill", giveUp).recommends("")
 	s.acceptLoss().plans("write-topic-id 0/t-0", "lose 0..-1")
+}
+
+// The last leader may have uploaded records that the other replica lacks, and an election would lose them.
+func TestATieredPartitionIsCopiedRatherThanElected(t *testing.T) {
+	s := kraft(t, "ab", "ab").tiered().newDisk(0).only("0")
+	s.leaders("Topic: t PartitionCount: 1 ReplicationFactor: 2 Configs: remote.storage.enable=true\n" +
+		"Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: 0 Elr: LastKnownElr:\n")
+	plan := s.plans("lost-partition? 0/t-0").offers(byHand, copyHere+" --fill", "leader-election, topics", giveUp)
+	if election := plan.decision().Choices[2].Instruction; !strings.Contains(election, "remote storage") {
+		t.Errorf("the election has no caution: %s", election)
+	}
 }
 
 func TestAnEmptyPartitionOnANewDiskNeedsOnlyItsEmptyCopies(t *testing.T) {

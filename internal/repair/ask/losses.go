@@ -75,18 +75,23 @@ func (q Partition) Vanished() *decision.Decision {
 
 // EmptyLeader returns the decision about an offline partition whose next leader has a new disk. The choices
 // are to mount the old disk, to fill the new one from the other replicas, to elect another replica uncleanly, or to
-// give up the records (lastResort). The election comes before the copying only if there is just one other replica.
+// give up the records (lastResort). The election comes before the copying only if there is just one other replica, and
+// remote storage can't have more than that replica.
 func (q Partition) EmptyLeader() *decision.Decision {
 	r := q.Seen.Local()[0]
 	d := &decision.Decision{Kind: decision.Vanished, Path: r.Path, RecordsAtStake: decision.UnknownCount, Situation: q.Seen.WaitsForEmptyText()}
 	mount := advice.Do("check that the right disk is mounted, and that you gave all log dirs of the broker")
 	copyFromOthers := q.fromRunning(advice.Run("--fill").Paths(r.LogDir.Path)...)
 	election, caution := q.Cluster.Store.Tools().ElectUncleanly(q.Seen.Name.Topic, q.Seen.Name.Partition)
+	mayHaveUploads := q.remote().MayHaveUploads()
+	if mayHaveUploads {
+		caution += electionCaution
+	}
 	elect := func(reason string) advice.Step {
 		return advice.Do(reason+caution, election, q.Commands.DescribeTopics())
 	}
 	others := q.Seen.Unseen()
-	if len(others) == 1 {
+	if len(others) == 1 && !mayHaveUploads {
 		reason := "if " + survey.Brokers(others) + " can run, let it lead, and save the output again. Records that only this broker had are lost"
 		d.Choices = []advice.Step{mount, elect(reason), copyFromOthers, q.acceptLoss(lastResort)}
 		d.Advice = "if the disk is gone, let the other replica lead before this broker starts"
@@ -97,6 +102,9 @@ func (q Partition) EmptyLeader() *decision.Decision {
 		"even if it has the fewest records, and the others then delete what it lacks"
 	d.Choices = []advice.Step{mount, copyFromOthers, elect(risk), q.acceptLoss(lastResort)}
 	d.Advice = "if the disk is gone, copy the other replicas, because an election can lose records that they have"
+	if mayHaveUploads {
+		d.Advice += ", or that remote storage has"
+	}
 	d.ShortAdvice = "mount its disk, or copy the other replicas"
 	return d
 }

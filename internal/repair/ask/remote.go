@@ -58,6 +58,9 @@ func (q Partition) OfferRemoteEpochs(d *decision.Decision) {
 	d.ShortAdvice = "restore the leader epochs of the remote offsets"
 }
 
+// electionCaution is for an unclean election. The last leader may have uploaded offsets that the new one never fetched.
+const electionCaution = ". Caution: if remote storage has records after the end of the new leader's log, consumers lose those too"
+
 const remoteFirst = "look in remote storage first"
 
 // download says how to turn the remote segments that are at stake into a backup.
@@ -69,6 +72,10 @@ func download(remote tiered.Remote, partition string) string {
 	}
 	if remote.Orphans == nil {
 		return "download the segments with " + remote.Hidden.String() + into + ", name each log after its base offset as a broker does, and restore the records from them"
+	}
+	if afterCopies := remote.AfterCopies(); afterCopies != nil {
+		return "download the segments with " + afterCopies.String() + into + ". Name each log after its base offset as a broker does, and the " +
+			"leader epochs of the newest one leader-epoch-checkpoint"
 	}
 	return "download the partition's newest segment" + into + ". Name its log after the base offset as a broker does, and its leader epochs " +
 		"leader-epoch-checkpoint. A repair with these two files keeps the older segments in remote storage"

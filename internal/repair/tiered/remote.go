@@ -111,6 +111,21 @@ func New(p *survey.Partition, catalog remotelog.Catalog) Remote {
 // Tiered reports whether the topic is tiered, or may be.
 func (r Remote) Tiered() bool { return r.p != nil }
 
+// MayHaveUploads reports whether remote storage has, or may have, any record of the partition.
+func (r Remote) MayHaveUploads() bool { return r.mayHave() != nil || r.IfTiered != nil }
+
+// AfterCopies returns the uploaded offsets after the last record of any copy, or nil if no copy has a record. A repaired
+// log that continues such a copy needs all of them, because a gap would hide them.
+func (r Remote) AfterCopies() offsets.Spans {
+	if !r.Tiered() {
+		return nil
+	}
+	if _, exists := firstSegment(r.p.Verdict); !exists {
+		return nil
+	}
+	return r.stored.Intersect(verdict.Onward(r.p.Verdict.End))
+}
+
 // AtStake returns the remote offsets that consumers lose if the operator accepts a loss.
 func (r Remote) AtStake() offsets.Spans { return r.Hidden.Plus(r.Orphans) }
 
