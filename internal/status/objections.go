@@ -188,6 +188,8 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 		return fmt.Sprintf("%s lacks %s that another broker may have", name, records)
 	case p.WaitsFor != nil && p.WaitsFor.Kind == decision.Unseen: // the advice names another place, such as remote storage
 		return fmt.Sprintf("%s lacks %s; %s", name, records, p.Why)
+	case p.WaitsFor != nil && p.WaitsFor.RemoteGap:
+		return fmt.Sprintf("%s lacks %s between its remote segments, which no repair can change", name, records)
 	case p.Planned && p.Tiered: // the step says what remote storage has
 		return fmt.Sprintf("%s lacks %s on this disk; %s", name, records, p.Why)
 	}

@@ -68,6 +68,8 @@ type Decision struct {
 	Fetch []RemoteSegment
 	// MisnamedLog is the name of a compressed or renamed segment in Path that may have the records, or "".
 	MisnamedLog string
+	// RemoteGap means that the missing records are between remote segments, where no repair can restore or give them up.
+	RemoteGap bool
 
 	Cause   *finding.Finding // the finding that led to the decision, or nil
 	Warning bool             // the decision is only a warning, because nothing is damaged

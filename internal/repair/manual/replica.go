@@ -56,9 +56,12 @@ func isBetweenRemoteSegments(f *finding.Finding, r *survey.Replica) bool {
 }
 
 func adviseRemoteGap(d *decision.Decision, f *finding.Finding) {
-	d.Recommended.More = append(d.Recommended.More, advice.Do(fmt.Sprintf(
+	start := advice.Do(fmt.Sprintf(
 		"kafsck can't close a gap between remote segments. If no copy has the records, and kafsck status reports nothing else, start the broker. "+
-			"A consumer that reaches offset %d is then out of range, and must seek to offset %d", f.Offset, f.LastOffset+1)))
+			"A consumer that reaches offset %d is then out of range, and must seek to offset %d", f.Offset, f.LastOffset+1))
+	d.RemoteGap = true
+	d.Choices = append(d.Choices, start)
+	d.Recommended.More = append(d.Recommended.More, start)
 }
 
 func harmsIndex(f *finding.Finding) bool {
