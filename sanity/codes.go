@@ -122,6 +122,7 @@ const (
 	RemoteUnreachable    = finding.RemoteUnreachable
 	RemoteIndexCached    = finding.RemoteIndexCached
 	LogStartLeftBehind   = finding.LogStartLeftBehind
+	LogStartOutdated     = finding.LogStartOutdated
 	StrayRecords         = finding.StrayRecords
 	RetentionDue         = finding.RetentionDue
 

@@ -52,10 +52,24 @@ func (p *partitionCheck) checkRemoteOffsets() {
 		f.Offset = min(max(f.Offset, newest.StartOffset, end), f.LastOffset)
 		p.blameEpochs(&f)
 		f.Broker = "as the leader, the broker can't find the remote segments of later epochs"
+	case bounds.SplitsUpload(entries[0].StartOffset):
+		f = outdatedLogStart(p.listing, bounds.LogStart, entries[0].StartOffset)
 	default:
 		return
 	}
 	p.report.add(f)
+}
+
+// outdatedLogStart returns the finding for a log start that DeleteRecords has moved into a remote segment, but that only
+// the leader epochs still show.
+func outdatedLogStart(p *logdir.Partition, checkpointed, firstEpochStart int64) finding.Finding {
+	f := finding.At(finding.LogStartOutdated, p.Path)
+	f.Offset = checkpointed
+	f.LastOffset = firstEpochStart - 1
+	f.Message = fmt.Sprintf("the leader epochs of %s begin at offset %d, inside a remote segment, but its log starts at offset %d",
+		p.ParsedName, firstEpochStart, checkpointed)
+	f.Broker = "if this replica leads, consumers that start at the earliest offset get no records"
+	return f
 }
 
 // blameEpochs completes a finding about remote offsets for which leader-epoch-checkpoint doesn't have the epochs.

@@ -158,6 +158,7 @@ const (
 	RemoteUnreachable    Code = "remote-unreachable"
 	RemoteIndexCached    Code = "remote-index-cached"
 	LogStartLeftBehind   Code = "log-start-left-behind"
+	LogStartOutdated     Code = "log-start-outdated"
 	StrayRecords         Code = "stray-records"
 	RetentionDue         Code = "retention-due"
 

@@ -90,6 +90,9 @@ var adviceTrials = map[finding.Code]adviceTrial{
 	finding.LogStartLeftBehind: {situation: named("moved without its log start"), step: "move the directory back", byHand: func(s *scene) {
 		s.rename("d1/erased-0", "d2/erased-0")
 	}},
+	finding.LogStartOutdated: {situation: (*scene).withAnOldLogStart, step: "while the broker is stopped, write the offset", byHand: func(s *scene) {
+		s.changeLogStart("erased 0 0\n", "erased 0 50\n")
+	}},
 	finding.RetentionDue: {situation: (*scene).aMonthLater, step: "to keep the records, set log.retention.ms=-1", byHand: func(s *scene) {
 		s.config(combined+"log.retention.ms=-1", "data")
 	}},
@@ -124,6 +127,18 @@ func (s *scene) withALateCleanerOffset() {
 		s.remove(checkpoint)
 	}
 	s.write("data/cleaner-offset-checkpoint", "0\n1\norders 0 1000\n")
+}
+
+// DeleteRecords has moved the log start of erased-0 to 50, inside the remote segment that begins at 31.
+func (s *scene) withAnOldLogStart() {
+	s.must(fixture.Unpack(s.root, filepath.Join(fixture.Root(), "incidents", "two-disks.tar.zst")))
+	s.paths = []string{"2-follower/b2/d1", "2-follower/b2/d2"}
+	s.changeLogStart("erased 0 50\n", "erased 0 0\n")
+}
+
+func (s *scene) changeLogStart(oldLine, newLine string) {
+	const checkpoint = "2-follower/b2/d1/log-start-offset-checkpoint"
+	s.write(checkpoint, strings.Replace(s.read(checkpoint), oldLine, newLine, 1))
 }
 
 func (s *scene) withAHugeRecord() {

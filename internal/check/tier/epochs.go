@@ -53,3 +53,12 @@ func (r Range) WasDeletedBefore(offset int64) bool {
 	allListed := r.Catalog.Uploaded().Covers(offsets.Span{First: r.LogStart, Last: offset - 1})
 	return allListed && !slices.ContainsFunc(r.Catalog.Segments, contradicts)
 }
+
+// SplitsUpload reports whether an offset of the remote range is inside a stored segment, and after its first offset.
+func (r Range) SplitsUpload(offset int64) bool {
+	isInside := func(s remotelog.Segment) bool {
+		return !s.Deleted && s.Offsets.First < offset && offset <= s.Offsets.Last
+	}
+	inRange := r.LogStart < offset && offset < r.LocalStart
+	return inRange && slices.ContainsFunc(r.Catalog.Segments, isInside)
+}

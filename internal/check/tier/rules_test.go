@@ -159,3 +159,22 @@ func TestEachFaultOfACachedIndex(t *testing.T) {
 		}
 	}
 }
+
+func TestSplitsUpload(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Range)
+		offset int64
+		want   bool
+	}{
+		"inside a segment":       {nil, 15, true},
+		"at its last offset":     {nil, 9, true},
+		"at its first offset":    {nil, 10, false},
+		"the segment is deleted": {secondDeleted, 15, false},
+		"the offset is local":    {nil, 20, false},
+		"the log starts there":   {func(r *Range) { r.LogStart = 15 }, 15, false},
+	} {
+		if got := twoUploads(c.change).SplitsUpload(c.offset); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
