@@ -15,7 +15,7 @@ type epochCheck struct {
 }
 
 // batch checks the leader epoch of cur against the checkpoint and the neighbouring batches. next is
-// nil if the following batch is unknown. Epochs never decrease, so without a checkpoint the
+// nil if the following batch is unknown. Epochs never decrease, so without a checkpoint entry the
 // sequence 3, 9, 3 is reported at the 9 (a spike), and not at the batches after it.
 func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	cur.newLeader = cur.magic < 2 || cur.epoch != max(e.last, 0)
@@ -35,15 +35,16 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	if len(e.checkpoint) == 0 && cur.epoch == e.last {
 		return // the usual case without a checkpoint, as in a check of indexes
 	}
-	if entry, known := e.checkpoint.Covering(cur.base); known && entry.Epoch != cur.epoch {
+	entry, isCovered := e.checkpoint.Covering(cur.base)
+	if isCovered && entry.Epoch != cur.epoch {
 		e.reportMismatch(s, cur, entry)
 		return
 	}
 	nextKnown := next != nil && next.magic == 2 && next.epoch >= 0
 	fallsBack := nextKnown && e.last <= next.epoch && next.epoch < cur.epoch
 	spike := fallsBack && (e.last >= 0 || contradictsEpochFile(s.partition.listing, cur))
-	spikeWithoutCheckpoint := spike && len(e.checkpoint) == 0
-	if cur.epoch < e.last || spikeWithoutCheckpoint {
+	unconfirmedSpike := spike && !isCovered
+	if cur.epoch < e.last || unconfirmedSpike {
 		around := "an earlier batch has " + decimal(int64(e.last))
 		if spike {
 			around = "the next batch has " + decimal(int64(next.epoch))
@@ -56,11 +57,15 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	e.last = max(e.last, cur.epoch)
 }
 
-// contradictsEpochFile reports whether leader-epoch-checkpoint has another epoch for a batch. For the first batch of a
-// segment that is checked by itself, only that file can show whether it or its successor is wrong.
+// contradictsEpochFile reports whether leader-epoch-checkpoint rules out the epoch of a batch. For the first batch that
+// is read, only that file can show whether it or its successor is wrong. After DeleteRecords, the file begins later than
+// the log, and its first epoch is then the highest that an earlier batch can have.
 func contradictsEpochFile(p *logdir.Partition, cur *batchSummary) bool {
-	entry, known := leaderepoch.History(p.ValidEpochs()).Covering(cur.base)
-	return known && entry.Epoch != cur.epoch
+	history := leaderepoch.History(p.ValidEpochs())
+	if entry, known := history.Covering(cur.base); known {
+		return entry.Epoch != cur.epoch
+	}
+	return len(history) > 0 && cur.epoch > history[0].Epoch
 }
 
 // reportMismatch reports a batch whose epoch differs from the checkpoint's entry for its offset.

@@ -38,6 +38,7 @@ func TestEpochsAgainstTheCheckpoint(t *testing.T) {
 	expect(t, "an epoch lasts too long", "ppp", "warning epoch-unknown 0.log [2-2]", epochsFrom(0, 2))
 	expect(t, "the checkpoint confirms the high one", "ppp", "epoch-unknown 0.log [2-2]|!decreased", leaderEpochs(0, 1, 0), epochsFrom(0, 1))
 	expect(t, "the newest epoch after a higher one", "pp", "epoch-decreased", leaderEpochs(5, 0), epochsFrom(1))
+	expect(t, "the first batch is before the checkpoint", "pppp", "epoch-decreased 0.log [0-0]|next batch has 0", leaderEpochs(9, 0, 0, 0), epochsFrom(2))
 	expect(t, "the newest epoch begins too early", "ppp", "epoch-unknown 0.log [1-1]", leaderEpochs(1, 1, 1), epochsFrom(1, 2))
 	expect(t, "the checkpoint is out of order", "pp", "checkpoint-epoch-order|!epoch-unknown", epochsFrom(1, 0))
 	expect(t, "a new epoch", "pp", "warning epoch-unknown", leaderEpochs(0, 1))
