@@ -149,6 +149,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	cur, p := s.held, s.partition
 	if cur.undecodedWrapper { // the header of a compressed v0 or v1 message lacks its first offset
 		cur.base = min(cur.last, max(s.base, p.lastOffset+1))
+		p.passedWrapper = true
 	}
 	p.sawLegacy = p.sawLegacy || cur.magic < 2
 	if cur.compacted {

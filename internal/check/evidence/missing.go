@@ -269,6 +269,9 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 			a.Proofs[c.File] = m.First
 		}
 	}
+	if a.isReportedAsDamage(m) {
+		return
+	}
 	f := m.finding(finding.RecordsMissing)
 	// The records may still be in a segment that somebody has compressed or renamed, such as a .log.gz.
 	ignored := a.partition.IgnoredLogs(m.First, m.Last)
@@ -318,6 +321,16 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Broker = "this copy ends too early, so its readers don't get these records"
 	}
 	a.Findings = append(a.Findings, f)
+}
+
+// isReportedAsDamage reports whether the finding about damaged bytes at the end of a log already names all offsets of a
+// missing range. A log that just ends too early is different, because its finding may be no error.
+func (a *stateBuilder) isReportedAsDamage(m *Missing) bool {
+	return slices.ContainsFunc(a.Damage, func(f *finding.Finding) bool {
+		samePlace := f.File == m.File && f.Position == m.Position
+		namesAll := f.Offset >= 0 && f.Offset <= m.First && m.Last <= f.LastOffset
+		return samePlace && namesAll && f.Severity == finding.Error && !f.Code.IsTail()
+	})
 }
 
 // unreadableLog returns the name of a log that begins in a missing range but couldn't be listed, such as a

@@ -67,8 +67,10 @@ type Abort struct {
 	// segment is lost.
 	GapsBetweenSegments []int64
 	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
-	// may have compacted. It returns the first offset if that record is still there, or else −1.
+	// may have compacted. It returns BeganAt if that record is still there, or else −1.
 	LookBack func() int64
+	// BeganAt is the first offset of such a transaction according to a producer snapshot.
+	BeganAt int64
 }
 
 // End is what is known after the whole log was read.
