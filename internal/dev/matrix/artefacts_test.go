@@ -10,7 +10,6 @@ import (
 	"slices"
 	"testing"
 
-	entries "github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -39,7 +38,7 @@ type artefact struct {
 	salvaged bool
 }
 
-func isMarker(b *recordbatch.Batch) bool { return b.IsControl() && entries.SubstitutesLostData(b) }
+func isMarker(b *recordbatch.Batch) bool { return b.IsControl() && logcheck.SubstitutesLostData(b) }
 
 var artefacts = []artefact{
 	{name: "placeholder at the end of the log", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(len(p.segments) - 1)) }},
