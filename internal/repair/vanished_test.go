@@ -34,6 +34,16 @@ func TestATieredPartitionIsCopiedRatherThanElected(t *testing.T) {
 	}
 }
 
+// Without __remote_log_metadata, nothing shows whether the uploads go further than the other replica.
+func TestACopyOfALaggingReplicaDoesNotEndTheUploads(t *testing.T) {
+	s := kraft(t, "ab", "ab").tiered().newDisk(0).only("0").from("1/t-0").fill(0)
+	s.leaders("Topic: t PartitionCount: 1 ReplicationFactor: 2 Configs: remote.storage.enable=true\n" +
+		"Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: 0 Elr: LastKnownElr:\n")
+	if download := s.plan().decision().Choices[0].Instruction; !strings.Contains(download, "any records from offset 2 on") {
+		t.Errorf("the first choice is: %s", download)
+	}
+}
+
 func TestAnEmptyPartitionOnANewDiskNeedsOnlyItsEmptyCopies(t *testing.T) {
 	empty := func(base int64) *scene {
 		s := kraft(t, "a", "a", "a").inSync(0).newDisk(0).only("0").leaders(offlineOfThree).remove("*/t-0/0*")

@@ -74,8 +74,8 @@ func download(remote tiered.Remote, partition string) string {
 		return "download the segments with " + remote.Hidden.String() + into + ", name each log after its base offset as a broker does, and restore the records from them"
 	}
 	if afterCopies := remote.AfterCopies(); afterCopies != nil {
-		return "download the segments with " + afterCopies.String() + into + ". Name each log after its base offset as a broker does, and the " +
-			"leader epochs of the newest one leader-epoch-checkpoint"
+		return "download the newest segment, and all others with " + remoteText(afterCopies) + "," + into +
+			". Name each log after its base offset as a broker does, and the leader epochs of the newest one leader-epoch-checkpoint"
 	}
 	return "download the partition's newest segment" + into + ". Name its log after the base offset as a broker does, and its leader epochs " +
 		"leader-epoch-checkpoint. A repair with these two files keeps the older segments in remote storage"
@@ -102,7 +102,10 @@ func (q Partition) remoteCaution() string {
 }
 
 func remoteText(spans offsets.Spans) string {
-	if unknownEnd := spans.End() == math.MaxInt64; unknownEnd {
+	switch unknownEnd := spans.End() == math.MaxInt64; {
+	case unknownEnd && spans[0].First > 0:
+		return fmt.Sprintf("any records from offset %d on", spans[0].First)
+	case unknownEnd:
 		return "all records of the partition"
 	}
 	return spans.String()

@@ -104,6 +104,9 @@ func New(p *survey.Partition, catalog remotelog.Catalog) Remote {
 	r.Epochs = r.Extend(v.Epochs)
 	r.Hidden = v.Lost.Intersect(r.mayHave()).Intersect(verdict.Onward(r.Begin))
 	afterEnd := r.stored.Intersect(verdict.Onward(max(v.End, r.Begin)))
+	if endsLikeAnOldCopy(v) {
+		afterEnd = afterEnd.Plus(verdict.Onward(v.End).Minus(catalog.Complete))
+	}
 	r.Orphans = r.Before(r.Epochs).Plus(afterEnd)
 	return r
 }
@@ -114,7 +117,7 @@ func (r Remote) Tiered() bool { return r.p != nil }
 // MayHaveUploads reports whether remote storage has, or may have, any record of the partition.
 func (r Remote) MayHaveUploads() bool { return r.mayHave() != nil || r.IfTiered != nil }
 
-// AfterCopies returns the uploaded offsets after the last record of any copy, or nil if no copy has a record. A repaired
+// AfterCopies returns the orphans after the last record of any copy, or nil if no copy has a record. A repaired
 // log that continues such a copy needs all of them, because a gap would hide them.
 func (r Remote) AfterCopies() offsets.Spans {
 	if !r.Tiered() {
@@ -123,7 +126,7 @@ func (r Remote) AfterCopies() offsets.Spans {
 	if _, exists := firstSegment(r.p.Verdict); !exists {
 		return nil
 	}
-	return r.stored.Intersect(verdict.Onward(r.p.Verdict.End))
+	return r.Orphans.Intersect(verdict.Onward(r.p.Verdict.End))
 }
 
 // AtStake returns the remote offsets that consumers lose if the operator accepts a loss.
@@ -138,6 +141,16 @@ func (r Remote) NeedsConsent() bool {
 func (r Remote) Listed(spans offsets.Spans) bool { return spans.Minus(r.stored) == nil }
 
 func (r Remote) mayHave() offsets.Spans { return r.stored.Plus(r.unverified) }
+
+// endsLikeAnOldCopy reports whether the last leader may have uploaded offsets after the end of every copy. That is so if
+// the in-sync replicas have lost their logs, and only a backup or a lagging replica is left. A download of the newest
+// remote segment shows where the uploads end.
+func endsLikeAnOldCopy(v *verdict.Verdict) bool {
+	isInSync := func(c *verdict.Copy) bool { return c.Role == verdict.InSync }
+	knowsEnd := func(c *verdict.Copy) bool { return c.Downloaded || (isInSync(c) && c.HighestKnownEnd() > 0) }
+	_, hasRecords := firstSegment(v)
+	return hasRecords && slices.ContainsFunc(v.Copies, isInSync) && !slices.ContainsFunc(v.Copies, knowsEnd)
+}
 
 // firstSegment returns the lowest base offset at which any copy has bytes.
 func firstSegment(v *verdict.Verdict) (base int64, exists bool) {
