@@ -40,10 +40,10 @@ func (gaps *pendingGaps) remove(fileCombiner *combiner, first, last int64) {
 	}
 }
 
-// reportGaps reports the gaps that this replica's cleaner doesn't explain. Messages of format v0 or v1 have no sign of
-// compaction except the gaps themselves, so these only count if the user has ruled compaction out.
+// reportGaps reports the gaps that this replica's cleaner doesn't explain. It reports none if the log has v0 or v1
+// messages, where a compressed message hides its first offset.
 func (p *partitionCheck) reportGaps() {
-	if p.sawLegacy && !p.rulesOutGaps() {
+	if p.sawLegacy {
 		return
 	}
 	gaps := p.gaps
