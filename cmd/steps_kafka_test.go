@@ -70,6 +70,7 @@ var elsewhere = []string{
 	"don't start the broker yet", "copy the file again from its source", "mount the right volumes", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
 	"check that the right disk", "search the broker's log", "if the file is a copy, such as a test fixture, capture it again",
+	"if that file has no such line, or the broker is running again",
 }
 
 // undoing lists steps that only bring back the files and settings on which the broker ran.
@@ -80,6 +81,7 @@ var undoing = []string{
 	"take the cluster.id from another node", "with ZooKeeper, first check that ZooKeeper still has its data",
 	"if this node had a different volume before", "if only the configuration changed", "if the broker had data there",
 	"move the directory back to the log dir", "do nothing if this is only a note",
+	"while the broker is stopped, write the offset at which the leader epochs begin",
 }
 
 // triedByOthers lists steps that other tests carry out, with Kafka as the judge.
