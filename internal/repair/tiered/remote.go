@@ -147,9 +147,11 @@ func (r Remote) mayHave() offsets.Spans { return r.stored.Plus(r.unverified) }
 // remote segment shows where the uploads end.
 func endsLikeAnOldCopy(v *verdict.Verdict) bool {
 	isInSync := func(c *verdict.Copy) bool { return c.Role == verdict.InSync }
-	knowsEnd := func(c *verdict.Copy) bool { return c.Downloaded || (isInSync(c) && c.HighestKnownEnd() > 0) }
+	isInSyncWithLog := func(c *verdict.Copy) bool { return isInSync(c) && c.HighestKnownEnd() > 0 }
+	isDownloaded := func(c *verdict.Copy) bool { return c.Downloaded }
+	inSyncLogsGone := slices.ContainsFunc(v.Copies, isInSync) && !slices.ContainsFunc(v.Copies, isInSyncWithLog)
 	_, hasRecords := firstSegment(v)
-	return hasRecords && slices.ContainsFunc(v.Copies, isInSync) && !slices.ContainsFunc(v.Copies, knowsEnd)
+	return hasRecords && inSyncLogsGone && !slices.ContainsFunc(v.Copies, isDownloaded)
 }
 
 // firstSegment returns the lowest base offset at which any copy has bytes.
