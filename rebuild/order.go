@@ -14,7 +14,7 @@ type orderCheck struct {
 	// pending is the header of the latest batch, which is checked once the next header is known. At a
 	// gap in the offsets, the walk needs both, and would otherwise read the next one from the file.
 	pending recordbatch.Item
-	next    recordbatch.Item // has only the offset of the batch after pending
+	next    recordbatch.Item // has only what the walk needs of the batch after pending
 	fault   *finding.Finding
 	// sawWrongMagic means that recovery has taken a batch with an unknown magic byte for one of format v2.
 	sawWrongMagic bool
@@ -38,6 +38,8 @@ const newestMagic = 2
 func (c *orderCheck) visit(b *recordbatch.Batch) error {
 	c.sawWrongMagic = c.sawWrongMagic || b.Magic > newestMagic
 	c.next.Batch.Offset = b.Offset
+	c.next.Batch.Magic = b.Magic
+	c.next.Batch.Attributes = b.Attributes
 	c.checkPending(&c.next)
 	c.pending.Batch = *b
 	c.pending.Batch.Data = nil // it is only valid during this call

@@ -30,6 +30,8 @@ var (
 	ErrTrailingBytes = errors.New("extra bytes after the last record")
 	// ErrRecord: a record, or a message inside a wrapper, that can't be decoded.
 	ErrRecord = errors.New("malformed record")
+	// ErrWrapperOffset: an ErrRecord in which the offset of a v1 wrapper is too low for its messages.
+	ErrWrapperOffset = fmt.Errorf("%w", ErrRecord)
 	// ErrUnread: a large batch could not be read from the file again.
 	ErrUnread = errors.New("the batch could not be read")
 	// ErrControl: the key or value of a control record can't be decoded.

@@ -302,11 +302,13 @@ func LikelyHeader(b *Batch, data []byte, position int64) bool {
 	return plausible(b, data)
 }
 
-// WithOffset returns a copy of a v2 batch with another base offset and leader epoch,
-// which the checksum doesn't cover.
+// WithOffset returns a copy of a batch with another offset and leader epoch in its header,
+// which the checksum doesn't cover. A v0 or v1 message has no leader epoch, and only gets the offset.
 func WithOffset(batch []byte, offset int64, epoch int32) []byte {
 	b := append([]byte(nil), batch...)
 	binary.BigEndian.PutUint64(b, uint64(offset))
-	binary.BigEndian.PutUint32(b[LogOverhead:], uint32(epoch))
+	if len(b) > MagicPosition && b[MagicPosition] >= 2 {
+		binary.BigEndian.PutUint32(b[LogOverhead:], uint32(epoch))
+	}
 	return b
 }

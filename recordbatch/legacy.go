@@ -50,7 +50,7 @@ func (d *Decoder) resetLegacy() {
 	// are used unchanged.
 	if b.Offset != 0 {
 		if b.Offset < last {
-			d.fail(ErrRecord, "the wrapper's offset %d is below its last inner offset %d", b.Offset, last)
+			d.fail(ErrWrapperOffset, "the wrapper's offset %d is below its last inner offset %d", b.Offset, last)
 			return
 		}
 		d.legacy.base = b.Offset - last

@@ -58,7 +58,7 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *batchcheck.Result) {
 		if p.First >= 0 {
 			f.base = p.First
 		} else {
-			f.undecodedWrapper = b.Codec() != recordbatch.CodecNone
+			f.undecodedWrapper = logcheck.IsWrapper(b)
 		}
 		return
 	}

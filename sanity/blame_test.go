@@ -2,10 +2,12 @@ package sanity_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,42 +23,96 @@ import (
 
 const blamedCapture = "kafka-4.4.0/closed"
 
+// The captures with the message formats v0 and v1.
+const (
+	blamedV0 = "legacy/0.9.0.1/closed"
+	blamedV1 = "legacy/0.10.2.2/closed"
+)
+
 // Each seed flips one bit in the header of a random batch. The bits take turns, beginning with the fields that no
 // checksum covers, so that KAFSCK_SEEDS=488 flips each bit in each partition.
 func TestCommandsBlameTheBatchWithAFlippedBit(t *testing.T) {
 	fixture.SkipIfShort(t)
-	const headerBits = recordbatch.HeaderSize * 8
-	for i, partition := range []string{"many-0", "txn-0", "compacted-0", "__consumer_offsets-0", "__cluster_metadata-0"} {
+	partitions := []string{
+		blamedCapture + "/many-0", blamedCapture + "/txn-0", blamedCapture + "/compacted-0",
+		blamedCapture + "/__consumer_offsets-0", blamedCapture + "/__cluster_metadata-0",
+		blamedV0 + "/mixed-0", blamedV0 + "/compact-gzip-0",
+		blamedV1 + "/mixed-0", blamedV1 + "/mixmagic-0", blamedV1 + "/compact-gzip-0",
+		"legacy/4.0.0/closed/compact-0",
+	}
+	for i, partition := range partitions {
 		t.Run(partition, func(t *testing.T) {
 			t.Parallel()
 			b := newBlamedLog(t, partition)
 			for seed := range fixture.Seeds(t, 10) {
 				random := rand.New(rand.NewPCG(seed, uint64(i)))
-				bit := int64(seed % headerBits)
-				if !fixture.SeedsAreSet() {
-					bit = random.Int64N([]int64{64, 27 * 8, headerBits}[seed%3]) // the base offset, up to the last offset, or any
-				}
 				b.choose(t, random)
 				batches := b.layout.Batches
 				batch := []int{0, len(batches) - 1, random.IntN(len(batches))}[random.IntN(3)]
+				headerBits := 8 * headerSizes[batches[batch].Magic]
+				bit := int64(seed) % headerBits
+				if !fixture.SeedsAreSet() {
+					bit = random.Int64N([]int64{64, min(27*8, headerBits), headerBits}[seed%3]) // the base offset, up to the last offset, or any
+				}
 				data := bytes.Clone(b.intact)
 				data[batches[batch].Position+bit/8] ^= 0x80 >> (bit % 8)
-				truth := batchtest.Expect{At: batches[batch].Position, Batch: batch}
-				for other := range batches {
-					if other != batch {
-						truth.Intact = append(truth.Intact, batchtest.Intact{Batch: other, Position: batches[other].Position})
-					}
-				}
-				b.check(t, fmt.Sprintf("seed %d, bit %d of batch %d", seed, bit, batch), data, truth)
+				b.check(t, fmt.Sprintf("seed %d, bit %d of batch %d", seed, bit, batch), data, b.damageOf(batch))
 			}
 		})
 	}
 }
 
+// headerSizes are the bytes before the first key, by magic.
+var headerSizes = [...]int64{18, 26, recordbatch.HeaderSize}
+
+// Each seed moves a random batch by a few offsets. That is the hardest fault to place, because the batch then overlaps
+// a neighbour or fits into a gap, and the header of a v0 or v1 wrapper doesn't even show the overlap.
+func TestCommandsBlameTheBatchThatMovedSlightly(t *testing.T) {
+	fixture.SkipIfShort(t)
+	partitions := []string{
+		blamedV0 + "/mixed-0", blamedV0 + "/compact-gzip-0", blamedV0 + "/compact-0",
+		blamedV1 + "/gzip-0", blamedV1 + "/mixed-0", blamedV1 + "/compact-gzip-0",
+		"legacy/4.0.0/closed/compact-0", blamedCapture + "/compacted-0",
+	}
+	for i, partition := range partitions {
+		t.Run(partition, func(t *testing.T) {
+			t.Parallel()
+			b := newBlamedLog(t, partition)
+			for seed := range fixture.Seeds(t, 8) {
+				random := rand.New(rand.NewPCG(seed, uint64(i)))
+				b.choose(t, random)
+				batches := b.layout.Batches
+				batch := []int{0, len(batches) - 1, random.IntN(len(batches))}[random.IntN(3)]
+				distance := (1 + random.Int64N(8)) * []int64{-1, 1}[random.IntN(2)]
+				data := bytes.Clone(b.intact)
+				field := data[batches[batch].Position:]
+				binary.BigEndian.PutUint64(field, binary.BigEndian.Uint64(field)+uint64(distance))
+				truth := b.damageOf(batch)
+				if !strings.Contains(partition, "compact") {
+					truth.Codes = []string{string(finding.OffsetNotIncreasing)} // any finding, but not none
+				}
+				b.check(t, fmt.Sprintf("seed %d, batch %d moved by %d", seed, batch, distance), data, truth)
+			}
+		})
+	}
+}
+
+// damageOf returns the truth about a change inside one batch.
+func (b *blamedLog) damageOf(batch int) batchtest.Expect {
+	batches := b.layout.Batches
+	truth := batchtest.Expect{At: batches[batch].Position, Batch: batch}
+	for other := range batches {
+		if other != batch {
+			truth.Intact = append(truth.Intact, batchtest.Intact{Batch: other, Position: batches[other].Position})
+		}
+	}
+	return truth
+}
+
 // Each seed gives each damage of the zoo one of the partitions.
 func TestCommandsBlameTheDamagedPlace(t *testing.T) {
 	fixture.SkipIfShort(t)
-	partitions := []string{"many-0", "__cluster_metadata-0"}
+	partitions := []string{blamedCapture + "/many-0", blamedCapture + "/__cluster_metadata-0"}
 	for i, partition := range partitions {
 		t.Run(partition, func(t *testing.T) {
 			t.Parallel()
@@ -85,35 +141,54 @@ type blamedLog struct {
 	layout batchtest.Layout
 }
 
+// newBlamedLog copies a partition, given by its path in testdata/segments.
 func newBlamedLog(t *testing.T, partition string) *blamedLog {
-	capture := filepath.Join(fixture.Segments(t), blamedCapture)
-	b := &blamedLog{logDir: filepath.Join(t.TempDir(), "data"), original: filepath.Join(capture, partition)}
-	b.partition = filepath.Join(b.logDir, partition)
+	b := &blamedLog{logDir: filepath.Join(t.TempDir(), "data"), original: fixture.Copy(t, partition)}
+	b.partition = filepath.Join(b.logDir, path.Base(partition))
 	must(t, os.CopyFS(b.partition, os.DirFS(b.original)))
-	meta, err := os.ReadFile(filepath.Join(capture, "meta.properties"))
+	meta, err := os.ReadFile(filepath.Join(fixture.Segments(t), blamedCapture, "meta.properties"))
 	must(t, err, os.WriteFile(filepath.Join(b.logDir, "meta.properties"), meta, 0o644))
 	must(t, os.WriteFile(filepath.Join(b.logDir, ".kafka_cleanshutdown"), nil, 0o644))
+	if strings.HasPrefix(partition, "legacy") {
+		b.writeRecoveryPoint(t)
+	}
 	return b
 }
 
-// choose selects a log with batches, and reads their places.
+// writeRecoveryPoint records where the log ends, as a clean shutdown does. Old brokers have no snapshot that shows it.
+func (b *blamedLog) writeRecoveryPoint(t *testing.T) {
+	logs := logsIn(t, b.partition)
+	b.read(t, logs[len(logs)-1])
+	end := b.layout.Batches[len(b.layout.Batches)-1].LastOffset + 1
+	checkpoint := fmt.Sprintf("0\n1\n%s 0 %d\n", strings.TrimSuffix(filepath.Base(b.partition), "-0"), end)
+	must(t, os.WriteFile(filepath.Join(b.logDir, "recovery-point-offset-checkpoint"), []byte(checkpoint), 0o644))
+}
+
+// choose selects a log with batches.
 func (b *blamedLog) choose(t *testing.T, random *rand.Rand) {
 	logs := logsIn(t, b.partition)
 	for b.layout = (batchtest.Layout{}); len(b.layout.Batches) == 0; {
-		b.path = logs[random.IntN(len(logs))]
-		data, err := os.ReadFile(b.path)
-		must(t, err)
-		b.intact = data
-		b.layout.Size = int64(len(data))
-		for h, err := range recordbatch.Headers(bytes.NewReader(data), b.layout.Size, 0) {
-			must(t, err)
-			b.layout.Batches = append(b.layout.Batches, batchtest.Content{
-				Position: h.Position, Size: int(h.Size), Magic: h.Magic, BaseOffset: h.Offset, LastOffset: h.LastOffset(),
-				Attributes: int16(h.Attributes), Count: h.Count, Records: make([]batchtest.ContentRecord, h.Count),
-			})
-		}
+		b.read(t, logs[random.IntN(len(logs))])
 	}
 	b.layout.BaseOffset = b.layout.Batches[0].BaseOffset
+}
+
+// read reads the places of the batches of a log.
+func (b *blamedLog) read(t *testing.T, log string) {
+	data, err := os.ReadFile(log)
+	must(t, err)
+	b.path = log
+	b.intact = data
+	b.layout = batchtest.Layout{Size: int64(len(data))}
+	var decoder recordbatch.Decoder
+	for h, err := range recordbatch.NewScanner(bytes.NewReader(data), b.layout.Size, recordbatch.Options{}).Batches() {
+		must(t, err)
+		first, last, records := decoder.Span(h)
+		b.layout.Batches = append(b.layout.Batches, batchtest.Content{
+			Position: h.Position, Size: int(h.Size), Magic: h.Magic, BaseOffset: first, LastOffset: last,
+			Attributes: int16(h.Attributes), Count: h.Count, Records: make([]batchtest.ContentRecord, records),
+		})
+	}
 }
 
 // blame is a place that a command reports.
@@ -136,6 +211,10 @@ func (b blame) first() int64 { return max(orNone(b.Offset), orNone(b.FirstOffset
 func (b blame) isAt(position int64) bool {
 	return b.Position == position || b.Detail.OtherPosition != nil && *b.Detail.OtherPosition == position
 }
+
+// endsPartition reports whether the place is an incomplete end of the newest segment, after which nothing limits the
+// lost offsets.
+func (b blame) endsPartition() bool { return b.Code.IsTail() && b.Detail.ContinueOffset == nil }
 
 func orNone(n *int64) int64 {
 	if n == nil {
@@ -169,10 +248,15 @@ func blames(t *testing.T, line string, paths ...string) (found []blame) {
 			if object.Severity != "info" && !isOtherFile {
 				found = append(found, object.blame)
 			}
+		case bytes.Contains(text, []byte(`"moved":true`)):
+			found = append(found, blame{Reason: reasonMoved})
 		}
 	}
 	return found
 }
+
+// reasonMoved stands for a batch that salvage has put into a gap which it fills exactly.
+const reasonMoved = "moved"
 
 // commands returns what each command but sanity-check reports. offset is in the damaged place. status and repair show the
 // findings of sanity-check, and recovery and usage only describe what a broker does.
@@ -218,6 +302,20 @@ func (b *blamedLog) check(t *testing.T, name string, data []byte, truth batchtes
 	}
 	mayBeCompaction := slices.Contains(truth.Codes, string(finding.OffsetGap)) // which is only a note
 	hasLoss := slices.ContainsFunc(reference, func(f blame) bool { return f.Code == finding.RecordsMissing })
+	// In a gap, only an index can show that a batch has moved. Both indexes may, and each must then name the batch too.
+	namesBatchToo := func(f blame) bool {
+		return f.Code.Area() == finding.AreaIndex && orNone(f.Detail.BatchPosition) == truth.At
+	}
+	if truth.At >= 0 && slices.ContainsFunc(reference, namesBatchToo) {
+		if others := slices.DeleteFunc(reference, namesBatchToo); len(others) > 0 {
+			t.Errorf("%s: sanity-check also reports %v", name, others)
+		}
+		return
+	}
+	isTailOfClosed := func(f blame) bool { return f.Code.IsTail() && !f.endsPartition() }
+	if hasLoss && slices.ContainsFunc(reference, isTailOfClosed) {
+		t.Errorf("%s: sanity-check reports the lost end twice: %v", name, reference)
+	}
 	reference = onePerPlace(slices.DeleteFunc(reference, isConsequence))
 	switch {
 	case len(reference) == 0 && len(truth.Codes) > 0 && !hasLoss && !mayBeCompaction:
@@ -236,10 +334,15 @@ func (b *blamedLog) check(t *testing.T, name string, data []byte, truth batchtes
 	if len(reference) == 1 && truth.Batch >= 0 {
 		offset = b.layout.Batches[truth.Batch].LastOffset
 	}
-	for command, found := range b.commands(t, offset) {
+	all := b.commands(t, offset)
+	sortsBatches := len(all["salvage"]) > 0 && !slices.ContainsFunc(all["salvage"], func(f blame) bool { return f.Reason != reasonMoved })
+	for command, found := range all {
 		found = onePerPlace(slices.DeleteFunc(found, isConsequence))
-		if sortsBatches := command == "salvage" && len(truth.Intact) == len(b.layout.Batches); sortsBatches && len(found) == 0 {
-			continue // it has put swapped batches back, and left nothing out
+		if sortsBatches && len(reference) == 1 && command == "salvage" {
+			continue // it has left nothing out, and says that it has changed the order
+		}
+		if sortsBatches && command == "compare" && len(found) == 1 && len(reference) == 1 && reference[0].isAt(found[0].Position) {
+			continue // it gives the offsets of that gap
 		}
 		if why := disagreement(found, reference); why != "" {
 			t.Errorf("%s: %s reports %v, %s: %v", name, command, found, why, reference)
@@ -264,7 +367,7 @@ func (b *blamedLog) contradiction(f blame, truth batchtest.Expect) string {
 	switch {
 	case f.File != b.path || truth.At >= 0 && !f.isAt(truth.At):
 		return fmt.Sprint("but the damage is at position ", truth.At)
-	case f.Code.IsTail() || !f.Code.Class().HarmsLog():
+	case f.endsPartition() || !f.Code.Class().HarmsLog():
 		return ""
 	}
 	first, last := f.first(), orNone(f.LastOffset)
@@ -307,7 +410,7 @@ func disagreement(found, reference []blame) string {
 	}
 	sameOffsets := found[0].first() == want.first() && orNone(found[0].LastOffset) == orNone(want.LastOffset)
 	sameOffsets = sameOffsets || found[0].Reason == "duplicate" // it names the offsets that are there twice
-	if inFrameOrOffsets && !sameOffsets && want.Detail.OtherPosition == nil && !want.Code.IsTail() {
+	if inFrameOrOffsets && !sameOffsets && want.Detail.OtherPosition == nil && !want.endsPartition() {
 		return "but sanity-check names other offsets"
 	}
 	return ""

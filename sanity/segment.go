@@ -108,7 +108,10 @@ func (s *segmentCheck) beginWalk(f *file) {
 	mayBeCompacted := func() bool {
 		return p.distrust.partition.any(compacted) || len(p.gaps) > 0 || p.checker.store.Compaction(p.listing).Possible()
 	}
-	s.walk = logcheck.NewWalk(p.ctx, logcheck.Log{Segment: s.rules, Reader: f, Size: f.size, MayBeCompacted: mayBeCompacted})
+	s.walk = logcheck.NewWalk(p.ctx, logcheck.Log{
+		Segment: s.rules, Reader: f, Size: f.size, MayBeCompacted: mayBeCompacted,
+		SkipsWrappers: p.checker.options.Depth == Headers,
+	})
 }
 
 // item handles the next batch or damaged range of the scan. decoded is the result of decoding its records.
@@ -121,7 +124,7 @@ func (s *segmentCheck) item(item, following *recordbatch.Item, decoded *batchche
 	next := s.spare
 	next.set(&item.Batch, decoded)
 	s.releaseHeld(next)
-	s.place(next, &item.Batch, decoded.Records, following)
+	s.place(next, &item.Batch, decoded, following)
 	for i := range decoded.Faults {
 		s.fault(decoded.Faults[i])
 		if decoded.Faults[i].Code == finding.ControlMalformed {

@@ -65,7 +65,9 @@ func TestAbortThatBeganInAnUnreadSegment(t *testing.T) {
 	expect(t, "another producer's record", "A|-", "!"+missing, other(func(b *batchtest.Batch) { b.ProducerID = 2 }), only)
 	expect(t, "a plain record", "A|-", "!"+missing, other(func(b *batchtest.Batch) { b.Attributes = 0 }), only)
 	expect(t, "a marker", "A|-", "!"+missing, exchanged(0, batchtest.Marker(0, at, 1, 0, true, 0)), only)
-	expect(t, "a much later epoch", "A|-", "!"+missing, producerEpoch(1, 2), only)
+	expect(t, "a much later epoch", "A|-", missing, producerEpoch(1, 2), only)
+	expect(t, "a much later epoch after a gap", "Ap|-", "!"+missing, dropped(1), producerEpoch(2, 2), withFile("2.txnindex", nil), naming("2.txnindex"))
+	expect(t, "no snapshot", "A|-", missing, lacking("1.snapshot"), only)
 }
 
 func TestStableOffsetOfAnAbort(t *testing.T) {

@@ -38,6 +38,9 @@ type Detail struct {
 	AtStartup string `json:"atStartup,omitempty"`
 	Baseline  bool   `json:"baseline,omitempty"` // an earlier run had it (--baseline), so it is tolerated
 	Bytes     *int64 `json:"bytes,omitempty"`    // size of a file
+	// BatchPosition is where a batch begins in the segment's log, if the files don't show whether that batch or an index
+	// entry has the wrong offset.
+	BatchPosition *int64 `json:"batchPosition,omitempty"`
 	// ContinueOffset is the first offset after a fault in a log at which the batches are intact again.
 	ContinueOffset *int64 `json:"continueOffset,omitempty"`
 	// DeclaredOffset is what a damaged header gives as the first offset, or −1 without a header. It is only set if

@@ -81,10 +81,12 @@ func DamageAt(log io.ReaderAt, header *recordbatch.Batch, e *recordbatch.Corrupt
 	d := Damage{Framed: header != nil, Whole: header != nil}
 	if header == nil {
 		var data [recordbatch.HeaderSize]byte
-		hadHeader := errors.Is(e, recordbatch.ErrBadSize) || errors.Is(e, recordbatch.ErrChecksum)
+		isTorn := errors.Is(e, recordbatch.ErrTornTail)
+		hadHeader := isTorn || errors.Is(e, recordbatch.ErrBadSize) || errors.Is(e, recordbatch.ErrChecksum)
 		if !hadHeader || blocks.ReadFull(log, data[:], e.Position) != nil {
 			return d
 		}
+		d.Framed = isTorn
 		header = new(recordbatch.Batch)
 		recordbatch.ParseHeader(header, data[:], e.Position)
 	}
@@ -119,14 +121,18 @@ func (s *Segment) Lost(w *Window, d Damage) Affected {
 	h := d.Header
 	beginsInRange := h != nil && a.has(h.First) && !s.overflows(h.First)
 	trusted := beginsInRange && (d.Framed || h.First == a.First)
-	if trusted && !h.legacy {
+	// A v0 or v1 header has the last offset, and looks like one of format v2 if its magic is damaged.
+	mayBeLegacy := trusted && (h.legacy || w.touchesLegacy())
+	followsGap := trusted && !mayBeLegacy && h.First > a.First
+	if followsGap {
 		a.First = h.First
 	}
 	// Two fields of a header give its number of offsets. One fault makes them disagree, except in a compacted batch,
 	// in which they disagreed before.
 	knowsLast := trusted && h.Records == h.Count() && a.has(h.Last)
 	// In a compacted log, a damaged last offset may agree with the number of records by chance.
-	lastIsUndisputed := func() bool { return a.Last < 0 || a.Last == h.Last || h.legacy || !w.allowsGaps() }
+	mayBeCompacted := func() bool { return followsGap || !isGapless(w.inFile()) || w.allowsGaps() }
+	lastIsUndisputed := func() bool { return a.Last < 0 || a.Last == h.Last || h.legacy || !mayBeCompacted() }
 	switch {
 	case knowsLast && d.Whole && lastIsUndisputed():
 		a.Last = h.Last
@@ -147,6 +153,13 @@ func (s *Segment) Lost(w *Window, d Damage) Affected {
 	return a
 }
 
+// touchesLegacy reports whether a neighbour of the window's place is a message of format v0 or v1.
+func (w *Window) touchesLegacy() bool {
+	followsLegacy := w.Before != nil && w.Before.legacy
+	precedesLegacy := len(w.Ahead) > 0 && w.Ahead[0].legacy
+	return followsLegacy || precedesLegacy
+}
+
 // Displaced returns the offsets that the fault of a window's batch affects.
 func (s *Segment) Displaced(fault Fault, w *Window) Affected {
 	b := w.Batch
@@ -159,7 +172,7 @@ func (s *Segment) Displaced(fault Fault, w *Window) Affected {
 	}
 	if first, known := s.TrueFirst(fault, w); known {
 		a.First = first
-		a.Last = first + b.Count() - 1
+		a.Last = first + b.width() - 1
 		return a
 	}
 	switch {

@@ -14,7 +14,11 @@ type Batch struct {
 	File int
 
 	// floor is the lowest offset at which the batch could have begun. Only a Walk sets it, once the batch is in place.
-	floor         int64
+	floor int64
+	// stored is the offset in the header.
+	stored int64
+	// belowBase is how many offsets of a file's first wrapper are below the base offset. First leaves them out.
+	belowBase     int64
 	producerID    int64
 	crc           uint32
 	baseSequence  int32
@@ -23,6 +27,9 @@ type Batch struct {
 	placeholder   bool
 	// hidesFirst means that this is a wrapper that was not decoded, so that First is only its last offset.
 	hidesFirst bool
+	// contradictsHeader means that this is a v0 wrapper whose last message doesn't have the stored offset. First and
+	// Last are those of the messages.
+	contradictsHeader bool
 	// isRun means that this stands for several consecutive batches with the same fault.
 	isRun bool
 }
@@ -35,34 +42,36 @@ func (b *Batch) Set(header *recordbatch.Batch) {
 	b.Last = max(header.Offset, header.LastOffset())
 	b.Records = int64(header.Count)
 	b.floor = header.Offset
+	b.stored = header.Offset
+	b.belowBase = 0
 	b.producerID = header.ProducerID
 	b.crc = header.CRC
 	b.baseSequence = header.BaseSequence
 	b.producerEpoch = header.ProducerEpoch
 	b.legacy = header.IsLegacy()
 	b.placeholder = IsPlaceholder(header)
-	b.hidesFirst = false
+	b.hidesFirst = IsWrapper(header)
+	b.contradictsHeader = false
 	b.isRun = false
 	if b.legacy {
 		b.Records = 1
-		b.hidesFirst = header.Codec() != recordbatch.CodecNone
 	}
 }
 
-// SetContent adds what the records of a wrapper show. It changes nothing in any other batch. base is the base offset of
-// the segment. A follower whose log starts inside a wrapper stores all of it, so a file's first wrapper may begin
-// below that offset. Those records aren't part of the log.
-func (b *Batch) SetContent(first, records, base int64) {
-	if !b.hidesFirst || first > b.Last {
-		return
+// width returns the number of offsets that the batch needs in another place.
+func (b *Batch) width() int64 { return b.Count() + b.belowBase }
+
+// HeaderIfAt returns the offset that the header would have if the batch began at another offset. That is the last one
+// in the formats v0 and v1, and otherwise the first.
+func (b *Batch) HeaderIfAt(first int64) int64 {
+	if b.legacy {
+		return first + b.width() - 1
 	}
-	b.First = first
-	if b.Position == 0 && b.Last >= base {
-		b.First = max(first, base)
-	}
-	b.Records = min(records, b.Count())
-	b.hidesFirst = false
+	return first
 }
+
+// IsOneBitFrom reports whether one flipped bit in the header explains that the batch doesn't begin at an offset.
+func (b *Batch) IsOneBitFrom(first int64) bool { return OneBitApart(b.stored, b.HeaderIfAt(first)) }
 
 // hasSpareOffsets reports whether the batch has more offsets than records, so that its records don't confirm its
 // last offset.

@@ -12,6 +12,7 @@ const (
 	brokerGoesBack    = "if recovery writes an index entry for this batch, it throws InvalidOffsetException and empties the whole segment; otherwise lookups find the wrong batch"
 	brokerAtEnd       = "the broker doesn't notice it, so consumers get the records with wrong offsets, and this replica's log ends later than the others"
 	brokerLastTooHigh = "recovery keeps the batch; lookups of the next batch's offsets find this one"
+	brokerWrongHeader = "the broker believes the header, so lookups can find the wrong batch, and recovery can fail or end the log at the wrong offset"
 	brokerOverflow    = "after an unclean shutdown, the broker splits the segment; the log cleaner fails on it"
 	brokerOverlap     = "lookups of the shared offsets use the next segment, so nobody reads them from this batch"
 )
@@ -26,6 +27,9 @@ func (s *Segment) Describe(fault Fault, w *Window) finding.Finding {
 		f.Message += fmt.Sprintf("; the log has gaps, so the batch at position %d may be the wrong one instead", rival.Position)
 	}
 	affected.assign(&f)
+	if fault == WrongHeader {
+		f.Detail.DeclaredOffset = new(w.Batch.stored)
+	}
 	if fault == JumpsAtEnd {
 		f.Detail.DeclaredOffset = nil // this finding has always had the true offsets
 	}
@@ -47,7 +51,7 @@ func (s *Segment) explain(fault Fault, w *Window) finding.Finding {
 	}
 	switch fault {
 	case BelowBase:
-		return about(finding.OffsetBelowBase, brokerBelowBase, "base offset %d is below the segment's base offset %d", b.First, s.Base)
+		return about(finding.OffsetBelowBase, brokerBelowBase, "base offset %d is below the segment's base offset %d", b.First-b.belowBase, s.Base)
 	case GoesBack:
 		f := about(finding.OffsetNotIncreasing, brokerGoesBack, "the batch has base offset %d, but the previous batch ends with offset %d", b.First, w.Previous)
 		if b.repeats(w.Before) && w.Before.End == b.Position {
@@ -67,6 +71,8 @@ func (s *Segment) explain(fault Fault, w *Window) finding.Finding {
 	case JumpsAtEnd:
 		first, _ := s.trueFirstAtEnd(w)
 		return about(finding.OffsetNotIncreasing, brokerAtEnd, "the last batch of the log has a damaged base offset: it says %d, but the batch belongs at offset %d", b.First, first)
+	case WrongHeader:
+		return about(finding.OffsetNotIncreasing, brokerWrongHeader, "the header has offset %d, but the last message inside the wrapper has %d", b.stored, b.Last)
 	case LastTooHigh:
 		return about(finding.BatchLastOffsetMismatch, brokerLastTooHigh, "the header's last offset is %d, but the next batch begins at %d", b.Last, w.Ahead[0].First)
 	}

@@ -15,7 +15,7 @@
 // The rules are methods of [Segment], and look at a [Window]: a place in the log with what surrounds it. Package intact
 // builds its own windows, because it also places corrected batches and those from a disk image.
 //
-// A wrapper is a compressed message of format v0 or v1. Its header has only its last offset.
+// A wrapper is a compressed message of format v0 or v1. Its header has only its last offset, so a walk decodes it.
 //
 // A placeholder is a batch that a repair writes at the last offset of a range that it gives up as lost. The log thus
 // keeps its end, and no offset is used twice. A gap before a placeholder is no sign of damage or of compaction.

@@ -154,15 +154,31 @@ func (l *lookahead) addBatch(header *recordbatch.Batch, base int64) {
 	var b Batch
 	b.Set(header)
 	if b.hidesFirst {
-		if l.decoder == nil {
-			l.decoder = new(recordbatch.Decoder)
-			l.decoder.Within(l.ctx)
-		}
-		first, _, records := l.decoder.Span(header)
-		b.SetContent(first, records, base)
+		l.unwrap(&b, header, base)
 	}
 	l.batches = append(l.batches, b)
 	l.end = b.End
+}
+
+// unwrap adds the content of a wrapper to b, if it can be decoded.
+func (l *lookahead) unwrap(b *Batch, wrapper *recordbatch.Batch, base int64) {
+	if l.decoder == nil {
+		l.decoder = new(recordbatch.Decoder)
+		l.decoder.Within(l.ctx)
+	}
+	if content, ok := Unwrap(l.decoder, wrapper); ok {
+		b.SetContent(content, base)
+	}
+}
+
+// lastBefore returns the last offset of the batch that ends at a position. It follows the headers from an earlier one.
+func (l *lookahead) lastBefore(position, from int64) (last int64, found bool) {
+	for header, err := range recordbatch.Headers(l.log, position, from) {
+		if err == nil && header.EndPosition() == position {
+			return header.LastOffset(), true
+		}
+	}
+	return 0, false
 }
 
 func (l *lookahead) addDamage(b *recordbatch.Batch, e *recordbatch.CorruptError) {

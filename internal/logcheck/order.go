@@ -18,6 +18,7 @@ const (
 	JumpsOut            // it is too high for its segment, and no batch continues it
 	JumpsAtEnd          // it is the last batch of the log, and other files show that it is too high
 	LastTooHigh         // its header declares offsets that the next batch has
+	WrongHeader         // it is a v0 wrapper, whose messages show that its header has the wrong offset
 	Overflows           // the segment has grown past the offsets that its indexes can store
 	InNextSegment       // the segment really has offsets of the next one
 )
@@ -67,7 +68,7 @@ func (w *Window) allowsGaps() bool {
 // Continues reports whether a batch begins directly after the offset previous, has a record for each of its offsets,
 // and fits into the segment. Such a batch is in place whatever follows it, and nearly all batches are like that.
 func (s *Segment) Continues(previous int64, b *Batch) bool {
-	return s.fitsAfter(previous, b) && !b.hasSpareOffsets() && !b.hidesFirst
+	return s.fitsAfter(previous, b) && !b.hasSpareOffsets() && !b.hidesFirst && !b.isDoubtfulWrapper()
 }
 
 // fitsAfter reports whether a batch begins directly after the offset previous, and ends within the segment.
@@ -81,10 +82,12 @@ func (s *Segment) Order(w *Window) Fault {
 	expected := s.expected(w.Previous)
 	afterGap := b.First > expected
 	switch {
-	case b.First < s.Base:
+	case b.First < s.Base || s.wasLoweredAcrossBase(w):
 		return BelowBase
 	case b.First < expected:
 		return GoesBack
+	case b.contradictsHeader:
+		return WrongHeader
 	case afterGap && s.contradicted(w):
 		return Jumps
 	case s.endsTooLate(w):
@@ -162,7 +165,8 @@ func (s *Segment) endsTooLate(w *Window) bool {
 	if next.First > b.Last || next.First <= b.First || room < b.Records {
 		return false
 	}
-	endsGaplessLog := len(w.Ahead) == 1 && room == b.Records && !w.SawGaps
+	hasGaps := w.SawGaps || b.First > s.expected(w.Previous)
+	endsGaplessLog := len(w.Ahead) == 1 && room == b.Records && !hasGaps
 	return endsGaplessLog || !s.nextFitsAfter(w)
 }
 

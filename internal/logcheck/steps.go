@@ -98,7 +98,7 @@ func (w *Walk) Headers() iter.Seq2[*Step, error] {
 				yield(&Step{}, err)
 				return
 			}
-			agreed = err == nil && (held == nil || agrees(held, header.Offset))
+			agreed = err == nil && w.believes(header) && (held == nil || agrees(held, header.Offset))
 			if !agreed {
 				break
 			}
@@ -123,6 +123,12 @@ func (w *Walk) Headers() iter.Seq2[*Step, error] {
 func isDamage(err error) bool {
 	_, damaged := errors.AsType[*recordbatch.CorruptError](err)
 	return damaged
+}
+
+// believes reports whether a header is enough for the walk. In the formats v0 and v1, it doesn't show the first offset,
+// and one flipped bit can hide that the message is a wrapper.
+func (w *Walk) believes(header *recordbatch.Batch) bool {
+	return !header.IsLegacy() || w.log.SkipsWrappers
 }
 
 // agrees reports whether a header is possible before a batch with the base offset next.

@@ -17,9 +17,9 @@ const unlikelyGap = 1024
 func (s *Segment) TrueFirst(fault Fault, w *Window) (first int64, known bool) {
 	b := w.Batch
 	expected := s.expected(w.Previous)
-	end := expected + b.Count()
+	end := expected + b.width()
 	switch {
-	case fault == LastTooHigh:
+	case fault == LastTooHigh || fault == WrongHeader:
 		return b.First, true
 	case !fault.Misplaced() || b.hidesFirst || b.repeats(w.Before):
 		return 0, false
@@ -46,7 +46,7 @@ func (s *Segment) trueFirstAtEnd(w *Window) (first int64, wrong bool) {
 	expected := s.expected(w.Previous)
 	endsPartition := len(w.Ahead) == 0 && w.Complete && s.Next < 0 && p != nil
 	switch {
-	case !endsPartition || b.First == expected || b.legacy || b.placeholder:
+	case !endsPartition || b.First == expected || b.hidesFirst || b.placeholder:
 		return 0, false
 	case BatchEndsAt(p, b.Last+1) && b.First > expected:
 		return 0, false
@@ -55,15 +55,17 @@ func (s *Segment) trueFirstAtEnd(w *Window) (first int64, wrong bool) {
 	case w.AfterFault:
 		end, endKnown := situation.Of(p).ClosedEnd()
 		first = end - b.Count()
-		return first, endKnown && !w.BeforeDamage && first >= expected && OneBitApart(first, b.First)
+		return first, endKnown && !w.BeforeDamage && first >= expected && b.IsOneBitFrom(first)
 	case b.skipsSequence(w.Before): // the gap is real
 		return 0, false
 	case BatchEndsAt(p, expected+b.Count()):
 		return expected, true
-	case !OneBitApart(b.First, expected):
+	case !b.IsOneBitFrom(expected):
 		return 0, false
 	}
-	return expected, b.First-expected >= unlikelyGap || !w.allowsGaps()
+	// The formats v0 and v1 have no placeholder, so a loss that was accepted leaves a gap in any log.
+	mayBeRealGap := b.legacy || w.allowsGaps()
+	return expected, b.First-expected >= unlikelyGap || !mayBeRealGap
 }
 
 // OneBitApart reports whether one flipped bit turns an offset into another.

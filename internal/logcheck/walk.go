@@ -22,6 +22,9 @@ type Log struct {
 	From int64
 	// MayBeCompacted is as in a Window. If it is nil, the log may be compacted.
 	MayBeCompacted func() bool
+	// SkipsWrappers means that the caller must not pay for decompression. The walk then only decodes a wrapper if the
+	// headers are out of order, and misses a wrong offset that leaves them in order.
+	SkipsWrappers bool
 }
 
 // Walk decides which batches of one log are in place, and which offsets its faults affect. The caller passes it the
@@ -74,7 +77,8 @@ func (w *Walk) ResumeAfter(offset int64) {
 }
 
 // Batch checks a batch with a right checksum, and returns nil if it is in order. next is the item that follows it in
-// the scan. It may be nil, and only saves a read. The walk uses nothing but its Err and its Batch.Offset.
+// the scan. It may be nil, and only saves a read. The walk uses nothing but its Err, and the Offset, Magic and
+// Attributes of its Batch.
 func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict {
 	b := w.advance(header)
 	// This is a fast path for nearly all batches: check would change nothing else.
@@ -83,15 +87,31 @@ func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict
 		w.previous = b.Last
 		return nil
 	}
+	if b.hidesFirst && !w.log.SkipsWrappers {
+		w.unwrap(b, header)
+	}
 	return w.check(b, header, next)
 }
 
-// Decoded is like Batch, for a caller who knows the offset of the batch's first record, and the number of its records.
-// The header of a wrapper has neither.
-func (w *Walk) Decoded(header *recordbatch.Batch, first, records int64, next *recordbatch.Item) *Verdict {
+// Decoded is like Batch, for a caller who has decoded the records, so that the walk needn't decode a wrapper again.
+func (w *Walk) Decoded(header *recordbatch.Batch, content Content, next *recordbatch.Item) *Verdict {
+	// A decoder doesn't count back from a v1 header with the offset 0, so that needs Unwrap.
+	agreesWithHeader := content.IsPossible() && content.Last == header.Offset
+	if !agreesWithHeader {
+		return w.Batch(header, next)
+	}
 	b := w.advance(header)
-	b.SetContent(first, records, w.log.Base)
+	b.SetContent(content, w.log.Base)
 	return w.check(b, header, next)
+}
+
+// unwrap decodes a wrapper, from the file if the caller has only its header.
+func (w *Walk) unwrap(b *Batch, header *recordbatch.Batch) {
+	if header.HasContent() {
+		w.ahead.unwrap(b, header, w.log.Base)
+	} else {
+		w.scanFrom(b)
+	}
 }
 
 func (w *Walk) advance(header *recordbatch.Batch) *Batch {
@@ -154,8 +174,8 @@ func (w *Walk) place(b *Batch, next *recordbatch.Item) *Verdict {
 		verdict.True = &offsets.Span{First: first, Last: verdict.Finding.LastOffset}
 		w.previous = verdict.True.Last
 	case known:
-		verdict.True = &offsets.Span{First: first, Last: first + b.Count() - 1}
-		w.previous = first + run.Count() - 1
+		verdict.True = &offsets.Span{First: first, Last: first + b.width() - 1}
+		w.previous = first + run.width() - 1
 	}
 	if batches > 1 {
 		verdict.Finding.Detail.Count = batches
@@ -201,17 +221,21 @@ func (w *Walk) runFrom(b *Batch, fault Fault, window *Window) (run *Batch, batch
 func (w *Walk) fitsPlainly(b *Batch, next *recordbatch.Item) bool {
 	expected := w.log.expected(w.previous)
 	switch {
-	case b.First < expected || !w.log.holds(b.Last) || w.afterFault:
+	case b.First < expected || !w.log.holds(b.Last) || w.afterFault || b.isDoubtfulWrapper():
 		return false
 	case b.First > expected && !b.hidesFirst && w.firstGap < 0:
 		framed := w.ahead.readHeaders(b.End, scanBytes)
-		return framed && len(w.ahead.headers) > 0 && rises(b.Last, w.ahead.headers)
+		headers := w.ahead.headers
+		return framed && len(headers) > 0 && w.trustsFirst(headers[0].hidesFirst) && rises(b.Last, headers)
 	case next != nil:
-		return next.Err == nil && next.Batch.Offset > b.Last
+		return next.Err == nil && w.trustsFirst(IsWrapper(&next.Batch)) && next.Batch.Offset > b.Last
 	}
 	successor := w.ahead.successor(b.End)
-	return successor != nil && successor.First > b.Last
+	return successor != nil && w.trustsFirst(successor.hidesFirst) && successor.First > b.Last
 }
+
+// trustsFirst reports whether the offset in the next header is enough to show that its batch begins late enough.
+func (w *Walk) trustsFirst(isWrapper bool) bool { return !isWrapper || w.log.SkipsWrappers }
 
 // scanFrom looks ahead from a batch. If that is a wrapper, the scan decodes it too.
 func (w *Walk) scanFrom(b *Batch) {
@@ -221,7 +245,7 @@ func (w *Walk) scanFrom(b *Batch) {
 	}
 	w.ahead.moveTo(b.Position, w.log.Base)
 	if found := w.ahead.batches; len(found) > 0 && found[0].Position == b.Position {
-		b.SetContent(found[0].First, found[0].Records, w.log.Base)
+		*b = found[0]
 	}
 }
 
@@ -231,7 +255,11 @@ func (w *Walk) window(b *Batch, end int64) Window {
 		Previous: w.previous, Batch: b, AfterFault: w.afterFault,
 		SawGaps: w.compacted || w.firstGap >= 0, LastGap: w.lastGap, MayBeCompacted: w.log.MayBeCompacted,
 	}
-	if before := &w.batches[w.current^1]; b != nil && before.End > 0 {
+	before := &w.batches[w.current]
+	if b != nil {
+		before = &w.batches[w.current^1]
+	}
+	if before.End > 0 {
 		window.Before = before
 	}
 	w.ahead.fill(&window, end)
@@ -267,26 +295,55 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	f.File = w.log.File
 	if f.Code.IsTail() {
 		w.rateTail(&f)
+		w.locateTail(&f, e)
 		return &f
 	}
 	w.ahead.moveTo(f.EndPosition, w.log.Base)
 	d := DamageAt(w.log.Reader, header, e)
 	w.extend(&f, &d)
 	w.reportedTo = f.EndPosition
-	window := w.window(nil, f.EndPosition)
-	if w.skippedHead && d.Framed {
-		window.Previous = d.Header.First - 1
-	}
-	lost := w.log.Lost(&window, d)
-	if w.skippedHead && !d.Framed {
-		lost.First = unknown
-		lost.Last = unknown
-	}
-	lost.assign(&f)
+	w.lost(d, f.EndPosition).assign(&f)
 	if !d.Whole {
 		w.addResumption(&f, impassable)
 	}
 	return &f
+}
+
+// lost returns the offsets of damage that ends at a position. The look ahead must have moved there.
+func (w *Walk) lost(d Damage, end int64) Affected {
+	window := w.window(nil, end)
+	knowsPrevious := true
+	if w.skippedHead {
+		window.Previous, knowsPrevious = w.lastBeforeDamage(d)
+	}
+	lost := w.log.Lost(&window, d)
+	if !knowsPrevious {
+		lost.First = unknown
+		lost.Last = unknown
+	}
+	return lost
+}
+
+// lastBeforeDamage returns the offset before the damage with which a walk inside the file begins. The header of a v0 or
+// v1 message has its last offset, so only the batch before it shows where it begins.
+func (w *Walk) lastBeforeDamage(d Damage) (last int64, known bool) {
+	switch {
+	case !d.Framed:
+		return unknown, false
+	case !d.Header.legacy:
+		return d.Header.First - 1, true
+	}
+	var from int64
+	for _, entry := range w.index().Value {
+		if position := int64(entry.Position); position < w.log.From {
+			from = position
+		}
+	}
+	last, found := w.ahead.lastBefore(w.log.From, from)
+	if !found || last >= d.Header.First {
+		return unknown, false
+	}
+	return last, true
 }
 
 func (w *Walk) rateTail(f *finding.Finding) {
@@ -298,6 +355,18 @@ func (w *Walk) rateTail(f *finding.Finding) {
 	if w.log.Next >= 0 {
 		f.Detail.ContinueOffset = new(w.log.Next)
 	}
+}
+
+// locateTail corrects the offsets of an incomplete end, which are those of the torn batch's header so far. In a closed
+// segment, the batches after that one are gone too. A v0 or v1 header doesn't have the first offset.
+func (w *Walk) locateTail(f *finding.Finding, e *recordbatch.CorruptError) {
+	d := DamageAt(w.log.Reader, nil, e)
+	isLegacy := d.Header != nil && d.Header.legacy
+	if w.log.Next < 0 && !isLegacy {
+		return
+	}
+	w.ahead.moveTo(w.log.Size, w.log.Base)
+	w.lost(d, w.log.Size).assign(f)
 }
 
 // extend adds the damage that belongs to the same fault to a finding. The finding keeps the first part's code, because
@@ -326,6 +395,9 @@ func (w *Walk) extend(f *finding.Finding, d *Damage) {
 		f.Message += fmt.Sprintf(" (%d of them are zeros)", zeros)
 	}
 }
+
+// Latest returns the batch that the walk has checked last. For a wrapper, it has more than the header shows.
+func (w *Walk) Latest() *Batch { return &w.batches[w.current] }
 
 // Last returns the last offset of the batches that are in place so far, or −1. Offsets of the next segment don't
 // count, so that a walk over that segment continues from here.

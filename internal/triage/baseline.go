@@ -62,9 +62,6 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 	if !ok && f.Code == finding.RecordsUncertain { // earlier releases reported some of these as RecordsMissing
 		was, ok = b.known[keyOf(string(finding.RecordsMissing), f.File, f.Position, f.Slot, f.Offset)]
 	}
-	if declared := f.Detail.ImpossibleOffset; !ok && declared != nil { // earlier releases reported this offset
-		was, ok = b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, *declared)]
-	}
 	if !ok && f.Code == finding.LogTornTail { // earlier releases took a header's leading zeros for a tail of zeros
 		was, ok = b.known[keyOf(string(finding.LogZeroTail), f.File, f.Position, f.Slot, f.Offset)]
 		ok = ok && was.end == f.EndPosition
@@ -162,6 +159,9 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 	if l.Slot != nil || isKnownByPosition(code, orMinusOne(l.Position)) {
 		e.lastOffset = math.MaxInt64 // its offsets don't count
 	}
+	if next := l.Detail.ContinueOffset; next != nil && code.IsTail() {
+		e.lastOffset = *next - 1 // it is worse if the next segment is gone too
+	}
 	b.joinDamage(&l, k)
 	// If the baseline has a finding several times, keep the worst value of each field.
 	if was, ok := b.known[k]; ok {
@@ -177,9 +177,8 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 // isKnownByPosition reports whether a finding is about bytes of a log whose offsets only follow from their neighbours.
 func isKnownByPosition(code finding.Code, position int64) bool {
 	class := code.Class()
-	isDamageInside := class == finding.BrokenBytes && !code.IsTail()
 	hasWrongOffsets := class == finding.Misplaced || code == finding.BatchLastOffsetMismatch
-	return position >= 0 && (isDamageInside || hasWrongOffsets)
+	return position >= 0 && (class == finding.BrokenBytes || hasWrongOffsets)
 }
 
 // joinDamage extends the previous finding to the end of l, if l is damage that begins where that one ends. Earlier

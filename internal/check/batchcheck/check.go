@@ -142,7 +142,10 @@ func (c *Check) End(err error) {
 }
 
 func (c *Check) decodingFailed(err error) {
-	if !errors.Is(err, budget.ErrStopped) { // an interrupted run is no fault of the batch
+	switch {
+	case errors.Is(err, budget.ErrStopped): // an interrupted run is no fault of the batch
+	case errors.Is(err, recordbatch.ErrWrapperOffset): // the content is intact, and the check of the offsets reports it
+	default:
 		c.add(finding.FromRecords(c.file, c.batch, err))
 	}
 }

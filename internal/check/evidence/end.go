@@ -47,15 +47,16 @@ func readEnd(s *logdir.Segment) (End, error) {
 	}
 	defer log.Close()
 	from := lastIndexed(s, log, size)
-	if first, ok := headerAt(log, size, 0); ok {
-		end.Producers = first.ProducerID >= 0
-		end.oldFormat = first.IsLegacy()
-	}
+	first, hasFirst := headerAt(log, size, 0)
+	end.oldFormat = hasFirst && first.IsLegacy()
 	segment := logcheck.SegmentOf(s.Log, s.Log.Partition())
 	segment.Base = s.BaseOffset
-	walk := logcheck.NewWalk(context.Background(), logcheck.Log{Segment: segment, Reader: log, Size: size, From: from})
+	onlyHeaders := from == 0 && size > smallLog
+	walk := logcheck.NewWalk(context.Background(), logcheck.Log{
+		Segment: segment, Reader: log, Size: size, From: from, SkipsWrappers: onlyHeaders,
+	})
 	steps := walk.Steps()
-	if from == 0 && size > smallLog {
+	if onlyHeaders {
 		steps = walk.Headers()
 	}
 	for step, err := range steps {
@@ -74,7 +75,19 @@ func readEnd(s *logdir.Segment) (End, error) {
 		}
 		end.See(step)
 	}
+	if !end.Producers && hasFirst && first.ProducerID >= 0 {
+		end.Producers = isIntact(log, size, &first)
+	}
 	return end, nil
+}
+
+// isIntact reports whether the batch of a header has a right checksum.
+func isIntact(log io.ReaderAt, size int64, header *recordbatch.Batch) bool {
+	options := recordbatch.Options{From: header.Position, To: header.EndPosition()}
+	for _, err := range recordbatch.NewScanner(log, size, options).Batches() {
+		return err == nil
+	}
+	return false
 }
 
 // See moves the end past the next step of the log. A damaged or misplaced batch counts with the offsets that it must
@@ -98,7 +111,9 @@ func (e *End) See(step *logcheck.Step) {
 	}
 	e.NextOffset, e.Position = max(e.NextOffset, last+1), b.EndPosition()
 	e.emptyPlaceholder = !step.Damaged && logcheck.IsEmptyPlaceholder(b)
-	e.Producers = e.Producers || b.ProducerID >= 0
+	if !step.Damaged && b.ProducerID >= 0 {
+		e.Producers = true
+	}
 	e.oldFormat = e.oldFormat || b.IsLegacy()
 }
 

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -9,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // A gap between two segments can come from compaction or from a lost file. This file decides which for one replica,
@@ -95,14 +95,16 @@ const compactedEarlier = "the topic was compacted earlier"
 // gaps after the policy was changed, or the checkpoint may have been deleted.
 func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat string) {
 	evidence = []finding.Claim{g.evidence(", and cleanup.policy=delete leaves no gaps")}
-	if a.cleanersTraces(g, 0).compacted {
+	traces := a.cleanersTraces(g, 0)
+	if traces.compacted {
 		return evidence, compactedEarlier
 	}
 	// A replica that once had a batch in the gap didn't fetch the gap, so other replicas' cleaners don't matter.
 	if held, ok := a.producerEvidence(g); ok {
 		return append(evidence, held), ""
 	}
-	if a.cleanedElsewhere(g) {
+	// If each batch has one record, gaps inside the segments are all that the cleaner leaves.
+	if traces.gapped || a.cleanedElsewhere(g) {
 		return evidence, compactedEarlier
 	}
 	return evidence, ""
@@ -147,15 +149,15 @@ func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 // traces are the signs of compaction in a segment.
 type traces struct {
 	compacted bool // a batch has fewer records than offsets
-	gapped    bool // whole batches are gone, which damage may have done too
+	gapped    bool // whole batches are gone from a segment, which damage may have done too
+	emptied   bool // the segment before the gap has no batch, which damage may have done too
 }
 
-func (t traces) any() bool { return t.compacted || t.gapped }
+func (t traces) any() bool { return t.compacted || t.gapped || t.emptied }
 
 // cleanersTraces looks for signs of compaction in the segments on both sides of a gap, from an offset on.
 func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
-	// An empty segment before the gap counts as whole batches that are gone.
-	t.gapped = g.before.Log.Size == 0 && g.before.BaseOffset >= from
+	t.emptied = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
 		if a.SegmentEnds[s.BaseOffset].NextOffset > from && !t.compacted {
 			a.withFile(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
@@ -167,21 +169,24 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 // read scans the batch headers of one log, whose base offset is base, for signs of compaction from offset from on.
 func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 	expected := base
-	for b, err := range recordbatch.NewScanner(log, size, recordbatch.Options{Base: max(base, 0)}).Headers() {
-		if err != nil || b.IsLegacy() { // a gap before the next batch can't be measured
+	walk := logcheck.NewWalk(context.Background(), logcheck.Log{Segment: logcheck.Segment{Base: base, Next: -1}, Reader: log, Size: size})
+	for step, err := range walk.Headers() {
+		if err != nil || !step.InPlace() { // a gap before the next batch can't be measured
 			expected = -1
 			continue
 		}
-		if b.BaseOffset() >= from && !logcheck.IsPlaceholder(b) {
-			if expected >= 0 && b.BaseOffset() > max(expected, from) {
+		b := walk.Latest()
+		if b.First >= from && !logcheck.IsPlaceholder(step.Batch) {
+			if expected >= 0 && b.First > max(expected, from) {
 				t.gapped = true
 			}
-			t.compacted = logcheck.Compacted(b)
+			wrapperLacksRecords := step.Batch.IsLegacy() && b.Records < b.Count()
+			t.compacted = wrapperLacksRecords || logcheck.Compacted(step.Batch)
 			if t.compacted {
 				return
 			}
 		}
-		expected = b.LastOffset() + 1
+		expected = b.Last + 1
 	}
 }
 

@@ -324,12 +324,13 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 }
 
 // isReportedAsDamage reports whether the finding about damaged bytes at the end of a log already names all offsets of a
-// missing range. A log that just ends too early is different, because its finding may be no error.
+// missing range. An incomplete end of the newest log is different, because its finding may be no error.
 func (a *stateBuilder) isReportedAsDamage(m *Missing) bool {
 	return slices.ContainsFunc(a.Damage, func(f *finding.Finding) bool {
 		samePlace := f.File == m.File && f.Position == m.Position
 		namesAll := f.Offset >= 0 && f.Offset <= m.First && m.Last <= f.LastOffset
-		return samePlace && namesAll && f.Severity == finding.Error && !f.Code.IsTail()
+		endsPartition := f.Code.IsTail() && f.Detail.ContinueOffset == nil
+		return samePlace && namesAll && f.Severity == finding.Error && !endsPartition
 	})
 }
 

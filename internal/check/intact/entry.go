@@ -38,6 +38,7 @@ type Entry struct {
 	damagedBases *offsets.Span
 	// afterZeros means that zeroed bytes reach up to the batch, and maybe into its base offset.
 	afterZeros bool
+	unwrapped  bool    // it is a wrapper whose messages could be decoded
 	damage     []*Left // the damage that was repaired, to be reported if the batch isn't kept
 	logIndex   int     // of Log in the reader's logs
 	reader     *Reader
@@ -170,14 +171,28 @@ func (e *Entry) Left(reason, message string) *Left {
 	}
 }
 
-// Rewrite gives a v2 batch another base offset and leader epoch.
+// readOffsets sets First, Last and Records. It decodes a wrapper, whose header has only its last offset.
+func (e *Entry) readOffsets(decoder *recordbatch.Decoder) {
+	var content logcheck.Content
+	if logcheck.IsWrapper(&e.Batch) {
+		content, e.unwrapped = logcheck.Unwrap(decoder, &e.Batch)
+	}
+	if !e.unwrapped {
+		content.First, content.Last, content.Records = decoder.Span(&e.Batch)
+	}
+	e.First = content.First
+	e.Last = content.Last
+	e.Records = content.Records
+}
+
+// Rewrite gives a batch another offset and leader epoch in its header. In the formats v0 and v1, that is the last
+// offset, and there is no epoch.
 func (e *Entry) Rewrite(offset int64, epoch int32) error {
 	if err := e.Batch.Load(); err != nil {
 		return err
 	}
 	e.setData(recordbatch.WithOffset(e.Batch.Data, offset, epoch), e.Batch.Position)
-	e.Last += offset - e.First
-	e.First = offset
+	e.readOffsets(new(recordbatch.Decoder))
 	return nil
 }
 

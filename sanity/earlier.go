@@ -1,0 +1,80 @@
+package sanity
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// The .txnindex of a segment also describes transactions that began in earlier segments. A producer snapshot lists
+// them, but brokers before 2.8 keep few snapshots, and the log cleaner may have removed their records since. The check
+// of a single segment then reads the logs before it.
+
+// Limits of that reading, so that a command which checks each segment of a partition by itself stays linear. The
+// segment directly before is read whatever its size.
+const (
+	mostEarlierSegments = 16
+	mostEarlierBytes    = 16 << 20
+)
+
+// mayMissWrongAbort reports whether the check of a single segment has found no error in its .txnindex, but could only
+// check some abort in part.
+func (p *partitionCheck) mayMissWrongAbort() bool {
+	if !p.needsEarlierLogs {
+		return false
+	}
+	isOfTxnIndex := func(f *finding.Finding) bool {
+		return f.Severity == finding.Error && logdir.ParseName(baseName(f.File)).Kind == logdir.KindTxnIndex
+	}
+	return !slices.ContainsFunc(p.report.findings, isOfTxnIndex)
+}
+
+// earlierLogs returns the segments that lead up to one, without their indexes.
+func earlierLogs(listing *logdir.Partition, segment *logdir.Segment) []logdir.Segment {
+	if segment.Log == nil || segment.Log.ParsedName.Suffix != logdir.NoSuffix {
+		return nil
+	}
+	end, found := listing.FindSegment(segment.BaseOffset)
+	if !found {
+		return nil
+	}
+	first := end
+	var bytes int64
+	for ; first > 0 && end-first < mostEarlierSegments; first-- {
+		previous := listing.Segments[first-1].Log
+		if previous == nil || listing.OverlapsPrevious(listing.Segments[first].BaseOffset) {
+			break
+		}
+		bytes += previous.Size
+		if first < end && bytes > mostEarlierBytes {
+			break
+		}
+	}
+	var logs []logdir.Segment
+	for _, s := range listing.Segments[first:end] {
+		logs = append(logs, logdir.Segment{BaseOffset: s.BaseOffset, Log: s.Log, Snapshot: s.Snapshot})
+	}
+	return logs
+}
+
+// readEarlier follows the producers through the logs before a segment, in a check that has read nothing yet. It reports
+// nothing about those logs. If there are none, or if they are damaged, it changes nothing and returns false.
+func (p *partitionCheck) readEarlier(segment *logdir.Segment) bool {
+	logs := earlierLogs(p.listing, segment)
+	if len(logs) == 0 {
+		return false
+	}
+	fresh := *p
+	p.report = &report{}
+	p.begin(&logs[0])
+	for i := range logs {
+		p.segment(&logs[i], p.listing.NextBaseOffset(logs[i].BaseOffset))
+	}
+	p.report = fresh.report
+	sawEveryBatch := p.distrust.partition&^(compacted|startUnread) == 0
+	if !sawEveryBatch {
+		*p = fresh
+	}
+	return sawEveryBatch
+}
