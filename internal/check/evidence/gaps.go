@@ -37,16 +37,14 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	if unended, ok := a.endsTransaction(g); ok {
 		return g.first, []finding.Claim{unended}, ""
 	}
-	if a.wasGivenUp(g) {
-		return 0, nil, ""
-	}
+	whole := g
 	// Ignore the offsets that this replica's own cleaner may have reached, and those below the log start offset.
 	cleanedTo := int64(0)
 	if c.Policy != PolicyDelete {
 		cleanedTo = c.Reach()
 	}
 	g.first = max(g.first, cleanedTo, a.logStart())
-	if g.first > g.last() {
+	if g.first > g.last() || a.wasGivenUp(whole) {
 		return 0, nil, ""
 	}
 	// A topic whose cleanup.policy is unknown is treated as compacted.

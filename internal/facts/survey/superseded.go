@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/election"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -25,12 +26,16 @@ func (c *Cluster) markSuperseded() {
 	if !slices.ContainsFunc(c.Partitions, knowsID) || slices.ContainsFunc(c.Partitions, isOutdated) {
 		return
 	}
+	namesakes := map[logdir.PartitionDir][]*Partition{}
+	for _, p := range c.Partitions {
+		namesakes[p.Name] = append(namesakes[p.Name], p)
+	}
 	for _, p := range c.Partitions {
 		p.Superseded = p.hasSuccessor()
 		if !p.Superseded {
 			continue
 		}
-		c.tellSuccessor(p)
+		c.tellSuccessor(p, namesakes[p.Name])
 		for _, r := range p.InGivenLogDirs {
 			// The missing directory of a deleted topic is no problem.
 			if r.DirectoryMissing() {
@@ -42,10 +47,10 @@ func (c *Cluster) markSuperseded() {
 
 // tellSuccessor notes in the new topic's partition which brokers still have the deleted one. A broker can't have both,
 // so nobody need look for the new records there.
-func (c *Cluster) tellSuccessor(deleted *Partition) {
+func (c *Cluster) tellSuccessor(deleted *Partition, namesakes []*Partition) {
 	newID := c.Leaders.Topics[deleted.Name.Topic].ID
-	for _, p := range c.Partitions {
-		if p.Name != deleted.Name || p.TopicID != newID {
+	for _, p := range namesakes {
+		if p.TopicID != newID {
 			continue
 		}
 		for _, r := range deleted.InGivenLogDirs {

@@ -1,0 +1,116 @@
+package logcheck
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// wrappersOf returns a log with a wrapper of five messages at each offset, and the position of each wrapper.
+func wrappersOf(magic int8, firsts ...int64) (data []byte, positions []int64) {
+	for _, first := range firsts {
+		var messages []batchtest.Message
+		for offset := first; offset < first+5; offset++ {
+			messages = append(messages, batchtest.V1(offset, 1000+offset, nil, []byte("a")))
+		}
+		positions = append(positions, int64(len(data)))
+		data = batchtest.NewWrapper(magic, batchtest.Gzip, batchtest.Compression{}, messages...).Append(data)
+	}
+	return data, positions
+}
+
+// The header of each wrapper gets each offset around the segment, and the extremes.
+func TestWalkBlamesTheWrapperWithTheWrongOffset(t *testing.T) {
+	s := Segment{Base: 100, Next: 120}
+	values := []int64{math.MinInt64, -1, 0, 3, 1 << 40, math.MaxInt64}
+	for value := int64(90); value < 130; value++ {
+		values = append(values, value)
+	}
+	for magic := range int8(2) {
+		intact, positions := wrappersOf(magic, 100, 105, 110, 115)
+		for i, position := range positions {
+			first := int64(100 + 5*i)
+			for _, value := range values {
+				data := bytes.Clone(intact)
+				binary.BigEndian.PutUint64(data[position:], uint64(value))
+				_, found := walkOver(t, s, data, 0)
+				want := fmt.Sprintf("#%d %d-%d then %d", position, first, first+4, first+5)
+				if value == first+4 {
+					want = ""
+				}
+				if got := summary(found, 1); got != want {
+					t.Errorf("v%d, wrapper %d with offset %d: %q, want %q", magic, i, value, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestWalkInsideAFileKnowsWhereADamagedWrapperBegins(t *testing.T) {
+	data, positions := wrappersOf(1, 100, 105, 110)
+	data[positions[2]-1] ^= 1
+	_, found := walkOver(t, Segment{Base: 100, Next: -1}, data, positions[1])
+	if got, want := summary(found, 1), fmt.Sprintf("#%d 105-109 then 110", positions[1]); got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestOffsetsOfAnIncompleteEnd(t *testing.T) {
+	wrappers, positions := wrappersOf(1, 100, 105)
+	batches, size := logOf(100, 102, 104)
+	for _, c := range []struct {
+		name     string
+		next     int64
+		data     []byte
+		position int64
+		want     string
+	}{
+		{"the newest segment", -1, batches[:2*size-1], size, " 102-103"},
+		{"a closed segment", 106, batches[:2*size-1], size, " 102-105 then 106"},
+		{"a cut header", 106, batches[:size+9], size, " 102-105 then 106"},
+		{"zeros instead of batches", 106, slices.Concat(batches[:size], make([]byte, 200)), size, " 102-105 then 106"},
+		{"zeros after all batches", 106, slices.Concat(batches, make([]byte, 200)), 3 * size, " then 106"},
+		{"a wrapper", -1, wrappers[:len(wrappers)-1], positions[1], " 105-109"},
+	} {
+		_, found := walkOver(t, Segment{Base: 100, Next: c.next}, c.data, 0)
+		if got, want := summary(found, 1), fmt.Sprint("#", c.position, c.want); got != want {
+			t.Errorf("%s: %q, want %q", c.name, got, want)
+		}
+	}
+}
+
+func TestMovables(t *testing.T) {
+	span := func(first, last int64) offsets.Span { return offsets.Span{First: first, Last: last} }
+	for _, c := range []struct {
+		name   string
+		next   int64
+		firsts []int64
+		rooms  []offsets.Span
+	}{
+		{"no gap", 106, []int64{100, 102, 104}, nil},
+		{"no gap in the newest segment", -1, []int64{100, 102, 104}, nil},
+		{"a gap has two neighbours", 112, []int64{100, 102, 108, 110}, []offsets.Span{span(102, 107), span(104, 109)}},
+		{"a gap at the beginning", 107, []int64{103, 105}, []offsets.Span{span(100, 104)}},
+		{"a gap at the end", 110, []int64{100, 102}, []offsets.Span{span(102, 109)}},
+	} {
+		data, _ := logOf(c.firsts...)
+		w, _ := walkOver(t, Segment{Base: 100, Next: c.next}, data, 0)
+		var rooms []offsets.Span
+		for m := range w.Movables() {
+			rooms = append(rooms, m.Room)
+			fitsBothEnds := m.MayBeginAt(m.Room.First) && m.MayEndAt(m.Room.Last)
+			if sticksOut := m.MayBeginAt(m.Room.Last) || m.MayEndAt(m.Room.First); sticksOut || !fitsBothEnds {
+				t.Errorf("%s: wrong places for %+v", c.name, m)
+			}
+		}
+		if !slices.Equal(rooms, c.rooms) {
+			t.Errorf("%s: %v, want %v", c.name, rooms, c.rooms)
+		}
+	}
+}
