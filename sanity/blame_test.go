@@ -72,7 +72,7 @@ func TestCommandsBlameTheBatchThatMovedSlightly(t *testing.T) {
 	partitions := []string{
 		blamedV0 + "/mixed-0", blamedV0 + "/compact-gzip-0", blamedV0 + "/compact-0",
 		blamedV1 + "/gzip-0", blamedV1 + "/mixed-0", blamedV1 + "/compact-gzip-0",
-		"legacy/4.0.0/closed/compact-0", blamedCapture + "/compacted-0",
+		"legacy/3.9.1/closed/compact-0", "legacy/4.0.0/closed/compact-0", blamedCapture + "/compacted-0",
 	}
 	for i, partition := range partitions {
 		t.Run(partition, func(t *testing.T) {
@@ -80,13 +80,7 @@ func TestCommandsBlameTheBatchThatMovedSlightly(t *testing.T) {
 			b := newBlamedLog(t, partition)
 			for seed := range fixture.Seeds(t, 8) {
 				random := rand.New(rand.NewPCG(seed, uint64(i)))
-				b.choose(t, random)
-				batches := b.layout.Batches
-				batch := []int{0, len(batches) - 1, random.IntN(len(batches))}[random.IntN(3)]
-				distance := (1 + random.Int64N(8)) * []int64{-1, 1}[random.IntN(2)]
-				data := bytes.Clone(b.intact)
-				field := data[batches[batch].Position:]
-				binary.BigEndian.PutUint64(field, binary.BigEndian.Uint64(field)+uint64(distance))
+				data, batch, distance := b.moveSlightly(t, random)
 				truth := b.damageOf(batch)
 				if !strings.Contains(partition, "compact") {
 					truth.Codes = []string{string(finding.OffsetNotIncreasing)} // any finding, but not none
@@ -95,6 +89,18 @@ func TestCommandsBlameTheBatchThatMovedSlightly(t *testing.T) {
 			}
 		})
 	}
+}
+
+// moveSlightly chooses a log and one of its batches, and returns the log with another offset in that batch.
+func (b *blamedLog) moveSlightly(t *testing.T, random *rand.Rand) (data []byte, batch int, distance int64) {
+	b.choose(t, random)
+	batches := b.layout.Batches
+	batch = []int{0, len(batches) - 1, random.IntN(len(batches))}[random.IntN(3)]
+	distance = (1 + random.Int64N(8)) * []int64{-1, 1}[random.IntN(2)]
+	data = bytes.Clone(b.intact)
+	field := data[batches[batch].Position:]
+	binary.BigEndian.PutUint64(field, binary.BigEndian.Uint64(field)+uint64(distance))
+	return data, batch, distance
 }
 
 // damageOf returns the truth about a change inside one batch.
@@ -248,15 +254,10 @@ func blames(t *testing.T, line string, paths ...string) (found []blame) {
 			if object.Severity != "info" && !isOtherFile {
 				found = append(found, object.blame)
 			}
-		case bytes.Contains(text, []byte(`"moved":true`)):
-			found = append(found, blame{Reason: reasonMoved})
 		}
 	}
 	return found
 }
-
-// reasonMoved stands for a batch that salvage has put into a gap which it fills exactly.
-const reasonMoved = "moved"
 
 // commands returns what each command but sanity-check reports. offset is in the damaged place. status and repair show the
 // findings of sanity-check, and recovery and usage only describe what a broker does.
@@ -334,15 +335,10 @@ func (b *blamedLog) check(t *testing.T, name string, data []byte, truth batchtes
 	if len(reference) == 1 && truth.Batch >= 0 {
 		offset = b.layout.Batches[truth.Batch].LastOffset
 	}
-	all := b.commands(t, offset)
-	sortsBatches := len(all["salvage"]) > 0 && !slices.ContainsFunc(all["salvage"], func(f blame) bool { return f.Reason != reasonMoved })
-	for command, found := range all {
+	for command, found := range b.commands(t, offset) {
 		found = onePerPlace(slices.DeleteFunc(found, isConsequence))
-		if sortsBatches && len(reference) == 1 && command == "salvage" {
-			continue // it has left nothing out, and says that it has changed the order
-		}
-		if sortsBatches && command == "compare" && len(found) == 1 && len(reference) == 1 && reference[0].isAt(found[0].Position) {
-			continue // it gives the offsets of that gap
+		if sortsBatches := command == "salvage" && len(truth.Intact) == len(b.layout.Batches); sortsBatches && len(found) == 0 {
+			continue // it has put swapped batches back, and left nothing out
 		}
 		if why := disagreement(found, reference); why != "" {
 			t.Errorf("%s: %s reports %v, %s: %v", name, command, found, why, reference)

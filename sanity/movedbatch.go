@@ -28,8 +28,7 @@ func (s *segmentCheck) nameMovedBatches(findings []finding.Finding) {
 		for _, f := range doubtful {
 			if f.Detail.BatchPosition == nil && wouldFitIfMoved(&batch, &f.Detail) {
 				f.Detail.BatchPosition = new(batch.Position)
-				f.Message += fmt.Sprintf("; the log has gaps, so the batch at position %d may have wrong offsets instead: "+
-					"compare the log with another replica before you rebuild the index", batch.Position)
+				f.Message += fmt.Sprintf("; the log has gaps, so the batch at position %d may have wrong offsets instead", batch.Position)
 			}
 		}
 	}

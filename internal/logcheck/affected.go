@@ -250,7 +250,7 @@ func (s *Segment) movedForward(w *Window) bool {
 func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 	b := w.Batch
 	_, fitsExactly := s.TrueFirst(fault, w)
-	if fitsExactly && !w.SawGaps && isGapless(w.inFile()) {
+	if fitsExactly && s.showsNoGaps(w) {
 		return nil, Affected{}
 	}
 	both := *w
@@ -283,6 +283,22 @@ func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 		a.Last = end - 1
 	}
 	return rival, a
+}
+
+// Rival returns the neighbour that may be the misplaced batch instead of that of a window, or nil.
+func (s *Segment) Rival(fault Fault, w *Window) *Batch {
+	rival, _ := s.rival(fault, w)
+	return rival
+}
+
+// showsNoGaps reports whether the batches before and after the place of a window have no sign of compaction, up to the
+// next segment.
+func (s *Segment) showsNoGaps(w *Window) bool {
+	ahead := w.inFile()
+	lacksRecords := func(b Batch) bool { return b.hasSpareOffsets() }
+	batchLacksRecords := w.Batch != nil && w.Batch.hasSpareOffsets()
+	endsWithGap := w.Complete && len(ahead) > 0 && ahead[len(ahead)-1].Last+1 < s.Next
+	return !w.SawGaps && !batchLacksRecords && !slices.ContainsFunc(ahead, lacksRecords) && isGapless(ahead) && !endsWithGap
 }
 
 func isGapless(batches []Batch) bool {

@@ -13,7 +13,7 @@ type Batch struct {
 	// File tells the batches of different files apart, if a window has them.
 	File int
 
-	// floor is the lowest offset at which the batch could have begun. Only a Walk sets it, once the batch is in place.
+	// floor is the lowest offset at which the batch could have begun. It is set once the batch is in place.
 	floor int64
 	// stored is the offset in the header.
 	stored int64
@@ -57,6 +57,9 @@ func (b *Batch) Set(header *recordbatch.Batch) {
 		b.Records = 1
 	}
 }
+
+// Place notes that the batch is in place, and that those before it end below an offset.
+func (b *Batch) Place(floor int64) { b.floor = floor }
 
 // width returns the number of offsets that the batch needs in another place.
 func (b *Batch) width() int64 { return b.Count() + b.belowBase }

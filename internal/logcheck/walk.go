@@ -268,7 +268,7 @@ func (w *Walk) window(b *Batch, end int64) Window {
 
 // accept continues the log with a batch.
 func (w *Walk) accept(b *Batch) {
-	b.floor = w.log.expected(w.previous)
+	b.Place(w.log.expected(w.previous))
 	w.previous = b.Last
 	if b.First == b.floor || b.hidesFirst || w.afterFault {
 		return

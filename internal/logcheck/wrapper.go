@@ -84,9 +84,8 @@ func (s *Segment) wasLoweredAcrossBase(w *Window) bool {
 	if b.belowBase == 0 {
 		return false
 	}
-	hasOtherGaps := b.hasSpareOffsets() || w.SawGaps || !isGapless(w.inFile())
 	_, fillsGap := s.TrueFirst(BelowBase, w)
-	explainsOnlyGap := fillsGap && !hasOtherGaps
+	explainsOnlyGap := fillsGap && s.showsNoGaps(w)
 	return explainsOnlyGap || s.previousReaches(s.Base-b.belowBase)
 }
 

@@ -72,6 +72,8 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 		step := addMissingLogs()
 		step.Why = "a damaged index can only be rebuilt from its .log"
 		return step
+	case onlyIndexes && p != nil && worst.Detail.BatchPosition != nil:
+		return forMovedBatch(p)
 	case onlyIndexes && p != nil:
 		// These partitions need a new .txnindex, and have a producer snapshot that contradicts the log.
 		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
@@ -84,6 +86,14 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 		return repairPlan(s, d)
 	}
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
+}
+
+// forMovedBatch returns the step for an index entry that may be the only sign of a batch with wrong offsets.
+func forMovedBatch(p *logdir.Partition) advice.Step {
+	step := advice.Do("compare the log with another replica. If they agree, or if there is none, use kafsck rebuild-index",
+		advice.Kafsck("compare").Paths(p.Path).With(advice.Placeholder("OTHER-DIR")))
+	step.Why = "a rebuilt index would no longer show that a batch may have wrong offsets"
+	return step
 }
 
 // wasCopiedWithoutLogs reports whether p is outside a broker's log dir, and has neither a .log nor a .log.swap.

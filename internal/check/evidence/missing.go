@@ -327,10 +327,9 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 // missing range. An incomplete end of the newest log is different, because its finding may be no error.
 func (a *stateBuilder) isReportedAsDamage(m *Missing) bool {
 	return slices.ContainsFunc(a.Damage, func(f *finding.Finding) bool {
-		samePlace := f.File == m.File && f.Position == m.Position
 		namesAll := f.Offset >= 0 && f.Offset <= m.First && m.Last <= f.LastOffset
 		endsPartition := f.Code.IsTail() && f.Detail.ContinueOffset == nil
-		return samePlace && namesAll && f.Severity == finding.Error && !endsPartition
+		return namesAll && f.Severity == finding.Error && !endsPartition
 	})
 }
 

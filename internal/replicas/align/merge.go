@@ -71,6 +71,8 @@ type Merger struct {
 	// onConflict, if not nil, is called for each batch that loses to a different batch at the same
 	// offsets.
 	onConflict func(s *stream, left, kept *intact.Entry)
+	// onTwins, if not nil, is called if the heads of two streams are the same batch at different offsets.
+	onTwins func(winner, loser *stream)
 
 	streams  []*stream
 	expected int64         // the offset after the last merged batch
@@ -144,7 +146,7 @@ func (m *Merger) Next() (*intact.Entry, error) {
 		}
 		e := best.head
 		if len(m.streams) > 1 {
-			if m.dropBatchAtWrongOffset(best) {
+			if m.dropTwin(best) || m.dropBatchAtWrongOffset(best) {
 				continue
 			}
 			m.compareReplicas(e)

@@ -43,6 +43,8 @@ func fix(f *finding.Finding, damagedLogs map[string]bool) string {
 		return "restore this part of the log from another replica or a backup"
 	case isLookupIndex && damagedLogs[filepath.Dir(f.File)]:
 		return "repair the partition's log first, and then rebuild the index from it"
+	case isLookupIndex && f.Detail.BatchPosition != nil:
+		return "compare the log with another replica; if they agree, rebuild the index from its log"
 	case isLookupIndex:
 		return "rebuild the index from its log"
 	case class == finding.BadCheckpoint && kind == logdir.KindLeaderEpochCheckpoint:
