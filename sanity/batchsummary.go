@@ -16,6 +16,7 @@ type batchSummary struct {
 	position, end    int64
 	base, last       int64             // offsets; for a wrapper, base is its first message's offset if it was decoded, otherwise last
 	reached          int64             // the last offset of the batches that are in place, up to this one
+	slack            int64             // how much lower its offsets may really be, if it is misplaced
 	verdict          *logcheck.Verdict // nil if its offsets are in order
 	maxTimestamp     int64
 	producerID       int64

@@ -23,6 +23,9 @@ import (
 
 const blamedCapture = "kafka-4.4.0/closed"
 
+// blamedAborts is a compacted partition with aborted transactions, in the state "groups".
+const blamedAborts = "a/after-compaction/d1/__consumer_offsets-0"
+
 // The captures with the message formats v0 and v1.
 const (
 	blamedV0 = "legacy/0.9.0.1/closed"
@@ -38,7 +41,7 @@ func TestCommandsBlameTheBatchWithAFlippedBit(t *testing.T) {
 		blamedCapture + "/__consumer_offsets-0", blamedCapture + "/__cluster_metadata-0",
 		blamedV0 + "/mixed-0", blamedV0 + "/compact-gzip-0",
 		blamedV1 + "/mixed-0", blamedV1 + "/mixmagic-0", blamedV1 + "/compact-gzip-0",
-		"legacy/4.0.0/closed/compact-0",
+		"legacy/4.0.0/closed/compact-0", blamedAborts,
 	}
 	for i, partition := range partitions {
 		t.Run(partition, func(t *testing.T) {
@@ -73,6 +76,7 @@ func TestCommandsBlameTheBatchThatMovedSlightly(t *testing.T) {
 		blamedV0 + "/mixed-0", blamedV0 + "/compact-gzip-0", blamedV0 + "/compact-0",
 		blamedV1 + "/gzip-0", blamedV1 + "/mixed-0", blamedV1 + "/compact-gzip-0",
 		"legacy/3.9.1/closed/compact-0", "legacy/4.0.0/closed/compact-0", blamedCapture + "/compacted-0",
+		blamedCapture + "/txn-0", blamedAborts,
 	}
 	for i, partition := range partitions {
 		t.Run(partition, func(t *testing.T) {
@@ -82,7 +86,7 @@ func TestCommandsBlameTheBatchThatMovedSlightly(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, uint64(i)))
 				data, batch, distance := b.moveSlightly(t, random)
 				truth := b.damageOf(batch)
-				if !strings.Contains(partition, "compact") {
+				if isCompacted := strings.Contains(partition, "compact"); !isCompacted {
 					truth.Codes = []string{string(finding.OffsetNotIncreasing)} // any finding, but not none
 				}
 				b.check(t, fmt.Sprintf("seed %d, batch %d moved by %d", seed, batch, distance), data, truth)
@@ -147,9 +151,14 @@ type blamedLog struct {
 	layout batchtest.Layout
 }
 
-// newBlamedLog copies a partition, given by its path in testdata/segments.
+// newBlamedLog copies a partition, given by its path in testdata/segments, or blamedAborts.
 func newBlamedLog(t *testing.T, partition string) *blamedLog {
-	b := &blamedLog{logDir: filepath.Join(t.TempDir(), "data"), original: fixture.Copy(t, partition)}
+	b := &blamedLog{logDir: filepath.Join(t.TempDir(), "data")}
+	if partition == blamedAborts {
+		b.original = filepath.Join(fixture.State(t, "groups", partition), partition)
+	} else {
+		b.original = fixture.Copy(t, partition)
+	}
 	b.partition = filepath.Join(b.logDir, path.Base(partition))
 	must(t, os.CopyFS(b.partition, os.DirFS(b.original)))
 	meta, err := os.ReadFile(filepath.Join(fixture.Segments(t), blamedCapture, "meta.properties"))

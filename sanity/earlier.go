@@ -72,6 +72,7 @@ func (p *partitionCheck) readEarlier(segment *logdir.Segment) bool {
 		p.segment(&logs[i], p.listing.NextBaseOffset(logs[i].BaseOffset))
 	}
 	p.report = fresh.report
+	p.epochs = fresh.epochs // without the checkpoint, a wrong epoch in those logs would be blamed on the segment
 	sawEveryBatch := p.distrust.partition&^(compacted|startUnread) == 0
 	if !sawEveryBatch {
 		*p = fresh

@@ -40,18 +40,18 @@ func (gaps *pendingGaps) remove(fileCombiner *combiner, first, last int64) {
 	}
 }
 
-// reportGaps reports the gaps that this replica's cleaner doesn't explain. It reports none if the log has v0 or v1
-// messages, where a compressed message hides its first offset.
+// reportGaps reports the gaps that this replica's cleaner doesn't explain.
 func (p *partitionCheck) reportGaps() {
-	if p.sawLegacy {
-		return
-	}
 	gaps := p.gaps
 	if p.distrust.partition.any(compacted) {
 		gaps = p.uncleanedGaps
 	}
 	for _, g := range gaps {
 		switch {
+		case p.sawLegacy && g.finding.Code != finding.OffsetGap:
+			continue // v0 and v1 messages have no sequence numbers, so they may explain a jump
+		case p.sawLegacy:
+			// These formats have no placeholder, so the gap may be a loss that was accepted. It stays a note.
 		case g.finding.Code == finding.OffsetGap && p.listing.ParsedName.IsMetadata():
 			g.finding.Code, g.finding.Severity = finding.MetadataGap, finding.MetadataGap.Severity()
 			g.finding.Broker = "the node doesn't notice the gap, so it lacks metadata changes that the other nodes have"

@@ -12,8 +12,8 @@ import (
 // the entry is wrong, or the batch belongs at 18-20. The finding names both, because a rebuild of the index would remove
 // the only sign of a wrong batch.
 
-// nameMovedBatches adds the batch that may be wrong instead to the findings about single entries of the segment's .index
-// or .timeindex.
+// nameMovedBatches adds the batch that may be wrong instead to the findings about single entries of the segment's
+// indexes.
 func (s *segmentCheck) nameMovedBatches(findings []finding.Finding) {
 	var doubtful []*finding.Finding
 	for i := range findings {
@@ -26,7 +26,7 @@ func (s *segmentCheck) nameMovedBatches(findings []finding.Finding) {
 	}
 	for batch := range s.walk.Movables() {
 		for _, f := range doubtful {
-			if f.Detail.BatchPosition == nil && wouldFitIfMoved(&batch, &f.Detail) {
+			if f.Detail.BatchPosition == nil && wouldFitIfMoved(&batch, f) {
 				f.Detail.BatchPosition = new(batch.Position)
 				f.Message += fmt.Sprintf("; the log has gaps, so the batch at position %d may have wrong offsets instead", batch.Position)
 			}
@@ -40,12 +40,19 @@ func isAboutOneOffset(f *finding.Finding) bool {
 	case finding.IndexOffsetMismatch, finding.IndexOffsetOutOfRange,
 		finding.TimeIndexMismatch, finding.TimeIndexOffsetOutOfRange, finding.TimeIndexNotIncreasing:
 		return f.Count() == 1 && f.Detail.EntryOffset != nil
+	case finding.TxnIndexMismatch:
+		return f.Count() == 1 && f.Detail.ProducerID != nil
 	}
 	return false
 }
 
-// wouldFitIfMoved reports whether an index entry is right for a batch in another place between its neighbours.
-func wouldFitIfMoved(batch *logcheck.Movable, entry *finding.Detail) bool {
+// wouldFitIfMoved reports whether an index entry may be right for a batch in another place between its neighbours.
+func wouldFitIfMoved(batch *logcheck.Movable, f *finding.Finding) bool {
+	entry := &f.Detail
+	if f.Code == finding.TxnIndexMismatch { // the finding has the first offset of the transaction, and that of its marker
+		isNear := batch.Room.Has(f.Offset) || batch.Room.Has(f.LastOffset)
+		return isNear && batch.ProducerID == *entry.ProducerID
+	}
 	offset := *entry.EntryOffset
 	if entry.EntryTimestamp != nil { // such an entry may have any offset of its batch
 		return *entry.EntryTimestamp == batch.MaxTimestamp && batch.Room.Has(offset) && !batch.Has(offset)

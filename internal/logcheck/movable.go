@@ -12,6 +12,7 @@ type Movable struct {
 	offsets.Span
 	Position     int64
 	MaxTimestamp int64
+	ProducerID   int64
 	// Room are the offsets between its neighbours.
 	Room offsets.Span
 }
@@ -51,7 +52,7 @@ func (w *Walk) Movables() iter.Seq[Movable] {
 			if !release(b.First) {
 				return
 			}
-			held = &Movable{Span: b.Span, Position: b.Position, MaxTimestamp: step.Batch.MaxTimestamp}
+			held = &Movable{Span: b.Span, Position: b.Position, MaxTimestamp: step.Batch.MaxTimestamp, ProducerID: step.Batch.ProducerID}
 			held.Room.First = b.floor
 		}
 		release(w.log.Next)

@@ -72,7 +72,7 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 		step := addMissingLogs()
 		step.Why = "a damaged index can only be rebuilt from its .log"
 		return step
-	case onlyIndexes && p != nil && worst.Detail.BatchPosition != nil:
+	case onlyIndexes && p != nil && mayWaitForComparison(worst):
 		return forMovedBatch(p)
 	case onlyIndexes && p != nil:
 		// These partitions need a new .txnindex, and have a producer snapshot that contradicts the log.
@@ -88,7 +88,13 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
 }
 
-// forMovedBatch returns the step for an index entry that may be the only sign of a batch with wrong offsets.
+// mayWaitForComparison reports whether a wrong index entry may be the only sign of a batch with wrong offsets. A .txnindex
+// that contradicts its log shows aborted records to consumers, so it must be rebuilt either way.
+func mayWaitForComparison(f *finding.Finding) bool {
+	return f.Detail.BatchPosition != nil && f.Code != finding.TxnIndexMismatch
+}
+
+// forMovedBatch returns the step for such an entry.
 func forMovedBatch(p *logdir.Partition) advice.Step {
 	step := advice.Do("compare the log with another replica. If they agree, or if there is none, use kafsck rebuild-index",
 		advice.Kafsck("compare").Paths(p.Path).With(advice.Placeholder("OTHER-DIR")))

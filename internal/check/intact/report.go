@@ -59,6 +59,8 @@ type Healed struct {
 	Detail      string           `json:"detail"`
 	RecordsKept int64            `json:"recordsKept"`
 	RecordsLost int64            `json:"recordsLost"`
+	// ByNeighbours means that no checksum covers the corrected field, so the batches around it confirm the result.
+	ByNeighbours bool `json:"-"`
 }
 
 // Healable counts what healing would recover.

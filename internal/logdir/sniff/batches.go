@@ -86,21 +86,30 @@ func isOneBatch(head []byte) bool {
 
 // intactStart describes the first intact batches of a log.
 type intactStart struct {
-	position  int64 // of the first one
-	offset    int64 // the lower offset of the first two, because no checksum covers a base offset
-	confirmed bool  // there is a second one
+	position int64 // of the first one
+	// offset is its first one. No checksum covers that, so it is lowered if the second batch overlaps or precedes it.
+	offset    int64
+	confirmed bool // there is a second one
 }
 
 func firstIntact(head []byte) (start intactStart, found bool) {
+	var last int64 // offset of the first batch
+	var crc uint32
 	for b, err := range recordbatch.NewScanner(bytes.NewReader(head), int64(len(head)), recordbatch.Options{}).Batches() {
 		switch {
 		case err != nil || b.Offset < 0: // skip damage
 		case found:
-			start.offset = min(start.offset, firstOffsetOf(b))
+			isRepeated := b.CRC == crc && b.LastOffset() == last
+			if next := firstOffsetOf(b); next <= last && !isRepeated {
+				count := last - start.offset + 1
+				start.offset = max(0, min(start.offset, next-count))
+			}
 			start.confirmed = true
 			return start, true
 		default:
 			start = intactStart{position: b.Position, offset: firstOffsetOf(b)}
+			last = max(start.offset, b.LastOffset())
+			crc = b.CRC
 			found = true
 		}
 	}
