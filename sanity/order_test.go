@@ -31,7 +31,7 @@ func TestGaps(t *testing.T) {
 	expect(t, "the topic is compacted", "p.pp", "!gap", onlyTheLog, compactedTopic)
 	expect(t, "the broker compacts all topics", "p.pp", "!gap", onlyTheLog, withConfig("log.cleanup.policy=compact"))
 	expect(t, "a batch was compacted", "p..pp", "!gap", onlyTheLog, lastOffsetDelta(0, 1))
-	expect(t, "old formats may hide compaction", "pp.pp", "!gap", v1At(0), onlyTheLog)
+	expect(t, "old formats can't mark an accepted loss", "pp.pp", "info offset-gap", v1At(0), onlyTheLog, plainTopic)
 	expect(t, "damage explains it", "pppp", "!gap", onlyTheLog, corrupted(1))
 	expect(t, "the offset comes later", "ppppp", "offset-not-increasing|!gap", onlyTheLog, movedTo(1, 2), movedTo(2, 3), movedTo(3, 1))
 	expect(t, "a lower offset comes later", "p.ppp", "offset-gap", onlyTheLog, movedTo(4, 0))

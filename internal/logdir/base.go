@@ -17,9 +17,9 @@ const maxSampledEntries = 16
 // base is 450.
 //
 // A lower base is used if all entries of the .index agree on it, and the indexes together give it
-// more votes than first.
+// more votes than first. So is a higher one that closes the gap after the first batch, whose offset is then too low.
 func inferBase(first int64, s *Segment) int64 {
-	if first == 0 {
+	if s.Index == nil && s.TimeIndex == nil {
 		return first
 	}
 	log, size, err := s.Log.Open()
@@ -40,12 +40,29 @@ func inferBase(first int64, s *Segment) int64 {
 		votes[base]++
 	}
 	best := first
+	withoutGap := first + gapAfterFirstBatch(log, size)
 	for _, base := range append(byPosition, byTime...) {
-		if 0 <= base && base < first && votes[base] > votes[best] {
+		isPossible := 0 <= base && (base < first || base == withoutGap)
+		if isPossible && votes[base] > votes[best] {
 			best = base
 		}
 	}
 	return best
+}
+
+// gapAfterFirstBatch returns how many offsets the headers skip between the first two batches.
+func gapAfterFirstBatch(log io.ReaderAt, size int64) int64 {
+	var next int64
+	for b, err := range recordbatch.Headers(log, size, 0) {
+		if err != nil {
+			break
+		}
+		if b.Position > 0 {
+			return max(0, b.Offset-next)
+		}
+		next = b.LastOffset() + 1
+	}
+	return 0
 }
 
 // basesByPosition returns the base offset that each of the first entries of an .index implies.

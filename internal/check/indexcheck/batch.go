@@ -97,6 +97,9 @@ type End struct {
 	// Excused are the offsets of batches that are reported as out of order.
 	// Entries with these offsets are not reported.
 	Excused []Span
+	// Disputed are the offsets, also in earlier segments, at which either of two batches may be the misplaced one.
+	// Entries of the .txnindex that begin or end there are not reported.
+	Disputed offsets.Spans
 	// NewLeader means that a batch of the segment is from a NewLeader.
 	NewLeader bool
 	// NewLeaderFollows reports whether the batch after the segment may be from a NewLeader. It may be nil.

@@ -86,34 +86,53 @@ func isOneBatch(head []byte) bool {
 
 // intactStart describes the first intact batches of a log.
 type intactStart struct {
-	position int64 // of the first one
-	// offset is its first one. No checksum covers that, so it is lowered if the second batch overlaps or precedes it.
-	offset    int64
-	confirmed bool // there is a second one
+	position  int64 // of the first one
+	offset    int64 // at which they begin
+	confirmed bool  // there is a second one
+}
+
+// summary has the first and the last offset of a batch, and its checksum.
+type summary struct {
+	first, last int64
+	crc         uint32
 }
 
 func firstIntact(head []byte) (start intactStart, found bool) {
-	var last int64 // offset of the first batch
-	var crc uint32
+	const enough = 3
+	var batches []summary
 	for b, err := range recordbatch.NewScanner(bytes.NewReader(head), int64(len(head)), recordbatch.Options{}).Batches() {
-		switch {
-		case err != nil || b.Offset < 0: // skip damage
-		case found:
-			isRepeated := b.CRC == crc && b.LastOffset() == last
-			if next := firstOffsetOf(b); next <= last && !isRepeated {
-				count := last - start.offset + 1
-				start.offset = max(0, min(start.offset, next-count))
-			}
-			start.confirmed = true
-			return start, true
-		default:
-			start = intactStart{position: b.Position, offset: firstOffsetOf(b)}
-			last = max(start.offset, b.LastOffset())
-			crc = b.CRC
-			found = true
+		if err != nil || b.Offset < 0 { // skip damage
+			continue
+		}
+		if batches == nil {
+			start.position = b.Position
+		}
+		if batches = append(batches, summary{firstOffsetOf(b), b.LastOffset(), b.CRC}); len(batches) == enough {
+			break
 		}
 	}
-	return start, found
+	if batches == nil {
+		return start, false
+	}
+	start.offset = beginningOf(batches)
+	start.confirmed = len(batches) > 1
+	return start, true
+}
+
+// beginningOf returns the offset at which up to three batches begin. No checksum covers a base offset, so the first
+// batch can't vouch for itself: 46, 46, 47 begin at 45, but 45, 45, 47 do too.
+func beginningOf(batches []summary) int64 {
+	first := batches[0]
+	if len(batches) == 1 {
+		return first.first
+	}
+	second := batches[1]
+	secondIsContinued := len(batches) > 2 && batches[2].first == second.last+1
+	if firstIsTooHigh := secondIsContinued && first.last >= second.first && first != second; firstIsTooHigh {
+		count := max(first.last-first.first, 0) + 1
+		return max(0, min(first.first, second.first-count))
+	}
+	return min(first.first, second.first)
 }
 
 // firstOffsetOf returns the first offset of a batch. The header of a compressed v0 or v1 message has only the last one.

@@ -45,8 +45,10 @@ func TestFirstOffset(t *testing.T) {
 	}{
 		"a large damaged batch":      {slices.Concat(large, batchOf(451, 10)), 450},
 		"a destroyed first megabyte": {slices.Concat(batchtest.Noise(2, 1<<20), batchOf(451, 10)), 451},
-		"a base offset too high":     {slices.Concat(batchOf(1<<40, 10), batchOf(451, 10)), 450},
-		"a batch that is repeated":   {slices.Concat(batchOf(450, 10), batchOf(450, 10)), 450},
+		"a base offset too high":     {slices.Concat(batchOf(1<<40, 10), batchOf(451, 10)), 451},
+		"a third batch confirms it":  {slices.Concat(batchOf(451, 11), batchOf(451, 10), batchOf(452, 10)), 450},
+		"the second is too low":      {slices.Concat(batchOf(450, 11), batchOf(450, 10), batchOf(452, 10)), 450},
+		"a batch that is repeated":   {slices.Concat(batchOf(450, 10), batchOf(450, 10), batchOf(451, 10)), 450},
 		"a length prefix":            {slices.Concat([]byte{0, 0, 1, 0}, batchOf(4, 10), batchOf(5, 10)), 4},
 		"a cut batch":                {batchOf(450, 100)[:70], 450},
 	} {

@@ -15,14 +15,15 @@ import (
 //	replica 1  a...b.c
 //
 // A producer may send the same bytes twice, but no cleaner removes the later copy and keeps the earlier one. So one of
-// the offsets is wrong, and only a majority can show which.
+// the offsets is wrong, and only a majority proves which. Otherwise the merge keeps the more likely one, and the
+// search for losses reports that the replicas differ.
 
 // twinOf returns a stream whose head is the same batch as that of best, at a later offset that best has skipped. It
 // returns nil if there is none, or if damage may hide the other copy in either of them.
 func (m *Merger) twinOf(best *stream) *stream {
 	e := best.head
 	ahead := best.Ahead()
-	if e.AfterLoss || e.Healed != nil || e.Batch.IsControl() || len(ahead) == 0 || ahead[0].AfterLoss {
+	if e.AfterLoss || e.Healed != nil || e.SubstitutesLostData() || len(ahead) == 0 || ahead[0].AfterLoss {
 		return nil
 	}
 	for _, s := range m.streams {
@@ -31,7 +32,7 @@ func (m *Merger) twinOf(best *stream) *stream {
 			continue
 		}
 		isSame := h.Batch.CRC == e.Batch.CRC && h.Batch.Size == e.Batch.Size
-		if isSame && h.First > e.First && h.Last <= e.Room.Last {
+		if isSame && h.First > e.First && h.First <= e.Room.Last {
 			return s
 		}
 	}
@@ -46,6 +47,10 @@ func (m *Merger) dropTwin(best *stream) bool {
 	}
 	winner := best
 	bestIsBetter, by := m.better(best.head, loser.head)
+	if overlapsNext := loser.head.Last > best.head.Room.Last; overlapsNext && by != byMajority {
+		bestIsBetter = true
+		by = byDamage
+	}
 	if !bestIsBetter {
 		winner, loser = loser, winner
 	}
