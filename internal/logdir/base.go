@@ -54,7 +54,7 @@ func inferBase(first int64, s *Segment) int64 {
 func gapAfterFirstBatch(log io.ReaderAt, size int64) int64 {
 	var next int64
 	for b, err := range recordbatch.Headers(log, size, 0) {
-		if err != nil {
+		if err != nil || b.IsLegacy() { // such a header has the last offset, so it seems to follow a gap
 			break
 		}
 		if b.Position > 0 {
