@@ -14,9 +14,9 @@ import (
 //	replica 0  a.b...c
 //	replica 1  a...b.c
 //
-// A producer may send the same bytes twice, but no cleaner removes the later copy and keeps the earlier one. So one of
-// the offsets is wrong, and only a majority proves which. Otherwise the merge keeps the more likely one, and the
-// search for losses reports that the replicas differ.
+// A producer may send the same bytes twice, but no cleaner removes the later copy and keeps the earlier one. Only a
+// follower that was offline between the two can have that. So one of the offsets is almost certainly wrong. The merge
+// keeps the more likely one, and the search for losses reports that the replicas differ, so that a repair asks.
 
 // twinOf returns a stream whose head is the same batch as that of best, at a later offset that best has skipped. It
 // returns nil if there is none, or if damage may hide the other copy in either of them.

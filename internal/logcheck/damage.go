@@ -1,0 +1,127 @@
+package logcheck
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// This file has the part of a Walk that handles bytes which are not an intact batch.
+
+// Damage returns the finding for bytes that are not an intact batch. header is the batch that the scan returned with
+// them, or nil. One fault often destroys the end of a batch and the batches after it, so the finding also covers any
+// unrecognisable bytes that follow directly. When the scan gets to those, Damage returns nil.
+//
+// An incomplete batch or zeros at the end of the log, as a crash leaves them, are an error here too: the broker
+// recovers from them, but the caller wanted to read those bytes and can't. A running broker may have rolled the segment
+// since the walk began, so the caller passes the finding to [logdir.Partition.DowngradeIfInUse].
+func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *finding.Finding {
+	defer func() { w.afterFault = true }()
+	if e.EndPosition <= w.reportedTo {
+		return nil
+	}
+	f := finding.FromCorrupt(e)
+	f.File = w.log.File
+	if f.Code.IsTail() {
+		w.rateTail(&f)
+		w.locateTail(&f, e)
+		return &f
+	}
+	w.ahead.moveTo(f.EndPosition, w.log.Base)
+	d := DamageAt(w.log.Reader, header, e)
+	w.extend(&f, &d)
+	w.reportedTo = f.EndPosition
+	w.lost(d, f.EndPosition).assign(&f)
+	if !d.Whole {
+		w.addResumption(&f, impassable)
+	}
+	return &f
+}
+
+// lost returns the offsets of damage that ends at a position. The look ahead must have moved there.
+func (w *Walk) lost(d Damage, end int64) Affected {
+	window := w.window(nil, end)
+	knowsPrevious := true
+	if w.skippedHead {
+		window.Previous, knowsPrevious = w.lastBeforeDamage(d)
+	}
+	lost := w.log.Lost(&window, d)
+	if !knowsPrevious {
+		lost.First = unknown
+		lost.Last = unknown
+	}
+	return lost
+}
+
+// lastBeforeDamage returns the offset before the damage with which a walk inside the file begins. The header of a v0 or
+// v1 message has its last offset, so only the batch before it shows where it begins.
+func (w *Walk) lastBeforeDamage(d Damage) (last int64, known bool) {
+	switch {
+	case !d.Framed:
+		return unknown, false
+	case !d.Header.legacy:
+		return d.Header.First - 1, true
+	}
+	var from int64
+	for _, entry := range w.index().Value {
+		if position := int64(entry.Position); position < w.log.From {
+			from = position
+		}
+	}
+	last, found := w.ahead.lastBefore(w.log.From, from)
+	if !found || last >= d.Header.First {
+		return unknown, false
+	}
+	return last, true
+}
+
+func (w *Walk) rateTail(f *finding.Finding) {
+	w.log.refineTail(f)
+	f.Detail.MayBePreallocated = f.Code == finding.LogZeroTail && w.log.Next < 0
+	if p := w.log.Partition; p != nil && w.log.Next < 0 {
+		excuseIfDeleted(f, p.ParsedName.Marker)
+	}
+	if w.log.Next >= 0 {
+		f.Detail.ContinueOffset = new(w.log.Next)
+	}
+}
+
+// locateTail corrects the offsets of an incomplete end, which are those of the torn batch's header so far. In a closed
+// segment, the batches after that one are gone too. A v0 or v1 header doesn't have the first offset.
+func (w *Walk) locateTail(f *finding.Finding, e *recordbatch.CorruptError) {
+	d := DamageAt(w.log.Reader, nil, e)
+	isLegacy := d.Header != nil && d.Header.legacy
+	if w.log.Next < 0 && !isLegacy {
+		return
+	}
+	w.ahead.moveTo(w.log.Size, w.log.Base)
+	w.lost(d, w.log.Size).assign(f)
+}
+
+// extend adds the damage that belongs to the same fault to a finding. The finding keeps the first part's code, because
+// a broker stops there. Zeros point to the cause, so the message names them.
+func (w *Walk) extend(f *finding.Finding, d *Damage) {
+	end := f.EndPosition
+	var zeros int64
+	for _, next := range w.ahead.damage {
+		if next.position != f.EndPosition {
+			break
+		}
+		if next.framed || !w.log.SameFault(f.Code, next.code) {
+			d.NextFirst = next.first
+			break
+		}
+		if next.code == finding.LogZeroHole || next.code == finding.LogZeroTail {
+			zeros += next.end - next.position
+		}
+		f.EndPosition = next.end
+		d.Whole = false
+	}
+	if f.EndPosition > end {
+		f.Message += fmt.Sprintf(", and the next %d bytes are not a batch either", f.EndPosition-end)
+	}
+	if zeros > 0 {
+		f.Message += fmt.Sprintf(" (%d of them are zeros)", zeros)
+	}
+}
