@@ -49,7 +49,7 @@ func isAboutOneOffset(f *finding.Finding) bool {
 // wouldFitIfMoved reports whether an index entry may be right for a batch in another place between its neighbours.
 func wouldFitIfMoved(batch *logcheck.Movable, f *finding.Finding) bool {
 	entry := &f.Detail
-	if f.Code == finding.TxnIndexMismatch { // the finding has the first offset of the transaction, and that of its marker
+	if f.Code == finding.TxnIndexMismatch { // the finding reaches from the transaction's first offset to its marker
 		isNear := batch.Room.Has(f.Offset) || batch.Room.Has(f.LastOffset)
 		return isNear && batch.ProducerID == *entry.ProducerID
 	}

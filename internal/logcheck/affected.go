@@ -285,7 +285,7 @@ func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 	return rival, a
 }
 
-// Rival returns the neighbour that may be the misplaced batch instead of that of a window, or nil.
+// Rival returns the neighbour that may be misplaced instead of the window's batch, or nil.
 func (s *Segment) Rival(fault Fault, w *Window) *Batch {
 	rival, _ := s.rival(fault, w)
 	return rival

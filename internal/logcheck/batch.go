@@ -28,7 +28,7 @@ type Batch struct {
 	// hidesFirst means that this is a wrapper that was not decoded, so that First is only its last offset.
 	hidesFirst bool
 	// contradictsHeader means that this is a v0 wrapper whose last message doesn't have the stored offset. First and
-	// Last are those of the messages.
+	// Last come from the messages.
 	contradictsHeader bool
 	// isRun means that this stands for several consecutive batches with the same fault.
 	isRun bool

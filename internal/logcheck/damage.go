@@ -87,7 +87,7 @@ func (w *Walk) rateTail(f *finding.Finding) {
 	}
 }
 
-// locateTail corrects the offsets of an incomplete end, which are those of the torn batch's header so far. In a closed
+// locateTail corrects the offsets of an incomplete end, which so far come from the torn batch's header. In a closed
 // segment, the batches after that one are gone too. A v0 or v1 header doesn't have the first offset.
 func (w *Walk) locateTail(f *finding.Finding, e *recordbatch.CorruptError) {
 	d := DamageAt(w.log.Reader, nil, e)

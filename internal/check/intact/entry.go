@@ -192,7 +192,12 @@ func (e *Entry) Rewrite(offset int64, epoch int32) error {
 		return err
 	}
 	e.setData(recordbatch.WithOffset(e.Batch.Data, offset, epoch), e.Batch.Position)
-	e.readOffsets(new(recordbatch.Decoder))
+	if logcheck.IsWrapper(&e.Batch) {
+		e.readOffsets(new(recordbatch.Decoder))
+		return nil
+	}
+	e.Last += offset - e.First
+	e.First = offset
 	return nil
 }
 

@@ -107,7 +107,8 @@ func firstIntact(head []byte) (start intactStart, found bool) {
 		if batches == nil {
 			start.position = b.Position
 		}
-		if batches = append(batches, summary{firstOffsetOf(b), b.LastOffset(), b.CRC}); len(batches) == enough {
+		batches = append(batches, summary{firstOffsetOf(b), b.LastOffset(), b.CRC})
+		if len(batches) == enough {
 			break
 		}
 	}
@@ -128,7 +129,8 @@ func beginningOf(batches []summary) int64 {
 	}
 	second := batches[1]
 	secondIsContinued := len(batches) > 2 && batches[2].first == second.last+1
-	if firstIsTooHigh := secondIsContinued && first.last >= second.first && first != second; firstIsTooHigh {
+	firstIsTooHigh := secondIsContinued && first.last >= second.first && first != second
+	if firstIsTooHigh {
 		count := max(first.last-first.first, 0) + 1
 		return max(0, min(first.first, second.first-count))
 	}

@@ -18,7 +18,7 @@ import (
 // follower that was offline between the two can have that. So one of the offsets is almost certainly wrong. The merge
 // keeps the more likely one, and the search for losses reports that the replicas differ, so that a repair asks.
 
-// twinOf returns a stream whose head is the same batch as that of best, at a later offset that best has skipped. It
+// twinOf returns a stream that has best's next batch as its head, but at a later offset that best has skipped. It
 // returns nil if there is none, or if damage may hide the other copy in either of them.
 func (m *Merger) twinOf(best *stream) *stream {
 	e := best.head
