@@ -72,7 +72,11 @@ archives:
         info: *info
       - src: docs/dev/*
         info: *info
+      - src: docs/install/*
+        info: *info
       - src: docs/recipes/*
+        info: *info
+      - src: docs/reference/*
         info: *info
       - src: completions/*
         info: *info
@@ -176,7 +180,15 @@ nfpms:
         type: dir
         file_info: *dir
         packager: rpm
+      - dst: /usr/share/doc/kafsck/docs/install
+        type: dir
+        file_info: *dir
+        packager: rpm
       - dst: /usr/share/doc/kafsck/docs/recipes
+        type: dir
+        file_info: *dir
+        packager: rpm
+      - dst: /usr/share/doc/kafsck/docs/reference
         type: dir
         file_info: *dir
         packager: rpm
@@ -209,8 +221,14 @@ nfpms:
       - src: docs/dev/*
         dst: /usr/share/doc/kafsck/docs/dev/
         file_info: *file
+      - src: docs/install/*
+        dst: /usr/share/doc/kafsck/docs/install/
+        file_info: *file
       - src: docs/recipes/*
         dst: /usr/share/doc/kafsck/docs/recipes/
+        file_info: *file
+      - src: docs/reference/*
+        dst: /usr/share/doc/kafsck/docs/reference/
         file_info: *file
       - src: "*.md"
         dst: /usr/share/doc/kafsck/

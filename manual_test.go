@@ -24,8 +24,10 @@ var writePages = flag.Bool("write-pages", false, "put the real output into the c
 // notRunHere lists the sections whose commands need more than a shell, and what checks them instead.
 // cmd.TestDocumentedCommandsExist also checks the commands and flags of kafsck in all of them.
 var notRunHere = []struct{ page, section, language, checkedBy string }{
-	{manual.Outages, "Outages", "sh", "internal/dev/incidents with real brokers; internal/dev/recipes with a mock of Kubernetes"},
-	{manual.Outages, "Keep a broker from starting", "", "internal/dev/recipes with a mock of Kubernetes"},
+	{manual.Outages, "Outages", "sh", "internal/dev/incidents with real brokers"},
+	{manual.Graylog, "Graylog's journal", "sh", "internal/dev/incidents and the script graylog"},
+	{manual.Kubernetes, "Kubernetes", "sh", "internal/dev/recipes with a mock of Kubernetes"},
+	{manual.Kubernetes, "Stop all brokers", "", "internal/dev/recipes with a mock of Kubernetes"},
 	{manual.Outages, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
 	{"docs/dump.md", "In place of kafka-dump-log.sh", "sh", "internal/dev/recipes"},
 	{"docs/dump.md", "Find a record", "sh", "internal/dev/recipes with a topic that has schemas"},
@@ -39,8 +41,9 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 
 func isRunHere(page string, b manual.Block) bool {
 	for _, n := range notRunHere {
-		// Below a page's title are all of its sections. Only the guide to outages is exempt as a whole.
-		inSection := b.Section() == n.section || page == manual.Outages && b.Under(n.section)
+		// Below a page's title are all of its sections. Only the guides to outages are exempt as a whole.
+		isGuide := page == manual.Outages || page == manual.Graylog || page == manual.Kubernetes
+		inSection := b.Section() == n.section || isGuide && b.Under(n.section)
 		if page == n.page && b.Language == n.language && inSection {
 			return false
 		}

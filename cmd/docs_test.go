@@ -64,11 +64,11 @@ func TestDocumentedCommandsExist(t *testing.T) {
 	if err != nil || len(documents) < 10 {
 		t.Fatal(documents, err)
 	}
-	notes, err := filepath.Glob(filepath.Join("..", "docs", "dev", "*.md"))
+	inFolders, err := filepath.Glob(filepath.Join("..", "docs", "*", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	documents = append(documents, notes...)
+	documents = append(documents, inFolders...)
 	documents = append(documents, filepath.Join("..", "README.md"), filepath.Join("..", "CONTRIBUTING.md"), filepath.Join("..", "SECURITY.md"))
 	found := 0
 	for _, path := range documents {

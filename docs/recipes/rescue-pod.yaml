@@ -1,4 +1,4 @@
-# A pod in which kafsck works on the volume of one broker: see docs/incidents.md. Replace
+# A pod in which kafsck works on the volume of one broker: see docs/kubernetes.md. Replace
 # NODE and CLAIM, and check the ids. It only waits; kafsck is copied into it.
 apiVersion: v1
 kind: Pod

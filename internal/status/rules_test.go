@@ -197,7 +197,7 @@ func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
 	}
 }
 
-// These are the cases of exit code 3 in docs/cli.md.
+// These are the cases of exit code 3 in docs/reference/exit-codes.md.
 func TestFailing(t *testing.T) {
 	dependsOnGroup := finding.Finding{Code: finding.OwnerMismatch}
 	dependsOnGroup.Detail.Group = new(uint32(5))

@@ -1,7 +1,7 @@
 //go:build kafka && unix
 
-// Package incidents carries out docs/incidents.md on a real cluster, and its steps for
-// Graylog on a log of Kafka 0.9.
+// Package incidents carries out docs/incidents.md on a real cluster, and
+// docs/graylog.md on a log of Kafka 0.9.
 package incidents
 
 import (
@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,13 +42,12 @@ type page struct {
 // recommended matches a command at the end of a line that kafsck prints.
 var recommended = regexp.MustCompile(`(?m)^[^(\n]*?(?:  |: )((?:kafsck|kafka-[a-z-]+\.sh|mkdir|mv|cp|chown) .*)$`)
 
-// procedures returns the command blocks of each section of the guide that has any. The chapter about
-// Kubernetes is left to the package recipes.
+// procedures returns the command blocks of each section of the guides that has any.
 func procedures(t *testing.T) map[string][]string {
 	t.Helper()
 	pages := map[string][]string{}
-	for _, b := range manual.Blocks(t, manual.Outages) {
-		if b.Language == "sh" && !b.Under("One pod is in CrashLoopBackOff") {
+	for _, b := range slices.Concat(manual.Blocks(t, manual.Outages), manual.Blocks(t, manual.Graylog)) {
+		if b.Language == "sh" {
 			pages[b.Section()] = append(pages[b.Section()], b.Text)
 		}
 	}

@@ -12,8 +12,12 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// Outages is the guide whose procedures the packages incidents and recipes carry out.
-const Outages = "docs/incidents.md"
+// The guides whose procedures the packages incidents and recipes carry out.
+const (
+	Outages    = "docs/incidents.md"
+	Graylog    = "docs/graylog.md"
+	Kubernetes = "docs/kubernetes.md"
+)
 
 // Block is a fenced or an indented code block.
 type Block struct {
@@ -33,12 +37,16 @@ func repository() fs.FS { return os.DirFS(filepath.Dir(fixture.Root())) }
 // Pages returns the paths of the handwritten pages for users, relative to the repository.
 func Pages(tb testing.TB) []string {
 	tb.Helper()
-	pages, err := fs.Glob(repository(), "docs/*.md")
-	if err != nil || len(pages) == 0 {
-		tb.Fatal("no pages: ", err)
+	var pages []string
+	for _, pattern := range []string{"README.md", "docs/*.md", "docs/reference/*.md"} {
+		found, err := fs.Glob(repository(), pattern)
+		if err != nil || len(found) == 0 {
+			tb.Fatalf("no page matches %s: %v", pattern, err)
+		}
+		pages = append(pages, found...)
 	}
 	isGenerated := func(page string) bool { return strings.Contains(Read(tb, page), "<!-- Generated from") }
-	return append([]string{"README.md"}, slices.DeleteFunc(pages, isGenerated)...)
+	return slices.DeleteFunc(pages, isGenerated)
 }
 
 // Read returns the text of a page.

@@ -17,7 +17,7 @@ import (
 func crashLoopSteps(t *testing.T, title string) string {
 	t.Helper()
 	var steps string
-	for _, b := range manual.Blocks(t, manual.Outages) {
+	for _, b := range manual.Blocks(t, manual.Kubernetes) {
 		if b.Language == "sh" && b.Under("One pod is in CrashLoopBackOff") && strings.HasPrefix(b.Section(), title) {
 			steps += b.Text
 		}

@@ -95,7 +95,7 @@ func TestArchPackage(t *testing.T) {
 	if out := run(t, dir, "pkg/usr/bin/kafsck", "version"); !strings.HasPrefix(out, "kafsck 1.2.3\n") {
 		t.Error(out)
 	}
-	for _, file := range []string{"man/man1/kafsck.1", "bash-completion/completions/kafsck", "licenses/kafsck/LICENSE", "doc/kafsck/LICENSE", "doc/kafsck/docs/incidents.md", "doc/kafsck/docs/dev/elections.md"} {
+	for _, file := range []string{"man/man1/kafsck.1", "bash-completion/completions/kafsck", "licenses/kafsck/LICENSE", "doc/kafsck/LICENSE", "doc/kafsck/docs/incidents.md", "doc/kafsck/docs/dev/elections.md", "doc/kafsck/docs/reference/paths.md"} {
 		if _, err := os.Stat(filepath.Join(dir, "pkg", "usr", "share", file)); err != nil {
 			t.Error(err)
 		}

@@ -87,7 +87,7 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	for _, file := range []string{"usr/lib/systemd/system/kafsck-scrub.timer", "usr/share/man/man1/kafsck.1.gz", "etc/default/kafsck"} {
 		read(t, filepath.Join(root, file))
 	}
-	for _, page := range []string{"README.md", "SECURITY.md", "LICENSE", "docs/incidents.md", "docs/dev/elections.md", "docs/recipes/rescue-pod.yaml"} {
+	for _, page := range []string{"README.md", "SECURITY.md", "LICENSE", "docs/incidents.md", "docs/dev/elections.md", "docs/recipes/rescue-pod.yaml", "docs/reference/paths.md"} {
 		read(t, filepath.Join(root, "usr/share/doc/kafsck", page))
 	}
 	requireMainJob(t, filepath.Join(root, "usr", "bin"))

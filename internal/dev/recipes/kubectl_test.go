@@ -141,7 +141,7 @@ func TestKubectlStopsBrokers(t *testing.T) {
 		}
 	}
 	dir := c.serve(t)
-	_, section, _ := strings.Cut(read(t, recipe("../incidents.md")), "\n### Keep a broker from starting\n")
+	_, section, _ := strings.Cut(read(t, recipe("../kubernetes.md")), "\n## Stop all brokers\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	commands := regexp.MustCompile("kubectl [^`\n]+").FindAllString(section, -1)
 	if len(commands) != 3 {

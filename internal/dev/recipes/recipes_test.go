@@ -2,7 +2,7 @@
 
 // Package recipes tests everything in docs/recipes: the systemd timer, the
 // Kubernetes jobs, the Ansible playbook, the SQL, the alert rules and the
-// dashboard; and the commands of docs/incidents.md.
+// dashboard; and the commands of docs/kubernetes.md.
 //
 //	go test -tags recipes -timeout 0 ./internal/dev/recipes
 //

@@ -13,10 +13,10 @@ import (
 // strimziReleases run on Java 17; the model of 1.2.0 needs Java 21.
 var strimziReleases = []string{"0.45.0", "0.51.0"}
 
-// The setting and the annotation of docs/incidents.md are those of Strimzi's own model,
+// The setting and the annotation of docs/kubernetes.md are those of Strimzi's own model,
 // from which its CRDs are generated.
 func TestStrimziKnowsTheSettings(t *testing.T) {
-	page := read(t, recipe("../incidents.md"))
+	page := read(t, recipe("../kubernetes.md"))
 	snippet := regexp.MustCompile("(?s)\n\\*\\*Strimzi\\.\\*\\*.*?```yaml\n(.*?)```").FindStringSubmatch(page)
 	if snippet == nil {
 		t.Fatal("the page has no setting for Strimzi")
