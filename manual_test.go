@@ -36,7 +36,8 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module"},
 	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
 	{"docs/fleet.md", "Recipes", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
-	{"README.md", "kafsck", "sh", "nothing, because they install kafsck and run these tests"},
+	{"docs/install.md", "Installing", "sh", "internal/dev/recipes, which installs kafsck from git and builds the packages"},
+	{"README.md", "kafsck", "sh", "TestReadmesFirstCommand; the other commands install kafsck and run these tests"},
 }
 
 func isRunHere(page string, b manual.Block) bool {
@@ -77,6 +78,21 @@ func TestWalkThroughs(t *testing.T) {
 		} else if diff := cmp.Diff(shown, printed.String()); diff != "" {
 			t.Errorf("%s (-shown +printed); run go test . -run WalkThroughs -write-pages:\n%s", page, diff)
 		}
+	}
+}
+
+// The first command of the README finds the corrupt index in a fresh clone. The test binary stands in for "go run .".
+func TestReadmesFirstCommand(t *testing.T) {
+	first, _, _ := strings.Cut(manual.Blocks(t, "README.md")[0].Text, "\n")
+	arguments, ok := strings.CutPrefix(first, "go run . ")
+	if !ok {
+		t.Fatalf("%q needs more than a clone", first)
+	}
+	shell := exec.CommandContext(t.Context(), "sh", "-c", "kafsck "+arguments)
+	shell.Dir = clone(t)
+	out, err := shell.CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "00000000000000000128.index") {
+		t.Errorf("%s: %v\n%s", first, err, out)
 	}
 }
 
