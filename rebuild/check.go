@@ -32,7 +32,7 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 	if segment.TimeIndex != nil {
 		segment.Index = offsetIndex // its entries show where a broker would also have added time entries
 	}
-	if segment.Index != nil || segment.TimeIndex != nil || segment.TxnIndex != nil {
+	if len(segment.Indexes()) > 0 {
 		checked, err := run.check(&segment)
 		if err != nil {
 			return err

@@ -21,14 +21,7 @@ var errVerify = errors.New("verify")
 func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base int64, log *source) error {
 	index, logEntry := pendingEntry(base, kind.Suffix()), pendingEntry(base, ".log")
 	segment := logdir.Segment{BaseOffset: base}
-	switch kind {
-	case indexfile.Offset:
-		segment.Index = index
-	case indexfile.Time:
-		segment.TimeIndex = index
-	default:
-		segment.TxnIndex = index
-	}
+	*segment.File(indexKinds[kind]) = index
 	if log != nil {
 		segment.Log = logEntry
 	}

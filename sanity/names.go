@@ -56,8 +56,7 @@ func (p *partitionCheck) checkFileNames() {
 		}
 		f := finding.At(finding.FileName, e.Path)
 		switch {
-		// A kind of file is Numbered if its name normally begins with an offset.
-		case !e.ParsedName.Kind.Numbered(), e.ParsedName.Kind == logdir.KindKRaftCheckpoint:
+		case e.ParsedName.Kind.IsStandalone():
 			f.Message, f.Broker = "the file doesn't belong in this directory", "the broker ignores it"
 		case !e.ParsedName.HasOffset:
 			f.Message = "the name doesn't begin with an offset"
@@ -70,8 +69,8 @@ func (p *partitionCheck) checkFileNames() {
 	}
 	for i := range p.listing.Segments {
 		s := &p.listing.Segments[i]
-		for _, e := range []*logdir.Entry{s.Log, s.Index, s.TimeIndex, s.TxnIndex} {
-			if e == nil || e.ParsedName.Canonical {
+		for _, e := range s.Files() {
+			if e.ParsedName.Canonical {
 				continue
 			}
 			f := finding.At(finding.FileName, e.Path)

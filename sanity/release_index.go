@@ -49,10 +49,8 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		return
 	}
 	var files []string
-	for _, e := range []*logdir.Entry{segment.Index, segment.TimeIndex, segment.TxnIndex} {
-		if e != nil {
-			files = append(files, e.Path)
-		}
+	for _, e := range segment.Indexes() {
+		files = append(files, e.Path)
 	}
 	known := s.partition.known
 	isNewest := s.nextBase < 0

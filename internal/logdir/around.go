@@ -165,37 +165,3 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 	}
 	return s
 }
-
-// remoteID returns the id of a remote segment, or "". Two remote segments may have the same base offset.
-func (s *Segment) remoteID() string {
-	if e := cmp.Or(s.Log, s.Index, s.TimeIndex, s.TxnIndex); e != nil {
-		return e.ParsedName.RemoteID
-	}
-	return ""
-}
-
-// Indexes returns the indexes that the segment has.
-func (s *Segment) Indexes() []*Entry {
-	return slices.DeleteFunc([]*Entry{s.Index, s.TimeIndex, s.TxnIndex}, func(e *Entry) bool { return e == nil })
-}
-
-// Only returns the segment with its log, its snapshot, and just one of its indexes.
-func (s Segment) Only(kind Kind) Segment {
-	one := Segment{BaseOffset: s.BaseOffset, Log: s.Log, Snapshot: s.Snapshot}
-	if slot := one.File(kind); slot != nil {
-		*slot = *s.File(kind)
-	}
-	return one
-}
-
-// In returns a copy of the segment whose files are opened through p. If p belongs to a View, which keeps a
-// partition's files open while a broker changes them, the copy uses those open files.
-func (s Segment) In(p *Partition) Segment {
-	for _, slot := range []**Entry{&s.Log, &s.Index, &s.TimeIndex, &s.TxnIndex, &s.Snapshot} {
-		if *slot != nil {
-			*slot = new(**slot)
-			(*slot).shared = p.shared
-		}
-	}
-	return s
-}

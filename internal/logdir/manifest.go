@@ -111,7 +111,7 @@ func (b bundledFile) Size() int64  { return b.part.Size }
 func (fsys *FS) findBundled(path string) (found bundledFile, ok bool) {
 	name := filepath.Base(path)
 	kind := ParseName(name).Kind
-	if !IsRemoteObject(name) || !kind.IsIndex() && kind != KindProducerSnapshot {
+	if !IsRemoteObject(name) || !kind.IsDerived() {
 		return found, false
 	}
 	stem := strings.TrimSuffix(path, kind.String())

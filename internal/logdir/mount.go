@@ -136,7 +136,7 @@ func (fsys *FS) compressedForm(path string) (string, bool) {
 func (e *Entry) withUnpackedSiblings() []Entry {
 	fsys := e.FS()
 	files := []Entry{*e}
-	for _, kind := range []Kind{KindLog, KindOffsetIndex, KindTimeIndex, KindTxnIndex} {
+	for _, kind := range SegmentKinds {
 		path, ok := fsys.compressedForm(filepath.Join(filepath.Dir(e.Path), Sibling(e.Name, kind)))
 		if !ok || kind == e.ParsedName.Kind {
 			continue

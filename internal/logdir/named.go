@@ -20,7 +20,7 @@ func (e *Entry) identify() {
 	kind := Classify(Clues{Name: e.Name, Content: func() sniff.Content { return head().Content }}).Kind
 	e.ParsedName.Kind = kind
 	// Other kinds, such as a KRaft snapshot, belong to no segment.
-	if !kind.IsSegment() && kind != KindProducerSnapshot {
+	if kind.IsStandalone() {
 		return
 	}
 	segment := e.renamedSegment()
@@ -48,12 +48,10 @@ func (e *Entry) identify() {
 // isolate makes e part of a partition that has only the files of its segment. They all get the name, with their own kind.
 func (e *Entry) isolate(segment *Segment, name Name) {
 	var files []Entry
-	for _, file := range []*Entry{segment.Log, segment.Index, segment.TimeIndex, segment.TxnIndex, segment.Snapshot} {
-		if file != nil {
-			name.Kind = file.ParsedName.Kind
-			file.ParsedName = name
-			files = append(files, *file)
-		}
+	for _, file := range segment.FilesAndSnapshot() {
+		name.Kind = file.ParsedName.Kind
+		file.ParsedName = name
+		files = append(files, *file)
 	}
 	e.shared = newPartition(filepath.Dir(e.Path), listing{fs: e.FS(), files: files}).shared
 }
@@ -64,7 +62,7 @@ func (e *Entry) renamedSegment() (s Segment) {
 		return Segment{Snapshot: e}
 	}
 	*s.File(e.ParsedName.Kind) = e
-	for _, kind := range []Kind{KindLog, KindOffsetIndex, KindTimeIndex, KindTxnIndex} {
+	for _, kind := range SegmentKinds {
 		path := e.renamedSiblingPath(kind)
 		info, err := e.FS().Stat(path)
 		if err == nil && info.Mode().IsRegular() && kind != e.ParsedName.Kind {

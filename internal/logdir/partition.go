@@ -5,49 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"time"
 )
-
-// Segment groups the files that have the same base offset and no suffix such as .deleted. If Log is nil, the broker
-// doesn't see a segment there, and deletes the indexes.
-type Segment struct {
-	BaseOffset int64
-	Log        *Entry
-	Index      *Entry
-	TimeIndex  *Entry
-	TxnIndex   *Entry
-	// Snapshot is the producer snapshot with the base offset as its number: the
-	// state before the segment.
-	Snapshot *Entry
-	// Manifest is nil unless this is a remote segment of Aiven's plugin.
-	Manifest *Manifest
-}
-
-// ModTime returns the latest modification time of the log and its indexes.
-func (s *Segment) ModTime() time.Time {
-	var latest time.Time
-	for _, e := range []*Entry{s.Log, s.Index, s.TimeIndex, s.TxnIndex} {
-		if e != nil && e.ModTime.After(latest) {
-			latest = e.ModTime
-		}
-	}
-	return latest
-}
-
-// File returns the address of the field for a kind of file, or nil if the kind is neither a log nor an index.
-func (s *Segment) File(kind Kind) **Entry {
-	switch kind {
-	case KindLog:
-		return &s.Log
-	case KindOffsetIndex:
-		return &s.Index
-	case KindTimeIndex:
-		return &s.TimeIndex
-	case KindTxnIndex:
-		return &s.TxnIndex
-	}
-	return nil
-}
 
 // Partition is the listing of a partition directory.
 type Partition struct {
@@ -78,19 +36,15 @@ type Partition struct {
 func (p *Partition) Files() []Entry {
 	const filesPerSegment, smallFiles = 4, 3
 	all := make([]Entry, 0, filesPerSegment*len(p.Segments)+smallFiles)
-	add := func(e *Entry) {
-		if e != nil {
+	for i := range p.Segments {
+		for _, e := range p.Segments[i].Files() {
 			all = append(all, *e)
 		}
 	}
-	for i := range p.Segments {
-		s := &p.Segments[i]
-		for _, e := range []*Entry{s.Log, s.Index, s.TimeIndex, s.TxnIndex} {
-			add(e)
-		}
-	}
 	for _, e := range []*Entry{p.LeaderEpochs, p.Metadata, p.QuorumState} {
-		add(e)
+		if e != nil {
+			all = append(all, *e)
+		}
 	}
 	all = slices.Concat(all, p.Snapshots, p.KRaftSnapshots, p.Leftovers, p.OtherFiles)
 	slices.SortFunc(all, byName)
@@ -175,13 +129,15 @@ func (p *Partition) addFile(e *Entry, segments map[int64]*Segment) {
 		p.Snapshots = append(p.Snapshots, *e)
 	case n.Kind == KindKRaftCheckpoint:
 		p.KRaftSnapshots = append(p.KRaftSnapshots, *e)
-	default:
+	case n.Kind.IsSegment():
 		s := segments[n.BaseOffset]
 		if s == nil {
 			s = &Segment{BaseOffset: n.BaseOffset}
 			segments[n.BaseOffset] = s
 		}
 		p.setSegmentFile(e, s.File(n.Kind))
+	default:
+		p.OtherFiles = append(p.OtherFiles, *e)
 	}
 }
 

@@ -35,6 +35,9 @@ func TestTable(t *testing.T) {
 			t.Errorf("%s is parsed as %+v", name, n)
 		}
 		listed(t, kind, name)
+		if hasField := new(Segment).File(kind) != nil; hasField != kind.IsSegment() {
+			t.Errorf("%s: Segment.File must have a field for exactly the kinds with the role SegmentLog or SegmentIndex", kind)
+		}
 		content := about.Content
 		switch {
 		case content == nil && !kind.HasBatches() && !kind.IsIndex() && kind != KindLock:

@@ -189,7 +189,7 @@ func (r *run) reportOtherFiles() {
 				if !r.reported[e.Path] {
 					r.reportFile(i, &e, Rebuilt, "copied, as far as it matches the kept batches")
 				}
-			case e.ParsedName.Kind.IsIndex() || e.ParsedName.Kind == logdir.KindProducerSnapshot:
+			case e.ParsedName.Kind.IsDerived():
 				r.reportFile(i, &e, Rebuilt, "rebuilt from the kept batches")
 			case e.ParsedName.Kind == logdir.KindLog:
 				r.reportFile(i, &e, NotInUse, "the broker doesn't read a file with this name")

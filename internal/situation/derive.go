@@ -1,7 +1,6 @@
 package situation
 
 import (
-	"cmp"
 	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -44,7 +43,7 @@ func isSetAside(e *logdir.Entry) bool {
 
 // OfSegment is OfFile for the files of a segment.
 func OfSegment(s *logdir.Segment, p *logdir.Partition) Facts {
-	if file := cmp.Or(s.Log, s.Index, s.TimeIndex, s.TxnIndex); file != nil {
+	if file := s.AnyFile(); file != nil {
 		return OfFile(file, p)
 	}
 	return Of(p)

@@ -139,12 +139,12 @@ func (b *builder) addMembers(ctx context.Context, t *logdir.Target) error {
 
 // addContent adds the content of one file, in a form that reveals no record data.
 func (b *builder) addContent(ctx context.Context, it *item) error {
-	switch kind := it.entry.ParsedName.Kind; kind {
-	case logdir.KindLog, logdir.KindKRaftCheckpoint, logdir.KindBootstrapCheckpoint:
+	switch kind := it.entry.ParsedName.Kind; {
+	case kind.HasBatches():
 		return b.addHeaders(ctx, it)
-	case logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot:
+	case kind.IsDerived():
 		return b.addBinaryCopy(it)
-	case logdir.KindUnknown, logdir.KindLock:
+	case kind == logdir.KindUnknown, kind == logdir.KindLock:
 		return nil
 	}
 	return b.addStateFile(it)

@@ -86,7 +86,7 @@ func hasIndex(segments []logdir.Segment) bool {
 
 // FaultsOf returns the warnings and errors about the files of a segment.
 func FaultsOf(segment logdir.Segment, findings []finding.Finding) []finding.Finding {
-	files := append(segment.Indexes(), segment.Log)
+	files := segment.Files()
 	return slices.DeleteFunc(slices.Clone(findings), func(f finding.Finding) bool {
 		ofSegment := slices.ContainsFunc(files, func(e *logdir.Entry) bool { return filepath.Clean(e.Path) == filepath.Clean(f.File) })
 		return !ofSegment || f.Severity == finding.Info

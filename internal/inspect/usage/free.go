@@ -278,10 +278,8 @@ func (r *Report) MayHaveOtherLeaders() bool {
 
 // files returns all files of a segment.
 func (g *segment) files() (list []logdir.Entry) {
-	for _, e := range []*logdir.Entry{g.Log, g.Index, g.TimeIndex, g.TxnIndex, g.Snapshot} {
-		if e != nil {
-			list = append(list, *e)
-		}
+	for _, e := range g.FilesAndSnapshot() {
+		list = append(list, *e)
 	}
 	return list
 }

@@ -161,8 +161,6 @@ func (d *draft) open(use func(*store.Store, *logdir.Partition) error) error {
 	return use(s, s.Targets()[0].Partition)
 }
 
-var indexKinds = []logdir.Kind{logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex}
-
 // writeLogs writes the segments, and returns the names of the derived files that are missing or no longer fit.
 func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 	r, repaired := d.r, d.r.Log.Target
@@ -199,7 +197,7 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 		}
 	}
 	for _, base := range bases {
-		for _, kind := range indexKinds {
+		for _, kind := range logdir.IndexKinds {
 			stale = append(stale, logdir.FileName(base, kind))
 		}
 	}

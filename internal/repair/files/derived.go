@@ -97,8 +97,7 @@ func (d Derived) FileThatFixes(f *finding.Finding) (name string, ok bool) {
 	if file.Suffix == logdir.Swap && file.Kind.IsIndex() {
 		return filepath.Base(f.File), true
 	}
-	derived := file.Kind.IsIndex() || file.Kind == logdir.KindProducerSnapshot
-	return logdir.FileName(file.BaseOffset, file.Kind), derived && file.HasOffset && file.Suffix == logdir.NoSuffix
+	return logdir.FileName(file.BaseOffset, file.Kind), file.Kind.IsDerived() && file.HasOffset && file.Suffix == logdir.NoSuffix
 }
 
 // Overfull reports whether a finding says that the broker fails to load an .index or a .timeindex, as it does if
