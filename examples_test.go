@@ -70,7 +70,7 @@ func shellOf(command string) string {
 func examplesOf(help string) (lines []string) {
 	_, block, _ := strings.Cut(help, "\nExamples:\n")
 	block, _, _ = strings.Cut(block, "\n\n")
-	for line := range strings.Lines(block) {
+	for line := range strings.Lines(strings.ReplaceAll(block, "\\\n", "")) {
 		lines = append(lines, strings.TrimSpace(line))
 	}
 	return lines

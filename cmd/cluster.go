@@ -15,7 +15,7 @@ func newClusterCommand(global *globalOptions) *cobra.Command {
 	var at typed.Moment
 	return command{
 		use:        "cluster [flags] PATH",
-		short:      "Show the KRaft metadata: brokers, topics, partitions and configs",
+		short:      "Show the KRaft metadata: brokers, topics and configs",
 		suggestFor: []string{"metadata", "topics", "brokers", "describe", "quorum", "list", "ls", "config", "configs", "acls", "leaders"},
 		long: `Replay a controller's metadata log from its newest intact checkpoint, and print
 the metadata at the end of the log or at an offset: features, brokers, topics
@@ -29,8 +29,8 @@ committed, so other nodes may lack the last records.`,
 		examples: `
   kafsck cluster /var/lib/kafka/metadata
   kafsck cluster --at 4711 --format json /var/lib/kafka/metadata`,
-		group: groupLook, onlyPrints: true,
-		paths: pathRules{one: true, archives: true, extensions: []string{"log", "checkpoint"}}, shared: withRate,
+		onlyPrints: true,
+		paths:      pathRules{one: true, archives: true, extensions: []string{"log", "checkpoint"}}, shared: withRate,
 		flags: func(f *flagSet) {
 			f.moment(&at, "at", "show the metadata at this `MOMENT`: after an offset, or at a time")
 		},

@@ -17,7 +17,7 @@ type globalOptions struct {
 	streams  Streams
 	printing ui.Options
 	workers  int64
-	commands []command // in the order of the help
+	commands []command
 }
 
 // maxWorkers limits the memory reserved for workers before they start.
@@ -27,7 +27,7 @@ func (g *globalOptions) declare(f *flagSet) {
 	o := &g.printing
 	o.Format, o.Color, o.Progress, g.workers = ui.Text, ui.Auto, ui.Auto, int64(min(runtime.GOMAXPROCS(0), maxWorkers))
 	const pflagType = "choice"
-	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json (one object per line); some commands have more", pflagType,
+	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json; some commands have more, and json is one object per line", pflagType,
 		withoutNote(parseFormat)).
 		shows(string(o.Format)).completes(g.completeFormat)
 	choice(f, &o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
@@ -88,19 +88,22 @@ broker's log.dirs). Commands that read also accept an archive of these, or - for
 standard input.
 
 Examples:
-  kafsck dump --print-data-log orders-3      # print the records
-  kafsck index orders-3                      # list and check each index entry
-  kafsck sanity-check /var/lib/kafka/data    # find all damage
-  kafsck lookup --offset 700 orders-3        # find an offset as a broker does
+  kafsck dump --print-data-log orders-3      # print a partition's records
+  kafsck sanity-check /var/lib/kafka/data    # find all damage in a log dir
   kafsck rebuild-index orders-3              # a dry run; --in-place writes
   kafsck status /var/lib/kafka/data          # is it safe to start the broker?
   kafsck repair /var/lib/kafka/data          # print a plan to repair it
+  kafsck index orders-3                      # list and check each index entry
+  kafsck lookup --offset 700 orders-3        # find an offset as a broker does
+  kafsck salvage orders-3 --records 0-99 --redact \
+        --out-dir fixtures                   # make a fixture for tests
 ` + exitStatusHelp,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cmd.Help()
+			writeHelp(global, cmd, true)
+			return nil
 		},
 	}
 	root.SetIn(streams.In)
@@ -109,7 +112,7 @@ Examples:
 	root.SetFlagErrorFunc(flagError)
 	root.Version, _, _ = versionInfo()
 	root.SetVersionTemplate("kafsck {{.Version}}\n")
-	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { writeHelp(global, cmd) })
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) { writeHelp(global, cmd, asksForSummary(args)) })
 	root.SuggestionsMinimumDistance = 2
 	global.declare(&flagSet{root, root.PersistentFlags()})
 

@@ -25,7 +25,7 @@ func newSalvageCommand(global *globalOptions) *cobra.Command {
 	var again advice.Command // this command without --out-dir, for the advice to repeat it
 	return command{
 		use:        "salvage [flags] PATH... --out-dir DIR",
-		short:      "Copy every intact batch into new segments, even after damage",
+		short:      "Copy intact records out of a damaged log, or cut a fixture",
 		suggestFor: []string{"recover", "rescue", "restore", "carve", "export"},
 		long: `Copy every intact batch of a partition, or of all partitions of a log dir, into
 new segments in DIR. The copies have indexes, producer snapshots, leader epochs
@@ -78,12 +78,11 @@ sizes, times, producer ids, and the names of topics and headers still show.`,
 		examples: `
   kafsck salvage /var/lib/kafka/orders-3 --out-dir /tmp/saved
   kafsck salvage a/orders-3 --from b/orders-3 --from c/orders-3 --out-dir saved
-  kafsck salvage /var/lib/kafka/orders-3 --for /var/lib/kafka/data --out-dir /tmp/fits
-  kafsck salvage --carve lost+found --out-dir found
-  kafsck salvage found/salvaged-0 --as orders-3 --from b/orders-3 --out-dir merged
   kafsck salvage orders-3 --records 400-500 --redact --out-dir testdata
+  kafsck salvage --carve lost+found --out-dir found
+  kafsck salvage found/salvaged-0 --as orders-3 --from b/orders-3 --out-dir both
+  kafsck salvage orders-3 --for /var/lib/kafka/data --out-dir /tmp/fits
   kafsck salvage orders-3 --records 100-200 --format ndjson`,
-		group:   groupRepair,
 		formats: []ui.Format{"ndjson"},
 		// A PATH is optional because --carve can be the only source. Nothing is salvaged unless all PATHs can be opened
 		// (needAll). Salvage replays the KRaft metadata log itself, so that log needn't be read separately (replays).

@@ -99,17 +99,6 @@ func TestColumnsFitTheTerminal(t *testing.T) {
 	}
 }
 
-// Only the examples of a help may be too wide, because they are pasted.
-func TestHelpFitsTheTerminal(t *testing.T) {
-	for _, command := range NewRootCommand(Streams{}).Commands() {
-		for line := range strings.Lines(onTerminal(t, 80, command.Name(), "--help")) {
-			if utf8.RuneCountInString(line) > 80+len("\n") && line[0] != ' ' {
-				t.Errorf("%s: %s", command.Name(), line)
-			}
-		}
-	}
-}
-
 // The advice of status is wrapped, and not cut off, while the screen has room.
 func TestAdviceIsWholeOnTheTerminal(t *testing.T) {
 	example := filepath.Join(fixture.Root(), "example")

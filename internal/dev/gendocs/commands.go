@@ -19,9 +19,7 @@ func commandsPage() []byte {
 			continue
 		}
 		fmt.Fprintf(&list, "| [`%s`](#%[1]s) | %s |\n", c.Name(), c.Short)
-		c.InitDefaultHelpFlag()
 		own, _, _ := strings.Cut(help(c.Name()), "\nCommon flags:\n")
-		own = strings.Replace(own, c.LocalFlags().FlagUsages(), c.LocalFlags().FlagUsagesWrapped(100), 1)
 		fmt.Fprintf(&sections, "\n## %s\n\n```text\n%s```\n", c.Name(), own)
 	}
 	_, common, _ := strings.Cut(help("version"), "\nCommon flags:\n")
