@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -70,7 +71,8 @@ func shellOf(command string) string {
 func examplesOf(help string) (lines []string) {
 	_, block, _ := strings.Cut(help, "\nExamples:\n")
 	block, _, _ = strings.Cut(block, "\n\n")
-	for line := range strings.Lines(strings.ReplaceAll(block, "\\\n", "")) {
+	continuation := regexp.MustCompile(`\\\n +`)
+	for line := range strings.Lines(continuation.ReplaceAllString(block, "")) {
 		lines = append(lines, strings.TrimSpace(line))
 	}
 	return lines

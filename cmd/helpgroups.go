@@ -36,7 +36,7 @@ var mostUsedFlags = map[string][]string{
 	"usage":            {"free", "retention", "topic", "config", "format"},
 	"explain":          {"format"},
 	"recovery":         {"all", "unclean", "kafka-version", "topic", "config", "format"},
-	"salvage":          {"out-dir", "from", "heal", "records", "redact", "carve", "resume"},
+	"salvage":          {"out-dir", "from", "heal", "records", "redact", "carve"},
 	"rebuild-metadata": {"out-dir", "config", "kafka-version"},
 	"scrub":            {"state", "for", "every", "rate-limit", "digest"},
 	"compare":          {"misplaced", "format"},

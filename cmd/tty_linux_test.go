@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -62,12 +65,12 @@ func terminalScreen(t *testing.T, columns uint16, write func(tty io.Writer)) str
 // Columns fit on the terminal. A table that is too wide, as most are on 64 columns,
 // is written in blocks.
 func TestColumnsFitTheTerminal(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
 	many := fixture.Copy(t, "kafka-4.4.0/closed/many-0")
 	txn := fixture.Copy(t, "kafka-4.4.0/closed/txn-0")
 	groups := fixture.Copy(t, "kafka-4.4.0/closed/__consumer_offsets-0")
 	t.Chdir(filepath.Dir(many))
 	for _, args := range [][]string{
-		{"dump", "-f", "table", "many-0"},
 		{"index", "-f", "table", "many-0"},
 		{"rebuild-index", "-f", "table", "many-0"},
 		{"recovery", "-f", "table", "many-0"},
@@ -95,6 +98,68 @@ func TestColumnsFitTheTerminal(t *testing.T) {
 			if strings.ContainsAny(word, "0123456789") && !strings.Contains(narrow, word) {
 				t.Errorf("%q: %q is lost on the narrow terminal", args, word)
 			}
+		}
+	}
+}
+
+// A healthy run of each of the five main commands fits one screen, and a check takes only a few lines.
+func TestHealthyOutputFitsOneScreen(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	t.Chdir(filepath.Dir(fixture.Copy(t, "kafka-4.4.0/closed")))
+	const fewLines = 7
+	for line, rows := range map[string]int{
+		"sanity-check closed":                                fewLines,
+		"sanity-check closed/many-0":                         fewLines,
+		"rebuild-index closed":                               fewLines,
+		"rebuild-index closed/many-0":                        fewLines,
+		"dump -f table closed/many-0":                        screenRows,
+		"lookup --offset 700 closed/many-0":                  screenRows,
+		"index closed/many-0/00000000000000000450.timeindex": screenRows,
+	} {
+		screen := terminalScreen(t, screenColumns, func(tty io.Writer) {
+			if code := Run(t.Context(), strings.Fields(line+" --progress never"), Streams{Out: tty, Err: tty}); code != 0 {
+				t.Errorf("%s exits with %d", line, code)
+			}
+		})
+		checkFitsScreen(t, line, screen, rows)
+	}
+}
+
+// However narrow the terminal is, each segment of the overview stays on one line.
+func TestOverviewDropsColumns(t *testing.T) {
+	t.Chdir(filepath.Dir(fixture.Copy(t, "kafka-4.4.0/closed/many-0")))
+	for columns := 50; columns <= 110; columns += 6 {
+		screen := onTerminal(t, uint16(columns), "dump", "-f", "table", "many-0")
+		if !regexp.MustCompile(`(?m)^  450\S* +2026.*\n  900`).MatchString(screen) {
+			t.Errorf("%d columns:\n%s", columns, screen)
+		}
+		for line := range strings.Lines(screen) {
+			if utf8.RuneCountInString(line) > columns+len("\n") {
+				t.Errorf("%d columns: %s", columns, line)
+			}
+		}
+	}
+}
+
+// Whatever bytes an index has, the values of its entries end in the same columns as their headings.
+func TestGarbageEntriesStayAligned(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	t.Chdir(fixture.Copy(t, "kafka-4.4.0/closed/many-0"))
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, index := range []string{"00000000000000000450.index", "00000000000000000450.timeindex"} {
+		garbage := make([]byte, 240)
+		for i := range garbage {
+			garbage[i] = byte(random.IntN(256) * random.IntN(2))
+		}
+		putFile(t, index, garbage)
+		screen := onTerminal(t, screenColumns, "index", index)
+		checkFitsScreen(t, index, screen, 0)
+		rows := regexp.MustCompile(`(?m)^( +(?:slot|\d+))( +(?:offset|-?\d+))( +(?:position|timestamp|-?\d+))`).FindAllStringSubmatch(screen, -1)
+		isMisaligned := func(row []string) bool {
+			return !slices.EqualFunc(row, rows[0], func(a, b string) bool { return len(a) == len(b) })
+		}
+		if len(rows) < 20 || slices.ContainsFunc(rows, isMisaligned) {
+			t.Errorf("%s:\n%s", index, screen)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step { return FitToPlac
 func next(s *store.Store, all []*finding.Finding) advice.Step {
 	findings := needingAction(s, all)
 	if len(findings) == 0 {
-		return denserIndexes(s, all) // advises rebuilding indexes with too few entries, or else nothing
+		return forNotes(s, all)
 	}
 	if slices.ContainsFunc(findings, finding.NeedsNewerRelease) {
 		return NewerRelease(s)
@@ -86,6 +86,14 @@ func next(s *store.Store, all []*finding.Finding) advice.Step {
 		return repairPlan(s, d)
 	}
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
+}
+
+// forNotes returns the step for the few notes that the user should act on, or the zero Step.
+func forNotes(s *store.Store, notes []*finding.Finding) advice.Step {
+	if slices.ContainsFunc(notes, func(f *finding.Finding) bool { return f.Code == finding.TimestampUnit && !f.Detail.Baseline }) {
+		return advice.Do("make the producer send its timestamps in milliseconds")
+	}
+	return denserIndexes(s, notes)
 }
 
 // mayWaitForComparison reports whether a wrong index entry may be the only sign of a batch with wrong offsets. A .txnindex

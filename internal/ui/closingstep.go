@@ -13,10 +13,25 @@ func (p *Printer) closeWith(step advice.Step) {
 	switch {
 	case step.IsZero() || p.JSON():
 	case p.Format == Text:
-		p.Next(step)
+		p.Lines(p.closingLines(step)...)
 	case !p.Quiet:
-		p.stderrLines(p.nextLines(step))
+		p.closeOnStderr(step)
 	}
+}
+
+// closeOnStderr ends the output with advice on stderr, unless that is the zero Step.
+func (p *Printer) closeOnStderr(step advice.Step) {
+	if !step.IsZero() {
+		p.stderrLines(p.asStderr().closingLines(step))
+	}
+}
+
+// closingLines lays out the last advice. On a terminal, an empty line sets it apart from the results.
+func (p *Printer) closingLines(step advice.Step) []string {
+	if p.terminal {
+		return append([]string{""}, p.nextLines(step)...)
+	}
+	return p.nextLines(step)
 }
 
 // afterDamagedReplay returns the step for damage that was reported while an internal topic was replayed, or the

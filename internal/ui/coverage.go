@@ -23,9 +23,7 @@ func (p *Printer) conclude(s *store.Store, next func() advice.Step) {
 	if p.FromArchive {
 		next = func() advice.Step { return triage.ForArchivedCopy(s, p.faults) }
 	}
-	if lines := p.nextLines(next()); len(lines) > 0 {
-		p.stderrLines(lines)
-	}
+	p.closeOnStderr(next())
 }
 
 // nextAfterCheck returns the step for the findings, or else for the files that were left out.

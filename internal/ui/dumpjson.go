@@ -42,6 +42,7 @@ type figuresJSON struct {
 	CompressionRatio  *float64 `json:"compressionRatio"` // UncompressedBytes / StoredBytes
 	Estimated         bool     `json:"estimated"`        // UncompressedBytes comes from a sample of the batches
 	Codecs            []string `json:"codecs"`
+	Magics            []int8   `json:"magics"` // the message formats
 	ProducerIDs       []int64  `json:"producerIds"`
 	MoreProducers     bool     `json:"moreProducers"` // ProducerIDs is incomplete, because its length is limited
 	Errors            int64    `json:"errors"`
@@ -71,7 +72,8 @@ func figuresObject(f *dump.Figures) figuresJSON {
 	o := figuresJSON{
 		Bytes: f.Bytes, Batches: f.Batches, ControlBatches: f.ControlBatches, Records: f.Records,
 		StoredBytes: f.StoredBytes, UncompressedBytes: f.UncompressedBytes, Estimated: f.Estimated,
-		Codecs: codecNames(f), ProducerIDs: append([]int64{}, f.Producers...), MoreProducers: f.MoreProducers,
+		Codecs: codecNames(f), Magics: append([]int8{}, f.Formats...),
+		ProducerIDs: append([]int64{}, f.Producers...), MoreProducers: f.MoreProducers,
 		Errors: f.Findings,
 	}
 	if f.LastOffset >= 0 {

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/inspect/lookup"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
 // stepsText describes how a lookup chose its segments, and how it searched each of them.
@@ -138,8 +140,21 @@ func searchText[E any](p *Printer, label, target string, s *lookup.Search[E], en
 	}
 	read := distinctSlots(s.Read)
 	lookupStep(p, "", "a binary search reads %s:", text.Count(len(read), "entry"))
+	var entries []string
 	for _, r := range read {
-		p.Fit("              slot %-8d %s", r.Slot, entry(r.Entry))
+		entries = append(entries, entry(r.Entry))
+	}
+	if p.terminal {
+		alignSecondValues(entries)
+	}
+	for i, r := range read {
+		const indent = "              "
+		for _, line := range text.Wrap(indent, indent+"  ", fmt.Sprintf("slot %-8d %s", r.Slot, entries[i]), p.width) {
+			if s.State == lookup.IndexLies && r.Slot == s.Slot {
+				line = p.paint(paint.Red, line)
+			}
+			p.Lines(line)
+		}
 	}
 	switch {
 	case s.State == lookup.IndexLies:
@@ -150,6 +165,18 @@ func searchText[E any](p *Printer, label, target string, s *lookup.Search[E], en
 		lookupStep(p, "", "no entry is at or before %s, so the search continues from the start of the segment", target)
 	default:
 		lookupStep(p, "", "use slot %d, the last entry at or before %s: %s", s.Slot, target, entry(s.Entry))
+	}
+}
+
+// alignSecondValues pads entries such as "offset 9, position 80", so that their second values are in one column.
+func alignSecondValues(entries []string) {
+	widest := 0
+	for _, entry := range entries {
+		widest = max(widest, strings.Index(entry, ","))
+	}
+	for i, entry := range entries {
+		first, second, _ := strings.Cut(entry, ",")
+		entries[i] = first + "," + strings.Repeat(" ", widest-len(first)) + second
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"strconv"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
@@ -16,6 +17,22 @@ func (p *Printer) palette() paint.Palette {
 
 // paint colours a text, or returns it unchanged.
 func (p *Printer) paint(how paint.Style, s string) string { return p.palette().Paint(how, s) }
+
+// paintVerdict colours the words before the colon of a summary, according to the exit code. flawless means that
+// everything was checked, and that there isn't even a warning.
+func (p *Printer) paintVerdict(summary []string, flawless bool) []string {
+	style := paint.BoldYellow
+	switch {
+	case p.code == ExitDamage:
+		style = paint.BoldRed
+	case p.code == ExitOK && flawless:
+		style = paint.Green
+	}
+	if verdict, rest, ok := strings.Cut(summary[0], ":"); ok {
+		summary[0] = p.paint(style, verdict) + ":" + rest
+	}
+	return summary
+}
 
 // pictureWidth returns how many columns a picture may use: the width of the terminal,
 // or COLUMNS without one.

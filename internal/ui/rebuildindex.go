@@ -13,6 +13,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
@@ -75,7 +76,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	if step := v.next(s, flags); step.IsZero() {
 		v.printNothingToRebuild()
 	} else {
-		p.Next(triage.FitToPlace(s, step))
+		v.Lines(v.closingLines(triage.FitToPlace(s, step))...)
 	}
 }
 
@@ -336,7 +337,7 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	if x.Written != "" && v.options.InPlace {
 		verb = "was "
 	}
-	fault := plan.Fault(x)
+	fault := combinedFault(plan, x)
 	hasOldIndex := x.Before != nil && !x.Snapshot
 	tooLarge := fault == nil && hasOldIndex && x.Before.Bytes > int64(plan.Settings.MaxIndexSize)
 	state := "damaged"
@@ -370,6 +371,23 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	case tooLarge:
 		v.Wrap("    ", "      ", "the old file is larger than segment.index.bytes, so the broker can't open it at startup")
 	}
+}
+
+// combinedFault describes all faults of the old file of x in one finding, with the counts that sanity-check and index
+// give. It returns nil if there is no fault.
+func combinedFault(plan *rebuild.Plan, x *rebuild.Index) *finding.Finding {
+	first := plan.Fault(x)
+	if first == nil || !isIndexFault(first) {
+		return first
+	}
+	var faults []*finding.Finding
+	for i := range plan.Findings {
+		if f := &plan.Findings[i]; f.File == first.File && isIndexFault(f) {
+			faults = append(faults, f)
+		}
+	}
+	slices.SortStableFunc(faults, triage.WorstFirst)
+	return combineFaultsOfIndex(faults, combineIndexFaults)[0]
 }
 
 // printLogProblem reports a segment that was refused, or indexed only in part. Damage without an error means that the

@@ -23,14 +23,14 @@ func (v *rebuildView) summary() {
 	case v.files == 0: // nothing was built, so the settings don't matter
 	case len(v.partitions) == 1:
 		v.printSettings()
-	case v.unneeded > 0, v.Format == Table: // partitions with a damaged file have already printed their settings
+	case v.unneeded > 0 && !v.isDryRun(), v.Format == Table: // partitions with a damaged file have already printed their settings
 		v.Wrap("", "  ", "index.interval.bytes was taken "+text.List(sources, "and"))
 	}
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
 	}
-	// With --only-damaged, the user asks only whether the indexes are correct.
-	if v.isDryRun() && !v.options.OnlyDamaged {
+	// With --only-damaged, the user asks only whether the indexes are correct. After damage, the rest would distract.
+	if v.isDryRun() && !v.options.OnlyDamaged && v.needed+v.refused == 0 {
 		v.printByteComparison()
 	}
 	if v.partlyChecked > 0 { // these segments keep their old indexes
@@ -117,7 +117,7 @@ func (v *rebuildView) printByteComparison() {
 		return
 	}
 	onlyCorrect := countIs(len(v.onlyCorrect), "correct, but with other entries or preallocated space")
-	if v.needed > 0 { // their names would distract from the damaged files
+	if len(v.partitions) > 1 { // the log dirs of healthy brokers have such files too
 		v.Wrap("  ", "    ", onlyCorrect)
 		return
 	}
@@ -163,11 +163,12 @@ func (v *rebuildView) printWritten() {
 		v.Line("wrote %s", files)
 	case !v.isDryRun():
 		v.Line("no file was written")
-	// Don't suggest a rebuild if a log is damaged, or if its format is too new for the chosen Kafka release.
-	case v.unneeded > 0 && v.damagedLog == "" && !v.tooNew:
+	// Undamaged files only matter to a user who tries another interval. Don't suggest a rebuild if a log is damaged, or
+	// if its format is too new for the chosen Kafka release.
+	case v.unneeded > 0 && v.settings.IntervalSource == store.FromFlag && v.damagedLog == "" && !v.tooNew:
 		v.Fit("a full rebuild with this interval would change %s; that is harmless, but not required", text.Count(v.unneeded, "undamaged index"))
 		v.Line("this was a dry run, so no file was changed")
-	case v.needed+v.unneeded > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
+	case v.needed > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
 		v.Line("this was a dry run, so no file was changed")
 	}
 }

@@ -19,8 +19,9 @@ func (p *Printer) Finding(f finding.Finding) { p.Findings(f) }
 func (p *Printer) complain(code int, errs ...error) {
 	for _, err := range errs {
 		p.RaiseExitCode(code)
-		p.Flush()
-		Complain(p.stderr, err)
+		for _, part := range errorParts(err) {
+			p.stderrWrapped("kafsck: ", part.Error())
+		}
 	}
 }
 

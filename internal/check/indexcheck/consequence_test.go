@@ -66,7 +66,7 @@ func TestConsequenceOfPreallocatedSpace(t *testing.T) {
 	})
 	entries := pairs{{1000, 9}, {}}
 	runTimeRows(t, []indexRow{
-		{"active", validLog(1), entries, active, "", "info|trims it at the next roll"},
+		{"active", validLog(1), entries, active, "", "info|trims them when it rolls"},
 		{"after a clean shutdown", validLog(1), entries, closed, "", "error|doesn't trim preallocated space after a clean shutdown"},
 		{"rolled by a running broker", validLog(1), entries, End{Growing: true}, "", "error|in a rolled segment"},
 		{"without a log", missingLog, entries, rolled, "", "!error"},

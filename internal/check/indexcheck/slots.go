@@ -372,7 +372,7 @@ func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 // trims them; otherwise a broker reads them as entries (AbstractIndex, TimeIndex.lastEntry).
 func preallocated(kind indexfile.Kind, end *End) string {
 	if end.Newest && end.Growing {
-		return "preallocated space: the broker trims it at the next roll, clean shutdown or recovery"
+		return "none: a broker preallocates the indexes of the newest segment, and trims them when it rolls that segment"
 	}
 	remains := " (a broker doesn't trim preallocated space in a rolled segment)"
 	if end.Copied {

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kafsck/kafsck/recordbatch"
@@ -25,7 +26,8 @@ type Figures struct {
 	// Estimated means that UncompressedBytes comes from a sample of the batches.
 	Estimated bool
 
-	Codecs []recordbatch.Codec // sorted
+	Codecs  []recordbatch.Codec // sorted
+	Formats []int8              // the message formats (magic bytes), sorted
 	// Producers are sorted ids. Producers that aren't idempotent share the id −1.
 	Producers []int64
 	// MoreProducers means that Producers is full, and lacks some.
@@ -66,7 +68,10 @@ func (f *Figures) add(other *Figures) {
 	f.Estimated = f.Estimated || other.Estimated
 	f.MoreProducers = f.MoreProducers || other.MoreProducers
 	for _, codec := range other.Codecs {
-		f.addCodec(codec)
+		f.Codecs = withSorted(f.Codecs, codec)
+	}
+	for _, magic := range other.Formats {
+		f.Formats = withSorted(f.Formats, magic)
 	}
 	for _, id := range other.Producers {
 		f.addProducer(id)
@@ -91,10 +96,12 @@ func smallestKnown(a, b int64) int64 {
 	return min(a, b)
 }
 
-func (f *Figures) addCodec(codec recordbatch.Codec) {
-	if at, known := slices.BinarySearch(f.Codecs, codec); !known {
-		f.Codecs = slices.Insert(f.Codecs, at, codec)
+// withSorted inserts a value into a sorted list, unless it is there already.
+func withSorted[T cmp.Ordered](list []T, value T) []T {
+	if at, known := slices.BinarySearch(list, value); !known {
+		return slices.Insert(list, at, value)
 	}
+	return list
 }
 
 func (f *Figures) addProducer(id int64) {

@@ -72,8 +72,9 @@ func (t *tally) count(b *recordbatch.Batch) {
 	t.StoredBytes += b.Size
 	t.UncompressedBytes += size
 	t.addProducer(b.ProducerID)
+	t.Formats = withSorted(t.Formats, b.Magic)
 	if records > 0 { // a batch that compaction has emptied says nothing about the producer's codec
-		t.addCodec(b.Codec())
+		t.Codecs = withSorted(t.Codecs, b.Codec())
 	}
 }
 

@@ -33,17 +33,15 @@ type heading struct {
 	severity finding.Severity
 	code     finding.Code
 	title    string
-	fix      string
 	known    bool // the findings are in the baseline
 }
 
 // Blocks returns the lines of each block, the block with the worst finding first.
 func (l Layout) Blocks(findings []*finding.Finding) [][]string {
-	damagedLogs := partitionsWithDamagedLogs(findings)
 	var headings []heading
 	members := map[heading][]*finding.Finding{}
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), triage.WorstFirst) {
-		h := heading{severity: f.Severity, code: f.Code, title: title(f), fix: fix(f, damagedLogs), known: f.Detail.Baseline}
+		h := heading{severity: f.Severity, code: f.Code, title: title(f), known: f.Detail.Baseline}
 		if members[h] == nil {
 			headings = append(headings, h)
 		}
@@ -65,12 +63,11 @@ func (l Layout) block(h heading, findings []*finding.Finding) []string {
 	for _, f := range findings[:described] {
 		lines = append(lines, l.description(f)...)
 	}
-	lines = append(lines, l.otherPlaces(findings[described:])...)
-	return append(lines, l.sentence("fix", h.fix)...)
+	return append(lines, l.otherPlaces(findings[described:])...)
 }
 
 func (l Layout) headline(h heading, places int) []string {
-	word, style := severityWord(h)
+	word, style := SeverityWord(h.code, h.severity)
 	rest := h.title
 	if places > 1 {
 		rest += " (" + text.Count(places, "place") + ")"
@@ -86,14 +83,14 @@ func (l Layout) headline(h heading, places int) []string {
 	return lines
 }
 
-// severityWord returns the word under which the summary counts a finding, and its style.
-func severityWord(h heading) (string, paint.Style) {
+// SeverityWord returns the word under which the summary counts a finding, and its style.
+func SeverityWord(code finding.Code, severity finding.Severity) (string, paint.Style) {
 	switch {
-	case h.code.Unchecked(): // "error" would suggest damage
+	case code.Unchecked(): // "error" would suggest damage
 		return "unchecked", paint.BoldYellow
-	case h.severity == finding.Error:
+	case severity == finding.Error:
 		return "error", paint.BoldRed
-	case h.severity == finding.Warning:
+	case severity == finding.Warning:
 		return "warning", paint.BoldYellow
 	}
 	return "note", paint.BoldCyan

@@ -3,7 +3,6 @@ package diagnostic
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -36,7 +35,6 @@ func TestRepeatedFindingsShareABlock(t *testing.T) {
 		"  resume: a consumer can continue at offset 20",
 		"  also:   c-0/0.log, position 300 (offsets 10–11)",
 		"  also:   a-0/0.log, position 0 (offset 10)",
-		"  fix:    restore this part of the log from another replica or a backup",
 	}}
 	if diff := cmp.Diff(want, Layout{}.Blocks(findings)); diff != "" {
 		t.Error(diff)
@@ -70,19 +68,9 @@ func TestNewFindingsAreApartFromKnownOnes(t *testing.T) {
 	}
 }
 
-func TestAnIndexIsNotRebuiltFromADamagedLog(t *testing.T) {
-	index := new(finding.At(finding.IndexSize, "a-0/00000000000000000000.index"))
-	for log, want := range map[string]string{"a-0/0.log": "repair the partition's log first", "b-0/0.log": "rebuild the index"} {
-		got := fix(index, partitionsWithDamagedLogs([]*finding.Finding{index, badBatch(log, 0, 1)}))
-		if !strings.HasPrefix(got, want) {
-			t.Errorf("with damage in %s, the fix is %q", log, got)
-		}
-	}
-}
-
 var colourSequence = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-// Every code fits 80 columns and has a fix, colours change nothing else, and a file's name can't control the terminal.
+// Every code fits 80 columns, colours change nothing else, and a file's name can't control the terminal.
 func TestEveryCodeHasAReadableBlock(t *testing.T) {
 	for _, e := range finding.Explanations() {
 		f := finding.At(e.Code, "a\x1b[2J-0/0.log")
@@ -94,8 +82,7 @@ func TestEveryCodeHasAReadableBlock(t *testing.T) {
 				t.Errorf("%s: %q, in colours %q", e.Code, line, coloured[i])
 			}
 		}
-		hasFix := slices.ContainsFunc(plain, func(line string) bool { return strings.HasPrefix(line, "  fix: ") })
-		if hasFix != NeedsAction(&f) || coloured[0] == plain[0] {
+		if coloured[0] == plain[0] {
 			t.Errorf("%s: %q", e.Code, coloured)
 		}
 	}
