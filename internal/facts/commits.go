@@ -18,42 +18,63 @@ type CommitPastEnd struct {
 	Offset, LogEnd int64
 }
 
-// findCommitsPastEnd reads the committed offsets from __consumer_offsets, and compares them with the log ends. It
-// only considers partitions whose replicas were all given to kafsck, because otherwise the given ones may only be
-// lagging.
+// findCommitsPastEnd reads the committed offsets from __consumer_offsets, and compares them with the log ends. That
+// also works while a broker is running, because the ends are read after the commits.
 func (s *Report) findCommitsPastEnd(ctx context.Context) {
-	complete := make(map[topicPartition]*Replica)
+	compared := make(map[topicPartition]*Replica)
 	var offsetsSize int64
+	offsetsPartitions := 0
 	for _, replicas := range s.Partitions() {
-		// ahead are the replicas with the most advanced log. There are none if any replica's log has a problem.
-		ahead, allReplicasGiven := furthest(replicas)
-		if len(ahead) == 0 {
+		if replicas[0].Name.Topic == topics.ConsumerOffsets.String() {
+			offsetsSize += largestStoredSize(replicas)
+			offsetsPartitions++
 			continue
 		}
-		r := ahead[0]
-		if r.Name.Topic == topics.ConsumerOffsets.String() {
-			offsetsSize += storedSize(r.Partition)
-		} else if allReplicasGiven {
-			complete[topicPartition{r.Name.Topic, r.Name.Partition}] = r
+		// ahead are the replicas with the most advanced log. There are none if any replica's log has a problem.
+		ahead, allReplicasGiven := furthest(replicas)
+		// If the metadata shows replicas that weren't given, the given ones may only be lagging.
+		if len(ahead) > 0 && (allReplicasGiven || !ahead[0].Copies.Known) {
+			compared[topicPartition{ahead[0].Name.Topic, ahead[0].Name.Partition}] = ahead[0]
 		}
 	}
-	// Nothing is compared while a broker is running, because its logs may still grow.
-	if s.BrokerRunning || len(complete) == 0 || offsetsSize == 0 || !s.canAffordReplay(offsetsSize) {
+	affordable := s.canAffordReplay(offsetsSize) || s.mayBeOnlyBroker(offsetsPartitions) && offsetsSize <= FullUpTo
+	if len(compared) == 0 || offsetsSize == 0 || !affordable {
 		return
 	}
-	damaged := false
-	result, err := groups.Load(ctx, s.store, groups.All, func(f finding.Finding) { damaged = damaged || f.Severity == finding.Error })
-	if err != nil || damaged {
+	// The check has already reported any damage. The broker can't load a damaged commit either, so the others count.
+	result, err := groups.Load(ctx, s.store, groups.All, func(finding.Finding) {})
+	if err != nil {
 		return // a later commit may be unread; the check has reported why
 	}
 	for _, group := range result.Groups {
 		for _, o := range group.Offsets {
 			// A Pending commit belongs to a transaction that is still open, and hasn't taken effect.
-			if r := complete[topicPartition{o.Topic, o.Partition}]; r != nil && o.PastEnd() && !o.Pending {
+			isPastEnd := o.Truncation != nil && o.Truncation.Certain && !o.Pending
+			if r := compared[topicPartition{o.Topic, o.Partition}]; r != nil && isPastEnd {
 				s.addCommitPastEnd(CommitPastEnd{Replica: r, Offset: int64(o.Offset), LogEnd: o.Log.End})
 			}
 		}
 	}
+}
+
+// mayBeOnlyBroker reports whether the log dirs may be the whole cluster. A single broker is the usual place for commits
+// past the end, so even a quick check reads more for it. Without the cluster's metadata, the sign is that the broker has
+// as many partitions of __consumer_offsets as Kafka creates by default.
+func (s *Report) mayBeOnlyBroker(offsetsPartitions int) bool {
+	if s.BrokerID < 0 || len(s.Unseen()) > 0 {
+		return false
+	}
+	return s.Dirs[0].Evidence.Cluster != nil || offsetsPartitions >= groups.DefaultOffsetsPartitions
+}
+
+// largestStoredSize returns the storedSize of the largest replica.
+func largestStoredSize(replicas []*Replica) (size int64) {
+	for _, r := range replicas {
+		if r.Partition != nil {
+			size = max(size, storedSize(r.Partition))
+		}
+	}
+	return size
 }
 
 // addCommitPastEnd records c, and keeps only the highest commit for each replica.

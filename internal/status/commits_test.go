@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -18,7 +19,8 @@ func (s *scene) commit(replicas []int32, offsets ...int64) {
 	segment := batchtest.NewSegment(0)
 	for i, offset := range offsets {
 		key := slices.Concat([]byte{0, 1, 0, 1, 'a' + byte(i)}, []byte("\x00\x06orders\x00\x00\x00\x00"))
-		value := append(binary.BigEndian.AppendUint64([]byte{0, 3}, uint64(offset)), "\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05"...)
+		value := append(binary.BigEndian.AppendUint64([]byte{0, 3}, uint64(offset)), "\xff\xff\xff\xff\x00\x00"...) // no epoch and no metadata
+		value = binary.BigEndian.AppendUint64(value, uint64(written.UnixMilli()))
 		segment.Add(batchtest.NewBatch(int64(i), written.UnixMilli(), batchtest.Record{Key: key, Value: value}))
 	}
 	_, err := (&batchtest.Partition{Topic: "__consumer_offsets", TopicID: id, Segments: []*batchtest.Segment{segment}}).Write(s.at("data"))
@@ -49,6 +51,26 @@ func TestCommittedOffsetsPastTheEndOfALog(t *testing.T) {
 			screen := s.status(facts.Options{Depth: depth}).Screen(status.Verbatim, status.WithCommands)
 			if !slices.Equal(screen.CommitsPastEnd, c.want) || screen.Count > 0 {
 				t.Errorf("%s, depth %d: %+v, and %d problems", c.name, depth, screen.CommitsPastEnd, screen.Count)
+			}
+		}
+	}
+}
+
+// Consumers fail while the broker runs, and a power loss that cuts a log often cuts __consumer_offsets too.
+func TestCommitsPastTheEndAreReportedInAnOutage(t *testing.T) {
+	const commits = "data/__consumer_offsets-0/00000000000000000000.log"
+	for name, change := range map[string]func(*scene){
+		"running": func(s *scene) { locktest.Hold(s.T, s.at("data")) },
+		"torn":    func(s *scene) { s.write(commits, s.read(commits)+s.read(commits)[:30]) },
+		"zeros":   func(s *scene) { s.write(commits, s.read(commits)+string(make([]byte, 500))) },
+	} {
+		for _, depth := range depths {
+			s := newScene(t)
+			s.commit([]int32{1}, 9)
+			s.remove("data/.kafka_cleanshutdown")
+			change(s)
+			if screen := s.status(facts.Options{Depth: depth}).Screen(status.Verbatim, status.WithCommands); len(screen.CommitsPastEnd) != 1 {
+				t.Errorf("%s, depth %d: %+v", name, depth, screen.CommitsPastEnd)
 			}
 		}
 	}

@@ -89,6 +89,7 @@ type Offset struct {
 	Pending         bool             `json:"pending"`
 	ProducerID      int64            `json:"producerId"` // −1 outside of transactions
 	Log             *Extent          `json:"-"`          // nil if the partition is absent or unreadable
+	Truncation      *Truncation      `json:"-"`          // nil unless the offset is past the end of Log
 }
 
 // ShareOffset is the position of a share group in a partition.

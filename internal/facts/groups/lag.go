@@ -3,6 +3,7 @@ package groups
 import (
 	"context"
 	"slices"
+	"strconv"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -40,9 +41,11 @@ type consumedTopics struct {
 	replicas      map[partition][]logdir.PartitionRef
 	furthestCache map[partition]replica
 	names         map[statefile.UUID]string // nil until a name is needed
+	hasAllGroups  bool                      // see Result.Complete
 }
 
 type replica struct {
+	listing *logdir.Partition
 	topicID statefile.UUID
 	extent  *Extent
 }
@@ -73,6 +76,19 @@ func (t *consumedTopics) offsetsPartitions() int {
 	return 0
 }
 
+// DefaultOffsetsPartitions is the default of offsets.topic.num.partitions.
+const DefaultOffsetsPartitions = 50
+
+// configuredOffsetsPartitions returns the number of partitions with which the broker creates __consumer_offsets.
+func (t *consumedTopics) configuredOffsetsPartitions() int {
+	if config := t.store.Properties(); config != nil {
+		if n, err := strconv.Atoi(config.Settings["offsets.topic.num.partitions"]); err == nil {
+			return n
+		}
+	}
+	return DefaultOffsetsPartitions
+}
+
 // name returns the name of a topic id from the partition.metadata files, or "".
 func (t *consumedTopics) name(id statefile.UUID) string {
 	if t.names == nil {
@@ -86,8 +102,8 @@ func (t *consumedTopics) name(id statefile.UUID) string {
 	return t.names[id]
 }
 
-// addLogExtents sets Offset.Log for each committed offset of a group, unless the offset belongs to a deleted
-// topic with the same name.
+// addLogExtents sets Offset.Log and Offset.Truncation for each committed offset of a group, unless the offset
+// belongs to a deleted topic with the same name.
 func (t *consumedTopics) addLogExtents(ctx context.Context, g *Group) {
 	for i := range g.Offsets {
 		o := &g.Offsets[i]
@@ -95,6 +111,9 @@ func (t *consumedTopics) addLogExtents(ctx context.Context, g *Group) {
 		// If the commit or the replica has no topic id, the name has to do. A negative offset is no real commit.
 		if sameTopic := o.TopicID == nil || r.topicID == (statefile.UUID{}) || r.topicID == *o.TopicID; sameTopic && o.Offset >= 0 {
 			o.Log = r.extent
+		}
+		if o.PastEnd() {
+			o.Truncation = t.truncation(ctx, r, o)
 		}
 	}
 }
@@ -135,7 +154,7 @@ func (t *consumedTopics) furthest(ctx context.Context, key partition) replica {
 			if end := topiclog.EndOf(ctx, p); end.After(best) {
 				start := t.store.Bounds(p).LogStart
 				best = end
-				t.furthestCache[key] = replica{p.TopicID().Value, &Extent{start, max(start, end.Offset)}}
+				t.furthestCache[key] = replica{p, p.TopicID().Value, &Extent{start, max(start, end.Offset)}}
 			}
 		}
 	}

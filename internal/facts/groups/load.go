@@ -30,6 +30,9 @@ type Result struct {
 	// Seen is how many partitions of __consumer_offsets were read. Total is how many the topic has, or 0
 	// if there is no metadata log to look that up in.
 	Seen, Total int
+	// Complete means that all partitions of __consumer_offsets were read. Without a Total, it goes by the broker's
+	// setting.
+	Complete bool
 }
 
 // Options choose what to read. The zero value reads nothing: see All.
@@ -89,6 +92,8 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 			result.Seen++
 		}
 	}
+	result.Complete = result.Seen == cmp.Or(result.Total, consumed.configuredOffsetsPartitions())
+	consumed.hasAllGroups = result.Complete
 	result.choose(im, im.list(consumed.name), &o)
 	for i := range result.Groups {
 		consumed.addLogExtents(ctx, &result.Groups[i]) // adds the range of the log next to each committed offset
