@@ -31,7 +31,7 @@ func carryOut(t *testing.T, script []byte, tools string) {
 func TestBrokerStartsWithoutWhatMayGo(t *testing.T) {
 	k := oracle.Open(t)
 	root := filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1")
-	script, _, code := run(t, "usage", "--free", "1GB", "--all", root)
+	script, _, code := run(t, "usage", "--free", "1GB", root)
 	if code != exitNotFound || bytes.Contains(script, []byte("WARNING")) {
 		t.Fatalf("exit %d\n%s", code, script)
 	}
@@ -63,7 +63,7 @@ func TestRunningBrokerDeletesWhatMayGo(t *testing.T) {
 		Produce:    slices.Repeat([]oracle.Produce{{Topic: "old", Count: 20, Codec: "none"}}, 4),
 		Properties: map[string]string{"log.retention.check.interval.ms": "100000000"},
 	})
-	script, _, code := run(t, "usage", "--free", "1GB", "--all", root)
+	script, _, code := run(t, "usage", "--free", "1GB", root)
 	if code != exitNotFound || bytes.Count(script, []byte("kafka-delete-records.sh")) != 1 || bytes.Contains(script, []byte("\nrm ")) {
 		t.Fatalf("exit %d\n%s", code, script)
 	}

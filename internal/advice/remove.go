@@ -41,10 +41,27 @@ func RemoveSegments(files []string) Command {
 	return slices.Compact(command)
 }
 
+// ThenWrite returns a command that runs c, and then writes lines to a file. The file keeps its owner, unless it is
+// hardLinked: it is then removed first, so that a backup that shares it stays as it is.
+func (c Command) ThenWrite(file string, lines []string, hardLinked bool) Command {
+	then := and
+	write := Run("printf", `%s\n`).Args(lines...).With(RedirectTo, Path(file))
+	if runtime.GOOS == "windows" {
+		then = Word{syntax: "-ErrorAction Stop;"} // Windows PowerShell has no &&
+		write = Run("Set-Content", "-Encoding", "ascii", "-LiteralPath").With(powerShellList(Path(file).text), Literal("-Value"), powerShellList(lines...))
+	}
+	if hardLinked {
+		c = c.With(then).With(RemoveFiles([]string{file})...)
+	}
+	return c.With(then).With(write...)
+}
+
+func powerShellList(texts ...string) Word { return Word{syntax: shell.PowerShellList(texts)} }
+
 func removeItems(paths []string) Command {
 	absolute := make([]string, len(paths))
 	for i, path := range paths {
 		absolute[i] = Path(path).text
 	}
-	return Run("Remove-Item", "-LiteralPath").With(Word{syntax: shell.PowerShellList(absolute)})
+	return Run("Remove-Item", "-LiteralPath").With(powerShellList(absolute...))
 }

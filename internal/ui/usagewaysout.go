@@ -32,17 +32,31 @@ func (p *Printer) usageWaysOut(u Usage) {
 		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start for lack of space, move the directories of some follower replicas to another disk, outside of every log dir. "+
 			"This helps only for a short time, because the broker fetches them again. To list the replicas that are safe to move"))
 	}
+	if !u.All && u.risky() > 0 {
+		steps = append(steps, advice.Do("delete the oldest segments, with rm if the broker is stopped. This can free up to "+text.Size(u.risky())+
+			", but loses records. To see the commands, beginning with the records that every group has read", u.WithAll))
+	}
 	obstacles := u.Obstacles()
-	shown := min(len(obstacles), 2) // more wouldn't fit one screen
-	if u.All {
+	truncated := 0 // these come first, and can't wait
+	for truncated < len(obstacles) && obstacles[truncated].Reason == usage.Truncated {
+		truncated++
+	}
+	// Most remedies need a running broker, so they only fill the screen if giving up old records is enough.
+	givingUpSuffices := u.lossless()+u.risky() >= u.Need
+	shown := min(len(obstacles), truncated+2) // more wouldn't fit one screen
+	switch {
+	case givingUpSuffices:
+		obstacles = slices.DeleteFunc(obstacles, func(o *usage.Obstacle) bool { return !o.Reason.Unintended() })
+		shown = len(obstacles)
+	case u.All:
 		shown = len(obstacles)
 	}
-	steps = append(steps, obstacleSteps(obstacles[:shown])...)
+	steps = slices.Concat(obstacleSteps(obstacles[:truncated]), steps, obstacleSteps(obstacles[truncated:shown]))
 
 	p.Line("#")
 	p.comment("To get more space, try these steps in order until you have enough:")
 	for i, step := range steps {
-		if i == len(growing) && !deletingMaySuffice {
+		if i == truncated+len(growing) && !deletingMaySuffice {
 			p.comment("The remaining steps free at most " + text.Size(u.Bytes) + " in total:")
 		}
 		p.commentStep(fmt.Sprintf("%d. ", i+1), step)
@@ -107,6 +121,8 @@ func obstacleInstruction(o *usage.Obstacle, topics string) string {
 	case usage.ActiveSegment:
 		return "lower segment.ms of " + topics + " once the broker is running, for example to 3600000 (1 hour). " +
 			"The active segment then rolls sooner, so that it can expire or be compacted"
+	case usage.Truncated:
+		goal = "save records of " + topics
 	case usage.FutureTimestamp:
 		goal = "unblock retention in " + topics
 	case usage.OpenTransaction, usage.CleanerBehind, usage.NotCleanedYet:

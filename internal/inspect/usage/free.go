@@ -9,11 +9,10 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
-	"github.com/kafsck/kafsck/internal/text/timeunit"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // This file answers "kafsck usage --free": it proposes files to delete from a full disk, and the commands for that. It
@@ -21,13 +20,16 @@ import (
 
 // Proposal is a group of files of a partition that could be deleted.
 type Proposal struct {
-	Type      string           `json:"type"` // usage-free
-	Partition string           `json:"partition"`
-	Files     []string         `json:"files"`
-	Bytes     int64            `json:"bytes"`   // bytes that become free
-	Records   int64            `json:"records"` // number of offsets in the files
-	Oldest    jsonvalue.Offset `json:"oldest"`  // times of these records, null if they have none
-	Newest    jsonvalue.Offset `json:"newest"`
+	Type      string   `json:"type"` // usage-free
+	Partition string   `json:"partition"`
+	Files     []string `json:"files"`
+	Bytes     int64    `json:"bytes"`   // bytes that become free
+	Records   int64    `json:"records"` // number of offsets in the files
+	// FirstOffset and LastOffset are null for leftover files, such as .deleted ones.
+	FirstOffset jsonvalue.Offset `json:"firstOffset"`
+	LastOffset  jsonvalue.Offset `json:"lastOffset"`
+	Oldest      jsonvalue.Offset `json:"oldest"` // times of these records, null if they have none
+	Newest      jsonvalue.Offset `json:"newest"`
 	// Loses means that the broker would or may have kept these records.
 	Loses  bool   `json:"loses"`
 	Reason Reason `json:"reason"`
@@ -39,6 +41,10 @@ type Proposal struct {
 	// Disproved means that the broker has kept a segment for longer than the settings that kafsck sees allow. Its real
 	// retention may be longer, so a later step sets this, Assumed and Loses on proposals that rely on those settings.
 	Disproved bool `json:"disproved"`
+	// MayBeCompacted means that kafsck has only assumed the cleanup.policy.
+	MayBeCompacted bool `json:"mayBeCompacted,omitempty"`
+	// Readers are the groups that consume the topic. They are only set if it Loses records, with Options.LastResorts.
+	Readers []Reader `json:"readers,omitempty"`
 	// Settings are the partition's retention.ms and retention.bytes, and where each value comes from.
 	Settings
 
@@ -47,12 +53,11 @@ type Proposal struct {
 	// wholeDir means that the partition directory is deleted too.
 	wholeDir bool
 	// running means that a broker is using the files. They can't be removed directly, so the command
-	// asks the broker to advance the log start offset to newLogStart.
-	running     bool
-	newLogStart int64
-	name        logdir.PartitionDir
-	path        string // of the partition
-	order       order
+	// asks the broker to advance the log start offset.
+	running         bool
+	mayBeReplicated bool
+	listing         *logdir.Partition
+	order           order
 }
 
 // order determines what to delete first: proposals are sorted by rank, and then by the time of their
@@ -67,14 +72,15 @@ const (
 	rankUnused  = iota // files that the broker no longer uses
 	rankDue            // segments that have expired
 	rankAssumed        // segments that have only expired if kafsck's guess about the retention is right
-	rankLosing         // segments that the broker would keep
+	rankRead           // segments that the broker would keep, and that every group has read
+	rankNoGroup        // those of topics without a known group, which consumers may read without committing offsets
+	rankUnread         // those that a group hasn't read
 )
 
 // Free proposes files to delete until need bytes are freed or no candidates are left, and returns how
 // many bytes they free. It begins with unused files and with segments that retention would delete anyway.
 // Deleting any other segment counts as a loss even if other replicas have it, because they delete their
-// copies once this replica becomes the leader. Free never proposes unexpired segments of topics that may
-// be compacted, of Kafka's internal topics, or of the only in-sync replica.
+// copies once this replica becomes the leader. Such segments come last, in the order of the ranks.
 func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	var all []Proposal
 	for _, p := range r.Partitions {
@@ -90,7 +96,7 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	// Files of the same partition and rank share one command. at has the index of that proposal in list.
 	at := map[place]int{}
 	add := func(c *Proposal) {
-		key := place{c.path, c.order.rank}
+		key := place{c.listing.Path, c.order.rank}
 		if n, ok := at[key]; ok && len(list[n].Files) < filesPerCommand {
 			list[n].join(c)
 			return
@@ -108,18 +114,22 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 		}
 		switch isSegment := c.order.rank != rankUnused; {
 		case c.Bytes > 0:
-			for _, earlier := range waiting[c.path] {
+			for _, earlier := range waiting[c.listing.Path] {
 				add(earlier)
 			}
-			delete(waiting, c.path)
+			delete(waiting, c.listing.Path)
 			add(c)
 			freed += c.Bytes
 		case isSegment:
-			waiting[c.path] = append(waiting[c.path], c)
+			waiting[c.listing.Path] = append(waiting[c.listing.Path], c)
 		}
 	}
 	for i := range list {
-		list[i].Command = list[i].command(r.tools).Line()
+		c := &list[i]
+		c.Command = c.command(r.tools).Line()
+		if c.Loses {
+			c.Readers = r.consumers.readers(c.listing.ParsedName, int64(c.FirstOffset), c.newLogStart())
+		}
 	}
 	return list, freed, nil
 }
@@ -129,13 +139,32 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 func (p *Proposal) command(tools advice.Tools) advice.Command {
 	switch {
 	case p.running:
-		return tools.DeleteRecords(p.name.Topic, p.name.Partition, p.newLogStart)
+		return tools.DeleteRecords(p.listing.ParsedName.Topic, p.listing.ParsedName.Partition, p.newLogStart())
 	case p.wholeDir:
-		return advice.RemoveDir(p.path)
+		return advice.RemoveDir(p.listing.Path)
 	case p.Reason == Deleting:
 		return advice.RemoveFiles(p.Files)
 	}
-	return advice.RemoveSegments(p.Files)
+	return p.withEpochsTrimmed(advice.RemoveSegments(p.Files))
+}
+
+// newLogStart returns the offset at which the log begins without the proposal's segments.
+func (p *Proposal) newLogStart() int64 { return int64(p.LastOffset) + 1 }
+
+// withEpochsTrimmed extends the command that removes segments, so that it also moves the first leader epoch to the new
+// log start, as retention does. Otherwise leader-epoch-checkpoint would show those segments as lost, even after startup.
+func (p *Proposal) withEpochsTrimmed(remove advice.Command) advice.Command {
+	epochs := p.listing.ValidEpochs()
+	if len(epochs) == 0 || epochs[0].StartOffset >= p.newLogStart() {
+		return remove
+	}
+	cache := leaderepoch.NewCache(epochs)
+	cache.TruncateFromStart(p.newLogStart())
+	content := strings.TrimSpace(string(statefile.AppendLeaderEpochs(nil, cache.Entries)))
+	file := p.listing.LeaderEpochs.Path
+	info, err := os.Lstat(file)
+	hardLinked := err == nil && logdir.StatOnDisk(info).Shared != nil
+	return remove.ThenWrite(file, strings.Split(content, "\n"), hardLinked)
 }
 
 // TrustsBroker reports whether the command is only safe if the broker really uses the retention that
@@ -152,7 +181,7 @@ func (p *Proposal) join(next *Proposal) {
 	p.Records += next.Records
 	p.Oldest = earlier(p.Oldest, next.Oldest)
 	p.Newest = max(p.Newest, next.Newest)
-	p.newLogStart = next.newLogStart
+	p.LastOffset = next.LastOffset
 	p.inherited = p.inherited || next.inherited
 }
 
@@ -173,99 +202,8 @@ func freedBy(files []string) (bytes int64, err error) {
 	return bytes, nil
 }
 
-// propose collects the files of a partition that could be deleted.
-func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
-	running := p.Running()
-	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
-	add := func(rank int, reason Reason, files []string, segments ...segment) {
-		c := Proposal{
-			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= rankAssumed, Assumed: rank == rankAssumed,
-			path: p.Path, name: p.ParsedName, running: running, Settings: u.Settings, Oldest: -1, Newest: -1, order: order{rank: rank},
-		}
-		for i := range segments {
-			g := &segments[i]
-			c.Records += g.offsets()
-			c.Oldest = earlier(c.Oldest, jsonvalue.Offset(g.oldest))
-			c.Newest = max(c.Newest, jsonvalue.Offset(g.largest)) // the segment's largest timestamp
-			c.newLogStart = g.end                                 // the next segment's base offset
-			c.inherited = g.inherited
-		}
-		if rank != rankUnused {
-			// Segments must be deleted in the order of their offsets, even if their timestamps go backwards.
-			if n := len(u.free); n > 0 {
-				c.order.time = u.free[n-1].order.time
-			}
-			c.order.time = max(c.order.time, int64(c.Newest))
-		}
-		u.free = append(u.free, c)
-	}
-	if p.ParsedName.Marker == logdir.Delete && !running {
-		add(rankUnused, Deleting, paths(p.Files()), l.segments...)
-		u.free[0].wholeDir = true
-		return
-	}
-	// Nothing is proposed for any other directory with a suffix, or for the metadata log of a running node.
-	isMetadataInUse := running && p.ParsedName.Topic == logdir.MetadataTopic
-	if p.ParsedName.Marker != logdir.NoMarker || isMetadataInUse {
-		return // a stray directory may be the last copy of a topic
-	}
-	if files := unusedFiles(p); len(files) > 0 && !running {
-		add(rankUnused, Deleting, files)
-	}
-	if len(p.Swapped()) > 0 {
-		return // a .swap file is named after one segment, but may hold the records of several
-	}
-	// Unexpired segments are only proposed for a user's topic that is known to be neither compacted nor tiered, and
-	// only if another broker is in sync.
-	onlyDeletes := !l.policyUnknown && !l.compact && !l.config.RemoteStorage.Value
-	internal := strings.HasPrefix(u.name.Topic, "__")
-	mayProposeLoss := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
-	// A segment with timestamps in seconds only looks old. Deleting it, or a segment after it, may lose new records.
-	mayBeNew := false
-	for i := range len(l.segments) - 1 { // all but the active segment
-		g := &l.segments[i]
-		files := paths(g.files())
-		isServed := g.end > l.limits.LogStart
-		onlyLooksOld := isServed && timeunit.OfRecord(g.largest) == timeunit.Seconds
-		mayBeNew = mayBeNew || onlyLooksOld
-		hasExpired := reasons[i] == Due && !mayBeNew
-		switch {
-		// A segment below the log start offset is deleted whatever the retention is, so it never counts as assumed.
-		case hasExpired && l.assumed && isServed:
-			add(rankAssumed, Due, files, *g)
-		case hasExpired:
-			add(rankDue, Due, files, *g)
-		case mayProposeLoss:
-			add(rankLosing, reasons[i], files, *g)
-		}
-	}
-}
-
-// unusedFiles returns the files that a broker deletes at its next startup. If there are .swap files,
-// it leaves out the .cleaned files, because those tell the broker whether to complete or discard the swap.
-func unusedFiles(p *logdir.Partition) (files []string) {
-	swaps := slices.ContainsFunc(p.Leftovers, func(e logdir.Entry) bool { return e.ParsedName.Suffix == logdir.Swap })
-	for _, e := range p.Leftovers {
-		if e.ParsedName.Suffix == logdir.Deleted || e.ParsedName.Suffix == logdir.Cleaned && !swaps {
-			files = append(files, e.Path)
-		}
-	}
-	return files
-}
-
-// hasCopy reports whether another broker has the partition and was in sync,
-// according to the cluster's metadata.
-func hasCopy(p *logdir.Partition, t *cluster.Topic) bool {
-	broker := p.LogDir().Node()
-	if t == nil || t.Partitions[p.ParsedName.Partition] == nil || broker < 0 {
-		return false
-	}
-	r := t.Partitions[p.ParsedName.Partition]
-	return slices.ContainsFunc(slices.Concat(r.ISR, r.ELR), func(id int32) bool { return id != broker })
-}
-
-// mayHaveCopy is hasCopy, but also true if no metadata knows the topic.
-func mayHaveCopy(p *logdir.Partition, t *cluster.Topic) bool { return t == nil || hasCopy(p, t) }
+// MayBeReplicated reports whether other replicas may exist, which delete the records too once this one leads.
+func (p *Proposal) MayBeReplicated() bool { return p.mayBeReplicated }
 
 // AsksBroker reports whether the command has a running broker delete the records, instead of removing files.
 func (p *Proposal) AsksBroker() bool { return p.running }
@@ -274,32 +212,4 @@ func (p *Proposal) AsksBroker() bool { return p.running }
 // partitions.
 func (r *Report) MayHaveOtherLeaders() bool {
 	return slices.ContainsFunc(r.Partitions, func(p *Partition) bool { return p.mayHaveOtherLeader })
-}
-
-// files returns all files of a segment.
-func (g *segment) files() (list []logdir.Entry) {
-	for _, e := range g.FilesAndSnapshot() {
-		list = append(list, *e)
-	}
-	return list
-}
-
-func paths(entries []logdir.Entry) []string {
-	list := make([]string, len(entries))
-	for i := range entries {
-		list[i] = entries[i].Path
-	}
-	return list
-}
-
-// offsets returns how many offsets a segment holds. The active segment has the placeholder endOfLog instead, so its
-// batch headers are read, up to the first damage or read error.
-func (g *segment) offsets() int64 {
-	if g.end != endOfLog {
-		return g.end - g.BaseOffset
-	}
-	end := g.BaseOffset
-	const wholeFile = endOfLog
-	_ = headers(g.Log, wholeFile, func(b *recordbatch.Batch) { end = max(end, b.LastOffset()+1) })
-	return end - g.BaseOffset
 }

@@ -25,13 +25,13 @@ type Obstacle struct {
 	largest *Partition // the partition with the most bytes for this reason
 }
 
-// stuck reports whether the data stays although the topic's settings don't ask for that.
-func (r Reason) stuck() bool {
-	return r == FutureTimestamp || r == OpenTransaction || r == CleanerBehind
+// Unintended reports whether the data is there although the topic's settings don't ask for that.
+func (r Reason) Unintended() bool {
+	return r == Truncated || r == FutureTimestamp || r == OpenTransaction || r == CleanerBehind
 }
 
-// Obstacles returns one obstacle for each topic and reason: first those where retention or
-// compaction is stuck, and active segments last. Obstacles of the same kind are sorted by size.
+// Obstacles returns one obstacle for each topic and reason: first truncated segments, which startup would remove, then
+// those where retention or compaction is stuck, and active segments last. Obstacles of the same kind are sorted by size.
 func (r *Report) Obstacles() []*Obstacle {
 	type key struct {
 		topic  string
@@ -71,7 +71,9 @@ func (r *Report) Obstacles() []*Obstacle {
 
 func (o *Obstacle) rank() int {
 	switch {
-	case o.Reason.stuck():
+	case o.Reason == Truncated:
+		return -1
+	case o.Reason.Unintended():
 		return 0
 	case o.Reason == ActiveSegment:
 		return 2
@@ -112,6 +114,9 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 			advice.Do("look up the retention on the running broker, to see whether you can lower it", tools.ShowSettings(u.name.Topic))
 	case Stray:
 		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).WithInstruction("move the directory to another disk")
+	case Truncated:
+		return "the broker has cut segments off the end of " + u.Partition + ", and their .deleted files may be the last copy",
+			advice.MoveAway(u.truncated...).WithInstruction("the next startup removes those files, so move them to another disk first. kafsck salvage can read them")
 	case FutureCopy:
 		return "the broker is moving the partition here from another log dir", advice.Do("finish or cancel the reassignment")
 	case Leftover:

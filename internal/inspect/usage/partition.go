@@ -37,16 +37,17 @@ func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, sizes map[string]int64) error {
 	// The suffix -delete, -stray or -future explains the whole directory. dirReason is "" for a normal one.
 	dirReason := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.ParsedName.Marker]
-	for i := range p.Leftovers { // files with a suffix such as .deleted or .swap
-		reason := Leftover
-		if p.Leftovers[i].ParsedName.Suffix == logdir.Deleted {
-			reason = Deleting
-		} else if dirReason != "" {
-			reason = dirReason
-		}
-		u.why.add(reason, sizes[p.Leftovers[i].Name])
-	}
 	l, err := s.readLog(ctx, p)
+	u.truncated = truncatedFiles(p, l.config.Topic)
+	for _, e := range p.Leftovers { // files with a suffix such as .deleted or .swap
+		reason := cmp.Or(dirReason, Leftover)
+		if slices.Contains(u.truncated, e.Path) {
+			reason = Truncated
+		} else if e.ParsedName.Suffix == logdir.Deleted {
+			reason = Deleting
+		}
+		u.why.add(reason, sizes[e.Name])
+	}
 	u.Settings = l.settings()
 	var reasons []Reason
 	if dirReason == "" {

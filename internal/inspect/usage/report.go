@@ -27,6 +27,7 @@ const (
 	CleanerBehind    Reason = "cleaner-behind"    // not cleaned, and older than a day
 	OpenTransaction  Reason = "open-transaction"  // the cleaner stops there
 	Deleting         Reason = "deleting"          // -delete directories, .deleted files
+	Truncated        Reason = "truncated"         // .deleted segments past the end of a log without a copy
 	Stray            Reason = "stray"             // -stray directories, which the broker doesn't serve
 	FutureCopy       Reason = "future-copy"       // a partition that is being moved from another log dir
 	Leftover         Reason = "leftover"          // from a cleaning, a rename or a repair
@@ -90,6 +91,8 @@ type Partition struct {
 	futureSegment segment
 	// firstUnstable is the first offset of the open transaction that stops compaction.
 	firstUnstable int64
+	// truncated are the paths of the files with the reason Truncated.
+	truncated []string
 }
 
 // Report is the result of a scan. Bytes includes files outside of partitions.
@@ -110,8 +113,15 @@ type Report struct {
 	// ListMovable is the status command that lists the replicas which can be moved away, because other
 	// brokers lead them.
 	ListMovable advice.Step
+	// Recheck is the status command that says whether the broker may start.
+	Recheck advice.Command
+	// Withheld are the bytes of the segments that Free only proposes with Options.LastResorts.
+	Withheld int64
+	// AllGroupsSeen means that no group can be missing from Proposal.Readers.
+	AllGroupsSeen bool
 
-	tools advice.Tools // builds the command lines of Kafka's tools
+	tools     advice.Tools // builds the command lines of Kafka's tools
+	consumers consumers    // nil without Options.LastResorts
 }
 
 // shares sums bytes by reason.

@@ -86,3 +86,31 @@ func headers(log *logdir.Entry, before int64, visit func(*recordbatch.Batch)) er
 // endOfLog is larger than any offset or position. It stands for the end of the active segment, whose real
 // last offset isn't needed.
 const endOfLog = math.MaxInt64
+
+// files returns all files of a segment.
+func (g *segment) files() (list []logdir.Entry) {
+	for _, e := range g.FilesAndSnapshot() {
+		list = append(list, *e)
+	}
+	return list
+}
+
+func paths(entries []logdir.Entry) []string {
+	list := make([]string, len(entries))
+	for i := range entries {
+		list[i] = entries[i].Path
+	}
+	return list
+}
+
+// offsets returns how many offsets a segment holds. The active segment has the placeholder endOfLog instead, so its
+// batch headers are read, up to the first damage or read error.
+func (g *segment) offsets() int64 {
+	if g.end != endOfLog {
+		return g.end - g.BaseOffset
+	}
+	end := g.BaseOffset
+	const wholeFile = endOfLog
+	_ = headers(g.Log, wholeFile, func(b *recordbatch.Batch) { end = max(end, b.LastOffset()+1) })
+	return end - g.BaseOffset
+}

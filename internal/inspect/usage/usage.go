@@ -20,6 +20,9 @@ type Options struct {
 	Now time.Time
 	// Propose also finds out which segments can be deleted to free space, as Report.Free needs.
 	Propose bool
+	// LastResorts also proposes unexpired segments if no other replica is in sync, or if the broker's default
+	// cleanup.policy is unknown. It reads the groups, to begin with the segments that they no longer need.
+	LastResorts bool
 }
 
 // scan is the state of one run of "kafsck usage", which shows what takes the space in log dirs and why it is still
@@ -45,6 +48,9 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	for _, d := range from.Dirs() {
 		s.fail(from.DirEvidence(d).Unread())
 	}
+	if o.LastResorts {
+		s.report.consumers, s.report.AllGroupsSeen = loadConsumers(ctx, from)
+	}
 	for p, err := range from.Partitions() {
 		if ctx.Err() != nil {
 			break
@@ -69,23 +75,29 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	}
 	s.report.tools = from.Tools()
 	s.report.tools.Local = true
+	s.report.Recheck = statusCommand(from).Paths(from.GivenPaths()...)
 	s.report.ListMovable = listMovable(from)
 	s.report.Disks = disksOf(from.FS(), from.Targets())
 	s.report.total()
 	return &s.report, errors.Join(append(s.errs, ctx.Err())...)
 }
 
-// listMovable returns the commands that list the replicas which can be moved off the disk, because other brokers lead
-// them.
-func listMovable(from *store.Store) advice.Step {
+// statusCommand returns kafsck status with the settings of this run, and without paths.
+func statusCommand(from *store.Store) advice.Command {
 	status := advice.Kafsck("status").With(from.SettingFlags()...)
 	// If the server.properties in --config applies to none of the log dirs, kafsck status would report the mismatch.
 	if from.IgnoresProperties() {
-		status = status.WithoutFlag("--config")
+		return status.WithoutFlag("--config")
 	}
+	return status
+}
+
+// listMovable returns the commands that list the replicas which can be moved off the disk, because other brokers lead
+// them.
+func listMovable(from *store.Store) advice.Step {
 	return advice.Do("",
 		from.Tools().DescribeTopics().With(advice.RedirectTo).Args(advice.LeadersFile),
-		status.Args("--leaders", advice.LeadersFile).Paths(from.GivenPaths()...))
+		statusCommand(from).Args("--leaders", advice.LeadersFile).Paths(from.GivenPaths()...))
 }
 
 // fail records an error, if there is one. The scan goes on.

@@ -62,11 +62,10 @@ func (full FullDisks) WithRoom(step advice.Step) advice.Step {
 }
 
 // RoomFirst returns the advice to make room if a disk is too full even for the repair, or else the zero Step.
-func (full FullDisks) RoomFirst() advice.Step {
+func (full FullDisks) RoomFirst(commands suggest.Commands) advice.Step {
 	for _, disk := range full {
 		if !disk.Fits {
-			return advice.Do("the steps need more room: grow the volume, or list what can be deleted without a loss",
-				advice.Kafsck("usage", "--free", "1GB").Paths(disk.Path))
+			return advice.Do("the steps need more room: grow the volume, or list what can be deleted", commands.FreeSpace(disk.Path))
 		}
 	}
 	return advice.Step{}
@@ -128,7 +127,7 @@ type Room struct {
 func (room Room) Offer(d *decision.Decision, disk Full) {
 	// If the full disk holds only one partition, moving other replicas frees nothing on it.
 	if disk.Path != disk.Dir.Path {
-		d.Recommended = advice.Do("grow the volume of this partition, or list what can be deleted there", advice.Kafsck("usage", "--free", "1GB").Paths(disk.Path))
+		d.Recommended = advice.Do("grow the volume of this partition, or list what can be deleted there", room.Commands.FreeSpace(disk.Path))
 		d.Choices = []advice.Step{d.Recommended}
 		return
 	}

@@ -83,6 +83,7 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 	case finding.JournalReadOffset:
 		offerToResetReadOffset(d)
 	case finding.DiskFull: // the first general choice lists what can be deleted without losing records
+		d.Choices[0].Commands = []advice.Command{a.Commands.FreeSpace(dir.Path)}
 		d.ShortAdvice, d.Recommended = "free some space", d.Choices[0]
 	case finding.LogDirMissing:
 		if d.Warning && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
