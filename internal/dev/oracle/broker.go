@@ -55,6 +55,8 @@ type BrokerOpts struct {
 	InSync bool
 	// existing are topics to wait for, even if the broker doesn't list them yet.
 	existing []string
+	// classList is a file in which the broker lists the classes that it loads.
+	classList string
 }
 
 func (o BrokerOpts) release() string { return cmp.Or(o.Release, KafkaVersion()) }

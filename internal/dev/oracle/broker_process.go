@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"syscall"
@@ -60,6 +61,11 @@ func (c *Client) harnessFor(opts BrokerOpts) (h harness, err error) {
 		if h, err = buildEarlier(opts.release()); err != nil {
 			return harness{}, err
 		}
+	}
+	if opts.classList != "" {
+		h.args = slices.Concat(h.args, []string{"-XX:DumpLoadedClassList=" + opts.classList})
+	} else if h, err = c.withClassArchive(h, opts.release()); err != nil {
+		return harness{}, err
 	}
 	if opts.RemoteStore == "" {
 		return h, nil

@@ -27,8 +27,12 @@ var tools = map[string]string{
 func (c *Client) Tools() string {
 	c.tb.Helper()
 	dir := c.tb.TempDir()
+	h, err := c.harnessFor(BrokerOpts{})
+	if err != nil {
+		c.tb.Fatal(err)
+	}
 	for name, class := range tools {
-		c.script(dir, name, c.server.harness, class)
+		c.script(dir, name, h, class)
 	}
 	return dir
 }

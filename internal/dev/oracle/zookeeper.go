@@ -19,7 +19,7 @@ import (
 func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ...string) *Cluster {
 	c.tb.Helper()
 	opts.Release = "3.9.1"
-	h, err := buildEarlier(opts.Release)
+	h, err := c.harnessFor(opts)
 	if err != nil {
 		c.tb.Fatal(err)
 	}
