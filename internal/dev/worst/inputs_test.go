@@ -1,4 +1,4 @@
-//go:build unix
+//go:build cost && unix
 
 package worst
 
@@ -120,13 +120,6 @@ func logs(t *testing.T, dir, partition string, segments ...[]byte) string {
 		put(t, filepath.Join(path, batchtest.FileName(int64(i), ".index")), nil)
 	}
 	return path
-}
-
-func put(t *testing.T, name string, data []byte) {
-	t.Helper()
-	if err := os.WriteFile(name, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func join(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
