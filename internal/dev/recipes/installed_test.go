@@ -77,9 +77,11 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tool := output(t, filepath.Join(fixture.Root(), ".."), "go", "tool", "-n", "-modfile=.ci/tools/goreleaser.mod", "goreleaser")
+	goreleaser := filepath.Join(t.TempDir(), "goreleaser")
+	output(t, filepath.Join(fixture.Root(), ".."), quickBuild, "build", "-modfile=.ci/tools/goreleaser.mod", "-o", goreleaser, "tool")
 	// With these settings the generator of the man pages shares the build of the program.
-	output(t, source, "env", "CGO_ENABLED=0", "GOFLAGS=-trimpath", strings.TrimSpace(tool), "release", "--snapshot", "--skip=sbom,archive")
+	flags := "GOFLAGS=-trimpath " + os.Getenv("GOFLAGS")
+	output(t, source, "env", "CGO_ENABLED=0", flags, goreleaser, "release", "--snapshot", "--skip=sbom,archive")
 	output(t, source, "sh", "-ec", `dpkg-deb --extract dist/kafsck_*.deb "$0"`, root)
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
