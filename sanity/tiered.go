@@ -9,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // With tiered storage, a broker can only serve the remote segments of a partition if remote storage is
@@ -87,28 +86,10 @@ func (p *partitionCheck) hasRemoteEpochAfter(epoch int32, bounds tier.Range) boo
 	if listed && uploaded <= epoch {
 		return false
 	}
-	if local, found := firstEpochIn(p.listing); found {
-		return local > epoch
+	if logs := p.listing.Logs(); len(logs) > 0 {
+		if first := logs[0].FirstHeader(); first != nil && !first.IsLegacy() {
+			return first.PartitionLeaderEpoch > epoch
+		}
 	}
 	return listed
-}
-
-// firstEpochIn returns the leader epoch of the first batch of a partition. Another check reports a log that it can't read.
-func firstEpochIn(p *logdir.Partition) (epoch int32, found bool) {
-	logs := p.Logs()
-	if len(logs) == 0 {
-		return -1, false
-	}
-	log, size, err := logs[0].Open()
-	if err != nil {
-		return -1, false
-	}
-	defer log.Close()
-	for b, err := range recordbatch.Headers(log, size, 0) {
-		if err == nil && b.Magic == 2 {
-			return b.PartitionLeaderEpoch, true
-		}
-		break
-	}
-	return -1, false
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // A broker finds an offset by following the batch lengths from the last index entry before it, up to the first batch
@@ -58,15 +57,13 @@ func (w *Walk) indexedAfter(entries []indexfile.OffsetEntry, position, next int6
 	// If bytes were inserted or removed, all later entries are wrong, so don't try more than a few.
 	const mostTried = 16
 	for _, e := range entries[first:min(first+mostTried, len(entries))] {
-		for header, err := range recordbatch.Headers(w.ahead.log, w.log.Size, int64(e.Position)) {
-			if err != nil {
-				break
-			}
-			fitsEntry := header.IsLegacy() || header.Offset <= e.Offset
-			if header.Offset >= next && fitsEntry {
-				return e.Offset
-			}
-			break
+		header := logdir.HeaderIn(w.ahead.log, w.log.Size, int64(e.Position))
+		if header == nil {
+			continue
+		}
+		fitsEntry := header.IsLegacy() || header.Offset <= e.Offset
+		if header.Offset >= next && fitsEntry {
+			return e.Offset
 		}
 	}
 	return impassable

@@ -80,11 +80,8 @@ func basesByPosition(log io.ReaderAt, logSize int64, index *Entry) (bases []int6
 		if err != nil || e.Position <= 0 || int64(e.Position) >= logSize {
 			break
 		}
-		for b, err := range recordbatch.Headers(log, logSize, int64(e.Position)) {
-			if err == nil {
-				bases = append(bases, b.LastOffset()-int64(e.RelativeOffset))
-			}
-			break
+		if b := HeaderIn(log, logSize, int64(e.Position)); b != nil {
+			bases = append(bases, b.LastOffset()-int64(e.RelativeOffset))
 		}
 	}
 	return bases

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -213,10 +214,8 @@ func (s *Screen) hasTimestamps() bool {
 }
 
 func (s *Screen) hasTimestampAt(position int64) bool {
-	for b, err := range recordbatch.Headers(s.Log, s.LogSize, position) {
-		return err == nil && !b.IsLegacy() && b.MaxTimestamp >= 0
-	}
-	return false
+	b := logdir.HeaderIn(s.Log, s.LogSize, position)
+	return b != nil && !b.IsLegacy() && b.MaxTimestamp >= 0
 }
 
 func (s *Screen) txnsFit() bool {
