@@ -58,24 +58,22 @@ func earlierLogs(listing *logdir.Partition, segment *logdir.Segment) []logdir.Se
 	return logs
 }
 
-// readEarlier follows the producers through the logs before a segment, in a check that has read nothing yet. It reports
-// nothing about those logs. If there are none, or if they are damaged, it changes nothing and returns false.
-func (p *partitionCheck) readEarlier(segment *logdir.Segment) bool {
-	logs := earlierLogs(p.listing, segment)
+// newCheckAfterEarlierLogs returns a check that has followed the producers through the logs before a segment, and
+// has no findings about those logs. It returns nil if there are none, or if they are damaged.
+func (s checkSetup) newCheckAfterEarlierLogs(segment *logdir.Segment) *partitionCheck {
+	logs := earlierLogs(s.listing, segment)
 	if len(logs) == 0 {
-		return false
+		return nil
 	}
-	fresh := *p
-	p.report = &report{}
+	p := s.newCheck()
 	p.begin(&logs[0])
 	for i := range logs {
 		p.segment(&logs[i], p.listing.NextBaseOffset(logs[i].BaseOffset))
 	}
-	p.report = fresh.report
-	p.epochs = fresh.epochs // without the checkpoint, a wrong epoch in those logs would be blamed on the segment
-	sawEveryBatch := p.distrust.partition&^(compacted|startUnread) == 0
-	if !sawEveryBatch {
-		*p = fresh
+	if sawEveryBatch := p.distrust.partition&^(compacted|startUnread) == 0; !sawEveryBatch {
+		return nil
 	}
-	return sawEveryBatch
+	p.report = &report{}
+	p.epochs.last = -1 // without the checkpoint, a wrong epoch in those logs would be blamed on the segment
+	return p
 }
