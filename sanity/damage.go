@@ -1,6 +1,9 @@
 package sanity
 
 import (
+	"cmp"
+
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -31,6 +34,7 @@ func (s *segmentCheck) damage(item *recordbatch.Item) {
 	switch {
 	case f.Code.IsTail():
 		s.rules.RateTail(&f, p.known)
+		s.disprovePreallocation(&f)
 	case isNewest && p.known.Running() && p.listing.DowngradeIfInUse(&f):
 		// A running broker was writing over preallocated zeros in the newest segment.
 	case recoveryKeeps:
@@ -38,11 +42,19 @@ func (s *segmentCheck) damage(item *recordbatch.Item) {
 	}
 	// The combiner merges consecutive faults with the same code, so added may be an earlier finding.
 	added := s.combiner.add(f)
-	if f.Code == finding.LogZeroTail {
-		s.zeroTail = added
-	}
 	if !recoveryKeeps {
 		s.recordTruncation(added)
+	}
+}
+
+// disprovePreallocation makes zeros at the end of a copied log an error if its .index shows that they have replaced
+// batches.
+func (s *segmentCheck) disprovePreallocation(f *finding.Finding) {
+	index := cmp.Or(s.indexes.offsets, s.indexes.witness)
+	mayBePreallocated := f.Code == finding.LogZeroTail && indexcheck.UseOf(s.partition.known, s.nextBase) == indexcheck.Copied
+	if mayBePreallocated && index != nil && index.HasEntryIn(f.Position, f.EndPosition) {
+		f.Severity = finding.Error
+		f.Message += ", but the .index shows that there were batches"
 	}
 }
 

@@ -85,6 +85,14 @@ func (r *report) unreadable(file string, position int64, err error) {
 	r.add(f)
 }
 
+// wasRead reports whether err is nil. If it isn't, it reports the file as unreadable.
+func (r *report) wasRead(file string, err error) bool {
+	if err != nil {
+		r.unreadable(file, noPosition, err)
+	}
+	return err == nil
+}
+
 // hasProblems reports whether there is a finding above info.
 func (r *report) hasProblems() bool {
 	return slices.ContainsFunc(r.findings, func(f *finding.Finding) bool { return f.Severity > finding.Info })

@@ -40,7 +40,6 @@ type segmentCheck struct {
 
 	indexes   indexes // compares the index entries with the batches
 	log       logFacts
-	zeroTail  *finding.Finding  // about zeros at the end of the log, or nil
 	misplaced []indexcheck.Span // offsets of out-of-order batches, whose index entries aren't reported as well
 
 	// These are only used if the user has named a Kafka release that is going to read the log.
