@@ -30,10 +30,9 @@ func (p *partitionCheck) predictStartup() {
 	if p.assumeCrash || p.checker.survey.NoRecoveryPoint {
 		o.RecoveryPoint = 0
 	}
-	// After a crash, the model reads the logs a second time to recover them. Skip it if the check already shows that
-	// the partition loads, unless the survey wants a prediction for every partition (Plans). p.prediction then stays
-	// nil.
-	if !o.Clean && !p.checker.survey.Plans && p.recoversUnchanged(o) {
+	// The model reads the logs a second time to recover them. Skip it if the check already shows that the partition
+	// loads, unless the survey wants a prediction for every partition (Plans). p.prediction then stays nil.
+	if p.recoversNewest(o) && !p.checker.survey.Plans && p.recoversUnchanged(o) {
 		return
 	}
 	// Unreadable files are reported where they were read.
@@ -46,6 +45,22 @@ func (p *partitionCheck) predictStartup() {
 // unclean reports whether the clean-shutdown marker is to be ignored. The survey can ask for that for all partitions
 // (Unclean), or for those that the user named without their log dir (assumeCrash).
 func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.checker.survey.Unclean }
+
+// recoversNewest reports whether startup recovers the newest segment. Otherwise it trusts that segment's indexes and
+// its end, and only the model knows whether they load.
+func (p *partitionCheck) recoversNewest(o startup.Options) bool {
+	lacksIndex := func(f *finding.Finding) bool {
+		return f.Code == finding.IndexMissing && logdir.ParseName(baseName(f.File)).BaseOffset == p.listing.NewestBase()
+	}
+	return !o.Clean || slices.ContainsFunc(p.report.findings, lacksIndex)
+}
+
+// needsPrediction reports whether only the model can show what a finding means for startup. A missing index or entry
+// never makes a load fail, but a survey also shows what startup does about it.
+func (p *partitionCheck) needsPrediction(f *finding.Finding) bool {
+	isMissing := f.Code == finding.IndexMissing || f.Code == finding.TimeIndexMissing || f.Code == finding.TxnIndexEntryMissing
+	return f.Severity > finding.Info && (p.checker.surveying || !isMissing)
+}
 
 // recoversUnchanged reports whether the check has seen every batch, and nothing at which
 // a recovery stops or fails. The model needn't read the logs again then.
@@ -62,7 +77,8 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	// offset outside the log. And the metadata log doesn't load with another topic id than its fixed one.
 	oldRelease := o.Version.Before(3, 8)
 	lacksMetadataID := p.listing.ParsedName.IsMetadata() && p.topicID != startup.MetadataTopicID
-	if !sawEveryBatch || !plainFiles || !plainProducers || p.report.hasProblems() || oldRelease || lacksMetadataID {
+	hasFault := slices.ContainsFunc(p.report.findings, p.needsPrediction)
+	if !sawEveryBatch || !plainFiles || !plainProducers || hasFault || oldRelease || lacksMetadataID {
 		return false
 	}
 	// Recovery also fails if a log needs more entries than an index can hold. The .timeindex has the larger

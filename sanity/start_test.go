@@ -29,6 +29,26 @@ func TestWhenStartupIsPredicted(t *testing.T) {
 	expect(t, "with a wrong topic id", "", predicted, fully, inDir("__cluster_metadata-0"))
 }
 
+// A missing index makes a broker recover the segment, but the check has already read all of it.
+func TestMissingIndexCostsNoSecondRead(t *testing.T) {
+	for name, c := range map[string]struct {
+		steps     []step
+		predicted bool
+	}{
+		"after a crash":              {[]step{lacking("0.index")}, false},
+		"a .timeindex after a crash": {[]step{lacking("0.timeindex")}, false},
+		"in the newest segment":      {[]step{lacking("0.index", "2.index"), cleanShutdown}, false},
+		"the newest one is trusted":  {[]step{lacking("0.index"), cleanShutdown}, true},
+		"beside damage":              {[]step{lacking("2.index"), corrupted(0), cleanShutdown}, true},
+	} {
+		s, p := openPartition(t, "pp|pp", c.steps...)
+		check := newChecker(s, Options{}).partition(t.Context(), p, asTarget).partition
+		if predicted := check.prediction != nil; predicted != c.predicted || !check.report.hasProblems() {
+			t.Errorf("%s: predicted=%v, findings %v", name, predicted, check.report.findings)
+		}
+	}
+}
+
 func TestAssumptionsOfAPrediction(t *testing.T) {
 	flushed := recoveryPoint(1)
 	expect(t, "none", "p", "clean=true recoveryPoint=1", cleanShutdown, flushed, fully, naming("."))
