@@ -37,6 +37,7 @@ type inspector struct {
 	ranges                         ranges // caches checksums, so that each byte is read only once
 	buffer                         []byte // for computing checksums
 	window                         []byte // of a search; separate, because a search may compute checksums
+	headers                        []byte // for the headers of a record
 }
 
 // forget drops everything remembered about the file, after its bytes have

@@ -79,3 +79,22 @@ func TestALargeZstdWindowNeedsBudget(t *testing.T) {
 		t.Errorf("a usual window: %v", err)
 	}
 }
+
+func TestDamageEverywhereNeedsFewPages(t *testing.T) {
+	segment := batchtest.NewSegment(0)
+	for offset := range int64(2000) {
+		segment.Add(batchtest.NewBatch(offset, 0, batchtest.Record{Value: []byte("value")}), batchtest.Raw{0xff})
+	}
+	scanner := scannerOf(segment.Data, Options{})
+	for range scanner.Batches() {
+	}
+	used := 0
+	for _, p := range scanner.inspector.ranges.pages {
+		if p.bytes != nil {
+			used++
+		}
+	}
+	if used == 0 || used > 4 {
+		t.Errorf("%d of %d pages have memory", used, len(scanner.inspector.ranges.pages))
+	}
+}

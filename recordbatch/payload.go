@@ -279,15 +279,17 @@ const maxHeaders = 4 << 10
 // headersEnd returns the end of the headers whose count is at position, or −1
 // if the bytes there aren't valid record headers, or exceed maxHeaders.
 func (insp *inspector) headersEnd(position int64) (int64, error) {
-	var buffer [maxHeaders]byte
-	b, err := insp.peek(buffer[:1], position)
+	if insp.headers == nil {
+		insp.headers = make([]byte, maxHeaders)
+	}
+	b, err := insp.peek(insp.headers[:1], position)
 	if err != nil || len(b) == 0 {
 		return -1, err
 	}
 	if b[0] == 0 {
 		return position + 1, nil
 	}
-	if b, err = insp.peek(buffer[:], position); err != nil {
+	if b, err = insp.peek(insp.headers, position); err != nil {
 		return -1, err
 	}
 	count, at := varint(b, 0)

@@ -167,10 +167,10 @@ func (insp *inspector) page(position int64) ([]byte, error) {
 		insp.ranges.pages = make([]page, min(pageCount, insp.end/pageSize+1))
 	}
 	number, in := position/pageSize+1, position%pageSize
-	p := &insp.ranges.pages[number%int64(len(insp.ranges.pages))]
+	p := insp.ranges.slot(number)
 	if p.number != number {
 		if p.bytes == nil {
-			p.bytes = make([]byte, pageSize)
+			p.bytes = insp.memoryForPage()
 		}
 		p.number = 0
 		first := position - in
@@ -181,6 +181,22 @@ func (insp *inspector) page(position int64) ([]byte, error) {
 		p.number = number
 	}
 	return p.bytes[in:], nil
+}
+
+// slot returns the place in the cache for the page with a number.
+func (r *ranges) slot(number int64) *page { return &r.pages[number%int64(len(r.pages))] }
+
+// memoryForPage takes the memory of the page that the scan has just passed, if that is in the cache. A log with damage
+// in every page then needs a few pages instead of all.
+func (insp *inspector) memoryForPage() []byte {
+	previous := insp.position / pageSize
+	p := insp.ranges.slot(previous)
+	if p.number != previous || p.bytes == nil {
+		return make([]byte, pageSize)
+	}
+	memory := p.bytes
+	*p = page{}
+	return memory
 }
 
 // overReadBudget reports whether the read budget is spent, so that a scan should only load b if a
