@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -50,28 +51,45 @@ func (f *startupCheck) checkDiskSpace() {
 	}
 }
 
-// roomOn checks one disk. It skips a read-only mount, and a log dir whose mode lets nobody write
-// (brokerUser.readOnly), because those are taken to be protected copies on which no broker will start.
+// roomOn checks one disk. It skips a log dir whose mode lets nobody write (brokerUser.readOnly), which is taken to be a
+// protected copy. A read-only mount may be one too, but it may also be kafsck's view of a volume that the broker
+// writes to, so too little room there is reported, but never as an error.
 func (f *startupCheck) roomOn(volume logdir.Volume) {
-	space, path := volume.Space, volume.Path
-	if space.Size == 0 || space.ReadOnly || f.brokerUser.readOnly {
+	space := volume.Space
+	if space.Size == 0 || f.brokerUser.readOnly {
 		return
 	}
 	if f.brokerUser.UID == 0 { // the broker runs as root, which may use the reserved blocks
 		space.Free += space.Reserved
 	}
-	const fails, mayFail = "the broker fails at its first write, and the log dir goes offline", "the broker may fail during startup"
-	need, limitsFiles := f.demand(volume, space), space.Inodes > 0 // Inodes is 0 if their number isn't fixed
+	shortage, isFull := shortageOf(space, f.demand(volume, space))
+	if shortage == "" {
+		return
+	}
+	effect := "the broker may fail during startup"
+	if isFull {
+		effect = "the broker fails at its first write, or deletes intact records during log recovery"
+	}
+	if space.ReadOnly {
+		shortage += "; it is mounted read-only here, so ignore this if it only holds a copy"
+	}
+	f.report(isFull && !space.ReadOnly, finding.DiskFull, volume.Path, effect, "the disk of %s %s", volume.Path, shortage)
+}
+
+// shortageOf says what a disk lacks for startup, or returns "". isFull means that not even one file can be written.
+func shortageOf(space logdir.Space, need demand) (shortage string, isFull bool) {
+	limitsFiles := space.Inodes > 0 // Inodes is 0 if their number isn't fixed
 	switch {
 	case space.Free < space.Block:
-		f.reportError(finding.DiskFull, path, fails, "the disk of %s is full: none of its %s are free", path, text.Size(space.Size))
+		return fmt.Sprintf("is full: none of its %s are free", text.Size(space.Size)), true
 	case limitsFiles && space.FreeInodes == 0:
-		f.reportError(finding.DiskFull, path, fails, "the disk of %s is full: it has no free inode for another file", path)
+		return "is full: it has no free inode for another file", true
 	case space.Free < need.bytes:
-		f.reportUnverified(finding.DiskFull, path, mayFail, "the disk of %s has %s free, and startup may write %s", path, text.Size(space.Free), text.Size(need.bytes))
+		return fmt.Sprintf("has %s free, and startup may write %s", text.Size(space.Free), text.Size(need.bytes)), false
 	case limitsFiles && space.FreeInodes < need.files:
-		f.reportUnverified(finding.DiskFull, path, mayFail, "the disk of %s has %s, and startup may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
+		return fmt.Sprintf("has %s, and startup may create %s", text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file")), false
 	}
+	return "", false
 }
 
 // demand estimates what startup writes to a disk: a fixed amount for the node and for each partition, plus the
