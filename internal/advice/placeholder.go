@@ -7,6 +7,9 @@ import (
 // Explained is a placeholder of a step, and what the operator puts in its place.
 type Explained struct{ Name, Means string }
 
+// HoldsOnlyCopy reports whether the placeholder is a directory that may get the only copy of some records.
+func (e Explained) HoldsOnlyCopy() bool { return e.Name == "OUT" || e.Name == "SAVED" }
+
 var meanings = []Explained{
 	{Name: "OUT", Means: "a new directory outside of every log dir"},
 	{Name: "HOST:PORT", Means: "the address of a running broker"},

@@ -11,3 +11,9 @@ func isMountRoot(dir string) (mounted, known bool) {
 	}
 	return stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0, stat.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
 }
+
+// isOverlay reports whether a path is on an overlay file system.
+func isOverlay(path string) bool {
+	var disk unix.Statfs_t
+	return unix.Statfs(path, &disk) == nil && disk.Type == unix.OVERLAYFS_SUPER_MAGIC
+}

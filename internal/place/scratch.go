@@ -3,6 +3,7 @@ package place
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -28,7 +29,7 @@ type Scratch struct {
 func NewScratch() (*Scratch, error) {
 	path, err := os.MkdirTemp("", "kafsck-")
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("kafsck needs a writable temporary directory for archives and piped input; set TMPDIR to one: %w", err)
 	}
 	root, err := os.OpenRoot(path)
 	if err != nil {
