@@ -55,7 +55,9 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 func (run *partitionRun) whySettingsMayBeMissing() string {
 	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case run.settings.IntervalSource == store.FromTopic: // the topic's settings were found
-	case c != nil && !c.Undamaged: // c is the replayed metadata log
+	case c != nil && c.Unreadable: // c is the replayed metadata log
+		return "the topic's own settings are unknown: a file in " + c.Path + " is unreadable"
+	case c != nil && !c.Undamaged:
 		return "the topic's own settings are unknown: " + c.Path + " is damaged"
 	case c != nil && run.store.Config(run.partition).Topic == nil:
 		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"

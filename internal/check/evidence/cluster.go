@@ -22,6 +22,8 @@ type Cluster struct {
 	// Undamaged means that the copy has no damage. Only then does it prove that a
 	// topic doesn't exist.
 	Undamaged bool
+	// Unreadable means that a file of the copy couldn't be read. Undamaged is false then, although it may be intact.
+	Unreadable bool
 	// Named means that the user gave this copy with --metadata, so it applies to every log dir.
 	Named bool
 	// Damage is what is wrong with the newest checkpoint, the log after it, and quorum-state.
@@ -126,7 +128,8 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if c.Result == nil {
 		return nil, err
 	}
-	c.Undamaged = c.Undamaged && err == nil
+	c.Unreadable = err != nil
+	c.Undamaged = c.Undamaged && !c.Unreadable
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}

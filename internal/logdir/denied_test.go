@@ -1,0 +1,22 @@
+package logdir
+
+import "testing"
+
+func TestReaderOtherThan(t *testing.T) {
+	for _, c := range []struct {
+		file Access
+		uid  int
+		want string
+	}{
+		{Access{UID: 1000, Mode: 0o400, Known: true}, 65532, "user 1000, who owns it, or as root"},
+		{Access{UID: 1000, Mode: 0o200, Known: true}, 65532, "root"},
+		{Access{UID: 0, Mode: 0o400, Known: true}, 65532, "root"},
+		{Access{UID: 1000, Mode: 0, Known: true}, 1000, ""},
+		{Access{UID: 1000, Mode: 0o400, Known: true}, 0, ""},
+		{Access{}, 65532, ""},
+	} {
+		if got := c.file.readerOtherThan(c.uid); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
