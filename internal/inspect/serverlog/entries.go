@@ -161,8 +161,8 @@ func levelOf(line []byte) (l level, rest []byte) {
 		for i < len(line) && inConstantName(line[i]) {
 			i++
 		}
-		// line[from:i] is the word. No level is shorter than WARN, and \x1b begins a terminal's color code.
-		if i-from < len("WARN") || i == len(line) || strings.IndexByte(" \t]:|\x1b", line[i]) < 0 {
+		// line[from:i] is the word. No level is shorter than WARN.
+		if i-from < len("WARN") || i == len(line) || strings.IndexByte(" \t]:|", line[i]) < 0 {
 			continue
 		}
 		if l := levels[string(line[from:i])]; l != levelNone {

@@ -88,7 +88,7 @@ func IsTextLog(path string) bool {
 
 func hasLogLine(head []byte) bool {
 	isLogLine := func(line []byte) bool {
-		l, _ := levelOf(textOfJSONLine(line))
+		l, _ := levelOf(plainCharacters(textOfJSONLine(line)))
 		return l != levelNone || has(line, "Exception")
 	}
 	return slices.ContainsFunc(bytes.Split(head, []byte("\n")), isLogLine)

@@ -3,6 +3,7 @@ package serverlog
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"regexp"
 )
 
@@ -109,7 +110,20 @@ var fancyCharacters = []struct{ fancy, plain string }{
 	{"’", "'"}, {"‘", "'"}, {"&#39;", "'"}, {"\u00a0", " "}, {"&gt;", ">"},
 }
 
+// colorCode matches what a terminal takes for a color or for erasing the line, as docker compose logs prints it.
+var colorCode = regexp.MustCompile(`\x1b\[[0-9;]*[mK]`)
+
+// manyZeros matches a run of zero bytes, as in a message that quotes a file whose content a crash has lost.
+var manyZeros = regexp.MustCompile(`\x00{8,}`)
+
+// plainCharacters removes from a line what isn't Kafka's text, or would hide it.
 func plainCharacters(line []byte) []byte {
+	if has(line, "\x1b") {
+		line = colorCode.ReplaceAll(line, nil)
+	}
+	if has(line, "\x00") {
+		line = manyZeros.ReplaceAllFunc(line, func(zeros []byte) []byte { return fmt.Appendf(nil, "<%d zero bytes>", len(zeros)) })
+	}
 	for _, c := range fancyCharacters {
 		if has(line, c.fancy) {
 			line = bytes.ReplaceAll(line, []byte(c.fancy), []byte(c.plain))

@@ -70,6 +70,22 @@ func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
 	}
 }
 
+func TestColorCodesChangeNoMessage(t *testing.T) {
+	for _, sample := range samples(t) {
+		colored := "\x1b[0m" + strings.ReplaceAll(string(sample.Data), "\n", "\n\x1b[1;36m\x1b[0m")
+		if got, want := diagnose(t, colored).Message, diagnose(t, string(sample.Data)).Message; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestARunOfZerosIsShortened(t *testing.T) {
+	log := "[2026-01-05 03:12:45,120] ERROR Fatal error\njava.io.IOException: Malformed line '" + strings.Repeat("\x00", 4096) + "' in it\n"
+	if got := diagnose(t, log).Message; !strings.HasSuffix(got, "'<4096 zero bytes>' in it") {
+		t.Errorf("%q", got)
+	}
+}
+
 func TestLinesMayEndInABareCR(t *testing.T) {
 	for _, sample := range samples(t) {
 		want := diagnose(t, string(sample.Data))
