@@ -20,13 +20,6 @@ type crossCheck struct {
 	relation   dirRelation
 }
 
-// owner is a broker as identified by meta.properties. Partitions are compared within one owner, and topic ids within
-// one cluster.
-type owner struct {
-	node    int32
-	cluster string
-}
-
 type topicKey struct {
 	cluster, topic string
 }
@@ -37,8 +30,7 @@ type seenTopic struct {
 }
 
 type partitionKey struct {
-	owner
-	partition string
+	broker, partition string
 }
 
 // dirRelation says whether log dirs may be copies of each other. If so, each is only compared with itself.
@@ -50,14 +42,10 @@ func newCrossCheck(relation dirRelation) *crossCheck {
 	return &crossCheck{topics: map[topicKey]seenTopic{}, partitions: map[partitionKey]string{}, relation: relation}
 }
 
-// ownerOf returns the broker that a partition belongs to. Directories without a
-// usable meta.properties are all assigned to the same broker.
-func ownerOf(d *logdir.Dir) owner {
-	o := owner{node: d.Node()}
-	if id := d.Meta().Value.ClusterID; id != nil {
-		o.cluster = *id
-	}
-	return o
+// brokerOf returns the path that stands for the broker of a partition: the first of the log dirs that the files or the
+// configuration show to be its disks. Without such evidence, each directory is a broker of its own.
+func brokerOf(p *partitionCheck) string {
+	return p.checker.store.Evidence(p.listing).Broker.Dirs[0].Path
 }
 
 // see takes the result of checking either one partition, or the files that are directly in one log dir.
@@ -80,7 +68,8 @@ func (a *crossCheck) topic(r *unitResult) {
 	if !hasTopicID || deletedOrStray {
 		return
 	}
-	k := topicKey{ownerOf(p.listing.LogDir()).cluster, p.listing.ParsedName.Topic}
+	// Without a cluster id, only the disks of one broker are known to be in one cluster.
+	k := topicKey{cmp.Or(evidence.ClusterID(p.listing.LogDir()), brokerOf(p)), p.listing.ParsedName.Topic}
 	own := seenTopic{p.topicID, p.listing.Metadata.Path}
 	if state := p.partitionState; state != nil && state.Topic != nil && state.Topic.Name == k.topic {
 		// The cluster's metadata has this id, so it is the right one. Make it the id with which later partitions
@@ -135,7 +124,7 @@ func (a *crossCheck) duplicate(r *unitResult) {
 	if !p.listing.HasName || !r.viaLogDir || p.known.Suffix != logdir.NoMarker {
 		return
 	}
-	k := partitionKey{ownerOf(p.listing.LogDir()), p.listing.ParsedName.String()}
+	k := partitionKey{brokerOf(p), p.listing.ParsedName.String()}
 	first, ok := a.partitions[k]
 	if !ok {
 		a.partitions[k] = p.listing.Path

@@ -51,6 +51,9 @@ func TestPartitionInTwoLogDirs(t *testing.T) {
 	apart := func(s *scene) { s.options.Apart = true }
 	expect(t, "one broker", "p", code, second("cluster"))
 	expect(t, "two clusters", "p", "!"+code, second("other"))
+	expect(t, "two folders of fixtures", "p", noAlarm, second("cluster"), lacking("meta.properties"),
+		withFile("../../more/small-0/partition.metadata", batchtest.PartitionMetadata([16]byte{7})))
+	expect(t, "captures of two clusters", "p", noAlarm, second("other"))
 	expect(t, "strays", "p", "!"+code, stray, second("cluster"))
 	expect(t, "checked apart", "p", "!"+code, second("cluster"), apart)
 	expect(t, "found below a directory", "p", "!"+code, second("cluster"), naming("../.."))

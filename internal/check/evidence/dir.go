@@ -55,12 +55,12 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	b := &d.Broker
 	configuredForZooKeeper := b.Config != nil && b.Config.UsesZooKeeper()
 	if b.Mode != Graylog && !configuredForZooKeeper {
-		d.Cluster = s.Clusters.Of(d.Listing, d.MetaProperties)
+		d.Cluster = s.clustersFor(listing).Of(listing, d.MetaProperties)
 		// The metadata doesn't know a new disk yet, so try the broker's other log dirs. ofOneBroker verifies that both
 		// log dirs have the same node id, and don't contradict each other.
 		for _, o := range b.Dirs {
 			anotherOfItsDirs := b.HasAllDirsFromConfig && o != listing
-			if d.Cluster == nil && anotherOfItsDirs && ofOneBroker(listing, o) {
+			if d.Cluster == nil && anotherOfItsDirs && s.ofOneBroker(listing, o) {
 				d.Cluster = s.Clusters.Of(o, new(o.Meta().Value))
 			}
 		}

@@ -1,6 +1,8 @@
 package evidence
 
 import (
+	"errors"
+	"io/fs"
 	"iter"
 	"maps"
 	"path/filepath"
@@ -32,8 +34,11 @@ func wasUsedByBroker(d *logdir.Dir) bool {
 // Its other arguments are the code, the file, what the broker does as a result, and the message.
 func (f *startupCheck) reportUnformatted() {
 	empty := len(f.Listing.Partitions) == 0 && !wasUsedByBroker(f.Listing)
+	_, err := f.Listing.FS().Stat(f.Path)
 	switch b := &f.Broker; {
 	case !f.Listing.Meta().Absent(): // the file exists
+	case b.Mode == KRaft && errors.Is(err, fs.ErrNotExist):
+		f.reportError(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s doesn't exist: its disk isn't mounted, or is mounted elsewhere", f.Path)
 	case b.Mode == KRaft: // without a server.properties (Config) or signs of use, the directory may only hold copies
 		certain := b.Config != nil || wasUsedByBroker(f.Listing)
 		f.report(certain, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
@@ -103,9 +108,13 @@ func (f *startupCheck) reportMetaPropertiesConflict() {
 		if why == "" && otherNodeID && slices.Contains(f.Broker.Dirs, o) && f.Broker.Config.NodeID < 0 {
 			why = f.MetaProperties.String()
 		}
+		if haveOneNodeID(f.Listing, o) && f.setup.areWholeNodes(f.Listing, o) {
+			f.reportUnverified(finding.MetaPropertiesConflict, f.metaPath(), "a broker with both directories does not start",
+				"%s and %s each have a metadata log, so they aren't disks of one broker: check one at a time", o.Path, f.Path)
+			return
+		}
 		if why != "" {
-			// Log dirs that were found by searching a directory may be copies of each other, so this is uncertain.
-			f.report(!f.setup.Found, finding.MetaPropertiesConflict, f.metaPath(), "a broker with both directories does not start",
+			f.report(f.setup.wouldStartTogether(f.Listing, o), finding.MetaPropertiesConflict, f.metaPath(), "a broker with both directories does not start",
 				"one broker can't use both %s (%s) and %s (%s)", f.Path, why, o.Path, new(o.Meta().Value))
 			return
 		}
