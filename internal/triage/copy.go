@@ -1,120 +1,144 @@
 package triage
 
 import (
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
-// No broker uses a copy, such as a test fixture. Advice about one must not speak of starting or stopping a broker, and
-// should mention what only a copy allows: taking it again, and accepting its damage.
+// This file has the steps for errors in copies, which kafsck repair doesn't handle because no broker uses them.
 
-// isCopy reports whether the file or partition at a path, which may be missing, is outside a broker's log dir.
-func isCopy(s *store.Store, path string) bool {
-	p, d := partitionAndLogDir(s, path)
-	if d.IsGraylogJournal() { // it has none of a broker's files
-		return false
-	}
-	if t, err := s.FS().Open(path); err == nil {
-		return situation.PlaceOfTarget(t).Value == situation.Copy
-	}
-	return situation.PlaceOfTarget(&logdir.Target{Partition: p, LogDir: d}).Value == situation.Copy
+// orAccept adds the alternative to replacing a damaged copy.
+func orAccept(step advice.Step) advice.Step {
+	step.More = append(step.More, advice.Do("if the damage is intended, kafsck sanity-check --baseline can accept it in your CI job"))
+	return step
 }
 
-// OnlyCopies reports whether no input of a run is in a broker's log dir, and the user has named no broker's
-// configuration.
-func OnlyCopies(s *store.Store) bool {
-	return s.ConfigPath() == "" && !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool {
-		return situation.PlaceOfTarget(t).Value != situation.Copy || t.EnclosingLogDir().IsGraylogJournal()
-	})
-}
-
-// FitToPlace removes the demand to stop the broker from a step if the run has only read copies.
-func FitToPlace(s *store.Store, step advice.Step) advice.Step {
-	if step.StopBrokerFirst && OnlyCopies(s) {
-		step.StopBrokerFirst = false
+// captureTornFile returns the step for a copied log that ends inside a batch. It also says how to save the intact batches.
+func captureTornFile(f *fault) advice.Step {
+	torn := *f
+	torn.Finding = TornEndOfCopy(f.store, f.peers, f.Finding)
+	step := orAccept(advice.Do("capture the file again, preferably from a closed segment or a stopped broker"))
+	step.Why = torn.File + " is incomplete. That usually happens if a copy or a download is interrupted, or if a broker is still writing the file"
+	if f.place == inCopy && !hasNoIntactBatch(torn.Finding) {
+		step.More = append(step.More, salvage(&torn).WithInstruction("if the original is gone, write a repaired copy with all intact records"))
 	}
 	return step
 }
 
-// acceptOnPurpose is the alternative to replacing a damaged copy.
-func acceptOnPurpose() advice.Step {
-	return advice.Do("if the damage is intended, kafsck sanity-check --baseline can accept it in your CI job")
+func captureArchivedFiles(*fault) advice.Step {
+	return because(archivesStay,
+		orAccept(advice.Do("capture the files again. If the originals are damaged too, run kafsck on them to get advice on a repair")))
 }
 
-// IncompleteCopy returns the step for a copied log that ends inside a batch.
-func IncompleteCopy(log string) advice.Step {
-	step := advice.Do("capture the file again, preferably from a closed segment or a stopped broker")
-	step.Why = log + " is incomplete. That usually happens if a copy or a download is interrupted, or if a broker is still writing the file"
-	step.More = []advice.Step{acceptOnPurpose()}
-	return step
+func pasteAgain(*fault) advice.Step {
+	return because("the text ends inside a batch. Programs often shorten long values when they print them",
+		advice.Do("paste all bytes of the batch. If these are all, fix the program that wrote it"))
 }
 
-// forPossiblePreallocation returns the step if the only errors are zeros at the end of copied logs, which dump and
-// lookup can't tell from lost records. Otherwise it returns the zero Step.
-func forPossiblePreallocation(s *store.Store, errs []*finding.Finding) advice.Step {
-	if slices.ContainsFunc(errs, func(f *finding.Finding) bool { return !f.Detail.MayBePreallocated || !isCopy(s, f.File) }) {
-		return advice.Step{}
-	}
-	step := advice.Do("check whether the other files show that records are missing",
-		advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(s.GivenPaths()...))
-	if slices.Contains(s.GivenPaths(), "-") { // standard input can't be read again, and has no other files
+func fixWriter(*fault) advice.Step {
+	return advice.Do("check that the text is complete and unchanged. If it is, fix the program that wrote these bytes")
+}
+
+func checkForMissingRecords(f *fault) advice.Step {
+	paths := f.store.GivenPaths()
+	step := advice.Do("check whether the other files show that records are missing", f.kafsck("sanity-check").Paths(paths...))
+	if slices.Contains(paths, "-") { // standard input can't be read again, and has no other files
 		step = advice.Do("do nothing if that is where the log comes from")
 	}
-	step.Why = "the zeros are harmless if the log was copied from a running broker with log.preallocate"
-	return step
+	return because("the zeros are harmless if the log was copied from a running broker with log.preallocate", step)
 }
 
-// forIncompleteCopy is IncompleteCopy for torn, the worst of errs. It also says how to save the intact batches.
-func forIncompleteCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, torn *finding.Finding) advice.Step {
-	step := IncompleteCopy(torn.File)
-	if s.FS().InArchive(torn.File) || hasNoIntactBatch(torn) {
-		return step
-	}
-	salvage := forCopy(s, p, errs, torn)
-	if len(salvage.Commands) > 0 {
-		step.More = append(step.More, advice.Do("if the original is gone, write a repaired copy with all intact records", salvage.Commands...))
-	}
-	step.Later = salvage.Later
-	return step
+func restoreMetadataOnBroker(f *fault) advice.Step {
+	return because("the right fix depends on the rest of the log dir, and on the other controllers",
+		advice.Do("on the broker that these files came from, see how to restore the metadata log (this changes nothing)",
+			f.kafsck("status").With(advice.Placeholder("LOGDIR"))))
 }
 
-// TornEndOfCopy returns the finding that worst is, or follows from, if its file is a copy that ends inside a batch.
-// Otherwise it returns nil.
-func TornEndOfCopy(s *store.Store, errs []*finding.Finding, worst *finding.Finding) *finding.Finding {
-	if worst.Code != finding.LogTornTail && worst.Code != finding.RecordsMissing {
-		return nil
-	}
-	i := slices.IndexFunc(errs, func(f *finding.Finding) bool { return f.Code == finding.LogTornTail && f.File == worst.File })
-	if i < 0 || errs[i].Severity < finding.Error || !isCopy(s, worst.File) {
-		return nil
-	}
-	return errs[i]
+func mergeWithOtherCopy(f *fault) advice.Step {
+	return because("capture these files again if the originals are complete. Otherwise, only another replica or a backup of this partition can have the lost records",
+		orAccept(advice.SalvageWithOtherCopy(f.partition.Path)))
 }
 
-// ForArchivedCopy returns the step for a run over archives or piped input if its worst error is in a copy, or else the
-// zero Step.
-func ForArchivedCopy(s *store.Store, all []*finding.Finding) advice.Step {
-	errs := needingAction(s, all)
-	if len(errs) == 0 {
-		return advice.Step{}
+func salvageForEpochs(f *fault) advice.Step {
+	path := f.partition.Path
+	return because("kafsck can rebuild leader-epoch-checkpoint from the batches",
+		advice.Salvage([]string{path}).WithInstruction("write a repaired copy of the partition, to use in place of "+filepath.Base(path)))
+}
+
+func moveOutOfPartition(f *fault) advice.Step {
+	return advice.MoveAway(f.File).WithInstruction("move this file out of the partition directory")
+}
+
+func explainChoices(f *fault) advice.Step {
+	return because("the right fix depends on more than these files show", explain(f).WithInstruction("read which one fits your case"))
+}
+
+// SalvageFlags returns --decode if a finding is about the content of a batch, because kafsck salvage would otherwise
+// copy that batch as it is.
+func SalvageFlags(findings []*finding.Finding) advice.Command {
+	if slices.ContainsFunc(findings, (*finding.Finding).SpoilsContent) {
+		return advice.Run("--decode")
 	}
-	worst := errs[0]
-	if worst.Severity < finding.Error || worst.Code.Unchecked() || !isCopy(s, worst.File) {
-		return advice.Step{}
+	return nil
+}
+
+// salvage returns the step that copies the intact records of all partitions with an error in a log. For a loose log, it
+// names no other file, because salvage would merge them into one partition, and they may be unrelated.
+func salvage(f *fault) advice.Step {
+	flags := SalvageFlags(f.peers)
+	switch {
+	case !isInLooseLog(f):
+		return advice.Salvage(partitionsOf(f.peers, f.Finding), flags...)
+	case strings.EqualFold(filepath.Ext(f.File), logdir.KindLog.String()):
+		return advice.Salvage([]string{f.File}, flags...)
 	}
-	if torn := TornEndOfCopy(s, errs, worst); torn != nil {
-		return IncompleteCopy(torn.File)
+	return advice.Salvage(nil, flags.Args("--carve").Paths(f.File)...) // salvage may not take the file for a log
+}
+
+// salvageCopies returns the step for the partitions with damaged logs.
+func salvageCopies(f *fault) advice.Step {
+	paths := partitionsOf(f.peers, f.Finding)
+	step := salvage(f).WithInstruction("capture these files again if the originals are intact. Otherwise, write a repaired copy with all intact records")
+	if f.partition.ParsedName.Marker.IsDeleteOrStray() && len(paths) == 1 {
+		step.Instruction = "the broker no longer serves this directory. If you still need its records, copy the intact ones out"
 	}
-	if step := forPossiblePreallocation(s, errs); !step.IsZero() {
-		return step
+	if !hasNoIntactBatch(f.Finding) {
+		return orAccept(step)
 	}
-	step := advice.Do("capture the files again. If the originals are damaged too, run kafsck on them to get advice on a repair")
-	step.Why = "kafsck doesn't change archives or piped input"
-	step.More = []advice.Step{acceptOnPurpose()}
-	return step
+	if isOnlyLog := len(f.partition.Logs()) == 1 && len(paths) == 1; isOnlyLog { // a plain copy would be empty
+		step = advice.Salvage(paths, SalvageFlags(f.peers).Args("--heal")...)
+		step.Instruction = "let kafsck try to correct the damage in a copy. That only works for small damage such as a flipped bit"
+	}
+	step.More = []advice.Step{advice.Do("if another replica or a backup has the damaged records, add --from with its directory to restore them")}
+	return because("there is no intact batch in "+f.File, orAccept(step))
+}
+
+func salvageLooseLog(f *fault) advice.Step {
+	switch {
+	case hasNoIntactBatch(f.Finding) && f.Code == finding.LogGarbage:
+		return because(f.File+" has no intact batch to save, and may not be a Kafka segment at all",
+			advice.Do("if it is a segment, get it from another replica or a backup"))
+	case hasNoIntactBatch(f.Finding):
+		return because(f.File+" has no intact batch to save",
+			orAccept(advice.Do("capture the file again. If it is the same, the program that wrote it is at fault")))
+	}
+	step := salvage(f)
+	if len(f.peers) == 1 && f.Code.IsTail() && f.Position > 0 {
+		step.Why = "the damage is at the end of the log, and doesn't affect the batches before it"
+	}
+	if slices.ContainsFunc(f.peers, func(o *finding.Finding) bool { return o.File != f.File && hasLooseLog(f.store, o) }) {
+		step.More = []advice.Step{advice.Do("repeat that for each of the other damaged logs, with another OUT")}
+	}
+	return orAccept(step)
+}
+
+// hasNoIntactBatch reports whether the damage f begins at the start of its log, and no intact batch follows.
+func hasNoIntactBatch(f *finding.Finding) bool {
+	countedNone := f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
+	return f.Position == 0 && (f.Code.IsTail() || countedNone)
 }

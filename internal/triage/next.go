@@ -16,76 +16,62 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// This file chooses the "next:" line after a check of files, such as sanity-check or index.
-
 // WorstFirst orders findings by severity, then by the records at stake.
 func WorstFirst(a, b *finding.Finding) int {
 	return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(b.Records(), a.Records()))
 }
 
-// Next returns the one step to take about the worst findings. The commands that call it know neither the
-// other replicas nor what broker startup would do. So it only advises what can't lose records, and
-// refers to kafsck repair for all other damage in a log dir.
-func Next(s *store.Store, all []*finding.Finding) advice.Step { return FitToPlace(s, next(s, all)) }
+// fault is the finding that the next step is about, with what the rules need to know about it.
+type fault struct {
+	*finding.Finding
+	store     *store.Store
+	partition *logdir.Partition // nil if the file is in none
+	logDir    *logdir.Dir       // nil if the file is in none
+	place     place
+	// peers are all findings that need action and are as severe as this one, which is among them.
+	peers []*finding.Finding
+	// all are the findings of the run.
+	all []*finding.Finding
+}
 
-func next(s *store.Store, all []*finding.Finding) advice.Step {
-	findings := needingAction(s, all)
-	if len(findings) == 0 {
-		return forNotes(s, all)
-	}
-	if slices.ContainsFunc(findings, finding.NeedsNewerRelease) {
-		return NewerRelease(s)
+// Next returns the one step to take about the worst findings, according to the table nextSteps. The commands that call
+// it know neither the other replicas nor what broker startup would do. So it only advises what can't lose records, and
+// refers to kafsck repair for all other damage in a log dir.
+func Next(s *store.Store, all []*finding.Finding) advice.Step {
+	peers := needingAction(s, all)
+	if len(peers) == 0 {
+		return FitToPlace(s, forNotes(s, all))
 	}
 	// An index is rebuilt from its log, so any other damage comes first.
-	firstOther := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
-	onlyIndexes := firstOther < 0
-	worst := findings[max(firstOther, 0)]
-	p, d := partitionAndLogDir(s, worst.File)
-	if p != nil && p.Remote != nil && !worst.Code.Unchecked() {
-		return forRemoteFolder(p.Path, worst)
-	}
-	if torn := TornEndOfCopy(s, findings, worst); torn != nil {
-		return forIncompleteCopy(s, p, findings, torn)
-	}
-	if step := forPossiblePreallocation(s, findings); !step.IsZero() {
-		return step
-	}
-	couldNotCheck := worst.Code.Unchecked()
-	inArchive := s.FS().InArchive(worst.File)
-	switch {
-	case worst.Code == finding.DirEmpty && !inArchive:
-		return advice.Do(`if the disk is new, read "kafsck explain dir-empty". Otherwise, check that the right disk is mounted`, advice.Run("df", "-h").Paths(worst.File))
-	case couldNotCheck && !inArchive:
-		return forUnchecked(s, worst)
-	case inArchive && worst.Severity == finding.Error && !couldNotCheck:
-		if step := ForArchivedCopy(s, []*finding.Finding{worst}); !step.IsZero() {
-			return step
+	firstOther := slices.IndexFunc(peers, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
+	f := &fault{Finding: peers[max(firstOther, 0)], store: s, peers: peers, all: all}
+	f.partition, f.logDir = partitionAndLogDir(s, f.File)
+	f.place = placeOf(s, f.Finding, f.partition, f.logDir)
+	for _, rule := range nextSteps {
+		if rule.appliesTo(f) {
+			step := rule.step(f)
+			step.Later = append(step.Later, f.remainingErrors()...)
+			return FitToPlace(s, step)
 		}
-		return OnOwnFiles("the damage is inside an archive, and kafsck doesn't change archives")
-	case inArchive:
-		return advice.Explain(string(worst.Code))
-	case worst.Code == finding.RecordsMissing && p != nil && p.Unread() != nil: // the records may be in an unreadable log
-		return advice.MakeReadable()
-	case onlyIndexes && renamedLog(s, worst.File) != "": // a renamed copy, such as capture.index with capture.log
-		return RebuildIndex(s, renamedLog(s, worst.File))
-	case onlyIndexes && wasCopiedWithoutLogs(p, d):
-		step := addMissingLogs()
-		step.Why = "a damaged index can only be rebuilt from its .log"
-		return step
-	case onlyIndexes && p != nil && mayWaitForComparison(worst):
-		return forMovedBatch(p)
-	case onlyIndexes && p != nil:
-		// These partitions need a new .txnindex, and have a producer snapshot that contradicts the log.
-		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
-			return advice.RebuildSnapshots(paths...).WithInstruction("rebuild the producer snapshots first, because a .txnindex is built from them")
-		}
-		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
-	case worst.Severity < finding.Error: // a warning doesn't justify changing a log
-		return forWarning(s, p, d, findings, worst)
-	case situation.IsInUse(d) && !isCopy(s, worst.File):
-		return repairPlan(s, d)
 	}
-	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
+	return advice.Step{}
+}
+
+// remainingErrors returns a step for an error of a copy that is outside any partition, such as in a checkpoint. The
+// steps for copies only cover the partitions and the logs, whose errors are never in AreaOther.
+func (f *fault) remainingErrors() []advice.Step {
+	if f.place != inCopy || f.kind() != errorFault {
+		return nil
+	}
+	for _, other := range f.peers {
+		if other.Code == f.Code || other.Code.Area() != finding.AreaOther {
+			continue
+		}
+		if p, _ := partitionAndLogDir(f.store, other.File); p == nil {
+			return []advice.Step{advice.Explain(string(other.Code)).WithInstruction("read how to fix the error in " + other.File)}
+		}
+	}
+	return nil
 }
 
 // forNotes returns the step for the few notes that the user should act on, or the zero Step.
@@ -94,64 +80,6 @@ func forNotes(s *store.Store, notes []*finding.Finding) advice.Step {
 		return advice.Do("make the producer send its timestamps in milliseconds")
 	}
 	return denserIndexes(s, notes)
-}
-
-// mayWaitForComparison reports whether a wrong index entry may be the only sign of a batch with wrong offsets. A .txnindex
-// that contradicts its log shows aborted records to consumers, so it must be rebuilt either way.
-func mayWaitForComparison(f *finding.Finding) bool {
-	return f.Detail.BatchPosition != nil && f.Code != finding.TxnIndexMismatch
-}
-
-// forMovedBatch returns the step for such an entry.
-func forMovedBatch(p *logdir.Partition) advice.Step {
-	step := advice.Do("compare the log with another replica. If they agree, or if there is none, use kafsck rebuild-index",
-		advice.Kafsck("compare").Paths(p.Path).With(advice.Placeholder("OTHER-DIR")))
-	step.Why = "a rebuilt index would no longer show that a batch may have wrong offsets"
-	return step
-}
-
-// wasCopiedWithoutLogs reports whether p is outside a broker's log dir, and has neither a .log nor a .log.swap.
-func wasCopiedWithoutLogs(p *logdir.Partition, d *logdir.Dir) bool {
-	return p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !situation.IsInUse(d)
-}
-
-// NewerRelease returns the step for logs that the release in --kafka-version can't read. It comes before any repair,
-// because such a release also makes intact files look damaged.
-func NewerRelease(s *store.Store) advice.Step {
-	return advice.Step{
-		Why:         "don't start Kafka " + s.Version().Name() + " on these logs: they have intact data in a format that is too new for it",
-		Instruction: "install the Kafka release that wrote these logs, or a newer one",
-	}
-}
-
-// OnOwnFiles returns the step for findings in a copy that kafsck can't change, such as an archive.
-func OnOwnFiles(why string) advice.Step {
-	step := advice.Do("to get advice on a repair, run kafsck again on the broker's own files")
-	step.Why = why
-	return step
-}
-
-func repairPlan(s *store.Store, d *logdir.Dir) advice.Step {
-	owner := "a broker"
-	if d.IsGraylogJournal() {
-		owner = "Graylog"
-	}
-	plan := "the repair plan"
-	if !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.LogDir == d }) { // only a part of it was checked
-		plan += " for the whole log dir"
-	}
-	// With SettingFlags, the suggested command sees the same settings as this run.
-	return advice.Do("before you start "+owner+", look at "+plan+" (this changes nothing)",
-		advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
-}
-
-// SalvageFlags returns --decode if a finding is about the content of a batch, because kafsck salvage would otherwise
-// copy that batch as it is.
-func SalvageFlags(findings []*finding.Finding) advice.Command {
-	if slices.ContainsFunc(findings, (*finding.Finding).SpoilsContent) {
-		return advice.Run("--decode")
-	}
-	return nil
 }
 
 // needingAction returns the errors, or the warnings if there are none, the worst first.
@@ -170,20 +98,27 @@ func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 	return slices.DeleteFunc(findings, func(f *finding.Finding) bool { return f.Severity < findings[0].Severity })
 }
 
-// partitionAndLogDir returns the partition and the log dir of a path that may be missing. Either may
-// be nil.
-func partitionAndLogDir(s *store.Store, path string) (*logdir.Partition, *logdir.Dir) {
-	t, err := s.FS().Open(path)
-	if err != nil || t.File != nil {
-		t, err = s.FS().Open(logdir.Parent(path))
+// ForLeftOut returns the step with which a run could also check the files that it has left out, if there is one.
+func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
+	for _, t := range c.LeftOut() {
+		if s.FS().InArchive(t.First) {
+			continue
+		}
+		p, d := partitionAndLogDir(s, t.First)
+		// t counts the files that were left out for one reason (Reading), and First is the path of one of them.
+		lacksLog := t.Reading == store.LogAbsent || t.Reading == store.NoLog
+		needsLog := lacksLog && t.Fails
+		switch {
+		case t.Reading == store.IndexAbsent && p != nil:
+			return FitToPlace(s, RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of "+filepath.Base(p.Path)))
+		case needsLog && p != nil && p.Unread() != nil: // the log may be among the files that could not be read
+			return advice.MakeReadable()
+		case situation.IsInUse(d): // a log may be missing there because the broker has deleted it
+		case needsLog, t.Reading == store.IndexAlone: // IndexAlone is an index without its log that fails no run
+			return addMissingLogs()
+		}
 	}
-	if errors.Is(err, fs.ErrNotExist) { // the whole partition is missing
-		t, err = s.FS().Open(filepath.Dir(filepath.Dir(path)))
-	}
-	if err != nil {
-		return nil, nil
-	}
-	return t.Partition, t.EnclosingLogDir()
+	return advice.Step{}
 }
 
 func kindOf(f *finding.Finding) logdir.Kind { return logdir.ParseName(filepath.Base(f.File)).Kind }
@@ -198,22 +133,6 @@ func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []s
 		if sameKind && !seen[path] {
 			paths = append(paths, path)
 			seen[path] = true
-		}
-	}
-	return paths
-}
-
-// logDirsWith returns the paths for a suggested command about the log dir d. The more log dirs a repair sees, the more
-// records it can restore, so these are all that the user named. Log dirs that kafsck found by searching a directory may
-// be unrelated, so of those it takes only the disks of the same broker.
-func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
-	dirs := s.Dirs()
-	if s.FoundBelowPaths() {
-		dirs = s.DisksOf(d)
-	}
-	for _, other := range dirs {
-		if other == d || !s.FS().InArchive(other.Path) {
-			paths = append(paths, other.Path)
 		}
 	}
 	return paths

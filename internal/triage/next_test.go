@@ -3,6 +3,8 @@ package triage
 import (
 	"os"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,6 +62,21 @@ func TestTheNextStepAfterACheck(t *testing.T) {
 	unreadable := Next(c.Open(), findings{at(replica, ".log", finding.IOError, finding.Error)})
 	if !strings.HasPrefix(unreadable.Instruction, "fix the cause of the read error") {
 		t.Errorf("an unreadable file: got %q", unreadable.Instruction)
+	}
+}
+
+// Every fault in every place has a step, whatever the conditions of the rules say.
+func TestTheTableCoversAllFaultsAndPlaces(t *testing.T) {
+	for kind := faultKind(1); kind&anyFault != 0; kind <<= 1 {
+		for at := place(1); at&anywhere != 0; at <<= 1 {
+			isFallback := func(r rule) bool {
+				isUnconditional := reflect.ValueOf(r.when).Pointer() == reflect.ValueOf(always).Pointer()
+				return r.kinds&kind != 0 && r.places&at != 0 && isUnconditional
+			}
+			if !slices.ContainsFunc(nextSteps, isFallback) {
+				t.Errorf("no rule always applies to the kind %b in the place %b", kind, at)
+			}
+		}
 	}
 }
 

@@ -60,9 +60,31 @@ func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
 	return paths
 }
 
-// rebuildIndexes returns the step for the partitions at paths, of which p is one. If there are many in one log
-// dir, the command names that log dir instead.
-func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, findings []*finding.Finding) advice.Step {
+func rebuildSnapshotsFirst(f *fault) advice.Step {
+	return advice.RebuildSnapshots(WithMisleadingSnapshots(f.all)...).WithInstruction("rebuild the producer snapshots first, because a .txnindex is built from them")
+}
+
+func rebuildRenamedIndex(f *fault) advice.Step {
+	return RebuildIndex(f.store, renamedLog(f.store, f.File))
+}
+
+func addLogsForIndex(*fault) advice.Step {
+	return because("a damaged index can only be rebuilt from its .log", addMissingLogs())
+}
+
+func compareReplicas(f *fault) advice.Step {
+	return because("a rebuilt index would no longer show that a batch may have wrong offsets",
+		advice.Do("compare the log with another replica. If they agree, or if there is none, use kafsck rebuild-index",
+			advice.Kafsck("compare").Paths(f.partition.Path).With(advice.Placeholder("OTHER-DIR"))))
+}
+
+// rebuildIndexes returns the step for all partitions with a faulty index. If there are many in one log dir, the command
+// names that log dir instead.
+func rebuildIndexes(f *fault) advice.Step {
+	s := f.store
+	p := f.partition
+	findings := f.peers
+	paths := partitionsOf(findings, f.Finding)
 	const few = 3 // the most partitions whose logs the command lists one by one
 	d := p.LogDir()
 	var named []string

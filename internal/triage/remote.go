@@ -1,21 +1,14 @@
 package triage
 
-import (
-	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/finding"
-)
+import "github.com/kafsck/kafsck/internal/advice"
 
-// forRemoteFolder returns the step for the worst finding in a folder of remote segments. kafsck changes nothing there,
-// because the folder is only a download, or else a store that brokers are using.
-func forRemoteFolder(folder string, worst *finding.Finding) advice.Step {
-	if worst.Code.Area() == finding.AreaIndex {
-		return RebuildRemoteIndexes(folder)
-	}
+// downloadAgain returns the step for a fault in a folder of remote segments. kafsck changes nothing there, because the
+// folder is only a download, or else a store that brokers are using.
+func downloadAgain(f *fault) advice.Step {
 	step := advice.Do("download the files of that segment again, and repeat the check")
-	step.Why = "the download may be incomplete"
 	step.More = []advice.Step{advice.Do("if remote storage has the same fault, save the intact records",
-		advice.Kafsck("salvage").Paths(folder).With(advice.Literal("--out-dir"), advice.Out))}
-	return step
+		advice.Kafsck("salvage").Paths(f.partition.Path).With(advice.Literal("--out-dir"), advice.Out))}
+	return because("the download may be incomplete", step)
 }
 
 // RebuildRemoteIndexes returns the step that writes new indexes for folders of remote segments.

@@ -13,17 +13,13 @@ func (p *Printer) Conclude(s *store.Store) {
 	p.conclude(s, func() advice.Step { return nextAfterCheck(s, p.faults, s.Coverage()) })
 }
 
-// conclude reports the files that were left out, and prints the step that next returns. No command can change the
-// files of an archive, so it only gets a step if it holds a damaged copy. next is only called if needed, because choosing a step reads files.
+// conclude reports the files that were left out, and prints the step that next returns. next is only called if needed,
+// because choosing a step reads files.
 func (p *Printer) conclude(s *store.Store, next func() advice.Step) {
 	p.LeftOut(s)
-	if p.JSON() || p.Quiet {
-		return
+	if !p.JSON() && !p.Quiet {
+		p.closeOnStderr(next())
 	}
-	if p.FromArchive {
-		next = func() advice.Step { return triage.ForArchivedCopy(s, p.faults) }
-	}
-	p.closeOnStderr(next())
 }
 
 // nextAfterCheck returns the step for the findings, or else for the files that were left out.

@@ -129,9 +129,9 @@ type rebuildView struct {
 	unneeded         int // files that were written, or would be after a dry run, although the old ones were not damaged
 	replacedUnneeded int // the unneeded files that took the place of an old one
 	backups          bool
-	damagedLog       string // the first partition with a damaged log
-	incompleteCopy   string // the first copied log that was refused because it ends inside a batch
-	tooNew           bool   // the chosen release can't read the format of some log
+	damagedLog       string             // the first partition with a damaged log
+	logFaults        []*finding.Finding // what is wrong with the damaged logs
+	tooNew           bool               // the chosen release can't read the format of some log
 
 	neededFiles []string
 	neededExist bool     // some of the needed files exist; otherwise all are missing
@@ -165,7 +165,7 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	}
 	if plan.Spared { // the indexes are right as far as the log can be read, so --only-damaged leaves them alone
 		v.partlyChecked++
-		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+		v.addDamagedLog(plan)
 	}
 	for _, note := range plan.Notes { // they come first, because they explain the settings
 		v.Note("note: %s: %s", plan.Log, note)
@@ -180,17 +180,34 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if plan.OffsetFault != nil { // a batch has misplaced offsets that recovery accepts, so new indexes repeat them
 		v.Show(*plan.OffsetFault)
 		v.RaiseExitCode(ExitDamage)
-		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+		v.addDamagedLog(plan)
 	}
 	if len(plan.Lost) > 0 { // the log looks intact but lacks records, which no rebuild brings back
 		v.Show(plan.Lost...)
-		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+		v.addDamagedLog(plan)
 	}
 	v.showDamagedBytes(plan)
 	if plan.Damage != nil && plan.Damage.TooNew {
 		v.tooNew = true
 	}
 	v.printLogProblem(plan)
+}
+
+// addDamagedLog keeps the faults of a log for the next step. It leaves out an incomplete end, unless the log is a torn
+// copy, because the rebuild doesn't find out whether records are missing there.
+func (v *rebuildView) addDamagedLog(plan *rebuild.Plan) {
+	v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+	faults := []*finding.Finding{plan.OffsetFault, plan.DamagedBytes}
+	for i := range plan.Lost {
+		faults = append(faults, &plan.Lost[i])
+	}
+	isTornCopy := plan.Damage != nil && plan.Damage.IncompleteCopy
+	for _, f := range faults {
+		isCertain := f != nil && (isTornCopy || !f.Code.IsTail())
+		if isCertain && len(v.logFaults) < mostFaults && !slices.Contains(v.logFaults, f) {
+			v.logFaults = append(v.logFaults, f)
+		}
+	}
 }
 
 // showDamagedBytes prints the finding about a damaged log, unless the text has another line for it.
@@ -202,7 +219,7 @@ func (v *rebuildView) showDamagedBytes(plan *rebuild.Plan) {
 	}
 	recoveryAccepts := d == nil && !plan.Spared
 	if recoveryAccepts {
-		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+		v.addDamagedLog(plan)
 	}
 	if recoveryAccepts || v.JSON() {
 		v.Show(*plan.DamagedBytes)
@@ -408,12 +425,9 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 		v.ReportIfError(plan.Err)
 		switch {
 		case errors.Is(plan.Err, rebuild.ErrDamaged):
-			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+			v.addDamagedLog(plan)
 			if d != nil { // snapshots are refused without a Damage
 				v.prefixHelps = true
-			}
-			if d != nil && d.IncompleteCopy {
-				v.incompleteCopy = cmp.Or(v.incompleteCopy, plan.Log)
 			}
 		case errors.Is(plan.Err, rebuild.ErrFull):
 			v.settingsTooSmall = &plan.Settings
@@ -429,7 +443,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 		v.Note("note: %s: the last %s are not indexed, from %v", plan.Log, text.Count(d.Left, "byte"), d)
 	case d != nil:
 		v.RaiseExitCode(ExitDamage)
-		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+		v.addDamagedLog(plan)
 		v.Note("note: %s: the last %s are not indexed, because the log is damaged at %v", plan.Log, text.Count(d.Left, "byte"), d)
 	}
 }

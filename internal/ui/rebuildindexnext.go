@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -46,12 +47,7 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 	case triage.UpgradeKafka:
 		return triage.NewerRelease(s)
 	case triage.ExamineLog:
-		if v.incompleteCopy != "" {
-			step := triage.IncompleteCopy(v.incompleteCopy)
-			step.More = append(step.More, v.examineLog().More...)
-			return step
-		}
-		return v.examineLog()
+		return v.examineLog(s)
 	case triage.ExamineLeftOut: // some files weren't checked, or a log is missing
 		return triage.ForLeftOutOfRebuild(s, v.coverage)
 	case triage.MakeRoom:
@@ -86,18 +82,22 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 	return advice.Step{}
 }
 
-func (v *rebuildView) examineLog() advice.Step {
-	step := advice.Do("find out how to repair the log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
-	if v.onlyRemote {
-		step.Commands = []advice.Command{advice.Kafsck("sanity-check").Paths(v.damagedLog)}
+// examineLog returns the step that the other commands give for the same damage in a log.
+func (v *rebuildView) examineLog(s *store.Store) advice.Step {
+	step := triage.Next(s, v.logFaults)
+	if step.IsZero() {
+		step = advice.Do("find out how to repair the log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
+		if v.onlyRemote {
+			step.Commands = []advice.Command{advice.Kafsck("sanity-check").Paths(v.damagedLog)}
+		}
 	}
-	step.Why = "the log itself is damaged, and a new index can't fix that"
+	why := "the log itself is damaged, and a new index can't fix that"
 	if v.onlySnapshots() {
-		step.Instruction = "find out how to repair it"
-		step.Why = "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
+		why = "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
 	}
+	step.Why = cmp.Or(step.Why, why)
 	if v.prefixHelps {
-		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, run rebuild-index again with --damaged=prefix")}
+		step.More = append(step.More, advice.Do("if you only need an index of the part before the damage, run rebuild-index again with --damaged=prefix"))
 	}
 	return step
 }

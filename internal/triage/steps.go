@@ -1,0 +1,142 @@
+package triage
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// This file has the steps of the table nextSteps, except those for errors in copies, indexes and remote segments.
+
+// because returns a step with the statement that explains it.
+func because(why string, step advice.Step) advice.Step {
+	step.Why = why
+	return step
+}
+
+// kafsck returns a command that sees the same settings as this run.
+func (f *fault) kafsck(command string) advice.Command {
+	return advice.Kafsck(command).With(f.store.SettingFlags()...)
+}
+
+func explain(f *fault) advice.Step    { return advice.Explain(string(f.Code)) }
+func makeReadable(*fault) advice.Step { return advice.MakeReadable() }
+
+func explainWarning(f *fault) advice.Step {
+	return explain(f).WithInstruction("read whether this warning needs any action")
+}
+
+// NewerRelease returns the step for logs that the release in --kafka-version can't read. It comes before any repair,
+// because such a release also makes intact files look damaged.
+func NewerRelease(s *store.Store) advice.Step {
+	return advice.Step{
+		Why:         "don't start Kafka " + s.Version().Name() + " on these logs: they have intact data in a format that is too new for it",
+		Instruction: "install the Kafka release that wrote these logs, or a newer one",
+	}
+}
+
+// OnOwnFiles returns the step for findings in files that kafsck can't change, such as an archive.
+func OnOwnFiles(why string) advice.Step {
+	return because(why, advice.Do("to get advice on a repair, run kafsck again on the broker's own files"))
+}
+
+const archivesStay = "kafsck doesn't change archives or piped input"
+
+func useOwnFiles(*fault) advice.Step { return OnOwnFiles(archivesStay) }
+
+func checkMount(f *fault) advice.Step {
+	return advice.Do(`if the disk is new, read "kafsck explain dir-empty". Otherwise, check that the right disk is mounted`, advice.Run("df", "-h").Paths(f.File))
+}
+
+func correctPath(f *fault) advice.Step {
+	if len(f.store.GivenPaths()) > 1 {
+		return advice.Do("correct the path " + f.File + ", or leave it out")
+	}
+	return advice.Do("correct the path: it must be a log dir, a partition directory, or one of Kafka's files in them")
+}
+
+func checkInnerLogDir(f *fault) advice.Step {
+	return advice.Do("check the inner log dir by itself", f.kafsck("sanity-check").Paths(f.File))
+}
+
+func checkUnreadFile(f *fault) advice.Step {
+	return because("the result says nothing about the unread file. If it is a damaged archive, get a new copy of it",
+		advice.Do("then check the file by itself", f.kafsck("sanity-check").Paths(f.File)))
+}
+
+// checkStartup names the user's other log dirs too, because they may have copies of the records.
+func checkStartup(f *fault) advice.Step {
+	return advice.Do("before you start the broker, check whether startup is safe (this changes nothing)",
+		f.kafsck("status").Paths(logDirsWith(f.store, f.logDir)...))
+}
+
+func findOutHowToKeep(f *fault) advice.Step {
+	return checkStartup(f).WithInstruction("before you start the broker, find out how to keep those records (this changes nothing)")
+}
+
+// checkStartupOnCopy covers all partitions that have a warning in a log.
+func checkStartupOnCopy(f *fault) advice.Step {
+	return because("the zeros are normal if the log was copied from a running broker with log.preallocate",
+		advice.Do("only if a broker is to load this copy, check whether that is safe (this changes nothing)",
+			f.kafsck("status").Paths(partitionsOf(f.peers, f.Finding)...)))
+}
+
+func seeRepairPlan(f *fault) advice.Step {
+	owner := "a broker"
+	if f.logDir.IsGraylogJournal() {
+		owner = "Graylog"
+	}
+	plan := "the repair plan"
+	checkedWholeLogDir := slices.ContainsFunc(f.store.Targets(), func(t *logdir.Target) bool { return t.LogDir == f.logDir })
+	if !checkedWholeLogDir {
+		plan += " for the whole log dir"
+	}
+	return advice.Do("before you start "+owner+", look at "+plan+" (this changes nothing)",
+		f.kafsck("repair").Paths(logDirsWith(f.store, f.logDir)...))
+}
+
+// saveDeleted returns the step that copies the records out of the -delete directories, because the next startup
+// removes them all.
+func saveDeleted(f *fault) advice.Step {
+	var dirs []string
+	for _, warning := range f.peers {
+		if warning.Code == finding.PartitionDelete {
+			dirs = append(dirs, warning.File)
+		}
+	}
+	named, namedPhrase := advice.LimitDirectories(dirs)
+	step := advice.Salvage(named).WithInstruction("if you still need the records, copy them before the broker starts")
+	if len(named) < len(dirs) {
+		step.Instruction = "if you still need the records, copy them out of " + namedPhrase
+		step.More = []advice.Step{advice.Do("before the broker starts, repeat that for the other -delete directories, with another OUT")}
+	}
+	step.Why = "if the deletion was intended, there is nothing to do"
+	return step
+}
+
+// renameSegments returns the step that gives a partition's segment files the names that a broker opens. It
+// leaves out the files whose names are already right (Canonical), and those with a further suffix, such as .swap or
+// .gz.
+func renameSegments(f *fault) advice.Step {
+	p := f.partition
+	step := advice.Change("rename the segment, so that the broker loads it")
+	for _, segment := range p.Segments {
+		for _, e := range append(segment.Indexes(), segment.Log) {
+			if e == nil || e.ParsedName.Canonical || e.ParsedName.Suffix != logdir.NoSuffix || f.store.FS().InArchive(e.Path) {
+				continue
+			}
+			right := filepath.Join(p.Path, logdir.FileName(segment.BaseOffset, e.ParsedName.Kind))
+			step.Commands = append(step.Commands, advice.Run("mv", "-n").Paths(e.Path, right))
+		}
+	}
+	return step
+}
+
+func addMissingLogs() advice.Step {
+	return because("kafsck needs the .log of each segment. They are often left out of a copy, for example because of *.log in a .gitignore",
+		advice.Do("put the missing .log files back beside the other files, and run this command again"))
+}
