@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
@@ -39,11 +38,8 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 // isCompleteCopy reports whether a segment is a copy of which no other file shows that records are missing, so that
 // zeros at its end are preallocated space.
 func (run *partitionRun) isCompleteCopy(s *scan, zerosFrom int64) bool {
-	if last, found := s.segment.LastIndexEntry(math.MaxInt64); found && last.Position > 0 && int64(last.Position) >= zerosFrom {
-		return false
-	}
 	offsets := store.OffsetsOf(run.partition, s.segment.BaseOffset)
-	return run.known.InCopy() && len(run.store.LostRecords(run.partition, offsets)) == 0
+	return run.known.InCopy() && !s.segment.IsIndexedFrom(zerosFrom) && len(run.store.LostRecords(run.partition, offsets)) == 0
 }
 
 // rateTail gives a finding about the end of a log the severity that sanity-check gives it.

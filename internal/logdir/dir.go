@@ -193,9 +193,9 @@ func (d *Dir) Unread() error {
 // Files returns all files of the log directory itself, by name.
 func (d *Dir) Files() []Entry {
 	all := slices.Concat(d.Leftovers, d.Other)
-	for _, e := range []*Entry{d.RecoveryPoints, d.HighWatermarks, d.LogStarts, d.CleanerOffsets, d.MetaProperties, d.CleanShutdown, d.Lock, d.Bootstrap} {
-		if e != nil {
-			all = append(all, *e)
+	for kind := range kinds {
+		if slot := d.file(kind); slot != nil && *slot != nil {
+			all = append(all, **slot)
 		}
 	}
 	slices.SortFunc(all, byName)

@@ -21,12 +21,20 @@ func (p *Partition) FirstBase() int64 {
 	return 0
 }
 
-// NewestBase returns the base offset of the newest segment with a log, or 0 if there is none.
-func (p *Partition) NewestBase() int64 {
+// Newest returns the newest segment with a log, or nil.
+func (p *Partition) Newest() *Segment {
 	for i := len(p.Segments) - 1; i >= 0; i-- {
-		if p.Segments[i].Log != nil {
-			return p.Segments[i].BaseOffset
+		if s := &p.Segments[i]; s.Log != nil {
+			return s
 		}
+	}
+	return nil
+}
+
+// NewestBase returns the base offset of that segment, or 0 if there is none.
+func (p *Partition) NewestBase() int64 {
+	if s := p.Newest(); s != nil {
+		return s.BaseOffset
 	}
 	return 0
 }

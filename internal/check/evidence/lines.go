@@ -79,11 +79,11 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
 // before a crash. A truncation rewrites the recovery points at once, but not the high watermarks.
 func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end int64) bool {
-	if a.partition.ParsedName.IsMetadata() || a.newestSegment() == nil || flushed.past(end) {
+	if a.partition.ParsedName.IsMetadata() || a.partition.Newest() == nil || flushed.past(end) {
 		return false
 	}
 	// A truncation leaves a file that ends with a complete batch.
-	newest := a.newestSegment()
+	newest := a.partition.Newest()
 	if a.SegmentEnds[newest.BaseOffset].Position != newest.Log.Size {
 		return false
 	}
@@ -106,7 +106,7 @@ const namesakesLine = "that checkpoint line may refer to a deleted topic of the 
 // endsInDamage reports whether the newest log itself shows that it lost something. Zeros
 // don't: they may be preallocated.
 func (a *stateBuilder) endsInDamage() bool {
-	newest := a.newestSegment()
+	newest := a.partition.Newest()
 	return newest != nil && slices.ContainsFunc(a.Damage, func(f *finding.Finding) bool {
 		return f.File == newest.Log.Path && f.Code != finding.LogZeroTail
 	})
@@ -124,7 +124,7 @@ func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
 		return ref.ParsedName.Marker.IsDeleteOrStray() && ref.ParsedName.Topic == a.partition.ParsedName.Topic &&
 			ref.ParsedName.Partition == a.partition.ParsedName.Partition
 	})
-	if hasOldDirectory || a.newestSegment() == nil {
+	if hasOldDirectory || a.partition.Newest() == nil {
 		return hasOldDirectory
 	}
 	// A broker records a leader epoch before it appends the first batch.

@@ -161,7 +161,7 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 	}
 	if m == nil {
 		m = a.gapAt(next)
-		if newest := a.newestSegment(); newest != nil {
+		if newest := a.partition.Newest(); newest != nil {
 			m.File, m.Position = newest.Log.Path, a.SegmentEnds[newest.BaseOffset].Position
 		}
 	}
@@ -205,17 +205,7 @@ func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	// caller has found no high watermark past the end, which only shows something if the checkpoint lists the
 	// partition.
 	crashedWithoutSignOfLoss := !a.logDir.CleanShutdown && !a.endsInDamage() && watermarkEntry.listed
-	return crashedWithoutSignOfLoss && a.newestSegment() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
-}
-
-// newestSegment returns the last segment that has a log, or nil.
-func (a *stateBuilder) newestSegment() *logdir.Segment {
-	for i := len(a.partition.Segments) - 1; i >= 0; i-- {
-		if s := &a.partition.Segments[i]; s.Log != nil {
-			return s
-		}
-	}
-	return nil
+	return crashedWithoutSignOfLoss && a.partition.Newest() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
 }
 
 // firstOffset returns the offset at which the log should begin, according to the leader epochs and the

@@ -37,7 +37,7 @@ func (a *stateBuilder) mayHaveUsedOldFormat() bool {
 			return true
 		}
 	}
-	isEmpty := a.newestSegment() != nil && !a.hasBatches() && !a.endsInDamage()
+	isEmpty := a.partition.Newest() != nil && !a.hasBatches() && !a.endsInDamage()
 	return isEmpty && len(a.Epochs) == 0 && !a.partition.ParsedName.IsMetadata()
 }
 

@@ -2,7 +2,6 @@ package intact
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -108,14 +107,10 @@ func (l *Log) endsPreallocated(fault finding.Finding) bool {
 	if fault.Code != finding.LogZeroTail || !l.Named || l.entry.Partition() == nil {
 		return false
 	}
-	last, _ := l.files().LastIndexEntry(math.MaxInt64)
-	if last.Position > 0 && int64(last.Position) >= fault.Position {
-		return false
-	}
 	p := l.entry.Partition()
 	segment := logcheck.Segment{Base: l.BaseOffset, Next: p.NextBaseOffset(l.BaseOffset)}
 	segment.RateTail(&fault, situation.OfFile(l.entry, p))
-	return fault.Code == finding.LogZeroTail && fault.Severity < finding.Error
+	return fault.Code == finding.LogZeroTail && fault.Severity < finding.Error && !l.files().IsIndexedFrom(fault.Position)
 }
 
 func (l *Log) open() (*logdir.File, int64, error) {

@@ -94,7 +94,7 @@ func (l *lookup) countRecords(b *recordbatch.Batch) (n int64, err error) {
 // offset, so the wrapper is decoded.
 func (l *lookup) firstOffset(b *recordbatch.Batch) int64 {
 	first := b.Offset
-	if !b.IsLegacy() || b.Codec() == recordbatch.CodecNone {
+	if !logcheck.IsWrapper(b) {
 		return first
 	}
 	_ = l.withBatch(b, func(whole *recordbatch.Batch) {
