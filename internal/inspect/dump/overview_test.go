@@ -25,7 +25,7 @@ func plainly(*Options) {}
 
 // builtFigures returns the figures of generated segments, without those about compression.
 func builtFigures(segments ...*batchtest.Segment) Figures {
-	f := Figures{FirstOffset: segments[0].Layout.Batches[0].BaseOffset, MinTimestamp: math.MaxInt64}
+	f := Figures{FirstOffset: segments[0].Layout.Batches[0].BaseOffset, MinTimestamp: math.MaxInt64, Formats: []int8{2}}
 	codecs, producers := map[recordbatch.Codec]bool{}, map[int64]bool{}
 	for _, s := range segments {
 		f.Bytes += int64(len(s.Data))
@@ -92,6 +92,13 @@ func TestOverviewOfUnusualBatches(t *testing.T) {
 		if got := (want{f.FirstOffset, f.LastOffset, f.MinTimestamp, f.Batches, f.Records, int64(len(f.Codecs)), f.Findings}); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
+	}
+}
+
+func TestOverviewNamesTheMessageFormats(t *testing.T) {
+	p := partitionOf(batchtest.V0(0, nil, nil), batchtest.NewBatch(1, 7, batchtest.KV("k", "v")))
+	if got := overviewOf(t, plainly, written(t, p))[0].Total.Formats; !slices.Equal(got, []int8{0, 2}) {
+		t.Errorf("got %v", got)
 	}
 }
 
