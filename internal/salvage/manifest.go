@@ -53,10 +53,11 @@ func (m *manifest) add(e Event) error {
 }
 
 // checkManifest refuses to resume a run of a newer kafsck, because this release may be unable to complete
-// its result. A missing or damaged manifest is accepted.
-func checkManifest(fsys *logdir.FS, path string) error {
+// its result. It also refuses to add original data to a redacted result. A missing or damaged manifest is accepted.
+func checkManifest(fsys *logdir.FS, path string, redacts bool) error {
 	var summary struct {
-		Version int `json:"version"`
+		Version  int  `json:"version"`
+		Redacted bool `json:"redacted"`
 	}
 	if f, size, err := fsys.OpenFile(path); err == nil {
 		defer f.Close()
@@ -67,6 +68,9 @@ func checkManifest(fsys *logdir.FS, path string) error {
 	}
 	if summary.Version > manifestVersion {
 		return fmt.Errorf("%s: a salvage manifest of version %d, but this kafsck reads up to version %d: use a newer kafsck", path, summary.Version, manifestVersion)
+	}
+	if summary.Redacted && !redacts {
+		return fmt.Errorf("%s: the earlier run used --redact, and this one would add the original data. Name another directory", path)
 	}
 	return nil
 }

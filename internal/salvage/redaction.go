@@ -3,11 +3,13 @@ package salvage
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/salvage/redact"
 	"github.com/kafsck/kafsck/internal/topics"
 )
@@ -41,6 +43,21 @@ func (n *session) withoutInternalTopics() error {
 	}
 	slices.Sort(skipped)
 	n.listener.Note("note: --redact skips Kafka's internal topics, %s: %s", why, strings.Join(slices.Compact(skipped), ", "))
+	return nil
+}
+
+// checkRedactionCanResume refuses an output directory in which an earlier run has finished a partition. That partition
+// either has the original data, or keys that were replaced with another secret.
+func (n *session) checkRedactionCanResume(out *place.Dir) error {
+	for _, name := range slices.Sorted(maps.Keys(n.byName)) { // these include the internal topics
+		switch done, err := out.Has(name); {
+		case err != nil:
+			return err
+		case done:
+			return fmt.Errorf("%s is from an earlier run, which --redact can't continue: that run either kept the original data, "+
+				"or replaced the keys with a secret that isn't stored. Remove its partitions, or name another directory", out.Path(name))
+		}
+	}
 	return nil
 }
 

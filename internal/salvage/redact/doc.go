@@ -5,6 +5,7 @@
 // the unused attributes of records, and the checksums of the original content, with which a guess could be tested.
 //
 // A key is replaced by its image under a secret permutation of all byte strings of its length, so equal keys stay equal
-// and different keys stay different. A value doesn't depend on the original at all. The secret is random, and exists
-// only in memory.
+// and different keys stay different. A key of printable ASCII stays printable, because a string deserializer would merge
+// keys that aren't valid UTF-8. A value doesn't depend on the original at all. The secret is random, and exists only in
+// memory.
 package redact

@@ -2,18 +2,22 @@ package redact
 
 import (
 	"bytes"
+	"fmt"
 	"math/bits"
 	"math/rand/v2"
+	"regexp"
 	"testing"
 )
 
-func image(p *permutation, key []byte) []byte {
+var printable = regexp.MustCompile(`^[ -~]*$`)
+
+func image(p keyCipher, key []byte) []byte {
 	key = bytes.Clone(key)
 	p.apply(key)
 	return key
 }
 
-func seeded(seed byte) *permutation { return newPermutation(rand.NewChaCha8([32]byte{seed})) }
+func seeded(seed byte) keyCipher { return newKeyCipher(rand.NewChaCha8([32]byte{seed})) }
 
 func TestShortKeysArePermuted(t *testing.T) {
 	p, other := seeded(1), seeded(2)
@@ -25,6 +29,9 @@ func TestShortKeysArePermuted(t *testing.T) {
 			key := []byte{byte(n), byte(n >> 8)}[:length]
 			got := image(p, key)
 			images[string(got)] = true
+			if printable.Match(got) != printable.Match(key) {
+				t.Fatalf("%q becomes %q", key, got)
+			}
 			if bytes.Equal(got, key) {
 				unchanged++
 			}
@@ -32,8 +39,8 @@ func TestShortKeysArePermuted(t *testing.T) {
 				sameForBoth++
 			}
 		}
-		// A random permutation has one fixed point on average.
-		if len(images) != count || unchanged > 6 || sameForBoth > 6 {
+		// Text and binary keys are permuted separately, and a random permutation has one fixed point on average.
+		if len(images) != count || unchanged > 7 || sameForBoth > 7 {
 			t.Errorf("%d keys of %d bytes: %d images, %d unchanged, %d the same with another secret", count, length, len(images), unchanged, sameForBoth)
 		}
 	}
@@ -57,6 +64,33 @@ func TestEveryBitOfAKeyChangesItsWholeImage(t *testing.T) {
 			key[bit/8] = 0
 			if share := float64(differing) / float64(8*length); share < 0.3 || share > 0.7 {
 				t.Errorf("bit %d of %d bytes changes %d bits of the image", bit, length, differing)
+			}
+		}
+	}
+}
+
+func TestTextKeysStayTextAndShowNothing(t *testing.T) {
+	const count = 2000
+	p := seeded(1)
+	for _, length := range []int{4, 5, 16, 33, 100} {
+		images := map[string]bool{}
+		characters := make([]map[byte]bool, length) // that occur at each position
+		for i := range characters {
+			characters[i] = map[byte]bool{}
+		}
+		for n := range count {
+			got := image(p, fmt.Appendf(nil, "%0*d", length, n))
+			if !printable.Match(got) || images[string(got)] {
+				t.Fatalf("key %d of %d bytes becomes %q, which is binary or taken", n, length, got)
+			}
+			images[string(got)] = true
+			for i, c := range got {
+				characters[i][c] = true
+			}
+		}
+		for i, seen := range characters {
+			if len(seen) != 95 {
+				t.Errorf("position %d of %d has only %d different characters", i, length, len(seen))
 			}
 		}
 	}

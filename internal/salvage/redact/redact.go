@@ -28,7 +28,7 @@ const maxGrowth = 100 << 20
 
 // Redactor redacts batches with one secret. It is for one goroutine.
 type Redactor struct {
-	keys   *permutation
+	keys   keyCipher
 	random *rand.ChaCha8
 
 	decoder    recordbatch.Decoder
@@ -45,7 +45,7 @@ func New(ctx context.Context) *Redactor {
 	var secret [32]byte
 	_, _ = cryptorand.Read(secret[:]) // never fails
 	r := &Redactor{random: rand.NewChaCha8(secret)}
-	r.keys = newPermutation(r.random)
+	r.keys = newKeyCipher(r.random)
 	r.decoder.Within(ctx)
 	return r
 }
