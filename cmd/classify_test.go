@@ -81,6 +81,32 @@ func TestAFileThatIsNotUnderstoodIsAnError(t *testing.T) {
 	}
 }
 
+// Windows PowerShell decodes what a program writes, and saves it as lines of UTF-16.
+func TestFilesThatPowerShellHasSaved(t *testing.T) {
+	t.Chdir(t.TempDir())
+	redirected := func(data []byte) []byte {
+		converted := []byte{0xff, 0xfe}
+		for _, c := range slices.Concat(data, []byte("\r\n")) {
+			converted = append(converted, c, 0)
+		}
+		return converted
+	}
+	log := batchtest.Generate(1, batchtest.Plain()).Data
+	saved(t, "plain/batch.bin", log)
+	tarOf(t, "plain.tar", "plain")
+	for _, input := range []string{
+		saved(t, "t-0/00000000000000000000.log", redirected(log)), "t-0", saved(t, "batch.bin", redirected(log)), "-",
+		saved(t, "data.tar", redirected(contentOf(t, "plain.tar"))),
+	} {
+		for _, command := range []string{"dump", "sanity-check"} {
+			if code, said := withInput(t, redirected(log), command, input); code != exitFailed || !strings.Contains(said, "UTF-16") {
+				t.Errorf("%s %s: exit %d\n%s", command, input, code, said)
+			}
+		}
+	}
+	expectOutput(t, 0, "healthy", "sanity-check", saved(t, "paste.txt", redirected([]byte(hex.EncodeToString(log)))))
+}
+
 // Only a broker stumbles over the files that macOS adds.
 func TestFilesThatMacOSAdds(t *testing.T) {
 	attributes := append([]byte("\x00\x05\x16\x07\x00\x02\x00\x00Mac OS X        "), make([]byte, 150)...)

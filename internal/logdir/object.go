@@ -9,8 +9,8 @@ import (
 )
 
 // TransformedError means that a file isn't in Kafka's format for a known reason: a tiered storage
-// plugin has compressed or encrypted it, another program wrote it, or it is a Git LFS pointer. Such
-// a file must not be reported as damaged.
+// plugin has compressed or encrypted it, another program wrote or converted it, or it is a Git LFS
+// pointer. Such a file must not be reported as damaged.
 type TransformedError string
 
 func (e TransformedError) Error() string { return string(e) }
@@ -19,6 +19,8 @@ const (
 	errCompressed TransformedError = "compressed with zstd, like an object of tiered storage: unpack it first with zstd -dc"
 	errEncrypted  TransformedError = "an encrypted object of tiered storage, according to its .rsm-manifest: kafsck can't read it"
 	errLFSPointer TransformedError = "a pointer of Git LFS, not the file itself: fetch that with git lfs pull"
+	errUTF16      TransformedError = "converted to UTF-16 text, as by the > of Windows PowerShell, which can't be undone: " +
+		"copy the original again without >, for example with scp, docker cp or kubectl cp"
 )
 
 // IsCompressedObject reports whether a file is a remote .log that a plugin has compressed as a whole.
@@ -50,6 +52,9 @@ func isLFSPointer(f io.ReaderAt, size int64) bool {
 func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	if isLFSPointer(f, size) {
 		return errLFSPointer
+	}
+	if sniff.IsMangledAsUTF16(f, size) {
+		return errUTF16
 	}
 	actual := fsys.UnpackedPath(path) // for standard input or a .log.gz, only the temporary copy ends in .log
 	stem, ok := strings.CutSuffix(actual, ".log")

@@ -19,7 +19,7 @@ const (
 	Batches                    // a log, which may be damaged
 	Image                      // a disk or a part of one, in which logs begin at sectors
 	Index                      // an .index or a .timeindex with at least two entries
-	Pasted                     // text that begins with batches in hex or base64, and may have faults
+	Pasted                     // text that begins with batches, for example in hex, and may have faults
 	Tar                        // a tar archive
 	Zip                        // a zip archive
 	Compressed                 // by a program such as gzip

@@ -29,6 +29,20 @@ func beginsLikeText(head []byte) bool {
 	return !slices.ContainsFunc(words, isBinary)
 }
 
+// IsMangledAsUTF16 reports whether a file is binary data that Windows PowerShell has saved with >. That decodes the
+// bytes as text, and writes them as lines in UTF-16, after a byte order mark.
+func IsMangledAsUTF16(f io.ReaderAt, size int64) bool {
+	const byteOrderMark, lineEnd = "\xff\xfe", "\r\x00\n\x00"
+	var head [256]byte
+	var tail [len(lineEnd)]byte
+	n, _ := f.ReadAt(head[:], 0) // an error is reported when the file is read
+	if !bytes.HasPrefix(head[:n], []byte(byteOrderMark)) || beginsLikeText(head[:n]) {
+		return false
+	}
+	_, _ = f.ReadAt(tail[:], size-int64(len(tail)))
+	return string(tail[:]) == lineEnd
+}
+
 // isPasted reports whether a text begins with batches. A fault further down doesn't count, so that a broken paste is
 // reported when it is decoded, and not skipped as other text. A README stops decoding at its first sentence.
 func (h *Head) isPasted() bool {
@@ -51,7 +65,7 @@ func (h *Head) Unreadable() string {
 	case AppleDouble:
 		return "holds file attributes of macOS, and is not one of Kafka's files"
 	case Pasted:
-		return "is a batch in hex or base64, which this command doesn't read. To read it, use kafsck dump"
+		return "is a batch that was pasted as text, which this command doesn't read. To read it, use kafsck dump"
 	case Tar, Zip, Compressed:
 		return "is an archive or a compressed file, so unpack it first"
 	}
@@ -62,8 +76,9 @@ func (h *Head) Unreadable() string {
 func (h *Head) unreadableText() string {
 	decoded, err := paste.Decode(h.Bytes)
 	if err == nil && decoded.Notation != paste.Base64 { // ordinary words are often valid base64
-		return fmt.Sprintf("contains text: %s of %s that don't begin like a batch. A paste must begin at the base offset, and include the whole header",
+		return fmt.Sprintf("contains text: %s, with %s that don't begin like a batch. A paste must begin at the base offset, and include the whole header",
 			decoded.Notation, text.Count(len(decoded.Data), "byte"))
 	}
-	return "contains text, and is not one of Kafka's files. kafsck only reads text that is a batch in hex or base64, or the output of xxd or hexdump -C"
+	return "contains text, and is not one of Kafka's files. kafsck only reads text that is a batch: " +
+		"in hex or base64, as a hex dump, or as programs print bytes"
 }

@@ -2,6 +2,7 @@ package paste
 
 import (
 	"encoding/base64"
+	"encoding/binary"
 	"strings"
 )
 
@@ -9,39 +10,72 @@ import (
 // as when each batch was encoded by itself.
 func decodeBase64(lines []line) ([]byte, error) {
 	const (
-		alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
-		ignored  = " \"'`,;"
+		alphabet   = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+		incomplete = "has base64 that ends inside a byte, so a character is missing there or before"
 	)
-	var data, pending []byte
-	// flush decodes the pending characters. It fails if a single one is left over, which is less than a byte.
-	flush := func() (ok bool) {
-		var err error
-		data, err = base64.RawStdEncoding.AppendDecode(data, pending)
-		pending = pending[:0]
-		return err == nil
-	}
-	const incomplete = "has base64 that ends inside a byte, so a character is missing there or before"
+	var d base64Decoder
 	for _, l := range lines {
-		for _, c := range l.text {
-			switch {
-			case strings.ContainsRune(alphabet, c):
-				pending = append(pending, byte(c))
-			case c == '-':
-				pending = append(pending, '+')
-			case c == '_':
-				pending = append(pending, '/')
-			case c == '=':
-				if !flush() {
-					return data, l.errorf(incomplete)
+		for _, word := range splitAt(l.text, " \"'`,;") {
+			if d.endsWithBatch() && mayBeProse(word) {
+				d.flush()
+				return d.data, l.errorf("has %.20q after the end of a batch", word)
+			}
+			for _, c := range fromURLAlphabet.Replace(word) {
+				switch {
+				case strings.ContainsRune(alphabet, c):
+					d.add(byte(c))
+				case c != '=':
+					d.flush()
+					return d.data, l.errorf("has %q, which isn't base64", c)
+				case !d.flush():
+					return d.data, l.errorf(incomplete)
 				}
-			case !strings.ContainsRune(ignored, c):
-				flush()
-				return data, l.errorf("has %q, which isn't base64", c)
 			}
 		}
 	}
-	if !flush() {
-		return data, lines[len(lines)-1].errorf(incomplete)
+	if !d.flush() {
+		return d.data, lines[len(lines)-1].errorf(incomplete)
 	}
-	return data, nil
+	return d.data, nil
+}
+
+var fromURLAlphabet = strings.NewReplacer("-", "+", "_", "/")
+
+// mayBeProse reports whether a word after a whole batch is text, although "Thanks" is valid base64 too. A further batch
+// would begin with the zeros of its offset, which are the letter A, and damaged bytes would fill their line.
+func mayBeProse(word string) bool {
+	const longestWord = 30
+	beginsBatch := strings.HasPrefix(word, "AA") || word == "A"
+	isPadding := word[0] == '='
+	return len(word) <= longestWord && !beginsBatch && !isPadding
+}
+
+// base64Decoder decodes characters one by one, and follows the lengths of the batches in the result.
+type base64Decoder struct {
+	data    []byte
+	pending []byte // fewer than four characters
+	next    int64  // the position of the first batch whose length hasn't been read
+}
+
+func (d *base64Decoder) add(c byte) {
+	if d.pending = append(d.pending, c); len(d.pending) == 4 {
+		d.flush()
+	}
+}
+
+// flush decodes the pending characters. It fails if there is a single one, which is less than a byte.
+func (d *base64Decoder) flush() (ok bool) {
+	var err error
+	d.data, err = base64.RawStdEncoding.AppendDecode(d.data, d.pending)
+	d.pending = d.pending[:0]
+	return err == nil
+}
+
+// endsWithBatch reports whether the characters so far end exactly where a batch ends.
+func (d *base64Decoder) endsWithBatch() bool {
+	const lengthAt, afterLength = 8, 12
+	for d.next+afterLength <= int64(len(d.data)) {
+		d.next += afterLength + int64(binary.BigEndian.Uint32(d.data[d.next+lengthAt:]))
+	}
+	return d.next > 0 && d.next == int64(len(d.data)+base64.RawStdEncoding.DecodedLen(len(d.pending)))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -13,7 +14,28 @@ import (
 // bytes aren't accepted, because plain hexdump swaps them.
 var listingStart = regexp.MustCompile(`^(?:0x)?[[:xdigit:]]{4,16}(?:: +[[:xdigit:]]{2}|(?: +[[:xdigit:]]{2}){8}(?: |$))`)
 
-func beginsListing(line string) bool { return listingStart.MatchString(line) }
+// nettyRow matches the position in a row of Netty's table.
+var nettyRow = regexp.MustCompile(`^\|[[:xdigit:]]{8}\|`)
+
+// listingIn returns the rows of the listing with which a text begins, or nil. Netty draws a frame around its rows, so
+// the log messages before and after them can be dropped.
+func listingIn(lines []line) (rows []line) {
+	if listingStart.MatchString(lines[0].text) {
+		return lines
+	}
+	const aboveNettysRows = 4 // the log message, and three lines of the frame
+	isRow := func(l line) bool { return nettyRow.MatchString(l.text) }
+	first := slices.IndexFunc(lines[:min(len(lines), aboveNettysRows+1)], isRow)
+	if first < 0 {
+		return nil
+	}
+	for _, l := range lines[first:] {
+		if cells, inTable := strings.CutPrefix(l.text, "|"); inTable {
+			rows = append(rows, line{number: l.number, text: strings.Replace(cells, "|", " ", 1)})
+		}
+	}
+	return rows
+}
 
 // decodeListing decodes a listing, and checks that each line begins where the previous one ends. A line with only an
 // asterisk stands for repetitions of the line before it, up to the next position.

@@ -1,10 +1,13 @@
-// Package paste decodes bytes that somebody has written as text, for example in a bug report. It reads plain hex,
-// base64, and listings. A listing has a position at the start of each line, like the output of xxd and hexdump -C:
+// Package paste decodes a log that somebody has written as text, for example in a bug report. It reads plain hex,
+// base64, lists of numbers, strings with escapes, and listings. A listing has a position at the start of each line, like
+// the output of xxd, hexdump -C and Netty:
 //
 //	00000000: 0000 0000 0000 01c2 0000 0049 0000 0000  ...........I....
 //	00000000  00 00 00 00 00 00 01 c2  00 00 00 49 00 00 00 00  |...........I....|
+//	|00000000| 00 00 00 00 00 00 01 c2 00 00 00 49 00 00 00 00 |...........I....|
 //
-// The package doesn't know what the bytes mean. Many words are valid base64, so the caller must check the result.
+// The package only knows that a batch begins with an offset, whose first bytes are zeros, and a length. Many words are
+// valid base64, so the caller must check the result.
 package paste
 
 import (
@@ -15,6 +18,7 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -27,6 +31,8 @@ const (
 	Hex     Notation = "hex"
 	Listing Notation = "a hex dump"
 	Base64  Notation = "base64"
+	List    Notation = "a list of numbers"
+	Escaped Notation = "a string with escapes"
 )
 
 // MaxSize limits both the text and the decoded bytes, because they are held in memory.
@@ -63,14 +69,23 @@ func Decode(saved []byte) (Bytes, error) {
 	if len(lines) == 0 {
 		return Bytes{}, errors.New("it has no bytes")
 	}
-	if beginsListing(lines[0].text) {
-		data, err := decodeListing(lines)
+	if rows := listingIn(lines); rows != nil {
+		data, err := decodeListing(rows)
 		return Bytes{data, Listing}, err
+	}
+	joined := unwrapped(lines)
+	if beginsString(joined[0].text) {
+		data, err := decodeString(joined)
+		return Bytes{data, Escaped}, err
+	}
+	if numbers := insideBrackets(joined); isList(numbers) {
+		data, err := decodeList(numbers)
+		return Bytes{data, List}, err
 	}
 	// Hex digits are valid base64 too. But it is most unlikely that base64 begins with 16 of them, unless they are all
 	// the letter A, which stands for zeros.
 	const enoughBytes = 8
-	data, err := decodeHex(lines)
+	data, err := decodeHex(insideBrackets(lines))
 	if len(data) >= enoughBytes && data[0] != 0xaa {
 		return Bytes{data, Hex}, err
 	}
@@ -82,6 +97,8 @@ func Decode(saved []byte) (Bytes, error) {
 type line struct {
 	number int
 	text   string
+	// untrimmed lacks only the indentation of the first line.
+	untrimmed string
 }
 
 func (l line) errorf(format string, args ...any) error {
@@ -97,16 +114,43 @@ func linesOf(saved []byte) (lines []line) {
 	all := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(decoded))
 	all = colourCode.ReplaceAllString(all, "")
 	number := 0
-	for content := range strings.Lines(all) {
+	margin := ""
+	for untrimmed := range strings.Lines(all) {
 		number++
-		content = strings.Map(plainSpace, content)
-		content = strings.TrimLeft(content, " >") // indentation, and the marks of a quoted mail
-		content = strings.TrimRight(content, " ")
-		if !isFraming(content) {
-			lines = append(lines, line{number, content})
+		untrimmed = strings.Map(plainSpace, strings.TrimSuffix(untrimmed, "\n"))
+		content := strings.TrimLeft(untrimmed, " >") // indentation, and the marks of a quoted mail
+		if len(lines) == 0 {
+			margin = strings.TrimSuffix(untrimmed, content)
+		}
+		if content = strings.TrimRight(content, " "); !isFraming(content) {
+			lines = append(lines, line{number, content, strings.TrimPrefix(untrimmed, margin)})
 		}
 	}
 	return lines
+}
+
+// unwrapped joins the lines if a terminal has wrapped one long line, perhaps inside a number or an escape. All lines but
+// the last then have the same width.
+func unwrapped(lines []line) []line {
+	const narrowest = 40
+	width := utf8.RuneCountInString(lines[0].untrimmed)
+	if len(lines) < 3 || width < narrowest {
+		return lines
+	}
+	var whole strings.Builder
+	for i, l := range lines {
+		isFull := utf8.RuneCountInString(l.untrimmed) == width
+		if l.number != lines[0].number+i || !isFull && i < len(lines)-1 {
+			return lines
+		}
+		whole.WriteString(l.untrimmed)
+	}
+	return []line{{number: lines[0].number, text: whole.String()}}
+}
+
+// splitAt returns the words between any of the separators.
+func splitAt(s, separators string) []string {
+	return strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(separators, r) })
 }
 
 // plainSpace replaces tabs and no-break spaces by a space, and drops invisible characters.
