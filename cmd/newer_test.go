@@ -119,6 +119,19 @@ func TestNewerFormatsAreNeitherDamagedNorRewritten(t *testing.T) {
 	}
 }
 
+func TestTheIndexCacheOfANewerClusterIsNotDamaged(t *testing.T) {
+	for level, want := range map[int16]int{33: exitDamage, 34: exitFailed} {
+		dir := exampleWith(t, "metadata.version", level)
+		wideEntry := []byte{0, 0, 0, 10, 0, 0, 0, 0, 0, 0, 0x13, 0x88}
+		saved(t, filepath.Join(dir, "remote-log-index-cache", "0_kQ4aofEEQCa2bRgcXdQe3w.index"), wideEntry)
+		for _, line := range []string{"sanity-check DIR", "status DIR"} {
+			if code, said := kafsckOn(t, dir, line); code != want {
+				t.Errorf("level %d, %s: exit %d\n%s", level, line, code, said)
+			}
+		}
+	}
+}
+
 func TestEveryCommandNamesANewerCluster(t *testing.T) {
 	dir := exampleWith(t, "share.version", 3)
 	for _, line := range []string{

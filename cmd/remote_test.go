@@ -204,32 +204,59 @@ func committedOffsets(t *testing.T, path string) []string {
 	return slices.Compact(slices.Sorted(strings.Lines(out.String())))
 }
 
-// A new leader continues with its own segment that has the first offset which isn't uploaded yet.
-func TestOverlappingUploadsAreNoDamage(t *testing.T) {
-	const firstNotUploaded = 730
+// uploadFrom copies a segment of a replica into a remote folder, as LocalTieredStorage does. It returns the objects in
+// the order in which they are written.
+func uploadFrom(t *testing.T, replica, folder string, base, end int64, id string) (objects []string) {
+	t.Helper()
+	stem := filepath.Join(folder, fmt.Sprintf("%020d-%s", base, strings.Repeat(id, 22)))
+	for _, kind := range []logdir.Kind{logdir.KindLog, logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot} {
+		number := base
+		if kind == logdir.KindProducerSnapshot {
+			number = end
+		}
+		if content, err := os.ReadFile(filepath.Join(replica, logdir.FileName(number, kind))); err == nil {
+			objects = append(objects, saved(t, stem+kind.String(), content))
+		}
+	}
+	return append(objects, saved(t, stem+".leader_epoch_checkpoint", []byte("0\n1\n0 0\n")))
+}
+
+// uploadsOfChangingLeaders returns a remote folder with the records of another. Each leader continues with its own
+// segment that has the first offset which isn't uploaded yet, and may be killed during an upload.
+func uploadsOfChangingLeaders(t *testing.T, random *rand.Rand, whole string) (folder string, finishedLogs []string) {
+	t.Helper()
+	const end = 1457
+	folder = filepath.Join(t.TempDir(), filepath.Base(whole))
+	var replicas [2]string
+	var rolls [2][]int64
+	for i := range replicas {
+		replicas[i], rolls[i] = replicaWithOtherRolls(t, random, whole)
+		rolls[i] = append(rolls[i], end)
+	}
+	for next := int64(0); next < end; {
+		leader := random.IntN(len(replicas))
+		after, _ := slices.BinarySearch(rolls[leader], next+1)
+		base, rolled := rolls[leader][after-1], rolls[leader][after]
+		if isKilled := random.IntN(4) == 0; isKilled {
+			objects := uploadFrom(t, replicas[leader], folder, base, rolled, []string{"A", "z"}[leader])
+			removeAll(t, objects[1+random.IntN(len(objects)-1):]...)
+			continue
+		}
+		finishedLogs = append(finishedLogs, uploadFrom(t, replicas[leader], folder, base, rolled, []string{"b", "c"}[leader])[0])
+		next = rolled
+	}
+	return folder, finishedLogs
+}
+
+func TestOverlappingAndRepeatedUploadsAreNoDamage(t *testing.T) {
 	whole := storedLedger(t)
 	committed := committedOffsets(t, whole)
-	for seed := range uint64(8) {
-		folder := filepath.Join(t.TempDir(), filepath.Base(whole))
-		for _, file := range matching(t, filepath.Join(whole, "*")) {
-			if name := filepath.Base(file); logdir.ParseName(name).BaseOffset < firstNotUploaded {
-				saved(t, filepath.Join(folder, name), contentOf(t, file))
-			}
+	for seed := range fixture.Seeds(t, 6) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		folder, finishedLogs := uploadsOfChangingLeaders(t, random, whole)
+		if code, said := withInput(t, nil, "sanity-check", "--notes", "--fail-on", "warning", folder); code != 0 || strings.Contains(said, "gap") {
+			t.Errorf("exit %d:\n%s", code, said)
 		}
-		replica, bases := replicaWithOtherRolls(t, rand.New(rand.NewPCG(seed, 0)), whole)
-		ends := append(bases[1:], 1457)
-		for i, base := range bases {
-			if ends[i] <= firstNotUploaded {
-				continue
-			}
-			numbers := map[logdir.Kind]int64{logdir.KindLog: base, logdir.KindOffsetIndex: base, logdir.KindTimeIndex: base, logdir.KindTxnIndex: base, logdir.KindProducerSnapshot: ends[i]}
-			for kind, number := range numbers {
-				if content, err := os.ReadFile(filepath.Join(replica, logdir.FileName(number, kind))); err == nil {
-					saved(t, filepath.Join(folder, fmt.Sprintf("%020d-%s%s", base, strings.Repeat("b", 22), kind)), content)
-				}
-			}
-		}
-		expectOutput(t, 0, "0 errors, 0 warnings", "sanity-check", folder)
 		expectOutput(t, 0, "", "dump", "--only-damaged", folder)
 		expectOutput(t, 0, "no index is damaged", "rebuild-index", "--only-damaged", folder)
 		out := filepath.Join(t.TempDir(), "out")
@@ -239,10 +266,57 @@ func TestOverlappingUploadsAreNoDamage(t *testing.T) {
 				t.Errorf("%s has %d committed records instead of %d", path, len(got), len(committed))
 			}
 		}
+		for range 10 {
+			offset := strings.TrimSpace(committed[random.IntN(len(committed))])
+			expectOutput(t, 0, "the record at offset "+offset, "lookup", "--offset", offset, folder)
+			expectOutput(t, 0, `"offset":`+offset, "salvage", "--records", offset, folder)
+		}
+		// A broker may serve any finished upload, even one whose records another has too.
+		for _, log := range finishedLogs {
+			intact := contentOf(t, log)
+			damaged := slices.Clone(intact)
+			damaged[len(damaged)-1] ^= 1
+			putFile(t, log, damaged)
+			expectOutput(t, 3, filepath.Base(log), "sanity-check", folder)
+			putFile(t, log, intact)
+		}
 		if t.Failed() {
-			t.Fatalf("seed %d, segments at %v", seed, bases)
+			t.Fatalf("seed %d", seed)
 		}
 	}
+}
+
+func TestEachMissingOrShortCompanionIsNamed(t *testing.T) {
+	for _, folder := range []string{downloadedBucket(t, "lz4"), storedLedger(t)} {
+		for _, object := range matching(t, filepath.Join(folder, "*")) {
+			extension := filepath.Ext(object)
+			if extension == ".log" || strings.HasSuffix(extension, "index") {
+				continue
+			}
+			named := `"code":"remote-incomplete".*` + regexp.QuoteMeta(filepath.Base(object)) + `(?s).*("errors":1,"warnings":0|"errors":0,"warnings":1)`
+			intact := contentOf(t, object)
+			removeAll(t, object)
+			expectOutput(t, 3, named, "sanity-check", "-f", "json", "--fail-on", "warning", folder)
+			if extension == ".indexes" {
+				putFile(t, object, intact[:len(intact)-1])
+				expectOutput(t, 3, named, "sanity-check", "-f", "json", folder)
+			}
+			putFile(t, object, intact)
+		}
+	}
+}
+
+func TestAShortCompressedObjectIsDamaged(t *testing.T) {
+	folder := downloadedBucket(t, "hole")
+	object := objectOf(t, folder, 240, ".log")
+	intact := contentOf(t, object)
+	for _, size := range []int{10, len(intact) / 2, len(intact) - 1} {
+		putFile(t, object, intact[:size])
+		for _, path := range []string{folder, object} {
+			expectOutput(t, 3, "the compressed object is cut short", "sanity-check", path)
+		}
+	}
+	expectOutput(t, 0, `"offset":240`, "salvage", "--records", "240", folder)
 }
 
 // No broker loads or recovers a remote segment.

@@ -121,6 +121,7 @@ const (
 	ReleaseMismatch      = finding.ReleaseMismatch
 	RemoteUnreachable    = finding.RemoteUnreachable
 	RemoteIndexCached    = finding.RemoteIndexCached
+	RemoteIncomplete     = finding.RemoteIncomplete
 	LogStartLeftBehind   = finding.LogStartLeftBehind
 	LogStartOutdated     = finding.LogStartOutdated
 	StrayRecords         = finding.StrayRecords

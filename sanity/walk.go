@@ -45,6 +45,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	if segment.Log.ParsedName.Suffix == logdir.NoSuffix {
 		s.rules.Partition = p.listing
 	}
+	p.checkRemoteObjects(segment)
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)
 	if f == nil {

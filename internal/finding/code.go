@@ -157,6 +157,7 @@ const (
 	ReleaseMismatch      Code = "release-mismatch"
 	RemoteUnreachable    Code = "remote-unreachable"
 	RemoteIndexCached    Code = "remote-index-cached"
+	RemoteIncomplete     Code = "remote-incomplete"
 	LogStartLeftBehind   Code = "log-start-left-behind"
 	LogStartOutdated     Code = "log-start-outdated"
 	StrayRecords         Code = "stray-records"

@@ -37,7 +37,7 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 	}
 	s.Partition = p
 	if name.Canonical {
-		s.Next = p.NextBaseOffset(name.BaseOffset)
+		s.Next = p.NextBaseOffsetOf(name)
 	}
 	return s
 }

@@ -24,8 +24,9 @@ type Manifest struct {
 	Path       string
 	LastOffset int64
 
-	encrypted bool
-	parts     map[Kind]bundlePart
+	encrypted  bool
+	parts      map[Kind]bundlePart
+	bundleSize int64 // that the file .indexes should have
 }
 
 // bundlePart is the place of an index in the file .indexes.
@@ -41,6 +42,7 @@ type manifestJSON struct {
 		Timestamp   *bundlePart `json:"timestamp"`
 		Transaction *bundlePart `json:"transaction"`
 		Snapshot    *bundlePart `json:"producerSnapshot"`
+		Epochs      *bundlePart `json:"leaderEpoch"`
 	} `json:"segmentIndexes"`
 	Segment struct {
 		EndOffset *int64 `json:"endOffset"`
@@ -69,7 +71,11 @@ func (fsys *FS) readManifest(path string) (Manifest, error) {
 	for kind, part := range map[Kind]*bundlePart{KindOffsetIndex: all.Offset, KindTimeIndex: all.Timestamp, KindTxnIndex: all.Transaction, KindProducerSnapshot: all.Snapshot} {
 		if part != nil && part.Position >= 0 && part.Size >= 0 && !m.encrypted {
 			m.parts[kind] = *part
+			m.bundleSize = max(m.bundleSize, part.Position+part.Size)
 		}
+	}
+	if epochs := all.Epochs; epochs != nil && !m.encrypted { // no reader needs this part as a file
+		m.bundleSize = max(m.bundleSize, epochs.Position+epochs.Size)
 	}
 	return m, nil
 }

@@ -90,6 +90,20 @@ func (fsys *FS) Replace(compressed, actual string) {
 	fsys.mounts.replacing.get(path, func() bool { return true })
 }
 
+// ListAsDir makes the listing of its parent show a mounted archive as a directory.
+func (fsys *FS) ListAsDir(archive string) {
+	archive = filepath.Clean(archive)
+	fsys.mounts.replacements.get(archive, func() string { return archive })
+}
+
+// renamedInfo describes a file under another name.
+type renamedInfo struct {
+	fs.FileInfo
+	name string
+}
+
+func (r renamedInfo) Name() string { return r.name }
+
 func unpackedPath(compressed, actual string) string {
 	return filepath.Join(filepath.Dir(compressed), filepath.Base(actual))
 }
@@ -160,7 +174,7 @@ func (fsys *FS) dirEntries(dir string) ([]fs.DirEntry, error) {
 			continue
 		}
 		if info, err := fsys.Stat(path); err == nil {
-			entries[i] = fs.FileInfoToDirEntry(info)
+			entries[i] = fs.FileInfoToDirEntry(renamedInfo{info, filepath.Base(path)})
 		}
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })

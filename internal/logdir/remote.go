@@ -1,13 +1,10 @@
 package logdir
 
 import (
-	"cmp"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
-
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // People download the objects of tiered storage to check them, or to save their records. This file lists a folder of
@@ -24,20 +21,26 @@ import (
 type RemoteFolder struct {
 	// Location is the end of the folder's path that belongs to the layout, such as orders-TOPICID/0.
 	Location string
+	// Faults has the missing and short objects of the segments, by base offset.
+	Faults map[int64][]ObjectFault
+	// Repeats are the finished uploads that aren't among the Segments, because others have their records.
+	Repeats []Segment
 	// overlapEnds has, for each segment that overlaps the next one, the offset after its last batch.
 	overlapEnds map[int64]int64
+	// repeatEnds has the same for the uploads that aren't among the Segments, by the name of the log.
+	repeatEnds map[Name]int64
 }
 
 const idPattern = `[A-Za-z0-9_-]{22}`
 
 var (
 	// remoteObject doesn't match the files in a broker's remote-log-index-cache, which have an underscore.
-	remoteObject       = regexp.MustCompile(`^((\d{20})-` + idPattern + `)(\.(?:log|index|timeindex|txnindex|snapshot|indexes|rsm-manifest))$`)
+	remoteObject       = regexp.MustCompile(`^((\d{20})-` + idPattern + `)(\.(?:log|index|timeindex|txnindex|snapshot|leader_epoch_checkpoint|indexes|rsm-manifest))$`)
 	localTieredFolder  = regexp.MustCompile(`^(.+)-(\d+)-` + idPattern + `$`)
 	topicFolderOfAiven = regexp.MustCompile(`^(.+)-` + idPattern + `$`)
 )
 
-// IsRemoteObject reports whether a name is that of a log, an index, a snapshot or a manifest in remote storage.
+// IsRemoteObject reports whether a name is that of any object of a remote segment.
 func IsRemoteObject(name string) bool {
 	return len(name) > offsetDigits && name[offsetDigits] == '-' && remoteObject.MatchString(name)
 }
@@ -75,43 +78,32 @@ func (p *Partition) nameRemoteFolder() {
 	}
 }
 
-// upload is the files of one remote segment.
-type upload struct {
-	Segment
-	stateAfter *Entry // the producer snapshot
-}
-
 // addRemoteFiles makes segments of the files of a remote folder.
 func (p *Partition) addRemoteFiles(files []Entry) {
-	p.Remote = &RemoteFolder{overlapEnds: map[int64]int64{}}
+	p.Remote = &RemoteFolder{Faults: map[int64][]ObjectFault{}, overlapEnds: map[int64]int64{}, repeatEnds: map[Name]int64{}}
 	p.nameRemoteFolder()
 	uploads := p.uploadsAmong(files)
-	// An upload that was repeated leaves a second segment with the same base offset. The longer one is used.
-	slices.SortStableFunc(uploads, func(a, b *upload) int {
-		return cmp.Or(cmp.Compare(a.BaseOffset, b.BaseOffset), cmp.Compare(b.logSize(), a.logSize()))
-	})
-	var used []*upload
+	findLacks(uploads)
 	for _, u := range uploads {
-		if len(used) > 0 && used[len(used)-1].BaseOffset == u.BaseOffset {
-			p.addOther(append(u.Indexes(), u.Log, u.stateAfter)...)
-		} else {
-			used = append(used, u)
-		}
+		u.readLastBatch(p.FS())
 	}
-	for i, u := range used {
+	needed, repeats := withoutRepeats(uploads)
+	for i, u := range needed {
 		var next *upload
-		if i+1 < len(used) {
-			next = used[i+1]
+		if i+1 < len(needed) {
+			next = needed[i+1]
 		}
 		p.addUpload(u, next)
 	}
-}
-
-func (u *upload) logSize() int64 {
-	if u.Log == nil {
-		return -1
+	for _, u := range repeats {
+		p.addOther(append(u.Indexes(), u.Log, u.stateAfter)...)
+		if u.lastBatch.found {
+			p.Remote.repeatEnds[u.Log.ParsedName] = u.uploaded().Last + 1
+		}
+		if u.isFinished() {
+			p.Remote.Repeats = append(p.Remote.Repeats, u.Segment)
+		}
 	}
-	return u.Log.Size
 }
 
 func (p *Partition) addOther(files ...*Entry) {
@@ -139,9 +131,10 @@ func (p *Partition) uploadsAmong(files []Entry) (uploads []*upload) {
 			continue
 		}
 		if byStem[stem] == nil {
-			byStem[stem] = &upload{Segment: Segment{BaseOffset: base}}
+			byStem[stem] = &upload{Segment: Segment{BaseOffset: base}, stem: filepath.Join(p.Path, stem), objects: map[string]*Entry{}}
 			uploads = append(uploads, byStem[stem])
 		}
+		byStem[stem].objects[extension] = e
 		if extension == manifestExtension {
 			p.addManifest(byStem[stem], e)
 		}
@@ -179,7 +172,8 @@ func (p *Partition) addUpload(u, next *upload) {
 		return
 	}
 	p.Segments = append(p.Segments, u.Segment)
-	end, known := p.endOfUpload(u, next)
+	p.Remote.Faults[u.BaseOffset] = u.faults()
+	end, known := u.end(next)
 	overlaps := known && next != nil && end > next.BaseOffset
 	if overlaps {
 		p.Remote.overlapEnds[u.BaseOffset] = end
@@ -195,60 +189,27 @@ func (p *Partition) addUpload(u, next *upload) {
 	}
 }
 
-// endOfUpload returns the offset after the last batch that was uploaded. Without a manifest, only the next segment can
-// confirm that, because a log may have been cut between two batches.
-func (p *Partition) endOfUpload(u, next *upload) (end int64, known bool) {
+// end returns the offset after the last batch that was uploaded. Without a manifest, only the next segment can confirm
+// that, because a log may have been cut between two batches. It must begin there, or with a batch that both logs have.
+func (u *upload) end(next *upload) (end int64, known bool) {
 	switch {
 	case u.Manifest != nil:
 		return u.Manifest.LastOffset + 1, true
-	case u.Log == nil || next == nil:
+	case !u.lastBatch.found || next == nil:
 		return 0, false
 	}
-	read := func() int64 { return confirmedEnd(&u.Segment, &next.Segment) }
-	if fsys := p.FS(); fsys != nil {
-		end = fsys.remoteEnds.get(u.Log.Path, read)
-	} else {
-		end = read()
-	}
-	return end, end >= 0
+	end = u.lastBatch.last + 1
+	return end, end == next.BaseOffset || end > next.BaseOffset && u.has(next.batchAt(next.BaseOffset))
 }
 
-// confirmedEnd returns the offset after the last batch of a log, if that is where the next segment begins, or if both
-// logs have the same batch at that offset. Otherwise it returns −1.
-func confirmedEnd(s, next *Segment) int64 {
-	log, size, err := s.Log.Open()
-	if err != nil {
-		return -1 // whoever reads the log reports the error
-	}
-	defer log.Close()
-	end, overlaps := int64(-1), false
-	for b, err := range recordbatch.Headers(log, size, s.Position(log, size, next.BaseOffset)) {
-		if err != nil {
-			break
+// NextBaseOffsetOf is NextBaseOffset for a log that may be a repeated upload, whose neighbours say nothing about it.
+func (p *Partition) NextBaseOffsetOf(log Name) int64 {
+	if p.Remote != nil {
+		if end, isRepeat := p.Remote.repeatEnds[log]; isRepeat {
+			return end
 		}
-		overlaps = overlaps || b.Offset == next.BaseOffset && beginsWith(next.Log, b)
-		end = b.LastOffset() + 1
 	}
-	if end != next.BaseOffset && !overlaps {
-		return -1
-	}
-	return end
-}
-
-// beginsWith reports whether the first batch of a log, which may be nil, has the same checksum as b.
-func beginsWith(log *Entry, b *recordbatch.Batch) bool {
-	if log == nil {
-		return false
-	}
-	f, size, err := log.Open()
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	for first, err := range recordbatch.Headers(f, size, 0) {
-		return err == nil && first.CRC == b.CRC
-	}
-	return false
+	return p.NextBaseOffset(log.BaseOffset)
 }
 
 // OverlapsPrevious reports whether the segment with a base offset is a remote one that repeats batches of the segment

@@ -110,7 +110,11 @@ func (a *audit) partition(listed *logdir.Partition) {
 		e := &p.OtherFiles[i]
 		isSecondLog := e.ParsedName.Kind == logdir.KindLog && e.ParsedName.HasOffset
 		if isSecondLog && !a.scope.Selects && a.inventory.state(e) == unopened {
-			a.addWithCause(e.Path, OnlyIfNamed, "a broker doesn't load it")
+			cause := "a broker doesn't load it"
+			if p.Remote != nil {
+				cause = "another upload replaces it"
+			}
+			a.addWithCause(e.Path, OnlyIfNamed, cause)
 		}
 	}
 	if lacksSegments(p) {

@@ -35,6 +35,15 @@ func (f foundFile) content() sniff.Content {
 	return packed.Peek(f.fs, path)
 }
 
+// isArchive reports whether the file is a tar or zip archive, by its name or by its content.
+func (f foundFile) isArchive() bool {
+	if packed.NamedArchive(f.name) {
+		return true
+	}
+	content := f.content()
+	return content == sniff.Tar || content == sniff.Zip
+}
+
 func (f foundFile) besideLog() bool {
 	stem := packed.Stem(f.name)
 	logName := strings.TrimSuffix(stem, filepath.Ext(stem)) + logdir.KindLog.String()

@@ -44,6 +44,7 @@ func (s *Store) takeInventory() {
 	for _, root := range s.searched {
 		search.adoptBelow(root) // the stray files below this PATH that don't become targets go to inventory.strays
 	}
+	search.adoptRepeatedUploads()
 	s.inventory.macOSFiles = search.macOSFiles
 	// SkipForeign leaves out the given paths that aren't Kafka's.
 	if s.options.SkipForeign {

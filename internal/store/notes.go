@@ -14,7 +14,7 @@ import (
 // run that checked nothing for a clean result.
 func (s *Store) Notes() (notes []string) {
 	notes = slices.Concat(s.newerKafkaNotes(), s.graylogNotes())
-	for _, a := range slices.Concat(s.archives, s.unpacker.mounted) {
+	for _, a := range s.unpacker.archives {
 		notes = append(notes, a.notes()...)
 	}
 	for _, root := range s.searched {

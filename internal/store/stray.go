@@ -74,9 +74,6 @@ func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	return Whole, ""
 }
 
-// deepestArchive is how many archives may be nested below a PATH. A deeper one is reported as NotRead.
-const deepestArchive = 4
-
 // straySearch looks for strays below the PATHs.
 type straySearch struct {
 	*Store
@@ -91,11 +88,12 @@ type straySearch struct {
 	seen       map[string]bool
 	macOSFiles map[string]int // how many files that macOS has added are below each PATH
 	root       string         // the PATH that is being searched
-	depth      int            // how many nested archives the search is in
+	named      []Archive      // those that the user has named
 }
 
 func (s *Store) newStraySearch() *straySearch {
 	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, unchosen: map[string]bool{}, seen: map[string]bool{}, macOSFiles: map[string]int{}}
+	search.named = s.Archives()
 	for _, t := range s.targets {
 		search.cover(t)
 	}
@@ -142,8 +140,8 @@ func (s *straySearch) isRead(path string) bool {
 	return s.realPaths[realPath(path)]
 }
 
-func (s *Store) isNamedArchive(path string) bool {
-	return slices.ContainsFunc(s.archives, func(a Archive) bool { return a.Path == path || logdir.Same(a.Path, path) })
+func (s *straySearch) isNamedArchive(path string) bool {
+	return slices.ContainsFunc(s.named, func(a Archive) bool { return a.Path == path || logdir.Same(a.Path, path) })
 }
 
 func realPath(path string) string {
@@ -252,7 +250,7 @@ func (s *straySearch) adoptIn(dir string, names []string) {
 		file.reading, file.cause = s.options.Scope.strayReading(facts)
 		isArchive := false
 		if file.reading == Whole && facts.packed {
-			isArchive = s.mount(file)
+			isArchive = s.mountStray(file)
 		}
 		switch {
 		case file.reading != Whole:
@@ -280,6 +278,11 @@ func (s *straySearch) factsOf(file *stray) strayFacts {
 	if t := s.covered[dir]; t != nil {
 		facts.inPartition = s.isPartition(dir)
 		facts.inLogDir = s.IsLogDirOfBroker(t.EnclosingLogDir())
+	}
+	// An archive in an archive was handed over with the rest, and may have the chosen partitions.
+	isInnerArchive := packed.NamedArchive(file.path) && s.fs.InArchive(file.path) && !facts.inLogDir
+	if isInnerArchive && !s.options.Scope.AsBroker {
+		facts.topicsChosen = false
 	}
 	if s.options.Scope.AsBroker && facts.inPartition && !facts.index {
 		facts.duplicate = s.narrowToGap(file, dir)
@@ -313,23 +316,15 @@ func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool
 	return p.NextBaseOffset(base-1) == base // the first base offset above base-1
 }
 
-// mount unpacks a stray into a temporary directory. From then on s.fs, through which all files are read, shows that
-// content under the stray's own path; the user's files don't change. mount reports whether the stray is an archive,
-// and not a single compressed file. If it can't be unpacked, the stray stays unread.
-func (s *straySearch) mount(file *stray) (isArchive bool) {
-	if s.depth == deepestArchive {
-		file.reading = NotRead
-		file.cause = "it is within too many other archives, so unpack these first"
-		return false
-	}
-	unpacked, err := s.unpackFound(file.path)
+// mountStray makes the content of a stray readable, and reports whether it is an archive, and not a single compressed
+// file. If it can't be unpacked, the stray stays unread.
+func (s *straySearch) mountStray(file *stray) (isArchive bool) {
+	unpacked, err := s.mount(file.path, foundByListing)
 	if err != nil {
 		file.reading = NotRead
 		file.cause = causeOf(file.path, err)
 		return false
 	}
-	s.mountUnpacked(file.path, unpacked)
-	s.unpacker.mounted = append(s.unpacker.mounted, Archive{file.path, unpacked})
 	return unpacked.Archive
 }
 
@@ -364,13 +359,33 @@ func (s *straySearch) adoptArchive(path string) {
 		return
 	}
 	for _, inside := range found {
-		if _, err := s.fs.Open(inside); !errors.Is(err, logdir.ErrNotKafka) {
+		t, err := s.fs.Open(inside)
+		if err == nil && t.Partition != nil && !s.Filter().Match(t.Partition.ParsedName) {
+			s.unchosen[filepath.Clean(inside)] = true
+		} else if !errors.Is(err, logdir.ErrNotKafka) {
 			s.adopt(inside)
 		}
 	}
-	s.depth++
 	s.search(path)
-	s.depth--
+}
+
+// adoptRepeatedUploads makes targets of the files of finished uploads that a remote folder doesn't list as segments. A
+// broker may serve their offsets from them, so a check of all files includes them.
+func (s *straySearch) adoptRepeatedUploads() {
+	if s.options.Scope.Indexes != IndexesChecked || s.Filter().ChoosesSegments() {
+		return
+	}
+	for _, t := range s.targets {
+		if t.Partition == nil || t.Partition.Remote == nil {
+			continue
+		}
+		for _, upload := range t.Partition.Remote.Repeats {
+			s.adopt(upload.Log.Path)
+			for _, index := range upload.Indexes() {
+				s.adopt(index.Path)
+			}
+		}
+	}
 }
 
 // adopt makes a target of a directory or a file.

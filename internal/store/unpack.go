@@ -1,7 +1,9 @@
 package store
 
 import (
+	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,40 +13,153 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file unpacks the compressed files and archives that kafsck finds below the user's paths.
-// They go into temporary directories. Directory listings may then show NAME.log
-// instead of NAME.log.gz, but the user's directory never changes.
+// This file unpacks archives and compressed files, whether the user has named them or kafsck finds them below a path.
+// They go into temporary directories. Directory listings may then show NAME.log instead of NAME.log.gz, but the user's
+// directory never changes.
 
 // unnamedQuota is how many bytes a run unpacks from files that it has found below a path, and that the user
 // didn't name. It is ample for test fixtures, and keeps the compressed backup of a broker from filling $TMPDIR.
 var unnamedQuota int64 = 1 << 30
 
-// unpacker unpacks the files that the search finds below the PATHs.
+// deepestArchive is how many archives may be nested below a PATH.
+const deepestArchive = 4
+
+var errTooDeep = errors.New("it is within too many other archives, so unpack these first")
+
+// Archive is an archive or a compressed file that was unpacked for the run.
+type Archive struct {
+	Path     string // under which its content is read and shown
+	Unpacked *packed.Unpacked
+
+	arrival arrival
+}
+
+// unpacker has all that a run has unpacked.
 type unpacker struct {
-	unpacked             []*packed.Unpacked
-	mounted              []Archive // those that are read under their own paths
-	bytes                int64
-	failed               map[string]error
+	archives             []Archive
+	byPath               map[string]Archive // by the clean path
+	failed               map[string]error   // of the files that the user didn't name
+	unnamedBytes         int64
 	listedAsDecompressed []string
 }
 
-// unpackFound unpacks a file within what is left of the quota.
-func (s *Store) unpackFound(path string) (*packed.Unpacked, error) {
+// unpack unpacks a file, unless that was already done. The limits for files that the user didn't name apply to all of
+// them together.
+func (s *Store) unpack(path string, how arrival) (*packed.Unpacked, error) {
 	u := &s.unpacker
-	if err := u.failed[path]; err != nil {
-		return nil, err
+	if u.byPath == nil {
+		u.byPath = map[string]Archive{}
+		u.failed = map[string]error{}
 	}
-	unpacked, err := packed.OpenWithin(s.ctx, s.fs, path, unnamedQuota-u.bytes)
+	shown := shownPath(path)
+	key := filepath.Clean(shown)
+	quota := unnamedQuota - u.unnamedBytes
+	switch {
+	case u.byPath[key].Unpacked != nil:
+		return u.byPath[key].Unpacked, nil
+	case how == namedByUser:
+		quota = math.MaxInt64
+	case u.failed[key] != nil:
+		return nil, u.failed[key]
+	case u.unnamedAround(key) == deepestArchive:
+		return nil, errTooDeep
+	}
+	unpacked, err := packed.Open(s.ctx, s.fs, path, s.options.Stdin, quota)
 	if err != nil {
-		if u.failed == nil {
-			u.failed = map[string]error{}
-		}
-		u.failed[path] = err
+		u.failed[key] = err
 		return nil, err
 	}
-	u.unpacked = append(u.unpacked, unpacked)
-	u.bytes += unpacked.Bytes
+	u.byPath[key] = Archive{shown, unpacked, how}
+	u.archives = append(u.archives, u.byPath[key])
+	if how != namedByUser {
+		u.unnamedBytes += unpacked.Bytes
+	}
 	return unpacked, nil
+}
+
+func shownPath(path string) string {
+	if path == packed.Stdin {
+		return stdinName
+	}
+	return path
+}
+
+// unnamedAround counts the archives around a path that the user didn't name.
+func (u *unpacker) unnamedAround(path string) (count int) {
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if a, found := u.byPath[path]; found && a.arrival != namedByUser {
+			count++
+		}
+	}
+	return count
+}
+
+// mount unpacks a file, and makes its content readable under the file's own path. It reports the Missing members,
+// which are named like a partition or a broker's file, but are devices, or links that lead to nothing in the archive.
+func (s *Store) mount(path string, how arrival) (*packed.Unpacked, error) {
+	unpacked, err := s.unpack(path, how)
+	path = shownPath(path)
+	if err != nil || s.fs.UnpackedPath(path) == unpacked.Path {
+		return unpacked, err
+	}
+	const mostNamed = 20 // the others only appear as unreadable in the listings of their directories
+	s.fs.Mount(path, unpacked.Path)
+	s.fs.MarkNotUnpacked(path, unpacked.Missing)
+	for _, name := range unpacked.Missing[:min(len(unpacked.Missing), mostNamed)] {
+		link := filepath.Join(path, name)
+		err := fmt.Errorf("%s: %w", link, logdir.ErrNotUnpacked)
+		s.pathErrors = append(s.pathErrors, &PathError{link, err})
+	}
+	return unpacked, nil
+}
+
+// Unpack makes a path readable through FS if it is an archive or a compressed file, or leads through any number of
+// archives. It returns the path for that, which only differs for standard input. Call it from one goroutine.
+func (s *Store) Unpack(path string) (string, error) {
+	err := s.unpackAbove(path)
+	if err == nil && packed.Is(s.fs, path) {
+		_, err = s.mount(path, namedByUser)
+	}
+	return shownPath(path), err
+}
+
+// unpackAbove unpacks what a path that doesn't exist may lead into, such as backup.tar in backup.tar/orders-0.
+func (s *Store) unpackAbove(path string) error {
+	dir := filepath.Dir(path)
+	if _, err := s.fs.Stat(path); err == nil || path == packed.Stdin || dir == packed.Stdin || dir == path {
+		return nil
+	}
+	_, err := s.Unpack(dir)
+	if name := logdir.ParseName(filepath.Base(path)); err == nil && name.Canonical {
+		s.listAsDecompressed(dir) // the output shows NAME.log.gz as NAME.log
+	}
+	return err
+}
+
+// listInnerArchives makes the archives in an archive look like directories, for example the tarballs in a zipped
+// attachment. If there is a log dir or a partition beside them, they may be its backups, and stay strays. So does an
+// archive that can't be unpacked.
+func (s *Store) listInnerArchives(root string) {
+	if !s.fs.InArchive(root) {
+		return
+	}
+	if _, err := s.fs.Open(root); !errors.Is(err, logdir.ErrNotKafka) {
+		return
+	}
+	var inner []string
+	s.fs.Walk(root, func(string) bool { return false }, func(dir string, names []string) {
+		for _, name := range names {
+			if (foundFile{fs: s.fs, dir: dir, name: name}).isArchive() {
+				inner = append(inner, filepath.Join(dir, name))
+			}
+		}
+	})
+	for _, path := range inner {
+		if unpacked, err := s.mount(path, foundByListing); err == nil && unpacked.Archive {
+			s.fs.ListAsDir(path)
+			s.listInnerArchives(path)
+		}
+	}
 }
 
 // listAsDecompressed makes the listings show the compressed files below root as decompressed, so that a test fixture
@@ -103,7 +218,7 @@ func (s *Store) isInLogDir(partition string) bool {
 // replaceCompressed makes listings show the decompressed file instead of the one at path. It
 // ignores an error, because the later search for files that no partition includes reports it.
 func (s *Store) replaceCompressed(path string) {
-	unpacked, err := s.unpackFound(path)
+	unpacked, err := s.unpack(path, foundByListing)
 	if err == nil && !unpacked.Archive {
 		s.fs.Replace(path, unpacked.Path)
 		s.unpacker.listedAsDecompressed = append(s.unpacker.listedAsDecompressed, path)
@@ -133,18 +248,26 @@ func (s *Store) openTarget(path string) (*logdir.Target, error) {
 }
 
 // replaceObjects reports whether it has decompressed any of the logs, which may be nil. If that fails, for example
-// because an object is incomplete, its readers report it as compressed, and so as not checked.
+// because an object is too large, its readers report it as compressed, and so as not checked.
 func (s *Store) replaceObjects(logs ...*logdir.Entry) (replaced bool) {
 	for _, log := range logs {
 		if log == nil || !s.fs.IsCompressedObject(log.Path) {
 			continue
 		}
-		if unpacked, err := s.unpackFound(log.Path); err == nil && !unpacked.Archive {
+		if unpacked, err := s.unpack(log.Path, foundByListing); err == nil {
 			s.fs.Replace(log.Path, unpacked.Path)
 			replaced = true
 		}
 	}
 	return replaced
+}
+
+// ObjectDamage returns why a compressed object of remote storage could only be decompressed in part, or nil.
+func (s *Store) ObjectDamage(log *logdir.Entry) error {
+	if unpacked := s.unpacker.byPath[filepath.Clean(log.Path)].Unpacked; unpacked != nil {
+		return unpacked.Damage
+	}
+	return nil
 }
 
 // causeOf turns an error from unpacking a file into a clause without the path, for use in a longer message. A

@@ -25,7 +25,7 @@ func MayBeNewer(fsys *logdir.FS, f *finding.Finding) bool {
 	}
 	// Any other finding about an index counts. Index files have no version field, so a newer layout with wider
 	// entries would look like garbage.
-	return f.Code.Area() == finding.AreaIndex
+	return f.Code.Area() == finding.AreaIndex || f.Code == finding.RemoteIndexCached
 }
 
 // hasOtherVersion reports whether a checkpoint, meta.properties or quorum-state file fails to parse because it

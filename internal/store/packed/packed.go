@@ -14,7 +14,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -74,6 +73,8 @@ type Unpacked struct {
 	AppleFiles int
 	// Notation is set if the input was a batch that was pasted as text.
 	Notation paste.Notation
+	// Damage is set if the input was a compressed object of remote storage, and Path has only its beginning.
+	Damage error
 
 	scratch *place.Scratch
 }
@@ -81,25 +82,16 @@ type Unpacked struct {
 // Close removes the unpacked files.
 func (u *Unpacked) Close() error { return u.scratch.Close() }
 
-// Open unpacks a file for which Is returns true. stdin is read for the path "-".
-func Open(ctx context.Context, fsys *logdir.FS, name string, stdin io.Reader) (*Unpacked, error) {
-	return openMetered(meter{ctx: ctx, quota: math.MaxInt64}, fsys, name, stdin)
-}
-
-// ErrQuota means that a file has more content than the caller of OpenWithin allows.
+// ErrQuota means that a file has more content than the caller of Open allows.
 var ErrQuota error = refusal("is too large to be unpacked unless you name it")
 
-// OpenWithin is Open for a file that may unpack to at most quota bytes.
-func OpenWithin(ctx context.Context, fsys *logdir.FS, name string, quota int64) (*Unpacked, error) {
-	return openMetered(meter{ctx: ctx, quota: quota}, fsys, name, nil)
-}
-
-func openMetered(m meter, fsys *logdir.FS, name string, stdin io.Reader) (*Unpacked, error) {
+// Open unpacks a file for which Is returns true, to at most quota bytes. stdin is read for the path "-".
+func Open(ctx context.Context, fsys *logdir.FS, name string, stdin io.Reader, quota int64) (*Unpacked, error) {
 	scratch, err := place.NewScratch()
 	if err != nil {
 		return nil, err
 	}
-	u := &unpacker{Unpacked: &Unpacked{scratch: scratch}, meter: m, buffer: make([]byte, 64<<10)}
+	u := &unpacker{Unpacked: &Unpacked{scratch: scratch}, meter: meter{ctx: ctx, quota: quota}, buffer: make([]byte, 64<<10)}
 	err = u.open(fsys, name, stdin)
 	if err == nil {
 		u.Bytes = u.data
@@ -108,7 +100,7 @@ func openMetered(m meter, fsys *logdir.FS, name string, stdin io.Reader) (*Unpac
 	if name == Stdin {
 		name = "standard input"
 	}
-	return nil, errors.Join(cmp.Or(m.ctx.Err(), fmt.Errorf("%s: %w", name, asArchiveDamage(err))), u.Close())
+	return nil, errors.Join(cmp.Or(ctx.Err(), fmt.Errorf("%s: %w", name, asArchiveDamage(err))), u.Close())
 }
 
 // refusal is why input that may be intact isn't unpacked.
@@ -122,9 +114,15 @@ func IsRefusal(err error) bool {
 	return refused
 }
 
+// isDamage reports whether an error comes from a decoder, and not from the system or a limit.
+func isDamage(err error) bool {
+	_, system := errors.AsType[*fs.PathError](err)
+	return !system && !IsRefusal(err)
+}
+
 // asArchiveDamage wraps a decoder's error in a message that says that the archive is at fault.
 func asArchiveDamage(err error) error {
-	if _, system := errors.AsType[*fs.PathError](err); system || IsRefusal(err) {
+	if !isDamage(err) {
 		return err
 	}
 	state := "damaged"
@@ -181,14 +179,29 @@ func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
 	return u.unpack(u.file)
 }
 
+// openObject decompresses a remote log. It is the broker's data, and not a copy that somebody has packed, so damage is a
+// result, and the bytes before it are kept.
 func (u *unpacker) openObject(path string, info fs.FileInfo) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	u.name, u.modTime, u.input = info.Name(), info.ModTime(), info.Size()
-	return u.unpack(f)
+	content, err := Decompressed(bufio.NewReader(f))
+	if err != nil {
+		return err
+	}
+	u.input = info.Size()
+	u.Path = u.scratch.Path(info.Name())
+	upToDamage := readerFunc(func(p []byte) (int, error) {
+		n, err := content.Read(p)
+		if err != nil && !errors.Is(err, io.EOF) && isDamage(err) {
+			u.Damage = err
+			return n, io.EOF
+		}
+		return n, err
+	})
+	return u.write(info.Name(), upToDamage, info.ModTime())
 }
 
 func (u *unpacker) unpack(in io.Reader) error {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -78,7 +79,7 @@ func open(t *testing.T, ctx context.Context, data []byte) (map[string]string, in
 	tmp := t.TempDir()
 	t.Setenv("TMPDIR", tmp)
 	files := map[string]string{}
-	u, err := Open(ctx, nil, Stdin, bytes.NewReader(data))
+	u, err := Open(ctx, nil, Stdin, bytes.NewReader(data), math.MaxInt64)
 	if err == nil {
 		err = filepath.WalkDir(u.Path, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() {
@@ -124,7 +125,7 @@ func TestOpen(t *testing.T) {
 
 func TestTimesAreKept(t *testing.T) {
 	for _, data := range [][]byte{archive(t, file("a", "1")), zipped(t, "a", "1")} {
-		u, err := Open(t.Context(), nil, Stdin, bytes.NewReader(data))
+		u, err := Open(t.Context(), nil, Stdin, bytes.NewReader(data), math.MaxInt64)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -63,7 +64,7 @@ func TestHabitsOfPackers(t *testing.T) {
 // A partition that is only a link in the archive must not vanish in silence.
 func TestLinksToNothing(t *testing.T) {
 	data := archive(t, link(tar.TypeSymlink, "data/orders-0", "../../disk2/orders-0"), link(tar.TypeSymlink, "latest", "/disk2"))
-	u, err := Open(t.Context(), nil, Stdin, iotest.OneByteReader(bytes.NewReader(data)))
+	u, err := Open(t.Context(), nil, Stdin, iotest.OneByteReader(bytes.NewReader(data)), math.MaxInt64)
 	if err != nil {
 		t.Fatal(err)
 	}
