@@ -2,7 +2,6 @@ package paste
 
 import (
 	"encoding/base64"
-	"encoding/binary"
 	"strings"
 )
 
@@ -15,15 +14,16 @@ func decodeBase64(lines []line) ([]byte, error) {
 	)
 	var d base64Decoder
 	for _, l := range lines {
-		for _, word := range splitAt(l.text, " \"'`,;") {
-			if d.endsWithBatch() && mayBeProse(word) {
+		content := strings.TrimPrefix(l.text, "b'") // as Python prints the result of b64encode
+		for _, word := range splitAt(content, " \"'`,;") {
+			if mayBeProse(word) && d.endsWithBatch() {
 				d.flush()
 				return d.data, l.errorf("has %.20q after the end of a batch", word)
 			}
 			for _, c := range fromURLAlphabet.Replace(word) {
 				switch {
 				case strings.ContainsRune(alphabet, c):
-					d.add(byte(c))
+					d.pending = append(d.pending, byte(c))
 				case c != '=':
 					d.flush()
 					return d.data, l.errorf("has %q, which isn't base64", c)
@@ -50,20 +50,14 @@ func mayBeProse(word string) bool {
 	return len(word) <= longestWord && !beginsBatch && !isPadding
 }
 
-// base64Decoder decodes characters one by one, and follows the lengths of the batches in the result.
+// base64Decoder collects characters, and follows the lengths of the batches in the result.
 type base64Decoder struct {
 	data    []byte
-	pending []byte // fewer than four characters
-	next    int64  // the position of the first batch whose length hasn't been read
+	pending []byte // characters that aren't decoded yet
+	ends    batchEnds
 }
 
-func (d *base64Decoder) add(c byte) {
-	if d.pending = append(d.pending, c); len(d.pending) == 4 {
-		d.flush()
-	}
-}
-
-// flush decodes the pending characters. It fails if there is a single one, which is less than a byte.
+// flush decodes the pending characters. It fails if a single one is left over, which is less than a byte.
 func (d *base64Decoder) flush() (ok bool) {
 	var err error
 	d.data, err = base64.RawStdEncoding.AppendDecode(d.data, d.pending)
@@ -73,9 +67,8 @@ func (d *base64Decoder) flush() (ok bool) {
 
 // endsWithBatch reports whether the characters so far end exactly where a batch ends.
 func (d *base64Decoder) endsWithBatch() bool {
-	const lengthAt, afterLength = 8, 12
-	for d.next+afterLength <= int64(len(d.data)) {
-		d.next += afterLength + int64(binary.BigEndian.Uint32(d.data[d.next+lengthAt:]))
-	}
-	return d.next > 0 && d.next == int64(len(d.data)+base64.RawStdEncoding.DecodedLen(len(d.pending)))
+	whole := len(d.pending) &^ 3                                              // the next characters may complete the last group of four
+	d.data, _ = base64.RawStdEncoding.AppendDecode(d.data, d.pending[:whole]) // all characters were checked
+	d.pending = append(d.pending[:0], d.pending[whole:]...)
+	return d.ends.isAtEnd(d.data, base64.RawStdEncoding.DecodedLen(len(d.pending)))
 }

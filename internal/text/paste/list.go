@@ -28,7 +28,7 @@ func insideBrackets(all []line) []line {
 		code, _, _ = strings.Cut(code, "/*")
 		lines[i].text = code
 	}
-	start := listStart.FindStringIndex(lines[0].text)
+	start := listStart.FindStringIndex(lines[0].beginning())
 	if start == nil {
 		return lines
 	}
@@ -56,7 +56,7 @@ const listSeparators = " ,;[]`"
 // plain hex writes them as 00.
 func isList(lines []line) bool {
 	for _, l := range lines {
-		if words := splitAt(l.text, listSeparators); len(words) > 0 {
+		if words := splitAt(l.beginning(), listSeparators); len(words) > 0 {
 			return words[0] == "0"
 		}
 	}

@@ -12,6 +12,7 @@ package paste
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -73,14 +74,20 @@ func Decode(saved []byte) (Bytes, error) {
 		data, err := decodeListing(rows)
 		return Bytes{data, Listing}, err
 	}
-	joined := unwrapped(lines)
-	if beginsString(joined[0].text) {
-		data, err := decodeString(joined)
-		return Bytes{data, Escaped}, err
+	printed := lines
+	if joined, sameWidth := unwrapped(lines); joined != nil {
+		// The lines could as well be broken between words. Usually, the lengths of the batches show which it was.
+		for _, reading := range [][]line{joined, lines} {
+			if decoded, err := decodePrinted(reading); err == nil && new(batchEnds).isAtEnd(decoded.Data, 0) {
+				return decoded, nil
+			}
+		}
+		if sameWidth {
+			printed = joined
+		}
 	}
-	if numbers := insideBrackets(joined); isList(numbers) {
-		data, err := decodeList(numbers)
-		return Bytes{data, List}, err
+	if decoded, err := decodePrinted(printed); decoded.Notation != "" {
+		return decoded, err
 	}
 	// Hex digits are valid base64 too. But it is most unlikely that base64 begins with 16 of them, unless they are all
 	// the letter A, which stands for zeros.
@@ -93,6 +100,33 @@ func Decode(saved []byte) (Bytes, error) {
 	return Bytes{data, Base64}, err
 }
 
+// decodePrinted decodes a string or a list. For any other text, the result has no notation.
+func decodePrinted(lines []line) (Bytes, error) {
+	if beginsString(lines[0].beginning()) {
+		data, err := decodeString(lines)
+		return Bytes{data, Escaped}, err
+	}
+	if numbers := insideBrackets(lines); isList(numbers) {
+		data, err := decodeList(numbers)
+		return Bytes{data, List}, err
+	}
+	return Bytes{}, nil
+}
+
+// batchEnds follows the lengths of the batches in data that grows.
+type batchEnds struct {
+	next int64 // the position of the first batch whose length hasn't been read
+}
+
+// isAtEnd reports whether a batch ends exactly after data and some further bytes.
+func (e *batchEnds) isAtEnd(data []byte, further int) bool {
+	const lengthAt, afterLength = 8, 12
+	for e.next+afterLength <= int64(len(data)) {
+		e.next += afterLength + int64(binary.BigEndian.Uint32(data[e.next+lengthAt:]))
+	}
+	return e.next > 0 && e.next == int64(len(data)+further)
+}
+
 // line is a line of the text that has bytes.
 type line struct {
 	number int
@@ -100,6 +134,9 @@ type line struct {
 	// untrimmed lacks only the indentation of the first line.
 	untrimmed string
 }
+
+// beginning returns as much of the line as a label and the first bytes take. A line may have millions of characters.
+func (l line) beginning() string { return l.text[:min(len(l.text), 1024)] }
 
 func (l line) errorf(format string, args ...any) error {
 	return &LineError{Line: l.number, Err: fmt.Errorf(format, args...)}
@@ -129,23 +166,34 @@ func linesOf(saved []byte) (lines []line) {
 	return lines
 }
 
-// unwrapped joins the lines if a terminal has wrapped one long line, perhaps inside a number or an escape. All lines but
-// the last then have the same width.
-func unwrapped(lines []line) []line {
+// unwrapped returns the one long line that a terminal may have wrapped, perhaps inside a number or an escape, or nil.
+// All lines but the last are then equally wide, except where a space at the end was trimmed. sameWidth reports whether
+// several lines are full, and none is trimmed.
+func unwrapped(lines []line) (joined []line, sameWidth bool) {
 	const narrowest = 40
-	width := utf8.RuneCountInString(lines[0].untrimmed)
-	if len(lines) < 3 || width < narrowest {
-		return lines
+	width := 0
+	for _, l := range lines {
+		width = max(width, utf8.RuneCountInString(l.untrimmed))
 	}
+	if width < narrowest || len(lines) == 1 {
+		return nil, false
+	}
+	sameWidth = len(lines) > 2
 	var whole strings.Builder
 	for i, l := range lines {
-		isFull := utf8.RuneCountInString(l.untrimmed) == width
-		if l.number != lines[0].number+i || !isFull && i < len(lines)-1 {
-			return lines
-		}
 		whole.WriteString(l.untrimmed)
+		switch lacking := width - utf8.RuneCountInString(l.untrimmed); {
+		case l.number != lines[0].number+i:
+			return nil, false
+		case lacking == 0, i == len(lines)-1:
+		case lacking == 1:
+			whole.WriteByte(' ')
+			sameWidth = false
+		default:
+			return nil, false
+		}
 	}
-	return []line{{number: lines[0].number, text: whole.String()}}
+	return []line{{number: lines[0].number, text: whole.String()}}, sameWidth
 }
 
 // splitAt returns the words between any of the separators.

@@ -191,6 +191,21 @@ func TestAnyBytesSurviveAnyNotation(t *testing.T) {
 	}
 }
 
+// Without the spaces at their ends, wrapped lines look like lines that were broken between words.
+func TestTheLengthOfABatchShowsHowItWasWrapped(t *testing.T) {
+	betweenWords := regexp.MustCompile("(.{1,60})(?: |$)")
+	for seed := range uint64(100) {
+		batch := batchtest.NewBatch(0, 1, batchtest.Record{Value: batchtest.Noise(seed, int(seed))}).Encode()
+		for _, list := range []func([]byte) string{java, golang} {
+			for _, text := range []string{strings.ReplaceAll(wrappedAt(60, list)(batch), " \n", "\n"), betweenWords.ReplaceAllString(list(batch), "$1\n")} {
+				if got, err := paste.Decode([]byte(text)); err != nil || !bytes.Equal(got.Data, batch) {
+					t.Errorf("%v:\n%s", err, text)
+				}
+			}
+		}
+	}
+}
+
 func TestWordsAfterBase64AreNoBytes(t *testing.T) {
 	for size := range 60 {
 		var log []byte
@@ -241,6 +256,17 @@ func TestFaultsNameTheirLine(t *testing.T) {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
+}
+
+func FuzzDecode(f *testing.F) {
+	for _, encode := range []func([]byte) string{java, python, nettyTable, hex.Dump, base64.StdEncoding.EncodeToString, wrappedAt(40, golang)} {
+		f.Add(encode(batchtest.NewBatch(0, 1, batchtest.KV("k", "v")).Encode()))
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if got, _ := paste.Decode([]byte(text)); len(got.Data) > paste.MaxSize {
+			t.Errorf("%d bytes", len(got.Data))
+		}
+	})
 }
 
 func TestRepeatedLinesAreLimited(t *testing.T) {
