@@ -112,6 +112,25 @@ func TestAnInnerArchiveBesideALogDir(t *testing.T) {
 	expectOutput(t, 0, "healthy", "sanity-check", "--topic", "a", "outer.tar")
 }
 
+func TestInnerArchivesThatAreNoLogDirs(t *testing.T) {
+	t.Chdir(t.TempDir())
+	smallLogDir(t, "data")
+	saved(t, "outer/README.txt", nil)
+	expectOutput(t, 0, "", "report", "--topic", "a", "data", "--out", "outer/report.tar.gz")
+	tarOf(t, "outer.tar", "outer")
+	expectOutput(t, 0, "is a support bundle", "sanity-check", "outer.tar")
+
+	tarOf(t, "outer/data.tar", "data")
+	tarOf(t, "outer.tar", "outer")
+	expectOutput(t, 1, "report.tar.gz is a support bundle", "status", "outer.tar")
+
+	putFile(t, "outer/report.tar.gz", contentOf(t, "outer/report.tar.gz")[:100])
+	tarOf(t, "outer.tar", "outer")
+	for _, command := range []string{"sanity-check", "recovery"} {
+		expectOutput(t, 1, "cut short", command, "--topic", "a", "outer.tar")
+	}
+}
+
 func TestAPrintedPathOfACompressedLogCanBeGiven(t *testing.T) {
 	t.Chdir(t.TempDir())
 	var packed bytes.Buffer
@@ -140,5 +159,6 @@ func TestAListOfLogDirsIsSeveralPaths(t *testing.T) {
 		expectOutput(t, 0, "^"+want+"$", "dump", "-f", "%s ", list)
 	}
 	expectOutput(t, 1, "top/d4: no such file", "sanity-check", "top/d1,top/d4")
+	expectOutput(t, 1, "needs one PATH", "lookup", "--offset", "0", "top/d1,top/d2")
 	expectOutput(t, 1, "x,y: no such file", "sanity-check", "x,y")
 }

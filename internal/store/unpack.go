@@ -37,6 +37,7 @@ type Archive struct {
 // unpacker has all that a run has unpacked.
 type unpacker struct {
 	archives             []Archive
+	inner                []Archive          // those that are listed as directories
 	byPath               map[string]Archive // by the clean path
 	failed               map[string]error   // of the files that the user didn't name
 	unnamedBytes         int64
@@ -137,8 +138,7 @@ func (s *Store) unpackAbove(path string) error {
 }
 
 // listInnerArchives makes the archives in an archive look like directories, for example the tarballs in a zipped
-// attachment. If there is a log dir or a partition beside them, they may be its backups, and stay strays. So does an
-// archive that can't be unpacked.
+// attachment. If there is a log dir or a partition beside them, they may be its backups, and stay strays.
 func (s *Store) listInnerArchives(root string) {
 	if !s.fs.InArchive(root) {
 		return
@@ -155,7 +155,11 @@ func (s *Store) listInnerArchives(root string) {
 		}
 	})
 	for _, path := range inner {
-		if unpacked, err := s.mount(path, foundByListing); err == nil && unpacked.Archive {
+		switch unpacked, err := s.mount(path, foundByListing); {
+		case err != nil && !s.options.Scope.readsSegments(): // otherwise the search for strays reports it
+			s.pathErrors = append(s.pathErrors, &PathError{path, err})
+		case err == nil && unpacked.Archive:
+			s.unpacker.inner = append(s.unpacker.inner, s.unpacker.byPath[path])
 			s.fs.ListAsDir(path)
 			s.listInnerArchives(path)
 		}
