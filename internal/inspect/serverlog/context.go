@@ -27,6 +27,8 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 		return &sentCorrupt
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, fetching...):
 		return &fetchedCorrupt
+	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, readingRemote...):
+		return &remoteCorrupt
 	}
 	foreignFile := foreignFileReason(e, shown)
 	switch {

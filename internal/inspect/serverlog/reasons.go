@@ -124,7 +124,7 @@ func allReasons() []*Reason {
 	for i := range others {
 		all = append(all, &others[i])
 	}
-	return append(all, &sentCorrupt, &fetchedCorrupt, &streamsState, &zooKeeperFiles, &dumpFailed,
+	return append(all, &sentCorrupt, &fetchedCorrupt, &remoteCorrupt, &streamsState, &zooKeeperFiles, &dumpFailed,
 		&openAtStart, &checkpointOnWindows, &recovering, &exitMessage)
 }
 

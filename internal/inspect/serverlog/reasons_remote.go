@@ -1,6 +1,9 @@
 package serverlog
 
-import "github.com/kafsck/kafsck/internal/finding"
+import (
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+)
 
 // remoteReasons are about tiered storage.
 var remoteReasons = []Reason{
@@ -59,4 +62,25 @@ var remoteReasons = []Reason{
 		Why:          "Kafka before 2.8 deleted these snapshots, so it can't copy such old segments. Upgrade to a release that makes them again, or wait until retention has deleted the segments.",
 		recognisedBy: anyText("\"producerStateSnapshotFile\" is null"),
 	},
+}
+
+// readingRemote is what a broker logs when it fails to serve a fetch or a lookup from remote storage.
+var readingRemote = []string{"while reading the remote data", "while reading the remote log offset"}
+
+// remoteCorrupt replaces a reason about a damaged batch if the broker was reading remote storage.
+var remoteCorrupt = Reason{
+	Kind:  CauseInLogDirs,
+	Title: "the broker found no valid batch in a remote segment",
+	Why:   "The local logs aren't involved. The fault is in an uploaded file, or in the broker's copy of one.",
+	PossibleCauses: []Possibility{
+		{Text: "A corrupt index was uploaded with the segment, so the broker begins to read inside a batch. kafsck rebuild-index writes a new one."},
+		{Text: "The broker's copy of that index in remote-log-index-cache is damaged. kafsck status checks those copies."},
+		{Text: "The uploaded log itself is damaged."},
+	},
+	nextCommand: checkDownload,
+}
+
+func checkDownload(*Place) advice.Step {
+	return advice.Do("download the partition's folder from remote storage to BACKUP, and check it",
+		advice.Kafsck("sanity-check").With(advice.Placeholder("BACKUP")))
 }
