@@ -163,6 +163,28 @@ func TestNoRepairGivesUpRemoteRecordsUnasked(t *testing.T) {
 	}
 }
 
+// A snapshot of a disk is consistent in itself, so only the uploads show that the log went further.
+func TestALogThatEndsBeforeItsUploadsNeedsADecision(t *testing.T) {
+	b := tieredBroker{t, fixture.Incident(t, "tiered")}
+	b.remove("b2/solo-0/*1260.*", "b2/solo-0/*1440.*", "b2/solo-0/*1500.*", "b2/re*-offset-checkpoint")
+	asksAboutSolo := func(d *decision.Decision) bool { return filepath.Base(d.Path) == "solo-0" && d.RecordsAtStake > 0 }
+	if first := b.repair(Options{}); !slices.ContainsFunc(first.Decisions, asksAboutSolo) {
+		t.Fatalf("the plan has %s", describe(first.Plan))
+	}
+	b.download(".log", logdir.FileName(1260, logdir.KindLog))
+	if second := b.repair(Options{}); slices.ContainsFunc(second.Decisions, asksAboutSolo) {
+		t.Fatalf("with the download, the plan has %s", describe(second.Plan))
+	}
+	repairtest.Equal(t, "unreachable offsets", b.unreachable(), 0)
+}
+
+func TestAnOutdatedInSyncLogIsNotCompletedWithoutAskingAboutUploads(t *testing.T) {
+	s := kraft(t, "ab|c", "ab|cd|ef").inSync(0).tiered().copyDir("1/t-0", "backup/t-0").only("0").from("backup").leaders(offline)
+	o := s.plan()
+	repairtest.Equal(t, "steps", len(o.Steps), 0)
+	repairtest.Mentions(t, o.decision().Situation, "uploads may go further", true)
+}
+
 // repairsSafely repairs with a pattern, and then by name. keepsAll means that the pattern must be enough.
 func (b tieredBroker) repairsSafely(keepsAll bool) {
 	open := func(a *Applied) []*decision.Decision {

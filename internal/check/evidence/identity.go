@@ -268,8 +268,27 @@ func (f *startupCheck) reportMissingDisk() {
 			ids = append(ids, id.String())
 		}
 		f.reportError(finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
-			"log.dirs has no disk with the directory.id %s, which holds %s", text.List(ids, "or"), text.Count(len(lost), "partition"))
+			"log.dirs has no disk with the directory.id %s, which holds %s%s", text.List(ids, "or"), text.Count(len(lost), "partition"), f.onlyReplicasAmong(lost))
 	}
+}
+
+// onlyReplicasAmong returns a clause that names those of some partitions that have no other replica, or "".
+func (f *startupCheck) onlyReplicasAmong(partitions []string) string {
+	var only []string
+	for _, name := range partitions {
+		dir, _ := logdir.ParsePartitionDir(name)
+		if copies := f.Copies(dir.Topic, statefile.ZeroUUID, dir.Partition); copies.Known && len(copies.Others) == 0 {
+			only = append(only, name)
+		}
+	}
+	const mostNamed = 10
+	switch {
+	case only == nil:
+		return ""
+	case len(only) > mostNamed:
+		only = append(only[:mostNamed], text.Count(len(only)-mostNamed, "other"))
+	}
+	return ", including the only replica of " + text.List(only, "and")
 }
 
 // disksOf yields the names of a broker's partitions in order, each with the directory id that the metadata has for

@@ -167,6 +167,7 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 	}
 	snapshots, outdated := a.snapshotsPast(max(next, m.First))
 	m.Evidence = append(m.Evidence, snapshots...)
+	m.Evidence = append(m.Evidence, a.uploadsPast(max(next, m.First))...)
 	provedWithoutEpochs := m.Evidence != nil
 	for _, e := range a.Epochs {
 		if e.StartOffset > max(next, m.First) {

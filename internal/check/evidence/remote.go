@@ -19,6 +19,35 @@ func manifestEvidence(s *logdir.Segment, end End) []finding.Claim {
 	return []finding.Claim{{File: m.Path, Says: fmt.Sprintf("the segment was uploaded up to offset %d", m.LastOffset), LastOffset: m.LastOffset}}
 }
 
+// uploadsPast returns the proof that the log of an in-sync replica once went on past an end offset, as it does not in a
+// restored snapshot of a disk. Kafka only uploads committed records, which every in-sync replica has.
+//
+// An upload doesn't count if the log has a later leader epoch, because an unclean election has then replaced its
+// records. Nor does it count for an empty log, which a repair continues after the uploads.
+func (a *stateBuilder) uploadsPast(end int64) []finding.Claim {
+	if a.logDir.BrokerRunning || a.Topic == nil || len(a.Epochs) == 0 || !a.hasBatches() {
+		return nil
+	}
+	name := a.partition.ParsedName
+	inSync := slices.Contains(a.logDir.Copies(name.Topic, a.TopicID, name.Partition).InSync, a.logDir.NodeID())
+	if !inSync || name.Marker != logdir.NoMarker {
+		return nil
+	}
+	catalog := a.logDir.setup.Bounds(a.partition).Catalog
+	latestEpoch := a.Epochs[len(a.Epochs)-1].Epoch
+	last := end - 1
+	for _, upload := range catalog.Segments {
+		continuesLog := len(upload.Epochs) > 0 && upload.Epochs[len(upload.Epochs)-1].Epoch >= latestEpoch
+		if continuesLog && !upload.Deleted {
+			last = max(last, upload.Offsets.Last)
+		}
+	}
+	if last < end {
+		return nil
+	}
+	return []finding.Claim{{File: catalog.Path, Says: fmt.Sprintf("the log was uploaded up to offset %d", last), LastOffset: last}}
+}
+
 // UnexplainedGaps returns the gaps between the logs of p that are neither a proven loss, nor next to a sign of
 // compaction. In a copy, they are probably segments that nobody has copied.
 func (a *PartitionState) UnexplainedGaps(p *logdir.Partition) (gaps []offsets.Span) {

@@ -28,6 +28,9 @@ func IndexFault(kind indexfile.Kind, index io.ReaderAt, size int64, of remotelog
 	if size%entrySize != 0 {
 		return fmt.Sprintf("its size of %d bytes isn't a multiple of %d", size, entrySize), nil
 	}
+	if kind == indexfile.Txn && size == 0 && of.HasAborts {
+		return "it is empty, but __remote_log_metadata says that the segment has aborted transactions", nil
+	}
 	order := entryOrder{segment: of, offset: -1, position: -1, timestamp: math.MinInt64}
 	entries := bufio.NewReader(io.NewSectionReader(index, 0, size))
 	for slot := range size / entrySize {

@@ -80,6 +80,7 @@ func TestCachedIndexes(t *testing.T) {
 	}
 	// These are the positions in an entry of the second-highest byte of each field that has a limit.
 	limitedFields := map[indexfile.Kind][]int{indexfile.Offset: {1, 5}, indexfile.Time: {1, 9}, indexfile.Txn: {1, 11, 19}}
+	emptied := 0
 	for _, index := range indexes {
 		segment, listed := uploaded[index.SegmentID]
 		intact := readFile(t, index.Path)
@@ -96,6 +97,12 @@ func TestCachedIndexes(t *testing.T) {
 		if len(intact) == 0 {
 			continue
 		}
+		if index.Kind == indexfile.Txn && segment.HasAborts {
+			emptied++
+			if faultOf(nil, segment) == "" {
+				t.Errorf("%s passes although it is emptied", index.Name)
+			}
+		}
 		size := index.Kind.EntrySize()
 		damaged := [][]byte{intact[:len(intact)-1], slices.Concat(intact, make([]byte, size)), slices.Concat(intact, intact)}
 		for entry := 0; entry < len(intact); entry += size {
@@ -110,6 +117,9 @@ func TestCachedIndexes(t *testing.T) {
 				t.Errorf("%s: %x passes in place of %x", index.Name, data, intact)
 			}
 		}
+	}
+	if emptied == 0 {
+		t.Error("no segment is known to have aborted transactions")
 	}
 }
 

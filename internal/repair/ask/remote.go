@@ -30,6 +30,8 @@ func (q Partition) RemoteStorage(r *survey.Replica, lost offsets.Spans) *decisio
 		d.Situation = fmt.Sprintf("no replica has %s, but the topic is tiered, and remote storage has %s", lost, remoteText(remote.AtStake()))
 	case hasKnownLoss:
 		d.Situation = fmt.Sprintf("no replica has %s, but the topic is tiered, and their segment may be in remote storage", lost)
+	case remote.AfterCopies() != nil:
+		d.Situation = "the topic is tiered, and its uploads may go further than every copy here: the repaired log would lack " + remoteText(remote.AfterCopies())
 	default:
 		d.Situation = "the topic is tiered, and the repaired log would lack the leader epochs by which the broker finds " + remoteText(remote.Orphans) + " in remote storage"
 	}

@@ -62,7 +62,7 @@ func Of(s *store.Store, p *survey.Partition) Remote {
 	case isTiered:
 		return New(p, catalog)
 	case mayBeTiered:
-		// The repair treats the log as a local one, so it also writes a placeholder for the offsets before its first segment.
+		// The repair treats the log as a local one, so it also gives up the offsets before its first segment.
 		ifTiered := New(p, catalog)
 		return Remote{IfTiered: p.Verdict.Lost.Intersect(ifTiered.mayHave()).Plus(ifTiered.Orphans)}
 	}
@@ -104,8 +104,12 @@ func New(p *survey.Partition, catalog remotelog.Catalog) Remote {
 	r.Epochs = r.Extend(v.Epochs)
 	r.Hidden = v.Lost.Intersect(r.mayHave()).Intersect(verdict.Onward(r.Begin))
 	afterEnd := r.stored.Intersect(verdict.Onward(max(v.End, r.Begin)))
-	if endsLikeAnOldCopy(v) {
+	switch {
+	case inSyncLogsGone(v):
 		afterEnd = afterEnd.Plus(verdict.Onward(v.End).Minus(catalog.Complete))
+	// A broker that was restored from a snapshot has an equally old __remote_log_metadata.
+	case inSyncLogsOutdated(v) && p.RunningLeader < 0 && !p.AllSeen():
+		afterEnd = verdict.Onward(v.End)
 	}
 	r.Orphans = r.Before(r.Epochs).Plus(afterEnd)
 	return r
@@ -142,16 +146,36 @@ func (r Remote) Listed(spans offsets.Spans) bool { return spans.Minus(r.stored) 
 
 func (r Remote) mayHave() offsets.Spans { return r.stored.Plus(r.unverified) }
 
-// endsLikeAnOldCopy reports whether the last leader may have uploaded offsets after the end of every copy. That is so if
-// the in-sync replicas have lost their logs, and only a backup or a lagging replica is left. A download of the newest
-// remote segment shows where the uploads end.
-func endsLikeAnOldCopy(v *verdict.Verdict) bool {
-	isInSync := func(c *verdict.Copy) bool { return c.Role == verdict.InSync }
-	isInSyncWithLog := func(c *verdict.Copy) bool { return isInSync(c) && c.HighestKnownEnd() > 0 }
-	isDownloaded := func(c *verdict.Copy) bool { return c.Downloaded }
-	inSyncLogsGone := slices.ContainsFunc(v.Copies, isInSync) && !slices.ContainsFunc(v.Copies, isInSyncWithLog)
+// inSyncLogsGone reports whether the in-sync replicas have lost their logs, and only a backup or a lagging replica is
+// left. The last leader may then have uploaded offsets after the end of every copy.
+func inSyncLogsGone(v *verdict.Verdict) bool {
+	return endsWithOldCopy(v, func(inSync *verdict.Copy) bool { return inSync.HighestKnownEnd() == 0 })
+}
+
+// inSyncLogsOutdated is like inSyncLogsGone for intact logs that are older than a backup or a lagging replica: that copy
+// has begun a segment after their end.
+func inSyncLogsOutdated(v *verdict.Verdict) bool {
+	return endsWithOldCopy(v, func(inSync *verdict.Copy) bool {
+		rolledLater := func(c *verdict.Copy) bool {
+			return len(c.Segments) > 0 && c.Segments[len(c.Segments)-1].Base > inSync.IntactEnd()
+		}
+		return !inSync.EndLost() && slices.ContainsFunc(v.Copies, rolledLater)
+	})
+}
+
+// endsWithOldCopy reports whether no in-sync replica shows where the log ended, because all of them satisfy fallsShort.
+// A download of the newest remote segment shows where the uploads end, so the result is then false.
+func endsWithOldCopy(v *verdict.Verdict, fallsShort func(inSync *verdict.Copy) bool) bool {
+	anyInSync := false
+	for _, c := range v.Copies {
+		isInSync := c.Role == verdict.InSync
+		if c.Downloaded || isInSync && !fallsShort(c) {
+			return false
+		}
+		anyInSync = anyInSync || isInSync
+	}
 	_, hasRecords := firstSegment(v)
-	return hasRecords && inSyncLogsGone && !slices.ContainsFunc(v.Copies, isDownloaded)
+	return anyInSync && hasRecords
 }
 
 // firstSegment returns the lowest base offset at which any copy has bytes.

@@ -22,6 +22,8 @@ type Segment struct {
 	Broker       int32 // the leader that uploaded it
 	// Epochs are the leader epochs of its offsets.
 	Epochs []statefile.EpochEntry
+	// HasAborts means that its .txnindex is known to have entries.
+	HasAborts bool
 	// Deleted means that Kafka has begun to delete the segment from remote storage, usually because of retention.
 	Deleted bool
 }
