@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 func TestALogDirWithinALogDirIsMovedOutOnlyIfItIsABackup(t *testing.T) {
@@ -25,5 +27,18 @@ func TestALogDirWithinALogDirIsMovedOutOnlyIfItIsABackup(t *testing.T) {
 		if next := s.ask(unasked).Next; strings.Contains(next.Line(), "mv ") != c.moves {
 			t.Errorf("%s: %s: %s", name, next.Instruction, next.Line())
 		}
+	}
+}
+
+// With ZooKeeper, a startup that fails on the wrong directory leaves checkpoints there, but no meta.properties.
+func TestAFailedStartupShowsThatLogDirsIsOneLevelOff(t *testing.T) {
+	s := newScene(t)
+	s.rename("data", "kafka-log0")
+	s.must(os.Mkdir(s.at("data"), 0o755))
+	s.rename("kafka-log0", "data/kafka-log0")
+	s.write("data/.lock", "")
+	s.write("data/recovery-point-offset-checkpoint", "")
+	if problems := s.ask(unasked).Problems; len(problems) != 1 || problems[0].Code != finding.LogDirsWrong {
+		t.Errorf("got %+v", problems)
 	}
 }

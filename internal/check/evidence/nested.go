@@ -89,8 +89,9 @@ func (b *Broker) reaches(other *logdir.Dir) bool {
 func (f *startupCheck) nested() bool {
 	// Subdirectories do no harm if the broker is already running, or if this is only a metadata directory, from
 	// which no partitions are loaded. A directory without meta.properties is just a collection of files, unless the
-	// configuration names it: with ZooKeeper, the broker only writes that file after it has loaded the logs.
-	isLogDir := f.MetaProperties != nil || f.Broker.HasAllDirsFromConfig
+	// configuration names it, or a broker has left its checkpoints there: with ZooKeeper, the broker only writes that
+	// file after it has loaded the logs.
+	isLogDir := f.MetaProperties != nil || f.Broker.HasAllDirsFromConfig || wasUsedByBroker(f.Listing)
 	if f.BrokerRunning || !isLogDir || f.OnlyMetadata() {
 		return true
 	}
