@@ -94,6 +94,7 @@ const (
 	RecordsMissing    = finding.RecordsMissing
 	RecordsUncertain  = finding.RecordsUncertain
 	CoordinatorHangs  = finding.CoordinatorHangs
+	SegmentUndated    = finding.SegmentUndated
 	PartitionStray    = finding.PartitionStray
 	PartitionDelete   = finding.PartitionDelete
 	ReplicaIncomplete = finding.ReplicaIncomplete

@@ -40,7 +40,7 @@ func TestGaps(t *testing.T) {
 
 func TestPlaceholderIsAGap(t *testing.T) {
 	placeholder := func(offset int64) step {
-		return exchanged(offset, batchtest.Raw(evidence.Placeholder("small-0", offset, 0)))
+		return exchanged(offset, batchtest.Raw(evidence.Placeholder("small-0", offset, 0, -1)))
 	}
 	expect(t, "one lost offset", "ppp", "offset-gap 0.log [1-1]", onlyTheLog, placeholder(1))
 	expect(t, "at the end", "p.p", "offset-gap 0.log [1-2]|"+noAlarm, onlyTheLog, placeholder(2), lacking("index", "snapshot"))
@@ -126,5 +126,5 @@ func TestFaultsAreCombined(t *testing.T) {
 func TestEndOfThePartition(t *testing.T) {
 	expect(t, "a negative last offset delta", "pp", "small-0 [0-1]", lastOffsetDelta(1, -1))
 	expect(t, "a placeholder is never misplaced", "p..p", "!not-increasing", plainTopic,
-		exchanged(3, batchtest.Raw(evidence.Placeholder("small-0", 3, 0))), withFile("1.snapshot", batchtest.Snapshot()), lacking("4.snapshot"), cleanShutdown, recoveryPoint(2))
+		exchanged(3, batchtest.Raw(evidence.Placeholder("small-0", 3, 0, -1))), withFile("1.snapshot", batchtest.Snapshot()), lacking("4.snapshot"), cleanShutdown, recoveryPoint(2))
 }

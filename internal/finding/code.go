@@ -130,6 +130,7 @@ const (
 	RecordsMissing    Code = "records-missing"
 	RecordsUncertain  Code = "records-uncertain"
 	CoordinatorHangs  Code = "coordinator-hangs"
+	SegmentUndated    Code = "segment-undated"
 	PartitionStray    Code = "partition-stray"
 	PartitionDelete   Code = "partition-deleting"
 	ReplicaIncomplete Code = "replica-incomplete"

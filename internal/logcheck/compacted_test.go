@@ -22,8 +22,8 @@ func TestCompacted(t *testing.T) {
 		"a delete horizon":      {header(full.WithDeleteHorizon(5000).Encode()), true, false},
 		"one of two records":    {&recordbatch.Batch{Magic: 2, LastOffsetDelta: 1, Count: 1}, true, true},
 		"emptied":               {&recordbatch.Batch{Magic: 2, MaxTimestamp: 1000, ProducerID: 7}, true, true},
-		"an empty placeholder":  {header(EmptyPlaceholder(10, 0)), false, false},
-		"a tombstone in a gap":  {header(TombstonePlaceholder(10, 0)), false, false},
+		"an empty placeholder":  {header(EmptyPlaceholder(10, 0, 1000)), false, false},
+		"a tombstone in a gap":  {header(TombstonePlaceholder(10, 0, 1000)), false, false},
 		"a message of format 1": {&recordbatch.Batch{Magic: 1, Count: -1}, false, false},
 	} {
 		if Compacted(c.batch) != c.compacted || LacksRecords(c.batch) != c.lacksRecords {

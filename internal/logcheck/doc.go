@@ -19,4 +19,6 @@
 //
 // A placeholder is a batch that a repair writes at the last offset of a range that it gives up as lost. The log thus
 // keeps its end, and no offset is used twice. A gap before a placeholder is no sign of damage or of compaction.
+// It has the timestamp of the batch before it, because a broker dates a segment without any timestamp by its file's
+// modification time. Lookups by time and retention would both stop at such a segment.
 package logcheck

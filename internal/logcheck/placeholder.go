@@ -2,61 +2,79 @@ package logcheck
 
 import "github.com/kafsck/kafsck/recordbatch"
 
+// NoTimestamp is the timestamp of a batch that has none.
+const NoTimestamp = -1
+
 // EmptyPlaceholder returns a placeholder without records, which is like the batches that the log cleaner leaves to
-// keep the end of a log.
-func EmptyPlaceholder(offset int64, epoch int32) []byte {
-	return recordbatch.AppendBatch(nil, placeholderHeader(offset, epoch), nil)
+// keep the end of a log. timestamp is that of the batch before it, or NoTimestamp.
+func EmptyPlaceholder(offset int64, epoch int32, timestamp int64) []byte {
+	return recordbatch.AppendBatch(nil, placeholderHeader(offset, epoch, timestamp), nil)
 }
 
 // TombstonePlaceholder returns a placeholder for __transaction_state. It has one record that changes nothing: a
 // tombstone for the empty transactional id, which Kafka refuses to every producer.
-func TombstonePlaceholder(offset int64, epoch int32) []byte {
-	b := placeholderHeader(offset, epoch)
+func TombstonePlaceholder(offset int64, epoch int32, timestamp int64) []byte {
+	b := placeholderHeader(offset, epoch, timestamp)
 	b.Count = 1
 	emptyID := []byte{0, 0, 0, 0} // TransactionLogKey: version 0, and a string of length 0
-	tombstone := recordbatch.Record{Offset: offset, Timestamp: -1, Key: emptyID, HasKey: true}
+	tombstone := recordbatch.Record{Offset: offset, Timestamp: b.MaxTimestamp, Key: emptyID, HasKey: true}
 	return recordbatch.AppendBatch(nil, b, recordbatch.AppendRecord(nil, b, &tombstone))
 }
 
-func placeholderHeader(offset int64, epoch int32) *recordbatch.Batch {
-	return &recordbatch.Batch{
-		Offset: offset, PartitionLeaderEpoch: epoch, BaseTimestamp: -1, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1,
+func placeholderHeader(offset int64, epoch int32, timestamp int64) *recordbatch.Batch {
+	b := &recordbatch.Batch{
+		Offset: offset, PartitionLeaderEpoch: epoch, BaseTimestamp: NoTimestamp, MaxTimestamp: NoTimestamp,
+		ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1,
 	}
+	if timestamp > 0 {
+		b.BaseTimestamp = timestamp - 1
+		b.MaxTimestamp = timestamp
+	}
+	return b
 }
 
-// tombstoneHeader is the header of a TombstonePlaceholder. The checksum covers neither the offset nor the leader
-// epoch, so all of these placeholders have the same checksum, which identifies them.
-var tombstoneHeader = func() (b recordbatch.Batch) {
-	recordbatch.ParseHeader(&b, TombstonePlaceholder(0, 0), 0)
-	return b
-}()
+// datedByRepair reports whether the base timestamp of a batch is one millisecond before its largest one, which is how
+// kafsck labels the batches that it makes. In a broker's batch of one record the two are equal, except with
+// LogAppendTime. In a batch that the log cleaner has emptied, the base timestamp is −1.
+func datedByRepair(b *recordbatch.Batch) bool {
+	return b.MaxTimestamp > 0 && b.BaseTimestamp == b.MaxTimestamp-1 && b.TimestampType() == recordbatch.CreateTime
+}
 
 // IsPlaceholder reports whether a batch is a placeholder of either form. It needs only the header.
 func IsPlaceholder(b *recordbatch.Batch) bool {
-	if b.MaxTimestamp != -1 { // the empty batches of the cleaner keep their timestamp
+	if b.MaxTimestamp != NoTimestamp && !datedByRepair(b) {
 		return false
 	}
-	hasTombstone := b.CRC == tombstoneHeader.CRC && b.Size == tombstoneHeader.Size
-	return IsEmptyPlaceholder(b) || hasTombstone
+	if b.LastOffsetDelta != 0 || b.ProducerID != -1 || b.Attributes != 0 || b.IsLegacy() {
+		return false
+	}
+	return b.Count == 0 || hasPlaceholderTombstone(b)
+}
+
+// tombstoneSize is the size of a TombstonePlaceholder.
+var tombstoneSize = int64(len(TombstonePlaceholder(0, 0, NoTimestamp)))
+
+// hasPlaceholderTombstone identifies the record by the checksum, which covers neither the offset nor the leader epoch.
+func hasPlaceholderTombstone(b *recordbatch.Batch) bool {
+	if b.Size != tombstoneSize {
+		return false
+	}
+	var placeholder recordbatch.Batch
+	recordbatch.ParseHeader(&placeholder, TombstonePlaceholder(0, 0, b.MaxTimestamp), 0)
+	return b.CRC == placeholder.CRC
 }
 
 // IsEmptyPlaceholder reports whether a batch is an EmptyPlaceholder.
-func IsEmptyPlaceholder(b *recordbatch.Batch) bool {
-	return b.Count == 0 && b.LastOffsetDelta == 0 && b.ProducerID == -1 && b.MaxTimestamp == -1 && b.Attributes == 0
-}
+func IsEmptyPlaceholder(b *recordbatch.Batch) bool { return b.Count == 0 && IsPlaceholder(b) }
 
 // MarkerSize is the size of a batch with a commit or abort marker.
 const MarkerSize = 78
 
 // SubstitutesLostData reports whether a repair wrote a batch at the end of a lost range. It is then either a placeholder,
 // or a transaction marker that replaces a lost one. It needs only the header.
-//
-// kafsck's markers are recognised by a record timestamp one millisecond after the batch's base timestamp. In a
-// broker's marker the two are equal, except with LogAppendTime.
 func SubstitutesLostData(b *recordbatch.Batch) bool {
 	if b.IsControl() {
-		stampedOnAppend := b.TimestampType() == recordbatch.LogAppendTime
-		return b.Size == MarkerSize && b.BaseTimestamp == b.MaxTimestamp-1 && !stampedOnAppend
+		return b.Size == MarkerSize && datedByRepair(b)
 	}
 	return IsPlaceholder(b)
 }

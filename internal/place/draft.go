@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 )
 
 // Draft is a private directory in which a repair prepares a partition without changing the
@@ -70,6 +71,11 @@ func (d Draft) WriteFile(name string, content []byte) error {
 		_, err := w.Write(content)
 		return err
 	})
+}
+
+// SetModTime sets the modification time of a file that was written into the draft.
+func (d Draft) SetModTime(name string, modified time.Time) error {
+	return os.Chtimes(d.Path(name), time.Time{}, modified)
 }
 
 // Spill makes a new file for data that doesn't fit into memory.

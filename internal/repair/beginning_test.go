@@ -29,7 +29,7 @@ func TestALostBeginning(t *testing.T) {
 		c := newCluster(t, "ab|cd|ef")
 		c.Remove(0, firstSegment)
 		c.asks(unasked, decision.Unseen)
-		c.gives(accept, "._cdef")
+		c.gives(accept, "..cdef")
 	})
 	t.Run("another broker has deleted it on purpose", func(t *testing.T) {
 		c := newCluster(t, "ab|cd|ef", "ab|cd|ef")

@@ -59,11 +59,11 @@ func TestUnknownRemoteEpochsAreNotGuessed(t *testing.T) {
 }
 
 func TestALostLogKeepsItsCheckpointedEpoch(t *testing.T) {
-	zooKeeper(t, "/ab").remove("0/t-0/0*").acceptLoss().repair().leaves("0"+leaderEpochs, "0\n1\n1 0\n")
+	zooKeeper(t, "/ab").remove("0/t-0/0*").acceptLoss().repair().leaves("0"+leaderEpochs, "0\n1\n1 2\n")
 }
 
 func TestKRaftAlwaysReadsPlaceholders(t *testing.T) {
-	kraft(t, "ab").remove("0/t-0", "0"+logStarts).acceptLoss().repair().logs("._")
+	kraft(t, "ab").remove("0/t-0/*", "0"+logStarts).write(segmentFile(0, 0, ".log"), "").acceptLoss().repair().logs("._")
 }
 
 func TestDroppedRecordsTakeTheirEpochAlong(t *testing.T) {

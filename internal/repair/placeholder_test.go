@@ -9,6 +9,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/notation"
+	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -36,6 +37,7 @@ func (c *testCluster) loadTransactions(node int) (ids string, reached int64) {
 	c.Helper()
 	for _, log := range c.transactionLogs(node) {
 		data := c.Read(log)
+		reached = max(reached, raw.BaseOf(log))
 		end := reached
 		for b, err := range recordbatch.NewScanner(bytes.NewReader(data), int64(len(data)), recordbatch.Options{}).Batches() {
 			c.Must(err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -39,5 +40,26 @@ func TestEmptyPlaceholdersAreReplacedOnlyInTheTransactionLog(t *testing.T) {
 		if split := len(r.kept) > 1; split != (topic != "orders") {
 			t.Errorf("%s: the manifest has %d ranges", topic, len(r.kept))
 		}
+	}
+}
+
+func TestNoClosedSegmentHasOnlyPlaceholders(t *testing.T) {
+	record := func(offset int64) batchtest.Batch { return batchtest.NewBatch(offset, 1000, batchtest.KV("k", "v")) }
+	p := &batchtest.Partition{Topic: "orders", Segments: []*batchtest.Segment{
+		batchtest.NewSegment(0, batchtest.EmptyBatch(1, 0, -1)),
+		batchtest.NewSegment(2, record(2), record(3)),
+		batchtest.NewSegment(4, batchtest.EmptyBatch(5, 0, -1)),
+		batchtest.NewSegment(6, record(6)),
+	}}
+	dir, err := p.Write(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var bases []int64
+	for _, log := range raw.Files(salvage(t, call{Paths: []string{dir}}).dir, ".log") {
+		bases = append(bases, raw.BaseOf(log))
+	}
+	if want := []int64{0, 4}; !slices.Equal(bases, want) {
+		t.Errorf("the segments begin at %v, want %v", bases, want)
 	}
 }

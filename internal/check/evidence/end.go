@@ -35,6 +35,10 @@ type End struct {
 	// emptyPlaceholder means that the last batch is one without records that kafsck repair wrote to mark lost
 	// offsets. In __transaction_state, such a batch can make a coordinator before Kafka 4.0 hang.
 	emptyPlaceholder bool
+	// dated means that one of the last batches has a timestamp.
+	dated bool
+	// onlyUndatedPlaceholders means that every batch of the log is a placeholder without a timestamp.
+	onlyUndatedPlaceholders bool
 }
 
 // readEnd reads the end of a log: from the batch that the last matching entry
@@ -49,6 +53,7 @@ func readEnd(s *logdir.Segment) (End, error) {
 	from := lastIndexed(s, log, size)
 	first, hasFirst := headerAt(log, size, 0)
 	end.oldFormat = hasFirst && first.IsLegacy()
+	end.onlyUndatedPlaceholders = hasFirst && from == 0 // until See meets another batch
 	segment := logcheck.SegmentOf(s.Log, s.Log.Partition())
 	segment.Base = s.BaseOffset
 	onlyHeaders := from == 0 && size > smallLog
@@ -111,6 +116,8 @@ func (e *End) See(step *logcheck.Step) {
 	}
 	e.NextOffset, e.Position = max(e.NextOffset, last+1), b.EndPosition()
 	e.emptyPlaceholder = !step.Damaged && logcheck.IsEmptyPlaceholder(b)
+	e.dated = e.dated || b.MaxTimestamp > 0
+	e.onlyUndatedPlaceholders = e.onlyUndatedPlaceholders && !e.dated && step.InPlace() && logcheck.IsPlaceholder(b)
 	if !step.Damaged && b.ProducerID >= 0 {
 		e.Producers = true
 	}

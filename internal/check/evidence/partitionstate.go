@@ -155,6 +155,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	}
 	a.reportConvertedLineEndings()
 	a.reportCoordinatorHangs()
+	a.reportUndatedSegments()
 	a.findStartupAction()
 	a.reportLogStartLeftBehind()
 	a.reportForgottenProducers()

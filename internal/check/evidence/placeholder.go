@@ -16,12 +16,13 @@ import (
 // reads an empty batch at the end of any segment again and again. Followers roll their segments independently, so no
 // position in that log is safe.
 
-// Placeholder returns the placeholder for a partition directory with this name.
-func Placeholder(directory string, offset int64, epoch int32) []byte {
+// Placeholder returns the placeholder for a partition directory with this name. timestamp is that of the batch before
+// it, or logcheck.NoTimestamp.
+func Placeholder(directory string, offset int64, epoch int32, timestamp int64) []byte {
 	if needsRecordInPlaceholder(directory) {
-		return logcheck.TombstonePlaceholder(offset, epoch)
+		return logcheck.TombstonePlaceholder(offset, epoch, timestamp)
 	}
-	return logcheck.EmptyPlaceholder(offset, epoch)
+	return logcheck.EmptyPlaceholder(offset, epoch, timestamp)
 }
 
 func needsRecordInPlaceholder(directory string) bool {
@@ -67,5 +68,28 @@ func (a *stateBuilder) reportCoordinatorHangs() {
 		f.Message = fmt.Sprintf("the segment ends with an empty batch at offset %d, which an earlier repair wrote", end.NextOffset-1)
 		f.Broker = "before Kafka 4, the transaction coordinator never finishes loading this partition, and its transactional producers time out"
 		a.Findings = append(a.Findings, f)
+	}
+}
+
+// reportUndatedSegments adds a finding for each closed segment that has nothing but placeholders without a timestamp.
+// It skips those that follow records without a timestamp, because the broker dates all of that log by its files.
+func (a *stateBuilder) reportUndatedSegments() {
+	logs := a.partition.Logs()
+	if len(logs) == 0 || a.partition.ParsedName.Marker.IsDeleteOrStray() || a.partition.Remote != nil {
+		return
+	}
+	followsUndatedRecords := false
+	for _, log := range logs[:len(logs)-1] {
+		end := a.SegmentEnds[log.ParsedName.BaseOffset]
+		switch {
+		case log.Size == 0:
+		case !end.onlyUndatedPlaceholders || end.Position != log.Size:
+			followsUndatedRecords = !end.dated
+		case !followsUndatedRecords:
+			f := finding.At(finding.SegmentUndated, log.Path)
+			f.Message = "the segment has only a batch without a timestamp, which an earlier repair wrote in place of lost records"
+			f.Broker = "lookups by time miss the records after this segment, and retention by time stops at it"
+			a.Findings = append(a.Findings, f)
+		}
 	}
 }

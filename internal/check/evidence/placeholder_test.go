@@ -24,14 +24,16 @@ func TestOnlyTheTransactionLogHasARecordInItsPlaceholder(t *testing.T) {
 		"__transaction_state-49":  1,
 		"__transaction_state-1.0123456789abcdef0123456789abcdef-future": 1,
 	} {
-		b := parsed(Placeholder(directory, 7, 3))
-		if b.Count != records || b.BaseOffset() != 7 || b.LastOffset() != 7 || b.PartitionLeaderEpoch != 3 {
-			t.Errorf("%s: the placeholder is %+v", directory, b)
+		for _, timestamp := range []int64{logcheck.NoTimestamp, 1, 1 << 42} {
+			b := parsed(Placeholder(directory, 7, 3, timestamp))
+			if b.Count != records || b.BaseOffset() != 7 || b.LastOffset() != 7 || b.PartitionLeaderEpoch != 3 || b.MaxTimestamp != timestamp {
+				t.Errorf("%s: the placeholder is %+v", directory, b)
+			}
+			if !logcheck.IsPlaceholder(b) || IsUnsafePlaceholder(directory, b) {
+				t.Errorf("%s: the placeholder isn't recognized as a safe one", directory)
+			}
 		}
-		if !logcheck.IsPlaceholder(b) || IsUnsafePlaceholder(directory, b) {
-			t.Errorf("%s: the placeholder isn't recognized as a safe one", directory)
-		}
-		if unsafe := IsUnsafePlaceholder(directory, parsed(Placeholder("t-0", 7, 3))); unsafe != (records > 0) {
+		if unsafe := IsUnsafePlaceholder(directory, parsed(Placeholder("t-0", 7, 3, -1))); unsafe != (records > 0) {
 			t.Errorf("%s: an empty placeholder is unsafe: %v", directory, unsafe)
 		}
 	}
@@ -40,7 +42,7 @@ func TestOnlyTheTransactionLogHasARecordInItsPlaceholder(t *testing.T) {
 func TestPlaceholderOfTheTransactionLogIsATombstoneForTheEmptyID(t *testing.T) {
 	key := []byte{0, 0, 0, 0}
 	want := batchtest.NewBatch(7, -1, batchtest.Record{Key: key}).WithEpoch(3).Encode()
-	if got := Placeholder("__transaction_state-0", 7, 3); string(got) != string(want) {
+	if got := Placeholder("__transaction_state-0", 7, 3, -1); string(got) != string(want) {
 		t.Errorf("got %x, want %x", got, want)
 	}
 	if d := topics.TransactionState.Decode(7, key, nil); d.Err != nil {

@@ -84,7 +84,7 @@ func TestGapBetweenSegments(t *testing.T) {
 
 // A repair has given up the offsets 900 to 1349, and a follower has rolled at the batch that it wrote in their place.
 func TestGapBeforeASubstitute(t *testing.T) {
-	placeholder := evidence.Placeholder("many-0", 1349, 0)
+	placeholder := evidence.Placeholder("many-0", 1349, 0, -1)
 	record := batchtest.NewBatch(1349, 1000, batchtest.KV("k", "v")).Encode()
 	hadRecords := batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 7, LastOffset: 1300, CurrentTxnFirstOffset: -1})
 	for _, c := range []struct {

@@ -206,7 +206,7 @@ func (e *Entry) Rewrite(offset int64, epoch int32) error {
 // Kafka 4, the transaction coordinator hangs at an empty batch at the end of a segment.
 func (e *Entry) ReplaceUnsafePlaceholder(directory string) {
 	if evidence.IsUnsafePlaceholder(directory, &e.Batch) {
-		e.setData(evidence.Placeholder(directory, e.First, e.Batch.PartitionLeaderEpoch), e.Batch.Position)
+		e.setData(evidence.Placeholder(directory, e.First, e.Batch.PartitionLeaderEpoch, e.Batch.MaxTimestamp), e.Batch.Position)
 		e.Records = int64(e.Batch.Count)
 	}
 }

@@ -31,3 +31,6 @@ func DamagesMetadata(f *finding.Finding) bool {
 // HangsCoordinator reports whether a finding is about an empty batch that an earlier repair wrote in place
 // of lost records, and that the transaction coordinator can't read past.
 func HangsCoordinator(f *finding.Finding) bool { return f.Code == finding.CoordinatorHangs }
+
+// LacksTimestamp reports whether a finding is about a segment that an earlier repair wrote without a timestamp.
+func LacksTimestamp(f *finding.Finding) bool { return f.Code == finding.SegmentUndated }

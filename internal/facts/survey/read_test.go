@@ -74,7 +74,7 @@ func TestInventoryOfTheEndOfALog(t *testing.T) {
 
 // placeholder appends the batch with which a repair has given up the offsets up to last.
 func placeholder(node int, last int64) step {
-	return appendTo(logAt(node, 0), string(evidence.Placeholder("t-0", last, 0)))
+	return appendTo(logAt(node, 0), string(evidence.Placeholder("t-0", last, 0, -1)))
 }
 
 // compactedBatch appends a batch of two offsets, of which compaction has left only the first.

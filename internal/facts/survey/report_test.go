@@ -111,7 +111,7 @@ func TestAcceptedLossesAreReported(t *testing.T) {
 	givenUp := func(c *Cluster) string { return digits(offsets.Spans{c.Report.GivenUp[0].Span}) }
 	checkExamples(t, givenUp, []example{
 		{"after some records", "ab", after(placeholder(0, 4)), "234"},
-		{"in the first segment", "ab|c", after(deleteSegment(0, 0), write(logAt(0, 2), string(evidence.Placeholder("t-0", 3, 0)))), "23"},
+		{"in the first segment", "ab|c", after(deleteSegment(0, 0), write(logAt(0, 2), string(evidence.Placeholder("t-0", 3, 0, -1)))), "23"},
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"time"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/evidence"
@@ -21,6 +22,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/files"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/merge"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/replay"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
@@ -170,10 +172,8 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 		err = cmp.Or(err, d.remove(logdir.FileName(base, logdir.KindLog)))
 	}
 	for _, s := range repaired.Writes {
-		name := logdir.FileName(s.Base, logdir.KindLog)
-		d.changed[name] = true
 		if err == nil {
-			err = d.dir.Write(name, func(w io.Writer) error { return r.Log.WriteSegment(ctx, w, s) })
+			err = d.writeLog(ctx, s)
 		}
 		bases = append(bases, s.Base)
 		// If the segment is new, the one before it may have been the active one, or longer, so its indexes are
@@ -229,6 +229,21 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 		err = cmp.Or(err, d.write(name, statefile.AppendProducerSnapshot(nil, earlier.Producers)))
 	}
 	return stale, err
+}
+
+// writeLog writes the .log of one segment.
+func (d *draft) writeLog(ctx context.Context, s merge.Segment) error {
+	name := logdir.FileName(s.Base, logdir.KindLog)
+	d.changed[name] = true
+	var fileDate time.Time
+	err := d.dir.Write(name, func(w io.Writer) (err error) {
+		fileDate, err = d.r.Log.WriteSegment(ctx, w, s)
+		return err
+	})
+	if err != nil || fileDate.IsZero() {
+		return err
+	}
+	return d.dir.SetModTime(name, fileDate)
 }
 
 // rewrittenLog is what decides whether the old producer snapshots fit a new log.

@@ -75,6 +75,9 @@ func (pl *planner) rangeAfterRepair() (start, end int64) {
 	if !pl.in.Rewritten {
 		return r.Start(), r.HighestKnownEnd()
 	}
+	if target.Omitted != nil {
+		return target.Start(), target.End
+	}
 	start = r.Start()
 	if len(target.Pieces) > 0 {
 		// The new log may begin below the old one. But don't start below its first segment, because a later check would

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
@@ -74,6 +75,10 @@ func (g goal) wantsAll() bool {
 
 // target returns the log that a replica should have after the repair, given the operator's flags.
 func (g goal) target(r *survey.Replica) *merge.Target {
+	placeholdersFrom := int64(math.MaxInt64) // placeholders need a leader epoch
+	if epochs := g.terms.Epochs; len(epochs) > 0 {
+		placeholdersFrom = epochs[0].StartOffset
+	}
 	return merge.Repair(g.seen.Verdict, &r.Copy, merge.Options{
 		AcceptLoss: g.terms.LossAccepted,
 		OwnGivenUp: g.terms.RecordsInAcceptedHoles(r),
@@ -82,7 +87,17 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 		Overwrite:  g.overruled(r),
 		Begin:      g.terms.Remote.Begin,
 		OpenEnd:    g.terms.EndUndecided,
+
+		MayBeginLater:    g.mayBeginLater(),
+		PlaceholdersFrom: placeholdersFrom,
 	})
+}
+
+// mayBeginLater reports whether a repaired log may begin after its lost beginning. A tiered log must continue its
+// uploads, and a replica that wasn't given would delete any records that it has before its leader's first offset.
+func (g goal) mayBeginLater() bool {
+	mayBeTiered := g.terms.Remote.Tiered() || g.terms.Remote.IfTiered != nil
+	return !mayBeTiered && len(g.seen.Unseen()) == 0
 }
 
 // onlyUnproved reports whether the only flaw of a replica is a suspected loss: its compacted log lacks offsets that

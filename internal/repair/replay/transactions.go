@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -283,7 +285,7 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 	case decided == Open || mayFetchMarker:
 		return nil
 	// The plan should have ended it. No input proves that, so the replica itself is named as the witness.
-	case isDecided || laterOffsetsGivenUp:
+	case isDecided || laterOffsetsGivenUp && !x.openAfterLosses(producer, t):
 		return x.beforeRepair
 	}
 	// A marker that no copy has any more can only have been at an offset without a record, and x.lastGap is the
@@ -300,4 +302,30 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 		return nil
 	}
 	return t.removedBy // nil unless compaction proves that the transaction has ended
+}
+
+// openAfterLosses reports whether a producer snapshot shows that t was still open after all offsets that the plan gives
+// up, so that none of them had its marker.
+func (x *transactions) openAfterLosses(producer int64, t transaction) bool {
+	var knownEnd int64
+	for _, input := range x.inputs {
+		knownEnd = max(knownEnd, input.end, input.Missing.End())
+	}
+	lossesEnd := min(x.GivenUp.End(), knownEnd) // an undecided end of the log is given up without a limit
+	listsOpen := func(e statefile.ProducerEntry) bool {
+		return e.ProducerID == producer && 0 <= e.CurrentTxnFirstOffset && e.CurrentTxnFirstOffset <= t.last
+	}
+	for _, input := range x.inputs {
+		for i := range input.Snapshots {
+			file := &input.Snapshots[i]
+			if offset := file.ParsedName.BaseOffset; offset < lossesEnd || offset > input.divergedFrom {
+				continue
+			}
+			snapshot := logdir.Parse(file, statefile.ReadProducerSnapshot)
+			if snapshot.OK() && slices.ContainsFunc(snapshot.Value.Entries, listsOpen) {
+				return true
+			}
+		}
+	}
+	return false
 }

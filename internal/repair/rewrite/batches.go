@@ -7,11 +7,13 @@ import (
 	"iter"
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/merge"
@@ -62,6 +64,11 @@ func (l *Log) splice(ctx context.Context, pieces []merge.Piece) survey.Batches {
 // batchesOf yields the batches of pieces, with the markers that were in their holes.
 func (l *Log) batchesOf(ctx context.Context, pieces []merge.Piece) iter.Seq2[*recordbatch.Batch, error] {
 	return func(yield func(*recordbatch.Batch, error) bool) {
+		timestamp, err := l.timestampBefore(ctx, pieces)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
 		c := survey.NewCursor(l.splice(ctx, pieces))
 		defer c.Stop()
 		for _, piece := range pieces {
@@ -69,6 +76,7 @@ func (l *Log) batchesOf(ctx context.Context, pieces []merge.Piece) iter.Seq2[*re
 				// A copy may have an empty placeholder from an earlier repair. In __transaction_state, that can
 				// hang the transaction coordinator, so it is replaced by one with a record.
 				e.ReplaceUnsafePlaceholder(l.Partition.Name.String())
+				timestamp = latestKnown(timestamp, &e.Batch)
 				if !yield(&e.Batch, nil) {
 					return
 				}
@@ -80,7 +88,7 @@ func (l *Log) batchesOf(ctx context.Context, pieces []merge.Piece) iter.Seq2[*re
 			if piece.Source != nil {
 				continue
 			}
-			for _, data := range l.closeHole(piece.Span) {
+			for _, data := range l.closeHole(piece.Span, timestamp) {
 				if !yield(&intact.Made(data).Batch, nil) {
 					return
 				}
@@ -89,21 +97,63 @@ func (l *Log) batchesOf(ctx context.Context, pieces []merge.Piece) iter.Seq2[*re
 	}
 }
 
-// WriteSegment writes the batches of one of the target's new segments.
-func (l *Log) WriteSegment(ctx context.Context, w io.Writer, s merge.Segment) error {
+// timestampBefore returns the timestamp for a hole with which pieces begin, which is that of the target's batch before
+// it. It is logcheck.NoTimestamp if there is no such hole or batch.
+func (l *Log) timestampBefore(ctx context.Context, pieces []merge.Piece) (timestamp int64, err error) {
+	timestamp = logcheck.NoTimestamp
+	if len(pieces) == 0 || pieces[0].Source != nil {
+		return timestamp, nil
+	}
+	all := l.Target.Pieces
+	i := sort.Search(len(all), func(i int) bool { return all[i].Last >= pieces[0].First }) - 1
+	for i >= 0 && all[i].Source == nil {
+		i--
+	}
+	if i < 0 {
+		return timestamp, nil
+	}
+	for e, err := range l.splice(ctx, all[i:i+1]) {
+		if err != nil {
+			return timestamp, err
+		}
+		timestamp = latestKnown(timestamp, &e.Batch)
+	}
+	return timestamp, nil
+}
+
+// latestKnown returns the timestamp of a batch, or the earlier one if the batch has none.
+func latestKnown(earlier int64, b *recordbatch.Batch) int64 {
+	if b.MaxTimestamp > 0 {
+		return b.MaxTimestamp
+	}
+	return earlier
+}
+
+// WriteSegment writes the batches of one of the target's new segments. If they have no timestamps, as in format v0, a
+// broker dates them by their file. fileDate is then the modification time that the new file needs, and otherwise zero.
+func (l *Log) WriteSegment(ctx context.Context, w io.Writer, s merge.Segment) (fileDate time.Time, err error) {
+	dated := false
 	for b, err := range l.batchesOf(ctx, s.Pieces) {
 		if err == nil {
 			_, err = b.WriteTo(w)
 		}
 		if err != nil {
-			return err
+			return time.Time{}, err
+		}
+		dated = dated || b.MaxTimestamp >= 0
+	}
+	for _, piece := range slices.Backward(s.Pieces) {
+		if piece.Source != nil && !dated {
+			// The extra second keeps a backup tool from taking a corrected file of the same size for the old one.
+			source := l.Partition.ReplicaOf(piece.Source).Logs[piece.Segment.Base]
+			return source.ModTime.Add(time.Second), nil
 		}
 	}
-	return nil
+	return time.Time{}, nil
 }
 
-// closeHole returns the batches that take the place of lost ones.
-func (l *Log) closeHole(hole offsets.Span) (batches [][]byte) {
+// closeHole returns the batches that take the place of lost ones. timestamp is that of the batch before them.
+func (l *Log) closeHole(hole offsets.Span, timestamp int64) (batches [][]byte) {
 	markers := l.Markers // by rising offsets
 	// closed means that a marker has the hole's last offset, so that there is no room for a placeholder.
 	closed := false
@@ -118,7 +168,7 @@ func (l *Log) closeHole(hole offsets.Span) (batches [][]byte) {
 	}
 	// Formats without leader epochs have no placeholders either.
 	if epoch, ok := l.Terms.Epochs.At(hole.Last); ok && !closed {
-		batches = append(batches, evidence.Placeholder(l.Partition.Name.String(), hole.Last, epoch))
+		batches = append(batches, evidence.Placeholder(l.Partition.Name.String(), hole.Last, epoch, timestamp))
 	}
 	return batches
 }

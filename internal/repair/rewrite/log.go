@@ -90,21 +90,14 @@ func (l *Log) Source() *verdict.Copy {
 func (l *Log) Earlier() salvage.Earlier { return l.Terms.Remote.Earlier(l.Target.Start()) }
 
 // Holes returns the ranges of offsets that no copy supplies.
-func (l *Log) Holes() []offsets.Span { return holes(l.Target.Pieces) }
+func (l *Log) Holes() []offsets.Span {
+	return slices.Concat(l.Target.Omitted, merge.Holes(l.Target.Pieces))
+}
 
 // writtenHoles returns the holes in the segments that are written.
 func (l *Log) writtenHoles() (spans []offsets.Span) {
 	for _, s := range l.Target.Writes {
-		spans = append(spans, holes(s.Pieces)...)
-	}
-	return spans
-}
-
-func holes(pieces []merge.Piece) (spans []offsets.Span) {
-	for _, piece := range pieces {
-		if piece.Source == nil {
-			spans = append(spans, piece.Span)
-		}
+		spans = append(spans, merge.Holes(s.Pieces)...)
 	}
 	return spans
 }
@@ -113,7 +106,7 @@ func holes(pieces []merge.Piece) (spans []offsets.Span) {
 // end is given up too, the last span has Last = −1: {100, −1} means everything from offset 100 on.
 func Losses(logs ...*Log) (lost offsets.Spans) {
 	for _, l := range logs {
-		lost = lost.Plus(l.Target.Lost.Intersect(offsets.Union(l.writtenHoles()...)))
+		lost = lost.Plus(l.Target.Lost.Intersect(l.Target.Omitted.Plus(l.writtenHoles())))
 	}
 	if i := slices.IndexFunc(logs, (*Log).givesUpEnd); i >= 0 {
 		lost = append(lost, offsets.Span{First: logs[i].Target.End, Last: -1})
@@ -134,7 +127,7 @@ func (l *Log) ValidTo() int64 {
 	return newLogEnd{
 		end:             l.Target.End,
 		dropFrom:        l.Target.DropFrom,
-		holes:           offsets.Union(holes(l.Target.Pieces)...),
+		holes:           offsets.Union(merge.Holes(l.Target.Pieces)...),
 		undecided:       l.Terms.EndUndecided,
 		lossAccepted:    l.Terms.LossAccepted,
 		hasPlaceholders: len(l.Terms.Epochs) > 0, // the old formats have neither leader epochs nor empty batches
@@ -190,10 +183,17 @@ func (l *Log) Text(from []string) string {
 	}
 	if lost := Losses(l); lost != nil {
 		change := "rewrite the log without "
-		if l.Replica.DirectoryMissing() {
+		switch {
+		case l.Replica.DirectoryMissing():
 			change = "create the missing directory again, and give up "
+		case len(repaired.Writes) == 0:
+			change = "give up "
 		}
-		does = append(does, change+lost.String())
+		change += lost.String()
+		if repaired.Omitted != nil {
+			change += fmt.Sprintf(", so that the log begins at offset %d", repaired.Start())
+		}
+		does = append(does, change)
 	}
 	if remote := l.Terms.Remote; l.Replica.PresentOffsets() == nil && remote.Begin > l.Partition.Verdict.LogStart && remote.Orphans == nil {
 		does = append(does, fmt.Sprintf("leave the offsets before %d in remote storage", remote.Begin))
@@ -204,6 +204,9 @@ func (l *Log) Text(from []string) string {
 	// Earlier versions of kafsck marked a loss with an empty batch, on which Kafka before 4.0 can hang.
 	if l.Replica.Found(survey.HangsCoordinator) {
 		does = append(does, "replace the empty batch at which the transaction coordinator hangs")
+	}
+	if l.Replica.Found(survey.LacksTimestamp) {
+		does = append(does, "correct the segments without a timestamp")
 	}
 	return cmp.Or(strings.Join(does, ", "), "remove bytes that are no part of the log, such as garbage or repeated batches")
 }

@@ -23,7 +23,7 @@ func (l *Log) Rehearse(ctx context.Context) error {
 		return fmt.Errorf("%s: %w", l.Replica.Path, err)
 	}
 	t := l.Target
-	plainFill := !l.Partition.Compacted() && l.writtenHoles() == nil
+	plainFill := !l.Partition.Compacted() && l.writtenHoles() == nil && t.Omitted == nil
 	if plainFill || len(l.Partition.Replicas) == 1 || len(t.Pieces) == 0 {
 		return nil
 	}
