@@ -188,10 +188,3 @@ func TestARefilledReplicaNeedsNoDecisionAboutALossThatWasAccepted(t *testing.T) 
 	s.options = Options{}
 	s.only("0", "1").plans("write-log 1/t-0", "lose 1..1")
 }
-
-func TestWithoutPlaceholdersLostRecordsCannotBeGivenUp(t *testing.T) {
-	o := zooKeeper(t, "a").plan()
-	log := o.replica(0).Log
-	log.Terms.Epochs = nil
-	repairtest.Equal(t, "no recommendation", o.ask().LostRecords(log, offsets.Between(1, 2)).Recommended.IsZero(), true)
-}

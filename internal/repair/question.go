@@ -31,6 +31,7 @@ func (plan *Plan) Question() *advice.Question {
 	helpsUnloadable := unloadable != nil && unloadable.asksLeaders
 	if helpsUnloadable || slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.AsksLeaders }) {
 		q = leadersQuestion(plan.cluster, plan.Commands())
+		q.OnlyBroker = plan.full.WithRoom(forOnlyBroker(plan.Decisions, plan.Commands()))
 	}
 	// A decision is only a warning if nothing is known to be damaged: the missing log may just be on another disk. Real
 	// damage comes before that, and before a new disk.
@@ -63,6 +64,18 @@ func leadersQuestion(cluster *survey.Cluster, commands suggest.Commands) *advice
 
 		OnlyLeaders: true,
 	}
+}
+
+// forOnlyBroker returns the one command that accepts the losses of a broker that may have no peers, or the zero Step.
+func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) advice.Step {
+	var flags advice.Command
+	for _, d := range decisions {
+		flags = append(flags, d.IfOnlyBroker...)
+	}
+	if flags == nil {
+		return advice.Step{}
+	}
+	return commands.Apply("if this is the only broker, and no backup has the missing records, accept their loss", flags...)
 }
 
 // hasOtherWork reports whether there is real damage: the check found a problem that startup doesn't repair without

@@ -20,6 +20,32 @@ func TestOneBrokerAloneAsksWhoLeads(t *testing.T) {
 	repairtest.Equal(t, "asks the controllers", o.decision().AsksQuorum(), false)
 }
 
+func TestABrokerThatMayBeAloneGetsOneCommandForAllPartitions(t *testing.T) {
+	s := zooKeeper(t, "ab|c").zero(0, 0).copyDir("0/t-0", "0/t-1")
+	repairtest.Mentions(t, s.plan().Question().OnlyBroker.Line(), "--accept-loss t-0 --accept-loss t-1", true)
+
+	withKnownPeer := kraft(t, "ab|c", "ab|c").zero(0, 0).only("0").plan()
+	repairtest.Equal(t, "has no such command", withKnownPeer.Question().OnlyBroker.IsZero(), true)
+}
+
+func TestWhenStartupLosesNoMore(t *testing.T) {
+	for name, c := range map[string]struct {
+		scene *scene
+		want  bool
+	}{
+		"a lost beginning":                {zooKeeper(t, "ab|cd|ef").remove(segmentFile(0, 0, ".*")), true},
+		"a lost middle":                   {kraft(t, "ab|cd|ef").remove(segmentFile(0, 2, ".*")), true},
+		"a lost end":                      {kraft(t, "ab|cd|ef").remove(segmentFile(0, 4, ".*")), false},
+		"damaged bytes too":               {kraft(t, "ab|cd|ef").zero(0, 4).remove(segmentFile(0, 2, ".*")), false},
+		"a gap that may have had markers": {kraft(t, "AB|+c|D+").remove(segmentFile(0, 2, ".*")), false},
+		"another replica may lose them":   {kraft(t, "ab|cd|ef", "ab|cd|ef").remove(segmentFile(0, 2, ".*")).only("0"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			repairtest.Equal(t, "startup loses no more", firstOf(t, c.scene.plan().Decisions).StartupLosesNoMore, c.want)
+		})
+	}
+}
+
 func TestStartingIsAChoiceIfItTruncatesTheDamage(t *testing.T) {
 	zooKeeper(t, "abc").zero(0, 1).plans(unseenReplica).offers(whoLeads, makeDigest, byHand, moveOut, giveUp)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/refetch"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
@@ -22,13 +23,15 @@ func (q Partition) LostRecords(l *rewrite.Log, lost offsets.Spans) *decision.Dec
 		Kind: decision.Lost, Path: l.Replica.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), Situation: "no replica has " + lost.String(),
 		ShortAdvice: "restore a backup, or accept the loss", Choices: []advice.Step{q.fromBackup()},
 	}
-	if len(l.Terms.Epochs) == 0 { // without a leader epoch, no empty batch can be written in place of the records
-		d.Advice = "look for a backup first"
-		d.Choices = append(d.Choices, advice.Do("if no backup has the records, start the broker without them"))
-		return d
-	}
+	d.StartupLosesNoMore = q.startupLosesNoMore(l)
 	q.recommendLoss(d, "if no backup has the missing records, accept their loss")
 	return d
+}
+
+// startupLosesNoMore reports whether a plain restart keeps all that is left of a partition. With several copies, it
+// depends on which of them leads.
+func (q Partition) startupLosesNoMore(l *rewrite.Log) bool {
+	return len(q.Seen.Replicas) == 1 && !q.remote().MayHaveUploads() && refetch.StartupKeepsTheRest(l)
 }
 
 // UncomparedSpare returns the decision about a spare that has the missing records, but may have diverged unnoticed.

@@ -23,6 +23,7 @@ func (q Partition) UnseenReplica(l *rewrite.Log, lost offsets.Spans, elections *
 		Kind: decision.Unseen, Path: l.Replica.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), ShortAdvice: "look for the records on " + who,
 		Situation: fmt.Sprintf("the paths that you gave have no intact records at %s, but %s may have them", lost, who),
 	}
+	d.StartupLosesNoMore = q.Seen.Assigned == nil && q.startupLosesNoMore(l)
 	if restored := l.Target.Restored; restored != nil {
 		d.Situation += fmt.Sprintf("; the copies here restore %s, even if you accept the loss of the rest", text.Count(restored.Count(), "offset"))
 	}
@@ -100,7 +101,13 @@ func (q Partition) offerWithoutLeaders(d *decision.Decision, l *rewrite.Log) {
 		q.recommendLoss(d, "if kafka-topics.sh --describe lists no other replica, and no backup has the records, accept their loss")
 		return
 	}
-	d.Choices = append(d.Choices, q.acceptLoss("only if no other broker leads, and no replica or backup has the records, accept their loss"))
+	accept := q.acceptLoss("only if no other broker leads, and no replica or backup has the records, accept their loss")
+	// A loss that may cost remote records keeps its own command, which has the caution.
+	if mayBeOnlyBroker := q.Seen.Assigned == nil; mayBeOnlyBroker && !q.remote().NeedsConsent() {
+		accept.InQuestion = true
+		d.IfOnlyBroker = q.acceptFlags()
+	}
+	d.Choices = append(d.Choices, accept)
 	if why := q.unanswered(); why != "" {
 		d.Situation, d.ShortAdvice = d.Situation+"; "+why, why
 	}

@@ -75,6 +75,10 @@ type Decision struct {
 	Warning bool             // the decision is only a warning, because nothing is damaged
 	// AsksLeaders means that the output of kafka-topics.sh may resolve it.
 	AsksLeaders bool
+	// IfOnlyBroker are the flags that accept the loss, if no file shows whether the cluster has other brokers.
+	IfOnlyBroker advice.Command
+	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
+	StartupLosesNoMore bool
 	// QuorumOf is the log dir whose metadata log the running controllers may replace, or nil.
 	QuorumOf *facts.LogDir
 	// NewDisk is a log dir that may replace a failed disk, or nil. No file shows what belongs in it, so the plan

@@ -18,6 +18,21 @@ func StartupKeepsAll(l *rewrite.Log) bool { return forecastFor(l).keepsAll() }
 // can't be elected before it has fetched the rest again.
 func StartupTruncatesDamage(l *rewrite.Log) bool { return forecastFor(l).truncatesDamage() }
 
+// StartupKeepsTheRest reports whether the only fault of a replica is that segments are gone, and the broker would serve
+// the others as they are. A lost end doesn't qualify, because consumers would skip the records that reuse its offsets.
+// Nor does a gap in a log with transactions, because it may have had their markers.
+func StartupKeepsTheRest(l *rewrite.Log) bool {
+	r, forecast := l.Replica, forecastFor(l)
+	hasOtherFault := slices.ContainsFunc(r.CheckResult.Problems(), func(problem *facts.Problem) bool {
+		return problem.TruncatedAtStartup || !problem.Harmless && problem.Code != finding.RecordsMissing
+	})
+	present := r.PresentOffsets()
+	if present == nil || hasOtherFault || r.Damaged() || !forecast.usable() || forecast.end < forecast.reached {
+		return false
+	}
+	return !r.Transactional || forecast.holes.End() <= present[0].First
+}
+
 // forecastFor returns what startup would do with the present log of a replica in a log dir.
 func forecastFor(l *rewrite.Log) logForecast {
 	p, r := l.Partition, l.Replica
