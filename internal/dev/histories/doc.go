@@ -13,4 +13,6 @@
 //   - alone: A log that is cut inside a batch fails sanity-check, even if nothing else was copied with it.
 //   - aborts: A flipped bit in a .txnindex that changes what a read_committed consumer gets is a warning or an error,
 //     even in a compacted copy.
+//   - restart: If the only broker loses segments or bytes, following kafsck is never worse than a plain restart: for
+//     consumers, aborted transactions, lookups by time, retention and the cleaner.
 package histories

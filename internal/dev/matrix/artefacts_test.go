@@ -45,6 +45,7 @@ var artefacts = []artefact{
 	{name: "placeholder at the end of a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(0)) }},
 	{name: "placeholder inside a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[0][1]) }},
 	{name: "placeholder alone in a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[1]...) }},
+	{name: "hole at the beginning", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[0]...) }},
 	{name: "placeholder of an earlier version", is: logcheck.IsPlaceholder, damage: (*partition).endFirstSegmentWithEmptyPlaceholder},
 	{name: "commit marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[0]) }},
 	{name: "abort marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[1]) }},
@@ -63,6 +64,8 @@ type partition struct {
 	dir      string
 	segments [][]batch // without the empty ones
 
+	// original are the segments before the damage.
+	original [][]batch
 	// end is the log end offset before the damage, and records are those that a consumer must get below it.
 	end     int64
 	records map[int64]string

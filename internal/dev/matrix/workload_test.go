@@ -174,6 +174,20 @@ func (w *workload) deleteFirstRecord() {
 	check(w.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 }
 
+// offsetAt returns the result of a lookup by time, which is −1 if the broker finds no record.
+func (w *workload) offsetAt(p *partition, timestamp int64) int64 {
+	w.t.Helper()
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{
+		Topic:      p.topic,
+		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: int32(p.number), CurrentLeaderEpoch: -1, Timestamp: timestamp}},
+	}}
+	response, err := request.RequestWith(w.ctx, w.client)
+	check(w.t, err)
+	check(w.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+	return response.Topics[0].Partitions[0].Offset
+}
+
 // consume reads each partition as a read_committed consumer, up to the first record whose offset
 // isn't below the partition's end. It returns the keys and values by offset.
 func (w *workload) consume(partitions []*partition) map[*partition]map[int64]string {

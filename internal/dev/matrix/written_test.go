@@ -55,7 +55,10 @@ func TestBrokersWorkWithWhatKafsckWrites(t *testing.T) {
 				s.requireWorking(w)
 				s.awaitCleaner(w)
 			})
-			s.start("after the cleaning", s.requireWorking)
+			s.start("after the cleaning", func(w *workload) {
+				s.requireWorking(w)
+				s.awaitRetention(w)
+			})
 			s.requireHangAtEmptyPlaceholder()
 		})
 	}
@@ -88,6 +91,7 @@ func (s *story) start(when string, use func(*workload)) {
 		}()
 		use(w)
 	}, "offsets.topic.num.partitions="+count, "transaction.state.log.num.partitions="+count,
+		"log.retention.check.interval.ms=200", "log.initial.task.delay.ms=200",
 		"log.cleaner.min.compaction.lag.ms=86400000", "log.cleaner.min.cleanable.ratio=0", "broker.session.timeout.ms=30000")
 	if outcome != "runs" {
 		s.Fatalf("%s, the broker %s:\n%s", when, outcome, complaints(s.T, s.home))
@@ -121,6 +125,7 @@ func (s *story) fill(w *workload) {
 	}
 	for _, p := range s.partitions {
 		p.scan()
+		p.original = p.segments
 		p.end = p.lastBatch(len(p.segments) - 1).Offset // the consumer stops at that record
 	}
 	for p, records := range w.consume(s.partitions) {
@@ -165,6 +170,12 @@ func (s *story) salvage() {
 		if !p.hasArtefact() {
 			s.Errorf("%s lacks its %s", p, p.artefact().name)
 		}
+		if p.topic == plainTopic {
+			tomorrow := time.Now().Add(24 * time.Hour)
+			for _, log := range p.files("*.log") {
+				check(s.T, os.Chtimes(log, tomorrow, tomorrow))
+			}
+		}
 	}
 }
 
@@ -183,7 +194,36 @@ func (s *story) requireWorking(w *workload) {
 		if !maps.Equal(got, p.records) {
 			s.Errorf("%s with its %s: a consumer gets\n%v, want\n%v", p, p.artefact().name, got, p.records)
 		}
+		if p.topic == plainTopic || p.topic == compactedTopic {
+			s.requireLookupsByTime(w, p)
+		}
 	}
+}
+
+// requireLookupsByTime seeks to the time of each batch that the damage has spared.
+func (s *story) requireLookupsByTime(w *workload, p *partition) {
+	for _, b := range slices.Concat(p.original...) {
+		if _, spared := p.records[b.LastOffset()]; !spared {
+			continue
+		}
+		if found := w.offsetAt(p, b.MaxTimestamp); found < 0 || found > b.LastOffset() {
+			s.Errorf("%s with its %s: the time of offset %d leads to offset %d", p, p.artefact().name, b.LastOffset(), found)
+		}
+	}
+}
+
+// awaitRetention lets the records from before the repair expire, and waits until their closed segments are gone. The
+// dates of the files are in the future, so a segment without a timestamp would stop retention.
+func (s *story) awaitRetention(w *workload) {
+	w.configureTopics([]string{plainTopic}, "retention.ms", "1")
+	w.must("retention gets through", func() error {
+		for _, p := range s.partitions {
+			if p.topic == plainTopic && raw.BaseOf(p.files("*.log")[0]) < p.end {
+				return fmt.Errorf("it hasn't passed the %s of %s", p.artefact().name, p)
+			}
+		}
+		return nil
+	})
 }
 
 // awaitCleaner lets the cleaner work, and waits until it has passed all artefacts.

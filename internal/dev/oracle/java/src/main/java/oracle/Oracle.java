@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import oracle.history.History;
+import oracle.history.Restart;
 
 /** Command line and line-oriented server; see README.md for the requests and responses. */
 public final class Oracle {
@@ -38,6 +39,7 @@ public final class Oracle {
         Map.entry("consume", List.of("bootstrap")),
         Map.entry("generate", List.of("seed", "outDir")),
         Map.entry("history", List.of("seed", "outDir")),
+        Map.entry("restart", List.of("dir")),
         Map.entry("version", List.of()));
     private static final List<String> FLAGS = List.of("batchesOnly", "clean", "elr", "unclean");
 
@@ -52,7 +54,7 @@ public final class Oracle {
         Capture cap = new Capture();
         cap.install();
         if (args.length == 0) {
-            STDOUT.println("usage: serve | broker | records | recover | load | lookup | indexes | snapshot | dump | consume | generate | history | elections | version  (see README.md)");
+            STDOUT.println("usage: serve | broker | records | recover | load | lookup | indexes | snapshot | dump | consume | generate | history | restart | elections | version  (see README.md)");
             STDOUT.flush();
             System.exit(2);
         }
@@ -177,6 +179,13 @@ public final class Oracle {
             case "history": {
                 try (Work work = Work.temp()) {
                     return History.write(version(), q.num("seed"), work.root, new File(q.str("outDir")).toPath());
+                }
+            }
+            case "restart": {
+                try (Work forRetention = Work.temp(); Work forCleaner = Work.temp()) {
+                    File dir = new File(q.str("dir"));
+                    Restart.Stopped stopped = new Restart.Stopped(q.num("logStart", 0), q.num("recoveryPoint", 0), q.bool("clean", false));
+                    return Restart.observe(version(), forRetention.copyOf(dir), forCleaner.copyOf(dir), stopped);
                 }
             }
             case "elections": return ElectionsCmd.run(q);

@@ -85,6 +85,15 @@ final class Work implements AutoCloseable {
         return to;
     }
 
+    /** Copies the files of a partition directory into one of the same name here. */
+    File copyOf(File partition) throws IOException {
+        File copy = Files.createDirectory(root.toPath().resolve(partition.getName())).toFile();
+        for (File file : partition.listFiles(File::isFile)) {
+            copy(file, new File(copy, file.getName()));
+        }
+        return copy;
+    }
+
     static boolean copyIfThere(File from, File toDir) throws IOException {
         if (!from.isFile()) return false;
         copy(from, new File(toDir, from.getName()));

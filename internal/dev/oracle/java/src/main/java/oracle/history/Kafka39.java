@@ -3,6 +3,7 @@ package oracle.history;
 import static oracle.history.Dynamic.scalaObject;
 import static oracle.history.Dynamic.type;
 
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Kafka 3.9, whose log and cleaner are still written in Scala. */
@@ -17,6 +18,11 @@ final class Kafka39 extends StorageModule {
     @Override
     Dynamic fetchIsolation() {
         return storage("FetchIsolation");
+    }
+
+    @Override
+    Optional<Dynamic> offsetForTime(Dynamic log, long timestamp) {
+        return log.call("fetchOffsetByTimestamp", timestamp, none).asOptional();
     }
 
     @Override

@@ -22,6 +22,11 @@ final class Kafka44 extends StorageModule {
     }
 
     @Override
+    Optional<Dynamic> offsetForTime(Dynamic log, long timestamp) {
+        return log.call("fetchOffsetByTimestamp", timestamp, Optional.empty()).call("timestampAndOffsetOpt").asOptional();
+    }
+
+    @Override
     public String segmentBytesSetting() {
         return "internal.segment.bytes";
     }

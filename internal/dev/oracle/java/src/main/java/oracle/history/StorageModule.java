@@ -2,6 +2,8 @@ package oracle.history;
 
 import static oracle.history.Dynamic.type;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 
 /** The calls that Kafka 3.9 and 4.4 share, because both have the Java package storage.internals. */
@@ -33,6 +35,17 @@ abstract class StorageModule implements Release {
     }
 
     abstract Dynamic fetchIsolation();
+
+    /** Returns the TimestampAndOffset that a lookup by time finds. */
+    abstract Optional<Dynamic> offsetForTime(Dynamic log, long timestamp);
+
+    /** Returns the aborted transactions that a read_committed consumer gets with the batch at an offset. */
+    List<Dynamic> abortedTransactions(Dynamic log, long offset) {
+        boolean atLeastOneBatch = true;
+        Dynamic fetched = log.call("read", offset, 1, fetchIsolation().field("TXN_COMMITTED"), atLeastOneBatch);
+        List<?> aborted = fetched.field("abortedTransactions").asOptional().map(list -> (List<?>) list.value()).orElse(null);
+        return aborted == null ? List.of() : aborted.stream().map(Dynamic::new).toList();
+    }
 
     @Override
     public Dynamic compression(String codec) {
