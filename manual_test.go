@@ -28,6 +28,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{manual.Graylog, "Graylog's journal", "sh", "internal/dev/incidents and the script graylog"},
 	{manual.Kubernetes, "Kubernetes", "sh", "internal/dev/recipes with a mock of Kubernetes"},
 	{manual.Kubernetes, "Stop all brokers", "", "internal/dev/recipes with a mock of Kubernetes"},
+	{manual.Docker, "Docker and Compose", "sh", ".ci/docker with a real broker"},
 	{manual.Outages, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
 	{"docs/dump.md", "In place of kafka-dump-log.sh", "sh", "internal/dev/recipes"},
 	{"docs/dump.md", "Find a record", "sh", "internal/dev/recipes with a topic that has schemas"},
@@ -43,7 +44,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 func isRunHere(page string, b manual.Block) bool {
 	for _, n := range notRunHere {
 		// Below a page's title are all of its sections. Only the guides to outages are exempt as a whole.
-		isGuide := page == manual.Outages || page == manual.Graylog || page == manual.Kubernetes
+		isGuide := page == manual.Outages || page == manual.Graylog || page == manual.Kubernetes || page == manual.Docker
 		inSection := b.Section() == n.section || isGuide && b.Under(n.section)
 		if page == n.page && b.Language == n.language && inSection {
 			return false

@@ -12,11 +12,12 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// The guides whose procedures the packages incidents and recipes carry out.
+// The guides whose procedures .ci/docker and the packages incidents and recipes carry out.
 const (
 	Outages    = "docs/incidents.md"
 	Graylog    = "docs/graylog.md"
 	Kubernetes = "docs/kubernetes.md"
+	Docker     = "docs/docker.md"
 )
 
 // Block is a fenced or an indented code block.
