@@ -16,7 +16,7 @@ func (r *request) warnOfDiscardedOutput(s *store.Store, p *ui.Printer) {
 	if len(sources) == 0 && s.Properties() != nil {
 		sources = s.Properties().Dirs()
 	}
-	p.Container = place.FindContainer(sources)
+	p.Container = place.FindContainer(s.FS(), sources)
 	for _, name := range outputFlags {
 		if r.changed(name) {
 			p.WarnIfDiscarded(name, r.set.Lookup(name).Value.String())

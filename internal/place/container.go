@@ -14,6 +14,7 @@ import (
 // Container describes the container in which kafsck runs, if the files that it reads are on a volume. The zero value is
 // for any other situation, such as an ordinary host, and warns of nothing.
 type Container struct {
+	fs *logdir.FS
 	// sources are the resolved paths of the sources that are on a volume.
 	sources []string
 	// isMountPoint is IsMountPoint, except in tests.
@@ -21,15 +22,15 @@ type Container struct {
 }
 
 // FindContainer returns the Container of a command with these sources.
-func FindContainer(sources []string) Container {
+func FindContainer(fsys *logdir.FS, sources []string) Container {
 	if !inContainer() {
 		return Container{}
 	}
-	return newContainer(sources, IsMountPoint)
+	return newContainer(fsys, sources, IsMountPoint)
 }
 
-func newContainer(sources []string, isMountPoint func(dir string) bool) Container {
-	c := Container{isMountPoint: isMountPoint}
+func newContainer(fsys *logdir.FS, sources []string, isMountPoint func(dir string) bool) Container {
+	c := Container{fs: fsys, isMountPoint: isMountPoint}
 	for _, source := range sources {
 		if path := nearestExisting(source); c.isOnMount(path) {
 			c.sources = append(c.sources, path)
@@ -48,7 +49,7 @@ func (c Container) Discards(path string) bool {
 func (c Container) NeedsMountFor(dir string) bool {
 	return c.Discards(dir) || slices.ContainsFunc(c.sources, func(source string) bool {
 		_, inside := Below(source, nearestExisting(dir))
-		return inside && logdir.Disk.ListLogDir(source).OfBroker()
+		return inside && c.fs.ListLogDir(source).OfBroker()
 	})
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 func TestContainerDiscardsWhatIsOnNoMount(t *testing.T) {
@@ -27,8 +29,8 @@ func TestContainerDiscardsWhatIsOnNoMount(t *testing.T) {
 		t.Fatal(err)
 	}
 	isMountPoint := func(dir string) bool { return slices.Contains([]string{at("volume"), at("work")}, dir) }
-	onVolume := newContainer([]string{at("layer/data"), at("volume/data")}, isMountPoint)
-	inLayer := newContainer([]string{at("layer/data")}, isMountPoint)
+	onVolume := newContainer(logdir.Disk, []string{at("layer/data"), at("volume/data")}, isMountPoint)
+	inLayer := newContainer(logdir.Disk, []string{at("layer/data")}, isMountPoint)
 	var host Container
 	for path, want := range map[string]struct{ discards, needsMount bool }{
 		"OUT":                  {true, true},
