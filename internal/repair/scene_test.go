@@ -253,7 +253,9 @@ func (s *scene) disk(dir string, space logdir.Space) *scene {
 	return s
 }
 
-func (s *scene) readOnly(dir string) *scene { return s.disk(dir, logdir.Space{ReadOnly: true}) }
+func (s *scene) readOnly(dir string) *scene {
+	return s.disk(dir, logdir.Space{ReadOnly: true, Free: 1 << 40})
+}
 
 // only gives just these paths on the command line.
 func (s *scene) only(paths ...string) *scene {
