@@ -115,7 +115,12 @@ func TestManualCommands(t *testing.T) {
 				dir = example
 				b.Text = text
 			}
-			for _, command := range commandsOf(b) {
+			commands := commandsOf(b)
+			if tool := reachesOtherMachines.FindString(strings.Join(commands, "\n")); tool != "" {
+				t.Errorf("%s, %q: %s must not be run here; add the section to notRunHere", page, b.Section(), tool)
+				continue
+			}
+			for _, command := range commands {
 				runExample(t, "bash", dir, command)
 				ran++
 			}
@@ -125,6 +130,9 @@ func TestManualCommands(t *testing.T) {
 		t.Errorf("only %d commands were found", ran)
 	}
 }
+
+// reachesOtherMachines matches the programs that would act on a contributor's real cluster or services.
+var reachesOtherMachines = regexp.MustCompile(`\b(kubectl|helm|docker|ssh|scp|systemctl|curl|aws) |--bootstrap-server`)
 
 // jobStep matches a step of a CI job that runs kafsck.
 var jobStep = regexp.MustCompile(`(?m)^ *(?:- |run: )+(kafsck .*)$`)
