@@ -116,6 +116,14 @@ func TestTheIndexesOfAivensPluginAreChecked(t *testing.T) {
 	}
 }
 
+func TestOneStepCoversAllRemoteFolders(t *testing.T) {
+	first, second := storedLedger(t), downloadedBucket(t, "lz4")
+	putFile(t, objectOf(t, first, 546, ".index"), batchtest.Noise(1, 32))
+	bundle := objectOf(t, second, 230, ".indexes")
+	putFile(t, bundle, slices.Concat(batchtest.Noise(1, 32), contentOf(t, bundle)[32:]))
+	expectOutput(t, 3, `next: kafsck rebuild-index --only-damaged --out-dir OUT \S+ \S+\n`, "sanity-check", first, second)
+}
+
 // Whichever segments were downloaded, a .txnindex is either the uploaded one or refused.
 func TestATxnIndexOfRemoteSegmentsIsNeverGuessed(t *testing.T) {
 	whole := storedLedger(t)

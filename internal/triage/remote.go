@@ -1,6 +1,10 @@
 package triage
 
-import "github.com/kafsck/kafsck/internal/advice"
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+)
 
 // downloadAgain returns the step for a fault in a folder of remote segments. kafsck changes nothing there, because the
 // folder is only a download, or else a store that brokers are using.
@@ -9,6 +13,15 @@ func downloadAgain(f *fault) advice.Step {
 	step.More = []advice.Step{advice.Do("if remote storage has the same fault, save the intact records",
 		advice.Kafsck("salvage").Paths(f.partition.Path).With(advice.Literal("--out-dir"), advice.Out))}
 	return because("the download may be incomplete", step)
+}
+
+// rebuildInRemoteFolders returns one step for all remote folders that have a faulty index.
+func rebuildInRemoteFolders(f *fault) advice.Step {
+	isLocal := func(path string) bool {
+		p, _ := partitionAndLogDir(f.store, path)
+		return p == nil || p.Remote == nil
+	}
+	return RebuildRemoteIndexes(slices.DeleteFunc(partitionsOf(f.peers, f.Finding), isLocal)...)
 }
 
 // RebuildRemoteIndexes returns the step that writes new indexes for folders of remote segments.

@@ -72,7 +72,7 @@ var nextSteps = []rule{
 	{checkedFault, pasted, always, fixWriter},
 	{checkedFault, archivedCopy, isError, captureArchivedFiles},
 	{checkedFault, archived, always, useOwnFiles},
-	{indexFault, inRemoteFolder, always, func(f *fault) advice.Step { return RebuildRemoteIndexes(f.partition.Path) }},
+	{indexFault, inRemoteFolder, always, rebuildInRemoteFolders},
 	{checkedFault, inRemoteFolder, always, downloadAgain},
 
 	// Indexes.
