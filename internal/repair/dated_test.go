@@ -115,6 +115,16 @@ func (c *testCluster) requireDatedSegments() {
 	}
 }
 
+// endOf returns the log end offset of some logs without damage.
+func (c *testCluster) endOf(logs []string) int64 {
+	newest := logs[len(logs)-1]
+	end := raw.BaseOf(newest)
+	for _, b := range c.headersOf(newest) {
+		end = b.LastOffset() + 1
+	}
+	return end
+}
+
 // generatedBroker returns a broker with five generated segments of one message format.
 func generatedBroker(t *testing.T, seed uint64, magic int8) *testCluster {
 	profile := batchtest.Plain()
@@ -154,7 +164,11 @@ func TestAnAcceptedLossStaysAcceptedAndLeavesEverySegmentDated(t *testing.T) {
 				c.Must(os.WriteFile(log, data, 0o600))
 				c.Must(os.Chtimes(log, written, written))
 			}
+			remaining := c.Files(0, "*.log")
 			c.apply(accepting)
+			if repaired := c.Files(0, "*.log"); len(remaining) > 0 && c.endOf(repaired) < raw.BaseOf(remaining[len(remaining)-1]) {
+				t.Errorf("%v ends before the newest of %v, so offsets are reused", repaired, remaining)
+			}
 			again, err := Read(t.Context(), c.Open(), unasked)
 			c.Must(err)
 			isAboutDamage := func(d *decision.Decision) bool { return d.Code != finding.RetentionDue } // the records are old

@@ -53,6 +53,11 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	} else {
 		evidence, caveat = a.weighCompacted(g, cleanedTo)
 	}
+	// The formats v0 and v1 have no placeholder, and an empty segment can't enclose the gap without lowering the log end.
+	isBeforeEmptyEnd := g.after.Log.Size == 0 && a.partition.NextBaseOffset(g.after.BaseOffset) < 0
+	if evidence != nil && isBeforeEmptyEnd && a.SegmentEnds[g.before.BaseOffset].oldFormat {
+		caveat = "a repair that has accepted their loss leaves the same gap in this message format"
+	}
 	return g.first, evidence, caveat
 }
 

@@ -82,6 +82,10 @@ func (t *Target) encloseHoles(placeholdersFrom int64) {
 	var dropped []int64 // a segment gets a lower base offset by being dropped, and written again under the new name
 	followsBatch := false
 	all := t.segments()
+	lastWithBatches := len(all) - 1
+	for lastWithBatches >= 0 && !all[lastWithBatches].hasBatches() {
+		lastWithBatches--
+	}
 	for i, s := range all {
 		followsBatch = followsBatch || s.hasBatches()
 		if !written[s.Base] {
@@ -95,7 +99,10 @@ func (t *Target) encloseHoles(placeholdersFrom int64) {
 		}
 		next := &all[i+1]
 		enclosing := Segment{Base: s.Base, Pieces: slices.Concat(holes, next.Pieces)}
-		if s.hasBatches() {
+		switch {
+		case i >= lastWithBatches && s.End() <= placeholdersFrom:
+			enclosing.Base = next.Base // only the name of the newest segment keeps the lost offsets from being reused
+		case s.hasBatches():
 			enclosing.Base = holes[0].First
 		}
 		if enclosing.End()-enclosing.Base > math.MaxInt32 { // an index stores offsets relative to the base offset
@@ -105,7 +112,12 @@ func (t *Target) encloseHoles(placeholdersFrom int64) {
 		if s.hasBatches() {
 			writes = append(writes, Segment{Base: s.Base, Pieces: s.Pieces[:len(s.Pieces)-len(holes)]})
 		}
-		dropped = append(dropped, next.Base)
+		if !s.hasBatches() && enclosing.Base != s.Base {
+			dropped = append(dropped, s.Base)
+		}
+		if enclosing.Base != next.Base {
+			dropped = append(dropped, next.Base)
+		}
 		written[enclosing.Base] = true
 		*next = enclosing
 	}
