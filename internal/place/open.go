@@ -164,6 +164,18 @@ func (d *Dir) checkExistingFiles() error {
 	return nil
 }
 
+// Unfinished returns the paths of the incomplete directories that a killed run has left for other names than this run's.
+func (d *Dir) Unfinished() (paths []string, err error) {
+	names, err := d.fs.Names()
+	slices.Sort(names)
+	for _, name := range names {
+		if strings.HasSuffix(name, partialSuffix) {
+			paths = append(paths, d.Path(name))
+		}
+	}
+	return paths, err
+}
+
 // finalName returns the final name for a temporary one.
 func finalName(name string) string {
 	name, _ = logdir.CutTemp(name)

@@ -47,8 +47,15 @@ func (n *session) withoutInternalTopics() error {
 }
 
 // checkRedactionCanResume refuses an output directory in which an earlier run has finished a partition. That partition
-// either has the original data, or keys that were replaced with another secret.
+// either has the original data, or keys that were replaced with another secret. It also refuses the remains of a
+// partition that this run doesn't write again.
 func (n *session) checkRedactionCanResume(out *place.Dir) error {
+	switch unfinished, err := out.Unfinished(); {
+	case err != nil:
+		return err
+	case unfinished != nil:
+		return fmt.Errorf("%s is left from an interrupted run, and may have the original data. Remove it, or name another directory", unfinished[0])
+	}
 	for _, name := range slices.Sorted(maps.Keys(n.byName)) { // these include the internal topics
 		switch done, err := out.Has(name); {
 		case err != nil:
