@@ -65,7 +65,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	mayBeNew := false
 	for i := range len(l.segments) - 1 { // all but the active segment
 		g := &l.segments[i]
-		files := paths(g.files())
+		files := slices.Concat(paths(g.files()), orphanedIndexes(p, l, i))
 		isServed := g.end > l.limits.LogStart
 		onlyLooksOld := isServed && timeunit.OfRecord(g.largest) == timeunit.Seconds
 		mayBeNew = mayBeNew || onlyLooksOld
@@ -83,6 +83,24 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 			add(lossRank(s.report.consumers.readers(p.ParsedName, g.BaseOffset, g.end)), reasons[i], files, *g)
 		}
 	}
+}
+
+// orphanedIndexes returns the indexes without a log that would be before the log start without the ith segment, and
+// not yet without the one before it. They would make the deleted records look lost.
+func orphanedIndexes(p *logdir.Partition, l *log, i int) (files []string) {
+	from := 0
+	if i > 0 {
+		from, _ = p.FindSegment(l.segments[i].BaseOffset)
+	}
+	to, _ := p.FindSegment(l.segments[i+1].BaseOffset)
+	for _, s := range p.Segments[from:max(from, to)] {
+		if s.Log == nil {
+			for _, e := range s.FilesAndSnapshot() {
+				files = append(files, e.Path)
+			}
+		}
+	}
+	return files
 }
 
 // mayGiveUpOldest reports whether unexpired segments may be proposed. The oldest segments of a compacted topic have

@@ -27,6 +27,10 @@ type consumers map[string]map[string]progress
 
 // loadConsumers replays the groups. complete means that no group can be missing from the result.
 func loadConsumers(ctx context.Context, s *store.Store) (all consumers, complete bool) {
+	if dirs := s.Dirs(); len(dirs) == 1 && dirs[0].ReadOffset().OK() { // Graylog is the only reader of its journal
+		lastProcessed := dirs[0].ReadOffset().Value
+		return consumers{logdir.GraylogTopic: {"Graylog": {0: lastProcessed + 1}}}, true
+	}
 	damaged := false
 	result, err := groups.Load(ctx, s, groups.All, func(f finding.Finding) {
 		damaged = damaged || f.Severity == finding.Error && !f.Code.IsTail()
