@@ -116,6 +116,12 @@ func TestTheIndexesOfAivensPluginAreChecked(t *testing.T) {
 	}
 }
 
+func TestMissingRemoteIndexesAreWrittenElsewhere(t *testing.T) {
+	folder := storedLedger(t)
+	removeAll(t, matching(t, filepath.Join(folder, "*index"))...)
+	expectOutput(t, 1, "next: kafsck rebuild-index --only-damaged --out-dir OUT", "index", folder)
+}
+
 func TestOneStepCoversAllRemoteFolders(t *testing.T) {
 	first, second := storedLedger(t), downloadedBucket(t, "lz4")
 	putFile(t, objectOf(t, first, 546, ".index"), batchtest.Noise(1, 32))

@@ -21,6 +21,9 @@ func (p *partitionCheck) checkRemoteOffsets() {
 	if p.known.Running() || p.known.Suffix != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
 		return
 	}
+	if p.listing.Remote != nil { // a folder of remote segments is no replica, and has no leader epochs of its own
+		return
+	}
 	s := p.checker.store
 	bounds, config, epochs := s.Bounds(p.listing), s.Evidence(p.listing).Broker.Config, p.listing.Epochs()
 	f := finding.At(finding.RemoteUnreachable, p.listing.Path)

@@ -109,6 +109,8 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		lacksLog := t.Reading == store.LogAbsent || t.Reading == store.NoLog
 		needsLog := lacksLog && t.Fails
 		switch {
+		case t.Reading == store.IndexAbsent && p != nil && p.Remote != nil:
+			return FitToPlace(s, RebuildRemoteIndexes(p.Path))
 		case t.Reading == store.IndexAbsent && p != nil:
 			return FitToPlace(s, RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of "+filepath.Base(p.Path)))
 		case needsLog && p != nil && p.Unread() != nil: // the log may be among the files that could not be read
