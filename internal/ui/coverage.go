@@ -1,6 +1,9 @@
 package ui
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
@@ -37,7 +40,13 @@ func (p *Printer) ConcludeDump(s *store.Store) {
 		if p.hasFailed() && !p.printedError {
 			return nextAfterCheck(s, p.faults, s.Coverage())
 		}
-		return triage.Next(s, p.faults)
+		step := triage.Next(s, p.faults)
+		isError := func(f *finding.Finding) bool { return f.Severity == finding.Error && !f.Code.Unchecked() }
+		// The message about the damage has usually scrolled away by now.
+		if i := slices.IndexFunc(p.faults, isError); i >= 0 && step.Why == "" && !step.IsZero() {
+			step.Why = fmt.Sprintf("there is damage in %s (%s)", p.faults[i].File, p.faults[i].Code)
+		}
+		return step
 	})
 }
 

@@ -304,6 +304,8 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 		if x.Before != nil && !x.PastLog {
 			v.replacedUnneeded++
 		}
+	}
+	if x.Written != "" {
 		v.printSuggestedInterval(x)
 	}
 	if x.Written != "" && needed && v.options.OutDir != "" {
