@@ -30,6 +30,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{manual.Kubernetes, "Stop all brokers", "", "internal/dev/recipes with a mock of Kubernetes"},
 	{manual.Docker, "Docker and Compose", "sh", ".ci/docker with a real broker"},
 	{manual.Outages, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
+	{"docs/cli.md", "Archives", "", "the script packed_ci, which sends archives to standard input without ssh"},
 	{"docs/dump.md", "In place of kafka-dump-log.sh", "sh", "internal/dev/recipes"},
 	{"docs/dump.md", "Find a record", "sh", "internal/dev/recipes with a topic that has schemas"},
 	{"docs/dump.md", "Schemas", "sh", "internal/dev/recipes with a topic that has schemas"},
@@ -161,8 +162,8 @@ func clone(t *testing.T) string {
 	return dir
 }
 
-// addFilesOfManual creates the files that the manual names, and the help doesn't. Its ssh runs the command locally,
-// and its clipboard holds a log in base64.
+// addFilesOfManual creates the files that the manual names, and the help doesn't. Its clipboard holds
+// a log in base64.
 func addFilesOfManual(t *testing.T, dir string) {
 	t.Helper()
 	cluster := aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t)
@@ -176,7 +177,6 @@ func addFilesOfManual(t *testing.T, dir string) {
 		"mkdir testdata/segments && cp -r orders-0 testdata/segments > setup.txt",
 		"echo 'ERROR java.io.IOException: No space left on device' > server.log",
 		"echo log.dirs=$PWD/var/lib/kafka/data > server.properties",
-		`printf '#!/bin/sh\nshift\nexec "$@"\n' > bin/ssh && chmod +x bin/ssh`,
 		`printf '#!/bin/sh\nbase64 < testdata/eight-0/00000000000000000000.log\n' > bin/pbpaste && chmod +x bin/pbpaste`,
 		"kafsck scrub --digest broker-1.kfd /var/lib/kafka/data",
 		"cp broker-1.kfd broker-2.kfd && cp broker-1.kfd broker-3.kfd > setup.txt",
