@@ -17,7 +17,7 @@ type Container struct {
 	fs *logdir.FS
 	// sources are the resolved paths of the sources that are on a volume.
 	sources []string
-	// isMountPoint is IsMountPoint, except in tests.
+	// isMountPoint is isLastingMount, except in tests.
 	isMountPoint func(dir string) bool
 }
 
@@ -26,7 +26,14 @@ func FindContainer(fsys *logdir.FS, sources []string) Container {
 	if !inContainer() {
 		return Container{}
 	}
-	return newContainer(fsys, sources, IsMountPoint)
+	return newContainer(fsys, sources, isLastingMount)
+}
+
+// isLastingMount reports whether a directory is a mount that outlives the container. The scratch directories that an
+// engine keeps in memory, as with --tmpfs /tmp, don't.
+func isLastingMount(dir string) bool {
+	isScratch := slices.Contains([]string{"/tmp", "/run", "/dev", "/dev/shm"}, dir) && isInMemory(dir)
+	return IsMountPoint(dir) && !isScratch
 }
 
 func newContainer(fsys *logdir.FS, sources []string, isMountPoint func(dir string) bool) Container {

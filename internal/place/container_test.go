@@ -58,3 +58,12 @@ func TestScratchNamesTheVariableForItsDirectory(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestSharedMemoryDoesNotOutliveAContainer(t *testing.T) {
+	if !IsMountPoint("/dev/shm") || !isInMemory("/dev/shm") {
+		t.Skip("this system has no /dev/shm in memory")
+	}
+	if isLastingMount("/dev/shm") {
+		t.Error("it counts as a lasting mount")
+	}
+}

@@ -11,7 +11,7 @@ const mountToAdd = `-v "$PWD/kafsck-work:/work" -w /work`
 // printed with --quiet, because the path may get the only copy of some records.
 func (p *Printer) WarnIfDiscarded(flag, path string) {
 	if p.Container.Discards(path) {
-		p.Stderr("kafsck: warning: --" + flag + " " + path + " is not on a mount, so it will be deleted with this container. " +
+		p.Stderr("kafsck: warning: --" + flag + " " + path + " is not on a mount that lasts, so it will be deleted with this container. " +
 			"To keep it, add " + mountToAdd + " to docker run, and use a path in /work")
 	}
 }
