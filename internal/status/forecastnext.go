@@ -36,16 +36,17 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 	case len(paths) == 0: // there is no path to put into a sanity-check command
 		return advice.Do(f.startInstruction())
 	}
-	why := "startup would succeed, but a broker doesn't notice every kind of damage"
-	if f.Unchosen > 0 { // the log dirs have partitions that the user has left out, and the broker loads those too
-		why = "the selected partitions would load, but the other partitions were not checked"
-		paths = nil
+	if f.Unchosen > 0 { // the broker also loads the partitions that the user has left out, and needs room for them
+		command := advice.Kafsck("status", "--full")
 		for _, d := range f.Dirs {
-			paths = append(paths, d.Path)
+			command = command.Paths(d.Path)
 		}
+		step := advice.Do("check whether it is safe to start the broker", command)
+		step.Why = "the selected partitions would load, but the other partitions were not checked"
+		return step
 	}
 	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
-	step.Why = why
+	step.Why = "startup would succeed, but a broker doesn't notice every kind of damage"
 	return step
 }
 

@@ -64,6 +64,11 @@ func (v statusView) cautions() (sentences []string) {
 	if expired := v.Expiring.Partitions - lookingOld; expired > 0 {
 		sentences = append(sentences, v.retention(expired))
 	}
+	// The reason on the "start?" line and the table are about damage then, and would hide that the disk is full too.
+	lacksRoom := func(f status.FindingObject) bool { return f.Code == finding.DiskFull }
+	if i := slices.IndexFunc(v.Unverified, lacksRoom); i >= 0 && v.Count > 0 {
+		sentences = append(sentences, "caution: "+v.Unverified[i].Message)
+	}
 	if v.ExpiredEarly.Partitions > 0 {
 		sentences = append(sentences, fmt.Sprintf("note: startup removes .log.deleted files with %s that hadn't expired; see kafsck explain %s",
 			text.Count(v.ExpiredEarly.Records, "record"), finding.ExpiredEarly))
