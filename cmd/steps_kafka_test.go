@@ -70,7 +70,7 @@ var elsewhere = []string{
 	"don't start the broker yet", "copy the file again from its source", "mount the right volumes", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
 	"check that the right disk", "search the broker's log", "if the file is a copy, such as a test fixture, capture it again",
-	"if that file has no such line, or the broker is running again",
+	"if that file has no such line, or the broker is running again", "download the objects of that segment again",
 }
 
 // undoing lists steps that only bring back the files and settings on which the broker ran.
