@@ -36,7 +36,9 @@ type Dir struct {
 // gave: all log dirs, the copies of the metadata log (s.Clusters), and the broker's configuration.
 func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	if !slices.Contains(s.Dirs, listing) {
-		s.Dirs = append(slices.Clip(s.Dirs), listing)
+		// If the log dir was listed again, its earlier listing would look like a second node with the same id.
+		isEarlierListing := func(o *logdir.Dir) bool { return o.Path == listing.Path }
+		s.Dirs = append(slices.DeleteFunc(slices.Clone(s.Dirs), isEarlierListing), listing)
 	}
 	d := &Dir{
 		Listing:       listing,
