@@ -137,3 +137,13 @@ func putFile(t *testing.T, path string, content []byte) {
 		t.Fatal(err)
 	}
 }
+
+// saved writes a file with its directories, and returns its path.
+func saved(t *testing.T, path string, data []byte) string {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	putFile(t, path, data)
+	return path
+}
