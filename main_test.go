@@ -18,12 +18,20 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){
+	testscript.Main(inMemory{m}, map[string]func(){
 		"kafsck": func() {
 			os.Exit(cmd.Run(context.Background(), os.Args[1:],
 				cmd.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
 		},
 	})
+}
+
+// inMemory moves the temporary files of the tests, but not those of the kafsck that a script runs.
+type inMemory struct{ *testing.M }
+
+func (m inMemory) Run() int {
+	fixture.UseMemory()
+	return m.M.Run()
 }
 
 // TestScripts runs testdata/script/*.txtar, the specification of the command

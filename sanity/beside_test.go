@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/stream/readonly"
@@ -24,7 +25,7 @@ import (
 // also when a whole partition is checked.
 func TestBatchThatIsBeingWritten(t *testing.T) {
 	fixture.SkipIfShort(t)
-	m := newMemory(t, "small-0", smallV2().Build())
+	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	path := m.path("00000000000000000008.log")
 	whole := m.files[path]
 	last := int64(0)
@@ -66,7 +67,7 @@ func TestBatchThatIsBeingWritten(t *testing.T) {
 // With a running broker, a fault of a single file must be found twice: for a
 // moment, the log next to an index may belong to another segment.
 func TestFileThatIsExchanged(t *testing.T) {
-	files := smallV2().Build()
+	files := zoo.SmallV2().Build()
 	const name = "00000000000000000000.index"
 	for _, c := range []struct {
 		live  bool
@@ -105,7 +106,7 @@ func TestLogThatGrowsBetweenReads(t *testing.T) {
 	fixture.SkipIfShort(t)
 	const name = "00000000000000000008.log"
 	for seed := range uint64(80) {
-		random, files := rand.New(rand.NewPCG(seed, 0)), smallV2().Build()
+		random, files := rand.New(rand.NewPCG(seed, 0)), zoo.SmallV2().Build()
 		rest := files[name][1:]
 		files[name] = files[name][:1]
 		maps.DeleteFunc(files, func(other string, _ []byte) bool { return other[0] == '0' && other > "00000000000000000008.z" })

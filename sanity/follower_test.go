@@ -3,30 +3,19 @@ package sanity
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/notation"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// transactionalPartition returns a drawn partition of one segment, with the given entries in its .txnindex.
-func transactionalPartition(drawing string, index ...batchtest.AbortedTxn) *batchtest.Partition {
-	segments := notation.Parse(drawing).Encode(func(b notation.Batch) batchtest.Batch { return b.Build(1000, batchtest.Record{}) })
-	files := map[string][]byte{batchtest.FileName(0, ".txnindex"): batchtest.AppendTxnIndex(nil, index...)}
-	return &batchtest.Partition{Topic: "t", Segments: segments, Files: files}
-}
-
 // transactional writes a transactionalPartition, and returns its path.
 func transactional(t *testing.T, drawing string, index ...batchtest.AbortedTxn) string {
 	t.Helper()
-	dir, err := transactionalPartition(drawing, index...).Write(t.TempDir())
+	dir, err := zoo.TransactionalPartition(drawing, index...).Write(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	return dir
-}
-
-func aborted(producer, first, last, stable int64) batchtest.AbortedTxn {
-	return batchtest.AbortedTxn{ProducerID: producer, FirstOffset: first, LastOffset: last, LastStableOffset: stable}
 }
 
 // Followers of Kafka 2.8.2, 3.9.1 and 4.4.0 wrote the start of another producer's next
@@ -36,8 +25,8 @@ func TestTheLastStableOffsetOfAFollower(t *testing.T) {
 		later  []batchtest.AbortedTxn
 		follow finding.Severity
 	}{
-		"A-A+B'-'A+": {[]batchtest.AbortedTxn{aborted(2, 4, 5, 6)}, finding.Info},
-		"A-A-B'-'A+": {[]batchtest.AbortedTxn{aborted(1, 2, 3, 4), aborted(2, 4, 5, 6)}, finding.Warning},
+		"A-A+B'-'A+": {[]batchtest.AbortedTxn{zoo.Aborted(2, 4, 5, 6)}, finding.Info},
+		"A-A-B'-'A+": {[]batchtest.AbortedTxn{zoo.Aborted(1, 2, 3, 4), zoo.Aborted(2, 4, 5, 6)}, finding.Warning},
 	} {
 		for stable := range int64(10) {
 			want := finding.Error
@@ -47,7 +36,7 @@ func TestTheLastStableOffsetOfAFollower(t *testing.T) {
 			case 4:
 				want = c.follow
 			}
-			r, got := check(t, Options{}, transactional(t, drawing, append([]batchtest.AbortedTxn{aborted(1, 0, 1, stable)}, c.later...)...)), finding.Info
+			r, got := check(t, Options{}, transactional(t, drawing, append([]batchtest.AbortedTxn{zoo.Aborted(1, 0, 1, stable)}, c.later...)...)), finding.Info
 			for _, f := range r.loud() {
 				got = max(got, f.Severity)
 			}
@@ -60,10 +49,10 @@ func TestTheLastStableOffsetOfAFollower(t *testing.T) {
 
 // The cleaner may have removed the first records of a transaction, and left no other trace.
 func TestAGapOfUnknownOriginExcusesAnEarlierStart(t *testing.T) {
-	if r := check(t, Options{}, transactional(t, "A+.A-", aborted(1, 2, 4, 5))); len(r.loud()) > 0 {
+	if r := check(t, Options{}, transactional(t, "A+.A-", zoo.Aborted(1, 2, 4, 5))); len(r.loud()) > 0 {
 		t.Error(r)
 	}
-	if r := check(t, Options{}, transactional(t, "A+.A-", aborted(1, 0, 4, 5))); len(r.loud()) == 0 {
+	if r := check(t, Options{}, transactional(t, "A+.A-", zoo.Aborted(1, 0, 4, 5))); len(r.loud()) == 0 {
 		t.Error("an entry that hides a committed record passes")
 	}
 }
@@ -94,14 +83,14 @@ func TestCompactionExplainsOnlyOffsetsInGaps(t *testing.T) {
 		return withFile("0.txnindex", batchtest.AppendTxnIndex(nil, entries...))
 	}
 	const wrong, right = "error txnindex-mismatch", "!txnindex-mismatch|!txn-marker-missing"
-	expect(t, "the first batch was removed", "p.AA-", right, compactedTopic, index(aborted(1, 1, 4, 5)))
+	expect(t, "the first batch was removed", "p.AA-", right, compactedTopic, index(zoo.Aborted(1, 1, 4, 5)))
 	expect(t, "the first segment was emptied", "A|A-", right, compactedTopic, dropped(0))
-	expect(t, "a lower first offset", "p.pA-", wrong, compactedTopic, index(aborted(1, 2, 4, 5)))
-	expect(t, "a higher first offset", "p.AA-", wrong, compactedTopic, index(aborted(1, 3, 4, 5)))
-	expect(t, "another transaction was removed", "p.A-", right, compactedTopic, index(aborted(1, 2, 3, 1)))
-	expect(t, "a stable offset that skips a transaction", ".B'A-", wrong, compactedTopic, index(aborted(1, 2, 3, 4)))
-	expect(t, "it skips one, and its own records were removed", "p.B'p-", wrong, compactedTopic, index(aborted(1, 1, 4, 3)))
-	expect(t, "it skips one that may have ended in a gap", "B'.p-", right, compactedTopic, index(aborted(1, 1, 3, 4)))
-	expect(t, "it skips one that goes on after a gap", "B'.B'p-", wrong, compactedTopic, index(aborted(1, 1, 4, 3)))
-	expect(t, "an entry without marker and records", "p..p", wrong, compactedTopic, index(aborted(1, 1, 2, 3)))
+	expect(t, "a lower first offset", "p.pA-", wrong, compactedTopic, index(zoo.Aborted(1, 2, 4, 5)))
+	expect(t, "a higher first offset", "p.AA-", wrong, compactedTopic, index(zoo.Aborted(1, 3, 4, 5)))
+	expect(t, "another transaction was removed", "p.A-", right, compactedTopic, index(zoo.Aborted(1, 2, 3, 1)))
+	expect(t, "a stable offset that skips a transaction", ".B'A-", wrong, compactedTopic, index(zoo.Aborted(1, 2, 3, 4)))
+	expect(t, "it skips one, and its own records were removed", "p.B'p-", wrong, compactedTopic, index(zoo.Aborted(1, 1, 4, 3)))
+	expect(t, "it skips one that may have ended in a gap", "B'.p-", right, compactedTopic, index(zoo.Aborted(1, 1, 3, 4)))
+	expect(t, "it skips one that goes on after a gap", "B'.B'p-", wrong, compactedTopic, index(zoo.Aborted(1, 1, 4, 3)))
+	expect(t, "an entry without marker and records", "p..p", wrong, compactedTopic, index(zoo.Aborted(1, 1, 2, 3)))
 }

@@ -10,9 +10,11 @@ import (
 	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 )
 
-func asMapFS(files tree) fstest.MapFS {
+func asMapFS(files zoo.Tree) fstest.MapFS {
 	fsys := fstest.MapFS{}
 	for name, data := range files {
 		fsys[name] = &fstest.MapFile{Data: data}
@@ -23,14 +25,14 @@ func asMapFS(files tree) fstest.MapFS {
 // The zoo has the same findings in a file system as in the working directory.
 func TestCheckFSAgreesWithCheckPaths(t *testing.T) {
 	seen := map[Code]bool{}
-	for _, x := range allExhibits() {
-		onlyPlainFiles := len(x.links)+len(x.sparse)+len(x.sizes) == 0 && x.options.Open == nil
-		if seen[x.code] || !onlyPlainFiles {
+	for _, x := range zoo.AllExhibits() {
+		onlyPlainFiles := len(x.Links)+len(x.Sparse)+len(x.Sizes) == 0
+		if seen[x.Code] || !onlyPlainFiles {
 			continue
 		}
-		seen[x.code] = true
-		t.Run(string(x.code), func(t *testing.T) {
-			t.Chdir(x.write(t))
+		seen[x.Code] = true
+		t.Run(string(x.Code), func(t *testing.T) {
+			t.Chdir(x.Write(t))
 			var want, got []string
 			into := func(lines *[]string) func(*Finding) error {
 				return func(f *Finding) error {
@@ -39,8 +41,8 @@ func TestCheckFSAgreesWithCheckPaths(t *testing.T) {
 					return nil
 				}
 			}
-			onDisk, wantErr := CheckPaths(t.Context(), []string{"."}, x.options, into(&want))
-			inFS, gotErr := CheckFS(t.Context(), os.DirFS("."), []string{"."}, x.options, into(&got))
+			onDisk, wantErr := CheckPaths(t.Context(), []string{"."}, Options{CleanupPolicy: x.Policy}, into(&want))
+			inFS, gotErr := CheckFS(t.Context(), os.DirFS("."), []string{"."}, Options{CleanupPolicy: x.Policy}, into(&got))
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("-on disk +in the file system:\n%s", diff)
 			}
@@ -52,7 +54,7 @@ func TestCheckFSAgreesWithCheckPaths(t *testing.T) {
 }
 
 func TestCheckFSIsNotHealthyWithoutAPath(t *testing.T) {
-	fsys := asMapFS(small(nil))
+	fsys := asMapFS(zoo.Small(nil))
 	fsys["notes/a.txt"] = &fstest.MapFile{Data: []byte("hello")}
 	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -17,7 +18,7 @@ func fuzzPartitions() []*batchtest.Partition {
 	wild.Batches = 12
 	dense := batchtest.Transactional()
 	dense.Batches = 20
-	all := []*batchtest.Partition{smallV2(), smallV1(), batchtest.GeneratePartition(5, wild, 2), batchtest.GeneratePartition(6, dense, 2)}
+	all := []*batchtest.Partition{zoo.SmallV2(), zoo.SmallV1(), batchtest.GeneratePartition(5, wild, 2), batchtest.GeneratePartition(6, dense, 2)}
 	all[3].Preallocated = 256
 	return all
 }

@@ -3,10 +3,10 @@ package sanity
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -49,53 +49,15 @@ func TestGeneratedAreClean(t *testing.T) {
 	}
 }
 
-// table is a partition with the damages that its files can have.
-type table struct {
-	p       *batchtest.Partition
-	damages []batchtest.Damage
-}
-
-// damageTables returns the tables of batchtest, each with a partition that
-// these damages fit.
-func damageTables(seed uint64) []table {
-	dense := batchtest.Transactional()
-	dense.Batches = 200 // enough aborted transactions for a table of five entries
-	partition := func(profile batchtest.Profile) *batchtest.Partition {
-		p := batchtest.GeneratePartition(seed+100, profile, 2)
-		p.IndexInterval = -1
-		return p
-	}
-	return []table{
-		{partition(batchtest.Plain()), slices.Concat(batchtest.LogDamages(), batchtest.HostileDamages(), batchtest.BombDamages(1<<20),
-			batchtest.IndexDamages(), batchtest.TimeIndexDamages(), batchtest.TextDamages())},
-		{partition(dense), slices.Concat(batchtest.TxnIndexDamages(), batchtest.SnapshotDamages())},
-	}
-}
-
-// hits returns the segment and the file that a damage is for.
-func hits(p *batchtest.Partition, d batchtest.Damage) (*batchtest.Segment, string) {
-	segment := p.Segments[0]
-	if strings.Contains(d.Name, "stale tail after") {
-		segment = p.Segments[1] // only the newest has one
-	}
-	switch {
-	case d.File == ".snapshot":
-		return segment, batchtest.FileName(p.Segments[1].Layout.BaseOffset, d.File)
-	case d.File[0] == '.':
-		return segment, batchtest.FileName(segment.Layout.BaseOffset, d.File)
-	}
-	return segment, d.File
-}
-
 // TestDamageIsFound applies every damage of the tables to three partitions.
 func TestDamageIsFound(t *testing.T) {
 	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 3) {
-		for _, tables := range damageTables(seed) {
-			files := tables.p.Build()
-			for _, d := range tables.damages {
+		for _, tables := range zoo.DamageTables(seed) {
+			files := tables.Partition.Build()
+			for _, d := range tables.Damages {
 				t.Run(fmt.Sprintf("%d/%s/%s", seed, d.File, d.Name), func(t *testing.T) {
-					damageIsFound(t, tables.p, files, d)
+					damageIsFound(t, tables.Partition, files, d)
 				})
 			}
 		}
@@ -103,7 +65,7 @@ func TestDamageIsFound(t *testing.T) {
 }
 
 func damageIsFound(t *testing.T, p *batchtest.Partition, files map[string][]byte, d batchtest.Damage) {
-	segment, name := hits(p, d)
+	segment, name := zoo.Hits(p, d)
 	out, what := d.Apply(files[name], &segment.Layout)
 	damaged := *p
 	damaged.Files = map[string][]byte{name: out}

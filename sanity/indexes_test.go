@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -28,7 +29,7 @@ func TestMissingIndexes(t *testing.T) {
 func TestSparseIndex(t *testing.T) {
 	long := func(s *scene) {
 		for offset := range int64(19) {
-			s.batches[offset] = batchtest.NewBatch(offset, at, batchtest.Record{Value: make([]byte, 5000)})
+			s.batches[offset] = batchtest.NewBatch(offset, zoo.At, batchtest.Record{Value: make([]byte, 5000)})
 		}
 		s.rebuild()
 	}
@@ -78,7 +79,7 @@ func TestIndexesAtLoadBefore23(t *testing.T) {
 
 func TestQuickCheckOfIndexes(t *testing.T) {
 	untimed := exchanged(0, batchtest.NewBatch(0, -1, batchtest.Record{}))
-	large := exchanged(2, batchtest.NewBatch(2, at+2, batchtest.Record{Value: make([]byte, 300<<10)}))
+	large := exchanged(2, batchtest.NewBatch(2, zoo.At+2, batchtest.Record{Value: make([]byte, 300<<10)}))
 	expect(t, "intact", "pp|A-|p", noAlarm, quickly)
 	expect(t, "no .index", "p|p", " index-missing", quickly, lacking("0.index"))
 	expect(t, "no .timeindex", "pp", "timeindex-missing", quickly, untimed, lacking("0.timeindex"))
@@ -107,7 +108,7 @@ func TestIndexesOfAnIncompleteLog(t *testing.T) {
 	expect(t, "the cleaner indexes any offset", "pp..p", noAlarm, lastOffsetDelta(1, 2), entry(2, 70))
 	expect(t, "no timestamps need no .timeindex", "p|p", noAlarm, untimed, lacking("0.timeindex"))
 	expect(t, "an entry in the damage", "ppp", "!index-", corrupted(1), entry(1, 75))
-	expect(t, "the lost end explains the time entries", "ppp", "index-beyond-log|!timeindex-offset", withFile("0.log", kv(0).Encode()), stray)
+	expect(t, "the lost end explains the time entries", "ppp", "index-beyond-log|!timeindex-offset", withFile("0.log", zoo.KV(0).Encode()), stray)
 }
 
 func TestDamageCountsTheEntriesThatItShifts(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -23,13 +24,13 @@ func withMetadata(version int16, id cluster.UUID, more ...cluster.Record) step {
 		cluster.TopicRecord("small", id),
 		cluster.PartitionRecord(id, 0, &cluster.Partition{Replicas: []int32{1}, ISR: []int32{1}, Leader: 1}),
 	}, more...)
-	return withFile("../__cluster_metadata-0/"+firstCheckpoint, cluster.AppendCheckpoint(nil, 0, at, records))
+	return withFile("../__cluster_metadata-0/"+firstCheckpoint, cluster.AppendCheckpoint(nil, 0, zoo.At, records))
 }
 
 func TestStructureOfAKRaftSnapshot(t *testing.T) {
-	header := batchtest.ControlBatch(0, at, batchtest.ControlRecord(batchtest.ControlSnapshotHeader, batchtest.SnapshotHeader(at)))
+	header := batchtest.ControlBatch(0, zoo.At, batchtest.ControlRecord(batchtest.ControlSnapshotHeader, batchtest.SnapshotHeader(zoo.At)))
 	footer := func(offset int64) batchtest.Batch {
-		return batchtest.ControlBatch(offset, at, batchtest.ControlRecord(batchtest.ControlSnapshotFooter, batchtest.SnapshotFooter()))
+		return batchtest.ControlBatch(offset, zoo.At, batchtest.ControlRecord(batchtest.ControlSnapshotFooter, batchtest.SnapshotFooter()))
 	}
 	snapshot := func(entries ...batchtest.Entry) step {
 		return func(s *scene) {
@@ -38,13 +39,13 @@ func TestStructureOfAKRaftSnapshot(t *testing.T) {
 		}
 	}
 	hole := batchtest.Raw(make([]byte, 70))
-	expect(t, "intact", "", noAlarm, snapshot(header, kv(1), footer(2)))
+	expect(t, "intact", "", noAlarm, snapshot(header, zoo.KV(1), footer(2)))
 	expect(t, "bootstrap.checkpoint has no epoch", "", noAlarm, withFile("../bootstrap.checkpoint", footer(1).Append(header.Encode())))
 	expect(t, "a gap", "", "should be 1", snapshot(header, footer(2)))
 	expect(t, "another epoch", "", "the epoch is 1", snapshot(header, footer(1).WithEpoch(1)))
-	expect(t, "data comes first", "", "SNAPSHOT_HEADER", snapshot(kv(0), footer(1)))
+	expect(t, "data comes first", "", "SNAPSHOT_HEADER", snapshot(zoo.KV(0), footer(1)))
 	expect(t, "the footer comes first", "", "SNAPSHOT_HEADER", snapshot(footer(0)))
-	expect(t, "damage before data", "", "×1: log-zero-hole", snapshot(hole, kv(1), footer(2)))
+	expect(t, "damage before data", "", "×1: log-zero-hole", snapshot(hole, zoo.KV(1), footer(2)))
 	expect(t, "damage before the footer", "", "×1: log-zero-hole", snapshot(hole, footer(1)))
 	expect(t, "a quick check reads it", "", "kraft-checkpoint-malformed", metadataLog, withFile(firstCheckpoint, nil), quickly)
 	expect(t, "bootstrap.checkpoint", "", "kraft-checkpoint-malformed", withFile("../bootstrap.checkpoint", nil))
@@ -60,9 +61,9 @@ func TestNamesOfKRaftSnapshots(t *testing.T) {
 
 func TestReplayOfTheMetadataLog(t *testing.T) {
 	const code = "record-undecodable"
-	incomplete := exchanged(0, batchtest.NewBatch(0, at, batchtest.Record{Value: []byte{1, 2, 0, 9}}))
+	incomplete := exchanged(0, batchtest.NewBatch(0, zoo.At, batchtest.Record{Value: []byte{1, 2, 0, 9}}))
 	feature := func(offset int64) step {
-		data, _ := cluster.AppendRecords(nil, offset, 0, at, []cluster.Record{cluster.FeatureRecord("metadata.version", 21)})
+		data, _ := cluster.AppendRecords(nil, offset, 0, zoo.At, []cluster.Record{cluster.FeatureRecord("metadata.version", 21)})
 		return exchanged(offset, batchtest.Raw(data))
 	}
 	expect(t, "an incomplete record", "p", code, metadataLog, incomplete, extended("0.index", []byte{1}))
@@ -110,6 +111,6 @@ func TestTieredPartition(t *testing.T) {
 }
 
 func TestDataBeforeTheSnapshotHeader(t *testing.T) {
-	header := batchtest.ControlBatch(1, at, batchtest.ControlRecord(batchtest.ControlSnapshotHeader, batchtest.SnapshotHeader(at)))
-	expect(t, "bootstrap.checkpoint", "", "SNAPSHOT_HEADER", withFile("../bootstrap.checkpoint", header.Append(kv(0).Encode())))
+	header := batchtest.ControlBatch(1, zoo.At, batchtest.ControlRecord(batchtest.ControlSnapshotHeader, batchtest.SnapshotHeader(zoo.At)))
+	expect(t, "bootstrap.checkpoint", "", "SNAPSHOT_HEADER", withFile("../bootstrap.checkpoint", header.Append(zoo.KV(0).Encode())))
 }

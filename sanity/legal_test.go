@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -16,53 +17,53 @@ func TestLegal(t *testing.T) {
 	index := func(entries ...batchtest.IndexEntry) []byte { return batchtest.AppendIndex(nil, 0, entries...) }
 	times := func(entries ...batchtest.TimeEntry) []byte { return batchtest.AppendTimeIndex(nil, 0, entries...) }
 	zeros := func(n int) []byte { return make([]byte, n) }
-	three := batchtest.NewBatch(0, at, batchtest.KV("a", ""), batchtest.KV("b", ""), batchtest.KV("c", ""))
+	three := batchtest.NewBatch(0, zoo.At, batchtest.KV("a", ""), batchtest.KV("b", ""), batchtest.KV("c", ""))
 	size := int64(len(three.Append(nil)))
-	gap := batchtest.NewBatch(5, at, batchtest.KV("a", ""), batchtest.Record{OffsetDelta: 2, Key: []byte("b")}, batchtest.Record{OffsetDelta: 5, Key: []byte("c")})
+	gap := batchtest.NewBatch(5, zoo.At, batchtest.KV("a", ""), batchtest.Record{OffsetDelta: 2, Key: []byte("b")}, batchtest.Record{OffsetDelta: 5, Key: []byte("c")})
 	gap.LastOffsetDelta = 7
 	before1970 := batchtest.NewBatch(0, -5000, batchtest.KV("a", ""), batchtest.KV("b", ""))
 	before1970.MaxTimestamp = -1 // as Kafka stores it
-	emptied := batchtest.EmptyBatch(3, 3, at).WithAttributes(batchtest.AttrControl)
+	emptied := batchtest.EmptyBatch(3, 3, zoo.At).WithAttributes(batchtest.AttrControl)
 	for _, c := range []struct {
 		name string
-		tree tree
+		tree zoo.Tree
 		want string // the codes found
 	}{
-		{"indexes that were never written", small(func(t tree) { t[seg8+".index"], t[seg8+".timeindex"] = zeros(10485760), zeros(10485756) }),
+		{"indexes that were never written", zoo.Small(func(t zoo.Tree) { t[zoo.Seg8+".index"], t[zoo.Seg8+".timeindex"] = zeros(10485760), zeros(10485756) }),
 			"index-preallocated×1 transaction-open×1 timeindex-preallocated×1"},
-		{"an offset index with a preallocated tail", small(func(t tree) { t[seg8+".index"] = append(t[seg8+".index"], zeros(10485760-8)...) }), "index-preallocated×1 transaction-open×1"},
-		{"one zero entry", built(of(three, kv(3)), func(t tree) { t[seg0+".index"] = zeros(8) }), "index-preallocated×1"},
-		{"an entry for the last offset of its batch", built(of(kv(0), three, kv(3)), func(t tree) {
-			t[seg0+".log"] = batchtest.NewSegment(0, three, batchtest.NewBatch(3, at+5, batchtest.KV("", ""), batchtest.KV("", "")), kv(5)).Data
-			t[seg0+".index"] = index(batchtest.IndexEntry{Offset: 4, Position: size})
-			t[seg0+".timeindex"] = times(batchtest.TimeEntry{Timestamp: at + 5, Offset: 4})
-			delete(t, dir0+"00000000000000000004.snapshot")
+		{"an offset index with a preallocated tail", zoo.Small(func(t zoo.Tree) { t[zoo.Seg8+".index"] = append(t[zoo.Seg8+".index"], zeros(10485760-8)...) }), "index-preallocated×1 transaction-open×1"},
+		{"one zero entry", zoo.Built(zoo.Of(three, zoo.KV(3)), func(t zoo.Tree) { t[zoo.Seg0+".index"] = zeros(8) }), "index-preallocated×1"},
+		{"an entry for the last offset of its batch", zoo.Built(zoo.Of(zoo.KV(0), three, zoo.KV(3)), func(t zoo.Tree) {
+			t[zoo.Seg0+".log"] = batchtest.NewSegment(0, three, batchtest.NewBatch(3, zoo.At+5, batchtest.KV("", ""), batchtest.KV("", "")), zoo.KV(5)).Data
+			t[zoo.Seg0+".index"] = index(batchtest.IndexEntry{Offset: 4, Position: size})
+			t[zoo.Seg0+".timeindex"] = times(batchtest.TimeEntry{Timestamp: zoo.At + 5, Offset: 4})
+			delete(t, zoo.Dir0+"00000000000000000004.snapshot")
 		}), ""},
-		{"an entry for the first offset of its batch", built(of(three, batchtest.NewBatch(3, at+5, batchtest.KV("", ""), batchtest.KV("", ""))), func(t tree) {
-			t[seg0+".index"] = index(batchtest.IndexEntry{Offset: 3, Position: size})
+		{"an entry for the first offset of its batch", zoo.Built(zoo.Of(three, batchtest.NewBatch(3, zoo.At+5, batchtest.KV("", ""), batchtest.KV("", ""))), func(t zoo.Tree) {
+			t[zoo.Seg0+".index"] = index(batchtest.IndexEntry{Offset: 3, Position: size})
 		}), ""},
-		{"an entry for an append of three batches", built(of(three, kv(3), kv(4), kv(5), kv(6)), func(t tree) {
-			t[seg0+".index"] = index(batchtest.IndexEntry{Offset: 5, Position: size})
+		{"an entry for an append of three batches", zoo.Built(zoo.Of(three, zoo.KV(3), zoo.KV(4), zoo.KV(5), zoo.KV(6)), func(t zoo.Tree) {
+			t[zoo.Seg0+".index"] = index(batchtest.IndexEntry{Offset: 5, Position: size})
 		}), ""},
-		{"a time entry for the record", built(of(three), func(t tree) { t[seg0+".timeindex"] = times(batchtest.TimeEntry{Timestamp: at, Offset: 1}) }), ""},
-		{"a control batch without records", built(of(three, emptied, kv(7)), nil), ""},
-		{"a batch of negative timestamps", built(of(before1970, kv(2)), nil), ""},
-		{"a compacted batch", built(of(kv(0), gap, kv(13)), nil), ""},
-		{"an empty active segment without indexes", built(of(three), func(t tree) { t[dir0+"00000000000000000003.log"] = nil }), ""},
-		{"an interrupted compaction", built(of(three), func(t tree) {
-			t[seg0+".log.swap"] = t[seg0+".log"]
-			t[dir0+"00000000000000000002.index"] = nil
+		{"a time entry for the record", zoo.Built(zoo.Of(three), func(t zoo.Tree) { t[zoo.Seg0+".timeindex"] = times(batchtest.TimeEntry{Timestamp: zoo.At, Offset: 1}) }), ""},
+		{"a control batch without records", zoo.Built(zoo.Of(three, emptied, zoo.KV(7)), nil), ""},
+		{"a batch of negative timestamps", zoo.Built(zoo.Of(before1970, zoo.KV(2)), nil), ""},
+		{"a compacted batch", zoo.Built(zoo.Of(zoo.KV(0), gap, zoo.KV(13)), nil), ""},
+		{"an empty active segment without indexes", zoo.Built(zoo.Of(three), func(t zoo.Tree) { t[zoo.Dir0+"00000000000000000003.log"] = nil }), ""},
+		{"an interrupted compaction", zoo.Built(zoo.Of(three), func(t zoo.Tree) {
+			t[zoo.Seg0+".log.swap"] = t[zoo.Seg0+".log"]
+			t[zoo.Dir0+"00000000000000000002.index"] = nil
 		}), "file-leftover×1"},
 		// The broker renames the .log of a segment before its indexes.
-		{"an interrupted compaction that emptied its last segment", built(of(three), func(t tree) {
-			t[seg0+".log.swap"] = t[seg0+".log"]
-			t[dir0+"00000000000000000003.log.deleted"] = nil
-			t[dir0+"00000000000000000003.index"] = nil
+		{"an interrupted compaction that emptied its last segment", zoo.Built(zoo.Of(three), func(t zoo.Tree) {
+			t[zoo.Seg0+".log.swap"] = t[zoo.Seg0+".log"]
+			t[zoo.Dir0+"00000000000000000003.log.deleted"] = nil
+			t[zoo.Dir0+"00000000000000000003.index"] = nil
 		}), "file-leftover×2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			x := exhibit{tree: c.tree}
-			r := check(t, Options{}, x.write(t)+"/small-0")
+			x := zoo.Exhibit{Tree: c.tree}
+			r := check(t, Options{}, x.Write(t)+"/small-0")
 			if loud := r.loud(); len(loud) > 0 {
 				t.Errorf("accused:\n%s", r)
 			}
@@ -76,7 +77,7 @@ func TestLegal(t *testing.T) {
 // TestLive: while a broker uses the log directory, it may be writing at a torn
 // or zero tail of the newest segment, but not of an older one.
 func TestLive(t *testing.T) {
-	files := smallV2().Build()
+	files := zoo.SmallV2().Build()
 	m := newMemory(t, "small-0", files)
 	for _, c := range []struct {
 		name string
@@ -98,7 +99,7 @@ func TestLive(t *testing.T) {
 // TestNoise: random bytes in every file take limited time and cause a limited
 // number of findings.
 func TestNoise(t *testing.T) {
-	files := smallV2().Build()
+	files := zoo.SmallV2().Build()
 	m := newMemory(t, "small-0", files)
 	changed := map[string][]byte{}
 	for name := range files {
@@ -113,8 +114,8 @@ func TestNoise(t *testing.T) {
 // TestInterrupt: when the context ends, the check ends and returns what it
 // found.
 func TestInterrupt(t *testing.T) {
-	x := exhibit{tree: small(nil)}
-	root := x.write(t)
+	x := zoo.Exhibit{Tree: zoo.Small(nil)}
+	root := x.Write(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	targets := resolve(t, root+"/small-0")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -17,7 +18,7 @@ import (
 // read. That is neither a fault nor a failure of the check. If no broker is
 // running, somebody else truncated the file, and it counts as unchecked.
 func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
-	m := newMemory(t, "small-0", smallV2().Build())
+	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	const newest = "00000000000000000008"
 	for _, extension := range []string{".log", ".index", ".timeindex"} {
 		check := func(live bool) []*finding.Finding {
@@ -53,7 +54,7 @@ func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
 // missing.
 func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
 	fixture.SkipIfShort(t)
-	m := newMemory(t, "small-0", smallV2().Build())
+	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	const index = "00000000000000000000.txnindex"
 	whole := m.files[m.path(index)]
 	if len(whole) != indexfile.TxnEntrySize {
@@ -93,7 +94,7 @@ func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
 // reported.
 func TestSnapshotThatIsBeingWritten(t *testing.T) {
 	fixture.SkipIfShort(t)
-	m := newMemory(t, "small-0", smallV2().Build())
+	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	const name = "00000000000000000008.snapshot"
 	check := func(live bool, comes int) int {
 		opens := 0
@@ -132,7 +133,7 @@ func TestSnapshotThatIsBeingWritten(t *testing.T) {
 // index whose log was renamed. If the directory has changed at the end, it is
 // checked again.
 func TestFilesThatAListingMissed(t *testing.T) {
-	files := smallV2().Build()
+	files := zoo.SmallV2().Build()
 	for _, c := range []struct {
 		missed string
 		code   finding.Code
@@ -168,7 +169,7 @@ func TestFilesThatAListingMissed(t *testing.T) {
 
 // If a log can't be opened, no findings about its indexes are kept.
 func TestUnreadableLogLeavesNothingOpen(t *testing.T) {
-	m := newMemory(t, "small-0", smallV2().Build())
+	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	check := func(refused error) {
 		open := func(path string) (File, int64, error) {
 			if refused != nil && strings.HasSuffix(path, ".log") {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -65,17 +66,17 @@ func TestNothingIsSoundThatKafkaRefusesOrCuts(t *testing.T) {
 			cut++
 		}
 	}
-	for _, x := range damageTables(1) {
-		files := x.p.Build()
-		for _, d := range x.damages {
-			segment, file := hits(x.p, d)
+	for _, x := range zoo.DamageTables(1) {
+		files := x.Partition.Build()
+		for _, d := range x.Damages {
+			segment, file := zoo.Hits(x.Partition, d)
 			changed := maps.Clone(files)
 			changed[file], _ = d.Apply(files[file], &segment.Layout)
 			judge(d.File+" "+d.Name, changed, true)
 			judge(d.File+" "+d.Name, changed, false)
 		}
 	}
-	files := smallV2().Build()
+	files := zoo.SmallV2().Build()
 	names := slices.Sorted(func(yield func(string) bool) {
 		for name := range files {
 			if !yield(name) {

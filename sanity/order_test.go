@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -61,7 +62,7 @@ func TestWrongOffsetsBlameOneBatch(t *testing.T) {
 	expect(t, "the header ends too late", "pppp", "batch-last-offset-mismatch|!not-increasing|!index-", keepIndexes(lastOffsetDelta(1, 1)))
 	expect(t, "the header ends too early", "pppp", "batch-last-offset-mismatch 0.log [1-1] ×1|!index-", keepIndexes(lastOffsetDelta(1, -1)))
 	expect(t, "two separate faults", "pppppp", "[2-2] ×1|[4-4] ×1", onlyTheLog, movedTo(2, 0), movedTo(4, 1))
-	expect(t, "a repeated batch", "ppp", "is there twice", onlyTheLog, exchanged(1, kv(0)))
+	expect(t, "a repeated batch", "ppp", "is there twice", onlyTheLog, exchanged(1, zoo.KV(0)))
 }
 
 func TestLastBatchAfterAGap(t *testing.T) {
@@ -75,11 +76,11 @@ func TestLastBatchAfterAGap(t *testing.T) {
 }
 
 func TestOffsetsOfWrappers(t *testing.T) {
-	wrapper := exchanged(2, gzipWrapper(1, batchtest.V1(0, at+2, nil, nil), batchtest.V1(2, at+2, nil, nil)))
+	wrapper := exchanged(2, gzipWrapper(1, batchtest.V1(0, zoo.At+2, nil, nil), batchtest.V1(2, zoo.At+2, nil, nil)))
 	firstIndexed := withFile("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 2, Position: 34}))
 	expect(t, "it overlaps the previous message", "p.p", "offset-not-increasing", asV1, wrapper)
 	expect(t, "it isn't decoded", "p..p", noAlarm, asV1, atDepth(Checksums),
-		exchanged(3, gzipWrapper(1, batchtest.V1(2, at+2, nil, nil), batchtest.V1(3, at+3, nil, nil))), firstIndexed)
+		exchanged(3, gzipWrapper(1, batchtest.V1(2, zoo.At+2, nil, nil), batchtest.V1(3, zoo.At+3, nil, nil))), firstIndexed)
 }
 
 func TestConsequencesOfDamage(t *testing.T) {
@@ -97,14 +98,14 @@ func TestConsequencesOfDamage(t *testing.T) {
 func TestDamageBesideARunningBroker(t *testing.T) {
 	expect(t, "in the log dir", "ppp", "error batch-crc-mismatch", running, corrupted(1))
 	expect(t, "in a quick check", "ppp", "error batch-crc-mismatch", running, corrupted(1), quickly)
-	expect(t, "a torn end in a quick check", "pp", noAlarm, running, extended("0.log", kv(2).Encode()[:65]), quickly)
+	expect(t, "a torn end in a quick check", "pp", noAlarm, running, extended("0.log", zoo.KV(2).Encode()[:65]), quickly)
 }
 
 func TestGapsBesideOtherFaults(t *testing.T) {
 	const far = 1 << 32
 	expect(t, "before an overflow", "ppp", "offset-overflow|offset-gap", onlyTheLog, movedTo(1, far), movedTo(2, far+1))
 	expect(t, "a lone overflow is a wrong base offset", "pp", "offset-overflow 0.log [1-1]|!offset-gap", onlyTheLog, movedTo(1, far))
-	expect(t, "one of two gaps is filled later", "p.p.pp", "offset-gap", onlyTheLog, exchanged(5, gBatch(1, 3, at)))
+	expect(t, "one of two gaps is filled later", "p.p.pp", "offset-gap", onlyTheLog, exchanged(5, gBatch(1, 3, zoo.At)))
 	expect(t, "the gap is in an earlier segment", "p.p|pp", "offset-gap 0.log", stray, movedTo(4, 1))
 	expect(t, "a sequence gap isn't filled", "**p", "sequence-gap", sequence(1, 5), movedTo(2, 1))
 	expect(t, "a sequence gap is no gap in the metadata", "**", "!metadata-gap", sequence(1, 5), metadataLog, onlyTheLog)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -28,7 +29,7 @@ import (
 //	the partition of a group                     lookup
 //	KAFKA-1670, logs past 2 GiB                  size
 type pain struct {
-	exhibit
+	zoo.Exhibit
 	// loud lists every finding above info as "code severity file position
 	// slot". The file is relative to the partition, or to the directory if one
 	// is given.
@@ -41,7 +42,7 @@ type pain struct {
 func g(n int) []batchtest.Entry {
 	var entries []batchtest.Entry
 	for _, b := range []struct{ base, count, time int64 }{{0, 3, 0}, {3, 2, 1000}, {5, 4, 2000}, {9, 1, 1500}}[:n] {
-		entries = append(entries, gBatch(b.base, b.count, at+b.time))
+		entries = append(entries, gBatch(b.base, b.count, zoo.At+b.time))
 	}
 	return entries
 }
@@ -57,8 +58,8 @@ func gBatch(base, count, timestamp int64) batchtest.Batch {
 }
 
 // sick returns a case with one partition whose only segment has these entries.
-func sick(name string, entries []batchtest.Entry, change func(tree), loud ...string) pain {
-	return pain{exhibit: exhibit{name: name, tree: built(of(entries...), change)}, loud: loud}
+func sick(name string, entries []batchtest.Entry, change func(zoo.Tree), loud ...string) pain {
+	return pain{Exhibit: zoo.Exhibit{Name: name, Tree: zoo.Built(zoo.Of(entries...), change)}, loud: loud}
 }
 
 func (p pain) with(info ...string) pain {
@@ -73,37 +74,37 @@ const (
 )
 
 // put overwrites bytes of a file of the partition.
-func put(name string, position int, b ...byte) func(tree) {
-	return func(t tree) {
-		t[dir0+name] = bytes.Clone(t[dir0+name])
-		copy(t[dir0+name][position:], b)
+func put(name string, position int, b ...byte) func(zoo.Tree) {
+	return func(t zoo.Tree) {
+		t[zoo.Dir0+name] = bytes.Clone(t[zoo.Dir0+name])
+		copy(t[zoo.Dir0+name][position:], b)
 	}
 }
 
-func padded(name string, zeros int) func(tree) {
-	return func(t tree) { t[dir0+name] = append(bytes.Clone(t[dir0+name]), make([]byte, zeros)...) }
+func padded(name string, zeros int) func(zoo.Tree) {
+	return func(t zoo.Tree) { t[zoo.Dir0+name] = append(bytes.Clone(t[zoo.Dir0+name]), make([]byte, zeros)...) }
 }
 
-func replaced(name string, data []byte) func(tree) {
-	return func(t tree) { t[dir0+name] = data }
+func replaced(name string, data []byte) func(zoo.Tree) {
+	return func(t zoo.Tree) { t[zoo.Dir0+name] = data }
 }
 
 func TestPains(t *testing.T) {
 	for _, p := range slices.Concat(indexPains(), logPains(), codecPains(), statePains()) {
-		t.Run(p.name, func(t *testing.T) { p.show(t) })
+		t.Run(p.Name, func(t *testing.T) { p.show(t) })
 	}
 }
 
 func (p *pain) show(t *testing.T) {
-	root := p.write(t)
+	root := p.Write(t)
 	target := filepath.Join(root, "small-0")
 	base := target
-	if len(p.targets) > 0 {
-		target = filepath.Join(root, p.targets[0])
+	if len(p.Targets) > 0 {
+		target = filepath.Join(root, p.Targets[0])
 		base = root
 	}
 	before := contents(t, root)
-	r := check(t, p.options, target)
+	r := check(t, Options{CleanupPolicy: p.Policy}, target)
 	said := func(f *finding.Finding) string {
 		rel, err := filepath.Rel(base, f.File)
 		if err != nil {
@@ -151,36 +152,36 @@ func contents(t *testing.T, root string) string {
 }
 
 func indexPains() []pain {
-	index := func(entries ...batchtest.IndexEntry) func(tree) {
+	index := func(entries ...batchtest.IndexEntry) func(zoo.Tree) {
 		return replaced(idxFile, batchtest.AppendIndex(nil, 0, entries...))
 	}
-	times := func(offset int64) func(tree) {
-		return replaced(timeFile, batchtest.AppendTimeIndex(nil, 0, batchtest.TimeEntry{Timestamp: at + 9, Offset: offset}))
+	times := func(offset int64) func(zoo.Tree) {
+		return replaced(timeFile, batchtest.AppendTimeIndex(nil, 0, batchtest.TimeEntry{Timestamp: zoo.At + 9, Offset: offset}))
 	}
-	firstLatest := gBatch(0, 3, at)
-	firstLatest.Records[0].TimestampDelta, firstLatest.MaxTimestamp = 9, at+9
+	firstLatest := gBatch(0, 3, zoo.At)
+	firstLatest.Records[0].TimestampDelta, firstLatest.MaxTimestamp = 9, zoo.At+9
 
-	rolled := pain{exhibit: exhibit{name: "KAFKA-10207 time index rolled with its padding", tree: built(two(g(2), []batchtest.Entry{gBatch(5, 4, at+2000)}, 5), padded(timeFile, 10*12))},
+	rolled := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-10207 time index rolled with its padding", Tree: zoo.Built(zoo.Two(g(2), []batchtest.Entry{gBatch(5, 4, zoo.At+2000)}, 5), padded(timeFile, 10*12))},
 		loud: []string{"timeindex-preallocated error " + timeFile + " 12 1"}}
-	unwritten := pain{exhibit: exhibit{name: "KAFKA-19200 time index full of zeros", targets: []string{"data"},
-		tree: logDir("data", built(of(g(4)...), nil), tree{".lock": nil})}}
-	unwritten.sparse = map[string]int64{"data/" + dir0 + timeFile: 10485756}
-	closed := pain{exhibit: exhibit{name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", targets: []string{"data"},
-		tree: logDir("data", built(of(g(4)...), padded(idxFile, 10<<20-24)), tree{".kafka_cleanshutdown": nil})}}
-	remote := pain{exhibit: exhibit{name: "KAFKA-15401 index in a remote log index cache", targets: []string{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index"},
-		tree: tree{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index": make([]byte, 13)}},
+	unwritten := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-19200 time index full of zeros", Targets: []string{"data"},
+		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), nil), zoo.Tree{".lock": nil})}}
+	unwritten.Sparse = map[string]int64{"data/" + zoo.Dir0 + timeFile: 10485756}
+	closed := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", Targets: []string{"data"},
+		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), padded(idxFile, 10<<20-24)), zoo.Tree{".kafka_cleanshutdown": nil})}}
+	remote := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-15401 index in a remote log index cache", Targets: []string{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index"},
+		Tree: zoo.Tree{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index": make([]byte, 13)}},
 		loud: []string{"index-size error 0_XBrKSZx8RQ6yJwWIDcVMgQ.index 8 -1"}}
 
 	hundred := &batchtest.Partition{Topic: "small", IndexInterval: -1}
 	for i := range int64(100) {
-		hundred.Segments = append(hundred.Segments, batchtest.NewSegment(5*i, gBatch(5*i, 3, at+i), gBatch(5*i+3, 2, at+i)))
+		hundred.Segments = append(hundred.Segments, batchtest.NewSegment(5*i, gBatch(5*i, 3, zoo.At+i), gBatch(5*i+3, 2, zoo.At+i)))
 	}
-	one := pain{exhibit: exhibit{name: "KAFKA-12520 one bad index of a hundred", tree: built(hundred, put("00000000000000000210.index", 7, 119))},
+	one := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-12520 one bad index of a hundred", Tree: zoo.Built(hundred, put("00000000000000000210.index", 7, 119))},
 		loud: []string{"index-position-not-a-batch error 00000000000000000210.index 0 0"}}
 
 	return []pain{
 		rolled,
-		unwritten.with("timeindex-preallocated info data/" + dir0 + timeFile + " 0 0"),
+		unwritten.with("timeindex-preallocated info data/" + zoo.Dir0 + timeFile + " 0 0"),
 		sick("KAFKA-9156 index of full size behind a crash", g(4), padded(idxFile, 10<<20-24)).with("index-preallocated info " + idxFile + " 24 3"),
 		closed.with("index-preallocated info data/small-0/" + idxFile + " 24 3"),
 		sick("KAFKA-7076 one entry of zeros", g(4), replaced(idxFile, make([]byte, 8))),
@@ -188,26 +189,26 @@ func indexPains() []pain {
 		sick("KAFKA-7487 first offsets of batches", g(4), index(batchtest.IndexEntry{Offset: 3, Position: 118}, batchtest.IndexEntry{Offset: 5, Position: 217}, batchtest.IndexEntry{Offset: 9, Position: 354})),
 		sick("KAFKA-3323 negative relative offset", g(4), index(batchtest.IndexEntry{Offset: 4, Position: 118}, batchtest.IndexEntry{Offset: -7, Position: 217}, batchtest.IndexEntry{Offset: 9, Position: 354}),
 			"index-offset-out-of-range error "+idxFile+" 8 1"),
-		sick("KAFKA-6264 offset past the reach of the base", g(1), replaced(logFile, append(batchtest.NewSegment(0, g(1)...).Data, gBatch(3_000_000_000, 2, at+1000).Encode()...)),
+		sick("KAFKA-6264 offset past the reach of the base", g(1), replaced(logFile, append(batchtest.NewSegment(0, g(1)...).Data, gBatch(3_000_000_000, 2, zoo.At+1000).Encode()...)),
 			"offset-overflow error "+logFile+" 118 -1"),
-		sick("offsets past the reach of a negative base", g(1), func(t tree) {
+		sick("offsets past the reach of a negative base", g(1), func(t zoo.Tree) {
 			clear(t)
 			for _, ext := range []string{".index", ".timeindex"} {
-				t[dir0+"-9223372036854775807"+ext] = nil
+				t[zoo.Dir0+"-9223372036854775807"+ext] = nil
 			}
-			t[dir0+"-9223372036854775807.log"] = batchtest.NewSegment(0, g(1)...).Data
+			t[zoo.Dir0+"-9223372036854775807.log"] = batchtest.NewSegment(0, g(1)...).Data
 		}, "offset-overflow error -9223372036854775807.log 0 -1"),
-		sick("KAFKA-5413 offsets below the base", g(1), func(t tree) {
+		sick("KAFKA-5413 offsets below the base", g(1), func(t zoo.Tree) {
 			clear(t)
 			for _, ext := range []string{".index", ".timeindex"} {
-				t[dir0+batchtest.FileName(1000, ext)] = nil
+				t[zoo.Dir0+batchtest.FileName(1000, ext)] = nil
 			}
-			t[dir0+batchtest.FileName(1000, ".log")] = batchtest.NewSegment(0, g(1)...).Data
+			t[zoo.Dir0+batchtest.FileName(1000, ".log")] = batchtest.NewSegment(0, g(1)...).Data
 		}, "offset-below-base error 00000000000000001000.log 0 -1"),
 		sick("KAFKA-16310 time entry for the record", []batchtest.Entry{firstLatest}, times(0)),
 		sick("KAFKA-16310 time entry for the batch", []batchtest.Entry{firstLatest}, times(2)),
 		remote, one,
-		sick("KAFKA-5104 no index", g(4), func(t tree) { delete(t, dir0+idxFile) }, "index-missing warning "+idxFile+" -1 -1"),
-		{exhibit: exhibit{name: "KAFKA-13603 empty newest segment without index", tree: tree{dir0 + logFile: nil}}},
+		sick("KAFKA-5104 no index", g(4), func(t zoo.Tree) { delete(t, zoo.Dir0+idxFile) }, "index-missing warning "+idxFile+" -1 -1"),
+		{Exhibit: zoo.Exhibit{Name: "KAFKA-13603 empty newest segment without index", Tree: zoo.Tree{zoo.Dir0 + logFile: nil}}},
 	}
 }

@@ -3,6 +3,7 @@ package sanity
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -16,7 +17,7 @@ func TestContentOfASingleRecord(t *testing.T) {
 	expect(t, "a negative last offset delta", "p", "batch-last-offset-mismatch", long, lastOffsetDelta(0, -1))
 	expect(t, "a negative timestamp", "p", noAlarm, exchanged(0, batchtest.NewBatch(0, -5, batchtest.Record{})), change(func(b *batchtest.Batch) { b.MaxTimestamp = -5 }))
 	expect(t, "stored as no timestamp", "p", noAlarm, exchanged(0, batchtest.NewBatch(0, -5, batchtest.Record{})), change(func(b *batchtest.Batch) { b.MaxTimestamp = -1 }))
-	expect(t, "no record", "p", noAlarm, exchanged(0, batchtest.EmptyBatch(0, 0, at)))
+	expect(t, "no record", "p", noAlarm, exchanged(0, batchtest.EmptyBatch(0, 0, zoo.At)))
 }
 
 func TestContentByDepth(t *testing.T) {
@@ -25,7 +26,7 @@ func TestContentByDepth(t *testing.T) {
 	expect(t, "the header shows a wrong count", "p", "covers only|!there are 1", tooMany, atDepth(Checksums))
 	expect(t, "the header shows a wrong last offset", "p", "batch-last-offset-mismatch", lastOffsetDelta(0, -1), atDepth(Checksums))
 	expect(t, "markers are always decoded", "A-", noAlarm, atDepth(Checksums))
-	expect(t, "zstd", "p", noAlarm, exchanged(0, kv(0).WithCodec(batchtest.Zstd, batchtest.Compression{Stored: true})), atDepth(Checksums))
+	expect(t, "zstd", "p", noAlarm, exchanged(0, zoo.KV(0).WithCodec(batchtest.Zstd, batchtest.Compression{Stored: true})), atDepth(Checksums))
 	expect(t, "codec 5", "p", "batch-bad-codec", atDepth(Checksums), altered(0, func(b *batchtest.Batch) {
 		b.Attributes = 5
 		b.Payload = []byte{0}
@@ -33,30 +34,30 @@ func TestContentByDepth(t *testing.T) {
 }
 
 func TestContentOfAWrapper(t *testing.T) {
-	broken := batchtest.V1(0, at, nil, nil)
+	broken := batchtest.V1(0, zoo.At, nil, nil)
 	broken.CRC = new(uint32(1))
 	late := func(messages ...batchtest.Message) step {
 		w := gzipWrapper(1, messages...)
 		w.Inner = messages
-		w.Timestamp = at + 9
+		w.Timestamp = zoo.At + 9
 		return exchanged(0, w)
 	}
-	expect(t, "intact", "p", noAlarm, asV1, exchanged(0, gzipWrapper(1, batchtest.V1(0, at, nil, nil))))
+	expect(t, "intact", "p", noAlarm, asV1, exchanged(0, gzipWrapper(1, batchtest.V1(0, zoo.At, nil, nil))))
 	expect(t, "two faults", "p", "batch-crc-mismatch|batch-max-timestamp-mismatch", asV1, late(broken))
-	expect(t, "a v0 message has no timestamp", "p", "!timestamp-mismatch", asV1, late(batchtest.V0(0, nil, nil), batchtest.V1(1, at, nil, nil)))
+	expect(t, "a v0 message has no timestamp", "p", "!timestamp-mismatch", asV1, late(batchtest.V0(0, nil, nil), batchtest.V1(1, zoo.At, nil, nil)))
 }
 
 func TestControlRecords(t *testing.T) {
 	control := func(kind int16, value ...byte) step {
-		return exchanged(0, batchtest.ControlBatch(0, at, batchtest.ControlRecord(kind, value)))
+		return exchanged(0, batchtest.ControlBatch(0, zoo.At, batchtest.ControlRecord(kind, value)))
 	}
 	expect(t, "an incomplete leader change", "p", "control-malformed", control(batchtest.ControlLeaderChange, 0, 0))
 	expect(t, "the index may know what a malformed marker was", "A-p", "control-malformed|!txnindex-",
-		exchanged(1, batchtest.ControlBatch(1, at, batchtest.ControlRecord(0, []byte{0}))))
+		exchanged(1, batchtest.ControlBatch(1, zoo.At, batchtest.ControlRecord(0, []byte{0}))))
 	expect(t, "incomplete voters", "p", "control-malformed", control(batchtest.ControlKRaftVoters, 0, 0))
 	expect(t, "an unknown version", "p", noAlarm, control(batchtest.ControlSnapshotFooter, 0, 99, 0))
 	expect(t, "an unknown type", "p", noAlarm, control(99, 0, 0))
 	expect(t, "voters before 3.8", "p", "control-malformed", control(batchtest.ControlKRaftVoters, batchtest.KRaftVoters()...), readBy("3.7"))
-	expect(t, "kraft.version before 3.8", "p", "control-malformed", readBy("3.7"), exchanged(0, batchtest.ControlBatch(0, at,
+	expect(t, "kraft.version before 3.8", "p", "control-malformed", readBy("3.7"), exchanged(0, batchtest.ControlBatch(0, zoo.At,
 		batchtest.ControlRecord(batchtest.ControlKRaftVersion, batchtest.KRaftVersion(1)), batchtest.ControlRecord(99, nil))))
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
@@ -27,11 +28,11 @@ func TestReadersHideNoDamage(t *testing.T) {
 	}
 	placeOf := func(f *finding.Finding) place { return place{f.Code, f.File, f.Position, f.Slot} }
 	changed := 0
-	for _, table := range damageTables(0) {
-		files := table.p.Build()
-		m := newMemory(t, table.p.Dir(), files)
-		for _, d := range table.damages {
-			segment, name := hits(table.p, d)
+	for _, table := range zoo.DamageTables(0) {
+		files := table.Partition.Build()
+		m := newMemory(t, table.Partition.Dir(), files)
+		for _, d := range table.Damages {
+			segment, name := zoo.Hits(table.Partition, d)
 			data, _ := d.Apply(files[name], &segment.Layout)
 			damaged := map[string][]byte{name: data}
 			plain, _ := m.check(Options{Depth: Checksums}, damaged)
@@ -74,7 +75,7 @@ func TestRefusedBatchesCostNothing(t *testing.T) {
 	c := newChecker(store.Of(t.Context(), nil, store.Options{Version: mustParse(t, "0.10.2")}), Options{})
 	p := newPartitionCheck(t.Context(), c, newMemory(t, "small-0", nil).listing, situation.Facts{})
 	s := newSegmentCheck(p, "x.log", 0, -1)
-	data := kv(0).Encode()
+	data := zoo.KV(0).Encode()
 	var b recordbatch.Batch
 	recordbatch.ParseHeader(&b, data, 0)
 	var none batchcheck.Result
@@ -104,9 +105,11 @@ func TestRefusedBatchesCostNothing(t *testing.T) {
 
 // For combined findings, the message contains the number.
 func TestRefusedBatchesAreOneFinding(t *testing.T) {
-	zstd := func(base int64) batchtest.Batch { return kv(base).WithCodec(batchtest.Zstd, batchtest.Compression{}) }
-	x := exhibit{tree: logOf(zstd(0), zstd(1), kv(2), zstd(3))}
-	r := check(t, Options{KafkaVersion: mustParse(t, "1.0")}, x.paths(x.write(t))...)
+	zstd := func(base int64) batchtest.Batch {
+		return zoo.KV(base).WithCodec(batchtest.Zstd, batchtest.Compression{})
+	}
+	x := zoo.Exhibit{Tree: logOf(zstd(0), zstd(1), zoo.KV(2), zstd(3))}
+	r := check(t, Options{KafkaVersion: mustParse(t, "1.0")}, x.Paths(x.Write(t))...)
 	var got []string
 	for _, f := range r.loud() {
 		got = append(got, fmt.Sprintf("%s %d-%d %d", f.Code, f.Offset, f.LastOffset, f.Count()))

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/notation"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store"
@@ -27,7 +28,7 @@ type scene struct {
 	batches map[int64]batchtest.Entry // by their offset in the drawing
 	bases   []int64                   // of the segments
 	dir     string                    // name of the partition
-	files   tree                      // by path, relative to the partition
+	files   zoo.Tree                  // by path, relative to the partition
 	targets []string                  // likewise
 	config  string                    // the content of server.properties
 	options Options
@@ -72,7 +73,7 @@ func newScene(t *testing.T, drawing string, steps ...step) *scene {
 	for _, segment := range notation.Parse(drawing).Segments {
 		s.bases = append(s.bases, segment.Base)
 		for _, b := range segment.Batches {
-			s.batches[b.Offset] = b.Build(at+b.Offset, batchtest.KV("k", "v"))
+			s.batches[b.Offset] = b.Build(zoo.At+b.Offset, batchtest.KV("k", "v"))
 		}
 	}
 	s.rebuild()
@@ -82,7 +83,7 @@ func newScene(t *testing.T, drawing string, steps ...step) *scene {
 	return s
 }
 
-func (s *scene) build() tree {
+func (s *scene) build() zoo.Tree {
 	p := batchtest.Partition{Topic: "small", TopicID: [16]byte{1, 2, 3}, IndexInterval: -1}
 	for _, base := range s.bases {
 		p.Segments = append(p.Segments, batchtest.NewSegment(base))
@@ -109,14 +110,14 @@ func fullName(name string) string {
 
 // open writes the scene.
 func (s *scene) open() *store.Store {
-	x := exhibit{tree: tree{}}
+	x := zoo.Exhibit{Tree: zoo.Tree{}}
 	for name, data := range s.files {
-		x.tree[path.Join("data", s.dir, name)] = data
+		x.Tree[path.Join("data", s.dir, name)] = data
 	}
 	for _, name := range s.targets {
-		x.targets = append(x.targets, path.Join("data", s.dir, fullName(name)))
+		x.Targets = append(x.Targets, path.Join("data", s.dir, fullName(name)))
 	}
-	root := x.write(s.t)
+	root := x.Write(s.t)
 	if s.live {
 		locktest.Hold(s.t, filepath.Join(root, "data"))
 	}
@@ -127,7 +128,7 @@ func (s *scene) open() *store.Store {
 			s.t.Fatal(err)
 		}
 	}
-	return storetest.With(s.t, s.options.forStore(), x.paths(root)...)
+	return storetest.With(s.t, s.options.forStore(), x.Paths(root)...)
 }
 
 // check returns a line for each finding, and one for each unit.
@@ -177,7 +178,7 @@ func written(offset int64, change func(*batchtest.Batch)) step {
 func v1At(offsets ...int64) step {
 	return func(s *scene) {
 		for _, offset := range offsets {
-			s.batches[offset] = batchtest.V1(offset, at+offset, nil, nil)
+			s.batches[offset] = batchtest.V1(offset, zoo.At+offset, nil, nil)
 		}
 		s.rebuild()
 	}

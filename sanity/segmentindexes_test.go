@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
@@ -20,7 +21,7 @@ func openPartition(t *testing.T, drawing string, steps ...step) (*store.Store, *
 func TestCheckWholeSegment(t *testing.T) {
 	wrongHeader := func(s *scene) {
 		before := s.files[fullName("0.timeindex")]
-		altered(1, func(b *batchtest.Batch) { b.MaxTimestamp = at })(s)
+		altered(1, func(b *batchtest.Batch) { b.MaxTimestamp = zoo.At })(s)
 		withFile("0.timeindex", before)(s)
 	}
 	for name, c := range map[string]struct {
@@ -29,7 +30,7 @@ func TestCheckWholeSegment(t *testing.T) {
 	}{
 		"a note about the log":        {dropped(1), "!log:"},
 		"a damaged log":               {corrupted(2), "log: error batch-crc|!fault:|!lost:"},
-		"a truncated log":             {withFile("0.log", kv(0).Encode()), "lost: error records-missing"},
+		"a truncated log":             {withFile("0.log", zoo.KV(0).Encode()), "lost: error records-missing"},
 		"only the records show it":    {wrongHeader, "batch-max-timestamp-mismatch"},
 		"a wrong index":               {extended("0.index", []byte{1}), "fault: error index-size|!missing:"},
 		"a missing .timeindex":        {lacking("0.timeindex"), "missing: error timeindex-missing"},
@@ -116,7 +117,7 @@ func TestInterruptedSurveyMarksThePartition(t *testing.T) {
 }
 
 func TestLostRecordsAfterASegment(t *testing.T) {
-	truncated := withFile("0.log", kv(0).Encode())
+	truncated := withFile("0.log", zoo.KV(0).Encode())
 	for _, c := range []struct {
 		name, drawing string
 		steps         []step
@@ -139,8 +140,8 @@ func TestLostRecordsAfterASegment(t *testing.T) {
 
 func TestWhatIsNoDamageOfASegment(t *testing.T) {
 	for name, steps := range map[string][]step{
-		"a batch that is being written":        {lacking("1."), extended("0.log", kv(1).Encode()[:65]), running},
-		"a swap file that covers two segments": {withFile("0.log.swap", kv(1).Append(kv(0).Encode()))},
+		"a batch that is being written":        {lacking("1."), extended("0.log", zoo.KV(1).Encode()[:65]), running},
+		"a swap file that covers two segments": {withFile("0.log.swap", zoo.KV(1).Append(zoo.KV(0).Encode()))},
 	} {
 		s, p := openPartition(t, "p|p", steps...)
 		if x, err := CheckSegment(t.Context(), s, p, &p.AfterSwaps().Segments[0], 1); err != nil || len(x.Damage) > 0 {

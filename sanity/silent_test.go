@@ -9,41 +9,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
-
-// smallV2 returns a partition of two small segments with all files that a
-// broker keeps: plain batches, two transactions, one of them aborted, and an
-// open one.
-func smallV2() *batchtest.Partition {
-	const at = 1_700_000_000_000
-	first := batchtest.NewSegment(0,
-		batchtest.NewBatch(0, at, batchtest.KV("a", "1"), batchtest.KV("b", "2")),
-		batchtest.NewBatch(2, at+10, batchtest.KV("c", "3"), batchtest.KV("d", "4"), batchtest.KV("e", "5")).WithProducer(7, 0, 0).WithAttributes(batchtest.AttrTransactional),
-		batchtest.NewBatch(5, at+20, batchtest.KV("f", "6")).WithProducer(8, 1, 0).WithAttributes(batchtest.AttrTransactional),
-		batchtest.Marker(6, at+30, 7, 0, false, 3),
-		batchtest.Marker(7, at+40, 8, 1, true, 3),
-	)
-	second := batchtest.NewSegment(8,
-		batchtest.NewBatch(8, at+50, batchtest.KV("g", "7"), batchtest.KV("h", "8")).WithProducer(7, 0, 3).WithAttributes(batchtest.AttrTransactional).WithEpoch(1),
-		batchtest.NewBatch(10, at+60, batchtest.KV("i", "9")).WithEpoch(1),
-	)
-	return &batchtest.Partition{Topic: "small", TopicID: [16]byte{1, 2, 3}, Segments: []*batchtest.Segment{first, second}, IndexInterval: -1}
-}
-
-// smallV1 returns one small segment of v1 messages, one of them a wrapper.
-func smallV1() *batchtest.Partition {
-	const at = 1_500_000_000_000
-	s := batchtest.NewSegment(0,
-		batchtest.V1(0, at, []byte("a"), []byte("1")),
-		batchtest.NewWrapper(1, batchtest.Gzip, batchtest.Compression{Stored: true},
-			batchtest.V1(1, at+10, []byte("b"), []byte("2")), batchtest.V1(2, at+20, []byte("c"), []byte("3"))),
-		batchtest.V1(3, at+30, nil, []byte("4")),
-		batchtest.V1(4, at+40, []byte("d"), nil),
-	)
-	return &batchtest.Partition{Topic: "old", Segments: []*batchtest.Segment{s}, IndexInterval: -1}
-}
 
 // silent explains why a change of one byte may go unnoticed. It gets the file,
 // the position in the file, and the old and new content of the entry or batch.
@@ -86,7 +55,7 @@ func be32(b []byte) int64 {
 func TestEveryFlipIsFoundOrExplained(t *testing.T) {
 	fixture.SkipIfShort(t)
 	used := map[string]int{}
-	for _, p := range []*batchtest.Partition{smallV2(), smallV1()} {
+	for _, p := range []*batchtest.Partition{zoo.SmallV2(), zoo.SmallV1()} {
 		files := p.Build()
 		m := newMemory(t, p.Dir(), files)
 		before, _ := m.check(Options{}, nil)

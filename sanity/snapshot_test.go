@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -64,7 +65,7 @@ func TestSnapshotOfAnIncompleteLog(t *testing.T) {
 	expect(t, "a gap where no cleaner has been", "**pp", code, dropped(1), withFile("../cleaner-offset-checkpoint", batchtest.OffsetCheckpoint()))
 	expect(t, "only headers are read", "pA", "!"+code, empty, atDepth(Headers))
 	expect(t, "no gap", "*|p", code, snapshotWith(1, wrongSequence))
-	expect(t, "inside a batch", "*", "!"+code, altered(0, func(b *batchtest.Batch) { *b = gBatch(0, 2, at) }))
+	expect(t, "inside a batch", "*", "!"+code, altered(0, func(b *batchtest.Batch) { *b = gBatch(0, 2, zoo.At) }))
 	expect(t, "an expired head", "*|pp", "!"+code, expiredHead)
 	expect(t, "an open transaction after an expired head", "p|A", "!"+code, expiredHead)
 	expect(t, "a closed one", "p|A", "snapshot has none", expiredHead, snapshotWith(2, openSince(-1)))

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -11,7 +12,7 @@ import (
 // changes nothing.
 func TestWhenStartupIsPredicted(t *testing.T) {
 	const predicted, skipped = "-0: plan=true", "-0: plan=false"
-	unknownMarker := batchtest.ControlBatch(0, at, batchtest.ControlRecord(77, make([]byte, 6))).WithProducer(9, 0, -1)
+	unknownMarker := batchtest.ControlBatch(0, zoo.At, batchtest.ControlRecord(77, make([]byte, 6))).WithProducer(9, 0, -1)
 	expect(t, "an ordinary log", "*AA+A|A-", skipped, fully, logStartAt(7))
 	expect(t, "an emptied plain batch", "**", skipped, fully, emptied(0))
 	expect(t, "on request", "p", predicted, surveyed(Survey{Plans: true}))
@@ -79,7 +80,7 @@ func TestQuickCheckReportsWhatRecoveryDeletes(t *testing.T) {
 func TestCoordinatorLoad(t *testing.T) {
 	offsets := inDir("__consumer_offsets-0")
 	record := func(offset int64, key string, value []byte) step {
-		return exchanged(offset, batchtest.NewBatch(offset, at+offset, batchtest.Record{Key: []byte(key), Value: value}))
+		return exchanged(offset, batchtest.NewBatch(offset, zoo.At+offset, batchtest.Record{Key: []byte(key), Value: value}))
 	}
 	const undecodable, fails = "record-undecodable", "coordinator-fails"
 	incomplete := record(0, "\x00\x01\x00\x09g", nil)
@@ -122,6 +123,6 @@ func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 }
 
 func TestAFullCheckDecodesALargeCoordinatorLog(t *testing.T) {
-	large := batchtest.NewBatch(0, at, batchtest.Record{Key: []byte("\x00\x01\x00\x09g"), Value: make([]byte, mostDecoded)})
+	large := batchtest.NewBatch(0, zoo.At, batchtest.Record{Key: []byte("\x00\x01\x00\x09g"), Value: make([]byte, mostDecoded)})
 	expect(t, "an incomplete key", "p", "record-undecodable", inDir("__consumer_offsets-0"), exchanged(0, large), fully)
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -24,7 +25,7 @@ func TestFirstFindingComesBeforeTheLastPartitionIsRead(t *testing.T) {
 		if err := os.Mkdir(dir, 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, logFile), kv(0).Encode()[:50+i%20], 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, logFile), zoo.KV(0).Encode()[:50+i%20], 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 )
 
 func TestHealthy(t *testing.T) {
-	without := func(extensions ...string) tree {
-		return small(func(files tree) {
+	without := func(extensions ...string) zoo.Tree {
+		return zoo.Small(func(files zoo.Tree) {
 			for path := range files {
 				for _, extension := range extensions {
 					if strings.HasSuffix(path, extension) {
@@ -20,29 +22,30 @@ func TestHealthy(t *testing.T) {
 			}
 		})
 	}
-	flipped := small(nil)[seg0+".log"]
+	flipped := zoo.Small(nil)[zoo.Seg0+".log"]
 	flipped[70]++
 	for _, c := range []struct {
 		name    string
-		input   exhibit
+		input   zoo.Exhibit
+		options Options
 		healthy bool
 		leftOut string
 	}{
-		{"intact", exhibit{tree: small(nil)}, true, ""},
-		{"only warnings", exhibit{tree: without(".index", ".timeindex")}, true, ""},
-		{"chosen segments", exhibit{tree: small(nil), options: Options{Filter: Filter{Newest: 1}}}, true, "not-chosen"},
-		{"beside other files", exhibit{tree: merged(small(nil), tree{"server.log": []byte("started"), "expected/a.txt": nil}), targets: []string{"."}}, true, ""},
-		{"damaged", exhibit{tree: merged(small(nil), tree{seg0 + ".log": flipped})}, false, ""},
-		{"a damaged log with its own name", exhibit{tree: merged(small(nil), tree{"bad-crc.log": flipped}), targets: []string{"."}}, false, ""},
-		{"a damaged archive", exhibit{tree: merged(small(nil), tree{"a.tgz": flipped}), targets: []string{"."}}, false, "not-read"},
-		{"no logs", exhibit{tree: without(".log")}, false, "log-absent"},
-		{"only small files", exhibit{tree: without(".log", "index", ".snapshot")}, false, "no-log"},
-		{"an index alone", exhibit{tree: without(".log"), targets: []string{seg0 + ".index"}}, false, "log-absent"},
-		{"a log alone", exhibit{tree: small(nil), targets: []string{seg0 + ".log"}}, false, "not-named"},
-		{"only checksums", exhibit{tree: small(nil), options: Options{Depth: Checksums}}, false, "checksums-only"},
-		{"a path that doesn't exist", exhibit{tree: small(nil), targets: []string{"small-0", "other-0"}}, false, ""},
+		{"intact", zoo.Exhibit{Tree: zoo.Small(nil)}, Options{}, true, ""},
+		{"only warnings", zoo.Exhibit{Tree: without(".index", ".timeindex")}, Options{}, true, ""},
+		{"chosen segments", zoo.Exhibit{Tree: zoo.Small(nil)}, Options{Filter: Filter{Newest: 1}}, true, "not-chosen"},
+		{"beside other files", zoo.Exhibit{Tree: zoo.Merged(zoo.Small(nil), zoo.Tree{"server.log": []byte("started"), "expected/a.txt": nil}), Targets: []string{"."}}, Options{}, true, ""},
+		{"damaged", zoo.Exhibit{Tree: zoo.Merged(zoo.Small(nil), zoo.Tree{zoo.Seg0 + ".log": flipped})}, Options{}, false, ""},
+		{"a damaged log with its own name", zoo.Exhibit{Tree: zoo.Merged(zoo.Small(nil), zoo.Tree{"bad-crc.log": flipped}), Targets: []string{"."}}, Options{}, false, ""},
+		{"a damaged archive", zoo.Exhibit{Tree: zoo.Merged(zoo.Small(nil), zoo.Tree{"a.tgz": flipped}), Targets: []string{"."}}, Options{}, false, "not-read"},
+		{"no logs", zoo.Exhibit{Tree: without(".log")}, Options{}, false, "log-absent"},
+		{"only small files", zoo.Exhibit{Tree: without(".log", "index", ".snapshot")}, Options{}, false, "no-log"},
+		{"an index alone", zoo.Exhibit{Tree: without(".log"), Targets: []string{zoo.Seg0 + ".index"}}, Options{}, false, "log-absent"},
+		{"a log alone", zoo.Exhibit{Tree: zoo.Small(nil), Targets: []string{zoo.Seg0 + ".log"}}, Options{}, false, "not-named"},
+		{"only checksums", zoo.Exhibit{Tree: zoo.Small(nil)}, Options{Depth: Checksums}, false, "checksums-only"},
+		{"a path that doesn't exist", zoo.Exhibit{Tree: zoo.Small(nil), Targets: []string{"small-0", "other-0"}}, Options{}, false, ""},
 	} {
-		summary, _ := CheckPaths(t.Context(), c.input.paths(c.input.write(t)), c.input.options, nil)
+		summary, _ := CheckPaths(t.Context(), c.input.Paths(c.input.Write(t)), c.options, nil)
 		var reasons []string
 		for _, files := range summary.LeftOut() {
 			reasons = append(reasons, files.Reading.String())
@@ -60,7 +63,7 @@ func TestNoPathIsNotHealthy(t *testing.T) {
 }
 
 func TestACheckThatEndsEarlyIsNotHealthy(t *testing.T) {
-	partition := filepath.Join((&exhibit{tree: small(nil)}).write(t), "small-0")
+	partition := filepath.Join((&zoo.Exhibit{Tree: zoo.Small(nil)}).Write(t), "small-0")
 	stop := Options{Done: func(Unit) error { return context.Canceled }}
 	summary, err := CheckPaths(t.Context(), []string{partition}, stop, nil)
 	var total Summary

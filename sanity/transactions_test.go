@@ -3,6 +3,7 @@ package sanity
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -19,7 +20,7 @@ func sequence(offset int64, first int32) step {
 
 // abortEntry writes a .txnindex with one entry of producer 1.
 func abortEntry(name string, first, last, stable int64) step {
-	return withFile(name, batchtest.AppendTxnIndex(nil, aborted(1, first, last, stable)))
+	return withFile(name, batchtest.AppendTxnIndex(nil, zoo.Aborted(1, first, last, stable)))
 }
 
 func TestSequences(t *testing.T) {
@@ -64,7 +65,7 @@ func TestAbortThatBeganInAnUnreadSegment(t *testing.T) {
 	expect(t, "below the log start", "A|-", "!"+missing, only, logStartAt(1))
 	expect(t, "another producer's record", "A|-", "!"+missing, other(func(b *batchtest.Batch) { b.ProducerID = 2 }), only)
 	expect(t, "a plain record", "A|-", "!"+missing, other(func(b *batchtest.Batch) { b.Attributes = 0 }), only)
-	expect(t, "a marker", "A|-", "!"+missing, exchanged(0, batchtest.Marker(0, at, 1, 0, true, 0)), only)
+	expect(t, "a marker", "A|-", "!"+missing, exchanged(0, batchtest.Marker(0, zoo.At, 1, 0, true, 0)), only)
 	expect(t, "a much later epoch", "A|-", missing, producerEpoch(1, 2), only)
 	expect(t, "a much later epoch after a gap", "Ap|-", "!"+missing, dropped(1), producerEpoch(2, 2), withFile("2.txnindex", nil), naming("2.txnindex"))
 	expect(t, "no snapshot", "A|-", missing, lacking("1.snapshot"), only)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/raw"
@@ -25,9 +26,13 @@ type batch struct {
 func (b *batch) isMarker() bool { return b.IsControl() && len(b.records) > 0 }
 func (b *batch) commits() bool  { return b.records[0].Key[3] == byte(recordbatch.ControlCommit) }
 
+// decoders keeps the buffers of the codecs, which take longer to allocate than a test's log takes to decode.
+var decoders = sync.Pool{New: func() any { return new(recordbatch.Decoder) }}
+
 // split returns the batches of a file up to the first that is damaged, and where that is.
 func split(data []byte) (all []*batch, end int) {
-	var decoder recordbatch.Decoder
+	decoder := decoders.Get().(*recordbatch.Decoder)
+	defer decoders.Put(decoder)
 	for rest := data; len(rest) >= recordbatch.HeaderSize; rest = data[end:] {
 		size := recordbatch.LogOverhead + int(int32(binary.BigEndian.Uint32(rest[8:])))
 		if size < recordbatch.HeaderSize || size > len(rest) || !recordbatch.Intact(rest[:size]) {

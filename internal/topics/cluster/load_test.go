@@ -15,8 +15,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -97,7 +97,7 @@ func copyFiles(t *testing.T, from, to string, names ...string) {
 func codes(t *testing.T, path string, last int64) (*cluster.Result, []finding.Code) {
 	t.Helper()
 	var found []finding.Code
-	result, err := cluster.Read(t.Context(), storetest.Open(t, path).Targets()[0], last, func(f finding.Finding) { found = append(found, f.Code) })
+	result, err := cluster.Read(t.Context(), target(t, path), last, func(f finding.Finding) { found = append(found, f.Code) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,9 +229,18 @@ func TestUnreadStateFiles(t *testing.T) {
 		if err := errors.Join(file.Truncate(statefile.MaxTextSize+1), file.Close()); err != nil {
 			t.Fatal(err)
 		}
-		result, err := cluster.Read(t.Context(), storetest.Open(t, dir).Targets()[0], topiclog.All, func(f finding.Finding) { t.Errorf("%s: %+v", name, f) })
+		result, err := cluster.Read(t.Context(), target(t, dir), topiclog.All, func(f finding.Finding) { t.Errorf("%s: %+v", name, f) })
 		if result == nil || !errors.Is(err, statefile.ErrTooLarge) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+func target(t *testing.T, path string) *logdir.Target {
+	t.Helper()
+	opened, err := logdir.NewFS(t.Context(), logdir.FSOptions{}).Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return opened
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
@@ -104,7 +103,7 @@ func compareTruth(t *testing.T, dir, logDir, file string) {
 // load fails the test if the files aren't intact.
 func load(t *testing.T, path string, last int64) *cluster.Result {
 	t.Helper()
-	result, err := cluster.Read(t.Context(), storetest.Open(t, path).Targets()[0], last, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := cluster.Read(t.Context(), target(t, path), last, func(f finding.Finding) { t.Errorf("%+v", f) })
 	if err != nil || result.Skipped > 0 {
 		t.Fatalf("%v, %d skipped", err, result.Skipped)
 	}

@@ -1,4 +1,4 @@
-package sanity_test
+package cmd_test
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"github.com/kafsck/kafsck/cmd" //nolint:depguard // the advice is commands, and its fixtures are the zoo of this package
 	"github.com/kafsck/kafsck/internal/dev/advicetest"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/sanity"
@@ -35,7 +36,7 @@ func TestAdviceOfEachCodeWorks(t *testing.T) {
 			}
 		}
 	})
-	try := func(code sanity.Code, input sanity.ZooInput) {
+	try := func(code sanity.Code, input zoo.Input) {
 		tried[code]++
 		for i, step := range stepsToTry(code) {
 			t.Run(fmt.Sprintf("%s/%s/%s", code, input.Name, step.Command), func(t *testing.T) {
@@ -47,8 +48,8 @@ func TestAdviceOfEachCodeWorks(t *testing.T) {
 			})
 		}
 	}
-	anyInput := map[sanity.Code]sanity.ZooInput{}
-	for _, input := range sanity.ZooInputs() {
+	anyInput := map[sanity.Code]zoo.Input{}
+	for _, input := range zoo.Inputs() {
 		x := newTrial(t, input)
 		for _, f := range x.findings {
 			anyInput[f.Code] = input
@@ -74,7 +75,7 @@ func TestAdvisedCopyHasNoFaultInItsContent(t *testing.T) {
 	fixture.SkipIfShort(t)
 	advised := regexp.MustCompile(`(?m)^next: kafsck (salvage .*)OUT$`)
 	tried := map[sanity.Code]bool{}
-	for _, input := range sanity.ZooInputs() {
+	for _, input := range zoo.Inputs() {
 		if input.WriteIntact == nil {
 			continue
 		}
@@ -144,19 +145,19 @@ func hasLog(dir string) bool {
 // trial is a fresh copy of an input, with its findings.
 type trial struct {
 	*testing.T
-	input    sanity.ZooInput
+	input    zoo.Input
 	paths    []string
 	findings []*sanity.Finding
 }
 
-func newTrial(t *testing.T, input sanity.ZooInput) *trial {
+func newTrial(t *testing.T, input zoo.Input) *trial {
 	x := &trial{T: t, input: input, paths: input.Write(t)}
 	x.findings = x.check(x.paths...)
 	return x
 }
 
 func (x *trial) check(paths ...string) (found []*sanity.Finding) {
-	_, _ = sanity.CheckPaths(x.Context(), paths, x.input.Options, func(f *sanity.Finding) error { // some inputs can't be read
+	_, _ = sanity.CheckPaths(x.Context(), paths, sanity.Options{CleanupPolicy: x.input.Policy}, func(f *sanity.Finding) error { // some inputs can't be read
 		found = append(found, new(*f))
 		return nil
 	})

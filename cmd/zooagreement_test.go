@@ -1,4 +1,4 @@
-package sanity_test
+package cmd_test
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/sanity"
@@ -24,7 +25,7 @@ import (
 // Each seed gives each input one of the namings; with KAFSCK_SEEDS=8 it gets them all.
 func TestCommandsAgreeOnTheZoo(t *testing.T) {
 	fixture.SkipIfShort(t)
-	for i, input := range sanity.ZooInputs() {
+	for i, input := range zoo.Inputs() {
 		t.Run(input.Name, func(t *testing.T) {
 			t.Parallel()
 			paths := input.Write(t)

@@ -1,4 +1,4 @@
-package sanity_test
+package cmd_test
 
 import (
 	"bytes"
