@@ -97,7 +97,6 @@ func (a *crossCheck) topic(r *unitResult) {
 	}
 	f := finding.At(finding.TopicIDMismatch, p.listing.Metadata.Path)
 	f.Message = fmt.Sprintf("the topic id is %s, but %s has %s", p.topicID, first.path, first.id)
-	f.Broker = "the broker assumes that the partition belongs to another topic with the same name, so it renames it to -stray or fails to load it"
 	if p.checker.store.Evidence(p.listing).Broker.Mode == evidence.ZooKeeper {
 		f.Broker = "the broker starts, but refuses each partition whose topic id differs from the id in ZooKeeper; the files don't show which id is right"
 	}
@@ -132,6 +131,5 @@ func (a *crossCheck) duplicate(r *unitResult) {
 	}
 	f := finding.At(finding.PartitionDuplicate, p.listing.Path)
 	f.Message = fmt.Sprintf("%s is also in %s", p.listing.ParsedName, first)
-	f.Broker = "the broker does not start: duplicate log directories for one partition"
 	r.report.add(f)
 }

@@ -28,7 +28,6 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	}
 	if cur.epoch < 0 {
 		f := s.aboutBatch(cur, finding.EpochUnknown, "the batch has leader epoch %d, but the smallest valid epoch is -1", cur.epoch)
-		f.Broker = "followers that compare epochs may truncate at the wrong offset"
 		s.fault(f)
 		return
 	}
@@ -50,7 +49,6 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 			around = "the next batch has " + decimal(int64(next.epoch))
 		}
 		f := s.aboutBatch(cur, finding.EpochDecreased, "the batch has leader epoch %d, but %s", cur.epoch, around)
-		f.Broker = "recovery accepts the epoch; followers that compare epochs may truncate at the wrong offset"
 		s.fault(f)
 		return
 	}

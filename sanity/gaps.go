@@ -53,8 +53,7 @@ func (p *partitionCheck) reportGaps() {
 		case p.sawLegacy:
 			// These formats have no placeholder, so the gap may be a loss that was accepted. It stays a note.
 		case g.finding.Code == finding.OffsetGap && p.listing.ParsedName.IsMetadata():
-			g.finding.Code, g.finding.Severity = finding.MetadataGap, finding.MetadataGap.Severity()
-			g.finding.Broker = "the node doesn't notice the gap, so it lacks metadata changes that the other nodes have"
+			g.finding.Recode(finding.MetadataGap)
 		case p.rulesOutGaps():
 			// A gap is normally just a note, because the topic may once have been compacted. Here the user has ruled
 			// that out.

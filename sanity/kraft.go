@@ -81,8 +81,6 @@ func (p *partitionCheck) kraftCheckpoints() {
 	}
 }
 
-const kraftBroker = "a controller or broker that loads this snapshot fails to start"
-
 // kraftCheckpoint checks one snapshot: batches as in a log, a header record
 // first and a footer record last, offsets from 0 on without a gap, and the
 // epoch of the name in every batch (RecordsSnapshotWriter, Snapshots).
@@ -98,7 +96,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	bad := func(position int64, format string, args ...any) {
 		x := finding.At(finding.KRaftCheckpointMalformed, e.Path)
 		x.Position = position
-		x.Message, x.Broker = fmt.Sprintf(format, args...), kraftBroker
+		x.Message = fmt.Sprintf(format, args...)
 		combiner.add(x)
 	}
 	prober := p.checker.takeProber(e.Path) // it decodes a batch's records, and lists their faults
@@ -205,11 +203,10 @@ func (p *partitionCheck) checkMetadataReplay() {
 	case slices.ContainsFunc(p.report.findings, func(o *finding.Finding) bool { return o.File == f.File && o.Severity == finding.Error }):
 		// The file already has an error, which explains the failure.
 	case f.Code == finding.RecordMalformed:
-		f.Code, f.Broker = finding.RecordUndecodable, "the node does not start"
+		f.Recode(finding.RecordUndecodable)
 		p.report.add(f)
 	// A full check finds a gap when it reads the log, but a quick check doesn't read all of it.
 	case f.Code == finding.MetadataReference, f.Code == finding.MetadataGap && p.checker.survey.Quick:
-		f.Broker = "a controller fails when it replays a record that refers to an unknown topic, partition or broker"
 		p.report.add(f)
 	}
 }

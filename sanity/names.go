@@ -57,7 +57,7 @@ func (p *partitionCheck) checkFileNames() {
 		f := finding.At(finding.FileName, e.Path)
 		switch {
 		case e.ParsedName.Kind.IsStandalone():
-			f.Message, f.Broker = "the file doesn't belong in this directory", "the broker ignores it"
+			f.Message = "the file doesn't belong in this directory"
 		case !e.ParsedName.HasOffset:
 			f.Message = "the name doesn't begin with an offset"
 			f.Broker = "the partition does not load: NumberFormatException"
@@ -165,7 +165,7 @@ func (r *report) issue(issue logdir.Issue, brokerRunning bool) {
 		r.unreadable(issue.Path, noPosition, issue.Err)
 	case logdir.NotAFile:
 		f := finding.At(finding.FileName, issue.Path)
-		f.Message, f.Broker = issue.Err.Error(), "the broker ignores it"
+		f.Message = issue.Err.Error()
 		r.add(f)
 	}
 }
@@ -186,7 +186,6 @@ func (p *partitionCheck) reportOrphanIndexes() {
 func (p *partitionCheck) orphan(e *logdir.Entry) {
 	f := finding.At(finding.FileOrphan, e.Path)
 	f.Message = "there is no " + cmp.Or(e.Sibling(logdir.KindLog), ".log") + " beside it"
-	f.Broker = "the broker deletes it at the next startup; if the log was lost, its records are gone"
 	if e.ParsedName.HasOffset {
 		f.Broker += ", from offset " + decimal(e.ParsedName.BaseOffset) + " on"
 	}

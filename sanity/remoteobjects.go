@@ -22,7 +22,6 @@ func (p *partitionCheck) checkRemoteObjects(segment *logdir.Segment) {
 	for _, fault := range faults {
 		f := finding.At(finding.RemoteIncomplete, fault.Path)
 		f.Message = fault.Problem
-		f.Broker = "if remote storage has the same fault, fetches from this segment may fail"
 		if !fault.StopsFetches {
 			f.Severity = finding.Warning
 			f.Broker = "if remote storage lacks it too, a new replica can't begin its local log after this segment"

@@ -72,15 +72,14 @@ func (r *report) unreadable(file string, position int64, err error) {
 		err = fmt.Errorf("%s: %w", p.Op, p.Err)
 	}
 	f.Message = err.Error()
-	f.Broker = "not checked; if the broker can't read this file either, the log dir goes offline"
-	if errors.Is(err, logdir.ErrInnerLogDir) { // no read has failed
-		f.Broker = "not checked"
+	if readHasFailed := !errors.Is(err, logdir.ErrInnerLogDir); readHasFailed {
+		f.Broker += "; if the broker can't read this file either, the log dir goes offline"
 	}
 	// This is no I/O error: the file isn't in Kafka's format for a known reason, such as encryption by a tiered
 	// storage plugin.
 	if why, ok := errors.AsType[logdir.TransformedError](err); ok {
 		f = finding.At(finding.Unsupported, file)
-		f.Message, f.Broker = why.Error(), "not checked"
+		f.Message = why.Error()
 	}
 	r.add(f)
 }

@@ -97,7 +97,6 @@ func (s *segmentCheck) reportIfTooLarge() {
 		return
 	}
 	f := s.at(finding.LogTooLarge, math.MaxInt32, s.size, "the log has %d bytes, but a segment can have at most %d", s.size, math.MaxInt32)
-	f.Broker = "the broker does not start, even after a clean shutdown: opening the segment throws KafkaException"
 	s.partition.report.add(f)
 }
 

@@ -59,7 +59,6 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 		f.Position = b.Position
 		f.Offset, f.LastOffset = max(-1, b.StartOffset), max(-1, b.StartOffset)
 		f.Message = fmt.Sprintf("line %d: epoch %d at offset %d follows epoch %d at offset %d", b.Line, b.Epoch, b.StartOffset, a.Epoch, a.StartOffset)
-		f.Broker = "the broker accepts the file, so followers that ask where an epoch ended get a wrong offset and truncate there"
 		p.report.add(f)
 		return
 	}

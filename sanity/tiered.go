@@ -70,7 +70,6 @@ func outdatedLogStart(p *logdir.Partition, checkpointed, firstEpochStart int64) 
 	f.LastOffset = firstEpochStart - 1
 	f.Message = fmt.Sprintf("the leader epochs of %s begin at offset %d, inside a remote segment, but its log starts at offset %d",
 		p.ParsedName, firstEpochStart, checkpointed)
-	f.Broker = "if this replica leads, consumers that start at the earliest offset get no records"
 	return f
 }
 

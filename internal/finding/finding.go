@@ -143,11 +143,11 @@ type Claim struct {
 	LastOffset int64  `json:"lastOffset"` // the highest offset that existed according to the file
 }
 
-// At returns a finding with code and file set. Its severity is the code's own;
-// the other fields don't apply yet.
+// At returns a finding with code and file set. Its severity and its consequence are the code's own, and the other
+// fields don't apply yet.
 func At(code Code, file string) Finding {
 	return Finding{
-		Code: code, Severity: code.Severity(), File: file,
+		Code: code, Severity: code.Severity(), File: file, Broker: consequences[code],
 		Position: -1, EndPosition: -1, Offset: -1, LastOffset: -1, Slot: -1,
 	}
 }

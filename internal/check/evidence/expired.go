@@ -66,7 +66,6 @@ func (a *stateBuilder) reportEarlyRetention() {
 	}
 	f.Message = fmt.Sprintf("the broker has deleted %s that hadn't expired, either as a follower or because a time index misled retention; they are still in %s",
 		text.Count(f.Records(), "record"), text.Count(len(f.Detail.Evidence), ".log.deleted file"))
-	f.Broker = "the next startup removes those files"
 	a.Findings = append(a.Findings, f)
 }
 

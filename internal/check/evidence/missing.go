@@ -295,8 +295,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
 	}
 	f.Detail.InCopy = situation.PlaceOf(a.partition).Value == situation.Copy
-	// The default is for a loss at the end of the partition.
-	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
+	// The usual consequence is that of a loss at the end of the partition.
 	switch {
 	case unreadable != "":
 		f.Broker = "kafsck can't tell whether they are lost"
@@ -348,7 +347,6 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 	a.Uncertain = append(a.Uncertain, m)
 	f := m.finding(finding.RecordsUncertain)
 	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.FurthestEvidence(), why)
-	f.Broker = "the broker doesn't notice; compare with another replica to see whether the records exist"
 	a.Findings = append(a.Findings, f)
 }
 

@@ -66,7 +66,6 @@ func (a *stateBuilder) reportCoordinatorHangs() {
 		f := finding.At(finding.CoordinatorHangs, log.Path)
 		f.Position, f.EndPosition = end.Position-recordbatch.HeaderSize, end.Position
 		f.Message = fmt.Sprintf("the segment ends with an empty batch at offset %d, which an earlier repair wrote", end.NextOffset-1)
-		f.Broker = "before Kafka 4, the transaction coordinator never finishes loading this partition, and its transactional producers time out"
 		a.Findings = append(a.Findings, f)
 	}
 }
@@ -88,7 +87,6 @@ func (a *stateBuilder) reportUndatedSegments() {
 		case !followsUndatedRecords:
 			f := finding.At(finding.SegmentUndated, log.Path)
 			f.Message = "the segment has only a batch without a timestamp, which an earlier repair wrote in place of lost records"
-			f.Broker = "lookups by time miss the records after this segment, and retention by time stops at it"
 			a.Findings = append(a.Findings, f)
 		}
 	}

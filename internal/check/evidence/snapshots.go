@@ -78,6 +78,5 @@ func (a *stateBuilder) reportForgottenProducers() {
 	// f.Message describes the fault, and f.Broker what the broker does because of it.
 	f.Offset = max(f.Offset, files.logStart)
 	f.Message = "the log has batches of idempotent producers, but there is no .snapshot file"
-	f.Broker = "the broker forgets all producers and open transactions at the next startup, so aborted records can become visible"
 	a.Findings = append(a.Findings, f)
 }

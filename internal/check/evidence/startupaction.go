@@ -45,7 +45,6 @@ func (a *stateBuilder) reportDeleteDir() {
 	if a.Retired {
 		f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.StartOffset, a.EndOffset-1)
 	}
-	f.Broker = "the broker deletes the directory about a minute after the next startup"
 	a.Findings = append(a.Findings, f)
 }
 
@@ -194,7 +193,6 @@ func (d *Dir) onlyOwnCopy() bool {
 func (a *stateBuilder) reportStrayDir() {
 	f := a.at(finding.StrayRecords)
 	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.StartOffset, a.EndOffset-1)
-	f.Broker = "the broker keeps the directory, but consumers can't read its records"
 	var replicas []int32
 	if a.Topic != nil && a.Topic.Partitions[a.partition.ParsedName.Partition] != nil {
 		replicas = a.Topic.Partitions[a.partition.ParsedName.Partition].Replicas

@@ -313,12 +313,11 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 	}
 	if s.readErr != nil {
 		f := finding.At(finding.IOError, s.File)
-		f.Message, f.Broker = s.readErr.Error(), "not checked"
+		f.Message = s.readErr.Error()
 		all = append(all, f)
 	} else if n := len(s.states); n < s.Layout.Entries {
 		f := s.at(finding.Unsupported, n, s.Layout.Entries-1)
 		f.Message = fmt.Sprintf("kafsck compared only the first %d of %d entries with the log", n, s.Layout.Entries)
-		f.Broker = "not checked"
 		all = append(all, f)
 	}
 	return all
