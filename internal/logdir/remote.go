@@ -25,6 +25,8 @@ type RemoteFolder struct {
 	Faults map[int64][]ObjectFault
 	// Repeats are the finished uploads that aren't among the Segments, because others have their records.
 	Repeats []Segment
+	// abandoned has the ids of the other uploads that aren't among the Segments.
+	abandoned []string
 	// overlapEnds has, for each segment that overlaps the next one, the offset after its last batch.
 	overlapEnds map[int64]int64
 	// repeatEnds has the same for the uploads that aren't among the Segments, by the name of the log.
@@ -102,8 +104,15 @@ func (p *Partition) addRemoteFiles(files []Entry) {
 		}
 		if u.isFinished() {
 			p.Remote.Repeats = append(p.Remote.Repeats, u.Segment)
+		} else if u.Log != nil {
+			p.Remote.abandoned = append(p.Remote.abandoned, u.Log.ParsedName.RemoteID)
 		}
 	}
+}
+
+// IsAbandonedUpload reports whether a file belongs to an unfinished upload that another one replaces.
+func (p *Partition) IsAbandonedUpload(file Name) bool {
+	return p.Remote != nil && slices.Contains(p.Remote.abandoned, file.RemoteID)
 }
 
 func (p *Partition) addOther(files ...*Entry) {
@@ -199,7 +208,8 @@ func (u *upload) end(next *upload) (end int64, known bool) {
 		return 0, false
 	}
 	end = u.lastBatch.last + 1
-	return end, end == next.BaseOffset || end > next.BaseOffset && u.has(next.batchAt(next.BaseOffset))
+	sharesBatch := end > next.BaseOffset && u.has(next.batchAt(next.BaseOffset))
+	return end, end == next.BaseOffset || sharesBatch
 }
 
 // NextBaseOffsetOf is NextBaseOffset for a log that may be a repeated upload, whose neighbours say nothing about it.

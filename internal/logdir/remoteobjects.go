@@ -85,6 +85,9 @@ func (u *upload) faults() (faults []ObjectFault) {
 			})
 		}
 	}
+	if epochs := u.objects[remoteEpochsExtension]; epochs != nil && epochs.Size == 0 {
+		faults = append(faults, ObjectFault{Path: epochs.Path, Problem: "the segment's file of leader epochs is empty"})
+	}
 	if bundle := u.objects[bundleExtension]; bundle != nil && u.Manifest != nil && bundle.Size < u.Manifest.bundleSize {
 		problem := fmt.Sprintf("the object has %d bytes, but %d according to %s", bundle.Size, u.Manifest.bundleSize, filepath.Base(u.Manifest.Path))
 		faults = append(faults, ObjectFault{Path: bundle.Path, Problem: problem, StopsFetches: true})

@@ -11,7 +11,9 @@ import (
 func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 	if !r.selectsRecords() { // the dump includes indexes and snapshots
 		// A backup is the damaged file that a repair has replaced, so it is only dumped if it is named.
-		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return e.ParsedName.Suffix == logdir.Backup })
+		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool {
+			return e.ParsedName.Suffix == logdir.Backup || v.IsAbandonedUpload(e.ParsedName)
+		})
 	}
 	served, others := v.Logs(), unservedLogs(v)
 	var files []logdir.Entry

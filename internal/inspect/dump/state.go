@@ -40,6 +40,9 @@ func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	found.Position = fault.Position
 	withoutPosition := *fault // the finding names the position already
 	withoutPosition.Position = -1
+	if r.ValueFormat == ValueRedacted { // the cause quotes the file, which may have pieces of records after a crash
+		withoutPosition.Cause = nil
+	}
 	found.Message = withoutPosition.Error()
 	return sink.finding(&found)
 }
