@@ -69,21 +69,16 @@ func Literal(s string) Word { return Word{text: s} }
 // Placeholder returns a word in capitals that the operator replaces.
 func Placeholder(name string) Word { return Word{syntax: name} }
 
-// Path returns a word that names a file, from any working directory.
+// Path returns a word that names a file, from any working directory. Standard input can't be read again, so the operator
+// must name a file in the place of "-".
 func Path(path string) Word {
+	if path == "-" {
+		return Placeholder("FILE")
+	}
 	if abs, err := filepath.Abs(path); err == nil {
 		path = abs
 	}
 	return Word{text: path, isPath: true}
-}
-
-// Input is Path for the value of a flag that may be "-". Standard input can't be read again,
-// so the operator must name a file in its place.
-func Input(path string) Word {
-	if path == "-" {
-		return Placeholder("FILE")
-	}
-	return Path(path)
 }
 
 // Remote returns a word that names a file of another machine, for scp.

@@ -44,3 +44,9 @@ func TestReplaceDirKeepsTheOldOne(t *testing.T) {
 		}
 	}
 }
+
+func TestStandardInputBecomesAPlaceholder(t *testing.T) {
+	if got := advice.Path("-"); got != advice.Placeholder("FILE") {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -149,13 +149,27 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.PartitionStray && p.Lost:
 		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
 	case p.Lost && noIntactCopy:
-		return fmt.Sprintf("%s would lose %s at startup", name, records), true
+		return fmt.Sprintf("%s would lose %s at startup%s", name, records, intactPart(p)), true
 	case p.Code == finding.PartitionDelete:
 		return "startup would delete " + name + " with its records", false
 	case p.Code == finding.StrayRecords:
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}
 	return "in " + name + ", " + about.Title, false
+}
+
+// intactPart counts the intact records among those that startup truncates, as sanity-check does. It returns "" if all
+// or none of them are intact.
+func intactPart(p *repair.Remedy) string {
+	if p.Replica == nil || p.Replica.Prediction == nil {
+		return ""
+	}
+	lost := &p.Replica.Prediction.Lost
+	isPartlyIntact := lost.IntactRecords > 0 && lost.IntactRecords < lost.Records
+	if lost.Records != p.Records || !isPartlyIntact {
+		return ""
+	}
+	return ", " + text.Number(lost.IntactRecords) + " of them intact"
 }
 
 // missingAmount says how many records are missing, without being more exact than the files are. p.Records counts

@@ -112,7 +112,8 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		case t.Reading == store.IndexAbsent && p != nil && p.Remote != nil:
 			return FitToPlace(s, RebuildRemoteIndexes(p.Path))
 		case t.Reading == store.IndexAbsent && p != nil:
-			return FitToPlace(s, RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of "+filepath.Base(p.Path)))
+			step := RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of " + filepath.Base(p.Path))
+			return FitToPlace(s, NoteIfStartupRebuilds(s, step, []string{t.First}))
 		case needsLog && p != nil && p.Unread() != nil: // the log may be among the files that could not be read
 			return advice.MakeReadable()
 		case situation.IsInUse(d): // a log may be missing there because the broker has deleted it

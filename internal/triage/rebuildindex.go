@@ -83,7 +83,7 @@ func compareReplicas(f *fault) advice.Step {
 func rebuildIndexes(f *fault) advice.Step {
 	s := f.store
 	p := f.partition
-	findings := f.peers
+	findings := slices.Concat(f.peers, f.otherMissingIndexes())
 	paths := partitionsOf(findings, f.Finding)
 	const few = 3 // the most partitions whose logs the command lists one by one
 	d := p.LogDir()
@@ -117,7 +117,23 @@ func rebuildIndexes(f *fault) advice.Step {
 		step.More = append(step.More, advice.Do("if records were deleted with DeleteRecords, the .txnindex may be right. "+
 			"In that case, copy the partition's leader-epoch-checkpoint too, because it shows where the log starts"))
 	}
-	return step
+	var files []string
+	for _, index := range findings {
+		files = append(files, index.File)
+	}
+	return NoteIfStartupRebuilds(s, step, files)
+}
+
+// otherMissingIndexes returns the warnings about missing indexes that the rebuild for an error can create too.
+func (f *fault) otherMissingIndexes() []*finding.Finding {
+	return slices.DeleteFunc(slices.Clone(f.all), func(o *finding.Finding) bool {
+		isOtherWarning := o.Severity == finding.Warning && f.Severity == finding.Error && !o.Detail.Baseline
+		if !isOtherWarning || !isMissingIndex(o) {
+			return true
+		}
+		p, d := partitionAndLogDir(f.store, o.File)
+		return p == nil || placeOf(f.store, o, p, d) != f.place
+	})
 }
 
 // mayHideLogStart reports whether a .txnindex disagrees with a copied log whose start is unknown. After a crash, a
@@ -129,10 +145,12 @@ func mayHideLogStart(p *logdir.Partition, findings []*finding.Finding) bool {
 	})
 }
 
-// allMissing reports whether each finding is about an index that doesn't exist.
+func isMissingIndex(f *finding.Finding) bool {
+	return f.Code == finding.IndexMissing || f.Code == finding.TimeIndexMissing
+}
+
 func allMissing(findings []*finding.Finding) bool {
-	missing := []finding.Code{finding.IndexMissing, finding.TimeIndexMissing}
-	return !slices.ContainsFunc(findings, func(f *finding.Finding) bool { return !slices.Contains(missing, f.Code) })
+	return !slices.ContainsFunc(findings, func(f *finding.Finding) bool { return !isMissingIndex(f) })
 }
 
 // pathsFor is PathsToIndex for the findings in the partition at path.

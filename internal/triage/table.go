@@ -75,6 +75,9 @@ var nextSteps = []rule{
 	{indexFault, inRemoteFolder, always, rebuildInRemoteFolders},
 	{checkedFault, inRemoteFolder, always, downloadAgain},
 
+	// Faults that need no repair. Only kafsck status can confirm that, because it simulates the whole startup.
+	{errorFault | warningFault, inLogDir, startupRepairsAll, leaveToStartup},
+
 	// Indexes.
 	{indexFault, changeable, hasRenamedLog, rebuildRenamedIndex},
 	{indexFault, inCopy, wasCopiedWithoutLogs, addLogsForIndex},

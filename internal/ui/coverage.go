@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
 )
 
@@ -40,14 +41,22 @@ func (p *Printer) ConcludeDump(s *store.Store) {
 		if p.hasFailed() && !p.printedError {
 			return nextAfterCheck(s, p.faults, s.Coverage())
 		}
-		step := triage.Next(s, p.faults)
-		isError := func(f *finding.Finding) bool { return f.Severity == finding.Error && !f.Code.Unchecked() }
-		// The message about the damage has usually scrolled away by now.
-		if i := slices.IndexFunc(p.faults, isError); i >= 0 && step.Why == "" && !step.IsZero() {
-			step.Why = fmt.Sprintf("there is damage in %s (%s)", p.faults[i].File, p.faults[i].Code)
-		}
-		return step
+		return p.namingDamage(triage.Next(s, p.faults))
 	})
+}
+
+// namingDamage begins the reason for a step with the first error, whose own message has usually scrolled away.
+func (p *Printer) namingDamage(step advice.Step) advice.Step {
+	i := slices.IndexFunc(p.faults, func(f *finding.Finding) bool { return f.Severity == finding.Error && !f.Code.Unchecked() })
+	if i < 0 || step.IsZero() {
+		return step
+	}
+	damage := fmt.Sprintf("there is damage in %s (%s)", p.faults[i].File, p.faults[i].Code)
+	if step.Why != "" {
+		damage += ". " + text.Capitalized(step.Why)
+	}
+	step.Why = damage
+	return step
 }
 
 // LeftOut reports on stderr which files weren't read, and sets the exit code accordingly. It is

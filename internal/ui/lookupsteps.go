@@ -12,15 +12,17 @@ import (
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
-// stepsText describes how a lookup chose its segments, and how it searched each of them.
-func stepsText(p *Printer, in *lookup.Partition, r *lookup.Result) {
+// hasSteps reports whether a broker searches any local segment for the target.
+func hasSteps(r *lookup.Result) bool {
 	// Considered has the segments whose largest timestamp was compared with the target, so it is empty in a lookup by
 	// offset.
-	hasSteps := len(r.Considered) > 0 || len(r.Walks) > 0
-	if !hasSteps || r.Why == lookup.Remote { // a broker answers from remote storage without these steps
-		return
-	}
-	p.Lines("", "steps of the search:")
+	searches := len(r.Considered) > 0 || len(r.Walks) > 0
+	return searches && r.Why != lookup.Remote
+}
+
+// stepsText describes how a lookup chose its segments, and how it searched each of them.
+func stepsText(p *Printer, in *lookup.Partition, r *lookup.Result) {
+	p.Line("steps of the search:")
 	if len(r.Considered) > 0 {
 		consideredText(p, in, r.Considered)
 	}

@@ -193,18 +193,15 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	v.printLogProblem(plan)
 }
 
-// addDamagedLog keeps the faults of a log for the next step. It leaves out an incomplete end, unless the log is a torn
-// copy, because the rebuild doesn't find out whether records are missing there.
+// addDamagedLog keeps the faults of a log for the next step.
 func (v *rebuildView) addDamagedLog(plan *rebuild.Plan) {
 	v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	faults := []*finding.Finding{plan.OffsetFault, plan.DamagedBytes}
 	for i := range plan.Lost {
 		faults = append(faults, &plan.Lost[i])
 	}
-	isTornCopy := plan.Damage != nil && plan.Damage.IncompleteCopy
 	for _, f := range faults {
-		isCertain := f != nil && (isTornCopy || !f.Code.IsTail())
-		if isCertain && len(v.logFaults) < mostFaults && !slices.Contains(v.logFaults, f) {
+		if f != nil && len(v.logFaults) < mostFaults && !slices.Contains(v.logFaults, f) {
 			v.logFaults = append(v.logFaults, f)
 		}
 	}

@@ -192,7 +192,7 @@ func Rejoin(report *facts.Report, s *store.Store) advice.Step {
 	node, tools := controller.LogDir.Evidence.NodeID(), s.Tools()
 	config := advice.Literal("server.properties")
 	if controller.LogDir.Evidence.Broker.Config != nil {
-		config = advice.Input(s.ConfigPath())
+		config = advice.Path(s.ConfigPath())
 	}
 	var commands []advice.Command
 	// A voter with the old disk's directory id must be removed first.

@@ -136,7 +136,7 @@ func Resumption(f *finding.Finding) string {
 	case f.Detail.Unreachable:
 		return intact + ", but a broker can't find them until the log is repaired"
 	case f.Detail.ResumeOffset != nil:
-		return intact + ", but until the log is repaired, a broker only finds the offsets from " + text.Int(*f.Detail.ResumeOffset) + " on"
+		return intact + ", but until the log is repaired, a consumer can only resume at offset " + text.Int(*f.Detail.ResumeOffset)
 	}
 	return "a consumer can continue at offset " + text.Int(*next)
 }
