@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"testing"
@@ -34,6 +35,9 @@ func (m inMemory) Run() int {
 	return m.M.Run()
 }
 
+// ofMainCommand matches the scripts that -short runs.
+var ofMainCommand = regexp.MustCompile(`^(dump|index|lookup|rebuild_index|sanity)`)
+
 // TestScripts runs testdata/script/*.txtar, the specification of the command
 // line.
 func TestScripts(t *testing.T) {
@@ -44,6 +48,9 @@ func TestScripts(t *testing.T) {
 	scripts, err := filepath.Glob("testdata/script/*.txtar")
 	if err != nil {
 		t.Fatal(err)
+	}
+	if testing.Short() {
+		scripts = slices.DeleteFunc(scripts, func(path string) bool { return !ofMainCommand.MatchString(filepath.Base(path)) })
 	}
 	testscript.Run(t, testscript.Params{
 		Files: scripts,

@@ -209,6 +209,7 @@ func TestNoPassOverWhatWasNotRead(t *testing.T) {
 
 // What one command takes, all take, and intact files pass.
 func TestEveryCommandTakesEveryNaming(t *testing.T) {
+	fixture.SkipIfShort(t)
 	s := newScene(t)
 	for _, n := range namings {
 		for _, r := range readers {

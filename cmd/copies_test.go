@@ -114,6 +114,7 @@ func redate(t *testing.T, random *rand.Rand, dir string) {
 }
 
 func TestACopyGetsOneVerdictHoweverItIsNamed(t *testing.T) {
+	fixture.SkipIfShort(t)
 	commands := [][]string{{"sanity-check"}, {"index"}, {"dump", "--verify-index-only"}, {"rebuild-index", "--only-damaged"}}
 	failing := 0
 	for seed := range fixture.Seeds(t, 40) {

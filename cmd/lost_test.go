@@ -64,6 +64,7 @@ func expectLossEverywhere(t *testing.T, partition string, lost offsets.Span) {
 
 // A log that is cut between two batches has no damaged byte.
 func TestAllCommandsReportALogThatWasCutBetweenBatches(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, segment := range exampleSegments {
 		partition := copyOfExamplePartition(t)
 		log := filepath.Join(partition, logdir.FileName(segment.First, logdir.KindLog))

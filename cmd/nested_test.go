@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -60,6 +61,7 @@ func smallLogDir(t *testing.T, dir string) {
 }
 
 func TestNestedArchivesReadLikeOneArchive(t *testing.T) {
+	fixture.SkipIfShort(t)
 	facts := regexp.MustCompile(`"(?:type|code|position|offset|value)":[^,]*`)
 	printedPath := regexp.MustCompile(`"file":"([^"]+\.log)"`)
 	outcome := func(line, path string) string {

@@ -80,6 +80,7 @@ func TestCompressedObjectsAreRead(t *testing.T) {
 }
 
 func TestAMissingOrShortObjectIsFound(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, download := range []func() string{func() string { return downloadedBucket(t, "lz4") }, func() string { return storedLedger(t) }} {
 		folder := download()
 		logs := matching(t, filepath.Join(folder, "*.log"))
@@ -263,6 +264,7 @@ func uploadsOfChangingLeaders(t *testing.T, random *rand.Rand, whole string) (fo
 }
 
 func TestOverlappingAndRepeatedUploadsAreNoDamage(t *testing.T) {
+	fixture.SkipIfShort(t)
 	whole := storedLedger(t)
 	committed := committedOffsets(t, whole)
 	for seed := range fixture.Seeds(t, 6) {
@@ -335,6 +337,7 @@ func TestAShortCompressedObjectIsDamaged(t *testing.T) {
 
 // No broker loads or recovers a remote segment.
 func TestRemoteSegmentsHaveTheirOwnConsequences(t *testing.T) {
+	fixture.SkipIfShort(t)
 	folder := storedLedger(t)
 	ofLocalLogs := regexp.MustCompile(`(?i).*(startup|recovery (truncates|keeps|accepts|empties)|in a recovery|shutdown|n[o']t (start|load)).*`)
 	for _, extension := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot"} {

@@ -25,6 +25,7 @@ var obstacles = map[string]func(path string) error{
 
 // If a small file can't be read, a partition fails or passes as its log dir does.
 func TestUnreadableFilesDoNotDependOnTheName(t *testing.T) {
+	fixture.SkipIfShort(t)
 	const starts = "log-start-offset-checkpoint"
 	files := []string{starts, "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint",
 		"meta.properties", "eight-0/partition.metadata", "eight-0/leader-epoch-checkpoint"}

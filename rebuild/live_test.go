@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -85,6 +86,7 @@ func (r reading) ReadAt(p []byte, position int64) (int, error) {
 }
 
 func TestRunningBrokerExplainsOnlyTheEndOfTheActiveLog(t *testing.T) {
+	fixture.SkipIfShort(t)
 	b := draw(t, "aa|aaaaaa|aa")
 	b.crash()
 	locktest.Hold(t, b.root)

@@ -45,6 +45,7 @@ var torn = map[string]string{
 // TestStates: whole log directories in unusual but healthy states, and one
 // damaged one.
 func TestStates(t *testing.T) {
+	fixture.SkipIfShort(t)
 	dirs := 0
 	for _, name := range fixture.States(t) {
 		for _, dir := range fixture.LogDirs(t, fixture.State(t, name)) {

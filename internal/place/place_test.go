@@ -206,6 +206,7 @@ func TestManyAndLarge(t *testing.T) {
 // complete content, the failure is reported, and old files are kept. A second run
 // that resumes completes the work.
 func TestEveryFailure(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, crash := range []bool{false, true} {
 		untouched := false
 		for at := 1; !untouched; at++ {

@@ -123,6 +123,7 @@ func (b tieredBroker) unreachable() (count int64) {
 // Whatever is lost, and whatever the operator has downloaded, a repair either leaves every uploaded record readable, or
 // asks. Only an answer that names the partition gives records up, and each such choice says what it costs.
 func TestNoRepairGivesUpRemoteRecordsUnasked(t *testing.T) {
+	fixture.SkipIfShort(t)
 	faults := map[string]func(tieredBroker){
 		"directory":   func(b tieredBroker) { b.remove("b2/solo-0") },
 		"every trace": func(b tieredBroker) { b.remove("b2/solo-0", "b2/*-checkpoint") },

@@ -76,6 +76,7 @@ func (o *operator) judge(left []decision) error {
 
 // The judge passes every healthy cluster, and fails most after their faults.
 func TestJudge(t *testing.T) {
+	fixture.SkipIfShort(t)
 	days, failed := 0, 0
 	eachDay(t, 4, func(o *operator, _ kind) {
 		o.check(o.judge(nil))
@@ -92,6 +93,7 @@ func TestJudge(t *testing.T) {
 // Lag, a diverged follower and different cleanings are no damage. Only with ZooKeeper may
 // such a replica lead.
 func TestHealthyClusterStays(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachDay(t, 1, func(o *operator, k kind) {
 		before := o.state()
 		left := o.repair(k)

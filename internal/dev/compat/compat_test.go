@@ -8,11 +8,14 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 var releases = []string{"e46bb6b", "f0e517f", "3ca243b", "9c9c0f39", "e53beb63", "2f845c6c"}
 
 func TestInterface(t *testing.T) {
+	fixture.SkipIfShort(t)
 	EnterInputs(t)
 	promised := map[string]map[string]string{} // by command and fact: the newest release that has it
 	for _, release := range releases {

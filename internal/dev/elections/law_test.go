@@ -251,6 +251,7 @@ func TestOneBrokerAloneProvesNothing(t *testing.T) {
 }
 
 func TestWithLeaders(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachDay(t, slices.Concat(harms, []harm{goneWithoutTrace}), situation.isFenced, func(d *day) {
 		d.stale = true
 		dirs := d.lay(subject)

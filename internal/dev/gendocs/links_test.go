@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 var (
@@ -68,6 +70,7 @@ func brokenLinks(t *testing.T, tree fs.FS) (broken []string, followed int) {
 }
 
 func TestLinksLeadSomewhere(t *testing.T) {
+	fixture.SkipIfShort(t)
 	broken, followed := brokenLinks(t, os.DirFS("../../.."))
 	if len(broken) > 0 || followed < 50 {
 		t.Errorf("of %d links, these are broken:\n%s", followed, strings.Join(broken, "\n"))
@@ -76,6 +79,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 
 // Packages have the manual without the source, so its pages link only to each other.
 func TestManualLinksOnlyToItself(t *testing.T) {
+	fixture.SkipIfShort(t)
 	repository, manual := os.DirFS("../../.."), fstest.MapFS{}
 	for _, pattern := range []string{"*.md", "*LICENSE*", "docs/*.*", "docs/dev/*", "docs/install/*", "docs/recipes/*", "docs/reference/*"} {
 		names, _ := fs.Glob(repository, pattern)

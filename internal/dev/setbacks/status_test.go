@@ -116,6 +116,7 @@ func TestNoYesLosesARecord(t *testing.T) {
 
 // A broker may start if it is undamaged, and also after somebody has deleted segments that were uploaded.
 func TestYesWithoutDamage(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachScene(t, func(s *scene) {
 		harmless := []setback{{name: "undamaged"}}
 		for _, p := range s.partitions {
@@ -148,6 +149,7 @@ func TestYesWithoutDamage(t *testing.T) {
 // If all disks are set back together, they agree with each other, and the --leaders file may agree with them too. The
 // screen must then say that its yes doesn't hold for a snapshot.
 func TestAllDisksFromASnapshot(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachScene(t, func(s *scene) {
 		for _, stop := range s.earlier {
 			undo := s.apply(setback{paths: []string{brokerDir(2)}, source: stop})

@@ -127,6 +127,7 @@ var modes = map[string]func(*Options){
 
 // The output doesn't depend on the number of workers.
 func TestWorkersDoNotShow(t *testing.T) {
+	fixture.SkipIfShort(t)
 	data := mixed(t)
 	if len(data) < 256<<10 {
 		t.Fatalf("%d bytes are worked on by one", len(data))

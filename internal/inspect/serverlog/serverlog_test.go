@@ -46,6 +46,7 @@ func asJSON(s string) []byte {
 }
 
 func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
+	fixture.SkipIfShort(t)
 	carriers := map[string]func(line string) string{
 		"plain":    func(l string) string { return l },
 		"windows":  func(l string) string { return l + "\r" },

@@ -40,6 +40,7 @@ func linkSegment(t *testing.T, log, dir string) {
 
 // Whichever segments a backup shares, the proposal reaches from the oldest segment to the last one that frees space.
 func TestHardLinksLeaveNoGap(t *testing.T) {
+	fixture.SkipIfShort(t)
 	logDir := filepath.Join(t.TempDir(), "d1")
 	original := filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1")
 	if err := os.CopyFS(logDir, os.DirFS(original)); err != nil {

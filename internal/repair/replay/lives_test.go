@@ -76,6 +76,7 @@ func TestUnharmedReplicasPass(t *testing.T) {
 // With faults in all other replicas, the copy of an intact leader passes. Without one of its
 // batches, it is refused whenever a consumer would notice.
 func TestGeneratedResults(t *testing.T) {
+	fixture.SkipIfShort(t)
 	states := []string{"killed", "diverged", "unclean", "one", "zk-clean", "zk-diverged"}
 	noticed := 0
 	for seed := range fixture.Seeds(t, 6) {
