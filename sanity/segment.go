@@ -38,21 +38,12 @@ type segmentCheck struct {
 	isHolding bool
 	faulty    bool // held has a fault
 
-	indexes   indexes // compares the index entries with the batches
-	log       logFacts
+	indexes   indexes           // compares the index entries with the batches
 	misplaced []indexcheck.Span // offsets of out-of-order batches, whose index entries aren't reported as well
 
 	// These are only used if the user has named a Kafka release that is going to read the log.
 	refused        map[*batchRule]refusal // the batches that break each rule of that release
 	failingIndexes []string               // the index files that fail its check when it loads them
-}
-
-// logFacts is what the whole log of a segment shows.
-type logFacts struct {
-	batches      int64 // intact ones
-	largestBatch int64 // bytes
-	maxTimestamp int64
-	v2           bool // some batch is v2
 }
 
 func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentCheck {
@@ -63,7 +54,6 @@ func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentC
 		base:      base,
 		nextBase:  next,
 		combiner:  newCombiner(p.report),
-		log:       logFacts{maxTimestamp: -1},
 	}
 	s.rules = logcheck.Segment{File: file, Base: base, Next: next}
 	s.spare, s.held, s.before = &s.summaries[0], &s.summaries[1], &s.summaries[2]
@@ -132,8 +122,6 @@ func (s *segmentCheck) item(item, following *recordbatch.Item, decoded *batchche
 	if release := s.partition.checker.release; release != nil {
 		release.checkBatch(s, &item.Batch, decoded)
 	}
-	s.log.batches++
-	s.log.largestBatch = max(s.log.largestBatch, next.end-next.position)
 	s.partition.report.summary.Batches++
 	s.partition.report.summary.Records += decoded.Records
 	// Hold the new batch back until its successor is known.
@@ -152,11 +140,9 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 		cur.base = min(cur.last, max(s.base, p.lastOffset+1))
 		p.passedWrapper = true
 	}
-	p.sawLegacy = p.sawLegacy || cur.magic < 2
 	if cur.compacted {
 		p.distrust.partition |= compacted
 	}
-	s.log.v2 = s.log.v2 || cur.magic >= 2
 	s.checkOffsetOrder(cur)
 	p.epochs.batch(s, cur, next)
 	p.producers.batch(s, cur)
@@ -164,7 +150,6 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	if timeunit.Possible(cur.maxTimestamp) != "" { // this test is inlined, which saves two calls for nearly all batches
 		s.noteTimeUnit(cur)
 	}
-	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
 	s.before, s.held = cur, s.before
 	// An intact batch ends the effect of earlier damage on what follows, unless its own offsets contradict its
 	// neighbors, or its records have an error, so that its header may be wrong too (unreliable).

@@ -64,13 +64,26 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 		}
 		p.report.unreadable(s.file, noPosition, err)
 		p.distrust.addEverywhere(damaged)
+	} else {
+		p.keepOutline(s)
 	}
+	p.sawLegacy = p.sawLegacy || s.walk.Outline().Legacy
 	s.end() // the checks that need the whole log
 	// Old Kafka releases check the indexes when they load them. If the user named one, adjust the findings to
 	// it.
 	p.checker.release.applyLoadCheck(s, segment)
-	p.missingIndexes(segment, s.size, s.log)
+	p.missingIndexes(segment, s.size, s.walk.Outline())
 	return s
+}
+
+// keepOutline saves the search for lost records from reading a log again. It doesn't if a running broker may append to
+// the log, or if the check has left its wrappers undecoded.
+func (p *partitionCheck) keepOutline(s *segmentCheck) {
+	outline := s.walk.Outline()
+	skippedWrappers := outline.Legacy && p.checker.options.Depth == Headers
+	if !p.known.Running() && !skippedWrappers {
+		p.outlines[s.file] = *outline
+	}
 }
 
 // probed is a chunk of a log with the workers' results.

@@ -48,7 +48,7 @@ func (w *Walk) Movables() iter.Seq[Movable] {
 			if err != nil || !step.InPlace() {
 				return
 			}
-			b := again.Latest()
+			b := &again.batches[again.current]
 			if !release(b.First) {
 				return
 			}

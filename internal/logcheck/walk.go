@@ -43,10 +43,9 @@ type Walk struct {
 	reportedTo  int64 // the end of the bytes that the last finding covers
 	runFault    Fault // the fault of the last misplaced batch
 
-	firstGap  int64        // position of the batch before the first gap in the offsets, or −1
-	lastGap   offsets.Span // as in a Window
-	compacted bool         // a batch was compacted
-	legacy    bool         // a batch has a format in which gaps can't be seen
+	firstGap int64        // position of the batch before the first gap in the offsets, or −1
+	lastGap  offsets.Span // as in a Window
+	outline  Outline
 }
 
 // Verdict is a Walk's result for a batch that isn't in order.
@@ -64,6 +63,7 @@ func NewWalk(ctx context.Context, log Log) *Walk {
 		log.MayBeCompacted = func() bool { return true }
 	}
 	w := &Walk{log: log, ahead: newLookahead(ctx, log.Reader, log.Size), previous: -1, skippedHead: log.From > 0, firstGap: -1}
+	w.outline = NewOutline(log.Base)
 	w.index = sync.OnceValue(w.log.readIndex)
 	return w
 }
@@ -82,8 +82,10 @@ func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict
 	b := w.advance(header)
 	// This is a fast path for nearly all batches: check would change nothing else.
 	isQuiet := !w.skippedHead && !w.afterFault && b.End > w.reportedTo
-	if isQuiet && IsComplete(header) && b.Records == b.Count() && w.log.fitsAfter(w.previous, b) {
+	isOrdinary := IsComplete(header) && b.Records == b.Count() && !b.placeholder
+	if isQuiet && isOrdinary && w.log.fitsAfter(w.previous, b) {
 		w.previous = b.Last
+		w.outline.extend(b.Last, b.End)
 		return nil
 	}
 	if b.hidesFirst && !w.log.SkipsWrappers {
@@ -117,6 +119,7 @@ func (w *Walk) advance(header *recordbatch.Batch) *Batch {
 	w.current ^= 1
 	b := &w.batches[w.current]
 	b.Set(header)
+	w.outline.Count(header)
 	return b
 }
 
@@ -137,8 +140,11 @@ func (w *Walk) check(b *Batch, header *recordbatch.Batch, next *recordbatch.Item
 	misplaced := verdict != nil && verdict.Fault.Misplaced()
 	// With more records than offsets, the header's last offset may be too low. The check of the content reports that.
 	w.afterFault = misplaced || b.Records > b.Count() || header.LastOffsetDelta < 0
-	w.legacy = w.legacy || b.legacy
-	w.compacted = w.compacted || !misplaced && Compacted(header)
+	if !misplaced {
+		w.outline.addInPlace(b, header)
+	} else if verdict.Finding != nil {
+		w.outline.addFault(verdict.Finding, header)
+	}
 	return verdict
 }
 
@@ -252,7 +258,7 @@ func (w *Walk) scanFrom(b *Batch) {
 func (w *Walk) window(b *Batch, end int64) Window {
 	window := Window{
 		Previous: w.previous, Batch: b, AfterFault: w.afterFault,
-		SawGaps: w.compacted || w.firstGap >= 0, LastGap: w.lastGap, MayBeCompacted: w.log.MayBeCompacted,
+		SawGaps: w.outline.CompactedAt >= 0 || w.firstGap >= 0, LastGap: w.lastGap, MayBeCompacted: w.log.MayBeCompacted,
 	}
 	before := &w.batches[w.current]
 	if b != nil {
@@ -273,13 +279,16 @@ func (w *Walk) accept(b *Batch) {
 		return
 	}
 	w.lastGap = offsets.Span{First: b.floor, Last: b.First - 1}
+	if !b.placeholder {
+		w.outline.GapEnd = b.First
+	}
 	if w.firstGap < 0 {
 		w.firstGap = w.batches[w.current^1].Position
 	}
 }
 
-// Latest returns the batch that the walk has checked last. For a wrapper, it has more than the header shows.
-func (w *Walk) Latest() *Batch { return &w.batches[w.current] }
+// Outline returns what the walk has seen so far.
+func (w *Walk) Outline() *Outline { return &w.outline }
 
 // Last returns the last offset of the batches that are in place so far, or −1. Offsets of the next segment don't
 // count, so that a walk over that segment continues from here.
@@ -294,7 +303,7 @@ func (w *Walk) Last() int64 {
 // begins with the gap. It returns false if there is no gap, or if damage or the batches
 // themselves explain all gaps.
 func (w *Walk) Gap() (position int64, ok bool) {
-	return w.firstGap, w.firstGap >= 0 && !w.compacted && !w.legacy
+	return w.firstGap, w.firstGap >= 0 && w.outline.CompactedAt < 0 && !w.outline.Legacy
 }
 
 // EndOffset returns the offset after the last batch of the log. It returns false if the walk hasn't

@@ -14,46 +14,26 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// To find missing offsets, kafsck needs the last offset of every segment. This file gets it cheaply,
-// by using the .index to skip to the last batches of the .log.
+// To find missing offsets, kafsck needs the last offset of every segment. If the caller hasn't read a log, this file
+// gets that offset cheaply, by using the .index to skip to the last batches.
 
-// End describes the end of a log.
-type End struct {
-	// NextOffset is the offset after the last complete batch in the file, intact or
-	// damaged, or the segment's base offset if there is none.
-	NextOffset int64
-	// Position is the first byte after that batch.
-	Position int64
-	// Producers means that the first batch, or one of the last ones, has a producer id. Only then does it matter
-	// if the partition has no producer snapshot.
-	Producers bool
-	// Damage has the damaged and the misplaced batches near the end of the log.
-	Damage []*finding.Finding
-
-	// oldFormat means that the first batch, or one of the last ones, is a message of format v0 or v1.
-	oldFormat bool
-	// emptyPlaceholder means that the last batch is one without records that kafsck repair wrote to mark lost
-	// offsets. In __transaction_state, such a batch can make a coordinator before Kafka 4.0 hang.
-	emptyPlaceholder bool
-	// dated means that one of the last batches has a timestamp.
-	dated bool
-	// onlyUndatedPlaceholders means that every batch of the log is a placeholder without a timestamp.
-	onlyUndatedPlaceholders bool
+// endOf returns the outline of a log, which covers at least its last batches, and the faults among those.
+func (a *stateBuilder) endOf(s *logdir.Segment) (logcheck.Outline, []*finding.Finding, error) {
+	if outline, isKnown := a.known.Outlines[s.Log.Path]; isKnown {
+		return outline, outline.Trailing, nil
+	}
+	return readEnd(s)
 }
 
-// readEnd reads the end of a log: from the batch that the last matching entry
-// of its index points to. If no entry matches, it reads all headers.
-func readEnd(s *logdir.Segment) (End, error) {
-	end := End{NextOffset: s.BaseOffset}
+// readEnd reads a log from the batch that the last matching entry of its index points to. If no entry matches, it reads
+// all headers. The first batch always counts for the message format and for the producers.
+func readEnd(s *logdir.Segment) (end logcheck.Outline, faults []*finding.Finding, err error) {
 	log, size, err := s.Log.Open()
 	if err != nil {
-		return end, err
+		return logcheck.NewOutline(s.BaseOffset), nil, err
 	}
 	defer log.Close()
 	from := lastIndexed(s, log, size)
-	first, hasFirst := headerAt(log, size, 0)
-	end.oldFormat = hasFirst && first.IsLegacy()
-	end.onlyUndatedPlaceholders = hasFirst && from == 0 // until See meets another batch
 	segment := logcheck.SegmentOf(s.Log, s.Log.Partition())
 	segment.Base = s.BaseOffset
 	onlyHeaders := from == 0 && size > smallLog
@@ -66,7 +46,7 @@ func readEnd(s *logdir.Segment) (End, error) {
 	}
 	for step, err := range steps {
 		if err != nil {
-			return end, err
+			return *walk.Outline(), faults, err
 		}
 		if f := step.Finding; f != nil && from > 0 && f.Position == from {
 			// The fault is exactly where the index entry points, so the entry may be wrong, not the log. Read the
@@ -76,14 +56,15 @@ func readEnd(s *logdir.Segment) (End, error) {
 			return readEnd(&s)
 		}
 		if step.Finding != nil && !step.InPlace() {
-			end.Damage = append(end.Damage, step.Finding)
+			faults = append(faults, step.Finding)
 		}
-		end.See(step)
 	}
-	if !end.Producers && hasFirst && first.ProducerID >= 0 {
-		end.Producers = isIntact(log, size, &first)
+	end = *walk.Outline()
+	if first, ok := headerAt(log, size, 0); ok {
+		end.Legacy = end.Legacy || first.IsLegacy()
+		end.Producers = end.Producers || first.ProducerID >= 0 && isIntact(log, size, &first)
 	}
-	return end, nil
+	return end, faults, nil
 }
 
 // isIntact reports whether the batch of a header has a right checksum.
@@ -93,35 +74,6 @@ func isIntact(log io.ReaderAt, size int64, header *recordbatch.Batch) bool {
 		return err == nil
 	}
 	return false
-}
-
-// See moves the end past the next step of the log. A damaged or misplaced batch counts with the offsets that it must
-// have had: its records existed, although they can't be read.
-func (e *End) See(step *logcheck.Step) {
-	b := step.Batch
-	if b == nil {
-		return
-	}
-	last := b.LastOffset()
-	if !step.InPlace() {
-		f := step.Finding
-		if f == nil || f.LastOffset < 0 || f.EndPosition != b.EndPosition() {
-			return
-		}
-		// The finding's offsets reach up to the next segment, and may so include a segment that is gone.
-		believable := step.Damaged && last >= f.Offset && int64(b.Count) <= int64(b.LastOffsetDelta)+1
-		if !believable || last > f.LastOffset {
-			last = f.LastOffset
-		}
-	}
-	e.NextOffset, e.Position = max(e.NextOffset, last+1), b.EndPosition()
-	e.emptyPlaceholder = !step.Damaged && logcheck.IsEmptyPlaceholder(b)
-	e.dated = e.dated || b.MaxTimestamp > 0
-	e.onlyUndatedPlaceholders = e.onlyUndatedPlaceholders && !e.dated && step.InPlace() && logcheck.IsPlaceholder(b)
-	if !step.Damaged && b.ProducerID >= 0 {
-		e.Producers = true
-	}
-	e.oldFormat = e.oldFormat || b.IsLegacy()
 }
 
 // smallLog is the size in bytes up to which a log without a matching index entry is read

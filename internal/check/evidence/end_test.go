@@ -25,7 +25,6 @@ func TestReadEnd(t *testing.T) {
 				continue
 			}
 			segments++
-			want := End{NextOffset: s.BaseOffset}
 			data, err := os.ReadFile(s.Log.Path)
 			if err != nil {
 				t.Fatal(err)
@@ -35,11 +34,15 @@ func TestReadEnd(t *testing.T) {
 				t.Fatal(err)
 			}
 			log := logcheck.Log{Segment: logcheck.SegmentOf(s.Log, p), Reader: f, Size: size}
-			for step := range logcheck.NewWalk(t.Context(), log).Steps() {
-				want.See(step)
+			walk := logcheck.NewWalk(t.Context(), log)
+			for _, err := range walk.Steps() {
+				if err != nil {
+					t.Fatal(err)
+				}
 			}
+			want := walk.Outline()
 			_ = f.Close()
-			got, err := readEnd(s)
+			got, _, err := readEnd(s)
 			if err != nil || got.NextOffset != want.NextOffset || got.Position != want.Position {
 				t.Errorf("%s: ends at offset %d, position %d (%v), should at %d, %d of %d bytes", s.Log.Path, got.NextOffset, got.Position, err, want.NextOffset, want.Position, len(data))
 			}
@@ -63,7 +66,7 @@ func TestReadEndWithWrongIndex(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if end, err := readEnd(&p.Segments[0]); err != nil || end.NextOffset != 3201 || len(end.Damage) > 0 {
+		if end, faults, err := readEnd(&p.Segments[0]); err != nil || end.NextOffset != 3201 || len(faults) > 0 {
 			t.Errorf("%s: %+v, %v", other, end, err)
 		}
 	}

@@ -54,8 +54,8 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 		evidence, caveat = a.weighCompacted(g, cleanedTo)
 	}
 	// The formats v0 and v1 have no placeholder, and an empty segment can't enclose the gap without lowering the log end.
-	isBeforeEmptyEnd := g.after.Log.Size == 0 && a.partition.NextBaseOffset(g.after.BaseOffset) < 0
-	if evidence != nil && isBeforeEmptyEnd && a.SegmentEnds[g.before.BaseOffset].oldFormat {
+	isBeforeEmptyEnd := g.after.Log.Size == 0 && g.after == a.partition.Newest()
+	if evidence != nil && isBeforeEmptyEnd && a.SegmentEnds[g.before.BaseOffset].Legacy {
 		caveat = "a repair that has accepted their loss leaves the same gap in this message format"
 	}
 	return g.first, evidence, caveat
@@ -163,34 +163,37 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	t.emptied = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
 		if a.SegmentEnds[s.BaseOffset].NextOffset > from && !t.compacted {
-			a.withFile(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
+			log := a.wholeOutline(s)
+			t.compacted = log.CompactedAt >= from
+			t.gapped = t.gapped || log.GapEnd > from
 		}
 	}
 	return t
 }
 
-// read scans the batch headers of one log, whose base offset is base, for signs of compaction from offset from on.
-func (t *traces) read(log io.ReaderAt, size, base, from int64) {
-	expected := base
-	walk := logcheck.NewWalk(context.Background(), logcheck.Log{Segment: logcheck.Segment{Base: base, Next: -1}, Reader: log, Size: size})
-	for step, err := range walk.Headers() {
-		if err != nil || !step.InPlace() { // a gap before the next batch can't be measured
-			expected = -1
-			continue
-		}
-		b := walk.Latest()
-		if b.First >= from && !logcheck.IsPlaceholder(step.Batch) {
-			if expected >= 0 && b.First > max(expected, from) {
-				t.gapped = true
-			}
-			wrapperLacksRecords := step.Batch.IsLegacy() && b.Records < b.Count()
-			t.compacted = wrapperLacksRecords || logcheck.Compacted(step.Batch)
-			if t.compacted {
-				return
-			}
-		}
-		expected = b.Last + 1
+// wholeOutline returns the outline of all batches of a log. Unless the caller has read them, it reads their headers.
+func (a *stateBuilder) wholeOutline(s *logdir.Segment) logcheck.Outline {
+	if outline, isKnown := a.known.Outlines[s.Log.Path]; isKnown {
+		return outline
 	}
+	return readHeaders(s.Log)
+}
+
+// readHeaders returns the outline of a log as far as it can be read. Whoever checks the log reports the errors.
+func readHeaders(log *logdir.Entry) logcheck.Outline {
+	base := log.ParsedName.BaseOffset
+	f, size, err := log.Open()
+	if err != nil {
+		return logcheck.NewOutline(base)
+	}
+	defer f.Close()
+	walk := logcheck.NewWalk(context.Background(), logcheck.Log{Segment: logcheck.Segment{Base: base, Next: -1}, Reader: f, Size: size})
+	for _, err := range walk.Headers() {
+		if err != nil {
+			break
+		}
+	}
+	return *walk.Outline()
 }
 
 // producerEvidence returns the proof that this very replica once had a batch in the gap: the

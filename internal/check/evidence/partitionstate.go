@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -21,6 +22,8 @@ type Known struct {
 	// ReportUnverified reports files that the broker may be unable to write, even if kafsck has only guessed
 	// which operating system user the broker runs as.
 	ReportUnverified bool
+	// Outlines has the logs that the caller has read completely, by their paths. They aren't read again.
+	Outlines map[string]logcheck.Outline
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
 	// Unended has a claim for each transaction that a producer snapshot after a gap in the log shows as ended,
@@ -67,8 +70,8 @@ type PartitionState struct {
 	// StartOffset and EndOffset are the first offset in the logs, and the one after the last. Both are −1 without a
 	// .log.
 	StartOffset, EndOffset int64
-	// SegmentEnds are the ends of the logs, by the base offsets of their segments.
-	SegmentEnds map[int64]End
+	// SegmentEnds describe at least the last batches of the logs, by the base offsets of their segments.
+	SegmentEnds map[int64]logcheck.Outline
 	// TopicID is zero if partition.metadata doesn't have it.
 	TopicID statefile.UUID
 	// Topic is what the cluster knows about the topic, nil if it is unknown.
@@ -113,7 +116,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	swaps := p.Swapped()
 	p = p.AfterSwaps()
 	a := &stateBuilder{
-		PartitionState: &PartitionState{Path: p.Path, StartOffset: -1, EndOffset: -1, SegmentEnds: make(map[int64]End)},
+		PartitionState: &PartitionState{Path: p.Path, StartOffset: -1, EndOffset: -1, SegmentEnds: make(map[int64]logcheck.Outline)},
 		logDir:         d,
 		partition:      p,
 		known:          known,
@@ -131,12 +134,12 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 		if s.Log == nil {
 			continue
 		}
-		end, err := readEnd(s)
+		end, faults, err := a.endOf(s)
 		// A running broker may have deleted the segment since it was listed.
 		if err != nil && !(d.BrokerRunning && errors.Is(err, fs.ErrNotExist)) {
 			errs = append(errs, err)
 		}
-		a.Damage = append(a.Damage, end.Damage...)
+		a.Damage = append(a.Damage, faults...)
 		a.SegmentEnds[s.BaseOffset] = end
 		a.producers = a.producers || end.Producers
 		if a.StartOffset < 0 {

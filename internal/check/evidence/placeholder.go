@@ -60,7 +60,7 @@ func (a *stateBuilder) reportCoordinatorHangs() {
 	}
 	for _, log := range a.partition.Logs() {
 		end := a.SegmentEnds[log.ParsedName.BaseOffset]
-		if !end.emptyPlaceholder {
+		if !end.EndsInEmptyPlaceholder {
 			continue
 		}
 		f := finding.At(finding.CoordinatorHangs, log.Path)
@@ -80,10 +80,11 @@ func (a *stateBuilder) reportUndatedSegments() {
 	followsUndatedRecords := false
 	for _, log := range logs[:len(logs)-1] {
 		end := a.SegmentEnds[log.ParsedName.BaseOffset]
+		isDated := end.MaxTimestamp > 0
 		switch {
 		case log.Size == 0:
-		case !end.onlyUndatedPlaceholders || end.Position != log.Size:
-			followsUndatedRecords = !end.dated
+		case isDated || end.PlaceholderBytes != log.Size:
+			followsUndatedRecords = !isDated
 		case !followsUndatedRecords:
 			f := finding.At(finding.SegmentUndated, log.Path)
 			f.Message = "the segment has only a batch without a timestamp, which an earlier repair wrote in place of lost records"

@@ -5,15 +5,16 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 // manifestEvidence returns what the manifest of a remote segment says about offsets after the end of its log.
-func manifestEvidence(s *logdir.Segment, end End) []finding.Claim {
+func manifestEvidence(s *logdir.Segment, end logcheck.Outline) []finding.Claim {
 	m := s.Manifest
 	// Damage at the end of the log has its own finding, and may hide the last batches.
-	if m == nil || m.LastOffset < end.NextOffset || len(end.Damage) > 0 {
+	if m == nil || m.LastOffset < end.NextOffset || len(end.Trailing) > 0 {
 		return nil
 	}
 	return []finding.Claim{{File: m.Path, Says: fmt.Sprintf("the segment was uploaded up to offset %d", m.LastOffset), LastOffset: m.LastOffset}}
@@ -64,12 +65,6 @@ func (a *PartitionState) UnexplainedGaps(p *logdir.Partition) (gaps []offsets.Sp
 }
 
 func showsCompaction(log *logdir.Entry) bool {
-	f, size, err := log.Open()
-	if err != nil {
-		return false // whoever reads the log reports the error
-	}
-	defer f.Close()
-	var t traces
-	t.read(f, size, log.ParsedName.BaseOffset, 0)
-	return t.any() || size == 0
+	outline := readHeaders(log)
+	return outline.CompactedAt >= 0 || outline.GapEnd >= 0 || log.Size == 0
 }

@@ -33,7 +33,7 @@ func (a *stateBuilder) snapshotsPast(end int64) (proofs, outdated []finding.Clai
 // replica that has been truncated to nothing shows that only by its lack of leader epochs.
 func (a *stateBuilder) mayHaveUsedOldFormat() bool {
 	for _, end := range a.SegmentEnds {
-		if end.oldFormat {
+		if end.Legacy {
 			return true
 		}
 	}
