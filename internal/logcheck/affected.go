@@ -40,7 +40,7 @@ func (a Affected) assign(f *finding.Finding) {
 func (s *Segment) between(w *Window) Affected {
 	a := Affected{First: s.expected(w.Previous), Last: unknown, Continue: unknown}
 	ahead := w.inFile()
-	if i := firstInPlace(a.First-1, ahead); i >= 0 && !s.reachesNext(ahead[i].First) {
+	if i := s.firstInPlace(w, ahead); i >= 0 && !s.reachesNext(ahead[i].First) {
 		a.Continue = ahead[i].First
 	} else if w.Complete {
 		a.Continue = s.Next
@@ -220,7 +220,7 @@ func (s *Segment) isMisnamed(w *Window) bool {
 	ahead := w.inFile()
 	risesFromFault := w.AfterFault && w.Before != nil && w.Before.Last < w.Batch.First
 	hasOthers := w.Batch.isRun || len(ahead) > 0 || risesFromFault
-	noneIsInPlace := w.Previous < s.Base && firstInPlace(s.Base-1, ahead) < 0
+	noneIsInPlace := w.Previous < s.Base && s.firstInPlace(w, ahead) < 0
 	return hasOthers && noneIsInPlace
 }
 
@@ -249,35 +249,23 @@ func (s *Segment) movedForward(w *Window) bool {
 // offsets that cover both possibilities.
 func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 	b := w.Batch
-	_, fitsExactly := s.TrueFirst(fault, w)
-	if fitsExactly && s.showsNoGaps(w) {
-		return nil, Affected{}
-	}
-	both := *w
+	pair := *w // the window of the first of the two batches
 	var rival *Batch
-	switch fault {
-	case Jumps:
-		ahead := w.inFile()
-		overlapsNext := len(ahead) > 0 && ahead[0].First <= b.Last
-		if !overlapsNext || !s.holds(b.Last) || !s.nextFitsAfter(w) {
-			return nil, Affected{}
-		}
-		rival = &ahead[0]
-		both.Ahead = ahead[1:]
-	case GoesBack:
+	switch {
+	case b.isRun:
+	case fault == Jumps && len(w.inFile()) > 0:
+		rival = &w.Ahead[0]
+	case fault == GoesBack && w.Before != nil && !w.AfterFault && w.Before.First > w.Before.floor:
 		rival = w.Before
-		if rival == nil || w.AfterFault || b.repeats(rival) {
-			return nil, Affected{}
-		}
-		followsGap := rival.First > rival.floor
-		fitsBeforeBatch := rival.floor+rival.Count() <= b.First
-		if !followsGap || !fitsBeforeBatch {
-			return nil, Affected{}
-		}
-		both.Previous = rival.floor - 1
-	default:
+		pair.Previous = rival.floor - 1
+		pair.Batch = rival
+		pair.Ahead = slices.Concat([]Batch{*b}, w.Ahead)
+	}
+	if rival == nil || !s.isTie(&pair) {
 		return nil, Affected{}
 	}
+	both := pair
+	both.Ahead = pair.Ahead[1:]
 	a := s.between(&both)
 	if end := s.recordedEnd(); a.Last < 0 && end > max(b.Last, rival.Last) {
 		a.Last = end - 1
@@ -289,16 +277,6 @@ func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 func (s *Segment) Rival(fault Fault, w *Window) *Batch {
 	rival, _ := s.rival(fault, w)
 	return rival
-}
-
-// showsNoGaps reports whether the batches before and after the place of a window have no sign of compaction, up to the
-// next segment.
-func (s *Segment) showsNoGaps(w *Window) bool {
-	ahead := w.inFile()
-	lacksRecords := func(b Batch) bool { return b.hasSpareOffsets() }
-	batchLacksRecords := w.Batch != nil && w.Batch.hasSpareOffsets()
-	endsWithGap := w.Complete && len(ahead) > 0 && ahead[len(ahead)-1].Last+1 < s.Next
-	return !w.SawGaps && !batchLacksRecords && !slices.ContainsFunc(ahead, lacksRecords) && isGapless(ahead) && !endsWithGap
 }
 
 func isGapless(batches []Batch) bool {

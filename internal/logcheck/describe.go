@@ -60,7 +60,7 @@ func (s *Segment) explain(fault Fault, w *Window) finding.Finding {
 		if s.overflows(b.Last) {
 			code = finding.OffsetOverflow
 		}
-		next := w.Ahead[firstInPlace(s.expected(w.Previous)-1, w.Ahead)].First
+		next := w.Ahead[s.firstInPlace(w, w.Ahead)].First
 		if w.Previous < 0 {
 			return about(code, "base offset %d is too high, because the next batch begins at %d", b.First, next)
 		}

@@ -9,8 +9,11 @@
 //
 //	 1. Damage is bytes that are not a batch with a right checksum. Its header can't be believed, so the affected
 //	    offsets are those between the neighbours, 10 to 19.
-//	 2. This batch is misplaced: the log keeps more batches without it. It belongs at 30, and the walk goes on from 39.
+//	 2. This batch is misplaced: that explains the log with the fewest faults. It belongs at 30, and the walk goes on
+//	    from 39.
 //	 3. A second copy is misplaced too, but affects no offset.
+//
+// A walk ends with an [Outline] of the log, which later stages use instead of reading the log again.
 //
 // The rules are methods of [Segment], and look at a [Window]: a place in the log with what surrounds it. Package intact
 // builds its own windows, because it also places corrected batches and those from a disk image.

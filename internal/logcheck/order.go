@@ -1,8 +1,6 @@
 package logcheck
 
 import (
-	"math"
-
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
@@ -80,7 +78,6 @@ func (s *Segment) fitsAfter(previous int64, b *Batch) bool {
 func (s *Segment) Order(w *Window) Fault {
 	b := w.Batch
 	expected := s.expected(w.Previous)
-	afterGap := b.First > expected
 	switch {
 	case b.First < s.Base || s.wasLoweredAcrossBase(w):
 		return BelowBase
@@ -88,12 +85,13 @@ func (s *Segment) Order(w *Window) Fault {
 		return GoesBack
 	case b.contradictsHeader:
 		return WrongHeader
-	case afterGap && s.contradicted(w):
-		return Jumps
+	}
+	if fault := s.jump(w); fault != InOrder {
+		return fault
+	}
+	switch {
 	case s.endsTooLate(w):
 		return LastTooHigh
-	case afterGap && s.leavesSegmentAlone(w):
-		return JumpsOut
 	case s.overflows(b.Last):
 		return Overflows
 	case s.reachesNext(b.Last):
@@ -103,40 +101,6 @@ func (s *Segment) Order(w *Window) Fault {
 		return JumpsAtEnd
 	}
 	return InOrder
-}
-
-// contradicted reports whether the batch is too high, rather than the following ones too low. The batch is to blame
-// if the log keeps more batches without it. If it keeps as many, the one is to blame that would fit elsewhere: in
-// 0–9, 74–83, 20–29 that is the second batch, and in 0–9, 50–59, 14–23, 70–79 the third.
-func (s *Segment) contradicted(w *Window) bool {
-	b := w.Batch
-	if rises(b.Last, w.Ahead) {
-		return false
-	}
-	expected := s.expected(w.Previous)
-	var ahead series
-	ahead.rate(w.Ahead, expected)
-	_, with := ahead.after(0, b.Last)
-	with.batches++
-	start, without := ahead.after(0, expected-1)
-	if with.batches != without.batches {
-		return without.batches > with.batches
-	}
-	rival := &w.Ahead[start]
-	needed := b.Count()
-	for i := range start {
-		needed += w.Ahead[i].Count()
-	}
-	room := rival.First - expected
-	switch {
-	case room < needed || rival.repeats(b):
-		return false
-	case !s.holds(b.Last) || start == 0 && !s.nextFitsAfter(w):
-		return true
-	case room == needed:
-		without.joints++
-	}
-	return without.exceeds(with)
 }
 
 // nextFitsAfter reports whether the first batch ahead, which overlaps the batch of the window, may really belong
@@ -168,23 +132,4 @@ func (s *Segment) endsTooLate(w *Window) bool {
 	hasGaps := w.SawGaps || b.First > s.expected(w.Previous)
 	endsGaplessLog := len(w.Ahead) == 1 && room == b.Records && !hasGaps
 	return endsGaplessLog || !s.nextFitsAfter(w)
-}
-
-// leavesSegmentAlone reports whether the batch has offsets that its segment can't have, although no neighbour does.
-// If one does, the segment was written like that, for example by an interrupted compaction.
-func (s *Segment) leavesSegmentAlone(w *Window) bool {
-	b := w.Batch
-	if s.holds(b.Last) {
-		return false
-	}
-	if ahead := w.inFile(); len(ahead) > 0 {
-		if distance := ahead[0].First - b.Last; ahead[0].First > b.Last && distance <= math.MaxInt32 {
-			return false
-		}
-	}
-	if s.reachesNext(b.Last) {
-		return s.Next-s.expected(w.Previous) >= b.Count()
-	}
-	// The batch overflows the indexes. Only the newest segment has no limit that confirms this.
-	return s.Next < 0 && !s.overflows(w.Previous) && !BatchEndsAt(s.Partition, b.Last+1)
 }

@@ -200,7 +200,7 @@ func (w *Walk) runFrom(b *Batch, fault Fault, window *Window) (run *Batch, batch
 	case GoesBack:
 		belongs = func(next *Batch) bool { return next.First < expected }
 	case Jumps:
-		resumesAt := window.Ahead[firstInPlace(expected-1, window.Ahead)].Position
+		resumesAt := window.Ahead[w.log.firstInPlace(window, window.Ahead)].Position
 		belongs = func(next *Batch) bool { return next.Position < resumesAt }
 	default:
 		return b, 1

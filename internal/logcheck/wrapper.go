@@ -85,7 +85,7 @@ func (s *Segment) wasLoweredAcrossBase(w *Window) bool {
 		return false
 	}
 	_, fillsGap := s.TrueFirst(BelowBase, w)
-	explainsOnlyGap := fillsGap && s.showsNoGaps(w)
+	explainsOnlyGap := fillsGap && !w.showsCompaction() && isGapless(w.inFile())
 	return explainsOnlyGap || s.previousReaches(s.Base-b.belowBase)
 }
 
