@@ -37,7 +37,8 @@ func (s *Report) findCommitsPastEnd(ctx context.Context) {
 			compared[topicPartition{ahead[0].Name.Topic, ahead[0].Name.Partition}] = ahead[0]
 		}
 	}
-	affordable := s.canAffordReplay(offsetsSize) || s.mayBeOnlyBroker(offsetsPartitions) && offsetsSize <= FullUpTo
+	isSmallSingleBroker := s.mayBeOnlyBroker(offsetsPartitions) && offsetsSize <= FullUpTo
+	affordable := isSmallSingleBroker || s.canAffordReplay(offsetsSize)
 	if len(compared) == 0 || offsetsSize == 0 || !affordable {
 		return
 	}

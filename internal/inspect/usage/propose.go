@@ -122,10 +122,7 @@ func truncatedFiles(p *logdir.Partition, t *cluster.Topic) (files []string) {
 	if p.ParsedName.Marker != logdir.NoMarker || hasCopy(p, t) {
 		return nil
 	}
-	active := int64(0)
-	if logs := p.Logs(); len(logs) > 0 {
-		active = logs[len(logs)-1].ParsedName.BaseOffset
-	}
+	active := p.NewestBase()
 	hasRecords := map[int64]bool{} // by base offset
 	for _, e := range p.Leftovers {
 		name := e.ParsedName
@@ -146,7 +143,8 @@ func truncatedFiles(p *logdir.Partition, t *cluster.Topic) (files []string) {
 func unusedFiles(p *logdir.Partition, truncated []string) (files []string) {
 	swaps := slices.ContainsFunc(p.Leftovers, func(e logdir.Entry) bool { return e.ParsedName.Suffix == logdir.Swap })
 	for _, e := range p.Leftovers {
-		isUnused := e.ParsedName.Suffix == logdir.Deleted || e.ParsedName.Suffix == logdir.Cleaned && !swaps
+		isAbandoned := e.ParsedName.Suffix == logdir.Cleaned && !swaps
+		isUnused := e.ParsedName.Suffix == logdir.Deleted || isAbandoned
 		if isUnused && !slices.Contains(truncated, e.Path) {
 			files = append(files, e.Path)
 		}
