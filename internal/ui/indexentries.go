@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,15 +94,22 @@ func (s *indexView) narrow() bool {
 	return 0 < s.width && s.width < entryLayouts[s.report.Kind].fullWidth
 }
 
-// aligned puts the cells of a row into the columns.
+// aligned puts the cells of a row into the columns. An index has up to a million rows, so this avoids package fmt.
 func (s *indexView) aligned(cells []string) string {
-	var padded []string
+	var line strings.Builder
+	line.Grow(entryLayouts[s.report.Kind].fullWidth)
+	isNarrow := s.narrow()
 	for i, c := range s.columns {
-		if !c.minor || !s.narrow() {
-			padded = append(padded, fmt.Sprintf("%*s", c.width, cells[i]))
+		if c.minor && isNarrow {
+			continue
 		}
+		if i > 0 {
+			line.WriteByte(' ')
+		}
+		line.WriteString(strings.Repeat(" ", max(0, c.width-len(cells[i]))))
+		line.WriteString(cells[i])
 	}
-	return strings.Join(padded, " ")
+	return line.String()
 }
 
 func (s *indexView) base() string {
@@ -131,7 +137,7 @@ func (s *indexView) offset(slot int, e indexfile.OffsetEntry, after *indexfile.O
 		if after != nil && !s.report.HasGarbage() {
 			next = text.Int(int64(after.Position) - int64(e.Position))
 		}
-		s.row(&checked, slot, e.RelativeOffset, e.Offset, e.Position, next)
+		s.row(&checked, text.Int(slot), text.Int(e.RelativeOffset), text.Int(e.Offset), text.Int(e.Position), next)
 	}
 }
 
@@ -150,7 +156,7 @@ func (s *indexView) time(slot int, e indexfile.TimeEntry, after *indexfile.TimeE
 		if s.narrow() {
 			timestamp = text.Int(e.Timestamp)
 		}
-		s.row(&checked, slot, e.RelativeOffset, e.Offset, timestamp, next)
+		s.row(&checked, text.Int(slot), text.Int(e.RelativeOffset), text.Int(e.Offset), timestamp, next)
 	}
 }
 
@@ -161,16 +167,13 @@ func (s *indexView) txn(slot int, e indexfile.TxnEntry, _ *indexfile.TxnEntry) {
 	case JSON:
 		s.Object(txnViewJSON{"txn-entry", s.report.File.Path, slot, e.Version, e.ProducerID, e.FirstOffset, e.LastOffset, e.LastStableOffset, checkedEntry(&checked)})
 	case Text:
-		s.row(&checked, slot, e.Version, e.ProducerID, e.FirstOffset, e.LastOffset, e.LastStableOffset)
+		s.row(&checked, text.Int(slot), text.Int(e.Version), text.Int(e.ProducerID),
+			text.Int(e.FirstOffset), text.Int(e.LastOffset), text.Int(e.LastStableOffset))
 	}
 }
 
-// row writes the values of an entry, one for each column, and then its verdict.
-func (s *indexView) row(checked *indexcheck.Entry, values ...any) {
-	cells := make([]string, len(values))
-	for i, value := range values {
-		cells[i] = fmt.Sprint(value)
-	}
+// row writes the cells of an entry, one for each column, and then its verdict.
+func (s *indexView) row(checked *indexcheck.Entry, cells ...string) {
 	if s.measuring {
 		for i, cell := range cells {
 			s.columns[i].width = max(s.columns[i].width, len(cell)+1)
@@ -194,9 +197,12 @@ func (s *indexView) writeWithVerdict(columns string, checked *indexcheck.Entry) 
 	}
 	const gap, narrowestColumn = "   ", 28
 	first := columns + gap + batch
+	if s.width == 0 || text.Width(first+verdict) <= s.width {
+		s.Lines(first + s.paint(how, verdict))
+		return
+	}
 	indent := strings.Repeat(" ", len(columns+gap)+2)
-	fits := s.width == 0 || text.Width(first+verdict) <= s.width
-	if !fits && s.width-len(indent) < narrowestColumn {
+	if s.width-len(indent) < narrowestColumn {
 		s.Lines(strings.TrimRight(columns, " "))
 		indent = "          "
 		first = indent + batch
@@ -210,7 +216,7 @@ func (s *indexView) writeWithVerdict(columns string, checked *indexcheck.Entry) 
 // logColumn returns the last column: the batch of an entry, and the verdict with its style.
 func (s *indexView) logColumn(checked *indexcheck.Entry) (batch, verdict string, how paint.Style) {
 	if checked.HasBatch {
-		batch = fmt.Sprintf("offsets %d to %d: ", checked.BatchBase, checked.BatchLast)
+		batch = "offsets " + text.Int(checked.BatchBase) + " to " + text.Int(checked.BatchLast) + ": "
 	}
 	switch {
 	case checked.Status == indexcheck.Right:
