@@ -14,8 +14,7 @@ func decodeBase64(lines []line) ([]byte, error) {
 	)
 	var d base64Decoder
 	for _, l := range lines {
-		content := strings.TrimPrefix(l.text, "b'") // as Python prints the result of b64encode
-		for _, word := range splitAt(content, " \"'`,;") {
+		for _, word := range splitAt(l.text, " \"'`,;") {
 			if mayBeProse(word) && d.endsWithBatch() {
 				d.flush()
 				return d.data, l.errorf("has %.20q after the end of a batch", word)

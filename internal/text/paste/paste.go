@@ -89,6 +89,9 @@ func Decode(saved []byte) (Bytes, error) {
 	if decoded, err := decodePrinted(printed); decoded.Notation != "" {
 		return decoded, err
 	}
+	for i := range lines {
+		lines[i].text = strings.TrimPrefix(lines[i].text, "b'") // as Python prints the result of hexlify and b64encode
+	}
 	// Hex digits are valid base64 too. But it is most unlikely that base64 begins with 16 of them, unless they are all
 	// the letter A, which stands for zeros.
 	const enoughBytes = 8

@@ -136,6 +136,7 @@ var spaceless = map[string]func([]byte) string{
 	"colons":     func(b []byte) string { return strings.ReplaceAll(fmt.Sprintf("% x", b), " ", ":") },
 	"Go's %#v":   func(b []byte) string { return fmt.Sprintf("%#v", b) },
 	"escapes":    func(b []byte) string { return `b'\x` + strings.ReplaceAll(fmt.Sprintf("% x", b), " ", `\x`) + `'` },
+	"hexlify":    func(b []byte) string { return fmt.Sprintf("b'%x'", b) },
 	"wrapped":    wrappedAt(79, hex.EncodeToString),
 	"base64":     base64.StdEncoding.EncodeToString,
 	"URL":        base64.RawURLEncoding.EncodeToString,
