@@ -8,10 +8,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file reports damaged bytes in a segment. It also records each place where a broker's recovery would truncate the
-// log, with the number of batches and records before it. From those, the check later works out how much intact data a
-// recovery would discard.
-
 // damage reports bytes that are not an intact batch.
 func (s *segmentCheck) damage(item *recordbatch.Item) {
 	s.releaseHeld(nil)
@@ -55,15 +51,5 @@ func (s *segmentCheck) disprovePreallocation(f *finding.Finding) {
 	if mayBePreallocated && index != nil && index.HasEntryIn(f.Position, f.EndPosition) {
 		f.Severity = finding.Error
 		f.Message += ", but the .index shows that there were batches"
-	}
-}
-
-// recordTruncation records that recovery truncates the log at the finding.
-func (s *segmentCheck) recordTruncation(f *finding.Finding) {
-	p := s.partition
-	if n := len(p.truncations); n == 0 || p.truncations[n-1].finding != f {
-		p.truncations = append(p.truncations, truncation{
-			finding: f, segment: s, batches: p.report.summary.Batches, records: p.report.summary.Records,
-		})
 	}
 }

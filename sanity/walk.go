@@ -45,6 +45,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	if segment.Log.ParsedName.Suffix == logdir.NoSuffix {
 		s.rules.Partition = p.listing
 	}
+	s.lacksIndex = segment.Index == nil && p.seesAllIndexes()
 	p.checkRemoteObjects(segment)
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)
@@ -68,6 +69,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 		p.keepOutline(s)
 	}
 	p.sawLegacy = p.sawLegacy || s.walk.Outline().Legacy
+	s.atEnd = p.tallySoFar()
 	s.end() // the checks that need the whole log
 	// Old Kafka releases check the indexes when they load them. If the user named one, adjust the findings to
 	// it.

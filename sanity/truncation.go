@@ -1,0 +1,98 @@
+package sanity
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file works out how much intact data a broker's recovery would discard at damaged bytes.
+
+// tally counts the intact batches and records of a partition up to some place.
+type tally struct{ batches, records int64 }
+
+func (p *partitionCheck) tallySoFar() tally {
+	return tally{p.report.summary.Batches, p.report.summary.Records}
+}
+
+// truncation is damage at which recovery truncates the log.
+type truncation struct {
+	finding *finding.Finding
+	segment *segmentCheck
+	before  tally
+}
+
+// recordTruncation records that recovery truncates the log at the finding.
+func (s *segmentCheck) recordTruncation(f *finding.Finding) {
+	p := s.partition
+	if n := len(p.truncations); n == 0 || p.truncations[n-1].finding != f {
+		p.truncations = append(p.truncations, truncation{finding: f, segment: s, before: p.tallySoFar()})
+	}
+}
+
+// describeTruncations adds to each finding about damage how much intact data a recovery would remove.
+func (p *partitionCheck) describeTruncations() {
+	var first *truncation
+	for i := range p.truncations {
+		c := &p.truncations[i]
+		switch {
+		case c.finding.Broker != "": // the check that found this damage has already said what a broker does about it
+		case first != nil && (first.segment == c.segment || !first.segment.isRecoveredAlone()):
+			c.finding.Broker = fmt.Sprintf("recovery wouldn't get this far, because it truncates the log at position %d of %s", first.finding.Position, baseName(first.segment.file))
+		default:
+			first = c
+			lost := c.loss()
+			c.finding.Detail.LostBatches = new(lost.batches)
+			c.finding.Detail.LostRecords = new(lost.records)
+			c.finding.Broker = c.consequence(lost)
+		}
+	}
+}
+
+// isRecoveredAlone reports whether the next startup recovers the segment because its .index is missing. That comes
+// before the recovery after a crash, and unlike that one it keeps the later segments (LogLoader.loadSegmentFiles).
+func (s *segmentCheck) isRecoveredAlone() bool {
+	return s.lacksIndex && !s.partition.known.InCopy()
+}
+
+func (c *truncation) loss() tally {
+	end := c.segment.partition.tallySoFar()
+	if c.segment.isRecoveredAlone() {
+		end = c.segment.atEnd
+	}
+	return tally{end.batches - c.before.batches, end.records - c.before.records}
+}
+
+func (c *truncation) consequence(lost tally) string {
+	known := c.segment.partition.known
+	consumers := "consumers stop here, and"
+	if known.Suffix.IsDeleteOrStray() {
+		consumers = "no consumer reads this directory, but"
+	}
+	isTorn := c.finding.Code == finding.LogTornTail
+	isNeverRecovered := known.Closed() && !c.segment.lacksIndex && !known.Suffix.IsDeleteOrStray()
+	switch {
+	case lost.batches > 0:
+		return consumers + fmt.Sprintf(" a broker's recovery truncates the log here, which would delete %s with %s",
+			text.Count(lost.batches, "intact batch"), text.Count(lost.records, "record"))
+	case isTorn && known.InCopy():
+		return logcheck.IncompleteCopy
+	case isTorn && isNeverRecovered && c.segment.nextBase < 0:
+		return "after a clean shutdown, no recovery removes this batch, so the broker appends after it, and consumers can't read the new records"
+	case c.finding.Code.IsTail():
+		return "recovery truncates the log here; no intact batch follows"
+	}
+	return consumers + " a broker's recovery truncates the log here; no intact batch follows"
+}
+
+// describeTruncationsSoFar replaces describeTruncations after an interrupt, when the loss can't be
+// counted.
+func (p *partitionCheck) describeTruncationsSoFar() {
+	for i := range p.truncations {
+		if f := p.truncations[i].finding; f.Broker == "" {
+			f.Broker = "recovery truncates the log here or earlier; kafsck didn't read the rest of the log, so it can't count the lost records"
+		}
+	}
+}
