@@ -72,7 +72,7 @@ func followAdvice(t *testing.T, command, path string) (last remedy, screens []st
 }
 
 func remedyOf(step, screen string) remedy {
-	if strings.Contains(screen, "The rebuild is optional") {
+	if strings.Contains(screen, "startup would rebuild this too") {
 		return remedyOther
 	}
 	for _, r := range remedies {

@@ -13,13 +13,13 @@ import (
 
 // This file recognises the faults that the next broker startup repairs, by their code and by where their file is.
 
-const startupRepairsIt = "broker startup normally repairs this by itself"
-
 func startupRepairsAll(f *fault) bool {
 	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool { return !startupRepairs(f.store, o) })
 }
 
-func leaveToStartup(f *fault) advice.Step { return because(startupRepairsIt, checkStartup(f)) }
+func leaveToStartup(f *fault) advice.Step {
+	return because("broker startup normally repairs this by itself", checkStartup(f))
+}
 
 // startupRepairs reports whether a broker repairs a fault outside the indexes when it starts. It deletes a producer
 // snapshot that it can't read, and after a crash it truncates the incomplete end of the log.
@@ -51,14 +51,15 @@ func loadedPartition(s *store.Store, path string) *logdir.Partition {
 	return p
 }
 
-// NoteIfStartupRebuilds marks a step that rebuilds some indexes as optional, if startup recovers all their segments.
+// NoteIfStartupRebuilds adds to a step that rebuilds some indexes that startup would do so too, if it recovers all their
+// segments. That is no advice to start, because recovery also truncates a damaged log.
 func NoteIfStartupRebuilds(s *store.Store, step advice.Step, indexes []string) advice.Step {
 	needsUs := func(path string) bool {
 		isRecovered := startupRecovers(s, path) || lacksOffsetIndex(s, path)
 		return !isRecovered || !logdir.ParseName(filepath.Base(path)).Kind.IsSegment()
 	}
 	if len(indexes) > 0 && !slices.ContainsFunc(indexes, needsUs) {
-		step.Why = "the rebuild is optional, because " + startupRepairsIt
+		step.Why = "broker startup would rebuild this too, but only kafsck status can tell whether it is safe to start"
 	}
 	return step
 }

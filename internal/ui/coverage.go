@@ -45,13 +45,20 @@ func (p *Printer) ConcludeDump(s *store.Store) {
 	})
 }
 
-// namingDamage begins the reason for a step with the first error, whose own message has usually scrolled away.
+// namingDamage begins the reason for a step with the damaged files, whose own messages have usually scrolled away.
 func (p *Printer) namingDamage(step advice.Step) advice.Step {
-	i := slices.IndexFunc(p.faults, func(f *finding.Finding) bool { return f.Severity == finding.Error && !f.Code.Unchecked() })
-	if i < 0 || step.IsZero() {
+	errs := slices.DeleteFunc(slices.Clone(p.faults), func(f *finding.Finding) bool { return f.Severity < finding.Error || f.Code.Unchecked() })
+	if len(errs) == 0 || step.IsZero() {
 		return step
 	}
-	damage := fmt.Sprintf("there is damage in %s (%s)", p.faults[i].File, p.faults[i].Code)
+	damage := fmt.Sprintf("there is damage in %s (%s)", errs[0].File, errs[0].Code)
+	files := map[string]bool{}
+	for _, f := range errs {
+		files[f.File] = true
+	}
+	if len(files) > 1 {
+		damage += " and in " + text.Count(len(files)-1, "more file")
+	}
 	if step.Why != "" {
 		damage += ". " + text.Capitalized(step.Why)
 	}
