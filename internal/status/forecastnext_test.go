@@ -1,0 +1,99 @@
+package status
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+)
+
+// forecastFor returns a forecast that objects to startup because of a problem, which may be nil.
+func forecastFor(cause *repair.Remedy) *Forecast {
+	report := &Report{Start: facts.Later, Reason: "the reason", mainObjection: &objection{problem: cause}}
+	report.Next = run("mend")
+	return &Forecast{Report: report, Forecast: new(facts.Forecast)}
+}
+
+func TestWhyRecoverySaysNotToStart(t *testing.T) {
+	const index, log = "00000000000000000000.index", "00000000000000000000.log"
+	decided := func(d startup.Decision) func(*repair.Remedy) {
+		return func(p *repair.Remedy) {
+			p.Finding.File = index
+			p.Replica.Prediction = &startup.Prediction{Decisions: []startup.Decision{d}}
+		}
+	}
+	rebuildsIt := decided(startup.Decision{File: log, Action: startup.RebuildIndex})
+	rebuildsAnother := decided(startup.Decision{File: "00000000000000000007.log", Action: startup.RebuildIndex})
+	waits := func(p *repair.Remedy) { p.Action = advice.ToWait }
+	const plainly = "don't start the broker yet: the reason"
+	for name, c := range map[string]struct {
+		cause  *repair.Remedy
+		damage bool
+		begins string
+	}{
+		"damage":                              {problemWith(finding.LogGarbage), true, plainly},
+		"a fault that startup doesn't notice": {problemWith(finding.LogGarbage), false, plainly},
+		"only the log dir":                    {problemWith(finding.NodeIDMismatch, ofLogDir), false, "although the logs would load"},
+		"the log dir and damage":              {problemWith(finding.NodeIDMismatch, ofLogDir), true, plainly},
+		"no problem":                          {nil, false, "although the logs would load"},
+		"a running broker":                    {problemWith(finding.LogGarbage, waits), true, "the broker is running now"},
+		"an index that startup rebuilds":      {problemWith(finding.IndexMissing, rebuildsIt), false, "the reason. Kafka 2.3"},
+		"startup rebuilds another index":      {problemWith(finding.IndexMissing, rebuildsAnother), false, plainly},
+		"a wrong index":                       {problemWith(finding.IndexSize, rebuildsIt), false, plainly},
+		"an index without a prediction":       {problemWith(finding.IndexMissing), false, plainly},
+		"a deletion":                          {problemWith(finding.PartitionDelete), false, "startup would finish deleting"},
+		"an exception":                        {problemWith(finding.LoadFails, stops), true, "don't start the broker yet: startup would fail at orders-0"},
+		"a failure with a known cause":        {problemWith(finding.LogZeroTail, stops), true, plainly},
+	} {
+		f := forecastFor(c.cause)
+		f.Damage = c.damage
+		if step := f.Advice(nil); !strings.HasPrefix(step.Why, c.begins) || step.Line() != "mend" || f.Overrules() {
+			t.Errorf("%s: got %q before %q, want %q", name, step.Why, step.Line(), c.begins)
+		}
+	}
+}
+
+func TestWhatOverrulesTheRepairPlan(t *testing.T) {
+	missing := problemWith(finding.RecordsMissing)
+	garbage := problemWith(finding.LogGarbage)
+	for name, c := range map[string]struct {
+		cause          *repair.Remedy
+		unread         *facts.Replica
+		damage, tooOld bool
+		want           bool
+	}{
+		"an old release":                       {cause: garbage, tooOld: true, want: true},
+		"only unread files":                    {unread: garbage.Replica, want: true},
+		"records that may be in unread files":  {cause: missing, unread: missing.Replica, want: true},
+		"unread files of another partition":    {cause: missing, unread: garbage.Replica},
+		"unread files beside another fault":    {cause: garbage, unread: garbage.Replica},
+		"unread files beside a certain damage": {cause: missing, unread: missing.Replica, damage: true},
+	} {
+		f := forecastFor(c.cause)
+		f.Damage = c.damage
+		f.needsNewerRelease = c.tooOld
+		if c.unread != nil {
+			f.Unknown = []*facts.Replica{c.unread}
+		}
+		if f.Overrules() != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
+
+func TestTheCauseIsOneFindingInOneFile(t *testing.T) {
+	f := forecastFor(problemWith(finding.LogGarbage))
+	for _, c := range []struct {
+		code finding.Code
+		file string
+		want bool
+	}{{finding.LogGarbage, "the-file", true}, {finding.LogGarbage, "another", false}, {finding.LogZeroHole, "the-file", false}} {
+		if f.IsCause(new(finding.At(c.code, c.file))) != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
