@@ -1,6 +1,7 @@
 package logcheck
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
 	"slices"
@@ -155,6 +156,32 @@ func TestCostOfTheEnd(t *testing.T) {
 		e := c.segment.newExplainer(&Window{Complete: c.complete}, tens(20))
 		if got := e.costOfEnd(39, c.dropped); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+// However the offsets are mixed up, the batches that stay in place are in order.
+func TestKeptBatchesRise(t *testing.T) {
+	for seed := range fixture.Seeds(t, 300) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		offsets := make([]int64, 1+random.IntN(8))
+		for i := range offsets {
+			offsets[i] = []int64{0, 0, 0, 1 << 31, 1 << 62}[random.IntN(5)] + random.Int64N(24)
+		}
+		data, _ := logOf(offsets...)
+		s := Segment{Base: random.Int64N(3), Next: []int64{-1, 12, 30}[random.IntN(3)]}
+		previous := s.Base - 1
+		for step, err := range NewWalk(t.Context(), Log{Segment: s, Reader: bytes.NewReader(data), Size: int64(len(data))}).Steps() {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !step.InPlace() {
+				continue
+			}
+			if step.Batch.Offset <= previous {
+				t.Errorf("%v in %+v: %d is kept after %d", offsets, s, step.Batch.Offset, previous)
+			}
+			previous = step.Batch.LastOffset()
 		}
 	}
 }
