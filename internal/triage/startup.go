@@ -59,7 +59,7 @@ func NoteIfStartupRebuilds(s *store.Store, step advice.Step, indexes []string) a
 		return !isRecovered || !logdir.ParseName(filepath.Base(path)).Kind.IsSegment()
 	}
 	if len(indexes) > 0 && !slices.ContainsFunc(indexes, needsUs) {
-		step.Why = "broker startup would rebuild this too, but only kafsck status can tell whether it is safe to start"
+		step.Why = "broker startup would rebuild this too, but it would also truncate the log at any damage"
 	}
 	return step
 }
