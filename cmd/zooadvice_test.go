@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/kafsck/kafsck/cmd" //nolint:depguard // the advice is commands, and its fixtures are the zoo of this package
+	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/advicetest"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
