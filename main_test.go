@@ -19,7 +19,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(inMemory{m}, map[string]func(){
+	testscript.Main(withFixtures{m}, map[string]func(){
 		"kafsck": func() {
 			os.Exit(cmd.Run(context.Background(), os.Args[1:],
 				cmd.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
@@ -27,16 +27,14 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// inMemory moves the temporary files of the tests, but not those of the kafsck that a script runs.
-type inMemory struct{ *testing.M }
+// withFixtures runs the tests through fixture.Run. That also turns off Go's test cache, which can't know which files the
+// kafsck of a script has read.
+type withFixtures struct{ *testing.M }
 
-func (m inMemory) Run() int {
-	fixture.UseMemory()
-	return m.M.Run()
-}
+func (m withFixtures) Run() int { return fixture.Run(m.M) }
 
-// ofMainCommand matches the scripts that -short runs.
-var ofMainCommand = regexp.MustCompile(`^(dump|index|lookup|rebuild_index|sanity)`)
+// ofMainCommand matches the working directories of the scripts that -short runs.
+var ofMainCommand = regexp.MustCompile(`^script-(dump|index|lookup|rebuild_index|sanity)`)
 
 // TestScripts runs testdata/script/*.txtar, the specification of the command
 // line.
@@ -49,12 +47,12 @@ func TestScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if testing.Short() {
-		scripts = slices.DeleteFunc(scripts, func(path string) bool { return !ofMainCommand.MatchString(filepath.Base(path)) })
-	}
 	testscript.Run(t, testscript.Params{
 		Files: scripts,
 		Setup: func(env *testscript.Env) error {
+			if testing.Short() && !ofMainCommand.MatchString(filepath.Base(env.WorkDir)) {
+				env.T().Skip("-short only runs the scripts of the five main commands")
+			}
 			env.Setenv("TESTDATA", segments+"/testdata")
 			return nil
 		},
