@@ -252,7 +252,7 @@ func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 	pair := *w // the window of the first of the two batches
 	var rival *Batch
 	switch {
-	case b.isRun:
+	case b.isRun: // its batches need fewer offsets than it spans
 	case fault == Jumps && len(w.inFile()) > 0:
 		rival = &w.Ahead[0]
 	case fault == GoesBack && w.Before != nil && !w.AfterFault && w.Before.First > w.Before.floor:

@@ -83,11 +83,22 @@ func TestWhichProblemComesFirst(t *testing.T) {
 
 func TestTheNextStepWithoutARepair(t *testing.T) {
 	s := drawn.New(t, "a").Open()
+	mayStart := func(a adviser) *Report {
+		a.report.Start = facts.Yes
+		a.report.Dirs = []*facts.LogDir{new(facts.LogDir)}
+		return a.report
+	}
 	for name, c := range map[string]struct {
 		change func(adviser)
 		want   string
 	}{
 		"a healthy broker": {func(a adviser) { a.report.Start = facts.Yes }, ""},
+		"only warnings":    {func(a adviser) { mayStart(a).Checked.Warnings = 1 }, "start the broker"},
+		"some partitions":  {func(a adviser) { mayStart(a).Unchosen = 1 }, checkOthersAndStart},
+		"a transaction hangs": {func(a adviser) {
+			mayStart(a).Checked.Warnings = 1
+			a.report.Dirs[0].Replicas = []*facts.Replica{{Hanging: new(facts.Hanging)}}
+		}, ""},
 		"startup repairs the damage": {func(a adviser) {
 			a.report.Start = facts.Yes
 			a.report.Problems = append(a.report.Problems, problemWith(finding.LogTornTail, leftToStartup))

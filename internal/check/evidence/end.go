@@ -62,7 +62,9 @@ func readEnd(s *logdir.Segment) (end logcheck.Outline, faults []*finding.Finding
 	end = *walk.Outline()
 	if first, ok := headerAt(log, size, 0); ok {
 		end.Legacy = end.Legacy || first.IsLegacy()
-		end.Producers = end.Producers || first.ProducerID >= 0 && isIntact(log, size, &first)
+		if !end.Producers && first.ProducerID >= 0 {
+			end.Producers = isIntact(log, size, &first)
+		}
 	}
 	return end, faults, nil
 }
