@@ -85,8 +85,7 @@ func (o *Outline) addFault(f *finding.Finding, header *recordbatch.Batch) {
 	last := header.LastOffset()
 	isDamage := f.Code.Class() == finding.BrokenBytes
 	fitsFinding := f.Offset <= last && last <= f.LastOffset
-	hasOffsetForEachRecord := int64(header.Count) <= int64(header.LastOffsetDelta)+1
-	if !isDamage || !fitsFinding || !hasOffsetForEachRecord {
+	if !isDamage || !fitsFinding || !hasOffsetForEachRecord(header) {
 		last = f.LastOffset
 	}
 	o.extend(last, f.EndPosition)

@@ -133,10 +133,13 @@ func (w *Walk) believes(header *recordbatch.Batch) bool {
 
 // agrees reports whether a header is possible before a batch with the base offset next.
 func agrees(header *recordbatch.Batch, next int64) bool {
-	offsetCount := int64(header.LastOffsetDelta) + 1
-	hasOffsetForEachRecord := offsetCount > 0 && int64(header.Count) <= offsetCount
-	isPossibleAlone := header.IsLegacy() || hasOffsetForEachRecord
+	countsAgree := header.LastOffsetDelta >= 0 && hasOffsetForEachRecord(header)
+	isPossibleAlone := header.IsLegacy() || countsAgree
 	return isPossibleAlone && header.LastOffset() < next
+}
+
+func hasOffsetForEachRecord(header *recordbatch.Batch) bool {
+	return int64(header.Count) <= int64(header.LastOffsetDelta)+1
 }
 
 // endsSegment reports whether the last header of a file needs no checksum to be believed.

@@ -24,28 +24,38 @@ func leaveToStartup(f *fault) advice.Step {
 // startupRepairs reports whether a broker repairs a fault outside the indexes when it starts. It deletes a producer
 // snapshot that it can't read, and after a crash it truncates the incomplete end of the log.
 func startupRepairs(s *store.Store, f *finding.Finding) bool {
-	switch {
-	case f.Code.IsTail():
-		endsLog := f.Detail.ContinueOffset == nil
-		return endsLog && startupRecovers(s, f.File)
-	case f.Code == finding.SnapshotCRCMismatch, f.Code == finding.SnapshotSize, f.Code == finding.SnapshotVersion:
-		p := loadedPartition(s, f.File)
-		return p != nil && !p.Running()
+	endsLog := f.Code.IsTail() && f.Detail.ContinueOffset == nil
+	isUnreadableSnapshot := f.Code == finding.SnapshotCRCMismatch || f.Code == finding.SnapshotSize || f.Code == finding.SnapshotVersion
+	if !endsLog && !isUnreadableSnapshot {
+		return false
 	}
-	return false
+	p := loadedPartition(s, f.File)
+	return p != nil && (isUnreadableSnapshot || isUnflushed(p, logdir.ParseName(filepath.Base(f.File))))
 }
 
-// startupRecovers reports whether the next startup recovers the segment that a file belongs to.
-func startupRecovers(s *store.Store, path string) bool {
-	p := loadedPartition(s, path)
+// startupRebuilds reports whether the next startup recovers the segment of a file, and so rebuilds its indexes. It does
+// after a crash, and if the segment has no .index.
+func startupRebuilds(s *store.Store, path string) bool {
 	name := logdir.ParseName(filepath.Base(path))
-	return p != nil && name.Suffix == logdir.NoSuffix && situation.Of(p).Recovers(p.NextBaseOffset(name.BaseOffset))
+	p := loadedPartition(s, path)
+	if p == nil || !name.Kind.IsSegment() {
+		return false
+	}
+	i, found := p.FindSegment(name.BaseOffset)
+	lacksIndex := found && p.Segments[i].Index == nil
+	return lacksIndex || isUnflushed(p, name)
 }
 
-// loadedPartition returns the partition of a file if a broker loads it from its log dir, and otherwise nil.
+// isUnflushed reports whether a file belongs to a segment that a crash has left to be recovered.
+func isUnflushed(p *logdir.Partition, file logdir.Name) bool {
+	return file.Suffix == logdir.NoSuffix && situation.Of(p).Recovers(p.NextBaseOffset(file.BaseOffset))
+}
+
+// loadedPartition returns the partition of a file if a stopped broker will load it from its log dir, and otherwise nil.
 func loadedPartition(s *store.Store, path string) *logdir.Partition {
 	p, d := partitionAndLogDir(s, path)
-	if p == nil || !situation.IsInUse(d) || d.IsGraylogJournal() || p.ParsedName.Marker.IsDeleteOrStray() {
+	isOfBroker := p != nil && situation.IsInUse(d) && !d.IsGraylogJournal()
+	if !isOfBroker || p.Running() || p.ParsedName.Marker.IsDeleteOrStray() {
 		return nil
 	}
 	return p
@@ -54,22 +64,9 @@ func loadedPartition(s *store.Store, path string) *logdir.Partition {
 // NoteIfStartupRebuilds adds to a step that rebuilds some indexes that startup would do so too, if it recovers all their
 // segments. That is no advice to start, because recovery also truncates a damaged log.
 func NoteIfStartupRebuilds(s *store.Store, step advice.Step, indexes []string) advice.Step {
-	needsUs := func(path string) bool {
-		isRecovered := startupRecovers(s, path) || lacksOffsetIndex(s, path)
-		return !isRecovered || !logdir.ParseName(filepath.Base(path)).Kind.IsSegment()
-	}
-	if len(indexes) > 0 && !slices.ContainsFunc(indexes, needsUs) {
+	staysAsItIs := func(path string) bool { return !startupRebuilds(s, path) }
+	if len(indexes) > 0 && !slices.ContainsFunc(indexes, staysAsItIs) {
 		step.Why = "broker startup would rebuild this too, but it would also truncate the log at any damage"
 	}
 	return step
-}
-
-// lacksOffsetIndex reports whether a file belongs to a broker's segment without an .index, which startup recovers.
-func lacksOffsetIndex(s *store.Store, path string) bool {
-	p := loadedPartition(s, path)
-	if p == nil || p.Running() {
-		return false
-	}
-	i, found := p.FindSegment(logdir.ParseName(filepath.Base(path)).BaseOffset)
-	return found && p.Segments[i].Index == nil
 }
