@@ -14,7 +14,7 @@ import (
 // forecastFor returns a forecast that objects to startup because of a problem, which may be nil.
 func forecastFor(cause *repair.Remedy) *Forecast {
 	report := &Report{Start: facts.Later, Reason: "the reason", mainObjection: &objection{problem: cause}}
-	report.Next = run("mend")
+	report.Next = run("fix")
 	return &Forecast{Report: report, Forecast: new(facts.Forecast)}
 }
 
@@ -51,7 +51,7 @@ func TestWhyRecoverySaysNotToStart(t *testing.T) {
 	} {
 		f := forecastFor(c.cause)
 		f.Damage = c.damage
-		if step := f.Advice(nil); !strings.HasPrefix(step.Why, c.begins) || step.Line() != "mend" || f.Overrules() {
+		if step := f.Advice(nil); !strings.HasPrefix(step.Why, c.begins) || step.Line() != "fix" || f.Overrules() {
 			t.Errorf("%s: got %q before %q, want %q", name, step.Why, step.Line(), c.begins)
 		}
 	}

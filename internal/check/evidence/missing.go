@@ -296,7 +296,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
 	}
 	f.Detail.InCopy = situation.PlaceOf(a.partition).Value == situation.Copy
-	// The usual consequence is that of a loss at the end of the partition.
+	// The usual consequence applies to a loss at the end of the partition.
 	switch {
 	case unreadable != "":
 		f.Broker = "kafsck can't tell whether they are lost"

@@ -76,7 +76,7 @@ func (x *Exhibit) Write(t *testing.T) string {
 	return root
 }
 
-// Paths returns those of the targets, or "small-0" if there are none.
+// Paths returns the targets below root, or "small-0" if there are none.
 func (x *Exhibit) Paths(root string) []string {
 	targets := x.Targets
 	if len(targets) == 0 {

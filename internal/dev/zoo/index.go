@@ -44,7 +44,7 @@ func indexExhibits() []Exhibit {
 
 		{Code: finding.IndexOffsetMismatch, Name: "one too small", Tree: Small(func(t Tree) { index(t, func(b []byte) []byte { b[3]--; b[3]--; b[3]--; return b }) }), File: Seg0 + ".index", Position: 0, Slot: 0, Severity: finding.Error, Quiet: true},
 		{Code: finding.IndexOffsetMismatch, Name: "in the middle of its batch", Tree: Small(func(t Tree) { index(t, func(b []byte) []byte { b[3] = 3; return b }) }), File: Seg0 + ".index", Position: 0, Slot: 0, Severity: finding.Error, Quiet: true},
-		{Code: finding.IndexOffsetMismatch, Name: "that of the batch before", Tree: Small(func(t Tree) { index(t, func(b []byte) []byte { b[11] = 4; return b }) }), File: Seg0 + ".index", Position: 8, Slot: 1, Severity: finding.Error},
+		{Code: finding.IndexOffsetMismatch, Name: "the offset of the batch before", Tree: Small(func(t Tree) { index(t, func(b []byte) []byte { b[11] = 4; return b }) }), File: Seg0 + ".index", Position: 8, Slot: 1, Severity: finding.Error},
 
 		{Code: finding.IndexSparse, Name: "empty", Tree: Built(long(), func(t Tree) { t[Seg0+".index"] = nil }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
 		{Code: finding.IndexSparse, Name: "first entry alone", Tree: Built(long(), func(t Tree) { index(t, func(b []byte) []byte { return b[:8] }) }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
