@@ -28,17 +28,23 @@ var causes = []struct {
 	{recordbatch.ErrGarbage, "the bytes there are not a batch"},
 }
 
-// diagnose finds out what is wrong with the batch at which a release stops reading the log. It leaves d.cause
-// empty if the format, the framing and the checksum are valid, or if the batch can't be read.
-func (s *scan) diagnose(d *Damage, release kafkaversion.Version) {
-	o := recordbatch.Options{From: d.Position, Base: s.segment.BaseOffset}
-	var first error
+// batchAt returns the format of the batch at a position, or else what is wrong with the bytes there.
+func (s *scan) batchAt(position int64) (magic int8, fault error) {
+	o := recordbatch.Options{File: s.segment.Log.Path, From: position, Base: s.segment.BaseOffset}
 	for b, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
-		first = err
-		d.TooNew = err == nil && b.Magic > startup.NewestMagic(release)
-		break
+		if err != nil {
+			return 0, err
+		}
+		return b.Magic, nil
 	}
-	stopsAtIntactBatch := first == nil && !d.TooNew
+	return 0, nil
+}
+
+// diagnose says why a release stops reading the log, given the result of batchAt for that place. It leaves d.cause
+// empty if the format, the framing and the checksum are valid, or if the batch can't be read.
+func (s *scan) diagnose(d *Damage, magic int8, fault error, release kafkaversion.Version) {
+	d.TooNew = magic > startup.NewestMagic(release)
+	stopsAtIntactBatch := fault == nil && !d.TooNew
 	if f := s.offsetFault; stopsAtIntactBatch && f != nil && f.Position < d.Position {
 		d.misplaced = f
 	}
@@ -46,7 +52,7 @@ func (s *scan) diagnose(d *Damage, release kafkaversion.Version) {
 		d.cause = "the batch there is intact, but its format is too new for Kafka " + release.Name()
 	}
 	for _, c := range causes {
-		if errors.Is(first, c.fault) {
+		if errors.Is(fault, c.fault) {
 			d.cause = c.words
 			return
 		}

@@ -17,22 +17,19 @@ import (
 // markExpectedEnd recognizes the two cases in which a log may end early without being damaged: a
 // running broker is writing there, or a crash has left an incomplete tail that startup truncates.
 // It sets d.InUse in the first case and d.Tail in the second. Either keeps the segment from being refused.
-func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
-	o := recordbatch.Options{File: s.segment.Log.Path, From: d.Position, Base: s.segment.BaseOffset}
-	// Only the first result of the scan matters: it is about the bytes at which the recovery stopped.
-	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
-		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			f := finding.FromCorrupt(damage)
-			d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
-			run.rateTail(s, &f)
-			isLeftOpen := !run.brokerRunning && f.Code.IsTail() && f.Severity < finding.Error
-			d.Tail = isLeftOpen && (run.options.OnlyDamaged || run.isCompleteCopy(s, d.Position))
-			d.IncompleteCopy = f.Code == finding.LogTornTail && run.known.InCopy()
-		} else {
-			d.InUse = run.brokerRunning && err == nil // the broker has completed the batch since the scan
-		}
+// fault is what is wrong with the bytes at which the recovery has stopped.
+func (run *partitionRun) markExpectedEnd(s *scan, d *Damage, fault error) {
+	damage, isDamage := errors.AsType[*recordbatch.CorruptError](fault)
+	if !isDamage {
+		d.InUse = run.brokerRunning && fault == nil && d.Left > 0 // the broker has completed the batch since the scan
 		return
 	}
+	f := finding.FromCorrupt(damage)
+	d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
+	run.rateTail(s, &f)
+	isLeftOpen := !run.brokerRunning && f.Code.IsTail() && f.Severity < finding.Error
+	d.Tail = isLeftOpen && (run.options.OnlyDamaged || run.isCompleteCopy(s, d.Position))
+	d.IncompleteCopy = f.Code == finding.LogTornTail && run.known.InCopy()
 }
 
 // isCompleteCopy reports whether a segment is a copy of which no other file shows that records are missing, so that

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
-	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/text/timeunit"
@@ -41,8 +40,7 @@ type segmentCheck struct {
 	isHolding bool
 	faulty    bool // held has a fault
 
-	indexes   indexes           // compares the index entries with the batches
-	misplaced []indexcheck.Span // offsets of out-of-order batches, whose index entries aren't reported as well
+	indexes indexes // compares the index entries with the batches
 
 	// These are only used if the user has named a Kafka release that is going to read the log.
 	refused        map[*batchRule]refusal // the batches that break each rule of that release

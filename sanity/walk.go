@@ -3,6 +3,7 @@ package sanity
 import (
 	"context"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
@@ -66,25 +67,27 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 		p.report.unreadable(s.file, noPosition, err)
 		p.distrust.addEverywhere(damaged)
 	} else {
-		p.keepOutline(s)
+		p.keepMap(s)
 	}
-	p.sawLegacy = p.sawLegacy || s.walk.Outline().Legacy
+	isSettled := func(h logcheck.Hole) bool { return !h.IsDisputed() }
+	p.holes = append(slices.DeleteFunc(p.holes, isSettled), s.walk.Map().Holes...)
+	p.sawLegacy = p.sawLegacy || s.walk.Map().Legacy
 	s.atEnd = p.tallySoFar()
 	s.end() // the checks that need the whole log
 	// Old Kafka releases check the indexes when they load them. If the user named one, adjust the findings to
 	// it.
 	p.checker.release.applyLoadCheck(s, segment)
-	p.missingIndexes(segment, s.size, s.walk.Outline())
+	p.missingIndexes(segment, s.size, s.walk.Map())
 	return s
 }
 
-// keepOutline saves the search for lost records from reading a log again. It doesn't if a running broker may append to
+// keepMap saves the search for lost records from reading a log again. It doesn't if a running broker may append to
 // the log, or if the check has left its wrappers undecoded.
-func (p *partitionCheck) keepOutline(s *segmentCheck) {
-	outline := s.walk.Outline()
-	skippedWrappers := outline.Legacy && p.checker.options.Depth == Headers
+func (p *partitionCheck) keepMap(s *segmentCheck) {
+	log := s.walk.Map()
+	skippedWrappers := log.Legacy && p.checker.options.Depth == Headers
 	if !p.known.Running() && !skippedWrappers {
-		p.outlines[s.file] = *outline
+		p.maps[s.file] = *log
 	}
 }
 

@@ -23,7 +23,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	}
 	f := finding.FromCorrupt(e)
 	f.File = w.log.File
-	defer w.outline.addFault(&f, header)
+	defer w.seen.addHole(Hole{Finding: &f}, header)
 	if f.Code.IsTail() {
 		w.rateTail(&f)
 		w.locateTail(&f, e)

@@ -13,7 +13,9 @@
 //	    from 39.
 //	 3. A second copy is misplaced too, but affects no offset.
 //
-// A walk ends with an [Outline] of the log, which later stages use instead of reading the log again.
+// A walk ends with a [Map] of the log, which later stages use instead of reading the log again. Each of the three places
+// above is a hole in that map. Offsets that two intact batches skip are a gap, and the batches between holes and gaps
+// are a run.
 //
 // The rules are methods of [Segment], and look at a [Window]: a place in the log with what surrounds it. Package intact
 // builds its own windows, because it also places corrected batches and those from a disk image.

@@ -32,7 +32,7 @@ func (m *Movable) MayEndAt(last int64) bool {
 func (w *Walk) Movables() iter.Seq[Movable] {
 	return func(yield func(Movable) bool) {
 		endsWithGap := w.previous+1 < w.log.Next
-		if w.firstGap < 0 && !endsWithGap {
+		if w.seen.Gaps == nil && !endsWithGap {
 			return
 		}
 		var held *Movable // waits for the batch after it

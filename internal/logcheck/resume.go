@@ -2,7 +2,6 @@ package logcheck
 
 import (
 	"cmp"
-	"io"
 	"math"
 	"slices"
 
@@ -67,26 +66,4 @@ func (w *Walk) indexedAfter(entries []indexfile.OffsetEntry, position, next int6
 		}
 	}
 	return impassable
-}
-
-// readIndex returns the entries of the segment's .index, as far as they rise.
-func (s *Segment) readIndex() logdir.Parsed[[]indexfile.OffsetEntry] {
-	const mostEntries = 10 << 20 / indexfile.OffsetEntrySize // as many as segment.index.bytes allows by default
-	var file *logdir.Entry
-	if s.Partition != nil {
-		if i, found := s.Partition.FindSegment(s.Base); found {
-			file = s.Partition.Segments[i].Index
-		}
-	}
-	return logdir.Parse(file, func(r io.ReaderAt, size int64) (entries []indexfile.OffsetEntry, _ error) {
-		var last indexfile.OffsetEntry
-		for e, err := range indexfile.NewOffsetReader(r, size, s.Base).Entries() {
-			if err != nil || e.Position <= last.Position || len(entries) == mostEntries {
-				break
-			}
-			entries = append(entries, e)
-			last = e
-		}
-		return entries, nil
-	})
 }

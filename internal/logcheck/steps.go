@@ -64,9 +64,10 @@ func ItemAfter(chunk *recordbatch.Chunk, i int) *recordbatch.Item {
 }
 
 // Steps scans the log. An error comes from reading the file, and ends the scan.
-func (w *Walk) Steps() iter.Seq2[*Step, error] { return w.stepsFrom(w.log.From) }
+func (w *Walk) Steps() iter.Seq2[*Step, error] { return w.StepsFrom(w.log.From) }
 
-func (w *Walk) stepsFrom(position int64) iter.Seq2[*Step, error] {
+// StepsFrom is Steps for a caller who has already passed the batches before a position to the walk.
+func (w *Walk) StepsFrom(position int64) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
 		options := recordbatch.Options{File: w.log.File, From: position, Base: max(w.log.Base, 0)}
 		for chunk, err := range recordbatch.NewScanner(w.log.Reader, w.log.Size, options).Chunks() {
@@ -115,9 +116,19 @@ func (w *Walk) Headers() iter.Seq2[*Step, error] {
 		case agreed && w.endsSegment(held):
 			yield(w.Step(held, nil, nil), nil)
 		default:
-			w.stepsFrom(held.Position)(yield)
+			w.StepsFrom(held.Position)(yield)
 		}
 	}
+}
+
+// Finish takes all steps, for a caller who needs only the map. After an error, the map covers what was read before.
+func (w *Walk) Finish(steps iter.Seq2[*Step, error]) (Map, error) {
+	for _, err := range steps {
+		if err != nil {
+			return w.seen, err
+		}
+	}
+	return w.seen, nil
 }
 
 func isDamage(err error) bool {

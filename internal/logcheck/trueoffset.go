@@ -2,9 +2,7 @@ package logcheck
 
 import (
 	"math/bits"
-	"sort"
 
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 )
 
@@ -70,46 +68,3 @@ func (s *Segment) trueFirstAtEnd(w *Window) (first int64, wrong bool) {
 
 // OneBitApart reports whether one flipped bit turns an offset into another.
 func OneBitApart(a, b int64) bool { return bits.OnesCount64(uint64(a^b)) == 1 }
-
-// BatchEndsAt reports whether the name of a segment or snapshot, or a checkpoint shows that a batch
-// ended just before an offset. p may be nil.
-func BatchEndsAt(p *logdir.Partition, offset int64) bool {
-	if p == nil {
-		return false
-	}
-	if i := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset >= offset }); i < len(p.Segments) && p.Segments[i].BaseOffset == offset {
-		return true
-	}
-	for _, kind := range []logdir.Kind{logdir.KindHighWatermarks, logdir.KindRecoveryPoints} {
-		if at, ok := p.Checkpointed(kind); ok && at == offset {
-			return true
-		}
-	}
-	e := SnapshotFrom(p, offset)
-	return e != nil && e.ParsedName.BaseOffset == offset
-}
-
-// SnapshotFrom returns the first producer snapshot from an offset on, or nil.
-func SnapshotFrom(p *logdir.Partition, offset int64) *logdir.Entry {
-	if i := sort.Search(len(p.Snapshots), func(i int) bool { return p.Snapshots[i].ParsedName.BaseOffset >= offset }); i < len(p.Snapshots) {
-		return &p.Snapshots[i]
-	}
-	return nil
-}
-
-// recordedEnd returns the log end offset that the broker wrote down at its last clean shutdown, or −1. That is the
-// recovery point, or the offset of the newest producer snapshot.
-func (s *Segment) recordedEnd() int64 {
-	p := s.Partition
-	if p == nil {
-		return unknown
-	}
-	end := int64(unknown)
-	if point, known := situation.Of(p).ClosedEnd(); known {
-		end = point
-	}
-	if n := len(p.Snapshots); n > 0 {
-		end = max(end, p.Snapshots[n-1].ParsedName.BaseOffset)
-	}
-	return end
-}

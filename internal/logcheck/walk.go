@@ -3,11 +3,8 @@ package logcheck
 import (
 	"context"
 	"io"
-	"sync"
 
-	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -32,8 +29,8 @@ type Log struct {
 type Walk struct {
 	log   Log
 	ahead lookahead
-	index func() logdir.Parsed[[]indexfile.OffsetEntry] // only read after a fault
-	step  Step                                          // the latest result of Step
+	index Index
+	step  Step // the latest result of Step
 
 	previous    int64 // the last offset of the batches that are in place, or −1
 	batches     [2]Batch
@@ -43,9 +40,7 @@ type Walk struct {
 	reportedTo  int64 // the end of the bytes that the last finding covers
 	runFault    Fault // the fault of the last misplaced batch
 
-	firstGap int64        // position of the batch before the first gap in the offsets, or −1
-	lastGap  offsets.Span // as in a Window
-	outline  Outline
+	seen Map
 }
 
 // Verdict is a Walk's result for a batch that isn't in order.
@@ -62,9 +57,9 @@ func NewWalk(ctx context.Context, log Log) *Walk {
 	if log.MayBeCompacted == nil {
 		log.MayBeCompacted = func() bool { return true }
 	}
-	w := &Walk{log: log, ahead: newLookahead(ctx, log.Reader, log.Size), previous: -1, skippedHead: log.From > 0, firstGap: -1}
-	w.outline = NewOutline(log.Base)
-	w.index = sync.OnceValue(w.log.readIndex)
+	w := &Walk{log: log, ahead: newLookahead(ctx, log.Reader, log.Size), previous: -1, skippedHead: log.From > 0}
+	w.seen = NewMap(log.Base)
+	w.index = log.Index()
 	return w
 }
 
@@ -85,7 +80,7 @@ func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict
 	isOrdinary := IsComplete(header) && b.Records == b.Count() && !b.placeholder
 	if isQuiet && isOrdinary && w.log.fitsAfter(w.previous, b) {
 		w.previous = b.Last
-		w.outline.extend(b.Last, b.End)
+		w.seen.extend(b.Last, b.End)
 		return nil
 	}
 	if b.hidesFirst && !w.log.SkipsWrappers {
@@ -119,7 +114,7 @@ func (w *Walk) advance(header *recordbatch.Batch) *Batch {
 	w.current ^= 1
 	b := &w.batches[w.current]
 	b.Set(header)
-	w.outline.Count(header)
+	w.seen.Count(header)
 	return b
 }
 
@@ -135,21 +130,19 @@ func (w *Walk) check(b *Batch, header *recordbatch.Batch, next *recordbatch.Item
 	case w.log.Continues(w.previous, b):
 		w.previous = b.Last
 	default:
-		verdict = w.place(b, next)
+		verdict = w.place(b, header, next)
 	}
 	misplaced := verdict != nil && verdict.Fault.Misplaced()
 	// With more records than offsets, the header's last offset may be too low. The check of the content reports that.
 	w.afterFault = misplaced || b.Records > b.Count() || header.LastOffsetDelta < 0
 	if !misplaced {
-		w.outline.addInPlace(b, header)
-	} else if verdict.Finding != nil {
-		w.outline.addFault(verdict.Finding, header)
+		w.seen.addInPlace(b, header)
 	}
 	return verdict
 }
 
 // place handles a batch that doesn't simply continue the log.
-func (w *Walk) place(b *Batch, next *recordbatch.Item) *Verdict {
+func (w *Walk) place(b *Batch, header *recordbatch.Batch, next *recordbatch.Item) *Verdict {
 	if w.fitsPlainly(b, next) {
 		w.accept(b)
 		return nil
@@ -169,8 +162,10 @@ func (w *Walk) place(b *Batch, next *recordbatch.Item) *Verdict {
 	if fault == Jumps {
 		w.addResumption(verdict.Finding, passableFrom(&window))
 	}
+	hole := Hole{Finding: verdict.Finding, Fault: fault, Declared: offsets.Span{First: run.First, Last: max(run.Last, run.stored)}}
+	w.seen.addHole(hole, header)
 	first, known := w.log.TrueFirst(fault, &window)
-	known = known && verdict.Finding.Detail.OtherPosition == nil
+	known = known && !hole.IsDisputed()
 	switch {
 	case !fault.Misplaced():
 		verdict.True = new(b.Span)
@@ -228,7 +223,7 @@ func (w *Walk) fitsPlainly(b *Batch, next *recordbatch.Item) bool {
 	switch {
 	case b.First < expected || !w.log.holds(b.Last) || w.afterFault || b.isDoubtfulWrapper():
 		return false
-	case b.First > expected && !b.hidesFirst && w.firstGap < 0:
+	case b.First > expected && !b.hidesFirst && w.seen.Gaps == nil:
 		framed := w.ahead.readHeaders(b.End, scanBytes)
 		headers := w.ahead.headers
 		return framed && len(headers) > 0 && w.trustsFirst(headers[0].hidesFirst) && rises(b.Last, headers)
@@ -258,7 +253,11 @@ func (w *Walk) scanFrom(b *Batch) {
 func (w *Walk) window(b *Batch, end int64) Window {
 	window := Window{
 		Previous: w.previous, Batch: b, AfterFault: w.afterFault,
-		SawGaps: w.outline.CompactedAt >= 0 || w.firstGap >= 0, LastGap: w.lastGap, MayBeCompacted: w.log.MayBeCompacted,
+		SawGaps: w.seen.CompactedAt >= 0, MayBeCompacted: w.log.MayBeCompacted,
+	}
+	if gaps := w.seen.Gaps; gaps != nil {
+		window.SawGaps = true
+		window.LastGap = gaps[len(gaps)-1].Span
 	}
 	before := &w.batches[w.current]
 	if b != nil {
@@ -278,17 +277,12 @@ func (w *Walk) accept(b *Batch) {
 	if b.First == b.floor || b.hidesFirst || w.afterFault {
 		return
 	}
-	w.lastGap = offsets.Span{First: b.floor, Last: b.First - 1}
-	if !b.placeholder {
-		w.outline.GapEnd = b.First
-	}
-	if w.firstGap < 0 {
-		w.firstGap = w.batches[w.current^1].Position
-	}
+	gap := Gap{Span: offsets.Span{First: b.floor, Last: b.First - 1}, After: w.batches[w.current^1].Position, GivenUp: b.placeholder}
+	w.seen.Gaps = appendUpTo(mostGaps, w.seen.Gaps, gap)
 }
 
-// Outline returns what the walk has seen so far.
-func (w *Walk) Outline() *Outline { return &w.outline }
+// Map returns what the walk has seen so far.
+func (w *Walk) Map() *Map { return &w.seen }
 
 // Last returns the last offset of the batches that are in place so far, or −1. Offsets of the next segment don't
 // count, so that a walk over that segment continues from here.
@@ -297,13 +291,6 @@ func (w *Walk) Last() int64 {
 		return w.log.Next - 1
 	}
 	return w.previous
-}
-
-// Gap returns the position of the batch before the first gap in the offsets, or 0 if the file
-// begins with the gap. It returns false if there is no gap, or if damage or the batches
-// themselves explain all gaps.
-func (w *Walk) Gap() (position int64, ok bool) {
-	return w.firstGap, w.firstGap >= 0 && w.outline.CompactedAt < 0 && !w.outline.Legacy
 }
 
 // EndOffset returns the offset after the last batch of the log. It returns false if the walk hasn't

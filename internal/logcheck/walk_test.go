@@ -202,7 +202,6 @@ func TestWalkGapsAndDamage(t *testing.T) {
 		{name: "two gaps", data: of(0, 2, 8, 10, 20, 22), gap: size},
 		{name: "a gap at the start", data: of(6, 8), gap: 0},
 		{name: "a walk from the middle", data: of(0, 2, 4), from: size, gap: none},
-		{name: "an old format", data: slices.Concat(batchtest.NewSegment(0, batchtest.V0(0, nil, []byte("v"))).Data, of(7, 9)), gap: none},
 		{name: "damage explains the gap", data: slices.Concat(of(0), spoiled(2), of(4, 6)), gap: none, codes: []finding.Code{finding.BatchCRCMismatch}},
 		{name: "a damaged batch contradicts nothing", data: slices.Concat(of(0, 9), spoiled(4), of(20)), gap: 0, codes: []finding.Code{finding.BatchCRCMismatch}},
 		{name: "a torn end", data: of(0, 2)[:2*size-3], gap: none, codes: []finding.Code{finding.LogTornTail}},
@@ -214,9 +213,12 @@ func TestWalkGapsAndDamage(t *testing.T) {
 				codes = append(codes, f.Code)
 			}
 		}
-		gap, ok := w.Gap()
-		if !slices.Equal(codes, c.codes) || ok != (c.gap != none) || ok && gap != c.gap {
-			t.Errorf("%s: errors %v, gap %d (%v); want %v, %d", c.name, codes, gap, ok, c.codes, c.gap)
+		gap := int64(none)
+		if gaps := w.Map().Gaps; gaps != nil {
+			gap = gaps[0].After
+		}
+		if !slices.Equal(codes, c.codes) || gap != c.gap {
+			t.Errorf("%s: errors %v, gap %d; want %v, %d", c.name, codes, gap, c.codes, c.gap)
 		}
 	}
 }

@@ -1,12 +1,12 @@
 package evidence_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
@@ -78,7 +78,7 @@ func TestMissing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		first, _ := evidence.HeaderAt(strings.NewReader(string(data)), int64(len(data)), 0)
+		first := logdir.HeaderIn(bytes.NewReader(data), int64(len(data)), 0)
 		write(t, log, data[:first.Size])
 		for _, what := range forget {
 			switch what {

@@ -2,80 +2,57 @@ package evidence
 
 import (
 	"context"
-	"errors"
 	"io"
 	"sort"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // To find missing offsets, kafsck needs the last offset of every segment. If the caller hasn't read a log, this file
 // gets that offset cheaply, by using the .index to skip to the last batches.
 
-// endOf returns the outline of a log, which covers at least its last batches, and the faults among those.
-func (a *stateBuilder) endOf(s *logdir.Segment) (logcheck.Outline, []*finding.Finding, error) {
-	if outline, isKnown := a.known.Outlines[s.Log.Path]; isKnown {
-		return outline, outline.Trailing, nil
+// endOf returns the map of a log, which covers at least its last batches.
+func (a *stateBuilder) endOf(s *logdir.Segment) (logcheck.Map, error) {
+	if log, isKnown := a.known.Maps[s.Log.Path]; isKnown {
+		return log, nil
 	}
 	return readEnd(s)
 }
 
 // readEnd reads a log from the batch that the last matching entry of its index points to. If no entry matches, it reads
 // all headers. The first batch always counts for the message format and for the producers.
-func readEnd(s *logdir.Segment) (end logcheck.Outline, faults []*finding.Finding, err error) {
-	log, size, err := s.Log.Open()
+func readEnd(s *logdir.Segment) (logcheck.Map, error) {
+	f, size, err := s.Log.Open()
 	if err != nil {
-		return logcheck.NewOutline(s.BaseOffset), nil, err
+		return logcheck.NewMap(s.BaseOffset), err
 	}
-	defer log.Close()
-	from := lastIndexed(s, log, size)
-	segment := logcheck.SegmentOf(s.Log, s.Log.Partition())
-	segment.Base = s.BaseOffset
-	onlyHeaders := from == 0 && size > smallLog
-	walk := logcheck.NewWalk(context.Background(), logcheck.Log{
-		Segment: segment, Reader: log, Size: size, From: from, SkipsWrappers: onlyHeaders,
-	})
-	steps := walk.Steps()
-	if onlyHeaders {
-		steps = walk.Headers()
+	defer f.Close()
+	log := logcheck.Log{Segment: logcheck.SegmentOf(s.Log, s.Log.Partition()), Reader: f, Size: size, From: lastIndexed(s, f, size)}
+	log.Base = s.BaseOffset
+	end, err := readMap(log)
+	// If a hole is exactly where the index entry points, the entry may be wrong, and not the log.
+	if log.From > 0 && end.Holes != nil && end.Holes[0].Finding.Position == log.From {
+		log.From = 0
+		end, err = readMap(log)
 	}
-	for step, err := range steps {
-		if err != nil {
-			return *walk.Outline(), faults, err
-		}
-		if f := step.Finding; f != nil && from > 0 && f.Position == from {
-			// The fault is exactly where the index entry points, so the entry may be wrong, not the log. Read the
-			// log again without the index.
-			s := *s
-			s.Index = nil
-			return readEnd(&s)
-		}
-		if step.Finding != nil && !step.InPlace() {
-			faults = append(faults, step.Finding)
-		}
-	}
-	end = *walk.Outline()
-	if first, ok := headerAt(log, size, 0); ok {
+	if first := logdir.HeaderIn(f, size, 0); first != nil {
 		end.Legacy = end.Legacy || first.IsLegacy()
-		if !end.Producers && first.ProducerID >= 0 {
-			end.Producers = isIntact(log, size, &first)
-		}
+		end.Producers = end.Producers || first.ProducerID >= 0 && logdir.IsIntact(f, size, first)
 	}
-	return end, faults, nil
+	return end, err
 }
 
-// isIntact reports whether the batch of a header has a right checksum.
-func isIntact(log io.ReaderAt, size int64, header *recordbatch.Batch) bool {
-	options := recordbatch.Options{From: header.Position, To: header.EndPosition()}
-	for _, err := range recordbatch.NewScanner(log, size, options).Batches() {
-		return err == nil
+// readMap reads only the headers of a large log that must be read from its beginning.
+func readMap(log logcheck.Log) (logcheck.Map, error) {
+	log.SkipsWrappers = log.From == 0 && log.Size > smallLog
+	walk := logcheck.NewWalk(context.Background(), log)
+	if log.SkipsWrappers {
+		return walk.Finish(walk.Headers())
 	}
-	return false
+	return walk.Finish(walk.Steps())
 }
 
 // smallLog is the size in bytes up to which a log without a matching index entry is read
@@ -116,16 +93,4 @@ func usedSlots(r *indexfile.OffsetReader) int {
 		e, err := r.Entry(i)
 		return err != nil || e.RelativeOffset == 0 && e.Position == 0
 	})
-}
-
-// headerAt reads the header of the batch at a position; ok is false if there is
-// none.
-func headerAt(log io.ReaderAt, size, position int64) (b recordbatch.Batch, ok bool) {
-	var header [recordbatch.HeaderSize]byte
-	n, err := log.ReadAt(header[:], position)
-	if n <= recordbatch.MagicPosition || err != nil && !errors.Is(err, io.EOF) {
-		return b, false
-	}
-	recordbatch.ParseHeader(&b, header[:n], position)
-	return b, b.Magic >= 0 && b.Magic <= 2 && b.Size > recordbatch.LogOverhead && b.EndPosition() <= size
 }

@@ -40,9 +40,9 @@ func TestReadEnd(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			want := walk.Outline()
+			want := walk.Map()
 			_ = f.Close()
-			got, _, err := readEnd(s)
+			got, err := readEnd(s)
 			if err != nil || got.NextOffset != want.NextOffset || got.Position != want.Position {
 				t.Errorf("%s: ends at offset %d, position %d (%v), should at %d, %d of %d bytes", s.Log.Path, got.NextOffset, got.Position, err, want.NextOffset, want.Position, len(data))
 			}
@@ -66,7 +66,7 @@ func TestReadEndWithWrongIndex(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if end, faults, err := readEnd(&p.Segments[0]); err != nil || end.NextOffset != 3201 || len(faults) > 0 {
+		if end, err := readEnd(&p.Segments[0]); err != nil || end.NextOffset != 3201 || end.Holes != nil {
 			t.Errorf("%s: %+v, %v", other, end, err)
 		}
 	}

@@ -96,7 +96,7 @@ func (a *stateBuilder) deletedSegments() []*logdir.Segment {
 
 // describeDeleted reads the ends of a deleted segment's files.
 func describeDeleted(files *logdir.Segment) (s deletedSegment, err error) {
-	end, _, err := readEnd(files)
+	end, err := readEnd(files)
 	if err != nil || end.Position == 0 {
 		return deletedSegment{indexed: -1}, err
 	}

@@ -1,7 +1,6 @@
 package evidence
 
 var (
-	HeaderAt         = headerAt
 	Denied           = (*Dir).denied
 	NeedsInPartition = needsInPartition
 )

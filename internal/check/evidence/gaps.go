@@ -79,11 +79,8 @@ func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 // 252-261, and writes a placeholder at 261. A follower that fetches this log may roll at the placeholder, so that it has
 // the gap between two segments. The gap is a new loss if this replica once had a batch in it.
 func (a *stateBuilder) wasGivenUp(g gap) bool {
-	endsInSubstitute := false
-	a.withFile(g.after.Log, func(log io.ReaderAt, size int64) {
-		first, ok := headerAt(log, size, 0)
-		endsInSubstitute = ok && first.BaseOffset() == g.after.BaseOffset && logcheck.SubstitutesLostData(&first)
-	})
+	first := g.after.Log.FirstHeader()
+	endsInSubstitute := first != nil && first.Offset == g.after.BaseOffset && logcheck.SubstitutesLostData(first)
 	if !endsInSubstitute {
 		return false
 	}
@@ -163,37 +160,33 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	t.emptied = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
 		if a.SegmentEnds[s.BaseOffset].NextOffset > from && !t.compacted {
-			log := a.wholeOutline(s)
+			log := a.wholeMap(s)
 			t.compacted = log.CompactedAt >= from
-			t.gapped = t.gapped || log.GapEnd > from
+			t.gapped = t.gapped || log.HasGapFrom(from)
 		}
 	}
 	return t
 }
 
-// wholeOutline returns the outline of all batches of a log. Unless the caller has read them, it reads their headers.
-func (a *stateBuilder) wholeOutline(s *logdir.Segment) logcheck.Outline {
-	if outline, isKnown := a.known.Outlines[s.Log.Path]; isKnown {
-		return outline
+// wholeMap returns the map of all batches of a log. Unless the caller has read them, it reads their headers.
+func (a *stateBuilder) wholeMap(s *logdir.Segment) logcheck.Map {
+	if log, isKnown := a.known.Maps[s.Log.Path]; isKnown {
+		return log
 	}
 	return readHeaders(s.Log)
 }
 
-// readHeaders returns the outline of a log as far as it can be read. Whoever checks the log reports the errors.
-func readHeaders(log *logdir.Entry) logcheck.Outline {
+// readHeaders returns the map of a log as far as it can be read. Whoever checks the log reports the errors.
+func readHeaders(log *logdir.Entry) logcheck.Map {
 	base := log.ParsedName.BaseOffset
 	f, size, err := log.Open()
 	if err != nil {
-		return logcheck.NewOutline(base)
+		return logcheck.NewMap(base)
 	}
 	defer f.Close()
 	walk := logcheck.NewWalk(context.Background(), logcheck.Log{Segment: logcheck.Segment{Base: base, Next: -1}, Reader: f, Size: size})
-	for _, err := range walk.Headers() {
-		if err != nil {
-			break
-		}
-	}
-	return *walk.Outline()
+	m, _ := walk.Finish(walk.Headers())
+	return m
 }
 
 // producerEvidence returns the proof that this very replica once had a batch in the gap: the

@@ -17,7 +17,7 @@ import (
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only an index that
 // is otherwise valid is evidence.
-func (a *stateBuilder) indexEvidence(s *logdir.Segment, end logcheck.Outline) []finding.Claim {
+func (a *stateBuilder) indexEvidence(s *logdir.Segment, end logcheck.Map) []finding.Claim {
 	// The broker stopped cleanly with the partition ending at this empty segment, so the segment has lost nothing.
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.NextOffset) {
 		return nil
@@ -37,14 +37,14 @@ func (a *stateBuilder) indexEvidence(s *logdir.Segment, end logcheck.Outline) []
 
 // timeIndexPastEnd returns the offset of the last entry of a .timeindex, if its batch is past the end
 // of the log.
-func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end logcheck.Outline) (offset int64, ok bool) {
+func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end logcheck.Map) (offset int64, ok bool) {
 	hasBatches := end.NextOffset > s.BaseOffset
 	nextBase := a.partition.NextBaseOffset(s.BaseOffset)
 	endsAsExpected := end.NextOffset == nextBase || a.closedAt(end.NextOffset)
 	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next segment
 	// nor a clean shutdown confirms that end. After a damaged end, the entry may just name the damaged batch, which has
 	// its own finding. A last batch that a crash has torn would otherwise turn from a warning into an error.
-	if hasBatches && (endsAsExpected || len(end.Trailing) > 0) {
+	if hasBatches && (endsAsExpected || len(end.Trailing()) > 0) {
 		return 0, false
 	}
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
@@ -64,7 +64,7 @@ func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end logcheck.Outline)
 
 // offsetIndexPastEnd returns the offset of the last entry of an .index, if its batch is
 // past the end of the log.
-func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end logcheck.Outline) (offset int64, ok bool) {
+func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end logcheck.Map) (offset int64, ok bool) {
 	a.withFile(s.Index, func(r io.ReaderAt, size int64) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
 		compareWithLog := func(log io.ReaderAt, _ int64) {
@@ -87,7 +87,7 @@ func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end logcheck.Outlin
 
 // endIsConfirmed reports whether other files agree with the end of a segment's log. They are then more credible
 // than an .index whose entries all point past that end, which may belong to another segment.
-func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end logcheck.Outline) bool {
+func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end logcheck.Map) bool {
 	if end.Position > 0 && a.closedAt(end.NextOffset) {
 		return true
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -107,9 +108,11 @@ const namesakesLine = "that checkpoint line may refer to a deleted topic of the 
 // don't: they may be preallocated.
 func (a *stateBuilder) endsInDamage() bool {
 	newest := a.partition.Newest()
-	return newest != nil && slices.ContainsFunc(a.Damage, func(f *finding.Finding) bool {
-		return f.File == newest.Log.Path && f.Code != finding.LogZeroTail
-	})
+	if newest == nil {
+		return false
+	}
+	end := a.SegmentEnds[newest.BaseOffset]
+	return slices.ContainsFunc(end.Trailing(), func(h logcheck.Hole) bool { return h.Finding.Code != finding.LogZeroTail })
 }
 
 // mayHaveHadNamesake reports whether the directory may have replaced another one of its name just before a crash, when

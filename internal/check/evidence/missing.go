@@ -72,7 +72,7 @@ func (a *stateBuilder) findMissingOffsets() {
 // withoutLog handles a segment that has indexes but no log. It adds their evidence to open, the
 // missing range so far, which may be nil.
 func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
-	evidence := a.indexEvidence(s, logcheck.NewOutline(s.BaseOffset))
+	evidence := a.indexEvidence(s, logcheck.NewMap(s.BaseOffset))
 	if len(evidence) == 0 || a.partition.WasBeingRemoved(s.BaseOffset) {
 		return open
 	}

@@ -22,8 +22,8 @@ type Known struct {
 	// ReportUnverified reports files that the broker may be unable to write, even if kafsck has only guessed
 	// which operating system user the broker runs as.
 	ReportUnverified bool
-	// Outlines has the logs that the caller has read completely, by their paths. They aren't read again.
-	Outlines map[string]logcheck.Outline
+	// Maps has the logs that the caller has read completely, by their paths. They aren't read again.
+	Maps map[string]logcheck.Map
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
 	// Unended has a claim for each transaction that a producer snapshot after a gap in the log shows as ended,
@@ -71,7 +71,7 @@ type PartitionState struct {
 	// .log.
 	StartOffset, EndOffset int64
 	// SegmentEnds describe at least the last batches of the logs, by the base offsets of their segments.
-	SegmentEnds map[int64]logcheck.Outline
+	SegmentEnds map[int64]logcheck.Map
 	// TopicID is zero if partition.metadata doesn't have it.
 	TopicID statefile.UUID
 	// Topic is what the cluster knows about the topic, nil if it is unknown.
@@ -80,7 +80,7 @@ type PartitionState struct {
 	Epochs []statefile.EpochEntry
 	// Findings are the resulting findings, without damage of the logs.
 	Findings []finding.Finding
-	// Damage is the damage near the ends of the logs that were read.
+	// Damage has the findings about the holes in SegmentEnds.
 	Damage []*finding.Finding
 
 	conversions []conversion // signs that converted line endings have damaged the logs
@@ -116,7 +116,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	swaps := p.Swapped()
 	p = p.AfterSwaps()
 	a := &stateBuilder{
-		PartitionState: &PartitionState{Path: p.Path, StartOffset: -1, EndOffset: -1, SegmentEnds: make(map[int64]logcheck.Outline)},
+		PartitionState: &PartitionState{Path: p.Path, StartOffset: -1, EndOffset: -1, SegmentEnds: make(map[int64]logcheck.Map)},
 		logDir:         d,
 		partition:      p,
 		known:          known,
@@ -134,12 +134,16 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 		if s.Log == nil {
 			continue
 		}
-		end, faults, err := a.endOf(s)
+		end, err := a.endOf(s)
 		// A running broker may have deleted the segment since it was listed.
 		if err != nil && !(d.BrokerRunning && errors.Is(err, fs.ErrNotExist)) {
 			errs = append(errs, err)
 		}
-		a.Damage = append(a.Damage, faults...)
+		for _, hole := range end.Holes {
+			if hole.LosesRecords() {
+				a.Damage = append(a.Damage, hole.Finding)
+			}
+		}
 		a.SegmentEnds[s.BaseOffset] = end
 		a.producers = a.producers || end.Producers
 		if a.StartOffset < 0 {

@@ -11,10 +11,10 @@ import (
 )
 
 // manifestEvidence returns what the manifest of a remote segment says about offsets after the end of its log.
-func manifestEvidence(s *logdir.Segment, end logcheck.Outline) []finding.Claim {
+func manifestEvidence(s *logdir.Segment, end logcheck.Map) []finding.Claim {
 	m := s.Manifest
 	// Damage at the end of the log has its own finding, and may hide the last batches.
-	if m == nil || m.LastOffset < end.NextOffset || len(end.Trailing) > 0 {
+	if m == nil || m.LastOffset < end.NextOffset || len(end.Trailing()) > 0 {
 		return nil
 	}
 	return []finding.Claim{{File: m.Path, Says: fmt.Sprintf("the segment was uploaded up to offset %d", m.LastOffset), LastOffset: m.LastOffset}}
@@ -65,6 +65,6 @@ func (a *PartitionState) UnexplainedGaps(p *logdir.Partition) (gaps []offsets.Sp
 }
 
 func showsCompaction(log *logdir.Entry) bool {
-	outline := readHeaders(log)
-	return outline.CompactedAt >= 0 || outline.GapEnd >= 0 || log.Size == 0
+	m := readHeaders(log)
+	return m.CompactedAt >= 0 || m.HasGapFrom(0) || log.Size == 0
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
@@ -94,29 +95,12 @@ type End struct {
 	// explains entries whose positions are all wrong by the same number of
 	// bytes.
 	Displaced bool
-	// Excused are the offsets of batches that are reported as out of order.
-	// Entries with these offsets are not reported.
-	Excused []Span
-	// Disputed are the offsets, also in earlier segments, at which either of two batches may be the misplaced one.
-	// Entries of the .txnindex that begin or end there are not reported.
-	Disputed offsets.Spans
+	// Holes are those of the log, and the disputed ones of earlier logs, in which a transaction may have begun.
+	Holes logcheck.Holes
 	// NewLeader means that a batch of the segment is from a NewLeader.
 	NewLeader bool
 	// NewLeaderFollows reports whether the batch after the segment may be from a NewLeader. It may be nil.
 	NewLeaderFollows func() bool
-}
-
-// Span is a range of offsets.
-type Span struct{ First, Last int64 }
-
-// excuses reports whether an offset belongs to a batch that is already reported as out of order.
-func (e *End) excuses(offset int64) bool {
-	for _, s := range e.Excused {
-		if s.First <= offset && offset <= s.Last {
-			return true
-		}
-	}
-	return false
 }
 
 // describeOffsetPast returns the message for an entry whose offset is past the end of the log.

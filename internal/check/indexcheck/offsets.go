@@ -216,7 +216,7 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	}
 	for i := range x.states {
 		// Don't blame an entry for a batch that is already reported as out of order.
-		if x.states[i].wrong() && end.excuses(x.base+int64(x.entries[i].offset)) {
+		if x.states[i].wrong() && end.Holes.Doubt(x.base+int64(x.entries[i].offset)) {
 			x.states[i] = unchecked
 		}
 	}

@@ -5,10 +5,14 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/offsets"
 )
 
+// withMisplaced ends a log in which a misplaced batch has the offsets 10 to 19.
+var withMisplaced = End{Holes: logcheck.Holes{{Finding: new(finding.Finding), Fault: logcheck.GoesBack, Declared: offsets.Span{First: 10, Last: 19}}}}
+
 func TestOffsetsInADamagedLog(t *testing.T) {
-	excused := End{Excused: []Span{{10, 19}}}
 	runOffsetRows(t, []indexRow{
 		{"in the damage", fakeLog{valid, damaged, valid}, pairs{{19, 100}, {29, 200}}, rolled, "? ok", ""},
 		{"inside a batch before the damage", fakeLog{valid, valid, damaged, valid}, pairs{{19, 150}}, rolled, "position-not-a-batch", ""},
@@ -22,8 +26,8 @@ func TestOffsetsInADamagedLog(t *testing.T) {
 		{"its append has a misplaced batch", fakeLog{valid, valid, suspect, valid}, pairs{{25, 100}}, rolled, "?", ""},
 		{"its append has wrong content", fakeLog{valid, valid, unreliable, valid}, pairs{{25, 100}}, rolled, "?", ""},
 		{"its append has a gap", fakeLog{valid, valid, afterGap, valid}, pairs{{25, 100}}, rolled, "?", ""},
-		{"the offsets of a misplaced batch", validLog(5), pairs{{19, 100}, {10, 200}, {19, 450}}, excused, "ok ? ?", ""},
-		{"next to those offsets", validLog(5), pairs{{9, 200}, {20, 450}}, excused, "offset-mismatch position-not-a-batch", ""},
+		{"the offsets of a misplaced batch", validLog(5), pairs{{19, 100}, {10, 200}, {19, 450}}, withMisplaced, "ok ? ?", ""},
+		{"next to those offsets", validLog(5), pairs{{9, 200}, {20, 450}}, withMisplaced, "offset-mismatch position-not-a-batch", ""},
 	})
 }
 

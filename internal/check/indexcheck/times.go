@@ -149,7 +149,7 @@ func (x *Times) End(end *End) []finding.Finding {
 	}
 	// Batches that are out of order have their own finding, which excuses the entries for them.
 	for i := range x.states {
-		if x.states[i].wrong() && end.excuses(x.base+int64(x.entries[i].offset)) {
+		if x.states[i].wrong() && end.Holes.Doubt(x.base+int64(x.entries[i].offset)) {
 			x.states[i] = unchecked
 		}
 	}

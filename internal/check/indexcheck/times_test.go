@@ -13,7 +13,7 @@ func TestTimesInADamagedLog(t *testing.T) {
 		{"after a misplaced last batch", fakeLog{valid, suspect}, pairs{{5, 99}}, rolled, "?", ""},
 		{"differs from a batch with wrong content", fakeLog{valid, unreliable, valid}, pairs{{2001, 19}}, rolled, "?", ""},
 		{"matches a batch with wrong content", fakeLog{valid, unreliable, valid}, pairs{{2000, 19}}, rolled, "ok", ""},
-		{"the offsets of a misplaced batch", validLog(3), pairs{{2000, 10}, {2001, 19}, {3001, 29}}, End{Excused: []Span{{10, 19}}}, "ok ? mismatch", ""},
+		{"the offsets of a misplaced batch", validLog(3), pairs{{2000, 10}, {2001, 19}, {3001, 29}}, withMisplaced, "ok ? mismatch", ""},
 	})
 }
 

@@ -28,10 +28,10 @@ func TestWhenALogRepeatsABatchOfTheNextSegment(t *testing.T) {
 	} {
 		r := newSite(t, "ab|c", write(logAt(0, 0), string(c.batch.Encode())), write(logAt(0, 2), next)).partition().OnBroker(0)
 		s := inventoryBuilder{Replica: r}
-		if got := s.repeatsNext(t.Context(), r.Logs[0], 0); got != c.want {
+		if got := s.repeatsNext(r.Logs[0], 0); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
-		if s.repeatsNext(t.Context(), r.Logs[2], 0) {
+		if s.repeatsNext(r.Logs[2], 0) {
 			t.Errorf("%s: the newest segment repeats itself", name)
 		}
 	}

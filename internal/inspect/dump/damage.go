@@ -112,11 +112,12 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 // also false if any flag selects records, whether by content or, for example, by offset or time.
 func (d *logDamage) suspiciousGap() (position int64, ok bool) {
 	r := d.run
-	position, ok = d.walk.Gap()
-	if !ok || !r.readsRecords() || r.selectsRecords() {
+	log := d.walk.Map()
+	batchesExplainGaps := log.CompactedAt >= 0 || log.Legacy
+	if log.Gaps == nil || batchesExplainGaps || !r.readsRecords() || r.selectsRecords() {
 		return 0, false
 	}
-	return position, r.store.Compaction(d.log.Partition()).Policy != evidence.PolicyCompact
+	return log.Gaps[0].After, r.store.Compaction(d.log.Partition()).Policy != evidence.PolicyCompact
 }
 
 // isUntrimmed reports whether a finding is about zeros at the end of an .index that its broker

@@ -110,10 +110,8 @@ func (s *tailSearch) inLog(e *logdir.Entry) (start *tailStart, err error) {
 
 // firstOffset returns the offset in the first header of the window, or 0 without one.
 func (w window) firstOffset() int64 {
-	for b, err := range recordbatch.Headers(w.log, w.to, w.from) {
-		if err == nil {
-			return b.BaseOffset()
-		}
+	if header := logdir.HeaderIn(w.log, w.to, w.from); header != nil {
+		return header.Offset
 	}
 	return 0
 }
