@@ -48,6 +48,8 @@ type Window struct {
 	// MayBeCompacted reports whether the settings or the files of the partition allow for gaps. It is only called if
 	// that matters, because it may have to read the cluster's metadata.
 	MayBeCompacted func() bool
+	// Index is that of the place's file. It may be nil.
+	Index Index
 }
 
 // inFile returns the batches ahead that are in the same file.

@@ -1,11 +1,9 @@
 package logcheck
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
-	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -24,11 +22,10 @@ func (w *Walk) addResumption(f *finding.Finding, passableFrom int64) {
 	if next == nil || *next >= passableFrom || w.log.reachesNext(*next) {
 		return
 	}
-	index := w.index()
-	if !index.OK() {
+	if !w.index().OK() {
 		return // a broker would build a new index first
 	}
-	resume := min(passableFrom, w.indexedAfter(index.Value, f.EndPosition, *next))
+	resume := min(passableFrom, w.indexedAfter(f.EndPosition, *next))
 	if w.log.Next >= 0 {
 		resume = min(resume, w.log.Next)
 	}
@@ -51,11 +48,11 @@ func passableFrom(w *Window) int64 {
 
 // indexedAfter returns the offset of the first usable index entry from a position on, where the log continues with the
 // offset next. It returns impassable if there is none.
-func (w *Walk) indexedAfter(entries []indexfile.OffsetEntry, position, next int64) int64 {
-	first, _ := slices.BinarySearchFunc(entries, position, func(e indexfile.OffsetEntry, p int64) int { return cmp.Compare(int64(e.Position), p) })
+func (w *Walk) indexedAfter(position, next int64) int64 {
+	entries := w.index.entriesFrom(position)
 	// If bytes were inserted or removed, all later entries are wrong, so don't try more than a few.
 	const mostTried = 16
-	for _, e := range entries[first:min(first+mostTried, len(entries))] {
+	for _, e := range entries[:min(mostTried, len(entries))] {
 		header := logdir.HeaderIn(w.ahead.log, w.log.Size, int64(e.Position))
 		if header == nil {
 			continue

@@ -2,6 +2,7 @@ package logcheck
 
 import (
 	"io"
+	"slices"
 	"sort"
 	"sync"
 
@@ -18,12 +19,52 @@ type Index func() logdir.Parsed[[]indexfile.OffsetEntry]
 // Index returns an Index that reads the file at its first call.
 func (s Segment) Index() Index { return sync.OnceValue(s.readIndex) }
 
+// entriesFrom returns the entries from a position of the log on.
+func (index Index) entriesFrom(position int64) []indexfile.OffsetEntry {
+	entries := index().Value
+	first := sort.Search(len(entries), func(i int) bool { return int64(entries[i].Position) >= position })
+	return entries[first:]
+}
+
+// indexContradicts reports whether the .index shows that a batch has wrong offsets. later are the batches after it.
+//
+// Only an entry that doesn't fit its own batch counts, because the index may have been rebuilt from the wrong offsets.
+// Such an entry also speaks against an earlier batch that reaches its offset.
+func (w *Window) indexContradicts(b *Batch, later []Batch) bool {
+	if w.Index == nil || b.File != w.File {
+		return false
+	}
+	entries := w.Index.entriesFrom(b.Position)
+	if len(entries) == 0 {
+		return false
+	}
+	entry := entries[0]
+	if int64(entry.Position) == b.Position {
+		return !w.mayBeEntryOf(b, entry.Offset, later)
+	}
+	i := slices.IndexFunc(later, func(other Batch) bool { return other.Position == int64(entry.Position) })
+	return i >= 0 && entry.Offset <= b.Last && !w.mayBeEntryOf(&later[i], entry.Offset, later[i+1:])
+}
+
+// mayBeEntryOf reports whether the index entry of a batch can have an offset. An entry has an offset of its batch, or the
+// last one of a later batch that was appended together with it.
+func (w *Window) mayBeEntryOf(b *Batch, offset int64, later []Batch) bool {
+	switch {
+	case offset <= b.Last:
+		return offset >= b.First
+	case len(later) == 0:
+		return !w.Complete
+	}
+	return offset >= later[0].First
+}
+
 // readIndex returns the entries of the segment's .index, as far as they rise.
 func (s *Segment) readIndex() logdir.Parsed[[]indexfile.OffsetEntry] {
 	const mostEntries = 10 << 20 / indexfile.OffsetEntrySize // as many as segment.index.bytes allows by default
 	var file *logdir.Entry
 	if s.Partition != nil {
-		if i, found := s.Partition.FindSegment(s.Base); found {
+		i, found := s.Partition.FindSegment(s.Base)
+		if found && s.Partition.Segments[i].Log != nil && s.Partition.Segments[i].Log.Path == s.File {
 			file = s.Partition.Segments[i].Index
 		}
 	}

@@ -253,7 +253,7 @@ func (w *Walk) scanFrom(b *Batch) {
 func (w *Walk) window(b *Batch, end int64) Window {
 	window := Window{
 		Previous: w.previous, Batch: b, AfterFault: w.afterFault,
-		SawGaps: w.seen.CompactedAt >= 0, MayBeCompacted: w.log.MayBeCompacted,
+		SawGaps: w.seen.CompactedAt >= 0, MayBeCompacted: w.log.MayBeCompacted, Index: w.index,
 	}
 	if gaps := w.seen.Gaps; gaps != nil {
 		window.SawGaps = true

@@ -21,6 +21,7 @@ type Log struct {
 
 	entry     *logdir.Entry     // nil if it is carved
 	partition *logdir.Partition // nil unless it is known to be a segment of that partition
+	index     logcheck.Index    // nil unless it is Named
 	fs        *logdir.FS
 	// parts are the ranges of files that a carved log consists of. If there are two, they
 	// hold one batch.
@@ -52,6 +53,7 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 			continue
 		}
 		logs[i].BaseOffset = e.ParsedName.BaseOffset
+		logs[i].index = logs[i].segment().Index()
 		if i > 0 {
 			logs[i-1].NextBaseOffset = logs[i].BaseOffset
 		}

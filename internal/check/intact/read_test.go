@@ -63,6 +63,22 @@ func TestFlippedBaseOffset(t *testing.T) {
 	}
 }
 
+// Wherever some consecutive batches of a segment are moved to, all batches come back in order.
+func TestMovedBatchesAreReadInOrder(t *testing.T) {
+	all := []int64{0, 3, 6, 9, 12, 15, 18}
+	p := batchtest.Partition{Segments: []*batchtest.Segment{batchesAt(0, all...)}}
+	for from := range all {
+		for middle := from + 1; middle < len(all); middle++ {
+			for to := middle + 1; to <= len(all); to++ {
+				stored := slices.Concat(all[:from], all[middle:to], all[from:middle], all[to:])
+				if got := firstOffsets(t, p, 0, batchesAt(0, stored...).Data, Options{}); !slices.Equal(got, all) {
+					t.Errorf("%v is read as %v", stored, got)
+				}
+			}
+		}
+	}
+}
+
 // However many bytes of a compacted log are zeroed from its beginning on, no batch appears at
 // an offset that it never had, and only one that the zeros touch is left out.
 func TestZeroedBeginning(t *testing.T) {
