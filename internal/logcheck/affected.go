@@ -210,7 +210,7 @@ func (s *Segment) hasOwnOffsets(fault Fault, w *Window, room Affected) bool {
 	case GoesBack:
 		return movedBack(w, room)
 	case Jumps:
-		return s.Earlier(fault, w) >= 0
+		return s.movedForward(w)
 	}
 	return false
 }
@@ -222,6 +222,26 @@ func (s *Segment) isMisnamed(w *Window) bool {
 	hasOthers := w.Batch.isRun || len(ahead) > 0 || risesFromFault
 	noneIsInPlace := w.Previous < s.Base && s.firstInPlace(w, ahead) < 0
 	return hasOthers && noneIsInPlace
+}
+
+// movedBack reports whether the batch of a window belongs in the latest gap, and not between its neighbours.
+func movedBack(w *Window, room Affected) bool {
+	b := w.Batch
+	fitsGap := w.SawGaps && w.LastGap.Has(b.First) && w.LastGap.Has(b.Last)
+	hasNoRoom := room.First < 0
+	fillsGapExactly := room.Last < 0 && w.LastGap == b.Span // which decides if nothing limits the room
+	return fitsGap && (hasNoRoom || fillsGapExactly)
+}
+
+// movedForward reports whether the batch of a window exactly fills a gap between the batches ahead.
+func (s *Segment) movedForward(w *Window) bool {
+	b := w.Batch
+	if len(w.Ahead) == 0 || w.Ahead[0].First != s.expected(w.Previous) {
+		return false
+	}
+	overlaps := func(other Batch) bool { return other.Overlaps(b.Span) }
+	precedes := func(other Batch) bool { return b.continues(&other) }
+	return slices.ContainsFunc(w.Ahead, precedes) && !slices.ContainsFunc(w.Ahead, overlaps)
 }
 
 // rival returns the neighbour that may have the wrong offsets instead of the batch of a window, or nil. In a log with

@@ -2,6 +2,7 @@ package logcheck
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 )
@@ -24,8 +25,7 @@ type cost struct {
 	faults int
 	// outside counts the kept batches with offsets that their segment can't have.
 	outside int
-	// votes counts the kept batches that their index entry contradicts. They count less than a fault, because one wrong
-	// .index contradicts any number of batches.
+	// votes counts the kept batches that the .index contradicts.
 	votes int
 	// gaps counts the places with offsets that no batch has, kept or dropped.
 	gaps int
@@ -74,18 +74,20 @@ type explainer struct {
 	*Segment
 	window *Window
 	ahead  []Batch
+	vote   *indexVote
 	// needs has the number of offsets that each batch needs if it is dropped.
 	needs [WindowBatches]int64
-	// rest has the cost of each batch's index entry and of all that follows, if the batch is kept.
+	// rest has the cost of what follows each batch if it is kept.
 	rest [WindowBatches]cost
 }
 
 func (s *Segment) newExplainer(w *Window, ahead []Batch) *explainer {
 	e := &explainer{Segment: s, window: w, ahead: ahead[:min(len(ahead), WindowBatches)]}
+	e.vote = w.indexVote()
 	// The cheapest explanation after a batch goes on with the cheapest one after a later batch, so work backwards.
 	for i := len(e.ahead) - 1; i >= 0; i-- {
 		e.needs[i] = e.offsetsNeeded(&e.ahead[i])
-		e.rest[i] = e.keeping(&e.ahead[i], i+1).cost
+		e.rest[i] = e.cheapest(i+1, e.ahead[i].Last, dropped{}).cost
 	}
 	return e
 }
@@ -93,19 +95,34 @@ func (s *Segment) newExplainer(w *Window, ahead []Batch) *explainer {
 // offsetsNeeded returns the number of offsets that a dropped batch needs where it is. That is 0 if its own offsets are
 // right: it is there twice, or it was moved from a place that it fills exactly.
 func (e *explainer) offsetsNeeded(b *Batch) int64 {
-	if own := e.fitOf(b, e.window); own.isRepeated || own.isExact() {
+	hasPredecessor := b.First == e.expected(e.window.Previous)
+	hasSuccessor := b.Last+1 == e.Next
+	overlaps := false
+	for other := range e.batches() {
+		switch {
+		case other == b:
+		case other.repeats(b):
+			return 0
+		default:
+			hasPredecessor = hasPredecessor || b.continues(other)
+			hasSuccessor = hasSuccessor || other.continues(b)
+			overlaps = overlaps || other.Overlaps(b.Span)
+		}
+	}
+	if hasPredecessor && hasSuccessor && !overlaps {
 		return 0
 	}
 	return b.Count()
 }
 
-// keeping is cheapest for the batches after one that is kept, with the vote of that batch's index entry.
-func (e *explainer) keeping(b *Batch, from int) explanation {
-	best := e.cheapest(from, b.Last, dropped{})
-	if e.window.indexContradicts(b, e.ahead[from:]) {
-		best.votes++
+// batches yields the batch of the window, if it has one, and those ahead.
+func (e *explainer) batches() iter.Seq[*Batch] {
+	return func(yield func(*Batch) bool) {
+		more := e.window.Batch == nil || yield(e.window.Batch)
+		for i := 0; more && i < len(e.ahead); i++ {
+			more = yield(&e.ahead[i])
+		}
 	}
-	return best
 }
 
 // cheapest explains the batches from an index on. previous is the last offset of the batch that was kept last, and d are
@@ -138,6 +155,9 @@ func (e *explainer) resume(from int, previous int64, d dropped) (best explanatio
 // costOfKeeping returns the cost of believing a batch that follows an offset. Leaving the segment is one fault, however
 // many batches follow there, because an interrupted compaction writes such segments.
 func (e *explainer) costOfKeeping(b *Batch, previous int64) (c cost) {
+	if e.vote.contradicts(b) {
+		c.votes++
+	}
 	if e.holds(b.Last) {
 		return c
 	}
@@ -174,7 +194,7 @@ func (s *Segment) weigh(w *Window) blame {
 	e := s.newExplainer(w, w.Ahead)
 	b := w.Batch
 	previous := s.expected(w.Previous) - 1
-	kept := e.keeping(b, 0)
+	kept := e.cheapest(0, b.Last, dropped{})
 	kept.cost = kept.plus(dropped{}.costIn(b.First - previous - 1)).plus(e.costOfKeeping(b, previous))
 	needed := e.offsetsNeeded(b)
 	return blame{
@@ -206,8 +226,9 @@ func (s *Segment) jump(w *Window) Fault {
 // unless one explanation leaves a log without any sign of compaction.
 func (s *Segment) isTie(w *Window) bool {
 	blame := s.weigh(w)
+	hasAsManyFaults := blame.kept.withoutGaps() == blame.dropped.withoutGaps()
 	gapsDecide := min(blame.kept.gaps, blame.dropped.gaps) == 0 && !w.showsCompaction()
-	return blame.hasWrongOffsets && blame.kept.withoutGaps() == blame.dropped.withoutGaps() && !gapsDecide
+	return blame.hasWrongOffsets && hasAsManyFaults && !gapsDecide
 }
 
 // showsCompaction reports whether an earlier gap or a batch of the window shows that the log was compacted.

@@ -106,7 +106,7 @@ func TestOnlyAMovedOrRepeatedBatchNeedsNoRoom(t *testing.T) {
 		"another batch has its offsets": {tens(30, 25, 20, 40), 10},
 		"it is there twice":             {[]Batch{full(30, 39), full(30, 39)}, 0},
 	} {
-		if got := s.newExplainer(&Window{Previous: 9, Ahead: c.ahead}, c.ahead).needs[0]; got != c.want {
+		if got := s.newExplainer(&Window{Previous: 9}, c.ahead).needs[0]; got != c.want {
 			t.Errorf("%s: it needs %d offsets, want %d", name, got, c.want)
 		}
 	}

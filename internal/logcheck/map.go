@@ -60,9 +60,14 @@ type Holes []Hole
 // Doubt reports whether a batch with an offset is or may be in the wrong place. An index entry with that offset
 // may then be right, although it doesn't fit the log.
 func (holes Holes) Doubt(offset int64) bool {
+	declares := func(h Hole) bool { return h.Fault != InOrder && h.Declared.Has(offset) }
+	return slices.ContainsFunc(holes, declares) || holes.Dispute(offset)
+}
+
+// Dispute reports whether an offset may belong to either of two batches, one of which is misplaced.
+func (holes Holes) Dispute(offset int64) bool {
 	return slices.ContainsFunc(holes, func(h Hole) bool {
-		affected := offsets.Span{First: h.Finding.Offset, Last: h.Finding.LastOffset}
-		return h.Fault != InOrder && h.Declared.Has(offset) || h.IsDisputed() && affected.Has(offset)
+		return h.IsDisputed() && h.Finding.Offset <= offset && offset <= h.Finding.LastOffset
 	})
 }
 

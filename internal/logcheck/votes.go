@@ -26,36 +26,58 @@ func (index Index) entriesFrom(position int64) []indexfile.OffsetEntry {
 	return entries[first:]
 }
 
-// indexContradicts reports whether the .index shows that a batch has wrong offsets. later are the batches after it.
-//
-// Only an entry that doesn't fit its own batch counts, because the index may have been rebuilt from the wrong offsets.
-// Such an entry also speaks against an earlier batch that reaches its offset.
-func (w *Window) indexContradicts(b *Batch, later []Batch) bool {
-	if w.Index == nil || b.File != w.File {
-		return false
-	}
-	entries := w.Index.entriesFrom(b.Position)
-	if len(entries) == 0 {
-		return false
-	}
-	entry := entries[0]
-	if int64(entry.Position) == b.Position {
-		return !w.mayBeEntryOf(b, entry.Offset, later)
-	}
-	i := slices.IndexFunc(later, func(other Batch) bool { return other.Position == int64(entry.Position) })
-	return i >= 0 && entry.Offset <= b.Last && !w.mayBeEntryOf(&later[i], entry.Offset, later[i+1:])
+// indexVote is an entry of the .index that doesn't fit its batch. An entry that fits proves nothing, because the index
+// may have been rebuilt from the wrong offsets.
+type indexVote struct {
+	file             int
+	position, offset int64
 }
 
-// mayBeEntryOf reports whether the index entry of a batch can have an offset. An entry has an offset of its batch, or the
-// last one of a later batch that was appended together with it.
-func (w *Window) mayBeEntryOf(b *Batch, offset int64, later []Batch) bool {
-	switch {
-	case offset <= b.Last:
-		return offset >= b.First
-	case len(later) == 0:
+// contradicts reports whether a batch is that of the entry, or an earlier one that goes past the entry's offset. v may be nil.
+func (v *indexVote) contradicts(b *Batch) bool {
+	if v == nil || b.File != v.file {
+		return false
+	}
+	return b.Position == v.position || b.Position < v.position && b.Last > v.offset
+}
+
+// indexVote returns the only index entry that doesn't fit the batches of a window, or nil. If there are more, the index
+// may be the wrong file. If the entry has the offset of another batch, batches were moved, and their offsets are right.
+func (w *Window) indexVote() (vote *indexVote) {
+	if w.Index == nil || w.Batch == nil {
+		return nil
+	}
+	batches := slices.Concat([]Batch{*w.Batch}, w.inFile())
+	for _, entry := range w.Index.entriesFrom(w.Batch.Position) {
+		position := int64(entry.Position)
+		if position >= batches[len(batches)-1].End {
+			break
+		}
+		i := slices.IndexFunc(batches, func(b Batch) bool { return b.Position == position })
+		if i >= 0 && w.mayBeIndexedAs(entry.Offset, batches[i:]) {
+			continue
+		}
+		isOfOtherBatch := entry.Offset <= w.Previous || slices.ContainsFunc(batches, func(b Batch) bool { return b.Last == entry.Offset })
+		if i < 0 || isOfOtherBatch || vote != nil {
+			return nil
+		}
+		vote = &indexVote{file: w.File, position: position, offset: entry.Offset}
+	}
+	return vote
+}
+
+// mayBeIndexedAs reports whether the index entry of the first batch can have an offset. An entry has the first or the last
+// offset of its batch, or the last one of a later batch that was appended together with it.
+func (w *Window) mayBeIndexedAs(offset int64, batches []Batch) bool {
+	switch b := &batches[0]; {
+	case b.Has(offset):
+		return offset == b.First || offset == b.Last || b.hasSpareOffsets()
+	case offset < b.First:
+		return false
+	case len(batches) == 1:
 		return !w.Complete
 	}
-	return offset >= later[0].First
+	return offset >= batches[1].First
 }
 
 // readIndex returns the entries of the segment's .index, as far as they rise.

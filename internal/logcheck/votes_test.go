@@ -2,6 +2,7 @@ package logcheck
 
 import (
 	"encoding/binary"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -14,44 +15,53 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// The batch has the offsets 20-29, and is at position 100. The next one is at position 200.
-func TestIndexContradictsABatch(t *testing.T) {
-	for name, c := range map[string]struct {
-		position int32
-		offset   int64
-		later    []Batch
+// The batches are at the positions 100, 200 and so on, and have ten records each.
+func TestWhichBatchesTheIndexContradicts(t *testing.T) {
+	type entries map[int32]int64 // offsets by position
+	for _, c := range []struct {
+		name     string
+		batches  []Batch
+		entries  entries
 		complete bool
-		want     bool
+		want     []int
 	}{
-		"its last offset":                   {100, 29, tens(40), false, false},
-		"its first offset":                  {100, 20, tens(40), false, false},
-		"a lower offset":                    {100, 19, tens(40), false, true},
-		"an offset before the next batch":   {100, 39, tens(40), false, true},
-		"an offset of the next batch":       {100, 40, tens(40), false, false},
-		"an offset after the log":           {100, 30, nil, true, true},
-		"an offset after the window":        {100, 30, nil, false, false},
-		"an entry without a batch":          {101, 19, tens(40), false, false},
-		"it reaches the next batch's entry": {200, 29, tens(40), false, true},
-		"that entry is after it":            {200, 30, tens(40), false, false},
-		"that entry fits its batch":         {200, 29, tens(25), false, false},
-		"the entry of an earlier one":       {99, 19, tens(40), false, false},
-		"a later batch that goes back too":  {100, 35, tens(25), false, false},
+		{name: "first and last offsets", batches: tens(20, 40), entries: entries{100: 20, 200: 49}},
+		{name: "an offset in between", batches: tens(20, 40), entries: entries{100: 25}, want: []int{0}},
+		{name: "a compacted batch may have any", batches: []Batch{compactedTo(20, 29, 2)}, entries: entries{100: 25}},
+		{name: "an offset before the window", batches: tens(20, 40), entries: entries{100: 9}},
+		{name: "a lower offset", batches: tens(20, 40), entries: entries{100: 19}, want: []int{0}},
+		{name: "an offset before the next batch", batches: tens(20, 40), entries: entries{100: 39}, want: []int{0}},
+		{name: "an offset of the next batch", batches: tens(20, 40), entries: entries{100: 40}},
+		{name: "an offset after the window", batches: tens(20), entries: entries{100: 30}},
+		{name: "an offset after the log", batches: tens(20), entries: entries{100: 30}, complete: true, want: []int{0}},
+		{name: "an earlier batch reaches the offset", batches: tens(20, 40, 60), entries: entries{200: 28}, want: []int{0, 1}},
+		{name: "it is the entry of that batch", batches: tens(20, 40, 60), entries: entries{200: 29}},
+		{name: "it ends before the offset", batches: tens(20, 40, 60), entries: entries{200: 30}, want: []int{1}},
+		{name: "entries outside the window", batches: tens(20, 40), entries: entries{99: 1, 200: 30, 300: 1}, want: []int{1}},
+		{name: "two wrong entries", batches: tens(20, 40), entries: entries{100: 19, 200: 30}},
+		{name: "an entry inside a batch", batches: tens(20, 40), entries: entries{100: 19, 250: 49}},
 	} {
-		entries := []indexfile.OffsetEntry{{Offset: c.offset, Position: c.position}}
-		w := Window{Complete: c.complete}
-		w.Index = func() logdir.Parsed[[]indexfile.OffsetEntry] {
-			return logdir.Parsed[[]indexfile.OffsetEntry]{Value: entries}
+		var index logdir.Parsed[[]indexfile.OffsetEntry]
+		for _, position := range slices.Sorted(maps.Keys(c.entries)) {
+			index.Value = append(index.Value, indexfile.OffsetEntry{Offset: c.entries[position], Position: position})
 		}
-		b := full(20, 29)
-		b.Position = 100
-		for i := range c.later {
-			c.later[i].Position = 200
+		for i := range c.batches {
+			c.batches[i].Position = int64(i+1) * 100
+			c.batches[i].End = c.batches[i].Position + 100
 		}
-		if w.indexContradicts(&b, c.later) != c.want {
-			t.Errorf("%s: want %v", name, c.want)
+		w := Window{Previous: 9, Batch: &c.batches[0], Ahead: c.batches[1:], Complete: c.complete}
+		w.Index = func() logdir.Parsed[[]indexfile.OffsetEntry] { return index }
+		var got []int
+		for i, b := range c.batches {
+			if w.indexVote().contradicts(&b) {
+				got = append(got, i)
+			}
+			if b.File = 1; w.indexVote().contradicts(&b) {
+				t.Errorf("%s: the index contradicts a batch of another file", c.name)
+			}
 		}
-		if b.File = 1; w.indexContradicts(&b, c.later) {
-			t.Errorf("%s: the index contradicts a batch of another file", name)
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"math/rand/v2"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -63,18 +66,25 @@ func TestFlippedBaseOffset(t *testing.T) {
 	}
 }
 
-// Wherever some consecutive batches of a segment are moved to, all batches come back in order.
+// In whatever order the batches of a log without gaps are stored, all of them come back.
 func TestMovedBatchesAreReadInOrder(t *testing.T) {
 	all := []int64{0, 3, 6, 9, 12, 15, 18}
 	p := batchtest.Partition{Segments: []*batchtest.Segment{batchesAt(0, all...)}}
-	for from := range all {
-		for middle := from + 1; middle < len(all); middle++ {
-			for to := middle + 1; to <= len(all); to++ {
-				stored := slices.Concat(all[:from], all[middle:to], all[from:middle], all[to:])
-				if got := firstOffsets(t, p, 0, batchesAt(0, stored...).Data, Options{}); !slices.Equal(got, all) {
-					t.Errorf("%v is read as %v", stored, got)
-				}
-			}
+	for seed := range fixture.Seeds(t, 100) {
+		stored := slices.Clone(all)
+		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(stored), func(i, j int) { stored[i], stored[j] = stored[j], stored[i] })
+		if got := firstOffsets(t, p, 0, batchesAt(0, stored...).Data, Options{}); !slices.Equal(got, all) {
+			t.Errorf("%v is read as %v", stored, got)
+		}
+	}
+}
+
+// A batch that fills a gap may have a wrong offset instead, if there is room for it where it is stored.
+func TestAWrongOffsetThatFillsAGapIsNotMovedThere(t *testing.T) {
+	for next, want := range map[int64][]int64{14: {0, 3, 6, 9, 14}, 15: {0, 6, 9, 15}} {
+		p := batchtest.Partition{Segments: []*batchtest.Segment{batchesAt(0, 0)}}
+		if got := firstOffsets(t, p, 0, batchesAt(0, 0, 6, 9, 3, next).Data, Options{MayBeCompacted: true}); !slices.Equal(got, want) {
+			t.Errorf("before offset %d: %v, want %v", next, got, want)
 		}
 	}
 }

@@ -101,12 +101,13 @@ func TestEveryCommandIsCounted(t *testing.T) {
 
 func TestOnlyWhatIsNeededIsReadOnce(t *testing.T) {
 	fixture.SkipIfShort(t)
-	const once, little = 1.2, 0.15
+	const once, twice, little = 1.2, 2.2, 0.15
 	for in, shares := range map[input]map[string]float64{
 		{"singles", 20_000}: {
 			"sanity-check DIR": once, "status --full DIR": once, "dump DIR": once, "dump --key 77 DIR": once, "index DIR": once, "rebuild-index --all DIR": once,
 			"status --quick DIR": little, "lookup --offset 15000 PART": little, "dump --from-time 1790000019900 DIR": little,
 		},
+		{"flipped", 20_000}: {"sanity-check DIR": twice},
 		{"plain", 6e7}: {
 			"salvage --records 200000-200099 PART --out-dir OUT": little, "salvage --records 200000-200099 LOG --out-dir OUT": little,
 		},
