@@ -20,7 +20,6 @@ type batchSummary struct {
 	verdict          *logcheck.Verdict // nil if its offsets are in order
 	maxTimestamp     int64
 	producerID       int64
-	crc              uint32
 	epoch            int32 // partition leader epoch
 	baseSequence     int32
 	lastSequence     int32
@@ -47,7 +46,7 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *batchcheck.Result) {
 	*f = batchSummary{} // a literal with all fields would be built in a temporary and then copied
 	f.position, f.end = b.Position, b.EndPosition()
 	f.base, f.last = b.Offset, b.LastOffset()
-	f.maxTimestamp, f.producerID, f.crc = b.MaxTimestamp, b.ProducerID, b.CRC
+	f.maxTimestamp, f.producerID = b.MaxTimestamp, b.ProducerID
 	f.epoch, f.baseSequence, f.lastSequence = b.PartitionLeaderEpoch, b.BaseSequence, b.LastSequence()
 	f.offsetDelta, f.count = b.LastOffsetDelta, b.Count
 	f.coordinator, f.marker, f.hasMarker = p.CoordinatorEpoch, p.Marker, p.HasMarker

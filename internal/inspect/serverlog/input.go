@@ -21,12 +21,7 @@ import (
 
 var errNoText = errors.New("isn't a text log such as server.log; to check a log dir or a segment, run kafsck status")
 
-// ReadFile reads a log from a file or a named pipe, or from stdin if the path is "-".
-func ReadFile(ctx context.Context, path string, stdin io.Reader) (*Diagnosis, error) {
-	return ReadFiles(ctx, []string{path}, stdin)
-}
-
-// ReadFiles reads the files of one log, the oldest first.
+// ReadFiles reads the files or named pipes of one log, the oldest first. The path "-" means stdin.
 func ReadFiles(ctx context.Context, paths []string, stdin io.Reader) (*Diagnosis, error) {
 	var h history // collects the causes of failure from all files
 	done := make(chan error, 1)

@@ -93,10 +93,5 @@ func (c *Cluster) Partition(topic string, number int32) *Partition {
 	return nil
 }
 
-// LedByOther reports whether a broker other than the given one leads the partition.
-func (p *Partition) LedByOther(broker int32) bool {
-	return p.Leader != NoLeader && p.Leader != broker
-}
-
 // InSync reports whether a broker is in the ISR.
 func (p *Partition) InSync(broker int32) bool { return slices.Contains(p.ISR, broker) }

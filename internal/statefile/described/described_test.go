@@ -44,9 +44,9 @@ func TestCurrentRelease(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" || got.ID.String() != "3D5kdb0cQlOLVzmVvQ9zMw" {
 		t.Errorf("id %s\n%s", got.ID, diff)
 	}
-	led, offline := c.Partition("orders", 0), c.Partition("orders", 1)
-	if !led.LedByOther(1) || led.LedByOther(12) || offline.LedByOther(1) || led.InSync(1) || !led.InSync(3) {
-		t.Error("wrong leader or ISR")
+	led := c.Partition("orders", 0)
+	if led.InSync(1) || !led.InSync(3) {
+		t.Error("wrong ISR")
 	}
 	if c.Partition("orders", 2) != nil || c.Partition("other", 0) != nil {
 		t.Error("an absent partition is described")
