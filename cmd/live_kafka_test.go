@@ -22,23 +22,15 @@ const fresh = "FRESH"
 // waitForLog returns once a partition directory has a log.
 func waitForLog(t *testing.T, partition string) {
 	t.Helper()
-	for range 600 {
-		if logs, _ := filepath.Glob(filepath.Join(partition, "*.log")); logs != nil {
-			return
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	t.Fatalf("the broker hasn't created %s", partition)
+	oracle.Wait(t, partition+" has a log", func() bool {
+		logs, _ := filepath.Glob(filepath.Join(partition, "*.log"))
+		return logs != nil
+	})
 }
 
-// Commands that read work next to a broker that writes, rolls, cleans and deletes:
-// they find no damage and don't fail, whatever state a file is in.
-func TestCommandsBesideABrokerThatWrites(t *testing.T) {
-	k := oracle.Open(t)
-	root := t.TempDir()
-	broker := k.BrokerUp(root, oracle.BusyOpts())
-	stop := broker.Busy()
-	defer stop()
+// runReadingCommands runs the commands that only read on the log dir of a busy broker. They must find no damage and not
+// fail, whatever state a file is in.
+func runReadingCommands(t *testing.T, root string) {
 	at := func(name string) string { return filepath.Join(root, name) }
 	// The broker creates its own topics only when the first group and transaction need them.
 	waitForLog(t, at("__consumer_offsets-0"))

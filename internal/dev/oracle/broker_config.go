@@ -19,6 +19,17 @@ import (
 
 var voterID = regexp.MustCompile(`\d+@`)
 
+// quickProperties save the time that a broker otherwise spends on waiting, and on clearing 128 MiB for its cleaner.
+var quickProperties = map[string]string{
+	// A broker that was killed can only register again after its session has expired. On a busy machine, a shorter one
+	// expires while the broker runs.
+	"broker.session.timeout.ms":      "6000",
+	"broker.heartbeat.interval.ms":   "500",
+	"replica.fetch.backoff.ms":       "100",
+	"reconnect.backoff.max.ms":       "100",
+	"log.cleaner.dedupe.buffer.size": "8388608",
+}
+
 // brokerProperties returns the configuration of a combined broker and controller
 // that keeps old data: nothing expires, nothing is compacted, no topic is created
 // automatically.
@@ -47,6 +58,7 @@ func brokerProperties(root string, ports []int, opts BrokerOpts) []byte {
 		"log.initial.task.delay.ms":                        "3600000",
 		"auto.create.topics.enable":                        "false",
 	}
+	maps.Copy(p, quickProperties)
 	if opts.RemoteStore != "" {
 		maps.Copy(p, tieredProperties(opts.RemoteStore))
 	}

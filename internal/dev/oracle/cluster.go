@@ -44,9 +44,6 @@ func (c *Client) ClusterUp(opts BrokerOpts, roots ...string) *Cluster {
 		}
 		opts.initialControllers = withDirectoryIDs(voters)
 	}
-	// A broker that was killed can only register again after its session has
-	// expired. On a busy machine a shorter one expires while the broker runs.
-	properties["broker.session.timeout.ms"], properties["broker.heartbeat.interval.ms"] = "6000", "500"
 	for i, root := range roots {
 		o := opts
 		o.Properties = maps.Clone(properties)

@@ -38,7 +38,7 @@ final class ConsumeCmd {
         Set<String> names = new TreeSet<>();
         List<TopicPartition> tps = new ArrayList<>();
         long deadline = System.currentTimeMillis() + q.num("timeoutMs", 60_000);
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap, "reconnect.backoff.max.ms", 100, "retry.backoff.max.ms", 100))) {
             until(deadline, brokers, () -> {
                 // Until a broker has registered again, the cluster may still know its old address.
                 var up = admin.describeCluster(new DescribeClusterOptions().timeoutMs(2000)).nodes().get();

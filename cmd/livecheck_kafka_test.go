@@ -1,6 +1,6 @@
 //go:build kafka && unix
 
-package sanity
+package cmd
 
 import (
 	"fmt"
@@ -10,22 +10,23 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/sanity"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
-// A real broker writes, rolls, cleans and deletes segments and moves log
-// starts, while its log directory is checked repeatedly. There must be no
-// finding above info, nor after the broker was stopped. After it was killed,
-// only the ends of the logs may be unfinished.
-func TestBrokerThatWritesIsSound(t *testing.T) {
+// A real broker writes, rolls, cleans and deletes segments and moves log starts. The commands that read must work
+// meanwhile. A check must have no finding above info, nor after the broker was stopped. After it was killed, only the
+// ends of the logs may be unfinished.
+func TestBesideABrokerThatWrites(t *testing.T) {
 	k := oracle.Open(t)
 	root := t.TempDir()
 	opts := oracle.BusyOpts()
 	broker := k.BrokerUp(root, opts)
 	stop := broker.Busy()
 	defer stop()
-	var total Summary
+	runReadingCommands(t, root)
+	var total sanity.Summary
 	rounds := 0
 	for enough := time.Now().Add(20 * time.Second); (rounds < 3 || total.Records < 1000 || time.Now().Before(enough)) && !t.Failed(); rounds++ {
 		total.Add(soundDir(t, root, fmt.Sprintf("round %d", rounds), noException))
@@ -57,7 +58,7 @@ func leftByKill(f *finding.Finding) bool {
 // the expected ones. A finding that a second
 // check doesn't repeat was caused by a running write, on a machine too busy for
 // the patience of the first check.
-func soundDir(t *testing.T, root, when string, expected func(*finding.Finding) bool) Summary {
+func soundDir(t *testing.T, root, when string, expected func(*finding.Finding) bool) sanity.Summary {
 	t.Helper()
 	s, first := alarmsOf(t, root, expected)
 	if len(first) == 0 {
@@ -75,10 +76,10 @@ func soundDir(t *testing.T, root, when string, expected func(*finding.Finding) b
 }
 
 // alarmsOf returns the findings above info, by code and file.
-func alarmsOf(t *testing.T, root string, expected func(*finding.Finding) bool) (Summary, map[string]string) {
+func alarmsOf(t *testing.T, root string, expected func(*finding.Finding) bool) (sanity.Summary, map[string]string) {
 	t.Helper()
 	alarms := map[string]string{}
-	s, err := Check(t.Context(), resolve(t, root), Options{Workers: 2}, func(f *finding.Finding) error {
+	s, err := sanity.CheckPaths(t.Context(), []string{root}, sanity.Options{Workers: 2}, func(f *finding.Finding) error {
 		if f.Severity > finding.Info && !expected(f) {
 			alarms[string(f.Code)+" "+f.File] = string(f.AppendJSON(nil))
 		}
