@@ -243,3 +243,18 @@ func TestMapRemembersAProducer(t *testing.T) {
 		}
 	}
 }
+
+// The batches 12 and 14 are right, but belong to the next segment.
+func TestOnlyDamagedAndMisplacedBatchesLoseRecords(t *testing.T) {
+	for _, c := range []struct {
+		firsts []int64
+		tail   string
+		want   bool
+	}{{[]int64{0, 2, 12, 14}, "", false}, {[]int64{0, 66, 4, 6}, "", true}, {[]int64{0, 2}, "damage", true}} {
+		data, _ := logOf(c.firsts...)
+		walk, _ := walkOver(t, Segment{Next: 8}, append(data, c.tail...), 0)
+		if m := walk.Map(); m.Holes[0].LosesRecords() != c.want || !c.want && len(m.Trailing()) > 0 {
+			t.Errorf("%v: %+v", c.firsts, m.Holes)
+		}
+	}
+}

@@ -56,6 +56,10 @@ func TestOrder(t *testing.T) {
 		{name: "the next batch leaves no room for this one", segment: newest, previous: 109, batch: full(150, 159), ahead: tens(110)},
 		{name: "the records overlap the next batch too", segment: newest, previous: 109, batch: compactedTo(110, 125, 11), ahead: tens(120)},
 		{name: "the next batch may have been moved into spare offsets", segment: newest, previous: 109, batch: compactedTo(110, 125, 3), ahead: tens(120, 140)},
+		{name: "the last batch may belong after one that follows a gap", segment: newest, previous: 104, batch: compactedTo(110, 111, 1), ahead: tens(111)},
+		{name: "the last batch may belong after spare offsets", segment: newest, previous: 109, batch: compactedTo(110, 115, 1), ahead: tens(112)},
+		{name: "the next batch has just enough room later", segment: newest, previous: 109, batch: compactedTo(110, 111, 1), ahead: tens(111, 122)},
+		{name: "the next batch has the same offset", segment: newest, previous: 109, batch: compactedTo(110, 111, 0), ahead: tens(110, 112)},
 		{name: "the last offset that an index can store", segment: newest, previous: limit - 1, batch: full(limit, limit)},
 		{name: "ends before the next segment", segment: rolled, previous: 189, batch: full(190, 199)},
 
@@ -76,6 +80,7 @@ func TestOrder(t *testing.T) {
 		{"jumps at the end of a lone file", newest, 109, full(1<<40, 1<<40+9), nil, JumpsOut, finding.OffsetOverflow, span(110, 119)},
 		{"claims offsets of the next batch", newest, 109, compactedTo(110, 125, 10), tens(120, 130), LastTooHigh, finding.BatchLastOffsetMismatch, span(110, 119)},
 		{"claims offsets of the last batch", newest, 109, compactedTo(110, 111, 1), tens(111), LastTooHigh, finding.BatchLastOffsetMismatch, span(110, 110)},
+		{"leaves the next batch no room later", newest, 109, compactedTo(110, 111, 1), tens(111, 121), LastTooHigh, finding.BatchLastOffsetMismatch, span(110, 110)},
 		{"grows past the index's range", newest, limit - 1, full(limit, limit+1), nil, Overflows, finding.OffsetOverflow, span(limit, limit+1)},
 		{"was compacted past the index's range", newest, 109, full(1<<32, 1<<32+9), tens(1<<32 + 50), Overflows, finding.OffsetOverflow, span(1<<32, 1<<32+9)},
 		{"grows into the next segment", rolled, 190, full(191, 200), nil, InNextSegment, finding.OffsetOverlapsNextSegment, span(191, 200)},

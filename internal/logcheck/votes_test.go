@@ -113,3 +113,30 @@ func writeSegment(t *testing.T, dir string, log, index []byte) (s Segment) {
 	}
 	return SegmentOf(p.Segments[0].Log, p)
 }
+
+func TestAnIndexIsReadAsFarAsItsPositionsRise(t *testing.T) {
+	var index []byte
+	for _, position := range []uint32{100, 200, 200, 300} {
+		index = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(index, position/10), position)
+	}
+	s := writeSegment(t, filepath.Join(t.TempDir(), "t-0"), nil, index)
+	if got := s.Index().entriesFrom(101); len(got) != 1 || got[0].Position != 200 {
+		t.Errorf("%+v", got)
+	}
+	if s.File += ".deleted"; s.Index()().OK() {
+		t.Error("another file gets the segment's index")
+	}
+}
+
+func TestWhichFilesShowThatABatchEnds(t *testing.T) {
+	p := closedAt(t, 50).Partition
+	p.Snapshots = newestWithSnapshot(t, 30).Partition.Snapshots
+	for offset := range int64(60) {
+		if want := offset == 0 || offset == 30 || offset == 50; BatchEndsAt(p, offset) != want {
+			t.Errorf("offset %d: want %v", offset, want)
+		}
+	}
+	if BatchEndsAt(newestWithSnapshot(t, 30).Partition, 0) {
+		t.Error("a missing checkpoint counts as offset 0")
+	}
+}

@@ -5,9 +5,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -112,5 +114,40 @@ func TestMovables(t *testing.T) {
 		if !slices.Equal(rooms, c.rooms) {
 			t.Errorf("%s: %v, want %v", c.name, rooms, c.rooms)
 		}
+	}
+}
+
+func TestWhichContentIsPossible(t *testing.T) {
+	for _, c := range []struct {
+		first, last, records int64
+		want                 bool
+	}{
+		{0, 0, 1, true}, {5, 9, 2, true}, {0, offsetsPerSegment - 1, 2, true},
+		{-1, 4, 2, false}, {5, 4, 2, false}, {5, 9, 0, false}, {0, offsetsPerSegment, 2, false},
+	} {
+		if content := (Content{offsets.Span{First: c.first, Last: c.last}, c.records}); content.IsPossible() != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+// The segment 103 begins with a wrapper of the offsets 100 to 104. A follower may have stored that, unless the previous
+// segment has one of these offsets too.
+func TestTheFirstWrapperMayOnlyRepeatOffsetsThatTheLogLacks(t *testing.T) {
+	data, _ := wrappersOf(1, 100, 105)
+	for previousLast, isMisplaced := range map[int64]bool{-1: false, 99: false, 100: true, 102: true, 103: false} {
+		dir := filepath.Join(t.TempDir(), "t-0")
+		files := map[string][]byte{batchtest.FileName(103, ".log"): data}
+		if previousLast >= 0 {
+			files[batchtest.FileName(0, ".log")] = batchtest.V1(previousLast, 1000, nil, make([]byte, 50)).Append(nil)
+		}
+		if _, err := (&batchtest.Partition{Topic: "t", Files: files}).Write(filepath.Dir(dir)); err != nil {
+			t.Fatal(err)
+		}
+		view(t, dir, func(v *logdir.View) {
+			if _, found := walkOver(t, SegmentOf(v.Newest().Log, v.Partition), data, 0); (found != nil) != isMisplaced {
+				t.Errorf("after offset %d: %+v", previousLast, found)
+			}
+		})
 	}
 }
