@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // newestWithSnapshot returns the newest segment of a partition that has a producer snapshot at an offset.
@@ -46,6 +47,7 @@ func TestOffsetsOfDamageBetweenBatches(t *testing.T) {
 		{"its length is wrong, and so may its offset be", Window{}, Damage{Header: new(full(15, 19))}, 10, 29},
 		{"earlier gaps", Window{SawGaps: true}, whole(full(10, 19)), 10, 29},
 		{"later gaps", Window{Ahead: tens(30, 50)}, whole(full(10, 19)), 10, 29},
+		{"a whole batch fills a compacted log", Window{SawGaps: true}, whole(full(10, 29)), 10, 29},
 		{"an old header has the last offset", Window{SawGaps: true}, whole(oldMessage(15)), 10, 15},
 		{"so may a header after an old message", Window{Before: new(oldMessage(9))}, whole(full(15, 15)), 10, 15},
 		{"or before one", Window{Ahead: []Batch{oldMessage(30)}}, whole(full(15, 15)), 10, 15},
@@ -87,6 +89,9 @@ func TestOffsetsOfDamageAtTheEnd(t *testing.T) {
 	}{
 		{"nothing shows a record", lone, Damage{}, Affected{-1, -1, -1}},
 		{"the next segment", Segment{Next: 30}, Damage{}, Affected{10, 29, 30}},
+		{"the next segment leaves no room", Segment{Next: 10}, whole(full(10, 19)), Affected{-1, -1, 10}},
+		{"a crash", stoppedAt(t, batchtest.LogDir{}, 50), Damage{}, Affected{-1, -1, -1}},
+		{"a clean shutdown", closedAt(t, 50), Damage{}, Affected{10, 49, -1}},
 		{"a later snapshot", newestWithSnapshot(t, 25), Damage{}, Affected{10, 24, -1}},
 		{"a snapshot at the damage", newestWithSnapshot(t, 10), Damage{}, Affected{-1, -1, -1}},
 		{"a header", lone, cut(full(10, 19)), Affected{10, 19, -1}},
@@ -120,6 +125,7 @@ func TestOffsetsOfABatchThatGoesBack(t *testing.T) {
 		{"it ends the log", lone, Window{Complete: true}, 40, 49},
 		{"the end is unknown", lone, Window{}, -1, -1},
 		{"it is there twice", lone, Window{Complete: true, Before: new(full(10, 19))}, -1, -1},
+		{"the batch before it has the same content", lone, Window{Complete: true, Before: &Batch{Span: offsets.Span{First: 30, Last: 39}, crc: 10}}, 40, 49},
 		{"it continues a misplaced batch", lone, Window{Complete: true, AfterFault: true, Before: new(full(0, 9))}, -1, -1},
 		{"it is continued", lone, Window{Complete: true, Ahead: tens(20)}, -1, -1},
 		{"another misplaced batch follows", lone, Window{Complete: true, Ahead: tens(25)}, 40, 49},

@@ -208,3 +208,18 @@ func FuzzOrder(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyAConfirmedLastOffsetContinuesALog(t *testing.T) {
+	s := Segment{Next: -1}
+	for name, change := range map[string]func(*Batch){
+		"it lacks records":                func(b *Batch) { b.Records-- },
+		"it is a wrapper, not decoded":    func(b *Batch) { b.hidesFirst = true },
+		"its messages contradict it":      func(b *Batch) { b.contradictsHeader = true },
+		"it begins below the base offset": func(b *Batch) { b.belowBase = 1 },
+	} {
+		b := full(10, 19)
+		if change(&b); s.Continues(9, &b) {
+			t.Errorf("%s, but it continues the log", name)
+		}
+	}
+}

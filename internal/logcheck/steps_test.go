@@ -98,10 +98,11 @@ func TestAFindingSaysWhatElseItCovers(t *testing.T) {
 		ending string
 	}{
 		{slices.Concat(of(0), spoiled, make([]byte, 100), of(8)), "and the next 100 bytes are not a batch either (100 of them are zeros)"},
+		{slices.Concat(of(0), spoiled, make([]byte, 100)), "(100 of them are zeros)"},
 		{of(0, 2, 2, 4), "the same batch is there twice"},
 		{of(0, 2, 0, 4), "the previous batch ends with offset 3"},
 	} {
-		if _, found := walkOver(t, Segment{Next: -1}, c.data, 0); len(found) != 1 || !strings.HasSuffix(found[0].Message, c.ending) {
+		if _, found := walkOver(t, Segment{Next: 10}, c.data, 0); len(found) != 1 || !strings.HasSuffix(found[0].Message, c.ending) {
 			t.Errorf("%+v should end with %q", found, c.ending)
 		}
 	}
@@ -150,6 +151,8 @@ func TestWhenAWalkOverHeadersReadsWholeBatches(t *testing.T) {
 	wrappers, _ := wrappersOf(1, 0, 5)
 	compacted := batchtest.NewBatch(2, 1000, batchtest.KV("k", "v")).Encode()
 	compacted[26]++ // its last offset
+	overfull := plain(2)
+	overfull[26]--
 	for _, c := range []struct {
 		name          string
 		data          []byte
@@ -162,6 +165,7 @@ func TestWhenAWalkOverHeadersReadsWholeBatches(t *testing.T) {
 		{"it reaches the next segment", plain(0, 2, 4), 5, false, "..a"},
 		{"two headers overlap", plain(0, 2, 3, 6), -1, false, ".aaa"},
 		{"nothing confirms the last offset", slices.Concat(plain(0), compacted), -1, false, ".a"},
+		{"the last one has too many records", slices.Concat(plain(0), overfull), -1, false, ".a"},
 		{"the next segment does", slices.Concat(plain(0), compacted), 4, false, ".."},
 		{"wrappers", wrappers, -1, false, "aa"},
 		{"wrappers that are skipped", wrappers, -1, true, ".."},
@@ -183,7 +187,7 @@ func TestWhenAWalkOverHeadersReadsWholeBatches(t *testing.T) {
 }
 
 func TestACallerMayStopAtAnyStep(t *testing.T) {
-	data, _ := logOf(0, 2, 3, 6)
+	data, _ := logOf(append([]int64{0, 2, 3}, make([]int64, 20_000)...)...) // more than one chunk
 	for _, steps := range []func(*Walk) iter.Seq2[*Step, error]{(*Walk).Steps, (*Walk).Headers} {
 		for want := int64(1); want <= 4; want++ {
 			w := (&disk{data: data, badFrom: 1 << 40}).walk(t)
@@ -217,6 +221,7 @@ func TestDetailsOfAFinding(t *testing.T) {
 		{"a batch before the first", plain(66, 0, 2), -1, details{declared: new(int64(66)), next: new(int64(0))}},
 		{"a moved batch", plain(0, 4, 2, 6), -1, details{next: new(int64(6))}},
 		{"zeros at the end", append(plain(0), make([]byte, 99)...), -1, details{mayBeAllocated: true}},
+		{"two below the base offset, and one at it", plain(-4, -2, 0), -1, details{next: new(int64(0)), declared: new(int64(-4)), count: 2}},
 		{"zeros in a closed segment", append(plain(0), make([]byte, 99)...), 2, details{next: new(int64(2))}},
 	} {
 		_, found := walkOver(t, Segment{Next: c.next}, c.data, 0)

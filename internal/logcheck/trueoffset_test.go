@@ -10,10 +10,15 @@ import (
 
 // closedAt returns the newest segment of a partition whose broker was shut down cleanly with the log ending at an offset.
 func closedAt(t *testing.T, end int64) Segment {
+	return stoppedAt(t, batchtest.LogDir{Clean: true}, end)
+}
+
+// stoppedAt is closedAt for any log dir.
+func stoppedAt(t *testing.T, dir batchtest.LogDir, end int64) Segment {
 	t.Helper()
 	root := t.TempDir()
 	log := batchtest.NewSegment(0, batchtest.NewBatch(end-1, 1000, batchtest.KV("k", "v")))
-	dir := batchtest.LogDir{Clean: true, Partitions: []*batchtest.Partition{{Topic: "t", Segments: []*batchtest.Segment{log}}}}
+	dir.Partitions = []*batchtest.Partition{{Topic: "t", Segments: []*batchtest.Segment{log}}}
 	if err := dir.Write(root); err != nil {
 		t.Fatal(err)
 	}
@@ -21,6 +26,7 @@ func closedAt(t *testing.T, end int64) Segment {
 	if err != nil {
 		t.Fatal(err)
 	}
+	p.Snapshots = nil // only the checkpoints show the end
 	return Segment{Next: -1, Partition: p}
 }
 
@@ -35,6 +41,7 @@ func sequenced(first int64, sequence int32) Batch {
 func TestWhereAMisplacedBatchBelongs(t *testing.T) {
 	lone := Segment{Next: -1}
 	closed := closedAt(t, 50)
+	crashed := stoppedAt(t, batchtest.LogDir{}, 50)
 	placeholder := full(104, 113)
 	placeholder.placeholder = true
 	for _, c := range []struct {
@@ -54,6 +61,7 @@ func TestWhereAMisplacedBatchBelongs(t *testing.T) {
 		{"a batch is missing after it", lone, Jumps, sequenced(75, 0), Window{Ahead: []Batch{sequenced(20, 20)}}, unknown},
 		{"the next segment leaves one place", Segment{Next: 20}, JumpsOut, full(75, 84), Window{}, 10},
 		{"but damage may have had it", Segment{Next: 20}, JumpsOut, full(75, 84), Window{AfterFault: true}, unknown},
+		{"a snapshot confirms one place", Segment{Next: 90, Partition: newestWithSnapshot(t, 20).Partition}, JumpsOut, full(99, 108), Window{}, 10},
 		{"a snapshot shows the end", newestWithSnapshot(t, 20), JumpsAtEnd, full(75, 84), Window{}, 10},
 		{"a snapshot confirms the batch", newestWithSnapshot(t, 84), JumpsAtEnd, full(74, 83), Window{}, unknown},
 		{"but not one that goes back", newestWithSnapshot(t, 12), GoesBack, full(2, 11), Window{}, 10},
@@ -61,6 +69,7 @@ func TestWhereAMisplacedBatchBelongs(t *testing.T) {
 		{"a small gap of a compacted log", newestWithSnapshot(t, 0), JumpsAtEnd, full(522, 531), Window{SawGaps: true}, unknown},
 		{"an unlikely gap", newestWithSnapshot(t, 0), JumpsAtEnd, full(1034, 1043), Window{SawGaps: true}, 10},
 		{"after damage, it ends the closed log", closed, JumpsAtEnd, full(104, 113), Window{AfterFault: true}, 40},
+		{"but the log wasn't closed", crashed, JumpsAtEnd, full(104, 113), Window{AfterFault: true}, unknown},
 		{"but not by one bit", closed, JumpsAtEnd, full(105, 114), Window{AfterFault: true}, unknown},
 		{"but more damage follows", closed, JumpsAtEnd, full(104, 113), Window{AfterFault: true, BeforeDamage: true}, unknown},
 		{"but it is a placeholder", closed, JumpsAtEnd, placeholder, Window{AfterFault: true}, unknown},

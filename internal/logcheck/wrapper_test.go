@@ -151,3 +151,37 @@ func TestTheFirstWrapperMayOnlyRepeatOffsetsThatTheLogLacks(t *testing.T) {
 		})
 	}
 }
+
+// The wrapper of ten records in the segment 100 ends at 105, and would fit exactly before the batch at 110.
+func TestAGapAfterTheFirstWrapperIsOnlyAFaultWithoutCompaction(t *testing.T) {
+	s := Segment{Base: 100, Next: -1}
+	for name, c := range map[string]struct {
+		window Window
+		want   Fault
+	}{
+		"it is the only gap":  {Window{Ahead: tens(110, 120)}, BelowBase},
+		"another gap follows": {Window{Ahead: tens(110, 130)}, InOrder},
+		"a compacted batch":   {Window{Ahead: []Batch{compactedTo(110, 119, 2)}}, InOrder},
+		"the gap is wider":    {Window{Ahead: tens(111, 121)}, InOrder},
+	} {
+		b := oldMessage(105)
+		b.hidesFirst = true
+		b.SetContent(Content{offsets.Span{First: 96, Last: 105}, 10}, s.Base)
+		c.window.Previous = -1
+		c.window.Batch = &b
+		if got := s.Order(&c.window); got != c.want {
+			t.Errorf("%s: fault %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestAMovableBatchStaysBetweenItsNeighbours(t *testing.T) {
+	m := Movable{Span: offsets.Span{First: 14, Last: 16}, Room: offsets.Span{First: 10, Last: 19}}
+	for offset := range int64(25) {
+		mayBegin := offset >= 10 && offset <= 17
+		mayEnd := offset >= 12 && offset <= 19
+		if m.MayBeginAt(offset) != mayBegin || m.MayEndAt(offset) != mayEnd {
+			t.Errorf("offset %d: want %v and %v", offset, mayBegin, mayEnd)
+		}
+	}
+}
