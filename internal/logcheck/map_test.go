@@ -258,3 +258,11 @@ func TestOnlyDamagedAndMisplacedBatchesLoseRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestALossThatWasGivenUpIsNoSignOfCompaction(t *testing.T) {
+	segment, data := drawnLog("a.a.._a")
+	walk, _ := walkOver(t, segment, data, 0)
+	if m := walk.Map(); !m.HasGapFrom(1) || m.HasGapFrom(2) {
+		t.Errorf("the gaps are %+v", m.Gaps)
+	}
+}

@@ -74,6 +74,7 @@ func TestOrder(t *testing.T) {
 		{"jumps together with the next", newest, 109, full(1110, 1119), tens(1120, 130, 140), Jumps, finding.OffsetNotIncreasing, span(110, 129)},
 		{"jumps in a log with gaps", newest, 109, full(174, 183), tens(125, 140), Jumps, finding.OffsetNotIncreasing, span(110, 124)},
 		{"is stored too early", newest, 109, full(130, 139), tens(110, 120, 140), Jumps, finding.OffsetNotIncreasing, span(130, 139)},
+		{"has the offsets of a later batch", newest, 109, full(130, 139), tens(110, 120, 130, 140), Jumps, finding.OffsetNotIncreasing, none},
 		{"jumps out of the index's range", newest, 109, full(1<<40, 1<<40+9), tens(120), Jumps, finding.OffsetOverflow, span(110, 119)},
 		{"jumps into the next segment", rolled, 189, full(191, 200), nil, JumpsOut, finding.OffsetOverlapsNextSegment, span(190, 199)},
 		{"jumps past all segments", rolled, 189, full(1<<40, 1<<40+9), nil, JumpsOut, finding.OffsetOverflow, span(190, 199)},

@@ -40,6 +40,7 @@ func TestWhichBatchesTheIndexContradicts(t *testing.T) {
 		{name: "entries outside the window", batches: tens(20, 40), entries: entries{99: 1, 200: 30, 300: 1}, want: []int{1}},
 		{name: "two wrong entries", batches: tens(20, 40), entries: entries{100: 19, 200: 30}},
 		{name: "an entry inside a batch", batches: tens(20, 40), entries: entries{100: 19, 250: 49}},
+		{name: "that entry alone", batches: tens(20, 40), entries: entries{250: 25}},
 	} {
 		var index logdir.Parsed[[]indexfile.OffsetEntry]
 		for _, position := range slices.Sorted(maps.Keys(c.entries)) {
@@ -125,6 +126,9 @@ func TestAnIndexIsReadAsFarAsItsPositionsRise(t *testing.T) {
 	}
 	if s.File += ".deleted"; s.Index()().OK() {
 		t.Error("another file gets the segment's index")
+	}
+	if s.Partition.Segments[0].Log = nil; s.Index()().OK() {
+		t.Error("it gets the index of a segment without a log")
 	}
 }
 
