@@ -42,10 +42,14 @@ func datedByRepair(b *recordbatch.Batch) bool {
 
 // IsPlaceholder reports whether a batch is a placeholder of either form. It needs only the header.
 func IsPlaceholder(b *recordbatch.Batch) bool {
+	return b.ProducerID == -1 && hasPlaceholderFields(b) // short enough to be inlined, because it runs for every batch
+}
+
+func hasPlaceholderFields(b *recordbatch.Batch) bool {
 	if b.MaxTimestamp != NoTimestamp && !datedByRepair(b) {
 		return false
 	}
-	if b.LastOffsetDelta != 0 || b.ProducerID != -1 || b.Attributes != 0 || b.IsLegacy() {
+	if b.LastOffsetDelta != 0 || b.Attributes != 0 || b.IsLegacy() {
 		return false
 	}
 	return b.Count == 0 || hasPlaceholderTombstone(b)

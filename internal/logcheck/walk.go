@@ -74,6 +74,7 @@ func (w *Walk) ResumeAfter(offset int64) {
 // the scan. It may be nil, and only saves a read. The walk uses nothing but its Err, and the Offset, Magic and
 // Attributes of its Batch.
 func (w *Walk) Batch(header *recordbatch.Batch, next *recordbatch.Item) *Verdict {
+	w.seen.Count(header)
 	b := w.advance(header)
 	// This is a fast path for nearly all batches: check would change nothing else.
 	isQuiet := !w.skippedHead && !w.afterFault && b.End > w.reportedTo
@@ -96,6 +97,7 @@ func (w *Walk) Decoded(header *recordbatch.Batch, content Content, next *recordb
 	if !agreesWithHeader {
 		return w.Batch(header, next)
 	}
+	w.seen.Count(header)
 	b := w.advance(header)
 	b.SetContent(content, w.log.Base)
 	return w.check(b, header, next)
@@ -114,7 +116,6 @@ func (w *Walk) advance(header *recordbatch.Batch) *Batch {
 	w.current ^= 1
 	b := &w.batches[w.current]
 	b.Set(header)
-	w.seen.Count(header)
 	return b
 }
 
