@@ -20,6 +20,8 @@
 // The rules are methods of [Segment], and look at a [Window]: a place in the log with what surrounds it. Package intact
 // builds its own windows, because it also places corrected batches and those from a disk image.
 //
+// A vote is what another file of the partition says about an offset, such as an index entry or the name of a snapshot.
+//
 // A wrapper is a compressed message of format v0 or v1. Its header has only its last offset, so a walk decodes it.
 //
 // A placeholder is a batch that a repair writes at the last offset of a range that it gives up as lost. The log thus

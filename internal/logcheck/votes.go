@@ -38,7 +38,8 @@ func (v *indexVote) contradicts(b *Batch) bool {
 	if v == nil || b.File != v.file {
 		return false
 	}
-	return b.Position == v.position || b.Position < v.position && b.Last > v.offset
+	goesPastEntry := b.Position < v.position && b.Last > v.offset
+	return b.Position == v.position || goesPastEntry
 }
 
 // indexVote returns the only index entry that doesn't fit the batches of a window, or nil. If there are more, the index

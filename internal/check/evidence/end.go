@@ -40,7 +40,9 @@ func readEnd(s *logdir.Segment) (logcheck.Map, error) {
 	}
 	if first := logdir.HeaderIn(f, size, 0); first != nil {
 		end.Legacy = end.Legacy || first.IsLegacy()
-		end.Producers = end.Producers || first.ProducerID >= 0 && logdir.IsIntact(f, size, first)
+		if !end.Producers && first.ProducerID >= 0 {
+			end.Producers = logdir.IsIntact(f, size, first)
+		}
 	}
 	return end, err
 }
