@@ -154,12 +154,8 @@ func TestHolesDoubtOnlyOffsetsThatABatchMayHave(t *testing.T) {
 }
 
 func TestEndOfAMap(t *testing.T) {
-	plain := func(offsets ...int64) []byte {
-		data, _ := logOf(offsets...)
-		return data
-	}
 	damaged := func(offset int64) []byte {
-		data := plain(offset)
+		data := logBytes(offset)
 		data[len(data)-2]++
 		return data
 	}
@@ -172,17 +168,17 @@ func TestEndOfAMap(t *testing.T) {
 		want  string
 	}{
 		{"empty", nil, "next 10, 0 batches"},
-		{"in order", [][]byte{plain(10, 12)}, "next 14, 2 batches"},
-		{"compacted", [][]byte{plain(10), cleaned, plain(13)}, "next 15, 3 batches, compacted at 12"},
-		{"damage explains a gap", [][]byte{plain(10), damaged(12), plain(14)}, "next 16, 2 batches"},
-		{"a damaged last batch counts", [][]byte{plain(10), damaged(12)}, "next 14, 1 batches, 1 trailing"},
-		{"a torn batch doesn't", [][]byte{plain(10), plain(12)[:70]}, "next 12, 1 batches, 1 trailing, bytes left"},
-		{"a misplaced batch counts where it belongs", [][]byte{plain(10, 1<<40)}, "next 14, 2 batches, 1 trailing"},
-		{"a placeholder explains a gap", [][]byte{plain(10), EmptyPlaceholder(19, 0, 5)}, "next 20, 2 batches, ends in a placeholder"},
+		{"in order", [][]byte{logBytes(10, 12)}, "next 14, 2 batches"},
+		{"compacted", [][]byte{logBytes(10), cleaned, logBytes(13)}, "next 15, 3 batches, compacted at 12"},
+		{"damage explains a gap", [][]byte{logBytes(10), damaged(12), logBytes(14)}, "next 16, 2 batches"},
+		{"a damaged last batch counts", [][]byte{logBytes(10), damaged(12)}, "next 14, 1 batches, 1 trailing"},
+		{"a torn batch doesn't", [][]byte{logBytes(10), logBytes(12)[:70]}, "next 12, 1 batches, 1 trailing, bytes left"},
+		{"a misplaced batch counts where it belongs", [][]byte{logBytes(10, 1<<40)}, "next 14, 2 batches, 1 trailing"},
+		{"a placeholder explains a gap", [][]byte{logBytes(10), EmptyPlaceholder(19, 0, 5)}, "next 20, 2 batches, ends in a placeholder"},
 		{"a tombstone placeholder isn't empty", [][]byte{TombstonePlaceholder(19, 0, 5)}, "next 20, 1 batches"},
 		{"an old message", [][]byte{batchtest.V1(10, 1000, nil, []byte("a")).Append(nil)}, "next 11, 1 batches"},
 		{"a wrapper that lacks records", [][]byte{sparseWrapper.Append(nil)}, "next 14, 1 batches, compacted at 10"},
-		{"a batch after a placeholder", [][]byte{EmptyPlaceholder(19, 0, 5), plain(20)}, "next 22, 2 batches"},
+		{"a batch after a placeholder", [][]byte{EmptyPlaceholder(19, 0, 5), logBytes(20)}, "next 22, 2 batches"},
 	} {
 		data := slices.Concat(c.parts...)
 		walk, _ := walkOver(t, Segment{Base: 10, Next: -1}, data, 0)

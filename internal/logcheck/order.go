@@ -48,7 +48,7 @@ type Window struct {
 	// MayBeCompacted reports whether the settings or the files of the partition allow for gaps. It is only called if
 	// that matters, because it may have to read the cluster's metadata.
 	MayBeCompacted func() bool
-	// Index is that of the place's file. It may be nil.
+	// Index reads the .index of the file that the place is in. It may be nil.
 	Index Index
 }
 

@@ -90,23 +90,22 @@ func TestWhichHeadersNeedNoChecksum(t *testing.T) {
 }
 
 func TestAFindingSaysWhatElseItCovers(t *testing.T) {
-	of := func(firsts ...int64) []byte { data, _ := logOf(firsts...); return data }
-	spoiled := of(2)
+	spoiled := logBytes(2)
 	spoiled[len(spoiled)-2]++
 	for _, c := range []struct {
 		data   []byte
 		ending string
 	}{
-		{slices.Concat(of(0), spoiled, make([]byte, 100), of(8)), "and the next 100 bytes are not a batch either (100 of them are zeros)"},
-		{slices.Concat(of(0), spoiled, make([]byte, 100)), "(100 of them are zeros)"},
-		{of(0, 2, 2, 4), "the same batch is there twice"},
-		{of(0, 2, 0, 4), "the previous batch ends with offset 3"},
+		{slices.Concat(logBytes(0), spoiled, make([]byte, 100), logBytes(8)), "and the next 100 bytes are not a batch either (100 of them are zeros)"},
+		{slices.Concat(logBytes(0), spoiled, make([]byte, 100)), "(100 of them are zeros)"},
+		{logBytes(0, 2, 2, 4), "the same batch is there twice"},
+		{logBytes(0, 2, 0, 4), "the previous batch ends with offset 3"},
 	} {
 		if _, found := walkOver(t, Segment{Next: 10}, c.data, 0); len(found) != 1 || !strings.HasSuffix(found[0].Message, c.ending) {
 			t.Errorf("%+v should end with %q", found, c.ending)
 		}
 	}
-	if _, found := walkOver(t, Segment{Next: -1}, slices.Concat(of(0), spoiled, of(4)), 0); strings.Contains(found[0].Message, "either") {
+	if _, found := walkOver(t, Segment{Next: -1}, slices.Concat(logBytes(0), spoiled, logBytes(4)), 0); strings.Contains(found[0].Message, "either") {
 		t.Error(found[0].Message)
 	}
 }
@@ -147,11 +146,10 @@ func TestWhatAHeaderShowsAboutItsBatch(t *testing.T) {
 
 // Only a header that leaves a doubt makes the walk verify checksums.
 func TestWhenAWalkOverHeadersReadsWholeBatches(t *testing.T) {
-	plain := func(firsts ...int64) []byte { data, _ := logOf(firsts...); return data }
 	wrappers, _ := wrappersOf(1, 0, 5)
 	compacted := batchtest.NewBatch(2, 1000, batchtest.KV("k", "v")).Encode()
 	compacted[26]++ // its last offset
-	overfull := plain(2)
+	overfull := logBytes(2)
 	overfull[26]--
 	for _, c := range []struct {
 		name          string
@@ -160,13 +158,13 @@ func TestWhenAWalkOverHeadersReadsWholeBatches(t *testing.T) {
 		skipsWrappers bool
 		want          string // the batches that were read whole
 	}{
-		{"the newest segment", plain(0, 2, 4), -1, false, "..."},
-		{"a closed segment", plain(0, 2, 4), 6, false, "..."},
-		{"it reaches the next segment", plain(0, 2, 4), 5, false, "..a"},
-		{"two headers overlap", plain(0, 2, 3, 6), -1, false, ".aaa"},
-		{"nothing confirms the last offset", slices.Concat(plain(0), compacted), -1, false, ".a"},
-		{"the last one has too many records", slices.Concat(plain(0), overfull), -1, false, ".a"},
-		{"the next segment does", slices.Concat(plain(0), compacted), 4, false, ".."},
+		{"the newest segment", logBytes(0, 2, 4), -1, false, "..."},
+		{"a closed segment", logBytes(0, 2, 4), 6, false, "..."},
+		{"it reaches the next segment", logBytes(0, 2, 4), 5, false, "..a"},
+		{"two headers overlap", logBytes(0, 2, 3, 6), -1, false, ".aaa"},
+		{"nothing confirms the last offset", slices.Concat(logBytes(0), compacted), -1, false, ".a"},
+		{"the last one has too many records", slices.Concat(logBytes(0), overfull), -1, false, ".a"},
+		{"the next segment does", slices.Concat(logBytes(0), compacted), 4, false, ".."},
 		{"wrappers", wrappers, -1, false, "aa"},
 		{"wrappers that are skipped", wrappers, -1, true, ".."},
 		{"no batch", nil, -1, false, ""},
@@ -204,7 +202,6 @@ func TestACallerMayStopAtAnyStep(t *testing.T) {
 }
 
 func TestDetailsOfAFinding(t *testing.T) {
-	plain := func(firsts ...int64) []byte { data, _ := logOf(firsts...); return data }
 	type details struct {
 		declared, next *int64
 		count          int64
@@ -216,13 +213,13 @@ func TestDetailsOfAFinding(t *testing.T) {
 		next int64
 		want details
 	}{
-		{"one wrong offset", plain(0, 66, 4), -1, details{declared: new(int64(66)), next: new(int64(4))}},
-		{"two in a row", plain(0, 66, 68, 6, 8, 10), -1, details{declared: new(int64(66)), next: new(int64(6)), count: 2}},
-		{"a batch before the first", plain(66, 0, 2), -1, details{declared: new(int64(66)), next: new(int64(0))}},
-		{"a moved batch", plain(0, 4, 2, 6), -1, details{next: new(int64(6))}},
-		{"zeros at the end", append(plain(0), make([]byte, 99)...), -1, details{mayBeAllocated: true}},
-		{"two below the base offset, and one at it", plain(-4, -2, 0), -1, details{next: new(int64(0)), declared: new(int64(-4)), count: 2}},
-		{"zeros in a closed segment", append(plain(0), make([]byte, 99)...), 2, details{next: new(int64(2))}},
+		{"one wrong offset", logBytes(0, 66, 4), -1, details{declared: new(int64(66)), next: new(int64(4))}},
+		{"two in a row", logBytes(0, 66, 68, 6, 8, 10), -1, details{declared: new(int64(66)), next: new(int64(6)), count: 2}},
+		{"a batch before the first", logBytes(66, 0, 2), -1, details{declared: new(int64(66)), next: new(int64(0))}},
+		{"a moved batch", logBytes(0, 4, 2, 6), -1, details{next: new(int64(6))}},
+		{"zeros at the end", append(logBytes(0), make([]byte, 99)...), -1, details{mayBeAllocated: true}},
+		{"two below the base offset, and one at it", logBytes(-4, -2, 0), -1, details{next: new(int64(0)), declared: new(int64(-4)), count: 2}},
+		{"zeros in a closed segment", append(logBytes(0), make([]byte, 99)...), 2, details{next: new(int64(2))}},
 	} {
 		_, found := walkOver(t, Segment{Next: c.next}, c.data, 0)
 		d := found[0].Detail

@@ -33,7 +33,8 @@ type indexVote struct {
 	position, offset int64
 }
 
-// contradicts reports whether a batch is that of the entry, or an earlier one that goes past the entry's offset. v may be nil.
+// contradicts reports whether the entry points at a batch, or whether the batch comes earlier and goes past the entry's
+// offset. v may be nil.
 func (v *indexVote) contradicts(b *Batch) bool {
 	if v == nil || b.File != v.file {
 		return false

@@ -27,6 +27,12 @@ func logOf(offsets ...int64) (data []byte, size int64) {
 	return data, size
 }
 
+// logBytes is logOf without the size.
+func logBytes(offsets ...int64) []byte {
+	data, _ := logOf(offsets...)
+	return data
+}
+
 // readers are the ways in which callers feed a walk.
 var readers = map[string]func(*Walk) iter.Seq2[*Step, error]{
 	"chunks": (*Walk).Steps,
@@ -140,8 +146,7 @@ func TestWalkNeverMissesTheChangedBatchOfACompactedLog(t *testing.T) {
 
 func TestWalkTakesOffsetsFromTheNeighbours(t *testing.T) {
 	_, size := logOf(0)
-	of := func(offsets ...int64) []byte { data, _ := logOf(offsets...); return data }
-	spoiled := func(offset int64) []byte { data := of(offset); data[len(data)-2] ^= 1; return data }
+	spoiled := func(offset int64) []byte { data := logBytes(offset); data[len(data)-2] ^= 1; return data }
 	zeroed := func(data []byte, from, to int64) []byte { clear(data[from:to]); return data }
 	for _, c := range []struct {
 		name string
@@ -149,17 +154,17 @@ func TestWalkTakesOffsetsFromTheNeighbours(t *testing.T) {
 		from int64
 		want string
 	}{
-		{name: "zeros over three batches", data: zeroed(of(0, 2, 4, 6, 8), size+24, 3*size+30), want: "#1 2-7 then 8"},
-		{name: "two wrong checksums", data: slices.Concat(of(0), spoiled(2), spoiled(4), of(6)), want: "#1 2-3 then 6, #2 4-5 then 6"},
-		{name: "inserted bytes", data: slices.Concat(of(0), bytes.Repeat([]byte{0xee}, int(size)), of(2)), want: "#1 then 2"},
-		{name: "the last batch", data: slices.Concat(of(0), spoiled(2)), want: "#1 2-3"},
-		{name: "a walk that begins at the damage", data: slices.Concat(of(0), spoiled(2), of(4)), from: size, want: "#1 2-3 then 4"},
-		{name: "a walk that begins at zeros", data: zeroed(of(0, 2, 4), size, 2*size), from: size, want: "#1 then 4"},
-		{name: "a batch twice", data: of(0, 2, 2, 4), want: "#2 then 4"},
-		{name: "the last two batches twice", data: of(0, 2, 4, 2, 4), want: "#3"},
-		{name: "two swapped batches", data: of(0, 4, 2, 6), want: "#2 2-3 then 6"},
-		{name: "two shifted batches", data: of(0, 102, 104, 6, 8), want: "#1 2-5 then 6"},
-		{name: "either of two batches", data: of(0, 10, 25, 20, 40, 50), want: "#3 12-39 or #2 then 40"},
+		{name: "zeros over three batches", data: zeroed(logBytes(0, 2, 4, 6, 8), size+24, 3*size+30), want: "#1 2-7 then 8"},
+		{name: "two wrong checksums", data: slices.Concat(logBytes(0), spoiled(2), spoiled(4), logBytes(6)), want: "#1 2-3 then 6, #2 4-5 then 6"},
+		{name: "inserted bytes", data: slices.Concat(logBytes(0), bytes.Repeat([]byte{0xee}, int(size)), logBytes(2)), want: "#1 then 2"},
+		{name: "the last batch", data: slices.Concat(logBytes(0), spoiled(2)), want: "#1 2-3"},
+		{name: "a walk that begins at the damage", data: slices.Concat(logBytes(0), spoiled(2), logBytes(4)), from: size, want: "#1 2-3 then 4"},
+		{name: "a walk that begins at zeros", data: zeroed(logBytes(0, 2, 4), size, 2*size), from: size, want: "#1 then 4"},
+		{name: "a batch twice", data: logBytes(0, 2, 2, 4), want: "#2 then 4"},
+		{name: "the last two batches twice", data: logBytes(0, 2, 4, 2, 4), want: "#3"},
+		{name: "two swapped batches", data: logBytes(0, 4, 2, 6), want: "#2 2-3 then 6"},
+		{name: "two shifted batches", data: logBytes(0, 102, 104, 6, 8), want: "#1 2-5 then 6"},
+		{name: "either of two batches", data: logBytes(0, 10, 25, 20, 40, 50), want: "#3 12-39 or #2 then 40"},
 	} {
 		if _, found := walkOver(t, Segment{Next: -1}, c.data, c.from); summary(found, size) != c.want {
 			t.Errorf("%s: %s, want %s", c.name, summary(found, size), c.want)
@@ -188,8 +193,7 @@ func TestHeadersBlameNoIntactBatch(t *testing.T) {
 
 func TestWalkGapsAndDamage(t *testing.T) {
 	_, size := logOf(0)
-	of := func(offsets ...int64) []byte { data, _ := logOf(offsets...); return data }
-	spoiled := func(offset int64) []byte { data := of(offset); data[len(data)-2] ^= 1; return data }
+	spoiled := func(offset int64) []byte { data := logBytes(offset); data[len(data)-2] ^= 1; return data }
 	const none = -1
 	for _, c := range []struct {
 		name  string
@@ -198,13 +202,13 @@ func TestWalkGapsAndDamage(t *testing.T) {
 		gap   int64
 		codes []finding.Code
 	}{
-		{name: "no gap", data: of(0, 2, 4), gap: none},
-		{name: "two gaps", data: of(0, 2, 8, 10, 20, 22), gap: size},
-		{name: "a gap at the start", data: of(6, 8), gap: 0},
-		{name: "a walk from the middle", data: of(0, 2, 4), from: size, gap: none},
-		{name: "damage explains the gap", data: slices.Concat(of(0), spoiled(2), of(4, 6)), gap: none, codes: []finding.Code{finding.BatchCRCMismatch}},
-		{name: "a damaged batch contradicts nothing", data: slices.Concat(of(0, 9), spoiled(4), of(20)), gap: 0, codes: []finding.Code{finding.BatchCRCMismatch}},
-		{name: "a torn end", data: of(0, 2)[:2*size-3], gap: none, codes: []finding.Code{finding.LogTornTail}},
+		{name: "no gap", data: logBytes(0, 2, 4), gap: none},
+		{name: "two gaps", data: logBytes(0, 2, 8, 10, 20, 22), gap: size},
+		{name: "a gap at the start", data: logBytes(6, 8), gap: 0},
+		{name: "a walk from the middle", data: logBytes(0, 2, 4), from: size, gap: none},
+		{name: "damage explains the gap", data: slices.Concat(logBytes(0), spoiled(2), logBytes(4, 6)), gap: none, codes: []finding.Code{finding.BatchCRCMismatch}},
+		{name: "a damaged batch contradicts nothing", data: slices.Concat(logBytes(0, 9), spoiled(4), logBytes(20)), gap: 0, codes: []finding.Code{finding.BatchCRCMismatch}},
+		{name: "a torn end", data: logBytes(0, 2)[:2*size-3], gap: none, codes: []finding.Code{finding.LogTornTail}},
 	} {
 		w, found := walkOver(t, Segment{Next: -1}, c.data, c.from)
 		var codes []finding.Code

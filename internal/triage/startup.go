@@ -30,7 +30,11 @@ func startupRepairs(s *store.Store, f *finding.Finding) bool {
 		return false
 	}
 	p := loadedPartition(s, f.File)
-	return p != nil && (isUnreadableSnapshot || isUnflushed(p, logdir.ParseName(filepath.Base(f.File))))
+	if p == nil {
+		return false
+	}
+	name := logdir.ParseName(filepath.Base(f.File))
+	return isUnreadableSnapshot || isUnflushed(p, name)
 }
 
 // startupRebuilds reports whether the next startup recovers the segment of a file, and so rebuilds its indexes. It does

@@ -95,7 +95,7 @@ type End struct {
 	// explains entries whose positions are all wrong by the same number of
 	// bytes.
 	Displaced bool
-	// Holes are those of the log, and the disputed ones of earlier logs, in which a transaction may have begun.
+	// Holes has the log's holes. It also has the disputed holes of earlier logs, because a transaction may have begun there.
 	Holes logcheck.Holes
 	// NewLeader means that a batch of the segment is from a NewLeader.
 	NewLeader bool
