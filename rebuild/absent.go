@@ -75,9 +75,7 @@ func (run *partitionRun) findAbsentRanges() (gaps []offsets.Span) {
 	p := run.partition
 	state, _ := run.store.Evidence(p).Partition(p, evidence.Known{}) // the scans report unreadable files
 	if p.Remote != nil {
-		for _, m := range state.Missing {
-			gaps = append(gaps, offsets.Span{First: m.First, Last: m.Last})
-		}
+		gaps = state.Missing.Offsets()
 	}
 	if run.store.Compaction(p).Policy == evidence.PolicyCompact {
 		return gaps

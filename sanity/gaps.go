@@ -1,64 +1,113 @@
 package sanity
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
-// pendingGaps are held back until reportGaps, because the rest of the log may show that it is compacted.
-type pendingGaps []pendingGap
+// Offsets or sequence numbers that a log skips are only reported at the end. The rest of the log may show that it is
+// compacted, and the other files may prove a loss, which has its own finding.
 
+// pendingGap stands for all gaps of one kind in a log.
 type pendingGap struct {
-	combiner *combiner // belongs to one file, and merges its faults with the same code into one finding
-	finding  finding.Finding
+	gapKind
+	base    int64 // of the segment
+	first   offsets.Span
+	finding finding.Finding
 }
 
-// add adds a gap. The gaps of one file that have the same code become one finding.
-func (gaps *pendingGaps) add(fileCombiner *combiner, f finding.Finding) {
-	all := *gaps
-	// The gaps of this file are at the end of the list.
-	for i := len(all) - 1; i >= 0 && all[i].combiner == fileCombiner; i-- {
-		if g := &all[i].finding; g.Code == f.Code {
-			g.Extend(&f)
+// gapKind has what can make one gap more or less important than another.
+type gapKind struct {
+	log  *combiner
+	code finding.Code
+	// beginsEarlier means that the gap begins below the base offset, and givenUp that a placeholder ends it.
+	beginsEarlier, givenUp bool
+}
+
+// addGap holds a gap back for reportGaps.
+func (s *segmentCheck) addGap(f finding.Finding, before *batchSummary) {
+	p := s.partition
+	kind := gapKind{log: s.combiner, code: f.Code, beginsEarlier: f.Offset < s.base, givenUp: before.placeholder}
+	for i := len(p.gaps) - 1; i >= 0 && p.gaps[i].log == kind.log; i-- {
+		if p.gaps[i].gapKind == kind {
+			p.gaps[i].finding.Extend(&f)
 			return
 		}
 	}
-	*gaps = append(all, pendingGap{fileCombiner, f})
+	p.gaps = append(p.gaps, pendingGap{kind, s.base, offsets.Span{First: f.Offset, Last: f.LastOffset}, f})
 }
 
-// remove removes a gap whose offsets were found elsewhere in the file.
-func (gaps *pendingGaps) remove(fileCombiner *combiner, first, last int64) {
-	all := *gaps
-	for i := len(all) - 1; i >= 0 && all[i].combiner == fileCombiner; i-- {
-		g := &all[i].finding
-		isSingleGap := g.Code == finding.OffsetGap && g.Count() == 1
-		if isSingleGap && g.Offset >= first && g.LastOffset <= last {
-			*gaps = slices.Delete(all, i, i+1)
+// fillGap forgets a gap whose offsets a misplaced batch of the same log has.
+func (s *segmentCheck) fillGap(misplaced *batchSummary) {
+	p := s.partition
+	for i := len(p.gaps) - 1; i >= 0 && p.gaps[i].log == s.combiner; i-- {
+		g := &p.gaps[i]
+		isSingleGap := g.code == finding.OffsetGap && g.finding.Count() == 1
+		if isSingleGap && g.first.First >= misplaced.base && g.first.Last <= misplaced.last {
+			p.gaps = slices.Delete(p.gaps, i, i+1)
 			return
 		}
 	}
 }
 
-// reportGaps reports the gaps that this replica's cleaner doesn't explain.
+// believesSequences reports whether a jump in a producer's sequence numbers means anything. Compaction leaves such jumps,
+// and so do v0 and v1 messages, which have no sequence numbers.
+func (p *partitionCheck) believesSequences() bool {
+	return !p.distrust.partition.any(compacted) && !p.sawLegacy
+}
+
+// sequenceJumps returns the paths of the logs in which a producer has skipped sequence numbers.
+func (p *partitionCheck) sequenceJumps() map[string]bool {
+	logs := map[string]bool{}
+	for i := range p.gaps {
+		if g := &p.gaps[i]; g.code == finding.SequenceGap && p.believesSequences() {
+			logs[g.finding.File] = true
+		}
+	}
+	return logs
+}
+
+// reportGaps reports the gaps that neither this replica's cleaner nor a proven loss explains.
 func (p *partitionCheck) reportGaps() {
-	gaps := p.gaps
-	if p.distrust.partition.any(compacted) {
-		gaps = p.uncleanedGaps
-	}
-	for _, g := range gaps {
+	lost := p.partitionState.Missing.Offsets()
+	for _, g := range p.gaps {
+		f := g.finding
+		isReported := p.believesSequences()
+		if g.code == finding.OffsetGap {
+			f, isReported = p.uncleanedPart(g)
+			isReported = isReported && !lost.Touches(offsets.Span{First: f.Offset, Last: f.Offset})
+		}
 		switch {
-		case p.sawLegacy && g.finding.Code != finding.OffsetGap:
-			continue // v0 and v1 messages have no sequence numbers, so they may explain a jump
+		case !isReported:
+			continue
 		case p.sawLegacy:
 			// These formats have no placeholder, so the gap may be a loss that was accepted. It stays a note.
-		case g.finding.Code == finding.OffsetGap && p.listing.ParsedName.IsMetadata():
-			g.finding.Recode(finding.MetadataGap)
+		case g.code == finding.OffsetGap && p.listing.ParsedName.IsMetadata():
+			f.Recode(finding.MetadataGap)
 		case p.rulesOutGaps():
 			// A gap is normally just a note, because the topic may once have been compacted. Here the user has ruled
 			// that out.
-			g.finding.Severity = finding.Warning
+			f.Severity = finding.Warning
 		}
-		g.combiner.once(g.finding) // reports it, or extends the file's earlier finding with this code
+		g.log.once(f)
 	}
+}
+
+// uncleanedPart returns the finding for as much of a gap as this replica's cleaner can't have made. In a compacted log,
+// that proves no loss, because a follower also fetches the gaps of its leader.
+func (p *partitionCheck) uncleanedPart(g pendingGap) (f finding.Finding, exists bool) {
+	f = g.finding
+	if !p.distrust.partition.any(compacted) {
+		return f, true
+	}
+	cleanedTo := p.known.CleanedTo
+	isUncleaned := cleanedTo.Source == situation.CheckpointLine && g.base >= cleanedTo.Value
+	f.Offset = max(f.Offset, g.base)
+	f.Message = fmt.Sprintf("no batch has the offsets %d to %d, although this replica has only been compacted up to offset %d", f.Offset, g.first.Last, cleanedTo.Value)
+	f.Broker = "consumers skip the gap, which is normal if this replica has fetched a compacted log from its leader"
+	return f, isUncleaned && !g.givenUp && g.first.Last >= g.base
 }

@@ -145,6 +145,12 @@ func (d *combiner) add(f finding.Finding) *finding.Finding {
 	return p
 }
 
+// addSeparately is like add, but the fault doesn't continue a series.
+func (d *combiner) addSeparately(f finding.Finding) {
+	d.endAllSeries()
+	d.add(f)
+}
+
 // findingToExtend returns the finding that the next fault with this code extends, or nil.
 func (d *combiner) findingToExtend(code finding.Code) *finding.Finding {
 	if series := d.open[code]; series != nil {

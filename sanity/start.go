@@ -77,7 +77,7 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	// offset outside the log. And the metadata log doesn't load with another topic id than its fixed one.
 	oldRelease := o.Version.Before(3, 8)
 	lacksMetadataID := p.listing.ParsedName.IsMetadata() && p.topicID != startup.MetadataTopicID
-	hasFault := slices.ContainsFunc(p.report.findings, p.needsPrediction)
+	hasFault := p.partitionState.Missing != nil || slices.ContainsFunc(p.report.findings, p.needsPrediction)
 	if !sawEveryBatch || !plainFiles || !plainProducers || hasFault || oldRelease || lacksMetadataID {
 		return false
 	}

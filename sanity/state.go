@@ -32,7 +32,6 @@ func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Co
 // checkNamesAndTextFiles checks the names in the directory, and its text files.
 func (p *partitionCheck) checkNamesAndTextFiles() {
 	p.checkFileNames()
-	p.reportOrphanIndexes()
 	p.partitionMetadata(p.listing.PartitionMetadata())
 	p.leaderEpochs(p.listing.Epochs())
 	p.quorum(p.listing.Quorum())
@@ -72,7 +71,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 func (p *partitionCheck) epochsPastEnd() {
 	entries := p.epochs.checkpoint
 	endUnknown := p.endOffset < 0 || p.distrust.partition.any(damaged) // damaged bytes may hide batches
-	if endUnknown || len(entries) == 0 || p.listing.LeaderEpochs == nil {
+	if endUnknown || len(entries) == 0 || p.partitionState.Proofs[p.listing.LeaderEpochs.Path] {
 		return
 	}
 	var first *finding.Finding

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // This file has what the other files of a partition say about the offsets of a log.
@@ -129,21 +128,4 @@ func SnapshotFrom(p *logdir.Partition, offset int64) *logdir.Entry {
 		return &p.Snapshots[i]
 	}
 	return nil
-}
-
-// recordedEnd returns the log end offset that the broker wrote down at its last clean shutdown, or −1. That is the
-// recovery point, or the offset of the newest producer snapshot.
-func (s *Segment) recordedEnd() int64 {
-	p := s.Partition
-	if p == nil {
-		return unknown
-	}
-	end := int64(unknown)
-	if point, known := situation.Of(p).ClosedEnd(); known {
-		end = point
-	}
-	if n := len(p.Snapshots); n > 0 {
-		end = max(end, p.Snapshots[n-1].ParsedName.BaseOffset)
-	}
-	return end
 }

@@ -36,11 +36,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 			return
 		}
 		known.Path = filepath.Join(d.Path, name.String())
-		a := &stateBuilder{
-			PartitionState: &known,
-			logDir:         d,
-			partition:      &logdir.Partition{Path: known.Path, ParsedName: name, HasName: true},
-		}
+		a := &stateBuilder{PartitionState: &known, logDir: d, partition: d.Listing.Absent(name)}
 		// The checkpoints of a replica that is being added may be from before it was moved away.
 		t := known.Topic
 		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.NodeID()) && !slices.Contains(t.Partitions[n].ISR, d.NodeID())

@@ -205,14 +205,10 @@ func (a *stateBuilder) producerEvidence(g gap) (held finding.Claim, ok bool) {
 	return held, ok
 }
 
-// sequenceJumps reports whether the check of the log has found that a producer's sequence numbers jump in the
-// segment after the gap. It replaces producerEvidence if that segment has no snapshot, as before Kafka 2.8.
-// Compaction doesn't explain such a finding, because the check only reports it if the whole log has no sign of
-// compaction.
+// sequenceJumps reports whether a producer's sequence numbers jump in the segment after the gap. It replaces
+// producerEvidence if that segment has no snapshot, as before Kafka 2.8.
 func (a *stateBuilder) sequenceJumps(g gap) bool {
-	return g.after.Snapshot == nil && slices.ContainsFunc(a.known.Damage, func(f *finding.Finding) bool {
-		return f.Code == finding.SequenceGap && f.File == g.after.Log.Path
-	})
+	return g.after.Snapshot == nil && a.known.SequenceJumps[g.after.Log.Path]
 }
 
 // cleanedElsewhere reports whether the cleaner of another available log dir has reached the gap.

@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
@@ -14,53 +13,22 @@ import (
 // proves that. After a crash, the checkpoint may predate a truncation, or refer to a "namesake": a deleted topic
 // of the same name.
 
-// checkpointLine is a partition's entry in a checkpoint of its log dir.
-type checkpointLine struct {
-	file   string
-	says   string // a format string that takes the offset
-	offset int64
-	listed bool // the checkpoint has an entry for the partition
-}
-
-func (a *stateBuilder) line(kind logdir.Kind, says string) checkpointLine {
-	checkpoint := a.logDir.Listing.Checkpoint(kind)
-	offset, listed := checkpoint.Value.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
-	return checkpointLine{checkpoint.Path, says, offset, listed}
-}
-
-func (l checkpointLine) past(end int64) bool { return l.listed && l.offset > end }
-
-func (l checkpointLine) evidence() finding.Claim {
-	return finding.Claim{File: l.file, Says: fmt.Sprintf(l.says, l.offset), LastOffset: l.offset - 1}
-}
-
-// evidencePast returns the checkpoint lines that name an offset past the end of a log.
-func evidencePast(end int64, lines ...checkpointLine) (evidence []finding.Claim) {
-	for _, l := range lines {
-		if l.past(end) {
-			evidence = append(evidence, l.evidence())
-		}
-	}
-	return evidence
-}
-
 // checkpointed returns the evidence in the checkpoints for offsets past the end of the log. If it
 // doesn't prove a loss, caveat says why, and without other evidence the loss is only reported as unverified.
 //
 // A clean shutdown rewrites the recovery points and the high watermarks. After a crash they are
 // seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.
 func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
-	// Without a TOPIC-PARTITION name there is no line to look up, and a running broker keeps changing the files.
-	if !a.partition.HasName || a.logDir.BrokerRunning {
+	if a.logDir.BrokerRunning { // it keeps changing the files
 		return nil, ""
 	}
-	flushed := a.line(logdir.KindRecoveryPoints, "the log was flushed up to offset %d")
-	committed := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
+	flushed := logcheck.VotesOf(a.partition, logdir.KindRecoveryPoints)
+	committed := logcheck.VotesOf(a.partition, logdir.KindHighWatermarks)
 	// If neither checkpoint lists the partition, fall back on cleaner-offset-checkpoint, which only suggests a loss.
-	if !flushed.listed && !committed.listed {
-		return evidencePast(end, a.line(logdir.KindCleanerOffsets, "the log was compacted up to offset %d")), namesakesLine
+	if flushed == nil && committed == nil {
+		return logcheck.VotesOf(a.partition, logdir.KindCleanerOffsets).ClaimsPast(end), namesakesLine
 	}
-	evidence = evidencePast(end, flushed, committed)
+	evidence = slices.Concat(flushed, committed).ClaimsPast(end)
 	switch {
 	case evidence == nil:
 		return nil, ""
@@ -69,7 +37,7 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 	case a.mayHaveHadNamesake(flushed):
 		return evidence, namesakesLine
 	// For example, the log ends at 80 and the high watermark is 80, so only the recovery point of 100 is past the end.
-	case committed.listed && !committed.past(end):
+	case committed != nil && committed.Reach() <= end:
 		return evidence, "the follower may have truncated them since then, and no high watermark shows that they were committed"
 	case a.mayHaveFollowedUncleanLeader(flushed, end):
 		return evidence, "the follower may have truncated them since then, because the topic allows unclean elections"
@@ -79,8 +47,8 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
 // before a crash. A truncation rewrites the recovery points at once, but not the high watermarks.
-func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end int64) bool {
-	if a.partition.ParsedName.IsMetadata() || a.partition.Newest() == nil || flushed.past(end) {
+func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed logcheck.Votes, end int64) bool {
+	if a.partition.ParsedName.IsMetadata() || a.partition.Newest() == nil || flushed.Reach() > end {
 		return false
 	}
 	// A truncation leaves a file that ends with a complete batch.
@@ -119,7 +87,7 @@ func (a *stateBuilder) endsInDamage() bool {
 // the broker hadn't yet rewritten its checkpoints. The directory must still be in its first segment, and there must be
 // one of three signs: a -delete or -stray directory of the same partition, a log that was never written, or a missing
 // recovery point.
-func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
+func (a *stateBuilder) mayHaveHadNamesake(flushed logcheck.Votes) bool {
 	if slices.ContainsFunc(a.partition.Segments, func(s logdir.Segment) bool { return s.BaseOffset > 0 }) {
 		return false // it is old enough to have rolled
 	}
@@ -134,14 +102,12 @@ func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
 	neverWritten := !a.hasBatches() && len(a.Epochs) == 0 && a.partition.LeaderEpochs != nil
 	// The deletion of a partition removes its recovery point at once, but not its high watermark.
 	recoveryPoints := a.logDir.Listing.Checkpoint(logdir.KindRecoveryPoints).Value
-	unlisted := !flushed.listed && len(recoveryPoints.Lines) > 0
+	unlisted := flushed == nil && len(recoveryPoints.Lines) > 0
 	return neverWritten || unlisted
 }
 
-// EndIsCheckpointed reports whether a log dir shows where the log of a partition ended: a clean
-// shutdown wrote its recovery point. After a crash, the checkpoints are older than the last
-// record.
-func EndIsCheckpointed(d *logdir.Dir, name logdir.PartitionDir) bool {
-	_, listed := d.Checkpoint(logdir.KindRecoveryPoints).Value.Lookup(name.Topic, name.Partition)
-	return listed && d.Clean()
+// hasWatermark reports whether replication-offset-checkpoint lists the partition.
+func (a *stateBuilder) hasWatermark() bool {
+	_, listed := a.partition.Checkpointed(logdir.KindHighWatermarks)
+	return listed
 }

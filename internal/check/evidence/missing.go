@@ -6,7 +6,6 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
-	"sort"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
@@ -114,8 +113,8 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 // next, and Position is −1.
 func (a *stateBuilder) gapAt(next int64) *Missing {
 	m := &Missing{First: next, File: a.logAt(next), Position: -1}
-	if i := a.segmentFrom(next) - 1; i >= 0 && !a.rolledAt(next) {
-		if s := &a.partition.Segments[i]; s.Log != nil && a.SegmentEnds[s.BaseOffset].NextOffset == next {
+	if i, _ := a.partition.FindSegment(next); i > 0 && !a.rolledAt(next) {
+		if s := &a.partition.Segments[i-1]; s.Log != nil && a.SegmentEnds[s.BaseOffset].NextOffset == next {
 			m.File, m.Position = s.Log.Path, a.SegmentEnds[s.BaseOffset].Position
 		}
 	}
@@ -125,24 +124,17 @@ func (a *stateBuilder) gapAt(next int64) *Missing {
 // rolledAt reports whether a segment began at the offset: the broker writes a
 // producer snapshot when it starts a segment.
 func (a *stateBuilder) rolledAt(offset int64) bool {
-	_, found := slices.BinarySearchFunc(a.partition.Snapshots, offset, func(e logdir.Entry, at int64) int {
-		return cmp.Compare(e.ParsedName.BaseOffset, at)
-	})
-	return found
-}
-
-// segmentFrom returns the index of the first segment that begins at or after an offset.
-func (a *stateBuilder) segmentFrom(offset int64) int {
-	return sort.Search(len(a.partition.Segments), func(i int) bool { return a.partition.Segments[i].BaseOffset >= offset })
+	snapshot := logcheck.SnapshotFrom(a.partition, offset)
+	return snapshot != nil && snapshot.ParsedName.BaseOffset == offset
 }
 
 // logAt returns the path of the log with a base offset, whether it exists or
 // not.
 func (a *stateBuilder) logAt(base int64) string {
-	if i := a.segmentFrom(base); i < len(a.partition.Segments) {
-		if s := &a.partition.Segments[i]; s.BaseOffset == base && s.Log != nil {
+	if i, found := a.partition.FindSegment(base); found {
+		if s := &a.partition.Segments[i]; s.Log != nil {
 			return s.Log.Path
-		} else if s.BaseOffset == base && a.partition.Remote != nil && s.Index != nil { // its name has the segment's id
+		} else if a.partition.Remote != nil && s.Index != nil { // its name has the segment's id
 			return logdir.SiblingPath(s.Index.Path, logdir.KindLog)
 		}
 	}
@@ -166,20 +158,14 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 			m.File, m.Position = newest.Log.Path, a.SegmentEnds[newest.BaseOffset].Position
 		}
 	}
-	snapshots, outdated := a.snapshotsPast(max(next, m.First))
-	m.Evidence = append(m.Evidence, snapshots...)
-	m.Evidence = append(m.Evidence, a.uploadsPast(max(next, m.First))...)
-	provedWithoutEpochs := m.Evidence != nil
-	for _, e := range a.Epochs {
-		if e.StartOffset > max(next, m.First) {
-			says := fmt.Sprintf("leader epoch %d begins at offset %d", e.Epoch, e.StartOffset)
-			m.Evidence = append(m.Evidence, finding.Claim{File: a.partition.LeaderEpochs.Path, Says: says, LastOffset: e.StartOffset - 1})
-		}
-	}
-	// checkpointed returns the checkpoint entries, such as the high watermark, that are past the end. caveat says
-	// why they don't prove a loss, for example because a follower may have truncated its log since.
-	evidence, caveat := a.checkpointed(max(next, m.First))
-	onlyEpochs := m.Evidence != nil && !provedWithoutEpochs && evidence == nil
+	end := max(next, m.First)
+	snapshots, outdated := a.snapshotsPast(end)
+	proofs := slices.Concat(m.Evidence, snapshots, a.uploadsPast(end))
+	epochs := logcheck.VotesOf(a.partition, logdir.KindLeaderEpochCheckpoint).ClaimsPast(end)
+	m.Evidence = slices.Concat(proofs, epochs)
+	// caveat says why the checkpoints don't prove a loss, for example because a follower may have truncated its log since.
+	evidence, caveat := a.checkpointed(end)
+	onlyEpochs := epochs != nil && proofs == nil && evidence == nil
 	switch {
 	case onlyEpochs && a.mayHaveCrashedBeforeGap():
 		a.reportUnverified(m, m.Evidence, "the follower may have crashed while it fetched a gap of a compacted log")
@@ -202,11 +188,10 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 // batches that were never appended. A follower records the epochs of a fetch first. If its log
 // ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
 func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
-	watermarkEntry := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
 	// This needs a crash and a topic that may be compacted. Damage at the end of the log would confirm a loss. The
 	// caller has found no high watermark past the end, which only shows something if the checkpoint lists the
 	// partition.
-	crashedWithoutSignOfLoss := !a.logDir.CleanShutdown && !a.endsInDamage() && watermarkEntry.listed
+	crashedWithoutSignOfLoss := !a.logDir.CleanShutdown && !a.endsInDamage() && a.hasWatermark()
 	return crashedWithoutSignOfLoss && a.partition.Newest() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
 }
 
@@ -221,11 +206,7 @@ func (a *stateBuilder) firstOffset() int64 {
 
 // logStart returns the offset below which records were deleted on purpose,
 // according to the log dir's checkpoint, or 0 if that doesn't list the partition.
-func (a *stateBuilder) logStart() int64 {
-	starts := a.logDir.Listing.Checkpoint(logdir.KindLogStarts).Value
-	start, _ := starts.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
-	return max(0, start)
-}
+func (a *stateBuilder) logStart() int64 { return situation.LogStartOf(a.partition).Checkpointed() }
 
 // limitToEvidence limits m to the offsets from the log start to the last one that its evidence names, but not past
 // maxOffset. It reports whether any remain.
@@ -248,18 +229,15 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	atEnd := maxOffset == math.MaxInt64
 	m.MayBeMore = m.Last < maxOffset
 	if atEnd {
-		m.MayBeMore = !EndIsCheckpointed(a.logDir.Listing, a.partition.ParsedName)
+		_, isExact := situation.Of(a.partition).ClosedEnd()
+		m.MayBeMore = !isExact
 	}
 	a.Missing = append(a.Missing, *m)
-	// Remember the first offset that each file proves missing. Other findings about the file can then be recognised as
-	// symptoms of this loss.
 	if a.Proofs == nil {
-		a.Proofs = make(map[string]int64)
+		a.Proofs = make(map[string]bool)
 	}
 	for _, c := range m.Evidence {
-		if _, earlier := a.Proofs[c.File]; !earlier {
-			a.Proofs[c.File] = m.First
-		}
+		a.Proofs[c.File] = true
 	}
 	if a.isReportedAsDamage(m) {
 		return

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
@@ -24,8 +25,9 @@ type Known struct {
 	ReportUnverified bool
 	// Maps has the logs that the caller has read completely, by their paths. They aren't read again.
 	Maps map[string]logcheck.Map
-	// Damage is the damage that the caller found in the logs.
-	Damage []*finding.Finding
+	// SequenceJumps has the paths of the logs in which a producer's sequence numbers jump, although the partition shows no
+	// sign of compaction.
+	SequenceJumps map[string]bool
 	// Unended has a claim for each transaction that a producer snapshot after a gap in the log shows as ended,
 	// although the log has no marker for it.
 	Unended []finding.Claim
@@ -55,14 +57,26 @@ type Missing struct {
 	MayBeMore bool
 }
 
+// Losses are ranges of missing offsets, in order.
+type Losses []Missing
+
+// Offsets returns the offsets of all ranges.
+func (losses Losses) Offsets() offsets.Spans {
+	spans := make([]offsets.Span, len(losses))
+	for i, m := range losses {
+		spans[i] = offsets.Span{First: m.First, Last: m.Last}
+	}
+	return offsets.Union(spans...)
+}
+
 // PartitionState is what all files of a partition show together.
 type PartitionState struct {
 	Path    string // of the partition directory, which may be missing
-	Missing []Missing
+	Missing Losses
 	// Uncertain are offsets that may be missing. Only another replica can show it.
-	Uncertain []Missing
-	// Proofs maps each file with evidence of a loss to the first offset that it proves missing.
-	Proofs        map[string]int64
+	Uncertain Losses
+	// Proofs has the paths of the files with evidence of a loss.
+	Proofs        map[string]bool
 	StartupAction StartupAction
 	// Retired means that the cluster has deleted or moved the partition on purpose, so its
 	// StartupAction loses nothing.
@@ -82,20 +96,15 @@ type PartitionState struct {
 	Findings []finding.Finding
 	// Damage has the findings about the holes in SegmentEnds.
 	Damage []*finding.Finding
-
-	conversions []conversion // signs that converted line endings have damaged the logs
 }
 
 // Gone returns the number of missing offsets in all gaps, with the first and
 // the last one, −1 if there are none.
-func (a *PartitionState) Gone() (offsets, first, last int64) {
+func (a *PartitionState) Gone() (count, first, last int64) {
 	if len(a.Missing) == 0 {
 		return 0, -1, -1
 	}
-	for _, m := range a.Missing {
-		offsets += m.Last - m.First + 1
-	}
-	return offsets, a.Missing[0].First, a.Missing[len(a.Missing)-1].Last
+	return a.Missing.Offsets().Count(), a.Missing[0].First, a.Missing[len(a.Missing)-1].Last
 }
 
 // stateBuilder is a PartitionState under construction.
@@ -155,12 +164,6 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	if len(errs) == 0 {
 		a.findMissingOffsets()
 	}
-	// If the caller has passed no damage, use what was found at the ends of the logs, unless a broker is still
-	// writing there.
-	if a.known.Damage == nil && !d.BrokerRunning {
-		a.known.Damage = a.Damage
-	}
-	a.reportConvertedLineEndings()
 	a.reportCoordinatorHangs()
 	a.reportUndatedSegments()
 	a.findStartupAction()

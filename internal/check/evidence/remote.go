@@ -53,11 +53,11 @@ func (a *stateBuilder) uploadsPast(end int64) []finding.Claim {
 // compaction. In a copy, they are probably segments that nobody has copied.
 func (a *PartitionState) UnexplainedGaps(p *logdir.Partition) (gaps []offsets.Span) {
 	logs := p.Logs()
+	lost := a.Missing.Offsets()
 	for i := 1; i < len(logs); i++ {
 		before, after := &logs[i-1], &logs[i]
 		gap := offsets.Span{First: a.SegmentEnds[before.ParsedName.BaseOffset].NextOffset, Last: after.ParsedName.BaseOffset - 1}
-		isProven := slices.ContainsFunc(a.Missing, func(m Missing) bool { return gap.Overlaps(offsets.Span{First: m.First, Last: m.Last}) })
-		if gap.First <= gap.Last && !isProven && !showsCompaction(before) && !showsCompaction(after) {
+		if gap.First <= gap.Last && !lost.Touches(gap) && !showsCompaction(before) && !showsCompaction(after) {
 			gaps = append(gaps, gap)
 		}
 	}

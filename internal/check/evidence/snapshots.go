@@ -1,10 +1,9 @@
 package evidence
 
 import (
-	"fmt"
-
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // This file decides what the producer snapshots (.snapshot files) of a partition prove, and warns if all are gone.
@@ -13,17 +12,12 @@ import (
 // so they prove a loss. But with an old message format, a broker leaves them (Log.rebuildProducerState), so they may
 // just be outdated. Those formats have no producers, so only a snapshot without entries can be of that kind.
 func (a *stateBuilder) snapshotsPast(end int64) (proofs, outdated []finding.Claim) {
-	for i := range a.partition.Snapshots {
-		s := &a.partition.Snapshots[i]
-		offset := s.ParsedName.BaseOffset
-		if offset <= end {
-			continue
-		}
-		claim := finding.Claim{File: s.Path, Says: fmt.Sprintf("it was written when the log had reached offset %d", offset), LastOffset: offset - 1}
-		if s.Size <= statefile.EmptySnapshotSize && a.mayHaveUsedOldFormat() {
-			outdated = append(outdated, claim)
+	for _, vote := range logcheck.VotesOf(a.partition, logdir.KindProducerSnapshot) {
+		claims := logcheck.Votes{vote}.ClaimsPast(end)
+		if claims != nil && vote.NoProducers && a.mayHaveUsedOldFormat() {
+			outdated = append(outdated, claims...)
 		} else {
-			proofs = append(proofs, claim)
+			proofs = append(proofs, claims...)
 		}
 	}
 	return proofs, outdated

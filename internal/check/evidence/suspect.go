@@ -4,9 +4,9 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // Proving that records are lost takes the cluster's metadata and the end of every log. The
@@ -47,23 +47,10 @@ func HasReached(p *logdir.Partition, offset int64) bool {
 	if p.NextBaseOffset(offset) >= 0 {
 		return true
 	}
-	reached := offset < recordedEnd(p) || newestIndexReaches(p, offset)
+	votes := logcheck.VotesOf(p, logdir.KindHighWatermarks, logdir.KindRecoveryPoints, logdir.KindProducerSnapshot, logdir.KindLeaderEpochCheckpoint)
+	reached := offset < votes.Reach() || newestIndexReaches(p, offset)
 	// Beside a running broker, these files may be newer than the log that the caller has read.
 	return reached && !p.Running()
-}
-
-// recordedEnd returns the highest log end offset that the checkpoints, the producer snapshots and
-// the leader epochs show.
-func recordedEnd(p *logdir.Partition) int64 {
-	watermark, _ := p.Checkpointed(logdir.KindHighWatermarks)
-	end := max(watermark, situation.RecoveryPointOf(p).Value)
-	for i := range p.Snapshots {
-		end = max(end, p.Snapshots[i].ParsedName.BaseOffset)
-	}
-	for _, epoch := range p.ValidEpochs() {
-		end = max(end, epoch.StartOffset)
-	}
-	return end
 }
 
 // newestIndexReaches reports whether the newest segment may have an index entry at or after an offset.

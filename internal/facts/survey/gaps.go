@@ -48,9 +48,7 @@ func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
 	if !topic.needsEvidence() {
 		return nil
 	}
-	for _, m := range r.State.Uncertain { // gaps that the replica's own files can't prove to be losses
-		gap = gap.Plus(offsets.Between(m.First, m.Last+1))
-	}
+	gap = r.State.Uncertain.Offsets() // the replica's own files can't prove that these are lost
 	// Only the offsets within the replica's own log count, and only from Verdict.Start on, because some replica has
 	// deliberately deleted the records below that. For example, with the gap 100-199 and a Verdict.Start of 150, the
 	// result is 150-199.

@@ -154,7 +154,7 @@ func (damage Damage) AllowsRebuild(r *survey.Replica, file logdir.Name) bool {
 		}
 	}
 	// Keep an index that proves that lost records existed, because one rebuilt from the log wouldn't mention them.
-	if _, proves := r.State.Proofs[logdir.SiblingPath(log.Path, file.Kind)]; proves {
+	if r.State.Proofs[logdir.SiblingPath(log.Path, file.Kind)] {
 		return false
 	}
 	return !damage.bases.Touches(offsets.Span{First: from, Last: file.BaseOffset})
