@@ -1,10 +1,8 @@
 package logcheck
 
 import (
-	"io"
 	"math"
 
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -98,13 +96,10 @@ func (s *Segment) previousReaches(offset int64) bool {
 	if i == 0 {
 		return false
 	}
-	previous := s.Partition.Segments[i-1]
-	return logdir.Parse(previous.Log, func(log io.ReaderAt, size int64) (bool, error) {
-		for header, err := range recordbatch.Headers(log, size, previous.Position(log, size, offset)) {
-			if err == nil && offset <= header.LastOffset() && header.LastOffset() < s.Base {
-				return true, nil
-			}
+	for header, err := range s.Partition.Segments[i-1].HeadersFrom(offset) {
+		if err == nil && offset <= header.LastOffset() && header.LastOffset() < s.Base {
+			return true
 		}
-		return false, nil
-	}).Value
+	}
+	return false
 }

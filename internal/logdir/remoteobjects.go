@@ -174,17 +174,9 @@ func (u *upload) has(wanted batchID) bool {
 
 // batchAt returns the first batch of the log that reaches an offset, or else the last one before the end or damage.
 func (s *Segment) batchAt(offset int64) (id batchID) {
-	if s.Log == nil {
-		return id
-	}
-	log, size, err := s.Log.Open()
-	if err != nil {
-		return id // whoever reads the log reports the error
-	}
-	defer log.Close()
-	for b, err := range recordbatch.Headers(log, size, s.Position(log, size, offset)) {
+	for b, err := range s.HeadersFrom(offset) {
 		if err != nil {
-			break
+			break // whoever reads the log reports the error
 		}
 		if id = idOf(b); id.last >= offset {
 			break

@@ -8,8 +8,46 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A lookup scans batch headers until it reaches the batch that should have the wanted offset or timestamp. This file
-// has the last step, which decodes that batch and finds the record in it.
+// A lookup scans batch headers until it reaches the batch that should have the wanted offset or timestamp. It then decodes
+// that batch, and finds the record in it.
+
+// scan searches the open log from w.StartPosition on for the first record that matches, and counts in w what it passes. It
+// only decodes the batches whose headers reach the target.
+func (l *lookup) scan(w *Walk, reaches func(*logcheck.Step) bool, matches func(*recordbatch.Record) bool) error {
+	w.EndPosition = w.StartPosition
+	w.lastSkipped = w.StartPosition
+	w.FetchPosition = -1
+	err := l.scanHeaders(w.StartPosition, func(step *logcheck.Step) (bool, error) {
+		b := step.Batch
+		w.countBatch(b)
+		if !reaches(step) {
+			w.lastSkipped = b.Position
+			n, err := l.countRecords(b)
+			w.Records += n
+			return true, err
+		}
+		if w.FetchPosition < 0 {
+			w.FetchPosition = b.Position
+		}
+		found, decoded, err := l.findRecord(step, matches)
+		w.Records += decoded
+		l.result.Found = found
+		return found == nil, err
+	})
+	if l.result.Found == nil {
+		w.EndPosition = max(w.EndPosition, w.LogSize)
+	}
+	return err
+}
+
+// countBatch counts a batch whose header was read, and keeps the positions of the first maxScanned batches.
+func (w *Walk) countBatch(b *recordbatch.Batch) {
+	w.Batches++
+	if len(w.Scanned) < maxScanned {
+		w.Scanned = append(w.Scanned, b.Position)
+	}
+	w.EndPosition = b.EndPosition()
+}
 
 // withBatch reads the whole batch of a header, and passes it to the function use. Its bytes are only
 // valid during that call. Damage is reported, and if the content of the batch can't be read, the function

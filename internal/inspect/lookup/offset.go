@@ -46,44 +46,16 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 	if err != nil {
 		return 0, err
 	}
-	w := Walk{Segment: s, LogSize: f.size, FromOffset: target, FetchPosition: -1}
+	w := Walk{Segment: s, LogSize: f.size, FromOffset: target}
 	w.Offset = l.searchOffset(target)                    // the result of the search in the .index
 	w.StartPosition = l.startPosition(&w.Offset, target) // 0 if the search found no entry, or a wrong one
-	w.EndPosition = w.StartPosition
-	w.lastSkipped = w.StartPosition
 	last = s.BaseOffset - 1
-	// The scan reports damage and continues after it. It stops when the callback returns false.
-	err = l.scanHeaders(w.StartPosition, func(step *logcheck.Step) (bool, error) {
-		b := step.Batch
-		w.countBatch(b)
+	reaches := func(step *logcheck.Step) bool {
 		reached := lastOffsetOf(step)
 		last = max(last, reached)
-		if min(reached, b.LastOffset()) < target {
-			w.lastSkipped = b.Position // damage after this position may hide the target
-			n, err := l.countRecords(b)
-			w.Records += n
-			return true, err
-		}
-		if w.FetchPosition < 0 {
-			w.FetchPosition = b.Position
-		}
-		found, decoded, err := l.findRecord(step, func(r *recordbatch.Record) bool { return r.Offset >= target })
-		w.Records += decoded
-		l.result.Found = found
-		return found == nil, err
-	})
-	if l.result.Found == nil {
-		w.EndPosition = max(w.EndPosition, w.LogSize)
+		return min(reached, step.Batch.LastOffset()) >= target
 	}
+	err = l.scan(&w, reaches, func(r *recordbatch.Record) bool { return r.Offset >= target })
 	l.result.Walks = append(l.result.Walks, w)
 	return last, err
-}
-
-// countBatch counts a batch whose header was read, and keeps the positions of the first maxScanned batches.
-func (w *Walk) countBatch(b *recordbatch.Batch) {
-	w.Batches++
-	if len(w.Scanned) < maxScanned {
-		w.Scanned = append(w.Scanned, b.Position)
-	}
-	w.EndPosition = b.EndPosition()
 }

@@ -159,39 +159,11 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 		search.State = l.rejectEntry(indexfile.Time, search.Slot)
 		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
 	}
-	if err := l.scanTime(&w, target); err != nil {
+	reaches := func(step *logcheck.Step) bool { return step.Batch.MaxTimestamp >= target }
+	matches := func(r *recordbatch.Record) bool { return r.Timestamp >= target && r.Offset >= l.lowestOffset() }
+	if err := l.scan(&w, reaches, matches); err != nil {
 		return err
 	}
 	l.result.Walks = append(l.result.Walks, w)
 	return nil
-}
-
-// scanTime scans from w.StartPosition until it finds the record. It counts the batches and records that it passes in
-// w, and sets w.FetchPosition to the first batch whose largest timestamp reaches the target, or to −1 if none does.
-func (l *lookup) scanTime(w *Walk, target int64) error {
-	w.EndPosition, w.FetchPosition = w.StartPosition, -1
-	w.lastSkipped = w.StartPosition
-	err := l.scanHeaders(w.StartPosition, func(step *logcheck.Step) (bool, error) {
-		b := step.Batch
-		w.countBatch(b)
-		if b.MaxTimestamp < target {
-			w.lastSkipped = b.Position // damage after this position may hide the record
-			n, err := l.countRecords(b)
-			w.Records += n
-			return true, err
-		}
-		if w.FetchPosition < 0 {
-			w.FetchPosition = b.Position
-		}
-		found, decoded, err := l.findRecord(step, func(r *recordbatch.Record) bool {
-			return r.Timestamp >= target && r.Offset >= l.lowestOffset()
-		})
-		w.Records += decoded
-		l.result.Found = found
-		return found == nil, err
-	})
-	if l.result.Found == nil {
-		w.EndPosition = max(w.EndPosition, w.LogSize)
-	}
-	return err
 }

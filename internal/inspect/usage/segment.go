@@ -1,7 +1,6 @@
 package usage
 
 import (
-	"errors"
 	"math"
 	"slices"
 
@@ -65,16 +64,7 @@ func withCodecs(set []string, names ...string) []string {
 // headers visits the batches that begin before a position, up to the first damage.
 // The error is a read error.
 func headers(log *logdir.Entry, before int64, visit func(*recordbatch.Batch)) error {
-	r, size, err := log.Open()
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	for b, err := range recordbatch.Headers(r, size, 0) {
-		var damage *recordbatch.CorruptError
-		if errors.As(err, &damage) {
-			return nil
-		}
+	for b, err := range (logdir.Segment{Log: log}).HeadersFrom(0) {
 		if err != nil || b.Position >= before {
 			return err
 		}

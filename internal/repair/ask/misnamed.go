@@ -134,14 +134,9 @@ func rightNameOf(r *survey.Replica, log *logdir.Entry, lost offsets.Spans) strin
 // confirmedFirstBatch returns the offsets of a log's first batch. No checksum covers them, so they are only confirmed
 // if the second batch continues them.
 func confirmedFirstBatch(log *logdir.Entry) (first offsets.Span, confirmed bool) {
-	f, size, err := log.Open()
-	if err != nil {
-		return first, false // the repair reports the error when it reads the log
-	}
-	defer f.Close()
-	for b, err := range recordbatch.NewScanner(f, min(size, sniff.HeadSize), recordbatch.Options{}).Batches() {
+	for b, err := range log.Batches(recordbatch.Options{To: sniff.HeadSize}) {
 		if err != nil {
-			return first, false
+			return first, false // the repair reports the error when it reads the log
 		}
 		if b.Position > 0 {
 			return first, b.BaseOffset() == first.Last+1

@@ -97,13 +97,8 @@ func checkDisplaced(ctx context.Context, r *survey.Replica, log *survey.Log, hel
 	if suspect == nil {
 		return nil
 	}
-	f, size, err := log.Open()
-	if err != nil {
-		return err
-	}
-	defer f.Close()
 	expected := int64(-1)
-	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{File: log.Path}).Batches() {
+	for b, err := range log.Entry.Batches(recordbatch.Options{}) {
 		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
 			continue
 		} else if err != nil {
