@@ -6,7 +6,6 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // Up to 2.2 a broker checks the indexes of every segment when it loads them, by
@@ -42,50 +41,45 @@ func (r *release) loadTimes(s *segmentCheck, x *indexfile.TimeReader) {
 	}
 }
 
-// applyLoadCheck updates the findings about a segment's indexes if one of them fails the load-time check: the
-// release then either rebuilds them or does not start. A finding's Broker field says which.
-func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
-	if len(s.failingIndexes) == 0 {
-		return
+// reportAboutIndex reports a finding about one of the segment's indexes. If any of them fails the load-time check, the
+// release either rebuilds them all or does not start, and the finding says which.
+func (s *segmentCheck) reportAboutIndex(f finding.Finding) {
+	if s.failingIndexes != nil {
+		f = s.partition.checker.release.afterFailedLoadCheck(s, f)
 	}
-	var files []string
-	for _, e := range segment.Indexes() {
-		files = append(files, e.Path)
-	}
+	s.partition.report.add(f)
+}
+
+func (r *release) afterFailedLoadCheck(s *segmentCheck, f finding.Finding) finding.Finding {
 	known := s.partition.known
 	isNewest := s.nextBase < 0
 	recoveredAnyway := isNewest && !known.Closed()
 	// The failing check has no effect of its own if the broker is already running, if it recovers the segment anyway,
 	// or if the directory ends in -delete or -stray and is never served.
 	checkMatters := !known.Running() && !recoveredAnyway && !known.Suffix.IsDeleteOrStray()
-	for _, f := range s.partition.report.findings {
-		fails := slices.Contains(s.failingIndexes, f.File)
-		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated
-		harmless := f.Severity < finding.Error
-		if padding { // preallocated zeros only do harm if they make this index fail a check that matters
-			harmless = !fails || !checkMatters
-		}
-		// Releases before 0.9 don't rebuild a failing index. Before 0.8.1, an index of a wrong size stops the
-		// broker even in a segment that it would recover.
-		sizeIsFatal := f.Code == finding.IndexSize && r.before(0, 8, 1)
-		isFatal := checkMatters || sizeIsFatal
-		preventsStartup := r.before(0, 9) && isFatal
-		if harmless || !slices.Contains(files, f.File) {
-			continue
-		}
-		// An earlier check may have noted in AtStartup that the broker takes a wrong log end from the index's last
-		// entry. That can't happen here, because this release rebuilds the index or doesn't start.
-		f.Detail.AtStartup = ""
-		switch {
-		case preventsStartup:
-			f.Severity = finding.Error
-			f.Broker = "the broker does not start: the index fails the check of " + r.name()
-		case fails:
-			f.Severity = finding.Warning
-			f.Broker = "the index fails the check of " + r.name() + ", which then recovers the segment and rebuilds its indexes"
-		default:
-			f.Severity = finding.Warning
-			f.Broker = "the next startup rebuilds this index, because " + baseName(s.failingIndexes[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
-		}
+	fails := slices.Contains(s.failingIndexes, f.File)
+	harmless := f.Severity < finding.Error
+	if isPadding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated; isPadding {
+		harmless = !fails || !checkMatters // zeros only do harm if they make this index fail a check that matters
 	}
+	if harmless {
+		return f
+	}
+	// Releases before 0.9 don't rebuild a failing index. Before 0.8.1, an index of a wrong size stops the
+	// broker even in a segment that it would recover.
+	sizeIsFatal := f.Code == finding.IndexSize && r.before(0, 8, 1)
+	isFatal := checkMatters || sizeIsFatal
+	// The broker can't take a wrong log end from the last entry of an index that it doesn't use.
+	f.Detail.AtStartup = ""
+	f.Severity = finding.Warning
+	switch {
+	case r.before(0, 9) && isFatal:
+		f.Severity = finding.Error
+		f.Broker = "the broker does not start: the index fails the check of " + r.name()
+	case fails:
+		f.Broker = "the index fails the check of " + r.name() + ", which then recovers the segment and rebuilds its indexes"
+	default:
+		f.Broker = "the next startup rebuilds this index, because " + baseName(s.failingIndexes[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
+	}
+	return f
 }

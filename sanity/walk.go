@@ -74,9 +74,6 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	p.sawLegacy = p.sawLegacy || s.walk.Map().Legacy
 	s.atEnd = p.tallySoFar()
 	s.end() // the checks that need the whole log
-	// Old Kafka releases check the indexes when they load them. If the user named one, adjust the findings to
-	// it.
-	p.checker.release.applyLoadCheck(s, segment)
 	p.missingIndexes(segment, s.size, s.walk.Map())
 	return s
 }

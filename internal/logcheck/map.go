@@ -22,6 +22,8 @@ type Map struct {
 	Position int64
 	// settled is the number of holes that precede a batch which is in place.
 	settled int
+	// lacksHead means that the walk began inside the file.
+	lacksHead bool
 
 	// The next fields describe the batches with a right checksum.
 	Batches      int64
@@ -29,6 +31,11 @@ type Map struct {
 	MaxTimestamp int64 // or NoTimestamp
 	Legacy, V2   bool  // some batch has the format v0 or v1, or v2
 	Producers    bool  // some batch has a producer id
+	// Transactional means that some batch is a part of a transaction, or ends one.
+	Transactional bool
+	// Epoch is the leader epoch of the latest batch. epochRuns counts the series of batches that share one.
+	Epoch     int32
+	epochRuns int
 
 	// PlaceholderBytes is the size of all placeholders.
 	PlaceholderBytes int64
@@ -101,12 +108,25 @@ func (m *Map) HasGapFrom(offset int64) bool {
 	return slices.ContainsFunc(m.Gaps, func(g Gap) bool { return g.Last >= offset && !g.GivenUp })
 }
 
+// IsOneRun reports whether the map covers a whole file of some size, whose batches have one leader epoch and a record for each
+// offset from the base offset on.
+func (m *Map) IsOneRun(size int64) bool {
+	isWhole := !m.lacksHead && m.Position == size
+	hasAllRecords := m.Holes == nil && m.Gaps == nil && m.CompactedAt < 0 && m.PlaceholderBytes == 0
+	return isWhole && hasAllRecords && m.epochRuns == 1
+}
+
 // Count adds what a header shows wherever its batch belongs.
 func (m *Map) Count(header *recordbatch.Batch) {
 	m.Batches++
 	m.LargestBatch = max(m.LargestBatch, header.Size)
 	m.MaxTimestamp = max(m.MaxTimestamp, header.MaxTimestamp)
 	m.Producers = m.Producers || header.ProducerID >= 0
+	m.Transactional = m.Transactional || header.IsTransactional()
+	if m.Batches == 1 || header.PartitionLeaderEpoch != m.Epoch {
+		m.Epoch = header.PartitionLeaderEpoch
+		m.epochRuns++
+	}
 	if header.IsLegacy() {
 		m.Legacy = true
 	} else {

@@ -65,11 +65,15 @@ func drawnLog(drawing string) (Segment, []byte) {
 	}
 	var data []byte
 	for _, b := range log.Segments[0].Batches {
-		batch := batchtest.NewBatch(b.Offset, 1000+b.Offset, batchtest.KV("k", "v")).Encode()
+		isDamaged := b.Kind == notation.Damage
+		if isDamaged {
+			b.Kind = notation.Data
+		}
+		batch := b.Build(1000+b.Offset, batchtest.KV("k", "v")).Encode()
 		switch {
 		case b.Empty:
 			batch = EmptyPlaceholder(b.Offset, 0, 1000)
-		case b.Kind == notation.Damage:
+		case isDamaged:
 			batch[len(batch)-2]++
 		case b.ToDamage:
 			binary.BigEndian.PutUint64(batch, uint64(b.Offset+64))
@@ -111,6 +115,35 @@ func TestEveryOffsetIsInARunAGapOrAHole(t *testing.T) {
 		segment, data := drawnLog(drawing + "|")
 		if walk, _ := walkOver(t, segment, data, 0); draw(walk.Map()) != drawing {
 			t.Errorf("the map of %s is %s", drawing, draw(walk.Map()))
+		}
+	}
+}
+
+func TestWhichMapsAreOneRun(t *testing.T) {
+	for drawing, want := range map[string]bool{
+		"a": true, "aaa": true, "/aa": true, "A+": true,
+		"": false, ".a": false, "a.a": false, "a?a": false, "aa!aa": false, "a_": false, "a/a": false,
+	} {
+		segment, data := drawnLog(drawing)
+		if walk, _ := walkOver(t, segment, data, 0); walk.Map().IsOneRun(int64(len(data))) != want {
+			t.Errorf("%q: want %v", drawing, want)
+		}
+	}
+	segment, data := drawnLog("aa")
+	size := int64(len(data))
+	if walk, _ := walkOver(t, segment, data, size/2); walk.Map().IsOneRun(size) {
+		t.Error("the map of the second half covers the whole file")
+	}
+	if walk, _ := walkOver(t, segment, data[:size/2], 0); walk.Map().IsOneRun(size) {
+		t.Error("the map of the first half covers the whole file")
+	}
+}
+
+func TestATransactionAnywhereMakesAMapTransactional(t *testing.T) {
+	for drawing, want := range map[string]bool{"a*": false, "Aa": true, "a+": true} {
+		segment, data := drawnLog(drawing)
+		if walk, _ := walkOver(t, segment, data, 0); walk.Map().Transactional != want {
+			t.Errorf("%s: want %v", drawing, want)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func Divergence(leader History, leaderEnd int64, follower History, followerEnd i
 // has, between batches of a lower epoch, is dropped.
 type Builder struct {
 	entries []statefile.EpochEntry // epochs rise
-	batches int                    // how many batches have the epoch of the last entry
+	batches int64                  // how many batches have the epoch of the last entry
 }
 
 // History returns the history of the batches so far. It omits an entry that
@@ -113,14 +113,18 @@ func (b *Builder) History() History {
 
 // Add adds the next batch of the log.
 func (b *Builder) Add(batch *recordbatch.Batch) {
-	epoch := batch.PartitionLeaderEpoch
-	if batch.IsLegacy() || epoch < 0 {
+	b.AddRun(batch.PartitionLeaderEpoch, batch.BaseOffset(), 1)
+}
+
+// AddRun adds the next batches, which begin at an offset and have one epoch. That is −1 in the formats v0 and v1.
+func (b *Builder) AddRun(epoch int32, offset, batches int64) {
+	if epoch < 0 {
 		return
 	}
 	n := len(b.entries)
 	switch {
 	case n > 0 && epoch == b.entries[n-1].Epoch:
-		b.batches++
+		b.batches += batches
 		return
 	case n > 0 && epoch < b.entries[n-1].Epoch:
 		// The epoch has fallen, so either this batch or the previous one has a damaged epoch. In the sequence 3 3
@@ -135,8 +139,8 @@ func (b *Builder) Add(batch *recordbatch.Batch) {
 			return
 		}
 	}
-	b.entries = append(b.entries, statefile.EpochEntry{Epoch: epoch, StartOffset: batch.BaseOffset()})
-	b.batches = 1
+	b.entries = append(b.entries, statefile.EpochEntry{Epoch: epoch, StartOffset: offset})
+	b.batches = batches
 }
 
 // After returns the history with the entries of earlier that precede it. For example, with epoch@start, 2@70 4@80 after

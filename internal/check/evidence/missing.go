@@ -324,9 +324,13 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 		return
 	}
 	a.Uncertain = append(a.Uncertain, m)
+	a.Findings = append(a.Findings, m.uncertainFinding(why))
+}
+
+func (m *Missing) uncertainFinding(why string) finding.Finding {
 	f := m.finding(finding.RecordsUncertain)
 	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.FurthestEvidence(), why)
-	a.Findings = append(a.Findings, f)
+	return f
 }
 
 // visibleCause returns a clause about the segment that should hold the offsets, if its .log is gone or empty.

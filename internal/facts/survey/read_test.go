@@ -2,10 +2,14 @@ package survey
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -43,10 +47,36 @@ func TestInventoryOfAnIntactLog(t *testing.T) {
 		{"the batches replace a lost epoch checkpoint", "ab/cd|e", after(remove("0" + epochsFile)), "01,23,4/"},
 		{"a quick check doesn't read them for that", "ab/cd|e", after(remove("0"+epochsFile), quick), "0123,4/"},
 		{"transactions", "A+b", after(remove("0" + epochsFile)), "012/ txn"},
+		{"transactions in a log that isn't read again", "A+|b", nil, "01,2/ txn"},
 		{"a run spans compacted offsets", "a.c|d", after(remove("0" + epochsFile)), "012,3/"},
 		{"--prefer needs to know each gap", "a.cd|e", after(prefer("0/t-0")), "0,23,4/"},
 		{"a gap without compaction", "a.c|d", after(write("0/"+cleanerOffsets, "0\n0\n")), "0,2,3/"},
 	})
+}
+
+// The map of the first check only saves reading a log again, and must never change the inventory.
+func TestMapsGiveTheSameInventoryAsTheBatches(t *testing.T) {
+	for seed := range fixture.Seeds(t, 30) {
+		random := rand.New(rand.NewPCG(seed, 4))
+		drawing := "a"
+		for range 5 {
+			drawing += []string{"a", "a", "|a", "|a", "/a", "|/a", ".a", "|.a"}[random.IntN(8)]
+		}
+		steps := []step{remove("0" + epochsFile), damage(0, 0), write("0/"+cleanerOffsets, "0\n0\n")}
+		steps = slices.DeleteFunc(steps, func(step) bool { return random.IntN(2) == 0 })
+		r := drawnPartition(newSite(t, drawing, steps...).survey()).Replicas[0]
+		var inventories [2]inventory.Replica
+		for i := range inventories {
+			if err := r.buildInventory(t.Context(), reading{depth: allLogs}); err != nil {
+				t.Fatal(err)
+			}
+			inventories[i] = *r.Replica
+			clear(r.State.SegmentEnds)
+		}
+		if !reflect.DeepEqual(inventories[0], inventories[1]) {
+			t.Errorf("%s:\n%+v from the maps\n%+v from the batches", drawing, inventories[0], inventories[1])
+		}
+	}
 }
 
 func TestInventoryOfADamagedLog(t *testing.T) {

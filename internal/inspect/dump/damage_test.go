@@ -48,6 +48,7 @@ func TestGapIsListedOnlyInADeepDumpOfEverything(t *testing.T) {
 		{"all records", gap, "deep", counts{nonConsecutive: 1}},
 		{"only batches", gap, "", counts{nonConsecutive: 0}},
 		{"a range", gap, "deep to=9", counts{nonConsecutive: 0}},
+		{"a format in which no header shows compaction", logOf(batchtest.V1(0, 1000, nil, nil), batchtest.V1(4, 1000, nil, nil)), "deep", counts{nonConsecutive: 0}},
 	}.run(t)
 }
 
