@@ -30,8 +30,8 @@ func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	}
 	// These findings were already reported, for snapshots that lack an open transaction. Only the snapshot that the
 	// broker loads does harm, so its finding becomes an error.
-	for _, snapshot := range p.wrongSnapshots {
-		if f := snapshot.finding; snapshot.lacksTransaction && f.File == prediction.TrustedSnapshot.Path {
+	for _, f := range p.forgetfulSnapshots {
+		if f.File == prediction.TrustedSnapshot.Path {
 			f.Severity = finding.Error
 			f.Broker = "the next startup loads it and forgets an open transaction, whose records become visible even if it is aborted"
 		}

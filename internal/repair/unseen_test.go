@@ -38,6 +38,7 @@ func TestWhenStartupLosesNoMore(t *testing.T) {
 		"a lost end":                      {kraft(t, "ab|cd|ef").remove(segmentFile(0, 4, ".*")), false},
 		"damaged bytes too":               {kraft(t, "ab|cd|ef").zero(0, 4).remove(segmentFile(0, 2, ".*")), false},
 		"a gap that may have had markers": {kraft(t, "AB|+c|D+").remove(segmentFile(0, 2, ".*")), false},
+		"transactions far from the gap":   {kraft(t, "A|b|+|d|e").remove(segmentFile(0, 2, ".*")), false},
 		"another replica may lose them":   {kraft(t, "ab|cd|ef", "ab|cd|ef").remove(segmentFile(0, 2, ".*")).only("0"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
