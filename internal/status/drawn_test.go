@@ -1,16 +1,22 @@
 package status_test
 
 import (
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 var unasked = repair.Options{}
@@ -29,6 +35,31 @@ func TestIncompleteSwapIsMovedAway(t *testing.T) {
 	c.Must(os.WriteFile(name+".swap", c.Read(name)[:700], 0o600))
 	if next := read(t, facts.Auto, c.Dirs...).Next.Line(); !strings.Contains(next, ".log.swap OUT") {
 		t.Errorf("next: %s", next)
+	}
+}
+
+// The cleaner renames the files of a segment one by one, so each may be in another state after a crash.
+func TestRetentionIsPredictedAtAnyPointOfASwap(t *testing.T) {
+	namesAfterCrash := [][]string{{""}, {"", ".swap"}, {".deleted", ".swap"}, {".swap"}}
+	longAfterTheRecords := time.UnixMilli(1 << 43)
+	for seed := range fixture.Seeds(t, 30) {
+		random := rand.New(rand.NewPCG(seed, 5))
+		c := drawn.New(t, "ab|cd")
+		for _, kind := range []string{"*.log", "*.index", "*.timeindex"} {
+			path := c.Files(0, kind)[0]
+			content := c.Read(path)
+			c.Must(os.Remove(path))
+			for _, suffix := range namesAfterCrash[random.IntN(len(namesAfterCrash))] {
+				c.Must(os.WriteFile(path+suffix, content, 0o600))
+			}
+		}
+		// Without the flag, such files would suggest that the topic is compacted.
+		s := storetest.With(t, store.Options{TopicFlags: store.TopicFlags{Policy: evidence.PolicyDelete}}, c.Dirs...)
+		report, err := status.Read(t.Context(), s, unasked, facts.Options{Depth: facts.Full, Now: longAfterTheRecords})
+		c.Must(err)
+		if expires := report.Partitions()[0][0].Expires; expires == nil || expires.Records() != 4 {
+			t.Errorf("with the files %v, retention deletes %v", c.Files(0, "*"), expires)
+		}
 	}
 }
 

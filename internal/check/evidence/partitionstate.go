@@ -84,7 +84,8 @@ type PartitionState struct {
 	// StartOffset and EndOffset are the first offset in the logs, and the one after the last. Both are −1 without a
 	// .log.
 	StartOffset, EndOffset int64
-	// SegmentEnds describe at least the last batches of the logs, by the base offsets of their segments.
+	// SegmentEnds describe at least the last batches of the logs, by the base offsets of their segments. These are the
+	// segments of [logdir.Partition.AfterSwaps].
 	SegmentEnds map[int64]logcheck.Map
 	// TopicID is zero if partition.metadata doesn't have it.
 	TopicID statefile.UUID
