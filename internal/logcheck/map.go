@@ -22,8 +22,9 @@ type Map struct {
 	Position int64
 	// settled is the number of holes that precede a batch which is in place.
 	settled int
-	// lacksHead means that the walk began inside the file.
-	lacksHead bool
+	// hidesOffsets means that the file may have offsets which the map doesn't show. The walk began inside it, or left a
+	// wrapper undecoded, or the first wrapper begins below the base offset.
+	hidesOffsets bool
 
 	// The next fields describe the batches with a right checksum.
 	Batches      int64
@@ -111,7 +112,7 @@ func (m *Map) HasGapFrom(offset int64) bool {
 // IsOneRun reports whether the map covers a whole file of some size, whose batches have one leader epoch and a record for each
 // offset from the base offset on.
 func (m *Map) IsOneRun(size int64) bool {
-	isWhole := !m.lacksHead && m.Position == size
+	isWhole := !m.hidesOffsets && m.Position == size
 	hasAllRecords := m.Holes == nil && m.Gaps == nil && m.CompactedAt < 0 && m.PlaceholderBytes == 0
 	return isWhole && hasAllRecords && m.epochRuns == 1
 }
@@ -145,6 +146,7 @@ func (m *Map) extend(last, endPosition int64) {
 func (m *Map) addInPlace(b *Batch, header *recordbatch.Batch) {
 	m.extend(header.LastOffset(), b.End)
 	m.settled = len(m.Holes)
+	m.hidesOffsets = m.hidesOffsets || b.hidesFirst || b.belowBase > 0
 	wrapperLacksRecords := b.legacy && b.hasSpareOffsets()
 	switch {
 	case b.placeholder:

@@ -1,6 +1,7 @@
 package logcheck
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -136,6 +137,22 @@ func TestWhichMapsAreOneRun(t *testing.T) {
 	}
 	if walk, _ := walkOver(t, segment, data[:size/2], 0); walk.Map().IsOneRun(size) {
 		t.Error("the map of the first half covers the whole file")
+	}
+}
+
+func TestWrappersAreOneRunOnlyIfTheyAreKnownToBeginAtTheBaseOffset(t *testing.T) {
+	data, _ := wrappersOf(1, 100, 105)
+	size := int64(len(data))
+	for _, c := range []struct {
+		base          int64
+		skipsWrappers bool
+		want          bool
+	}{{100, false, true}, {102, false, false}, {99, false, false}, {100, true, false}} {
+		log := Log{Segment: Segment{Base: c.base, Next: -1}, Reader: bytes.NewReader(data), Size: size, SkipsWrappers: c.skipsWrappers}
+		walk := NewWalk(t.Context(), log)
+		if m, err := walk.Finish(walk.Headers()); err != nil || m.IsOneRun(size) != c.want {
+			t.Errorf("%+v: %+v, %v", c, m, err)
+		}
 	}
 }
 

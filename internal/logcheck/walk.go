@@ -59,7 +59,7 @@ func NewWalk(ctx context.Context, log Log) *Walk {
 	}
 	w := &Walk{log: log, ahead: newLookahead(ctx, log.Reader, log.Size), previous: -1, skippedHead: log.From > 0}
 	w.seen = NewMap(log.Base)
-	w.seen.lacksHead = log.From > 0
+	w.seen.hidesOffsets = log.From > 0
 	w.index = log.Index()
 	return w
 }
