@@ -228,3 +228,20 @@ func TestWhichBytesBelongToTheDamageBeforeThem(t *testing.T) {
 		}
 	}
 }
+
+func TestDamageEndsWithItsSegment(t *testing.T) {
+	s := Segment{Next: 20}
+	w := &Window{Previous: 9, Ahead: tens(30, 40), Complete: true, MayBeCompacted: never}
+	if got, want := s.Lost(w, Damage{}), (Affected{10, 19, 20}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// Nothing precedes the first batch that can be read, if damage comes before it.
+func TestAMisplacedBatchAfterDamageAtTheStartOfAFile(t *testing.T) {
+	s := Segment{Base: 100, Next: -1}
+	w := &Window{Previous: -1, Batch: new(full(4, 13)), AfterFault: true, Complete: true, MayBeCompacted: never}
+	if got, want := s.Displaced(BelowBase, w), (Affected{100, 109, unknown}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

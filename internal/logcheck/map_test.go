@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -310,5 +311,34 @@ func TestALossThatWasGivenUpIsNoSignOfCompaction(t *testing.T) {
 	walk, _ := walkOver(t, segment, data, 0)
 	if m := walk.Map(); !m.HasGapFrom(1) || m.HasGapFrom(2) {
 		t.Errorf("the gaps are %+v", m.Gaps)
+	}
+}
+
+func TestABatchThatLacksRecordsIsNoGap(t *testing.T) {
+	compacted := batchtest.NewBatch(0, 1000, batchtest.KV("k", "v"))
+	compacted.LastOffsetDelta = 1
+	walk, _ := walkOver(t, Segment{Next: -1}, slices.Concat(compacted.Encode(), logBytes(2)), 0)
+	if m := walk.Map(); m.Gaps != nil || m.CompactedAt != 0 {
+		t.Errorf("%+v", m)
+	}
+}
+
+func TestADamagedHeaderCannotLowerTheEndOfAMap(t *testing.T) {
+	segment, data := drawnLog("aa?..|")
+	size := len(data) / 3
+	binary.BigEndian.PutUint64(data[2*size:], 0)
+	if walk, _ := walkOver(t, segment, data, 0); walk.Map().NextOffset != 5 {
+		t.Errorf("%+v", walk.Map())
+	}
+}
+
+func TestZerosAreOnlyExcusedAtTheEndOfADeletedLog(t *testing.T) {
+	p := &logdir.Partition{Path: t.TempDir(), ParsedName: logdir.PartitionDir{Marker: logdir.Delete}}
+	data := slices.Concat(logBytes(0), make([]byte, 100))
+	for next, want := range map[int64]finding.Severity{-1: finding.Info, 10: finding.Error} {
+		_, found := walkOver(t, Segment{Next: next, Partition: p}, data, 0)
+		if len(found) != 1 || found[0].Severity != want || found[0].Detail.MayBePreallocated != (next < 0) {
+			t.Errorf("before segment %d: %+v", next, found)
+		}
 	}
 }

@@ -108,3 +108,13 @@ func TestWhichSequencesShowAMissingBatch(t *testing.T) {
 		}
 	}
 }
+
+func TestAWrongEndOrHeaderLeavesTheFirstOffsetOfABatch(t *testing.T) {
+	s := Segment{Next: -1}
+	w := &Window{Previous: 9, Batch: new(compactedTo(12, 40, 3)), Ahead: tens(20, 30), MayBeCompacted: never}
+	for _, fault := range []Fault{LastTooHigh, WrongHeader} {
+		if first, known := s.TrueFirst(fault, w); first != 12 || !known {
+			t.Errorf("fault %d: %d, %v", fault, first, known)
+		}
+	}
+}
