@@ -98,6 +98,9 @@ func (w *headerWindow) at(position int64) ([]byte, error) {
 		w.want = max(w.want/2, minHeaderRead)
 	}
 	n := min(int64(w.want), w.size-position)
+	if w.buffer == nil { // many callers want only the first header
+		n = need
+	}
 	if int64(cap(w.buffer)) < n {
 		w.buffer = make([]byte, n)
 	}

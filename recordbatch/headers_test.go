@@ -178,6 +178,17 @@ func TestHeadersReadLittle(t *testing.T) {
 	}
 }
 
+func TestTheFirstHeaderCostsOnlyItsOwnBytes(t *testing.T) {
+	log := batchtest.Uniform(1<<20, 100, batchtest.Codec(0))
+	c := &countingReader{ReaderAt: log}
+	for range Headers(c, log.Size(), 0) {
+		break
+	}
+	if c.bytes != HeaderSize {
+		t.Errorf("%d bytes were read", c.bytes)
+	}
+}
+
 func TestHeadersReportReadErrors(t *testing.T) {
 	log := batchtest.Uniform(1<<20, 1000, batchtest.Codec(0))
 	var last error
