@@ -3,6 +3,7 @@ package sanity
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -75,6 +76,8 @@ func TestAGapAboveTheCleanersOffsetIsNoted(t *testing.T) {
 	expect(t, "in the active segment", "p.p|p.p", "info offset-gap 3.log [4-4] ×1|!0.log|"+noAlarm, cleanedTo("3"))
 	expect(t, "it begins in the cleaned part", "p.|.p", "info offset-gap 2.log [2-2]", cleanedTo("2"))
 	expect(t, "the cleaner has rewritten that segment", "pp.p|p", "!offset-gap", cleanedTo("1"))
+	placeholder := exchanged(3, batchtest.Raw(evidence.Placeholder("small-0", 3, 0, -1)))
+	expect(t, "a repair has given the offsets up", "p|p.pp", "!offset-gap", cleanedTo("1"), placeholder)
 	expect(t, "the cleaner's offset is unknown", "p|p.p", "!offset-gap", compactedTopic)
 }
 

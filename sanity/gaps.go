@@ -62,9 +62,12 @@ func (p *partitionCheck) believesSequences() bool {
 
 // sequenceJumps returns the paths of the logs in which a producer has skipped sequence numbers.
 func (p *partitionCheck) sequenceJumps() map[string]bool {
+	if !p.believesSequences() {
+		return nil
+	}
 	logs := map[string]bool{}
 	for i := range p.gaps {
-		if g := &p.gaps[i]; g.code == finding.SequenceGap && p.believesSequences() {
+		if g := &p.gaps[i]; g.code == finding.SequenceGap {
 			logs[g.finding.File] = true
 		}
 	}
@@ -106,8 +109,12 @@ func (p *partitionCheck) uncleanedPart(g pendingGap) (f finding.Finding, exists 
 	}
 	cleanedTo := p.known.CleanedTo
 	isUncleaned := cleanedTo.Source == situation.CheckpointLine && g.base >= cleanedTo.Value
+	endsBeforeSegment := g.first.Last < g.base
+	if !isUncleaned || g.givenUp || endsBeforeSegment {
+		return f, false
+	}
 	f.Offset = max(f.Offset, g.base)
 	f.Message = fmt.Sprintf("no batch has the offsets %d to %d, although this replica has only been compacted up to offset %d", f.Offset, g.first.Last, cleanedTo.Value)
 	f.Broker = "consumers skip the gap, which is normal if this replica has fetched a compacted log from its leader"
-	return f, isUncleaned && !g.givenUp && g.first.Last >= g.base
+	return f, true
 }

@@ -267,7 +267,10 @@ func (s *Segment) rival(fault Fault, w *Window) (*Batch, Affected) {
 	both := pair
 	both.Ahead = pair.Ahead[1:]
 	a := s.between(&both)
-	if end := s.recordedEnd(); a.Last < 0 && end > max(b.Last, rival.Last) {
+	if a.Last >= 0 {
+		return rival, a
+	}
+	if end := s.recordedEnd(); end > max(b.Last, rival.Last) {
 		a.Last = end - 1
 	}
 	return rival, a

@@ -110,7 +110,7 @@ func BatchEndsAt(p *logdir.Partition, offset int64) bool {
 	if p == nil {
 		return false
 	}
-	if i := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset >= offset }); i < len(p.Segments) && p.Segments[i].BaseOffset == offset {
+	if _, isBase := p.FindSegment(offset); isBase {
 		return true
 	}
 	for _, kind := range []logdir.Kind{logdir.KindHighWatermarks, logdir.KindRecoveryPoints} {

@@ -32,7 +32,7 @@ func (g gapContext) needsEvidence() bool {
 
 // unverifiedGap returns the offsets between the segments of a local replica that need such evidence, or nil. Without
 // the evidence or the operator's confirmation, kafsck status doesn't call the broker safe to start.
-func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
+func (p *Partition) unverifiedGap(r *Replica) offsets.Spans {
 	// Even an outdated --leaders file, which was saved before the brokers stopped, shows the topic's settings. A
 	// replica that the file gives to another broker (Reassigned) no longer matters.
 	listed := p.InCurrentLeadersFile || p.LeadersFileOutdated
@@ -48,7 +48,7 @@ func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
 	if !topic.needsEvidence() {
 		return nil
 	}
-	gap = r.State.Uncertain.Offsets() // the replica's own files can't prove that these are lost
+	gap := r.State.Uncertain.Offsets() // the replica's own files can't prove that these are lost
 	// Only the offsets within the replica's own log count, and only from Verdict.Start on, because some replica has
 	// deliberately deleted the records below that. For example, with the gap 100-199 and a Verdict.Start of 150, the
 	// result is 150-199.

@@ -48,6 +48,7 @@ func TestInventoryOfAnIntactLog(t *testing.T) {
 		{"a quick check doesn't read them for that", "ab/cd|e", after(remove("0"+epochsFile), quick), "0123,4/"},
 		{"transactions", "A+b", after(remove("0" + epochsFile)), "012/ txn"},
 		{"transactions in a log that isn't read again", "A+|b", nil, "01,2/ txn"},
+		{"a repair's marker has its own run", "A", after(remove("0"+epochsFile), repairedMarker(1)), "0,1/ txn"},
 		{"a run spans compacted offsets", "a.c|d", after(remove("0" + epochsFile)), "012,3/"},
 		{"--prefer needs to know each gap", "a.cd|e", after(prefer("0/t-0")), "0,23,4/"},
 		{"a gap without compaction", "a.c|d", after(write("0/"+cleanerOffsets, "0\n0\n")), "0,2,3/"},
@@ -105,6 +106,13 @@ func TestInventoryOfTheEndOfALog(t *testing.T) {
 // placeholder appends the batch with which a repair has given up the offsets up to last.
 func placeholder(node int, last int64) step {
 	return appendTo(logAt(node, 0), string(evidence.Placeholder("t-0", last, 0, -1)))
+}
+
+// repairedMarker appends the marker with which a repair has ended a transaction.
+func repairedMarker(offset int64) step {
+	marker := batchtest.Marker(offset, 1<<42, 7, 0, false, 0)
+	marker.BaseTimestamp--
+	return appendTo(logAt(0, 0), string(marker.Encode()))
 }
 
 // compactedBatch appends a batch of two offsets, of which compaction has left only the first.
