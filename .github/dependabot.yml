@@ -5,6 +5,9 @@ updates:
     schedule: {interval: weekly}
     groups:
       modules: {patterns: ["*"]}
+    ignore:
+      # From v1.3.0 on, it links net/http and TLS into this offline tool.
+      - dependency-name: github.com/olekukonko/errors
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: weekly}
