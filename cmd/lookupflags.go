@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/inspect/lookup"
+	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/typed"
 )

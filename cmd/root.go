@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/inspect/dump"
+	"github.com/kafsck/kafsck/internal/dump"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 

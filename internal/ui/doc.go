@@ -1,5 +1,5 @@
-// Package ui prints the results of the other packages. It has a Printer, and one view for each command. It reads no
-// logs.
+// Package ui has what the output of all commands shares: the Printer, tables, findings, suggested steps and exit codes.
+// A view prints the result of one command, and is a package below this one, such as lookupview. Neither reads logs.
 //
 // These terms are used throughout:
 //

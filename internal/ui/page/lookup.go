@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/kafsck/kafsck/internal/inspect/lookup"
+	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/text"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/inspect/index/simulate"
-	"github.com/kafsck/kafsck/internal/inspect/lookup"
+	"github.com/kafsck/kafsck/internal/index/simulate"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"

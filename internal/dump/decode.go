@@ -1,0 +1,121 @@
+package dump
+
+import (
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/dump/schemas"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// decoding says what the keys and values of a file mean.
+type decoding struct {
+	topic    topics.Topic // the internal topic of Kafka whose format the records have, or None
+	ownTopic bool         // the file belongs to that topic, so a record that doesn't decode is damage
+
+	schemas *schemas.Registry // the schemas for a topic that isn't internal; may be nil
+	name    string            // the name of that topic
+}
+
+// decodingOf chooses how to decode a file. A KRaft checkpoint always holds cluster
+// metadata. If the ValueFormat hides the decoded contents, as redacted does, records are only decoded for a search.
+func (r *run) decodingOf(e *logdir.Entry) (d decoding, err error) {
+	needsContents := r.ValueFormat == ValueDecoded || r.filtersByContent()
+	if !r.PrintData || !needsContents {
+		return d, nil
+	}
+	byDirectory := topics.ClusterMetadata
+	if e.ParsedName.Kind == logdir.KindLog {
+		path, _ := filepath.Abs(e.FS().UnpackedPath(e.Path))
+		byDirectory = topics.ForDirectory(filepath.Base(filepath.Dir(path)))
+	}
+	d.topic = r.Decode // the format that the user has named, if any
+	if d.topic == topics.None && r.DecodeAuto {
+		d.topic = byDirectory
+	}
+	d.ownTopic = d.topic == byDirectory
+	if wrongDecoder := d.topic != topics.None && byDirectory != topics.None && !d.ownTopic; wrongDecoder {
+		r.sink.out.Note("note: %s: this decoder is for another internal topic, so decoding errors are expected, and don't show damage. "+
+			"--decode auto chooses the right one", e.Path)
+	}
+	if d.topic == topics.None && byDirectory == topics.None && r.UseSchemas {
+		d.name = e.Partition().ParsedName.Topic
+		d.schemas, err = r.schemasOf(e.Partition()) // from --schemas, or else from the registry's topic beside it
+	}
+	return d, err
+}
+
+// decoded is a record that was decoded, either as one of an internal topic or with a schema. At most one field is set.
+type decoded struct {
+	internal *topics.Decoded
+	schema   *schemas.Record
+}
+
+func (d decoded) failed() bool {
+	internalFailed := d.internal != nil && d.internal.Err != nil
+	schemaFailed := d.schema != nil && d.schema.Failed()
+	return internalFailed || schemaFailed
+}
+
+// decode decodes a record according to the decoding of its file, whose fields are available through w. Control
+// records are left alone.
+func (w *renderer) decode(b *recordbatch.Batch, r *recordbatch.Record) (d decoded) {
+	switch {
+	case b.IsControl():
+	case w.topic != topics.None:
+		d.internal = w.internal.Decode(w.topic, r)
+	case w.schemas != nil:
+		if w.schemaDecoder == nil {
+			// With --only-undecodable, a value that fits no schema is an error even if the topic has no subject.
+			w.schemaDecoder = w.schemas.Decoder(w.name, w.OnlyUndecodable)
+		}
+		d.schema = w.schemaDecoder.Decode(r)
+	}
+	return d
+}
+
+// printable returns what may be printed of d. A ValueFormat such as redacted hides the decoded
+// contents, and keeps only the errors that --only-undecodable asks for.
+func (o *Options) printable(d decoded) decoded {
+	switch {
+	case o.ValueFormat == ValueDecoded:
+		return d
+	case d.schema == nil || !o.OnlyUndecodable:
+		return decoded{}
+	case o.ValueFormat == ValueRedacted:
+		d.schema.Redact() // the reason in an error could reveal the contents too
+	}
+	d.schema.Key.JSON, d.schema.Value.JSON = nil, nil
+	return d
+}
+
+// appendInternalText appends the contents as Kafka's decoder for the topic prints them.
+func (d *logDump) appendInternalText(dst []byte, prefix string, decoded *topics.Decoded) []byte {
+	start := len(dst)
+	if with, ok := decoded.AppendKey(append(append(dst, prefix...), "key: "...)); ok {
+		dst, prefix = with, " "
+	}
+	if with, ok := decoded.AppendPayload(append(append(dst, prefix...), "payload: "...)); ok {
+		dst = with
+	}
+	if d.Terminal {
+		return quoteFrom(dst, start)
+	}
+	return dst
+}
+
+// keyOrValue appends a key or a value. s is the result of decoding it with a schema, and its JSON is used if there
+// is any. Otherwise asText turns the raw bytes into text. quoteFrom and quoted escape control characters. JSON needs
+// that on a terminal. Bytes that failed to decode always need it, so that the error stays on the same line.
+func (w *recordWriter) keyOrValue(dst, raw []byte, asText *Decoder, s *schemas.Side) []byte {
+	switch {
+	case s.JSON != nil && w.Terminal:
+		return quoteFrom(append(dst, s.JSON...), len(dst))
+	case s.JSON != nil:
+		return append(dst, s.JSON...)
+	case s.Err != nil:
+		return w.value(dst, raw, new(quoted(*asText)))
+	}
+	return w.value(dst, raw, asText)
+}

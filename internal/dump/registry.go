@@ -1,0 +1,173 @@
+package dump
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/dump/schemas"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/packed"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+)
+
+// To decode records that refer to a Schema Registry, a dump needs their schemas. This file loads them
+// from the paths given with --schemas, or from the registry's own topic in the log dirs.
+
+// schemasTopic is the default name of a registry's topic.
+const schemasTopic = "_schemas"
+
+// registries are the schemas of a run.
+type registries struct {
+	named  *schemas.Registry            // from --schemas; nil without that flag
+	topics []string                     // the topics that schemas were read from; their own records aren't decoded
+	beside map[string]*schemas.Registry // found without --schemas, by the parent directory of the partition; nil if it has none
+}
+
+var errNoSchemas = errors.New("found no schemas. Give --schemas the directory " + schemasTopic +
+	"-0 from one of the brokers, or a file with the registry's response to GET /schemas?deleted=true")
+
+// loadSchemas reads the paths of Options.Schemas. Each must have a schema.
+func (r *run) loadSchemas() error {
+	r.registries.beside = map[string]*schemas.Registry{}
+	if len(r.Schemas) > 0 {
+		r.registries.named = schemas.NewRegistry()
+	}
+	for _, path := range r.Schemas {
+		n, err := r.addSchemas(r.registries.named, path)
+		if err != nil {
+			return fmt.Errorf("--schemas: %w", err)
+		}
+		if n == 0 {
+			return fmt.Errorf("%s: %w", path, errNoSchemas)
+		}
+	}
+	return nil
+}
+
+// addSchemas reads the schemas at a path, which is a log dir, a partition, a .log or a JSON export. It
+// returns their number.
+func (r *run) addSchemas(to *schemas.Registry, path string) (total int, err error) {
+	if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeNamedPipe != 0 { // as from <(curl …)
+		return importSchemas(to, path, path)
+	}
+	targets, err := r.store.OpenFlagPath(path) // opens the path without adding it to what is dumped
+	for i := 0; i < len(targets) && err == nil; i++ {
+		n := 0
+		switch t := targets[i]; {
+		case t.LogDir != nil:
+			n, err = r.replayIn(to, t.LogDir)
+		case t.Partition != nil:
+			n, err = r.replay(to, t.Partition, allLogsOfPartition)
+		case t.File.ParsedName.Kind == logdir.KindLog:
+			n, err = r.replay(to, t.File.Partition(), []logdir.Entry{*t.File})
+		default:
+			n, err = importSchemas(to, t.Path, r.store.FS().UnpackedPath(t.Path))
+		}
+		total += n
+	}
+	return total, err
+}
+
+// importSchemas reads a JSON export, which may be compressed. path is its name for messages, and actual is where it
+// is on disk, which differs if it was unpacked.
+func importSchemas(to *schemas.Registry, path, actual string) (n int, err error) {
+	f, err := os.Open(actual)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	export, err := packed.Decompressed(bufio.NewReader(f))
+	if err == nil {
+		n, err = to.Import(text.Decode(export))
+	}
+	if err != nil {
+		return n, fmt.Errorf("%s: %w", path, err)
+	}
+	return n, nil
+}
+
+// replayIn replays the partition _schemas-0 of a log dir, if it has one.
+func (r *run) replayIn(to *schemas.Registry, d *logdir.Dir) (int, error) {
+	ref, ok := d.Ref(schemasTopic, 0)
+	if !ok {
+		return 0, nil
+	}
+	p, err := ref.Open()
+	if err != nil {
+		return 0, err
+	}
+	return r.replay(to, p, allLogsOfPartition)
+}
+
+// allLogsOfPartition is the nil list, with which replay reads every log.
+var allLogsOfPartition []logdir.Entry
+
+// replay applies the intact batches in the given logs of a registry's topic, and reports their damage.
+func (r *run) replay(to *schemas.Registry, p *logdir.Partition, logs []logdir.Entry) (n int, err error) {
+	r.registries.topics = append(r.registries.topics, p.ParsedName.Topic)
+	reader := topiclog.Reader{Last: topiclog.All, Visitor: topiclog.Visitor{
+		Finding: func(f finding.Finding) { r.sink.out.Findings(f) },
+		Record: func(record *topiclog.Record) {
+			if to.Apply(record.RawKey, record.RawValue) {
+				n++
+			}
+		},
+	}}
+	err = p.View(r.ctx, func(v *logdir.View) error {
+		if logs == nil {
+			logs = v.Logs()
+		}
+		return errors.Join(reader.Read(r.ctx, v, logs), v.Unread())
+	})
+	if to.Err() != nil {
+		err = errors.Join(err, fmt.Errorf("%s: %w", p.Path, to.Err()))
+	}
+	return n, err
+}
+
+// schemasOf returns the schemas for the records of a partition, or nil.
+func (r *run) schemasOf(p *logdir.Partition) (*schemas.Registry, error) {
+	topic := p.ParsedName.Topic
+	storesSchemas := topic == schemasTopic || slices.Contains(r.registries.topics, topic)
+	if p.HasName && storesSchemas {
+		return nil, nil
+	}
+	if r.registries.named != nil {
+		return r.registries.named, nil
+	}
+	parent := logdir.Parent(p.Path)
+	found, known := r.registries.beside[parent]
+	if !known {
+		found = r.findSchemas(r.store.FS().ListLogDir(parent))
+		r.registries.beside[parent] = found
+	}
+	// With --only-undecodable, a value without a schema counts as undecodable, so the schemas are required.
+	if found == nil && r.OnlyUndecodable {
+		return nil, fmt.Errorf("%s: %w", parent, errNoSchemas)
+	}
+	return found, nil
+}
+
+// findSchemas looks in a directory, and then in the other log dirs of its cluster.
+func (r *run) findSchemas(own *logdir.Dir) *schemas.Registry {
+	cluster := own.Meta().Value.ClusterID
+	for _, d := range append([]*logdir.Dir{own}, r.store.Dirs()...) {
+		id := d.Meta().Value.ClusterID
+		sameCluster := id != nil && cluster != nil && *id == *cluster
+		if d != own && !sameCluster {
+			continue
+		}
+		found := schemas.NewRegistry()
+		n, err := r.replayIn(found, d)
+		r.reportError(err)
+		if n > 0 {
+			return found
+		}
+	}
+	return nil
+}

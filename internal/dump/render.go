@@ -1,0 +1,291 @@
+package dump
+
+import (
+	"github.com/kafsck/kafsck/internal/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/dump/schemas"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// This file turns batches and records into the output of dump.
+
+// renderer is the state of one worker.
+type renderer struct {
+	recordWriter  // formats records; it embeds the current logDump, so w.Format and d.Format are the same
+	batchLine     batchLine
+	decoder       recordbatch.Decoder
+	inspector     recordbatch.Decoder // reads a batch for its header line or for --hex, while decoder is in use
+	checker       batchcheck.Checker  // for the batches whose records aren't rendered
+	checked       batchcheck.Result
+	internal      topics.Decoder // for Kafka's internal topics, such as __consumer_offsets
+	schemaDecoder *schemas.Decoder
+	out           *rendered            // the current output
+	emit          func(*rendered) bool // receives the output
+	stopped       bool                 // emit has returned false, so no more output is needed
+}
+
+// render converts consecutive items of a log to text or JSON, and emits the output in pieces. Damage inside records is
+// found here, and all other damage is already in in.faults.
+func (w *renderer) render(d *logDump, in work, emit func(*rendered) bool) {
+	w.logDump = d
+	w.full = w.piece // the recordWriter calls it when its buffer is full
+	w.out = newRendered()
+	w.emit = emit
+	w.stopped = false
+	for i := in.from; i < in.to && !w.stopped; i++ {
+		item := &in.chunk.Items[i]
+		var damage []finding.Finding
+		if in.faults != nil && in.faults[i] != nil {
+			damage = append(damage, *in.faults[i])
+		}
+		if item.IsBatch() {
+			w.batch(d, &item.Batch, damage)
+		} else {
+			if d.Format == Hex {
+				w.hexDamage(item.Err)
+			}
+			w.out.addFindings(damage)
+		}
+		if d.reachedLimit() {
+			break
+		}
+		w.flush()
+	}
+	w.emit(w.out)
+	w.out = nil
+}
+
+// flush emits the text if it is a full piece.
+func (w *renderer) flush() {
+	if len(w.out.text) >= pieceSize && !w.stopped {
+		w.stopped = !w.emit(w.out)
+		w.out = newRendered()
+	}
+}
+
+// piece emits the text so far in the middle of a long record, and returns the buffer to continue with.
+func (w *renderer) piece(text []byte) []byte {
+	w.out.text = text
+	w.flush()
+	if w.stopped {
+		w.out.text = w.out.text[:0]
+	}
+	return w.out.text
+}
+
+// addFindings adds findings at the current end of the text.
+func (r *rendered) addFindings(findings []finding.Finding) {
+	for _, f := range findings {
+		r.findings = append(r.findings, placedFinding{at: len(r.text), finding: f})
+	}
+}
+
+// batch renders one batch, and its records if requested.
+func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Finding) {
+	if !d.selectsBatch(b) {
+		w.out.addFindings(damage)
+		return
+	}
+	needsCheck := d.OnlyDamaged || !batchcheck.HasPlainHeader(b)
+	if needsCheck && !d.readsRecords() {
+		damage = append(damage, w.contentFaults(b)...)
+	}
+	if w.hidesAsUndamaged(d, b, damage) {
+		return
+	}
+	// A search shows a batch only with its first match.
+	if !d.filtersByContent() {
+		w.header(b)
+	}
+	w.out.addFindings(damage)
+	// --limit counts records if they are read, and batches otherwise.
+	shown := int64(1)
+	if d.readsRecords() {
+		shown = 0
+		if w.appendedValues(b) { // the fast path has printed all values
+			shown = int64(b.Count)
+		} else if b.HasContent() { // more than its header is available
+			shown = w.records(d, b, d.Format)
+		}
+	}
+	w.out.shown += shown
+	if d.Limit >= 0 {
+		d.leftOfLimit -= shown
+	}
+}
+
+// contentFaults checks a batch whose records aren't rendered. It only decodes them if the user asks for damaged batches.
+func (w *renderer) contentFaults(b *recordbatch.Batch) []finding.Finding {
+	if !b.Valid() || !b.HasContent() { // a wrong checksum or magic explains any other fault
+		return nil
+	}
+	w.checker.File = w.file
+	w.checker.HeadersOnly = !w.OnlyDamaged
+	w.checker.Check(b, &w.checked)
+	return w.checked.Faults
+}
+
+// hidesAsUndamaged reports whether the dump shows only damaged batches, and b has no damage.
+func (w *renderer) hidesAsUndamaged(d *logDump, b *recordbatch.Batch, damage []finding.Finding) bool {
+	return d.OnlyDamaged && len(damage) == 0 && !w.hasDamagedRecords(d, b)
+}
+
+func (w *renderer) header(b *recordbatch.Batch) {
+	switch out := w.out; w.Format {
+	case Text:
+		out.text = w.batchLine.append(out.text, b)
+	case JSON:
+		in := recordbatch.Inspection{FirstOffset: b.BaseOffset(), Count: int(b.Count), Valid: b.Valid()}
+		if b.IsLegacy() {
+			in, _ = w.inspector.Inspect(b)
+		}
+		out.text = appendBatchJSON(out.text, w.fileJSON, b, in)
+	case Hex:
+		w.hexBatch(b)
+	}
+}
+
+// hasDamagedRecords reports whether the records of b are damaged. The damage is found again
+// when they are rendered.
+func (w *renderer) hasDamagedRecords(d *logDump, b *recordbatch.Batch) bool {
+	if !d.readsRecords() || !b.HasContent() {
+		return false
+	}
+	out := w.out
+	w.out = newRendered()
+	w.records(d, b, Overview) // this format renders no text, but still collects the findings
+	found := len(w.out.findings) > 0
+	w.out.release()
+	w.out = out
+	return found
+}
+
+// records renders the records of b in a format, reports damage, and returns how
+// many records were shown. Text is emitted piece by piece as soon as there is a
+// record, so a batch may decompress to more than fits in memory.
+func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (shown int64) {
+	search := d.filtersByContent()
+	onlyRanges := d.selectsOnlyByRanges()
+	// Aborted returns nil if damage hides whether the transaction was committed. Its records are then printed with a
+	// flag that says so.
+	w.markerMayBeLost = d.consumer != nil && d.consumer.Aborted(b) == nil
+	var check batchcheck.Check
+	if !check.Begin(d.file, b, &w.checked) {
+		w.addFaultsOf(b)
+		return 0
+	}
+	w.decoder.Reset(b)
+	for !w.stopped && w.decoder.Next() {
+		r := w.decoder.Record()
+		check.Record(r)
+		decoded, selected := decoded{}, d.recordInRanges(r)
+		if !onlyRanges {
+			decoded, selected = w.selects(b, r)
+			decoded = d.printable(decoded) // drops the decoded contents if the user wants, say, hex or redacted values
+		}
+		if !selected {
+			continue
+		}
+		if d.Limit >= 0 && shown >= d.leftOfLimit {
+			w.addFaultsOf(b)
+			return shown
+		}
+		shown++
+		if search && shown == 1 && format != Overview {
+			w.header(b)
+		}
+		switch format {
+		case Text:
+			w.out.text = w.text(w.out.text, b, r, decoded)
+		case JSON:
+			w.out.text = w.json(w.out.text, b, r, decoded)
+		case Formatted:
+			w.out.text = w.formatted(w.out.text, r, decoded)
+			if w.markerMayBeLost {
+				w.out.unverified++ // this format can't flag such a record, so it is counted instead
+			}
+		}
+		// In one of Kafka's internal topics (ownTopic), a record that doesn't decode in that topic's format is damage.
+		if own := decoded.internal; own != nil && d.ownTopic && own.Damaged() {
+			w.out.addFindings([]finding.Finding{own.Finding(d.file, b)})
+		}
+		if len(w.out.text) >= pieceSize {
+			w.flush()
+		}
+	}
+	check.End(w.decoder.Err())
+	w.addFaultsOf(b)
+	return shown
+}
+
+// addFaultsOf reports the faults in the records of b, unless a wrong checksum or magic explains them.
+func (w *renderer) addFaultsOf(b *recordbatch.Batch) {
+	if b.Valid() {
+		w.out.addFindings(w.checked.Faults)
+	}
+}
+
+// selectsOnlyByRanges reports whether selects would do no more than recordInRanges. Most dumps
+// are like that, and save its cost for each record.
+func (d *logDump) selectsOnlyByRanges() bool {
+	decodes := d.topic != topics.None || d.schemas != nil
+	return !decodes && !d.filtersByContent() && d.consumer == nil && d.start == nil
+}
+
+// selects reports whether a record passes all filters, and returns the decoded record if it does.
+func (w *renderer) selects(b *recordbatch.Batch, r *recordbatch.Record) (contents decoded, selected bool) {
+	belowLogStart := w.consumer != nil && r.Offset < w.consumer.First
+	if !w.recordInRanges(r) || belowLogStart || w.start.skipsRecord(b, r) {
+		return contents, false
+	}
+	contents = w.decode(b, r)
+	return contents, !w.filtersByContent() || w.matches(b, r, contents)
+}
+
+// selectsBatch reports whether b may have records that pass the filters. A nil start or consumer excludes nothing. A
+// format string prints what a consumer could get, so it has no place for control records.
+func (d *logDump) selectsBatch(b *recordbatch.Batch) bool {
+	if d.start.skipsBatch(b) || d.Format == Formatted && b.IsControl() {
+		return false
+	}
+	return d.batchInRanges(b) && d.consumer.Gets(b, b.Position)
+}
+
+// batchInRanges reports whether b may have records in the ranges.
+func (o *Options) batchInRanges(b *recordbatch.Batch) bool {
+	if b.LastOffset() < o.FromOffset || o.beginsAfterRange(b) {
+		return false
+	}
+	if b.MaxTimestamp < o.FromTime {
+		return false
+	}
+	// With a delete horizon, the header's base timestamp is that horizon, and not the time of a record.
+	if !b.IsLegacy() && !b.Attributes.HasDeleteHorizon() && b.FirstTimestamp() > o.ToTime && o.firstTimestampIsOldest(b) {
+		return false
+	}
+	return !o.HasProducerID || b.ProducerID == o.ProducerID
+}
+
+// beginsAfterRange reports whether the first offset of b is past ToOffset. A compressed message of format v0 or v1 has
+// only its last offset in its header, so it is decoded if that doesn't decide. If that fails, it counts as in the range.
+func (o *Options) beginsAfterRange(b *recordbatch.Batch) bool {
+	if b.BaseOffset() <= o.ToOffset || !logcheck.IsWrapper(b) {
+		return b.BaseOffset() > o.ToOffset
+	}
+	contents, err := new(recordbatch.Decoder).Inspect(b)
+	return err == nil && contents.FirstOffset > o.ToOffset
+}
+
+// firstTimestampIsOldest reports whether no record to be shown can be older than the base
+// timestamp of b. A record's timestamp may be below the base timestamp, so if records are
+// shown, this is only certain for a batch of one record.
+func (o *Options) firstTimestampIsOldest(b *recordbatch.Batch) bool {
+	return b.Count == 1 || !o.readsRecords()
+}
+
+func (o *Options) recordInRanges(r *recordbatch.Record) bool {
+	return r.Offset >= o.FromOffset && r.Offset <= o.ToOffset &&
+		r.Timestamp >= o.FromTime && r.Timestamp <= o.ToTime
+}

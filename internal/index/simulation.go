@@ -1,0 +1,82 @@
+package index
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+
+	"github.com/kafsck/kafsck/internal/index/simulate"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+// Simulation describes the indexes that a log, or a whole partition, would have with each of several values of
+// index.interval.bytes. kafsck index --simulate prints it, to help the operator choose a value.
+type Simulation struct {
+	Results           []simulate.Simulation
+	Smallest, Largest int64 // the sizes of the smallest and the largest batch, in bytes
+}
+
+// Simulate yields a Simulation for each .log that the user has selected, with one result for each of intervals, which
+// are values of index.interval.bytes. If segmentBytes is positive, it yields one for each whole partition instead,
+// with that value as segment.bytes. Damage is yielded as a *recordbatch.CorruptError. The sequence continues after
+// an error, unless the run was cancelled.
+func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentBytes int64) iter.Seq2[*Simulation, error] {
+	rules := make([]simulate.Rule, len(intervals))
+	for i, interval := range intervals {
+		rules[i] = simulate.Rule{Interval: interval, SegmentBytes: jsonvalue.Offset(segmentBytes)}
+	}
+	return func(yield func(*Simulation, error) bool) {
+		// t is a path that the user named, and v reads one partition in it.
+		visit(ctx, s, func(t *logdir.Target, v *logdir.View, segments []logdir.Segment) bool {
+			logs := (&logdir.Partition{Segments: segments}).Logs()
+			switch {
+			case t.File != nil && t.File.ParsedName.Kind != logdir.KindLog:
+				return yield(nil, fmt.Errorf("%s: --simulate needs a .log or a partition", t.Path))
+			case len(logs) == 0: // only an error if the user named this partition, and not its log dir
+				return t.LogDir != nil || yield(nil, fmt.Errorf("%s: contains no .log file", t.Path))
+			case segmentBytes > 0 && t.File == nil:
+				return simulateLogs(v, v.Path, logs, rules, yield)
+			}
+			for i := range logs {
+				if !simulateLogs(v, logs[i].Path, logs[i:i+1], rules, yield) {
+					return false
+				}
+			}
+			return true
+		}, func(err error) bool { return yield(nil, err) })
+	}
+}
+
+// simulateLogs yields one simulation for the batches of all given logs, and returns whether to continue.
+func simulateLogs(v *logdir.View, name string, logs []logdir.Entry, rules []simulate.Rule, yield func(*Simulation, error) bool) bool {
+	simulators := make([]*simulate.Simulator, len(rules))
+	for i, rule := range rules {
+		simulators[i] = simulate.New(rule)
+	}
+	s := &Simulation{Smallest: math.MaxInt64}
+	previousLastOffset := int64(-1)
+	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, Headers: true}) {
+		if err != nil && (!yield(nil, err) || errors.Is(err, context.Canceled)) {
+			return false
+		}
+		if b == nil {
+			continue
+		}
+		for _, simulator := range simulators {
+			simulator.Append(simulate.BatchOf(b, previousLastOffset))
+		}
+		previousLastOffset = b.LastOffset()
+		s.Smallest = min(s.Smallest, b.Size)
+		s.Largest = max(s.Largest, b.Size)
+	}
+	for _, simulator := range simulators {
+		result := simulator.Result()
+		result.File = name
+		s.Results = append(s.Results, result)
+	}
+	return yield(s, nil)
+}

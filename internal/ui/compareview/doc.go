@@ -1,0 +1,2 @@
+// Package compareview prints the result of kafsck compare, for two replicas or for sets of log dirs and digests.
+package compareview

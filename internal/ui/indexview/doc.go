@@ -1,0 +1,2 @@
+// Package indexview prints the result of kafsck index: the entries of an index, and how they compare with the log.
+package indexview

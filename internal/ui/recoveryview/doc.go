@@ -1,0 +1,2 @@
+// Package recoveryview prints the result of kafsck recovery: what the next broker startup would do.
+package recoveryview

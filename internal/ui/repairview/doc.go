@@ -1,0 +1,2 @@
+// Package repairview prints the result of kafsck repair: a plan and its questions, or what was applied or undone.
+package repairview

@@ -1,0 +1,2 @@
+// Package reportview prints the result of kafsck report: what the written bundle contains.
+package reportview

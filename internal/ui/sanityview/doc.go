@@ -1,0 +1,2 @@
+// Package sanityview prints the findings and the summary of kafsck sanity-check.
+package sanityview

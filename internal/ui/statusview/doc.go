@@ -1,0 +1,2 @@
+// Package statusview prints the result of kafsck status: whether a broker can start, and what to do first.
+package statusview

@@ -1,0 +1,2 @@
+// Package usageview prints the result of kafsck usage: what fills a disk, and the script that frees space.
+package usageview
