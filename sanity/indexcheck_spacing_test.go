@@ -1,4 +1,4 @@
-package indexcheck_test
+package sanity_test
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-package startup_test
+package facts_test
 
 import (
 	"os"
@@ -165,7 +165,7 @@ func TestStartFails(t *testing.T) {
 			dir := logDir(t, false)
 			c.change(t, dir)
 			start, plans := dirPlans(t, dir, facts.Options{})
-			if (start.Refusal != nil) != c.dirs || c.dirs && simple(start.Refusal.Class) != c.class {
+			if (start.Refusal != nil) != c.dirs || c.dirs && !strings.HasSuffix(start.Refusal.Class, "."+c.class) {
 				t.Fatalf("failure of the log dir: %v", start.Refusal)
 			}
 			failed := 0
@@ -174,7 +174,7 @@ func TestStartFails(t *testing.T) {
 					continue
 				}
 				failed++
-				if simple(p.Failure.Class) != c.class || p.TakesLogDirOffline() != c.offline {
+				if !strings.HasSuffix(p.Failure.Class, "."+c.class) || p.TakesLogDirOffline() != c.offline {
 					t.Errorf("%s: %v, offline %v", name, p.Failure, p.TakesLogDirOffline())
 				}
 				if !c.dirs && !strings.HasPrefix(name, c.failing) && name != "b-01" {

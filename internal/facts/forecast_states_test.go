@@ -1,4 +1,4 @@
-package startup_test
+package facts_test
 
 import (
 	"bufio"

@@ -1,4 +1,4 @@
-package indexcheck_test
+package sanity_test
 
 import (
 	"bytes"

@@ -1,6 +1,0 @@
-package evidence
-
-var (
-	Denied           = (*Dir).denied
-	NeedsInPartition = needsInPartition
-)
