@@ -73,6 +73,9 @@ func TestWalkThroughs(t *testing.T) {
 			rest = after
 		}
 		printed.WriteString(rest)
+		if changes, err := exec.Command("diff", "-r", "testdata/example", filepath.Join(dir, "testdata/example")).CombinedOutput(); err != nil {
+			t.Errorf("%s changes the tracked example: %v\n%s", page, err, changes)
+		}
 		if *writePages {
 			if err := os.WriteFile(page, []byte(printed.String()), 0o644); err != nil {
 				t.Fatal(err)
@@ -85,7 +88,13 @@ func TestWalkThroughs(t *testing.T) {
 
 // The first command of the README finds the corrupt index in a fresh clone. The test binary stands in for "go run .".
 func TestReadmesFirstCommand(t *testing.T) {
-	first, _, _ := strings.Cut(manual.Blocks(t, "README.md")[0].Text, "\n")
+	blocks := manual.Blocks(t, "README.md")
+	for _, b := range blocks[1:] {
+		if b.Language != "console" {
+			t.Errorf("TestWalkThroughs only runs console blocks, and would skip:\n%s", b.Text)
+		}
+	}
+	first, _, _ := strings.Cut(blocks[0].Text, "\n")
 	arguments, ok := strings.CutPrefix(first, "go run . ")
 	if !ok {
 		t.Fatalf("%q needs more than a clone", first)
@@ -93,7 +102,7 @@ func TestReadmesFirstCommand(t *testing.T) {
 	shell := exec.CommandContext(t.Context(), "sh", "-c", "kafsck "+arguments)
 	shell.Dir = clone(t)
 	out, err := shell.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "00000000000000000128.index") {
+	if shell.ProcessState.ExitCode() != 3 || !strings.Contains(string(out), "00000000000000000128.index") {
 		t.Errorf("%s: %v\n%s", first, err, out)
 	}
 }
@@ -111,6 +120,7 @@ func TestManualCommands(t *testing.T) {
 			if !isRunHere(page, b) {
 				continue
 			}
+			ran += strings.Count(b.Text, "$ kafsck ") // by TestWalkThroughs
 			dir := fixtures
 			if text, ok := strings.CutPrefix(b.Text, "cd testdata/example\n"); ok {
 				dir = example

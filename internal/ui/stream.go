@@ -49,33 +49,44 @@ func (s *Stream) Err() error {
 	return s.err
 }
 
-// descriptor returns the file descriptor that w writes to, or -1.
-func descriptor(w io.Writer) int {
-	switch w := w.(type) {
-	case *os.File:
-		return int(w.Fd())
-	case interface{ Unwrap() io.Writer }:
-		return descriptor(w.Unwrap())
-	}
-	return -1
+// Screen is a writer that gets the output for a terminal of its size, without being one. It serves to draw pictures
+// of the output, and to test layouts.
+type Screen struct {
+	io.Writer
+	Columns, Rows int
 }
 
-func isTerminal(w io.Writer) bool { return term.IsTerminal(descriptor(w)) }
+// terminalSize returns the size of the terminal that w writes to, which is 0 if it is unknown.
+func terminalSize(w io.Writer) (columns, rows int, isTerminal bool) {
+	switch w := w.(type) {
+	case Screen:
+		return w.Columns, w.Rows, true
+	case interface{ Unwrap() io.Writer }:
+		return terminalSize(w.Unwrap())
+	case *os.File:
+		descriptor := int(w.Fd())
+		columns, rows, err := term.GetSize(descriptor)
+		if err != nil {
+			return 0, 0, term.IsTerminal(descriptor)
+		}
+		return max(columns, 0), max(rows, 0), term.IsTerminal(descriptor)
+	}
+	return 0, 0, false
+}
+
+func isTerminal(w io.Writer) bool {
+	_, _, is := terminalSize(w)
+	return is
+}
 
 // TerminalWidth returns the columns of the terminal that w writes to, or 0 if w isn't a terminal.
 func TerminalWidth(w io.Writer) int {
-	width, _, err := term.GetSize(descriptor(w))
-	if err != nil {
-		return 0
-	}
-	return max(width, 0)
+	columns, _, _ := terminalSize(w)
+	return columns
 }
 
 // terminalHeight returns the rows of the terminal that w writes to, or 0 if w isn't a terminal.
 func terminalHeight(w io.Writer) int {
-	_, height, err := term.GetSize(descriptor(w))
-	if err != nil {
-		return 0
-	}
-	return max(height, 0)
+	_, rows, _ := terminalSize(w)
+	return rows
 }

@@ -6,7 +6,7 @@
 // It also writes the pages about commands and findings and the README's picture, which
 // go generate keeps up to date:
 //
-//	go run ./internal/dev/gendocs -commands docs/commands.md -findings docs/findings.md -picture docs/status.svg
+//	go run ./internal/dev/gendocs -commands docs/commands.md -findings docs/findings.md -picture docs/sanity-check.svg
 //
 // It is a separate program so that none of this is linked into kafsck. The same
 // commands, date and version always result in the same bytes.
@@ -47,7 +47,7 @@ func main() {
 	}
 	if err == nil && *picture != "" {
 		var svg []byte
-		if svg, err = statusPicture(context.Background()); err == nil {
+		if svg, err = readmePicture(context.Background()); err == nil {
 			err = os.WriteFile(*picture, svg, 0o644)
 		}
 	}

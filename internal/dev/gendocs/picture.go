@@ -10,14 +10,18 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
-//go:generate go run . -picture ../../../docs/status.svg
+//go:generate go run . -picture ../../../docs/sanity-check.svg
+
+const pictureColumns = 80
 
 // Sizes in the picture, in pixels. Each text is stretched to its number of columns, so
 // that columns are aligned in every font.
@@ -27,93 +31,96 @@ const (
 	margin      = 16
 )
 
-// pictureHead has the colours for light and dark pages. The classes are the numbers of
-// the colours that kafsck prints.
+// pictureHead has the colours for light and dark pages.
 const pictureHead = `<!-- Generated from the output of kafsck: go generate ./internal/dev/gendocs -->
-<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]d %[2]d" width="%[1]d" height="%[2]d" role="img" aria-label="Output of kafsck status">
+<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]d %[2]d" width="%[1]d" height="%[2]d" role="img" aria-label="Output of kafsck sanity-check">
 <style>
 rect { fill: #f6f8fa; stroke: #d1d9e0 }
 text { fill: #1f2328; font: 14px ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu Sans Mono", monospace; white-space: pre }
-.c1, .c31, .c32, .c33 { font-weight: bold }
-.c31 { fill: #c1121f } .c32 { fill: #116329 } .c33 { fill: #7d4e00 }
+.bold { font-weight: bold }
+.red { fill: #c1121f } .green { fill: #116329 } .yellow { fill: #7d4e00 }
+.blue { fill: #0550ae } .cyan { fill: #0b6b75 } .faint { fill: #59636e }
 @media (prefers-color-scheme: dark) {
   rect { fill: #151b23; stroke: #3d444d }
   text { fill: #e6edf3 }
-  .c31 { fill: #ff7b72 } .c32 { fill: #56d364 } .c33 { fill: #e3b341 }
+  .red { fill: #ff7b72 } .green { fill: #56d364 } .yellow { fill: #e3b341 }
+  .blue { fill: #79c0ff } .cyan { fill: #56d4dd } .faint { fill: #9198a1 }
 }
 </style>
 <rect x="0.5" y="0.5" width="%d" height="%d" rx="8"/>
 `
 
-// statusPicture returns the README's picture: what kafsck status prints after a bad day.
-func statusPicture(ctx context.Context) ([]byte, error) {
+// readmePicture returns the README's picture: what sanity-check prints for a copy of the example, at 80 columns.
+func readmePicture(ctx context.Context) (svg []byte, err error) {
 	dir, err := os.MkdirTemp("", "kafsck-picture-")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	if err := badDay(dir); err != nil {
+	if err := os.CopyFS(filepath.Join(dir, "data"), os.DirFS(filepath.Join(fixture.Root(), "example"))); err != nil {
 		return nil, err
 	}
-	data := filepath.Join(dir, "kraft", "a", "clean", "n2")
-	var out, notes bytes.Buffer
-	code := cmd.Run(ctx, []string{"status", "--color", "always", data}, cmd.Streams{In: bytes.NewReader(nil), Out: &out, Err: &notes})
-	if code != 3 || notes.Len() > 0 {
-		return nil, fmt.Errorf("kafsck status: exit %d: %s", code, notes.Bytes())
-	}
-	// The topics of the fixture get names that explain themselves and are as long.
-	const shown = "/var/lib/kafka/data"
-	names := strings.NewReplacer(data, shown, "single-", "orders-", "three-", "carts-")
-	return drawTerminal("$ kafsck status " + shown + "\n" + names.Replace(out.String())), nil
-}
-
-// badDay unpacks the log dir of broker 2 of 3 and damages it as a power cut and a person
-// in a hurry do.
-func badDay(dir string) error {
-	if err := fixture.StateTo(dir, "kraft", "a/clean/n2"); err != nil {
-		return err
-	}
-	data := filepath.Join(dir, "kraft", "a", "clean", "n2")
-	// The only copy of a partition has a wrong checksum. Its segments are those of a
-	// larger partition, with more to lose.
-	single, many := filepath.Join(data, "single-1"), filepath.Join(dir, "many-0")
-	if err := fixture.CopyTo(many, "kafka-4.4.0/closed/many-0"); err != nil {
-		return err
-	}
-	damaged := filepath.Join(many, "00000000000000000900.log")
-	log, err := os.ReadFile(damaged)
+	// The path must be the one that the picture shows, because its length decides where lines wrap.
+	previous, err := os.Getwd()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	log[3000] ^= 1
-	lastWrite := time.Date(2026, 12, 19, 2, 47, 0, 0, time.UTC)
-	return errors.Join(
-		os.WriteFile(damaged, log, 0o600),
-		os.Chtimes(damaged, lastWrite, lastWrite),
-		os.Rename(filepath.Join(single, "partition.metadata"), filepath.Join(many, "partition.metadata")),
-		os.RemoveAll(single),
-		os.Rename(many, single),
-		// A segment of another partition was deleted, and nothing was stopped cleanly.
-		os.Remove(filepath.Join(data, "three-0", "00000000000000000125.log")),
-		os.Remove(filepath.Join(data, ".kafka_cleanshutdown")),
-	)
+	if err := os.Chdir(dir); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.Chdir(previous)) }()
+
+	var out bytes.Buffer
+	screen := ui.Screen{Writer: &out, Columns: pictureColumns, Rows: 24}
+	args := []string{"sanity-check", "--color", "always", "--progress", "never", "data"}
+	if code := cmd.Run(ctx, args, cmd.Streams{In: bytes.NewReader(nil), Out: screen, Err: screen}); code != ui.ExitDamage {
+		return nil, fmt.Errorf("kafsck sanity-check: exit %d: %s", code, &out)
+	}
+	return drawTerminal("$ kafsck sanity-check data\n" + out.String())
 }
 
-// drawTerminal draws lines with SGR colours as SVG.
-func drawTerminal(output string) []byte {
-	coloured := regexp.MustCompile("\x1b\\[(\\d+)m([^\x1b]*)\x1b\\[0m")
+// styleClasses has the classes of pictureHead for each style that the picture can show.
+var styleClasses = map[paint.Style]string{
+	paint.Bold:     "bold",
+	paint.Faint:    "faint",
+	paint.Red:      "red",
+	paint.Green:    "green",
+	paint.Yellow:   "yellow",
+	paint.Blue:     "blue",
+	paint.BoldRed:  "bold red",
+	paint.BoldCyan: "bold cyan",
+}
+
+var painted = regexp.MustCompile("\x1b\\[([\\d;]+)m([^\x1b]*)\x1b\\[0m")
+
+// drawTerminal draws painted lines as SVG. It refuses an escape sequence that it can't draw, because XML forbids them.
+func drawTerminal(output string) ([]byte, error) {
 	lines := strings.Split(strings.TrimSuffix(output, "\n"), "\n")
-	columns := 0
 	var body bytes.Buffer
 	for i, line := range lines {
-		length := utf8.RuneCountInString(coloured.ReplaceAllString(line, "$2"))
-		columns = max(columns, length)
-		if length > 0 {
+		markup := painted.ReplaceAllStringFunc(html.EscapeString(line), drawPainted)
+		length := utf8.RuneCountInString(painted.ReplaceAllString(line, "$2"))
+		switch {
+		case strings.ContainsFunc(markup, unicode.IsControl):
+			return nil, fmt.Errorf("%q has a style or a character that the picture can't show", line)
+		case length > pictureColumns:
+			return nil, fmt.Errorf("%q is wider than the picture", line)
+		case length > 0:
 			fmt.Fprintf(&body, `<text x="%d" y="%d" textLength="%.1f" lengthAdjust="spacingAndGlyphs">%s</text>`+"\n",
-				margin, margin+(i+1)*lineHeight-6, float64(length)*columnWidth,
-				coloured.ReplaceAllString(html.EscapeString(line), `<tspan class="c$1">$2</tspan>`))
+				margin, margin+(i+1)*lineHeight-6, float64(length)*columnWidth, markup)
 		}
 	}
-	width, height := 2*margin+int(float64(columns)*columnWidth), 2*margin+len(lines)*lineHeight
-	return append(fmt.Appendf(nil, pictureHead, width, height, width-1, height-1), body.String()+"</svg>\n"...)
+	width := 2*margin + int(pictureColumns*columnWidth)
+	height := 2*margin + len(lines)*lineHeight
+	return append(fmt.Appendf(nil, pictureHead, width, height, width-1, height-1), body.String()+"</svg>\n"...), nil
+}
+
+// drawPainted returns the markup for a match of painted, or the match itself if its style is unknown.
+func drawPainted(match string) string {
+	parts := painted.FindStringSubmatch(match)
+	classes, known := styleClasses[paint.Style(parts[1])]
+	if !known {
+		return match
+	}
+	return fmt.Sprintf(`<tspan class="%s">%s</tspan>`, classes, parts[2])
 }

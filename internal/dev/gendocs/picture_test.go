@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -18,23 +19,60 @@ func TestPictureIsCurrent(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("the picture has paths of Linux")
 	}
-	made, err := statusPicture(t.Context())
+	made, err := readmePicture(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	checked, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "status.svg"))
+	checked, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "sanity-check.svg"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(checked), string(made)); diff != "" {
-		t.Errorf("docs/status.svg is not up to date; run go generate ./internal/dev/gendocs (-checked in +made):\n%s", diff)
+		t.Errorf("docs/sanity-check.svg is not up to date; run go generate ./internal/dev/gendocs (-checked in +made):\n%s", diff)
+	}
+}
+
+func TestEveryPictureIsXML(t *testing.T) {
+	docs := os.DirFS(filepath.Join("..", "..", "..", "docs"))
+	pictures := 0
+	err := fs.WalkDir(docs, ".", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".svg" {
+			return err
+		}
+		pictures++
+		svg, err := fs.ReadFile(docs, path)
+		if err != nil {
+			return err
+		}
+		var root struct {
+			XMLName xml.Name `xml:"http://www.w3.org/2000/svg svg"`
+		}
+		if err := xml.Unmarshal(svg, &root); err != nil {
+			t.Errorf("%s: %v", path, err)
+		}
+		return nil
+	})
+	if err != nil || pictures == 0 {
+		t.Errorf("found %d pictures: %v", pictures, err)
+	}
+}
+
+func TestPictureRefusesWhatItCannotDraw(t *testing.T) {
+	for _, output := range []string{"\x1b[5;35mblinking\x1b[0m", "\x1b[2Kerased", strings.Repeat("x", pictureColumns+1)} {
+		if _, err := drawTerminal(output); err == nil {
+			t.Errorf("%q was drawn", output)
+		}
 	}
 }
 
 func TestPictureEscapesText(t *testing.T) {
 	output := "a <script>\x1b[31m&\x1b[0m 'x'\n\nb"
+	svg, err := drawTerminal(output)
+	if err != nil {
+		t.Fatal(err)
+	}
 	var text strings.Builder
-	for d := xml.NewDecoder(bytes.NewReader(drawTerminal(output))); ; {
+	for d := xml.NewDecoder(bytes.NewReader(svg)); ; {
 		token, err := d.Token()
 		if errors.Is(err, io.EOF) {
 			break
