@@ -15,12 +15,16 @@
 //
 // A walk ends with a [Map] of the log, which later stages use instead of reading the log again. Each of the three places
 // above is a hole in that map. Offsets that two intact batches skip are a gap, and the batches between holes and gaps
-// are a run.
+// are a run. The map also says where the log ends, which formats and transactions it has, and how far it shows signs of
+// compaction. Memory must not grow with the log, so the map keeps only the first holes and gaps, and the latest of each.
+// A command that needs all of them takes them from the walk's verdicts.
 //
 // The rules are methods of [Segment], and look at a [Window]: a place in the log with what surrounds it. Package intact
 // builds its own windows, because it also places corrected batches and those from a disk image.
 //
 // A vote is what another file of the partition says about an offset, such as an index entry or the name of a snapshot.
+// If two explanations tie even with the votes, the finding names both batches. At a gap or a fault, the walk reads ahead
+// in the file, so that its result doesn't depend on the caller.
 //
 // A wrapper is a compressed message of format v0 or v1. Its header has only its last offset, so a walk decodes it.
 //

@@ -6,6 +6,17 @@
 // A Store doesn't check any file, and keeps no listing of a partition that wasn't named. Several
 // goroutines may use it.
 //
+// # What a run has left out
+//
+// A directory must never be called healthy after some of its files were skipped. So the Store tracks what is read, and a
+// command only gives it a [Scope], which says what the command intends to read:
+//
+//  1. The Store lists every file below the PATHs (inventory.go, classify.go). It either adds each stray to the command's
+//     inputs, unpacking it if necessary, or records why it was skipped (stray.go).
+//  2. While the command runs, logdir.FS tells the Store about each file that is opened.
+//  3. At the end, the Store compares the two lists (audit.go), and gives each file a [Reading]. The resulting [Coverage]
+//     leads to the note about unread files, and to the exit code.
+//
 // # Terms
 //
 // The PATHs are the command's arguments, and the targets are the files, partitions and log dirs that they lead to. A

@@ -40,6 +40,13 @@
 // the merged batch, and conflicting batches are overruled.
 //
 // A seam is a place without visible damage where one replica lacks records that another replica, the holder, still has.
+// An island is a series of intact batches between two damaged places. Below, a digit is the offset of an intact batch,
+// and x is damage:
+//
+//	replica 1   0 1 2 3 4 5 6
+//	replica 2   0 1 . . 4 5 6      a seam
+//	replica 3   0 x 2 3 x 5 6      2 and 3 are an island
+//
 // A need is a record that a replica lacks although compaction should have kept it, usually because no later record has
 // its key. An offset is vacant if no replica has a record there.
 package align
