@@ -17,9 +17,6 @@ func TestRecords(t *testing.T) {
 	dir := filepath.Join(fixture.State(t, "schemas"), "a")
 	blocks := map[string]string{}
 	for _, m := range regexp.MustCompile("(?s)```(sh|sql)\n(.*?)```").FindAllStringSubmatch(read(t, recipe("../dump.md")), -1) {
-		if strings.HasPrefix(m[2], "cd testdata/example\n") {
-			continue // TestManualCommands runs these
-		}
 		blocks[m[1]] += m[2]
 	}
 	home := t.TempDir()
