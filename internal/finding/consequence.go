@@ -9,7 +9,7 @@ const snapshotIsDropped = "at the next startup, the broker deletes it, loads the
 // consequences has the usual consequence of a code, for a file that a broker loads from its own disk.
 var consequences = map[Code]string{
 	// Records that are lost, or that the next startup deletes.
-	RecordsMissing:   "the broker appends at the new end of the log, so new records reuse the lost offsets",
+	RecordsMissing:   "a follower fetches the records again; if this replica leads, new records reuse the lost offsets",
 	RecordsUncertain: "the broker doesn't notice; compare with another replica to see whether the records exist",
 	ExpiredEarly:     "the next startup removes those files",
 	RetentionDue:     "the broker deletes all its segments about 30 seconds after startup",

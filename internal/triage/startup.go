@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -21,20 +22,19 @@ func leaveToStartup(f *fault) advice.Step {
 	return because("broker startup normally repairs this by itself", checkStartup(f))
 }
 
-// startupRepairs reports whether a broker repairs a fault outside the indexes when it starts. It deletes a producer
-// snapshot that it can't read, and after a crash it truncates the incomplete end of the log.
+// startupRepairs reports whether a broker repairs a fault when it starts. It deletes a producer
+// snapshot that it can't read, and after a crash it truncates the incomplete end of the log and rebuilds the newest indexes.
 func startupRepairs(s *store.Store, f *finding.Finding) bool {
 	endsLog := f.Code.IsTail() && f.Detail.ContinueOffset == nil
 	isUnreadableSnapshot := f.Code == finding.SnapshotCRCMismatch || f.Code == finding.SnapshotSize || f.Code == finding.SnapshotVersion
 	if !endsLog && !isUnreadableSnapshot {
-		return false
+		return isRecoveredIndex(s, f)
 	}
 	p := loadedPartition(s, f.File)
 	if p == nil {
 		return false
 	}
-	name := logdir.ParseName(filepath.Base(f.File))
-	return isUnreadableSnapshot || isUnflushed(p, name)
+	return isUnreadableSnapshot || crash.Recovers(p, f.File)
 }
 
 // startupRebuilds reports whether the next startup recovers the segment of a file, and so rebuilds its indexes. It does
@@ -47,12 +47,7 @@ func startupRebuilds(s *store.Store, path string) bool {
 	}
 	i, found := p.FindSegment(name.BaseOffset)
 	lacksIndex := found && p.Segments[i].Index == nil
-	return lacksIndex || isUnflushed(p, name)
-}
-
-// isUnflushed reports whether a file belongs to a segment that a crash has left to be recovered.
-func isUnflushed(p *logdir.Partition, file logdir.Name) bool {
-	return file.Suffix == logdir.NoSuffix && situation.Of(p).Recovers(p.NextBaseOffset(file.BaseOffset))
+	return lacksIndex || crash.Recovers(p, path)
 }
 
 // loadedPartition returns the partition of a file if a stopped broker will load it from its log dir, and otherwise nil.

@@ -76,7 +76,8 @@ var nextSteps = []rule{
 	{checkedFault, inRemoteFolder, always, downloadAgain},
 
 	// Faults that need no repair. Only kafsck status can confirm that, because it simulates the whole startup.
-	{errorFault | warningFault, inLogDir, startupRepairsAll, leaveToStartup},
+	{checkedFault, inLogDir, startupRepairsAll, leaveToStartup},
+	{errorFault, inLogDir, onlyEndsAreLost, checkStartupAfterCrash},
 
 	// Indexes.
 	{indexFault, changeable, hasRenamedLog, rebuildRenamedIndex},

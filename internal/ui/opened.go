@@ -3,7 +3,9 @@ package ui
 import (
 	"errors"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/triage"
 )
 
 // Opened reports the outcome of opening the command's paths, which s holds. It prints an error for each path that
@@ -11,6 +13,7 @@ import (
 func (p *Printer) Opened(s *store.Store) {
 	// From now on, the printer shows a fault as "unsupported" if it may only be a format of a newer Kafka.
 	p.unsupported = s.MarkUnsupported
+	p.lostEnds = func(findings []*finding.Finding) int { return triage.LostEnds(s, findings) }
 	p.ReportIfError(errors.Join(s.PathErrors()...))
 	if !p.Quiet {
 		for _, note := range s.Notes() {

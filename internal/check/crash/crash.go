@@ -1,0 +1,85 @@
+package crash
+
+import (
+	"bytes"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Sentence describes the event for people, given the number of logs that have lost their ends.
+func Sentence(logs int) string {
+	incomplete := "the end of a log is incomplete"
+	if logs > 1 {
+		incomplete = "the ends of " + text.Count(logs, "log") + " are incomplete"
+	}
+	return incomplete + " after an unclean shutdown, which is normal for a power cut or a crash"
+}
+
+// IsLostEnd reports whether a finding only says that a crash has taken the end of a partition's log. p may be nil.
+func IsLostEnd(p *logdir.Partition, f *finding.Finding) bool {
+	if !MayBeLostEnd(f) || !hasCrashed(p) || len(p.Segments) == 0 {
+		return false
+	}
+	// If the last segment has only indexes, somebody has deleted its log.
+	newest := p.Segments[len(p.Segments)-1]
+	if newest.Log == nil || !Recovers(p, newest.Log.Path) {
+		return false
+	}
+	unflushedFrom := max(newest.BaseOffset, situation.RecoveryPointOf(p).Value)
+	if f.Code == finding.RecordsMissing {
+		// Raft flushes the metadata log before it acknowledges a record.
+		return !p.ParsedName.IsMetadata() && f.Offset >= unflushedFrom && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0
+	}
+	wasFlushed := f.Offset >= 0 && f.Offset < unflushedFrom
+	if wasFlushed || filepath.Base(f.File) != newest.Log.Name {
+		return false
+	}
+	return f.Code.IsTail() || endsInUnwrittenSector(newest.Log, f)
+}
+
+// MayBeLostEnd is the part of IsLostEnd that needs no files, for callers that would have to list the partition first.
+func MayBeLostEnd(f *finding.Finding) bool {
+	isOfEnd := f.Code == finding.RecordsMissing || f.Code == finding.BatchCRCMismatch || f.Code.IsTail()
+	logGoesOn := f.Detail.ContinueOffset != nil
+	return isOfEnd && !logGoesOn && f.Count() == 1 && !finding.OnlyUnchecked(f)
+}
+
+// Recovers reports whether the next startup recovers the segment of a file because of a crash. That rebuilds the
+// segment's indexes, whatever is wrong with them. p may be nil.
+func Recovers(p *logdir.Partition, file string) bool {
+	name := logdir.ParseName(filepath.Base(file))
+	isLoaded := name.Kind.IsSegment() && name.HasOffset && !name.Renamed && name.Suffix == logdir.NoSuffix
+	return isLoaded && hasCrashed(p) && situation.Of(p).Recovers(p.NextBaseOffset(name.BaseOffset))
+}
+
+// hasCrashed reports whether a broker has stopped without a clean shutdown, and will serve the partition again.
+func hasCrashed(p *logdir.Partition) bool {
+	if p == nil || p.ParsedName.Marker.IsDeleteOrStray() {
+		return false
+	}
+	return situation.PlaceOf(p).Value == situation.Crashed && !p.LogDir().IsGraylogJournal()
+}
+
+// sectorSize is the smallest unit that a disk writes, in bytes.
+const sectorSize = 512
+
+// endsInUnwrittenSector reports whether a damaged batch has only zeros in its last sector. That is how a torn batch looks
+// if the file's new size has reached the disk before its content, and it tells such a batch from one with a flipped bit.
+func endsInUnwrittenSector(log *logdir.Entry, f *finding.Finding) bool {
+	from := (f.EndPosition - 1) / sectorSize * sectorSize
+	if from <= f.Position {
+		return false
+	}
+	file, _, err := log.Open()
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	sector := make([]byte, f.EndPosition-from)
+	n, _ := file.ReadAt(sector, from) // a short read has too few zeros
+	return bytes.Count(sector[:n], []byte{0}) == len(sector)
+}

@@ -1,0 +1,51 @@
+package triage
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// IsLostEnd is [crash.IsLostEnd] for a caller that has only the finding. s is nil for the findings of a bundle.
+func IsLostEnd(s *store.Store, f *finding.Finding) bool {
+	return s != nil && crash.MayBeLostEnd(f) && crash.IsLostEnd(loadedPartition(s, f.File), f)
+}
+
+// LostEnds counts the logs whose ends a crash has taken, for [crash.Sentence]. Zeros or a torn batch don't count if the
+// same file has also lost records that were flushed.
+func LostEnds(s *store.Store, findings []*finding.Finding) int {
+	partitions := make(map[string]bool)
+	lacksFlushed := make(map[string]bool)
+	for _, f := range findings {
+		if f.Code == finding.RecordsMissing && !IsLostEnd(s, f) {
+			lacksFlushed[f.File] = true
+		}
+	}
+	for _, f := range findings {
+		if !lacksFlushed[f.File] && IsLostEnd(s, f) {
+			partitions[logdir.Parent(f.File)] = true
+		}
+	}
+	return len(partitions)
+}
+
+// isRecoveredIndex reports whether a finding is about an index that the recovery after a crash rebuilds anyway. An entry
+// that may show a misplaced batch doesn't count, because the fault may be in the log.
+func isRecoveredIndex(s *store.Store, f *finding.Finding) bool {
+	return f.Code.Area() == finding.AreaIndex && f.Detail.BatchPosition == nil && crash.Recovers(loadedPartition(s, f.File), f.File)
+}
+
+// onlyEndsAreLost reports whether a crash explains all faults, except for those of indexes and those that startup repairs.
+func onlyEndsAreLost(f *fault) bool {
+	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool {
+		return o.Code.Area() != finding.AreaIndex && !IsLostEnd(f.store, o) && !startupRepairs(f.store, o)
+	})
+}
+
+func checkStartupAfterCrash(f *fault) advice.Step {
+	return because("a replica that has a leader elsewhere normally needs no repair", checkStartup(f))
+}
