@@ -153,6 +153,8 @@ func (s Spans) String() string {
 	}
 	first, last := s[0].First, s[len(s)-1].Last
 	switch {
+	case last < 0 && len(s) > 1 && s[len(s)-1].First == s[len(s)-2].Last+1:
+		return fmt.Sprintf("%s, and perhaps later ones", s[:len(s)-1])
 	case last < 0 && len(s) > 1:
 		return fmt.Sprintf("%s, and %s", s[:len(s)-1], s[len(s)-1:])
 	case last < 0:

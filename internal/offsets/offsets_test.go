@@ -48,6 +48,7 @@ func TestString(t *testing.T) {
 		"6 offsets between 1 and 9":    {{1, 1}, {3, 5}, {7, 7}, {9, 9}},
 		"any records from offset 3 on": {{3, -1}},
 		// The offsets 6 to 8 are not among them.
+		"offsets 3-5, and perhaps later ones":           {{3, 5}, {6, -1}},
 		"offsets 3-5, and any records from offset 9 on": {{3, 5}, {9, -1}},
 	} {
 		if got := spans.String(); got != want {
