@@ -1,10 +1,14 @@
 package repair
 
 import (
+	"context"
 	"fmt"
+	"slices"
 
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -15,11 +19,28 @@ func (plan *Plan) Costs() (costs []string) {
 		costs = append(costs, gainText(plan.Work)+". It gives up "+lossText(plan.Losses)+", for lack of an intact copy. To use a backup, add --from DIR")
 	}
 	for _, s := range plan.Steps {
-		if s.Cost != "" {
+		if s.Cost != "" && !slices.Contains(costs, s.Cost) {
 			costs = append(costs, s.Cost)
 		}
 	}
 	return costs
+}
+
+// CostsOfApplying returns the Costs of the suggested repair, which may read more than the preview has, and so find more
+// damage. If the repair reads all logs and they are small, its own plan supplies the costs.
+func (plan *Plan) CostsOfApplying(ctx context.Context) []string {
+	readsMore := slices.ContainsFunc(plan.partitions, func(p *planned.Partition) bool {
+		return !p.Seen.InFull() && (!plan.options.Quick || needsFullRead(p))
+	})
+	if !readsMore {
+		return plan.Costs()
+	}
+	if !plan.options.Quick && plan.Facts().LogBytes <= facts.FullUpTo {
+		if whole, err := Read(ctx, plan.cluster.Store, plan.options); err == nil {
+			return whole.Costs()
+		}
+	}
+	return append(plan.Costs(), "reads more, and may give up damaged records that it finds")
 }
 
 // gainText says what a repair with losses saves. The worst problem, which the operator has just read about, may be in
@@ -71,6 +92,9 @@ func lossText(losses []*planned.Loss) string {
 // leader has them. For example, one damaged batch of 10 records that is followed by 5000 intact ones gives a
 // Records of 5010, but only 10 are at stake. It returns nil if problem.Records should be shown instead.
 func atStake(p *survey.Partition, problem *Remedy) *int64 {
+	if d := problem.WaitsFor; d != nil && d.Kind == decision.Repeated {
+		return &d.RecordsAtStake
+	}
 	if p.Verdict == nil || !problem.Code.Class().HarmsLog() {
 		return nil
 	}

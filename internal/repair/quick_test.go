@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts"
@@ -87,4 +88,21 @@ func TestLargeLogsAreNotReadTwice(t *testing.T) {
 
 func TestAQuickRepairSkipsAnIndexThatStartupRebuilds(t *testing.T) {
 	zooKeeper(t, "ab|c").badIndex(0, 2).readsInFull(false)
+}
+
+func TestCostsCoverWhatOnlyTheRepairReads(t *testing.T) {
+	s := kraft(t, "abc|d").zero(0, 1)
+	costs := func(reading facts.Options, logBytes int64) string {
+		o := s.preview(reading)
+		o.Losses = nil // as if the preview had skipped the damage
+		o.Facts().LogBytes = logBytes
+		return strings.Join(o.CostsOfApplying(t.Context()), ". ")
+	}
+	forecast := facts.Options{Depth: facts.Quick, Forecast: true}
+	repairtest.Mentions(t, costs(forecast, facts.FullUpTo), "offset 1 in t-0", true)
+	repairtest.Mentions(t, costs(forecast, facts.FullUpTo+1), "reads more", true)
+	repairtest.Mentions(t, costs(facts.Options{Depth: facts.Quick}, 1), "reads more", true)
+	repairtest.Equal(t, "after a full check", costs(facts.Options{Depth: facts.Full}, 1), "")
+	s = kraft(t, "abc|d")
+	repairtest.Equal(t, "nothing to read again", costs(facts.Options{Depth: facts.Quick}, 1), "")
 }

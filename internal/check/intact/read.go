@@ -28,6 +28,9 @@ type Options struct {
 	// OnLeft, if not nil, is called for each range that is left out, before the batches after it
 	// are returned.
 	OnLeft func(*Left)
+	// OnMisfit, if not nil, also gets each batch with a right checksum that is left out, unless it is a Duplicate. The
+	// entry is only valid during the call.
+	OnMisfit func(*Entry)
 }
 
 // Read yields the usable batches in offset order. Each is only valid until the next one is yielded.

@@ -15,7 +15,7 @@ import (
 const (
 	// Duplicate: the same batch was kept from another place.
 	Duplicate = "duplicate"
-	// Overlap: some of its offsets were kept from an earlier batch.
+	// Overlap: some of its offsets were kept from another batch.
 	Overlap = "overlap"
 	// OutOfPlace: the base offset doesn't fit between the surrounding ones, for
 	// example because it is damaged; no checksum covers it.

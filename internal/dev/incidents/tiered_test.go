@@ -407,6 +407,7 @@ func (c *tieredCluster) checkEveryKindRan() {
 		string(decision.Running):     "the answer is to stop the broker",
 		string(decision.Metadata):    "the answers are to give more log dirs, or to use rebuild-metadata, which the test runs",
 		string(decision.Manual):      "repair has no step for it, and emptyIndexCache follows the advice that is specific to tiering",
+		string(decision.Repeated):    "its answer changes no offset, so remote storage plays no part",
 		string(decision.Displaced):   "the answer is salvage, which the test runs",
 		string(decision.CheckFailed): "the answers are --prefer and salvage, which the test runs",
 	}

@@ -40,7 +40,7 @@ func (q Partition) acceptFlags() advice.Command {
 // acceptLoss returns the choice that repeats this repair with --accept-loss. Every such choice comes from here, so
 // that each says what happens to records in remote storage.
 func (q Partition) acceptLoss(reason string) advice.Step {
-	return q.Commands.Apply(reason+q.remoteCaution(), q.acceptFlags()...)
+	return q.Commands.Apply(reason+q.surplusCaution()+q.remoteCaution(), q.acceptFlags()...)
 }
 
 // recommendLoss adds --accept-loss as the last choice of a decision, and recommends it. reason is the text of

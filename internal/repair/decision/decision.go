@@ -30,6 +30,7 @@ const (
 	Transaction Kind = "transaction"    // a marker may be lost
 	LogStart    Kind = "log-start"      // a checkpointed log start is past the end of every log
 	Displaced   Kind = "displaced"      // intact batches don't fit their segment
+	Repeated    Kind = "reused-offsets" // one log has several intact records at an offset
 	EmptyLogDir Kind = "empty-log-dir"  // it may be a disk that isn't mounted
 	Metadata    Kind = "metadata"       // a controller can't be restored safely
 	Running     Kind = "running"        // a broker is using the files

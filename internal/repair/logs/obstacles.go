@@ -48,7 +48,7 @@ func (pl *planner) obstacle(ctx context.Context, changed []*rewrite.Log) (*decis
 	if changed != nil && pl.terms.Remote.Orphans != nil && !pl.terms.LossAccepted {
 		return pl.ask.RemoteStorage(changed[0].Replica, nil), nil
 	}
-	return ask.Fetch(changed...), nil
+	return cmp.Or(pl.unacceptedSurplus(changed), ask.Fetch(changed...)), nil
 }
 
 // onlyInOtherCompactedParts returns the decision about offsets that only the compacted part of another copy has. They

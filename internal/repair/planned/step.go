@@ -96,6 +96,9 @@ func LogStep(l *rewrite.Log) *Step {
 	slices.Sort(step.Files)
 	step.Files = slices.Compact(step.Files)
 	step.Text = l.Text(from)
+	if surplus := l.Replica.Surplus; surplus.Records > 0 {
+		step.Cost = "removes " + rewrite.SurplusText(surplus) + " of " + l.Partition.Name.String()
+	}
 	return step
 }
 

@@ -195,6 +195,9 @@ func (l *Log) Text(from []string) string {
 		}
 		does = append(does, change)
 	}
+	if surplus := l.Replica.Surplus; surplus.Records > 0 {
+		does = append(does, "remove "+SurplusText(surplus))
+	}
 	if remote := l.Terms.Remote; l.Replica.PresentOffsets() == nil && remote.Begin > l.Partition.Verdict.LogStart && remote.Orphans == nil {
 		does = append(does, fmt.Sprintf("leave the offsets before %d in remote storage", remote.Begin))
 	}
@@ -209,6 +212,11 @@ func (l *Log) Text(from []string) string {
 		does = append(does, "correct the segments without a timestamp")
 	}
 	return cmp.Or(strings.Join(does, ", "), "remove bytes that are no part of the log, such as garbage or repeated batches")
+}
+
+// SurplusText describes the surplus records that a new log lacks.
+func SurplusText(s survey.Surplus) string {
+	return fmt.Sprintf("%s at the reused %s", text.Count(s.Records, "intact record"), s.Offsets)
 }
 
 // markersText describes the COMMIT and ABORT markers that the repair writes in place of lost ones.
