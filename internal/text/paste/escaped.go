@@ -17,8 +17,9 @@ import (
 var (
 	// stringStart matches the beginning of a string whose first byte is escaped, as the zero of an offset always is.
 	stringStart = regexp.MustCompile(`['"]\\(?:x[[:xdigit:]]{2}|0)`)
-	// unquotedStart doesn't match plain hex with a prefix, as in \x0001 or "\x00 \x01".
-	unquotedStart = regexp.MustCompile(`^(?:\\x[[:xdigit:]]{2}){2}`)
+	// unquotedStart matches a label, if there is one, and two escaped bytes. It doesn't match plain hex with a prefix, as
+	// in \x0001 or "\x00 \x01".
+	unquotedStart = regexp.MustCompile(`^(?:[^\\]*[=:\s])?(?:\\x[[:xdigit:]]{2}){2}`)
 	// nextPart matches what joins the parts of a string in source code, up to the next quote.
 	nextPart = regexp.MustCompile(`^[ +\\]*b?['"]`)
 	octal    = regexp.MustCompile(`^\\[0-7]{3}`)
@@ -32,10 +33,12 @@ func beginsString(line string) bool {
 func decodeString(lines []line) (data []byte, err error) {
 	// Rust has no octal escapes, so there \012 is a zero and two digits.
 	u := unescaper{bareZeros: strings.Contains(lines[0].text, `\0\0\`)}
+	lines = slices.Clone(lines)
 	if unquotedStart.MatchString(lines[0].text) {
+		_, afterLabel, _ := strings.Cut(lines[0].text, `\`)
+		lines[0].text = `\` + afterLabel
 		return u.unquoted(lines)
 	}
-	lines = slices.Clone(lines)
 	lines[0].text = lines[0].text[stringStart.FindStringIndex(lines[0].text)[0]:]
 	ended := false // other text has followed the string
 	for _, l := range lines {

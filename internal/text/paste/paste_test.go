@@ -259,6 +259,15 @@ func TestFaultsNameTheirLine(t *testing.T) {
 	}
 }
 
+func TestBytesToStringAfterALabel(t *testing.T) {
+	for _, label := range []string{"", "value=", "key: ", "[2026-01-31 09:00:00,500] can't parse "} {
+		got, err := paste.Decode([]byte(label + `\x00\x00a='\x00\x01 "b`))
+		if err != nil || string(got.Data) != "\x00\x00a='\x00\x01 \"b" {
+			t.Errorf("%q: %q, %v", label, got.Data, err)
+		}
+	}
+}
+
 func FuzzDecode(f *testing.F) {
 	for _, encode := range []func([]byte) string{java, python, nettyTable, hex.Dump, base64.StdEncoding.EncodeToString, wrappedAt(40, golang)} {
 		f.Add(encode(batchtest.NewBatch(0, 1, batchtest.KV("k", "v")).Encode()))
