@@ -326,7 +326,12 @@ func abortTrial(t *testing.T, k *oracle.Client, _ string) {
 	if err := plain.ProduceSync(t.Context(), &kgo.Record{Topic: "held", Value: []byte("after")}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	stdout, _, _ := run(t, "transactions", filepath.Join(logDir, "held-0"))
+	// Beside the coordinator's log, kafsck would see that the transaction doesn't hang.
+	alone := filepath.Join(t.TempDir(), "held-0")
+	if err := os.CopyFS(alone, os.DirFS(filepath.Join(logDir, "held-0"))); err != nil {
+		t.Fatal(err)
+	}
+	stdout, _, _ := run(t, "transactions", alone)
 	command := regexp.MustCompile(`kafka-transactions\.sh .*abort .*`).Find(stdout)
 	if command == nil {
 		t.Fatalf("no command in\n%s", stdout)

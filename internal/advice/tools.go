@@ -134,9 +134,20 @@ func (t Tools) Abort(reason string, open OpenTransaction) Step {
 	return Do(reason+"; take the tool from Kafka 3.0 or newer", command)
 }
 
+// FindHanging lists the transactions of a partition that no coordinator will end. Brokers before 3.0 can't answer that.
+func (t Tools) FindHanging(topic string, partition int32) (command Command, surelySupported bool) {
+	command = t.viaBroker("kafka-transactions.sh").Args("find-hanging").Flag("--topic", topic).Flag("--partition", text.Int(partition))
+	return command, !t.mayBeBefore(3, 0)
+}
+
 // ResetOffsets begins the command that moves the offsets of a consumer group.
 func (t Tools) ResetOffsets(group string) Command {
 	return t.viaBroker("kafka-consumer-groups.sh").Flag("--group", group).Args("--reset-offsets")
+}
+
+// ResetShareOffsets is ResetOffsets for a share group.
+func (t Tools) ResetShareOffsets(group string) Command {
+	return t.viaBroker("kafka-share-groups.sh").Flag("--group", group).Args("--reset-offsets")
 }
 
 // UpgradeFeatures raises the features of a KRaft cluster to those of a release.

@@ -159,7 +159,10 @@ func (c *cluster) hangingTransaction(p *page) {
 		p.t.Fatalf("the transaction holds nothing: %+v", stuck)
 	}
 	p.next("LOGDIR=" + c.a)
-	p.follow(p.next("LOGDIR="+c.a, "PARTITION=pair-0"), "HOST:PORT", c.up.Address())
+	// Beside the coordinator's log, kafsck would see that the transaction doesn't hang.
+	alone := p.t.TempDir()
+	p.shell("cp -r " + c.a + "/pair-0 " + alone)
+	p.follow(p.next("LOGDIR="+alone, "PARTITION=pair-0"), "HOST:PORT", c.up.Address())
 	c.want = c.read()
 	if now := c.want["pair-0"].records; now != before.records+50 {
 		p.t.Errorf("%d records after %d", now, before.records)

@@ -2,8 +2,10 @@ package transactions
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -14,15 +16,26 @@ import (
 // wasCommitted reports whether the coordinator's log shows a commit.
 func (t *Transaction) wasCommitted() bool { return t.Decided != nil && *t.Decided == Committed }
 
-// stepToEnd returns the advice for a transaction that is open in the partition that r describes. It returns no advice
-// (the zero step) if the directory isn't a topic's partition, or is marked for deletion.
+// awaitsCoordinator reports whether the transaction ends without the operator, perhaps with a commit.
+func (t *Transaction) awaitsCoordinator() bool {
+	return t.Decided == nil && t.Coordinator != nil && t.Coordinator.WillEnd
+}
+
+// isServed is false if the directory isn't a topic's partition, or is marked for deletion.
+func (r *Report) isServed() bool {
+	dir := r.scan.partition.ParsedName
+	return logdir.CheckTopic(dir.Topic) == nil && dir.Marker != logdir.Delete
+}
+
+// stepToEnd returns the advice for a transaction that is open in the partition that r describes, or the zero step.
 func (r *Report) stepToEnd(t *Transaction) advice.Step {
-	switch dir := r.scan.partition.ParsedName; {
-	case logdir.CheckTopic(dir.Topic) != nil || dir.Marker == logdir.Delete:
+	switch {
+	case !r.isServed():
 		return advice.Step{}
-	case t.Decided == nil: // the coordinator has no outcome, or its log isn't available
-		return r.stepToAbort(t, fmt.Sprintf("a running coordinator normally ends an open transaction when it times out. "+
-			"If producer %d is no longer running, and its transaction stays open anyway, abort it", t.ProducerID))
+	case t.awaitsCoordinator():
+		return stepToWait(t.Coordinator)
+	case t.Decided == nil:
+		return r.stepToConfirmAndAbort(t)
 	case !t.wasCommitted():
 		return r.stepToAbort(t, "abort the transaction, as its coordinator did")
 	case r.onlyReplica:
@@ -36,6 +49,35 @@ func (r *Report) stepToEnd(t *Transaction) advice.Step {
 			advice.Do("only if no replica has the marker, unblock the consumers with an abort, which hides the committed records"),
 		},
 	}
+}
+
+// Timeout returns the producer's transaction.timeout.ms for people.
+func (c *Coordinator) Timeout() string {
+	return text.Period(time.Duration(c.TimeoutMs) * time.Millisecond)
+}
+
+// stepToWait returns the advice for a transaction that its coordinator will end. A stopped Flink job leaves one open, to
+// commit it when it resumes. An abort only affects one partition, and that commit would still succeed.
+func stepToWait(c *Coordinator) advice.Step {
+	step := advice.Do(fmt.Sprintf("let the producer %q finish, or wait until the running coordinator ends the transaction, about %s after it began", c.TransactionalID, c.Timeout()))
+	step.Why = "don't abort this transaction, because it can still be committed, and consumers would then miss its records in this partition"
+	step.More = []advice.Step{advice.Explain(string(finding.TransactionOpen)).WithInstruction("if it stays open after that, read how to check whether it hangs")}
+	return step
+}
+
+// stepToConfirmAndAbort returns the advice for a transaction of which the files don't show whether it hangs.
+func (r *Report) stepToConfirmAndAbort(t *Transaction) advice.Step {
+	dir := r.scan.partition.ParsedName
+	find, surelySupported := r.scan.store.Tools().FindHanging(dir.Topic, dir.Partition)
+	step := advice.Do("ask the running cluster whether it hangs", find)
+	step.Why = "the producer may still commit this transaction, and an abort would then lose records"
+	condition := fmt.Sprintf("only if that lists producer %d (by default, after 15 idle minutes)", t.ProducerID)
+	if !surelySupported {
+		step.Instruction += ". Before Kafka 3.0, run kafsck transactions --coordinator on all log dirs instead"
+		condition = fmt.Sprintf("only if the transaction of producer %d hangs, because no coordinator has it as unfinished", t.ProducerID)
+	}
+	step.Later = []advice.Step{r.stepToAbort(t, condition+", abort the transaction")}
+	return step
 }
 
 // stepToSaveAndAbort returns the advice for a committed transaction whose marker no broker has.

@@ -35,11 +35,13 @@ type Transaction struct {
 	// FromSnapshot is set if the transaction began before the start of the log. It is the path of the
 	// producer snapshot that lists the transaction.
 	FromSnapshot *string `json:"fromSnapshot"`
-	// Abort is the command that ends an open transaction, unless it is Decided as committed.
+	// Abort is the command that ends an open transaction, unless it was committed or still can be.
 	Abort *string `json:"abort"`
 	// Decided is the outcome in the coordinator's log of a transaction that is only open because this replica lacks
 	// its marker. It is null if that log isn't available, or shows no outcome.
 	Decided *State `json:"decided"`
+	// Coordinator is only set for an open transaction whose producer is in the given __transaction_state.
+	Coordinator *Coordinator `json:"coordinator,omitempty"`
 }
 
 // Ghost is a transaction that the broker considers open because of a producer

@@ -8,6 +8,8 @@ import "math"
 type Urgency struct {
 	// proven means that the files show a fault, and not just an open transaction.
 	proven bool
+	// endsByItself means that the coordinator will end the first open transaction.
+	endsByItself bool
 	// began is the timestamp at which the first open transaction began, or math.MaxInt64 if that is unknown.
 	began int64
 }
@@ -19,6 +21,7 @@ func (r *Report) Urgency() Urgency {
 		return u
 	}
 	oldest := r.OpenList[0]
+	u.endsByItself = oldest.awaitsCoordinator()
 	if lacksMarker := oldest.Decided != nil; lacksMarker { // its coordinator has already ended it
 		u.proven = true
 	}
@@ -28,10 +31,14 @@ func (r *Report) Urgency() Urgency {
 	return u
 }
 
-// Exceeds reports whether u is more urgent than other. A proven fault comes first, and then the older transaction.
+// Exceeds reports whether u is more urgent than other. A proven fault comes first, then a transaction that may hang,
+// and then the older one.
 func (u Urgency) Exceeds(other Urgency) bool {
 	if u.proven != other.proven {
 		return u.proven
+	}
+	if u.endsByItself != other.endsByItself {
+		return other.endsByItself
 	}
 	return u.began < other.began
 }
