@@ -2,7 +2,6 @@ package facts
 
 import (
 	"context"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/facts/groups"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -10,52 +9,84 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
-// CommitPastEnd is the highest offset that a group has committed in a partition, if no replica's log reaches it.
-// The group's consumers then reset their position, or skip the next records. kafsck doesn't count that as a reason
-// not to start the broker, because only a running broker can change a committed offset.
-type CommitPastEnd struct {
-	Replica        *Replica // one of those that are furthest ahead
-	Offset, LogEnd int64
-}
+// This file finds the groups that can't continue after startup. kafsck doesn't count them as a reason not to start the
+// broker, because only a running broker can change a committed offset.
 
-// findCommitsPastEnd reads the committed offsets from __consumer_offsets, and compares them with the log ends. That
-// also works while a broker is running, because the ends are read after the commits.
-func (s *Report) findCommitsPastEnd(ctx context.Context) {
-	compared := make(map[topicPartition]*Replica)
+// findStrandedGroups compares the offsets of the groups with the logs as they will be after startup. That also works
+// while a broker is running, because the ends are read after the commits.
+func (s *Report) findStrandedGroups(ctx context.Context) {
+	var leaders []*Replica
 	var offsetsSize int64
 	offsetsPartitions := 0
+	mayBeAsked := len(s.Problems) > 0 // by a repair
 	for _, replicas := range s.Partitions() {
 		if replicas[0].Name.Topic == topics.ConsumerOffsets.String() {
 			offsetsSize += largestStoredSize(replicas)
 			offsetsPartitions++
-			continue
-		}
-		// ahead are the replicas with the most advanced log. There are none if any replica's log has a problem.
-		ahead, allReplicasGiven := furthest(replicas)
-		// If the metadata shows replicas that weren't given, the given ones may only be lagging.
-		if len(ahead) > 0 && (allReplicasGiven || !ahead[0].Copies.Known) {
-			compared[topicPartition{ahead[0].Name.Topic, ahead[0].Name.Partition}] = ahead[0]
+		} else if r := expectedLeader(replicas); r != nil {
+			leaders = append(leaders, r)
 		}
 	}
 	isSmallSingleBroker := s.mayBeOnlyBroker(offsetsPartitions) && offsetsSize <= FullUpTo
 	affordable := isSmallSingleBroker || s.canAffordReplay(offsetsSize)
-	if len(compared) == 0 || offsetsSize == 0 || !affordable {
+	needed := len(leaders) > 0 || mayBeAsked
+	if !needed || offsetsSize == 0 || !affordable {
 		return
 	}
+	s.readGroups(ctx)
+	for _, r := range leaders {
+		for _, p := range s.progress[topicPartition{r.Name.Topic, r.Name.Partition}] {
+			log := p.Log
+			if r.Prediction != nil && r.Prediction.Loads && !s.BrokerRunning {
+				log.End = r.Prediction.LogEnd
+			}
+			c := p.In(log)
+			hasNothingToSkip := c.Obstacle == groups.BeforeStart && log.Start == log.End // usual for an idle topic
+			if c.IsStranded() && !hasNothingToSkip {
+				s.Stranded = append(s.Stranded, c)
+			}
+		}
+	}
+}
+
+// expectedLeader returns a replica with the log that consumers will read after startup, or nil if that is unknown. If
+// the metadata shows replicas that weren't given, the given ones may only be lagging.
+func expectedLeader(replicas []*Replica) *Replica {
+	if r := replicas[0]; len(replicas) == 1 && len(r.Copies.Others) == 0 && r.loadedAsPartition() {
+		return r
+	}
+	// ahead are the replicas with the most advanced log. There are none if any replica's log has a problem.
+	if ahead, allReplicasGiven := furthest(replicas); len(ahead) > 0 && (allReplicasGiven || !ahead[0].Copies.Known) {
+		return ahead[0]
+	}
+	return nil
+}
+
+func (s *Report) readGroups(ctx context.Context) {
 	// The check has already reported any damage. The broker can't load a damaged commit either, so the others count.
 	result, err := groups.Load(ctx, s.store, groups.All, func(finding.Finding) {})
 	if err != nil {
 		return // a later commit may be unread; the check has reported why
 	}
-	for _, group := range result.Groups {
-		for _, o := range group.Offsets {
-			// A Pending commit belongs to a transaction that is still open, and hasn't taken effect.
-			isPastEnd := o.Truncation != nil && o.Truncation.Certain && !o.Pending
-			if r := compared[topicPartition{o.Topic, o.Partition}]; r != nil && isPastEnd {
-				s.addCommitPastEnd(CommitPastEnd{Replica: r, Offset: int64(o.Offset), LogEnd: o.Log.End})
-			}
+	s.AllGroupsRead = result.Complete
+	s.progress = make(map[topicPartition][]*groups.Progress)
+	for i := range result.Groups {
+		for _, p := range result.Groups[i].Progress() {
+			key := topicPartition{p.Topic, p.Partition}
+			s.progress[key] = append(s.progress[key], p)
 		}
 	}
+}
+
+// GroupsOutside returns the groups whose offsets would be out of range if a partition's log had some extent.
+func (s *Report) GroupsOutside(name logdir.PartitionDir, log groups.Extent) (outside []groups.Continuation) {
+	for _, p := range s.progress[topicPartition{name.Topic, name.Partition}] {
+		c := p.In(log)
+		if c.IsStranded() && (c.Obstacle == groups.BeforeStart || c.Obstacle == groups.PastEnd) {
+			outside = append(outside, c)
+		}
+	}
+	return outside
 }
 
 // mayBeOnlyBroker reports whether the log dirs may be the whole cluster. A single broker is the usual place for commits
@@ -76,16 +107,6 @@ func largestStoredSize(replicas []*Replica) (size int64) {
 		}
 	}
 	return size
-}
-
-// addCommitPastEnd records c, and keeps only the highest commit for each replica.
-func (s *Report) addCommitPastEnd(c CommitPastEnd) {
-	i := slices.IndexFunc(s.CommitsPastEnd, func(o CommitPastEnd) bool { return o.Replica == c.Replica })
-	if i < 0 {
-		s.CommitsPastEnd = append(s.CommitsPastEnd, c)
-	} else if c.Offset > s.CommitsPastEnd[i].Offset {
-		s.CommitsPastEnd[i] = c
-	}
 }
 
 // mostReplayed is the size of the coordinators' logs, in bytes, up to which a quick check

@@ -3,11 +3,15 @@ package status_test
 import (
 	"encoding/binary"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/groups"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -73,5 +77,49 @@ func TestCommitsPastTheEndAreReportedInAnOutage(t *testing.T) {
 				t.Errorf("%s, depth %d: %+v", name, depth, screen.CommitsPastEnd)
 			}
 		}
+	}
+}
+
+// orders-0 has the segments 0 and 2, and loses the first one, in which only group "a" still has to read.
+func TestAGroupBeforeALostBeginningIsNamed(t *testing.T) {
+	s := newScene(t)
+	s.commit([]int32{1}, 1, 2)
+	s.remove("data/orders-0/00000000000000000000.log")
+	want := []groups.Stranded{{Group: "a", Partition: "orders-0", Reason: groups.BeforeStart, Offset: 1, ContinueAt: 2}}
+	report, err := status.Read(t.Context(), s.open(), unasked, facts.Options{Now: s.now})
+	s.must(err)
+	if screen := report.Screen(status.Verbatim, status.WithCommands); !slices.Equal(screen.Stranded, want) || screen.CommitsPastEnd != nil {
+		t.Errorf("status: %+v", screen.Stranded)
+	}
+	if inBundle := report.Screen(status.Verbatim, status.WithoutCommands); !strings.HasPrefix(inBundle.GroupCaution(), "without a repair, a group ") {
+		t.Errorf("a bundle: %s", inBundle.GroupCaution())
+	}
+	for path, caution := range map[string]string{"data": `group "a" has committed an offset before`, "data/orders-0": "orders-0 starts at offset 2"} {
+		plan, err := repair.Read(t.Context(), storetest.Open(t, s.at(path)), repair.Options{AcceptLoss: []string{"orders-0"}})
+		s.must(err)
+		if !strings.Contains(plan.GroupCaution(), caution) {
+			t.Errorf("repair %s: %q", path, plan.GroupCaution())
+		}
+	}
+}
+
+func TestAGroupBeforeAnEmptyLogHasNothingToSkip(t *testing.T) {
+	s := newScene(t)
+	s.commit([]int32{1}, 1)
+	for start, want := range map[string]int{"3": 1, "4": 0} {
+		s.write("data/log-start-offset-checkpoint", "0\n1\norders 0 "+start+"\n")
+		if got := s.status(facts.Options{}).Stranded; len(got) != want {
+			t.Errorf("log start %s: %+v", start, got)
+		}
+	}
+}
+
+func TestGroupsAreComparedWithTheLogAfterStartup(t *testing.T) {
+	const first = "data/orders-0/00000000000000000000.log"
+	s := newScene(t)
+	s.commit([]int32{1}, 0, 4)
+	s.write(first, s.read(first)[:30])
+	if got := s.status(facts.Options{Unclean: true, NoRecoveryPoint: true}).Stranded; len(got) != 1 || got[0].Group != "b" || got[0].At != 0 {
+		t.Errorf("%+v", got)
 	}
 }

@@ -17,6 +17,7 @@ var tools = map[string]string{
 	"kafka-features.sh":         "org.apache.kafka.tools.FeatureCommand",
 	"kafka-metadata-quorum.sh":  "org.apache.kafka.tools.MetadataQuorumCommand",
 	"kafka-server-start.sh":     "kafka.Kafka",
+	"kafka-share-groups.sh":     "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
 	"kafka-storage.sh":          "kafka.tools.StorageTool",
 	"kafka-topics.sh":           "org.apache.kafka.tools.TopicCommand",
 	"kafka-transactions.sh":     "org.apache.kafka.tools.TransactionsCommand",

@@ -43,6 +43,8 @@ type Group struct {
 	// Later counts the partitions for which all commits in the log are after the time up to which the user wants the
 	// log replayed (Options.At). Their earlier commits were removed by compaction, or never existed.
 	Later int `json:"-"`
+	// LoadFailure is nil if the coordinator loads the group.
+	LoadFailure *LoadFailure `json:"loadFailure,omitempty"`
 }
 
 // Member is a member of a group. Its lists are never nil.
@@ -89,7 +91,7 @@ type Offset struct {
 	Pending         bool             `json:"pending"`
 	ProducerID      int64            `json:"producerId"` // −1 outside of transactions
 	Log             *Extent          `json:"-"`          // nil if the partition is absent or unreadable
-	Truncation      *Truncation      `json:"-"`          // nil unless the offset is past the end of Log
+	Progress        *Progress        `json:"-"`          // nil without a Log, or if the commit is Pending
 }
 
 // ShareOffset is the position of a share group in a partition.
@@ -104,6 +106,8 @@ type ShareOffset struct {
 	// DeliveryComplete is the number of offsets from StartOffset on that are
 	// completely processed, −1 if unknown.
 	DeliveryComplete int32 `json:"deliveryComplete"`
+	// Progress is nil if the partition is absent or unreadable.
+	Progress *Progress `json:"-"`
 }
 
 // sort puts all lists of a group into a fixed order.

@@ -37,6 +37,8 @@ type image struct {
 	laterCommits map[string]map[partition]bool
 	// skipped counts records that could not be decoded or have a newer type.
 	skipped int64
+	// coordinator is that of the partition that is being replayed.
+	coordinator *coordinator
 	// The names in the last commit, which the next commit usually repeats.
 	lastGroup, lastTopic string
 }
@@ -61,6 +63,8 @@ type state struct {
 	members map[string]*Member
 	shares  map[sharePartition]ShareOffset
 	offsets int // number of its offsets in the image
+	// coordinator is that of the partition with the group's first record. __consumer_offsets is replayed first.
+	coordinator *coordinator
 }
 
 type offsetKey struct {
@@ -111,7 +115,7 @@ type sharePartition struct {
 func newImage() *image {
 	return &image{
 		groups: map[string]*state{}, offsets: map[offsetKey]*slot{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},
-		laterCommits: map[string]map[partition]bool{}, last: new(slot),
+		laterCommits: map[string]map[partition]bool{}, last: new(slot), coordinator: new(coordinator),
 	}
 }
 
@@ -123,7 +127,7 @@ const anyKind = ""
 func (im *image) ensureGroup(name string, kind Type) *state {
 	s := im.groups[name]
 	if s == nil {
-		s = &state{Group: Group{Name: name}}
+		s = &state{Group: Group{Name: name}, coordinator: im.coordinator}
 		const kindNotYetKnown = ""
 		s.resetKeepingOffsets(kindNotYetKnown)
 		im.groups[name] = s
@@ -197,6 +201,7 @@ func (im *image) endLog() {
 		im.unfinished = append(im.unfinished, im.pending[id]...)
 	}
 	clear(im.pending)
+	im.coordinator = new(coordinator)
 }
 
 // apply applies a record.
@@ -279,6 +284,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 func (s *state) group() Group {
 	g := s.Group
 	g.State = s.stateName()
+	g.LoadFailure = s.coordinator.failure
 	if g.Type == "" {
 		// No record has shown the type, so infer it from the kind of offsets that the group has.
 		g.Type = Classic

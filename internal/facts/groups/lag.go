@@ -17,14 +17,10 @@ import (
 // Extent is the log start offset and the log end offset of a partition. A consumer can fetch at both.
 type Extent struct{ Start, End int64 }
 
-// OutOfRange reports whether a fetch at the committed offset fails, so that
-// auto.offset.reset decides where the group goes on.
+// OutOfRange reports whether a fetch at the committed offset fails.
 func (o *Offset) OutOfRange() bool {
-	return o.Log != nil && int64(o.Offset) < o.Log.Start || o.PastEnd()
+	return o.Log != nil && (int64(o.Offset) < o.Log.Start || int64(o.Offset) > o.Log.End)
 }
-
-// PastEnd reports whether the group has committed an offset that the log doesn't reach.
-func (o *Offset) PastEnd() bool { return o.Log != nil && int64(o.Offset) > o.Log.End }
 
 // Lag returns the distance to the log end as Kafka's tool shows it, which is negative
 // past the end. It is nil if the partition is absent or unreadable.
@@ -48,6 +44,8 @@ type replica struct {
 	listing *logdir.Partition
 	topicID statefile.UUID
 	extent  *Extent
+	// firstTimestamp is that of the batch at the log start, or noTimestamp.
+	firstTimestamp int64
 }
 
 func newConsumedTopics(s *store.Store) *consumedTopics {
@@ -102,20 +100,47 @@ func (t *consumedTopics) name(id statefile.UUID) string {
 	return t.names[id]
 }
 
-// addLogExtents sets Offset.Log and Offset.Truncation for each committed offset of a group, unless the offset
-// belongs to a deleted topic with the same name.
-func (t *consumedTopics) addLogExtents(ctx context.Context, g *Group) {
+// addProgress compares each offset of a group with its log, unless the offset belongs to a deleted topic with the
+// same name.
+func (t *consumedTopics) addProgress(ctx context.Context, g *Group) {
 	for i := range g.Offsets {
 		o := &g.Offsets[i]
 		r := t.furthest(ctx, partition{o.Topic, o.Partition})
-		// If the commit or the replica has no topic id, the name has to do. A negative offset is no real commit.
-		if sameTopic := o.TopicID == nil || r.topicID == (statefile.UUID{}) || r.topicID == *o.TopicID; sameTopic && o.Offset >= 0 {
-			o.Log = r.extent
+		if !r.isOfTopic(o.TopicID) || o.Offset < 0 { // a negative offset is no real commit
+			continue
 		}
-		if o.PastEnd() {
-			o.Truncation = t.truncation(ctx, r, o)
+		o.Log = r.extent
+		if !o.Pending {
+			o.Progress = t.newProgress(g, r, int64(o.Offset))
+			o.Progress.FirstUnread, o.Progress.HasNewRecords = r.firstUnread(ctx, o)
 		}
 	}
+	for i := range g.ShareOffsets {
+		o := &g.ShareOffsets[i]
+		r := t.furthest(ctx, partition{o.Topic, o.Partition})
+		if !r.isOfTopic(&o.TopicID) {
+			continue
+		}
+		o.Progress = t.newProgress(g, r, o.StartOffset)
+		o.Progress.Share = true
+		// The broker rewrites the state with the current epoch and time, so those don't show where the log was cut.
+		if o.StartOffset > r.extent.End {
+			o.Progress.FirstUnread = r.extent.Start
+		}
+	}
+}
+
+func (t *consumedTopics) newProgress(g *Group, r replica, offset int64) *Progress {
+	name := r.listing.ParsedName
+	return &Progress{
+		Group: g.Name, Topic: name.Topic, Partition: name.Partition, Offset: offset, FirstUnread: offset, Log: *r.extent,
+		MayLag: !t.hasAllReplicas(r.listing), LoadFails: g.LoadFailure != nil,
+	}
+}
+
+// isOfTopic reports whether the replica exists, and has a topic id. If either id is unknown, the name has to do.
+func (r replica) isOfTopic(id *statefile.UUID) bool {
+	return r.listing != nil && (id == nil || r.topicID == statefile.ZeroUUID || r.topicID == *id)
 }
 
 // dropDeletedShares removes the offsets of a share group in topics that the cluster has deleted.
@@ -154,7 +179,7 @@ func (t *consumedTopics) furthest(ctx context.Context, key partition) replica {
 			if end := topiclog.EndOf(ctx, p); end.After(best) {
 				start := t.store.Bounds(p).LogStart
 				best = end
-				t.furthestCache[key] = replica{p, p.TopicID().Value, &Extent{start, max(start, end.Offset)}}
+				t.furthestCache[key] = replica{p, p.TopicID().Value, &Extent{start, max(start, end.Offset)}, timestampAt(ctx, p, start)}
 			}
 		}
 	}

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/similar"
 	"github.com/kafsck/kafsck/internal/text/typed"
@@ -45,6 +47,8 @@ type Options struct {
 	// History names a group whose commits are all listed in Result.History. Result.Groups is then empty. ""
 	// lists the groups instead.
 	History string
+	// WholeLogDirs reads the groups of a log dir even if the user only named a partition in it.
+	WholeLogDirs bool
 }
 
 // choosingFlag returns the flag with which the user named a group.
@@ -55,20 +59,41 @@ func (o *Options) choosingFlag() string {
 	return "--group"
 }
 
+func (o *Options) targets(s *store.Store) (targets []*logdir.Target) {
+	if !o.WholeLogDirs {
+		return s.Targets()
+	}
+	for _, d := range s.Dirs() {
+		targets = append(targets, &logdir.Target{Path: d.Path, LogDir: d})
+	}
+	return targets
+}
+
 // All reads everything.
 var All = Options{At: typed.Newest}
 
 // Load reads the groups in log directories, or in partitions or logs of
-// __consumer_offsets and __share_group_state. It calls finding for damage. If
+// __consumer_offsets and __share_group_state. It calls report for damage. If
 // something can't be read, it returns what it could read together with the error. The result is
 // nil if Options.At is an offset and there are several partitions.
-func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.Finding)) (*Result, error) {
-	logs, err := topiclog.Logs(ctx, s.Targets(), topics.ConsumerOffsets, topics.ShareGroupState)
+func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Finding)) (*Result, error) {
+	targets := o.targets(s)
+	logs, err := topiclog.Logs(ctx, targets, topics.ConsumerOffsets, topics.ShareGroupState)
+	hasSingleFiles := slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.File != nil })
+	predictsLoad := o.At == typed.Newest && !hasSingleFiles
 	im := newImage()
 	im.historyOf = o.History
 	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, topiclog.Visitor{
-		Finding: finding, End: im.endLog,
+		End:  im.endLog,
+		File: func(e logdir.Entry) { im.coordinator.path = filepath.Dir(e.Path) },
+		Finding: func(f finding.Finding) {
+			im.coordinator.noteDamage(&f)
+			report(f)
+		},
 		Record: func(r *topiclog.Record) {
+			if predictsLoad {
+				im.coordinator.replay(r)
+			}
 			if r.Timestamp <= o.At.Time {
 				im.apply(r)
 			} else {
@@ -96,7 +121,7 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 	consumed.hasAllGroups = result.Complete
 	result.choose(im, im.list(consumed.name), &o)
 	for i := range result.Groups {
-		consumed.addLogExtents(ctx, &result.Groups[i]) // adds the range of the log next to each committed offset
+		consumed.addProgress(ctx, &result.Groups[i])
 		// A share group's records can outlive a deleted topic, but no coordinator shows them any more.
 		if o.At == typed.Newest {
 			consumed.dropDeletedShares(&result.Groups[i])

@@ -9,29 +9,53 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file finds out where a group should continue if its committed offset is past the end of the log.
+// This file finds out whether a log was cut after a commit, and which of its records were written since.
 
-// Truncation describes a log that ends before a committed offset. The log may have received new records since it was
-// cut, and these reuse offsets that the group has already passed. For example, a group commits 100, the log is cut at
-// 70, and 20 records are appended. The log now ends at 90, but the group has to continue at 70.
-type Truncation struct {
-	// At is the first offset that was written after the commit, or else the log end offset. If the log was deleted
-	// and began again, it is the log start offset.
-	At int64
-	// Certain is false if kafsck may only have read a lagging replica, so that the commit may be valid.
-	Certain bool
+// firstUnread returns Progress.FirstUnread and Progress.HasNewRecords for a commit.
+func (r replica) firstUnread(ctx context.Context, o *Offset) (offset int64, hasNewRecords bool) {
+	committed := int64(o.Offset)
+	cut, hasLaterEpoch := nextEpochStart(r.listing.ValidEpochs(), o.LeaderEpoch)
+	if committed > r.extent.End {
+		if !hasLaterEpoch {
+			cut = r.firstWrittenAfter(ctx, o.CommitTimestamp)
+		}
+		if max(cut, r.extent.Start) < r.extent.End {
+			return cut, true
+		}
+		return r.firstPossiblyNew(o), false
+	}
+	// Within the log, one sign alone proves nothing: a client may commit any epoch, and a producer any timestamp.
+	switch {
+	case hasLaterEpoch && cut < committed:
+		return cut, timestampAt(ctx, r.listing, cut) > o.CommitTimestamp
+	case r.firstTimestamp > o.CommitTimestamp:
+		return min(r.extent.Start, committed), false
+	}
+	return committed, false
 }
 
-// truncation returns the Truncation for a commit that is past the end of the replica r.
-func (t *consumedTopics) truncation(ctx context.Context, r replica, o *Offset) *Truncation {
-	at, found := nextEpochStart(r.listing.ValidEpochs(), o.LeaderEpoch)
-	if !found {
-		at = firstWrittenAfter(ctx, r.listing, *r.extent, o.CommitTimestamp)
+// firstPossiblyNew is for a commit past the end of a log in which no record looks new. Producers may date records in the
+// past, so it returns the first offset at which the broker may have restarted since the commit, or else the committed
+// offset. Such an offset is in a segment that was modified after the commit.
+func (r replica) firstPossiblyNew(o *Offset) int64 {
+	var restarts []int64
+	// With ZooKeeper, a single broker keeps its leader epoch when it restarts, even if the log begins again.
+	if withZooKeeper := r.listing.LogDir().Meta().Value.BrokerID != nil; withZooKeeper {
+		restarts = append(restarts, r.extent.Start)
 	}
-	at = min(max(at, r.extent.Start), r.extent.End)
-	// A replica that only lags has no records that are newer than the commit.
-	hasNewRecords := at < r.extent.End
-	return &Truncation{At: at, Certain: hasNewRecords || t.hasAllReplicas(r.listing)}
+	for _, e := range r.listing.ValidEpochs() {
+		if e.Epoch > max(0, o.LeaderEpoch) {
+			restarts = append(restarts, e.StartOffset)
+		}
+	}
+	logs := r.listing.Logs()
+	modified := slices.IndexFunc(logs, func(log logdir.Entry) bool { return log.ModTime.UnixMilli() > o.CommitTimestamp })
+	for _, offset := range restarts {
+		if modified >= 0 && offset >= logs[modified].ParsedName.BaseOffset {
+			return min(offset, int64(o.Offset))
+		}
+	}
+	return int64(o.Offset)
 }
 
 // nextEpochStart returns the offset at which the first leader epoch after a committed one begins. The group read its
@@ -46,27 +70,32 @@ func nextEpochStart(epochs []statefile.EpochEntry, committed int32) (offset int6
 
 // firstWrittenAfter returns the offset from which on the records are newer than a time, or the log end offset. It
 // searches by bisection, so it reads little of a large log, and a few wrong timestamps seldom affect it.
-func firstWrittenAfter(ctx context.Context, p *logdir.Partition, log Extent, timestamp int64) int64 {
-	first := log.End
-	// The log was just read to find its end. If it can't be read now, the result remains that end.
+func (r replica) firstWrittenAfter(ctx context.Context, timestamp int64) int64 {
+	log := r.extent
+	isNewer := func(offset int64) bool { return timestampAt(ctx, r.listing, offset) > timestamp }
+	if isNewer(log.Start) && isNewer(log.End-1) { // the log began again, whatever the times in between are
+		return log.Start
+	}
+	older := sort.Search(int(log.End-log.Start), func(i int) bool { return isNewer(log.Start + int64(i)) })
+	return log.Start + int64(older)
+}
+
+const noTimestamp = -1
+
+// timestampAt returns the timestamp of the first batch that reaches an offset, or noTimestamp.
+func timestampAt(ctx context.Context, p *logdir.Partition, offset int64) (timestamp int64) {
+	timestamp = noTimestamp
+	// The log was just read to find its end. If it can't be read now, it only proves less.
 	_ = p.View(ctx, func(v *logdir.View) error {
-		isNewer := func(offset int64) bool {
-			for b, err := range v.Batches(logdir.ScanOptions{From: offset, Headers: true}) {
-				if err == nil && b.LastOffset() >= offset {
-					return b.MaxTimestamp > timestamp
-				}
+		for b, err := range v.Batches(logdir.ScanOptions{From: offset, Headers: true}) {
+			if err == nil && b.LastOffset() >= offset {
+				timestamp = b.MaxTimestamp
+				break
 			}
-			return false
 		}
-		if isNewer(log.Start) && isNewer(log.End-1) { // the log began again, whatever the times in between are
-			first = log.Start
-			return nil
-		}
-		older := sort.Search(int(log.End-log.Start), func(i int) bool { return isNewer(log.Start + int64(i)) })
-		first = log.Start + int64(older)
 		return nil
 	})
-	return first
+	return timestamp
 }
 
 // hasAllReplicas reports whether the log dirs have every replica of a partition.

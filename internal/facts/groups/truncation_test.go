@@ -3,10 +3,14 @@ package groups_test
 import (
 	"encoding/binary"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/facts/groups"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -41,28 +45,117 @@ func TestAGroupContinuesWhereTheLogWasCut(t *testing.T) {
 			log.Segments[len(log.Segments)-1].Add(b)
 		}
 
-		record := commit(committedOffset)
-		const epochAt, timeAt = 10, 16 // positions in the value
-		binary.BigEndian.PutUint64(record.Value[timeAt:], committedAt)
+		epoch := int32(-1)
 		if commitsEpoch {
-			binary.BigEndian.PutUint32(record.Value[epochAt:], oldEpoch)
+			epoch = oldEpoch
 		}
-		commits := batchtest.NewSegment(0, batchtest.NewBatch(0, committedAt, record))
-		dir := batchtest.LogDir{NodeID: 1, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", Clean: true, Partitions: []*batchtest.Partition{
-			log, {Topic: "__consumer_offsets", Segments: []*batchtest.Segment{commits}},
-		}}
-		root := t.TempDir()
-		if err := dir.Write(root); err != nil {
-			t.Fatal(err)
-		}
-		result, err := groups.Load(t.Context(), storetest.Open(t, root), groups.All, func(f finding.Finding) { t.Errorf("%+v", f) })
-		if err != nil {
-			t.Fatal(err)
+		root := writeLogDir(t, log, commitAt(committedOffset, epoch, committedAt))
+		got := loadGroups(t, root)[0].Offsets[0].Progress.Now()
+		// If nothing looks new and the commit has no epoch, new records may only be dated in the past.
+		want := cut
+		if added == 0 && !commitsEpoch {
+			want = 0
 		}
 		// No metadata shows the other replicas, so without new records this one may only be lagging.
-		want := groups.Truncation{At: cut, Certain: added > 0}
-		if got := result.Groups[0].Offsets[0].Truncation; got == nil || *got != want {
+		if got.At != want || got.Obstacle != groups.PastEnd || got.MayBeValid() != (added == 0) {
 			t.Errorf("seed %d: got %+v, want %+v", seed, got, want)
 		}
 	}
+}
+
+// The log has three segments of ten records.
+func TestWhichRecordsAGroupMayNotHaveRead(t *testing.T) {
+	const committedAt, none = 1_700_000_000_000, 3
+	for name, c := range map[string]struct {
+		offset int64
+		epoch  int32
+		epochs [3]int32
+		// dated and modified are the first segments whose records and whose file are newer than the commit.
+		dated, modified int
+		zooKeeper       bool
+		obstacle        groups.Obstacle
+		at              int64
+	}{
+		"lagging":                       {15, 0, [3]int32{0, 0, 1}, 2, 2, false, groups.NoObstacle, 15},
+		"at a new epoch":                {20, 0, [3]int32{0, 0, 1}, 2, 2, false, groups.NoObstacle, 20},
+		"cut, and grown again":          {25, 0, [3]int32{0, 1, 1}, 1, 1, false, groups.Overwritten, 10},
+		"begun again, and grown":        {30, 0, [3]int32{2, 2, 2}, 0, 0, false, groups.Overwritten, 0},
+		"only the epoch suggests that":  {25, 0, [3]int32{0, 1, 1}, none, 1, false, groups.NoObstacle, 10},
+		"only the times suggest that":   {25, -1, [3]int32{}, 0, 0, true, groups.NoObstacle, 0},
+		"cut, and never restarted":      {99, -1, [3]int32{}, none, 0, false, groups.PastEnd, 30},
+		"event times after a restart":   {99, -1, [3]int32{1, 2, 3}, none, 1, false, groups.PastEnd, 10},
+		"the commit has the last epoch": {99, 3, [3]int32{1, 2, 3}, none, 0, false, groups.PastEnd, 30},
+		"no file was written since":     {99, -1, [3]int32{1, 2, 3}, none, none, false, groups.PastEnd, 30},
+		"event times with ZooKeeper":    {99, 0, [3]int32{}, none, 0, true, groups.PastEnd, 0},
+		"cut with ZooKeeper":            {99, 0, [3]int32{}, none, 2, true, groups.PastEnd, 30},
+	} {
+		timeOf := func(segment, firstNewer int) int64 { return committedAt + int64(segment-firstNewer+1)*1000 }
+		log := &batchtest.Partition{Topic: "t"}
+		for i, epoch := range c.epochs {
+			b := batchtest.NewBatch(int64(10*i), timeOf(i, c.dated), make([]batchtest.Record, 10)...)
+			b.LeaderEpoch = epoch
+			log.Segments = append(log.Segments, batchtest.NewSegment(int64(10*i), b))
+		}
+		root := writeLogDir(t, log, commitAt(c.offset, c.epoch, committedAt))
+		if c.zooKeeper {
+			if err := os.WriteFile(filepath.Join(root, "meta.properties"), []byte("version=0\nbroker.id=1\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for i := range c.epochs {
+			file := filepath.Join(root, "t-0", logdir.FileName(int64(10*i), logdir.KindLog))
+			if err := os.Chtimes(file, time.Time{}, time.UnixMilli(timeOf(i, c.modified))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := loadGroups(t, root)[0].Offsets[0].Progress.Now(); got.Obstacle != c.obstacle || got.At != c.at {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// The partition has a record of a consumer group after one of a classic group with the same name.
+func TestAContradictionStopsEveryGroupOfThePartition(t *testing.T) {
+	classic := batchtest.KV("\x00\x02\x00\x01x", "\x00\x00\x00\x01p\x00\x00\x00\x01\xff\xff\xff\xff\x00\x00\x00\x00")
+	consumer := batchtest.KV("\x00\x03\x00\x01x", "\x00\x00\x00\x00\x00\x01\x00")
+	log := &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{batchtest.NewSegment(0)}}
+	for want, records := range map[groups.Obstacle][]batchtest.Record{
+		groups.Unloadable: {commit(0), classic, consumer},
+		groups.NoObstacle: {commit(0), consumer, classic},
+	} {
+		if g := loadGroups(t, writeLogDir(t, log, records...))[0]; g.Progress()[0].Now().Obstacle != want {
+			t.Errorf("%+v, want %q", g, want)
+		}
+	}
+}
+
+func commitAt(offset int64, epoch int32, timestamp int64) batchtest.Record {
+	const epochAt, timeAt = 10, 16 // positions in the value
+	record := commit(offset)
+	binary.BigEndian.PutUint32(record.Value[epochAt:], uint32(epoch))
+	binary.BigEndian.PutUint64(record.Value[timeAt:], uint64(timestamp))
+	return record
+}
+
+// writeLogDir writes a log, and a partition of __consumer_offsets with some records.
+func writeLogDir(t *testing.T, log *batchtest.Partition, records ...batchtest.Record) (root string) {
+	t.Helper()
+	commits := batchtest.NewSegment(0, batchtest.NewBatch(0, second(0), records...))
+	dir := batchtest.LogDir{NodeID: 1, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", Clean: true, Partitions: []*batchtest.Partition{
+		log, {Topic: "__consumer_offsets", Segments: []*batchtest.Segment{commits}},
+	}}
+	root = t.TempDir()
+	if err := dir.Write(root); err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+func loadGroups(t *testing.T, root string) []groups.Group {
+	t.Helper()
+	result, err := groups.Load(t.Context(), storetest.Open(t, root), groups.All, func(f finding.Finding) { t.Errorf("%+v", f) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result.Groups
 }

@@ -28,77 +28,110 @@ func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 // mostGroups is how many groups one step resets.
 const mostGroups = 3
 
-// IntoRange returns the step that moves out-of-range offsets to the first record that their group hasn't read, or the
-// zero step if there are none. Groups that are past the end of a log come first, because the others may just be unused.
-func IntoRange(all []groups.Group) advice.Step {
-	var pastEnd, beforeStart []*groups.Group
-	for i := range all {
-		g := &all[i]
-		switch stuck := outOfRange(g); {
-		case slices.ContainsFunc(stuck, (*groups.Offset).PastEnd):
-			pastEnd = append(pastEnd, g)
-		case len(stuck) > 0:
-			beforeStart = append(beforeStart, g)
+// Continue returns the step that lets the groups continue without skipping a record, or the zero step if all can.
+func Continue(all []groups.Group, paths []string) advice.Step {
+	if i := slices.IndexFunc(all, func(g groups.Group) bool { return g.LoadFailure != nil }); i >= 0 {
+		step := advice.Do("find out whether another replica can replace it", advice.Kafsck("repair").Paths(paths...))
+		step.Why = "the coordinator can't load " + all[i].LoadFailure.Path + ", so the groups in it don't work while that replica leads"
+		if reset := intoRange(all); !reset.IsZero() {
+			step.Later = []advice.Step{reset}
+		}
+		return step
+	}
+	return intoRange(all)
+}
+
+// stuck are the offsets of one group that need a reset.
+type stuck []groups.Continuation
+
+func (s stuck) urgency() int {
+	urgency := s[0].Obstacle.Urgency()
+	for i := range s {
+		urgency = min(urgency, s[i].Obstacle.Urgency())
+	}
+	return urgency
+}
+
+func stuckOffsets(g *groups.Group) (list stuck) {
+	for _, p := range g.Progress() {
+		if c := p.Now(); c.Obstacle != groups.NoObstacle && c.Obstacle != groups.Unloadable {
+			list = append(list, c)
 		}
 	}
-	affected := slices.Concat(pastEnd, beforeStart)
+	return list
+}
+
+// intoRange returns the step that resets the most urgent groups.
+func intoRange(all []groups.Group) advice.Step {
+	var affected []stuck
+	for i := range all {
+		if list := stuckOffsets(&all[i]); list != nil {
+			affected = append(affected, list)
+		}
+	}
 	if len(affected) == 0 {
 		return advice.Step{}
 	}
-	step := advice.Do("to avoid that, stop the consumers, and move each of those offsets to the first record that its group hasn't read")
+	slices.SortStableFunc(affected, func(a, b stuck) int { return a.urgency() - b.urgency() })
+	shown := affected[:min(len(affected), mostGroups)]
+	step := advice.Do("stop the consumers, and move each of those offsets to the first record that its group may not have read")
 	var names []string
-	for _, g := range affected[:min(len(affected), mostGroups)] {
-		names = append(names, g.Name)
-		step.Commands = append(step.Commands, resets(g)...)
+	for _, list := range shown {
+		names = append(names, list[0].Group)
+		step.Commands = append(step.Commands, resets(list)...)
 	}
-	step.Why = "committed offsets of " + text.Plural(len(names), "group") + " " + text.List(names, "and") +
-		" are outside of the log, so auto.offset.reset would decide where the consumers continue"
+	step.Why = "offsets of " + text.Plural(len(names), "group") + " " + text.List(names, "and") +
+		" don't match the log, so the consumers may skip records" + doubts(slices.Concat(shown...))
 	if more := len(affected) - len(names); more > 0 {
 		step.More = []advice.Step{advice.Do("then run kafsck groups again, for " + text.Count(more, "more group"))}
 	}
 	return step
 }
 
-// outOfRange returns the offsets of a group that are outside of their logs. A pending offset hasn't taken effect.
-func outOfRange(g *groups.Group) (list []*groups.Offset) {
-	for i := range g.Offsets {
-		if o := &g.Offsets[i]; o.OutOfRange() && !o.Pending {
-			list = append(list, o)
-		}
+// doubts returns the sentences that say why the resets may repeat records, and how to avoid that.
+func doubts(list stuck) (sentences string) {
+	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.MayBeValid() }) {
+		sentences += ". If there are other brokers, add their log dirs first, because this replica may only be lagging, and the reset would then repeat records"
 	}
-	return list
+	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.MayRepeat() }) {
+		sentences += ". The files don't show which records arrived after the log was cut, so the reset may repeat old ones. " +
+			"If you know where the new records begin, reset the group to that offset or time instead"
+	}
+	return sentences
 }
 
-// target is where a reset moves an offset, as a flag of kafka-consumer-groups.sh and its value, if it takes one.
+// target is where a reset moves an offset, as a flag of Kafka's tool and its value, if it takes one.
 type target struct{ flag, value string }
 
-// targetOf chooses the reset by what has happened to the log.
-func targetOf(o *groups.Offset) target {
-	switch cut := o.Truncation; {
-	case cut == nil || !cut.Certain:
-		// This moves an offset to the nearer end of the leader's log, and leaves a valid one alone. So it is harmless
-		// if the offset only looked out of range because kafsck didn't read the leader's replica.
+// targetOf chooses a reset that skips nothing even if records arrive before it is carried out.
+func targetOf(c *groups.Continuation) target {
+	switch {
+	case c.Obstacle == groups.BeforeStart:
+		// This moves an offset up to the start of the leader's log, and leaves it alone if the leader still has it.
 		return target{"--shift-by", "0"}
-	case cut.At == o.Log.Start: // the log began again
+	case c.At == c.Log.Start:
 		return target{flag: "--to-earliest"}
-	default: // unlike the nearest valid offset, this skips nothing if records arrive before the reset
-		return target{"--to-offset", text.Int(cut.At)}
 	}
+	return target{"--to-offset", text.Int(c.At)}
 }
 
-// resets returns one command for each target of a group's out-of-range offsets.
-func resets(g *groups.Group) (commands []advice.Command) {
+// resets returns one command for each target of a group's offsets.
+func resets(list stuck) (commands []advice.Command) {
 	var targets []target
-	offsets := map[target][]*groups.Offset{}
-	for _, o := range outOfRange(g) {
-		to := targetOf(o)
+	offsets := map[target]stuck{}
+	for i := range list {
+		to := targetOf(&list[i])
 		if offsets[to] == nil {
 			targets = append(targets, to)
 		}
-		offsets[to] = append(offsets[to], o)
+		offsets[to] = append(offsets[to], list[i])
+	}
+	tool := advice.Tools{}.ResetOffsets(list[0].Group)
+	if list[0].Share {
+		tool = advice.Tools{}.ResetShareOffsets(list[0].Group)
 	}
 	for _, to := range targets {
-		reset := advice.Tools{}.ResetOffsets(g.Name)
+		reset := tool
 		for _, topic := range byTopic(offsets[to]) {
 			reset = reset.Flag("--topic", topic)
 		}
@@ -112,7 +145,7 @@ func resets(g *groups.Group) (commands []advice.Command) {
 }
 
 // byTopic lists the partitions of sorted offsets with one entry per topic, as in orders:0,3.
-func byTopic(offsets []*groups.Offset) (entries []string) {
+func byTopic(offsets stuck) (entries []string) {
 	for i, o := range offsets {
 		if i > 0 && o.Topic == offsets[i-1].Topic {
 			entries[len(entries)-1] += "," + text.Int(o.Partition)

@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
 // This file finds out how far the consumer groups have read, so that the records which they still need are deleted last.
@@ -32,7 +33,7 @@ func loadConsumers(ctx context.Context, s *store.Store) (all consumers, complete
 		return consumers{logdir.GraylogTopic: {"Graylog": {0: lastProcessed + 1}}}, true
 	}
 	damaged := false
-	result, err := groups.Load(ctx, s, groups.All, func(f finding.Finding) {
+	result, err := groups.Load(ctx, s, groups.Options{At: typed.Newest, WholeLogDirs: true}, func(f finding.Finding) {
 		damaged = damaged || f.Severity == finding.Error && !f.Code.IsTail()
 	})
 	all = consumers{}
@@ -56,18 +57,13 @@ func (c consumers) add(g *groups.Group) {
 		}
 	}
 	for i := range g.Offsets {
-		o := &g.Offsets[i]
-		read := c.register(o.Topic, g.Name)
-		switch {
-		case o.Pending, o.Log == nil: // the commit hasn't taken effect, or may be for an earlier topic of that name
-		case o.Truncation != nil:
-			read[o.Partition] = o.Truncation.At
-		default:
-			read[o.Partition] = int64(o.Offset)
-		}
+		c.register(g.Offsets[i].Topic, g.Name)
 	}
-	for _, o := range g.ShareOffsets {
-		c.register(o.Topic, g.Name)[o.Partition] = o.StartOffset
+	for i := range g.ShareOffsets {
+		c.register(g.ShareOffsets[i].Topic, g.Name)
+	}
+	for _, p := range g.Progress() {
+		c.register(p.Topic, g.Name)[p.Partition] = p.Now().At
 	}
 }
 

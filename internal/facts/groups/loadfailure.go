@@ -1,0 +1,37 @@
+package groups
+
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/groupload"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+)
+
+// LoadFailure is why the coordinator of Kafka 4 can't load a replica of __consumer_offsets. None of the groups that are
+// stored there works while that replica leads.
+type LoadFailure struct {
+	Path   string `json:"path"`
+	Reason string `json:"reason"`
+}
+
+// coordinator predicts whether one partition loads.
+type coordinator struct {
+	path   string
+	loader groupload.Loader
+	// incomplete means that records are missing from the replay, so that a contradiction proves nothing.
+	incomplete bool
+	failure    *LoadFailure
+}
+
+func (c *coordinator) replay(r *topiclog.Record) {
+	if c.incomplete || c.failure != nil || r.Topic != topics.ConsumerOffsets {
+		return
+	}
+	if err := c.loader.Replay(r); err != nil {
+		c.failure = &LoadFailure{Path: c.path, Reason: err.Error()}
+	}
+}
+
+func (c *coordinator) noteDamage(f *finding.Finding) {
+	c.incomplete = c.incomplete || f.Severity == finding.Error
+}
