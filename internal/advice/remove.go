@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice/shell"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file builds the shell commands that kafsck suggests to the operator for deleting files. It runs none of them.
@@ -41,19 +42,52 @@ func RemoveSegments(files []string) Command {
 	return slices.Compact(command)
 }
 
-// ThenWrite returns a command that runs c, and then writes lines to a file. The file keeps its owner, unless it is
-// hardLinked: it is then removed first, so that a backup that shares it stays as it is.
-func (c Command) ThenWrite(file string, lines []string, hardLinked bool) Command {
-	then := and
-	write := Run("printf", `%s\n`).Args(lines...).With(RedirectTo, Path(file))
+// TextFile is a small file with the lines that it has, or should get.
+type TextFile struct {
+	Path  string
+	Lines []string
+}
+
+func (f TextFile) print() Command { return Run("printf", `%s\n`).Args(f.Lines...) }
+
+// IfUnchanged returns the beginning of a command. What follows it only runs if a log still has a size, and the files
+// still have their lines. Otherwise the command prints the refusal, and fails.
+func IfUnchanged(refusal, log string, size int64, files ...TextFile) Command {
 	if runtime.GOOS == "windows" {
-		then = Word{syntax: "-ErrorAction Stop;"} // Windows PowerShell has no &&
-		write = Run("Set-Content", "-Encoding", "ascii", "-LiteralPath").With(powerShellList(Path(file).text), Literal("-Value"), powerShellList(lines...))
+		changed := "(Get-Item -LiteralPath " + powerShellList(Path(log).text).syntax + ").Length -ne " + text.Int(size)
+		for _, f := range files {
+			content := "(Get-Content -LiteralPath " + powerShellList(Path(f.Path).text).syntax + ")"
+			changed += " -or (" + content + " -join ',') -ne " + powerShellList(strings.Join(f.Lines, ",")).syntax
+		}
+		return Command{{syntax: "if (" + changed + ") { throw " + powerShellList(refusal).syntax + " };"}}
 	}
-	if hardLinked {
-		c = c.With(then).With(RemoveFiles([]string{file})...)
+	check := Run("test").With(outputOf(Run("wc", "-c").With(Word{syntax: "<"}, Path(log)))).Args("-eq", text.Int(size))
+	for _, f := range files {
+		check = check.With(and, Literal("test"), outputOf(Run("cat").Paths(f.Path)), Word{syntax: "="}, outputOf(f.print()))
 	}
-	return c.With(then).With(write...)
+	return check.With(Word{syntax: "|| { " + Run("echo", refusal).Line() + " >&2; false; }"}, and)
+}
+
+func outputOf(c Command) Word { return Word{syntax: `"$(` + c.Line() + `)"`} }
+
+// ThenWrite returns a command that runs c, and then gives an existing file its new lines. The file keeps its owner, and is
+// never left empty. It is overwritten in place and then cut to its length, because a full disk may not give back the block
+// that ">" releases. A hardLinked file is replaced by a copy instead, so that a backup that shares it stays as it is.
+func (c Command) ThenWrite(f TextFile, hardLinked bool) Command {
+	file := Path(f.Path)
+	temporary := Path(f.Path + ".tmp") // the name that Kafka uses too
+	switch {
+	case runtime.GOOS == "windows":
+		then := Word{syntax: "-ErrorAction Stop;"} // Windows PowerShell has no &&
+		write := Run("Set-Content", "-Encoding", "ascii", "-LiteralPath").With(powerShellList(temporary.text), Literal("-Value"), powerShellList(f.Lines...))
+		move := Run("Move-Item", "-Force", "-LiteralPath").With(powerShellList(temporary.text), Literal("-Destination"), powerShellList(file.text))
+		return slices.Concat(c.With(then), write.With(then), move)
+	case hardLinked:
+		return slices.Concat(c.With(and), Run("cp", "-p").With(file, temporary, and), f.print().With(RedirectTo, temporary, and), Run("mv").With(temporary, file))
+	}
+	size := len(strings.Join(f.Lines, "\n") + "\n")
+	cut := Run("dd", "if=/dev/null", "of="+file.text, "bs=1", "seek="+text.Int(size)).With(Word{syntax: "2>/dev/null"})
+	return slices.Concat(c.With(and), f.print().With(Word{syntax: "1<>"}, file, and), cut)
 }
 
 func powerShellList(texts ...string) Word { return Word{syntax: shell.PowerShellList(texts)} }

@@ -1,7 +1,11 @@
 package usage
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
@@ -17,6 +21,8 @@ type Disk struct {
 	// JSON.
 	FreeInodes jsonvalue.Offset `json:"freeInodes"`
 	ReadOnly   bool             `json:"readOnly"`
+
+	id string // identifies the file system
 }
 
 // Used returns the bytes of all files on the disk, whoever owns them.
@@ -31,7 +37,7 @@ func disksOf(fsys *logdir.FS, targets []*logdir.Target) (disks []Disk) {
 			continue
 		}
 		seen[space.ID] = true
-		d := Disk{Type: "usage-disk", Path: path, Size: space.Size, Free: space.Free, Reserved: space.Reserved, FreeInodes: -1, ReadOnly: space.ReadOnly}
+		d := Disk{Type: "usage-disk", Path: path, Size: space.Size, Free: space.Free, Reserved: space.Reserved, FreeInodes: -1, ReadOnly: space.ReadOnly, id: space.ID}
 		if space.Inodes > 0 {
 			d.FreeInodes = jsonvalue.Offset(space.FreeInodes)
 		}
@@ -53,4 +59,44 @@ func pathsOnDisks(targets []*logdir.Target) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// freeShare returns the part of the disk that the broker can still use, from 0 to 1.
+func (d *Disk) freeShare() float64 {
+	if d.FreeInodes == 0 {
+		return 0
+	}
+	return float64(d.Free) / float64(d.Size)
+}
+
+// Fullest returns the disk on which Free frees space, or nil if there is no choice. Deleting records on another disk
+// wouldn't help the full one.
+func (r *Report) Fullest() *Disk {
+	if len(r.Disks) < 2 {
+		return nil
+	}
+	return new(slices.MinFunc(r.Disks, func(a, b Disk) int { return cmp.Compare(a.freeShare(), b.freeShare()) }))
+}
+
+func (s *scan) isOnFullestDisk(p *logdir.Partition) bool {
+	fullest := s.report.Fullest()
+	if fullest == nil {
+		return true
+	}
+	space, err := p.FS().Space(p.Path)
+	return err == nil && space.ID == fullest.id
+}
+
+// namedTargets returns the targets without the broker's other log dirs, which the configuration has added to those that
+// the user named. The others only supply the groups and the metadata.
+func namedTargets(from *store.Store) []*logdir.Target {
+	return slices.DeleteFunc(slices.Clone(from.Targets()), func(t *logdir.Target) bool { return isOtherDisk(from, t.LogDir) })
+}
+
+func isOtherDisk(from *store.Store, d *logdir.Dir) bool {
+	if d == nil || from.Properties() == nil || len(from.GivenPaths()) == 0 || from.FoundBelowPaths() {
+		return false
+	}
+	isDir := func(path string) bool { return path == d.Path || logdir.Same(path, d.Path) }
+	return from.IsTarget(d) && slices.ContainsFunc(from.Properties().Dirs(), isDir) && !slices.ContainsFunc(from.GivenPaths(), isDir)
 }

@@ -1,17 +1,13 @@
 package usage
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
@@ -35,6 +31,12 @@ type Proposal struct {
 	Reason Reason `json:"reason"`
 	// Command deletes the files, from any directory.
 	Command string `json:"command"`
+	// Check and Removal are the two parts of Command. Check refuses a partition that has changed, and may be empty.
+	Check   advice.Command `json:"-"`
+	Removal advice.Command `json:"-"`
+	// Kept means that the topic is meant to keep these records: it has no retention limit or, if Assumed is set too, the
+	// broker has kept them past the assumed one.
+	Kept bool `json:"kept,omitempty"`
 	// Assumed means that the records have only expired under an assumption: that the topic has no
 	// settings of its own or, if Disproved is set too, that the broker's retention was just lowered.
 	Assumed bool `json:"assumed"`
@@ -60,35 +62,16 @@ type Proposal struct {
 	order           order
 }
 
-// order determines what to delete first: proposals are sorted by rank, and then by the time of their
-// newest record.
-type order struct {
-	rank int
-	time int64
-}
-
-// The ranks, from the safest deletion to the most harmful one.
-const (
-	rankUnused  = iota // files that the broker no longer uses
-	rankDue            // segments that have expired
-	rankAssumed        // segments that have only expired if kafsck's guess about the retention is right
-	rankRead           // segments that the broker would keep, and that every group has read
-	rankNoGroup        // those of topics without a known group, which consumers may read without committing offsets
-	rankUnread         // those that a group hasn't read
-)
-
 // Free proposes files to delete until need bytes are freed or no candidates are left, and returns how
 // many bytes they free. It begins with unused files and with segments that retention would delete anyway.
 // Deleting any other segment counts as a loss even if other replicas have it, because they delete their
-// copies once this replica becomes the leader. Such segments come last, in the order of the ranks.
+// copies once this replica becomes the leader. Such segments come last; see order.
 func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	var all []Proposal
 	for _, p := range r.Partitions {
 		all = append(all, p.free...)
 	}
-	slices.SortStableFunc(all, func(a, b Proposal) int {
-		return cmp.Or(cmp.Compare(a.order.rank, b.order.rank), cmp.Compare(a.order.time, b.order.time))
-	})
+	slices.SortStableFunc(all, func(a, b Proposal) int { return a.order.compare(b.order) })
 	type place struct {
 		path string
 		rank int
@@ -124,9 +107,11 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 			waiting[c.listing.Path] = append(waiting[c.listing.Path], c)
 		}
 	}
+	commands := newScript(r.tools)
 	for i := range list {
 		c := &list[i]
-		c.Command = c.command(r.tools).Line()
+		c.Check, c.Removal = commands.next(c)
+		c.Command = c.Check.With(c.Removal...).Line()
 		if c.Loses {
 			c.Readers = r.consumers.readers(c.listing.ParsedName, int64(c.FirstOffset), c.newLogStart())
 		}
@@ -134,38 +119,8 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	return list, freed, nil
 }
 
-// command returns the command that deletes the proposal's data. Leftover files are named one by one, while the files
-// of a segment may be shortened to a pattern that matches everything with its base offset.
-func (p *Proposal) command(tools advice.Tools) advice.Command {
-	switch {
-	case p.running:
-		return tools.DeleteRecords(p.listing.ParsedName.Topic, p.listing.ParsedName.Partition, p.newLogStart())
-	case p.wholeDir:
-		return advice.RemoveDir(p.listing.Path)
-	case p.Reason == Deleting:
-		return advice.RemoveFiles(p.Files)
-	}
-	return p.withEpochsTrimmed(advice.RemoveSegments(p.Files))
-}
-
 // newLogStart returns the offset at which the log begins without the proposal's segments.
 func (p *Proposal) newLogStart() int64 { return int64(p.LastOffset) + 1 }
-
-// withEpochsTrimmed extends the command that removes segments, so that it also moves the first leader epoch to the new
-// log start, as retention does. Otherwise leader-epoch-checkpoint would show those segments as lost, even after startup.
-func (p *Proposal) withEpochsTrimmed(remove advice.Command) advice.Command {
-	epochs := p.listing.ValidEpochs()
-	if len(epochs) == 0 || epochs[0].StartOffset >= p.newLogStart() {
-		return remove
-	}
-	cache := leaderepoch.NewCache(epochs)
-	cache.TruncateFromStart(p.newLogStart())
-	content := strings.TrimSpace(string(statefile.AppendLeaderEpochs(nil, cache.Entries)))
-	file := p.listing.LeaderEpochs.Path
-	info, err := os.Lstat(file)
-	hardLinked := err == nil && logdir.StatOnDisk(info).Shared != nil
-	return remove.ThenWrite(file, strings.Split(content, "\n"), hardLinked)
-}
 
 // TrustsBroker reports whether the command is only safe if the broker really uses the retention that
 // kafsck found in its settings or in Kafka's defaults.

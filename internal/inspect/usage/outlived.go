@@ -51,8 +51,7 @@ func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
 	}
 	// countDue is how many segments retention deletes at the deadline, if the log has only the closed ones.
 	dueByOwnLimits := l.countDue(closed, l.ownLimits(), deadline)
-	// If the topic's own settings weren't seen (l.assumed), they may be the reason why a segment was kept.
-	if l.assumed || l.countDue(closed, l.limits, deadline) <= dueByOwnLimits {
+	if l.countDue(closed, l.limits, deadline) <= dueByOwnLimits {
 		return nil
 	}
 	// The first dueByOwnLimits segments say nothing about the broker's settings, so name the one after them.

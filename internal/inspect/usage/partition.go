@@ -83,7 +83,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	}
 	u.why.add(rest, u.Bytes-u.why.sum())
 	u.BytesADay = growth(l.segments)
-	if s.options.Propose && err == nil {
+	if s.options.Propose && err == nil && s.isOnFullestDisk(p) {
 		s.propose(u, p, &l, reasons)
 	}
 	return err
@@ -95,7 +95,8 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 func (s *scan) checkRetentionEvidence(u *Partition, p *logdir.Partition, l *log) {
 	dir := s.store.Evidence(p)
 	u.broker = dir.Broker.Dirs[0] // a broker is identified by its first log dir
-	if s.disproved[u.broker] {
+	// If the topic's own settings weren't seen (l.assumed), they may be the reason why a segment was kept.
+	if s.disproved[u.broker] || l.assumed {
 		return
 	}
 	if d := l.findOverdueSegment(dir.Listing); d != nil {
@@ -135,6 +136,10 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 			return l, err
 		}
 		l.segments = append(l.segments, g)
+	}
+	if !config.Cleanup.Known && slices.ContainsFunc(l.segments, func(g segment) bool { return g.looksCompacted }) {
+		config.Cleaned = true
+		l.policy = policyOf(p.ParsedName, config, zooKeeper)
 	}
 	l.cleanedTo = situation.CleanedToOf(p).Value
 	// The active segment may be preallocated, so its file size can be larger than its batches. Its real size is

@@ -16,6 +16,8 @@ import (
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := p.Running()
 	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
+	// If the broker has kept a segment past the assumed retention, the topic probably has a longer one.
+	isMeantToStay := l.isUnlimited() || l.assumed && l.findOverdueSegment(p.LogDir()) != nil
 	add := func(rank int, reason Reason, files []string, segments ...segment) {
 		c := Proposal{
 			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= rankAssumed, Assumed: rank == rankAssumed,
@@ -35,9 +37,11 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		if rank != rankUnused {
 			// Segments must be deleted in the order of their offsets, even if their timestamps go backwards.
 			if n := len(u.free); n > 0 {
-				c.order.time = u.free[n-1].order.time
+				c.order.expiry = u.free[n-1].order.expiry
 			}
-			c.order.time = max(c.order.time, int64(c.Newest))
+			c.order.expiry = max(c.order.expiry, int64(c.Newest), int64(c.Newest)+l.lifetimeMs()) // the sum may overflow
+			c.Kept = c.Loses && isMeantToStay
+			c.order.kept = c.Kept
 			c.MayBeCompacted = !l.config.Cleanup.Known
 			c.mayBeReplicated = mayBeReplicated(p, l.config.Topic)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/retention"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -23,6 +24,8 @@ type segment struct {
 	codecs []string
 	// codecsSampled means that more batches follow, which may have other codecs.
 	codecsSampled bool
+	// looksCompacted means that the batches in its first bytes lack records, or skip offsets.
+	looksCompacted bool
 	// inherited means that the segment has only expired by retention settings that the topic inherits from the
 	// broker. By the settings in the topic's own config, it would still be kept.
 	inherited bool
@@ -35,8 +38,12 @@ const headBytes = 64 << 10
 func newSegment(s *logdir.Segment) (segment, error) {
 	g := segment{Segment: s, size: s.Log.Size, end: endOfLog, oldest: -1}
 	read := int64(0)
+	next := s.BaseOffset
 	err := headers(s.Log, headBytes, func(b *recordbatch.Batch) {
 		read = b.EndPosition()
+		skipsOffsets := !b.IsLegacy() && b.BaseOffset() > next // the header of a v0 or v1 wrapper has no first offset
+		g.looksCompacted = g.looksCompacted || skipsOffsets || logcheck.Compacted(b)
+		next = b.LastOffset() + 1
 		g.oldest = earlier(g.oldest, b.FirstTimestamp())
 		if !b.IsControl() && b.Count != 0 { // no broker compresses a marker or an emptied batch
 			g.codecs = withCodecs(g.codecs, b.Codec().String())

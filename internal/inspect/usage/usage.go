@@ -51,15 +51,17 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	if o.LastResorts {
 		s.report.consumers, s.report.AllGroupsSeen = loadConsumers(ctx, from)
 	}
+	targets := namedTargets(from)
+	s.report.Disks = disksOf(from.FS(), targets)
 	for p, err := range from.Partitions() {
 		if ctx.Err() != nil {
 			break
 		}
-		if s.fail(err); err == nil {
+		if s.fail(err); err == nil && !isOtherDisk(from, p.LogDir()) {
 			s.measurePartition(ctx, p)
 		}
 	}
-	for _, t := range from.Targets() {
+	for _, t := range targets {
 		if t.File != nil {
 			s.fail(fmt.Errorf("%s: is a file: usage takes log dirs and partition directories", t.Path))
 		} else if t.LogDir != nil {
@@ -77,7 +79,6 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	s.report.tools.Local = true
 	s.report.Recheck = statusCommand(from).Paths(from.GivenPaths()...)
 	s.report.ListMovable = listMovable(from)
-	s.report.Disks = disksOf(from.FS(), from.Targets())
 	s.report.total()
 	return &s.report, errors.Join(append(s.errs, ctx.Err())...)
 }
