@@ -15,8 +15,11 @@ import (
 
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
-	if len(plan.Losses) > 0 {
-		costs = append(costs, gainText(plan.Work)+". It gives up "+lossText(plan.Losses)+", for lack of an intact copy. To use a backup, add --from DIR")
+	if plan.CatchesUpAfterPowerCut() {
+		costs = append(costs, "gives each replica the newest records that any has kept, as --catch-up does")
+	}
+	if work := plan.workWithAnswers(); len(work.Losses) > 0 {
+		costs = append(costs, gainText(work)+". It gives up "+lossText(work.Losses)+", for lack of an intact copy. To use a backup, add --from DIR")
 	}
 	for _, s := range plan.Steps {
 		if s.Cost != "" && !slices.Contains(costs, s.Cost) {
@@ -43,6 +46,19 @@ func (plan *Plan) CostsOfApplying(ctx context.Context) []string {
 	return append(plan.Costs(), "reads more, and may give up damaged records that it finds")
 }
 
+// workWithAnswers returns the plan's work, with the losses that the answers in AbortAtLostEnds add.
+func (plan *Plan) workWithAnswers() planned.Work {
+	work := planned.Work{Steps: plan.Steps, Losses: slices.Clone(plan.Losses)}
+	for _, p := range plan.partitions {
+		if p.Pending != nil && p.Pending.IsAtLostEnd() {
+			for _, span := range p.Pending.Transaction.Lost {
+				work.AddLoss(p, span)
+			}
+		}
+	}
+	return work
+}
+
 // gainText says what a repair with losses saves. The worst problem, which the operator has just read about, may be in
 // a partition that loses nothing.
 func gainText(work planned.Work) string {
@@ -57,7 +73,10 @@ func gainText(work planned.Work) string {
 			restored = append(restored, s.Of.Seen.Name.String())
 		}
 	}
-	const keeps = "keeps the intact records"
+	keeps := "keeps the intact records"
+	if slices.ContainsFunc(work.Losses, isMarkedEnd) {
+		keeps += " and prevents the reuse of offsets"
+	}
 	if len(restored) == 0 {
 		return keeps
 	}
@@ -68,23 +87,47 @@ func gainText(work planned.Work) string {
 	return line
 }
 
-// lossText names the losses of the first partition, and counts the other partitions.
+// isMarkedEnd reports whether a loss is an end that a crash has taken, and after which the repaired log continues.
+func isMarkedEnd(l *planned.Loss) bool {
+	return l.Last >= 0 && l.Of != nil && l.Of.Seen.LostInCrash(l.First) && len(l.Of.Terms().Epochs) > 0
+}
+
+// lossText names the losses of a few partitions, or counts those of many.
 func lossText(losses []*planned.Loss) string {
-	name := losses[0].Partition
-	var first offsets.Spans
-	others := 0
-	for i, l := range losses {
-		if l.Partition == name {
-			first = append(first, l.Span)
-		} else if l.Partition != losses[i-1].Partition {
-			others++
+	const mostNamed = 3
+	var names []string
+	lostIn := make(map[string]offsets.Spans)
+	for _, l := range losses {
+		if lostIn[l.Partition] == nil {
+			names = append(names, l.Partition)
 		}
+		lostIn[l.Partition] = append(lostIn[l.Partition], l.Span)
 	}
-	line := fmt.Sprintf("%s in %s", first, name)
-	if others > 0 {
-		line += ", and records in " + text.Count(others, "more partition")
+	if len(names) > mostNamed {
+		return "records in " + text.Count(len(names), "partition")
 	}
-	return line
+	var parts []string
+	for _, name := range names {
+		parts = append(parts, lossesOf(name, lostIn[name])...)
+	}
+	return text.List(parts, "and")
+}
+
+// lossesOf describes the losses within a partition's log, and the loss of its end if it is unknown how far that went.
+func lossesOf(partition string, lost offsets.Spans) (parts []string) {
+	known := offsets.Union(lost...)
+	if last := lost[len(lost)-1]; last.Last < 0 {
+		from := last.First
+		if known != nil && known.End() == from {
+			from = known[len(known)-1].First
+			known = known[:len(known)-1]
+		}
+		parts = append(parts, fmt.Sprintf("the end of %s (from offset %d)", partition, from))
+	}
+	if len(known) > 0 {
+		parts = slices.Insert(parts, 0, fmt.Sprintf("%s in %s", known, partition))
+	}
+	return parts
 }
 
 // atStake returns how many offsets of a damaged log no available copy has intact. problem.Records is often far

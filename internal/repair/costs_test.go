@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
@@ -26,9 +27,16 @@ func TestOffsetsAtStake(t *testing.T) {
 	}.Check(t, func(in d) int64 { return *cmp.Or(in.atStake(), new(int64(unknown))) })
 }
 
-func TestCostsCountTheOtherPartitions(t *testing.T) {
-	losses := []*planned.Loss{{Partition: "t-0"}}
-	repairtest.Mentions(t, lossText(losses), "more", false)
-	losses = append(losses, &planned.Loss{Partition: "t-1"}, &planned.Loss{Partition: "t-1"})
-	repairtest.Mentions(t, lossText(losses), "1 more", true)
+func TestCostsNameOrCountThePartitions(t *testing.T) {
+	type losses = []*planned.Loss
+	loss := func(partition string, first, last int64) *planned.Loss {
+		return &planned.Loss{Partition: partition, Span: offsets.Span{First: first, Last: last}}
+	}
+	repairtest.Rows[losses, string]{
+		"two partitions":     {losses{loss("t-0", 1, 2), loss("t-1", 5, 5)}, "offsets 1-2 in t-0 and offset 5 in t-1"},
+		"an unknown end":     {losses{loss("t-0", 3, -1)}, "the end of t-0 (from offset 3)"},
+		"a partly known end": {losses{loss("t-0", 1, 2), loss("t-0", 3, -1)}, "the end of t-0 (from offset 1)"},
+		"a hole and the end": {losses{loss("t-0", 1, 2), loss("t-0", 7, -1)}, "offsets 1-2 in t-0 and the end of t-0 (from offset 7)"},
+		"many partitions":    {losses{loss("t-0", 1, 2), loss("t-1", 1, 2), loss("t-2", 1, 2), loss("t-3", 1, 2)}, "records in 4 partitions"},
+	}.Check(t, lossText)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/metadata"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // Question returns what to ask the running cluster, or nil if that would resolve nothing. It asks who leads, and whether
@@ -31,6 +32,12 @@ func (plan *Plan) Question() *advice.Question {
 	helpsUnloadable := unloadable != nil && unloadable.asksLeaders
 	if helpsUnloadable || slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.AsksLeaders }) {
 		q = leadersQuestion(plan.cluster, plan.Commands())
+		if !helpsUnloadable && onlyNeedLeaders(plan.Decisions) {
+			q.Then = plan.Commands().StatusWithLeaders()
+			if plan.cluster.Leaders == nil {
+				q.Unknown = "A follower needs no repair, because it fetches these records from its leader."
+			}
+		}
 		q.OnlyBroker = plan.full.WithRoom(forOnlyBroker(plan.Decisions, plan.Commands()))
 	}
 	// A decision is only a warning if nothing is known to be damaged: the missing log may just be on another disk. Real
@@ -47,6 +54,11 @@ func (plan *Plan) Question() *advice.Question {
 		return plan.manual().NewDiskQuestion(d.NewDisk)
 	}
 	return nil
+}
+
+// onlyNeedLeaders reports whether a leader elsewhere resolves, without a repair, every decision that asks for the leaders.
+func onlyNeedLeaders(decisions []*decision.Decision) bool {
+	return !slices.ContainsFunc(decisions, func(d *decision.Decision) bool { return d.AsksLeaders && !d.OnlyNeedsLeader })
 }
 
 // leadersQuestion returns the request for a --leaders file.
@@ -69,13 +81,21 @@ func leadersQuestion(cluster *survey.Cluster, commands suggest.Commands) *advice
 // forOnlyBroker returns the one command that accepts the losses of a broker that may have no peers, or the zero Step.
 func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) advice.Step {
 	var flags advice.Command
+	var transactions openTransactions
 	for _, d := range decisions {
-		flags = append(flags, d.IfOnlyBroker...)
+		if d.IfOnlyBroker != nil {
+			flags = append(flags, d.IfOnlyBroker...)
+			transactions = append(transactions, transactionsIn(d.FollowUps).atLostEnds()...)
+		}
 	}
 	if flags == nil {
 		return advice.Step{}
 	}
-	return commands.Apply("if this is the only broker, and no backup has the missing records, accept their loss", flags...)
+	instruction := "if this is the only broker, and no backup has the missing records, accept their loss"
+	if len(transactions) > 0 {
+		instruction += ". " + text.Capitalized(transactions.abortUnlessCommitted())
+	}
+	return commands.Apply(instruction, flags.With(transactions.abortFlags()...)...)
 }
 
 // hasOtherWork reports whether there is real damage: the check found a problem that startup doesn't repair without

@@ -284,6 +284,8 @@ func (a *adviser) adviseSteps(problem *Remedy, p *planned.Partition, r *planned.
 		problem.set(advice.ToRestore, command.WithInstruction(fmt.Sprintf("repair it by fetching it again from broker %d", problem.Holder)))
 	case !r.Rewritten:
 		problem.set(advice.ToRepair, command)
+	case rewrite.Losses(r.Log) != nil && problem.IsLostEnd():
+		problem.set(advice.ToSave, command.WithInstruction("repair the log's end"))
 	case rewrite.Losses(r.Log) != nil:
 		problem.set(advice.ToSave, command.WithInstruction("repair it, keeping only the intact records"))
 	case source == nil && r.Log.Target.Restored != nil: // the replica gets records back without any other copy

@@ -193,7 +193,8 @@ func (result *partitionResult) addFiles(r *planned.Replica, beside files.Result)
 	for _, span := range beside.GivenUp {
 		result.work.AddLoss(r.Partition, span)
 	}
-	if beside.StartupFixesError && !r.LeftToStartup {
+	awaitsRepair := r.Seen.LostEnd() && r.LogMustChange()
+	if beside.StartupFixesError && !r.LeftToStartup && !awaitsRepair {
 		result.filesLeftToStartup++
 	}
 }

@@ -43,6 +43,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	for _, p := range s.Problems {
 		all = append(all, objectionsOf(p)...)
 	}
+	s.explainLostEnds(all)
 	for _, o := range s.Objections { // those that aren't about a single replica
 		all = append(all, &objection{Objection: o})
 	}
@@ -146,6 +147,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return p.Finding.Message, p.Lost
 	case p.Code == finding.RecordsMissing && noIntactCopy:
 		return missingRecords(p, name, records), false
+	case p.Code == finding.RecordsMissing:
+		return fmt.Sprintf("%s lacks %s that broker %d has", name, records, p.Holder), false
 	case p.Code == finding.PartitionStray && p.Lost:
 		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
 	case p.Lost && noIntactCopy:

@@ -3,6 +3,7 @@ package ui
 import (
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // noteCrash explains the first findings about a log whose end a crash has taken. Commands that print their findings as they
@@ -18,5 +19,21 @@ func (p *Printer) noteCrash(list []finding.Finding) {
 	if logs := p.lostEnds(findings); logs > 0 {
 		p.Note("note: %s", crash.Sentence(logs))
 		p.lostEnds = nil
+	}
+}
+
+// UnevenEndsNote offers --catch-up for a number of partitions whose crashed replicas end at different offsets. It is "" for none.
+func UnevenEndsNote(partitions int) string {
+	if partitions == 0 {
+		return ""
+	}
+	return "if all brokers lost power, run kafsck repair with --catch-up '*', because the replicas of " +
+		text.Count(partitions, "partition") + " end at different offsets"
+}
+
+// CrashHeading begins a screen with the sentence about a crash that has taken the ends of some logs, unless there are none.
+func (p *Printer) CrashHeading(logs int) {
+	if logs > 0 && p.Format == Text {
+		p.Lines(p.Paragraph("", AsSentence(crash.Sentence(logs), "."))...)
 	}
 }

@@ -33,6 +33,8 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 		return []*decision.Decision{q.noRoom(l.Replica, l.Undecided[0])}
 	}
 	t := transactions{log: l, commands: q.Commands, copies: decision.CopyStates(q.Seen), newest: coordinators.states(ctx, q.Seen.ClusterID)}
+	t.lost = rewrite.Losses(l)
+	t.atLostEnd = t.lost != nil && q.Seen.LostInCrash(t.lost[0].First)
 	for _, o := range q.Seen.Replicas {
 		t.held = append(t.held, o.PresentOffsets())
 	}
@@ -45,11 +47,13 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 // transactions has the data that all decisions about the transactions of one log share. It is computed once, because
 // there may be thousands of decisions, and each field takes a walk through all holes or all producers.
 type transactions struct {
-	log      *rewrite.Log
-	commands suggest.Commands
-	copies   []decision.CopyState
-	held     []offsets.Spans // the offsets of the intact batches, for each replica of the partition
-	newest   coordinatorStates
+	log       *rewrite.Log
+	commands  suggest.Commands
+	copies    []decision.CopyState
+	held      []offsets.Spans // the offsets of the intact batches, for each replica of the partition
+	newest    coordinatorStates
+	lost      offsets.Spans // the offsets that the new log gives up
+	atLostEnd bool          // a crash has taken them
 }
 
 // about returns the question whether a transaction was committed or aborted. Its Look is a command that shows
@@ -58,7 +62,7 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 	id := decision.TransactionID{Partition: t.log.Partition.Name.String(), FirstOffset: u.FirstOffset}
 	records := advice.Kafsck("dump", "--print-data-log").Flag("--producer-id", text.Int(u.ProducerID)).
 		Flag("--from-offset", text.Int(u.FirstOffset)).Flag("--to-offset", text.Int(u.LastOffset))
-	return &decision.Decision{
+	d := &decision.Decision{
 		Kind: decision.Transaction, Path: t.log.Replica.Path, RecordsAtStake: u.Records, Copies: t.copies, ShortAdvice: "decide how a transaction ended",
 		Situation: fmt.Sprintf("the marker of producer %d's transaction (epoch %d, %s at %s) may have been at the lost %s, and no file shows its outcome. %s",
 			u.ProducerID, u.ProducerEpoch, text.Count(u.Records, "record"), offsets.Spans{{First: u.FirstOffset, Last: u.LastOffset}},
@@ -68,8 +72,26 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 			t.commands.Apply("if the transaction was aborted, hide its records from read_committed consumers", advice.Run().Flag("--abort", id.String())...),
 			t.commands.Apply("if it was committed, make its records visible to read_committed consumers", advice.Run().Flag("--commit", id.String())...),
 		},
-		Look: advice.Do("its records", records.Paths(t.holderOf(u.FirstOffset).Path)),
+		Look:        advice.Do("its records", records.Paths(t.holderOf(u.FirstOffset).Path)),
+		Transaction: &decision.OpenTransaction{TransactionID: id, AtLostEnd: t.atLostEnd, Lost: t.lost},
 	}
+	if t.atLostEnd {
+		d.Transaction.MayStillCommit = mayStillCommit(t.newest[u.ProducerID], u.ProducerEpoch, time.Now())
+		d.Advice = "abort it, unless the application knows that it has committed these records"
+	}
+	return d
+}
+
+// mayStillCommit reports whether a coordinator's state, which may be nil, lets a producer commit its transaction of an epoch.
+func mayStillCommit(state *txnstate.State, epoch int16, now time.Time) bool {
+	isOngoing := state != nil && state.State == "Ongoing" && state.ProducerEpoch == epoch
+	return isOngoing && now.UnixMilli() < state.Start+int64(state.TimeoutMs)
+}
+
+// AfterAcceptedLoss returns a Partition whose choices also accept the loss of the missing records.
+func (q Partition) AfterAcceptedLoss() Partition {
+	q.Commands.Typed.DecisionFlags = q.Commands.Typed.DecisionFlags.WithFlags(q.acceptFlags())
+	return q
 }
 
 // holderOf returns a local copy that has an offset, or else the replica.

@@ -112,6 +112,7 @@ func (q Partition) offerWithoutLeaders(d *decision.Decision, l *rewrite.Log) {
 		d.Situation, d.ShortAdvice = d.Situation+"; "+why, why
 	}
 	d.AsksLeaders = true
+	d.OnlyNeedsLeader = l.Replica.LostEnd() && refetch.StartupTruncatesDamage(l)
 	d.Advice = "first find out whether another broker leads the partition"
 }
 
@@ -157,6 +158,9 @@ func (q Partition) refetchByHand(l *rewrite.Log) (choices []advice.Step) {
 	// Simply starting the broker is enough if startup would cut off all the damage.
 	if refetch.StartupTruncatesDamage(l) {
 		choices = append(choices, advice.Do("start the broker, and let it fetch the records again. "+q.refetchCondition()))
+		if l.Replica.LostEnd() {
+			return choices
+		}
 	}
 	// Moving the directory away is only offered if it still exists, and no other copy of the partition was given.
 	if !l.Replica.DirectoryMissing() && len(q.Seen.Replicas) == 1 {

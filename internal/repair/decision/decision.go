@@ -76,6 +76,13 @@ type Decision struct {
 	Warning bool             // the decision is only a warning, because nothing is damaged
 	// AsksLeaders means that the output of kafka-topics.sh may resolve it.
 	AsksLeaders bool
+	// OnlyNeedsLeader means that a crash has taken the end of the log, and that the broker can simply fetch it again if
+	// another broker leads.
+	OnlyNeedsLeader bool
+	// Transaction is set if the operator can answer with --abort or --commit.
+	Transaction *OpenTransaction
+	// FollowUps are the decisions about transactions that arise once the loss is accepted.
+	FollowUps []*Decision
 	// IfOnlyBroker are the flags that accept the loss, if no file shows whether the cluster has other brokers.
 	IfOnlyBroker advice.Command
 	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
@@ -179,6 +186,21 @@ func CopyStates(p *survey.Partition) (states []CopyState) {
 	}
 	return states
 }
+
+// OpenTransaction is a transaction whose outcome the operator has to give.
+type OpenTransaction struct {
+	TransactionID
+	// AtLostEnd means that a crash has taken all that followed. An abort is then the same as if the crash had taken this
+	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if nobody knows better.
+	AtLostEnd bool
+	// MayStillCommit means that its coordinator would accept a commit after startup, because its timeout hasn't passed.
+	MayStillCommit bool
+	// Lost are the offsets that the repair of its partition gives up.
+	Lost offsets.Spans
+}
+
+// IsAtLostEnd reports whether the decision is about a transaction that is AtLostEnd.
+func (d *Decision) IsAtLostEnd() bool { return d.Transaction != nil && d.Transaction.AtLostEnd }
 
 // TransactionID names a transaction by its partition and its first offset.
 type TransactionID struct {

@@ -19,7 +19,7 @@ import (
 type goal struct {
 	seen  *survey.Partition
 	terms *rewrite.Terms
-	// catchUp means that the operator wants lagging replicas to get the records of the others.
+	// catchUp means that lagging replicas get the records of the others, by request or because all have lost power.
 	catchUp      bool
 	isrMayChange bool
 }

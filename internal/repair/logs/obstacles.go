@@ -89,6 +89,10 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 		return pl.ask.UnseenReplica(first, lost, pl.in.Elections)
 	case pl.terms.Remote.AtStake() != nil:
 		return pl.ask.RemoteStorage(first.Replica, lost)
+	// A plain restart gives up the end that a crash has taken too, and no backup has those last seconds. Without leader epochs,
+	// there is no placeholder, and the repair would only erase the evidence.
+	case pl.seen.LostInCrash(lost[0].First) && len(pl.terms.Epochs) > 0 && !pl.terms.Remote.NeedsConsent():
+		return nil
 	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
 	// fixes nothing else, if records are gone without such bytes, as in a deleted segment, or if it may cost remote records.
 	case !fixesMore, leftNoBytes, pl.terms.Remote.NeedsConsent():
@@ -101,7 +105,7 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 //
 // The difference decides whether the operator is asked. Damaged bytes stop consumers, so a repair removes them without
 // asking, and reports the loss. Records that are gone without such bytes, as in a deleted segment, stop nobody. Giving
-// them up therefore always needs a decision, even if the replica is repaired for other reasons. Offsets that an earlier
+// them up therefore needs a decision, even if the replica is repaired for other reasons. Offsets that an earlier
 // repair has given up in any copy count as damaged, so that the repair of the next broker doesn't ask about them again.
 func outsideDamage(lost offsets.Spans, copies []*verdict.Copy) offsets.Spans {
 	var damaged []offsets.Span

@@ -75,7 +75,7 @@ func newPlanner(seen *survey.Partition, in Inputs) *planner {
 	terms.LossAccepted = in.Answers.AcceptLoss && meantForIt && !leaderHasRecords
 	return &planner{
 		in: in, seen: seen, terms: terms, partition: partition,
-		goal: goal{seen: seen, terms: terms, catchUp: in.Answers.CatchUp, isrMayChange: in.Elections.ISRMayChange},
+		goal: goal{seen: seen, terms: terms, catchUp: in.Answers.CatchUp || seen.AllLostPower(), isrMayChange: in.Elections.ISRMayChange},
 		ask:  ask.Partition{Seen: seen, Cluster: in.Cluster, Commands: in.Commands},
 	}
 }
@@ -298,7 +298,7 @@ func (pl *planner) planTargets(ctx context.Context) error {
 	pl.partition.Pending = obstacle
 	if obstacle != nil {
 		pl.work.Ask(obstacle)
-		return nil
+		return pl.askAhead(ctx, obstacle, changed)
 	}
 	if pl.seen.InFull() { // a rehearsal needs all batches
 		mayWrite, err := pl.rehearse(ctx, changed)

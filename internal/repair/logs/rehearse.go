@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/repair/ask"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/replay"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
@@ -26,7 +27,8 @@ func (pl *planner) rehearse(ctx context.Context, changed []*rewrite.Log) (mayWri
 	questions := pl.ask.Transactions(ctx, waiting, pl.in.Coordinators)
 	pl.work.Await(pl.partition, questions[0])
 	pl.work.Ask(questions[1:]...)
-	if !waiting.OnlyEndIsUndecided() {
+	nothingElseToRepair := questions[0].IsAtLostEnd() && !slices.ContainsFunc(changed, (*rewrite.Log).NeedsRecords)
+	if nothingElseToRepair || !waiting.OnlyEndIsUndecided() {
 		return false, nil
 	}
 	// Only the lost end of the log is in question, so all else can be repaired. For example, a transaction begins at
@@ -43,6 +45,33 @@ func (pl *planner) rehearse(ctx context.Context, changed []*rewrite.Log) (mayWri
 	mayWrite = err == nil && waiting == nil && pl.partition.Pending == nil
 	pl.partition.Pending = cmp.Or(pl.partition.Pending, asked)
 	return mayWrite, err
+}
+
+// askAhead finds the questions about transactions that would follow if the operator accepted a loss, so that one command can
+// answer both. The plan only lists them if the loss is certain.
+func (pl *planner) askAhead(ctx context.Context, loss *decision.Decision, changed []*rewrite.Log) error {
+	isCertain := loss.Kind == decision.Lost && loss.AnswerFlags != nil
+	offersLoss := isCertain || loss.IfOnlyBroker != nil
+	if !offersLoss || !pl.seen.InFull() || ask.Fetch(changed...) != nil {
+		return nil
+	}
+	i := slices.IndexFunc(changed, func(l *rewrite.Log) bool { return l.Replica.Transactional })
+	if i < 0 {
+		return nil
+	}
+	trial := *changed[i]
+	err := trial.FindMarkers(ctx, pl.in.Cluster.Store, pl.outcome)
+	if _, refused := errors.AsType[*rewrite.Refusal](err); refused {
+		return nil // the real rehearsal turns that into a decision
+	}
+	if err != nil || !trial.AwaitsOutcome() {
+		return err
+	}
+	loss.FollowUps = pl.ask.AfterAcceptedLoss().Transactions(ctx, &trial, pl.in.Coordinators)
+	if isCertain {
+		pl.work.Ask(loss.FollowUps...)
+	}
+	return nil
 }
 
 // firstWithUndecidedTxn rehearses the logs in turn, and returns the first that waits for the outcome of a transaction,

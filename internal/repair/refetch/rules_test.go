@@ -33,6 +33,7 @@ func TestWhenStartupTruncatesAllDamage(t *testing.T) {
 		"damaged bytes stay":                            {f{damageStays: true}, false},
 		"the log doesn't load":                          {f{fails: true}, false},
 		"the hole may have had a tombstone":             {f{compacted: true, holes: hole, end: 5, hasRecords: true}, false},
+		"the leader still has that tombstone":           {f{compacted: true, holes: hole, end: 5, hasRecords: true, lossIsRecent: true}, true},
 		"a compacted log keeps no value":                {f{compacted: true, holes: hole}, true},
 		"a compacted log has lost no offset":            {f{compacted: true, end: 5, hasRecords: true}, true},
 	}.Check(t, f.truncatesDamage)

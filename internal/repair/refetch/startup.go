@@ -54,7 +54,15 @@ func forecastFor(l *rewrite.Log) logForecast {
 		inSync:       r.Role == verdict.InSync,
 		compacted:    p.Compacted(),
 		hasRecords:   r.PresentOffsets() != nil,
+		lossIsRecent: lossIsRecent(r),
 	}
+}
+
+// lossIsRecent reports whether a crash has only taken records whose tombstones the leader keeps for long yet. The replica is
+// then like one that was stopped a little earlier. Half of delete.retention.ms is left for the outage and the fetching.
+func lossIsRecent(r *survey.Replica) bool {
+	period, known := r.CheckResult.LostPeriod()
+	return known && period.Milliseconds() < r.Config.DeleteRetentionMs.Value/2
 }
 
 // logForecast is what broker startup would do with a log if the repair left it alone.
@@ -77,6 +85,8 @@ type logForecast struct {
 	inSync bool
 	// compacted means that the topic is compacted, and hasRecords that the replica has any intact batch.
 	compacted, hasRecords bool
+	// lossIsRecent means that the holes are only the last moments before a crash.
+	lossIsRecent bool
 }
 
 // usable reports whether the broker can go on with the log that startup leaves.
@@ -105,7 +115,7 @@ func (f logForecast) truncatesDamage() bool {
 	holeStays := f.holes.Intersect(offsets.Between(0, f.end)) != nil
 	// The lost range may have had tombstones that the leader has since compacted away. This replica would never
 	// get them, and would keep the values that they deleted.
-	mayMissTombstones := f.compacted && f.holes != nil && f.hasRecords
+	mayMissTombstones := f.compacted && f.holes != nil && f.hasRecords && !f.lossIsRecent
 	return f.usable() && !f.damageStays && !holeStays && !mayMissTombstones
 }
 

@@ -182,14 +182,7 @@ func (l *Log) Text(from []string) string {
 		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", repaired.Restored))
 	}
 	if lost := Losses(l); lost != nil {
-		change := "rewrite the log without "
-		switch {
-		case l.Replica.DirectoryMissing():
-			change = "create the missing directory again, and give up "
-		case len(repaired.Writes) == 0:
-			change = "give up "
-		}
-		change += lost.String()
+		change := l.lossText(lost)
 		if repaired.Omitted != nil {
 			change += fmt.Sprintf(", so that the log begins at offset %d", repaired.Start())
 		}
@@ -217,6 +210,22 @@ func (l *Log) Text(from []string) string {
 // SurplusText describes the surplus records that a new log lacks.
 func SurplusText(s survey.Surplus) string {
 	return fmt.Sprintf("%s at the reused %s", text.Count(s.Records, "intact record"), s.Offsets)
+}
+
+// lossText says what the new log does about the lost offsets. The plan's list of losses mentions those that are unknown.
+func (l *Log) lossText(lost offsets.Spans) string {
+	known := offsets.Union(lost...)
+	switch {
+	case l.Replica.DirectoryMissing():
+		return "create the missing directory again, and give up " + lost.String()
+	case len(l.Target.Writes) == 0:
+		return "give up " + lost.String()
+	case known == nil:
+		return "remove the damaged end of the log"
+	case known[0].First >= l.Replica.IntactEnd() && len(l.Terms.Epochs) > 0:
+		return "mark " + known.String() + " as lost"
+	}
+	return "rewrite the log without " + known.String()
 }
 
 // markersText describes the COMMIT and ABORT markers that the repair writes in place of lost ones.

@@ -1,0 +1,29 @@
+package survey
+
+import "slices"
+
+// LostEnd reports whether this is a replica in a given log dir, whose log only lacks an end that a crash has taken.
+func (r *Replica) LostEnd() bool { return r.CheckResult != nil && r.CheckResult.LostEnd }
+
+// LostInCrash reports whether a crash explains why the replicas lack everything from an offset on.
+func (p *Partition) LostInCrash(from int64) bool {
+	endsBefore := func(r *Replica) bool { return r.LostEnd() && r.IntactEnd() <= from }
+	hasOtherDamage := func(r *Replica) bool { return !r.LostEnd() && p.Verdict.Damaged(&r.Copy) }
+	return slices.ContainsFunc(p.Local(), endsBefore) && !slices.ContainsFunc(p.Local(), hasOtherDamage)
+}
+
+// AllLostPower reports whether all replicas are in the given log dirs, none was shut down cleanly, and a power cut is
+// proved for at least one of their brokers. An intact end then doesn't show that a replica has all acknowledged records.
+func (p *Partition) AllLostPower() bool {
+	isElsewhere := func(r *Replica) bool { return r.LogDir == nil }
+	lostPower := func(r *Replica) bool { return r.LogDir.LostPower }
+	allAreHere := len(p.Unseen()) == 0 && !slices.ContainsFunc(p.Replicas, isElsewhere)
+	return allAreHere && p.AllMayHaveCrashed() && slices.ContainsFunc(p.Local(), lostPower)
+}
+
+// AllMayHaveCrashed reports whether there are several copies, and no broker of theirs is known to be running or to have been
+// shut down cleanly. A digest doesn't say how its broker has stopped.
+func (p *Partition) AllMayHaveCrashed() bool {
+	stoppedCleanly := func(r *Replica) bool { return r.LogDir.Evidence.CleanShutdown }
+	return p.wasCompared() && len(p.Replicas) > 1 && p.RunningLeader < 0 && !slices.ContainsFunc(p.Local(), stoppedCleanly)
+}

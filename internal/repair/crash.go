@@ -1,0 +1,62 @@
+package repair
+
+// This file has what a plan adds after a power cut. Package crash describes that event.
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+)
+
+// deepeningForTransactions returns the partitions that a quick check should read in full after all, or nil. Only their batches
+// show whether the repair has to ask about a transaction at a lost end. Large logs are left to the repair, unless that
+// has no other step, and so might change nothing.
+func (plan *Plan) deepeningForTransactions() *facts.Deepening {
+	mayAsk := func(r *planned.Replica) bool {
+		mayGiveUpEnd := r.Rewritten || r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
+		return mayGiveUpEnd && r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
+	}
+	deepening := plan.cluster.Report.Deepening()
+	var size int64
+	for _, p := range plan.partitions {
+		if p.Seen.InFull() || p.Where(mayAsk) == nil {
+			continue
+		}
+		deepening.Add(p.Seen.Name)
+		for _, r := range p.Seen.Local() {
+			size += r.CheckResult.StoredSize()
+		}
+	}
+	isCertain := func(s *planned.Step) bool { return s.Of == nil || s.Of.Where(mayAsk) == nil }
+	mayChangeNothing := len(plan.Steps) > 0 && !slices.ContainsFunc(plan.Steps, isCertain)
+	worthReading := size <= facts.FullUpTo || mayChangeNothing
+	if size == 0 || !worthReading {
+		return nil
+	}
+	return deepening
+}
+
+// CatchesUpAfterPowerCut reports whether the steps copy records between replicas that have all lost power.
+func (plan *Plan) CatchesUpAfterPowerCut() bool {
+	return slices.ContainsFunc(plan.Steps, func(s *planned.Step) bool { return s.Restored > 0 && s.Of.Seen.AllLostPower() })
+}
+
+// UnevenEnds counts the partitions whose brokers may all have crashed, and in which the plan leaves an electable replica
+// shorter than another. That is harmless after kill -9. After a power cut that no file proves, it may cost acknowledged records.
+func (plan *Plan) UnevenEnds() (partitions int) {
+	for _, p := range plan.partitions {
+		if p.Pending == nil && p.Seen.AllMayHaveCrashed() && slices.ContainsFunc(p.Local(), staysShorter) {
+			partitions++
+		}
+	}
+	return partitions
+}
+
+func staysShorter(r *planned.Replica) bool {
+	goesFurther := func(other *survey.Replica) bool {
+		return min(other.IntactEnd(), other.DivergesAt, other.UnconfirmedFrom) > r.Log.Target.End
+	}
+	return r.Seen.MayLead() && !r.Refetched && slices.ContainsFunc(r.Partition.Seen.Replicas, goesFurther)
+}

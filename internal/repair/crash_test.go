@@ -1,0 +1,127 @@
+package repair
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+)
+
+// losesPower gives a broker the checkpoints of one that had flushed nothing, and had reached a high watermark.
+func (s *scene) losesPower(node int, watermark int64) *scene {
+	return s.write(fmt.Sprint(node, recoveryPoints), entry(0)).write(fmt.Sprint(node, watermarks), entry(watermark))
+}
+
+// crashesAfter dates the checkpoints of broker 0 some time after its first record.
+func (s *scene) crashesAfter(period time.Duration) *scene {
+	at := time.UnixMilli(1 << 42).Add(period)
+	for _, name := range []string{watermarks, recoveryPoints, logStarts} {
+		s.Must(os.Chtimes(s.at("0"+name), at, at))
+	}
+	return s
+}
+
+// randomCut returns one or two brokers with the same log, and its end offset. Broker 0 has lost power: its log ends at a random
+// sector, and zeros may follow.
+func randomCut(t *testing.T, seed uint64, brokers int) (*scene, int64) {
+	random := rand.New(rand.NewPCG(seed, 0))
+	picture := "ab"
+	for range 4 {
+		picture += []string{"c", "DE+", "FG-"}[random.IntN(3)]
+	}
+	picture += "yz"
+	s := kraft(t, []string{picture, picture}[:brokers]...).losesPower(0, int64(len(picture)))
+	s.remove("0/t-0/*.snapshot", "0/t-0/*.txnindex")
+	s.write(segmentFile(0, 0, ".index"), "").write(segmentFile(0, 0, ".timeindex"), "")
+
+	const sector = 512
+	log := s.content(segmentFile(0, 0, ".log"))
+	kept := (2 + random.IntN(len(log)/sector-3)) * sector
+	zeros := strings.Repeat("\x00", random.IntN(2)*(len(log)-kept))
+	return s.write(segmentFile(0, 0, ".log"), log[:kept]+zeros), int64(len(picture))
+}
+
+func TestOneRepairEndsAnyPowerCutOfASingleBroker(t *testing.T) {
+	for seed := range fixture.Seeds(t, 20) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			s, end := randomCut(t, seed, 1)
+			plan := s.plan()
+			repairtest.Equal(t, "lost ends", plan.Facts().LostEnds(), 1)
+			for _, open := range transactionsIn(plan.Decisions) {
+				repairtest.Mentions(t, plan.Next().Line(), "--abort "+open.String(), true)
+				s.options.Abort = append(s.options.Abort, open.TransactionID)
+			}
+			s.repair()
+			after := s.plans().partitions[1].Seen.Local()[0]
+			repairtest.Equal(t, "log end", after.State.EndOffset, end)
+			repairtest.Equal(t, "open transaction", after.CheckResult.HasOpenTransaction(), false)
+		})
+	}
+}
+
+func TestAFollowerJustStartsAfterAnyPowerCut(t *testing.T) {
+	for seed := range fixture.Seeds(t, 20) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			s, _ := randomCut(t, seed, 2)
+			s.setting("cleanup.policy", "compact").crashesAfter(time.Minute).only("0")
+			s.plan().asks("topics, status --leaders")
+			s.leaders(ledByOther).plans("startup", "refetch 0")
+		})
+	}
+}
+
+func TestACompactedFollowerIsMovedAwayIfItsLossMayBeOld(t *testing.T) {
+	follower := func(crashAfter time.Duration) *scene {
+		return kraft(t, "ab", "abcd").setting("cleanup.policy", "compact").losesPower(0, 4).crashesAfter(crashAfter).only("0")
+	}
+	follower(11 * time.Hour).plan().asks("topics, status --leaders")
+	follower(13 * time.Hour).plan().asks("topics, repair --leaders")
+	follower(-time.Hour).plan().asks("topics, repair --leaders")
+	follower(time.Minute).setting("delete.retention.ms", "1000").plan().asks("topics, repair --leaders")
+}
+
+func TestOnlyTheLossOfFlushedRecordsNeedsConsent(t *testing.T) {
+	s := kraft(t, "ab").losesPower(0, 4)
+	s.plans("write-log 0/t-0", "lose 2..3", "lose 4..-1")
+	s.write("0"+recoveryPoints, entry(3)).plans("lost-records? 0/t-0")
+}
+
+func TestAPlanListsTheQuestionThatFollowsALoss(t *testing.T) {
+	s := kraft(t, "aB").losesPower(0, 4).write("0"+recoveryPoints, entry(3))
+	o := s.plans("lost-records? 0/t-0", "transaction? 0/t-0")
+	o.runs(firstOf(t, o.Together()), "repair --accept-loss --abort")
+	o.runs(o.NextFor(o.remedy()), byHand) // --accept-loss alone would change nothing
+
+	o = zooKeeper(t, "aB").losesPower(0, 4).plans("unseen-replica? 0/t-0")
+	o.runs(o.Question().OnlyBroker, "repair --accept-loss --abort")
+}
+
+func TestAQuickPreviewFindsTheTransactionAtALostEnd(t *testing.T) {
+	s := kraft(t, "aB").losesPower(0, 4)
+	plan, err := Preview(t.Context(), s.open(), s.options, facts.Options{Depth: facts.Quick})
+	s.Must(err)
+	outline{plan, s}.runs(plan.Next(), "repair --quick --abort")
+}
+
+func TestReplicasCatchUpIfAllHaveLostPower(t *testing.T) {
+	cluster := func(watermarkOfLast int64) *scene {
+		return kraft(t, "aBC+", "aBC", "aB").losesPower(0, 2).losesPower(1, 2).losesPower(2, watermarkOfLast)
+	}
+	s := cluster(3)
+	repairtest.Equal(t, "uneven ends", s.repair().UnevenEnds(), 0)
+	for node := range s.Dirs {
+		repairtest.Equal(t, "log", s.Picture(node), s.Picture(0))
+	}
+	cluster(3).cleanShutdown(1).plans("write-log 2/t-0")
+
+	// Without a proof, and with a digest, the operator has to say whether all have lost power.
+	repairtest.Equal(t, "without a proof", cluster(2).plans().UnevenEnds(), 1)
+	repairtest.Equal(t, "with a digest", cluster(3).digest(0).plan().UnevenEnds(), 1)
+	repairtest.Equal(t, "after a clean shutdown", cluster(2).cleanShutdown(1).plan().UnevenEnds(), 0)
+}
