@@ -27,6 +27,7 @@ const (
 // helpPage collects the paragraphs of a help.
 type helpPage struct {
 	command    *cobra.Command
+	formats    []string // what its --format takes
 	width      int
 	paragraphs []string
 }
@@ -37,6 +38,7 @@ type helpRow struct{ name, description string }
 // writeHelp writes the summary or the full help of a command.
 func writeHelp(global *globalOptions, cmd *cobra.Command, summary bool) {
 	h := &helpPage{command: cmd, width: min(cmp.Or(ui.TerminalWidth(global.streams.Out), helpWidth), helpWidth)}
+	h.formats = global.describeFormats(cmd)
 	if summary {
 		h.addSummary()
 	} else {
@@ -65,11 +67,9 @@ func (h *helpPage) addSummary() {
 	}
 	h.addExamples(examples[:min(len(examples), examplesInSummary)])
 	h.addRows("Commands", h.commandRows(commandNames(c)))
-	var rows []helpRow
-	for _, name := range mostUsedFlags[c.Name()] {
-		row := flagRow(c.Flag(name))
-		row.description = firstClause(row.description)
-		rows = append(rows, row)
+	rows := h.flagRows(mostUsedFlags[c.Name()])
+	for i := range rows {
+		rows[i].description = firstClause(rows[i].description)
 	}
 	h.addRows("Most used flags", rows)
 	h.addProse(c.CommandPath() + " --help has the details, all flags, and the exit codes.")
@@ -192,7 +192,11 @@ func (h *helpPage) commandRows(names []string) (rows []helpRow) {
 
 func (h *helpPage) flagRows(names []string) (rows []helpRow) {
 	for _, name := range names {
-		rows = append(rows, flagRow(h.command.Flag(name)))
+		row := flagRow(h.command.Flag(name))
+		if name == "format" && len(h.formats) > len(commonFormats) {
+			row.description = text.List(h.formats, "or") + "; json is one object per line (default text)"
+		}
+		rows = append(rows, row)
 	}
 	return rows
 }

@@ -164,3 +164,20 @@ func TestAListOfLogDirsIsSeveralPaths(t *testing.T) {
 	expectOutput(t, 1, "needs one PATH", "lookup", "--offset", "0", "top/d1,top/d2")
 	expectOutput(t, 1, "x,y: no such file", "sanity-check", "x,y")
 }
+
+func TestFiltersChooseWithinAFolderOfArchives(t *testing.T) {
+	t.Chdir(t.TempDir())
+	smallLogDir(t, "data")
+	saved(t, "whole/README.txt", nil)
+	saved(t, "single/README.txt", nil)
+	tarOf(t, "whole/data.tar", "data")
+	tarOf(t, "single/a-0.tar", "data/a-0")
+	tarOf(t, "single/b-0.tar", "data/b-0")
+	for _, folder := range []string{"whole", "single"} {
+		for _, filter := range []string{"--topic=a", "--topic=a-0", "--partition=a-0"} {
+			expectOutput(t, 0, "healthy within your selection", "sanity-check", filter, folder)
+		}
+		expectOutput(t, 3, "batch-crc-mismatch", "sanity-check", "--topic=b", folder)
+		expectOutput(t, 1, "no partition in it matches", "sanity-check", "--topic=typo", folder)
+	}
+}

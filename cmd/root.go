@@ -47,12 +47,26 @@ func parseFormat(s string) (ui.Format, error) {
 	return ui.Format(strings.ToLower(s)), nil
 }
 
-func (g *globalOptions) completeFormat(of *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-	formats := commonFormats
-	if i := slices.IndexFunc(g.commands, func(c command) bool { return c.use == of.Use }); i >= 0 {
-		formats = g.commands[i].formats
+// declarationOf returns the command from which built was made. Cobra's own commands have only the common formats.
+func (g *globalOptions) declarationOf(built *cobra.Command) command {
+	if i := slices.IndexFunc(g.commands, func(c command) bool { return c.use == built.Use }); i >= 0 {
+		return g.commands[i]
 	}
-	return words(namesOf(formats))(of, args, typed)
+	return command{formats: commonFormats}
+}
+
+func (g *globalOptions) completeFormat(of *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+	return words(namesOf(g.declarationOf(of).formats))(of, args, typed)
+}
+
+// describeFormats lists the values of a command's --format for its help.
+func (g *globalOptions) describeFormats(of *cobra.Command) []string {
+	c := g.declarationOf(of)
+	names := namesOf(c.formats)
+	if c.otherFormat != nil {
+		names = append(names, "a format string")
+	}
+	return names
 }
 
 // exitStatusHelp is the end of every command's long help.

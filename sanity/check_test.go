@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -124,8 +125,8 @@ func TestSegmentsThatAFilterLeavesOut(t *testing.T) {
 			t.Errorf("without segment %d: %+v\n%s", old, r.summary, r)
 		}
 	}
-	if r := check(t, Options{DirsOnly: true}, p.LogDir().Path); len(r.summary.LeftOut()) > 0 {
-		t.Errorf("only the log dir: %v", r.summary.LeftOut())
+	if r := check(t, Options{DirsOnly: true}, p.LogDir().Path); len(r.summary.LeftOut()) > 0 || r.summary.Healthy() {
+		t.Errorf("only the log dir: %+v", r.summary)
 	}
 }
 
@@ -135,4 +136,39 @@ func TestFilesInTheWrongPlace(t *testing.T) {
 	expect(t, "a lone log for a release", "p", noAlarm, onlyTheLog, readBy("3.9"))
 	expect(t, "an unreadable swap file", "p", "io-error|!this file becomes", renamed("0.log", "0.log.swap"), unopenable("0.log.swap", os.ErrPermission))
 	expect(t, "a shutdown marker beside a running broker", "p", noAlarm, withFile("0.timeindex", nil), cleanShutdown, running)
+}
+
+func TestInvalidOptionsAreRefused(t *testing.T) {
+	for _, o := range []Options{{Depth: Headers + 1}, {Filter: Filter{Topic: "["}}, {Filter: Filter{Newest: -1}}} {
+		if summary, err := CheckPaths(t.Context(), []string{"../testdata/example/orders-1"}, o, nil); err == nil || summary.Healthy() {
+			t.Errorf("%+v is accepted", o)
+		}
+	}
+}
+
+// The log cleaner leaves an empty batch without a timestamp if the producer sent none.
+func TestUndatedSegmentsThatKafkaMayHaveLeft(t *testing.T) {
+	const dated, undated = 1 << 40, -1
+	for name, c := range map[string]struct {
+		policy       CleanupPolicy
+		laterRecords int64
+		wantHealthy  bool
+	}{
+		"a compacted topic":              {evidence.PolicyCompact, dated, true},
+		"a copy that may be compacted":   {evidence.PolicyUnknown, dated, true},
+		"a log without timestamps":       {evidence.PolicyDelete, undated, true},
+		"only a repair can have left it": {evidence.PolicyDelete, dated, false},
+	} {
+		p := &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{
+			batchtest.NewSegment(0, batchtest.EmptyBatch(0, 0, undated)),
+			batchtest.NewSegment(1, batchtest.NewBatch(1, c.laterRecords, batchtest.KV("k", "v"))),
+		}}
+		dir := t.TempDir()
+		if _, err := p.Write(dir); err != nil {
+			t.Fatal(err)
+		}
+		if r := check(t, Options{CleanupPolicy: c.policy}, dir); r.summary.Healthy() != c.wantHealthy {
+			t.Errorf("%s:\n%s", name, r)
+		}
+	}
 }

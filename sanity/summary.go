@@ -25,7 +25,7 @@ type Summary struct {
 	// Coverage has the files that were not read, or only in part. See LeftOut.
 	Coverage Coverage `json:"-"`
 
-	unfinished bool // the check ended early
+	unfinished bool // the check ended early, or skipped the partitions
 }
 
 // Coverage counts the segments and indexes that a check didn't read completely.
@@ -50,7 +50,7 @@ type Reading = store.Reading
 // files that Options.Filter excludes.
 //
 // A check that leaves out anything else is never healthy, even if the command exits with 0. That is the case with a
-// Depth other than Records, and for a .log that is named without its indexes.
+// Depth other than Records, with Options.DirsOnly, and for a .log that is named without its indexes.
 func (s Summary) Healthy() bool {
 	// Each reason for leaving out a file has a weight. The two lowest are Harmless, where the result doesn't depend on
 	// the file, and Asked, where Options.Filter excludes it. All higher ones limit the result.

@@ -118,11 +118,13 @@ func (s *Store) fileNotes() (notes []string) {
 	return notes
 }
 
-// allPartitions returns the partitions of the log dirs among the targets, chosen or not.
+// allPartitions returns the partitions of the log dirs among the targets, chosen or not, and those found in archives.
 func (s *Store) allPartitions() (all []logdir.PartitionRef) {
 	for _, t := range s.targets {
 		if t.LogDir != nil {
 			all = append(all, t.LogDir.Partitions...)
+		} else if p := t.Partition; p != nil && p.HasName && t.FoundBySearch {
+			all = append(all, logdir.PartitionRef{Path: p.Path, ParsedName: p.ParsedName})
 		}
 	}
 	return all

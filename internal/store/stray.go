@@ -222,7 +222,8 @@ func (s *straySearch) adoptBelow(root string) {
 		below, err := filepath.Rel(realPath(root), realPath(t.Path))
 		return err == nil && filepath.IsLocal(below)
 	}
-	if failedAt >= 0 && slices.ContainsFunc(s.targets, isBelow) {
+	isUnchosen := func(file stray) bool { return file.root == root && file.reading == PartitionNotChosen }
+	if failedAt >= 0 && (slices.ContainsFunc(s.targets, isBelow) || slices.ContainsFunc(s.inventory.strays, isUnchosen)) {
 		s.pathErrors = slices.Delete(s.pathErrors, failedAt, failedAt+1)
 	}
 }
@@ -279,9 +280,9 @@ func (s *straySearch) factsOf(file *stray) strayFacts {
 		facts.inPartition = s.isPartition(dir)
 		facts.inLogDir = s.IsLogDirOfBroker(t.EnclosingLogDir())
 	}
-	// An archive in an archive was handed over with the rest, and may have the chosen partitions.
-	isInnerArchive := packed.NamedArchive(file.path) && s.fs.InArchive(file.path) && !facts.inLogDir
-	if isInnerArchive && !s.options.Scope.AsBroker {
+	// An archive may have the chosen partitions, unless it is only a backup in a broker's log dir.
+	readsArchives := !s.options.Scope.AsBroker && !s.options.Scope.InPlace
+	if readsArchives && facts.packed && file.kind == logdir.KindUnknown && !facts.inLogDir {
 		facts.topicsChosen = false
 	}
 	if s.options.Scope.AsBroker && facts.inPartition && !facts.index {
@@ -360,13 +361,21 @@ func (s *straySearch) adoptArchive(path string) {
 	}
 	for _, inside := range found {
 		t, err := s.fs.Open(inside)
-		if err == nil && t.Partition != nil && !s.Filter().Match(t.Partition.ParsedName) {
+		if err == nil && t.Partition != nil && !s.choosesArchived(t.Partition) {
 			s.unchosen[filepath.Clean(inside)] = true
+			s.inventory.strays = append(s.inventory.strays, stray{path: inside, root: s.root, reading: PartitionNotChosen, offsets: offsets.All})
 		} else if !errors.Is(err, logdir.ErrNotKafka) {
 			s.adopt(inside)
 		}
 	}
 	s.search(path)
+}
+
+// choosesArchived reports whether the filter chooses a partition that is in an archive without a log dir.
+func (s *straySearch) choosesArchived(p *logdir.Partition) bool {
+	filter := *s.Filter()
+	filter.ReadTopicsAsPartitions([]logdir.PartitionRef{{ParsedName: p.ParsedName}})
+	return filter.Match(p.ParsedName)
 }
 
 // adoptRepeatedUploads makes targets of the files of finished uploads that a remote folder doesn't list as segments. A

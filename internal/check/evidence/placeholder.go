@@ -71,24 +71,41 @@ func (a *stateBuilder) reportCoordinatorHangs() {
 }
 
 // reportUndatedSegments adds a finding for each closed segment that has nothing but placeholders without a timestamp.
-// It skips those that follow records without a timestamp, because the broker dates all of that log by its files.
+// It skips those among records without a timestamp, because the broker dates all of that log by its files.
 func (a *stateBuilder) reportUndatedSegments() {
 	logs := a.partition.Logs()
 	if len(logs) == 0 || a.partition.ParsedName.Marker.IsDeleteOrStray() || a.partition.Remote != nil {
 		return
 	}
-	followsUndatedRecords := false
+	amongUndatedRecords := a.beginsWithUndatedRecords()
 	for _, log := range logs[:len(logs)-1] {
 		end := a.SegmentEnds[log.ParsedName.BaseOffset]
 		isDated := end.MaxTimestamp > 0
 		switch {
 		case log.Size == 0:
 		case isDated || end.PlaceholderBytes != log.Size:
-			followsUndatedRecords = !isDated
-		case !followsUndatedRecords:
+			amongUndatedRecords = !isDated
+		case !amongUndatedRecords && !a.cleanerMayHaveEmptied(end):
 			f := finding.At(finding.SegmentUndated, log.Path)
 			f.Message = "the segment has only a batch without a timestamp, which an earlier repair wrote in place of lost records"
 			a.Findings = append(a.Findings, f)
 		}
 	}
+}
+
+// beginsWithUndatedRecords reports whether the first segment that has records has no timestamp.
+func (a *stateBuilder) beginsWithUndatedRecords() bool {
+	for _, log := range a.partition.Logs() {
+		if end := a.SegmentEnds[log.ParsedName.BaseOffset]; end.PlaceholderBytes != log.Size {
+			return end.MaxTimestamp <= 0
+		}
+	}
+	return false
+}
+
+// cleanerMayHaveEmptied reports whether the log cleaner may have worked on a segment. It keeps the last batch of a pass
+// without its records, and if the producer sent no timestamp, that batch has the same bytes as an undated placeholder.
+func (a *stateBuilder) cleanerMayHaveEmptied(segment logcheck.Map) bool {
+	c := a.logDir.setup.Compaction(a.partition)
+	return c.Possible() && segment.NextOffset <= c.Reach()
 }

@@ -83,9 +83,10 @@ func evidenceExhibits() []Exhibit {
 			File: p.Dir() + "/00000000000000000000.log", Position: int64(position), Slot: -1, Severity: finding.Error, Quiet: true}
 	}
 	placeholder := batchtest.EmptyBatch(4, 0, -1)
+	neverCompacted := Tree{"cleaner-offset-checkpoint": batchtest.OffsetCheckpoint()}
 	undated := func(name, file string, segments ...*batchtest.Segment) Exhibit {
 		p := &batchtest.Partition{Topic: "small", Segments: segments, IndexInterval: -1}
-		return whole(finding.SegmentUndated, name, "data/"+p.Dir()+"/"+file, finding.Error, LogDir("data", Built(p, nil), nil))
+		return whole(finding.SegmentUndated, name, "data/"+p.Dir()+"/"+file, finding.Error, LogDir("data", Built(p, nil), neverCompacted))
 	}
 	transactional := KV(0).WithProducer(7, 0, 0).WithAttributes(batchtest.AttrTransactional)
 	ghost := func(name string, entries ...batchtest.Entry) Exhibit {

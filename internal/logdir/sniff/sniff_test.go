@@ -8,6 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -102,6 +106,29 @@ func TestTheBeginningDecidesWhetherATextIsAPaste(t *testing.T) {
 			if got := headOf(t, []byte(text)).Content; got != want {
 				t.Errorf("%q: %v, want %v", text, got, want)
 			}
+		}
+	}
+}
+
+func TestLogsThatWereSavedAsUTF16(t *testing.T) {
+	isMangled := func(data []byte) bool { return sniff.IsMangledAsUTF16(bytes.NewReader(data), int64(len(data))) }
+	for seed := range uint64(4) {
+		log := batchtest.Generate(seed, batchtest.Plain()).Data
+		for _, codePage := range []encoding.Encoding{charmap.CodePage437, charmap.CodePage866, charmap.Windows1252, unicode.UTF8} {
+			decoded, _ := codePage.NewDecoder().String(string(log))
+			for i, lines := range []string{decoded, decoded + "\n", strings.ReplaceAll(decoded, "\n", "\r\n")} {
+				for _, order := range []unicode.Endianness{unicode.LittleEndian, unicode.BigEndian} {
+					if saved, _ := unicode.UTF16(order, unicode.UseBOM).NewEncoder().Bytes([]byte(lines)); !isMangled(saved) {
+						t.Errorf("seed %d, %v, line endings %d: not recognised", seed, codePage, i)
+					}
+				}
+			}
+		}
+		if isMangled(slices.Concat([]byte("\xff\xfe\x00\x00\x00\x00"), log[6:])) {
+			t.Errorf("seed %d: a damaged offset counts as a byte order mark", seed)
+		}
+		if isMangled(slices.Concat([]byte("\xff\xfe\x01\x00"), batchtest.Noise(seed, 500))) {
+			t.Errorf("seed %d: garbage counts as text", seed)
 		}
 	}
 }

@@ -29,18 +29,30 @@ func beginsLikeText(head []byte) bool {
 	return !slices.ContainsFunc(words, isBinary)
 }
 
+// utf16LineFeeds has the line feed for each byte order mark of UTF-16.
+var utf16LineFeeds = map[string]string{"\xff\xfe": "\n\x00", "\xfe\xff": "\x00\n"}
+
 // IsMangledAsUTF16 reports whether a file is binary data that Windows PowerShell has saved with >. That decodes the
-// bytes as text, and writes them as lines in UTF-16, after a byte order mark.
+// bytes as text, and writes them in UTF-16, after a byte order mark. Damage can look like such a mark too, so one more
+// sign is needed: a final line feed, or the zeros with which offsets and timestamps begin. No code page changes these.
 func IsMangledAsUTF16(f io.ReaderAt, size int64) bool {
-	const byteOrderMark, lineEnd = "\xff\xfe", "\r\x00\n\x00"
+	const twoZeroCharacters = "\x00\x00\x00\x00"
 	var head [256]byte
-	var tail [len(lineEnd)]byte
 	n, _ := f.ReadAt(head[:], 0) // an error is reported when the file is read
-	if !bytes.HasPrefix(head[:n], []byte(byteOrderMark)) || beginsLikeText(head[:n]) {
+	lineFeed, hasMark := utf16LineFeeds[string(head[:2])]
+	if !hasMark || beginsLikeText(head[:n]) {
 		return false
 	}
+	var tail [2]byte
 	_, _ = f.ReadAt(tail[:], size-int64(len(tail)))
-	return string(tail[:]) == lineEnd
+	if string(tail[:]) != lineFeed && !bytes.HasPrefix(head[2:n], []byte(twoZeroCharacters)) {
+		return false
+	}
+	// No batch survives the conversion, so in a log that has one, only the first offset is damaged.
+	beginning, _ := io.ReadAll(io.NewSectionReader(f, 0, HeadSize))
+	clear(beginning[:min(2, len(beginning))])
+	_, hasIntactBatch := firstIntact(beginning)
+	return !hasIntactBatch
 }
 
 // isPasted reports whether a text begins with batches. A fault further down doesn't count, so that a broken paste is
