@@ -67,7 +67,7 @@ func TestRetentionSeesTheRecoveredTimeIndex(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if expiring, _ := r.Cautions(); (expiring.Partitions == 0) != o.Unclean {
+		if expiring := r.Dirs[0].Replicas[0].ExpiresEarly; (expiring == nil) != o.Unclean {
 			t.Errorf("%+v: %+v expires", o, expiring)
 		}
 	}

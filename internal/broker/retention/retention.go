@@ -66,6 +66,17 @@ func Largest(s *logdir.Segment) (int64, error) {
 	return largestFrom(s, noEntry)
 }
 
+// AsLoaded returns the timestamp by which a broker dates a segment that it loads without recovery. It believes the
+// .timeindex, even a damaged one, and uses the log's modification time if that file has no timestamp.
+func AsLoaded(s *logdir.Segment) (int64, error) {
+	if s.TimeIndex != nil {
+		if last, err := LastSlot(s.TimeIndex); last >= 0 || err != nil {
+			return last, err
+		}
+	}
+	return s.Log.ModTime.UnixMilli(), nil
+}
+
 // LastSlot returns the timestamp in the last slot of a .timeindex, or −1 if it has none. A broker
 // that loads the file without recovering its segment takes that for the largest timestamp, even
 // if the slot only has zeros.
