@@ -63,7 +63,7 @@ func (f *Forecast) startInstruction() string {
 // beforeStart returns the advice of recovery if the broker may not start yet.
 func (f *Forecast) beforeStart() advice.Step {
 	const notYet = "don't start the broker yet: "
-	if f.needsNewerRelease { // the release in --kafka-version can't read the logs, and Next already says so
+	if f.needsNewerRelease || f.diskFails { // the release in --kafka-version or the disk can't read the logs, and Next already says so
 		return f.Next
 	}
 	if f.waitsForUnread() {

@@ -8,8 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// sector is the unit, in bytes, in which disk reads fail.
-const sector = 4096
+const sector = readonly.Sector
 
 // tolerant continues after failed disk reads: bytes that can't be read become
 // zeros and are recorded. So the batches around a bad sector are still found.

@@ -23,6 +23,8 @@ type File struct {
 	guard  *pageCacheGuard // drops the pages that large reads bring into the page cache; may be nil
 	size   int64           // when the file was opened
 
+	failing atomic.Pointer[failingFile] // nil until the disk fails to read the file
+
 	bytes, reads *atomic.Int64 // the counters given to Count; may be nil
 }
 
@@ -110,7 +112,7 @@ func (f *File) read(p []byte, position int64) (int, error) {
 	if large {
 		f.guard.beforeRead(position, len(p))
 	}
-	n, err := f.file.ReadAt(p, position)
+	n, err := f.readFromDisk(p, position)
 	if f.bytes != nil {
 		f.bytes.Add(int64(n))
 		f.reads.Add(1)
@@ -168,6 +170,9 @@ func (f *File) Stat() (fs.FileInfo, error) { return f.file.Stat() }
 // Close closes the file.
 func (f *File) Close() error {
 	f.guard.end()
+	if failing := f.failing.Load(); failing != nil {
+		_ = failing.sectors.Close()
+	}
 	return f.file.Close()
 }
 
