@@ -195,6 +195,11 @@ func addFilesOfManual(t *testing.T, dir string) {
 	}
 }
 
+// backupTime matches the part of a backup's name that differs in each run. The pages show that of one run.
+var backupTime = regexp.MustCompile(`\.bak-\d{8}T\d{6}\.\d{9}Z`)
+
+const shownBackupTime = ".bak-20270101T002418.821863250Z"
+
 // transcript runs the commands of a block, and returns each with its output.
 func transcript(t *testing.T, dir, block string) string {
 	t.Helper()
@@ -210,7 +215,7 @@ func transcript(t *testing.T, dir, block string) string {
 		if err != nil && shell.ProcessState.ExitCode() != 3 {
 			t.Errorf("%s%v: %s", line, err, out)
 		}
-		all.WriteString(line + string(out))
+		all.WriteString(line + backupTime.ReplaceAllString(string(out), shownBackupTime))
 	}
 	return all.String()
 }

@@ -26,7 +26,7 @@ var meantFlags = []struct{ guesses, flags []string }{
 	{writeGuesses, []string{"apply", "in-place"}},
 	{[]string{"out", "out-dir", "outdir", "output-dir", "out-file", "output-file", "dest", "target", "to"}, []string{"out-dir", "out", "keep-in", "html"}},
 	{[]string{"backup", "backup-dir", "keep"}, []string{"keep-in"}},
-	{[]string{"revert", "rollback"}, []string{"undo"}},
+	{undoGuesses, []string{"undo"}},
 	{[]string{"notes", "verbose", "v"}, []string{"notes", "all"}},
 	{[]string{"offset", "from-offset", "start-offset", "start", "from"}, []string{"from-offset", "offset", "at"}},
 	{[]string{"end-offset", "end", "to"}, []string{"to-offset"}},
@@ -47,6 +47,7 @@ var meantFlags = []struct{ guesses, flags []string }{
 
 var (
 	writeGuesses  = []string{"apply", "in-place", "inplace", "fix", "repair", "write", "execute", "force", "yes", "y"}
+	undoGuesses   = []string{"undo", "revert", "rollback"}
 	brokerGuesses = []string{"bootstrap-server", "bootstrap-servers", "broker-list", "brokers", "zookeeper", "b"}
 	pathGuesses   = []string{"log-dir", "log-dirs", "data-dir", "dir", "directory", "path", "file", "files"}
 	dryRunGuesses = []string{"dry-run", "dryrun", "dry", "n", "plan", "check", "noop"}
@@ -137,6 +138,8 @@ func flagHint(cmd *cobra.Command, name string) string {
 		return similar.Question(meant, "")
 	case !cmd.HasParent() && len(owners) == 1:
 		return fmt.Sprintf("; it is a flag of kafsck %s", owners[0])
+	case slices.Contains(undoGuesses, name) && isListed(cmd.Flags().Lookup("in-place")):
+		return "; to go back, rename each NAME.bak-TIME to NAME while the broker is stopped"
 	case slices.Contains(dryRunGuesses, name):
 		return dryRunHint(cmd)
 	case slices.Contains(writeGuesses, name):

@@ -49,8 +49,10 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 		sparse = slices.ContainsFunc(checked.Findings, func(f finding.Finding) bool { return f.Code == finding.IndexSparse })
 		hasEntriesPastIntactLog := plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives()
 		if hasEntriesPastIntactLog {
-			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; rebuilding the index doesn't bring the missing records back")
 			markPastLog(plan, checked)
+		}
+		if hasEntriesPastIntactLog && !plan.LostEnd {
+			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; rebuilding the index doesn't bring the missing records back")
 		}
 	}
 	for i := range plan.Files {
@@ -61,6 +63,8 @@ func (run *partitionRun) markDamagedIndexes(plan *Plan, segment logdir.Segment) 
 		if err := run.markIfDamaged(plan, x); err != nil {
 			return err
 		}
+		keepOnlyEvidence(plan, x)
+		x.LeftToRecovery = run.isLeftToRecovery(plan, x)
 	}
 	if run.known.InCopy() && run.isActive(plan.BaseOffset) {
 		trimIndexesTogether(plan)
@@ -82,25 +86,12 @@ func trimIndexesTogether(plan *Plan) {
 	}
 }
 
-// markPastLog marks the indexes whose last entries the check has skipped, because the log was cut before them. That
-// alone doesn't count as damage, so Options.OnlyDamaged keeps these files as evidence of the loss.
-func markPastLog(plan *Plan, checked *sanity.Indexes) {
-	for i := range plan.Files {
-		switch x := &plan.Files[i]; {
-		case x.Kind == indexfile.Time && checked.Times != nil:
-			x.PastLog = checked.Times.Count().Unchecked > 0
-		case x.Kind == indexfile.Txn && checked.Txns != nil:
-			x.PastLog = checked.Txns.Count().Unchecked > 0
-		}
-	}
-}
-
 // markIfDamaged sets x.Damaged if the old file is wrong, or is missing although a broker needs it. x describes the
 // rebuilt file, and x.Before the old one.
 func (run *partitionRun) markIfDamaged(plan *Plan, x *Index) error {
 	missing := x.Before == nil
 	switch {
-	case x.Identical:
+	case x.Identical, x.Damaged: // the comparison with the new file has decided that
 	case missing && x.Kind == indexfile.Txn:
 		// The file may not be needed: the rebuilt one also lists transactions whose records
 		// compaction has removed.

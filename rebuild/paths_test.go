@@ -6,9 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -247,6 +249,46 @@ func TestIndexIsIdenticalOnlyWithTheSameBytes(t *testing.T) {
 		b.must(os.WriteFile(b.file(0, ".index"), change(read(t, b.file(0, ".index"))), 0o600))
 		if b.mustRebuild(rebuild.Options{})[0].Files[0].Identical {
 			t.Errorf("an index with %s is identical", name)
+		}
+	}
+}
+
+func TestInvalidOptionsWriteNothing(t *testing.T) {
+	b := draw(t, "aa")
+	b.spoil(b.file(0, ".index"))
+	before := read(t, b.file(0, ".index"))
+	for _, o := range []rebuild.Options{{OutDir: t.TempDir()}, {Rule: 9}, {Kinds: []indexfile.Kind{indexfile.Offset, 9}}} {
+		o.InPlace = true
+		if _, err := b.rebuild(o); err == nil || !bytes.Equal(read(t, b.file(0, ".index")), before) {
+			t.Errorf("%+v is accepted", o)
+		}
+	}
+}
+
+func TestBackupsOfOneRunHaveOneSuffix(t *testing.T) {
+	b := newBroker(t, true)
+	suffixes := map[string]int{}
+	for _, plan := range b.mustRebuild(rebuild.Options{InPlace: true, Interval: 1 << 20}, b.root) {
+		x := plan.Files[0]
+		suffixes[strings.TrimPrefix(x.Backup, x.File)]++
+	}
+	if len(suffixes) != 1 || suffixes[""] > 0 {
+		t.Errorf("the suffixes are %v", suffixes)
+	}
+}
+
+func TestAnIndexWithABadSectorIsReplaced(t *testing.T) {
+	b := draw(t, "aaa")
+	for _, inPlace := range []bool{false, true} {
+		s := storetest.WithFailingFile(t, b.file(0, ".index"), b.root)
+		var plans []*rebuild.Plan
+		for plan, err := range rebuild.Store(t.Context(), s, rebuild.Options{OnlyDamaged: true, InPlace: inPlace}) {
+			b.must(err)
+			plans = append(plans, plan)
+		}
+		x := plans[0].Files[0]
+		if !x.Unreadable || !x.Damaged || areWritten(x) != inPlace || (plans[0].Err == nil) != inPlace {
+			t.Errorf("in place %t: %+v, %v", inPlace, x, plans[0].Err)
 		}
 	}
 }

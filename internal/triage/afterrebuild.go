@@ -2,9 +2,11 @@ package triage
 
 import (
 	"path/filepath"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -17,6 +19,8 @@ type RebuildRun struct {
 	// Failed means that the exit code isn't 0.
 	Failed     bool
 	LogDamaged bool // some .log is damaged
+	DiskFails  bool // the disk could not read some file
+	Crashed    bool // a crash has left incomplete logs, or damaged indexes that startup rebuilds
 	TooNew     bool // some .log has intact batches that the chosen Kafka release can't read
 	LeftOut    bool // the run fails because of files that it didn't check
 	LogMissing bool // some index has lost its .log, which doesn't fail a run that writes
@@ -39,19 +43,21 @@ type FollowUp uint8
 
 // The follow-ups.
 const (
-	NoFollowUp     FollowUp = iota
-	ExamineLog              // an index can't be rebuilt from a damaged log
-	WriteFiles              // run again, with flags that let it write
-	CheckAgain              // verify the new files before the broker starts
-	WriteDenser             // rebuild the sparse indexes with more entries
-	UseOriginals            // run it on the broker's own files
-	CopyBack                // copy the files from --out-dir into their partitions
-	MakeRoom                // run again, with flags that let the index fit
-	OtherOutDir             // run again, with an empty output directory
-	UpgradeKafka            // use a Kafka release that can read the logs
-	ExamineLeftOut          // check the files that the run skipped, or whether a missing .log means lost records
-	WriteForUpload          // write the indexes of remote segments to an output directory
-	Upload                  // replace those in remote storage by the new files
+	NoFollowUp       FollowUp = iota
+	ExamineLog                // an index can't be rebuilt from a damaged log
+	WriteFiles                // run again, with flags that let it write
+	CheckAgain                // verify the new files before the broker starts
+	WriteDenser               // rebuild the sparse indexes with more entries
+	UseOriginals              // run it on the broker's own files
+	CopyBack                  // copy the files from --out-dir into their partitions
+	MakeRoom                  // run again, with flags that let the index fit
+	OtherOutDir               // run again, with an empty output directory
+	UpgradeKafka              // use a Kafka release that can read the logs
+	ExamineLeftOut            // check the files that the run skipped, or whether a missing .log means lost records
+	WriteForUpload            // write the indexes of remote segments to an output directory
+	Upload                    // replace those in remote storage by the new files
+	LeaveFailingDisk          // save or replace the files that have bad sectors
+	CheckStartup              // find out whether the broker may start after a crash
 )
 
 // FollowUp chooses the next step. TooNew comes before LogDamaged, because a release that is too old also makes
@@ -59,6 +65,8 @@ const (
 func (r RebuildRun) FollowUp() FollowUp {
 	writable := !r.Archived && !r.Remote && !r.ReadOnly
 	switch {
+	case r.DiskFails && r.Failed:
+		return LeaveFailingDisk
 	case r.TooNew:
 		return UpgradeKafka
 	case r.LogDamaged:
@@ -78,6 +86,8 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return CheckAgain
 	case !r.Needed && r.LogMissing:
 		return ExamineLeftOut
+	case !r.Needed && r.Crashed:
+		return CheckStartup
 	case !r.Needed && r.Sparse && writable:
 		return WriteDenser
 	case !r.Needed:
@@ -93,6 +103,20 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return CopyBack
 	}
 	return WriteFiles // after a dry run or --out-dir, the broker's own files still need the rebuild
+}
+
+// WholeLogDirs replaces each of a broker's partitions by its log dir, because kafsck status needs all partitions to say
+// whether the broker may start.
+func WholeLogDirs(s *store.Store, paths []string) (whole []string) {
+	for _, path := range paths {
+		if p, d := partitionAndLogDir(s, path); p != nil && situation.IsInUse(d) {
+			path = d.Path
+		}
+		if !slices.Contains(whole, path) {
+			whole = append(whole, path)
+		}
+	}
+	return whole
 }
 
 // ForLeftOutOfRebuild returns the step that checks the files which rebuild-index has left out, or the zero Step. If an

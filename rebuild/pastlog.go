@@ -1,0 +1,66 @@
+package rebuild
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// If a log was cut between two batches, its indexes have entries past its end. This file decides which of them
+// Options.OnlyDamaged keeps for a later repair. The .index is always replaced, so the decision must not depend on that
+// file: a second run would decide differently.
+
+// markPastLog marks the indexes whose last entries the check has skipped, because the .index shows that the log was cut
+// before them.
+func markPastLog(plan *Plan, checked *sanity.Indexes) {
+	for i := range plan.Files {
+		switch x := &plan.Files[i]; {
+		case x.Kind == indexfile.Time && checked.Times != nil:
+			x.PastLog = checked.Times.Count().Unchecked > 0
+		case x.Kind == indexfile.Txn && checked.Txns != nil:
+			x.PastLog = checked.Txns.Count().Unchecked > 0
+		}
+	}
+}
+
+// keepOnlyEvidence spares an index that knows more about lost records than the other files do. Any other .timeindex with
+// entries past the log is damaged.
+func keepOnlyEvidence(plan *Plan, x *Index) {
+	switch {
+	case slices.ContainsFunc(plan.Lost, x.isNeededFor):
+		x.PastLog = true
+		x.Damaged = false
+	case x.PastLog && x.Kind == indexfile.Time:
+		x.Damaged = true
+	}
+}
+
+// isNeededFor reports whether a repair of a loss needs the old file of x.
+func (x *Index) isNeededFor(loss finding.Finding) bool {
+	switch x.Kind {
+	case indexfile.Time:
+		return x.reachesFurthest(loss.Detail.Evidence)
+	case indexfile.Txn: // its additional entries show which of the lost markers were aborts
+		return x.Diff != nil && x.Diff.Removed > 0 && x.Diff.Added == 0 && x.Diff.Changed == 0
+	}
+	return false
+}
+
+// reachesFurthest reports whether the old file of x names a later offset than all evidence that isn't an index.
+func (x *Index) reachesFurthest(evidence []finding.Claim) bool {
+	own := int64(-1)
+	others := int64(-1)
+	for _, claim := range evidence {
+		switch name := filepath.Base(claim.File); {
+		case name == filepath.Base(x.File):
+			own = claim.LastOffset
+		case !logdir.ParseName(name).Kind.IsIndex():
+			others = max(others, claim.LastOffset)
+		}
+	}
+	return own > others
+}
