@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
@@ -257,6 +258,9 @@ func (x *Times) misdirected(slot int) (low, high int64) {
 // explain is like Offsets.explain, for a .timeindex.
 func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 	var parts []string
+	if x.refusesWrites() {
+		parts = append(parts, "producers can fail: the broker refuses writes once it has to add an entry after the last one, whose offset is too high")
+	}
 	if harmful {
 		parts = append(parts, fmt.Sprintf("lookups of times up to %d start at offset %d, and may miss records", h.high, x.base+int64(x.entries[h.slot].offset)))
 	}
@@ -273,6 +277,19 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 		parts = append(parts, fmt.Sprintf("retention uses %d as the time of the last record; lookups by time don't reach later segments", x.key(last)))
 	}
 	f.Broker = cmp.Or(strings.Join(parts, "; "), "lookups by time find the right records")
+}
+
+// refusesWrites reports whether appends to the segment can fail. After a clean shutdown, the broker continues the newest
+// .timeindex, and TimeIndex.maybeAppend throws if a new entry has a lower offset than the last one.
+func (x *Times) refusesWrites() bool {
+	end := &x.logEnd
+	isContinued := end.Newest && (!end.Growing || end.Copied) && !x.Layout.Preallocated()
+	last := len(x.states) - 1
+	isAhead := x.states[last].wrong() && x.base+int64(x.entries[last].offset) > end.LastOffset+1
+	// The broker only adds an entry for a later timestamp, which no record will have if the last one is far in the future.
+	const year = 365 * 24 * time.Hour
+	isReachable := x.key(last) <= x.largest+year.Milliseconds()
+	return isContinued && isAhead && isReachable
 }
 
 // zeroTail raises the severity of zeros at the end of a .timeindex that nobody

@@ -55,6 +55,12 @@ func TestConsequenceOfAWrongTimeEntry(t *testing.T) {
 		{"the last time is too small", validLog(4), pairs{{0, 39}}, rolled, "", "delete the segment early"},
 		{"the last time is too large", validLog(4), pairs{{9000, 39}}, rolled, "", "don't reach later segments"},
 		{"the last time is negative", validLog(4), pairs{{-1, 39}}, rolled, "", "modification time"},
+		{"the last offset is after the newest log", validLog(4), pairs{{4000, 300}}, closed, "", "refuses writes"},
+		{"the last offset is the next one", validLog(4), pairs{{4000, 40}}, closed, "", "!refuses writes"},
+		{"the last offset is after a rolled log", validLog(4), pairs{{4000, 300}}, rolled, "", "!refuses writes"},
+		{"recovery replaces the last offset", validLog(4), pairs{{4000, 300}}, active, "", "!refuses writes"},
+		{"zeros follow the last offset", validLog(4), pairs{{4000, 300}, {}}, closed, "", "!refuses writes"},
+		{"no record will have a later time", validLog(4), pairs{{1 << 60, 300}}, closed, "", "!refuses writes"},
 		{"zeros follow the wrong entry", validLog(4), pairs{{9000, 39}, {}}, rolled, "", "!retention uses|from 1970"},
 	})
 }
