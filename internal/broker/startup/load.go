@@ -228,7 +228,7 @@ func (l *load) findBatch(offset, end int64) (int64, error) {
 		}
 		if found {
 			err := s.walk(position, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (more bool, err error) {
-				offset, err = s.baseOffset(h, b)
+				offset, err = h.BaseOffset(&s.l.decompressor)
 				return false, err
 			})
 			return min(offset, end), err

@@ -90,8 +90,7 @@ func (s *segment) walkOrSearch(mode walkMode, from, to int64, visit visitor) err
 }
 
 // translateOffset finds the position of the batch that contains an offset or follows
-// it (LogSegment.translateOffset). Since 4.1 the search trusts base offsets and
-// reads a last offset only if necessary, which matters if offsets don't rise.
+// it (LogSegment.translateOffset).
 func (s *segment) translateOffset(target int64) (position int64, found bool, err error) {
 	// The offset index gives the position at which the search begins.
 	from, err := s.lookup(target)
@@ -99,47 +98,9 @@ func (s *segment) translateOffset(target int64) (position int64, found bool, err
 		return 0, false, err
 	}
 	from = max(from, 0) // no search begins before the start of the file, whatever an entry contains
-	byBase := !s.l.options.Version.Before(4, 1)
-	previous := int64(-1) // the position of the previous batch
-	var previousLast int64
-	err = s.walkOrSearch(searchForOffset, from, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
-		if !byBase {
-			position = b.Position
-			found = b.LastOffset() >= target
-			return !found, nil
-		}
-		base, err := s.baseOffset(h, b)
-		switch {
-		case err != nil:
-			return false, err
-		case base >= target:
-			position = b.Position
-			found = true
-			inPreviousBatch := base > target && previous >= 0 && previousLast >= target
-			if inPreviousBatch {
-				position = previous
-			}
-		}
-		previous = b.Position
-		previousLast = b.LastOffset()
-		return !found, nil
-	})
-	if err != nil || found || !byBase {
-		return position, found, err
-	}
-	// No batch begins at or after the target, but the last batch may contain it.
-	return previous, previous >= 0 && previousLast >= target, nil
-}
-
-// baseOffset returns the offset of the first record in the current batch of h.
-func (s *segment) baseOffset(h *logsegment.Headers, b *recordbatch.Batch) (int64, error) {
-	// The header of a compressed v0 or v1 message has only the last offset, so its content must be read too.
-	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone {
-		if err := h.Load(); err != nil {
-			return 0, err
-		}
-	}
-	return logsegment.BaseOffset(b, &s.l.decompressor)
+	search := logsegment.OffsetSearch{Target: target, Decompressor: &s.l.decompressor}
+	err = s.walkOrSearch(searchForOffset, from, s.log.size, search.Visit)
+	return search.Position, search.Found && err == nil, err
 }
 
 // nextOffset returns the offset after the last batch, as a broker finds it with

@@ -70,7 +70,7 @@ func (l *load) pieces(s *segment) (all []piece, err error) {
 			p = pieceBuilder{options: &l.options}
 		}
 		if p.index == nil {
-			base, err := s.baseOffset(h, b)
+			base, err := h.BaseOffset(&s.l.decompressor)
 			if err != nil {
 				return false, err
 			}
