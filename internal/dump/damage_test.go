@@ -24,7 +24,7 @@ func TestKafkasWordsAppearOnlyInKafkasFormat(t *testing.T) {
 	logCases{
 		{"text", torn, "", counts{invalidBytes: 1}},
 		{"JSON", torn, "json", counts{invalidBytes: 0}},
-		{"only damage", torn, "only-damaged", counts{invalidBytes: 0, "Dumping": 1}},
+		{"only damage", torn, "only-damaged", counts{invalidBytes: 0, "Dumping": 0}},
 		{"a search", torn, "key=k", counts{invalidBytes: 0}},
 	}.run(t)
 }

@@ -54,6 +54,11 @@ type run struct {
 // Run dumps the targets of a store. What can't be read is reported to out, and the
 // rest is still dumped. An error ends the dump.
 func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary, error) {
+	o = new(*o)
+	o.AddImplied()
+	if err := o.Validate(); err != nil {
+		return nil, err
+	}
 	r := &run{Options: o, ctx: ctx, store: s, sink: sink{out: out, format: o.Format, terminal: o.Terminal, isNamed: s.IsNamed}}
 	if err := r.loadSchemas(); err != nil {
 		return nil, err
@@ -225,10 +230,8 @@ func (r *run) file(e *logdir.Entry) error {
 	r.summaries = append(r.summaries, r.newSummary(e))
 	r.sink.begin(e, &r.summaries[len(r.summaries)-1])
 	// Some flags print nothing for a file, not even its title, unless something in it matches.
-	r.sink.silentUnlessMatch = r.OnlyDamaged
-	if kind.HasBatches() {
-		r.sink.silentUnlessMatch = r.filtersByContent()
-	}
+	isSearched := kind.HasBatches() && r.filtersByContent()
+	r.sink.silentUnlessMatch = r.OnlyDamaged || isSearched
 	if kind == logdir.KindProducerSnapshot {
 		open = func() (*logdir.File, int64, error) { return e.OpenSnapshot(r.ctx) }
 	}

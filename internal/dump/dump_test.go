@@ -390,3 +390,20 @@ func TestRenderingAllocatesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestRunRefusesOptionsThatContradictEachOther(t *testing.T) {
+	for name, change := range map[string]func(*Options){
+		"a negative offset":  func(o *Options) { o.FromOffset = -1 },
+		"an empty range":     func(o *Options) { o.ToOffset = -1 },
+		"an overview":        func(o *Options) { o.Format = Overview },
+		"the start of a log": func(o *Options) { o.MaxBytes = 100 },
+		"only damage":        func(o *Options) { o.OnlyDamaged = true },
+	} {
+		o := DefaultOptions()
+		o.Tail = 1
+		change(&o)
+		if _, err := Run(t.Context(), nil, nil, &o); err == nil {
+			t.Errorf("the last record of %s was accepted", name)
+		}
+	}
+}

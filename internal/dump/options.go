@@ -1,6 +1,8 @@
 package dump
 
 import (
+	"errors"
+	"fmt"
 	"math"
 	"regexp"
 
@@ -72,6 +74,38 @@ func DefaultOptions() Options {
 		FromTime: math.MinInt64, ToTime: math.MaxInt64,
 		KeyText: StringText, ValueText: StringText,
 	}
+}
+
+// AddImplied sets the options without which the given ones would print nothing, or match the wrong records.
+func (o *Options) AddImplied() {
+	o.UseSchemas = o.UseSchemas || o.Schemas != nil || o.OnlyUndecodable
+	o.PrintData = o.PrintData || o.UseSchemas || o.Template != nil || o.Tail > 0
+}
+
+// ErrOverviewSelects refuses an overview of selected records. Its text follows the name of a flag.
+var ErrOverviewSelects = errors.New("summarizes whole files, so it can't be combined with flags that select records")
+
+// Validate returns an error for options that contradict each other, so that the output would be wrong.
+func (o *Options) Validate() error {
+	byContent := o.Value != nil || o.Headers != nil || o.OnlyUndecodable
+	needsRecords := byContent || o.Committed || o.Tail > 0
+	switch {
+	case o.FromOffset < 0:
+		return fmt.Errorf("--from-offset %d: an offset can't be negative. To print the last records, use --tail %d", o.FromOffset, uint64(-o.FromOffset))
+	case o.FromOffset > o.ToOffset:
+		return fmt.Errorf("--from-offset %d is larger than --to-offset %d", o.FromOffset, o.ToOffset)
+	case o.Format == Overview && needsRecords:
+		return fmt.Errorf("an overview %w", ErrOverviewSelects)
+	case o.Tail > 0 && (o.OnlyDamaged || o.MaxBytes >= 0):
+		return errors.New("--tail counts records from the end of the log, so it can't be combined with --only-damaged or --max-bytes")
+	}
+	return nil
+}
+
+// Configure sets the options that the store of such a dump needs.
+func (o *Options) Configure(s *store.Options) {
+	s.Checksums = o.VerifyIndexOnly // the check of an index then verifies the checksums of its log too
+	s.Scope = o.Scope()
 }
 
 // readsRecords reports whether the records inside each batch are read, and not just its header.
