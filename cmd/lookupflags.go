@@ -41,11 +41,12 @@ func parseLookupTime(s string) (lookup.Target, string, error) {
 	}
 	specials := text.List(namesOf(lookup.Specials), "or")
 	ms, note, err := typed.Time(s, time.Now())
-	switch {
-	case err != nil:
-		err = fmt.Errorf("%w. You can also give %s", err, specials)
-	case ms < 0:
-		err = fmt.Errorf("must be a time from 1970 on, or one of the words %s", specials)
+	if err != nil {
+		return lookup.Target{}, note, fmt.Errorf("%w. You can also give %s", err, specials)
 	}
-	return lookup.Target{ByTime: true, Timestamp: ms}, note, err
+	target := lookup.Target{ByTime: true, Timestamp: ms}
+	if err := target.Validate(); err != nil {
+		return target, note, fmt.Errorf("%w, or one of the words %s", err, specials)
+	}
+	return target, note, nil
 }

@@ -71,7 +71,7 @@ func TestColumnsFitTheTerminal(t *testing.T) {
 	groups := fixture.Copy(t, "kafka-4.4.0/closed/__consumer_offsets-0")
 	t.Chdir(filepath.Dir(many))
 	for _, args := range [][]string{
-		{"index", "-f", "table", "many-0"},
+		{"index", "many-0"},
 		{"rebuild-index", "-f", "table", "many-0"},
 		{"recovery", "-f", "table", "many-0"},
 		{"index", "--simulate", "1024,4096", "-f", "table", "many-0"},

@@ -22,6 +22,8 @@ import (
 type Report struct {
 	File *logdir.Entry
 	Kind indexfile.Kind
+	// Named means that the user has named this file or its log, and not a directory.
+	Named bool
 	// Checker has the result for each entry. It is nil if the file can't be read, and Findings then says why, unless
 	// the file was deleted meanwhile.
 	Checker indexcheck.Checker
@@ -36,6 +38,12 @@ type Report struct {
 	// Findings are about the file. The report of a segment's last index also has the findings
 	// about the segment: damage in its log, lost records and missing indexes.
 	Findings []finding.Finding
+}
+
+// ConfigureReports sets the options that the store for Reports needs. Without them, no checksum is verified.
+func ConfigureReports(o *store.Options) {
+	o.Checksums = true
+	o.Scope = store.Scope{Indexes: store.IndexesListed}
 }
 
 // Reports checks the chosen indexes. An error doesn't end the sequence.
@@ -71,7 +79,7 @@ func Reports(ctx context.Context, s *store.Store) iter.Seq2[*Report, error] {
 				if err == nil && t.File != nil && suggestsLongerLog(x) {
 					x.Lost = s.LostRecords(v.Partition, store.OffsetsOf(v.Partition, segment.BaseOffset))
 				}
-				if err != nil || !yieldReports(v, segment, x, yield) {
+				if err != nil || !yieldReports(t, v, segment, x, yield) {
 					complete = false
 					return false
 				}
@@ -121,13 +129,14 @@ func requestedSegments(s *store.Store, t *logdir.Target, segments []logdir.Segme
 }
 
 // yieldReports yields a report for each index of a checked segment, and returns whether to continue.
-func yieldReports(v *logdir.View, segment *logdir.Segment, x *sanity.Indexes, yield func(*Report, error) bool) bool {
+func yieldReports(t *logdir.Target, v *logdir.View, segment *logdir.Segment, x *sanity.Indexes, yield func(*Report, error) bool) bool {
 	files := segment.Indexes()
 	for i := range x.Damage {
 		v.DowngradeIfInUse(&x.Damage[i]) // a running broker may still be writing there
 	}
 	for i, file := range files {
 		r := newReport(file, x)
+		r.Named = t.File != nil && !t.FoundBySearch
 		vanished := r.Checker == nil && len(r.Findings) == 0 // deleted since the directory was listed
 		if vanished {
 			// An error with this mark only causes a note.

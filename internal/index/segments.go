@@ -77,6 +77,15 @@ func Drawn(s *store.Store, t *logdir.Target, faults []finding.Finding) (segment 
 	return segment, len(segments), nil
 }
 
+// IntervalOf returns the index.interval.bytes that rebuild-index would use for a partition or a file.
+func IntervalOf(s *store.Store, t *logdir.Target) int64 {
+	partition := t.Partition
+	if t.File != nil {
+		partition = t.File.Partition()
+	}
+	return s.Config(partition).IndexInterval.Value
+}
+
 // HasIndex reports whether a partition has any index.
 func HasIndex(p *logdir.Partition) bool { return hasIndex(p.Segments) }
 

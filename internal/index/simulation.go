@@ -20,6 +20,13 @@ type Simulation struct {
 	Smallest, Largest int64 // the sizes of the smallest and the largest batch, in bytes
 }
 
+// ConfigureSimulation sets the options that the store for Simulate needs. A simulation reads only logs, so a path that
+// names an index stands for its .log.
+func ConfigureSimulation(o *store.Options) {
+	o.IndexMeansLog = true
+	o.Scope = store.Scope{Logs: true}
+}
+
 // Simulate yields a Simulation for each .log that the user has selected, with one result for each of intervals, which
 // are values of index.interval.bytes. If segmentBytes is positive, it yields one for each whole partition instead,
 // with that value as segment.bytes. Damage is yielded as a *recordbatch.CorruptError. The sequence continues after

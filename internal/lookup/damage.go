@@ -27,11 +27,11 @@ func (d Damage) AffectsResult() bool { return d >= DamageAtTarget }
 func (r *Result) Damage() Damage {
 	worst := NoDamage
 	// A lookup by time skips each segment whose readable batches are all older than the target. For example, the target
-	// is 12:00, and the readable batches end at 11:00. If the segment's .timeindex says 13:00 (brokerTimestamp), the
+	// is 12:00, and the readable batches end at 11:00. If the segment's .timeindex says 13:00 (lastSlotTimestamp), the
 	// record may be in its damaged part. That doesn't apply if a wrong .timeindex is known to mislead the broker
 	// (Misled).
 	for _, c := range r.Considered {
-		onlyIndexReachesTarget := !c.Chosen && c.brokerTimestamp >= r.Target.Timestamp
+		onlyIndexReachesTarget := !c.Chosen && r.indexedTime(c) >= r.Target.Timestamp
 		if onlyIndexReachesTarget && r.Misled == nil && r.damagedBetween(c.Segment, 0, math.MaxInt64) {
 			worst = DamageAtTarget
 		}
@@ -44,6 +44,14 @@ func (r *Result) Damage() Damage {
 		worst = max(worst, r.damageIn(&r.Walks[i], found))
 	}
 	return worst
+}
+
+// indexedTime returns the largest timestamp of a segment according to its .timeindex, or else its modification time.
+func (r *Result) indexedTime(c Considered) int64 {
+	if c.lastSlotTimestamp < 0 && r.Target.Special != MaxTimestamp {
+		return c.Segment.Log.ModTime.UnixMilli()
+	}
+	return c.lastSlotTimestamp
 }
 
 // damageIn returns the effect of damage on a walk, the search of one segment. found is nil if it found nothing.

@@ -1,6 +1,11 @@
-// Package lookup follows the path of a broker from an offset or a timestamp to a
-// record: it chooses a segment, searches the index, and scans the log from there.
-// It returns every step, so that its counts show the cost for the broker.
+// Package lookup finds an offset or a timestamp in a partition. It searches twice, and returns every step:
+//
+//   - The log's search (offset.go, time.go) finds the right record whatever the indexes contain. It tests each entry
+//     against the log, scans from position 0 if the entry doesn't fit, and continues after damage.
+//   - The broker's search (broker.go) trusts the indexes and the batch headers as Kafka does. It ends with a batch,
+//     with nothing, or with a failure.
+//
+// compare.go explains a difference between the two answers.
 //
 // The steps for an offset (UnifiedLog.read, LocalLog.read,
 // LogSegment.translateOffset):
@@ -23,11 +28,8 @@
 //     or above the log start offset. This is the order of the log: timestamps may
 //     be out of order.
 //
-// A broker trusts its indexes, but this package doesn't: an entry must lead to a
-// batch that begins at or below its offset. Otherwise the scan starts at 0 and the
-// entry is reported, so the result is right whatever the indexes contain. Only
-// these are read: pages of the index, headers of the scanned batches, and the batch
-// with the record.
+// With intact indexes, only these are read: pages of the indexes, headers of the scanned batches, and the batch with
+// the record.
 //
 // # Terms
 //

@@ -26,21 +26,18 @@ type index[E any] struct {
 	size    int64
 	reader  *indexfile.Reader[E]
 	key     func(E) int64 // the value by which entries are ordered
+	find    func(target int64, slots int, compared []int32) (indexfile.Search[E], error)
+	noEntry E // what a broker uses if no entry is at or before the target
 	state   IndexState
 	entries int // slots with a current entry
 	zeros   int // slots of zeros at the end
 	stale   int // slots with an entry from before a truncation
 }
 
-type offsetIndex struct {
-	index[indexfile.OffsetEntry]
-	r *indexfile.OffsetReader
-}
-
-type timeIndex struct {
-	index[indexfile.TimeEntry]
-	r *indexfile.TimeReader
-}
+type (
+	offsetIndex = index[indexfile.OffsetEntry]
+	timeIndex   = index[indexfile.TimeEntry]
+)
 
 // offsetIndex opens the .index of the open segment.
 func (l *lookup) offsetIndex() *offsetIndex {
@@ -52,10 +49,12 @@ func (l *lookup) offsetIndex() *offsetIndex {
 	x.kind = indexfile.Offset
 	x.file = f.segment.Index
 	x.key = func(e indexfile.OffsetEntry) int64 { return e.Offset }
+	x.noEntry = indexfile.OffsetEntry{Offset: f.segment.BaseOffset}
 	f.index = x
 	if x.openFile(l) {
-		x.r = indexfile.NewOffsetReader(x.source, x.size, f.segment.BaseOffset)
-		if maybeStale := x.countEntries(l, &x.r.Reader); maybeStale {
+		r := indexfile.NewOffsetReader(x.source, x.size, f.segment.BaseOffset)
+		x.find = r.Lookup
+		if maybeStale := x.countEntries(l, &r.Reader); maybeStale {
 			x.excludeStale(l, l.offsetFits)
 		}
 	}
@@ -72,10 +71,12 @@ func (l *lookup) timeIndex() *timeIndex {
 	x.kind = indexfile.Time
 	x.file = f.segment.TimeIndex
 	x.key = func(e indexfile.TimeEntry) int64 { return e.Timestamp }
+	x.noEntry = indexfile.TimeEntry{Timestamp: indexfile.NoTimestamp, Offset: f.segment.BaseOffset}
 	f.times = x
 	if x.openFile(l) {
-		x.r = indexfile.NewTimeReader(x.source, x.size, f.segment.BaseOffset)
-		if maybeStale := x.countEntries(l, &x.r.Reader); maybeStale {
+		r := indexfile.NewTimeReader(x.source, x.size, f.segment.BaseOffset)
+		x.find = r.Lookup
+		if maybeStale := x.countEntries(l, &r.Reader); maybeStale {
 			x.excludeStale(l, l.timeFits)
 		}
 	}
@@ -192,26 +193,27 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 	}
 }
 
-// search runs a binary search from package indexfile, and records the entries that it compared. fallback is what a
-// broker uses if no entry is at or before the target. The result describes the search for the user, including whether
-// it was in the "warm" entries at the end of the index, which Kafka tries first.
-func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target int64, entries int, buffer []int32) (indexfile.Search[E], error)) Search[E] {
+// search runs Kafka's binary search over so many slots, and records the entries that it compared.
+func (x *index[E]) search(l *lookup, target int64, slots int) Search[E] {
 	const noSlot = -1
-	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: noSlot, Entry: fallback}
+	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: noSlot, Entry: x.noEntry}
 	if x.file != nil {
 		t.File = x.file.Path
 	}
 	if x.state != IndexUsed {
 		return t
 	}
-	var noBuffer []int32
-	s, err := find(target, x.entries, noBuffer)
+	const usualReads = 24
+	s, err := x.find(target, slots, make([]int32, 0, usualReads))
 	if err != nil {
 		x.reportUnreadable(l, err)
 		t.State = x.state
 		return t
 	}
-	t.Entries, t.WarmFirstSlot = x.entries, x.kind.WarmFirstSlot(x.entries)
+	t.Entries = slots
+	t.CountsUnused = slots > x.entries
+	t.WarmFirstSlot = x.kind.WarmFirstSlot(slots)
+	t.Read = make([]Read[E], 0, len(s.Compared))
 	t.Warm, t.Slot, t.Entry = s.Warm, s.Slot, s.Entry
 	for _, slot := range s.Compared {
 		e, err := x.reader.Entry(int(slot))
@@ -222,6 +224,12 @@ func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target 
 		}
 		t.Read = append(t.Read, Read[E]{int(slot), e})
 	}
+	return t
+}
+
+// searchEntries searches the current entries, and reports the index if those that it compared are out of order.
+func (x *index[E]) searchEntries(l *lookup, target int64) Search[E] {
+	t := x.search(l, target, x.entries)
 	if !x.inOrder(t.Read) {
 		l.reportIndexFaults() // reports the findings of the full check
 	}
@@ -243,14 +251,12 @@ func (x *index[E]) inOrder(read []Read[E]) bool {
 
 // searchOffset searches the .index for the entry to start from.
 func (l *lookup) searchOffset(target int64) Search[indexfile.OffsetEntry] {
-	x := l.offsetIndex()
-	return x.search(l, target, indexfile.OffsetEntry{Offset: l.open.segment.BaseOffset}, x.r.Lookup)
+	return l.offsetIndex().searchEntries(l, target)
 }
 
 // searchTime searches the .timeindex.
 func (l *lookup) searchTime(target int64) Search[indexfile.TimeEntry] {
-	x := l.timeIndex()
-	return x.search(l, target, indexfile.TimeEntry{Timestamp: indexfile.NoTimestamp, Offset: l.open.segment.BaseOffset}, x.r.Lookup)
+	return l.timeIndex().searchEntries(l, target)
 }
 
 // startPosition returns the log position at which the scan begins after a search. That is 0 if the
@@ -274,9 +280,13 @@ func (l *lookup) offsetFits(e indexfile.OffsetEntry) bool { return l.probe().Off
 // timeFits reports whether an entry of the .timeindex fits the log: the batch at its offset must have the entry's
 // timestamp as its largest, and be the first to reach it.
 func (l *lookup) timeFits(e indexfile.TimeEntry) bool {
-	s := l.searchOffset(e.Offset)
-	from := l.startPosition(&s, e.Offset)
-	return l.probe().TimeFits(e, from)
+	return l.probe().TimeFits(e, l.positionOf(e.Offset))
+}
+
+// positionOf returns a position of the open log from which a scan finds an offset.
+func (l *lookup) positionOf(offset int64) int64 {
+	s := l.searchOffset(offset)
+	return l.startPosition(&s, offset)
 }
 
 // probe returns a Probe, which tests single index entries against the open log.

@@ -76,6 +76,7 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 func (l *lookup) findRecord(step *logcheck.Step, match func(r *recordbatch.Record) bool) (found *Found, decoded int64, err error) {
 	b := step.Batch
 	result := &Found{BatchPosition: b.Position, BatchSize: b.Size, BatchBaseOffset: b.Offset, BatchLastOffset: b.LastOffset()}
+	result.segment = l.open.segment.BaseOffset
 	if step.Damaged { // its header may give any last offset
 		result.BatchLastOffset = max(b.Offset, lastOffsetOf(step))
 	}
@@ -96,6 +97,7 @@ func (l *lookup) findRecord(step *logcheck.Step, match func(r *recordbatch.Recor
 			result.Offset = r.Offset
 			result.Timestamp = r.Timestamp
 			result.Control = b.IsControl()
+			result.Transactional = b.IsTransactional() && !b.IsControl()
 			readable = true
 			return
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -26,13 +27,24 @@ type Options struct {
 	Verify bool
 }
 
-// Lookup looks up target. The error is a read error or the context's; all other
+// Configure sets the options that the store of such a lookup needs.
+func (o Options) Configure(s *store.Options) {
+	s.IndexMeansLog = true
+	s.Checksums = o.Verify
+	// A lookup may skip the segments that can't have the answer, and the files that a broker ignores.
+	s.Scope = store.Scope{Logs: true, Selects: true, AsBroker: true}
+	if o.Verify {
+		s.Scope.Indexes = store.IndexesChecked
+	}
+}
+
+// Lookup looks up target. The error is a read error, the context's or that of an invalid target; all other
 // problems are in the result.
 func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Result, error) {
 	l := p.newLookup(ctx, target, o)
 	defer l.close()
-	var err error
-	if target.Special != NotSpecial {
+	err := target.Validate()
+	if err == nil && target.Special != NotSpecial {
 		err = l.resolveSpecial() // turns a ListOffsets value such as earliest into an offset or a time
 	}
 	if err == nil {
@@ -40,6 +52,9 @@ func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Resu
 	}
 	if err == nil && o.Verify {
 		err = l.verify()
+	}
+	if err == nil {
+		err = l.askBroker()
 	}
 	return &l.result, l.withLogPath(err)
 }
@@ -72,9 +87,8 @@ type lookup struct {
 	result    Result
 	reported  map[fault][]int // the indexes in result.Findings of each kind of finding; nil until needed
 
-	// overstated are the segments whose last .timeindex entry exceeds every timestamp of the log, which can make a
-	// broker choose the wrong segment. Only a lookup of the largest timestamp sets it.
-	overstated []Considered
+	// surveyed has the largest timestamp of every segment. Only a lookup of MaxTimestamp sets it.
+	surveyed []Considered
 
 	open    *segmentFiles // the segment that is being searched
 	decoder recordbatch.Decoder

@@ -6,7 +6,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file looks up an offset in a partition's files, and records each step so that it can be shown to the user.
+// This file has the log's search for an offset.
 
 // byOffset finds the first record at or after the target offset, as a broker does for a fetch. It begins
 // in the segment that should have the offset, and continues in later ones, because compaction may have

@@ -100,6 +100,9 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		// If the only one is an index whose .log is gone, MissingLog names that .log, and no unread log can have the
 		// records.
 		r.MissingLog = p.missingLog(r.Unread)
+		if len(r.Unread) > 0 && r.MissingLog == "" {
+			r.Broker = nil // a broker may be able to read these files
+		}
 		// Report the lost records that the answer skips, unless they may be in a file that wasn't read.
 		if in.File == nil && (len(r.Unread) == 0 || r.MissingLog != "") {
 			p.addLosses(r)
@@ -159,6 +162,9 @@ func (p *Partition) markRemote(s *store.Store, r *Result) {
 		if timeOnlyRemote || offsetOnlyRemote {
 			r.Why = Remote
 		}
+		if r.Why == Remote || remoteMayMatch && !r.BrokerDiffers() {
+			r.Broker = nil // its answer depends on the remote segments
+		}
 	}
 }
 
@@ -186,6 +192,9 @@ func (p *Partition) EndedIn(r *Result) logdir.Segment {
 	}
 	return p.Segments[len(p.Segments)-1]
 }
+
+// IndexInterval returns the index.interval.bytes with which rebuild-index would write the partition's indexes.
+func (p *Partition) IndexInterval() int64 { return p.store.Config(p.listing).IndexInterval.Value }
 
 // floor returns the index in Segments of the segment with the greatest base offset ≤ offset,
 // or −1.

@@ -76,6 +76,9 @@ func TestLookupsFindWhatAScanFinds(t *testing.T) {
 				if ok != (r.Found != nil) || ok && (r.Found.Offset != want.offset || r.Found.Timestamp != want.timestamp) {
 					t.Fatalf("%s: %+v %+v: want %v %v, got %+v", part, target, o, want, ok, r.Found)
 				}
+				if (r.Broker == nil) != o.NoIndex || r.BrokerDiffers() {
+					t.Fatalf("%s: %+v: the broker's answer is %+v", part, target, r.Broker)
+				}
 				for _, f := range r.Findings {
 					if f.Severity == finding.Error {
 						t.Fatalf("%s: %+v: %s: %s", part, target, f.Code, f.Message)

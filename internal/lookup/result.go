@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -22,10 +23,19 @@ type Target struct {
 	Special Special
 }
 
-// Result describes a lookup step by step.
-type Result struct {
-	Target Target
+// ErrNegativeTime refuses a target that a broker would take for a special timestamp.
+var ErrNegativeTime = errors.New("must be a time from 1970 on")
 
+// Validate returns an error for a target that can't be looked up.
+func (t Target) Validate() error {
+	if t.ByTime && t.Timestamp < 0 {
+		return ErrNegativeTime
+	}
+	return nil
+}
+
+// Steps describe how a search has arrived at its answer.
+type Steps struct {
 	// Considered are the segments whose largest timestamps were compared with the
 	// target, in order. Only the last one can be Chosen. It is empty for a
 	// lookup by offset, which chooses the segment by its base offset.
@@ -34,6 +44,15 @@ type Result struct {
 	// Walks are the segments searched, in order. There are several if a segment had
 	// no more records at or above the target.
 	Walks []Walk
+}
+
+// Result has the log's answer to a lookup, and the broker's.
+type Result struct {
+	Target Target
+	Steps  // of the log's search
+
+	// Broker is nil if the files don't show what a broker does, and with Options.NoIndex.
+	Broker *Broker
 
 	Found *Found
 	Why   Absence // why Found is nil
@@ -72,11 +91,18 @@ type Result struct {
 	Findings []finding.Finding
 }
 
-// MetWrongEntry reports whether the lookup had to ignore an index entry that a broker would use.
-func (r *Result) MetWrongEntry() bool {
-	return slices.ContainsFunc(r.Walks, func(w Walk) bool {
-		wrongTime := w.Time != nil && w.Time.State == IndexLies
-		return wrongTime || w.Offset.State == IndexLies
+// BrokerDiffers reports whether a broker is known to give another answer than the log.
+func (r *Result) BrokerDiffers() bool { return r.Broker != nil && r.Broker.Differs }
+
+// HasError reports whether any finding is an error.
+func (r *Result) HasError() bool {
+	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Severity == finding.Error })
+}
+
+// MetWrongEntry reports whether the search in an index has ended at a wrong entry.
+func (s *Steps) MetWrongEntry() bool {
+	return slices.ContainsFunc(s.Walks, func(w Walk) bool {
+		return w.Offset.Wrong() || w.Time != nil && w.Time.Wrong()
 	})
 }
 
@@ -119,8 +145,10 @@ type Considered struct {
 	Source    TimeSource
 	Chosen    bool
 
-	brokerTimestamp int64 // what a broker uses instead of Timestamp, if it trusts the .timeindex
-	end             int64 // the offset after the last batch that was scanned
+	lastSlotTimestamp int64 // in the .timeindex: 0 if that ends in zeros, and −1 if it has no slots
+	lastEntryOffset   int64 // of the last entry there
+	unreadable        bool  // the .timeindex could not be read
+	end               int64 // the offset after the last batch that was scanned
 }
 
 // IndexState describes how an index was used.
@@ -135,15 +163,19 @@ const (
 	IndexLies                  // its entry is wrong: the scan started at 0
 	IndexIgnored               // the lookup was told not to use indexes
 	IndexAtDamage              // the log is damaged where its entry leads: the scan started at 0
+	IndexMisleads              // its entry is wrong, and the broker follows it
+	IndexReplaced              // its entry doesn't fit the log, but startup rebuilds the index: the scan started at 0
 )
 
 // Search describes a search in an index.
 type Search[E any] struct {
 	File    string
 	State   IndexState
-	Entries int // current entries, not counting Zeros and Stale
+	Entries int // the slots that were searched
 	Zeros   int // preallocated slots at the end of the file; a slot is the space for one entry
 	Stale   int // slots with outdated entries, which a truncation of the log has left behind
+	// CountsUnused means that Entries includes Zeros and Stale, because the broker takes them for entries.
+	CountsUnused bool
 
 	Read []Read[E] // entries compared, in order
 	Warm bool      // whether the search ended in the warm section
@@ -153,8 +185,13 @@ type Search[E any] struct {
 	Entry         E   // that entry
 }
 
-// Used reports whether the search found an entry, and the scan could start from it.
-func (s *Search[E]) Used() bool { return s.State == IndexUsed && s.Slot >= 0 }
+// Used reports whether the search found an entry, and continued from it.
+func (s *Search[E]) Used() bool {
+	return (s.State == IndexUsed || s.State == IndexMisleads) && s.Slot >= 0
+}
+
+// Wrong reports whether the search found a wrong entry.
+func (s *Search[E]) Wrong() bool { return s.State == IndexLies || s.State == IndexMisleads }
 
 // Read is an entry that a search compared with the target.
 type Read[E any] struct {
@@ -179,7 +216,7 @@ type Walk struct {
 	Batches       int   // headers read, from StartPosition on
 	// Scanned are the positions of the first maxScanned of these headers.
 	Scanned []int64
-	Records int64 // from StartPosition up to and including the one found
+	Records int64 // from StartPosition up to and including the one found; only the log's search counts them
 	// FetchPosition is where a fetch of the offset begins: the first batch that
 	// does not end below it. It is before the found batch if compaction removed the
 	// records in between. −1 means that there is no such batch.
@@ -209,4 +246,8 @@ type Found struct {
 	Timestamp int64
 	// Control means that it is a control record, such as a transaction marker, which consumers don't see.
 	Control bool
+	// Transactional means that it is a data record of a transaction, which may have been aborted.
+	Transactional bool
+
+	segment int64 // the base offset of its segment
 }

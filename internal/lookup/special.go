@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -68,36 +69,42 @@ func (p *Partition) earliest() int64 {
 // last batch begins a new segment there.
 func (l *lookup) logEnd() (int64, error) {
 	p := l.partition
-	// Search the newest segment for an offset that can't exist, which returns its last offset. That search isn't
-	// part of the answer, so it is removed from the result.
-	last, err := l.walkOffset(&p.Segments[len(p.Segments)-1], math.MaxInt64)
-	l.result.Walks, l.result.Found = nil, nil
-	return max(last+1, p.LogStart), err
+	if _, err := l.openSegment(&p.Segments[len(p.Segments)-1]); err != nil {
+		return 0, err
+	}
+	end, err := l.endOfOpenLog()
+	return max(end, p.LogStart), err
+}
+
+// endOfOpenLog returns the offset after the last batch of the open segment, or its base offset if it has none.
+func (l *lookup) endOfOpenLog() (int64, error) {
+	end := l.open.segment.BaseOffset
+	err := l.scanHeaders(l.positionOf(math.MaxInt64), func(step *logcheck.Step) (bool, error) {
+		end = max(end, lastOffsetOf(step)+1)
+		return true, nil
+	})
+	return end, err
 }
 
 // maxTimestamp returns the largest timestamp of all segments, or 0 if none has any.
 func (l *lookup) maxTimestamp() (largest int64, err error) {
 	const neverStopEarly = math.MaxInt64 // largestTimestamp stops at a timestamp that reaches this one
-	var all []Considered                 // the result for each segment
 	for i := range l.partition.Segments {
 		c, err := l.largestTimestamp(&l.partition.Segments[i], neverStopEarly)
 		if err != nil {
 			return 0, err
 		}
-		all = append(all, c)
+		l.surveyed = append(l.surveyed, c)
 		// For a segment without timestamps, largestTimestamp falls back on the file's modification time.
 		if c.Source != FromModTime {
 			largest = max(largest, c.Timestamp)
 		}
 	}
-	// A broker trusts the last entry of each .timeindex (brokerTimestamp). Keep the segments in which that entry
-	// exceeds every timestamp of the log, so that the lookup can report that they mislead a broker.
-	l.overstated = slices.DeleteFunc(all, func(c Considered) bool { return c.brokerTimestamp <= largest })
 	return largest, nil
 }
 
-// Answer returns the offset with which a broker answers a lookup by time or a special
-// timestamp. It returns false if the broker has none, or the files don't show which.
+// Answer returns the offset that answers a lookup by time or a special timestamp, according to the log.
+// It returns false if there is none, or the files don't show which.
 func (r *Result) Answer() (offset int64, ok bool) {
 	switch {
 	case r.Target.Special != NotSpecial && !r.Target.ByTime:

@@ -7,7 +7,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file finds a record by its timestamp.
+// This file has the log's search for a timestamp.
 //
 // If the user asks for the record with the largest timestamp (MaxTimestamp, or −3 in ListOffsets), the caller has
 // already determined that timestamp, and made it the target time.
@@ -43,8 +43,7 @@ func (l *lookup) byTime() error {
 			l.result.Why = NoTimeInside // the chosen segment has no such record, and a broker tries no other
 			return l.findMissed(p.Segments[i+1:])
 		}
-		// Note in the result if a wrong .timeindex would keep a broker from finding this record.
-		return l.compareWithBroker()
+		return nil
 	}
 	l.result.Why, l.result.LargestTimestamp = NoSuchTime, largest
 	return nil
@@ -87,32 +86,35 @@ func (l *lookup) lowestOffset() int64 {
 // entry (Kafka's LogSegment.largestTimestamp and loadLargestTimestamp). For a log without timestamps, it returns
 // the file's modification time. The result's Source says which of the three it was.
 func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, error) {
-	c := Considered{Segment: s, Timestamp: -1, Source: FromLog, end: s.BaseOffset}
+	c := Considered{Segment: s, Timestamp: -1, Source: FromLog, lastSlotTimestamp: indexfile.NoTimestamp, end: s.BaseOffset}
 	// The index searches and scans below work on the segment that was opened last.
 	if _, err := l.openSegment(s); err != nil {
 		return c, err
 	}
 	from, indexed := int64(0), false
-	// Also note the timestamp that a broker would use, since it trusts the .timeindex. If that differs, the broker may
-	// choose another segment.
-	c.brokerTimestamp = l.brokerTimestamp(indexfile.NoTimestamp)
 	// If the .timeindex has no usable entry, the scan below begins at position 0.
-	if x := l.timeIndex(); x.state == IndexUsed {
+	x := l.timeIndex()
+	if x.state == IndexUsed {
 		e, err := x.reader.Entry(x.entries - 1)
-		c.brokerTimestamp = l.brokerTimestamp(e.Timestamp)
-		switch {
-		case err != nil:
+		c.lastSlotTimestamp = e.Timestamp
+		c.lastEntryOffset = e.Offset
+		if err != nil {
 			x.reportUnreadable(l, err)
-		case !l.timeFits(e):
+		} else if position := l.positionOf(e.Offset); !l.probe().TimeFits(e, position) {
 			l.reportIndexFaults()
-		default:
-			c.Timestamp, c.Source, indexed = e.Timestamp, FromTimeIndex, true
-			if e.Timestamp >= target {
-				return c, nil
-			}
-			search := l.searchOffset(e.Offset)
-			from = l.startPosition(&search, e.Offset)
+		} else {
+			c.Timestamp = e.Timestamp
+			c.Source = FromTimeIndex
+			indexed = true
+			from = position
 		}
+	}
+	c.unreadable = x.state == IndexUnreadable
+	if x.zeros > 0 {
+		c.lastSlotTimestamp = 0
+	}
+	if indexed && c.Timestamp >= target {
+		return c, nil
 	}
 	err := l.scanHeaders(from, func(step *logcheck.Step) (bool, error) {
 		b := step.Batch
@@ -130,7 +132,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 		// The log has a later timestamp than its .timeindex, which is only normal in an active segment.
 		l.reportIndexFaults()
 	}
-	if c.Timestamp >= 0 && l.timeIndex().state == IndexMissing {
+	if c.Timestamp >= 0 && x.state == IndexMissing {
 		l.reportMissing(indexfile.Time)
 	}
 	if c.Timestamp < 0 {
@@ -157,7 +159,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	if startsAtEntry && !l.probe().TimeFits(search.Entry, w.StartPosition) {
 		// Record whether the entry is wrong or leads to damage in the log, and scan the whole segment instead.
 		search.State = l.rejectEntry(indexfile.Time, search.Slot)
-		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
+		w.StartPosition = 0
 	}
 	reaches := func(step *logcheck.Step) bool { return step.Batch.MaxTimestamp >= target }
 	matches := func(r *recordbatch.Record) bool { return r.Timestamp >= target && r.Offset >= l.lowestOffset() }

@@ -214,7 +214,7 @@ func TestItemsAreReadBack(t *testing.T) {
 func TestLargeLogMakesSmallPage(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	s := &Segment{File: strings.Repeat("long/", 200) + "00000000000000000000.log", Size: 1 << 30}
-	for _, interval := range sliderIntervals(s.Size) {
+	for _, interval := range sliderIntervals(s.Size, 4096) {
 		s.Stops = append(s.Stops, simulate.Simulation{Rule: simulate.Rule{Interval: interval}, Entries: 1 << 40, ScanBytesMean: 1e9 / 3})
 	}
 	position, offset := int64(0), int64(0)
@@ -288,5 +288,5 @@ func openLookup(t *testing.T, path string) (*lookup.Partition, error) {
 }
 
 func scanSegment(ctx context.Context, r io.ReaderAt, size int64, file string, base int64) (*Segment, error) {
-	return NewSegment(ctx, recordbatch.NewScanner(r, size, recordbatch.Options{File: file, Base: base}).Headers(), size, file, base)
+	return NewSegment(ctx, recordbatch.NewScanner(r, size, recordbatch.Options{File: file, Base: base}).Headers(), size, file, base, 4096)
 }

@@ -302,7 +302,7 @@ function fromHash() {
     $("interval").value = Math.max(0, data.stops.findIndex((s) => s.interval >= data.guess));
     setDisk();
   } else {
-    const i = Math.max(0, data.stops.findIndex((s) => s.interval >= 4096));
+    const i = Math.max(0, data.stops.findIndex((s) => s.interval >= data.guess));
     $("interval").value = i;
     useInterval(data.stops[i].interval);
   }

@@ -2,16 +2,9 @@ package lookup
 
 import (
 	"os"
-	"slices"
 	"testing"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/finding"
 )
-
-func hasError(r *Result) bool {
-	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Severity == finding.Error })
-}
 
 // Segment 0 ends at timestamp 30, and the log at 70.
 func TestTimeIndexMisleadsABroker(t *testing.T) {
@@ -40,7 +33,7 @@ func TestTimeIndexMisleadsABroker(t *testing.T) {
 			_, r := find(t, dir, byTime(target), Options{})
 			if (r.Misled != nil) != (skips || stops) {
 				t.Errorf("%s, time %d: got %+v", c.name, target, r.Misled)
-			} else if r.Misled != nil && (r.Misled.Skips != skips || !hasError(r)) {
+			} else if r.Misled != nil && (r.Misled.Skips != skips || !r.HasError()) {
 				t.Errorf("%s, time %d: got %+v with %q", c.name, target, r.Misled, codesOf(r))
 			}
 		}
@@ -67,7 +60,7 @@ func TestOnlyATrustedTimeIndexMisleadsABroker(t *testing.T) {
 		{"an entry above the largest timestamp", files{"4.timeindex": timeEntries(99, 3)}, largest, true},
 	} {
 		_, r := find(t, twoSegments(t, c.changed), c.target, Options{})
-		if (r.Misled != nil) != c.want || hasError(r) != c.want {
+		if (r.Misled != nil) != c.want || r.HasError() != c.want {
 			t.Errorf("%s: got %+v with %q", c.name, r.Misled, codesOf(r))
 		}
 	}

@@ -1,0 +1,37 @@
+package cmd
+
+import (
+	"bytes"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// On the example, the rows that stay on the screen have the result, the effect of the damage and the next step.
+func TestDamageStaysInView(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	t.Chdir(filepath.Join(fixture.Root(), "example"))
+	for line, result := range map[string]string{
+		"lookup --offset 200 orders-0": `broker .* skips 60 records\n  log +has the record at offset 200`,
+		"index orders-0":               `(?s)0000\.index +10  ok\n.*128\.index +5  5 wrong\n.*260\.timeindex +3  ok\n.*damaged: `,
+		"index .":                      `place: +orders-0.0+128\.index`,
+		"index orders-0/00000000000000000128.log": `damaged: `,
+		"dump --only-damaged orders-0":            `place: +orders-0.0+128\.index`,
+		"index --format table orders-0":           `260\.timeindex +3 +0 +0`,
+	} {
+		var out bytes.Buffer
+		screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
+		Run(t.Context(), strings.Fields(line+" --progress never"), Streams{Out: screen, Err: screen})
+		rows := strings.Split(out.String(), "\n") // the last one is for the prompt
+		visible := strings.Join(rows[max(0, len(rows)-screenRows):], "\n")
+		for _, want := range []string{result, `effect: lookups of offsets 128 to 259`, `next: kafsck rebuild-index`} {
+			if !regexp.MustCompile(want).MatchString(visible) {
+				t.Errorf("%s: %s is not in view:\n%s", line, want, visible)
+			}
+		}
+	}
+}

@@ -1,0 +1,137 @@
+package lookup
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// This file decides which index entries a broker sees. That depends on the use of the segment:
+//
+//   - Trusted: every slot of the files, even zeros.
+//   - Active and Copied: the current entries. The broker has their number and the largest timestamp in memory.
+//   - Rebuilt: right entries, for which those stand in that fit the log.
+
+// useOf returns what a broker does with the indexes of a segment. Only a running broker has Active ones.
+func (p *Partition) useOf(s *logdir.Segment) indexcheck.Use {
+	use := indexcheck.UseOf(p.known, p.listing.NextBaseOffset(s.BaseOffset))
+	leftOpen := use == indexcheck.Active && !p.known.Running()
+	if leftOpen || s.Index == nil || s.Log.ParsedName.Suffix == logdir.Swap {
+		return indexcheck.Rebuilt
+	}
+	return use
+}
+
+// slotsFor returns how many slots a broker searches.
+func (x *index[E]) slotsFor(use indexcheck.Use) int {
+	if use == indexcheck.Trusted {
+		return x.entries + x.stale + x.zeros
+	}
+	return x.entries
+}
+
+// consider returns what a broker takes for the largest timestamp of segment number i (LogSegment.largestTimestamp).
+// known has the segments that the log's search has already examined.
+func (b *brokerSearch) consider(i int, known []Considered, target int64) (c Considered, err error) {
+	if i < len(known) {
+		c = known[i]
+	} else if c, err = b.largestTimestamp(&b.partition.Segments[i], target); err != nil {
+		return c, err
+	}
+	use := b.partition.useOf(c.Segment)
+	// Only an error proves that a copy wasn't taken from a running broker, whose last entry may be older.
+	readsLastSlot := use == indexcheck.Trusted || use == indexcheck.Copied && b.hasError(c.Segment.TimeIndex)
+	switch {
+	case !readsLastSlot:
+	case c.unreadable:
+		return c, errUnpredictable
+	case c.lastSlotTimestamp < 0:
+		c.Timestamp = c.Segment.Log.ModTime.UnixMilli()
+		c.Source = FromModTime
+	default:
+		c.Timestamp = c.lastSlotTimestamp
+		c.Source = FromTimeIndex
+	}
+	return c, nil
+}
+
+// hasError reports whether the lookup has found an error in a file, which may be nil.
+func (l *lookup) hasError(file *logdir.Entry) bool {
+	return file != nil && slices.ContainsFunc(l.result.Findings, func(f finding.Finding) bool {
+		return f.File == file.Path && f.Severity == finding.Error
+	})
+}
+
+// checkedWalk returns the walk of the log's search through the open segment, or nil.
+func (b *brokerSearch) checkedWalk() *Walk {
+	for i := range b.result.Walks {
+		if w := &b.result.Walks[i]; w.Segment == b.open.segment {
+			return w
+		}
+	}
+	return nil
+}
+
+// timeEntryFor searches the .timeindex of the open segment.
+func (b *brokerSearch) timeEntryFor(target int64) Search[indexfile.TimeEntry] {
+	use := b.partition.useOf(b.open.segment)
+	x := b.timeIndex()
+	slots := x.slotsFor(use)
+	if w := b.checkedWalk(); w != nil && target == b.result.Target.Timestamp && w.Time.confirmedAmong(slots) {
+		return *w.Time
+	}
+	s := x.search(b.lookup, target, slots)
+	if s.Used() && s.Slot < x.entries && !b.timeFits(s.Entry) {
+		s.State = stateOfUnfit(b.rejectEntry(indexfile.Time, s.Slot), use)
+	}
+	return s
+}
+
+// offsetEntryFor searches the .index of the open segment.
+func (b *brokerSearch) offsetEntryFor(target int64) Search[indexfile.OffsetEntry] {
+	use := b.partition.useOf(b.open.segment)
+	x := b.offsetIndex()
+	slots := x.slotsFor(use)
+	if w := b.checkedWalk(); w != nil && target == w.FromOffset && w.Offset.confirmedAmong(slots) {
+		return w.Offset
+	}
+	s := x.search(b.lookup, target, slots)
+	if s.Used() && s.Slot < x.entries && !b.offsetFits(s.Entry) {
+		s.State = stateOfUnfit(b.rejectEntry(indexfile.Offset, s.Slot), use)
+	}
+	return s
+}
+
+// confirmedAmong reports whether the log's search has covered so many slots, and has accepted the result. The broker's
+// search for the same key then needn't be repeated.
+func (s *Search[E]) confirmedAmong(slots int) bool { return s.State == IndexUsed && s.Entries == slots }
+
+// stateOfUnfit returns what a broker does with an entry that the log's search would reject.
+func stateOfUnfit(rejected IndexState, use indexcheck.Use) IndexState {
+	switch {
+	case use == indexcheck.Rebuilt:
+		return IndexReplaced
+	case rejected == IndexLies:
+		return IndexMisleads
+	}
+	return IndexUsed // the log is at fault
+}
+
+// beginWalk searches the .index of the open segment for an offset, and adds a walk that starts at the result. times is
+// the preceding search in the .timeindex, or nil.
+func (b *brokerSearch) beginWalk(times *Search[indexfile.TimeEntry], offset int64) (*Walk, error) {
+	w := Walk{Segment: b.open.segment, Time: times, FromOffset: offset, FetchPosition: -1}
+	w.Offset = b.offsetEntryFor(offset)
+	w.LogSize = b.open.size // opening the index may have shown that the log has grown
+	if w.Offset.State == IndexUnreadable || times != nil && times.State == IndexUnreadable {
+		return nil, errUnpredictable
+	}
+	if w.Offset.Used() {
+		w.StartPosition = int64(w.Offset.Entry.Position)
+	}
+	b.answer.Walks = append(b.answer.Walks, w)
+	return &b.answer.Walks[len(b.answer.Walks)-1], nil
+}

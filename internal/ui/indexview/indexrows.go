@@ -1,0 +1,109 @@
+package indexview
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/index"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/ui/paint"
+)
+
+// indexRow sums up one index of a directory.
+type indexRow struct {
+	dir, name string
+	entries   string
+	verdict   string
+	style     paint.Style
+}
+
+func newIndexRow(r *index.Report) indexRow {
+	row := indexRow{dir: filepath.Dir(r.File.Path), name: text.Quote(r.File.Name), entries: "-", verdict: "could not be read", style: paint.Yellow}
+	if r.Checker == nil {
+		return row
+	}
+	row.entries = text.Number(r.Layout.Entries)
+	var parts []string
+	fault := worstFault(r)
+	switch {
+	case r.Count.Wrong > 0:
+		parts = append(parts, text.Number(r.Count.Wrong)+" wrong")
+	case fault != nil: // the entries are right, but the file isn't
+		parts = append(parts, string(fault.Code))
+	}
+	if r.Count.Stale > 0 {
+		parts = append(parts, text.Number(r.Count.Stale)+" stale")
+	}
+	switch {
+	case r.Log == nil:
+		parts = append(parts, "no .log")
+	case r.Count.Unchecked > 0:
+		parts = append(parts, text.Number(r.Count.Unchecked)+" unknown")
+	}
+	row.verdict = cmp.Or(strings.Join(parts, ", "), "ok")
+	switch {
+	case fault != nil && fault.Severity == finding.Error:
+		row.style = paint.Red
+	case len(parts) == 0:
+		row.style = paint.Green
+	}
+	return row
+}
+
+// worstFault returns the worst warning or error about the index itself, or nil.
+func worstFault(r *index.Report) *finding.Finding {
+	var faults []*finding.Finding
+	for i := range r.Findings {
+		if f := &r.Findings[i]; f.File == r.File.Path && ui.IsIndexFault(f) {
+			faults = append(faults, f)
+		}
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	return slices.MinFunc(faults, triage.WorstFirst)
+}
+
+// rowLines lays out the rows below the names of their directories.
+func rowLines(p *ui.Printer, rows []indexRow) (lines []string) {
+	nameWidth := 0
+	for _, row := range rows {
+		nameWidth = max(nameWidth, text.Width(row.name))
+	}
+	line := func(name, entries, verdict string) string {
+		return fmt.Sprintf("  %-*s %9s  %s", nameWidth, name, entries, verdict)
+	}
+	for i, row := range rows {
+		if i == 0 || row.dir != rows[i-1].dir {
+			lines = append(lines, text.Quote(row.dir))
+		}
+		if i == 0 {
+			lines = append(lines, p.Paint(paint.Faint, line("index", "entries", "result")))
+		}
+		lines = append(lines, line(row.name, row.entries, p.Paint(row.style, row.verdict)))
+	}
+	return lines
+}
+
+// printRowsAndFindings ends the text with the rows, unless they would push the findings off the screen.
+func printRowsAndFindings(p *ui.Printer, rows []indexRow, findings []finding.Finding) {
+	lines := rowLines(p, rows)
+	if len(lines) > 0 && !p.Quiet {
+		lines = append(lines, "To see the entries, name an index file or its .log.")
+	}
+	if len(lines) > p.Height()/2 {
+		p.Lines(lines...)
+		lines = nil
+	}
+	if len(findings) > 0 {
+		p.EntryFindings(findings)
+		p.Line("")
+	}
+	p.Lines(lines...)
+}
