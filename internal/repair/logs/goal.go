@@ -89,6 +89,7 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 		OpenEnd:    g.terms.EndUndecided,
 
 		MayBeginLater:    g.mayBeginLater(),
+		MayBeTiered:      g.mayBeTiered(),
 		PlaceholdersFrom: placeholdersFrom,
 	})
 }
@@ -96,9 +97,10 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 // mayBeginLater reports whether a repaired log may begin after its lost beginning. A tiered log must continue its
 // uploads, and a replica that wasn't given would delete any records that it has before its leader's first offset.
 func (g goal) mayBeginLater() bool {
-	mayBeTiered := g.terms.Remote.Tiered() || g.terms.Remote.IfTiered != nil
-	return !mayBeTiered && len(g.seen.Unseen()) == 0
+	return !g.mayBeTiered() && len(g.seen.Unseen()) == 0
 }
+
+func (g goal) mayBeTiered() bool { return g.terms.Remote.Tiered() || g.terms.Remote.IfTiered != nil }
 
 // onlyUnproved reports whether the only flaw of a replica is a suspected loss: its compacted log lacks offsets that
 // other copies have. That is no proof, because those records may belong to deleted keys whose tombstones the other
