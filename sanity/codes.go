@@ -36,6 +36,7 @@ const (
 	OffsetGap                 = finding.OffsetGap
 
 	EpochDecreased         = finding.EpochDecreased
+	EpochMissing           = finding.EpochMissing
 	EpochUnknown           = finding.EpochUnknown
 	SequenceGap            = finding.SequenceGap
 	SequenceRepeated       = finding.SequenceRepeated
@@ -101,6 +102,7 @@ const (
 	ReplicaDiverged   = finding.ReplicaDiverged
 	ReplicaBehind     = finding.ReplicaBehind
 	SnapshotMissing   = finding.SnapshotMissing
+	SegmentsTruncated = finding.SegmentsTruncated
 	ExpiredEarly      = finding.ExpiredEarly
 	TransactionGhost  = finding.TransactionGhost
 	LogTextConverted  = finding.LogTextConverted

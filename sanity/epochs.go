@@ -12,6 +12,11 @@ type epochCheck struct {
 	last int32 // the highest epoch of the faultless batches so far, −1 if unknown
 	// checkpoint is leader-epoch-checkpoint, or empty if that can't be trusted.
 	checkpoint leaderepoch.History
+	// unlisted is the epoch of the latest batches, if the checkpoint lacks it, and unlistedBatches is their number.
+	unlisted        statefile.EpochEntry
+	unlistedBatches int
+	// unlistedIsRecovered means that startup recovers the segment in which that epoch begins.
+	unlistedIsRecovered bool
 }
 
 // batch checks the leader epoch of cur against the checkpoint and the neighbouring batches. next is
@@ -22,6 +27,9 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	// Formats v0 and v1 have no leader epoch, and −1 means none. Suspect offsets can't be looked up in the checkpoint.
 	if cur.magic < 2 || cur.suspectOffsets || cur.epoch == -1 {
 		return
+	}
+	if cur.epoch != e.unlisted.Epoch {
+		e.unlistedBatches = 0
 	}
 	if n := len(e.checkpoint) - 1; n >= 0 && cur.epoch == e.last && cur.epoch == e.checkpoint[n].Epoch && cur.base >= e.checkpoint[n].StartOffset {
 		return // the usual case: the batch continues the newest epoch
@@ -37,6 +45,7 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	entry, isCovered := e.checkpoint.Covering(cur.base)
 	if isCovered && entry.Epoch != cur.epoch {
 		e.reportMismatch(s, cur, entry)
+		e.checkMissing(s, cur)
 		return
 	}
 	nextKnown := next != nil && next.magic == 2 && next.epoch >= 0
@@ -77,4 +86,27 @@ func (e *epochCheck) reportMismatch(s *segmentCheck, cur *batchSummary, entry st
 	}
 	f.Broker = "after an unclean shutdown, recovery writes this epoch into the checkpoint; followers that compare epochs may truncate at the wrong offset"
 	s.fault(f)
+}
+
+// checkMissing reports an epoch that the checkpoint lacks, once a second batch has ruled out a flipped bit.
+func (e *epochCheck) checkMissing(s *segmentCheck, cur *batchSummary) {
+	if e.unlistedBatches == 0 {
+		e.unlisted = statefile.EpochEntry{Epoch: cur.epoch, StartOffset: cur.base}
+		e.unlistedIsRecovered = s.partition.known.Recovers(s.nextBase)
+	}
+	e.unlistedBatches++
+	known := &s.partition.known
+	if e.unlistedBatches != 2 || known.Running() || known.InCopy() || known.Suffix.IsDeleteOrStray() {
+		return
+	}
+	_, fits := e.checkpoint.With(e.unlisted)
+	recoveryAddsIt := e.unlistedIsRecovered && cur.epoch > e.checkpoint.Latest()
+	if !fits || recoveryAddsIt {
+		return
+	}
+	f := finding.At(finding.EpochMissing, s.partition.listing.LeaderEpochs.Path)
+	f.Detail.MissingEpochStart = e.unlisted.StartOffset
+	f.Detail.MissingEpoch = cur.epoch
+	f.Message = "the file lacks leader epoch " + decimal(int64(cur.epoch)) + ", which the batches have from offset " + decimal(e.unlisted.StartOffset) + " on"
+	s.partition.report.add(f)
 }

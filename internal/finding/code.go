@@ -72,6 +72,7 @@ const (
 	OffsetGap                 Code = "offset-gap"
 
 	EpochDecreased         Code = "epoch-decreased"
+	EpochMissing           Code = "epoch-missing"
 	EpochUnknown           Code = "epoch-unknown"
 	SequenceGap            Code = "sequence-gap"
 	SequenceRepeated       Code = "sequence-repeated"
@@ -138,6 +139,7 @@ const (
 	ReplicaBehind     Code = "replica-behind"
 	SnapshotMissing   Code = "snapshot-missing"
 	TransactionGhost  Code = "transaction-ghost"
+	SegmentsTruncated Code = "segments-truncated"
 	ExpiredEarly      Code = "expired-early"
 	LogTextConverted  Code = "log-text-converted"
 	OwnerMismatch     Code = "owner-mismatch"

@@ -9,14 +9,15 @@ const snapshotIsDropped = "at the next startup, the broker deletes it, loads the
 // consequences has the usual consequence of a code, for a file that a broker loads from its own disk.
 var consequences = map[Code]string{
 	// Records that are lost, or that the next startup deletes.
-	RecordsMissing:   "a follower fetches the records again; if this replica leads, new records reuse the lost offsets",
-	RecordsUncertain: "the broker doesn't notice; compare with another replica to see whether the records exist",
-	ExpiredEarly:     "the next startup removes those files",
-	RetentionDue:     "the broker deletes all its segments about 30 seconds after startup",
-	PartitionDelete:  "the broker deletes the directory about a minute after the next startup",
-	StrayRecords:     "the broker keeps the directory, but consumers can't read its records",
-	LogStartOutdated: "if this replica leads, consumers that start at the earliest offset get no records",
-	RemoteIncomplete: "if remote storage has the same fault, fetches from this segment may fail",
+	RecordsMissing:    "a follower fetches the records again; if this replica leads, new records reuse the lost offsets",
+	RecordsUncertain:  "the broker doesn't notice; compare with another replica to see whether the records exist",
+	ExpiredEarly:      "the next startup removes those files",
+	SegmentsTruncated: "the next startup removes those files, which may be the last copy",
+	RetentionDue:      "the broker deletes all its segments about 30 seconds after startup",
+	PartitionDelete:   "the broker deletes the directory about a minute after the next startup",
+	StrayRecords:      "the broker keeps the directory, but consumers can't read its records",
+	LogStartOutdated:  "if this replica leads, consumers that start at the earliest offset get no records",
+	RemoteIncomplete:  "if remote storage has the same fault, fetches from this segment may fail",
 
 	// Logs and the order of their batches.
 	LogTooLarge:               "the broker does not start, even after a clean shutdown: opening the segment throws KafkaException",
@@ -42,6 +43,7 @@ var consequences = map[Code]string{
 	ControlMalformed:          "if the broker recovers the log or replays this marker, it fails and does not start, and recovery truncates what follows; read_committed consumers fail here",
 
 	// Leader epochs, producers and transactions.
+	EpochMissing:           "if this replica leads, its followers may keep truncating their logs, and never catch up",
 	EpochUnknown:           "followers that compare epochs may truncate at the wrong offset",
 	EpochDecreased:         "recovery accepts the epoch; followers that compare epochs may truncate at the wrong offset",
 	ProducerEpochDecreased: "replaying the log fails in some versions with ProducerFencedException; others use a wrong epoch",

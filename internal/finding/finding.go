@@ -75,6 +75,9 @@ type Detail struct {
 	RaisedInCopy bool `json:"-"`
 	// MayBePreallocated means that a command which reads no other files has met zeros at the end of the newest log.
 	MayBePreallocated bool `json:"-"`
+	// MissingEpoch and MissingEpochStart are the entry that an EpochMissing finding is about.
+	MissingEpoch      int32 `json:"-"`
+	MissingEpochStart int64 `json:"-"`
 	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.
 	NotKafka bool `json:"-"`
 	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the

@@ -53,7 +53,7 @@ func TestWhereHolesGo(t *testing.T) {
 		"it is emptied":                {func(s *scene) { s.write(segmentFile(0, 0, ".log"), "") }, "._cd|ef"},
 		"it has the log start inside":  {func(s *scene) { s.write(segmentFile(0, 0, ".log"), "").write("0"+logStarts, entry(1)) }, "._cd|ef"},
 		"the next one is zeroed":       {func(s *scene) { s.zero(0, 2, 3).remove(segmentFile(0, 0, ".*")) }, "~~._ef"},
-		"a middle segment is gone":     {func(s *scene) { s.remove(segmentFile(0, 2, ".*")) }, "ab|._|ef"},
+		"a middle segment is gone":     {func(s *scene) { s.remove(segmentFile(0, 2, ".*")) }, "ab|._ef"},
 		"all logs are gone":            {func(s *scene) { s.remove("0/t-0/*.log") }, "~~~~~~"},
 		"a tiered log is zeroed":       {func(s *scene) { s.tiered().zero(0, 0, 1) }, "._cd|ef"},
 		"only the first batch is lost": {func(s *scene) { s.zero(0, 0) }, "_b|cd|ef"},
@@ -79,9 +79,9 @@ func TestUndatedSegmentsOfEarlierVersionsAreCorrectedUnasked(t *testing.T) {
 	for before, after := range map[string]string{
 		"._|cd|ef":    "~~cd|ef",
 		"._|._|ef":    "~~~~ef",
-		"ab|._|ef":    "ab|._|ef",
-		"ab|._|._|gh": "ab|._|._|gh",
-		"ab|._|":      "ab|._|",
+		"ab|._|ef":    "ab|._ef",
+		"ab|._|._|gh": "ab|._._gh",
+		"ab|._|":      "ab|._",
 	} {
 		t.Run(before, func(t *testing.T) {
 			c := newCluster(t)

@@ -6,8 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 const twoEpochs = "0\n2\n0 0\n1 2\n"
@@ -107,4 +109,26 @@ func TestEpochsAreReplacedAfterADivergedTail(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestEpochsThatTheBatchesProveAreRestored(t *testing.T) {
+	const complete = "0\n3\n0 0\n1 1\n2 3\n"
+	const onlyFirst, withoutSecond = "0\n1\n0 0\n", "0\n2\n0 0\n2 3\n"
+	with := func(checkpoint string) *scene {
+		return kraft(t, "a/b|c/de", "a/bc/de").write("0"+leaderEpochs, checkpoint)
+	}
+	for _, s := range []*scene{
+		with(onlyFirst).cleanShutdown(0),
+		with(onlyFirst).write("0"+recoveryPoints, entry(2)),
+		with(withoutSecond).write("0"+recoveryPoints, entry(0)), // recovery only adds newer epochs
+	} {
+		s.plans("rebuild 0/t-0").advises(advice.ToRepair, nobody, repairOne)
+		s.repair()
+		repairtest.Mentions(t, s.content("0"+leaderEpochs), "\n0 0\n1 1\n", true)
+	}
+	with(onlyFirst).cleanShutdown(0).repair().leaves("0"+leaderEpochs, complete)
+	with(onlyFirst).only("0").write("0"+recoveryPoints, entry(0)).plans()
+	with(onlyFirst).only("0").running(0).plans()
+	with("0\n2\n0 0\n5 1\n").only("0").cleanShutdown(0).plans()
+	kraft(t, "a/b/c").write("0"+leaderEpochs, onlyFirst).cleanShutdown(0).plans()
 }

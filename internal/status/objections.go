@@ -155,6 +155,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("%s would lose %s at startup%s", name, records, intactPart(p)), true
 	case p.Code == finding.PartitionDelete:
 		return "startup would delete " + name + " with its records", false
+	case p.Code == finding.SegmentsTruncated:
+		return fmt.Sprintf("startup would remove the .deleted files of %s, which may be the last copy of %s", name, records), false
 	case p.Code == finding.StrayRecords:
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}

@@ -24,6 +24,10 @@ var formerCodes = []struct {
 	same   func(f *finding.Finding, was *line) bool // both are in one directory
 }{
 	{finding.PartitionDelete, []finding.Code{finding.FileLeftover}, sameFile},
+	{finding.SegmentsTruncated, []finding.Code{finding.FileLeftover}, sameFile},
+	{finding.EpochMissing, []finding.Code{finding.EpochUnknown}, func(f *finding.Finding, was *line) bool {
+		return f.Detail.MissingEpochStart == orMinusOne(was.Offset)
+	}},
 	{finding.StrayRecords, []finding.Code{finding.FileLeftover}, sameFile},
 	{finding.LogTextConverted, brokenBatch, func(f *finding.Finding, was *line) bool {
 		return sameFile(f, was) && f.Position == orMinusOne(was.Position)

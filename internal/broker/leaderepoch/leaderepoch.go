@@ -89,6 +89,24 @@ func Divergence(leader History, leaderEnd int64, follower History, followerEnd i
 	return 0, false
 }
 
+// With returns a copy of the history with another entry, which replaces an earlier epoch that begins at the same offset.
+// If the epochs would then not rise, it returns h and false.
+func (h History) With(entry statefile.EpochEntry) (result History, fits bool) {
+	var before, after History
+	for _, e := range h {
+		isLater := e.StartOffset > entry.StartOffset
+		switch {
+		case e.Epoch == entry.Epoch, isLater != (e.Epoch > entry.Epoch):
+			return h, false
+		case isLater:
+			after = append(after, e)
+		case e.StartOffset < entry.StartOffset:
+			before = append(before, e)
+		}
+	}
+	return append(append(before, entry), after...), true
+}
+
 // Builder builds a history from the batches of a log. No checksum covers the
 // epoch, so a damaged one must be ignored: an epoch that only a single batch
 // has, between batches of a lower epoch, is dropped.

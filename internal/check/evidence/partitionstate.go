@@ -171,6 +171,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	a.reportLogStartLeftBehind()
 	a.reportForgottenProducers()
 	a.reportEarlyRetention()
+	a.reportTruncatedSegments()
 	a.reportLostQuorumState()
 	a.checkPermissions()
 	return a.PartitionState, errors.Join(errs...)

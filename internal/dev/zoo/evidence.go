@@ -104,7 +104,29 @@ func evidenceExhibits() []Exhibit {
 			t[Seg0+".timeindex.deleted"] = timeIndex
 		}), nil))
 	}
+	truncated := func(name string, severity finding.Severity, inLogDir func(Tree) Tree, bases ...int64) Exhibit {
+		deleted := func(base int64) string { return Dir0 + batchtest.FileName(base, ".log.deleted") }
+		return whole(finding.SegmentsTruncated, name, "data/"+deleted(bases[0]), severity, inLogDir(Small(func(t Tree) {
+			for _, base := range bases {
+				t[deleted(base)] = KV(base).Encode()
+			}
+		})))
+	}
+	asOnlyReplica := func(t Tree) Tree { return known(t, 1, small0) }
+	epochMissing := func(name string, listed ...batchtest.EpochStart) Exhibit {
+		const file = Dir0 + "leader-epoch-checkpoint"
+		partition := Built(Of(KV(0), KV(1).WithEpoch(2), KV(2).WithEpoch(2)), func(t Tree) { t[file] = batchtest.EpochCheckpoint(listed...) })
+		e := whole(finding.EpochMissing, name, "data/"+file, finding.Warning, LogDir("data", partition, Tree{".kafka_cleanshutdown": nil}))
+		e.Quiet = false // the batches get epoch-unknown too
+		return e
+	}
 	return []Exhibit{
+		truncated("one segment", finding.Warning, asOnlyReplica, 20),
+		truncated("two segments", finding.Warning, asOnlyReplica, 20, 21),
+		truncated("perhaps a follower", finding.Info, func(t Tree) Tree { return LogDir("data", t, nil) }, 20),
+		epochMissing("the newest", batchtest.EpochStart{}),
+		epochMissing("in the middle", batchtest.EpochStart{}, batchtest.EpochStart{Epoch: 4, Offset: 3}),
+		epochMissing("after one without batches", batchtest.EpochStart{}, batchtest.EpochStart{Epoch: 1, Offset: 1}),
 		hangs("at the end of the log", len(state.Encode()), batchtest.NewSegment(0, state, placeholder)),
 		hangs("at the end of a closed segment", len(state.Encode()), batchtest.NewSegment(0, state, placeholder), batchtest.NewSegment(5)),
 		hangs("alone in its segment", 0, batchtest.NewSegment(0, placeholder)),

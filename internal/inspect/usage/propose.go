@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/text/timeunit"
@@ -64,7 +65,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		return // a .swap file is named after one segment, but may hold the records of several
 	}
 	// Programs run the commands of the JSON output, so the riskiest ones are only there if the user asks for them.
-	isLastResort := l.policyUnknown || !hasCopy(p, l.config.Topic)
+	isLastResort := l.policyUnknown || !evidence.HasInSyncCopy(p, l.config.Topic)
 	// A segment with timestamps in seconds only looks old. Deleting it, or a segment after it, may lose new records.
 	mayBeNew := false
 	for i := range len(l.segments) - 1 { // all but the active segment
@@ -119,20 +120,11 @@ func (p *policy) mayGiveUpOldest(topic string) bool {
 	return !p.policyUnknown || p.config.Topic != nil && !strings.HasPrefix(topic, "_")
 }
 
-// truncatedFiles returns the .deleted files of segments that the broker has cut off the end of a log, unless another
-// replica is in sync. Retention and compaction only delete segments before the active one, so any others may be the
-// last copy of their records.
+// truncatedFiles returns the .deleted logs that may be the last copy of their records, with their indexes.
 func truncatedFiles(p *logdir.Partition, t *cluster.Topic) (files []string) {
-	if p.ParsedName.Marker != logdir.NoMarker || hasCopy(p, t) {
-		return nil
-	}
-	active := p.NewestBase()
 	hasRecords := map[int64]bool{} // by base offset
-	for _, e := range p.Leftovers {
-		name := e.ParsedName
-		if name.Suffix == logdir.Deleted && name.Kind == logdir.KindLog && name.BaseOffset >= active && e.Size > 0 {
-			hasRecords[name.BaseOffset] = true
-		}
+	for _, log := range evidence.TruncatedLogs(p, t) {
+		hasRecords[log.ParsedName.BaseOffset] = true
 	}
 	for _, e := range p.Leftovers {
 		if e.ParsedName.Suffix == logdir.Deleted && hasRecords[e.ParsedName.BaseOffset] {
@@ -156,19 +148,10 @@ func unusedFiles(p *logdir.Partition, truncated []string) (files []string) {
 	return files
 }
 
-// hasCopy reports whether another broker has the partition and was in sync,
-// according to the cluster's metadata.
-func hasCopy(p *logdir.Partition, t *cluster.Topic) bool {
-	broker := p.LogDir().Node()
-	if t == nil || t.Partitions[p.ParsedName.Partition] == nil || broker < 0 {
-		return false
-	}
-	r := t.Partitions[p.ParsedName.Partition]
-	return slices.ContainsFunc(slices.Concat(r.ISR, r.ELR), func(id int32) bool { return id != broker })
+// mayHaveCopy is evidence.HasInSyncCopy, but also true if no metadata knows the topic.
+func mayHaveCopy(p *logdir.Partition, t *cluster.Topic) bool {
+	return t == nil || evidence.HasInSyncCopy(p, t)
 }
-
-// mayHaveCopy is hasCopy, but also true if no metadata knows the topic.
-func mayHaveCopy(p *logdir.Partition, t *cluster.Topic) bool { return t == nil || hasCopy(p, t) }
 
 // mayBeReplicated is false if the metadata shows that the partition has a single replica.
 func mayBeReplicated(p *logdir.Partition, t *cluster.Topic) bool {

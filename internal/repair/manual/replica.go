@@ -101,6 +101,8 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 	switch interval, overfull := files.Overfull(r, f); {
 	case setAsideFailsToLoad(p, r):
 		requireMove(d)
+	case f.Code == finding.SegmentsTruncated:
+		offerToSaveTruncated(d, r)
 	case isDamageSetAside(p, f):
 		adviseSetAside(d, r)
 	case f.Code == finding.LoadFails && r.Config.MaxIndexSize.Value < indexfile.TimeEntrySize: // not even one entry fits
