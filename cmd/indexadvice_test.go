@@ -196,7 +196,10 @@ func TestAnIndexIsRebuiltBesideTheTailOfACrash(t *testing.T) {
 		putFile(t, log, slices.Concat(whole, tail))
 		for _, adviser := range []string{"sanity-check", "rebuild-index --only-damaged"} {
 			putFile(t, index, []byte("corrupt"))
-			mustDo(t, nextCommand(t, append(strings.Fields(adviser), partition)...)+" --verify")
+			if next := nextCommand(t, append(strings.Fields(adviser), partition)...); !strings.HasPrefix(next, "kafsck status ") {
+				t.Errorf("%s: %s advises %s, although startup rebuilds the index", what, adviser, next)
+			}
+			expectOutput(t, 0, "wrote 1 file", "rebuild-index", "--only-damaged", "--in-place", "--verify", partition)
 			if got := contentOf(t, index); !bytes.Equal(got, want) {
 				t.Errorf("%s: %s gives %x, want %x", what, adviser, got, want)
 			}

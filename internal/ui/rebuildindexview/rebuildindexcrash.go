@@ -31,9 +31,7 @@ func announceCrash(p *ui.Printer, s *store.Store, plans iter.Seq2[*rebuild.Plan,
 			lostEnds++
 		}
 	}
-	if p.Format == ui.Text && lostEnds > 0 {
-		p.Lines(p.Paragraph("", ui.AsSentence(crash.Sentence(lostEnds), "."))...)
-	}
+	p.CrashHeading(lostEnds)
 	if p.Format == ui.Table && lostEnds > 0 {
 		p.Note("note: %s", crash.Sentence(lostEnds))
 	}
