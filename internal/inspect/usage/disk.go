@@ -2,6 +2,7 @@ package usage
 
 import (
 	"cmp"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -94,9 +95,19 @@ func namedTargets(from *store.Store) []*logdir.Target {
 }
 
 func isOtherDisk(from *store.Store, d *logdir.Dir) bool {
-	if d == nil || from.Properties() == nil || len(from.GivenPaths()) == 0 || from.FoundBelowPaths() {
+	if d == nil || from.Properties() == nil || len(from.GivenPaths()) == 0 {
 		return false
 	}
-	isDir := func(path string) bool { return path == d.Path || logdir.Same(path, d.Path) }
-	return from.IsTarget(d) && slices.ContainsFunc(from.Properties().Dirs(), isDir) && !slices.ContainsFunc(from.GivenPaths(), isDir)
+	isConfigured := slices.ContainsFunc(from.Properties().Dirs(), func(dir string) bool { return isWithin(d.Path, dir) })
+	isNamed := slices.ContainsFunc(from.GivenPaths(), func(given string) bool { return isWithin(d.Path, given) })
+	return from.IsTarget(d) && isConfigured && !isNamed
+}
+
+// isWithin reports whether a path is a directory or is below it, as a log dir may be below its mount point.
+func isWithin(path, dir string) bool {
+	if path == dir || logdir.Same(path, dir) {
+		return true
+	}
+	parent := filepath.Dir(path)
+	return parent != path && isWithin(parent, dir)
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 func retained(d time.Duration) string { return fmt.Sprint("retention.ms=", d.Milliseconds()) }
@@ -95,6 +98,23 @@ func TestSpaceIsFreedOnTheFullestDisk(t *testing.T) {
 		run.measurePartition(t.Context(), p)
 		if list, _, _ := run.report.Free(1); (len(list) == 1) != want {
 			t.Errorf("beside %+v: %+v", other, list)
+		}
+	}
+}
+
+func TestOnlyTheNamedPathsAreMeasured(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", day)
+	s.topic("u", day)
+	s.commit("t", 4)
+	o := store.Options{Config: s.open().ConfigPath(), ConfigDirs: true}
+	for _, c := range []struct {
+		paths      []string
+		partitions int
+	}{{nil, 4}, {[]string{s.root}, 4}, {[]string{s.at("data")}, 2}, {[]string{s.at("data/t-0")}, 1}} {
+		r, err := Scan(t.Context(), storetest.With(t, o, c.paths...), Options{Now: captured})
+		if err != nil || len(r.Partitions) != c.partitions {
+			t.Errorf("%v: %d partitions, %v", c.paths, len(r.Partitions), err)
 		}
 	}
 }
