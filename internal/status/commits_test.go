@@ -91,7 +91,7 @@ func TestAGroupBeforeALostBeginningIsNamed(t *testing.T) {
 	if screen := report.Screen(status.Verbatim, status.WithCommands); !slices.Equal(screen.Stranded, want) || screen.CommitsPastEnd != nil {
 		t.Errorf("status: %+v", screen.Stranded)
 	}
-	if inBundle := report.Screen(status.Verbatim, status.WithoutCommands); !strings.HasPrefix(inBundle.GroupCaution(), "without a repair, a group ") {
+	if inBundle := report.Screen(status.Verbatim, status.WithoutCommands); !strings.HasPrefix(inBundle.GroupCaution(), "a group has ") {
 		t.Errorf("a bundle: %s", inBundle.GroupCaution())
 	}
 	for path, caution := range map[string]string{"data": `group "a" has committed an offset before`, "data/orders-0": "orders-0 starts at offset 2"} {

@@ -43,7 +43,7 @@ func (screen *Screen) GroupCaution() string {
 	switch {
 	case stranded == nil:
 		return ""
-	case screen.State == Damaged:
+	case screen.State == Damaged && len(screen.CommitsPastEnd) > 0: // a repair may keep the end of the log
 		return "without a repair, " + groups.Describe(stranded)
 	}
 	return groups.Describe(stranded) + "; see kafsck groups"

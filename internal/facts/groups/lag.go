@@ -17,7 +17,8 @@ import (
 // Extent is the log start offset and the log end offset of a partition. A consumer can fetch at both.
 type Extent struct{ Start, End int64 }
 
-// OutOfRange reports whether a fetch at the committed offset fails.
+// OutOfRange reports whether a fetch at the offset fails, even if it is pending. Progress.In says what that means for
+// the group.
 func (o *Offset) OutOfRange() bool {
 	return o.Log != nil && (int64(o.Offset) < o.Log.Start || int64(o.Offset) > o.Log.End)
 }
