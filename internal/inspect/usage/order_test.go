@@ -118,3 +118,12 @@ func TestOnlyTheNamedPathsAreMeasured(t *testing.T) {
 		}
 	}
 }
+
+// The metadata shows that "old" has no retention of its own, so it is the broker's setting that is in doubt.
+func TestOnlyLossesOfUnlimitedTopicsGoLast(t *testing.T) {
+	s := newScene(t)
+	s.topic("old", 900*day)
+	s.topic("t", day, "retention.ms=-1")
+	s.files = map[string][]byte{"log-start-offset-checkpoint": []byte("0\n1\nt 0 10\n")}
+	s.proposes("t old t*")
+}

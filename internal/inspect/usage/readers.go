@@ -37,9 +37,6 @@ func loadConsumers(ctx context.Context, s *store.Store) (all consumers, complete
 		damaged = damaged || f.Severity == finding.Error && !f.Code.IsTail()
 	})
 	all = consumers{}
-	if result == nil {
-		return all, false
-	}
 	for i := range result.Groups {
 		all.add(&result.Groups[i])
 	}

@@ -22,12 +22,15 @@ type scene struct {
 	*testing.T
 	root      string
 	zooKeeper bool
+	settings  string            // further lines of server.properties
+	files     map[string][]byte // replaces files of the log dirs, with KRaft
+	replicas  []int32           // of the next topics
 	metadata  []cluster.Record
 	commits   []batchtest.Record
 }
 
 func newScene(t *testing.T) *scene {
-	return &scene{T: t, root: t.TempDir(), metadata: []cluster.Record{cluster.FeatureRecord("metadata.version", 21)}}
+	return &scene{T: t, root: t.TempDir(), replicas: []int32{1}, metadata: []cluster.Record{cluster.FeatureRecord("metadata.version", 21)}}
 }
 
 func (s *scene) must(err error) {
@@ -68,8 +71,7 @@ func (s *scene) topic(name string, age time.Duration, settings ...string) {
 	_, err := p.Write(s.at("data"))
 	s.must(err)
 	s.touch("data/"+name+"-0/*", captured.Add(-age))
-	only := []int32{1}
-	s.metadata = append(s.metadata, cluster.TopicRecord(name, id), cluster.PartitionRecord(id, 0, &cluster.Partition{Replicas: only, ISR: only, Leader: 1}))
+	s.metadata = append(s.metadata, cluster.TopicRecord(name, id), cluster.PartitionRecord(id, 0, &cluster.Partition{Replicas: s.replicas, ISR: s.replicas, Leader: 1}))
 	for _, setting := range settings {
 		key, value, _ := strings.Cut(setting, "=")
 		s.metadata = append(s.metadata, cluster.TopicConfigRecord(name, key, value))
@@ -87,7 +89,7 @@ func (s *scene) commit(topic string, offset int64) {
 func (s *scene) open() *store.Store {
 	const clusterID = "MkU3OEVBNTcwNTJENDM2Qk"
 	for i, name := range []string{"data", "other"} {
-		dir := batchtest.LogDir{NodeID: 1, ClusterID: clusterID, DirectoryID: [16]byte{9, byte(i)}, Clean: true}
+		dir := batchtest.LogDir{NodeID: 1, ClusterID: clusterID, DirectoryID: [16]byte{9, byte(i)}, Clean: true, Files: s.files}
 		if name == "other" && s.commits != nil {
 			commits := batchtest.NewSegment(0, batchtest.NewBatch(0, captured.UnixMilli(), s.commits...))
 			dir.Partitions = []*batchtest.Partition{{Topic: "__consumer_offsets", Segments: []*batchtest.Segment{commits}}}
@@ -104,7 +106,7 @@ func (s *scene) open() *store.Store {
 		s.write("other/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint", cluster.AppendCheckpoint(nil, 0, 1, s.metadata))
 	}
 	dirs := filepath.ToSlash(s.at("other") + "," + s.at("data"))
-	s.write("server.properties", []byte(config+"offsets.topic.num.partitions=1\nlog.dirs="+dirs+"\n"))
+	s.write("server.properties", []byte(config+s.settings+"offsets.topic.num.partitions=1\nlog.dirs="+dirs+"\n"))
 	return storetest.With(s, store.Options{Config: s.at("server.properties"), ConfigDirs: true}, s.at("data"))
 }
 
