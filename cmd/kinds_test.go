@@ -25,10 +25,13 @@ func TestCommandsKnowAllKinds(t *testing.T) {
 		if err := os.WriteFile(path, []byte("0\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
+		refusal := logdir.Disk.Head(path).Unreadable() // what commands say about this content in an unknown file
 		for _, args := range [][]string{{"dump"}, {"sanity-check"}, {"report", "--out", filepath.Join(t.TempDir(), "report.tar.gz")}} {
 			var out bytes.Buffer
 			code := Run(t.Context(), append(args, path), Streams{Out: &out, Err: &out})
-			if said := out.String(); code == exitUsage || strings.Contains(said, "unknown kind") || strings.Contains(said, "no kind of file") || strings.Contains(said, "no decoder") {
+			said := out.String()
+			isUnknown := strings.Contains(said, refusal) || strings.Contains(said, "no decoder")
+			if code == exitUsage || isUnknown {
 				t.Errorf("%s: %s doesn't know it: exit %d\n%s", kind, args[0], code, said)
 			}
 		}
