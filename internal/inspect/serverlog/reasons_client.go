@@ -109,7 +109,9 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "a producer's transaction was aborted, or the producer was fenced",
 		Why: "The transaction took longer than transaction.timeout.ms, another producer has the same transactional.id, " +
-			"or the id expired while the producer was idle. Create a new producer.",
+			"or the id expired while the producer was idle. Create a new producer. " +
+			"If that one fails too after a power cut, " + lockedOutText + ".",
+		nextCommand: onLogDirs("only in that case, check whether the producer is locked out (this changes nothing)", "status", "--full"),
 		recognisedBy: []finding.Message{
 			{Exception: "ProducerFencedException"},
 			{Exception: "InvalidProducerEpochException"},
@@ -121,6 +123,17 @@ var clientReasons = []Reason{
 			{Text: "attempted to produce with an old epoch"},
 			{Text: "newer producer with the same transactionalId"},
 		},
+	},
+	{
+		Kind:  CauseInLogDirs,
+		Title: "a transactional producer got no answer from its coordinator",
+		Why:   "Before it answers, the coordinator must load __transaction_state, and end the producer's previous transaction.",
+		PossibleCauses: []Possibility{
+			{Text: "The producer can't reach the coordinator, or __transaction_state has too few replicas in sync."},
+			{Text: "After a power cut, " + lockedOutText + "."},
+			{Code: finding.CoordinatorHangs, Text: "The coordinator never finishes loading its log."},
+		},
+		recognisedBy: []finding.Message{{Text: "while awaiting InitProducerId"}},
 	},
 	{
 		Kind:  Routine,
@@ -203,3 +216,5 @@ var clientReasons = []Reason{
 		),
 	},
 }
+
+const lockedOutText = "the coordinator may have lost the producer's latest epochs. The producer is then locked out, and needs a new transactional.id"

@@ -2,7 +2,6 @@ package transactions
 
 import (
 	"context"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -19,6 +18,8 @@ type Coordinator struct {
 	TimeoutMs       int32  `json:"timeoutMs"`
 	// WillEnd means that the coordinator is still in charge of this transaction, and will commit or abort it.
 	WillEnd bool `json:"willEnd"`
+	// isBehind means that the producer is locked out, unless the coordinator's log is newer somewhere else.
+	isBehind bool
 }
 
 // coordinators has the state of each producer, by cluster id and producer id. A cluster's __transaction_state is only
@@ -35,7 +36,19 @@ func (s *source) coordinatorOf(ctx context.Context, t *Transaction) *Coordinator
 	if state == nil {
 		return nil
 	}
-	return &Coordinator{TransactionalID: state.ID, State: state.State, TimeoutMs: state.TimeoutMs, WillEnd: willEnd(state, t, s.partition.ParsedName)}
+	name := s.partition.ParsedName
+	return &Coordinator{
+		TransactionalID: state.ID,
+		State:           state.State,
+		TimeoutMs:       state.TimeoutMs,
+		WillEnd:         willEnd(state, t, name),
+		isBehind:        state.LocksOut(name.Topic, name.Partition, t.asSeen()),
+	}
+}
+
+// asSeen returns what the partition remembers of the producer of an open transaction.
+func (t *Transaction) asSeen() txnstate.Seen {
+	return txnstate.Seen{ProducerID: t.ProducerID, Epoch: t.ProducerEpoch, InTransaction: true}
 }
 
 // readProducers ignores damage and errors. The advice for an unknown producer is to ask the running cluster.
@@ -56,10 +69,8 @@ func readProducers(ctx context.Context, s *store.Store, cluster string) map[int6
 
 // willEnd reports whether the producer's current transaction is the one that is open in a partition.
 func willEnd(state *txnstate.State, t *Transaction, name logdir.PartitionDir) bool {
-	includesPartition := slices.ContainsFunc(state.Partitions, func(p txnstate.TopicPartitions) bool {
-		return p.Topic == name.Topic && slices.Contains(p.Partitions, name.Partition)
-	})
+	getsMarker := state.Includes(name.Topic, name.Partition) && !state.MarkerIsRefused(t.asSeen())
 	// The coordinator may raise the epoch when it prepares the end of a transaction.
 	isEnding := state.State != "Ongoing" && state.ProducerEpoch == t.ProducerEpoch+1
-	return state.Pending() && includesPartition && (state.ProducerEpoch == t.ProducerEpoch || isEnding)
+	return state.Pending() && getsMarker && (state.ProducerEpoch == t.ProducerEpoch || isEnding)
 }

@@ -76,6 +76,10 @@ func (r *Report) stepToConfirmAndAbort(t *Transaction) advice.Step {
 		step.Instruction += ". Before Kafka 3.0, run kafsck transactions --coordinator on all log dirs instead"
 		condition = fmt.Sprintf("only if the transaction of producer %d hangs, because no coordinator has it as unfinished", t.ProducerID)
 	}
+	// Kafka's tool doesn't list a transaction whose coordinator is still trying to end it.
+	if t.Coordinator != nil && t.Coordinator.isBehind {
+		condition += fmt.Sprintf(", or if kafsck status says that %q is locked out", t.Coordinator.TransactionalID)
+	}
 	step.Later = []advice.Step{r.stepToAbort(t, condition+", abort the transaction")}
 	return step
 }

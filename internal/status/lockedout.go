@@ -1,0 +1,27 @@
+package status
+
+// LockedOutObject is a transactional producer that a partition refuses, because its coordinator has an older epoch.
+type LockedOutObject struct {
+	TransactionalID  string `json:"transactionalId"`
+	ProducerID       int64  `json:"producerId"`
+	CoordinatorEpoch int16  `json:"epochInCoordinator"`
+	Partition        string `json:"partition"`
+	PartitionEpoch   int16  `json:"epochInPartition"`
+}
+
+func (s *Report) lockedOutObjects(names Names) (all []LockedOutObject) {
+	for _, l := range s.LockedOut {
+		object := LockedOutObject{
+			TransactionalID:  l.Coordinator.ID,
+			ProducerID:       l.Coordinator.ProducerID,
+			CoordinatorEpoch: l.Coordinator.ProducerEpoch,
+			Partition:        names.Partition(l.Replica.Name.String()),
+			PartitionEpoch:   l.Epoch,
+		}
+		if names != Verbatim { // a bundle has nothing from the key of a record
+			object.TransactionalID = "(withheld)"
+		}
+		all = append(all, object)
+	}
+	return all
+}

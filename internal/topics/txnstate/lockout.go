@@ -1,0 +1,63 @@
+package txnstate
+
+import "slices"
+
+// A coordinator stores each epoch of a producer before the producer can use it. But a power cut can take more seconds
+// from __transaction_state than from another partition. The coordinator then hands out an epoch that the partition
+// refuses as too old, and the producer is locked out.
+
+// Seen is what a partition remembers of a producer.
+type Seen struct {
+	ProducerID    int64
+	Epoch         int16
+	InTransaction bool
+}
+
+// epochPerTransaction is the first transaction version in which every commit and abort raises the epoch.
+const epochPerTransaction = 2
+
+// LocksOut reports whether a restarted producer can't write to a partition that has seen it. Either the partition
+// refuses the marker of the pending transaction, which then never ends, or it refuses the producer's next epoch.
+//
+// For example, a transaction is Ongoing in epoch 7. The coordinator aborts it with a marker of epoch 8, and then gives the
+// producer epoch 9.
+func (s *State) LocksOut(topic string, partition int32, seen Seen) bool {
+	if seen.ProducerID != s.ProducerID {
+		return false
+	}
+	if s.Pending() && s.Includes(topic, partition) {
+		return s.MarkerIsRefused(seen)
+	}
+	return seen.isPast(s.markerEpoch() + 1)
+}
+
+// MarkerIsRefused reports whether a partition refuses the marker that would end the pending transaction.
+func (s *State) MarkerIsRefused(seen Seen) bool {
+	switch {
+	case seen.ProducerID != s.ProducerID:
+		return false
+	case s.ClientVersion < epochPerTransaction: // a marker may have the epoch of its transaction
+		return int(seen.Epoch) > s.markerEpoch()
+	}
+	return seen.isPast(s.markerEpoch())
+}
+
+// Includes reports whether a partition belongs to the current transaction.
+func (s *State) Includes(topic string, partition int32) bool {
+	return slices.ContainsFunc(s.Partitions, func(t TopicPartitions) bool {
+		return t.Topic == topic && slices.Contains(t.Partitions, partition)
+	})
+}
+
+// markerEpoch returns the epoch of the marker that ends the latest transaction if its producer restarts.
+func (s *State) markerEpoch() int {
+	if s.State == "Ongoing" {
+		return int(s.ProducerEpoch) + 1
+	}
+	return int(s.ProducerEpoch)
+}
+
+// isPast reports whether the partition has a later epoch, or already has records of this one.
+func (s Seen) isPast(epoch int) bool {
+	return int(s.Epoch) > epoch || int(s.Epoch) == epoch && s.InTransaction
+}
