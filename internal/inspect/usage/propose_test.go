@@ -206,3 +206,20 @@ func TestAFileThatHasJustBeenDeletedFreesNothing(t *testing.T) {
 		t.Errorf("%+v, %d, %v", list, freed, err)
 	}
 }
+
+// The policy was changed to delete while the cleaner was merging the closed segments.
+func TestNoSegmentIsOfferedBeforeASwapIsComplete(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", 8*day, "cleanup.policy=delete")
+	s.write(inT+"00.log.swap", slices.Concat(tenRecords(0, 8*day).Encode(), tenRecords(10, day).Encode()))
+	s.proposes("")
+}
+
+func TestIndexesBeforeTheFirstLogGoWithIt(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", 8*day)
+	s.must(os.Remove(s.at(inT + "00.log")))
+	if files := s.proposals()[0].Files; !slices.Contains(files, s.at(inT+"00.index")) {
+		t.Error(files)
+	}
+}

@@ -115,3 +115,13 @@ func TestOnlyItsMarkerEndsATransaction(t *testing.T) {
 		}
 	}
 }
+
+func TestTheReportGuessesNeitherRetentionNorGrowth(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", 900*day) // the broker has outlived its configured retention
+	s.touch(inT+"20.log", captured.Add(-900*day+time.Minute))
+	p := s.scan().Partitions[0]
+	if _, isDue := p.why[Due]; isDue || p.why[RetentionUnknown] == 0 || p.BytesADay != -1 {
+		t.Errorf("%v, %d bytes a day", p.why, p.BytesADay)
+	}
+}
