@@ -18,3 +18,34 @@ java.lang.RuntimeException: No readable meta.properties files found.
 		t.Errorf("the first cause is %q, want the failure of kafka-storage.sh", first.Title)
 	}
 }
+
+func TestGoodStartupOutdatesEarlierErrors(t *testing.T) {
+	lines := map[rune]string{
+		'[': "INFO Registered signal handlers for TERM, INT, HUP",
+		']': "INFO Kafka Server started",
+		'e': "ERROR java.io.IOException: Malformed line in checkpoint file [/data/a-0/leader-epoch-checkpoint]: x",
+		'w': "WARN Found an orphaned index file /data/a-0/00000000000000000000.index, with no corresponding log file.",
+		'q': "WARN Epoch from quorum store file is 0, which is smaller than last written epoch 1 in the log",
+	}
+	for runs, want := range map[string]rune{
+		"[e[w":    'e', // no startup has succeeded
+		"[e[w]":   'w',
+		"[e[][w":  'w',
+		"[e[w][]": 'e', // both are over
+		"[e[w][e": 'e', // the error is back
+		"[e[q]":   'e', // a routine message hides nothing
+		"[qw]":    'w',
+	} {
+		var log strings.Builder
+		for _, symbol := range runs {
+			log.WriteString("[2026-01-05 10:00:00,000] " + lines[symbol] + "\n")
+		}
+		d, err := Read(t.Context(), strings.NewReader(log.String()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if first := d.Causes[0]; rune(runs[first.Line-1]) != want {
+			t.Errorf("%s: the first cause is %q, want %c", runs, first.Title, want)
+		}
+	}
+}

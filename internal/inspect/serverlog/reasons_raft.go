@@ -5,9 +5,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 // raftReasons are about the quorum of the controllers.
 var raftReasons = []Reason{
 	{
-		Kind:         CauseInLogDirs,
-		Title:        "quorum-state is older than the metadata log",
-		Why:          "The file was lost or restored from a backup. The node takes the epoch from its log, and continues.",
+		Kind:         Routine,
+		Title:        "the node took its epoch from the metadata log, and continued",
+		Why:          "Its quorum-state file was missing or older than the log, which doesn't stop a node. Strimzi removes that file at every startup. Elsewhere, it was lost or restored from a backup.",
 		recognisedBy: anyText("which is smaller than last written epoch"),
 	},
 	{

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/order"
 )
 
 // Cause is an occurrence of a Reason in a log. It describes the newest run that has the message.
@@ -197,10 +199,16 @@ func (h *history) endRecovery() {
 // maxCauseAge is how long before a fatal error its cause may be logged.
 const maxCauseAge = 10 * time.Minute
 
-// ranked returns the causes, the most likely first. Errors of a later run come before errors of an earlier run.
-// Otherwise the rank decides, and then the order in the log.
+// ranked returns the causes, the most likely first. Current problems come before all others, and errors of a later run
+// before errors of an earlier run. Otherwise the rank decides, and then the order in the log.
 func (h *history) ranked() []*Cause {
+	for _, c := range h.causes {
+		c.Restarted = h.started > c.run
+	}
 	slices.SortStableFunc(h.causes, func(a, b *Cause) int {
+		if a.isCurrentProblem() != b.isCurrentProblem() {
+			return order.TrueFirst(a.isCurrentProblem(), b.isCurrentProblem())
+		}
 		bothAreErrors := max(a.rank(), b.rank()) <= rankSurvived
 		if bothAreErrors && a.run != b.run {
 			return b.run - a.run
@@ -213,7 +221,6 @@ func (h *history) ranked() []*Cause {
 	})
 	var causes []*Cause
 	for i, c := range h.causes {
-		c.Restarted = h.started > c.run
 		if first := h.causes[0]; i == 0 || c.Kind != ResultOfEarlierError {
 			causes = append(causes, c)
 		} else if c.run == first.run && first.LogDir == "" {
@@ -224,6 +231,10 @@ func (h *history) ranked() []*Cause {
 	}
 	return causes
 }
+
+// isCurrentProblem reports whether a message needs attention, and no later startup has succeeded. Even a warning of
+// this kind says more than an error that was fixed in the meantime.
+func (c *Cause) isCurrentProblem() bool { return !c.Restarted && c.rank() < rankFixedByBroker }
 
 // The ranks of a cause, the most likely first. Those up to rankSurvived are errors. Even a vague error ranks before
 // a known warning, because the warning didn't stop the broker.
