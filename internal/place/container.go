@@ -9,16 +9,18 @@ import (
 )
 
 // A container's own files are in a layer that is deleted with the container, which docker run --rm does as soon as
-// kafsck exits. Only what is written to a mount outlives it.
+// kafsck exits. Only what is written to a mount outlives it, unless that mount is a tmpfs or a pod's emptyDir.
 
 // Container describes the container in which kafsck runs, if the files that it reads are on a volume. The zero value is
 // for any other situation, such as an ordinary host, and warns of nothing.
 type Container struct {
-	fs *logdir.FS
+	// InPod means that Kubernetes runs the container.
+	InPod bool
+
+	fs     *logdir.FS
+	mounts mountTable
 	// sources are the resolved paths of the sources that are on a volume.
 	sources []string
-	// isMountPoint is isLastingMount, except in tests.
-	isMountPoint func(dir string) bool
 }
 
 // FindContainer returns the Container of a command with these sources.
@@ -26,48 +28,34 @@ func FindContainer(fsys *logdir.FS, sources []string) Container {
 	if !inContainer() {
 		return Container{}
 	}
-	return newContainer(fsys, sources, isLastingMount)
+	return newContainer(fsys, sources, readMountTable())
 }
 
-// isLastingMount reports whether a directory is a mount that outlives the container. The scratch directories that an
-// engine keeps in memory, as with --tmpfs /tmp, don't.
-func isLastingMount(dir string) bool {
-	isScratch := slices.Contains([]string{"/tmp", "/run", "/dev", "/dev/shm"}, dir) && isInMemory(dir)
-	return IsMountPoint(dir) && !isScratch
-}
-
-func newContainer(fsys *logdir.FS, sources []string, isMountPoint func(dir string) bool) Container {
-	c := Container{fs: fsys, isMountPoint: isMountPoint}
+func newContainer(fsys *logdir.FS, sources []string, mounts mountTable) Container {
+	c := Container{fs: fsys, mounts: mounts, InPod: os.Getenv("KUBERNETES_SERVICE_HOST") != ""}
 	for _, source := range sources {
-		if path := nearestExisting(source); c.isOnMount(path) {
+		if path := nearestExisting(source); mounts.at(path).isVolume() {
 			c.sources = append(c.sources, path)
 		}
 	}
 	return c
 }
 
-// Discards reports whether what kafsck writes to a path, which needn't exist yet, is deleted with the container.
+// Discards reports whether what kafsck writes to a path, which needn't exist yet, is deleted with the container while
+// the sources stay. Results on the same mount as all sources last as long as those do, as in the workspace of a CI job.
 func (c Container) Discards(path string) bool {
-	return len(c.sources) > 0 && !c.isOnMount(nearestExisting(path))
+	target := c.mounts.at(nearestExisting(path))
+	isElsewhere := func(source string) bool { return c.mounts.at(source) != target }
+	return !target.lasts() && slices.ContainsFunc(c.sources, isElsewhere)
 }
 
-// NeedsMountFor reports whether a directory is no place for results that must outlive the container. It is either in
-// the container's layer, or inside a log dir that is a source, where kafsck refuses to write.
+// NeedsMountFor reports whether a directory is no place for results that must outlive the container. It is either
+// discarded, or inside a log dir that is a source, where kafsck refuses to write.
 func (c Container) NeedsMountFor(dir string) bool {
 	return c.Discards(dir) || slices.ContainsFunc(c.sources, func(source string) bool {
 		_, inside := Below(source, nearestExisting(dir))
 		return inside && c.fs.ListLogDir(source).OfBroker()
 	})
-}
-
-// isOnMount reports whether a resolved path is on another mount than the root directory.
-func (c Container) isOnMount(path string) bool {
-	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
-		if c.isMountPoint(path) {
-			return true
-		}
-	}
-	return false
 }
 
 // nearestExisting returns the absolute path, without links, of a file or else of its nearest ancestor that exists.

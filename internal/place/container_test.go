@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -28,9 +27,9 @@ func TestContainerDiscardsWhatIsOnNoMount(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	isMountPoint := func(dir string) bool { return slices.Contains([]string{at("volume"), at("work")}, dir) }
-	onVolume := newContainer(logdir.Disk, []string{at("layer/data"), at("volume/data")}, isMountPoint)
-	inLayer := newContainer(logdir.Disk, []string{at("layer/data")}, isMountPoint)
+	mounts := mountTable{{point: at("volume")}, {point: at("work")}}
+	onVolume := newContainer(logdir.Disk, []string{at("layer/data"), at("volume/data")}, mounts)
+	inLayer := newContainer(logdir.Disk, []string{at("layer/data")}, mounts)
 	var host Container
 	for path, want := range map[string]struct{ discards, needsMount bool }{
 		"OUT":                  {true, true},
@@ -59,11 +58,43 @@ func TestScratchNamesTheVariableForItsDirectory(t *testing.T) {
 	}
 }
 
-func TestSharedMemoryDoesNotOutliveAContainer(t *testing.T) {
-	if !IsMountPoint("/dev/shm") || !isInMemory("/dev/shm") {
-		t.Skip("this system has no /dev/shm in memory")
+func TestOnlySomeMountsOutliveAContainer(t *testing.T) {
+	mounts := parseMountTable(`1 0 0:50 / / rw - overlay overlay rw
+2 1 7:1 / /data rw shared:1 - ext4 /dev/sdb rw
+3 1 0:51 / /var/tmp rw - tmpfs tmpfs rw
+4 2 0:52 / /data/in\040memory rw - tmpfs tmpfs rw
+5 1 8:1 /var/lib/kubelet/pods/1/volumes/kubernetes.io~empty-dir/work /work rw - ext4 /dev/sda rw
+6 5 7:2 / /work/claim rw - xfs /dev/sdc rw
+7 1 0:30 /results /host rw - tmpfs tmpfs rw
+8 1 7:3 / /covered rw - ext4 /dev/sdd rw
+9 8 0:53 / /covered rw - tmpfs tmpfs rw
+cut off
+`)
+	for path, want := range map[string]struct{ lasts, isVolume bool }{
+		"/OUT":                {false, false},
+		"/database":           {false, false},
+		"/var/tmp/OUT":        {false, false},
+		"/data/OUT":           {true, true},
+		"/data/in memory/OUT": {false, true},
+		"/work":               {false, true},
+		"/work/claim/OUT":     {true, true},
+		"/host/OUT":           {true, true},
+		"/covered/OUT":        {false, true},
+	} {
+		if m := mounts.at(path); m.lasts() != want.lasts || m.isVolume() != want.isVolume {
+			t.Errorf("%s is on %+v, want %+v", path, m, want)
+		}
 	}
-	if isLastingMount("/dev/shm") {
-		t.Error("it counts as a lasting mount")
+}
+
+func TestResultsBesideTheirSourcesLastAsLong(t *testing.T) {
+	workspace := nearestExisting(t.TempDir())
+	claim := nearestExisting(t.TempDir())
+	mounts := mountTable{{point: workspace, root: "/", kind: "tmpfs"}, {point: claim}}
+	if newContainer(logdir.Disk, []string{workspace}, mounts).Discards(workspace) {
+		t.Error("a warning although the source is deleted too")
+	}
+	if !newContainer(logdir.Disk, []string{workspace, claim}, mounts).Discards(workspace) {
+		t.Error("no warning although one source stays")
 	}
 }

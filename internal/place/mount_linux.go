@@ -17,9 +17,3 @@ func isOverlay(path string) bool {
 	var disk unix.Statfs_t
 	return unix.Statfs(path, &disk) == nil && disk.Type == unix.OVERLAYFS_SUPER_MAGIC
 }
-
-// isInMemory reports whether a path is on a tmpfs.
-func isInMemory(path string) bool {
-	var disk unix.Statfs_t
-	return unix.Statfs(path, &disk) == nil && disk.Type == unix.TMPFS_MAGIC
-}

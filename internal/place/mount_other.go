@@ -8,5 +8,3 @@ func isMountRoot(string) (mounted, known bool) { return false, false }
 
 // isOverlay reports whether a path is on an overlay file system, which only Linux has.
 func isOverlay(string) bool { return false }
-
-func isInMemory(string) bool { return false }
