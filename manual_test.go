@@ -27,7 +27,6 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{manual.Outages, "Outages", "sh", "internal/dev/incidents with real brokers"},
 	{manual.Graylog, "Graylog's journal", "sh", "internal/dev/incidents and the script graylog"},
 	{manual.Kubernetes, "Kubernetes", "sh", "internal/dev/recipes with a mock of Kubernetes"},
-	{manual.Kubernetes, "Stop all brokers", "", "internal/dev/recipes with a mock of Kubernetes"},
 	{manual.Docker, "Docker and Compose", "sh", ".ci/docker with a real broker"},
 	{manual.Outages, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
 	{"docs/cli.md", "Archives", "", "the script packed_ci, which sends archives to standard input without ssh"},

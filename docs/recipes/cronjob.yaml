@@ -34,15 +34,16 @@ spec:
               requiredDuringSchedulingIgnoredDuringExecution:
                 - topologyKey: kubernetes.io/hostname
                   labelSelector:
-                    matchLabels: {statefulset.kubernetes.io/pod-name: kafka-0}
+                    # The pod of a StatefulSet has statefulset.kubernetes.io/pod-name instead.
+                    matchLabels: {strimzi.io/pod-name: my-cluster-brokers-0}
           securityContext:
             runAsNonRoot: true
             runAsUser: 1001 # the broker's, so that the files can be read
             runAsGroup: 1001
             seccompProfile: {type: RuntimeDefault}
           # Kubernetes creates a subPath as root, and by default applies no fsGroup to a
-          # ReadWriteMany volume. Where root isn't allowed, remove this container, and let
-          # the storage class give the volume to the broker's user.
+          # ReadWriteMany volume. Under Pod Security "restricted", the job gets no pod until you
+          # remove this container, and let the storage class give the volume to the broker's user.
           initContainers:
             - name: own-state
               image: docker.io/library/busybox:1.37
@@ -68,7 +69,7 @@ spec:
                 - {name: state, mountPath: /state, subPath: kafka-0}
           volumes:
             - name: data-0
-              persistentVolumeClaim: {claimName: data-0-kafka-0, readOnly: true}
+              persistentVolumeClaim: {claimName: data-0-my-cluster-brokers-0, readOnly: true}
             - name: state
               persistentVolumeClaim: {claimName: kafsck}
 ---

@@ -71,20 +71,8 @@ func (c cloud) answer(r *http.Request) object {
 			delete(c, at)
 		}
 		return o
-	default: // the objects in a collection, chosen by a label
-		name, value, _ := strings.Cut(r.URL.Query().Get("labelSelector"), "=")
-		items := []object{}
-		for _, id := range slices.Sorted(maps.Keys(c)) {
-			labels, _ := c[id]["metadata"].(object)["labels"].(object)
-			if path.Dir(id) == at && (name == "" || labels[name] == value) {
-				items = append(items, c[id])
-			}
-		}
-		if len(items) == 0 {
-			return nil
-		}
-		return object{"kind": "List", "apiVersion": "v1", "metadata": object{}, "items": items}
 	}
+	return nil
 }
 
 // merge applies a merge patch.
@@ -121,44 +109,32 @@ func (c cloud) serve(t *testing.T) string {
 	return dir
 }
 
-// The kubectl commands of the incident pages stop all brokers, and only those.
-func TestKubectlStopsBrokers(t *testing.T) {
+// noWaiting makes "kubectl wait" only print its target, because nothing in the mock ever changes by itself.
+const noWaiting = `kubectl() { if [ "$1" = wait ]; then echo "waits for $2"; else command kubectl "$@"; fi; }` + "\n"
+
+func TestBrokersStopBeforeTheirControllers(t *testing.T) {
 	c := cloud{}
-	add := func(version, kind, resource, name string, more object) string {
+	add := func(version, kind, resource, name string) string {
 		id := "/apis/" + version + "/namespaces/default/" + resource + "/" + name
 		c[id] = object{"apiVersion": version, "kind": kind, "metadata": object{"name": name, "namespace": "default"}}
-		merge(c[id], more)
 		return id
 	}
-	set := add("apps/v1", "StatefulSet", "statefulsets", "kafka", nil)
-	c[set+"/scale"] = object{"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": object{"name": "kafka"}, "spec": object{"replicas": 3.0}}
-	// The annotation can be there already: "false" ends a pause as well.
-	kafka := add("kafka.strimzi.io/v1", "Kafka", "kafkas", "my-cluster", object{"metadata": object{"annotations": object{"strimzi.io/pause-reconciliation": "false"}}})
-	var pods []string
-	for _, cluster := range []string{"my-cluster", "other"} {
-		for _, pool := range []string{"brokers", "controllers"} {
-			pods = append(pods, add("core.strimzi.io/v1", "StrimziPodSet", "strimzipodsets", cluster+"-"+pool, object{"metadata": object{"labels": object{"strimzi.io/cluster": cluster}}}))
-		}
+	var scales []string
+	for _, role := range []string{"broker", "controller"} {
+		scale := add("apps/v1", "StatefulSet", "statefulsets", "kafka-"+role) + "/scale"
+		c[scale] = object{"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": object{"name": "kafka-" + role}, "spec": object{"replicas": 3.0}}
+		scales = append(scales, scale)
+		add("core.strimzi.io/v1", "StrimziPodSet", "strimzipodsets", "my-cluster-"+role+"s")
 	}
-	dir := c.serve(t)
-	_, section, _ := strings.Cut(read(t, recipe("../kubernetes.md")), "\n## Stop all brokers\n")
-	section, _, _ = strings.Cut(section, "\n#")
-	commands := regexp.MustCompile("kubectl [^`\n]+").FindAllString(section, -1)
-	if len(commands) != 3 {
-		t.Fatalf("%q", commands)
+	other := add("core.strimzi.io/v1", "StrimziPodSet", "strimzipodsets", "other-brokers")
+	said := run(t, c.serve(t), "sh", "-ec", noWaiting+commandsOf(t, "Stop all brokers"))
+	inOrder := regexp.MustCompile(`broker scaled\nwaits for .*broker\n.*controller scaled\n.*brokers" deleted.*\nwaits for pod\n.*controllers" deleted`)
+	if !inOrder.MatchString(said) || c[other] == nil {
+		t.Errorf("%s\nleft: %v", said, c)
 	}
-	for _, command := range commands {
-		t.Log(run(t, dir, "sh", "-ec", command))
-	}
-	if replicas := c[set+"/scale"]["spec"].(object)["replicas"]; replicas != 0.0 {
-		t.Errorf("%v replicas", replicas)
-	}
-	if paused := c[kafka]["metadata"].(object)["annotations"].(object)["strimzi.io/pause-reconciliation"]; paused != "true" {
-		t.Errorf("paused: %v", paused)
-	}
-	for i, id := range pods {
-		if left := c[id] != nil; left != (i >= 2) {
-			t.Errorf("%s is left: %v", id, left)
+	for _, scale := range scales {
+		if replicas := c[scale]["spec"].(object)["replicas"]; replicas != 0.0 {
+			t.Errorf("%s: %v replicas", scale, replicas)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestStrimziKnowsTheSettings(t *testing.T) {
 			if seconds != "600" {
 				t.Errorf("a pod gets %s seconds to stop", seconds)
 			}
-			if !strings.Contains(crashLoopSteps(t, "2."), " "+pause+"=true") {
+			if !strings.Contains(commandsOf(t, "2."), " "+pause+"=true") {
 				t.Errorf("step 2 doesn't set %s", pause)
 			}
 		})
