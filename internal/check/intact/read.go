@@ -25,6 +25,8 @@ type Options struct {
 	MayBePreallocated bool
 	// From lets the Reader skip the batches before this offset. It may still return some of them.
 	From int64
+	// FromPosition makes the Reader begin at a known batch. It is for reading a single log.
+	FromPosition int64
 	// OnLeft, if not nil, is called for each range that is left out, before the batches after it
 	// are returned.
 	OnLeft func(*Left)

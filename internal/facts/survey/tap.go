@@ -31,12 +31,16 @@ type tappedReplica struct {
 	// givenUp are the offsets that an earlier repair accepted as lost. It ended each range with an empty
 	// batch or a transaction marker.
 	givenUp []offsets.Span
+	outline *outline // nil after a clean shutdown
 }
 
 // tap returns the callback through which the first check hands over the batches of a replica. The callback always
 // returns true, which lets the check continue.
 func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 	seen := new(tappedReplica)
+	if !p.LogDir().Clean() {
+		seen.outline = new(outline)
+	}
 	// expected is the offset at which the next batch should begin.
 	var expected int64
 	if logs := p.Logs(); len(logs) > 0 {
@@ -48,12 +52,14 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 		s.of = make(map[string]*tappedReplica)
 	}
 	s.of[p.Path] = seen
-	return func(_ string, chunk *recordbatch.Chunk, err error) bool {
+	return func(log string, chunk *recordbatch.Chunk, err error) bool {
 		if err != nil {
+			seen.outline = nil
 			return true
 		}
 		defer chunk.Release()
 		for i := range chunk.Items {
+			seen.outline.add(log, &chunk.Items[i])
 			b := &chunk.Items[i].Batch
 			offsetOutOfRange := b.Offset>>62 != 0 // negative, or so high that the arithmetic could overflow
 			if chunk.Items[i].Err != nil || offsetOutOfRange {
@@ -76,6 +82,14 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 func (s *batchTap) givenUpIn(path string) offsets.Spans {
 	if seen := s.of[path]; seen != nil {
 		return offsets.Union(seen.givenUp...)
+	}
+	return nil
+}
+
+// outlineOf returns the outline of a replica, or nil.
+func (s *batchTap) outlineOf(path string) *outline {
+	if seen := s.of[path]; seen != nil {
+		return seen.outline
 	}
 	return nil
 }
