@@ -77,7 +77,8 @@ func (s *source) unchanged() error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrChanged, err)
 	}
-	if !os.SameFile(now, s.info) || now.Size() != s.size || !now.ModTime().Equal(s.info.ModTime()) || !s.sameTail() {
+	size := s.log.FS().ShownSize(s.log.Path, now.Size())
+	if !os.SameFile(now, s.info) || size != s.size || !now.ModTime().Equal(s.info.ModTime()) || !s.sameTail() {
 		return fmt.Errorf("%s: %w", s.log.Path, ErrChanged)
 	}
 	return nil

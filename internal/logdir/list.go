@@ -142,7 +142,7 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 		l.addIssue(entry.Path, Unreadable, withoutPath(err))
 		return
 	}
-	entry.Size = info.Size()
+	entry.Size = l.fs.ShownSize(entry.Path, info.Size())
 	entry.ModTime = info.ModTime()
 	entry.Access = accessOf(info)
 	if l.fs.InArchive(entry.Path) {

@@ -12,34 +12,10 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // A repair copies files and directories to back them up and to install their replacements. This file makes such a copy,
 // with its owners, modes and file modification times.
-
-// Source is the content of a new file: the file at Path, or Data if Path is empty. Only as many bytes as the node's
-// Size are copied.
-type Source struct {
-	Path string
-	Data []byte
-	// Link allows a hard link to the whole file instead of a copy. If linking fails, the file is copied.
-	Link bool
-}
-
-// Read calls read with the content.
-func (s Source) Read(read func(io.ReaderAt) error) error {
-	if s.Path == "" {
-		return read(bytes.NewReader(s.Data))
-	}
-	f, _, err := readonly.Open(s.Path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return read(f)
-}
 
 // Copy describes a new file or directory.
 type Copy struct {

@@ -9,8 +9,8 @@
 //     its runs: [Dir.WriteFile] replaces one, [Dir.Append] appends to one.
 //   - [NewFile] is for one file that the user named, in any directory.
 //   - [OpenEditor] is for a repair: it copies and renames whole trees in log
-//     directories. The guarantees below are then the job of its caller, which
-//     keeps the old files and a journal.
+//     directories, and truncates logs. The guarantees below are then the job of
+//     its caller, which keeps the old files and a journal.
 //
 // # Guarantees
 //

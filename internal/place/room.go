@@ -80,7 +80,10 @@ func (m *Meter) Takes(c Copy) Use {
 			if source.Link && m.SameDisk(filepath.Dir(source.Path), u.dir) { // a hard link takes no room
 				continue
 			}
-			allocated := readonly.Stored(info)
+			allocated := max(0, readonly.Stored(info)-source.Position)
+			if tail, err := os.Stat(source.Tail); err == nil {
+				allocated += readonly.Stored(tail)
+			}
 			size = min(size, allocated) // the holes of a sparse file take no room
 		}
 		u.bytes += inBlocks(size)

@@ -74,7 +74,7 @@ func counter(t *testing.T, in input) (count func(line string) counts, root strin
 		if !answered(in, line, code) {
 			t.Errorf("%s: %s: exit %d\n%.300s", in, line, code, &stderr)
 		}
-		return counts{after.bytes - before.bytes, after.reads - before.reads, opens()}
+		return counts{bytes: after.bytes - before.bytes, reads: after.reads - before.reads, opens: opens()}
 	}, root
 }
 

@@ -44,14 +44,13 @@ func (t *tally) Write(p []byte) (int, error) {
 }
 
 // counts are what the kernel saw of a command, so that no reader can evade them.
-type counts struct{ bytes, reads, opens int64 }
+type counts struct{ bytes, reads, opens, written int64 }
 
-// readsSoFar returns the reads of this process and of its ended children, on Linux.
+// readsSoFar returns the reads and writes of this process and of its ended children, on Linux.
 func readsSoFar() (c counts, err error) {
-	var written int64
 	data, err := os.ReadFile("/proc/self/io")
 	if err == nil {
-		_, err = fmt.Sscanf(string(data), "rchar: %d\nwchar: %d\nsyscr: %d", &c.bytes, &written, &c.reads)
+		_, err = fmt.Sscanf(string(data), "rchar: %d\nwchar: %d\nsyscr: %d", &c.bytes, &c.written, &c.reads)
 	}
 	return c, err
 }

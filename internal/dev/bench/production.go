@@ -112,7 +112,7 @@ func (b *bench) printProduction() error {
 	if err != nil {
 		return err
 	}
-	fmt.Println("\n|fault|commands|read|read calls|CPU s|MiB|\n|---|---|---|---|---|---|")
+	fmt.Println(waysHeader)
 	dir := filepath.Join(root, "1")
 	toStart := func(run runner, out string) ([]string, error) { return follow(dir, out, run) }
 	err = b.printWay("none", toStart)
@@ -126,6 +126,8 @@ func (b *bench) printProduction() error {
 		return []string{"repair --quick"}, nil
 	}))
 }
+
+const waysHeader = "\n|fault|commands|read|read calls|written|CPU s|MiB|\n|---|---|---|---|---|---|---|"
 
 // printWay prints the cost of all commands that way runs.
 func (b *bench) printWay(title string, way func(run runner, out string) ([]string, error)) (err error) {
@@ -151,7 +153,8 @@ func (b *bench) printWay(title string, way func(run runner, out string) ([]strin
 		return err
 	}
 	after, _ := readsSoFar()
-	fmt.Printf("|%s|`%s`|%s|%s|%.0f|%d|\n", title, strings.Join(commands, "`, `"),
-		text.Size(after.bytes-before.bytes), text.Number(after.reads-before.reads), total.cpu.Seconds(), total.memory>>20)
+	fmt.Printf("|%s|`%s`|%s|%s|%s|%.0f|%d|\n", title, strings.Join(commands, "`, `"),
+		text.Size(after.bytes-before.bytes), text.Number(after.reads-before.reads), text.Size(after.written-before.written),
+		total.cpu.Seconds(), total.memory>>20)
 	return nil
 }

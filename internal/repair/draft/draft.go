@@ -41,12 +41,14 @@ type draft struct {
 	dir   place.Draft
 	// changed has the names that were written (true) or removed (false). Untouched files have no entry.
 	changed map[string]bool
+	// truncated has the new sizes of the logs that are only shortened, by their paths in the draft.
+	truncated map[string]int64
 }
 
 // Build builds the new files of a replica below a directory, checks the result, and returns the file operations that
 // put it in place. If the result fails a check, the error is a *rewrite.Refusal.
 func Build(ctx context.Context, s *store.Store, r *planned.Replica, below string) ([]journal.Change, error) {
-	d := &draft{store: s, p: r.Partition.Seen, r: r, changed: make(map[string]bool)}
+	d := &draft{store: s, p: r.Partition.Seen, r: r, changed: make(map[string]bool), truncated: make(map[string]int64)}
 	if err := d.begin(below); err != nil {
 		return nil, err
 	}
@@ -87,7 +89,9 @@ func Build(ctx context.Context, s *store.Store, r *planned.Replica, below string
 	// after the segments. Otherwise a follower that starts in between wouldn't truncate those records.
 	diverged := r.Seen.Diverged() != nil
 	for _, name := range slices.Sorted(maps.Keys(d.changed)) {
-		if d.changed[name] {
+		if size, isTruncated := d.truncated[d.dir.Path(name)]; isTruncated {
+			changes = append(changes, journal.Truncate(filepath.Join(r.Seen.Path, name), size))
+		} else if d.changed[name] {
 			put := journal.Put(filepath.Join(r.Seen.Path, name), d.dir.Path(name))
 			put.Diverged = diverged
 			changes = append(changes, put)
@@ -156,7 +160,7 @@ func (d *draft) open(use func(*store.Store, *logdir.Partition) error) error {
 	if d.p.CleanedTo() > 0 {
 		flags.Policy = evidence.PolicyCompact
 	}
-	s, err := d.store.Staged(d.dirPath(), d.r.Seen.Listing, flags)
+	s, err := d.store.Staged(d.dirPath(), d.r.Seen.Listing, flags, d.truncated)
 	if err != nil {
 		return err
 	}
@@ -235,6 +239,11 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 func (d *draft) writeLog(ctx context.Context, s merge.Segment) error {
 	name := logdir.FileName(s.Base, logdir.KindLog)
 	d.changed[name] = true
+	if s.Truncated {
+		if done, err := d.truncate(ctx, name, s); done || err != nil {
+			return err
+		}
+	}
 	var fileDate time.Time
 	err := d.dir.Write(name, func(w io.Writer) (err error) {
 		fileDate, err = d.r.Log.WriteSegment(ctx, w, s)

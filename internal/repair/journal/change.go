@@ -6,6 +6,7 @@ type Op string
 // The kinds of change.
 const (
 	OpPut      Op = "put"
+	OpTruncate Op = "truncate"
 	OpMoveAway Op = "move-away"
 	OpChown    Op = "chown"
 	OpPermit   Op = "permit"
@@ -27,6 +28,7 @@ type Change struct {
 
 	from     string
 	data     []byte
+	size     int64 // after OpTruncate
 	uid, gid int
 }
 
@@ -35,6 +37,11 @@ func Put(path, from string) Change { return Change{Op: OpPut, Path: path, from: 
 
 // Write makes path a file with this content.
 func Write(path string, data []byte) Change { return Change{Op: OpPut, Path: path, data: data} }
+
+// Truncate shortens a file. If that can't be done in place, a copy of its beginning replaces it.
+func Truncate(path string, size int64) Change {
+	return Change{Op: OpTruncate, Path: path, from: path, size: size}
+}
 
 // MoveAway moves a file or a directory to the journal's directory. If other changes put files at or
 // below the same path, those files replace it.

@@ -16,12 +16,15 @@
 // its destination just before its step. If the round also moves directories out of the log directory, and the
 // other steps need the space that this frees, those moves come first.
 //
+// One kind of step needs no new file: it truncates a log in place, after part 2 has kept the bytes that it removes.
+//
 // An undo is a round of the opposite steps, so it survives a kill in the same way.
 //
 // The journal's directory holds:
 //
 //	journal.jsonl             one JSON object a line; the first has the version
 //	old/ROUND/N-LOGDIR/…      what was replaced or moved away
+//	old/ROUND/N-LOGDIR/….tail what was cut off a truncated log
 //	old/ROUND/new/STEP        new files that wait for room
 //	staged/                   new files, while a run builds them
 package journal

@@ -16,8 +16,8 @@ import (
 )
 
 // A journal records a repair as rounds. A round is a list of steps that Apply takes together, and a step is one rename,
-// or one change of owners or modes. A round is in effect if it has ended, and took steps that haven't been undone. The
-// journal is in the directory that the user names with --keep-in, which has:
+// truncation, or change of owners or modes. A round is in effect if it has ended, and took steps that haven't been undone.
+// The journal is in the directory that the user names with --keep-in, which has:
 //
 //	fileName    the journal file
 //	oldName     the files that the steps replaced
@@ -107,7 +107,7 @@ func (j *Journal) load(logDirs []string) (err error) {
 		if err != nil {
 			return err
 		}
-		return j.write(record{Type: typeHeader, Version: Version, Dir: dir, LogDirs: logDirs})
+		return j.write(record{Type: typeHeader, Version: firstVersion, Dir: dir, LogDirs: logDirs})
 	case !slices.Equal(slices.Sorted(slices.Values(j.logDirs)), logDirs):
 		return fmt.Errorf("%s: %w: it belongs to a repair of %s; give the same log dirs, or use a new directory for --keep-in",
 			j.dir, place.ErrRefused, strings.Join(j.logDirs, ", "))

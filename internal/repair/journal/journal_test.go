@@ -323,7 +323,7 @@ func TestRefusals(t *testing.T) {
 		{"neither in a log dir", nil, func(d day) error { return d.change(journal.Write(d.at("c"), nil)) }},
 		{"never replaced", nil, func(d day) error { return d.change(journal.MoveAway(d.at("a"))) }},
 		{"holds no journal", nil, undo},
-		{"has version 2", edit(`"version":1`, `"version":2`), undo},
+		{"has version 3", edit(`"version":1`, `"version":3`), undo},
 		{"is damaged", edit(`"name":"backup"`, `"name":"../backup"`), undo},
 		{"is damaged", edit(`"type":"end"`, "\x00\x00"), undo},
 		{"belongs to a repair of", edit(`/b"]`, `/c"]`), repair},

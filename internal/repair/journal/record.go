@@ -27,8 +27,11 @@ import (
 //
 // An undo is another round, whose steps revert the steps of the last round that is in effect.
 
-// Version is the version of the journal's format.
-const Version = 1
+// Version is the newest version of the journal's format. Only a round with a truncation needs it, so an older kafsck
+// refuses a journal with such a round, and still reads all others.
+const Version = 2
+
+const firstVersion = 1
 
 // The names in the journal's directory. The repair builds all new files in staged. A round only uses new if a log dir
 // lacks the room for all of them at once (see round.OneByOne).
@@ -103,6 +106,8 @@ type step struct {
 	Temp string `json:"temp,omitempty"`
 	// OnlyOwnersOrModes means that there is no rename: the nodes get other owners or modes.
 	OnlyOwnersOrModes bool `json:"access,omitempty"`
+	// Truncates means that there is no rename: the file is shortened in place.
+	Truncates bool `json:"truncates,omitempty"`
 
 	sources map[string]place.Source // where the content of each file in After comes from
 	// diverged means that the partition's log ends in records that a later leader has replaced. Its leader epochs are
@@ -229,6 +234,10 @@ func (h *history) isValidNext(r *round) bool {
 	return !slices.ContainsFunc(r.Steps, func(s step) bool {
 		badLocation := s.LogDir < 0 || s.LogDir >= len(h.logDirs) || !filepath.IsLocal(s.Name)
 		badTempName := !s.OnlyOwnersOrModes && !isTemp(s.Temp)
+		shortensOneFile := len(s.After) == 1 && 0 <= s.After.Size() && s.After.Size() < s.Before.Size()
+		if s.Truncates && !shortensOneFile {
+			return true
+		}
 		return badLocation || badTempName || slices.ContainsFunc(s.Before, outside) || slices.ContainsFunc(s.After, outside)
 	})
 }

@@ -105,7 +105,7 @@ func (j *Journal) uses(m *place.Meter, r *round) (uses []place.Use) {
 		// Old files that are kept on the same disk free nothing, but an undo keeps none. A path that several steps
 		// replace counts only once.
 		staysLinked := !r.Undo && j.keptOnSameDisk(m, s)
-		if !staysLinked && !freed[s.location] {
+		if !staysLinked && !s.Truncates && !freed[s.location] {
 			freed[s.location] = true
 			uses = append(uses, m.Frees(j.path(s.location), s.Before))
 		}
@@ -128,11 +128,14 @@ func (r *round) newFilesWaitInJournal(step int) bool {
 }
 
 // lacksNewFiles reports whether a step of the unfinished round, from the index from on, can't be
-// taken because its new files are missing or have changed.
+// taken because its new files, or the kept tail of a truncation, are missing or have changed.
 func (j *Journal) lacksNewFiles(from int) bool {
 	r := j.unfinishedRound
 	for i := from; i < len(r.Steps); i++ {
 		s := r.Steps[i]
+		if s.Truncates && j.checkTail(r.number, s) != nil {
+			return true
+		}
 		if !r.newFilesWaitInJournal(i) {
 			if j.lacksTemp(s) {
 				return true
@@ -140,7 +143,7 @@ func (j *Journal) lacksNewFiles(from int) bool {
 			continue
 		}
 		waiting, err := place.Scan(j.waitingPath(r.number, i))
-		if err != nil || len(waiting) != len(s.After) || waiting.Size() != s.After.Size() {
+		if err != nil || len(waiting) != len(s.newTree()) || waiting.Size() != s.newTree().Size() {
 			return true
 		}
 	}

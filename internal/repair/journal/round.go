@@ -51,7 +51,7 @@ func (j *Journal) tempPath(s step) string {
 // lacksTemp reports whether a step has a new tree that isn't under its temporary name. Trees are compared by their
 // stamps, which are hashes that show whether files have changed.
 func (j *Journal) lacksTemp(s step) bool {
-	if s.OnlyOwnersOrModes || len(s.After) == 0 {
+	if s.OnlyOwnersOrModes || len(s.newTree()) == 0 {
 		return false
 	}
 	temp, err := place.Scan(j.tempPath(s))
@@ -100,7 +100,7 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 			return err
 		}
 	}
-	if err := j.write(record{Type: typeRound, Round: r}); err != nil {
+	if err := j.write(record{Type: typeRound, Version: r.version(), Round: r}); err != nil {
 		return err
 	}
 	const stepsTaken = 0
@@ -125,6 +125,10 @@ func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
 		if s.OnlyOwnersOrModes {
 			continue
 		}
+		if s.Truncates {
+			copies = append(copies, j.keptTail(number, s))
+			continue
+		}
 		// Keep each original once. Private makes the copy belong to the current user, because the journal's file
 		// system may be unable to store owners.
 		if !r.Undo && len(s.Before) > 0 && !kept[s.location] {
@@ -147,7 +151,7 @@ func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
 
 // tempCopy returns the new tree of a step under its temporary name.
 func (j *Journal) tempCopy(s step) place.Copy {
-	return place.Copy{Path: j.tempPath(s), Tree: s.After, Sources: s.sources}
+	return place.Copy{Path: j.tempPath(s), Tree: s.newTree(), Sources: s.sources}
 }
 
 // counter returns a function that adds bytes to the progress.
@@ -187,7 +191,7 @@ func (j *Journal) takeSteps(ctx context.Context, from int) error {
 	steps := j.unfinishedRound.Steps
 	var total int64
 	for _, s := range steps[from:] {
-		total += s.After.Size()
+		total += s.newTree().Size()
 	}
 	progress := j.counter(total)
 	for i := from; i < len(steps); i++ {
@@ -212,6 +216,8 @@ func (j *Journal) take(s step) error {
 	switch {
 	case s.OnlyOwnersOrModes:
 		return j.editor.SetAccess(path, s.After)
+	case s.Truncates:
+		return j.editor.Truncate(path, s.After[0])
 	case len(s.After) > 0:
 		return j.editor.Rename(dir, s.Temp, name)
 	}
@@ -244,6 +250,9 @@ func (j *Journal) countTakenSteps() (taken int, err error) {
 	now, err := place.Scan(j.path(s.location))
 	if err != nil {
 		return 0, err
+	}
+	if s.Truncates {
+		return j.resolveTruncation(r, now)
 	}
 	// The rename has happened if the result is in place, and no longer under its temporary name.
 	removed := len(now) == 0

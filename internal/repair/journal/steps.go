@@ -175,6 +175,8 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 		kind = fs.ModeDir
 	case g.file == nil: // the goal is only to remove what is there
 		return []step{s}, nil
+	case g.file.Op == OpTruncate && g.file.size < s.Before.Size() && place.CanTruncate(full):
+		return []step{s.truncation(g.file.size)}, nil
 	}
 	top, err := j.accessFinder.accessFor(full, kind)
 	if err == nil {
@@ -245,6 +247,9 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 		n.Size = info.Size()
 		modified = info.ModTime()
 		source.Link = j.mayLink(c.from)
+	}
+	if c.Op == OpTruncate {
+		n.Size = c.size
 	}
 	n.Modified = place.RoundTime(modified).UnixNano()
 	s.After = append(s.After, n)

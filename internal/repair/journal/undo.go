@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/place"
@@ -84,22 +83,33 @@ func (j *Journal) undo(ctx context.Context) (int, error) {
 func (j *Journal) opposite(r *round) (*round, error) {
 	back := &round{Undo: true}
 	for _, s := range slices.Backward(r.Steps[:r.finishedSteps]) {
-		s.Before, s.After = s.After, slices.Clone(s.Before)
-		if s.OnlyOwnersOrModes { // the step only changed owners or modes, so no file was kept
-			slices.Reverse(s.After) // restore a directory after its content, as its old mode may deny access
-		} else {
-			// The files to put back are hard links to those that the repair has kept. Empty files need no
-			// source.
-			s.sources = linksTo(j.keptPath(r.number, s.location), s.After)
+		reverted, err := j.oppositeStep(r.number, s)
+		if err != nil {
+			return nil, err
 		}
-		for _, n := range s.After {
-			if kept, ok := s.sources[n.Name]; ok {
-				if info, err := os.Lstat(kept.Path); err != nil || info.Size() != n.Size {
-					return nil, fmt.Errorf("%s: %w: this kept file is missing or was changed", kept.Path, place.ErrRefused)
-				}
+		back.Steps = append(back.Steps, reverted)
+	}
+	return back, nil
+}
+
+func (j *Journal) oppositeStep(round int, s step) (step, error) {
+	back := step{location: s.location, Before: s.After, After: slices.Clone(s.Before), OnlyOwnersOrModes: s.OnlyOwnersOrModes}
+	switch {
+	case s.OnlyOwnersOrModes: // no file was kept
+		slices.Reverse(back.After) // restore a directory after its content, as its old mode may deny access
+		return back, nil
+	case s.Truncates:
+		back.sources = map[string]place.Source{".": {Path: j.path(s.location), Tail: j.keptTail(round, s).Path}}
+		return back, j.checkTail(round, s)
+	}
+	// The files to put back are hard links to those that the repair has kept. Empty files need no source.
+	back.sources = linksTo(j.keptPath(round, s.location), back.After)
+	for _, n := range back.After {
+		if kept, ok := back.sources[n.Name]; ok {
+			if err := checkKept(kept.Path, n.Size); err != nil {
+				return back, err
 			}
 		}
-		back.Steps = append(back.Steps, s)
 	}
 	return back, nil
 }

@@ -78,7 +78,7 @@ func LogStep(l *rewrite.Log) *Step {
 	for _, s := range repaired.Writes {
 		step.Files = append(step.Files, logdir.FileName(s.Base, logdir.KindLog))
 		for _, piece := range s.Pieces {
-			if piece.Source == nil {
+			if piece.Source == nil || s.Truncated {
 				continue
 			}
 			source := piece.Segment
