@@ -138,6 +138,16 @@ func (s *inventoryBuilder) addOutlined(ctx context.Context, log *Log, segment *i
 	return func(func(*intact.Entry, error) bool) {}, s.outline.last.endPosition
 }
 
+// IntactTo returns the path of the log with the replica's last intact batch, and the position of that batch, if all
+// earlier batches of that log are known to be intact and consecutive. Otherwise it returns nil.
+func (r *Replica) IntactTo() map[string]int64 {
+	o := r.outline
+	if o == nil || o.runs == nil || o.last.Last+1 != r.IntactEnd() {
+		return nil
+	}
+	return map[string]int64{o.last.log: o.last.position}
+}
+
 // OpenAtEnd yields enough of the replica's last batches to describe the transactions that are open after them. kept are
 // the offsets of the replica that the caller uses. It returns nil if only reading them all can show these transactions.
 func (r *Replica) OpenAtEnd(ctx context.Context, kept offsets.Span) Batches {

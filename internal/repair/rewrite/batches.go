@@ -189,6 +189,7 @@ func (l *Log) FindMarkers(ctx context.Context, s *store.Store, choose func(salva
 		}
 	}
 	sources := salvage.Sources{Replicas: witnesses, Earlier: l.Earlier(), Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
+	sources.IntactTo = l.Replica.IntactTo()
 	targetBatches := l.batchesAroundHoles(ctx, lost[0].First)
 	l.Markers, l.Undecided, err = salvage.LostMarkers(ctx, targetBatches, lost, sources)
 	return err
