@@ -153,7 +153,7 @@ func TestEphemeralContainerHasTheBrokersVolume(t *testing.T) {
 	const pod = "/api/v1/namespaces/default/pods/kafka-2"
 	c := cloud{pod: {
 		"apiVersion": "v1", "kind": "Pod", "metadata": object{"name": "kafka-2", "namespace": "default"},
-		"spec": object{"containers": []any{object{"name": "kafka", "image": "kafka"}}},
+		"spec": object{"securityContext": object{}, "containers": []any{object{"name": "kafka", "image": "kafka"}}},
 	}}
 	c[pod+"/ephemeralcontainers"] = c[pod]
 	setVariables(t, "1000", "7", "/bitnami/kafka")
