@@ -51,7 +51,7 @@ const (
 
 // The order of the files of one segment.
 const (
-	fileBlankIndex = iota // an extra step that empties the old .index before its log gets shorter
+	fileEarlyIndex = iota // the old .index is emptied or replaced before its log gets shorter
 	fileLog
 	fileOther // .timeindex and .txnindex
 	fileIndex // comes last, because a broker rebuilds all indexes as long as the .index is missing
@@ -100,11 +100,14 @@ func (j *Journal) ordered(steps []step) []step {
 		}
 		replacesUsedIndex := r.file == fileIndex && s.Before.Size() > 0 && !s.Before.IsDir()
 		logIsShortened := log.After.Size() < log.Before.Size() && len(log.After) > 0
-		if replacesUsedIndex && logIsShortened {
+		switch {
+		case replacesUsedIndex && log.Truncates: // no batch moves, so the new index fits the old log too
+			r.file = fileEarlyIndex
+		case replacesUsedIndex && logIsShortened:
 			// The old index would point past the end of the shorter log, and a broker would treat the segment
 			// as empty. An empty index fits both.
 			blank := ranked{r, step{location: s.location, Before: s.Before, After: slices.Clone(s.Before)}}
-			blank.file = fileBlankIndex
+			blank.file = fileEarlyIndex
 			blank.After[0].Size = 0
 			s.Before = blank.After
 			all = append(all, blank)

@@ -142,3 +142,21 @@ func TestTruncationsNeedNoRoomAndTheirUndoThatOfOneLog(t *testing.T) {
 	d.must(d.undo(d.options(quick)))
 	d.requireState("undone", before)
 }
+
+func TestNewIndexPrecedesATruncation(t *testing.T) {
+	d := newTornDay(t)
+	index := d.at("a/t-0" + seg0 + ".index")
+	var atTruncation []byte
+	watch := journal.Options{Fault: func(operation, _ string) (err error) {
+		if operation == "truncate" {
+			atTruncation, err = os.ReadFile(index)
+		}
+		return err
+	}}
+	d.must(d.apply(watch, func(string) []journal.Change {
+		return []journal.Change{journal.Truncate(d.at(tornLog), 5), journal.Write(index, []byte("new index"))}
+	}))
+	if string(atTruncation) != "new index" {
+		t.Errorf("the index had %q", atTruncation)
+	}
+}
