@@ -5,7 +5,9 @@ package status
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/facts/groups"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -83,4 +85,19 @@ func partitionsOf(problems []*repair.Remedy) string {
 		return problems[0].Partition
 	}
 	return text.Count(len(problems), "partition")
+}
+
+// recoversWrongIndex reports whether the recovery after a crash rebuilds an index that has a fault, however minor.
+func (s *Report) recoversWrongIndex() bool {
+	for _, d := range s.Dirs {
+		for _, r := range d.Replicas {
+			for _, f := range r.Findings {
+				isUnusedSpace := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated
+				if f.Code.Area() == finding.AreaIndex && !isUnusedSpace && crash.Recovers(r.Partition, f.File) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
