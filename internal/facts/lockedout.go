@@ -126,21 +126,16 @@ func (d *LogDir) mayBeCopiedWhileRunning(ctx context.Context) bool {
 	if d.Clean || d.Evidence.BrokerRunning {
 		return false
 	}
-	isCopy := d.HasCopies || d.Evidence.Listing.FS().InArchive(d.Path)
-	return isCopy || !slices.ContainsFunc(d.Replicas, func(r *Replica) bool { return r.hasLostItsEnd(ctx) })
+	if d.HasCopies || d.Evidence.Listing.FS().InArchive(d.Path) {
+		return true
+	}
+	return !d.LostPower && !slices.ContainsFunc(d.Replicas, func(r *Replica) bool { return r.endsInPlaceholder(ctx) })
 }
 
-// hasLostItsEnd reports whether a crash has taken records from the end of the log, also if a repair has given them up.
-func (r *Replica) hasLostItsEnd(ctx context.Context) (lost bool) {
-	if !r.loadedAsPartition() {
-		return false
+// endsInPlaceholder reports whether a repair has given up the end of the log.
+func (r *Replica) endsInPlaceholder(ctx context.Context) (found bool) {
+	if r.loadedAsPartition() {
+		r.eachBatch(ctx, r.State.EndOffset-1, r.State.EndOffset, func(b *recordbatch.Batch) { found = logcheck.IsPlaceholder(b) })
 	}
-	for _, f := range r.Findings {
-		// A copy can end inside a batch too.
-		if f.Code != finding.LogTornTail && crash.IsLostEnd(r.Partition, f) {
-			return true
-		}
-	}
-	r.eachBatch(ctx, r.State.EndOffset-1, r.State.EndOffset, func(b *recordbatch.Batch) { lost = logcheck.IsPlaceholder(b) })
-	return lost
+	return found
 }
