@@ -16,13 +16,23 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/ui"
 )
+
+// asOnTerminal is an environment variable with which the kafsck of these tests lays out its output for a terminal.
+const asOnTerminal = "KAFSCK_TEST_TERMINAL"
 
 func TestMain(m *testing.M) {
 	testscript.Main(withFixtures{m}, map[string]func(){
 		"kafsck": func() {
-			os.Exit(cmd.Run(context.Background(), os.Args[1:],
-				cmd.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
+			args := os.Args[1:]
+			streams := cmd.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}
+			if os.Getenv(asOnTerminal) != "" {
+				args = append(args, "--progress=never") // the bar depends on timing
+				streams.Out = ui.Screen{Writer: os.Stdout, Columns: 80, Rows: 24}
+				streams.Err = ui.Screen{Writer: os.Stderr, Columns: 80, Rows: 24}
+			}
+			os.Exit(cmd.Run(context.Background(), args, streams))
 		},
 	})
 }

@@ -68,7 +68,7 @@ func TestWalkThroughs(t *testing.T) {
 		rest := shown
 		for _, b := range blocks {
 			before, after, _ := strings.Cut(rest, "```console\n"+b.Text)
-			printed.WriteString(before + "```console\n" + transcript(t, dir, b.Text))
+			printed.WriteString(before + "```console\n" + transcript(t, dir, b.Text, page == "README.md"))
 			rest = after
 		}
 		printed.WriteString(rest)
@@ -85,7 +85,7 @@ func TestWalkThroughs(t *testing.T) {
 	}
 }
 
-// The first command of the README finds the corrupt index in a fresh clone. The test binary stands in for "go run .".
+// The first command of the README prints records in a fresh clone. The test binary stands in for "go run .".
 func TestReadmesFirstCommand(t *testing.T) {
 	blocks := manual.Blocks(t, "README.md")
 	for _, b := range blocks[1:] {
@@ -101,7 +101,7 @@ func TestReadmesFirstCommand(t *testing.T) {
 	shell := exec.CommandContext(t.Context(), "sh", "-c", "kafsck "+arguments)
 	shell.Dir = clone(t)
 	out, err := shell.CombinedOutput()
-	if shell.ProcessState.ExitCode() != 3 || !strings.Contains(string(out), "00000000000000000128.index") {
+	if err != nil || !strings.Contains(string(out), "| offset: 299 ") {
 		t.Errorf("%s: %v\n%s", first, err, out)
 	}
 }
@@ -200,7 +200,7 @@ var backupTime = regexp.MustCompile(`\.bak-\d{8}T\d{6}\.\d{9}Z`)
 const shownBackupTime = ".bak-20270101T002418.821863250Z"
 
 // transcript runs the commands of a block, and returns each with its output.
-func transcript(t *testing.T, dir, block string) string {
+func transcript(t *testing.T, dir, block string, onTerminal bool) string {
 	t.Helper()
 	var all strings.Builder
 	for line := range strings.Lines(block) {
@@ -210,6 +210,9 @@ func transcript(t *testing.T, dir, block string) string {
 		}
 		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 		shell.Dir = dir
+		if onTerminal {
+			shell.Env = append(os.Environ(), asOnTerminal+"=1", "NO_COLOR=1")
+		}
 		out, err := shell.CombinedOutput()
 		if err != nil && shell.ProcessState.ExitCode() != 3 {
 			t.Errorf("%s%v: %s", line, err, out)

@@ -72,11 +72,11 @@ func readmePicture(ctx context.Context) (svg []byte, err error) {
 
 	var out bytes.Buffer
 	screen := ui.Screen{Writer: &out, Columns: pictureColumns, Rows: 24}
-	args := []string{"sanity-check", "--color", "always", "--progress", "never", "data"}
+	args := []string{"sanity-check", "--color", "always", "--progress", "never", "data/orders-0"}
 	if code := cmd.Run(ctx, args, cmd.Streams{In: bytes.NewReader(nil), Out: screen, Err: screen}); code != ui.ExitDamage {
 		return nil, fmt.Errorf("kafsck sanity-check: exit %d: %s", code, &out)
 	}
-	return drawTerminal("$ kafsck sanity-check data\n" + out.String())
+	return drawTerminal("$ kafsck sanity-check data/orders-0\n" + out.String())
 }
 
 // styleClasses has the classes of pictureHead for each style that the picture can show.
