@@ -15,4 +15,6 @@
 //     even in a compacted copy.
 //   - restart: If the only broker loses segments or bytes, following kafsck is never worse than a plain restart: for
 //     consumers, aborted transactions, lookups by time, retention and the cleaner.
+//   - announced: The plan has named every intact record that is gone afterwards, and status names every group that then
+//     skips records. After failed appends, only the refused batches are gone.
 package histories

@@ -25,10 +25,11 @@ import (
 
 const (
 	restartSeeds         = 10
-	mishapsPerHistory    = 6
+	mishapsPerHistory    = 8
+	failedAppends        = 2 // of those mishaps
 	mostRepairs          = 8
 	cleanShutdownMarker  = ".kafka_cleanshutdown"
-	loneBrokerProperties = "broker.id=1\nzookeeper.connect=localhost:2181\nlog.retention.ms=-1\nlog.dirs=%s\n"
+	loneBrokerProperties = "broker.id=1\nzookeeper.connect=localhost:2181\nlog.retention.ms=-1\noffsets.topic.num.partitions=1\nlog.dirs=%s\n"
 )
 
 // restarter is a Kafka release that writes histories, and loads their partitions again.
@@ -49,7 +50,11 @@ func TestRepairIsNeverWorseThanARestart(t *testing.T) {
 
 func tryRestarts(t *testing.T, kafka restarter) {
 	var compared oracle.Restarted // collects the results of all plain restarts
+	var goneBatches, skippingGroups int
 	defer func() {
+		if min(goneBatches, skippingGroups) == 0 && !t.Failed() {
+			t.Errorf("too little had to be announced: %d batches and %d groups", goneBatches, skippingGroups)
+		}
 		for _, offsets := range [][]int64{compared.Committed, compared.FoundByTime, compared.Expired, compared.Cleaned} {
 			if len(offsets) == 0 && !t.Failed() {
 				t.Errorf("a part of the law was never tried: %+v", compared)
@@ -63,10 +68,19 @@ func tryRestarts(t *testing.T, kafka restarter) {
 			if len(partitions) == 0 {
 				t.Skip("no replica of this history is suitable")
 			}
-			for range mishapsPerHistory {
+			for round := range mishapsPerHistory {
 				b := newLoneBroker(t, pick(dice, partitions))
 				undamaged := b.restart(kafka)
-				mishap := b.suffer(dice)
+				commit := undamaged.Start + dice.Int64N(undamaged.End-undamaged.Start+1)
+				b.commit(commit)
+				acknowledged := b.intactBatches()
+				suffer := b.suffer
+				if round < failedAppends {
+					suffer = b.failAppends
+				}
+				mishap := suffer(dice) + b.mayCrash(dice)
+				intact := b.intactBatches()
+				plan := b.run("repair")
 				plain := b.restart(kafka)
 				compared.Committed = append(compared.Committed, plain.Committed...)
 				compared.FoundByTime = append(compared.FoundByTime, plain.FoundByTime...)
@@ -75,8 +89,23 @@ func tryRestarts(t *testing.T, kafka restarter) {
 				if said := b.followKafsck(undamaged); said != "" {
 					t.Fatalf("%s: status never says yes: %s", mishap, said)
 				}
-				for _, fault := range worseThan(plain, b.restart(kafka), undamaged) {
+				repaired := b.restart(kafka)
+				for _, fault := range worseThan(plain, repaired, undamaged) {
 					t.Errorf("%s: %s", mishap, fault)
+				}
+				gone := without(intact, b.intactBatches())
+				goneBatches += len(gone)
+				if records := unannouncedRecords(plan, gone); records > 0 {
+					t.Errorf("%s: %d intact records of %v are gone without notice:\n%s", mishap, records, gone, plan)
+				}
+				if lost := without(acknowledged, b.intactBatches()); round < failedAppends && lost != nil {
+					t.Errorf("%s: the acknowledged batches %v are gone", mishap, lost)
+				}
+				if skipsRecords(commit, repaired) {
+					skippingGroups++
+					if screen := b.run("status"); !strings.Contains(screen, laggingGroup) {
+						t.Errorf("%s: the group at offset %d skips records without notice:\n%s", mishap, commit, screen)
+					}
 				}
 			}
 		})
@@ -124,12 +153,12 @@ func worseThan(plain, repaired, undamaged *oracle.Restarted) (faults []string) {
 	return faults
 }
 
-// without returns the offsets that none of the other lists has, or nil.
-func without(offsets []int64, others ...[]int64) (rest []int64) {
+// without returns the elements that none of the other lists has, or nil.
+func without[T comparable](list []T, others ...[]T) (rest []T) {
 	excluded := slices.Concat(others...)
-	for _, offset := range offsets {
-		if !slices.Contains(excluded, offset) {
-			rest = append(rest, offset)
+	for _, element := range list {
+		if !slices.Contains(excluded, element) {
+			rest = append(rest, element)
 		}
 	}
 	return rest
@@ -199,12 +228,16 @@ func (b loneBroker) suffer(dice *rand.Rand) string {
 		}},
 	})
 	m.happen()
-	story := fmt.Sprintf("%s, %s (%d oldest, or %s at %d)", filepath.Base(b.partition), m.name, len(oldest), filepath.Base(one), at)
-	if dice.IntN(3) == 0 {
-		must(b.T, os.Remove(filepath.Join(b.logDir, cleanShutdownMarker)))
-		story += ", after a crash"
+	return fmt.Sprintf("%s, %s (%d oldest, or %s at %d)", filepath.Base(b.partition), m.name, len(oldest), filepath.Base(one), at)
+}
+
+// mayCrash sometimes removes the clean-shutdown marker, and returns a clause that says so.
+func (b loneBroker) mayCrash(dice *rand.Rand) string {
+	if dice.IntN(3) > 0 {
+		return ""
 	}
-	return story
+	must(b.T, os.Remove(filepath.Join(b.logDir, cleanShutdownMarker)))
+	return ", after a crash"
 }
 
 // restart returns what Kafka makes of a copy of the partition, whose files have the date of that copy.
