@@ -2,6 +2,7 @@ package repair
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
@@ -82,8 +83,10 @@ func leadersQuestion(cluster *survey.Cluster, commands suggest.Commands) *advice
 func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) advice.Step {
 	var flags advice.Command
 	var transactions openTransactions
+	var cautions strings.Builder
 	for _, d := range decisions {
 		if d.IfOnlyBroker != nil {
+			cautions.WriteString(d.SurplusCaution)
 			flags = append(flags, d.IfOnlyBroker...)
 			transactions = append(transactions, transactionsIn(d.FollowUps).atLostEnds()...)
 		}
@@ -91,7 +94,7 @@ func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) ad
 	if flags == nil {
 		return advice.Step{}
 	}
-	instruction := "if this is the only broker, and no backup has the missing records, accept their loss"
+	instruction := "if this is the only broker, and no backup has the missing records, accept their loss" + cautions.String()
 	if len(transactions) > 0 {
 		instruction += ". " + text.Capitalized(transactions.abortUnlessCommitted())
 	}

@@ -100,3 +100,14 @@ func TestOtherDecisionsCoverTheSurplus(t *testing.T) {
 	s = kraft(t, "abc|d|e|f").insert(0, 1, refusedBatch(1, 2)).remove(segmentFile(0, 4, ".*")).cleanShutdown(0)
 	repairtest.Mentions(t, s.plans("lost-records? 0/t-0").decision().Recommended.Instruction, "2 intact records", true)
 }
+
+func TestACombinedCommandNamesEachSurplus(t *testing.T) {
+	s := zooKeeper(t, "abc|d|e|f").insert(0, 1, refusedBatch(1, 2)).copyDir("0/t-0", "0/t-1").cleanShutdown(0)
+	together := firstOf(t, s.plan().Together())
+	onlyBroker := s.remove("0/t-?/" + batchtest.FileName(4, ".log")).plan().Question().OnlyBroker
+	for _, partition := range []string{"t-0", "t-1"} {
+		caution := partition + ", this removes 2 intact records"
+		repairtest.Equal(t, "all at once", strings.Count(together.Instruction, caution), 1)
+		repairtest.Mentions(t, onlyBroker.Instruction, caution, true)
+	}
+}

@@ -48,7 +48,7 @@ func (q Partition) Unconfirmed(l *rewrite.Log, changed []*rewrite.Log, loss *dec
 	// file. So offer one command with both.
 	if loss != nil && loss.AnswerFlags != nil {
 		reason := fmt.Sprintf("%s. This loses %s, so first make sure that no other replica or backup has those records", take.Instruction, rewrite.Losses(changed...))
-		take = q.Commands.Apply(reason, PreferFlags(source).With(loss.AnswerFlags...)...)
+		take = q.Commands.Apply(reason+loss.SurplusCaution, PreferFlags(source).With(loss.AnswerFlags...)...)
 	}
 	return &decision.Decision{
 		Kind: decision.Conflict, Path: l.Replica.Path, RecordsAtStake: unconfirmed.Count(), Copies: decision.CopyStates(q.Seen), ShortAdvice: "decide what to keep: a later leader's records are gone",

@@ -62,6 +62,7 @@ func (q Partition) recommendLoss(d *decision.Decision, reason string) {
 	d.Recommended, d.AnswerFlags = q.acceptLoss(reason), q.acceptFlags()
 	d.Choices, d.Advice = append(d.Choices, d.Recommended), reason
 	d.AdviceIsLastChoice = true
+	d.SurplusCaution = q.surplusCaution()
 }
 
 // lastResort is the text of the choice that gives up records of an offline partition.

@@ -106,6 +106,7 @@ func (q Partition) offerWithoutLeaders(d *decision.Decision, l *rewrite.Log) {
 	if mayBeOnlyBroker := q.Seen.Assigned == nil; mayBeOnlyBroker && !q.remote().NeedsConsent() {
 		accept.InQuestion = true
 		d.IfOnlyBroker = q.acceptFlags()
+		d.SurplusCaution = q.surplusCaution()
 	}
 	d.Choices = append(d.Choices, accept)
 	if why := q.unanswered(); why != "" {

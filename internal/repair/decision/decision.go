@@ -85,6 +85,9 @@ type Decision struct {
 	FollowUps []*Decision
 	// IfOnlyBroker are the flags that accept the loss, if no file shows whether the cluster has other brokers.
 	IfOnlyBroker advice.Command
+	// SurplusCaution is a sentence, with the full stop before it, about the intact records that AnswerFlags or IfOnlyBroker
+	// remove, or "". A command that combines several answers must repeat it.
+	SurplusCaution string
 	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
 	StartupLosesNoMore bool
 	// QuorumOf is the log dir whose metadata log the running controllers may replace, or nil.
