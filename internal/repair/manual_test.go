@@ -186,21 +186,20 @@ func TestOnlyAWarningIsResolvedByAskingTheCluster(t *testing.T) {
 }
 
 func TestTheLastCopyInDeletedFilesIsSaved(t *testing.T) {
-	deleted := func(s *scene, base int64, records int) *scene {
-		return s.write(segmentFile(0, base, ".log.deleted"), refusedBatch(base, records))
+	deleted := func(s *scene, base int64) *scene {
+		return s.write(segmentFile(0, base, ".log.deleted"), refusedBatch(base, 1))
 	}
 	const log = "ab|cd"
 	repairtest.Rows[*scene, string]{
-		"the only replica":          {deleted(kraft(t, log), 6, 1), "warning"},
-		"a longer active segment":   {deleted(kraft(t, log), 2, 5000), "warning"},
-		"a shorter one":             {deleted(kraft(t, log), 2, 1), ""},
-		"compaction":                {deleted(kraft(t, log), 0, 5000), ""},
+		"the only replica":          {deleted(kraft(t, log), 6), "warning"},
+		"a former active segment":   {deleted(kraft(t, log), 2), "warning"},
+		"compaction":                {deleted(kraft(t, log), 0), ""},
 		"no batch":                  {kraft(t, log).write(segmentFile(0, 6, ".log.deleted"), garbage), ""},
-		"a running broker":          {deleted(kraft(t, log), 6, 1).running(0), ""},
-		"a follower":                {deleted(kraft(t, log, log), 6, 1), ""},
-		"perhaps a former follower": {deleted(kraft(t, log, log).inSync(0), 6, 1), "info"},
-		"unknown replicas":          {deleted(zooKeeper(t, log), 6, 1), "info"},
-		"a single ZooKeeper broker": {deleted(zooKeeper(t, log), 6, 1).config("zookeeper.connect=h:1", "offsets.topic.replication.factor=1"), "warning"},
+		"a running broker":          {deleted(kraft(t, log), 6).running(0), ""},
+		"a follower":                {deleted(kraft(t, log, log), 6), ""},
+		"perhaps a former follower": {deleted(kraft(t, log, log).inSync(0), 6), "info"},
+		"unknown replicas":          {deleted(zooKeeper(t, log), 6), "info"},
+		"a single ZooKeeper broker": {deleted(zooKeeper(t, log), 6).config("zookeeper.connect=h:1", "offsets.topic.replication.factor=1"), "warning"},
 	}.Check(t, func(s *scene) string {
 		o := s.plan()
 		f := o.partitions[len(o.partitions)-1].Given[0].Seen.CheckResult.TruncatedSegments()

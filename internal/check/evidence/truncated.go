@@ -20,7 +20,7 @@ func TruncatedLogs(p *logdir.Partition, topic *cluster.Topic) (logs []*logdir.En
 	for i := range p.Leftovers {
 		e := &p.Leftovers[i]
 		isDeletedLog := e.ParsedName.Suffix == logdir.Deleted && e.ParsedName.Kind == logdir.KindLog
-		if isDeletedLog && e.Size > 0 && reachesPastLog(p, e) {
+		if isDeletedLog && e.Size > 0 && e.ParsedName.BaseOffset >= p.NewestBase() {
 			logs = append(logs, e)
 		}
 	}
@@ -28,17 +28,6 @@ func TruncatedLogs(p *logdir.Partition, topic *cluster.Topic) (logs []*logdir.En
 		return nil
 	}
 	return logs
-}
-
-func reachesPastLog(p *logdir.Partition, deleted *logdir.Entry) bool {
-	active := p.Newest()
-	if active == nil {
-		return true
-	}
-	if deleted.ParsedName.BaseOffset == active.BaseOffset {
-		return deleted.Size > active.Log.Size
-	}
-	return deleted.ParsedName.BaseOffset > active.BaseOffset
 }
 
 // HasInSyncCopy reports whether the cluster's metadata shows that another broker has the partition and was in sync.
