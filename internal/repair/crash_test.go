@@ -76,6 +76,11 @@ func TestAFollowerJustStartsAfterAnyPowerCut(t *testing.T) {
 	}
 }
 
+func TestALostEndIsNotLeftToALeaderThatIsDownToo(t *testing.T) {
+	const waitsForOther = "Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: Elr: 1 LastKnownElr:\n"
+	kraft(t, "ab", "a").losesPower(0, 4).only("0").leaders(waitsForOther).plans("unseen-replica? 0/t-0")
+}
+
 func TestACompactedFollowerIsMovedAwayIfItsLossMayBeOld(t *testing.T) {
 	follower := func(crashAfter time.Duration) *scene {
 		return kraft(t, "ab", "abcd").setting("cleanup.policy", "compact").losesPower(0, 4).crashesAfter(crashAfter).only("0")

@@ -174,7 +174,7 @@ func (pl *planner) chooseRemedies() (moving []*planned.Replica) {
 		case pl.fills(r.Seen, target):
 			r.Log.Target = target
 		// Startup cuts off all damage, and the replica can't be elected before it has fetched the rest again.
-		case r.Seen.LogDir != nil && lacksRecords && refetch.StartupTruncatesDamage(r.Log) && pl.in.Elections.StaysFollower(pl.seen, r.Seen):
+		case r.Seen.LogDir != nil && lacksRecords && refetch.StartupTruncatesDamage(r.Log) && pl.canFetchTheRest(r.Seen):
 			refetch.LeaveToStartup(r)
 			refetch.FetchAgain(r)
 		case pl.in.Elections.MayMoveAway(r):
@@ -184,6 +184,13 @@ func (pl *planner) chooseRemedies() (moving []*planned.Replica) {
 		}
 	}
 	return moving
+}
+
+// canFetchTheRest reports whether a replica will get its missing end from a leader. If a partition is offline after a power cut,
+// its next leader has probably lost power too, and may have fewer records. The replicas must then be compared first.
+func (pl *planner) canFetchTheRest(r *survey.Replica) bool {
+	leaderMayLackMore := r.LostEnd() && refetch.Supplier(pl.partition) < 0 && !pl.seen.AllSeen()
+	return !leaderMayLackMore && pl.in.Elections.StaysFollower(pl.seen, r)
 }
 
 // fills reports whether the available copies make a replica complete, without any decision.
