@@ -35,3 +35,20 @@ func TestDamageStaysInView(t *testing.T) {
 		}
 	}
 }
+
+func TestDamagedLogHasAnEffectOnTheTerminal(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	t.Chdir(fixture.Copy(t, "kafka-4.4.0/closed/many-0"))
+	const log = "00000000000000000000.log"
+	data := contentOf(t, log)
+	data[100] ^= 1
+	putFile(t, log, data)
+	for _, command := range []string{"dump", "index", "lookup --offset 0"} {
+		var out bytes.Buffer
+		screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
+		Run(t.Context(), append(strings.Fields(command), log), Streams{Out: screen, Err: screen})
+		if !regexp.MustCompile(`(?s)error batch-crc-mismatch: .*\n  effect: `).Match(out.Bytes()) {
+			t.Errorf("%s:\n%s", command, &out)
+		}
+	}
+}
