@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -35,6 +36,9 @@ func TestBrokerAnswersAreKafkas(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(dir, "..", ".kafka_cleanshutdown"), nil, 0o600))
 		p, err := open(t, dir)
 		must(t, err)
+		for _, s := range p.Segments { // Kafka gets a new copy, and may choose a segment by its modification time
+			must(t, os.Chtimes(s.Log.Path, time.Time{}, time.Now()))
+		}
 		damaged := len(p.Segments) - 1
 		if seed%2 == 0 {
 			damaged = random.IntN(len(p.Segments))

@@ -75,6 +75,7 @@ func TestDifferentAnswerOfABroker(t *testing.T) {
 		{"after a wrong log end", files{"4.index": offsetEntries(1, 1, 3, 9)}, Target{Offset: 5}, outOfRange, 0},
 		{"a wrong log end itself", files{"4.index": offsetEntries(9, 3)}, Target{Special: Latest}, "4", 0},
 		{"a wrong log end below the log start", files{"4.index": offsetEntries(9, 3), "../log-start-offset-checkpoint": startAt(5)}, byTime(60), nothing, 0},
+		{"a cut log", files{"4.log": logOf(batchAt(4), batchAt(5))}, Target{Offset: 5}, outOfRange, 0},
 		{"startup throws", files{"4.index": entryAt(3, zeroLength)}, Target{Offset: 4}, doesNotLoad, 0},
 		{"before the recovery point", crashed(files{"0.index": offsetEntries(1, 9)}), Target{Offset: 1}, "4", 3},
 		{"a wrong checksum", files{"0.log": badChecksum}, Target{Offset: 0}, fails, 0},

@@ -30,12 +30,15 @@ func (b *brokerSearch) enter(s *logdir.Segment) error {
 		return errUnpredictable
 	}
 	search := b.offsetEntryFor(last.Offset)
-	// A search that ends at the last entry or finds an earlier offset reads on to the last batch, if the entry fits.
-	fits := search.State == IndexUsed && (search.Entry == last || last.Offset <= s.BaseOffset)
-	if fits {
+	// From the last entry, or from the start of the log, the broker reads on to the last batch.
+	findsLastBatch := search.State == IndexUsed && (search.Entry == last || last.Offset <= s.BaseOffset)
+	if allEntriesFit := b.open.checked == nil; findsLastBatch && allEntriesFit {
 		return nil
 	}
 	b.reportIndexFaults()
+	if use == indexcheck.Copied && b.logDamaged() { // it may have been cut short when it was copied
+		return errUnpredictable
+	}
 	end, err := b.readNextOffset(search, last.Offset)
 	if _, thrown := errors.AsType[*indexfile.KafkaError](err); thrown || errors.Is(err, errInvalidBatch) {
 		return errors.Join(errDoesNotLoad, err)

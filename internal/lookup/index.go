@@ -1,10 +1,8 @@
 package lookup
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
@@ -236,13 +234,21 @@ func (x *index[E]) searchEntries(l *lookup, target int64) Search[E] {
 	return t
 }
 
-// inOrder reports whether the entries read are in order.
+// inOrder reports whether the entries that a binary search has read are in order. Each of them is between the last
+// entry from which the search went up, and the last one from which it went down.
 func (x *index[E]) inOrder(read []Read[E]) bool {
-	bySlot := slices.Clone(read)
-	slices.SortFunc(bySlot, func(a, b Read[E]) int { return cmp.Compare(a.Slot, b.Slot) })
-	for i := 1; i < len(bySlot); i++ {
-		a, b := &bySlot[i-1], &bySlot[i]
-		if a.Slot != b.Slot && x.key(b.Entry) <= x.key(a.Entry) {
+	rises := func(a, b *Read[E]) bool {
+		return a == nil || b == nil || a.Slot == b.Slot || x.key(a.Entry) < x.key(b.Entry)
+	}
+	var below, above *Read[E]
+	for i := 1; i < len(read); i++ {
+		previous, current := &read[i-1], &read[i]
+		if previous.Slot <= current.Slot {
+			below = previous
+		} else {
+			above = previous
+		}
+		if !rises(below, current) || !rises(current, above) {
 			return false
 		}
 	}
