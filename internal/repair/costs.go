@@ -46,7 +46,7 @@ func (plan *Plan) CostsOfApplying(ctx context.Context) []string {
 	return append(plan.Costs(), "reads more, and may give up damaged records that it finds")
 }
 
-// workWithAnswers returns the plan's work, with the losses that the answers in AbortAtLostEnds add.
+// workWithAnswers returns the plan's work, with the losses that the answers in AnswerAtLostEnds add.
 func (plan *Plan) workWithAnswers() planned.Work {
 	work := planned.Work{Steps: plan.Steps, Losses: slices.Clone(plan.Losses)}
 	for _, p := range plan.partitions {

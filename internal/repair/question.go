@@ -96,9 +96,9 @@ func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) ad
 	}
 	instruction := "if this is the only broker, and no backup has the missing records, accept their loss" + cautions.String()
 	if len(transactions) > 0 {
-		instruction += ". " + text.Capitalized(transactions.abortUnlessCommitted())
+		instruction += ". " + text.Capitalized(transactions.explainAnswers())
 	}
-	return commands.Apply(instruction, flags.With(transactions.abortFlags()...)...)
+	return commands.Apply(instruction, flags.With(transactions.answerFlags()...)...)
 }
 
 // hasOtherWork reports whether there is real damage: the check found a problem that startup doesn't repair without

@@ -117,7 +117,7 @@ func (o *Outcomes) applyMarker(t Open, b *recordbatch.Batch) {
 		o.open[t.Producer] = t
 		return
 	}
-	kind, ok := o.controlType(b)
+	kind, ok := ControlType(&o.decoder, b)
 	if ok && kind == recordbatch.ControlCommit {
 		o.commit(t)
 		return
@@ -126,12 +126,13 @@ func (o *Outcomes) applyMarker(t Open, b *recordbatch.Batch) {
 	o.endUncommitted(t.Producer, span{first: t.First, last: b.LastOffset(), aborted: aborted})
 }
 
-func (o *Outcomes) controlType(b *recordbatch.Batch) (kind recordbatch.ControlType, ok bool) {
-	o.decoder.Reset(b)
-	if !o.decoder.Next() {
+// ControlType returns the type of a control batch. ok is false if its record is missing or malformed.
+func ControlType(decoder *recordbatch.Decoder, b *recordbatch.Batch) (kind recordbatch.ControlType, ok bool) {
+	decoder.Reset(b)
+	if !decoder.Next() {
 		return 0, false
 	}
-	c, err := recordbatch.ParseControl(o.decoder.Record())
+	c, err := recordbatch.ParseControl(decoder.Record())
 	return c.Type, err == nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -35,6 +36,9 @@ func (q Partition) Transactions(ctx context.Context, l *rewrite.Log, coordinator
 	t := transactions{log: l, commands: q.Commands, copies: decision.CopyStates(q.Seen), newest: coordinators.states(ctx, q.Seen.ClusterID)}
 	t.lost = rewrite.Losses(l)
 	t.atLostEnd = t.lost != nil && q.Seen.LostInCrash(t.lost[0].First)
+	if t.atLostEnd {
+		t.recent = coordinators.recentParts(ctx, q.Seen.ClusterID)
+	}
 	for _, o := range q.Seen.Replicas {
 		t.held = append(t.held, o.PresentOffsets())
 	}
@@ -52,6 +56,7 @@ type transactions struct {
 	copies    []decision.CopyState
 	held      []offsets.Spans // the offsets of the intact batches, for each replica of the partition
 	newest    coordinatorStates
+	recent    recentParts   // nil unless atLostEnd
 	lost      offsets.Spans // the offsets that the new log gives up
 	atLostEnd bool          // a crash has taken them
 }
@@ -64,7 +69,7 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 		Flag("--from-offset", text.Int(u.FirstOffset)).Flag("--to-offset", text.Int(u.LastOffset))
 	d := &decision.Decision{
 		Kind: decision.Transaction, Path: t.log.Replica.Path, RecordsAtStake: u.Records, Copies: t.copies, ShortAdvice: "decide how a transaction ended",
-		Situation: fmt.Sprintf("the marker of producer %d's transaction (epoch %d, %s at %s) may have been at the lost %s, and no file shows its outcome. %s",
+		Situation: fmt.Sprintf("the marker of producer %d's transaction (epoch %d, %s at %s) may have been at the lost %s, and the partition's files don't show its outcome. %s",
 			u.ProducerID, u.ProducerEpoch, text.Count(u.Records, "record"), offsets.Spans{{First: u.FirstOffset, Last: u.LastOffset}},
 			offsets.Spans{u.Hole}, t.newest.lastState(u.ProducerID)),
 		Advice: "none: the application knows whether it committed these records. One command takes the answers for all transactions",
@@ -75,7 +80,10 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 		Look:        advice.Do("its records", records.Paths(t.holderOf(u.FirstOffset).Path)),
 		Transaction: &decision.OpenTransaction{TransactionID: id, AtLostEnd: t.atLostEnd, Lost: t.lost},
 	}
-	if t.atLostEnd {
+	if witness := t.recent.witnessFor(t.log.Partition.Name, u.ProducerID, u.FirstOffset); witness != nil {
+		d.Transaction.CommittedElsewhere = true
+		d.Advice = fmt.Sprintf("commit it, because the commit marker at offset %d of %s appears to end the same transaction", witness.markerOffset, witness.replica.Name)
+	} else if t.atLostEnd {
 		d.Transaction.MayStillCommit = mayStillCommit(t.newest[u.ProducerID], u.ProducerEpoch, time.Now())
 		d.Advice = "abort it, unless the application knows that it has committed these records"
 	}
@@ -117,11 +125,24 @@ func (q Partition) noRoom(r *survey.Replica, u salvage.Undecided) *decision.Deci
 	}
 }
 
-// Coordinators reads __transaction_state on first use, once for each cluster.
+// Coordinators reads what the transaction coordinators have written: __transaction_state, and the markers in other
+// partitions. It does so on first use, once for each cluster.
 type Coordinators struct {
-	Store *store.Store
+	Store  *store.Store
+	Report *facts.Report
 
-	byCluster map[string]coordinatorStates
+	byCluster      map[string]coordinatorStates
+	partsByCluster map[string]recentParts
+}
+
+func (c *Coordinators) recentParts(ctx context.Context, cluster string) recentParts {
+	if c.partsByCluster == nil {
+		c.partsByCluster = make(map[string]recentParts)
+	}
+	if c.partsByCluster[cluster] == nil {
+		c.partsByCluster[cluster] = readRecentParts(ctx, c.Report, cluster)
+	}
+	return c.partsByCluster[cluster]
 }
 
 // states returns what the log dirs of a cluster have of __transaction_state.
