@@ -114,7 +114,7 @@ func (b *bench) printWorkloads() error {
 	if err := goBuild("-o", franzProgram, "github.com/kafsck/kafsck/internal/dev/bench/franz"); err != nil {
 		return err
 	}
-	fmt.Println("|input|command|CPU s|MiB|CPU to earlier|\n|---|---|---|---|---|")
+	fmt.Println("|input|command|wall s|CPU s|MiB|CPU to earlier|\n|---|---|---|---|---|---|")
 	for _, w := range workloads {
 		title := w.title
 		for _, line := range w.lines {
@@ -136,7 +136,7 @@ func (b *bench) printWorkloads() error {
 			if len(costs) > 1 {
 				ratio = fmt.Sprintf("%.2f", costs[0].relativeTo(costs[1]))
 			}
-			fmt.Printf("|%s|%s|%.2f|%d|%s|\n", title, label(line), costs[0].cpu.Seconds(), costs[0].memory>>20, ratio)
+			fmt.Printf("|%s|%s|%.2f|%.2f|%d|%s|\n", title, label(line), costs[0].wall.Seconds(), costs[0].cpu.Seconds(), costs[0].memory>>20, ratio)
 			title = ""
 		}
 	}

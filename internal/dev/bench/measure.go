@@ -17,9 +17,10 @@ import (
 // cost is what one process took.
 type cost struct {
 	cpu    time.Duration // user and system
-	memory int64         // peak, in bytes
-	read   int64         // bytes; 0 where the kernel doesn't count
-	output int64         // bytes
+	wall   time.Duration
+	memory int64 // peak, in bytes
+	read   int64 // bytes; 0 where the kernel doesn't count
+	output int64 // bytes
 	// runs has the CPU time of each run, if this is the cost of several.
 	runs []time.Duration
 }
@@ -83,7 +84,7 @@ func (b *bench) inTurns(in input, enough time.Duration, calls ...call) ([]cost, 
 	if err != nil {
 		return nil, err
 	}
-	costs := slices.Repeat([]cost{{cpu: math.MaxInt64}}, len(calls))
+	costs := slices.Repeat([]cost{{cpu: math.MaxInt64, wall: math.MaxInt64}}, len(calls))
 	for run := 0; run < max(fewestRuns, b.runs) || (run < mostRuns && enough > 0); run++ {
 		for i, next := range calls {
 			c, code, err := b.once(next.program, next.line, root)
@@ -93,6 +94,7 @@ func (b *bench) inTurns(in input, enough time.Duration, calls ...call) ([]cost, 
 			enough -= c.cpu
 			c.runs = append(costs[i].runs, c.cpu)
 			c.cpu = min(c.cpu, costs[i].cpu)
+			c.wall = min(c.wall, costs[i].wall)
 			c.memory = max(c.memory, costs[i].memory)
 			costs[i] = c
 		}
@@ -128,12 +130,14 @@ func (b *bench) once(program []string, line, root string) (c cost, code int, err
 		process.Stdout = f
 	}
 	before, _ := readsSoFar()
+	began := time.Now()
 	if err := process.Run(); process.ProcessState == nil {
 		return c, 0, err
 	}
+	wall := time.Since(began)
 	after, _ := readsSoFar()
 	state := process.ProcessState
-	c = cost{cpu: state.UserTime() + state.SystemTime(), memory: peakMemory(state), output: int64(output)}
+	c = cost{cpu: state.UserTime() + state.SystemTime(), wall: wall, memory: peakMemory(state), output: int64(output)}
 	c.read = max(0, after.bytes-before.bytes-c.output) // this process has read the output
 	return c, state.ExitCode(), nil
 }

@@ -84,12 +84,12 @@ var workloads = []struct {
 	input
 	lines []string
 }{
-	{"1 GB, 16 KiB batches", input{"plain", 1e9}, []string{cat + " LOG", "dump LOG", "rebuild-index LOG", "sanity-check LOG", scrub, franz + " LOG",
+	{"1 GB, 16 KiB batches", input{"plain", 1e9}, []string{cat + " LOG", "dump LOG", kafka + " --files LOG", "rebuild-index LOG", "sanity-check LOG", scrub, franz + " LOG",
 		"dump --deep-iteration LOG", cat + " LOG > OUT", "dump --deep-iteration LOG > OUT", kafka + " --deep-iteration --files LOG", "salvage PART --out-dir OUT"}},
 	{"200 MB, lz4", input{"lz4", 2e8}, []string{"sanity-check LOG", franz + " LOG"}},
 	{"200 MB, zstd", input{"zstd", 2e8}, []string{"sanity-check LOG", franz + " LOG"}},
 	{"a million one-record batches", input{"singles", 1e6}, []string{cat + " LOG", "sanity-check DIR", scrub, "dump LOG", "index PART",
-		"lookup --verify --offset 900000 PART", "rebuild-index LOG", "salvage PART --out-dir OUT"}},
+		"lookup --offset 900000 PART", "lookup --verify --offset 900000 PART", "rebuild-index LOG", "salvage PART --out-dir OUT"}},
 	{"the same in 40 segments", input{"forty", 1e6}, []string{"report DIR --out OUT.tar.gz"}},
 	{"two million commits", input{"commits", 2e6}, []string{"groups DIR"}},
 	{"a week of metadata", input{"metadata", 1.2e6}, []string{"status PART"}},
