@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -44,7 +45,7 @@ func checkClaims(t *testing.T, r *status.Report) {
 }
 
 func TestFactsThatNobodyHasComparedEarnNoYes(t *testing.T) {
-	found, err := facts.Read(t.Context(), newScene(t).open(), facts.Options{})
+	found, err := facts.Read(t.Context(), newScene(t).Open(), facts.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,13 +61,13 @@ func (s *scene) withLeaders(answer string) (o repair.Options) {
 	}
 	var err error
 	o.Leaders, err = described.Read(strings.NewReader(answer))
-	s.must(err)
+	s.Must(err)
 	return o
 }
 
 func (s *scene) ask(o repair.Options) *status.Report {
-	r, err := status.Read(s.Context(), s.open(), o, facts.Options{Now: s.now})
-	s.must(err)
+	r, err := status.Read(s.Context(), s.Open(), o, facts.Options{Now: s.Now})
+	s.Must(err)
 	checkClaims(s.T, r)
 	return r
 }
@@ -74,16 +75,16 @@ func (s *scene) ask(o repair.Options) *status.Report {
 // withoutHistory are the things that may be on a disk on which broker 1 has never run.
 var withoutHistory = map[string]func(*scene){
 	"the checkpoint of a format": func(s *scene) {
-		s.metadata(21)
-		s.rename("data/"+evidence.MetadataDir, "new/"+evidence.MetadataDir)
+		s.WriteMetadata(21)
+		s.Rename("data/"+evidence.MetadataDir, "new/"+evidence.MetadataDir)
 	},
 	"a failed start": func(s *scene) {
 		for _, name := range []string{".lock", "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint"} {
-			s.write("new/"+name, "")
+			s.Write("new/"+name, "")
 		}
 	},
-	"a restored partition": func(s *scene) { s.rename("data/orders-0", "new/orders-0") },
-	"an accepted loss":     func(s *scene) { s.write("new/gone-0/partition.metadata", "version: 0\ntopic_id: "+otherID) },
+	"a restored partition": func(s *scene) { s.Rename("data/orders-0", "new/orders-0") },
+	"an accepted loss":     func(s *scene) { s.Write("new/gone-0/partition.metadata", "version: 0\ntopic_id: "+scenes.OtherID) },
 }
 
 // Whatever is on a disk without history, it gets no yes until the cluster shows that nothing waits for it.
@@ -110,8 +111,8 @@ func TestADiskWithoutHistoryShowsNothing(t *testing.T) {
 	slices.Sort(names)
 	for subset := range 1 << len(names) {
 		s := newScene(t)
-		s.newDisk()
-		s.paths = []string{"new"}
+		s.NewDisk()
+		s.Given = []string{"new"}
 		var has []string
 		for i, name := range names {
 			if subset>>i&1 == 1 {
@@ -135,8 +136,8 @@ func TestADiskWithoutHistoryShowsNothing(t *testing.T) {
 
 func TestPartitionsOnADiskThatWasNotGivenKeepTheStartOpen(t *testing.T) {
 	s := newScene(t)
-	s.captured("jbod", "a/moving-deleted-stopped", "d1", "d2")
-	s.paths = []string{"d1"}
+	s.Captured("jbod", "a/moving-deleted-stopped", "d1", "d2")
+	s.Given = []string{"d1"}
 	r := s.ask(unasked)
 	i := slices.IndexFunc(r.Preconditions, func(c status.Precondition) bool { return c.Name == finding.NeedsAllPartitions })
 	if r.Preconditions[i].Standing != status.Open || r.State == status.Damaged || r.Preconditions[i].Next.IsZero() {
@@ -155,21 +156,21 @@ func TestALogDirWithinALogDirStaysInPlace(t *testing.T) {
 		lostAndFound := random.IntN(2) == 0
 		t.Run(fmt.Sprint(inner, lostAndFound), func(t *testing.T) {
 			s := newScene(t)
-			s.write("vol/meta.properties", s.read("data/meta.properties"))
-			s.write("vol/recovery-point-offset-checkpoint", "")
-			s.write("vol/.lock", "")
+			s.Write("vol/meta.properties", s.Read("data/meta.properties"))
+			s.Write("vol/recovery-point-offset-checkpoint", "")
+			s.Write("vol/.lock", "")
 			if lostAndFound {
-				s.must(os.Mkdir(s.at("vol/lost+found"), 0o755))
+				s.Must(os.Mkdir(s.At("vol/lost+found"), 0o755))
 			}
-			s.must(os.MkdirAll(filepath.Dir(s.at(inner)), 0o755))
-			s.rename("data", inner)
-			s.paths = []string{"vol"}
+			s.Must(os.MkdirAll(filepath.Dir(s.At(inner)), 0o755))
+			s.Rename("data", inner)
+			s.Given = []string{"vol"}
 			r := s.ask(unasked)
 			if r.Start != facts.No || firstReason(r) != finding.LogDirsWrong || len(r.Next.Commands) > 0 {
 				t.Errorf("%s by %s; next: %s", r.Start, firstReason(r), r.Next.Line())
 			}
-			applied, err := repair.Apply(t.Context(), s.open(), unasked, t.TempDir(), journal.Options{})
-			if s.must(err); applied.Changed {
+			applied, err := repair.Apply(t.Context(), s.Open(), unasked, t.TempDir(), journal.Options{})
+			if s.Must(err); applied.Changed {
 				t.Errorf("it has changed something: %+v", applied.Steps[0])
 			}
 		})
@@ -179,9 +180,9 @@ func TestALogDirWithinALogDirStaysInPlace(t *testing.T) {
 func TestOnlyADirectoryThatTheBrokerCanSpareIsMoved(t *testing.T) {
 	for name, moves := range map[string]bool{"orders-0": true, "other-0": false} {
 		s := newScene(t)
-		s.must(os.CopyFS(s.at("data/old/copies/"+name), os.DirFS(s.at("data/orders-0"))))
-		plan, err := repair.Read(t.Context(), s.open(), unasked)
-		s.must(err)
+		s.Must(os.CopyFS(s.At("data/old/copies/"+name), os.DirFS(s.At("data/orders-0"))))
+		plan, err := repair.Read(t.Context(), s.Open(), unasked)
+		s.Must(err)
 		asks := slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.Code == finding.FileName })
 		if (len(plan.Steps) == 1) != moves || asks == moves {
 			t.Errorf("with %s in it: %d steps, %d decisions", name, len(plan.Steps), len(plan.Decisions))

@@ -1,7 +1,6 @@
 package status_test
 
 import (
-	"encoding/binary"
 	"slices"
 	"strings"
 	"testing"
@@ -12,30 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store/storetest"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
-
-// commit adds __consumer_offsets with one group for each offset of orders-0, and assigns that
-// partition to some brokers.
-func (s *scene) commit(replicas []int32, offsets ...int64) {
-	id := cluster.UUID{4, 5, 6}
-	segment := batchtest.NewSegment(0)
-	for i, offset := range offsets {
-		key := slices.Concat([]byte{0, 1, 0, 1, 'a' + byte(i)}, []byte("\x00\x06orders\x00\x00\x00\x00"))
-		value := append(binary.BigEndian.AppendUint64([]byte{0, 3}, uint64(offset)), "\xff\xff\xff\xff\x00\x00"...) // no epoch and no metadata
-		value = binary.BigEndian.AppendUint64(value, uint64(written.UnixMilli()))
-		segment.Add(batchtest.NewBatch(int64(i), written.UnixMilli(), batchtest.Record{Key: key, Value: value}))
-	}
-	_, err := (&batchtest.Partition{Topic: "__consumer_offsets", TopicID: id, Segments: []*batchtest.Segment{segment}}).Write(s.at("data"))
-	s.must(err)
-	on := func(replicas ...int32) *cluster.Partition {
-		return &cluster.Partition{Replicas: replicas, ISR: replicas, Leader: 1}
-	}
-	s.metadata(21,
-		cluster.TopicRecord("orders", ordersID), cluster.PartitionRecord(ordersID, 0, on(replicas...)),
-		cluster.TopicRecord("__consumer_offsets", id), cluster.PartitionRecord(id, 0, on(1)))
-}
 
 // orders-0 ends at offset 4.
 func TestCommittedOffsetsPastTheEndOfALog(t *testing.T) {
@@ -51,7 +27,7 @@ func TestCommittedOffsetsPastTheEndOfALog(t *testing.T) {
 	} {
 		for _, depth := range depths {
 			s := newScene(t)
-			s.commit(c.replicas, c.commits...)
+			s.Commit(c.replicas, c.commits...)
 			screen := s.status(facts.Options{Depth: depth}).Screen(status.Verbatim, status.WithCommands)
 			if !slices.Equal(screen.CommitsPastEnd, c.want) || screen.Count > 0 {
 				t.Errorf("%s, depth %d: %+v, and %d problems", c.name, depth, screen.CommitsPastEnd, screen.Count)
@@ -64,14 +40,14 @@ func TestCommittedOffsetsPastTheEndOfALog(t *testing.T) {
 func TestCommitsPastTheEndAreReportedInAnOutage(t *testing.T) {
 	const commits = "data/__consumer_offsets-0/00000000000000000000.log"
 	for name, change := range map[string]func(*scene){
-		"running": func(s *scene) { locktest.Hold(s.T, s.at("data")) },
-		"torn":    func(s *scene) { s.write(commits, s.read(commits)+s.read(commits)[:30]) },
-		"zeros":   func(s *scene) { s.write(commits, s.read(commits)+string(make([]byte, 500))) },
+		"running": func(s *scene) { locktest.Hold(s.T, s.At("data")) },
+		"torn":    func(s *scene) { s.Write(commits, s.Read(commits)+s.Read(commits)[:30]) },
+		"zeros":   func(s *scene) { s.Write(commits, s.Read(commits)+string(make([]byte, 500))) },
 	} {
 		for _, depth := range depths {
 			s := newScene(t)
-			s.commit([]int32{1}, 9)
-			s.remove("data/.kafka_cleanshutdown")
+			s.Commit([]int32{1}, 9)
+			s.Remove("data/.kafka_cleanshutdown")
 			change(s)
 			if screen := s.status(facts.Options{Depth: depth}).Screen(status.Verbatim, status.WithCommands); len(screen.CommitsPastEnd) != 1 {
 				t.Errorf("%s, depth %d: %+v", name, depth, screen.CommitsPastEnd)
@@ -83,11 +59,11 @@ func TestCommitsPastTheEndAreReportedInAnOutage(t *testing.T) {
 // orders-0 has the segments 0 and 2, and loses the first one, in which only group "a" still has to read.
 func TestAGroupBeforeALostBeginningIsNamed(t *testing.T) {
 	s := newScene(t)
-	s.commit([]int32{1}, 1, 2)
-	s.remove("data/orders-0/00000000000000000000.log")
+	s.Commit([]int32{1}, 1, 2)
+	s.Remove("data/orders-0/00000000000000000000.log")
 	want := []groups.Stranded{{Group: "a", Partition: "orders-0", Reason: groups.BeforeStart, Offset: 1, ContinueAt: 2}}
-	report, err := status.Read(t.Context(), s.open(), unasked, facts.Options{Now: s.now})
-	s.must(err)
+	report, err := status.Read(t.Context(), s.Open(), unasked, facts.Options{Now: s.Now})
+	s.Must(err)
 	if screen := report.Screen(status.Verbatim, status.WithCommands); !slices.Equal(screen.Stranded, want) || screen.CommitsPastEnd != nil {
 		t.Errorf("status: %+v", screen.Stranded)
 	}
@@ -95,8 +71,8 @@ func TestAGroupBeforeALostBeginningIsNamed(t *testing.T) {
 		t.Errorf("a bundle: %s", inBundle.GroupCaution())
 	}
 	for path, caution := range map[string]string{"data": `group "a" has committed an offset before`, "data/orders-0": "orders-0 starts at offset 2"} {
-		plan, err := repair.Read(t.Context(), storetest.Open(t, s.at(path)), repair.Options{AcceptLoss: []string{"orders-0"}})
-		s.must(err)
+		plan, err := repair.Read(t.Context(), storetest.Open(t, s.At(path)), repair.Options{AcceptLoss: []string{"orders-0"}})
+		s.Must(err)
 		if !strings.Contains(plan.GroupCaution(), caution) {
 			t.Errorf("repair %s: %q", path, plan.GroupCaution())
 		}
@@ -105,9 +81,9 @@ func TestAGroupBeforeALostBeginningIsNamed(t *testing.T) {
 
 func TestAGroupBeforeAnEmptyLogHasNothingToSkip(t *testing.T) {
 	s := newScene(t)
-	s.commit([]int32{1}, 1)
+	s.Commit([]int32{1}, 1)
 	for start, want := range map[string]int{"3": 1, "4": 0} {
-		s.write("data/log-start-offset-checkpoint", "0\n1\norders 0 "+start+"\n")
+		s.Write("data/log-start-offset-checkpoint", "0\n1\norders 0 "+start+"\n")
 		if got := s.status(facts.Options{}).Stranded; len(got) != want {
 			t.Errorf("log start %s: %+v", start, got)
 		}
@@ -117,8 +93,8 @@ func TestAGroupBeforeAnEmptyLogHasNothingToSkip(t *testing.T) {
 func TestGroupsAreComparedWithTheLogAfterStartup(t *testing.T) {
 	const first = "data/orders-0/00000000000000000000.log"
 	s := newScene(t)
-	s.commit([]int32{1}, 0, 4)
-	s.write(first, s.read(first)[:30])
+	s.Commit([]int32{1}, 0, 4)
+	s.Write(first, s.Read(first)[:30])
 	if got := s.status(facts.Options{Unclean: true, NoRecoveryPoint: true}).Stranded; len(got) != 1 || got[0].Group != "b" || got[0].At != 0 {
 		t.Errorf("%+v", got)
 	}

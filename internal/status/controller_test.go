@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/statefile/described"
@@ -32,16 +33,16 @@ func (s *scene) withQuorum(id string) (o repair.Options) {
 	}
 	var err error
 	o.Quorum, err = described.ReadQuorum(strings.NewReader(output))
-	s.must(err)
+	s.Must(err)
 	return o
 }
 
 func onNewDisk(t *testing.T, settings string) *scene {
 	s := newScene(t)
-	s.newDisk()
-	s.paths = []string{"new"}
+	s.NewDisk()
+	s.Given = []string{"new"}
 	if settings != "" {
-		s.config(settings, "new")
+		s.Configure(settings, "new")
 	}
 	return s
 }
@@ -74,7 +75,7 @@ func TestTheAdviceForAControllerEndsWithItsVote(t *testing.T) {
 	}{
 		"a dynamic quorum has its old id": {dynamicController, oldID, true, true},
 		"it was removed already":          {dynamicController, "", false, true},
-		"it was formatted with its id":    {dynamicController, otherID, false, false},
+		"it was formatted with its id":    {dynamicController, scenes.OtherID, false, false},
 		"a static quorum":                 {staticController, zeroID, false, false},
 	} {
 		s := onNewDisk(t, c.settings)

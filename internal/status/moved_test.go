@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -18,21 +19,21 @@ func TestLogStartLeftBehind(t *testing.T) {
 		want   bool
 	}{
 		"the line was left behind":             {func(*scene) {}, true},
-		"the new disk has no checkpoint":       {func(s *scene) { s.remove(newStarts) }, true},
-		"the line was copied":                  {func(s *scene) { s.write(newStarts, "0\n1\nerased 0 250\n") }, false},
-		"the old disk has no line":             {func(s *scene) { s.write(oldStarts, "0\n0\n") }, false},
-		"the line is of a deleted topic":       {func(s *scene) { s.write(oldStarts, "0\n1\nerased 0 251\n") }, false},
-		"no epochs rule out a deleted topic":   {func(s *scene) { s.remove("d1/erased-0/leader-epoch-checkpoint") }, false},
-		"the new checkpoint is damaged":        {func(s *scene) { s.write(newStarts, "garbage") }, false},
-		"the partition is still on both":       {func(s *scene) { s.must(os.CopyFS(s.at("d2/erased-0"), os.DirFS(s.at("d1/erased-0")))) }, false},
-		"the broker is going to delete it":     {func(s *scene) { s.rename("d1/erased-0", "d1/erased-0.0123456789abcdef0123456789abcdef-delete") }, false},
-		"it is the target of Kafka's own move": {func(s *scene) { s.rename("d1/erased-0", "d1/erased-0.0123456789abcdef0123456789abcdef-future") }, false},
-		"it belongs to another topic id":       {func(s *scene) { s.write("d1/erased-0/partition.metadata", "version: 0\ntopic_id: "+otherID) }, false},
+		"the new disk has no checkpoint":       {func(s *scene) { s.Remove(newStarts) }, true},
+		"the line was copied":                  {func(s *scene) { s.Write(newStarts, "0\n1\nerased 0 250\n") }, false},
+		"the old disk has no line":             {func(s *scene) { s.Write(oldStarts, "0\n0\n") }, false},
+		"the line is of a deleted topic":       {func(s *scene) { s.Write(oldStarts, "0\n1\nerased 0 251\n") }, false},
+		"no epochs rule out a deleted topic":   {func(s *scene) { s.Remove("d1/erased-0/leader-epoch-checkpoint") }, false},
+		"the new checkpoint is damaged":        {func(s *scene) { s.Write(newStarts, "garbage") }, false},
+		"the partition is still on both":       {func(s *scene) { s.Must(os.CopyFS(s.At("d2/erased-0"), os.DirFS(s.At("d1/erased-0")))) }, false},
+		"the broker is going to delete it":     {func(s *scene) { s.Rename("d1/erased-0", "d1/erased-0.0123456789abcdef0123456789abcdef-delete") }, false},
+		"it is the target of Kafka's own move": {func(s *scene) { s.Rename("d1/erased-0", "d1/erased-0.0123456789abcdef0123456789abcdef-future") }, false},
+		"it belongs to another topic id":       {func(s *scene) { s.Write("d1/erased-0/partition.metadata", "version: 0\ntopic_id: "+scenes.OtherID) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
-			s.incident("jbod", "d1", "d2")
-			s.rename("d2/erased-0", "d1/erased-0")
+			s.Incident("jbod", "d1", "d2")
+			s.Rename("d2/erased-0", "d1/erased-0")
 			c.change(s)
 			if found := s.findsLogStartLeftBehind(); found != c.want {
 				t.Errorf("found: %v", found)
@@ -42,10 +43,10 @@ func TestLogStartLeftBehind(t *testing.T) {
 }
 
 func (s *scene) findsLogStartLeftBehind() (found bool) {
-	_, err := sanity.CheckStore(s.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {
+	_, err := sanity.CheckStore(s.Context(), s.Open(), sanity.Options{}, func(f *finding.Finding) error {
 		found = found || f.Code == finding.LogStartLeftBehind
 		return nil
 	})
-	s.must(err)
+	s.Must(err)
 	return found
 }

@@ -15,14 +15,14 @@ func TestALogDirWithinALogDirIsMovedOutOnlyIfItIsABackup(t *testing.T) {
 		moves  bool
 	}{
 		"a copy":                      {func(*scene) {}, true},
-		"an older copy":               {func(s *scene) { s.write("data/backup"+watermarks, "0\n1\norders 0 2\n") }, true},
-		"it has more records":         {func(s *scene) { s.write("data"+watermarks, "0\n1\norders 0 2\n") }, false},
-		"it has another partition":    {func(s *scene) { s.rename("data/backup/orders-0", "data/backup/users-0") }, false},
-		"nothing shows where it ends": {func(s *scene) { s.remove("data/backup" + watermarks) }, false},
+		"an older copy":               {func(s *scene) { s.Write("data/backup"+watermarks, "0\n1\norders 0 2\n") }, true},
+		"it has more records":         {func(s *scene) { s.Write("data"+watermarks, "0\n1\norders 0 2\n") }, false},
+		"it has another partition":    {func(s *scene) { s.Rename("data/backup/orders-0", "data/backup/users-0") }, false},
+		"nothing shows where it ends": {func(s *scene) { s.Remove("data/backup" + watermarks) }, false},
 	} {
 		s := newScene(t)
-		s.must(os.CopyFS(s.at("backup"), os.DirFS(s.at("data"))))
-		s.rename("backup", "data/backup")
+		s.Must(os.CopyFS(s.At("backup"), os.DirFS(s.At("data"))))
+		s.Rename("backup", "data/backup")
 		c.change(s)
 		if next := s.ask(unasked).Next; strings.Contains(next.Line(), "mv ") != c.moves {
 			t.Errorf("%s: %s: %s", name, next.Instruction, next.Line())
@@ -33,11 +33,11 @@ func TestALogDirWithinALogDirIsMovedOutOnlyIfItIsABackup(t *testing.T) {
 // With ZooKeeper, a startup that fails on the wrong directory leaves checkpoints there, but no meta.properties.
 func TestAFailedStartupShowsThatLogDirsIsOneLevelOff(t *testing.T) {
 	s := newScene(t)
-	s.rename("data", "kafka-log0")
-	s.must(os.Mkdir(s.at("data"), 0o755))
-	s.rename("kafka-log0", "data/kafka-log0")
-	s.write("data/.lock", "")
-	s.write("data/recovery-point-offset-checkpoint", "")
+	s.Rename("data", "kafka-log0")
+	s.Must(os.Mkdir(s.At("data"), 0o755))
+	s.Rename("kafka-log0", "data/kafka-log0")
+	s.Write("data/.lock", "")
+	s.Write("data/recovery-point-offset-checkpoint", "")
 	if problems := s.ask(unasked).Problems; len(problems) != 1 || problems[0].Code != finding.LogDirsWrong {
 		t.Errorf("got %+v", problems)
 	}

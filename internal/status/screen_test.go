@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
@@ -54,21 +55,21 @@ func TestAProblemObjectHasItsPartitionAndStake(t *testing.T) {
 
 func TestWhatAScreenSaysAboutTheLogDirs(t *testing.T) {
 	type marks struct{ isNew, withoutHistory, loose, searched bool }
-	newDisk := func(s *scene) { s.newDisk(); s.paths = []string{"new"} }
-	above := func(s *scene) { s.paths = []string{"."} }
+	newDisk := func(s *scene) { s.NewDisk(); s.Given = []string{"new"} }
+	above := func(s *scene) { s.Given = []string{"."} }
 	for name, c := range map[string]struct {
 		change func(*scene)
 		want   marks
 	}{
 		"a used log dir":      {func(*scene) {}, marks{}},
-		"one without records": {func(s *scene) { s.remove("data/orders-0") }, marks{}},
+		"one without records": {func(s *scene) { s.Remove("data/orders-0") }, marks{}},
 		"a new disk":          {newDisk, marks{isNew: true, withoutHistory: true}},
-		"a restored disk":     {func(s *scene) { newDisk(s); s.rename("data/orders-0", "new/orders-0") }, marks{withoutHistory: true}},
-		"a new controller":    {func(s *scene) { newDisk(s); s.config(staticController, "new") }, marks{isNew: true}},
-		"a copied partition":  {func(s *scene) { s.rename("data/orders-0", "orders-0"); s.paths = []string{"orders-0"} }, marks{loose: true}},
-		"the directory above": {func(s *scene) { above(s); s.editMeta("data", "node.id=1", "node.id=0") }, marks{searched: true}},
-		"with --config":       {func(s *scene) { above(s); s.config(combined, "data") }, marks{}},
-		"an unknown broker":   {func(s *scene) { above(s); s.remove("data/meta.properties") }, marks{}},
+		"a restored disk":     {func(s *scene) { newDisk(s); s.Rename("data/orders-0", "new/orders-0") }, marks{withoutHistory: true}},
+		"a new controller":    {func(s *scene) { newDisk(s); s.Configure(staticController, "new") }, marks{isNew: true}},
+		"a copied partition":  {func(s *scene) { s.Rename("data/orders-0", "orders-0"); s.Given = []string{"orders-0"} }, marks{loose: true}},
+		"the directory above": {func(s *scene) { above(s); s.EditMeta("data", "node.id=1", "node.id=0") }, marks{searched: true}},
+		"with --config":       {func(s *scene) { above(s); s.Configure(scenes.Combined, "data") }, marks{}},
+		"an unknown broker":   {func(s *scene) { above(s); s.Remove("data/meta.properties") }, marks{}},
 	} {
 		s := newScene(t)
 		c.change(s)
@@ -106,8 +107,8 @@ func TestTheObjectsOfAForecast(t *testing.T) {
 		exit   int
 	}{
 		"an intact log":        {func(*scene) {}, `"logEndOffset":4`, 0},
-		"expired records":      {func(s *scene) { s.now = written.AddDate(1, 0, 0) }, `"expiring":4`, 0},
-		"a damaged checkpoint": {func(s *scene) { s.write("data/log-start-offset-checkpoint", "?") }, `"logStarts":"malformed"`, 3},
+		"expired records":      {func(s *scene) { s.Now = scenes.Written.AddDate(1, 0, 0) }, `"expiring":4`, 0},
+		"a damaged checkpoint": {func(s *scene) { s.Write("data/log-start-offset-checkpoint", "?") }, `"logStarts":"malformed"`, 3},
 	} {
 		s := newScene(t)
 		c.change(s)

@@ -18,7 +18,7 @@ type Fixture uint8
 // The fixtures.
 const (
 	Zoo     Fixture = iota // TestAdviceOfEachCodeWorks in sanity
-	LogDirs                // TestAdviceForWholeBrokersWorks in internal/status
+	LogDirs                // TestAdviceForWholeBrokersWorks in cmd
 	Kafka                  // TestRecommendedStepsHelp in cmd
 )
 
