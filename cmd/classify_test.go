@@ -95,16 +95,20 @@ func TestFilesThatPowerShellHasSaved(t *testing.T) {
 	log := batchtest.Generate(1, batchtest.Plain()).Data
 	saved(t, "plain/batch.bin", log)
 	tarOf(t, "plain.tar", "plain")
-	for _, input := range []string{
-		saved(t, "t-0/00000000000000000000.log", redirected(log)), "t-0", saved(t, "batch.bin", redirected(log)), "-",
-		saved(t, "data.tar", redirected(contentOf(t, "plain.tar"))),
+	segment := saved(t, "t-0/00000000000000000000.log", redirected(log))
+	renamed := saved(t, "batch.bin", redirected(log))
+	archive := saved(t, "data.tar", redirected(contentOf(t, "plain.tar")))
+	for input, want := range map[string]int{
+		segment: exitDamage, "t-0": exitDamage, renamed: exitFailed, "-": exitFailed, archive: exitFailed,
 	} {
 		for _, command := range []string{"dump", "sanity-check"} {
-			if code, said := withInput(t, redirected(log), command, input); code != exitFailed || !strings.Contains(said, "UTF-16") {
+			if code, said := withInput(t, redirected(log), command, input); code != want || !strings.Contains(said, "UTF-16") {
 				t.Errorf("%s %s: exit %d\n%s", command, input, code, said)
 			}
 		}
 	}
+	expectOutput(t, exitDamage, "the original again without >", "sanity-check", "t-0")
+	expectOutput(t, exitDamage, `"type":"lookup"`, "lookup", "-f", "json", "--offset", "0", "t-0")
 	expectOutput(t, 0, "healthy", "sanity-check", saved(t, "paste.txt", redirected([]byte(hex.EncodeToString(log)))))
 }
 

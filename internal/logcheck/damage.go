@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -27,17 +29,26 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	if f.Code.IsTail() {
 		w.rateTail(&f)
 		w.locateTail(&f, e)
+		w.nameConversion(&f)
 		return &f
 	}
 	w.ahead.moveTo(f.EndPosition, w.log.Base)
 	d := DamageAt(w.log.Reader, header, e)
 	w.extend(&f, &d)
+	w.nameConversion(&f)
 	w.reportedTo = f.EndPosition
 	w.lost(d, f.EndPosition).assign(&f)
 	if !d.Whole {
 		w.addResumption(&f, impassable)
 	}
 	return &f
+}
+
+// nameConversion adds the cause to the first damage of a log that was saved as UTF-16.
+func (w *Walk) nameConversion(f *finding.Finding) {
+	if f.Position == 0 && sniff.IsMangledAsUTF16(w.log.Reader, w.log.Size) {
+		f.Message += ", because the file was " + logdir.ConvertedToUTF16
+	}
 }
 
 // lost returns the offsets of damage that ends at a position. The look ahead must have moved there.

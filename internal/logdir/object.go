@@ -19,8 +19,13 @@ const (
 	errCompressed TransformedError = "compressed with zstd, like an object of tiered storage: unpack it first with zstd -dc"
 	errEncrypted  TransformedError = "an encrypted object of tiered storage, according to its .rsm-manifest: kafsck can't read it"
 	errLFSPointer TransformedError = "a pointer of Git LFS, not the file itself: fetch that with git lfs pull"
-	errUTF16      TransformedError = "converted to UTF-16 text, as by the > of Windows PowerShell, which can't be undone: " +
-		"copy the original again without >, for example with scp, docker cp or kubectl cp"
+	errUTF16      TransformedError = ConvertedToUTF16 + ": " + CopyWithoutConversion
+)
+
+// The cause and the remedy for a file that [sniff.IsMangledAsUTF16].
+const (
+	ConvertedToUTF16      = "converted to UTF-16 text, as by the > of Windows PowerShell, which can't be undone"
+	CopyWithoutConversion = "copy the original again without >, for example with scp, docker cp or kubectl cp"
 )
 
 // IsCompressedObject reports whether a file is a remote .log that a plugin has compressed as a whole.
@@ -53,7 +58,8 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	if isLFSPointer(f, size) {
 		return errLFSPointer
 	}
-	if sniff.IsMangledAsUTF16(f, size) {
+	// Under a name that a broker loads, such a file is damaged: its data is gone, and a repair must replace it.
+	if sniff.IsMangledAsUTF16(f, size) && !ParseName(baseName(path)).Canonical {
 		return errUTF16
 	}
 	actual := fsys.UnpackedPath(path) // for standard input or a .log.gz, only the temporary copy ends in .log

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 )
 
 // This file has the steps for errors in copies, which kafsck repair doesn't handle because no broker uses them.
@@ -102,6 +104,9 @@ func salvage(f *fault) advice.Step {
 
 // salvageCopies returns the step for the partitions with damaged logs.
 func salvageCopies(f *fault) advice.Step {
+	if isSavedAsUTF16(f) {
+		return copyAgain(f)
+	}
 	paths := partitionsOf(f.peers, f.Finding)
 	step := salvage(f).WithInstruction("capture these files again if the originals are intact. Otherwise, write a repaired copy with all intact records")
 	if f.partition.ParsedName.Marker.IsDeleteOrStray() && len(paths) == 1 {
@@ -120,6 +125,8 @@ func salvageCopies(f *fault) advice.Step {
 
 func salvageLooseLog(f *fault) advice.Step {
 	switch {
+	case isSavedAsUTF16(f):
+		return copyAgain(f)
 	case hasNoIntactBatch(f.Finding) && f.Code == finding.LogGarbage:
 		return because(f.File+" has no intact batch to save, and may not be a Kafka segment at all",
 			advice.Do("if it is a segment, get it from another replica or a backup"))
@@ -135,6 +142,24 @@ func salvageLooseLog(f *fault) advice.Step {
 		step.More = []advice.Step{advice.Do("repeat that for each of the other damaged logs, with another OUT")}
 	}
 	return orAccept(step)
+}
+
+// isSavedAsUTF16 reports whether the damaged file was converted to text, from which salvage can save nothing.
+func isSavedAsUTF16(f *fault) bool {
+	if f.Position != 0 {
+		return false
+	}
+	target, err := f.store.FS().Open(f.File)
+	if err != nil || target.File == nil {
+		return false
+	}
+	return logdir.Parse(target.File, func(r io.ReaderAt, size int64) (bool, error) {
+		return sniff.IsMangledAsUTF16(r, size), nil
+	}).Value
+}
+
+func copyAgain(f *fault) advice.Step {
+	return because(f.File+" has no intact batch to save", orAccept(advice.Do(logdir.CopyWithoutConversion)))
 }
 
 // hasNoIntactBatch reports whether the damage f begins at the start of its log, and no intact batch follows.
