@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"path"
 	"slices"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
 // A replica is "unproven" if it may have lost records although its own files look intact. That is so if it has an
@@ -177,8 +177,5 @@ func copiedSince(saved time.Time, d *facts.LogDir) bool {
 }
 
 func matchesAny(patterns []string, name string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		matches, _ := path.Match(pattern, name) // a malformed pattern matches nothing
-		return matches
-	})
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return typed.Match(pattern, name) })
 }

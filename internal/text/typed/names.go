@@ -23,13 +23,33 @@ func Split(list string) (items []string) {
 	return append(items, strings.TrimSpace(list[from:]))
 }
 
-// Match reports whether a name is the pattern or matches it. Patterns have *, ? and
-// [a-z]; a slash is a character like any other.
+// Match reports whether a name is the pattern or matches it. Patterns have *, ?, [a-z], and its
+// opposite [!a-z] or [^a-z]; a slash is a character like any other.
 func Match(pattern, name string) bool {
 	// Hide the slashes, because the wildcards of path.Match don't match them.
 	noSlash := func(s string) string { return strings.ReplaceAll(s, "/", "\x00") }
-	ok, _ := path.Match(noSlash(pattern), noSlash(name)) // a malformed pattern can still match literally
+	ok, _ := path.Match(noSlash(negateWithCaret(pattern)), noSlash(name)) // a malformed pattern can still match literally
 	return ok || pattern == name
+}
+
+// negateWithCaret rewrites the shell's [!a] as [^a], because path.Match takes the ! for a member of the class.
+func negateWithCaret(pattern string) string {
+	rewritten := []byte(pattern)
+	inBrackets := false
+	for i := 0; i < len(pattern); i++ {
+		switch c := pattern[i]; {
+		case c == '\\':
+			i++
+		case c == ']':
+			inBrackets = false
+		case c == '[' && !inBrackets:
+			inBrackets = true
+			if strings.HasPrefix(pattern[i:], "[!") {
+				rewritten[i+1] = '^'
+			}
+		}
+	}
+	return string(rewritten)
 }
 
 // Choose returns the items that any selector chooses, in their order, and the selectors

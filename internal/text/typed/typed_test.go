@@ -222,3 +222,18 @@ func again[T comparable](t *testing.T, s string, parse func(string) (T, string, 
 		t.Errorf("%q is %v, but %q isn't", s, v, show(v))
 	}
 }
+
+func TestNegationInPatterns(t *testing.T) {
+	for _, c := range []struct{ pattern, matches, other string }{
+		{"[!_]*", "orders", "__consumer_offsets"},
+		{"[^_]*", "orders", "__consumer_offsets"},
+		{"[!a][!0-4]", "b5", "b4"},
+		{"[a!]", "!", "b"},
+		{"[[!]", "!", "^"},
+		{`\[!a`, "[!a", "[^a"},
+	} {
+		if !typed.Match(c.pattern, c.matches) || typed.Match(c.pattern, c.other) {
+			t.Errorf("%s must match %s, and not %s", c.pattern, c.matches, c.other)
+		}
+	}
+}
