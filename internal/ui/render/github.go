@@ -44,8 +44,9 @@ func (g *GitHub) EndUnit(string, []sanity.LeftOut) error { return g.err }
 
 // Close writes the outcome as a line of the log.
 func (g *GitHub) Close(o Outcome) error {
-	g.write(fmt.Sprintf("kafsck: %d files, %d errors, %d warnings, %d notes, %d unchecked: %s\n",
-		o.Files, o.Errors, o.Warnings, o.Infos, o.Unchecked, o.exitMeaning()))
+	g.write(fmt.Sprintf("kafsck: %s, %s, %s, %s, %d unchecked: %s\n",
+		text.Count(o.Files, "file"), text.Count(o.Errors, "error"), text.Count(o.Warnings, "warning"), text.Count(o.Infos, "note"),
+		o.Unchecked, o.exitMeaning()))
 	return g.err
 }
 
