@@ -98,7 +98,7 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	if from < 0 {
 		return nil
 	}
-	options := kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.readsRecords(), InvalidShown: d.invalidShown}
+	options := kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.ReadsRecords(), InvalidShown: d.invalidShown}
 	report, err := kafkatool.Log(ctx, d.file, options)
 	// Kafka's tool calls the last InvalidBytes of the file invalid, even if there are intact batches among them.
 	if callsIntactInvalid := d.lastIntact > d.file.Size-report.InvalidBytes; callsIntactInvalid {
@@ -114,7 +114,7 @@ func (d *logDamage) suspiciousGap() (position int64, ok bool) {
 	r := d.run
 	log := d.walk.Map()
 	batchesExplainGaps := log.CompactedAt >= 0 || log.Legacy
-	if log.Gaps == nil || batchesExplainGaps || !r.readsRecords() || r.selectsRecords() {
+	if log.Gaps == nil || batchesExplainGaps || !r.ReadsRecords() || r.selectsRecords() {
 		return 0, false
 	}
 	return log.Gaps[0].After, r.store.Compaction(d.log.Partition()).Policy != evidence.PolicyCompact

@@ -271,7 +271,7 @@ func (d *logDump) units(s *sharedChunk, yield func(work, error) bool) bool {
 	items := s.chunk.Items
 	for from := 0; from < len(items); {
 		to := len(items)
-		if d.readsRecords() {
+		if d.ReadsRecords() {
 			to = unitEnd(items, from)
 		}
 		s.users.Add(1)

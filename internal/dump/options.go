@@ -108,8 +108,8 @@ func (o *Options) Configure(s *store.Options) {
 	s.Scope = o.Scope()
 }
 
-// readsRecords reports whether the records inside each batch are read, and not just its header.
-func (o *Options) readsRecords() bool {
+// ReadsRecords reports whether the records inside each batch are read, and not just its header.
+func (o *Options) ReadsRecords() bool {
 	return o.Deep || o.PrintData || o.Committed || o.filtersByContent()
 }
 

@@ -89,7 +89,7 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 		return
 	}
 	needsCheck := d.OnlyDamaged || !batchcheck.HasPlainHeader(b)
-	if needsCheck && !d.readsRecords() {
+	if needsCheck && !d.ReadsRecords() {
 		damage = append(damage, w.contentFaults(b)...)
 	}
 	if w.hidesAsUndamaged(d, b, damage) {
@@ -102,7 +102,7 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 	w.out.addFindings(damage)
 	// --limit counts records if they are read, and batches otherwise.
 	shown := int64(1)
-	if d.readsRecords() {
+	if d.ReadsRecords() {
 		shown = 0
 		if w.appendedValues(b) { // the fast path has printed all values
 			shown = int64(b.Count)
@@ -150,7 +150,7 @@ func (w *renderer) header(b *recordbatch.Batch) {
 // hasDamagedRecords reports whether the records of b are damaged. The damage is found again
 // when they are rendered.
 func (w *renderer) hasDamagedRecords(d *logDump, b *recordbatch.Batch) bool {
-	if !d.readsRecords() || !b.HasContent() {
+	if !d.ReadsRecords() || !b.HasContent() {
 		return false
 	}
 	out := w.out
@@ -282,7 +282,7 @@ func (o *Options) beginsAfterRange(b *recordbatch.Batch) bool {
 // timestamp of b. A record's timestamp may be below the base timestamp, so if records are
 // shown, this is only certain for a batch of one record.
 func (o *Options) firstTimestampIsOldest(b *recordbatch.Batch) bool {
-	return b.Count == 1 || !o.readsRecords()
+	return b.Count == 1 || !o.ReadsRecords()
 }
 
 func (o *Options) recordInRanges(r *recordbatch.Record) bool {
