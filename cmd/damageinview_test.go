@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"bytes"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -10,6 +11,18 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/ui"
 )
+
+func TestAnswerOfALookupStaysInView(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	t.Chdir(filepath.Join(fixture.Root(), "example"))
+	var out bytes.Buffer
+	screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
+	Run(t.Context(), strings.Fields("lookup --timestamp 2026-12-25T00:56:24.284Z orders-1"), Streams{Out: screen, Err: screen})
+	_, below, found := strings.Cut(out.String(), "the record at offset 200")
+	if !found || strings.Count(below, "\n") >= screenRows {
+		t.Errorf("the answer is not in view:\n%s", &out)
+	}
+}
 
 // On the example, the rows that stay on the screen have the result, the effect of the damage and the next step.
 func TestDamageStaysInView(t *testing.T) {
@@ -50,5 +63,21 @@ func TestDamagedLogHasAnEffectOnTheTerminal(t *testing.T) {
 		if !regexp.MustCompile(`(?s)error batch-crc-mismatch: .*\n  effect: `).Match(out.Bytes()) {
 			t.Errorf("%s:\n%s", command, &out)
 		}
+	}
+}
+
+func TestEndsThatACrashLeftHaveAnEffectOnTheTerminal(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	t.Chdir(fixture.Copy(t, "../example"))
+	if err := os.Remove(".kafka_cleanshutdown"); err != nil {
+		t.Fatal(err)
+	}
+	const log = "orders-1/00000000000000000264.log"
+	putFile(t, log, append(contentOf(t, log), make([]byte, 4096)...))
+	var out bytes.Buffer
+	screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
+	Run(t.Context(), []string{"index", log}, Streams{Out: screen, Err: screen})
+	if !regexp.MustCompile(`(?s)warning log-zero-tail: .*effect: recovery truncates`).Match(out.Bytes()) {
+		t.Error(&out)
 	}
 }

@@ -28,14 +28,18 @@ func (l *lookup) rejectEntry(kind indexfile.Kind, slot int) IndexState {
 	if check == nil {
 		return IndexLies
 	}
-	offsets := l.checkedIndexes().Offsets
-	// An otherwise valid .index with entries past the end of the log (Outlives) shows that the log was once longer.
-	logWasCut := offsets != nil && offsets.Outlives()
 	leadsToDamage := check.Entry(slot).Status != indexcheck.Wrong && l.logDamaged()
-	if logWasCut || leadsToDamage {
+	if l.logWasCut() || leadsToDamage {
 		return IndexAtDamage
 	}
 	return IndexLies
+}
+
+// logWasCut reports whether an otherwise valid .index has entries past the end of the log, which shows that the log was
+// once longer. The indexes must have been checked.
+func (l *lookup) logWasCut() bool {
+	offsets := l.checkedIndexes().Offsets
+	return offsets != nil && offsets.Outlives()
 }
 
 // checkOf returns the check of one index of the open segment, or nil if it can't be checked.

@@ -24,6 +24,7 @@ type index[E any] struct {
 	size    int64
 	reader  *indexfile.Reader[E]
 	key     func(E) int64 // the value by which entries are ordered
+	inRange func(E) bool  // whether an entry stays within the offsets and the bytes of its segment
 	find    func(target int64, slots int, compared []int32) (indexfile.Search[E], error)
 	noEntry E // what a broker uses if no entry is at or before the target
 	state   IndexState
@@ -47,6 +48,9 @@ func (l *lookup) offsetIndex() *offsetIndex {
 	x.kind = indexfile.Offset
 	x.file = f.segment.Index
 	x.key = func(e indexfile.OffsetEntry) int64 { return e.Offset }
+	x.inRange = func(e indexfile.OffsetEntry) bool {
+		return l.mayHaveOffset(e.Offset) && e.Position >= 0 && int64(e.Position) < f.size
+	}
 	x.noEntry = indexfile.OffsetEntry{Offset: f.segment.BaseOffset}
 	f.index = x
 	if x.openFile(l) {
@@ -69,6 +73,7 @@ func (l *lookup) timeIndex() *timeIndex {
 	x.kind = indexfile.Time
 	x.file = f.segment.TimeIndex
 	x.key = func(e indexfile.TimeEntry) int64 { return e.Timestamp }
+	x.inRange = func(e indexfile.TimeEntry) bool { return l.mayHaveOffset(e.Offset) }
 	x.noEntry = indexfile.TimeEntry{Timestamp: indexfile.NoTimestamp, Offset: f.segment.BaseOffset}
 	f.times = x
 	if x.openFile(l) {
@@ -225,13 +230,35 @@ func (x *index[E]) search(l *lookup, target int64, slots int) Search[E] {
 	return t
 }
 
-// searchEntries searches the current entries, and reports the index if those that it compared are out of order.
+// searchEntries searches the current entries, and reports the index if those that it compared are out of order or
+// impossible.
 func (x *index[E]) searchEntries(l *lookup, target int64) Search[E] {
 	t := x.search(l, target, x.entries)
-	if !x.inOrder(t.Read) {
+	if !x.inOrder(t.Read) || x.hasImpossible(l, t.Read) {
 		l.reportIndexFaults() // reports the findings of the full check
 	}
 	return t
+}
+
+// hasImpossible reports whether a search has read a wrong entry that leads outside its segment. A right entry can do
+// that too, if the log has lost its end.
+func (x *index[E]) hasImpossible(l *lookup, read []Read[E]) bool {
+	for _, r := range read {
+		if x.inRange(r.Entry) {
+			continue
+		}
+		if check := l.checkOf(x.kind); check != nil && !l.logWasCut() && check.Entry(r.Slot).Status == indexcheck.Wrong {
+			return true
+		}
+	}
+	return false
+}
+
+// mayHaveOffset reports whether an offset is between the base offsets of the open segment and the next one.
+func (l *lookup) mayHaveOffset(offset int64) bool {
+	base := l.open.segment.BaseOffset
+	next := l.partition.listing.NextBaseOffset(base)
+	return offset >= base && (next < 0 || offset < next)
 }
 
 // inOrder reports whether the entries that a binary search has read are in order. Each of them is between the last

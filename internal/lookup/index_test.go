@@ -165,3 +165,15 @@ func TestLookupInValidPreallocatedIndexesOpensEachFileOnce(t *testing.T) {
 		t.Errorf("opened %q: %v", opened, err)
 	}
 }
+
+func TestImpossibleEntryIsReportedEvenIfUnused(t *testing.T) {
+	for name, entry := range map[string][]byte{
+		"negative position":          {0, 0, 0, 2, 0xff, 0, 0, 0},
+		"offset of the next segment": {0, 0, 0, 5, 0, 0, 0, batchBytes},
+	} {
+		_, r := find(t, twoSegments(t, files{"0.index": entry}), Target{Offset: 1}, Options{})
+		if !r.HasError() || r.Found == nil || r.Found.Offset != 1 || r.BrokerDiffers() {
+			t.Errorf("%s: %+v", name, r)
+		}
+	}
+}

@@ -51,6 +51,11 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		if served := slices.DeleteFunc(slices.Clone(chosen), hasMarker); len(served) > 0 {
 			chosen = served
 		}
+		if len(chosen) > 1 && s.Filter().ChoosesPartitions() {
+			first := chosen[0].ParsedName
+			return nil, nil, fmt.Errorf("%s selects %d partitions, but lookup searches one at a time. Run it for each of them, for example with --topic %s --partition %d",
+				s.Filter().PartitionFlags(), len(chosen), first.Topic, first.Partition)
+		}
 		// An archive with a single partition needs no --topic or --partition.
 		isArchive := s.FS().InArchive(in.Path)
 		// Any other log dir needs one of these flags, even if it has only one partition.
