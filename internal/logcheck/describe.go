@@ -22,6 +22,9 @@ func (s *Segment) Describe(fault Fault, w *Window) finding.Finding {
 		affected = both
 		f.Detail.OtherPosition = new(rival.Position)
 		f.Message += fmt.Sprintf("; the log has gaps, so the batch at position %d may be the wrong one instead", rival.Position)
+	} else if fault == GoesBack && s.mayFollowFailedAppend(w) {
+		f.Detail.OtherPosition = new(w.Before.Position)
+		f.Message += fmt.Sprintf("; the batch at position %d has the same base offset, and may be left from a failed append", w.Before.Position)
 	}
 	affected.assign(&f)
 	if fault == WrongHeader {
@@ -31,6 +34,20 @@ func (s *Segment) Describe(fault Fault, w *Window) finding.Finding {
 		f.Detail.DeclaredOffset = nil // this finding has always had the true offsets
 	}
 	return f
+}
+
+// mayFollowFailedAppend reports whether a batch has the base offset of a different one directly before it, and the log has
+// no room for both. Package intact decides which of them to keep.
+func (s *Segment) mayFollowFailedAppend(w *Window) bool {
+	b := w.Batch
+	if w.Before == nil || w.Before.End != b.Position || w.Before.First != b.First || b.repeats(w.Before) {
+		return false
+	}
+	next := s.Next
+	if len(w.Ahead) > 0 {
+		next = w.Ahead[0].First
+	}
+	return next >= 0 && next <= w.Previous+b.Count()
 }
 
 // explain returns the finding for a fault, with the offsets that the batch declares.

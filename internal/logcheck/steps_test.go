@@ -292,3 +292,30 @@ func TestDecodedWrappersAreJudgedAlike(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedAppendNamesBothBatches(t *testing.T) {
+	later := full(10, 19)
+	later.Position = 200
+	refused := func(first int64) *Batch {
+		b := full(first, 14)
+		b.Position = 100
+		b.End = later.Position
+		b.crc = later.crc + 1
+		return &b
+	}
+	for name, c := range map[string]struct {
+		before *Batch
+		ahead  []Batch
+		want   bool
+	}{
+		"the log continues from the later one": {refused(10), tens(20), true},
+		"the log has room for both":            {refused(10), tens(25), false},
+		"the base offsets differ":              {refused(5), tens(20), false},
+		"nothing shows how the log continues":  {refused(10), nil, false},
+	} {
+		w := &Window{Previous: 14, Before: c.before, Batch: &later, Ahead: c.ahead}
+		if got := (&Segment{Next: -1}).mayFollowFailedAppend(w); got != c.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
