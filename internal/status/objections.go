@@ -32,9 +32,14 @@ func leavesOpen(precondition finding.Precondition, reason string) *objection {
 	return &objection{Objection: facts.Objection{Precondition: precondition, Reason: reason}}
 }
 
-// isAboutDeletion reports whether the objection is about the records in a -delete directory.
+// isAboutDeletion reports whether the objection is about records that the broker has marked for deletion.
 func (o *objection) isAboutDeletion() bool {
-	return o.problem != nil && o.problem.Code == finding.PartitionDelete
+	return o.problem != nil && isDeletion(o.problem)
+}
+
+// isDeletion reports whether a problem is a -delete directory, or .deleted segments.
+func isDeletion(p *repair.Remedy) bool {
+	return p.Code == finding.PartitionDelete || p.Code == finding.SegmentsTruncated
 }
 
 // objections returns all objections, the most important first. ofPlan are those that planning the repair has
