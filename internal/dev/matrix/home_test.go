@@ -107,7 +107,8 @@ func (b broker) configure(t *testing.T, home string, port, quorumPort int, more 
 	lines := strings.Fields(fmt.Sprintf(mode+` advertised.listeners=PLAINTEXT://127.0.0.1:%[1]d
 		offsets.topic.replication.factor=1 offsets.topic.num.partitions=1 auto.create.topics.enable=false
 		transaction.state.log.replication.factor=1 transaction.state.log.min.isr=1 transaction.state.log.num.partitions=1
-		log.retention.ms=-1 offsets.retention.minutes=50000000 log.index.size.max.bytes=4096 log.index.interval.bytes=100
+		log.retention.ms=-1 log.roll.hours=1000000 offsets.retention.minutes=50000000
+		log.index.size.max.bytes=4096 log.index.interval.bytes=100
 		log.initial.task.delay.ms=300 log.cleaner.backoff.ms=300 log.cleaner.dedupe.buffer.size=2097152
 		log.flush.offset.checkpoint.interval.ms=300 log.flush.start.offset.checkpoint.interval.ms=300
 		replica.high.watermark.checkpoint.interval.ms=300
