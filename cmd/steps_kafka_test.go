@@ -35,6 +35,7 @@ var trials = []struct {
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},
 	{"decoded", decodeTrial, []string{"kafsck salvage DIR --decode --out-dir OUT"}},
 	{"expired", expiredTrial, []string{"if you need the records, give the .log.deleted files"}},
+	{"truncated", truncatedTrial, []string{"if you need the records, move the .log.deleted files"}},
 	{"index", indexTrial, []string{"kafsck rebuild-index --only-damaged --in-place DIR"}},
 	{"sparse index", sparseIndexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
@@ -192,6 +193,27 @@ func same(t *testing.T, what string, want, got any) {
 }
 
 var small = oracle.LogOpts{IndexInterval: oracle.Bytes(4096), MaxIndexSize: 10 << 20, NowMs: 1}
+
+// A segment that a recovery has cut off is moved away. The broker loads the rest, and salvage reads the moved file.
+func truncatedTrial(t *testing.T, k *oracle.Client, logDir string) {
+	const last, recordsInLast = "00000000000000001800", 450
+	dir := filepath.Join(logDir, "many-0")
+	for _, suffix := range []string{".log", ".index", ".timeindex"} {
+		move(t, filepath.Join(dir, last+suffix), filepath.Join(dir, last+suffix+".deleted"))
+	}
+	kept := filepath.Join(t.TempDir(), last+".log.deleted")
+	move(t, filepath.Join(dir, last+".log.deleted"), kept)
+	if l := k.Load(dir, oracle.LoadOpts{LogOpts: small}); !l.Loaded {
+		t.Errorf("%+v", l)
+	}
+	out := filepath.Join(t.TempDir(), "out")
+	works(t, "salvage", kept, "--as", "many-0", "--out-dir", out)
+	records := 0
+	for _, b := range k.Records(filepath.Join(out, "many-0", last+".log"), oracle.RecordsOpts{}).Batches {
+		records += len(b.Records)
+	}
+	same(t, "saved records", recordsInLast, records)
+}
 
 // The broker removes a .log.deleted at startup. Salvage saves its records in a log that the broker loads.
 func expiredTrial(t *testing.T, k *oracle.Client, logDir string) {

@@ -88,7 +88,7 @@ var (
 	// kafsckCommand matches a command on a screen, also in the comments of a script.
 	kafsckCommand = regexp.MustCompile(`(?m)^(?:next: |# +)(kafsck (?:status|usage|repair) .*)$`)
 	// readByEveryGroup matches a commented-out command whose warning says that no group needs the records.
-	readByEveryGroup = regexp.MustCompile(`Every[\s#]+group[\s#]+has[\s#]+read[\s#]+them:[\s#]+"billing"\.\n# (rm .*)`)
+	readByEveryGroup = regexp.MustCompile(`Every[\s#]+group[\s#]+has[\s#]+read[\s#]+them:[\s#]+"billing"\.(?s:.*?)\n# (test .* rm .*)`)
 )
 
 // produceUntilRefused writes up to so many records of 100 kB, and returns how many the broker has acknowledged.
