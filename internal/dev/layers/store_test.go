@@ -21,7 +21,7 @@ func TestOnlyTheStoreMakesAnFS(t *testing.T) {
 // The exceptions read kafsck's own files, and copy the old file before it is replaced.
 func TestLogsAreReadThroughTheFS(t *testing.T) {
 	direct := map[string][]string{self + "/internal/stream/readonly": {"Open"}, self + "/internal/statefile": {"ReadFile"}}
-	allowed := []string{"logdir/fs.go", "statefile/read.go", "inspect/bundle/open.go", "replicas/digest/file.go", "place/copy.go"}
+	allowed := []string{"logdir/fs.go", "statefile/read.go", "inspect/bundle/open.go", "replicas/digest/file.go", "place/source.go"}
 	found, _ := callsInLinked(t, direct, func(pkg, file string) bool {
 		return slices.Contains(allowed, strings.TrimPrefix(pkg, "internal/")+"/"+file)
 	})

@@ -71,10 +71,11 @@ func (all recentParts) witnessFor(name logdir.PartitionDir, producer, firstOffse
 	return witnessOfCommit(all[producer][i], all[producer])
 }
 
-// These limits are shared among all logs.
+// The search for witnesses must not become another pass over the logs.
 const (
-	mostBytesForWitnesses = 256 << 20
-	mostParts             = 1 << 19
+	mostBytesOfOneLog  = 4 << 20
+	mostBytesOfAllLogs = 256 << 20
+	mostPartsOfAllLogs = 1 << 19
 )
 
 // readRecentParts reads the ends of a cluster's logs.
@@ -91,7 +92,8 @@ func readRecentParts(ctx context.Context, report *facts.Report, cluster string) 
 
 // read adds the end of one of so many logs. It stops at damage, which may hide the end of a transaction.
 func (all recentParts) read(ctx context.Context, r *facts.Replica, logs int) {
-	share := min(1, mostBytesForWitnesses/float64(logs)/float64(max(1, r.StoredSize())))
+	toRead := min(mostBytesOfOneLog, mostBytesOfAllLogs/logs)
+	share := min(1, float64(toRead)/float64(max(1, r.StoredSize())))
 	from := r.State.EndOffset - int64(share*float64(r.State.EndOffset-r.State.StartOffset))
 	type begun struct {
 		producer int64
@@ -117,7 +119,7 @@ func (all recentParts) read(ctx context.Context, r *facts.Replica, logs int) {
 			default:
 				part = &transactionPart{replica: r, epoch: b.ProducerEpoch, firstOffset: b.BaseOffset(), firstTime: b.MaxTimestamp, lastTime: b.MaxTimestamp}
 				open[b.ProducerID] = part
-				latest = append(latest[max(0, len(latest)-mostParts/logs):], begun{b.ProducerID, part})
+				latest = append(latest[max(0, len(latest)-mostPartsOfAllLogs/logs):], begun{b.ProducerID, part})
 			}
 		}
 		return nil
