@@ -81,3 +81,12 @@ func TestEndsThatACrashLeftHaveAnEffectOnTheTerminal(t *testing.T) {
 		t.Error(&out)
 	}
 }
+
+func contentOf(t *testing.T, path string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}

@@ -57,15 +57,6 @@ func mendsIndex(t *testing.T, what string, args ...string) {
 	}
 }
 
-func contentOf(t *testing.T, path string) []byte {
-	t.Helper()
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return data
-}
-
 // Whatever a wrong index does to a start, the advice is to rebuild it.
 func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
 	fixture.SkipIfShort(t)
