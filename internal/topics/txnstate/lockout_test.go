@@ -1,6 +1,10 @@
-package txnstate
+package txnstate_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
 
 // TestLockedOutProducers in internal/dev/incidents confirms the rule with a real broker.
 func TestLocksOut(t *testing.T) {
@@ -20,15 +24,20 @@ func TestLocksOut(t *testing.T) {
 		{"PrepareCommit", 0, "t", 0, 8, 8},
 		{"Ongoing", 0, "t", 0, 9, 9},
 	} {
-		r := Result{States: []State{{State: c.state, ProducerID: 1, ProducerEpoch: 7, ClientVersion: c.version, Partitions: []TopicPartitions{{"t", []int32{0}}}}}}
-		r.age(0)
-		s := &r.States[0]
+		s := txnstate.State{State: c.state, ProducerID: 1, ProducerEpoch: 7, ClientVersion: c.version}
+		s.Partitions = []txnstate.TopicPartitions{{Topic: "t", Partitions: []int32{0}}}
+		if c.state == "CompleteCommit" {
+			s.PendingMs = -1
+		}
 		for epoch := range int16(12) {
 			for open, from := range map[bool]int16{false: c.afterMarker, true: c.inTransaction} {
-				if got := s.LocksOut(c.topic, c.partition, Seen{1, epoch, open}); got != (epoch >= from) {
+				seen := txnstate.Seen{ProducerID: 1, Epoch: epoch, InTransaction: open}
+				if got := s.LocksOut(c.topic, c.partition, seen); got != (epoch >= from) {
 					t.Errorf("%+v: epoch %d, open %v: locked out is %v", c, epoch, open, got)
 				}
-				if other := (Seen{2, epoch, open}); s.LocksOut(c.topic, c.partition, other) || s.MarkerIsRefused(other) {
+				other := seen
+				other.ProducerID = 2
+				if s.LocksOut(c.topic, c.partition, other) || s.MarkerIsRefused(other) {
 					t.Errorf("%+v: the epoch of another producer counts", c)
 				}
 			}
