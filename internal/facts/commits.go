@@ -56,7 +56,11 @@ func expectedLeader(replicas []*Replica) *Replica {
 		return r
 	}
 	// ahead are the replicas with the most advanced log. There are none if any replica's log has a problem.
-	if ahead, allReplicasGiven := furthest(replicas); len(ahead) > 0 && (allReplicasGiven || !ahead[0].Copies.Known) {
+	ahead, allReplicasGiven := furthest(replicas)
+	if len(ahead) == 0 {
+		return nil
+	}
+	if allReplicasGiven || !ahead[0].Copies.Known {
 		return ahead[0]
 	}
 	return nil

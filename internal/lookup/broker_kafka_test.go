@@ -20,7 +20,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// After random damage to one index of a real partition, the broker's answer is that of Kafka's UnifiedLog, the log's
+// After random damage to one index of a real partition, the broker's answer matches Kafka's UnifiedLog, the log's
 // answer stays the same, and an error explains every difference. Every second trial damages the newest segment.
 func TestBrokerAnswersAreKafkas(t *testing.T) {
 	k := oracle.Open(t)

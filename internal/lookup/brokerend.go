@@ -31,7 +31,8 @@ func (b *brokerSearch) enter(s *logdir.Segment) error {
 	}
 	search := b.offsetEntryFor(last.Offset)
 	// From the last entry, or from the start of the log, the broker reads on to the last batch.
-	findsLastBatch := search.State == IndexUsed && (search.Entry == last || last.Offset <= s.BaseOffset)
+	beginsAtLastEntryOrStart := search.Entry == last || last.Offset <= s.BaseOffset
+	findsLastBatch := search.State == IndexUsed && beginsAtLastEntryOrStart
 	if allEntriesFit := b.open.checked == nil; findsLastBatch && allEntriesFit {
 		return nil
 	}

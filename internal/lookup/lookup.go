@@ -38,7 +38,7 @@ func (o Options) Configure(s *store.Options) {
 	}
 }
 
-// Lookup looks up target. The error is a read error, the context's or that of an invalid target; all other
+// Lookup looks up target. It fails if a read fails, the context ends or the target is invalid; all other
 // problems are in the result.
 func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Result, error) {
 	l := p.newLookup(ctx, target, o)

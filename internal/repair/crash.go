@@ -15,7 +15,8 @@ import (
 // has no other step, and so might change nothing.
 func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 	mayAsk := func(r *planned.Replica) bool {
-		mayGiveUpEnd := r.Rewritten || r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
+		asksIfOnlyBroker := r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
+		mayGiveUpEnd := r.Rewritten || asksIfOnlyBroker
 		return mayGiveUpEnd && r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
 	}
 	deepening := plan.cluster.Report.Deepening()

@@ -37,7 +37,7 @@ type image struct {
 	laterCommits map[string]map[partition]bool
 	// skipped counts records that could not be decoded or have a newer type.
 	skipped int64
-	// coordinator is that of the partition that is being replayed.
+	// coordinator belongs to the partition that is being replayed.
 	coordinator *coordinator
 	// The names in the last commit, which the next commit usually repeats.
 	lastGroup, lastTopic string
@@ -63,7 +63,7 @@ type state struct {
 	members map[string]*Member
 	shares  map[sharePartition]ShareOffset
 	offsets int // number of its offsets in the image
-	// coordinator is that of the partition with the group's first record. __consumer_offsets is replayed first.
+	// coordinator belongs to the partition with the group's first record. __consumer_offsets is replayed first.
 	coordinator *coordinator
 }
 

@@ -45,7 +45,7 @@ type replica struct {
 	listing *logdir.Partition
 	topicID statefile.UUID
 	extent  *Extent
-	// firstTimestamp is that of the batch at the log start, or noTimestamp.
+	// firstTimestamp is the timestamp of the batch at the log start, or noTimestamp.
 	firstTimestamp int64
 }
 

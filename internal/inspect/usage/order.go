@@ -26,7 +26,7 @@ const (
 	rankDue            // segments that have expired
 	rankAssumed        // segments that have only expired if kafsck's guess about the retention is right
 	rankRead           // segments that the broker would keep, and that every group has read
-	rankNoGroup        // those of topics without a known group, which consumers may read without committing offsets
+	rankNoGroup        // segments of topics without a known group, which consumers may read without committing offsets
 	rankUnread         // those that a group hasn't read
 )
 
