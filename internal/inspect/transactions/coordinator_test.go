@@ -1,35 +1,17 @@
 package transactions
 
 import (
+	"encoding/binary"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
-
-func TestWhetherTheCoordinatorEndsATransaction(t *testing.T) {
-	here := []txnstate.TopicPartitions{{Topic: "t", Partitions: []int32{0, 1}}}
-	elsewhere := []txnstate.TopicPartitions{{Topic: "t", Partitions: []int32{0}}, {Topic: "u", Partitions: []int32{1}}}
-	for name, c := range map[string]struct {
-		state txnstate.State
-		want  bool
-	}{
-		"ongoing":                {txnstate.State{State: "Ongoing", ProducerEpoch: 5, Partitions: here}, true},
-		"about to commit":        {txnstate.State{State: "PrepareCommit", ProducerEpoch: 6, Partitions: here}, true},
-		"a later one is ongoing": {txnstate.State{State: "Ongoing", ProducerEpoch: 6, Partitions: here}, false},
-		"a later one is ending":  {txnstate.State{State: "PrepareCommit", ProducerEpoch: 7, Partitions: here}, false},
-		"in other partitions":    {txnstate.State{State: "Ongoing", ProducerEpoch: 5, Partitions: elsewhere}, false},
-		"finished":               {txnstate.State{State: "CompleteAbort", ProducerEpoch: 5, Partitions: here, PendingMs: -1}, false},
-	} {
-		if got := willEnd(&c.state, &Transaction{ProducerEpoch: 5}, logdir.PartitionDir{Topic: "t", Partition: 1}); got != c.want {
-			t.Errorf("%s: got %t", name, got)
-		}
-	}
-}
 
 // The broker was stopped while a producer was in a transaction.
 func TestATransactionThatCanCommitIsNotAborted(t *testing.T) {
@@ -45,6 +27,36 @@ func TestATransactionThatCanCommitIsNotAborted(t *testing.T) {
 		}
 		if younger := (Urgency{began: open.Began + 1}); !younger.Exceeds(r.Urgency()) {
 			t.Error("it hides a transaction that may hang")
+		}
+	}
+}
+
+// coordinatorState returns a TransactionLogValue of producer 1 with transaction version 2, and without partitions.
+func coordinatorState(state string, epoch uint16) batchtest.Record {
+	value := binary.BigEndian.AppendUint64([]byte{0, 1}, 1)
+	value = binary.BigEndian.AppendUint16(value, epoch)
+	value = binary.BigEndian.AppendUint32(value, 60_000) // the timeout
+	value = append(value, byte(slices.Index(topics.TransactionStates[:], state)))
+	value = append(value, make([]byte, 17)...) // the partitions and two times
+	value = append(value, 1, 2, 2, 0, 2)       // the tagged field with the transaction version
+	return batchtest.KV("\x00\x00\x00\x03job", string(value))
+}
+
+// Programs run the abort command of the JSON output without reading the advice.
+func TestATransactionThatLostItsCommitMarkerHasNoAbortCommand(t *testing.T) {
+	for outcome, want := range map[string]bool{"CompleteCommit": false, "CompleteAbort": true} {
+		states := batchtest.NewBatch(0, 1, coordinatorState("Ongoing", 3), coordinatorState(outcome, 4))
+		dir := batchtest.LogDir{NodeID: 1, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", Clean: true, Partitions: []*batchtest.Partition{
+			{Topic: "pay", Segments: []*batchtest.Segment{batchtest.NewSegment(0, data(0, 1, 1))}},
+			{Topic: "__transaction_state", Segments: []*batchtest.Segment{batchtest.NewSegment(0, states)}},
+		}}
+		root := t.TempDir()
+		if err := dir.Write(root); err != nil {
+			t.Fatal(err)
+		}
+		open := scanDir(t, filepath.Join(root, "pay-0")).transactions[0]
+		if open.Decided == nil || (open.Abort != nil) != want {
+			t.Errorf("%s: %+v", outcome, open)
 		}
 	}
 }

@@ -7,11 +7,8 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
@@ -19,7 +16,6 @@ import (
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
@@ -55,7 +51,7 @@ type transactions struct {
 	commands  suggest.Commands
 	copies    []decision.CopyState
 	held      []offsets.Spans // the offsets of the intact batches, for each replica of the partition
-	newest    coordinatorStates
+	newest    txnstate.Producers
 	recent    recentParts   // nil unless atLostEnd
 	lost      offsets.Spans // the offsets that the new log gives up
 	atLostEnd bool          // a crash has taken them
@@ -71,7 +67,7 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 		Kind: decision.Transaction, Path: t.log.Replica.Path, RecordsAtStake: u.Records, Copies: t.copies, ShortAdvice: "decide how a transaction ended",
 		Situation: fmt.Sprintf("the marker of producer %d's transaction (epoch %d, %s at %s) may have been at the lost %s, and the partition's files don't show its outcome. %s",
 			u.ProducerID, u.ProducerEpoch, text.Count(u.Records, "record"), offsets.Spans{{First: u.FirstOffset, Last: u.LastOffset}},
-			offsets.Spans{u.Hole}, t.newest.lastState(u.ProducerID)),
+			offsets.Spans{u.Hole}, lastState(t.newest[u.ProducerID])),
 		Advice: "none: the application knows whether it committed these records. One command takes the answers for all transactions",
 		Choices: []advice.Step{
 			t.commands.Apply("if the transaction was aborted, hide its records from read_committed consumers", advice.Run().Flag("--abort", id.String())...),
@@ -131,7 +127,7 @@ type Coordinators struct {
 	Store  *store.Store
 	Report *facts.Report
 
-	byCluster      map[string]coordinatorStates
+	byCluster      map[string]txnstate.Producers
 	partsByCluster map[string]recentParts
 }
 
@@ -146,43 +142,18 @@ func (c *Coordinators) recentParts(ctx context.Context, cluster string) recentPa
 }
 
 // states returns what the log dirs of a cluster have of __transaction_state.
-func (c *Coordinators) states(ctx context.Context, cluster string) coordinatorStates {
-	if states, known := c.byCluster[cluster]; known {
-		return states
-	}
-	states := coordinatorStates{}
-	for _, d := range c.Store.Dirs() {
-		if evidence.ClusterID(d) != cluster {
-			continue
-		}
-		// Findings and errors are ignored: damage in that topic is a problem of its own, and the states are only
-		// a hint.
-		if result, _ := txnstate.Load(ctx, []*logdir.Target{{Path: d.Path, LogDir: d}}, typed.Newest, func(finding.Finding) {}); result != nil {
-			states.add(result.States)
-		}
-	}
+func (c *Coordinators) states(ctx context.Context, cluster string) txnstate.Producers {
 	if c.byCluster == nil {
-		c.byCluster = make(map[string]coordinatorStates)
+		c.byCluster = make(map[string]txnstate.Producers)
 	}
-	c.byCluster[cluster] = states
-	return states
+	if c.byCluster[cluster] == nil {
+		c.byCluster[cluster] = txnstate.ReadProducers(ctx, c.Store.Dirs(), cluster)
+	}
+	return c.byCluster[cluster]
 }
 
-// coordinatorStates has what the transaction coordinators last stored, by producer.
-type coordinatorStates map[int64]*txnstate.State
-
-func (newest coordinatorStates) add(states []txnstate.State) {
-	for i := range states {
-		s := &states[i]
-		if last := newest[s.ProducerID]; last == nil || s.LastUpdate > last.LastUpdate {
-			newest[s.ProducerID] = s
-		}
-	}
-}
-
-// lastState says what the transaction coordinator last stored about a producer.
-func (newest coordinatorStates) lastState(producer int64) string {
-	last := newest[producer]
+// lastState says what the transaction coordinator last stored about a producer, which may be nil.
+func lastState(last *txnstate.State) string {
 	if last == nil {
 		return "The given log dirs have no record of this producer in __transaction_state"
 	}

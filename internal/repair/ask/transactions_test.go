@@ -8,17 +8,11 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
-func TestTheCoordinatorsNewestStateCounts(t *testing.T) {
-	newest := coordinatorStates{}
-	newest.add([]txnstate.State{{ProducerID: 5, LastUpdate: 1}, {ProducerID: 5, LastUpdate: 3}, {ProducerID: 5, LastUpdate: 2}})
-	repairtest.Equal(t, "time", newest[5].LastUpdate, 3)
-}
-
 func TestTheCoordinatorsStateIsNotPresentedAsTheOutcome(t *testing.T) {
-	newest := coordinatorStates{5: {ID: "billing", State: "CompleteCommit"}}
-	repairtest.Mentions(t, newest.lastState(5), "CompleteCommit", true)
-	repairtest.Mentions(t, newest.lastState(5), "may belong to another transaction", true)
-	repairtest.Mentions(t, newest.lastState(6), "no record of this producer", true)
+	state := &txnstate.State{ID: "billing", State: "CompleteCommit"}
+	repairtest.Mentions(t, lastState(state), "CompleteCommit", true)
+	repairtest.Mentions(t, lastState(state), "may belong to another transaction", true)
+	repairtest.Mentions(t, lastState(nil), "no record of this producer", true)
 }
 
 func TestWhichTransactionMayStillCommit(t *testing.T) {

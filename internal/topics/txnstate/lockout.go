@@ -25,7 +25,7 @@ func (s *State) LocksOut(topic string, partition int32, seen Seen) bool {
 	if seen.ProducerID != s.ProducerID {
 		return false
 	}
-	if s.Pending() && s.Includes(topic, partition) {
+	if s.SendsMarkerTo(topic, partition) {
 		return s.MarkerIsRefused(seen)
 	}
 	return seen.isPast(s.markerEpoch() + 1)
@@ -42,9 +42,15 @@ func (s *State) MarkerIsRefused(seen Seen) bool {
 	return seen.isPast(s.markerEpoch())
 }
 
-// Includes reports whether a partition belongs to the current transaction.
-func (s *State) Includes(topic string, partition int32) bool {
-	return slices.ContainsFunc(s.Partitions, func(t TopicPartitions) bool {
+// WillEnd reports whether the coordinator is going to commit or abort the transaction that is open in a partition. A
+// marker ends whatever its producer has open there, even if that began in an earlier epoch.
+func (s *State) WillEnd(topic string, partition int32, seen Seen) bool {
+	return s.SendsMarkerTo(topic, partition) && !s.MarkerIsRefused(seen)
+}
+
+// SendsMarkerTo reports whether a transaction is pending, and includes a partition.
+func (s *State) SendsMarkerTo(topic string, partition int32) bool {
+	return s.Pending() && slices.ContainsFunc(s.Partitions, func(t TopicPartitions) bool {
 		return t.Topic == topic && slices.Contains(t.Partitions, partition)
 	})
 }

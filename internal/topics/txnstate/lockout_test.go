@@ -44,3 +44,24 @@ func TestLocksOut(t *testing.T) {
 		}
 	}
 }
+
+// A transaction of epoch 5 is open in t-1.
+func TestWhetherTheCoordinatorEndsATransaction(t *testing.T) {
+	here := []txnstate.TopicPartitions{{Topic: "t", Partitions: []int32{0, 1}}}
+	elsewhere := []txnstate.TopicPartitions{{Topic: "t", Partitions: []int32{0}}, {Topic: "u", Partitions: []int32{1}}}
+	for name, c := range map[string]struct {
+		state txnstate.State
+		want  bool
+	}{
+		"it is ongoing":              {state: txnstate.State{State: "Ongoing", ProducerEpoch: 5, Partitions: here}, want: true},
+		"it is about to commit":      {state: txnstate.State{State: "PrepareCommit", ProducerEpoch: 6, Partitions: here}, want: true},
+		"a later marker ends it too": {state: txnstate.State{State: "Ongoing", ProducerEpoch: 6, Partitions: here}, want: true},
+		"the marker is too old":      {state: txnstate.State{State: "PrepareCommit", ProducerEpoch: 4, Partitions: here}},
+		"the markers go elsewhere":   {state: txnstate.State{State: "Ongoing", ProducerEpoch: 5, Partitions: elsewhere}},
+		"nothing is pending":         {state: txnstate.State{State: "CompleteAbort", ProducerEpoch: 5, Partitions: here, PendingMs: -1}},
+	} {
+		if got := c.state.WillEnd("t", 1, txnstate.Seen{Epoch: 5, InTransaction: true}); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package txnstate
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/typed"
+)
+
+// Producers has what the coordinators last stored, by producer id.
+type Producers map[int64]*State
+
+// ReadProducers replays __transaction_state in those log dirs that belong to a cluster, whose id is "" if it is unknown.
+// It doesn't report damage or errors, so a producer may be missing, or its state may be outdated.
+func ReadProducers(ctx context.Context, dirs []*logdir.Dir, clusterID string) Producers {
+	var targets []*logdir.Target
+	for _, d := range dirs {
+		if id := cmp.Or(d.Meta().Value.ClusterID, new("")); *id == clusterID {
+			targets = append(targets, &logdir.Target{Path: d.Path, LogDir: d})
+		}
+	}
+	all := Producers{}
+	// Load only reads the replica that is furthest ahead. If that one is damaged, another may have a later state.
+	if intact := all.read(ctx, targets...); !intact && len(targets) > 1 {
+		for _, t := range targets {
+			all.read(ctx, t)
+		}
+	}
+	return all
+}
+
+// read adds the states in the targets, unless a producer already has a later one.
+func (all Producers) read(ctx context.Context, targets ...*logdir.Target) (intact bool) {
+	intact = true
+	result, err := Load(ctx, targets, typed.Newest, func(f finding.Finding) { intact = intact && f.Severity != finding.Error })
+	for i := range result.States {
+		s := &result.States[i]
+		if known := all[s.ProducerID]; known == nil || s.LastUpdate > known.LastUpdate {
+			all[s.ProducerID] = s
+		}
+	}
+	return intact && err == nil
+}
