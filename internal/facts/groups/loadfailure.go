@@ -33,5 +33,7 @@ func (c *coordinator) replay(r *topiclog.Record) {
 }
 
 func (c *coordinator) noteDamage(f *finding.Finding) {
-	c.incomplete = c.incomplete || f.Severity == finding.Error
+	if f.Severity == finding.Error {
+		c.incomplete = true
+	}
 }

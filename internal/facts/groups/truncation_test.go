@@ -81,6 +81,7 @@ func TestWhichRecordsAGroupMayNotHaveRead(t *testing.T) {
 		"cut, and grown again":          {25, 0, [3]int32{0, 1, 1}, 1, 1, false, groups.Overwritten, 10},
 		"begun again, and grown":        {30, 0, [3]int32{2, 2, 2}, 0, 0, false, groups.Overwritten, 0},
 		"only the epoch suggests that":  {25, 0, [3]int32{0, 1, 1}, none, 1, false, groups.NoObstacle, 10},
+		"the same, at the log end":      {30, 0, [3]int32{0, 0, 1}, none, 1, false, groups.NoObstacle, 20},
 		"only the times suggest that":   {25, -1, [3]int32{}, 0, 0, true, groups.NoObstacle, 0},
 		"cut, and never restarted":      {99, -1, [3]int32{}, none, 0, false, groups.PastEnd, 30},
 		"event times after a restart":   {99, -1, [3]int32{1, 2, 3}, none, 1, false, groups.PastEnd, 10},
@@ -116,8 +117,9 @@ func TestWhichRecordsAGroupMayNotHaveRead(t *testing.T) {
 
 // The partition has a record of a consumer group after one of a classic group with the same name.
 func TestAContradictionStopsEveryGroupOfThePartition(t *testing.T) {
-	classic := batchtest.KV("\x00\x02\x00\x01x", "\x00\x00\x00\x01p\x00\x00\x00\x01\xff\xff\xff\xff\x00\x00\x00\x00")
-	consumer := batchtest.KV("\x00\x03\x00\x01x", "\x00\x00\x00\x00\x00\x01\x00")
+	pair := contradiction(0, "x").Records
+	classic := pair[0]
+	consumer := pair[1]
 	log := &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{batchtest.NewSegment(0)}}
 	for want, records := range map[groups.Obstacle][]batchtest.Record{
 		groups.Unloadable: {commit(0), classic, consumer},
