@@ -57,18 +57,17 @@ func (s *Report) NothingLost() string {
 // aboutPlainRestart returns a sentence for the reason not to start, with the full stop before it, if the only objections
 // are records that are already gone. Otherwise it returns "".
 func (a adviser) aboutPlainRestart() string {
-	sentence := ""
+	if len(a.report.allObjections) == 0 {
+		return ""
+	}
+	sentence := ". Startup would lose no further records"
 	for _, o := range a.report.allObjections {
 		if o.problem == nil || o.problem.WaitsFor == nil || !o.problem.WaitsFor.StartupLosesNoMore {
 			return ""
 		}
-		sentence = ". Startup would lose no further records"
 		if o.problem.WaitsFor.Kind == decision.Unseen {
 			sentence = ". If this is the only broker, startup would lose no further records"
 		}
-	}
-	if sentence == "" {
-		return ""
 	}
 	return a.report.promise(sentence)
 }
