@@ -43,6 +43,8 @@ func TestWhyRecoverySaysNotToStart(t *testing.T) {
 		"a running broker":                    {problemWith(finding.LogGarbage, waits), true, "the broker is running now"},
 		"an index that startup rebuilds":      {problemWith(finding.IndexMissing, rebuildsIt), false, "the reason. Kafka 2.3"},
 		"startup rebuilds another index":      {problemWith(finding.IndexMissing, rebuildsAnother), false, plainly},
+		"startup truncates its log":           {problemWith(finding.IndexMissing, decided(startup.Decision{File: log, Action: startup.Truncate})), false, plainly},
+		"an exception that startup survives":  {problemWith(finding.LoadFails), true, plainly},
 		"a wrong index":                       {problemWith(finding.IndexSize, rebuildsIt), false, plainly},
 		"an index without a prediction":       {problemWith(finding.IndexMissing), false, plainly},
 		"a deletion":                          {problemWith(finding.PartitionDelete), false, "startup would finish deleting"},
@@ -94,6 +96,59 @@ func TestTheCauseIsOneFindingInOneFile(t *testing.T) {
 	}{{finding.LogGarbage, "the-file", true}, {finding.LogGarbage, "another", false}, {finding.LogZeroHole, "the-file", false}} {
 		if f.IsCause(new(finding.At(c.code, c.file))) != c.want {
 			t.Errorf("%+v", c)
+		}
+	}
+}
+
+func TestNoFindingIsTheCauseOfMissingEvidence(t *testing.T) {
+	for _, f := range []*Forecast{forecastFor(nil), {Report: new(Report)}} {
+		if f.IsCause(new(finding.Finding)) {
+			t.Errorf("%+v has a cause", f.mainObjection)
+		}
+	}
+}
+
+func TestAPartialForecastDoesNotSayToStart(t *testing.T) {
+	for name, c := range map[string]struct {
+		unchosen int
+		outside  bool
+		torn     int64
+		want     string
+	}{
+		"the whole log dir":               {torn: 58, want: "| start the broker"},
+		"selected partitions":             {unchosen: 1, want: "kafsck status --full"},
+		"selected ones with a torn end":   {unchosen: 1, torn: 58, want: checkOthersAndStart},
+		"a partition outside its log dir": {outside: true, torn: 58, want: checkOthersAndStart},
+	} {
+		f := &Forecast{Report: reportOn(facts.Replica{}), Forecast: new(facts.Forecast)}
+		f.Unchosen = c.unchosen
+		f.Dirs[0].OutsideLogDir = c.outside
+		f.Lost.Bytes = c.torn
+		checkStep(t, name, f.Advice([]string{"data"}), c.want)
+	}
+}
+
+func TestWhenRecoveryKeepsTheExplanationOfAStep(t *testing.T) {
+	unread := []*facts.Replica{{}}
+	for name, c := range map[string]struct {
+		cause     *repair.Remedy
+		unread    []*facts.Replica
+		tooOld    bool
+		diskFails bool
+		begins    string
+	}{
+		"an old release":                    {tooOld: true, begins: "a detail"},
+		"a bad sector":                      {diskFails: true, unread: unread, begins: "a detail"},
+		"only unread files":                 {unread: unread, begins: "don't start the broker yet: kafsck couldn't read all files"},
+		"unread files in the wrong log dir": {cause: problemWith(finding.NodeIDMismatch, ofLogDir), unread: unread, begins: "don't start the broker yet: the reason. A detail"},
+	} {
+		f := forecastFor(c.cause)
+		f.Next.Why = "a detail"
+		f.Unknown = c.unread
+		f.needsNewerRelease = c.tooOld
+		f.diskFails = c.diskFails
+		if got := f.Advice(nil).Why; !strings.HasPrefix(got, c.begins) {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -25,6 +27,20 @@ func newAdviser(t *testing.T, s *store.Store) adviser {
 		t.Fatal(err)
 	}
 	return adviser{plan, &Report{Start: facts.Later, mainObjection: leavesOpen(finding.NeedsCompleteLogs, "unknown")}, s}
+}
+
+// adviserOn is like newAdviser, but its report also has the facts about a scene.
+func adviserOn(s *scenes.Scene, o facts.Options) adviser {
+	o.Now = s.Now
+	opened := s.Open()
+	plan, err := repair.Preview(s.Context(), opened, repair.Options{}, o)
+	s.Must(err)
+	report := &Report{Report: *plan.Facts(), Start: facts.Later, mainObjection: leavesOpen(finding.NeedsCompleteLogs, "unknown")}
+	return adviser{Plan: plan, report: report, store: opened}
+}
+
+func addsInstruction(step advice.Step, part string) bool {
+	return slices.ContainsFunc(step.More, func(s advice.Step) bool { return strings.Contains(s.Instruction, part) })
 }
 
 // checkStep compares a step with a part of its reason or commands. "" stands for no step.
@@ -213,4 +229,103 @@ func TestShareCommand(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestStartupIsOnlyAdvisedForWhatWasChecked(t *testing.T) {
+	a := adviserOn(scenes.New(t), facts.Options{})
+	a.report.Problems = remedies{problemWith(finding.LogTornTail, leftToStartup)}
+	for name, c := range map[string]struct {
+		start    facts.When
+		unchosen int
+		want     string
+	}{
+		"all partitions":                   {start: facts.Yes, want: "start the broker, which fixes"},
+		"some partitions":                  {start: facts.Yes, unchosen: 1, want: checkOthersAndStart},
+		"some partitions and an objection": {start: facts.Later, unchosen: 1},
+	} {
+		a.report.Start = c.start
+		a.report.Unchosen = c.unchosen
+		checkStep(t, name, a.next(), c.want)
+	}
+}
+
+func TestAStepThatLeavesProblemsAsksForAnotherCheck(t *testing.T) {
+	a := adviserOn(scenes.New(t), facts.Options{})
+	a.report.mainObjection.next = run("this comes after the problems")
+	move := problemWith(finding.FileName, withStep(run("move")))
+	restore := problemWith(finding.RecordsMissing, withStep(run("restore")))
+	for name, c := range map[string]struct {
+		problems remedies
+		want     bool
+	}{
+		"one command resolves both":  {problems: remedies{move, move}},
+		"each needs its own command": {problems: remedies{move, restore}, want: true},
+		"repair lists what remains":  {problems: remedies{problemWith(finding.LogGarbage, inPlan), restore}},
+		"there is nothing to run":    {problems: remedies{problemWith(finding.NodeIDMismatch, ofLogDir, withStep(advice.Do("think"))), restore}},
+	} {
+		a.report.Problems = c.problems
+		if step := a.next(); addsInstruction(step, "repeat this check") != c.want {
+			t.Errorf("%s: %+v", name, step)
+		}
+	}
+}
+
+func TestWhatComesBeforeAQuestionToTheCluster(t *testing.T) {
+	s := scenes.New(t)
+	dir := adviserOn(s, facts.Options{}).report.Dirs[0]
+	doubt := &finding.Finding{Code: finding.OwnerMismatch}
+	for name, c := range map[string]struct {
+		decision decision.Decision
+		problems remedies
+		doubt    *finding.Finding
+		asks     bool
+	}{
+		"a fault of the log dir": {
+			decision: decision.Decision{AsksLeaders: true},
+			problems: remedies{problemWith(finding.NodeIDMismatch, ofLogDir)},
+		},
+		"one that needs the answer": {
+			decision: decision.Decision{AsksLeaders: true},
+			problems: remedies{problemWith(finding.NodeIDMismatch, ofLogDir, waitsFor(decision.Decision{QuorumOf: dir}))},
+			asks:     true,
+		},
+		"a doubt that a new disk explains": {decision: decision.Decision{NewDisk: dir, Cause: doubt, Recommended: run("fix")}, doubt: doubt, asks: true},
+		"another doubt":                    {decision: decision.Decision{NewDisk: dir, Recommended: run("fix")}, doubt: doubt},
+		"another doubt without a step":     {decision: decision.Decision{NewDisk: dir}, doubt: doubt, asks: true},
+		"missing evidence":                 {decision: decision.Decision{NewDisk: dir, Cause: doubt, Recommended: run("fix")}, asks: true},
+	} {
+		a := adviserOn(s, facts.Options{})
+		a.Decisions = []*decision.Decision{&c.decision}
+		a.report.Problems = c.problems
+		a.report.mainObjection.unverified = c.doubt
+		a.advise()
+		if (a.report.Question != nil) != c.asks {
+			t.Errorf("%s: %+v", name, a.report.First)
+		}
+	}
+}
+
+func TestAReleaseThatIsTooOldComesBeforeAnyRepair(t *testing.T) {
+	a := adviserOn(scenes.New(t), facts.Options{})
+	a.report.Dirs[0].Replicas[0].Prediction = &startup.Prediction{FormatTooNew: true}
+	refused := problemWith(finding.ReleaseMismatch)
+	a.report.Problems = remedies{problemWith(finding.LogGarbage, inPlan), refused}
+	a.advise()
+	if a.report.Next.Repairs() || !isSameAction(refused.Step, a.report.Next) {
+		t.Errorf("next: %+v, for the log dir: %+v", a.report.Next, refused.Step)
+	}
+}
+
+func TestAControllerIsRepairedBeforeItRejoins(t *testing.T) {
+	a := adviserOn(scenes.New(t), facts.Options{})
+	a.Facts().NonVoters = []facts.NonVoter{{LogDir: a.report.Dirs[0]}}
+	a.report.Problems = remedies{problemWith(finding.LogGarbage, inPlan)}
+	checkStep(t, "a damaged observer", a.next(), "repair --apply")
+}
+
+func TestNobodyIsAskedForAConfigThatWasGiven(t *testing.T) {
+	s := scenes.New(t)
+	s.Configure(scenes.Combined, "data")
+	step := adviserOn(s, facts.Options{}).stepToResolve(leavesOpen(finding.NeedsAllPartitions, "a disk is missing"))
+	checkStep(t, "a missing disk", step, "")
 }

@@ -11,10 +11,13 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 const ownMessage = "the message of the finding"
+
+type remedies = []*repair.Remedy
 
 // problemWith returns an error of a replica that exists, with five records at stake.
 func problemWith(code finding.Code, changes ...func(*repair.Remedy)) *repair.Remedy {
@@ -36,8 +39,13 @@ func absent(p *repair.Remedy)       { p.Replica.Partition = nil }
 func uncounted(p *repair.Remedy)    { p.Records = -1 }
 func allSeen(p *repair.Remedy)      { p.AllSeen = true }
 func compacted(p *repair.Remedy)    { p.Compacted = true }
+func tiered(p *repair.Remedy)       { p.Tiered = true }
 func onlyAWarning(p *repair.Remedy) { p.Severity = finding.Warning }
 func ofLogDir(p *repair.Remedy)     { p.Replica, p.Partition = nil, "" }
+
+func waitsFor(d decision.Decision) func(*repair.Remedy) {
+	return func(p *repair.Remedy) { p.WaitsFor = &d }
+}
 
 func endUnknown(p *repair.Remedy) {
 	p.Replica.State = &evidence.PartitionState{Missing: []evidence.Missing{{}, {MayBeMore: true}}}

@@ -2,6 +2,7 @@ package status_test
 
 import (
 	"encoding/json"
+	"io/fs"
 	"strings"
 	"testing"
 
@@ -10,7 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text/timeunit"
 )
 
 // jsonOf returns the objects that each passes on, one to a line.
@@ -116,6 +119,56 @@ func TestTheObjectsOfAForecast(t *testing.T) {
 		got := jsonOf(t, func(put func(any)) { f.Each(status.Verbatim, put) })
 		if !strings.Contains(got, c.want) || f.Exit() != c.exit {
 			t.Errorf("%s: exit %d: %s", name, f.Exit(), got)
+		}
+	}
+}
+
+func TestOnlyALogDirWithFilesWasShutDownCleanly(t *testing.T) {
+	for name, c := range map[string]struct {
+		removed []string
+		blank   bool
+		clean   bool
+	}{
+		"a clean shutdown": {clean: true},
+		"a crash":          {removed: []string{".kafka_cleanshutdown"}},
+		"no partitions":    {removed: []string{"*-0"}, clean: true},
+		"only partitions":  {removed: []string{"*.*", "*-checkpoint"}},
+		"nothing":          {removed: []string{"*"}, blank: true},
+	} {
+		s := newScene(t)
+		s.Configure(scenes.Combined, "data")
+		for _, pattern := range c.removed {
+			for _, path := range s.Glob("data/" + pattern) {
+				s.Remove(path)
+			}
+		}
+		screen := s.status(facts.Options{}).Screen(status.Verbatim, status.WithoutCommands)
+		if screen.Blank != c.blank || screen.Clean != c.clean {
+			t.Errorf("%s: blank: %t, clean: %t", name, screen.Blank, screen.Clean)
+		}
+	}
+}
+
+func TestAScreenShowsTimeUnitsAndWhatWasNotRead(t *testing.T) {
+	r := newScene(t).status(facts.Options{})
+	r.Dirs[0].Replicas[0].TimeUnit = timeunit.Seconds
+	r.Dirs[0].Evidence.Elsewhere = []statefile.UUID{{7}}
+	r.Unread = []error{fs.ErrPermission}
+	screen := r.Screen(status.Verbatim, status.WithoutCommands)
+	if len(screen.TimeUnits) != 1 || screen.Elsewhere != 1 || screen.Exit != 1 {
+		t.Errorf("%+v", screen)
+	}
+}
+
+// orders-0 has the offsets 0 to 3.
+func TestALogIsOnlyExpiringIfAllItsRecordsExpire(t *testing.T) {
+	s := newScene(t)
+	s.Given = []string{"data/orders-0"}
+	f := s.status(facts.Options{Forecast: true}).Forecast(t.Context())
+	for last, want := range map[int64]string{2: `"expiring":0`, 3: `"expiring":4`} {
+		f.Dirs[0].Replicas[0].ExpiresEarly = &facts.EarlyExpiry{LastOffset: last}
+		if got := jsonOf(t, func(put func(any)) { f.Each(status.Verbatim, put) }); !strings.Contains(got, want) {
+			t.Errorf("up to offset %d: %s", last, got)
 		}
 	}
 }

@@ -1,0 +1,81 @@
+package status
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+)
+
+func TestAReasonClaimsNoMoreThanIsKnown(t *testing.T) {
+	const missing = finding.RecordsMissing
+	const hasLost = "has lost 5 records; restore them from a backup, or accept the loss"
+	counts := func(records int64) func(*repair.Remedy) { return func(p *repair.Remedy) { p.Records = records } }
+	truncates := func(loss startup.Loss) *repair.Remedy {
+		p := problemWith(finding.LogGarbage, lost)
+		p.Replica.Prediction = &startup.Prediction{Lost: loss}
+		return p
+	}
+	unreadBeside := func(other finding.Finding) *repair.Remedy {
+		p := problemWith(finding.LogGarbage)
+		p.Finding.Severity = finding.Error
+		p.Finding.Detail.UnreadLog = "0.log"
+		p.Replica.Findings = []*finding.Finding{p.Finding, &other}
+		return p
+	}
+	awaits := func(d decision.Decision) *repair.Remedy { return problemWith(missing, allSeen, waitsFor(d)) }
+	for name, c := range map[string]struct {
+		problem *repair.Remedy
+		ends    string
+	}{
+		"some truncated records are intact": {problem: truncates(startup.Loss{Records: 5, IntactRecords: 4}), ends: "at startup, 4 of them intact"},
+		"all are intact":                    {problem: truncates(startup.Loss{Records: 5, IntactRecords: 5}), ends: "at startup"},
+		"none is intact":                    {problem: truncates(startup.Loss{Records: 5}), ends: "at startup"},
+		"the truncation is another loss":    {problem: truncates(startup.Loss{Records: 9, IntactRecords: 4}), ends: "at startup"},
+		"a loss of the log dir":             {problem: problemWith(finding.LogGarbage, lost, ofLogDir), ends: "at startup"},
+		"an unread log and an error":        {problem: unreadBeside(finding.Finding{Code: finding.IndexSize, Severity: finding.Error}), ends: "is damaged"},
+		"an unread log and a warning":       {problem: unreadBeside(finding.Finding{Code: finding.IndexSize, Severity: finding.Warning}), ends: "0.log in orders-0"},
+		"one offset of a compacted log":     {problem: problemWith(missing, compacted, held, counts(1)), ends: "lacks 1 record that broker 0 has"},
+		"an unknown number of records":      {problem: problemWith(missing, held, endUnknown, uncounted), ends: "lacks records that broker 0 has"},
+		"a directory that was empty":        {problem: problemWith(missing, held, absent, endUnknown, counts(0)), ends: "lacks 0 records that broker 0 has"},
+		"a misnamed log":                    {problem: awaits(decision.Decision{MisnamedLog: "old.log"}), ends: "may be in old.log"},
+		"a gap in remote storage":           {problem: awaits(decision.Decision{RemoteGap: true}), ends: "which no repair can change"},
+		"a loss to accept":                  {problem: awaits(decision.Decision{Kind: decision.Lost}), ends: hasLost},
+		"an accepted loss":                  {problem: problemWith(missing, allSeen, inPlan), ends: hasLost},
+		"remote storage lacks them too":     {problem: problemWith(missing, allSeen, tiered), ends: hasLost},
+		"truncated segments":                {problem: problemWith(finding.SegmentsTruncated), ends: "may be the last copy of 5 records"},
+	} {
+		if got, _ := reasonOf(c.problem); !strings.HasSuffix(got, c.ends) {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestAHarmlessFaultOfTheLogDirIsNoObjection(t *testing.T) {
+	for _, code := range []finding.Code{finding.MetaPropertiesMalformed, finding.JournalReadOffset, finding.LogDirUnformatted} {
+		p := problemWith(code, ofLogDir)
+		p.Harmless = true
+		if got := objectionsOf(p); got != nil {
+			t.Errorf("%s: %+v", code, got[0])
+		}
+	}
+}
+
+func TestAForecastAssumesThatABrokerStartsOnTheFiles(t *testing.T) {
+	a := adviserOn(scenes.New(t), facts.Options{Forecast: true})
+	a.report.Dirs[0].OutsideLogDir = true
+	a.report.Dirs[0].HasCopies = true
+	if a.isAboutCopies() || !a.report.showOwnLogDir().enough {
+		t.Error("copies get no forecast")
+	}
+	a.report.BrokerRunning = true
+	a.report.Dirs[0].Evidence.BrokerRunning = true
+	if got := a.report.objections(nil); got != nil {
+		t.Errorf("a running broker: %s", got[0].Reason)
+	}
+}

@@ -1,0 +1,43 @@
+package status
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+)
+
+func TestTheNextStepGetsAReasonIfTheHeadlineIsAboutSomethingElse(t *testing.T) {
+	a := adviserOn(scenes.New(t), facts.Options{})
+	quorum := &advice.Question{Quorum: new(advice.QuorumQuestion)}
+	asksQuorum := waitsFor(decision.Decision{QuorumOf: new(facts.LogDir)})
+	for name, c := range map[string]struct {
+		other    func(*repair.Remedy) // makes the problem that the headline doesn't name
+		reason   string
+		next     advice.Step
+		question *advice.Question
+		want     string
+	}{
+		"it resolves both":              {other: withStep(run("main")), reason: "other", next: run("main")},
+		"it resolves the other":         {other: withStep(run("fix")), reason: "other", next: run("fix"), want: "other"},
+		"both have one reason":          {other: withStep(run("fix")), reason: "main", next: run("fix")},
+		"it is the other's instruction": {other: withStep(advice.Do("wait")), reason: "other", next: advice.Do("wait"), want: "other"},
+		"it resolves neither":           {other: withStep(advice.Do("wait")), reason: "other", next: advice.Do("think")},
+		"the other has no step":         {other: withStep(advice.Step{}), reason: "other", next: advice.Do("", advice.Run("fix"))},
+		"the other needs the quorum":    {other: asksQuorum, reason: "other", next: run("ask"), question: quorum, want: "other"},
+		"the question isn't about that": {other: asksQuorum, reason: "other", next: run("ask"), question: new(advice.Question)},
+		"the other needs no answer":     {other: waitsFor(decision.Decision{}), reason: "other", next: run("ask"), question: quorum},
+	} {
+		main := &objection{problem: problemWith(finding.LogGarbage, withStep(run("main")))}
+		other := &objection{Objection: facts.Objection{Reason: c.reason}, problem: problemWith(finding.LogGarbage, c.other)}
+		a.report = &Report{Reason: "main", mainObjection: main, allObjections: []*objection{other, main}}
+		a.report.First = repair.First{Next: c.next, Question: c.question}
+		if got := a.reasonForNext(); got != c.want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
