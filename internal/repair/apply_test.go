@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
@@ -46,4 +47,40 @@ func TestAFileOfTheLogDirThatStaysDamagedIsNotRepaired(t *testing.T) {
 	applied := Applied{Plan: &Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.MoveAway, Path: "a"}, {Kind: planned.MoveAway, Path: "b"}}}}}
 	applied.setAsideInVain([]*planned.Step{{Kind: planned.MoveAway, Path: "b"}})
 	repairtest.Equal(t, "in vain", firstOf(t, applied.InVain).Path, "b")
+}
+
+// applyInKept applies the plan, always with the same journal.
+func (s *scene) applyInKept() error {
+	_, err := Apply(s.Context(), s.open(), s.options, s.at("kept"), journal.Options{})
+	return err
+}
+
+func TestARefusedRepairDoesNotAdviseUndoingAnEarlierOne(t *testing.T) {
+	s := zooKeeper(t, "ab|c").badIndex(0, 0)
+	s.Must(s.applyInKept())
+
+	err := s.badIndex(0, 0).applyInKept()
+	repairtest.Equal(t, "the journal is outdated", errors.Is(err, journal.ErrUsed), true)
+	repairtest.Mentions(t, fmt.Sprint(err), "--undo", false)
+
+	s.options.AcceptLoss = []string{"misspelt-0"}
+	repairtest.Equal(t, "the error", fmt.Sprint(s.applyInKept()), "--accept-loss misspelt-0: no partition has this name")
+}
+
+func TestAJournalOnAFullDiskIsNotAbandoned(t *testing.T) {
+	s := zooKeeper(t, "ab|c").badIndex(0, 0)
+	s.Must(s.applyInKept())
+	_, err := applyWithoutRoom(t.Context(), s.open(), s.options, s.at("kept"), syscall.ENOSPC)
+	repairtest.Mentions(t, fmt.Sprint(err), "make room", true)
+}
+
+func TestASecondRoundStillReportsWhatIsFetchedAgain(t *testing.T) {
+	s := kraft(t, "ab|c", "ab|c").controllers(0, 1).zeroMetadata(0).withTopicU().zero(0, 0).only("0").from("1" + metadataLog).leaders(ledByOther)
+	before := firstOf(t, s.plan().Refetches).Bytes
+	repairtest.Equal(t, "bytes", firstOf(t, s.repair().Refetches).Bytes, before)
+}
+
+func TestARepairAsksForNoRoomThatItsPlanDidNotNeed(t *testing.T) {
+	s := zooKeeper(t, "ab|c").link("0/t-0").disk("0/t-0", logdir.Space{}).leaders(ledByOther).zero(0, 0)
+	repairtest.Equal(t, "decisions", len(s.repair().Decisions), 0)
 }

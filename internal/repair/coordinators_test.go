@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
@@ -64,4 +65,11 @@ func TestAnUnloadableReplicaIsFetchedFromBrokerZero(t *testing.T) {
 
 func TestAnUnloadableReplicaThatGetsACopyIsNotMovedAway(t *testing.T) {
 	zooKeeper(t, ".1|2", ".1|2").unloadable(0).from("1").prefer(1).leaders(ledByOther).plans("write-log 0/t-0")
+}
+
+func TestAnUnloadableBackupDoesNotHoldBackStartup(t *testing.T) {
+	o := zooKeeper(t, "ab", "ab").from("1").plan()
+	backup := firstOf(t, o.partitions[0].Seen.Where(func(r *survey.Replica) bool { return r.Backup }))
+	backup.Findings = append(backup.Findings, new(finding.At(finding.CoordinatorFails, backup.Path)))
+	o.objects()
 }

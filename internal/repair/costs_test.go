@@ -2,8 +2,11 @@ package repair
 
 import (
 	"cmp"
+	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
@@ -37,6 +40,61 @@ func TestCostsNameOrCountThePartitions(t *testing.T) {
 		"an unknown end":     {losses{loss("t-0", 3, -1)}, "the end of t-0 (from offset 3)"},
 		"a partly known end": {losses{loss("t-0", 1, 2), loss("t-0", 3, -1)}, "the end of t-0 (from offset 1)"},
 		"a hole and the end": {losses{loss("t-0", 1, 2), loss("t-0", 7, -1)}, "offsets 1-2 in t-0 and the end of t-0 (from offset 7)"},
+		"only offset 0":      {In: losses{loss("t-0", 0, 0)}, Want: "offset 0 in t-0"},
+		"the whole log":      {In: losses{loss("t-0", 0, -1)}, Want: "the end of t-0 (from offset 0)"},
+		"three partitions":   {In: losses{loss("t-0", 1, 1), loss("t-1", 1, 1), loss("t-2", 1, 1)}, Want: "offset 1 in t-0, offset 1 in t-1 and offset 1 in t-2"},
 		"many partitions":    {losses{loss("t-0", 1, 2), loss("t-1", 1, 2), loss("t-2", 1, 2), loss("t-3", 1, 2)}, "records in 4 partitions"},
 	}.Check(t, lossText)
+}
+
+func (o outline) costs() string { return strings.Join(o.Costs(), ". ") }
+
+func TestCostsNameThePartitionsThatLoseNothing(t *testing.T) {
+	partition := func(number int32) *planned.Partition {
+		return &planned.Partition{Seen: &survey.Partition{Name: logdir.PartitionDir{Topic: "t", Partition: number}}}
+	}
+	losing := partition(0)
+	whole := partition(1)
+	restore := func(p *planned.Partition) *planned.Step { return &planned.Step{Of: p, Restored: 1} }
+	type steps = []*planned.Step
+	repairtest.Rows[steps, string]{
+		"one partition":            {In: steps{restore(whole)}, Want: ", and fully repairs t-1"},
+		"two of its replicas":      {In: steps{restore(whole), restore(whole)}, Want: ", and fully repairs t-1"},
+		"two partitions":           {In: steps{restore(whole), restore(partition(2))}, Want: ", and fully repairs t-1 and 1 more partition"},
+		"only some records return": {In: steps{restore(losing)}, Want: ""},
+		"only an index is rebuilt": {In: steps{{Of: whole, Kind: planned.Rebuild}}, Want: ""},
+	}.Check(t, func(all steps) string {
+		ofInterruptedRepair := &planned.Loss{Partition: "u-0"}
+		work := planned.Work{Steps: all, Losses: []*planned.Loss{{Of: losing}, ofInterruptedRepair}}
+		return strings.TrimPrefix(gainText(work), "keeps the intact records")
+	})
+}
+
+func TestCostsPromiseUnusedOffsetsOnlyAfterAMarkedEnd(t *testing.T) {
+	emptied := kraft(t, "a").remove("0/t-0/0*").write(segmentFile(0, 0, ".log"), "").losesPower(0, 1)
+	repairtest.Rows[*scene, bool]{
+		"a power cut took the end": {In: kraft(t, "ab").losesPower(0, 4), Want: true},
+		"it took the only record":  {In: emptied, Want: true},
+		"a hole":                   {In: kraft(t, "abc|d").zero(0, 1), Want: false},
+	}.Check(t, func(s *scene) bool { return strings.Contains(s.plan().costs(), "prevents the reuse of offsets") })
+}
+
+func TestCostsCoverOnlyTheAnswersInTheSuggestedCommand(t *testing.T) {
+	atLostEnd := kraft(t, "aB").losesPower(0, 4).plans("transaction? 0/t-0")
+	repairtest.Mentions(t, atLostEnd.costs(), "the end of t-0 (from offset 2)", true)
+	repairtest.Equal(t, "a loss that isn't accepted", lostBeginning(t).plan().costs(), "")
+	repairtest.Equal(t, "a lost marker", lostMarker(t).plan().costs(), "")
+}
+
+func TestCostsSayThatReplicasCatchUpAfterAPowerCut(t *testing.T) {
+	repairtest.Rows[*scene, bool]{
+		"all have lost power":   {In: kraft(t, "abc", "a").losesPower(0, 2).losesPower(1, 2), Want: true},
+		"none has more records": {In: kraft(t, "a", "a").losesPower(0, 2).losesPower(1, 2), Want: false},
+		"a hole is filled":      {In: kraft(t, "ab|c", "ab|c").zero(0, 0), Want: false},
+	}.Check(t, func(s *scene) bool { return strings.Contains(s.plan().costs(), "--catch-up") })
+}
+
+func TestNothingIsAtStakeIfAnotherMachineHasTheRecords(t *testing.T) {
+	remedy := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).digest(1).plans("fetch? 0/t-0").remedy()
+	repairtest.Equal(t, "at stake", *remedy.AtStake, 0)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
@@ -129,4 +130,64 @@ func TestReplicasCatchUpIfAllHaveLostPower(t *testing.T) {
 	repairtest.Equal(t, "without a proof", cluster(2).plans().UnevenEnds(), 1)
 	repairtest.Equal(t, "with a digest", cluster(3).digest(0).plan().UnevenEnds(), 1)
 	repairtest.Equal(t, "after a clean shutdown", cluster(2).cleanShutdown(1).plan().UnevenEnds(), 0)
+}
+
+func TestEndsAreOnlyUnevenIfTheShorterReplicaMayLeadAsItIs(t *testing.T) {
+	repairtest.Rows[*scene, int]{
+		"it is in sync":          {In: kraft(t, "ab|cd", "ab|c"), Want: 1},
+		"it can't be elected":    {In: kraft(t, "ab|cd", "ab|c").inSync(0), Want: 0},
+		"a decision comes first": {In: kraft(t, "ab|cd", "ab|c").remove("*/t-0/"+firstSegment).setting("retention.ms", "-1"), Want: 0},
+	}.Check(t, func(s *scene) int { return s.write("0"+watermarks, entry(3)).plan().UnevenEnds() })
+}
+
+// readsMoreForTransactions reports whether a preview goes on to read t-0 in full, if its first log has a size.
+func (s *scene) readsMoreForTransactions(depth facts.Depth, size int64) bool {
+	plan, err := read(s.Context(), s.open(), s.options, facts.Options{Depth: depth})
+	s.Must(err)
+	for _, p := range plan.partitions {
+		p.Given[0].Seen.CheckResult.Partition.Segments[0].Log.AllocatedBytes = size
+	}
+	return plan.deepeningForTransactions() != nil
+}
+
+func TestAQuickPreviewReadsOnlyLostEndsWithAnOpenTransaction(t *testing.T) {
+	repairtest.Rows[*scene, bool]{
+		"the only replica":                {In: kraft(t, "aB").losesPower(0, 4), Want: true},
+		"perhaps the only replica":        {In: zooKeeper(t, "aB").losesPower(0, 4), Want: true},
+		"another broker may have the end": {In: kraft(t, "aB", "aB+c").losesPower(0, 4).only("0"), Want: false},
+		"the transaction has ended":       {In: kraft(t, "A+").losesPower(0, 4), Want: false},
+		"other damage":                    {In: kraft(t, "ab|C").zero(0, 1), Want: false},
+	}.Check(t, func(s *scene) bool { return s.readsMoreForTransactions(facts.Quick, 1) })
+	repairtest.Equal(t, "after a full check", zooKeeper(t, "aB").losesPower(0, 4).readsMoreForTransactions(facts.Full, 1), false)
+}
+
+func TestAQuickPreviewReadsLargeLogsOnlyIfTheRepairMightChangeNothing(t *testing.T) {
+	cut := func() *scene { return kraft(t, "aB").losesPower(0, 4) }
+	withOtherStep := cut().write("0/notes/todo", "")
+	repairtest.Rows[*scene, bool]{
+		"no other step":                {In: cut(), Want: true},
+		"a step for the log dir":       {In: withOtherStep, Want: false},
+		"a step for another partition": {In: cut().withSecondPartition().write("0/t-1/leader-epoch-checkpoint", garbage), Want: false},
+		"no repair is suggested":       {In: zooKeeper(t, "aB").losesPower(0, 4), Want: false},
+	}.Check(t, func(s *scene) bool { return s.readsMoreForTransactions(facts.Quick, facts.FullUpTo+1) })
+	repairtest.Equal(t, "at the limit", withOtherStep.readsMoreForTransactions(facts.Quick, facts.FullUpTo), true)
+}
+
+func TestAPreviewReportsALostEndOnce(t *testing.T) {
+	reports := 0
+	count := func(f *finding.Finding) error {
+		if f.Code == finding.RecordsMissing {
+			reports++
+		}
+		return nil
+	}
+	kraft(t, "aB").losesPower(0, 4).preview(facts.Options{Depth: facts.Quick, Each: count})
+	repairtest.Equal(t, "reports", reports, 1)
+}
+
+func TestAnIndexAtALostEndIsNotCountedAsLeftToStartup(t *testing.T) {
+	s := zooKeeper(t, "ab").losesPower(0, 4).badIndex(0, 0)
+	s.plans("unseen-replica? 0/t-0")
+	s.leaders(ledByOther).plans("startup", "refetch 0")
+	zooKeeper(t, "abc").zero(0, 2).badIndex(0, 0).leaders(ledByOther).plans("startup", "refetch 0")
 }

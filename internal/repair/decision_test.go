@@ -63,6 +63,8 @@ func TestACombinedCommandSaysWhichCaseItsTextIsAbout(t *testing.T) {
 	o.Decisions = append(o.Decisions, prefer("2/t-2", "use broker 2"))
 	repairtest.Mentions(t, o.Together()[0].Instruction, "the choice for 1/t-0", true)
 	repairtest.Mentions(t, o.Together()[0].Instruction, "2 similar cases", true)
+	o.Decisions = append(o.Decisions, prefer("1/t-3", "use broker 1"))
+	repairtest.Mentions(t, o.Together()[0].Instruction, "3 similar cases", true)
 }
 
 func TestEachEmptyLogDirIsOneDecision(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 const twoEpochs = "0\n2\n0 0\n1 2\n"
@@ -131,4 +132,33 @@ func TestEpochsThatTheBatchesProveAreRestored(t *testing.T) {
 	with(onlyFirst).only("0").running(0).plans()
 	with("0\n2\n0 0\n5 1\n").only("0").cleanShutdown(0).plans()
 	kraft(t, "a/b/c").write("0"+leaderEpochs, onlyFirst).cleanShutdown(0).plans()
+}
+
+func TestAMissingEpochIsOnlyReportedWhereABrokerWouldLackIt(t *testing.T) {
+	const marked = "0/t-0" + uniqueID + "-delete"
+	with := func(checkpoint string) *scene {
+		return zooKeeper(t, "a/bcd").write("0"+leaderEpochs, checkpoint).cleanShutdown(0)
+	}
+	const onlyFirst = "0\n1\n0 0\n"
+	repairtest.Rows[*scene, int]{
+		"a stopped broker":       {In: with(onlyFirst), Want: 1},
+		"a running broker":       {In: with(onlyFirst).running(0), Want: 0},
+		"a copy":                 {In: with(onlyFirst).copyDir("0/t-0", "copy/t-0").only("copy/t-0"), Want: 0},
+		"a deleted partition":    {In: with(onlyFirst).rename("0/t-0", marked).only(marked), Want: 0},
+		"the epoch begins later": {In: with("0\n2\n0 0\n1 3\n"), Want: 0},
+	}.Check(t, func(s *scene) (reports int) {
+		_, err := sanity.CheckStore(t.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {
+			if f.Code == finding.EpochMissing {
+				reports++
+			}
+			return nil
+		})
+		s.Must(err)
+		return reports
+	})
+}
+
+func TestARestoredEpochReplacesOneWithoutRecords(t *testing.T) {
+	s := zooKeeper(t, "a//bc").write("0"+leaderEpochs, "0\n2\n0 0\n1 1\n").cleanShutdown(0)
+	s.repair().leaves("0"+leaderEpochs, "0\n2\n0 0\n2 1\n")
 }

@@ -59,3 +59,9 @@ func TestEachLossIsListedOnce(t *testing.T) {
 		"other offsets":     {&planned.Loss{Partition: "t-0", Span: offsets.Span{Last: 1}}, 2},
 	}.Check(t, func(l *planned.Loss) int { return len(withLosses(known, []*planned.Loss{l})) })
 }
+
+func TestAStepIsNotRepeatedBecauseAnotherPartitionHasANewOne(t *testing.T) {
+	o := kraft(t, "ab|c").badIndex(0, 0).withSecondPartition().write("0"+recoveryPoints, "0\n2\nt 0 3\nt 1 3\n").plans("rebuild 0/t-0", "rebuild 0/t-1")
+	keepFollowUps(o.Plan, []*planned.Step{o.Steps[0]})
+	o.is("rebuild 0/t-1")
+}

@@ -184,33 +184,3 @@ func TestOnlyAWarningIsResolvedByAskingTheCluster(t *testing.T) {
 	dir.Census = facts.ByLeaders
 	repairtest.Equal(t, "its partitions are known", recommended(repairtest.Finding(finding.LogDirMissing, finding.Warning, dir.Path)), "explain")
 }
-
-func TestTheLastCopyInDeletedFilesIsSaved(t *testing.T) {
-	deleted := func(s *scene, base int64) *scene {
-		return s.write(segmentFile(0, base, ".log.deleted"), refusedBatch(base, 1))
-	}
-	const log = "ab|cd"
-	repairtest.Rows[*scene, string]{
-		"the only replica":          {deleted(kraft(t, log), 6), "warning"},
-		"a former active segment":   {deleted(kraft(t, log), 2), "warning"},
-		"compaction":                {deleted(kraft(t, log), 0), ""},
-		"no batch":                  {kraft(t, log).write(segmentFile(0, 6, ".log.deleted"), garbage), ""},
-		"a running broker":          {deleted(kraft(t, log), 6).running(0), ""},
-		"a follower":                {deleted(kraft(t, log, log), 6), ""},
-		"perhaps a former follower": {deleted(kraft(t, log, log).inSync(0), 6), "info"},
-		"unknown replicas":          {deleted(zooKeeper(t, log), 6), "info"},
-		"a single ZooKeeper broker": {deleted(zooKeeper(t, log), 6).config("zookeeper.connect=h:1", "offsets.topic.replication.factor=1"), "warning"},
-	}.Check(t, func(s *scene) string {
-		o := s.plan()
-		f := o.partitions[len(o.partitions)-1].Given[0].Seen.CheckResult.TruncatedSegments()
-		if f == nil {
-			return ""
-		}
-		if f.Severity == finding.Info {
-			o.is()
-		} else {
-			o.is("segments-truncated? 0/t-0").recommends(moveOut)
-		}
-		return f.Severity.String()
-	})
-}

@@ -119,10 +119,27 @@ func TestALogDirThatIsOneLevelOffIsNoNewDisk(t *testing.T) {
 	}
 }
 
+// withOtherDisk gives broker 0 a second log dir, which it has already used.
+func (s *scene) withOtherDisk() *scene {
+	s.paths = append(s.paths, s.at("other"))
+	return s.write("other/meta.properties", s.content("0/meta.properties")).write("other"+recoveryPoints, "0\n0\n")
+}
+
 func TestOneNewDiskOfSeveralMayNeedASecondStartup(t *testing.T) {
 	s := kraft(t, "ab", "ab").newDisk(0).fill(0)
 	repairtest.Equal(t, "the only disk", s.plans("write-log 0/t-0").MayNeedSecondStartup(), false)
-	s.write("other/meta.properties", s.content("0/meta.properties")).write("other"+recoveryPoints, "0\n0\n")
-	s.paths = append(s.paths, s.at("other"))
-	repairtest.Equal(t, "one of two", s.plan().MayNeedSecondStartup(), true)
+	repairtest.Rows[*scene, bool]{
+		"one of two":      {In: s.withOtherDisk(), Want: true},
+		"nothing to fill": {In: kraft(t, "ab").fill(0).withOtherDisk(), Want: false},
+		"another repair":  {In: kraft(t, "ab|c").badIndex(0, 0).withOtherDisk(), Want: false},
+		"with ZooKeeper":  {In: zooKeeper(t, "ab|c").badIndex(0, 0).fill(0).withOtherDisk(), Want: false},
+	}.Check(t, func(s *scene) bool { return s.plan().MayNeedSecondStartup() })
+}
+
+func TestOnlyAnUnusedLogDirSuggestsANewDisk(t *testing.T) {
+	o := kraft(t, "a").newDisk(0).plan()
+	repairtest.Equal(t, "the unused log dir", o.SuggestsNewDisk(o.decision().Cause), true)
+	repairtest.Equal(t, "another finding", o.SuggestsNewDisk(new(finding.At(finding.LogDirMissing, "other"))), false)
+	o = kraft(t, "a").withTopicU().plan()
+	repairtest.Equal(t, "a stray partition", o.SuggestsNewDisk(o.decision().Cause), false)
 }

@@ -65,6 +65,8 @@ func TestAForecastAdvisesAQuickRepairOnlyForTheRealStartup(t *testing.T) {
 		"an imagined full recovery": {facts.Options{Depth: facts.Quick, NoRecoveryPoint: true}, false},
 	}.Check(t, forecast(facts.FullUpTo+1))
 	repairtest.Equal(t, "small logs", forecast(facts.FullUpTo)(facts.Options{Depth: facts.Quick}), false)
+	s.only("0/t-0")
+	repairtest.Equal(t, "a partition without its log dir", forecast(facts.FullUpTo+1)(facts.Options{Depth: facts.Quick}), false)
 }
 
 func TestLargeLogsAreNotReadTwice(t *testing.T) {
@@ -105,4 +107,11 @@ func TestCostsCoverWhatOnlyTheRepairReads(t *testing.T) {
 	repairtest.Equal(t, "after a full check", costs(facts.Options{Depth: facts.Full}, 1), "")
 	s = kraft(t, "abc|d")
 	repairtest.Equal(t, "nothing to read again", costs(facts.Options{Depth: facts.Quick}, 1), "")
+}
+
+func TestCostsCoverDamageThatAForecastDoesNotSee(t *testing.T) {
+	s := kraft(t, "abcdefghijklmnopqrstuvwxyz|a").cleanShutdown(0)
+	s.Edit(0, 3, func(b []byte) { clear(b[100:200]) })
+	o := s.preview(facts.Options{Depth: facts.Quick, Forecast: true}).is()
+	repairtest.Mentions(t, strings.Join(o.CostsOfApplying(t.Context()), ". "), "offset 3 in t-0", true)
 }

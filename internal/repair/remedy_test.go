@@ -1,8 +1,13 @@
 package repair
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
@@ -11,4 +16,94 @@ func TestARemedyNamesTheStepThatFixesItsProblem(t *testing.T) {
 	o := s.plan()
 	repairtest.Equal(t, "steps", len(o.Steps), 2)
 	repairtest.Mentions(t, o.remedy().Why, ".txnindex", true)
+}
+
+func TestARemedySaysWhatHappensToTheLog(t *testing.T) {
+	repairtest.Rows[*scene, string]{
+		"a lost end":                 {In: kraft(t, "ab").losesPower(0, 4), Want: "repair the log's end"},
+		"a hole":                     {In: kraft(t, "abc|d").zero(0, 1), Want: "repair it, keeping only the intact records"},
+		"another broker has the end": {In: kraft(t, "ab", "abcd").losesPower(0, 4).cleanShutdown(1), Want: "repair it from broker 1"},
+	}.Check(t, func(s *scene) string { return s.plan().remedy().Why })
+}
+
+func TestASourceOnTheSameBrokerIsNamedByItsPath(t *testing.T) {
+	s := kraft(t, "ab|c").withOtherDisk()
+	future := "other/t-0" + uniqueID + "-future"
+	s.copyDir("0/t-0", future).zero(0, 0)
+	repairtest.Equal(t, "the advice", s.plan().remedy().Why, "repair it from "+s.at(future))
+}
+
+// remedyOf returns the remedy for a broker's t-0.
+func (o outline) remedyOf(node int) *Remedy {
+	o.s.Helper()
+	remedies, _ := o.Remedies()
+	return firstOf(o.s.T, slices.DeleteFunc(remedies, func(r *Remedy) bool { return r.Path != o.s.Replica(node) }))
+}
+
+func TestRecordsInRemoteStorageAreNotCountedAsMissing(t *testing.T) {
+	o := kraft(t, "ab|c|d").remove(segmentFile(0, 2, ".*")).plan()
+	const notOnDisk = 9
+	for name, c := range map[string]struct {
+		code    finding.Code
+		tiered  bool
+		pending decision.Kind
+		lost    int64
+		want    int64
+	}{
+		"some were uploaded":           {code: finding.RecordsMissing, tiered: true, pending: decision.Lost, lost: 2, want: 2},
+		"the loss is unknown":          {code: finding.RecordsMissing, tiered: true, pending: decision.Lost, lost: decision.UnknownCount, want: notOnDisk},
+		"the decision has no count":    {code: finding.RecordsMissing, tiered: true, pending: decision.Lost, want: notOnDisk},
+		"the count is a transaction's": {code: finding.RecordsMissing, tiered: true, pending: decision.Transaction, lost: 2, want: notOnDisk},
+		"no remote storage":            {code: finding.RecordsMissing, pending: decision.Lost, lost: 2, want: notOnDisk},
+		"startup truncates them":       {code: finding.BatchCRCMismatch, tiered: true, pending: decision.Lost, lost: 2, want: notOnDisk},
+	} {
+		r := o.replica(0)
+		r.Partition.Pending = &decision.Decision{Kind: c.pending, RecordsAtStake: c.lost}
+		remedy := &Remedy{Problem: facts.Problem{Code: c.code, Records: notOnDisk}, Tiered: c.tiered}
+		o.adviser().adviseReplica(remedy, r)
+		repairtest.Equal(t, name, remedy.Records, c.want)
+	}
+}
+
+func TestStartupMustWaitIfAnElectionWouldLoseMoreThanTheRepair(t *testing.T) {
+	// Both brokers lack offset 2, and broker 0 also lacks offset 3.
+	brokers := func() *scene {
+		return kraft(t, "ab|c|d|e", "ab|c|d|e").remove("*/t-0/*02.*", segmentFile(0, 3, ".*"))
+	}
+	brokers().plans("lost-records? 0/t-0").objects(finding.NeedsCompleteLogs)
+	brokers().inSync(1).plan().objects()
+	zooKeeper(t, "ab|c|d", "ab|c|d").remove(segmentFile(0, 2, ".*")).digest(1).plans("fetch? 0/t-0").objects()
+}
+
+func TestARemedyNamesTheBrokerWithTheRecordsWhileADecisionIsPending(t *testing.T) {
+	s := kraft(t, "ab|c|d|e", "ax|c|d|e").remove(segmentFile(0, 3, ".*"))
+	remedy := s.plans("conflict? 0/t-0").remedyOf(0)
+	repairtest.Equal(t, "the holder", remedy.Holder, 1)
+}
+
+func TestAFollowerWaitsOnlyIfItsLeaderNeedsADecision(t *testing.T) {
+	brokers := func() *scene { return kraft(t, "ab|c", "ab|c").inSync(1) }
+	open := &decision.Decision{Kind: decision.Fetch}
+	for name, c := range map[string]struct {
+		scene   *scene
+		pending *decision.Decision
+		want    advice.Action
+	}{
+		"the leader is repaired":    {scene: brokers().zero(1, 0), want: advice.ToStart},
+		"the leader's repair waits": {scene: brokers().zero(1, 0), pending: open, want: advice.ToRestore},
+		"the leader is intact":      {scene: brokers(), pending: open, want: advice.ToStart},
+		"the leader is running":     {scene: brokers().only("0").leaders(ledByOther), pending: open, want: advice.ToStart},
+	} {
+		o := c.scene.plan()
+		follower := o.replica(0)
+		follower.LeftToStartup = true
+		follower.Partition.Pending = c.pending
+		repairtest.Equal(t, name, o.adviceFor(finding.BatchCRCMismatch), c.want)
+	}
+}
+
+func TestLeavingTheEligibleLeadersDoesNotFixAnOlderIndex(t *testing.T) {
+	o := kraft(t, "ab|c", "ab|cd").only("0").write("0"+watermarks, entry(4)).cleanShutdown(0).badIndex(0, 0).leaders(eligible).plan()
+	repairtest.Equal(t, "the log", o.adviceFor(finding.RecordsMissing), advice.ToRepair)
+	repairtest.Equal(t, "the index", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRebuildIndex)
 }

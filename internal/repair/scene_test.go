@@ -399,3 +399,12 @@ func (s *scene) repair() outline {
 	repairtest.Equal(s.T, "steps in vain", len(applied.InVain), 0)
 	return outline{applied.Plan, s}
 }
+
+// withSecondPartition copies t-0 to t-1 on each KRaft broker. The checkpoints get no entry for it.
+func (s *scene) withSecondPartition() *scene {
+	for node := range s.Dirs {
+		s.copyDir(fmt.Sprint(node, "/t-0"), fmt.Sprint(node, "/t-1"))
+	}
+	s.settings = append(s.settings, cluster.PartitionRecord(drawn.Partition("").TopicID, 1, &s.state))
+	return s.writeMetadata()
+}

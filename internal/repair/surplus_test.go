@@ -111,3 +111,17 @@ func TestACombinedCommandNamesEachSurplus(t *testing.T) {
 		repairtest.Mentions(t, onlyBroker.Instruction, caution, true)
 	}
 }
+
+func TestTheCommandThatAlsoEndsTransactionsNamesTheSurplus(t *testing.T) {
+	s := kraft(t, "abc|dE").insert(0, 1, refusedBatch(1, 2)).losesPower(0, 7).write("0"+recoveryPoints, entry(6))
+	o := s.plans("lost-records? 0/t-0", "transaction? 0/t-0")
+	step := firstOf(t, o.Together())
+	o.runs(step, "repair --accept-loss --abort")
+	repairtest.Mentions(t, step.Instruction, "t-0, this removes 2 intact records", true)
+}
+
+func TestALossWithoutASurplusHasNoCaution(t *testing.T) {
+	o := kraft(t, "ab|c|d").remove(segmentFile(0, 2, ".*")).plans("lost-records? 0/t-0")
+	repairtest.Mentions(t, o.decision().Recommended.Instruction, "removes", false)
+	repairtest.Mentions(t, o.s.acceptLoss().plan().costs(), "removes", false)
+}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -361,8 +362,18 @@ func TestARestoreFromADownloadReportsTheLostEnd(t *testing.T) {
 	b := tieredBroker{t, fixture.Incident(t, "tiered")}
 	b.remove("b2/solo-0", "b2/*-checkpoint")
 	b.download(".log", logdir.FileName(1260, logdir.KindLog))
-	losses := b.repair(Options{}).Losses
-	repairtest.Equal(t, "the loss", firstOf(t, losses).Span, offsets.Span{First: soloUploadsEnd, Last: -1})
+	applied := b.repair(Options{})
+	repairtest.Equal(t, "the loss", firstOf(t, applied.Losses).Span, offsets.Span{First: soloUploadsEnd, Last: -1})
+	listOpen := advice.Kafsck("transactions").Paths(b.at("b2/solo-0"))
+	repairtest.Equal(t, "the next command", applied.EndOpenTransactions().Line(), listOpen.Line())
+}
+
+func TestOtherRepairsLeaveNoTransactionsToEnd(t *testing.T) {
+	filledHole := kraft(t, "ab|c").tiered().copyDir("0/t-0", "backup/t-0").remove("backup/t-0/partition.metadata").from("backup").zero(0, 0)
+	repairtest.Rows[*scene, string]{
+		"a download fills a hole":  {In: filledHole, Want: ""},
+		"a power cut took the end": {In: kraft(t, "ab").losesPower(0, 4), Want: ""},
+	}.Check(t, func(s *scene) string { return s.plan().EndOpenTransactions().Instruction })
 }
 
 // Otherwise the broker would append to the downloaded segment, and upload it again with a rebuilt .txnindex.

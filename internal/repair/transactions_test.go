@@ -1,8 +1,10 @@
 package repair
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
@@ -16,4 +18,93 @@ func TestALostMarkerShowsItsRecordsInACopyThatHasThem(t *testing.T) {
 	repairtest.Mentions(t, d.Look.Line(), s.Replica(1), true)
 	s.options.Commit = []decision.TransactionID{{Partition: "t-0", FirstOffset: 0}}
 	repairtest.Mentions(t, firstOf(t, s.plan().Steps).Text, "1 COMMIT marker", true)
+}
+
+// lostMarker returns a single broker on which damage has destroyed the marker of a transaction.
+func lostMarker(t *testing.T) *scene { return kraft(t, "AB+c|d").zero(0, 2) }
+
+func TestTheSuggestedAnswersAreExplained(t *testing.T) {
+	at := func(offset int64) decision.TransactionID {
+		return decision.TransactionID{Partition: "t-0", FirstOffset: offset}
+	}
+	unknown := &decision.OpenTransaction{TransactionID: at(1)}
+	committed := &decision.OpenTransaction{TransactionID: at(2), CommittedElsewhere: true}
+	waiting := &decision.OpenTransaction{TransactionID: at(3), MayStillCommit: true}
+	for name, c := range map[string]struct {
+		open  openTransactions
+		flags string
+		says  string
+		omits string
+	}{
+		"an unknown outcome": {
+			open:  openTransactions{unknown},
+			flags: "--abort t-0:1",
+			says:  "aborts it",
+			omits: "timed out",
+		},
+		"a commit marker in another partition": {
+			open:  openTransactions{committed},
+			flags: "--commit t-0:2",
+			says:  "commits 1 transaction",
+			omits: "abort",
+		},
+		"one of each": {
+			open:  openTransactions{unknown, committed},
+			flags: "--abort t-0:1 --commit t-0:2",
+			says:  "commits 1 transaction",
+			omits: "aborts them",
+		},
+		"the application may still commit": {
+			open:  openTransactions{waiting, unknown},
+			flags: "--abort t-0:3 --abort t-0:1",
+			says:  "t-0:3 hasn't timed out",
+			omits: "aborts it",
+		},
+	} {
+		repairtest.Equal(t, name, c.open.answerFlags().Line(), c.flags)
+		repairtest.Mentions(t, c.open.explainAnswers(), c.says, true)
+		repairtest.Mentions(t, c.open.explainAnswers(), c.omits, false)
+	}
+}
+
+func TestOneCommandAnswersAllQuestionsAboutTransactions(t *testing.T) {
+	o := zooKeeper(t, "a").plan()
+	inHole := &decision.Decision{Kind: decision.Transaction, Transaction: &decision.OpenTransaction{}}
+	atLostEnd := &decision.Decision{Kind: decision.Transaction, Transaction: &decision.OpenTransaction{AtLostEnd: true}}
+	atLostEnd.Transaction.FirstOffset = 9
+	loss := &decision.Decision{Kind: decision.Lost, AnswerFlags: advice.Run("--accept-loss", "t-0")}
+	type decisions = []*decision.Decision
+	repairtest.Rows[decisions, string]{
+		"a single question has its own choices": {In: decisions{inHole}, Want: ""},
+		"the next step covers all lost ends":    {In: decisions{atLostEnd, atLostEnd}, Want: ""},
+		"a hole and a lost end":                 {In: decisions{inHole, atLostEnd}, Want: "repair --abort --abort"},
+		"a loss and a lost end":                 {In: decisions{loss, atLostEnd}, Want: "repair --accept-loss --abort"},
+	}.Check(t, func(open decisions) string {
+		o.Decisions = open
+		steps := o.Together()
+		if steps == nil {
+			return ""
+		}
+		repairtest.Mentions(t, steps[0].Instruction, "accepts the loss", slices.Contains(open, loss))
+		return o.gist(steps[0])
+	})
+}
+
+func TestStatusRecommendsAnAbortOnlyAtALostEnd(t *testing.T) {
+	o := kraft(t, "aB").losesPower(0, 4).plan()
+	o.runs(o.NextFor(o.remedy()), "repair --abort").runs(o.ApplyFor(o.remedy()), "repair --abort")
+	o = lostMarker(t).plan()
+	o.runs(o.NextFor(o.remedy()), byHand)
+}
+
+func TestStatusNamesBothALossAndTheQuestionThatFollows(t *testing.T) {
+	o := kraft(t, "aB").losesPower(0, 4).write("0"+recoveryPoints, entry(3)).plans("lost-records? 0/t-0", "transaction? 0/t-0")
+	for _, d := range o.Decisions {
+		repairtest.Mentions(t, o.NextFor(o.remedy()).Instruction, d.ShortAdvice, true)
+	}
+}
+
+func TestStatusAsksAboutNoTransactionWhileAnotherBrokerMayHaveItsMarker(t *testing.T) {
+	o := zooKeeper(t, "aB").losesPower(0, 4).plan()
+	repairtest.Mentions(t, o.NextFor(o.remedy()).Why, "transaction", false)
 }
