@@ -1,12 +1,18 @@
 package facts_test
 
 import (
+	"encoding/binary"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestLockedOutProducersAfterRealPowerCuts(t *testing.T) {
@@ -43,5 +49,150 @@ func TestLockedOutProducersAfterRealPowerCuts(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+const (
+	producerID = 7
+	writtenAt  = 1 << 42
+)
+
+// producerScene is a cluster in which the coordinator has epoch 1 for a producer, and topic t has epoch 5.
+type producerScene struct {
+	brokers  int
+	crashed  bool
+	running  bool
+	archived bool
+	// lostEnd puts the high watermark of t-0 past its end, which proves a power cut.
+	lostEnd bool
+	// logs are the partitions of t.
+	logs [][]byte
+	// laterStates follow the producer's record in __transaction_state.
+	laterStates []batchtest.Record
+	// files replace files in that partition.
+	files map[string][]byte
+}
+
+// inTransaction returns a transactional batch of epoch 5.
+func inTransaction(offset, producer int64) []byte {
+	batch := batchtest.NewBatch(offset, writtenAt, batchtest.KV("k", "v"))
+	return batch.WithProducer(producer, 5, 0).WithAttributes(batchtest.AttrTransactional).Encode()
+}
+
+// committedState returns the TransactionLogValue of a producer that has committed in epoch 1.
+func committedState() batchtest.Record {
+	const completeCommit = 4
+	value := binary.BigEndian.AppendUint64([]byte{0, 0}, producerID)
+	value = binary.BigEndian.AppendUint16(value, 1)
+	value = binary.BigEndian.AppendUint32(value, 60_000) // the timeout
+	value = append(value, completeCommit)
+	value = binary.BigEndian.AppendUint32(value, 0) // no partitions
+	value = binary.BigEndian.AppendUint64(value, writtenAt)
+	value = binary.BigEndian.AppendUint64(value, writtenAt)
+	return batchtest.KV("\x00\x00\x00\x02tx", string(value))
+}
+
+func (s producerScene) partitions() []*batchtest.Partition {
+	states := batchtest.NewBatch(0, writtenAt, append([]batchtest.Record{committedState()}, s.laterStates...)...)
+	all := []*batchtest.Partition{{
+		Topic:    "__transaction_state",
+		TopicID:  [16]byte{1},
+		Segments: []*batchtest.Segment{batchtest.NewSegment(0, states)},
+		Files:    s.files,
+	}}
+	for number, log := range s.logs {
+		all = append(all, &batchtest.Partition{
+			Topic:    "t",
+			Number:   number,
+			TopicID:  [16]byte{2},
+			Segments: []*batchtest.Segment{batchtest.NewSegment(0)},
+			Files:    map[string][]byte{batchtest.FileName(0, ".log"): log},
+		})
+	}
+	return all
+}
+
+func (s producerScene) read(t *testing.T, depth facts.Depth) *facts.Report {
+	t.Helper()
+	paths := writeCluster(t, max(s.brokers, 1), !s.crashed && !s.running, s.partitions()...)
+	if s.lostEnd {
+		writeFile(t, filepath.Join(paths[0], "replication-offset-checkpoint"), "0\n1\nt 0 9\n")
+	}
+	if s.running {
+		locktest.Hold(t, paths[0])
+	}
+	if s.archived {
+		paths[0] = archive(t, paths[0])
+	}
+	return readReport(t, depth, paths...)
+}
+
+func TestAProducerIsOnlyLockedOutIfItsCoordinatorCannotBeFurther(t *testing.T) {
+	open := inTransaction(0, producerID)
+	one := [][]byte{open}
+	repaired := slices.Concat(open, logcheck.EmptyPlaceholder(8, 0, writtenAt))
+	newerFormat := batchtest.KV("\x00\x00\x00\x02tx", "\x00\x63")
+	for name, c := range map[string]struct {
+		scene producerScene
+		want  int
+	}{
+		"a stopped broker":                        {scene: producerScene{logs: one}, want: 1},
+		"two partitions refuse it":                {scene: producerScene{logs: [][]byte{open, open}}, want: 1},
+		"the coordinator doesn't know it":         {scene: producerScene{logs: [][]byte{inTransaction(0, producerID+1)}}},
+		"a single running broker":                 {scene: producerScene{logs: one, running: true}, want: 1},
+		"several stopped replicas":                {scene: producerScene{logs: one, brokers: 2}, want: 1},
+		"several replicas, and one is running":    {scene: producerScene{logs: one, brokers: 2, running: true}},
+		"a power cut":                             {scene: producerScene{logs: one, crashed: true, lostEnd: true}, want: 1},
+		"a repaired power cut":                    {scene: producerScene{logs: [][]byte{repaired}, crashed: true}, want: 1},
+		"a crash without a loss":                  {scene: producerScene{logs: one, crashed: true}},
+		"an archive, perhaps of a running broker": {scene: producerScene{logs: one, crashed: true, lostEnd: true, archived: true}},
+		"an archive of a stopped broker":          {scene: producerScene{logs: one, archived: true}, want: 1},
+		"a later state has an unknown format":     {scene: producerScene{logs: one, laterStates: []batchtest.Record{newerFormat}}},
+		"a damaged index hides no state": {
+			scene: producerScene{logs: one, files: map[string][]byte{batchtest.FileName(0, ".index"): []byte("garbage!")}},
+			want:  1,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := c.scene.read(t, facts.Full).LockedOut; len(got) != c.want {
+				t.Errorf("locked out are %+v", got)
+			}
+		})
+	}
+}
+
+func TestOnlyTheOpenTransactionOfALockedOutProducerHangs(t *testing.T) {
+	open := inTransaction(0, producerID)
+	ended := slices.Concat(open, batchtest.Marker(1, writtenAt, producerID, 5, true, 0).Encode())
+	afterAnother := slices.Concat(inTransaction(0, producerID+1), inTransaction(1, producerID))
+	for name, c := range map[string]struct {
+		scene producerScene
+		want  bool
+	}{
+		"it is open":                  {scene: producerScene{logs: [][]byte{open}, running: true}, want: true},
+		"it has ended":                {scene: producerScene{logs: [][]byte{ended}, running: true}},
+		"another producer's is older": {scene: producerScene{logs: [][]byte{afterAnother}, running: true}},
+		"a repair may still end it":   {scene: producerScene{logs: [][]byte{open}, crashed: true, lostEnd: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lockedOut := c.scene.read(t, facts.Full).LockedOut
+			if len(lockedOut) != 1 {
+				t.Fatalf("locked out are %+v", lockedOut)
+			}
+			if hangs := lockedOut[0].Replica.Hanging != nil; hangs != c.want {
+				t.Errorf("it hangs: %t", hangs)
+			}
+		})
+	}
+}
+
+func TestOnlyAFullCheckReplaysALargeTransactionLog(t *testing.T) {
+	const idLength = 32_000
+	tombstone := batchtest.Record{Key: append(binary.BigEndian.AppendUint32(nil, idLength), strings.Repeat("x", idLength)...)}
+	s := producerScene{logs: [][]byte{inTransaction(0, producerID)}, laterStates: slices.Repeat([]batchtest.Record{tombstone}, 135)}
+	for depth, want := range map[facts.Depth]int{facts.Quick: 0, facts.Full: 1} {
+		if got := s.read(t, depth).LockedOut; len(got) != want {
+			t.Errorf("depth %v: locked out are %+v", depth, got)
+		}
 	}
 }

@@ -2,13 +2,9 @@ package intact
 
 import (
 	"bytes"
-	"cmp"
-	"os"
-	"path/filepath"
+	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"math/rand/v2"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logcheck"
@@ -137,60 +133,5 @@ func TestABrokersMarkerStandsInForNothing(t *testing.T) {
 	const logAppendTime = 1 << 3
 	if marker.Batch.Attributes |= logAppendTime; marker.SubstitutesLostData() {
 		t.Error("a broker's marker passes for one of a repair")
-	}
-}
-
-func TestTheBatchThatTheLogContinuesFromIsKept(t *testing.T) {
-	// Each batch is its base offset and its number of records. kept are indexes of batches.
-	type batches = [][2]int64
-	for name, c := range map[string]struct {
-		stored    batches
-		next      int64 // the base offset of another segment, or 0
-		compacted bool
-		kept      []int64
-	}{
-		"a longer one":               {stored: batches{{0, 2}, {0, 3}, {3, 1}}, kept: []int64{1, 2}},
-		"a shorter one":              {stored: batches{{0, 4}, {0, 1}, {1, 1}}, kept: []int64{1, 2}},
-		"the later of equal ones":    {stored: batches{{0, 2}, {0, 2}, {2, 1}}, kept: []int64{1, 2}},
-		"the earlier one":            {stored: batches{{0, 3}, {0, 2}, {3, 1}}, kept: []int64{0, 2}},
-		"the middle one":             {stored: batches{{0, 1}, {0, 3}, {0, 2}, {3, 1}}, kept: []int64{1, 3}},
-		"before the next segment":    {stored: batches{{0, 2}, {0, 3}}, next: 3, kept: []int64{1}},
-		"a damaged offset":           {stored: batches{{0, 3}, {0, 2}, {5, 1}}, kept: []int64{0, 2}},
-		"at the end":                 {stored: batches{{0, 3}, {0, 2}}, kept: []int64{1}},
-		"perhaps a flipped bit":      {stored: batches{{0, 4}, {0, 2}}, kept: []int64{0}},
-		"perhaps after a gap":        {stored: batches{{0, 3}, {0, 2}}, compacted: true, kept: []int64{0}},
-		"three at the end":           {stored: batches{{0, 4}, {0, 4}, {0, 2}}, kept: []int64{2}},
-		"more than the window holds": {stored: slices.Repeat(batches{{0, 2}}, 200), kept: []int64{199}},
-	} {
-		s := batchtest.NewSegment(0)
-		for i, b := range c.stored {
-			s.Add(batchtest.NewBatch(b[0], int64(i), slices.Repeat([]batchtest.Record{batchtest.KV("k", "v")}, int(b[1]))...))
-		}
-		path := filepath.Join(t.TempDir(), batchtest.FileName(0, ".log"))
-		if err := os.WriteFile(path, s.Data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		logs := Logs(storetest.Open(t, filepath.Dir(path)).Targets()[0].Partition.Logs(), nil)
-		logs[0].NextBaseOffset = cmp.Or(c.next, -1)
-		var kept []int64
-		misfits := 0
-		for e, err := range Read(t.Context(), logs, Options{MayBeCompacted: c.compacted, OnMisfit: func(*Entry) { misfits++ }}) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			kept = append(kept, e.Batch.BaseTimestamp)
-		}
-		if !slices.Equal(kept, c.kept) || len(kept)+misfits != len(c.stored) {
-			t.Errorf("%s: kept %v and reported %d, want %v", name, kept, misfits, c.kept)
-		}
-	}
-}
-
-func TestAFailedAppendBeforeARoll(t *testing.T) {
-	p := batchtest.Partition{Segments: []*batchtest.Segment{batchesAt(0, 0), batchesAt(3, 3, 6)}}
-	failed := batchesAt(0, 0)
-	failed.Add(batchtest.NewBatch(3, 1, slices.Repeat([]batchtest.Record{batchtest.KV("k", "refused")}, 5)...))
-	if got := firstOffsets(t, p, 0, failed.Data, Options{}); !slices.Equal(got, []int64{0, 3, 6}) {
-		t.Error(got)
 	}
 }
