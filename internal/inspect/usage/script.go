@@ -27,38 +27,53 @@ func (s *script) next(p *Proposal) (check, removal advice.Command) {
 	switch {
 	case p.running:
 		return nil, s.tools.DeleteRecords(p.listing.ParsedName.Topic, p.listing.ParsedName.Partition, p.newLogStart())
-	case p.wholeDir:
+	case p.wholeDir: // its name has a unique id, and no broker uses it again
 		return nil, advice.RemoveDir(p.listing.Path)
-	case p.Reason == Deleting:
-		return nil, advice.RemoveFiles(p.Files)
 	}
-	return s.removeSegments(p)
+	check = s.ifUnchanged(p)
+	if p.Reason == Deleting {
+		return check, advice.RemoveFiles(p.Files)
+	}
+	return check, s.removeSegments(p)
+}
+
+// ifUnchanged returns a check that fails if the broker has appended or truncated records, or begun an epoch. A command
+// for segments would erase that epoch. Leftovers need the check too, because a broker reuses their names: a new .deleted
+// file may be the last copy of truncated records.
+//
+// The check expects the epochs that the partition's previous command has written, so it also fails if skipping that one
+// would leave a gap.
+func (s *script) ifUnchanged(p *Proposal) advice.Command {
+	var expected []advice.TextFile
+	if epochs := s.epochsOf(p.listing); len(epochs) > 0 {
+		expected = append(expected, checkpointWith(p.listing.LeaderEpochs.Path, epochs))
+	}
+	files := slices.Concat(p.listing.Leftovers, p.listing.Logs())
+	newest := files[len(files)-1] // the active segment, unless the partition has only leftovers
+	refusal := "skipped " + p.Partition + ": its files are not as expected, so run kafsck usage again"
+	return advice.IfUnchanged(refusal, newest.Path, newest.Size, expected...)
 }
 
 // removeSegments also moves the first leader epoch to the new log start, as retention does. Otherwise
 // leader-epoch-checkpoint would show the segments as lost, even after startup.
-//
-// The check fails if the broker has appended records or begun an epoch, which the command would erase. It expects the epochs
-// that the partition's previous command has written, so it also fails if skipping that one would leave a gap.
-func (s *script) removeSegments(p *Proposal) (check, removal advice.Command) {
-	removal = advice.RemoveSegments(p.Files)
-	before, trimmedEarlier := s.epochs[p.listing]
-	if !trimmedEarlier {
-		before = p.listing.ValidEpochs()
+func (s *script) removeSegments(p *Proposal) advice.Command {
+	removal := advice.RemoveSegments(p.Files)
+	before := s.epochsOf(p.listing)
+	if len(before) == 0 {
+		return removal
 	}
-	var expected []advice.TextFile
-	if len(before) > 0 {
-		path := p.listing.LeaderEpochs.Path
-		expected = append(expected, checkpointWith(path, before))
-		after := leaderepoch.NewCache(slices.Clone(before))
-		after.TruncateFromStart(p.newLogStart())
-		s.epochs[p.listing] = after.Entries
-		removal = removal.ThenWrite(checkpointWith(path, after.Entries), isHardLinked(path))
+	after := leaderepoch.NewCache(slices.Clone(before))
+	after.TruncateFromStart(p.newLogStart())
+	s.epochs[p.listing] = after.Entries
+	path := p.listing.LeaderEpochs.Path
+	return removal.ThenWrite(checkpointWith(path, after.Entries), isHardLinked(path))
+}
+
+func (s *script) epochsOf(p *logdir.Partition) []statefile.EpochEntry {
+	if epochs, isTrimmed := s.epochs[p]; isTrimmed {
+		return epochs
 	}
-	logs := p.listing.Logs()
-	active := logs[len(logs)-1]
-	refusal := "skipped " + p.Partition + ": its files are not as expected, so run kafsck usage again"
-	return advice.IfUnchanged(refusal, active.Path, active.Size, expected...), removal
+	return p.ValidEpochs()
 }
 
 func checkpointWith(path string, epochs []statefile.EpochEntry) advice.TextFile {

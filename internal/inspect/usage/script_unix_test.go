@@ -84,3 +84,36 @@ func TestACommandNeedsNoEpochs(t *testing.T) {
 		t.Error(logs)
 	}
 }
+
+// Compaction has left 10.log.deleted. A later recovery gives that name to the only copy of the segment.
+func TestAReusedCommandKeepsATruncatedSegment(t *testing.T) {
+	const backup = "10.log.bak-20261217T080000Z"
+	s, command, _ := twoCommands(t, func(s *scene) { s.leave("10.log.deleted", backup) })
+	s.must(exec.Command("sh", "-c", command).Run())
+	s.has(inT+"10.log.deleted", "")
+	s.has(inT+backup, string(tenRecords(20, day).Encode()))
+	s.rename(inT+"10.log", inT+"10.log.deleted")
+	s.rename(inT+"20.log", inT+"20.log.deleted")
+	if out, err := exec.Command("sh", "-c", command).CombinedOutput(); err == nil || !strings.Contains(string(out), "skipped t-0") {
+		t.Errorf("%v: %s", err, out)
+	}
+	s.has(inT+"10.log.deleted", string(tenRecords(10, day).Encode()))
+}
+
+func TestALeftoverIsRemovedFromAPartitionWithoutALog(t *testing.T) {
+	s := newScene(t)
+	s.leave("00.log.cleaned")
+	s.must(exec.Command("sh", "-c", s.proposals()[0].Command).Run())
+	s.has(inT+"00.log.cleaned", "")
+}
+
+// A full disk may have no room for a copy.
+func TestTheEpochsAreOverwrittenInPlace(t *testing.T) {
+	s, first, _ := twoCommands(t, func(*scene) {})
+	before, err := os.Stat(s.at(epochsOfT))
+	s.must(err)
+	s.must(exec.Command("sh", "-c", first).Run())
+	if after, err := os.Stat(s.at(epochsOfT)); err != nil || !os.SameFile(before, after) {
+		t.Errorf("the checkpoint was replaced (%v)", err)
+	}
+}
