@@ -76,7 +76,8 @@ func (u *Partition) distrustBrokerRetention() {
 		// inherited means that the files have only expired by the broker's settings. The proposal now says that
 		// the broker may keep these records (Loses), and that their expiry rests on an assumption (Assumed) which
 		// a segment contradicts (Disproved). Its rank sorts it after the safe proposals.
-		if c := &u.free[i]; c.inherited {
+		// A proposal that already counts as a certain loss must not move forward.
+		if c := &u.free[i]; c.inherited && c.order.rank <= rankAssumed {
 			c.Loses = true
 			c.Assumed = true
 			c.Disproved = true
