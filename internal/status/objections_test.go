@@ -74,7 +74,7 @@ func TestAForecastAssumesThatABrokerStartsOnTheFiles(t *testing.T) {
 		t.Error("copies get no forecast")
 	}
 	a.report.BrokerRunning = true
-	a.report.Dirs[0].Evidence.BrokerRunning = true
+	a.report.Dirs = nil // none is stopped
 	if got := a.report.objections(nil); got != nil {
 		t.Errorf("a running broker: %s", got[0].Reason)
 	}

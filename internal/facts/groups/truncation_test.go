@@ -83,6 +83,7 @@ func TestWhichRecordsAGroupMayNotHaveRead(t *testing.T) {
 		"only the epoch suggests that":  {25, 0, [3]int32{0, 1, 1}, none, 1, false, groups.NoObstacle, 10},
 		"the same, at the log end":      {30, 0, [3]int32{0, 0, 1}, none, 1, false, groups.NoObstacle, 20},
 		"only the times suggest that":   {25, -1, [3]int32{}, 0, 0, true, groups.NoObstacle, 0},
+		"the same, at a new epoch":      {20, 0, [3]int32{0, 0, 1}, 0, 0, false, groups.NoObstacle, 0},
 		"cut, and never restarted":      {99, -1, [3]int32{}, none, 0, false, groups.PastEnd, 30},
 		"event times after a restart":   {99, -1, [3]int32{1, 2, 3}, none, 1, false, groups.PastEnd, 10},
 		"the commit has the last epoch": {99, 3, [3]int32{1, 2, 3}, none, 0, false, groups.PastEnd, 30},

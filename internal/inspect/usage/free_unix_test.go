@@ -12,17 +12,15 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// proposedLogs returns the logs of due-0 that Free would delete.
-func proposedLogs(t *testing.T, logDir string) (logs []string) {
+// proposedLogs returns the logs that Free would delete.
+func proposedLogs(t *testing.T, r *Report) (logs []string) {
 	t.Helper()
-	list, _, err := scanDir(t, logDir, Options{}).Free(1 << 40)
+	list, _, err := r.Free(1 << 40)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range list {
-		if p.Partition == "due-0" {
-			logs = append(logs, p.Files...)
-		}
+		logs = append(logs, p.Files...)
 	}
 	return slices.DeleteFunc(logs, func(path string) bool { return filepath.Ext(path) != ".log" })
 }
@@ -40,13 +38,8 @@ func linkSegment(t *testing.T, log, dir string) {
 
 // Whichever segments a backup shares, the proposal reaches from the oldest segment to the last one that frees space.
 func TestHardLinksLeaveNoGap(t *testing.T) {
-	fixture.SkipIfShort(t)
-	logDir := filepath.Join(t.TempDir(), "d1")
-	original := filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1")
-	if err := os.CopyFS(logDir, os.DirFS(original)); err != nil {
-		t.Fatal(err)
-	}
-	expired := proposedLogs(t, logDir)
+	report := scanDir(t, filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1/due-0"), Options{})
+	expired := proposedLogs(t, report)
 	if len(expired) < 2 {
 		t.Fatal("too few expired segments:", expired)
 	}
@@ -60,7 +53,7 @@ func TestHardLinksLeaveNoGap(t *testing.T) {
 				linkSegment(t, log, backup)
 			}
 		}
-		if got := proposedLogs(t, logDir); !slices.Equal(got, want) {
+		if got := proposedLogs(t, report); !slices.Equal(got, want) {
 			t.Errorf("linked %b: got %d logs, want the first %d", linked, len(got), len(want))
 		}
 		if err := os.RemoveAll(backup); err != nil {

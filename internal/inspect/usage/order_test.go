@@ -127,3 +127,32 @@ func TestOnlyLossesOfUnlimitedTopicsGoLast(t *testing.T) {
 	s.files = map[string][]byte{"log-start-offset-checkpoint": []byte("0\n1\nt 0 10\n")}
 	s.proposes("t old t*")
 }
+
+func TestARetentionOfZeroIsALimit(t *testing.T) {
+	for _, c := range []store.TopicConfig{withRetention(0, -1), withRetention(-1, 0)} {
+		if p := policyWith(c); p.isUnlimited() {
+			t.Errorf("%+v is unlimited", p.limits)
+		}
+	}
+}
+
+// The broker has outlived its retention in "old", but that says nothing about how much the topic is wanted.
+func TestUnexpiredRecordsOfAnOutlivedTopicKeepTheirPlace(t *testing.T) {
+	s := newScene(t)
+	s.topic("old", 900*day)
+	s.write("data/old-0/00000000000000000010.log", tenRecords(10, 2*day).Encode())
+	s.topic("t", day)
+	s.proposes("old old t")
+}
+
+// The first segment of t only looks expired, and a group still needs it.
+func TestADisprovedRetentionDoesNotMoveUnreadRecordsForward(t *testing.T) {
+	s := newScene(t)
+	s.topic("old", 900*day)
+	s.topic("t", day)
+	s.dateInSeconds()
+	s.commit("t", 0)
+	s.topic("read", day)
+	s.commit("read", 30)
+	s.proposes("old read t")
+}

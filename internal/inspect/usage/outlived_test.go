@@ -66,3 +66,32 @@ func TestOutlivedRetention(t *testing.T) {
 		}
 	}
 }
+
+func TestOneSegmentDisprovesOnlyTheLimitsOfTheBroker(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", 900*day, "retention.bytes=1000000")
+	s.topic("u", 900*day, "retention.bytes=1000000")
+	r := s.scan()
+	if got := r.Partitions[0].Settings; len(r.Disproofs) != 1 || got.RetentionMs.Known || !got.RetentionBytes.Known {
+		t.Errorf("%d disproofs, %+v", len(r.Disproofs), got)
+	}
+}
+
+func TestADisproofConfirmsNoAssumption(t *testing.T) {
+	p := Partition{why: shares{}, free: []Proposal{{inherited: true, order: order{rank: rankAssumed}}}}
+	p.RetentionMs = Limit{Source: store.FromTopic}
+	p.distrustBrokerRetention()
+	if p.RetentionMs.Known || !p.free[0].Disproved || len(p.why) > 0 {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestAnOldActiveSegmentDisprovesNothing(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", 900*day)
+	s.must(os.Remove(s.at(inT + "00.log")))
+	s.must(os.Remove(s.at(inT + "10.log")))
+	if got := s.scan().Disproofs; got != nil {
+		t.Errorf("%+v", got[0])
+	}
+}

@@ -145,10 +145,11 @@ func TestWhenGroupsMayBeMissing(t *testing.T) {
 		change   func(s *scene, log []byte)
 		complete bool
 	}{
-		"a torn end":      {func(s *scene, log []byte) { s.write(commits, append(log, newerType[:30]...)) }, true},
-		"a newer record":  {func(s *scene, log []byte) { s.write(commits, append(log, newerType...)) }, false},
-		"damage":          {func(s *scene, log []byte) { log[70]++; s.write(commits, log) }, false},
-		"more partitions": {func(s *scene, _ []byte) { s.write("server.properties", []byte("node.id=1\nprocess.roles=broker\n")) }, false},
+		"a torn end":            {func(s *scene, log []byte) { s.write(commits, append(log, newerType[:30]...)) }, true},
+		"a newer record":        {func(s *scene, log []byte) { s.write(commits, append(log, newerType...)) }, false},
+		"damage":                {func(s *scene, log []byte) { log[70]++; s.write(commits, log) }, false},
+		"damage and a torn end": {func(s *scene, log []byte) { log[70]++; s.write(commits, append(log, newerType[:30]...)) }, false},
+		"more partitions":       {func(s *scene, _ []byte) { s.write("server.properties", []byte("node.id=1\nprocess.roles=broker\n")) }, false},
 	} {
 		s := newScene(t)
 		s.commit("t", 0)
@@ -221,5 +222,66 @@ func TestIndexesBeforeTheFirstLogGoWithIt(t *testing.T) {
 	s.must(os.Remove(s.at(inT + "00.log")))
 	if files := s.proposals()[0].Files; !slices.Contains(files, s.at(inT+"00.index")) {
 		t.Error(files)
+	}
+}
+
+func TestAnOrphanedIndexIsListedOnce(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", 8*day)
+	s.leave("05.index")
+	files := slices.Sorted(slices.Values(s.proposals()[0].Files))
+	if len(slices.Compact(slices.Clone(files))) != len(files) {
+		t.Error(files)
+	}
+}
+
+func TestABackupIsNeitherUnusedNorTruncated(t *testing.T) {
+	s := newScene(t)
+	s.topic("t", day)
+	s.leave("20.log.deleted", "20.index.bak-20261217T080000Z")
+	if list := s.proposalsIn(s.open()); list != nil {
+		t.Errorf("%+v", list)
+	}
+	if why := s.scan().Partitions[0].why; why[Leftover] == 0 || why[Truncated] == 0 {
+		t.Error(why)
+	}
+}
+
+func TestAnUnknownPolicyIsALastResortEvenWithACopy(t *testing.T) {
+	s := newScene(t)
+	s.replicas = []int32{1, 2}
+	s.topic("t", day)
+	s.open()
+	if list := s.proposalsIn(storetest.Open(t, s.at("data"), s.at("other"))); list != nil {
+		t.Errorf("%+v", list)
+	}
+}
+
+func TestNoReplicaIsMovedAwayFromARunningBroker(t *testing.T) {
+	s := newScene(t)
+	s.replicas = []int32{1, 2}
+	s.topic("t", day)
+	locktest.Hold(t, s.at("data"))
+	if s.scan().MayHaveOtherLeaders() {
+		t.Error("the report offers to move t-0")
+	}
+}
+
+// kafka-delete-records.sh doesn't work on the metadata log.
+func TestOnlyAStoppedNodeGivesUpFilesOfItsMetadataLog(t *testing.T) {
+	const inMetadata = "other/__cluster_metadata-0/000000000000000000"
+	s := newScene(t)
+	s.open()
+	s.write(inMetadata+"00.log", batchtest.EmptyBatch(0, 9, 1).Encode())
+	s.write(inMetadata+"10.log", nil)
+	s.write(inMetadata+"00.index.deleted", []byte("x"))
+	s.write("other/log-start-offset-checkpoint", []byte("0\n1\n__cluster_metadata 0 10\n"))
+	r := scanDir(t, s.at("other"), Options{})
+	if list, _, _ := r.Free(1); list == nil || r.MayHaveOtherLeaders() {
+		t.Errorf("stopped: %+v, %+v", list, r)
+	}
+	locktest.Hold(t, s.at("other"))
+	if list := s.proposalsIn(storetest.Open(t, s.at("other"))); list != nil {
+		t.Errorf("running: %+v", list)
 	}
 }

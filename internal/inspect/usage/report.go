@@ -186,8 +186,8 @@ func (r *Report) total() {
 
 // earlier returns the smaller of two times; −1 means none.
 func earlier[T ~int64](a, b T) T {
-	if a < 0 || b >= 0 && b < a {
-		return b
+	if a < 0 || b < 0 {
+		return max(a, b)
 	}
-	return a
+	return min(a, b)
 }

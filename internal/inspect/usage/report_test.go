@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -123,5 +124,24 @@ func TestTheReportGuessesNeitherRetentionNorGrowth(t *testing.T) {
 	p := s.scan().Partitions[0]
 	if _, isDue := p.why[Due]; isDue || p.why[RetentionUnknown] == 0 || p.BytesADay != -1 {
 		t.Errorf("%v, %d bytes a day", p.why, p.BytesADay)
+	}
+}
+
+func TestZeroIsAValidTimeOrOffset(t *testing.T) {
+	for _, other := range []int64{-1, 5} {
+		if earlier(0, other) != 0 || earlier(other, 0) != 0 {
+			t.Errorf("%d is earlier than 0", other)
+		}
+	}
+}
+
+func TestTheSuggestedStatusOmitsTheConfigOfAnotherBroker(t *testing.T) {
+	s := newScene(t)
+	o := store.Options{Config: s.open().ConfigPath()}
+	for node, want := range map[string]bool{"1": true, "2": false} {
+		s.write("server.properties", []byte("process.roles=broker\nnode.id="+node))
+		if got := statusCommand(storetest.With(t, o, s.at("data"))).Line(); strings.Contains(got, "--config") != want {
+			t.Errorf("node %s: %s", node, got)
+		}
 	}
 }

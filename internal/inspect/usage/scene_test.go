@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -137,4 +138,9 @@ func (s *scene) proposes(want string) {
 	if strings.Join(got, " ") != want {
 		s.Errorf("got %v, want %s", got, want)
 	}
+}
+
+// listT lists the partition t-0.
+func (s *scene) listT() *logdir.Partition {
+	return storetest.Open(s, s.at("data/t-0")).Targets()[0].Partition
 }

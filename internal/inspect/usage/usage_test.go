@@ -197,4 +197,7 @@ func TestAMetadataLogThatLostRecordsMakesNothingDue(t *testing.T) {
 	if list, _, err := scanDir(t, dir, Options{}).Free(1 << 40); len(list) > 0 || err != nil {
 		t.Errorf("%+v, %v", list, err)
 	}
+	if !scanDir(t, dir, Options{}).NoMetadata {
+		t.Error("the report doesn't say why")
+	}
 }

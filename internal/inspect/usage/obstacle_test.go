@@ -1,0 +1,37 @@
+package usage
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+func TestAnObstacleNamesItsLargestPartition(t *testing.T) {
+	blocked := func(topic string, number int32, bytes int64) *Partition {
+		name := logdir.PartitionDir{Topic: topic, Partition: number}
+		why := shares{OpenTransaction: bytes}
+		return &Partition{Partition: name.String(), Why: why.sorted(), name: name, why: why}
+	}
+	r := Report{Partitions: []*Partition{blocked("t", 0, 1), blocked("t", 1, 5), blocked("t", 2, 5), blocked(logdir.MetadataTopic, 0, 99)}}
+	all := r.Obstacles()
+	if len(all) != 1 || all[0].Bytes != 11 || !strings.Contains(all[0].Why, "t-1") {
+		t.Errorf("%d obstacles, beginning with %+v", len(all), all[0])
+	}
+}
+
+func TestWhichDataNoSettingAsksFor(t *testing.T) {
+	for reason, want := range map[Reason]bool{Truncated: true, OpenTransaction: true, Forever: false, Compacted: false} {
+		if reason.Unintended() != want {
+			t.Errorf("%s: want %t", reason, want)
+		}
+	}
+}
+
+func TestAFutureTimestampInTheWrongUnitIsExplained(t *testing.T) {
+	p := Partition{futureSegment: segment{largest: captured.UnixMicro()}}
+	if why, _ := p.remedy(FutureTimestamp, advice.Tools{}); !strings.Contains(why, "microseconds instead of milliseconds") {
+		t.Error(why)
+	}
+}
