@@ -63,6 +63,8 @@ type producerScene struct {
 	crashed  bool
 	running  bool
 	archived bool
+	// onlyFirst gives only the log dir of the first broker.
+	onlyFirst bool
 	// lostEnd puts the high watermark of t-0 past its end, which proves a power cut.
 	lostEnd bool
 	// logs are the partitions of t.
@@ -80,9 +82,9 @@ func inTransaction(offset, producer int64) []byte {
 }
 
 // committedState returns the TransactionLogValue of a producer that has committed in epoch 1.
-func committedState() batchtest.Record {
+func committedState(producer uint64) batchtest.Record {
 	const completeCommit = 4
-	value := binary.BigEndian.AppendUint64([]byte{0, 0}, producerID)
+	value := binary.BigEndian.AppendUint64([]byte{0, 0}, producer)
 	value = binary.BigEndian.AppendUint16(value, 1)
 	value = binary.BigEndian.AppendUint32(value, 60_000) // the timeout
 	value = append(value, completeCommit)
@@ -93,7 +95,7 @@ func committedState() batchtest.Record {
 }
 
 func (s producerScene) partitions() []*batchtest.Partition {
-	states := batchtest.NewBatch(0, writtenAt, append([]batchtest.Record{committedState()}, s.laterStates...)...)
+	states := batchtest.NewBatch(0, writtenAt, append([]batchtest.Record{committedState(producerID)}, s.laterStates...)...)
 	all := []*batchtest.Partition{{
 		Topic:    "__transaction_state",
 		TopicID:  [16]byte{1},
@@ -121,6 +123,9 @@ func (s producerScene) read(t *testing.T, depth facts.Depth) *facts.Report {
 	if s.running {
 		locktest.Hold(t, paths[0])
 	}
+	if s.onlyFirst {
+		paths = paths[:1]
+	}
 	if s.archived {
 		paths[0] = archive(t, paths[0])
 	}
@@ -131,6 +136,7 @@ func TestAProducerIsOnlyLockedOutIfItsCoordinatorCannotBeFurther(t *testing.T) {
 	open := inTransaction(0, producerID)
 	one := [][]byte{open}
 	repaired := slices.Concat(open, logcheck.EmptyPlaceholder(8, 0, writtenAt))
+	mirrored := batchtest.NewBatch(0, writtenAt, committedState(producerID+1)).Encode()
 	newerFormat := batchtest.KV("\x00\x00\x00\x02tx", "\x00\x63")
 	for name, c := range map[string]struct {
 		scene producerScene
@@ -142,22 +148,58 @@ func TestAProducerIsOnlyLockedOutIfItsCoordinatorCannotBeFurther(t *testing.T) {
 		"a single running broker":                 {scene: producerScene{logs: one, running: true}, want: 1},
 		"several stopped replicas":                {scene: producerScene{logs: one, brokers: 2}, want: 1},
 		"several replicas, and one is running":    {scene: producerScene{logs: one, brokers: 2, running: true}},
+		"a replica isn't given":                   {scene: producerScene{logs: one, brokers: 2, onlyFirst: true}},
+		"only another topic has a state":          {scene: producerScene{logs: [][]byte{inTransaction(0, producerID+1), mirrored}}},
 		"a power cut":                             {scene: producerScene{logs: one, crashed: true, lostEnd: true}, want: 1},
 		"a repaired power cut":                    {scene: producerScene{logs: [][]byte{repaired}, crashed: true}, want: 1},
 		"a crash without a loss":                  {scene: producerScene{logs: one, crashed: true}},
 		"an archive, perhaps of a running broker": {scene: producerScene{logs: one, crashed: true, lostEnd: true, archived: true}},
 		"an archive of a stopped broker":          {scene: producerScene{logs: one, archived: true}, want: 1},
 		"a later state has an unknown format":     {scene: producerScene{logs: one, laterStates: []batchtest.Record{newerFormat}}},
-		"a damaged index hides no state": {
-			scene: producerScene{logs: one, files: map[string][]byte{batchtest.FileName(0, ".index"): []byte("garbage!")}},
-			want:  1,
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := c.scene.read(t, facts.Full).LockedOut; len(got) != c.want {
 				t.Errorf("locked out are %+v", got)
 			}
 		})
+	}
+}
+
+func TestOnlyFaultsThatMayHideAStateLeaveALockOutUnproved(t *testing.T) {
+	type files = map[string][]byte
+	state := func(offset int64) []byte {
+		return batchtest.NewBatch(offset, writtenAt, committedState(producerID)).Encode()
+	}
+	log := batchtest.FileName(0, ".log")
+	damaged := state(1)
+	damaged[len(damaged)-1] ^= 0xff
+	for name, c := range map[string]struct {
+		files files
+		want  int
+	}{
+		"a damaged index":           {files: files{batchtest.FileName(0, ".index"): []byte("garbage!")}, want: 1},
+		"a leftover of the cleaner": {files: files{log + ".cleaned": state(0)}, want: 1},
+		"a damaged batch":           {files: files{log: slices.Concat(state(0), damaged, state(2))}},
+		"a deleted log":             {files: files{batchtest.FileName(1, ".index"): {}, batchtest.FileName(5, ".snapshot"): batchtest.Snapshot()}},
+	} {
+		s := producerScene{logs: [][]byte{inTransaction(0, producerID)}, files: c.files}
+		if got := s.read(t, facts.Quick).LockedOut; len(got) != c.want {
+			t.Errorf("%s: locked out are %+v", name, got)
+		}
+	}
+}
+
+func TestDamageThatOnlyTheReplayFindsLeavesALockOutUnproved(t *testing.T) {
+	closed := batchtest.NewSegment(0)
+	for offset := range int64(100) {
+		closed.Add(batchtest.NewBatch(offset, writtenAt+offset, committedState(producerID)))
+	}
+	active := batchtest.NewSegment(100, batchtest.NewBatch(100, writtenAt+100, committedState(producerID)))
+	closed.Data[closed.Layout.Batches[5].Position-2] ^= 0xff
+	partitions := producerScene{logs: [][]byte{inTransaction(0, producerID)}}.partitions()
+	partitions[0].Segments = []*batchtest.Segment{closed, active}
+	if got := readReport(t, facts.Quick, writeCluster(t, 1, true, partitions...)...).LockedOut; len(got) > 0 {
+		t.Errorf("locked out are %+v", got)
 	}
 }
 

@@ -75,7 +75,9 @@ func TestAJournalOnAFullDiskIsNotAbandoned(t *testing.T) {
 }
 
 func TestASecondRoundStillReportsWhatIsFetchedAgain(t *testing.T) {
-	s := kraft(t, "ab|c", "ab|c").controllers(0, 1).zeroMetadata(0).withTopicU().zero(0, 0).only("0").from("1" + metadataLog).leaders(ledByOther)
+	s := kraft(t, "ab|c", "ab|c").controllers(0).zero(0, 0).zero(1, 0).leaders("Topic: t Partition: 0 Leader: 2 Replicas: 0,1,2 Isr: 2\n")
+	// The controller's metadata log can only be copied from broker 1 after that has been repaired.
+	s.remove("0"+metadataLog).write("1"+metadataLog+"/partition.metadata", garbage)
 	before := firstOf(t, s.plan().Refetches).Bytes
 	repairtest.Equal(t, "bytes", firstOf(t, s.repair().Refetches).Bytes, before)
 }

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/planned"
@@ -97,4 +99,25 @@ func TestCostsSayThatReplicasCatchUpAfterAPowerCut(t *testing.T) {
 func TestNothingIsAtStakeIfAnotherMachineHasTheRecords(t *testing.T) {
 	remedy := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).digest(1).plans("fetch? 0/t-0").remedy()
 	repairtest.Equal(t, "at stake", *remedy.AtStake, 0)
+}
+
+func TestCostsDoNotPromiseUnusedOffsetsWithoutAPlaceholder(t *testing.T) {
+	s := kraft(t, "ab").losesPower(0, 4)
+	unknownEnd := s.plan()
+	unknownEnd.Losses[0].Last = -1
+	repairtest.Mentions(t, unknownEnd.costs(), "reuse", false)
+
+	unknownEpoch := s.plan()
+	unknownEpoch.replica(0).Log.Terms.Epochs = nil
+	repairtest.Mentions(t, unknownEpoch.costs(), "reuse", false)
+}
+
+func TestLostOffsetsAreOnlyAtStakeInAProblemOfTheLog(t *testing.T) {
+	p := kraft(t, "abc|d").zero(0, 1).plan().replica(0).Partition.Seen
+	repairtest.Rows[finding.Code, bool]{
+		"a damaged batch":   {In: finding.BatchCRCMismatch, Want: true},
+		"a stray partition": {In: finding.PartitionStray, Want: false},
+	}.Check(t, func(code finding.Code) bool {
+		return atStake(p, NoRemedy(&facts.Problem{Code: code, Records: 4})) != nil
+	})
 }

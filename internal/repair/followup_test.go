@@ -49,6 +49,8 @@ func TestAReplicaThatAFollowUpFillsIsNotFetchedAgain(t *testing.T) {
 	applied.add(&Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.WriteLog, Path: s.Replica(0)}}}})
 	repairtest.Equal(t, "left to startup", applied.LeftToStartup, 0)
 	repairtest.Equal(t, "refetches", len(applied.Refetches), 0)
+	applied.add(&Plan{Work: planned.Work{Steps: []*planned.Step{{Kind: planned.WriteLog, Path: s.Replica(0)}}}})
+	repairtest.Equal(t, "after a further rewrite", applied.LeftToStartup, 0)
 }
 
 func TestEachLossIsListedOnce(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -64,4 +65,15 @@ func TestALaterLogStartIsAnnouncedUnlessAllGroupsAreKnown(t *testing.T) {
 		change, _, _ := strings.Cut(strings.TrimPrefix(s.plan().GroupCaution(), "after the repair, "), ",")
 		return change
 	})
+}
+
+func TestOnlyLogsThatConsumersWillReadMoveTheStart(t *testing.T) {
+	o := zooKeeper(t, "ab|cd|e", "ab|cd|e").remove("*/t-0/" + firstSegment).acceptLoss().plan()
+	o.partitions[0].Seen.Name.Topic = logdir.MetadataTopic
+	repairtest.Equal(t, "the metadata log", o.GroupCaution(), "")
+
+	o = o.s.plan()
+	o.replica(0).Log.Target.Omitted = nil
+	o.replica(1).Rewritten = false
+	repairtest.Equal(t, "a log that isn't written", o.GroupCaution(), "")
 }

@@ -27,10 +27,9 @@ func TestARemedySaysWhatHappensToTheLog(t *testing.T) {
 }
 
 func TestASourceOnTheSameBrokerIsNamedByItsPath(t *testing.T) {
-	s := kraft(t, "ab|c").withOtherDisk()
-	future := "other/t-0" + uniqueID + "-future"
-	s.copyDir("0/t-0", future).zero(0, 0)
-	repairtest.Equal(t, "the advice", s.plan().remedy().Why, "repair it from "+s.at(future))
+	o := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).plan()
+	o.replica(1).Seen.Node = 0
+	repairtest.Equal(t, "the advice", o.remedy().Why, "repair it from "+o.s.Replica(1))
 }
 
 // remedyOf returns the remedy for a broker's t-0.
@@ -77,7 +76,7 @@ func TestStartupMustWaitIfAnElectionWouldLoseMoreThanTheRepair(t *testing.T) {
 
 func TestARemedyNamesTheBrokerWithTheRecordsWhileADecisionIsPending(t *testing.T) {
 	s := kraft(t, "ab|c|d|e", "ax|c|d|e").remove(segmentFile(0, 3, ".*"))
-	remedy := s.plans("conflict? 0/t-0").remedyOf(0)
+	remedy := s.plans("conflict? 0/t-0").objects(finding.NeedsNoShortLeader).remedyOf(0)
 	repairtest.Equal(t, "the holder", remedy.Holder, 1)
 }
 
@@ -106,4 +105,9 @@ func TestLeavingTheEligibleLeadersDoesNotFixAnOlderIndex(t *testing.T) {
 	o := kraft(t, "ab|c", "ab|cd").only("0").write("0"+watermarks, entry(4)).cleanShutdown(0).badIndex(0, 0).leaders(eligible).plan()
 	repairtest.Equal(t, "the log", o.adviceFor(finding.RecordsMissing), advice.ToRepair)
 	repairtest.Equal(t, "the index", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRebuildIndex)
+}
+
+func TestAPendingDecisionDoesNotHideWhatStartupWouldTruncate(t *testing.T) {
+	o := zooKeeper(t, "abcde", "abcde").zero(0, 1, 2).zero(1, 2).plan()
+	repairtest.Equal(t, "records", o.remedyOf(0).Records, o.replica(0).Seen.CheckResult.Problem().Records)
 }

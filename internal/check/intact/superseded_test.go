@@ -114,8 +114,9 @@ func TestAFileWithoutASegmentsNameSupersedesNothing(t *testing.T) {
 		if err := os.WriteFile(path, segment.Data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		whole := Range{File: path, EndPosition: int64(len(segment.Data))}
-		logs = append(logs, Carved(storetest.Open(t, path).FS(), []Range{whole}))
+		log := Logs(storetest.Open(t, filepath.Dir(path)).Targets()[0].Partition.Logs(), nil)[0]
+		log.Named = false
+		logs = append(logs, log)
 	}
 	if !keepsFirstBatch(t, logs) {
 		t.Error("the first batch is left out")

@@ -108,3 +108,11 @@ func TestASurplusOutlastsStartupUnlessAllOfItIsTruncated(t *testing.T) {
 		}
 	}
 }
+
+func TestBatchesBeforeOffsetZeroHaveNoRoom(t *testing.T) {
+	m := misfits{pending: []misfit{{Span: offsets.Span{First: 2, Last: 3}}}}
+	m.enclose(offsets.Span{First: -1, Last: -1}, 0)
+	if len(m.withoutRoom) != 1 {
+		t.Errorf("without room are %v", m.withoutRoom)
+	}
+}

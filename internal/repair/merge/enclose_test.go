@@ -47,12 +47,12 @@ func TestOnlyGapsThatCompactionExplainsStayBetweenFiles(t *testing.T) {
 		joined        bool
 		want          string
 	}{
-		"the replica's own gap":               {picture: "a..|aa", want: ""},
-		"a joined log":                        {picture: "a..|aa", cleanerOffset: 2, joined: true, want: "1:aa -3"},
-		"the cleaner has passed the gap":      {picture: "a..|aa", cleanerOffset: 3, joined: true, want: ""},
-		"an empty segment in the gap":         {picture: "a.|.|aa", joined: true, want: "1:aa -2 -3"},
-		"an empty active segment":             {picture: "a..|", joined: true, want: ""},
-		"retention has deleted the beginning": {picture: "~~aa", joined: true, want: ""},
+		"the replica's own gap":                {picture: "a..|aa", want: ""},
+		"a joined log":                         {picture: "a..|aa", cleanerOffset: 2, joined: true, want: "1:aa -3"},
+		"the cleaner has passed the gap":       {picture: "a..|aa", cleanerOffset: 3, joined: true, want: ""},
+		"a segment without batches in the gap": {picture: "a.|.|aa", joined: true, want: "1:aa -2 -3"},
+		"a newest segment without batches":     {picture: "a..|.", joined: true, want: ""},
+		"retention has deleted the beginning":  {picture: "~~aa", joined: true, want: ""},
 	} {
 		copies := verdicttest.Draw(c.picture)
 		f := draft{Target: *repairs(copies, verdict.Given{LeaderEpoch: -1}, Options{}), m: new(merger), joined: c.joined}
@@ -85,5 +85,14 @@ func TestASegmentOnlyBeginsEarlierIfItsIndexesCanStoreItsOffsets(t *testing.T) {
 		if got := b.extendBack(s, 0).Base; got != wantBase {
 			t.Errorf("the segment with offset %d begins at %d, want %d", offset, got, wantBase)
 		}
+	}
+}
+
+func TestASegmentThatNeedsNoRepairKeepsItsHole(t *testing.T) {
+	f := draft{Target: *repairs(verdicttest.Draw("a|a|a"), verdict.Given{LeaderEpoch: -1}, Options{}), m: new(merger)}
+	f.Pieces[1].Source = nil // an earlier repair has given this offset up
+	f.enclose()
+	if got := writes(&f.Target); got != "" {
+		t.Errorf("it writes %q", got)
 	}
 }

@@ -1,0 +1,63 @@
+package facts_test
+
+import (
+	"encoding/binary"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// consumed returns t-0, with records from offset 5 up to an end, and a partition of __consumer_offsets with one commit for it.
+func consumed(end int64, committed uint64) []*batchtest.Partition {
+	records := batchtest.NewSegment(5)
+	for offset := int64(5); offset < end; offset++ {
+		records.Add(batchtest.NewBatch(offset, writtenAt, batchtest.KV("k", "v")))
+	}
+	key := "\x00\x01" + "\x00\x01g" + "\x00\x01t" + "\x00\x00\x00\x00"
+	value := binary.BigEndian.AppendUint64([]byte{0, 3}, committed)
+	value = append(value, "\xff\xff\xff\xff\x00\x00"...) // no leader epoch and no metadata
+	value = binary.BigEndian.AppendUint64(value, writtenAt)
+	commits := batchtest.NewSegment(0, batchtest.NewBatch(0, writtenAt, batchtest.KV(key, string(value))))
+	return []*batchtest.Partition{
+		{Topic: "t", TopicID: [16]byte{1}, Segments: []*batchtest.Segment{records}},
+		{Topic: "__consumer_offsets", TopicID: [16]byte{2}, Segments: []*batchtest.Segment{commits}},
+	}
+}
+
+func TestWhichGroupsAreStrandedAfterStartup(t *testing.T) {
+	for name, c := range map[string]struct {
+		end       int64
+		committed uint64
+		followers int
+		unseen    int
+		want      int
+	}{
+		"within the log":                    {end: 8, committed: 6},
+		"before its start":                  {end: 8, committed: 4, want: 1},
+		"before an empty log":               {end: 5, committed: 4},
+		"past an empty log":                 {end: 5, committed: 6, want: 1},
+		"past the end of all replicas":      {end: 8, committed: 9, followers: 1, want: 1},
+		"another replica may begin earlier": {end: 8, committed: 4, followers: 1, unseen: 1},
+	} {
+		dirs := writeCluster(t, 1+c.followers, true, consumed(c.end, c.committed)...)
+		if got := readReport(t, facts.Quick, dirs[c.unseen:]...).Stranded; len(got) != c.want {
+			t.Errorf("%s: stranded are %+v", name, got)
+		}
+	}
+}
+
+func TestATruncationAtStartupStrandsAGroup(t *testing.T) {
+	partitions := consumed(8, 8)
+	records := partitions[0].Segments[0]
+	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	dir := writeCluster(t, 1, false, partitions...)[0]
+	if got := readReport(t, facts.Full, dir).Stranded; len(got) != 1 {
+		t.Errorf("after a crash, stranded are %+v", got)
+	}
+	locktest.Hold(t, dir)
+	if got := readReport(t, facts.Full, dir).Stranded; len(got) != 0 {
+		t.Errorf("while the broker is running, stranded are %+v", got)
+	}
+}
