@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -140,7 +141,10 @@ func (d day) state(top string) map[string]string {
 		if err != nil || path == top {
 			return err
 		}
-		content, _ := os.ReadFile(path)
+		var content []byte
+		if !info.IsDir() {
+			content, _ = os.ReadFile(path)
+		}
 		stat := info.Sys().(*syscall.Stat_t)
 		all[path[len(top)+1:]] = fmt.Sprintf("%v %d:%d %s", info.Mode(), stat.Uid, stat.Gid, content)
 		return nil
@@ -150,8 +154,8 @@ func (d day) state(top string) map[string]string {
 
 func (d day) requireState(when string, want map[string]string) {
 	d.Helper()
-	if diff := cmp.Diff(want, d.state(d.root)); diff != "" {
-		d.Fatalf("%s (-want +got):\n%s", when, diff)
+	if got := d.state(d.root); !maps.Equal(want, got) {
+		d.Fatalf("%s (-want +got):\n%s", when, cmp.Diff(want, got))
 	}
 }
 

@@ -51,6 +51,7 @@ func (d fullDay) used() (size, inodes int64) {
 
 // options adds the two disks to the options of a test, and fails each write that overfills one.
 func (d fullDay) options(o journal.Options) journal.Options {
+	mayHaveGrown := true // measuring takes longer than the writes do
 	return journal.Options{
 		Space: func(path string) (logdir.Space, error) {
 			if !strings.HasPrefix(path, d.root) {
@@ -60,9 +61,12 @@ func (d fullDay) options(o journal.Options) journal.Options {
 			return logdir.Space{ID: "full", Free: d.size - size, Block: block, Inodes: d.inodes, FreeInodes: d.inodes - inodes}, nil
 		},
 		Fault: func(operation, path string) error {
-			if size, inodes := d.used(); size > d.size || inodes > d.inodes {
-				d.Fatalf("before %s %s, the disk has %d bytes in %d files", operation, path, size, inodes)
+			if mayHaveGrown {
+				if size, inodes := d.used(); size > d.size || inodes > d.inodes {
+					d.Fatalf("before %s %s, the disk has %d bytes in %d files", operation, path, size, inodes)
+				}
 			}
+			mayHaveGrown = !strings.HasPrefix(path, d.keep) && operation != "sync"
 			if operation == "link" {
 				return syscall.EXDEV
 			}

@@ -33,25 +33,46 @@ func kindOf(t *testing.T, err error) Kind {
 	return 0
 }
 
+// loadedPartition has the replicas of a partition, so that several repairs can share one reading of them.
+type loadedPartition struct {
+	cluster  *aged.Cluster
+	replicas []loadedReplica
+}
+
+type loadedReplica struct {
+	*aged.Replica
+	files Copy
+	log   *aged.Log
+}
+
+func loadPartition(c *aged.Cluster, name string) loadedPartition {
+	p := loadedPartition{cluster: c}
+	for _, r := range c.Replicas[name] {
+		p.replicas = append(p.replicas, loadedReplica{Replica: r, files: copyAt(r.Path), log: r.Load()})
+	}
+	return p
+}
+
 // unchanged returns a repair that leaves a replica as it is.
-func unchanged(c *aged.Cluster, r *aged.Replica) Repair {
-	repair := Repair{Result: copyAt(r.Path)}
-	for _, o := range c.Replicas[r.Partition] {
-		if o.TopicID() != r.TopicID() && c.Life != aged.Elections {
+func (p loadedPartition) unchanged(r *aged.Replica) (repair Repair) {
+	for _, o := range p.replicas {
+		if o.TopicID() != r.TopicID() && p.cluster.Life != aged.Elections {
 			continue
 		}
-		input, loaded := copyAt(o.Path), o.Load()
-		if a, known := c.Partitions[r.Partition]; known && !c.ZooKeeper() {
+		input := o.files
+		if a, known := p.cluster.Partitions[r.Partition]; known && !p.cluster.ZooKeeper() {
 			if input.Standing = Behind; slices.Contains(a.MayLead, o.Node) {
 				input.Standing = InSync
 			}
 		}
-		if o == r {
+		if o.Replica == r {
 			repair.Before = input
+			repair.Result = o.files
 		} else {
 			repair.Others = append(repair.Others, input)
 		}
-		repair.Compacted, repair.LogStart = repair.Compacted || loaded.Gaps(), max(repair.LogStart, loaded.Start)
+		repair.Compacted = repair.Compacted || o.log.Gaps()
+		repair.LogStart = max(repair.LogStart, o.log.Start)
 	}
 	return repair
 }
@@ -63,8 +84,9 @@ func TestUnharmedReplicasPass(t *testing.T) {
 		t.Run(each.String(), func(t *testing.T) {
 			c := each.Lay(t)
 			for _, name := range c.Names() {
+				p := loadPartition(c, name)
 				for _, r := range c.Replicas[name] {
-					if err := Check(t.Context(), unchanged(c, r)); err != nil {
+					if err := Check(t.Context(), p.unchanged(r)); err != nil {
 						t.Errorf("%s: %v", r.Path, err)
 					}
 				}
@@ -93,9 +115,10 @@ func TestGeneratedResults(t *testing.T) {
 					r.Hurt(dice, true)
 				}
 			}
-			repair := unchanged(c, target)
-			repair.Result, repair.Compacted, repair.Reach = copyAt(leader.Path), judge.Compacted(), leader.Load().End
-			repair.LogStart = leader.Load().Start
+			repair := loadPartition(c, name).unchanged(target)
+			leaderLog := leader.Load()
+			repair.Result, repair.Compacted, repair.Reach = copyAt(leader.Path), judge.Compacted(), leaderLog.End
+			repair.LogStart = leaderLog.Start
 			if err := checkBothWays(t, repair); err != nil {
 				t.Errorf("%s %v: a copy of the leader for broker %d: %v", c.Copy, c.Faults, target.Node, err)
 			}
@@ -104,7 +127,7 @@ func TestGeneratedResults(t *testing.T) {
 			result.Path = filepath.Join(t.TempDir(), name)
 			copyLogs(t, result.Path, leader.Path)
 			result.RemoveBatch(dice)
-			if slices.Equal(result.Load().Served(repair.Compacted, repair.LogStart), leader.Load().Served(repair.Compacted, repair.LogStart)) {
+			if slices.Equal(result.Load().Served(repair.Compacted, repair.LogStart), leaderLog.Served(repair.Compacted, repair.LogStart)) {
 				continue
 			}
 			noticed++
