@@ -67,3 +67,12 @@ func readReport(t *testing.T, depth facts.Depth, paths ...string) *facts.Report 
 	}
 	return report
 }
+
+func removeMetadata(t *testing.T, dirs []string) {
+	t.Helper()
+	for _, dir := range dirs {
+		if err := os.RemoveAll(filepath.Join(dir, evidence.MetadataDir)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

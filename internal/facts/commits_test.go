@@ -2,9 +2,12 @@ package facts_test
 
 import (
 	"encoding/binary"
+	"path/filepath"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/groups"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -52,12 +55,45 @@ func TestATruncationAtStartupStrandsAGroup(t *testing.T) {
 	partitions := consumed(8, 8)
 	records := partitions[0].Segments[0]
 	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	partitions[0].Segments = append(partitions[0].Segments, batchtest.NewSegment(8))
 	dir := writeCluster(t, 1, false, partitions...)[0]
+	remove(t, filepath.Join(dir, "recovery-point-offset-checkpoint"))
 	if got := readReport(t, facts.Full, dir).Stranded; len(got) != 1 {
 		t.Errorf("after a crash, stranded are %+v", got)
 	}
 	locktest.Hold(t, dir)
 	if got := readReport(t, facts.Full, dir).Stranded; len(got) != 0 {
 		t.Errorf("while the broker is running, stranded are %+v", got)
+	}
+}
+
+func TestARepairCanAskAboutGroupsWhileTheLeaderIsUnknown(t *testing.T) {
+	partitions := consumed(8, 6)
+	records := partitions[0].Segments[0]
+	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	dirs := writeCluster(t, 2, false, partitions...)
+	removeMetadata(t, dirs)
+	report := readReport(t, facts.Full, dirs...)
+	if len(report.Stranded) > 0 {
+		t.Errorf("stranded are %+v", report.Stranded)
+	}
+	if got := report.GroupsOutside(logdir.PartitionDir{Topic: "t"}, groups.Extent{Start: 7, End: 8}); len(got) != 1 {
+		t.Errorf("before a later start are %+v", got)
+	}
+}
+
+func TestWithoutMetadataTheGivenReplicasShowWhereALogStarts(t *testing.T) {
+	dirs := writeCluster(t, 2, true, consumed(8, 4)...)
+	removeMetadata(t, dirs)
+	if got := readReport(t, facts.Full, dirs...).Stranded; len(got) != 1 {
+		t.Errorf("stranded are %+v", got)
+	}
+}
+
+func TestALogThatDoesNotLoadStrandsNoGroup(t *testing.T) {
+	partitions := consumed(8, 8)
+	partitions[0].Files = map[string][]byte{"leader-epoch-checkpoint": []byte("garbage")}
+	if got := readReport(t, facts.Full, writeCluster(t, 1, false, partitions...)...).Stranded; len(got) > 0 {
+		t.Errorf("stranded are %+v", got)
 	}
 }

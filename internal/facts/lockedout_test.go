@@ -2,6 +2,7 @@ package facts_test
 
 import (
 	"encoding/binary"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -190,16 +192,24 @@ func TestOnlyFaultsThatMayHideAStateLeaveALockOutUnproved(t *testing.T) {
 }
 
 func TestDamageThatOnlyTheReplayFindsLeavesALockOutUnproved(t *testing.T) {
-	closed := batchtest.NewSegment(0)
-	for offset := range int64(100) {
-		closed.Add(batchtest.NewBatch(offset, writtenAt+offset, committedState(producerID)))
-	}
-	active := batchtest.NewSegment(100, batchtest.NewBatch(100, writtenAt+100, committedState(producerID)))
-	closed.Data[closed.Layout.Batches[5].Position-2] ^= 0xff
 	partitions := producerScene{logs: [][]byte{inTransaction(0, producerID)}}.partitions()
-	partitions[0].Segments = []*batchtest.Segment{closed, active}
-	if got := readReport(t, facts.Quick, writeCluster(t, 1, true, partitions...)...).LockedOut; len(got) > 0 {
-		t.Errorf("locked out are %+v", got)
+	states := partitions[0].Segments[0]
+	states.Add(batchtest.NewBatch(1, writtenAt, committedState(producerID)))
+	dir := writeCluster(t, 1, true, partitions...)[0]
+	// The check reports the open transaction in t-0 after it has read __transaction_state.
+	damageStates := func(f *finding.Finding) error {
+		if f.Code != finding.TransactionOpen {
+			return nil
+		}
+		states.Data[len(states.Data)-2] = 0xff
+		return os.WriteFile(filepath.Join(dir, "__transaction_state-0", batchtest.FileName(0, ".log")), states.Data, 0o644)
+	}
+	report, err := facts.Read(t.Context(), storetest.Open(t, dir), facts.Options{Depth: facts.Full, Each: damageStates})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(report.LockedOut) > 0 {
+		t.Errorf("locked out are %+v", report.LockedOut)
 	}
 }
 

@@ -135,7 +135,7 @@ func TestEpochsThatTheBatchesProveAreRestored(t *testing.T) {
 }
 
 func TestAMissingEpochIsOnlyReportedWhereABrokerWouldLackIt(t *testing.T) {
-	const marked = "0/t-0" + uniqueID + "-delete"
+	const marked = "0/t-0" + uniqueID + "-stray"
 	with := func(checkpoint string) *scene {
 		return zooKeeper(t, "a/bcd").write("0"+leaderEpochs, checkpoint).cleanShutdown(0)
 	}
@@ -144,7 +144,7 @@ func TestAMissingEpochIsOnlyReportedWhereABrokerWouldLackIt(t *testing.T) {
 		"a stopped broker":       {In: with(onlyFirst), Want: 1},
 		"a running broker":       {In: with(onlyFirst).running(0), Want: 0},
 		"a copy":                 {In: with(onlyFirst).copyDir("0/t-0", "copy/t-0").only("copy/t-0"), Want: 0},
-		"a deleted partition":    {In: with(onlyFirst).rename("0/t-0", marked).only(marked), Want: 0},
+		"a stray partition":      {In: with(onlyFirst).rename("0/t-0", marked).only(marked), Want: 0},
 		"the epoch begins later": {In: with("0\n2\n0 0\n1 3\n"), Want: 0},
 	}.Check(t, func(s *scene) (reports int) {
 		_, err := sanity.CheckStore(t.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {

@@ -76,4 +76,7 @@ func TestOnlyLogsThatConsumersWillReadMoveTheStart(t *testing.T) {
 	o.replica(0).Log.Target.Omitted = nil
 	o.replica(1).Rewritten = false
 	repairtest.Equal(t, "a log that isn't written", o.GroupCaution(), "")
+
+	o.replica(1).Log = nil
+	repairtest.Equal(t, "a log that wasn't compared", o.GroupCaution(), "")
 }

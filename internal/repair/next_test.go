@@ -76,5 +76,4 @@ func TestAFailingDiskIsSalvagedBeforeAnyRepair(t *testing.T) {
 	plan, err := Read(t.Context(), failing, s.options)
 	s.Must(err)
 	outline{plan, s}.nextIs("salvage")
-	repairtest.Equal(t, "the caution for groups", plan.GroupCaution(), "")
 }

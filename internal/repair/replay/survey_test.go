@@ -22,7 +22,7 @@ func TestOfSeveralBatchesAtAnOffsetOnlyTheContinuedOneIsTrusted(t *testing.T) {
 		"a retry of the second attempt":    {stored: [][]byte{refused, acknowledged, acknowledged, batch(1, "b")}, distrusted: []int{0, 1}},
 		"a duplicate":                      {stored: [][]byte{acknowledged, acknowledged, batch(1, "b")}, distrusted: []int{1}},
 		"a gap follows":                    {stored: [][]byte{refused, acknowledged, batch(2, "b"), batch(3, "c")}, distrusted: []int{0, 1}},
-		"nothing follows a retry":          {stored: [][]byte{refused, acknowledged, acknowledged}, distrusted: []int{0, 1, 2}},
+		"nothing follows a retry":          {stored: [][]byte{acknowledged, batch(1, "x"), batch(1, "b"), batch(1, "b")}, distrusted: []int{1, 2, 3}},
 		"at the end of a longer log":       {stored: [][]byte{acknowledged, batch(1, "x"), batch(1, "b")}, distrusted: []int{1, 2}},
 		"nothing follows":                  {stored: [][]byte{refused, acknowledged}, distrusted: []int{0, 1}},
 		"perhaps a damaged record's value": {stored: [][]byte{acknowledged, damage, refused, batch(1, "b")}, distrusted: []int{2}},
