@@ -21,7 +21,7 @@ func at(t testing.TB, path string, target Target, between func()) (*Partition, *
 		t.Fatal(path, err)
 	}
 	between()
-	return At(t.Context(), s, s.Targets()[0], target, Options{NoIndex: true})
+	return At(t.Context(), s, Sources(s)[0], target, Options{NoIndex: true})
 }
 
 func open(t testing.TB, path string) (*Partition, error) {

@@ -55,7 +55,7 @@ func must(t *testing.T, err error) {
 func find(t *testing.T, path string, target Target, o Options) (*Partition, *Result) {
 	t.Helper()
 	s := storetest.Open(t, path)
-	p, r, err := At(t.Context(), s, s.Targets()[0], target, o)
+	p, r, err := At(t.Context(), s, Sources(s)[0], target, o)
 	must(t, err)
 	return p, r
 }

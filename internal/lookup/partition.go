@@ -13,8 +13,6 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Two types are called Target: a logdir.Target is the path to search, and this package's Target is what to look for.
-
 // Partition is the part of a partition's state that a lookup needs: its segments in
 // order of base offsets, and the start of its log.
 type Partition struct {
@@ -41,36 +39,13 @@ type Partition struct {
 // lookup finds a problem, At tries again, because the files may have changed meanwhile. The
 // partition that it returns is the state that the result describes, or nil if there is nothing to
 // search.
-func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o Options) (p *Partition, r *Result, err error) {
+func At(ctx context.Context, s *store.Store, source Source, target Target, o Options) (p *Partition, r *Result, err error) {
+	in, err := source.open()
+	if err != nil {
+		return nil, nil, err
+	}
 	listing := in.Partition
-	switch {
-	case in.LogDir != nil:
-		chosen := s.Filter().Select(in.LogDir.Partitions)
-		// Prefer the directory that a broker serves to one that ends in -delete, -future or -stray.
-		hasMarker := func(ref logdir.PartitionRef) bool { return ref.ParsedName.Marker != logdir.NoMarker }
-		if served := slices.DeleteFunc(slices.Clone(chosen), hasMarker); len(served) > 0 {
-			chosen = served
-		}
-		if len(chosen) > 1 && s.Filter().ChoosesPartitions() {
-			first := chosen[0].ParsedName
-			return nil, nil, fmt.Errorf("%s selects %d partitions, but lookup searches one at a time. Run it for each of them, for example with --topic %s --partition %d",
-				s.Filter().PartitionFlags(), len(chosen), first.Topic, first.Partition)
-		}
-		// An archive with a single partition needs no --topic or --partition.
-		isArchive := s.FS().InArchive(in.Path)
-		// Any other log dir needs one of these flags, even if it has only one partition.
-		if len(chosen) != 1 || !s.Filter().ChoosesPartitions() && !isArchive {
-			return nil, nil, fmt.Errorf("%s is a log dir, but lookup needs one partition of it. Name the partition directory, or add --topic and --partition", in.Path)
-		}
-		if listing, err = chosen[0].Open(); err != nil {
-			return nil, nil, err
-		}
-	case in.File == nil: // a partition directory
-	case in.File.ParsedName.Kind.IsIndex():
-		return nil, nil, fmt.Errorf("%s: lookup needs the .log of this index, and that file isn't in the same directory", in.Path)
-	case in.File.ParsedName.Kind != logdir.KindLog || !in.File.ParsedName.HasOffset:
-		return nil, nil, fmt.Errorf("%s: lookup needs a partition directory or a .log named by its base offset", in.Path)
-	default:
+	if in.File != nil {
 		listing = in.File.Partition()
 	}
 	// A view keeps the partition's files open as they were at one moment. If a broker is running, ErrChanged
@@ -101,7 +76,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		p.markRemote(s, r)
 		// Files that weren't read, such as a .log.gz, only fail the command if their offsets could change the answer.
 		// Narrow makes the store disregard all others, and returns the first of each kind that matters.
-		r.Unread = s.Narrow(p.offsetsThatMatter(r))
+		r.Unread = s.Narrow(in, p.offsetsThatMatter(r))
 		// If the only one is an index whose .log is gone, MissingLog names that .log, and no unread log can have the
 		// records.
 		r.MissingLog = p.missingLog(r.Unread)

@@ -6,9 +6,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -49,36 +46,6 @@ func TestLogStartCheckpoint(t *testing.T) {
 		p, _ := find(t, twoSegments(t, files{logStarts: c.content}), Target{}, Options{})
 		if (p.LogStartFile != "") != c.used || (p.Unread != nil) != c.unread {
 			t.Errorf("%s: got %+v", c.name, p)
-		}
-	}
-}
-
-func TestLogDirNeedsAFilterForOnePartition(t *testing.T) {
-	const deleted = "t-0.0123456789abcdef0123456789abcdef-delete"
-	for _, c := range []struct {
-		name        string
-		dirs        []string
-		topic, want string
-	}{
-		{"no filter", []string{"t-0"}, "", ""},
-		{"one match", []string{"t-0", "u-0"}, "t", "t-0"},
-		{"two matches", []string{"t-0", "t-1"}, "t", ""},
-		{"a deleted copy beside the partition", []string{"t-0", deleted}, "t", "t-0"},
-		{"only a deleted copy", []string{deleted}, "t", deleted},
-	} {
-		root := t.TempDir()
-		must(t, new(batchtest.LogDir).Write(root))
-		for _, dir := range c.dirs {
-			must(t, os.Mkdir(filepath.Join(root, dir), 0o700))
-			must(t, os.WriteFile(fileIn(filepath.Join(root, dir), "0.log"), logOf(batchAt(0)), 0o600))
-		}
-		s := storetest.With(t, store.Options{Filter: logdir.Filter{Topic: c.topic}}, root)
-		got := ""
-		if p, _, err := At(t.Context(), s, s.Targets()[0], Target{}, Options{}); err == nil {
-			got = filepath.Base(p.Path)
-		}
-		if got != c.want {
-			t.Errorf("%s: got %q", c.name, got)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func lookupIn(t *testing.T, p *batchtest.Partition, logStart int64, target Targe
 		t.Fatal(err)
 	}
 	s := storetest.Open(t, filepath.Join(root, p.Dir()))
-	_, r, err := At(t.Context(), s, s.Targets()[0], target, Options{Verify: true})
+	_, r, err := At(t.Context(), s, Sources(s)[0], target, Options{Verify: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestOtherSegmentsMayChangeTheAnswerOfANamedOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := storetest.Open(t, filepath.Join(root, c.partition.Dir(), c.file))
-		p, r, err := At(t.Context(), s, s.Targets()[0], c.target, Options{})
+		p, r, err := At(t.Context(), s, Sources(s)[0], c.target, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

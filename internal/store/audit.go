@@ -20,13 +20,14 @@ type audit struct {
 	store     *Store
 	scope     *Scope
 	inventory *inventory
+	needed    []neededOffsets
 	coverage  Coverage
 }
 
 // audited creates an audit, lets the function list add files to it, and returns the resulting coverage. If the
 // command doesn't intend to read any segments, the coverage is empty.
 func (s *Store) audited(list func(*audit)) Coverage {
-	a := &audit{store: s, scope: &s.options.Scope, inventory: &s.inventory}
+	a := &audit{store: s, scope: &s.options.Scope, inventory: &s.inventory, needed: s.inventory.needed}
 	if a.scope.readsSegments() {
 		list(a)
 	}
@@ -206,7 +207,7 @@ func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, how arrival) {
 	olderThanAllLogs := !named && base < firstLogBase
 	a.add(e.Path, a.scope.orphanReading(orphanFacts{
 		kind:          e.ParsedName.Kind,
-		offsets:       OffsetsOf(p, base),
+		irrelevant:    !a.matters(e.Path, OffsetsOf(p, base)),
 		named:         named,
 		beingDeleted:  p.WasBeingRemoved(base) || p.ParsedName.Marker == logdir.Delete,
 		mayBeLeftOver: olderThanAllLogs || e.MayOutliveLog(),
@@ -219,10 +220,16 @@ func (a *audit) isExpendable(p *logdir.Partition, state fileState) bool {
 	return state == unopened && !a.scope.Selects && (p.ParsedName.Marker == logdir.Delete || p.Running())
 }
 
+func (a *audit) strays() {
+	for i := range a.inventory.strays {
+		a.stray(&a.inventory.strays[i])
+	}
+}
+
 // stray audits a segment file or an archive that belongs to no target, which is unrelated to Kafka's -stray. Unless the
 // filter leaves it out, it only counts if the offsets that it may have matter to the command's answer.
 func (a *audit) stray(file *stray) {
-	if file.reading == NotChosen || a.scope.dependsOn(file.offsets) {
+	if file.reading == NotChosen || a.matters(file.path, file.offsets) {
 		a.addWithCause(file.path, file.reading, file.cause)
 	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 )
 
@@ -26,6 +25,8 @@ type inventory struct {
 	strays []stray
 	// macOSFiles counts, for each PATH, the files below it that macOS has added.
 	macOSFiles map[string]int
+	// needed has what was passed to Narrow.
+	needed []neededOffsets
 
 	mutex sync.Mutex
 	seed  maphash.Seed
@@ -135,20 +136,6 @@ func (v *inventory) isAccepted(path string) bool {
 	return v.accepted[filepath.Clean(path)]
 }
 
-// Narrow sets Scope.Offsets for a command that only knows afterwards which offsets its result
-// depends on. It returns the files that may have one of them, and that fail the run because they
-// were not read. No other goroutine may use the store meanwhile.
-func (s *Store) Narrow(span offsets.Span) (unread []string) {
-	s.options.Scope.Offsets = &span
-	for _, group := range s.Coverage().LeftOut() {
-		// A group counts the files that were left out for one reason (their Reading), and names only the first.
-		if group.Reading == NotRead || group.Reading == LogAbsent {
-			unread = append(unread, group.First)
-		}
-	}
-	return unread
-}
-
 // Unread is a stray file that the store didn't open, although the command should read it.
 type Unread struct {
 	Path  string
@@ -180,9 +167,7 @@ func (s *Store) Coverage() Coverage {
 		for _, t := range s.targets {
 			a.target(t)
 		}
-		for i := range s.inventory.strays {
-			a.stray(&s.inventory.strays[i])
-		}
+		a.strays()
 	})
 }
 

@@ -249,11 +249,13 @@ func TestNarrow(t *testing.T) {
 		{"a copy of a log that was read", files{"t-0/copy.log": logAt(0)}, 0, 95, false},
 		{"an archive may have any offset", files{"t-0/old.zip": someText}, 95, 99, true},
 		{"a lost log", files{"t-0/" + base50 + ".index": nil}, 60, 89, true},
+		{"the last offset of a lost log", files{"t-0/" + base50 + ".index": nil}, 89, 89, true},
+		{"no offset matters", files{"t-0/" + base50 + ".index": nil}, 60, 59, false},
 		{"after a lost log", files{"t-0/" + base50 + ".index": nil}, 90, 95, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := openFixtures(t, Scope{Logs: true, Selects: true, AsBroker: true}, "top/t-0", c.files)
-			unread := s.Narrow(offsets.Span{First: c.first, Last: c.last})
+			unread := s.Narrow(s.Targets()[0], offsets.Span{First: c.first, Last: c.last})
 			if (len(unread) > 0) != c.unread || s.Coverage().Fails(false) != c.unread {
 				t.Errorf("unread: %v; left out: %s", unread, describe(s.Coverage()))
 			}

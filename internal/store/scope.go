@@ -25,7 +25,7 @@ type Scope struct {
 	// Selects means that the command skips the segments that can't contain its result, so an unopened log is no
 	// fault. A log that is unreadable or absent still counts as left out.
 	Selects bool
-	// Offsets, if not nil, are the only ones on which the answer depends.
+	// Offsets, if not nil, are the only ones on which the answer depends. Narrow sets them for each partition instead.
 	Offsets *offsets.Span
 
 	// AsBroker means that the answer is the one that a broker gives, as for lookup. Stray files (loose or renamed
@@ -55,15 +55,6 @@ const (
 )
 
 func (sc *Scope) readsSegments() bool { return sc.Logs || sc.Indexes != IndexesOptional }
-
-// dependsOn reports whether one of these offsets matters to the answer.
-func (sc *Scope) dependsOn(span offsets.Span) bool {
-	if sc.Offsets == nil {
-		return true
-	}
-	isEmpty := sc.Offsets.First > sc.Offsets.Last
-	return !isEmpty && sc.Offsets.Overlaps(span)
-}
 
 // fileState is what the run has seen of a file.
 type fileState uint8
@@ -144,9 +135,9 @@ func (sc *Scope) indexReading(index indexFacts) Reading {
 
 // orphanFacts are the facts that decide the reading of an index without its log.
 type orphanFacts struct {
-	kind    logdir.Kind
-	offsets offsets.Span // the offsets that the missing log may have had
-	named   bool         // the user gave the path of this index
+	kind       logdir.Kind
+	irrelevant bool // the result depends on no offset that the missing log may have had
+	named      bool // the user gave the path of this index
 	// beingDeleted means that a broker has begun to delete or replace the segment.
 	beingDeleted bool
 	// mayBeLeftOver means that a broker may have deleted the log on purpose. It deletes the
@@ -163,7 +154,7 @@ func (sc *Scope) orphanReading(orphan orphanFacts) Reading {
 		return IndexAlone
 	case orphan.named:
 		return LogAbsent
-	case orphan.beingDeleted, !sc.dependsOn(orphan.offsets):
+	case orphan.beingDeleted, orphan.irrelevant:
 		return NotNeeded
 	case orphan.mayBeLeftOver:
 		return IndexAlone

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 var (
@@ -76,10 +75,6 @@ func TestIndexReading(t *testing.T) {
 }
 
 func TestOrphanReading(t *testing.T) {
-	lost := offsets.Span{First: 450, Last: 899}
-	asks := func(first, last int64) Scope {
-		return Scope{Logs: true, Offsets: &offsets.Span{First: first, Last: last}}
-	}
 	for _, c := range []struct {
 		name   string
 		scope  Scope
@@ -95,9 +90,7 @@ func TestOrphanReading(t *testing.T) {
 		{"named while its segment is deleted", checking, orphanFacts{named: true, beingDeleted: true}, LogAbsent},
 		{"a leftover", checking, orphanFacts{mayBeLeftOver: true}, IndexAlone},
 		{"its segment is being deleted", checking, orphanFacts{beingDeleted: true}, NotNeeded},
-		{"before the offsets asked for", asks(900, 950), orphanFacts{offsets: lost}, NotNeeded},
-		{"has the one offset asked for", asks(899, 899), orphanFacts{offsets: lost}, LogAbsent},
-		{"no offset matters", asks(600, 599), orphanFacts{offsets: lost}, NotNeeded},
+		{"its offsets don't matter", checking, orphanFacts{irrelevant: true}, NotNeeded},
 	} {
 		if got := c.scope.orphanReading(c.orphan); got != c.want {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)

@@ -283,7 +283,7 @@ func openLookup(t *testing.T, path string) (*lookup.Partition, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, _, err := lookup.At(t.Context(), s, s.Targets()[0], lookup.Target{}, lookup.Options{})
+	p, _, err := lookup.At(t.Context(), s, lookup.Sources(s)[0], lookup.Target{}, lookup.Options{})
 	return p, err
 }
 

@@ -1,0 +1,110 @@
+package lookupview
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/ui/page"
+)
+
+// overview is the text for several partitions. It has one line for each, followed by the results that need more words.
+type overview struct {
+	target   string // "" until there is a result
+	rows     [][]string
+	unusual  []partitionResult
+	verified int // the partitions in which --verify has confirmed the indexes
+}
+
+type partitionResult struct {
+	in     *lookup.Partition
+	result *lookup.Result
+}
+
+func (o *overview) add(in *lookup.Partition, r *lookup.Result) {
+	o.target = targetText(r.Target)
+	offset := "-"
+	if answer, ok := r.Answer(); ok {
+		offset = text.Int(answer)
+	} else if r.Found != nil && r.Found.HasRecord {
+		offset = text.Int(r.Found.Offset)
+	}
+	if isUnusual(r) {
+		o.unusual = append(o.unusual, partitionResult{in: in, result: r})
+		o.rows = append(o.rows, []string{in.Path, offset, "see below"})
+		return
+	}
+	if r.IndexesMatchLog != nil {
+		o.verified++
+	}
+	o.rows = append(o.rows, []string{in.Path, offset, shortResult(in, r)})
+}
+
+func (o *overview) addFailure(path string) {
+	o.rows = append(o.rows, []string{path, "-", "unknown, because the search failed"})
+}
+
+func (o *overview) print(p *ui.Printer) {
+	if o.target == "" {
+		return
+	}
+	p.Line("%s", o.target)
+	p.Columns("", []string{"path", "offset", "result"}, o.rows)
+	if o.verified > 0 {
+		p.Fit("In %d of the %d paths, the indexes that were used match the log.", o.verified, len(o.rows))
+	}
+	for _, unusual := range o.unusual {
+		p.Line("")
+		resultText(p, unusual.in, unusual.result)
+	}
+}
+
+// isUnusual reports whether the offset alone could mislead, because a broker may give another one or files are faulty.
+func isUnusual(r *lookup.Result) bool {
+	brokerMayDiffer := page.BrokerAnswer(r) != "" || r.Why == lookup.NoTimeInside
+	isDamaged := r.HasError() || r.Lost || r.Unverified
+	hasWrongIndex := r.IndexesMatchLog != nil && !*r.IndexesMatchLog
+	return brokerMayDiffer || isDamaged || hasWrongIndex || len(r.Unread) > 0
+}
+
+func shortResult(in *lookup.Partition, r *lookup.Result) string {
+	switch {
+	case r.Found != nil:
+		return shortRecord(in, r.Found)
+	case r.Why == lookup.Remote:
+		return "in remote storage"
+	case r.Target.Special == lookup.Latest:
+		if mark, known := in.HighWatermark(); known && mark < r.Target.Offset {
+			return fmt.Sprintf("the log end offset; the high watermark was %d", mark)
+		}
+		return specialMeanings[lookup.Latest]
+	case in.MayBeInOtherSegment(r):
+		return "nothing in this segment"
+	case r.Target.Special == lookup.MaxTimestamp:
+		return "no record has a timestamp"
+	case r.Target.ByTime:
+		return "no record at or after that time"
+	case r.Why == lookup.BeforeStart:
+		return "no record, because the log starts later"
+	}
+	return fmt.Sprintf("no record; the log end offset is %d", r.LogEnd)
+}
+
+func shortRecord(in *lookup.Partition, f *lookup.Found) string {
+	record := "a record"
+	switch {
+	case !f.HasRecord:
+		return foundRecord(f)
+	case f.Offset < in.LogStart:
+		record = "a deleted record"
+	case f.Control:
+		record = "a control record"
+	case f.Transactional:
+		record = "a transactional record"
+	}
+	if f.Timestamp == -1 {
+		return record + " without a timestamp"
+	}
+	return record + " from " + text.Time(f.Timestamp)
+}

@@ -1,0 +1,96 @@
+package lookupview
+
+import (
+	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// View prints the results of one lookup in one or more partitions, and sets the exit code.
+type View struct {
+	p       *ui.Printer
+	several bool
+	drawMap bool
+
+	results  int
+	answered bool // at least one partition has an answer
+	table    costTable
+	overview overview
+}
+
+// New returns the view for a number of partitions. For several, the text has one line each instead of the steps of the
+// search, unless the user has asked for maps.
+func New(p *ui.Printer, partitions int, drawMap bool) *View {
+	return &View{p: p, several: partitions > 1, drawMap: drawMap}
+}
+
+// Add takes the result for one partition, which has either the record (Found), or the reason why there is none (Why).
+func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
+	v.results++
+	// A special timestamp such as "latest" can have an offset as its answer, although no record is there.
+	if _, hasOffset := r.Answer(); hasOffset || r.Found != nil {
+		v.answered = true
+	}
+	if r.Misled != nil {
+		v.p.RaiseExitCode(ui.ExitDamage)
+	}
+	switch {
+	case v.p.Format == ui.JSON:
+		v.p.Object(lookupObject(in, r))
+	case v.p.Format == ui.Table:
+		v.table.add(in, r)
+		v.note(in, missingFromTable(r))
+	case v.several && !v.drawMap:
+		v.overview.add(in, r)
+	default:
+		if v.results > 1 {
+			v.p.Line("")
+		}
+		lookupText(v.p, in, r, v.drawMap)
+	}
+	v.note(in, caveats(in, r))
+	v.p.EntryFindings(r.Findings)
+}
+
+// Failed takes the place of Add for a path that could not be searched. r is nil if the search hasn't begun.
+func (v *View) Failed(path string, r *lookup.Result, err error) {
+	if r != nil {
+		v.p.Findings(r.Findings...)
+	}
+	v.p.ReportIfError(err)
+	v.overview.addFailure(path)
+}
+
+// End prints what needs all results. As with grep, a match in one partition is a success.
+func (v *View) End() {
+	v.table.print(v.p)
+	v.overview.print(v.p)
+	if !v.answered {
+		v.p.RaiseExitCode(ui.ExitNotFound)
+	}
+}
+
+func (v *View) note(in *lookup.Partition, notes []string) {
+	for _, note := range notes {
+		if v.several {
+			note = text.Quote(in.Path) + ": " + note
+		}
+		v.p.Note("%s", note)
+	}
+}
+
+// caveats says if a broker searches more segments than kafsck has.
+func caveats(in *lookup.Partition, r *lookup.Result) (notes []string) {
+	switch {
+	case r.Found == nil, r.Tiered == nil:
+	case r.Target.Special == lookup.MaxTimestamp:
+		notes = append(notes, "note: "+r.Tiered.RemoteNote()+". A remote record may have a larger timestamp")
+	default:
+		notes = append(notes, "note: "+r.Tiered.RemoteNote()+". A broker searches the remote segments first, and may find an earlier record there")
+	}
+	if in.MayDifferInWhole(r) {
+		notes = append(notes, "note: this segment was searched as if it were the whole log, but the partition has more segments. "+
+			"To see what a broker would find, give the directory "+text.Quote(in.Whole))
+	}
+	return notes
+}
