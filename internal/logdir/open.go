@@ -51,6 +51,19 @@ func (t *Target) EnclosingLogDir() *Dir {
 	return t.File.Partition().LogDir()
 }
 
+// Revisit is Open for a caller that goes through findings, and asks about the directory of each. It reuses the last
+// listing, because a partition with thousands of files may have thousands of findings.
+func (fsys *FS) Revisit(path string) (*Target, error) {
+	if last := fsys.revisited.Load(); last != nil && last.Path == path {
+		return last, nil
+	}
+	t, err := fsys.Open(path)
+	if err == nil && t.File == nil {
+		fsys.revisited.Store(t)
+	}
+	return t, err
+}
+
 // ErrNotKafka means that a path is neither a file nor a directory of a broker.
 var ErrNotKafka = errors.New("not a directory of a Kafka broker")
 

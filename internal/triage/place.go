@@ -62,7 +62,7 @@ func isCopy(s *store.Store, path string) bool {
 	if d.IsGraylogJournal() { // it has none of a broker's files
 		return false
 	}
-	if t, err := s.FS().Open(path); err == nil {
+	if t, err := s.FS().Revisit(path); err == nil {
 		return situation.PlaceOfTarget(t).Value == situation.Copy
 	}
 	return situation.PlaceOfTarget(&logdir.Target{Partition: p, LogDir: d}).Value == situation.Copy
@@ -87,12 +87,12 @@ func FitToPlace(s *store.Store, step advice.Step) advice.Step {
 // partitionAndLogDir returns the partition and the log dir of a path that may be missing. Either may
 // be nil.
 func partitionAndLogDir(s *store.Store, path string) (*logdir.Partition, *logdir.Dir) {
-	t, err := s.FS().Open(path)
+	t, err := s.FS().Revisit(path)
 	if err != nil || t.File != nil {
-		t, err = s.FS().Open(logdir.Parent(path))
+		t, err = s.FS().Revisit(logdir.Parent(path))
 	}
 	if errors.Is(err, fs.ErrNotExist) { // the whole partition is missing
-		t, err = s.FS().Open(filepath.Dir(filepath.Dir(path)))
+		t, err = s.FS().Revisit(filepath.Dir(filepath.Dir(path)))
 	}
 	if err != nil {
 		return nil, nil
@@ -101,7 +101,7 @@ func partitionAndLogDir(s *store.Store, path string) (*logdir.Partition, *logdir
 }
 
 func isLogDir(s *store.Store, path string) bool {
-	t, err := s.FS().Open(path)
+	t, err := s.FS().Revisit(path)
 	return err == nil && t.LogDir != nil
 }
 

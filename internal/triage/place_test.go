@@ -1,0 +1,32 @@
+package triage
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// Somebody has deleted the indexes of a large partition. Listing its directory for each finding would take minutes.
+func TestAdviceGrowsInProportionToTheFindings(t *testing.T) {
+	allocations := func(segments int64) float64 {
+		dir := t.TempDir()
+		findings := []*finding.Finding{new(finding.At(finding.IndexNotIncreasing, filepath.Join(dir, batchtest.FileName(0, ".index"))))}
+		for base := range segments {
+			if err := os.WriteFile(filepath.Join(dir, batchtest.FileName(base, ".log")), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			missing := finding.At(finding.IndexMissing, filepath.Join(dir, batchtest.FileName(base, ".index")))
+			missing.Severity = finding.Warning
+			findings = append(findings, &missing)
+		}
+		s := storetest.Open(t, dir)
+		return testing.AllocsPerRun(1, func() { Next(s, findings) })
+	}
+	if few, many := allocations(20), allocations(80); many > 5*few {
+		t.Errorf("%.0f allocations for 20 segments, but %.0f for 80", few, many)
+	}
+}
