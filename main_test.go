@@ -64,6 +64,7 @@ func TestScripts(t *testing.T) {
 				env.T().Skip("-short only runs the scripts of the five main commands")
 			}
 			env.Setenv("TESTDATA", segments+"/testdata")
+			env.Setenv("GOGC", "400") // most commands then end before their first garbage collection
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

@@ -48,6 +48,9 @@ func (fsys *FS) Find(path string) ([]string, error) {
 // one, and those in a directory that is given too, such as a partition next to its log
 // directory.
 func (fsys *FS) Distinct(paths []string) []string {
+	if len(paths) == 1 {
+		return slices.Clone(paths)
+	}
 	given := make(map[string]bool, len(paths))
 	for _, path := range paths {
 		given[fsys.identity(path)] = true

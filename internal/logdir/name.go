@@ -127,7 +127,7 @@ func ParseName(name string) Name {
 		}
 	}
 	n.BaseOffset, n.HasOffset = parseOffset(front)
-	n.Canonical = oneExtension && n.HasOffset && fmt.Sprintf("%020d", n.BaseOffset) == front
+	n.Canonical = oneExtension && n.HasOffset && isPadded(front, n.BaseOffset)
 	return n
 }
 
@@ -209,6 +209,12 @@ func cutRemote(front string) (number, id string, ok bool) {
 		}
 	}
 	return front[:at], id, true
+}
+
+// isPadded reports whether the text from which an offset was parsed is what a broker writes for that offset.
+func isPadded(digits string, offset int64) bool {
+	const width = 20
+	return len(digits) == width && (digits[0] == '0' || offset < 0)
 }
 
 // parseOffset parses like Long.parseLong.

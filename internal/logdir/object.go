@@ -59,7 +59,7 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 		return errLFSPointer
 	}
 	// Under a name that a broker loads, such a file is damaged: its data is gone, and a repair must replace it.
-	if sniff.IsMangledAsUTF16(f, size) && !ParseName(baseName(path)).Canonical {
+	if !ParseName(baseName(path)).Canonical && sniff.IsMangledAsUTF16(f, size) {
 		return errUTF16
 	}
 	actual := fsys.UnpackedPath(path) // for standard input or a .log.gz, only the temporary copy ends in .log
@@ -71,7 +71,7 @@ func (fsys *FS) checkKafkaFormat(path string, f io.ReaderAt, size int64) error {
 	var head [redpandaHeaderSize]byte
 	_, _ = f.ReadAt(head[:], 0) // an error is reported when the log is read
 	switch {
-	case redpandaName.MatchString(baseName(actual)), isRedpandaHeader(&head):
+	case hasRedpandaName(baseName(actual)), isRedpandaHeader(&head):
 		return errRedpanda
 	case name.HasOffset && string(head[:4]) == sniff.ZstdMagic:
 		return errCompressed

@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // errRedpanda is the error for opening a segment of Redpanda. Redpanda speaks Kafka's protocol, but its batches
@@ -13,6 +14,11 @@ const errRedpanda TransformedError = "has Redpanda's format, not Kafka's: kafsck
 
 // redpandaName matches BASEOFFSET-TERM-v1.log.
 var redpandaName = regexp.MustCompile(`^\d+-\d+-v\d+\.log$`)
+
+// hasRedpandaName is asked about every file, so it spares Kafka's names the regular expression.
+func hasRedpandaName(name string) bool {
+	return strings.Contains(name, "-v") && redpandaName.MatchString(name)
+}
 
 // redpandaHeaderSize is the size of a batch header in a segment of version 1.
 const redpandaHeaderSize = 61
@@ -25,7 +31,7 @@ func isRedpandaHeader(h *[redpandaHeaderSize]byte) bool {
 
 // ofRedpanda reports whether a directory has segments of Redpanda, and none of Kafka.
 func (l *listing) ofRedpanda() bool {
-	return slices.ContainsFunc(l.files, func(e Entry) bool { return redpandaName.MatchString(e.Name) }) && !hasBrokerFile(l)
+	return slices.ContainsFunc(l.files, func(e Entry) bool { return hasRedpandaName(e.Name) }) && !hasBrokerFile(l)
 }
 
 // redpandaDepth is how far the segments are below a data directory: kafka/TOPIC/0_12.
