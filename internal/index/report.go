@@ -38,6 +38,8 @@ type Report struct {
 	// Findings are about the file. The report of a segment's last index also has the findings
 	// about the segment: damage in its log, lost records and missing indexes.
 	Findings []finding.Finding
+	// Missing has the paths of those missing indexes.
+	Missing []string
 }
 
 // ConfigureReports sets the options that the store for Reports needs. Without them, no checksum is verified.
@@ -146,7 +148,13 @@ func yieldReports(t *logdir.Target, v *logdir.View, segment *logdir.Segment, x *
 			}
 		}
 		if i == len(files)-1 {
-			r.Findings = slices.Concat(r.Findings, x.Missing(segment), x.Damage, x.Lost)
+			missing := x.Missing(segment)
+			r.Findings = slices.Concat(r.Findings, missing, x.Damage, x.Lost)
+			for _, f := range missing {
+				if !slices.Contains(r.Missing, f.File) {
+					r.Missing = append(r.Missing, f.File)
+				}
+			}
 		}
 		if !yield(r, nil) {
 			return false

@@ -37,6 +37,9 @@ func newIndexRow(r *index.Report) indexRow {
 	case fault != nil: // the entries are right, but the file isn't
 		parts = append(parts, string(fault.Code))
 	}
+	if fault == nil && r.Layout.Entries == 0 && r.Layout.Preallocated() {
+		parts = append(parts, "only zeros")
+	}
 	if r.Count.Stale > 0 {
 		parts = append(parts, text.Number(r.Count.Stale)+" stale")
 	}
@@ -54,6 +57,14 @@ func newIndexRow(r *index.Report) indexRow {
 		row.style = paint.Green
 	}
 	return row
+}
+
+// missingRows returns a row for each index that the segment of a report lacks.
+func missingRows(r *index.Report) (rows []indexRow) {
+	for _, path := range r.Missing {
+		rows = append(rows, indexRow{dir: filepath.Dir(path), name: text.Quote(filepath.Base(path)), entries: "-", verdict: "missing", style: paint.Red})
+	}
+	return rows
 }
 
 // worstFault returns the worst warning or error about the index itself, or nil.
