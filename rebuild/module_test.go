@@ -5,7 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -14,17 +14,17 @@ import (
 // Another module can name everything that a check and a rebuild need.
 func TestFromAnotherModule(t *testing.T) {
 	fixture.SkipIfShort(t)
-	const name = "github.com/kafsck/kafsck"
 	ours, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// With our requirements, go needs no network.
-	mod := strings.Replace(string(read(t, ours, "go.mod")), name, "example.org/other", 1)
 	other := t.TempDir()
+	// In a workspace, go reuses the packages that it has compiled for the tests. A replace directive gives them a
+	// version, so with -trimpath it would compile all of them again.
+	goVersion := regexp.MustCompile(`(?m)^go .*`).Find(read(t, ours, "go.mod"))
 	for file, data := range map[string][]byte{
-		"go.mod":  fmt.Appendf(nil, "%s\nrequire %s v0.0.0\nreplace %[2]s => %q\n", mod, name, ours),
-		"go.sum":  read(t, ours, "go.sum"),
+		"go.mod":  fmt.Appendf(nil, "module example.org/other\n%s\n", goVersion),
+		"go.work": fmt.Appendf(nil, "%s\nuse .\nuse %q\n", goVersion, ours),
 		"main.go": read(t, "testdata", "other", "main.go"),
 	} {
 		if err := os.WriteFile(filepath.Join(other, file), data, 0o600); err != nil {
@@ -32,7 +32,8 @@ func TestFromAnotherModule(t *testing.T) {
 		}
 	}
 	program := exec.CommandContext(t.Context(), "go", "run", ".", spoiled(t))
-	program.Dir, program.Env = other, append(os.Environ(), "GOWORK=off")
+	program.Dir = other
+	program.Env = append(os.Environ(), "GOWORK=auto")
 	if out, err := program.CombinedOutput(); err != nil || string(out) != "damaged: true <nil>\ndamaged: false <nil>\n" {
 		t.Errorf("%v\n%s", err, out)
 	}
