@@ -96,17 +96,31 @@ func (p *Place) fillPlaceFrom(text []byte) {
 		}
 	}
 	for _, place := range places() {
-		for line := range bytes.Lines(text) {
-			m := place.FindSubmatch(line[:min(len(line), longestSearchedLine)])
-			for name, part := range map[string]*string{"dir": &p.LogDir, "partition": &p.Partition, "file": &p.File} {
-				if i := place.SubexpIndex(name); m != nil && i > 0 {
-					*part = cmp.Or(*part, string(m[i]))
-				}
-			}
-		}
+		p.fillFromFirstMatch(place, text)
 	}
 	// The path that was taken for the log dir may be the directory of the partition.
 	if p.Partition != "" {
 		p.LogDir = strings.TrimSuffix(p.LogDir, "/"+p.Partition)
+	}
+}
+
+// fillFromFirstMatch fills the unknown parts from the first line of a text that matches one of the places.
+func (p *Place) fillFromFirstMatch(place *regexp.Regexp, text []byte) {
+	needsPath := place.SubexpIndex("dir") > 0 || place.SubexpIndex("file") > 0
+	for line := range bytes.Lines(text) {
+		line = line[:min(len(line), longestSearchedLine)]
+		if needsPath && !bytes.ContainsAny(line, `/\`) {
+			continue // the expressions are slow, and most lines of a stack trace have no path
+		}
+		m := place.FindSubmatch(line)
+		if m == nil {
+			continue
+		}
+		for name, part := range map[string]*string{"dir": &p.LogDir, "partition": &p.Partition, "file": &p.File} {
+			if i := place.SubexpIndex(name); i > 0 {
+				*part = cmp.Or(*part, string(m[i]))
+			}
+		}
+		return
 	}
 }
