@@ -59,7 +59,7 @@ func TestTheUncommittedEndOfABackupNeedsADecision(t *testing.T) {
 	for _, r := range d.Replicas[partition] {
 		r.Remove("")
 	}
-	from := []string{"--from", aged.Copy{Life: aged.Elections, Name: "diverged"}.Lay(t).Dirs(1)[0], "--topic", "plain"}
+	from := []string{"--from", aged.Copy{Life: aged.Elections, Name: "diverged"}.LayNode(t, 1).Dirs(1)[0], "--topic", "plain"}
 	if asked := d.apply(d.Dirs(), from...).of("repair-decision"); len(asked) != 1 || asked[0].Kind != "conflict" {
 		t.Fatal(asked)
 	}

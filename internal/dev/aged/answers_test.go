@@ -86,7 +86,7 @@ func TestNoPartOfTheLeadersIsBolderForANewDisk(t *testing.T) {
 	fixture.SkipIfShort(t)
 	const waits = "Topic: %s Partition: 0 Leader: none Replicas: 1,2,3 Isr:  Elr: 1 LastKnownElr: 1\n"
 	const led = "Topic: %s Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 2,3 Elr:  LastKnownElr: \n"
-	o := operator{t, aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t)}
+	o := operator{t, aged.Copy{Life: aged.Elections, Name: "clean"}.LayNode(t, 1)}
 	dirs := o.Dirs(1)
 	var first, last string
 	for _, name := range o.Names() {
@@ -108,7 +108,7 @@ func TestNoPartOfTheQuorumIsBolder(t *testing.T) {
 	read := func(s string) (*described.Quorum, error) { return described.ReadQuorum(strings.NewReader(s)) }
 	for _, lost := range []string{"nothing", "quorum-state", "."} {
 		t.Run("without "+lost, func(t *testing.T) {
-			o := operator{t, aged.Copy{Life: aged.BusyKRaft, Name: "15-rolling"}.Lay(t)}
+			o := operator{t, aged.Copy{Life: aged.BusyKRaft, Name: "15-rolling"}.LayNode(t, 1)}
 			dirs := o.Dirs(1)
 			log := filepath.Join(dirs[0], evidence.MetadataDir)
 			o.spoilNewestSegment(log)

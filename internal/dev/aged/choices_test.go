@@ -51,7 +51,8 @@ func hardDay(t *testing.T, each aged.Copy, seed uint64) *day {
 	}
 	d.whim = &whim{dice: dice}
 	if c.Life == aged.Elections {
-		d.whim.backup = each.Backup().Lay(t).Replica(replicas[dice.IntN(len(replicas))].Node, name).Path
+		node := replicas[dice.IntN(len(replicas))].Node
+		d.whim.backup = each.Backup().LayNode(t, node).Replica(node, name).Path
 	}
 	return d
 }

@@ -44,8 +44,25 @@ type Replica struct {
 // Lay writes a copy into a new temporary directory.
 func (c Copy) Lay(tb testing.TB) *Cluster {
 	tb.Helper()
+	return c.layFiles(tb, filesBelow(tb, c.Life, c.Name))
+}
+
+// LayNode is Lay for a test that reads the files of only one node. The other nodes get their
+// directories, which show where the replicas are, but no files.
+func (c Copy) LayNode(tb testing.TB, node int32) *Cluster {
+	tb.Helper()
+	id := strconv.Itoa(int(node))
+	isFileOfOtherNode := func(f file) bool {
+		nodeName, _, _ := strings.Cut(f.name, "/")
+		return !f.isDir && !strings.HasSuffix(nodeName, id)
+	}
+	return c.layFiles(tb, slices.DeleteFunc(filesBelow(tb, c.Life, c.Name), isFileOfOtherNode))
+}
+
+func (c Copy) layFiles(tb testing.TB, files []file) *Cluster {
+	tb.Helper()
 	root := filepath.Join(chaos.TempDir(tb), "cluster")
-	lay(tb, c.Life, c.Name, root)
+	lay(tb, files, root)
 	cluster := Open(tb, root)
 	cluster.Copy, cluster.Truth = c, c.truth(tb)
 	return cluster

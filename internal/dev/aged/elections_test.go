@@ -23,8 +23,8 @@ func TestNoShortReplicaIsElected(t *testing.T) {
 	for seed := range fixture.Seeds(t, 48) {
 		dice := rand.New(rand.NewPCG(seed, 49))
 		state := []string{"clean", "killed", "zk-clean", "zk-killed"}[seed%4]
-		o := operator{t, aged.Copy{Life: aged.Elections, Name: state}.Lay(t)}
 		node := 1 + dice.Int32N(3)
+		o := operator{t, aged.Copy{Life: aged.Elections, Name: state}.LayNode(t, node)}
 		r := o.Replica(node, partition)
 		before := r.Load().Committed()
 		r.HurtAsADisk(dice, false)

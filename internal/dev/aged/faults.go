@@ -151,7 +151,8 @@ func (r *Replica) Restore() {
 	c, early := r.cluster, r.cluster.Backup().Name
 	c.check(os.RemoveAll(r.Path))
 	for _, dir := range []string{"data", "data2"} {
-		lay(c.tb, Elections, fmt.Sprintf("%s/b%d/%s/%s", early, r.Node, dir, r.Partition), r.Path)
+		backup := fmt.Sprintf("%s/b%d/%s/%s", early, r.Node, dir, r.Partition)
+		lay(c.tb, filesBelow(c.tb, Elections, backup), r.Path)
 	}
 	r.restored = r.Load()
 }

@@ -122,17 +122,29 @@ func withoutZeroTail(data []byte) []byte {
 	return data
 }
 
-// lay writes what a life has below the directory from into the directory to.
-func lay(tb testing.TB, life, from, to string) {
+// filesBelow returns what a life has below a directory, with names that are relative to it.
+func filesBelow(tb testing.TB, life, dir string) (files []file) {
 	tb.Helper()
-	err := os.MkdirAll(to, 0o755)
+	prefix := dir + "/"
 	for _, f := range archive(tb, life) {
-		if name, below := strings.CutPrefix(f.name, from+"/"); below && err == nil {
-			err = f.write(filepath.Join(to, filepath.FromSlash(name)))
+		if name, isBelow := strings.CutPrefix(f.name, prefix); isBelow {
+			f.name = name
+			files = append(files, f)
 		}
 	}
-	if err != nil {
+	return files
+}
+
+// lay writes files into a directory.
+func lay(tb testing.TB, files []file, dir string) {
+	tb.Helper()
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		tb.Fatal(err)
+	}
+	for _, f := range files {
+		if err := f.write(filepath.Join(dir, filepath.FromSlash(f.name))); err != nil {
+			tb.Fatal(err)
+		}
 	}
 }
 

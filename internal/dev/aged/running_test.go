@@ -47,7 +47,7 @@ func TestTheAdviceForOneBrokerEnds(t *testing.T) {
 func newOnCall(t *testing.T, each aged.Copy, seed uint64) *onCall {
 	dice := rand.New(rand.NewPCG(seed, 52))
 	node := 1 + dice.Int32N(3)
-	o := &onCall{operator: operator{t, each.Lay(t)}}
+	o := &onCall{operator: operator{t, each.LayNode(t, node)}}
 	o.dirs = o.Dirs(node)
 	o.answer = describeDrawn(o.Cluster, node, seed)
 

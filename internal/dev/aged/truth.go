@@ -3,10 +3,12 @@ package aged
 import (
 	"encoding/json"
 	"slices"
+	"sync"
 	"testing"
 )
 
-// Truth is what clients of the running cluster have recorded about a copy.
+// Truth is what clients of the running cluster have recorded about a copy. All clusters of a copy
+// share it, so a test must not change it.
 type Truth struct {
 	// Nodes says how each node was copied: "stopped", "killed" or "running".
 	Nodes map[int32]string
@@ -45,7 +47,19 @@ func (s *Sum) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, &[]any{&s.Offset, &s.Hash})
 }
 
-func (c Copy) truth(tb testing.TB) (t Truth) {
+var truths sync.Map // by Copy: Truth
+
+func (c Copy) truth(tb testing.TB) Truth {
+	tb.Helper()
+	if known, ok := truths.Load(c); ok {
+		return known.(Truth)
+	}
+	t := c.parseTruth(tb)
+	truths.Store(c, t)
+	return t
+}
+
+func (c Copy) parseTruth(tb testing.TB) (t Truth) {
 	tb.Helper()
 	files := archive(tb, c.Life)
 	read := func(name string, into any) {
