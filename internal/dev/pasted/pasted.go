@@ -86,7 +86,7 @@ func Words(command string) []string {
 var passed sync.Map
 
 // checkOnce is checkCommand, but skips a command that differs from an accepted one only in its paths. Parsing opens no
-// path, and needs a new command tree each time, which cobra keeps in memory for good.
+// path, and needs a new command tree each time.
 func checkOnce(words []string) error {
 	form := formOf(words)
 	if _, ok := passed.Load(form); ok {
@@ -116,7 +116,8 @@ func checkCommand(words []string) error {
 	if len(words) == 0 || words[0] != "kafsck" {
 		return nil
 	}
-	command, args, err := cmd.NewRootCommand(cmd.Streams{Out: io.Discard, Err: io.Discard}).Find(words[1:])
+	root := cmd.NewRootCommand(cmd.Streams{Out: io.Discard, Err: io.Discard})
+	command, args, err := root.Find(words[1:])
 	if err != nil {
 		return err
 	}
@@ -142,5 +143,18 @@ func checkCommand(words []string) error {
 		}
 		given[arg] = true
 	}
+	// Cobra keeps each flag that has a completion in a global map, and with it the whole tree. The garbage collector
+	// would scan hundreds of old trees in every cycle. This isn't deferred, because an error may refer to a flag.
+	for _, c := range append(root.Commands(), root) {
+		c.Flags().VisitAll(reset)
+		c.PersistentFlags().VisitAll(reset)
+		reset(c)
+	}
 	return nil
+}
+
+// reset drops everything that a value refers to.
+func reset[T any](value *T) {
+	var zero T
+	*value = zero
 }
