@@ -135,7 +135,7 @@ func TestMain(m *testing.M) {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		return
 	}
-	os.Exit(m.Run())
+	os.Exit(fixture.RunOnDisk(m))
 }
 
 // process starts this test binary in another role and waits for its first line.
