@@ -174,8 +174,7 @@ func newScene(t *testing.T) scene {
 	return scene{logDir, partition, partition + "/00000000000000000450"}
 }
 
-func (r reader) read(t *testing.T, n naming, s scene) (code int, said string) {
-	paths, stdin := n.paths(t, s)
+func (r reader) read(t *testing.T, paths []string, stdin []byte) (code int, said string) {
 	return withInput(t, stdin, slices.Concat(strings.Fields(r.line), paths)...)
 }
 
@@ -189,11 +188,12 @@ func TestNoPassOverWhatWasNotRead(t *testing.T) {
 			s := newScene(t)
 			m.apply(t, random, s.stem+extension)
 			for _, n := range namings {
+				paths, stdin := n.paths(t, s)
 				for _, r := range readers {
 					if n.several && r.onePath || !r.owes(n, m, extension) {
 						continue
 					}
-					code, said := r.read(t, n, s)
+					code, said := r.read(t, paths, stdin)
 					passes := code == exitOK && !admits.MatchString(said)
 					if passes || allClear.MatchString(said) || code == exitUsage {
 						t.Errorf("%s %s, named as %s: %s: exit %d\n%s", m.name, extension, n.name, r.line, code, lastLines(said))
@@ -212,11 +212,12 @@ func TestEveryCommandTakesEveryNaming(t *testing.T) {
 	fixture.SkipIfShort(t)
 	s := newScene(t)
 	for _, n := range namings {
+		paths, stdin := n.paths(t, s)
 		for _, r := range readers {
 			if n.several && r.onePath {
 				continue
 			}
-			if code, said := r.read(t, n, s); code != exitOK || strings.Contains(said, "not checked") {
+			if code, said := r.read(t, paths, stdin); code != exitOK || strings.Contains(said, "not checked") {
 				t.Errorf("named as %s: %s: exit %d\n%s", n.name, r.line, code, lastLines(said))
 			}
 		}

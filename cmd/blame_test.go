@@ -160,7 +160,7 @@ func newBlamedLog(t *testing.T, partition string) *blamedLog {
 		b.original = fixture.Copy(t, partition)
 	}
 	b.partition = filepath.Join(b.logDir, path.Base(partition))
-	must(t, os.CopyFS(b.partition, os.DirFS(b.original)))
+	must(t, fixture.CopyTree(b.partition, b.original))
 	meta, err := os.ReadFile(filepath.Join(fixture.Segments(t), blamedCapture, "meta.properties"))
 	must(t, err, os.WriteFile(filepath.Join(b.logDir, "meta.properties"), meta, 0o644))
 	must(t, os.WriteFile(filepath.Join(b.logDir, ".kafka_cleanshutdown"), nil, 0o644))

@@ -130,7 +130,7 @@ func (s *brokerScene) withALateCleanerOffset() {
 
 // DeleteRecords has moved the log start of erased-0 to 50, inside the remote segment that begins at 31.
 func (s *brokerScene) withAnOldLogStart() {
-	s.Must(fixture.Unpack(s.Root, filepath.Join(fixture.Root(), "incidents", "two-disks.tar.zst")))
+	s.Must(fixture.AllIncidentsTo(s.Root, "two-disks"))
 	s.Given = []string{"2-follower/b2/d1", "2-follower/b2/d2"}
 	s.changeLogStart("erased 0 50\n", "erased 0 0\n")
 }

@@ -339,7 +339,11 @@ func TestAShortCompressedObjectIsDamaged(t *testing.T) {
 func TestRemoteSegmentsHaveTheirOwnConsequences(t *testing.T) {
 	fixture.SkipIfShort(t)
 	folder := storedLedger(t)
-	ofLocalLogs := regexp.MustCompile(`(?i).*(startup|recovery (truncates|keeps|accepts|empties)|in a recovery|shutdown|n[o']t (start|load)).*`)
+	ofLocalLogs := []string{
+		"startup", "shutdown",
+		"recovery truncates", "recovery keeps", "recovery accepts", "recovery empties", "in a recovery",
+		"not start", "n't start", "not load", "n't load",
+	}
 	for _, extension := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot"} {
 		object := objectOf(t, folder, 184, extension)
 		intact, err := os.ReadFile(object)
@@ -354,8 +358,11 @@ func TestRemoteSegmentsHaveTheirOwnConsequences(t *testing.T) {
 		}
 		check := func() {
 			for _, command := range []string{"sanity-check", "index", "rebuild-index"} {
-				if _, said := withInput(t, nil, command, "-f", "json", folder); ofLocalLogs.MatchString(said) {
-					t.Errorf("%s, damaged %s: %s", command, extension, ofLocalLogs.FindString(said))
+				_, said := withInput(t, nil, command, "-f", "json", folder)
+				for line := range strings.Lines(strings.ToLower(said)) {
+					if slices.ContainsFunc(ofLocalLogs, func(phrase string) bool { return strings.Contains(line, phrase) }) {
+						t.Errorf("%s, damaged %s: %s", command, extension, line)
+					}
 				}
 			}
 		}

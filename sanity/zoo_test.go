@@ -22,6 +22,7 @@ func TestZoo(t *testing.T) {
 			t.Errorf("%s: %d inputs", code, n)
 		}
 	}
+	inTables := codesInTables()
 	for _, code := range finding.Codes {
 		if code.Area() == finding.AreaStart || slices.Contains([]finding.Code{finding.MetadataReference, finding.OwnerMismatch, finding.ReplicaIncomplete, finding.ReplicaDiverged, finding.ReplicaBehind}, code) {
 			continue // these need whole brokers: see the tests of internal/status and internal/repair
@@ -32,25 +33,24 @@ func TestZoo(t *testing.T) {
 		if code == finding.FileUnread {
 			continue // it needs the search below a path: see cmd/loose_test.go
 		}
-		if inputs[code] == 0 && !inTables(code) {
+		if inputs[code] == 0 && !slices.Contains(inTables, string(code)) {
 			t.Errorf("%s: no input", code)
 		}
 	}
 }
 
-// inTables reports whether the damage tables of batchtest have an input for the
-// code. Each is applied to three partitions.
-func inTables(code finding.Code) bool {
+// codesInTables returns the codes for which the damage tables of batchtest have an
+// input. Each is applied to three partitions.
+func codesInTables() (codes []string) {
 	for _, tables := range zoo.DamageTables(0) {
 		files := tables.Partition.Build()
 		for _, d := range tables.Damages {
 			segment, name := zoo.Hits(tables.Partition, d)
-			if _, what := d.Apply(files[name], &segment.Layout); slices.Contains(what.Codes, string(code)) {
-				return true
-			}
+			_, what := d.Apply(files[name], &segment.Layout)
+			codes = append(codes, what.Codes...)
 		}
 	}
-	return false
+	return codes
 }
 
 func requireFindingOf(t *testing.T, x *zoo.Exhibit) {

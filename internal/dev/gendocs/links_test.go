@@ -38,6 +38,18 @@ func anchors(page []byte) (names []string) {
 // brokenLinks follows the links of all pages that stay within the tree.
 func brokenLinks(t *testing.T, tree fs.FS) (broken []string, followed int) {
 	t.Helper()
+	anchorsByPage := map[string][]string{}
+	exists := func(target, anchor string) bool {
+		if anchor == "" {
+			_, err := fs.Stat(tree, target)
+			return err == nil
+		}
+		if anchorsByPage[target] == nil {
+			page, _ := fs.ReadFile(tree, target) // a missing page has no anchors
+			anchorsByPage[target] = anchors(page)
+		}
+		return slices.Contains(anchorsByPage[target], anchor)
+	}
 	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() && (name == "dist" || name[0] == '.' && name != "." && name != ".github") {
 			return fs.SkipDir
@@ -56,8 +68,7 @@ func brokenLinks(t *testing.T, tree fs.FS) (broken []string, followed int) {
 			if file != "" {
 				target = path.Join(path.Dir(name), file)
 			}
-			_, missing := fs.Stat(tree, target)
-			if content, _ := fs.ReadFile(tree, target); missing != nil || anchor != "" && !slices.Contains(anchors(content), anchor) {
+			if !exists(target, anchor) {
 				broken = append(broken, name+": "+string(m[1]))
 			}
 		}

@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // The three times at which broker 2 was stopped, in order. testdata/incidents/README.md describes them.
@@ -27,7 +25,7 @@ const (
 	metadataLog = "__cluster_metadata-0"
 )
 
-func archive() string { return filepath.Join(fixture.Root(), "incidents", "two-disks.tar.zst") }
+const archiveName = "two-disks"
 
 func brokerDir(node int) string { return fmt.Sprint("b", node) }
 

@@ -64,7 +64,7 @@ func TestRecord(t *testing.T) {
 	r.copyCluster(lastInSync)
 
 	cluster.Kill()
-	must(r.T, fixture.Pack(archive(), r.copies))
+	must(r.T, fixture.Pack(filepath.Join(fixture.Root(), "incidents", archiveName+".tar.zst"), r.copies))
 }
 
 type recorder struct {

@@ -26,7 +26,7 @@ func newScene(t *testing.T, stop string) *scene {
 	s := &scene{T: t, archive: t.TempDir()}
 	s.root = filepath.Join(s.archive, stop)
 	s.earlier = stops[:slices.Index(stops, stop)]
-	must(t, fixture.Unpack(s.archive, archive()))
+	must(t, fixture.AllIncidentsTo(s.archive, archiveName))
 	s.partitions = readPartitions(t, s.root)
 	return s
 }
