@@ -2,6 +2,7 @@ package facts_test
 
 import (
 	"encoding/binary"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -95,5 +96,49 @@ func TestALogThatDoesNotLoadStrandsNoGroup(t *testing.T) {
 	partitions[0].Files = map[string][]byte{"leader-epoch-checkpoint": []byte("garbage")}
 	if got := readReport(t, facts.Full, writeCluster(t, 1, false, partitions...)...).Stranded; len(got) > 0 {
 		t.Errorf("stranded are %+v", got)
+	}
+}
+
+func TestADamagedReplicaStrandsNoGroupIfThereIsAnother(t *testing.T) {
+	partitions := consumed(8, 4)
+	records := partitions[0].Segments[0]
+	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	dirs := writeCluster(t, 2, false, partitions...)
+	removeMetadata(t, dirs)
+	if got := readReport(t, facts.Full, dirs...).Stranded; len(got) > 0 {
+		t.Errorf("stranded are %+v", got)
+	}
+}
+
+func TestAFutureReplicaStrandsNoGroup(t *testing.T) {
+	dir := writeCluster(t, 1, false, consumed(8, 4)...)[0]
+	partition := filepath.Join(dir, "t-0")
+	if err := os.Rename(partition, partition+".0123456789abcdef0123456789abcdef-future"); err != nil {
+		t.Fatal(err)
+	}
+	if got := readReport(t, facts.Full, dir).Stranded; len(got) > 0 {
+		t.Errorf("stranded are %+v", got)
+	}
+}
+
+func TestGroupsOutsideARepairedLog(t *testing.T) {
+	report := readReport(t, facts.Full, writeCluster(t, 1, true, consumed(9, 7)...)...)
+	for log, want := range map[groups.Extent]int{
+		{Start: 7, End: 7}: 0,
+		{Start: 8, End: 9}: 1,
+		{Start: 5, End: 6}: 1,
+	} {
+		if got := report.GroupsOutside(logdir.PartitionDir{Topic: "t"}, log); len(got) != want {
+			t.Errorf("outside %+v are %+v", log, got)
+		}
+	}
+}
+
+func TestAGroupIsNotOutsideAReplicaThatMayLag(t *testing.T) {
+	partitions := consumed(8, 9)
+	partitions[0].Files = map[string][]byte{"leader-epoch-checkpoint": []byte("garbage")}
+	report := readReport(t, facts.Full, writeCluster(t, 2, true, partitions...)[1])
+	if got := report.GroupsOutside(logdir.PartitionDir{Topic: "t"}, groups.Extent{Start: 5, End: 8}); len(got) > 0 {
+		t.Errorf("outside are %+v", got)
 	}
 }
