@@ -161,7 +161,7 @@ func TestAListOfLogDirsIsSeveralPaths(t *testing.T) {
 		expectOutput(t, 0, "^"+want+"$", "dump", "-f", "%s ", list)
 	}
 	expectOutput(t, 1, "top/d4: no such file", "sanity-check", "top/d1,top/d4")
-	expectOutput(t, 1, "needs one PATH", "lookup", "--offset", "0", "top/d1,top/d2")
+	expectOutput(t, 1, "needs one PATH", "cluster", "top/d1,top/d2")
 	expectOutput(t, 1, "x,y: no such file", "sanity-check", "x,y")
 }
 
