@@ -19,7 +19,7 @@ import (
 type zstdReader struct {
 	frames int // complete frames
 
-	stream    *zstd.Decoder
+	stream    zstdDecoder
 	window    uint64 // the largest window that stream has allocated
 	streaming bool
 	in        zstdSource
@@ -111,9 +111,11 @@ func (d *Decompressor) zstdFrameAt() error {
 		}
 	}
 	if z.stream == nil {
-		if z.stream, err = newZstd(); err != nil {
+		decoder, err := newZstd()
+		if err != nil {
 			return err
 		}
+		z.stream = decoder
 	}
 	z.in = zstdSource{head: head, body: d.src[firstBlockAt:f.end]}
 	// Supply a last block if the frame is cut (not whole). If it has ended, its own last block is present, and only
@@ -177,6 +179,14 @@ func (d *Decompressor) zstdCorrupt(f *zstdFrame, err error) error {
 		return d.corrupt(f.start, "the frame doesn't decompress to the %d bytes that it declares", f.content)
 	}
 	return d.corrupt(f.start, "a block of the frame is corrupt")
+}
+
+// zstdDecoder is a *zstd.Decoder. If a Decompressor named that type, every package that uses one would compile the
+// library's generic code again.
+type zstdDecoder interface {
+	io.Reader
+	Reset(r io.Reader) error
+	Close()
 }
 
 // newZstd returns a decoder without goroutines. Window sizes were checked

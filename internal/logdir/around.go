@@ -33,7 +33,7 @@ func (e *Entry) Partition() *Partition {
 		// the compressed files of its segment that kafsck has unpacked.
 		return newPartition(dir, listing{fs: shared.fs, files: e.withUnpackedSiblings()})
 	}
-	return shared.fs.dirsOfNamedFiles.get(dir, list)
+	return remember(&shared.fs.dirsOfNamedFiles, dir, list)
 }
 
 // LogDir returns the log directory that contains the partition. It is nil if the parent directory
@@ -77,8 +77,8 @@ func (fsys *FS) dirAbove(path string) *Dir {
 	if fsys == nil {
 		return fsys.ListLogDir(dir)
 	}
-	return fsys.parentDirs.get(dir, func() *Dir {
-		if d, ok := fsys.dirsByIdentity.find(fsys.identity(dir)); ok { // it was already listed under another path
+	return remember(&fsys.parentDirs, dir, func() *Dir {
+		if d, ok := recall(&fsys.dirsByIdentity, fsys.identity(dir)); ok { // it was already listed under another path
 			return d
 		}
 		return fsys.ListLogDir(dir)
@@ -109,10 +109,10 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 	if fsys == nil {
 		return list()
 	}
-	return fsys.dirs.get(filepath.Clean(path), func() *Dir {
+	return remember(&fsys.dirs, filepath.Clean(path), func() *Dir {
 		d := list()
 		if at := fsys.identity(path); at != "" {
-			fsys.dirsByIdentity.get(at, func() *Dir { return d }) // stores d, unless another path came first
+			remember(&fsys.dirsByIdentity, at, func() *Dir { return d }) // stores d, unless another path came first
 		}
 		return d
 	})

@@ -7,17 +7,20 @@ import (
 
 // memo caches one value per path, and computes it only once even if several goroutines ask for it.
 // It holds directory listings, parsed checkpoints and the real paths of unpacked archives, for example.
+//
+// It has functions instead of methods, because Go would compile the methods again for each T, in every package that uses
+// an FS or an Entry.
 type memo[T any] struct {
-	// used means that get was ever called. It is atomic so that callers can skip an unused memo without locking, as
+	// used means that remember was ever called. It is atomic so that callers can skip an unused memo without locking, as
 	// FS.UnpackedPath does for every path if no archive was unpacked.
 	used   atomic.Bool
 	mutex  sync.Mutex
 	values map[string]func() T
 }
 
-// get returns the value for path, and builds it on first use. build runs outside the mutex, so that it only blocks
+// remember returns the value for path, and builds it on first use. build runs outside the mutex, so that it only blocks
 // the callers that want the same path.
-func (m *memo[T]) get(path string, build func() T) T {
+func remember[T any](m *memo[T], path string, build func() T) T {
 	m.mutex.Lock()
 	if !m.used.Swap(true) {
 		m.values = make(map[string]func() T)
@@ -31,8 +34,8 @@ func (m *memo[T]) get(path string, build func() T) T {
 	return value()
 }
 
-// find is like get, but adds no path. If the value is still being built, it waits for it.
-func (m *memo[T]) find(path string) (found T, ok bool) {
+// recall is like remember, but adds no path. If the value is still being built, it waits for it.
+func recall[T any](m *memo[T], path string) (found T, ok bool) {
 	m.mutex.Lock()
 	value, ok := m.values[path]
 	m.mutex.Unlock()
@@ -42,7 +45,7 @@ func (m *memo[T]) find(path string) (found T, ok bool) {
 	return found, ok
 }
 
-func (m *memo[T]) clear() {
+func forget[T any](m *memo[T]) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	clear(m.values)

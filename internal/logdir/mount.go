@@ -32,8 +32,8 @@ type mounts struct {
 // from which it was unpacked. Unlike Replace, it doesn't change the listing of the parent directory.
 func (fsys *FS) Mount(path, actual string) {
 	path = filepath.Clean(path)
-	fsys.mounts.actual.get(path, func() string { return actual })
-	fsys.mounts.compressed.get(unpackedPath(path, actual), func() string { return path })
+	remember(&fsys.mounts.actual, path, func() string { return actual })
+	remember(&fsys.mounts.compressed, unpackedPath(path, actual), func() string { return path })
 }
 
 // ErrNotUnpacked is why a member that was passed to MarkNotUnpacked can't be read.
@@ -51,7 +51,7 @@ func (fsys *FS) MarkNotUnpacked(archive string, members []string) {
 	}
 	for dir, names := range byDir {
 		slices.Sort(names)
-		fsys.mounts.notUnpacked.get(dir, func() []string { return slices.Compact(names) })
+		remember(&fsys.mounts.notUnpacked, dir, func() []string { return slices.Compact(names) })
 	}
 }
 
@@ -61,7 +61,7 @@ func (l *listing) addNotUnpacked(dir string, sorted []fs.DirEntry) {
 		return
 	}
 	byName := func(e fs.DirEntry, name string) int { return cmp.Compare(e.Name(), name) }
-	names, _ := l.fs.mounts.notUnpacked.find(realPath(l.fs.UnpackedPath(dir)))
+	names, _ := recall(&l.fs.mounts.notUnpacked, realPath(l.fs.UnpackedPath(dir)))
 	for _, name := range names {
 		if _, listed := slices.BinarySearchFunc(sorted, name, byName); !listed {
 			l.addIssue(filepath.Join(dir, name), Unreadable, ErrNotUnpacked)
@@ -85,15 +85,15 @@ func (fsys *FS) readLink(path string) (string, error) {
 // copies of segments outside a broker's log dir, where 0.log.gz then counts as 0.log.
 func (fsys *FS) Replace(compressed, actual string) {
 	path := unpackedPath(compressed, actual)
-	fsys.mounts.actual.get(path, func() string { return actual })
-	fsys.mounts.replacements.get(filepath.Clean(compressed), func() string { return path })
-	fsys.mounts.replacing.get(path, func() bool { return true })
+	remember(&fsys.mounts.actual, path, func() string { return actual })
+	remember(&fsys.mounts.replacements, filepath.Clean(compressed), func() string { return path })
+	remember(&fsys.mounts.replacing, path, func() bool { return true })
 }
 
 // ListAsDir makes the listing of its parent show a mounted archive as a directory.
 func (fsys *FS) ListAsDir(archive string) {
 	archive = filepath.Clean(archive)
-	fsys.mounts.replacements.get(archive, func() string { return archive })
+	remember(&fsys.mounts.replacements, archive, func() string { return archive })
 }
 
 // renamedInfo describes a file under another name.
@@ -116,7 +116,7 @@ func (fsys *FS) UnpackedPath(path string) string {
 	}
 	clean := filepath.Clean(path)
 	for at := clean; at != filepath.Dir(at); at = filepath.Dir(at) {
-		if actual, ok := fsys.mounts.actual.find(at); ok {
+		if actual, ok := recall(&fsys.mounts.actual, at); ok {
 			return actual + clean[len(at):]
 		}
 	}
@@ -132,8 +132,8 @@ func (fsys *FS) isPackedFile(path string) bool {
 	if !fsys.InArchive(path) {
 		return false
 	}
-	_, mounted := fsys.mounts.actual.find(filepath.Clean(path))
-	_, partOfListing := fsys.mounts.replacing.find(filepath.Clean(path))
+	_, mounted := recall(&fsys.mounts.actual, filepath.Clean(path))
+	_, partOfListing := recall(&fsys.mounts.replacing, filepath.Clean(path))
 	return mounted && !partOfListing
 }
 
@@ -142,7 +142,7 @@ func (fsys *FS) compressedForm(path string) (string, bool) {
 	if fsys == nil {
 		return "", false
 	}
-	return fsys.mounts.compressed.find(path)
+	return recall(&fsys.mounts.compressed, path)
 }
 
 // withUnpackedSiblings returns a compressed file, and the other files of its segment that are
@@ -169,7 +169,7 @@ func (fsys *FS) dirEntries(dir string) ([]fs.DirEntry, error) {
 		return entries, err
 	}
 	for i, e := range entries {
-		path, replaced := fsys.mounts.replacements.find(filepath.Join(dir, e.Name()))
+		path, replaced := recall(&fsys.mounts.replacements, filepath.Join(dir, e.Name()))
 		if !replaced {
 			continue
 		}

@@ -27,7 +27,7 @@ func (fsys *FS) identity(path string) string {
 	if fsys == nil { // a nil FS is valid, but has no cache of identities
 		return at
 	}
-	return fsys.identities.get(at, func() string {
+	return remember(&fsys.identities, at, func() string {
 		info, err := os.Stat(at)
 		// Only directories are identified by inode. Hard links to one file, as in a copy made with cp -l, stay
 		// distinct.

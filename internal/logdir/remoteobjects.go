@@ -193,6 +193,6 @@ func (u *upload) readLastBatch(fsys *FS) {
 	case fsys == nil:
 		u.lastBatch = read()
 	default: // by the actual path, which changes when a compressed object is unpacked
-		u.lastBatch = fsys.lastRemoteBatches.get(fsys.UnpackedPath(u.Log.Path), read)
+		u.lastBatch = remember(&fsys.lastRemoteBatches, fsys.UnpackedPath(u.Log.Path), read)
 	}
 }

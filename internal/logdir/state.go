@@ -19,38 +19,43 @@ import (
 // Parsed is the content of a small file, or why there is none. The caller decides whether that is a
 // fault.
 type Parsed[T any] struct {
-	Value T      // zero unless the file is OK
-	Path  string // "" if the file is not listed
-	Size  int64
-	Err   error
+	Value T // zero unless the file is OK
+	Outcome
+}
+
+// Outcome says whether a small file could be parsed. It isn't generic, so that its methods are compiled only once.
+type Outcome struct {
+	Path string // "" if the file is not listed
+	Size int64
+	Err  error
 }
 
 // OK reports whether the file was read and is valid.
-func (p Parsed[T]) OK() bool { return p.Err == nil }
+func (o Outcome) OK() bool { return o.Err == nil }
 
 // Absent reports whether the file doesn't exist.
-func (p Parsed[T]) Absent() bool { return errors.Is(p.Err, fs.ErrNotExist) }
+func (o Outcome) Absent() bool { return errors.Is(o.Err, fs.ErrNotExist) }
 
 // Damaged reports whether the file was read and is invalid.
-func (p Parsed[T]) Damaged() bool { return statefile.Damage(p.Err) != nil }
+func (o Outcome) Damaged() bool { return statefile.Damage(o.Err) != nil }
 
 // Unread returns the error if the file exists, but its content is unknown.
-func (p Parsed[T]) Unread() error {
-	if p.Absent() || p.Damaged() {
+func (o Outcome) Unread() error {
+	if o.Absent() || o.Damaged() {
 		return nil
 	}
-	return p.Err
+	return o.Err
 }
 
 // Parse reads a listed file with a reader of package statefile; nil is an absent file. Prefer the
 // methods of Entry where they exist, because they cache the result.
 func Parse[T any](e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
 	if e == nil {
-		return Parsed[T]{Err: fs.ErrNotExist}
+		return Parsed[T]{Outcome: Outcome{Err: fs.ErrNotExist}}
 	}
 	f, size, err := e.Open()
 	if err != nil {
-		return Parsed[T]{Path: e.Path, Err: err}
+		return Parsed[T]{Outcome: Outcome{Path: e.Path, Err: err}}
 	}
 	defer f.Close()
 	value, err := read(f, size)
@@ -58,13 +63,13 @@ func Parse[T any](e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] 
 		fault.File = e.Path
 	}
 	if err != nil {
-		return Parsed[T]{Path: e.Path, Size: size, Err: err}
+		return Parsed[T]{Outcome: Outcome{Path: e.Path, Size: size, Err: err}}
 	}
-	return Parsed[T]{Value: value, Path: e.Path, Size: size}
+	return Parsed[T]{Value: value, Outcome: Outcome{Path: e.Path, Size: size}}
 }
 
 func parseOnce[T any](m *memo[Parsed[T]], e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
-	return m.get(e.Path, func() Parsed[T] { return Parse(e, read) })
+	return remember(m, e.Path, func() Parsed[T] { return Parse(e, read) })
 }
 
 // Offsets is the content of one of the Checkpoints.
@@ -110,10 +115,10 @@ func parseListed[T any](e *Entry, kind Kind, issues []Issue, read func(*Entry) P
 	}
 	for _, issue := range issues {
 		if issue.isUnreadableName() && baseName(issue.Path) == kind.String() {
-			return Parsed[T]{Path: issue.Path, Err: issue}
+			return Parsed[T]{Outcome: Outcome{Path: issue.Path, Err: issue}}
 		}
 	}
-	return Parsed[T]{Err: fs.ErrNotExist}
+	return Parsed[T]{Outcome: Outcome{Err: fs.ErrNotExist}}
 }
 
 // Meta returns the content of meta.properties. A nil Dir has no files.
@@ -170,7 +175,7 @@ func (p *Partition) PartitionMetadata() Parsed[statefile.PartitionMetadata] {
 // TopicID returns the id in partition.metadata.
 func (p *Partition) TopicID() Parsed[statefile.UUID] {
 	m := p.PartitionMetadata()
-	return Parsed[statefile.UUID]{m.Value.TopicID, m.Path, m.Size, m.Err}
+	return Parsed[statefile.UUID]{Value: m.Value.TopicID, Outcome: m.Outcome}
 }
 
 // Epochs returns the content of leader-epoch-checkpoint.
