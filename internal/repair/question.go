@@ -39,6 +39,11 @@ func (plan *Plan) Question() *advice.Question {
 				q.Unknown = "A follower needs no repair, because it fetches these records from its leader."
 			}
 		}
+		// Without an active controller, the remaining brokers still answer, but always with the same ISR.
+		if slices.ContainsFunc(plan.partitions, func(p *planned.Partition) bool { return p.Seen.StillInSync }) {
+			const ifNoQuorum = "if the other brokers don't answer, or keep listing the same ISR because too many controllers are down,"
+			q.Otherwise = []advice.Step{plan.Commands().WithOtherLogDirs(ifNoQuorum)}
+		}
 		q.OnlyBroker = plan.full.WithRoom(forOnlyBroker(plan.Decisions, plan.Commands()))
 	}
 	// A decision is only a warning if nothing is known to be damaged: the missing log may just be on another disk. Real

@@ -113,8 +113,17 @@ func (q Partition) offerWithoutLeaders(d *decision.Decision, l *rewrite.Log) {
 		d.Situation, d.ShortAdvice = d.Situation+"; "+why, why
 	}
 	d.AsksLeaders = true
-	d.OnlyNeedsLeader = l.Replica.LostEnd() && refetch.StartupTruncatesDamage(l)
+	d.OnlyNeedsLeader = q.onlyNeedsLeader(l)
 	d.Advice = "first find out whether another broker leads the partition"
+}
+
+// onlyNeedsLeader reports whether a replica lacks nothing but an end that a crash has taken, and can fetch it again.
+func (q Partition) onlyNeedsLeader(l *rewrite.Log) bool {
+	if l.Replica.LostEnd() {
+		return refetch.StartupTruncatesDamage(l)
+	}
+	// If several brokers have crashed, it may be only another one's high watermark that shows the loss.
+	return q.Seen.LostInCrash(q.Seen.Verdict.End)
 }
 
 // offerWhileOmitted adds the choices for a partition that the --leaders file lacks. Neither empties

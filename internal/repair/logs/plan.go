@@ -148,7 +148,8 @@ func (pl *planner) offerGivenUp() {
 
 // chooseRemedies gives each replica that needs a repair the first remedy that is enough. It returns those whose
 // directories are to be moved away, so that the broker fetches them again. A fill comes before any remedy after which
-// the replica must fetch records, because a filled log is correct whichever broker leads.
+// the replica must fetch records, because a filled log is correct whichever broker leads. The exception is an end that
+// a crash has taken and a running leader has, because fetching that is routine.
 func (pl *planner) chooseRemedies() (moving []*planned.Replica) {
 	toRepair := pl.partition.Where(func(r *planned.Replica) bool { return pl.goal.needsRepair(r.Seen) })
 	for _, r := range toRepair {
@@ -170,11 +171,13 @@ func (pl *planner) chooseRemedies() (moving []*planned.Replica) {
 			target = pl.goal.target(r.Seen)
 		}
 		lacksRecords := pl.seen.Verdict.Damaged(&r.Seen.Copy) || pl.seen.MayLeadEmpty(r.Seen)
-		switch {
-		case pl.fills(r.Seen, target):
-			r.Log.Target = target
 		// Startup cuts off all damage, and the replica can't be elected before it has fetched the rest again.
-		case r.Seen.LogDir != nil && lacksRecords && refetch.StartupTruncatesDamage(r.Log) && pl.canFetchTheRest(r.Seen):
+		canFetch := r.Seen.LogDir != nil && lacksRecords && refetch.StartupTruncatesDamage(r.Log) && pl.canFetchTheRest(r.Seen)
+		justStarts := canFetch && pl.followsAfterCrash(r.Seen)
+		switch {
+		case !justStarts && pl.fills(r.Seen, target):
+			r.Log.Target = target
+		case canFetch:
 			refetch.LeaveToStartup(r)
 			refetch.FetchAgain(r)
 		case pl.in.Elections.MayMoveAway(r):
@@ -184,6 +187,13 @@ func (pl *planner) chooseRemedies() (moving []*planned.Replica) {
 		}
 	}
 	return moving
+}
+
+// followsAfterCrash reports whether a replica only lacks an end that a running leader has, and the operator hasn't asked
+// for records from another copy.
+func (pl *planner) followsAfterCrash(r *survey.Replica) bool {
+	wantsFill := pl.in.Answers.CatchUp || pl.seen.Preferred != nil || ask.HasBackup(pl.seen)
+	return r.LostEnd() && pl.seen.RunningLeader >= 0 && !wantsFill
 }
 
 // canFetchTheRest reports whether a replica will get its missing end from a leader. If a partition is offline after a power cut,
