@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -94,6 +95,7 @@ func Build(ctx context.Context, s *store.Store, r *planned.Replica, below string
 		} else if d.changed[name] {
 			put := journal.Put(filepath.Join(r.Seen.Path, name), d.dir.Path(name))
 			put.Diverged = diverged
+			put.Recovered = crash.Recovers(r.Seen.Listing, name)
 			changes = append(changes, put)
 		}
 	}

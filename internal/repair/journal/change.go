@@ -25,6 +25,8 @@ type Change struct {
 	// The new leader-epoch-checkpoint is then put in place after the segments. Otherwise a follower that starts after
 	// an interrupted repair wouldn't truncate those records.
 	Diverged bool
+	// Recovered means that the next startup recovers the file's segment because of a crash, and so ignores its indexes.
+	Recovered bool
 
 	from     string
 	data     []byte

@@ -103,9 +103,9 @@ func (j *Journal) ordered(steps []step) []step {
 		switch {
 		case replacesUsedIndex && log.Truncates: // no batch moves, so the new index fits the old log too
 			r.file = fileEarlyIndex
-		case replacesUsedIndex && logIsShortened:
+		case replacesUsedIndex && logIsShortened && !s.recovered:
 			// The old index would point past the end of the shorter log, and a broker would treat the segment
-			// as empty. An empty index fits both.
+			// as empty. An empty index fits both. A missing one would make the broker truncate the old log at its damage.
 			blank := ranked{r, step{location: s.location, Before: s.Before, After: slices.Clone(s.Before)}}
 			blank.file = fileEarlyIndex
 			blank.After[0].Size = 0

@@ -113,6 +113,8 @@ type step struct {
 	// diverged means that the partition's log ends in records that a later leader has replaced. Its leader epochs are
 	// then written after its segments, or else a follower wouldn't truncate those records after an interrupted repair.
 	diverged bool
+	// recovered is Change.Recovered.
+	recovered bool
 }
 
 // history is the state that results from replaying the records of a journal.

@@ -166,6 +166,7 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	// If the old log ends in records that a later leader has replaced, the new leader-epoch-checkpoint must be put in
 	// place after the segments. Otherwise a follower that starts in between wouldn't truncate those records.
 	s.diverged = g.file != nil && g.file.Diverged
+	s.recovered = g.file != nil && g.file.Recovered
 	if s.Before, err = restorable(full); err != nil {
 		return nil, err
 	}
