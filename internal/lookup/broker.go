@@ -117,8 +117,13 @@ func (a *Broker) failWith(err error) bool {
 
 // recoveryMeetsDamage reports whether the answer depends on damage in a segment that startup may truncate.
 func (b *brokerSearch) recoveryMeetsDamage() bool {
-	return b.result.Damage() != NoDamage && slices.ContainsFunc(b.result.Walks, func(w Walk) bool {
-		return b.partition.useOf(w.Segment) != indexcheck.Trusted && b.result.damagedBetween(w.Segment, 0, math.MaxInt64)
+	return slices.ContainsFunc(b.result.Walks, func(w Walk) bool {
+		// Even if the index leads past the damage, a truncation there would remove the answer.
+		mattersUpTo := w.StartPosition
+		if b.result.Damage() != NoDamage {
+			mattersUpTo = math.MaxInt64
+		}
+		return b.result.damagedBetween(w.Segment, 0, mattersUpTo) && b.partition.useOf(w.Segment) != indexcheck.Trusted
 	})
 }
 

@@ -125,7 +125,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 // markRemote marks a result that may differ on a broker, because the topic has older segments in remote
 // storage. Finding that out means reading the metadata log, so it is only done where it can matter.
 func (p *Partition) markRemote(s *store.Store, r *Result) {
-	empty := len(p.Segments) == 1 && p.Segments[0].Log.Size == 0
+	empty := p.IsEmpty()
 	anywhere := r.Target.Special == MaxTimestamp // the largest timestamp may be in any segment
 	atStart := empty || r.Found != nil && r.Found.Offset <= p.LogStart
 	// A lookup by time may have an answer in remote storage if it ended at the first local record. That only
@@ -147,6 +147,17 @@ func (p *Partition) markRemote(s *store.Store, r *Result) {
 		}
 	}
 }
+
+// Name returns the topic and the partition, if the name of the directory has them.
+func (p *Partition) Name() (name logdir.PartitionDir, ok bool) {
+	return p.listing.ParsedName, p.listing.HasName
+}
+
+// IsEmpty reports whether the only log has no bytes.
+func (p *Partition) IsEmpty() bool { return len(p.Segments) == 1 && p.Segments[0].Log.Size == 0 }
+
+// IsRemote reports whether the segments are the uploads of a tiered partition.
+func (p *Partition) IsRemote() bool { return p.listing.Remote != nil }
 
 // MayDifferInWhole reports whether the segments beside a named one may change a result. They
 // can't if an offset was asked for and found, because only one segment has it.

@@ -30,7 +30,7 @@ func (o *overview) add(in *lookup.Partition, r *lookup.Result) {
 	} else if r.Found != nil && r.Found.HasRecord {
 		offset = text.Int(r.Found.Offset)
 	}
-	if isUnusual(r) {
+	if isUnusual(in, r) {
 		o.unusual = append(o.unusual, partitionResult{in: in, result: r})
 		o.rows = append(o.rows, []string{in.Path, offset, "see below"})
 		return
@@ -61,34 +61,52 @@ func (o *overview) print(p *ui.Printer) {
 }
 
 // isUnusual reports whether the offset alone could mislead, because a broker may give another one or files are faulty.
-func isUnusual(r *lookup.Result) bool {
-	brokerMayDiffer := page.BrokerAnswer(r) != "" || r.Why == lookup.NoTimeInside
+func isUnusual(in *lookup.Partition, r *lookup.Result) bool {
+	endsInWrongSegment := r.Why == lookup.NoTimeInside && !in.IsEmpty()
+	brokerMayDiffer := page.BrokerAnswer(r) != "" || endsInWrongSegment
 	isDamaged := r.HasError() || r.Lost || r.Unverified
 	hasWrongIndex := r.IndexesMatchLog != nil && !*r.IndexesMatchLog
 	return brokerMayDiffer || isDamaged || hasWrongIndex || len(r.Unread) > 0
 }
 
 func shortResult(in *lookup.Partition, r *lookup.Result) string {
-	switch {
+	switch special := r.Target.Special; {
+	case special == lookup.Earliest, special == lookup.EarliestLocal, special == lookup.Latest:
+		return shortBoundary(in, r.Target)
+	case r.Found != nil && r.Tiered != nil:
+		return "the best match on this disk only"
 	case r.Found != nil:
 		return shortRecord(in, r.Found)
 	case r.Why == lookup.Remote:
 		return "in remote storage"
-	case r.Target.Special == lookup.Latest:
-		if mark, known := in.HighWatermark(); known && mark < r.Target.Offset {
-			return fmt.Sprintf("the log end offset; the high watermark was %d", mark)
-		}
-		return specialMeanings[lookup.Latest]
 	case in.MayBeInOtherSegment(r):
 		return "nothing in this segment"
-	case r.Target.Special == lookup.MaxTimestamp:
+	case special == lookup.MaxTimestamp:
 		return "no record has a timestamp"
 	case r.Target.ByTime:
 		return "no record at or after that time"
+	case r.Why == lookup.BeforeStart && r.Tiered != nil:
+		return fmt.Sprintf("no record; the log start offset is %d", r.Tiered.LogStart)
 	case r.Why == lookup.BeforeStart:
-		return "no record, because the log starts later"
+		return fmt.Sprintf("no record; the log start offset is %d", in.LogStart)
 	}
 	return fmt.Sprintf("no record; the log end offset is %d", r.LogEnd)
+}
+
+// shortBoundary describes the first or the last offset of a log, at which there need not be a record.
+func shortBoundary(in *lookup.Partition, target lookup.Target) string {
+	mark, hasMark := in.HighWatermark()
+	switch {
+	case in.Whole != "":
+		return "in this segment only"
+	case in.IsRemote():
+		return "in the uploaded segments only"
+	case target.Special == lookup.EarliestLocal:
+		return "the local log start offset"
+	case target.Special == lookup.Latest && hasMark && mark < target.Offset:
+		return fmt.Sprintf("the high watermark was %d", mark)
+	}
+	return specialMeanings[target.Special]
 }
 
 func shortRecord(in *lookup.Partition, f *lookup.Found) string {

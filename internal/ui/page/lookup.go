@@ -19,6 +19,8 @@ func BrokerAnswer(r *lookup.Result) string {
 		return "may fail or give another answer, because an index entry is wrong"
 	case b == nil && r.Damage() == lookup.DamageOnTheWay:
 		return "may fail or give another answer, because the search passes damage in the log"
+	case b == nil && r.Unverified && r.Damage() == lookup.NoDamage:
+		return "may give another answer, because startup can truncate the log at the damage"
 	case b == nil:
 		return ""
 	case b.Differs:
