@@ -57,11 +57,26 @@ func (r *Replica) HasOpenTransaction() bool { return r.openAfterStartup() != nil
 // StoredSize returns the size of the replica's logs in bytes.
 func (r *Replica) StoredSize() int64 { return largestStoredSize([]*Replica{r}) }
 
+// A search for recent transactions must not become another pass over the logs.
+const (
+	mostBytesOfOneTail  = 4 << 20
+	mostBytesOfAllTails = 256 << 20
+)
+
+// TailOffset returns the offset from which to read the replica, in a search through the ends of so many logs.
+func (r *Replica) TailOffset(logs int) int64 {
+	toRead := min(mostBytesOfOneTail, mostBytesOfAllTails/logs)
+	share := min(1, float64(toRead)/float64(max(1, r.StoredSize())))
+	return r.State.EndOffset - int64(share*float64(r.State.EndOffset-r.State.StartOffset))
+}
+
 // noteLostEnd records in a replica and its log dir what a crash has done to its log.
 func (r *Replica) noteLostEnd() {
-	r.LostEnd = r.lacksOnlyItsEnd()
-	if r.LostEnd {
+	if !r.LostEnd && r.lacksOnlyItsEnd() {
+		r.LostEnd = true
 		r.LogDir.lostEnds++
-		r.LogDir.LostPower = r.LogDir.LostPower || r.State.Missing != nil
+	}
+	if r.LostEnd && r.State.Missing != nil {
+		r.LogDir.LostPower = true
 	}
 }

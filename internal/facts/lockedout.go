@@ -126,16 +126,20 @@ func (d *LogDir) mayBeCopiedWhileRunning(ctx context.Context) bool {
 	if d.Clean || d.Evidence.BrokerRunning {
 		return false
 	}
-	if d.HasCopies || d.Evidence.Listing.FS().InArchive(d.Path) {
+	if d.isCopyOrArchive() {
 		return true
 	}
-	return !d.LostPower && !slices.ContainsFunc(d.Replicas, func(r *Replica) bool { return r.endsInPlaceholder(ctx) })
+	return !d.LostPower && !slices.ContainsFunc(d.Replicas, func(r *Replica) bool { return r.endWasGivenUp(ctx) })
 }
 
-// endsInPlaceholder reports whether a repair has given up the end of the log.
-func (r *Replica) endsInPlaceholder(ctx context.Context) (found bool) {
+func (d *LogDir) isCopyOrArchive() bool {
+	return d.HasCopies || d.Evidence.Listing.FS().InArchive(d.Path)
+}
+
+// endWasGivenUp reports whether a repair has given up the end of the log.
+func (r *Replica) endWasGivenUp(ctx context.Context) (found bool) {
 	if r.loadedAsPartition() {
-		r.eachBatch(ctx, r.State.EndOffset-1, r.State.EndOffset, func(b *recordbatch.Batch) { found = logcheck.IsPlaceholder(b) })
+		r.eachBatch(ctx, r.State.EndOffset-1, r.State.EndOffset, func(b *recordbatch.Batch) { found = logcheck.SubstitutesLostData(b) })
 	}
 	return found
 }

@@ -39,6 +39,12 @@ func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 	return deepening
 }
 
+// canBeSelected reports whether a repair with --topic and --partition takes the same steps for a partition. Lost markers
+// only count after a power cut, which the other partitions may have to show.
+func canBeSelected(p *planned.Partition) bool {
+	return !p.Seen.Name.IsMetadata() && p.Seen.LostMarkers() == nil
+}
+
 // CatchesUpAfterPowerCut reports whether the steps copy records between replicas that have all lost power.
 func (plan *Plan) CatchesUpAfterPowerCut() bool {
 	return slices.ContainsFunc(plan.Steps, func(s *planned.Step) bool { return s.Restored > 0 && s.Of.Seen.AllLostPower() })

@@ -265,7 +265,7 @@ func (a *adviser) adviseBlocked(problem *Remedy, p *planned.Partition, r *planne
 func (a *adviser) adviseSteps(problem *Remedy, p *planned.Partition, r *planned.Replica) {
 	command := a.commands.Apply(stepThatFixes(r, problem.Finding).Text)
 	// Limit the command to this partition, unless the user has already selected partitions.
-	if !a.store.Filter().ChoosesPartitions() && !p.Seen.Name.IsMetadata() {
+	if !a.store.Filter().ChoosesPartitions() && canBeSelected(p) {
 		command = a.commands.Apply(command.Instruction, advice.Run().Flag("--topic", r.Seen.Topic).Flag("--partition", text.Int(r.Seen.Partition))...)
 	}
 	source := r.Log.Source()

@@ -85,6 +85,7 @@ func planPartitions(ctx context.Context, plan *Plan) error {
 		mergeEmptyLogDir(&result, plan.Decisions)
 		plan.partitions = append(plan.partitions, result.partition)
 		plan.Add(result.work)
+		plan.usedAnswers = append(plan.usedAnswers, result.partition.UsedAnswers...)
 		plan.LeftToStartup += result.leftToStartup()
 		if seen.Name.IsMetadata() {
 			plan.metadata.Add(result.work)

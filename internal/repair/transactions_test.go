@@ -108,3 +108,12 @@ func TestStatusAsksAboutNoTransactionWhileAnotherBrokerMayHaveItsMarker(t *testi
 	o := zooKeeper(t, "aB").losesPower(0, 4).plan()
 	repairtest.Mentions(t, o.NextFor(o.remedy()).Why, "transaction", false)
 }
+
+func TestEachTransactionAtALostEndGetsAnOffsetForItsMarker(t *testing.T) {
+	s := kraft(t, "AB'").losesPower(0, 3)
+	s.options.Abort = []decision.TransactionID{{Partition: "t-0", FirstOffset: 0}}
+	s.options.Commit = []decision.TransactionID{{Partition: "t-0", FirstOffset: 1}}
+	s.repair()
+	after := s.plans().partitions[1].Seen.Local()[0]
+	repairtest.Equal(t, "open transaction", after.CheckResult.HasOpenTransaction(), false)
+}

@@ -21,7 +21,7 @@ func Sentence(logs int) string {
 
 // IsLostEnd reports whether a finding only says that a crash has taken the end of a partition's log. p may be nil.
 func IsLostEnd(p *logdir.Partition, f *finding.Finding) bool {
-	if !MayBeLostEnd(f) || !hasCrashed(p) || len(p.Segments) == 0 {
+	if !MayBeLostEnd(f) || !HasCrashed(p) || len(p.Segments) == 0 {
 		return false
 	}
 	// If the last segment has only indexes, somebody has deleted its log.
@@ -53,11 +53,11 @@ func MayBeLostEnd(f *finding.Finding) bool {
 func Recovers(p *logdir.Partition, file string) bool {
 	name := logdir.ParseName(filepath.Base(file))
 	isLoaded := name.Kind.IsSegment() && name.HasOffset && !name.Renamed && name.Suffix == logdir.NoSuffix
-	return isLoaded && hasCrashed(p) && situation.Of(p).Recovers(p.NextBaseOffset(name.BaseOffset))
+	return isLoaded && HasCrashed(p) && situation.Of(p).Recovers(p.NextBaseOffset(name.BaseOffset))
 }
 
-// hasCrashed reports whether a broker has stopped without a clean shutdown, and will serve the partition again.
-func hasCrashed(p *logdir.Partition) bool {
+// HasCrashed reports whether a broker has stopped without a clean shutdown, and will serve the partition again.
+func HasCrashed(p *logdir.Partition) bool {
 	if p == nil || p.ParsedName.Marker.IsDeleteOrStray() {
 		return false
 	}

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"path/filepath"
 	"slices"
@@ -153,10 +154,7 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 		}
 	}
 	if m == nil {
-		m = a.gapAt(next)
-		if newest := a.partition.Newest(); newest != nil {
-			m.File, m.Position = newest.Log.Path, a.SegmentEnds[newest.BaseOffset].Position
-		}
+		m = a.gapAtEnd(next)
 	}
 	end := max(next, m.First)
 	snapshots, outdated := a.snapshotsPast(end)
@@ -182,6 +180,27 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 		a.reportUnverified(m, outdated, "with a message format before Kafka 0.11, a follower keeps its snapshots when it truncates its log")
 	}
 	a.reportMissing(m, math.MaxInt64)
+}
+
+// gapAtEnd returns a new missing range after the newest log.
+func (a *stateBuilder) gapAtEnd(next int64) *Missing {
+	m := a.gapAt(next)
+	if newest := a.partition.Newest(); newest != nil {
+		m.File, m.Position = newest.Log.Path, a.SegmentEnds[newest.BaseOffset].Position
+	}
+	return m
+}
+
+// WithLostEnd returns a copy of a partition's state, with a loss at the end of the log that only another partition proves.
+func (d *Dir) WithLostEnd(p *logdir.Partition, state *PartitionState, proof finding.Claim) *PartitionState {
+	a := &stateBuilder{PartitionState: new(*state), logDir: d, partition: p.AfterSwaps(), swaps: p.Swapped()}
+	a.Missing = slices.Clone(a.Missing)
+	a.Findings = slices.Clone(a.Findings)
+	a.Proofs = maps.Clone(a.Proofs)
+	m := a.gapAtEnd(a.EndOffset)
+	m.Evidence = []finding.Claim{proof}
+	a.reportMissing(m, math.MaxInt64)
+	return a.PartitionState
 }
 
 // mayHaveCrashedBeforeGap reports whether some leader epochs past the end of the log may belong to

@@ -97,13 +97,13 @@ func EnterInputs(t *testing.T) {
 	check(t, fixture.CopyTo("padded/many-0", closed+"many-0"))
 	write(t, "padded"+second+".log", pad(read(t, "good"+second+".log")))
 	check(t, fixture.StateTo(".", "kraft", "a/clean", "a/unclean-killed"))
-	check(t, fixture.StateTo(".", "killed", "a-torn/torn"))
+	check(t, fixture.StateTo(".", "killed", "a-torn/torn", "a-torn/torn-recovered"))
 	check(t, fixture.StateTo(".", "groups", "a/live"))
 	check(t, fixture.StateTo(".", "usage", "a/before"))
 	check(t, fixture.StateTo(".", "jbod", "a/moving-deleted-stopped"))
 	for short, dir := range map[string]string{
 		"n1": "kraft/a/clean/n1", "n2": "kraft/a/clean/n2", "n3": "kraft/a/clean/n3",
-		"diverged": "kraft/a/unclean-killed/n1", "crashed": "killed/a-torn/torn/d1",
+		"diverged": "kraft/a/unclean-killed/n1", "crashed": "killed/a-torn/torn/d1", "restarted": "killed/a-torn/torn-recovered/d1",
 		"coordinator": "groups/a/live/d1", "full": "usage/a/before/d1", "disks": "jbod/a/moving-deleted-stopped",
 	} {
 		check(t, os.Rename(dir, short))

@@ -1,6 +1,10 @@
 package survey
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/facts"
+)
 
 // LostEnd reports whether this is a replica in a given log dir, whose log only lacks an end that a crash has taken.
 func (r *Replica) LostEnd() bool { return r.CheckResult != nil && r.CheckResult.LostEnd }
@@ -10,6 +14,16 @@ func (p *Partition) LostInCrash(from int64) bool {
 	endsBefore := func(r *Replica) bool { return r.LostEnd() && r.IntactEnd() <= from }
 	hasOtherDamage := func(r *Replica) bool { return !r.LostEnd() && p.Verdict.Damaged(&r.Copy) }
 	return slices.ContainsFunc(p.Local(), endsBefore) && !slices.ContainsFunc(p.Local(), hasOtherDamage)
+}
+
+// LostMarkers returns the markers of completed transactions that a crash has taken from all replicas.
+func (p *Partition) LostMarkers() []facts.LostMarker {
+	for _, r := range p.Local() {
+		if r.LostEnd() && r.CheckResult.LostMarkers != nil {
+			return r.CheckResult.LostMarkers
+		}
+	}
+	return nil
 }
 
 // AllLostPower reports whether all replicas are in the given log dirs, none was shut down cleanly, and a power cut is

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
@@ -38,6 +39,8 @@ func (r *Report) stepToEnd(t *Transaction) advice.Step {
 		return r.stepToConfirmAndAbort(t)
 	case !t.wasCommitted():
 		return r.stepToAbort(t, "abort the transaction, as its coordinator did")
+	case r.onlyReplica && r.mayGetMarkerFromRepair():
+		return r.stepToRepairOrAbort(t)
 	case r.onlyReplica:
 		return r.stepToSaveAndAbort(t)
 	}
@@ -81,6 +84,26 @@ func (r *Report) stepToConfirmAndAbort(t *Transaction) advice.Step {
 		condition += fmt.Sprintf(", or if kafsck status says that %q is locked out", t.Coordinator.TransactionalID)
 	}
 	step.Later = []advice.Step{r.stepToAbort(t, condition+", abort the transaction")}
+	return step
+}
+
+// mayGetMarkerFromRepair reports whether the marker may be in a lost end, because no broker has started since a crash.
+func (r *Report) mayGetMarkerFromRepair() bool {
+	p := r.scan.partition
+	return crash.HasCrashed(p) && !p.FS().InArchive(p.Path)
+}
+
+// stepToRepairOrAbort puts a repair, which keeps the committed records visible, before stepToSaveAndAbort.
+func (r *Report) stepToRepairOrAbort(t *Transaction) advice.Step {
+	repair := advice.Kafsck("repair")
+	for _, d := range r.scan.store.Dirs() {
+		repair = repair.Paths(d.Path)
+	}
+	step := advice.Do("before you start the broker, look at the repair plan (this changes nothing)", repair)
+	step.Why = "the commit marker is lost. If the crash has taken it, a repair writes it again, and you can skip the abort below"
+	abort := r.stepToSaveAndAbort(t)
+	save := advice.Do("only if the repair doesn't write the marker, save the records, because an abort hides them from the consumers", abort.Commands...)
+	step.Later = append([]advice.Step{save}, abort.Later...)
 	return step
 }
 

@@ -76,14 +76,31 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 		Look:        advice.Do("its records", records.Paths(t.holderOf(u.FirstOffset).Path)),
 		Transaction: &decision.OpenTransaction{TransactionID: id, AtLostEnd: t.atLostEnd, Lost: t.lost},
 	}
-	if witness := t.recent.witnessFor(t.log.Partition.Name, u.ProducerID, u.FirstOffset); witness != nil {
+	witness := t.recent.witnessFor(t.log.Partition.Name, u.ProducerID, u.FirstOffset)
+	switch completion := t.completionOf(u.ProducerID); {
+	case completion != nil && completion.Committed:
+		d.Transaction.CommittedElsewhere = true
+		d.Advice = "commit it, because __transaction_state shows a commit as the producer's next marker in this partition"
+	case completion != nil:
+		d.Advice = "abort it, because __transaction_state shows an abort as the producer's next marker in this partition"
+	case witness != nil:
 		d.Transaction.CommittedElsewhere = true
 		d.Advice = fmt.Sprintf("commit it, because the commit marker at offset %d of %s appears to end the same transaction", witness.markerOffset, witness.replica.Name)
-	} else if t.atLostEnd {
+	case t.atLostEnd:
 		d.Transaction.MayStillCommit = mayStillCommit(t.newest[u.ProducerID], u.ProducerEpoch, time.Now())
 		d.Advice = "abort it, unless the application knows that it has committed these records"
 	}
 	return d
+}
+
+// completionOf returns how the coordinator appears to have ended a producer's transaction at the lost end, or nil.
+func (t transactions) completionOf(producerID int64) *txnstate.Completion {
+	for _, m := range t.log.Partition.LostMarkers() {
+		if t.atLostEnd && m.ProducerID == producerID && !m.MayBeLater {
+			return &m.Completion
+		}
+	}
+	return nil
 }
 
 // mayStillCommit reports whether a coordinator's state, which may be nil, lets a producer commit its transaction of an epoch.

@@ -71,12 +71,8 @@ func (all recentParts) witnessFor(name logdir.PartitionDir, producer, firstOffse
 	return witnessOfCommit(all[producer][i], all[producer])
 }
 
-// The search for witnesses must not become another pass over the logs.
-const (
-	mostBytesOfOneLog  = 4 << 20
-	mostBytesOfAllLogs = 256 << 20
-	mostPartsOfAllLogs = 1 << 19
-)
+// mostPartsOfAllLogs limits the memory that the search for witnesses takes.
+const mostPartsOfAllLogs = 1 << 19
 
 // readRecentParts reads the ends of a cluster's logs.
 func readRecentParts(ctx context.Context, report *facts.Report, cluster string) recentParts {
@@ -92,9 +88,6 @@ func readRecentParts(ctx context.Context, report *facts.Report, cluster string) 
 
 // read adds the end of one of so many logs. It stops at damage, which may hide the end of a transaction.
 func (all recentParts) read(ctx context.Context, r *facts.Replica, logs int) {
-	toRead := min(mostBytesOfOneLog, mostBytesOfAllLogs/logs)
-	share := min(1, float64(toRead)/float64(max(1, r.StoredSize())))
-	from := r.State.EndOffset - int64(share*float64(r.State.EndOffset-r.State.StartOffset))
 	type begun struct {
 		producer int64
 		part     *transactionPart
@@ -103,7 +96,7 @@ func (all recentParts) read(ctx context.Context, r *facts.Replica, logs int) {
 	open := map[int64]*transactionPart{}
 	var decoder recordbatch.Decoder
 	_ = r.Partition.View(ctx, func(v *logdir.View) error { // the check of the files has reported any error
-		for b, err := range v.Batches(logdir.ScanOptions{From: from}) {
+		for b, err := range v.Batches(logdir.ScanOptions{From: r.TailOffset(logs)}) {
 			if err != nil {
 				break
 			}

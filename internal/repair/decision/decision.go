@@ -196,7 +196,7 @@ type OpenTransaction struct {
 	// AtLostEnd means that a crash has taken all that followed. An abort is then the same as if the crash had taken this
 	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if nobody knows better.
 	AtLostEnd bool
-	// CommittedElsewhere means that another partition has kept its commit marker, so kafsck recommends the commit instead.
+	// CommittedElsewhere means that its coordinator or another partition shows a commit, so kafsck recommends the commit instead.
 	CommittedElsewhere bool
 	// MayStillCommit means that its coordinator would accept a commit after startup, because its timeout hasn't passed.
 	MayStillCommit bool

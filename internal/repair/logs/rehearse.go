@@ -112,14 +112,18 @@ func (pl *planner) rehearseOne(ctx context.Context, l *rewrite.Log) (waits bool,
 }
 
 // outcome returns how a transaction ended according to the operator, or "".
-func (pl *planner) outcome(t salvage.Transaction) salvage.Outcome {
-	switch id := (decision.TransactionID{Partition: pl.seen.Name.String(), FirstOffset: t.FirstOffset}); {
+func (pl *planner) outcome(t salvage.Transaction) (chosen salvage.Outcome) {
+	id := decision.TransactionID{Partition: pl.seen.Name.String(), FirstOffset: t.FirstOffset}
+	switch {
 	case slices.Contains(pl.in.Answers.Abort, id):
-		return salvage.Abort
+		chosen = salvage.Abort
 	case slices.Contains(pl.in.Answers.Commit, id):
-		return salvage.Commit
+		chosen = salvage.Commit
+	default:
+		return ""
 	}
-	return ""
+	pl.partition.UsedAnswers = append(pl.partition.UsedAnswers, id)
+	return chosen
 }
 
 // offerOtherBase adds a choice to the decision about a failed check, if the check passes with another base.

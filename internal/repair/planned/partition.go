@@ -21,6 +21,8 @@ type Partition struct {
 	Replicas, Given []*Replica
 	// Pending is the decision that must be made before any log of the partition changes, or nil.
 	Pending *decision.Decision
+	// UsedAnswers are the transactions that got their outcome from --commit or --abort.
+	UsedAnswers []decision.TransactionID
 }
 
 // Replica is what the plan does with one copy.

@@ -50,7 +50,11 @@ func (s *State) WillEnd(topic string, partition int32, seen Seen) bool {
 
 // SendsMarkerTo reports whether a transaction is pending, and includes a partition.
 func (s *State) SendsMarkerTo(topic string, partition int32) bool {
-	return s.Pending() && slices.ContainsFunc(s.Partitions, func(t TopicPartitions) bool {
+	return s.Pending() && s.includes(topic, partition)
+}
+
+func (s *State) includes(topic string, partition int32) bool {
+	return slices.ContainsFunc(s.Partitions, func(t TopicPartitions) bool {
 		return t.Topic == topic && slices.Contains(t.Partitions, partition)
 	})
 }
