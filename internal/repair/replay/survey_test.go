@@ -32,7 +32,7 @@ func TestOfSeveralBatchesAtAnOffsetOnlyTheContinuedOneIsTrusted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, err := survey(t.Context(), copyAt(dir), 0, func(int64) bool { return false })
+		l, err := survey(t.Context(), copyAt(dir), 0, func(int64) bool { return false }, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
