@@ -10,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -51,10 +50,11 @@ func (s *Report) findLostMarkers(ctx context.Context) {
 		completions := txnstate.ReadCompletions(ctx, s.store.Dirs(), cluster, open)
 		for _, tail := range tails {
 			tail.replica.LostMarkers = tail.lostMarkers(completions)
+			tail.replica.PreparedCommits = tail.preparedCommits(completions)
 			s.reportLostMarkers(tail.replica)
-			tail.replica.reserveRoomForMarkers()
 		}
 	}
+	s.reserveRoomForMarkers(suspects)
 }
 
 // mayHaveLostMarkers returns the replicas in which a power cut has left a transaction open, and which no replica is ahead of.
@@ -160,12 +160,22 @@ func brokerTimeOf(marker *recordbatch.Batch) int64 {
 // lostMarkers leaves out a transaction if the log went on after its completion, because that marker wasn't at the end.
 func (tail logTail) lostMarkers(completions map[txnstate.Open]txnstate.Completion) (lost []LostMarker) {
 	for _, t := range tail.open {
-		completion, isComplete := completions[t]
+		completion, found := completions[t]
+		isComplete := found && !completion.OnlyPrepared
 		if isComplete && tail.lastTimestamp <= completion.Timestamp+clockTolerance.Milliseconds() {
 			lost = append(lost, LostMarker{t.ProducerID, completion})
 		}
 	}
 	return lost
+}
+
+func (tail logTail) preparedCommits(completions map[txnstate.Open]txnstate.Completion) (producerIDs []int64) {
+	for _, t := range tail.open {
+		if c := completions[t]; c.OnlyPrepared && c.Committed && !c.MayBeLater {
+			producerIDs = append(producerIDs, t.ProducerID)
+		}
+	}
+	return producerIDs
 }
 
 // reportLostMarkers reports one lost offset for each lost marker, unless other files have already proved a loss.
@@ -185,22 +195,4 @@ func (s *Report) reportLostMarkers(r *Replica) {
 		s.Add(r.problemOf(&f))
 	}
 	r.noteLostEnd()
-}
-
-func (r *Replica) reserveRoomForMarkers() {
-	if r.LostEnd && r.State.Missing != nil {
-		r.RoomForMarkers = offsets.Between(r.State.EndOffset, r.State.EndOffset+r.countOpenTransactions())
-	}
-}
-
-func (r *Replica) countOpenTransactions() (open int64) {
-	if r.Prediction != nil {
-		return int64(len(r.Prediction.Open))
-	}
-	for _, f := range r.Findings {
-		if f.Code == finding.TransactionOpen {
-			open += f.Count()
-		}
-	}
-	return open
 }

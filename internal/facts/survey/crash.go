@@ -26,6 +26,13 @@ func (p *Partition) LostMarkers() []facts.LostMarker {
 	return nil
 }
 
+// HasPreparedCommit reports whether a coordinator is going to commit a producer's open transaction after a power cut.
+func (p *Partition) HasPreparedCommit(producerID int64) bool {
+	return slices.ContainsFunc(p.Local(), func(r *Replica) bool {
+		return r.CheckResult != nil && slices.Contains(r.CheckResult.PreparedCommits, producerID)
+	})
+}
+
 // AllLostPower reports whether all replicas are in the given log dirs, none was shut down cleanly, and a power cut is
 // proved for at least one of their brokers. An intact end then doesn't show that a replica has all acknowledged records.
 func (p *Partition) AllLostPower() bool {

@@ -83,6 +83,9 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 		d.Advice = "commit it, because __transaction_state shows a commit as the producer's next marker in this partition"
 	case completion != nil:
 		d.Advice = "abort it, because __transaction_state shows an abort as the producer's next marker in this partition"
+	case t.atLostEnd && t.log.Partition.HasPreparedCommit(u.ProducerID):
+		d.Transaction.CommittedElsewhere = true
+		d.Advice = "commit it, because __transaction_state shows a commit that the coordinator is going to complete after startup"
 	case witness != nil:
 		d.Transaction.CommittedElsewhere = true
 		d.Advice = fmt.Sprintf("commit it, because the commit marker at offset %d of %s appears to end the same transaction", witness.markerOffset, witness.replica.Name)

@@ -28,7 +28,7 @@ type Open struct {
 	OnCoordinatorClock bool
 }
 
-// Completion is the record with which a coordinator has completed a transaction.
+// Completion is the record with which a coordinator has completed a transaction, or else has prepared that.
 type Completion struct {
 	Path      string // of the partition of __transaction_state
 	Timestamp int64
@@ -36,6 +36,8 @@ type Completion struct {
 	// MayBeLater means that the record may belong to a later transaction, because compaction or damage has left a gap before
 	// it. It still proves that a marker is missing, but not which one.
 	MayBeLater bool
+	// OnlyPrepared means that the coordinator has decided the outcome, but may not have sent the markers. That proves no loss.
+	OnlyPrepared bool
 }
 
 // ReadCompletions replays the coordinators' logs, and returns the completions of those open transactions that have one.
@@ -82,18 +84,24 @@ func (c *completionSearch) read(ctx context.Context, log topiclog.Log) {
 		state := stateOf(r)
 		prepared := c.latest[state.ProducerID]
 		c.latest[state.ProducerID] = &state
-		if !state.completes(prepared) {
+		onlyPrepared := state.State == "PrepareCommit" || state.State == "PrepareAbort"
+		if onlyPrepared {
+			prepared = &state
+		} else if !state.completes(prepared) {
 			return
 		}
 		for _, t := range c.open[state.ProducerID] {
-			if _, hasEarlier := c.found[t]; hasEarlier || !prepared.ends(t) {
+			earlier, hasEarlier := c.found[t]
+			isComplete := hasEarlier && !earlier.OnlyPrepared
+			if isComplete || !prepared.ends(t) {
 				continue
 			}
 			c.found[t] = Completion{
-				Path:       log.Source.Path,
-				Timestamp:  r.Timestamp,
-				Committed:  state.State == "CompleteCommit",
-				MayBeLater: prepared.ClientVersion < epochPerTransaction && gaplessSince > t.PreviousMarker,
+				Path:         log.Source.Path,
+				Timestamp:    r.Timestamp,
+				Committed:    prepared.State == "PrepareCommit",
+				MayBeLater:   prepared.ClientVersion < epochPerTransaction && gaplessSince > t.PreviousMarker,
+				OnlyPrepared: onlyPrepared,
 			}
 		}
 	}})
