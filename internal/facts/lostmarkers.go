@@ -109,9 +109,11 @@ func (r *Replica) readTail(ctx context.Context, logs int) logTail {
 	markerTimes := map[int64]int64{}
 	var nextOffset int64
 	isWholeHistory := true
+	lastEpoch := r.lastEpoch()
 	r.eachBatch(ctx, r.TailOffset(logs), r.State.EndOffset, func(b *recordbatch.Batch) {
 		isWholeHistory = isWholeHistory && b.BaseOffset() == nextOffset
 		nextOffset = b.LastOffset() + 1
+		lastEpoch = max(lastEpoch, b.PartitionLeaderEpoch) // the checkpoint of the epochs may be behind
 		tail.lastTimestamp = b.MaxTimestamp
 		switch _, isOpen := open[b.ProducerID]; {
 		case b.IsControl():
@@ -125,7 +127,7 @@ func (r *Replica) readTail(ctx context.Context, logs int) logTail {
 		return tail
 	}
 	for _, producer := range slices.Sorted(maps.Keys(open)) {
-		if wentOnAfterRestart := open[producer].leaderEpoch < r.lastEpoch(); wentOnAfterRestart {
+		if wentOnAfterRestart := open[producer].leaderEpoch < lastEpoch; wentOnAfterRestart {
 			continue
 		}
 		previousMarker, hasMarker := markerTimes[producer]

@@ -2,6 +2,7 @@ package facts_test
 
 import (
 	"encoding/binary"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -55,6 +56,17 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 	torn := inTransaction(0, producerID)[:30]
 	anHourLater := batchtest.NewBatch(3, writtenAt+3_600_000, batchtest.KV("k", "v")).Encode()
 	commit := endedWith("Commit", began, 0)
+	withinTolerance := batchtest.NewBatch(3, writtenAt+5000, batchtest.KV("k", "v")).Encode()
+	ofNextLeader := batchtest.NewBatch(3, writtenAt, batchtest.KV("k", "v")).WithEpoch(1).Encode()
+	spansLeaders := batchtest.NewBatch(3, writtenAt, batchtest.KV("k", "v")).WithEpoch(1).
+		WithProducer(producerID, 5, 1).WithAttributes(batchtest.AttrTransactional).Encode()
+	fromMarker := open[len(inTransaction(0, producerID)):]
+	damaged := inTransaction(3, producerID)
+	damaged[len(damaged)-2] ^= 1
+	ongoingInCluster := func(s *producerScene) {
+		s.brokers = 2
+		s.laterStates = slices.Concat(commit, []batchtest.Record{storedAs("Ongoing", began+10, 0)})
+	}
 
 	type change = func(*producerScene)
 	logs := func(all ...[]byte) change { return func(s *producerScene) { s.logs = all } }
@@ -65,22 +77,29 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 		change change
 		want   string
 	}{
-		"the marker is torn":                         {change: logs(slices.Concat(open, torn)), want: "commit"},
-		"only another log is torn":                   {change: logs(open, torn), want: "commit"},
-		"it is the producer's first transaction":     {change: logs(inTransaction(0, producerID), torn), want: "commit"},
-		"it may be a copy of a running broker":       {change: logs(open)},
-		"it may be a copy of a preallocated log":     {change: logs(slices.Concat(open, make([]byte, 4096)))},
-		"the log went on":                            {change: logs(slices.Concat(open, anHourLater, torn))},
-		"a later transaction had another outcome":    {change: states(endedWith("Abort", began-10, 0), commit), want: "abort"},
-		"the next transaction has begun":             {change: states(commit, []batchtest.Record{storedAs("Ongoing", began+10, 0)}), want: "commit"},
-		"only the previous transaction is complete":  {change: states(endedWith("Commit", previousMarker-10, 0))},
-		"the coordinator will still send the marker": {change: states(commit[:1])},
-		"the commit was in another partition":        {change: states(endedWith("Commit", began, 1))},
-		"all replicas lack the marker":               {change: func(s *producerScene) { s.brokers = 2 }, want: "commit"},
-		"a replica isn't given":                      {change: func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }},
-		"the files are in an archive":                {change: func(s *producerScene) { s.archived = true }},
-		"the broker is running":                      {change: func(s *producerScene) { s.running = true }},
-		"the broker was shut down cleanly":           {change: func(s *producerScene) { s.crashed = false }},
+		"the marker is torn":                           {change: logs(slices.Concat(open, torn)), want: "commit"},
+		"only another log is torn":                     {change: logs(open, torn), want: "commit"},
+		"it is the producer's first transaction":       {change: logs(inTransaction(0, producerID), torn), want: "commit"},
+		"it may be a copy of a running broker":         {change: logs(open)},
+		"it may be a copy of a preallocated log":       {change: logs(slices.Concat(open, make([]byte, 4096)))},
+		"the log went on":                              {change: logs(slices.Concat(open, anHourLater, torn))},
+		"a producer's clock is a little ahead":         {change: logs(slices.Concat(open, withinTolerance), torn), want: "commit"},
+		"the log went on under another leader":         {change: logs(slices.Concat(open, ofNextLeader), torn)},
+		"the transaction went on under another leader": {change: logs(slices.Concat(open, spansLeaders), torn)},
+		"the log begins with the previous marker":      {change: logs(fromMarker, torn), want: "commit"},
+		"damage may hide the marker":                   {change: logs(slices.Concat(open, damaged, inTransaction(4, producerID)), torn)},
+		"the previous marker may have been deleted":    {change: logs(slices.Concat(inTransaction(2, producerID), inTransaction(3, producerID)), torn)},
+		"the brokers' clocks may differ":               {change: ongoingInCluster},
+		"a later transaction had another outcome":      {change: states(endedWith("Abort", began-10, 0), commit), want: "abort"},
+		"the next transaction has begun":               {change: states(commit, []batchtest.Record{storedAs("Ongoing", began+10, 0)}), want: "commit"},
+		"only the previous transaction is complete":    {change: states(endedWith("Commit", previousMarker-10, 0))},
+		"the coordinator will still send the marker":   {change: states(commit[:1])},
+		"the commit was in another partition":          {change: states(endedWith("Commit", began, 1))},
+		"all replicas lack the marker":                 {change: func(s *producerScene) { s.brokers = 2 }, want: "commit"},
+		"a replica isn't given":                        {change: func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }},
+		"the files are in an archive":                  {change: func(s *producerScene) { s.archived = true }},
+		"the broker is running":                        {change: func(s *producerScene) { s.running = true }},
+		"the broker was shut down cleanly":             {change: func(s *producerScene) { s.crashed = false }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := producerScene{crashed: true, logs: [][]byte{open, torn}, laterStates: commit}
@@ -91,5 +110,54 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAPreparedCommitIsNotedWithoutALoss(t *testing.T) {
+	open := inTransaction(0, producerID)
+	for name, c := range map[string]struct {
+		states []batchtest.Record
+		want   []int64
+	}{
+		"a prepared commit": {states: endedWith("Commit", writtenAt, 0)[:1], want: []int64{producerID}},
+		"a prepared abort":  {states: endedWith("Abort", writtenAt, 0)[:1]},
+	} {
+		s := producerScene{crashed: true, logs: [][]byte{slices.Concat(open, open[:30])}, laterStates: c.states}
+		var got []int64
+		for _, r := range s.read(t, facts.Quick).Dirs[0].Replicas {
+			got = append(got, r.PreparedCommits...)
+			if r.RoomForMarkers != nil {
+				t.Errorf("%s: a repair would give up %s", name, r.RoomForMarkers)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the producers %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestALostMarkerIsNoSecondLossIfACheckpointProvesOne(t *testing.T) {
+	s := producerScene{crashed: true, lostEnd: true, logs: [][]byte{inTransaction(0, producerID)}, laterStates: endedWith("Commit", writtenAt, 0)}
+	report := s.read(t, facts.Quick)
+	if got := lostMarkerOf(report); got != "commit" {
+		t.Errorf("the lost marker is %q", got)
+	}
+	for _, r := range report.Dirs[0].Replicas {
+		if r.LostEnd && len(r.State.Missing) != 1 {
+			t.Errorf("the losses are %+v", r.State.Missing)
+		}
+	}
+}
+
+func TestAMarkerThatAnotherReplicaHasIsNotLost(t *testing.T) {
+	open := inTransaction(0, producerID)
+	marker := batchtest.Marker(1, writtenAt, producerID, 5, true, 0).Encode()
+	s := producerScene{logs: [][]byte{slices.Concat(open, marker[:30])}, laterStates: endedWith("Commit", writtenAt, 0)}
+	paths := writeCluster(t, 2, false, s.partitions()...)
+	writeFile(t, filepath.Join(paths[1], "t-0", batchtest.FileName(0, ".log")), string(slices.Concat(open, marker)))
+	for _, r := range readReport(t, facts.Quick, paths...).Dirs[0].Replicas {
+		if r.LostMarkers != nil {
+			t.Errorf("%s has lost %+v", r.Name, r.LostMarkers)
+		}
 	}
 }

@@ -41,9 +41,10 @@ func (r *Replica) roomForMarkers(replicas []*Replica) offsets.Spans {
 	end := logEnd + r.countOpenTransactions()
 	for _, marker := range slices.Sorted(maps.Keys(aborts)) {
 		switch endsOpenTransaction := aborts[marker].FirstOffset < logEnd; {
-		case endsOpenTransaction:
-			end = max(end, marker+1)
-		case marker < end:
+		case endsOpenTransaction && marker >= end:
+			// A placeholder follows, because a last batch after a gap may look as if its offset were damaged.
+			end = marker + 2
+		case !endsOpenTransaction && marker < end:
 			end++
 		}
 	}

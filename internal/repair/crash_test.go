@@ -140,6 +140,12 @@ func TestEndsAreOnlyUnevenIfTheShorterReplicaMayLeadAsItIs(t *testing.T) {
 	}.Check(t, func(s *scene) int { return s.write("0"+watermarks, entry(3)).plan().UnevenEnds() })
 }
 
+func TestAShorterReplicaThatFetchesAgainLeavesNoUnevenEnd(t *testing.T) {
+	o := kraft(t, "ab|cd", "ab|c").write("0"+watermarks, entry(3)).plan()
+	o.partitions[1].Local()[1].Refetched = true
+	repairtest.Equal(t, "uneven ends", o.UnevenEnds(), 0)
+}
+
 // readsMoreForTransactions reports whether a preview goes on to read t-0 in full, if its first log has a size.
 func (s *scene) readsMoreForTransactions(depth facts.Depth, size int64) bool {
 	plan, err := read(s.Context(), s.open(), s.options, facts.Options{Depth: depth})

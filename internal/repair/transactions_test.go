@@ -2,11 +2,13 @@ package repair
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestALostMarkerShowsItsRecordsInACopyThatHasThem(t *testing.T) {
@@ -29,6 +31,7 @@ func TestTheSuggestedAnswersAreExplained(t *testing.T) {
 	}
 	unknown := &decision.OpenTransaction{TransactionID: at(1)}
 	committed := &decision.OpenTransaction{TransactionID: at(2), CommittedElsewhere: true}
+	aborted := &decision.OpenTransaction{TransactionID: at(4), AbortedByCoordinator: true}
 	waiting := &decision.OpenTransaction{TransactionID: at(3), MayStillCommit: true}
 	for name, c := range map[string]struct {
 		open  openTransactions
@@ -47,6 +50,12 @@ func TestTheSuggestedAnswersAreExplained(t *testing.T) {
 			flags: "--commit t-0:2",
 			says:  "commits 1 transaction",
 			omits: "abort",
+		},
+		"the coordinator shows an abort": {
+			open:  openTransactions{aborted},
+			flags: "--abort t-0:4",
+			says:  "the command aborts 1 transaction",
+			omits: "can't tell",
 		},
 		"one of each": {
 			open:  openTransactions{unknown, committed},
@@ -116,4 +125,43 @@ func TestEachTransactionAtALostEndGetsAnOffsetForItsMarker(t *testing.T) {
 	s.repair()
 	after := s.plans().partitions[1].Seen.Local()[0]
 	repairtest.Equal(t, "open transaction", after.CheckResult.HasOpenTransaction(), false)
+}
+
+func TestATxnIndexThatOutlastsItsLogLeavesRoomForTheMarkers(t *testing.T) {
+	ofOpen := batchtest.AbortedTxn{ProducerID: 5, FirstOffset: 1, LastOffset: 6, LastStableOffset: 7}
+	ofLost := batchtest.AbortedTxn{ProducerID: 9, FirstOffset: 2, LastOffset: 3, LastStableOffset: 0}
+	for name, c := range map[string]struct {
+		pictures []string // the last broker has the index
+		abort    batchtest.AbortedTxn
+	}{
+		"it names the marker of the open transaction": {pictures: []string{"aB"}, abort: ofOpen},
+		"only a shorter replica has it":               {pictures: []string{"aB", "a"}, abort: ofOpen},
+		"it names a marker of another producer":       {pictures: []string{"AB'"}, abort: ofLost},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := kraft(t, c.pictures...)
+			for node := range s.Dirs {
+				s.losesPower(node, 3)
+			}
+			s.write(segmentFile(len(s.Dirs)-1, 0, ".txnindex"), string(batchtest.AppendTxnIndex(nil, c.abort)))
+			s.options.Abort = []decision.TransactionID{{Partition: "t-0", FirstOffset: 0}, {Partition: "t-0", FirstOffset: 1}}
+			for _, d := range s.repair().Decisions {
+				t.Errorf("the repair has left a decision: %s", d.Situation)
+			}
+			after := s.plans().partitions[1].Seen.Local()[0]
+			repairtest.Equal(t, "open transaction", after.CheckResult.HasOpenTransaction(), false)
+		})
+	}
+}
+
+func TestTheNextCommandOnlyRepeatsAnAnswerThatIsStillNeeded(t *testing.T) {
+	repairtest.Rows[string, bool]{
+		"its marker was written":             {In: "aB", Want: false},
+		"its partition has another question": {In: "AB'", Want: true},
+	}.Check(t, func(picture string) bool {
+		s := kraft(t, picture).losesPower(0, 4)
+		s.options.Commit = []decision.TransactionID{{Partition: "t-0", FirstOffset: 1}}
+		s.options.DecisionFlags = advice.Run("--commit", "t-0:1")
+		return strings.Contains(s.repair().Commands().Apply("").Line(), "--commit")
+	})
 }

@@ -65,9 +65,9 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 		Flag("--from-offset", text.Int(u.FirstOffset)).Flag("--to-offset", text.Int(u.LastOffset))
 	d := &decision.Decision{
 		Kind: decision.Transaction, Path: t.log.Replica.Path, RecordsAtStake: u.Records, Copies: t.copies, ShortAdvice: "decide how a transaction ended",
-		Situation: fmt.Sprintf("the marker of producer %d's transaction (epoch %d, %s at %s) may have been at the lost %s, and the partition's files don't show its outcome. %s",
+		Situation: fmt.Sprintf("the marker of producer %d's transaction (epoch %d, %s at %s) may have been at the lost %s, and the partition's files don't show its outcome",
 			u.ProducerID, u.ProducerEpoch, text.Count(u.Records, "record"), offsets.Spans{{First: u.FirstOffset, Last: u.LastOffset}},
-			offsets.Spans{u.Hole}, lastState(t.newest[u.ProducerID])),
+			offsets.Spans{u.Hole}),
 		Advice: "none: the application knows whether it committed these records. One command takes the answers for all transactions",
 		Choices: []advice.Step{
 			t.commands.Apply("if the transaction was aborted, hide its records from read_committed consumers", advice.Run().Flag("--abort", id.String())...),
@@ -76,30 +76,46 @@ func (t transactions) about(u salvage.Undecided) *decision.Decision {
 		Look:        advice.Do("its records", records.Paths(t.holderOf(u.FirstOffset).Path)),
 		Transaction: &decision.OpenTransaction{TransactionID: id, AtLostEnd: t.atLostEnd, Lost: t.lost},
 	}
-	witness := t.recent.witnessFor(t.log.Partition.Name, u.ProducerID, u.FirstOffset)
-	switch completion := t.completionOf(u.ProducerID); {
-	case completion != nil && completion.Committed:
-		d.Transaction.CommittedElsewhere = true
-		d.Advice = "commit it, because __transaction_state shows a commit as the producer's next marker in this partition"
-	case completion != nil:
-		d.Advice = "abort it, because __transaction_state shows an abort as the producer's next marker in this partition"
-	case t.atLostEnd && t.log.Partition.HasPreparedCommit(u.ProducerID):
-		d.Transaction.CommittedElsewhere = true
-		d.Advice = "commit it, because __transaction_state shows a commit that the coordinator is going to complete after startup"
-	case witness != nil:
-		d.Transaction.CommittedElsewhere = true
-		d.Advice = fmt.Sprintf("commit it, because the commit marker at offset %d of %s appears to end the same transaction", witness.markerOffset, witness.replica.Name)
-	case t.atLostEnd:
+	// The reason is also in the situation, because the plan prints no advice for a transaction at a lost end.
+	outcome, reason := t.apparentOutcome(u)
+	if outcome != "" {
+		d.Transaction.CommittedElsewhere = outcome == salvage.Commit
+		d.Transaction.AbortedByCoordinator = outcome == salvage.Abort
+		d.Situation += ". But " + reason
+		d.Advice = fmt.Sprintf("%s it, because %s", outcome, reason)
+		return d
+	}
+	d.Situation += ". " + lastState(t.newest[u.ProducerID])
+	if t.atLostEnd {
 		d.Transaction.MayStillCommit = mayStillCommit(t.newest[u.ProducerID], u.ProducerEpoch, time.Now())
 		d.Advice = "abort it, unless the application knows that it has committed these records"
 	}
 	return d
 }
 
+// apparentOutcome returns how other logs suggest that a transaction at the lost end has ended, or "".
+func (t transactions) apparentOutcome(u salvage.Undecided) (outcome salvage.Outcome, reason string) {
+	if !t.atLostEnd {
+		return "", ""
+	}
+	witness := t.recent.witnessFor(t.log.Partition.Name, u.ProducerID, u.FirstOffset)
+	switch completion := t.completionOf(u.ProducerID); {
+	case completion != nil && completion.Committed:
+		return salvage.Commit, "__transaction_state shows a commit as the producer's next marker in this partition"
+	case completion != nil:
+		return salvage.Abort, "__transaction_state shows an abort as the producer's next marker in this partition"
+	case t.log.Partition.HasPreparedCommit(u.ProducerID):
+		return salvage.Commit, "__transaction_state shows that the coordinator has accepted its commit"
+	case witness != nil:
+		return salvage.Commit, fmt.Sprintf("the commit marker at offset %d of %s appears to end the same transaction", witness.markerOffset, witness.replica.Name)
+	}
+	return "", ""
+}
+
 // completionOf returns how the coordinator appears to have ended a producer's transaction at the lost end, or nil.
 func (t transactions) completionOf(producerID int64) *txnstate.Completion {
 	for _, m := range t.log.Partition.LostMarkers() {
-		if t.atLostEnd && m.ProducerID == producerID && !m.MayBeLater {
+		if m.ProducerID == producerID && !m.MayBeLater {
 			return &m.Completion
 		}
 	}

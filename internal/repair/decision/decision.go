@@ -198,6 +198,8 @@ type OpenTransaction struct {
 	AtLostEnd bool
 	// CommittedElsewhere means that its coordinator or another partition shows a commit, so kafsck recommends the commit instead.
 	CommittedElsewhere bool
+	// AbortedByCoordinator means that its coordinator shows an abort.
+	AbortedByCoordinator bool
 	// MayStillCommit means that its coordinator would accept a commit after startup, because its timeout hasn't passed.
 	MayStillCommit bool
 	// Lost are the offsets that the repair of its partition gives up.
