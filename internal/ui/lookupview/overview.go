@@ -45,7 +45,7 @@ func (o *overview) addFailure(path string) {
 	o.rows = append(o.rows, []string{path, "-", "unknown, because the search failed"})
 }
 
-func (o *overview) print(p *ui.Printer) {
+func (o *overview) show(p *ui.Printer) {
 	if o.target == "" {
 		return
 	}

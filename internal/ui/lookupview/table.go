@@ -37,7 +37,7 @@ func (t *costTable) add(in *lookup.Partition, r *lookup.Result) {
 	})
 }
 
-func (t *costTable) print(p *ui.Printer) {
+func (t *costTable) show(p *ui.Printer) {
 	if len(t.rows) == 0 {
 		return
 	}

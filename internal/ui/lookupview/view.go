@@ -63,8 +63,8 @@ func (v *View) Failed(path string, r *lookup.Result, err error) {
 
 // End prints what needs all results. As with grep, a match in one partition is a success.
 func (v *View) End() {
-	v.table.print(v.p)
-	v.overview.print(v.p)
+	v.table.show(v.p)
+	v.overview.show(v.p)
 	if !v.answered {
 		v.p.RaiseExitCode(ui.ExitNotFound)
 	}
