@@ -54,7 +54,6 @@ func (s *Report) findLostMarkers(ctx context.Context) {
 			s.reportLostMarkers(tail.replica)
 		}
 	}
-	s.reserveRoomForMarkers(suspects)
 }
 
 // mayHaveLostMarkers returns the replicas in which a power cut has left a transaction open, and which no replica is ahead of.
@@ -62,18 +61,13 @@ func (s *Report) mayHaveLostMarkers(ctx context.Context) (suspects []*Replica) {
 	if s.BrokerRunning {
 		return nil
 	}
-	mayHideMarker := func(r *Replica) bool { return r.loadedAsPartition() && r.logNeedsRepair() && !r.LostEnd }
 	showsPowerCut := map[*LogDir]bool{}
 	for _, replicas := range s.Partitions() {
-		ahead, allReplicasGiven := furthestLoaded(replicas)
-		if !allReplicasGiven || slices.ContainsFunc(replicas, mayHideMarker) {
+		open, allReplicasGiven := openAfterCrash(replicas)
+		if !allReplicasGiven {
 			continue
 		}
-		for _, r := range replicas {
-			isAhead := r.loadedAsPartition() && compareEpochThenEnd(r, ahead) == 0
-			if !isAhead || !r.HasOpenTransaction() || !crash.HasCrashed(r.Partition) {
-				continue
-			}
+		for _, r := range open {
 			if _, decided := showsPowerCut[r.LogDir]; !decided {
 				showsPowerCut[r.LogDir] = r.LogDir.showsPowerCut(ctx)
 			}
@@ -83,6 +77,23 @@ func (s *Report) mayHaveLostMarkers(ctx context.Context) (suspects []*Replica) {
 		}
 	}
 	return suspects
+}
+
+// openAfterCrash returns the crashed replicas of a partition that are furthest ahead, and have an open transaction. It
+// returns none if other damage may hide the marker.
+func openAfterCrash(replicas []*Replica) (open []*Replica, allReplicasGiven bool) {
+	mayHideMarker := func(r *Replica) bool { return r.loadedAsPartition() && r.logNeedsRepair() && !r.LostEnd }
+	if slices.ContainsFunc(replicas, mayHideMarker) {
+		return nil, false
+	}
+	ahead, allReplicasGiven := furthestLoaded(replicas)
+	for _, r := range replicas {
+		isAhead := r.loadedAsPartition() && compareEpochThenEnd(r, ahead) == 0
+		if isAhead && r.HasOpenTransaction() && crash.HasCrashed(r.Partition) {
+			open = append(open, r)
+		}
+	}
+	return open, allReplicasGiven
 }
 
 // showsPowerCut tells a crashed log dir from a copy of a running broker, which lacks markers too if the coordinator's log was

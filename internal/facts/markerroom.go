@@ -10,18 +10,14 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// reserveRoomForMarkers sets RoomForMarkers in those suspects that have provably lost their ends.
-func (s *Report) reserveRoomForMarkers(suspects []*Replica) {
-	needsRoom := map[*Replica]bool{}
-	for _, r := range suspects {
-		needsRoom[r] = r.LostEnd && r.State.Missing != nil
-	}
-	if len(needsRoom) == 0 {
-		return
-	}
+// reserveRoomForMarkers sets RoomForMarkers where a repair may give up a lost end. With ZooKeeper, no file lists the
+// replicas, and the operator decides whether there are more.
+func (s *Report) reserveRoomForMarkers() {
 	for _, replicas := range s.Partitions() {
-		for _, r := range replicas {
-			if needsRoom[r] {
+		open, allReplicasGiven := openAfterCrash(replicas)
+		for _, r := range open {
+			mayBeAll := allReplicasGiven || !r.Copies.Known
+			if mayBeAll && r.LostEnd && r.State.Missing != nil {
 				r.RoomForMarkers = r.roomForMarkers(replicas)
 			}
 		}

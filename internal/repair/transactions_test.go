@@ -165,3 +165,28 @@ func TestTheNextCommandOnlyRepeatsAnAnswerThatIsStillNeeded(t *testing.T) {
 		return strings.Contains(s.repair().Commands().Apply("").Line(), "--commit")
 	})
 }
+
+func TestTheOnlyBrokerWithZooKeeperGetsRoomForItsMarkersToo(t *testing.T) {
+	for name, c := range map[string]struct {
+		picture string
+		aborts  []batchtest.AbortedTxn
+	}{
+		"two open transactions and one lost offset": {picture: "AB'"},
+		"a .txnindex has outlasted its log": {
+			picture: "aB",
+			aborts:  []batchtest.AbortedTxn{{ProducerID: 5, FirstOffset: 1, LastOffset: 6, LastStableOffset: 7}},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := zooKeeper(t, c.picture).losesPower(0, 3)
+			s.write(segmentFile(0, 0, ".txnindex"), string(batchtest.AppendTxnIndex(nil, c.aborts...)))
+			s.options.AcceptLoss = []string{"t-0"}
+			s.options.Abort = []decision.TransactionID{{Partition: "t-0", FirstOffset: 0}, {Partition: "t-0", FirstOffset: 1}}
+			for _, d := range s.repair().Decisions {
+				t.Errorf("the repair has left a decision: %s", d.Situation)
+			}
+			after := s.plans().partitions[0].Seen.Local()[0]
+			repairtest.Equal(t, "open transaction", after.CheckResult.HasOpenTransaction(), false)
+		})
+	}
+}
