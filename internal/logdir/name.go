@@ -214,7 +214,8 @@ func cutRemote(front string) (number, id string, ok bool) {
 // isPadded reports whether the text from which an offset was parsed is what a broker writes for that offset.
 func isPadded(digits string, offset int64) bool {
 	const width = 20
-	return len(digits) == width && (digits[0] == '0' || offset < 0)
+	hasNoNeedlessSign := digits[0] == '0' || offset < 0
+	return len(digits) == width && hasNoNeedlessSign
 }
 
 // parseOffset parses like Long.parseLong.
