@@ -30,6 +30,14 @@ func consumed(end int64, committed uint64) []*batchtest.Partition {
 	}
 }
 
+// consumedAndDamaged is consumed with a wrong checksum in the first batch of t-0.
+func consumedAndDamaged(end int64, committed uint64) []*batchtest.Partition {
+	partitions := consumed(end, committed)
+	records := partitions[0].Segments[0]
+	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	return partitions
+}
+
 func TestWhichGroupsAreStrandedAfterStartup(t *testing.T) {
 	for name, c := range map[string]struct {
 		end       int64
@@ -53,9 +61,7 @@ func TestWhichGroupsAreStrandedAfterStartup(t *testing.T) {
 }
 
 func TestATruncationAtStartupStrandsAGroup(t *testing.T) {
-	partitions := consumed(8, 8)
-	records := partitions[0].Segments[0]
-	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	partitions := consumedAndDamaged(8, 8)
 	partitions[0].Segments = append(partitions[0].Segments, batchtest.NewSegment(8))
 	dir := writeCluster(t, 1, false, partitions...)[0]
 	remove(t, filepath.Join(dir, "recovery-point-offset-checkpoint"))
@@ -69,9 +75,7 @@ func TestATruncationAtStartupStrandsAGroup(t *testing.T) {
 }
 
 func TestARepairCanAskAboutGroupsWhileTheLeaderIsUnknown(t *testing.T) {
-	partitions := consumed(8, 6)
-	records := partitions[0].Segments[0]
-	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	partitions := consumedAndDamaged(8, 6)
 	dirs := writeCluster(t, 2, false, partitions...)
 	removeMetadata(t, dirs)
 	report := readReport(t, facts.Full, dirs...)
@@ -100,9 +104,7 @@ func TestALogThatDoesNotLoadStrandsNoGroup(t *testing.T) {
 }
 
 func TestADamagedReplicaStrandsNoGroupIfThereIsAnother(t *testing.T) {
-	partitions := consumed(8, 4)
-	records := partitions[0].Segments[0]
-	records.Data[records.Layout.Batches[1].Position-2] ^= 0xff
+	partitions := consumedAndDamaged(8, 4)
 	dirs := writeCluster(t, 2, false, partitions...)
 	removeMetadata(t, dirs)
 	if got := readReport(t, facts.Full, dirs...).Stranded; len(got) > 0 {
