@@ -210,7 +210,7 @@ func transcript(t *testing.T, dir, block string, onTerminal bool) string {
 		}
 		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 		shell.Dir = dir
-		if onTerminal {
+		if piped := strings.Contains(command, " | "); onTerminal && !piped {
 			shell.Env = append(os.Environ(), asOnTerminal+"=1", "NO_COLOR=1")
 		}
 		out, err := shell.CombinedOutput()
