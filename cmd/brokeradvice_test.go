@@ -243,7 +243,7 @@ func (s *brokerScene) finding(code finding.Code) (first *finding.Finding) {
 		}
 		return nil
 	}
-	r, err := status.Read(s.Context(), s.Open(), repair.Options{}, facts.Options{Depth: facts.Full, Now: s.Now, Each: keep})
+	r, err := status.Read(s.Context(), s.Open(), repair.Options{}, facts.Options{Depth: facts.Full, Each: keep})
 	s.Must(err)
 	for _, p := range r.Problems { // these include what a comparison of replicas shows
 		s.Must(keep(p.Finding))

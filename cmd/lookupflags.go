@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/text"
@@ -29,7 +28,7 @@ func parseLookupOffset(s string) (lookup.Target, error) {
 
 // parseLookupTime parses --timestamp: a time, or a special timestamp of ListOffsets by its name or its number, such as
 // earliest or -2. The string is a note for the user about what was assumed, such as UTC for a time without a zone.
-func parseLookupTime(s string) (lookup.Target, string, error) {
+func (f *flagSet) parseLookupTime(s string) (lookup.Target, string, error) {
 	word := strings.ToLower(s)
 	for _, special := range lookup.Specials {
 		if word == special.String() || word == text.Int(int64(special)) {
@@ -40,7 +39,7 @@ func parseLookupTime(s string) (lookup.Target, string, error) {
 		return lookup.Target{}, "", errors.New("only a running broker knows which segments it has uploaded to remote storage. To get the first offset on this disk, use earliest-local")
 	}
 	specials := text.List(namesOf(lookup.Specials), "or")
-	ms, note, err := typed.Time(s, time.Now())
+	ms, note, err := typed.Time(s, f.now())
 	if err != nil {
 		return lookup.Target{}, note, fmt.Errorf("%w. You can also give %s", err, specials)
 	}

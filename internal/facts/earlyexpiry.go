@@ -32,12 +32,13 @@ func (s *Report) earlyExpiry(r *Replica, limits retention.Limits) *EarlyExpiry {
 	}
 	hasNoBatches := func(s logdir.Segment) bool { return r.State.SegmentEnds[s.BaseOffset].Position == 0 }
 	segments := slices.DeleteFunc(slices.Clone(r.Partition.AfterSwaps().Segments), hasNoBatches)
-	believed, actual, err := r.dateSegments(segments, faults, limits, s.options.Now)
+	now := s.store.Now()
+	believed, actual, err := r.dateSegments(segments, faults, limits, now)
 	if err != nil {
 		return nil // the check reports unreadable files
 	}
-	due := retention.Due(actual, limits, s.options.Now)
-	deleted := retention.Due(believed, limits, s.options.Now)
+	due := retention.Due(actual, limits, now)
+	deleted := retention.Due(believed, limits, now)
 	if deleted <= due {
 		return nil
 	}

@@ -3,6 +3,8 @@ package logdir
 import (
 	"context"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/clock"
 )
 
 // retryBudget limits the time spent rereading data that a running broker may be changing. It allows
@@ -22,12 +24,12 @@ func (p *retryBudget) Until(ctx context.Context, live, try func() bool) bool {
 	if try() {
 		return true
 	}
-	begin := time.Now()
+	stopwatch := clock.Start()
 	hadTimeLeft := !p.Spent()
 	mayRetry := func(attempts int) bool {
-		return p.spent+time.Since(begin) < maxRereadTime || hadTimeLeft && attempts < minRereads
+		return p.spent+stopwatch.Elapsed() < maxRereadTime || hadTimeLeft && attempts < minRereads
 	}
-	defer func() { p.spent += time.Since(begin) }()
+	defer func() { p.spent += stopwatch.Elapsed() }()
 	for attempts := 1; live() && mayRetry(attempts); attempts++ {
 		select {
 		case <-ctx.Done():

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -126,7 +127,7 @@ func Open(path string, o Options) (*Dir, error) {
 
 // newDir locks an open directory for this run.
 func newDir(path string, root dirHandle, o Options) (_ *Dir, err error) {
-	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, amongOthers: o.AmongOthers, now: time.Now}
+	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, amongOthers: o.AmongOthers, now: clock.System}
 	if o.Now != nil {
 		d.now = o.Now
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/dirs"
 	"github.com/kafsck/kafsck/internal/repair/disk"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 const uniqueID = ".0123456789abcdef0123456789abcdef"
@@ -106,7 +107,10 @@ func TestRetentionIsOneDecisionForAllReplicas(t *testing.T) {
 	s := kraft(t, "ab", "ab").setting("retention.ms", "1000")
 	expiring := func() *decision.Decision {
 		s.Helper()
-		return s.preview(facts.Options{Depth: facts.Full, Now: time.UnixMilli(1 << 43)}).is("retention-due? 0").decision()
+		muchLater := storetest.At(t, time.UnixMilli(1<<43), s.opening, s.paths...)
+		plan, err := Preview(s.Context(), muchLater, s.options, facts.Options{Depth: facts.Full})
+		s.Must(err)
+		return outline{plan, s}.is("retention-due? 0").decision()
 	}
 	both := expiring()
 	repairtest.Equal(t, "offsets", both.RecordsAtStake, 4)

@@ -66,7 +66,7 @@ func (s *scene) withLeaders(answer string) (o repair.Options) {
 }
 
 func (s *scene) ask(o repair.Options) *status.Report {
-	r, err := status.Read(s.Context(), s.Open(), o, facts.Options{Now: s.Now})
+	r, err := status.Read(s.Context(), s.Open(), o, facts.Options{})
 	s.Must(err)
 	checkClaims(s.T, r)
 	return r

@@ -62,7 +62,7 @@ func TestAGroupBeforeALostBeginningIsNamed(t *testing.T) {
 	s.Commit([]int32{1}, 1, 2)
 	s.Remove("data/orders-0/00000000000000000000.log")
 	want := []groups.Stranded{{Group: "a", Partition: "orders-0", Reason: groups.BeforeStart, Offset: 1, ContinueAt: 2}}
-	report, err := status.Read(t.Context(), s.Open(), unasked, facts.Options{Now: s.Now})
+	report, err := status.Read(t.Context(), s.Open(), unasked, facts.Options{})
 	s.Must(err)
 	if screen := report.Screen(status.Verbatim, status.WithCommands); !slices.Equal(screen.Stranded, want) || screen.CommitsPastEnd != nil {
 		t.Errorf("status: %+v", screen.Stranded)

@@ -54,8 +54,8 @@ func TestRetentionIsPredictedAtAnyPointOfASwap(t *testing.T) {
 			}
 		}
 		// Without the flag, such files would suggest that the topic is compacted.
-		s := storetest.With(t, store.Options{TopicFlags: store.TopicFlags{Policy: evidence.PolicyDelete}}, c.Dirs...)
-		report, err := status.Read(t.Context(), s, unasked, facts.Options{Depth: facts.Full, Now: longAfterTheRecords})
+		s := storetest.At(t, longAfterTheRecords, store.Options{TopicFlags: store.TopicFlags{Policy: evidence.PolicyDelete}}, c.Dirs...)
+		report, err := status.Read(t.Context(), s, unasked, facts.Options{Depth: facts.Full})
 		c.Must(err)
 		if expires := report.Partitions()[0][0].Expires; expires == nil || expires.Records() != 4 {
 			t.Errorf("with the files %v, retention deletes %v", c.Files(0, "*"), expires)

@@ -44,7 +44,8 @@ func TestACutTimeIndexForbidsStartupWhileItsSegmentLooksTooOld(t *testing.T) {
 					if depth == facts.Quick && strings.HasPrefix(name, "time-disorder") {
 						continue // its largest time isn't near the end
 					}
-					r, err := status.Read(t.Context(), storetest.Open(t, filepath.Dir(path)), unasked, facts.Options{Depth: depth, Now: due.Add(after)})
+					s := storetest.At(t, due.Add(after), store.Options{}, filepath.Dir(path))
+					r, err := status.Read(t.Context(), s, unasked, facts.Options{Depth: depth})
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -62,8 +63,8 @@ func TestRetentionSeesTheRecoveredTimeIndex(t *testing.T) {
 	dir := fixture.Copy(t, "kafka-4.4.0/closed")
 	due := cutTimeIndex(t, filepath.Join(dir, "many-0", "00000000000000001800.timeindex"), 1)
 	for _, o := range []facts.Options{{}, {Unclean: true}, {Unclean: true, Forecast: true}, {Unclean: true, Depth: facts.Quick}} {
-		o.Now = due.Add(time.Millisecond)
-		r, err := facts.Read(t.Context(), storetest.Open(t, filepath.Join(dir, "many-0")), o)
+		s := storetest.At(t, due.Add(time.Millisecond), store.Options{}, filepath.Join(dir, "many-0"))
+		r, err := facts.Read(t.Context(), s, o)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,6 @@ func newAdviser(t *testing.T, s *store.Store) adviser {
 
 // adviserOn is like newAdviser, but its report also has the facts about a scene.
 func adviserOn(s *scenes.Scene, o facts.Options) adviser {
-	o.Now = s.Now
 	opened := s.Open()
 	plan, err := repair.Preview(s.Context(), opened, repair.Options{}, o)
 	s.Must(err)

@@ -51,7 +51,7 @@ func (a *stateBuilder) reportEarlyRetention() {
 	f := finding.At(finding.ExpiredEarly, a.partition.Path)
 	for _, files := range segments {
 		s, err := describeDeleted(files)
-		if err != nil || !s.expiredEarly(retention.Limits{Ms: settings.Ms}, a.partition.Newest().Log.ModTime, time.Now()) {
+		if err != nil || !s.expiredEarly(retention.Limits{Ms: settings.Ms}, a.partition.Newest().Log.ModTime, a.partition.FS().Now()) {
 			continue
 		}
 		if f.Offset < 0 {

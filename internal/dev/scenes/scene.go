@@ -3,6 +3,7 @@
 package scenes
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -67,6 +69,9 @@ func ordersOn(node int32) []cluster.Record {
 	p := &cluster.Partition{Replicas: []int32{node}, ISR: []int32{node}, Leader: node}
 	return []cluster.Record{cluster.TopicRecord("orders", OrdersID), cluster.PartitionRecord(OrdersID, 0, p)}
 }
+
+// Context returns the test's context, with a clock that shows s.Now.
+func (s *Scene) Context() context.Context { return clock.At(s.T.Context(), s.Now) }
 
 // Must ends the test at an error.
 func (s *Scene) Must(err error) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
@@ -38,7 +39,7 @@ func (s *scrub) forgetDeletedLogs() {
 
 // publish writes the metrics and the digest.
 func (s *scrub) publish(ctx context.Context) error {
-	s.saved = time.Now()
+	s.sinceSave = clock.Start()
 	if err := s.state.dir.WriteFile(metricsFile, s.metrics(), 0o644); err != nil {
 		return err
 	}
@@ -76,7 +77,7 @@ func (s *scrub) metrics() []byte {
 				warnings += l.record.Warnings
 				if wasReadable := l.record.Verified > 0; wasReadable {
 					verifiedBytes = min(l.Size, l.record.Size) // the log may have grown since it was read
-					verified[age(s.saved.Sub(time.UnixMilli(l.record.Verified)))] += verifiedBytes
+					verified[age(s.store.Now().Sub(time.UnixMilli(l.record.Verified)))] += verifiedBytes
 				}
 			}
 			total += l.Size

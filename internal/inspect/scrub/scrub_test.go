@@ -223,7 +223,7 @@ func TestDamagedState(t *testing.T) {
 func load(t *testing.T, data []byte) (records map[string]*record, damaged int) {
 	t.Helper()
 	s := &state{records: map[string]*record{}, runs: &runs{}}
-	damaged, err := s.load(data)
+	damaged, err := s.load(data, time.Now().UnixMilli())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -70,7 +70,7 @@ type state struct {
 
 // openState opens the state directory. It fails if another run has it open, or if it overlaps sources, the paths to be
 // verified. damaged is the number of records that were dropped because their lines are corrupt.
-func openState(path string, sources []string) (_ *state, damaged int, err error) {
+func openState(path string, sources []string, now time.Time) (_ *state, damaged int, err error) {
 	dir, err := place.OpenState(path, sources...)
 	if err != nil {
 		return nil, 0, err
@@ -78,7 +78,7 @@ func openState(path string, sources []string) (_ *state, damaged int, err error)
 	s := &state{dir: dir, records: map[string]*record{}, runs: &runs{}}
 	data, err := limit.ScrubState.ReadFile(dir.Path(stateFile)) // fails if the file is too large
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		damaged, err = s.load(data)
+		damaged, err = s.load(data, now.UnixMilli())
 	}
 	if err == nil {
 		err = s.save() // removes a last line that a crash has left incomplete
@@ -89,8 +89,7 @@ func openState(path string, sources []string) (_ *state, damaged int, err error)
 	return s, damaged, nil
 }
 
-func (s *state) load(data []byte) (damaged int, err error) {
-	now := time.Now().UnixMilli()
+func (s *state) load(data []byte, now int64) (damaged int, err error) {
 	for line := range bytes.Lines(data) {
 		var r record
 		entry, complete := bytes.CutSuffix(line, []byte("\n"))

@@ -12,7 +12,7 @@ func TestRunInTheFutureIsForgotten(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := &state{records: map[string]*record{}, runs: &runs{}}
-		if _, err := s.load(line); err != nil {
+		if _, err := s.load(line, time.Now().UnixMilli()); err != nil {
 			t.Fatal(err)
 		}
 		if kept := s.runs.Last != 0; kept != wantKept {
@@ -28,7 +28,7 @@ func TestReadInTheFutureIsForgotten(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := &state{records: map[string]*record{}, runs: &runs{}}
-	if _, err := s.load(line); err != nil || s.records["log"].Read != 0 {
+	if _, err := s.load(line, time.Now().UnixMilli()); err != nil || s.records["log"].Read != 0 {
 		t.Errorf("%+v, %v", s.records["log"], err)
 	}
 }

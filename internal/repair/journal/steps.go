@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 )
@@ -237,7 +237,7 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 		return nil
 	}
 	source := place.Source{Path: c.from, Data: c.data}
-	modified := time.Now()
+	modified := clock.System()
 	n.Size = int64(len(c.data))
 	if c.from != "" {
 		info, err := os.Stat(c.from)

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -42,9 +42,9 @@ type finder struct {
 	copied     []pair // of runs that have the same batches
 	byFirst    []*run // by their first offset
 	groups     groups
-	readBudget int64     // how many more bytes may be read to join the pieces of fragmented batches
-	memory     *Memory   // nil: progress is not saved
-	saved      time.Time // when progress was last saved
+	readBudget int64   // how many more bytes may be read to join the pieces of fragmented batches
+	memory     *Memory // nil: progress is not saved
+	sinceSave  clock.Stopwatch
 	buffers    [2][]byte
 }
 
@@ -61,7 +61,7 @@ const (
 // memory isn't nil, it continues an earlier search of the same sources that was
 // stopped.
 func Find(ctx context.Context, sources []Source, memory *Memory) ([]Partition, error) {
-	f := &finder{sources: sources, copies: newCopies(), readBudget: baseReadBudget, memory: memory, saved: time.Now()}
+	f := &finder{sources: sources, copies: newCopies(), readBudget: baseReadBudget, memory: memory, sinceSave: clock.Start()}
 	at := f.restore() // where the earlier search stopped
 	for i := range sources {
 		if i >= at.source {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/clock"
 )
 
 // Searching a large disk for batches takes hours. This file saves the runs found so far, so that --resume can continue
@@ -153,7 +155,7 @@ func (c *copies) code(to *coder) {
 
 // saveIfDue calls save at most once per saveEvery.
 func (f *finder) saveIfDue(at resumePoint) error {
-	if f.memory == nil || time.Since(f.saved) < cmp.Or(f.memory.every, saveEvery) {
+	if f.memory == nil || f.sinceSave.Elapsed() < cmp.Or(f.memory.every, saveEvery) {
 		return nil
 	}
 	return f.save(at)
@@ -167,7 +169,7 @@ func (f *finder) save(at resumePoint) error {
 	c := coder{data: fmt.Appendf(nil, header, version)}
 	f.code(&c, &at)
 	err := f.memory.Save(binary.BigEndian.AppendUint32(c.data, crc32.ChecksumIEEE(c.data)))
-	f.saved = time.Now()
+	f.sinceSave = clock.Start()
 	return err
 }
 

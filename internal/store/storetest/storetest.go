@@ -3,9 +3,12 @@
 package storetest
 
 import (
+	"context"
 	"errors"
 	"testing"
+	"time"
 
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -19,7 +22,18 @@ func Open(t testing.TB, paths ...string) *store.Store {
 // With is Open with options.
 func With(t testing.TB, o store.Options, paths ...string) *store.Store {
 	t.Helper()
-	s, err := store.Open(t.Context(), paths, o)
+	return open(t.Context(), t, o, paths)
+}
+
+// At is With for a run whose clock shows the given time.
+func At(t testing.TB, now time.Time, o store.Options, paths ...string) *store.Store {
+	t.Helper()
+	return open(clock.At(t.Context(), now), t, o, paths)
+}
+
+func open(ctx context.Context, t testing.TB, o store.Options, paths []string) *store.Store {
+	t.Helper()
+	s, err := store.Open(ctx, paths, o)
 	if err == nil {
 		t.Cleanup(func() { _ = s.Close() })
 		err = errors.Join(s.PathErrors()...)

@@ -1,0 +1,44 @@
+// Package clock is the only place that asks the system for the time.
+//
+// A run of kafsck has one clock, which travels in its context. Every rule that depends on the date, such as whether
+// retention is due, reads it with [Now], so that a test can run a whole command on the day of its capture. A
+// [Stopwatch] only measures how long something takes, and ignores the run's clock.
+package clock
+
+import (
+	"context"
+	"time"
+)
+
+type contextKey struct{}
+
+// Now returns the time of the run that ctx belongs to. That is the system's time, unless a test has set another.
+func Now(ctx context.Context) time.Time {
+	if now, ok := ctx.Value(contextKey{}).(func() time.Time); ok {
+		return now()
+	}
+	return System()
+}
+
+// System returns the system's time. It is for code outside of a run, and for the times of new files, which are compared
+// with the times that the file system gives to other files.
+func System() time.Time { return time.Now() }
+
+// At returns a context whose clock stands still at t.
+func At(ctx context.Context, t time.Time) context.Context {
+	return context.WithValue(ctx, contextKey{}, func() time.Time { return t })
+}
+
+// Shifted returns a context whose clock runs ahead of the system's, or behind it if the shift is negative.
+func Shifted(ctx context.Context, shift time.Duration) context.Context {
+	return context.WithValue(ctx, contextKey{}, func() time.Time { return time.Now().Add(shift) })
+}
+
+// Stopwatch measures the time since it was started. It can't tell the date.
+type Stopwatch struct{ started time.Time }
+
+// Start returns a running stopwatch.
+func Start() Stopwatch { return Stopwatch{time.Now()} }
+
+// Elapsed returns the time since Start.
+func (s Stopwatch) Elapsed() time.Duration { return time.Since(s.started) }
