@@ -35,7 +35,8 @@ func locked(ts *testscript.TestScript, neg bool, args []string) {
 func TestScriptsUnderALock(t *testing.T) {
 	fixture.SkipIfShort(t)
 	testscript.Run(t, testscript.Params{
-		Dir:  "testdata/script/locked",
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"locked": locked, "state": stateCmd, "fixture": fixtureCmd, "patch": patch},
+		Setup: setUpScript,
+		Dir:   "testdata/script/locked",
+		Cmds:  map[string]func(*testscript.TestScript, bool, []string){"locked": locked, "state": stateCmd, "fixture": fixtureCmd, "patch": patch},
 	})
 }

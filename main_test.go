@@ -11,16 +11,21 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // asOnTerminal is an environment variable with which the kafsck of these tests lays out its output for a terminal.
 const asOnTerminal = "KAFSCK_TEST_TERMINAL"
+
+// clockShift is an environment variable with the duration by which the clock of that kafsck is ahead of the system's.
+const clockShift = "KAFSCK_TEST_CLOCK_SHIFT"
 
 func TestMain(m *testing.M) {
 	testscript.Main(withFixtures{m}, map[string]func(){
@@ -32,7 +37,11 @@ func TestMain(m *testing.M) {
 				streams.Out = ui.Screen{Writer: os.Stdout, Columns: 80, Rows: 24}
 				streams.Err = ui.Screen{Writer: os.Stderr, Columns: 80, Rows: 24}
 			}
-			os.Exit(cmd.Run(context.Background(), args, streams))
+			shift, err := time.ParseDuration(os.Getenv(clockShift))
+			if err != nil {
+				panic(err)
+			}
+			os.Exit(cmd.Run(clock.Shifted(context.Background(), shift), args, streams))
 		},
 	})
 }
@@ -41,7 +50,14 @@ func TestMain(m *testing.M) {
 // kafsck of a script has read.
 type withFixtures struct{ *testing.M }
 
-func (m withFixtures) Run() int { return fixture.Run(m.M) }
+// Run also sets the clock of kafsck to the day of the example.
+func (m withFixtures) Run() int {
+	now, err := fixture.TimeAfterCapture("testdata/example")
+	if err = errors.Join(err, os.Setenv(clockShift, time.Until(now).String())); err != nil {
+		panic(err)
+	}
+	return fixture.Run(m.M)
+}
 
 // ofMainCommand matches the working directories of the scripts that -short runs.
 var ofMainCommand = regexp.MustCompile(`^script-(dump|index|lookup|rebuild_index|sanity)`)
@@ -64,18 +80,25 @@ func TestScripts(t *testing.T) {
 				env.T().Skip("-short only runs the scripts of the five main commands")
 			}
 			env.Setenv("TESTDATA", segments+"/testdata")
-			env.Setenv("GOGC", "400") // most commands then end before their first garbage collection
-			return nil
+			return setUpScript(env)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits":    exits,
 			"fixture":  fixtureCmd,
 			"state":    stateCmd,
 			"incident": incidentCmd,
+			"later":    later,
 			"patch":    patch,
 			"keeps":    keeps,
 		},
 	})
+}
+
+// setUpScript passes the clock on to a script, which begins with an empty environment.
+func setUpScript(env *testscript.Env) error {
+	env.Setenv(clockShift, os.Getenv(clockShift))
+	env.Setenv("GOGC", "400") // most commands then end before their first garbage collection
+	return nil
 }
 
 // exits N PROGRAM ARGS... runs the program and checks its exact exit status;
@@ -111,20 +134,41 @@ func fixtureCmd(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // state NAME [ONLY...] unpacks an archive of testdata/states, or only the paths
-// ONLY in it, into a new directory NAME.
+// ONLY in it, into a new directory NAME. It sets the clock to an hour after that capture.
 func stateCmd(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
 		ts.Fatalf("usage: state name [only...]")
 	}
 	ts.Check(fixture.StateTo(ts.MkAbs("."), args[0], args[1:]...))
+	setClockAfter(ts, args[0])
 }
 
-// incident NAME unpacks a situation of testdata/incidents into a new directory NAME.
+// incident NAME unpacks a situation of testdata/incidents into a new directory NAME, and sets the clock as state does.
 func incidentCmd(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: incident name")
 	}
 	ts.Check(fixture.IncidentTo(ts.MkAbs("."), args[0]))
+	setClockAfter(ts, args[0])
+}
+
+func setClockAfter(ts *testscript.TestScript, capture string) {
+	now, err := fixture.TimeAfterCapture(ts.MkAbs(capture))
+	ts.Check(err)
+	ts.Setenv(clockShift, time.Until(now).String())
+}
+
+// later DAYS advances the clock of kafsck, for example so that retention is due.
+func later(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: later days")
+	}
+	days, err := strconv.Atoi(args[0])
+	ts.Check(err)
+	shift, err := time.ParseDuration(ts.Getenv(clockShift))
+	ts.Check(err)
+	shift += time.Duration(days) * 24 * time.Hour
+	ts.Setenv(clockShift, shift.String())
 }
 
 // patch damages a file:

@@ -138,9 +138,7 @@ func TestACoordinatorLoadsThePreferredCopy(t *testing.T) {
 		t.Fatalf("the advice goes on: %s", o.short(plan.Unloadable.Command))
 	}
 
-	// The commits are older than any retention of offsets, so that must not run.
-	keep := map[string]string{"offsets.retention.check.interval.ms": "3600000"}
-	up := oracle.Open(t).BrokerUp(o.logDirs(1), oracle.BrokerOpts{Topics: []string{"__consumer_offsets"}, Properties: keep})
+	up := oracle.Open(t).BrokerUp(o.logDirs(1), oracle.BrokerOpts{Topics: []string{"__consumer_offsets"}})
 	for group, want := range committed {
 		if diff := cmp.Diff(want, servedOffsets(t, up.Address, group)); diff != "" {
 			t.Errorf("group %s: -committed +served\n%s", group, diff)
@@ -156,7 +154,7 @@ func (o operator) committedOffsets(node int32) map[string]groupOffsets {
 	o.Helper()
 	var out, errs bytes.Buffer
 	args := append([]string{"groups", "--format", "json"}, o.Dirs(node)...)
-	if exit := cmd.Run(o.Context(), args, cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
+	if exit := cmd.Run(o.RunContext(), args, cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
 		o.Fatalf("groups: exit %d: %s", exit, &errs)
 	}
 	groups := map[string]groupOffsets{}

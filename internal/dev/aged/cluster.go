@@ -1,6 +1,7 @@
 package aged
 
 import (
+	"context"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 )
 
@@ -27,6 +29,7 @@ type Cluster struct {
 	Faults []string
 
 	tb   testing.TB
+	ctx  context.Context
 	dirs map[int32][]string
 }
 
@@ -65,6 +68,7 @@ func (c Copy) layFiles(tb testing.TB, files []file) *Cluster {
 	lay(tb, files, root)
 	cluster := Open(tb, root)
 	cluster.Copy, cluster.Truth = c, c.truth(tb)
+	cluster.ctx = fixture.AfterCapture(tb, root)
 	return cluster
 }
 
@@ -74,7 +78,7 @@ var inUse = regexp.MustCompile(`-\d+$`)
 // node ends with the one digit of its id.
 func Open(tb testing.TB, root string) *Cluster {
 	tb.Helper()
-	c := &Cluster{Root: root, Replicas: map[string][]*Replica{}, tb: tb, dirs: map[int32][]string{}}
+	c := &Cluster{Root: root, Replicas: map[string][]*Replica{}, tb: tb, ctx: tb.Context(), dirs: map[int32][]string{}}
 	dirs, err := filepath.Glob(filepath.Join(root, "*", "data*"))
 	c.check(err)
 	for _, dir := range dirs {
@@ -92,6 +96,9 @@ func Open(tb testing.TB, root string) *Cluster {
 	}
 	return c
 }
+
+// RunContext returns the context for running kafsck on the cluster. For a recorded one, its clock shows that day.
+func (c *Cluster) RunContext() context.Context { return c.ctx }
 
 // NodeIDs returns the ids of all nodes.
 func (c *Cluster) NodeIDs() []int32 { return slices.Sorted(maps.Keys(c.dirs)) }

@@ -69,7 +69,7 @@ func (a answer) of(types ...string) []line {
 func (o operator) run(args ...string) (a answer) {
 	o.Helper()
 	var out, errs bytes.Buffer
-	if a.exit = cmd.Run(o.Context(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); a.exit != 0 && a.exit != 3 {
+	if a.exit = cmd.Run(o.RunContext(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); a.exit != 0 && a.exit != 3 {
 		o.Fatalf("%s: exit %d: %s", o.short(strings.Join(args, " ")), a.exit, o.short(errs.String()))
 	}
 	if err := pasted.Check(out.Bytes()); err != nil {

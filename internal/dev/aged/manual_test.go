@@ -20,7 +20,7 @@ func TestWorkedDecision(t *testing.T) {
 	t.Chdir(c.Root)
 	const command = "repair --topic kv b1 b2 b3"
 	var out bytes.Buffer
-	cmd.Run(t.Context(), strings.Fields(command), cmd.Streams{In: strings.NewReader(""), Out: &out, Err: &out})
+	cmd.Run(c.RunContext(), strings.Fields(command), cmd.Streams{In: strings.NewReader(""), Out: &out, Err: &out})
 	printed := strings.TrimSpace(filepath.ToSlash(out.String()))
 	if want := "$ kafsck " + command + "\n" + printed + "\n```"; !strings.Contains(manual.Read(t, manual.Outages), want) {
 		t.Errorf("docs/incidents.md should show\n%s", want)

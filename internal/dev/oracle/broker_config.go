@@ -32,7 +32,7 @@ var quickProperties = map[string]string{
 
 // brokerProperties returns the configuration of a combined broker and controller
 // that keeps old data: nothing expires, nothing is compacted, no topic is created
-// automatically.
+// automatically. So it treats a capture alike on any day, although it uses the real clock.
 func brokerProperties(root string, ports []int, opts BrokerOpts) []byte {
 	id := nodeID(root)
 	client := fmt.Sprintf("127.0.0.1:%d", ports[0])
@@ -54,6 +54,7 @@ func brokerProperties(root string, ports []int, opts BrokerOpts) []byte {
 		"share.coordinator.state.topic.min.isr":            "1",
 		"group.initial.rebalance.delay.ms":                 "0",
 		"log.retention.ms":                                 "-1",
+		"offsets.retention.minutes":                        "50000000",
 		"log.cleaner.backoff.ms":                           "3600000",
 		"log.initial.task.delay.ms":                        "3600000",
 		"auto.create.topics.enable":                        "false",

@@ -110,12 +110,20 @@ func (s *Scene) EditMeta(dir, pattern, with string) {
 
 // Captured replaces the scene by log dirs of real brokers.
 func (s *Scene) Captured(state, below string, paths ...string) {
-	s.Root, s.Given, s.Now = filepath.Join(fixture.State(s.T, state, below), below), paths, time.Unix(1, 0)
+	s.useCapture(filepath.Join(fixture.State(s.T, state, below), below), paths)
 }
 
 // Incident replaces the scene by log dirs from testdata/incidents.
 func (s *Scene) Incident(name string, paths ...string) {
-	s.Root, s.Given, s.Now = fixture.Incident(s.T, name), paths, time.Unix(1, 0)
+	s.useCapture(fixture.Incident(s.T, name), paths)
+}
+
+func (s *Scene) useCapture(root string, paths []string) {
+	now, err := fixture.TimeAfterCapture(root)
+	s.Must(err)
+	s.Root = root
+	s.Given = paths
+	s.Now = now
 }
 
 // WriteMetadata gives "data" a metadata snapshot with a metadata.version and records.

@@ -1,6 +1,7 @@
 package setbacks
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,8 +16,9 @@ import (
 // scene is the cluster at one of the stops of broker 2.
 type scene struct {
 	*testing.T
-	archive    string // where it was unpacked
-	root       string // the directory of this stop
+	ctx        context.Context // its clock shows the day of the recording
+	archive    string          // where it was unpacked
+	root       string          // the directory of this stop
 	earlier    []string
 	partitions []partition
 	removed    int // numbers the places to which apply moves things
@@ -27,6 +29,7 @@ func newScene(t *testing.T, stop string) *scene {
 	s.root = filepath.Join(s.archive, stop)
 	s.earlier = stops[:slices.Index(stops, stop)]
 	must(t, fixture.AllIncidentsTo(s.archive, archiveName))
+	s.ctx = fixture.AfterCapture(t, s.root)
 	s.partitions = readPartitions(t, s.root)
 	return s
 }

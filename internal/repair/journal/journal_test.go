@@ -173,10 +173,7 @@ func (d day) repaired() map[string]string {
 	}
 }
 
-func TestMain(m *testing.M) {
-	syscall.Umask(0o022)
-	fixture.RunOnDisk(m)
-}
+func TestMain(m *testing.M) { fixture.RunOnDisk(m) }
 
 func TestApplyAndUndo(t *testing.T) {
 	for _, keep := range []string{t.TempDir(), inMemory(t)} {

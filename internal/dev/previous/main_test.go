@@ -1,0 +1,11 @@
+//go:build linux
+
+package previous
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+func TestMain(m *testing.M) { fixture.RunOnDisk(m) }
