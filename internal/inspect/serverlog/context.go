@@ -17,6 +17,8 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case r == &exitMessage && exceptionName.Match(e.text): // such as "Exiting Kafka"
 		return nil // the real cause is that exception, which kafsck doesn't recognise
+	case r == &recovering && has(e.text, "__cluster_metadata-0"):
+		return &recoveringMetadata
 	case r.recheckInContext == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // kafka-dump-log.sh uses the coordinator's decoder, and so prints the same errors
 	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):

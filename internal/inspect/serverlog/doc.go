@@ -2,7 +2,8 @@
 //
 // A log is here a text such as server.log, and never a partition's segment. It can cover several runs of the broker,
 // each from one startup to the next. An entry is one logged message with its stack trace. It is fatal if its wording
-// says that the broker or a log dir stops.
+// says that the broker or a log dir stops. A run goes through stages, and has passed a message if its startup went on
+// afterwards.
 //
 // A [Reason] is a known message with its explanation. It is vague if the message is unknown, or only says what failed
 // and not why. A reason is recognised by patterns, in which " … " separates parts: the first must be in one line of the

@@ -71,6 +71,12 @@ func showRecord(p *Place) advice.Step {
 	return advice.Do("show the record at which the consumer fails", dump.With(p.replica()))
 }
 
+// findLargeSnapshots lists the producer snapshots above 1 MiB. Each producer takes 46 bytes.
+func findLargeSnapshots(p *Place) advice.Step {
+	find := advice.Run("find").With(p.logDirWords()...).Args("-name", "*.snapshot", "-size", "+1024k")
+	return advice.Do("after you have raised -Xmx, look for partitions with more than about 20,000 producers", find)
+}
+
 func checkOwners(p *Place) advice.Step {
 	status := advice.Kafsck("status", "--user").With(advice.Placeholder("USER"))
 	return advice.Do("find all files that USER, the broker's user, can't use", status.With(p.logDirWords()...))

@@ -33,7 +33,7 @@ func (p *paste) Write(data []byte) (int, error) {
 func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	best := h.diagnosis()
 	// A text with a startup is no excerpt.
-	wholeLog := h.run > 0 || h.up
+	wholeLog := h.run > 0 || h.isUp()
 	if h.paste.tooLong || wholeLog || best.hasRootCause() {
 		return best, nil
 	}

@@ -39,6 +39,8 @@ type Reason struct {
 	// namesOnlyComponent means that the message only shows which part of Kafka failed. Such a reason is a
 	// fallback, because every other reason says more.
 	namesOnlyComponent bool
+	// neverBlocksStartup means that a starting broker always gets past the message.
+	neverBlocksStartup bool
 	// brokerMayStillStart means that a script logs the message, and may start the broker nevertheless. The
 	// message then counts as a part of the startup that follows it.
 	brokerMayStillStart bool
@@ -132,19 +134,6 @@ var unknown = Reason{
 	Kind:  Unknown,
 	Title: "kafsck doesn't know this message",
 	Why:   "kafsck can't tell from this text whether the broker's files are the cause.",
-}
-
-// recovering is a cause only as long as the log doesn't show that the recovery ended.
-var recovering = Reason{
-	Kind:  Routine,
-	Title: "the broker is recovering its logs after an unclean shutdown",
-	Why: "The broker reads all unflushed segments, which can take hours. If a probe or a timeout kills the broker meanwhile, recovery begins again. " +
-		"Give the broker time to start and to stop, and raise num.recovery.threads.per.data.dir.",
-	nextCommand: onLogDirs("see how much data startup must read", "recovery"),
-	recognisedBy: anyText(
-		"INFO Recovering unflushed segment",
-		"INFO since no clean shutdown file was found",
-	),
 }
 
 // anyText returns messages that are recognised only by their text, and not by the name of an exception.

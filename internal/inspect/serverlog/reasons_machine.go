@@ -37,11 +37,13 @@ var machineReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
 		Title: "the JVM is out of memory",
-		Why:   "The stack trace shows what asked for the memory.",
+		Why:   "The stack trace shows what asked for the memory, which may not be what has filled the heap.",
 		PossibleCauses: []Possibility{
 			{Text: "The heap is too small. Raise -Xmx in KAFKA_HEAP_OPTS."},
+			{Text: "Clients create too many producers, and their state fills the heap. Raise -Xmx to start, and then correct the clients."},
 			{Text: "The trace has NetworkReceive: one side speaks TLS and the other doesn't. Correct the client's security.protocol or port."},
 		},
+		nextCommand: findLargeSnapshots,
 		recognisedBy: []finding.Message{
 			{Exception: "OutOfMemoryError"},
 		},

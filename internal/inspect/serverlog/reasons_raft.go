@@ -5,10 +5,11 @@ import "github.com/kafsck/kafsck/internal/finding"
 // raftReasons are about the quorum of the controllers.
 var raftReasons = []Reason{
 	{
-		Kind:         Routine,
-		Title:        "the node took its epoch from the metadata log, and continued",
-		Why:          "Its quorum-state file was missing or older than the log, which doesn't stop a node. Strimzi removes that file at every startup. Elsewhere, it was lost or restored from a backup.",
-		recognisedBy: anyText("which is smaller than last written epoch"),
+		Kind:               Routine,
+		Title:              "the node took its epoch from the metadata log, and continued",
+		Why:                "Its quorum-state file was missing or older than the log, which doesn't stop a node. Strimzi removes that file at every startup. Elsewhere, it was lost or restored from a backup.",
+		neverBlocksStartup: true,
+		recognisedBy:       anyText("which is smaller than last written epoch"),
 	},
 	{
 		Kind:         CauseInLogDirs,
@@ -79,10 +80,11 @@ var raftReasons = []Reason{
 		},
 	},
 	{
-		Kind:         Routine,
-		Title:        "a controller is slow",
-		Why:          "Kafka logs that as an error, and continues. If it persists, check the controller's processor, disk and garbage collection.",
-		recognisedBy: anyText("Exceptionally slow controller event"),
+		Kind:               Routine,
+		Title:              "a controller is slow",
+		Why:                "Kafka logs that as an error, and continues. If it persists, check the controller's processor, disk and garbage collection.",
+		neverBlocksStartup: true,
+		recognisedBy:       anyText("Exceptionally slow controller event"),
 	},
 	{
 		Kind:  Routine,
@@ -182,7 +184,7 @@ var raftReasons = []Reason{
 			{Text: "A liveness probe or a timeout killed it while it recovered its logs. Give it more time, and raise num.recovery.threads.per.data.dir."},
 			{Text: "An earlier error ended it. Give kafsck explain the whole log."},
 		},
-		nextCommand:  onLogDirs("see how much data startup must read", "recovery"),
+		nextCommand:  showStartupWork,
 		recognisedBy: anyText("Kafka server is still starting up, cannot shut down"),
 	},
 	{

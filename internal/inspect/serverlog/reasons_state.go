@@ -150,6 +150,19 @@ var stateReasons = []Reason{
 		Title: "the producer state doesn't fit into the heap",
 		Why: "A client creates a new idempotent producer for each message, and the broker remembers them all. Raise -Xmx to start, " +
 			"correct the client, and lower producer.id.expiration.ms.",
+		nextCommand:  findLargeSnapshots,
 		recognisedBy: anyText("OutOfMemoryError: Java heap space … ProducerStateManager"),
+	},
+	{
+		Kind:  CauseInLogDirs,
+		Title: "the coordinator has skipped a transaction's markers",
+		Why:   "It found no leader for some partitions of the transaction, and assumed that they were deleted.",
+		PossibleCauses: []Possibility{
+			{Text: "The partitions only had no leader for a moment, for example after a crash. That is a bug in Kafka (KAFKA-20734). " +
+				"The markers may never arrive, and the transaction then hangs and blocks read_committed consumers."},
+			{Text: "The topic really was deleted, and the message is harmless."},
+		},
+		nextCommand:  onLogDirs("look for a hanging transaction on the brokers that have these partitions", "transactions"),
+		recognisedBy: anyText("INFO Couldn't find leader endpoint for partitions"),
 	},
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/order"
 )
 
 // Cause is an occurrence of a Reason in a log. It describes the newest run that has the message.
@@ -32,6 +30,9 @@ type Cause struct {
 	fatal         bool      // it ended a running broker or a log dir
 	fixedByBroker bool      // the broker says that it repairs this itself
 	survived      bool      // the broker kept running, and something else ended it
+	hitsLoading   bool      // it is an error of the code that loads the logs, or it ends that stage
+	passed        bool      // startup went on after its newest entry
+	afterSignal   bool      // it first appeared when the broker was already stopping
 }
 
 // Diagnosis is what a log says.
@@ -53,11 +54,11 @@ func Read(ctx context.Context, r io.Reader) (*Diagnosis, error) {
 
 // history holds one cause for each reason seen so far.
 type history struct {
-	causes  []*Cause
-	newest  *Cause // the cause of the last entry that had a reason
-	run     int    // counts the broker's startups
-	started int    // the newest run that came up
-	up      bool   // the current run is known to have come up
+	causes   []*Cause
+	newest   *Cause // the cause of the last entry that had a reason
+	run      int    // counts the broker's startups
+	started  int    // the newest run that came up
+	progress        // of the current run
 	// pasted means that the user asks about exactly this text, so INFO messages count too. If a short excerpt
 	// shows no root cause, conclude reads it again in this mode.
 	pasted bool
@@ -78,42 +79,21 @@ func (h *history) read(ctx context.Context, source string, r io.Reader) error {
 
 func (h *history) diagnosis() *Diagnosis { return &Diagnosis{h.lines, h.ranked()} }
 
-// add counts a known message or an unknown error toward its cause, and uses other entries to follow the broker's
-// startups. An entry has levelNone if it was pasted without its header, or printed outside of the logger.
+// add counts a known message or an unknown error toward its cause, and follows the broker's startups.
+// An entry has levelNone if it was pasted without its header, or printed outside of the logger.
 func (h *history) add(e *entry) {
 	reason, shown := match(e, h.pasted)
+	isError := e.level == levelError || e.level == levelNone && has(e.text, "Exception")
 	switch {
-	case reason != nil:
-		// It is a known message.
-	case e.level == levelError, e.level == levelNone && has(e.text, "Exception"):
+	case !isError:
+		h.followStartup(e, reason)
+	case reason == nil:
 		reason, shown = &unknown, rootLine(e.text)
-	case has(e.text, "kafka:type=kafka.Log4jController"), has(e.text, "Registered signal handlers"):
-		h.beginRun() // these are the first lines that a starting broker logs
-		return
-	case has(e.text, "Kafka Server started"), has(e.text, "[KafkaServer id=") && has(e.text, "] started"):
-		h.started = h.run
-		h.up = true
-		h.endRecovery()
-		return
-	case has(e.text, "Logs loading complete"), has(e.text, "Loaded ") && has(e.text, " logs in "):
-		h.endRecovery()
-		return
-	default:
-		return
 	}
-	h.addToCause(reason, e, shown)
-}
-
-// beginRun notes a broker startup. If the start script has just failed to format the log dirs, that error
-// belongs to the new run.
-func (h *history) beginRun() {
-	h.run++
-	if c := h.newest; c != nil && c.brokerMayStillStart && !h.up {
-		c.run = h.run
-	} else {
-		h.newest = nil
+	isInEveryLog := reason == &recoveringMetadata && !h.pasted
+	if reason != nil && !isInEveryLog && !h.followsFromSignal(reason) {
+		h.addToCause(reason, e, shown)
 	}
-	h.up = false
 }
 
 // addToCause adds an entry to the cause for its reason. shown is the line that shows the reason.
@@ -129,10 +109,11 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	fatal, now := e.fatal(), e.time()
 	if fatal {
 		h.markSurvivors(now)
+		h.dropCauses(&loading)
 	}
 	// A fatal entry only ranks as fatal if it stops a running broker or a log dir (" in dir "). If it merely ends a
 	// failed startup, it says less than the first error of that startup.
-	hitsBrokerOrLogDir := h.up || has(e.text, " in dir ")
+	hitsBrokerOrLogDir := h.isUp() || has(e.text, " in dir ")
 	ranksAsFatal := fatal && hitsBrokerOrLogDir
 	fatalAfterSurviving := fatal && c.survived // the broker survived this message earlier, but not this time
 	// Unrelated entries can have the same vague reason, so the first fatal one replaces the one that is quoted.
@@ -154,6 +135,10 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	c.last = now
 	c.fatal = ranksAsFatal || stillFatal
 	c.survived = false
+	c.passed = reason.neverBlocksStartup && h.isStarting()
+	if h.stage == stageLoading && severity == levelError {
+		c.hitsLoading = c.hitsLoading || fatal || hasAny(e.text, loadingLogs...)
+	}
 }
 
 // isScriptOrJVMRemark reports whether an entry is only a remark, after which startup continues. Such a line has no log
@@ -176,7 +161,7 @@ func (h *history) causeFor(reason *Reason) *Cause {
 	}
 	c := h.causes[i]
 	if c.run != h.run {
-		*c = Cause{Reason: reason, run: h.run}
+		*c = Cause{Reason: reason, run: h.run, afterSignal: h.signalled}
 	}
 	return c
 }
@@ -191,88 +176,8 @@ func (h *history) markSurvivors(fatalAt time.Time) {
 	}
 }
 
-// endRecovery drops the cause that the broker is still recovering its logs, once it has loaded them.
-func (h *history) endRecovery() {
-	h.causes = slices.DeleteFunc(h.causes, func(c *Cause) bool { return c.Reason == &recovering })
-}
-
 // maxCauseAge is how long before a fatal error its cause may be logged.
 const maxCauseAge = 10 * time.Minute
-
-// ranked returns the causes, the most likely first. Current problems come before all others, and errors of a later run
-// before errors of an earlier run. Otherwise the rank decides, and then the order in the log.
-func (h *history) ranked() []*Cause {
-	for _, c := range h.causes {
-		c.Restarted = h.started > c.run
-	}
-	slices.SortStableFunc(h.causes, func(a, b *Cause) int {
-		if a.isCurrentProblem() != b.isCurrentProblem() {
-			return order.TrueFirst(a.isCurrentProblem(), b.isCurrentProblem())
-		}
-		bothAreErrors := max(a.rank(), b.rank()) <= rankSurvived
-		if bothAreErrors && a.run != b.run {
-			return b.run - a.run
-		}
-		// Routine messages all have the same rank, so a minor one would otherwise hide a later, more severe one.
-		if a.Kind == Routine && b.Kind == Routine && a.level != b.level {
-			return cmp.Compare(b.level, a.level)
-		}
-		return cmp.Or(a.rank()-b.rank(), cmp.Compare(a.order, b.order))
-	})
-	var causes []*Cause
-	for i, c := range h.causes {
-		if first := h.causes[0]; i == 0 || c.Kind != ResultOfEarlierError {
-			causes = append(causes, c)
-		} else if c.run == first.run && first.LogDir == "" {
-			// The result of an earlier error isn't listed, but it may name the log dir that the first cause doesn't.
-			first.LogDir = c.LogDir
-			first.MoreLogDirs = c.MoreLogDirs
-		}
-	}
-	return causes
-}
-
-// isCurrentProblem reports whether a message needs attention, and no later startup has succeeded. Even a warning of
-// this kind says more than an error that was fixed in the meantime.
-func (c *Cause) isCurrentProblem() bool { return !c.Restarted && c.rank() < rankFixedByBroker }
-
-// The ranks of a cause, the most likely first. Those up to rankSurvived are errors. Even a vague error ranks before
-// a known warning, because the warning didn't stop the broker.
-const (
-	rankFatal = iota
-	rankError
-	rankVague
-	rankSurvived
-	rankWarning
-	rankResult
-	rankExitMessage
-	rankFixedByBroker
-	rankRoutine
-)
-
-func (c *Cause) rank() int {
-	switch {
-	case c.Kind == Routine: // the message is common in a healthy cluster
-		return rankRoutine
-	case c.Reason == &exitMessage: // a message such as "Exiting Kafka", which gives no cause
-		return rankExitMessage
-	case c.Kind == ResultOfEarlierError:
-		return rankResult
-	case c.fixedByBroker:
-		return rankFixedByBroker
-	case c.survived && c.level == levelError:
-		return rankSurvived
-	case c.level < levelError:
-		return rankWarning
-	// Even a vague error of kafka-storage.sh must rank before the startup that follows it, because that startup only
-	// reports the missing meta.properties.
-	case c.vague() && !c.brokerMayStillStart:
-		return rankVague
-	case c.fatal:
-		return rankFatal
-	}
-	return rankError
-}
 
 // mostQuoted is the number of bytes after which Cause.Message is cut off.
 const mostQuoted = 500
