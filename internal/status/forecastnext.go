@@ -17,16 +17,23 @@ import (
 
 // Advice returns the "next:" line of recovery. paths are the PATHs that the user gave.
 func (f *Forecast) Advice(paths []string) advice.Step {
+	switch {
+	case f.Start != facts.Yes:
+		return f.beforeStart()
+	case len(f.NonVoters) > 0: // a controller may have to be added to the KRaft quorum again after it has started
+		return f.Next
+	}
+	return f.withFasterStart(f.forSafeStart(paths))
+}
+
+// forSafeStart returns the advice of recovery if the broker may start.
+func (f *Forecast) forSafeStart(paths []string) advice.Step {
 	// A partition that is named without its log dir (which is then not FullyChecked) is always simulated as after a
 	// crash. That is misleading if the log dir was shut down cleanly.
 	cleanDir := slices.IndexFunc(f.Dirs, func(d *facts.LogDir) bool { return !d.FullyChecked && d.Clean })
 	// The worst problem is left to startup, but isn't harmless: the broker must fetch records again.
 	fetchesAgain := len(f.Problems) > 0 && f.Problems[0].Action == advice.ToStart && !f.Problems[0].Harmless
 	switch {
-	case f.Start != facts.Yes:
-		return f.beforeStart()
-	case len(f.NonVoters) > 0: // a controller may have to be added to the KRaft quorum again after it has started
-		return f.Next
 	case cleanDir >= 0:
 		return advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[cleanDir].Path))
 	case fetchesAgain:

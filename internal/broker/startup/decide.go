@@ -117,6 +117,8 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	if p == nil {
 		return
 	}
+	p.BatchesRead = r.Batches
+	p.Unflushed = p.Unflushed || reason == reasonUnflushed
 	switch {
 	case r.Failure != nil: // the caller handles the exception
 	case r.Truncated() > 0:

@@ -117,6 +117,10 @@ type Decision struct {
 	Lost         Loss
 	// FormatTooNew means that the log is truncated at an intact batch, whose format the release doesn't know.
 	FormatTooNew bool
+	// BatchesRead counts the valid batches of a log that the broker recovers.
+	BatchesRead int64
+	// Unflushed means that the broker recovers the log because of an unclean shutdown, whatever the Action is.
+	Unflushed bool
 }
 
 // Rebuilds reports whether startup certainly replaces or deletes the old indexes of a log.
@@ -294,20 +298,6 @@ func (l *load) recordFailure(f *Failure) {
 // offline. Any other exception stops the broker, and before 1.0 every exception does (KIP-112).
 func (p *Prediction) TakesLogDirOffline() bool {
 	return p.Failure != nil && !p.Options.Version.Before(1) && isIO(p.Failure.KafkaError)
-}
-
-// ToRead returns how many bytes of logs the broker reads completely, or up to where it truncates
-// them. This determines how long startup takes.
-func (p *Prediction) ToRead() (bytes int64) {
-	for i := range p.Decisions {
-		switch d := &p.Decisions[i]; d.Action {
-		case Recover, RebuildIndex, Empty:
-			bytes += d.SizeBefore
-		case Truncate:
-			bytes += d.Position
-		}
-	}
-	return bytes
 }
 
 // Code returns the finding code that fits the reason of a failure or of a loss.
