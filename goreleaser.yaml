@@ -78,6 +78,8 @@ archives:
         info: *info
       - src: docs/reference/*
         info: *info
+      - src: testdata/example
+        info: *info
       - src: completions/*
         info: *info
       - src: man/*.1
@@ -192,6 +194,26 @@ nfpms:
         type: dir
         file_info: *dir
         packager: rpm
+      - dst: /usr/share/doc/kafsck/testdata
+        type: dir
+        file_info: *dir
+        packager: rpm
+      - dst: /usr/share/doc/kafsck/testdata/example
+        type: dir
+        file_info: *dir
+        packager: rpm
+      - dst: /usr/share/doc/kafsck/testdata/example/__cluster_metadata-0
+        type: dir
+        file_info: *dir
+        packager: rpm
+      - dst: /usr/share/doc/kafsck/testdata/example/orders-0
+        type: dir
+        file_info: *dir
+        packager: rpm
+      - dst: /usr/share/doc/kafsck/testdata/example/orders-1
+        type: dir
+        file_info: *dir
+        packager: rpm
       - dst: /usr/share/licenses/kafsck
         type: dir
         file_info: *dir
@@ -229,6 +251,10 @@ nfpms:
         file_info: *file
       - src: docs/reference/*
         dst: /usr/share/doc/kafsck/docs/reference/
+        file_info: *file
+      # The log dir with which the manual's pages begin.
+      - src: testdata/example/
+        dst: /usr/share/doc/kafsck/testdata/example
         file_info: *file
       - src: "*.md"
         dst: /usr/share/doc/kafsck/

@@ -14,6 +14,7 @@ class Kafsck < Formula
     system "go", "run", "./internal/dev/gendocs", "-version", version, "-man", "man"
     man1.install Dir["man/*.1"]
     doc.install Dir["*.md"], "LICENSE", "THIRD_PARTY_LICENSES", "docs"
+    (doc/"testdata").install "testdata/example"
     generate_completions_from_executable(bin/"kafsck", "completion")
   end
 

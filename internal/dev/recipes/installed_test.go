@@ -92,5 +92,6 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	for _, page := range []string{"README.md", "SECURITY.md", "LICENSE", "docs/incidents.md", "docs/dev/elections.md", "docs/recipes/rescue-pod.yaml", "docs/reference/paths.md"} {
 		read(t, filepath.Join(root, "usr/share/doc/kafsck", page))
 	}
+	output(t, root, "diff", "-r", filepath.Join(fixture.Root(), "example"), "usr/share/doc/kafsck/testdata/example")
 	requireMainJob(t, filepath.Join(root, "usr", "bin"))
 }
