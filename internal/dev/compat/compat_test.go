@@ -12,7 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-var releases = []string{"e46bb6b", "f0e517f", "3ca243b", "9c9c0f39", "e53beb63", "2f845c6c", "e07b98b1", "0164edc3"}
+var releases = []string{"e46bb6b", "f0e517f", "3ca243b", "9c9c0f39", "e53beb63", "2f845c6c", "e07b98b1", "0164edc3", "96e197b0"}
 
 func TestInterface(t *testing.T) {
 	fixture.SkipIfShort(t)

@@ -51,6 +51,37 @@ func undoJournal(t *testing.T, dir string) {
 	}
 }
 
+// tornLog is large enough for a repair to truncate it in place, which takes version 2 of the journal.
+const tornLog = "/data/large-0/00000000000000000000.log"
+
+// tearLargeLog makes a log dir with tornLog, which ends inside a batch and below its high watermark.
+func tearLargeLog(t *testing.T, dir string) {
+	t.Helper()
+	check(t, fixture.CopyTo(dir+tornLog, closed+"codec-none-0/00000000000000000000.log"))
+	check(t, os.Truncate(dir+tornLog, 300_000))
+	write(t, dir+"/data/meta.properties", []byte("version=0\nbroker.id=1\n"))
+	write(t, dir+"/data/replication-offset-checkpoint", []byte("0\n1\nlarge 0 3201\n"))
+}
+
+func storeTruncation(t *testing.T, dir string) {
+	tearLargeLog(t, dir)
+	said, _ := released(t, fmt.Sprintf("repair --apply --accept-loss large-0 --keep-in %[1]s/kept %[1]s/data", dir))
+	if !bytes.Contains(read(t, dir+"/kept/journal.jsonl"), []byte(`"version":2`)) {
+		t.Fatalf("the log wasn't truncated in place:\n%s", said)
+	}
+	relocateJournal(t, dir, os.Getenv("PWD"), "/WORK")
+}
+
+func undoTruncation(t *testing.T, dir string) {
+	relocateJournal(t, dir, "/WORK", os.Getenv("PWD"))
+	expect(t, today, "repair --undo "+dir+"/kept", 0)
+	original := t.TempDir()
+	tearLargeLog(t, original)
+	if differences := fixture.DiffTrees(contents(t, original+"/data"), contents(t, dir+"/data")); len(differences) > 0 {
+		t.Errorf("the undo didn't restore the log dir: %v", differences)
+	}
+}
+
 // contents returns the bytes of each file in a log dir, except for the lock.
 func contents(t *testing.T, dir string) map[string]string {
 	t.Helper()
