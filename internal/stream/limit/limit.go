@@ -1,5 +1,5 @@
 // Package limit has the largest size of each kind of file that is read into memory, and
-// reads files up to it. docs/dev/size-limits.md lists them, and the files that are streamed.
+// reads files up to it. docs/reference/size-limits.md lists them, and the files that are streamed.
 package limit
 
 import (

@@ -53,14 +53,14 @@ func TestTheLimitItselfIsAccepted(t *testing.T) {
 
 func TestEveryLimitIsDocumented(t *testing.T) {
 	source, err := os.ReadFile("limit.go")
-	page, pageErr := os.ReadFile("../../../docs/dev/size-limits.md")
+	page, pageErr := os.ReadFile("../../../docs/reference/size-limits.md")
 	limits := regexp.MustCompile(`= Limit\{"(.*)", (\d+)\}`).FindAllSubmatch(source, -1)
 	if err := errors.Join(err, pageErr); err != nil || len(limits) == 0 {
 		t.Fatalf("%d limits: %v", len(limits), err)
 	}
 	for _, l := range limits {
 		if row := fmt.Sprintf("| %s | %s MiB |", l[1], l[2]); !bytes.Contains(page, []byte(row)) {
-			t.Errorf("docs/dev/size-limits.md lacks %q", row)
+			t.Errorf("docs/reference/size-limits.md lacks %q", row)
 		}
 	}
 }
