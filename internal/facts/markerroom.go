@@ -17,7 +17,7 @@ func (s *Report) reserveRoomForMarkers() {
 		open, allReplicasGiven := openAfterCrash(replicas)
 		for _, r := range open {
 			mayBeAll := allReplicasGiven || !r.Copies.Known
-			if mayBeAll && r.LostEnd && r.State.Missing != nil {
+			if mayBeAll && r.HasProvedLostEnd() {
 				r.RoomForMarkers = r.roomForMarkers(replicas)
 			}
 		}

@@ -14,15 +14,10 @@ import (
 // show whether the repair has to ask about a transaction at a lost end. Large logs are left to the repair, unless that
 // has no other step, and so might change nothing.
 func (plan *Plan) deepeningForTransactions() *facts.Deepening {
-	mayAsk := func(r *planned.Replica) bool {
-		asksIfOnlyBroker := r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
-		mayGiveUpEnd := r.Rewritten || asksIfOnlyBroker
-		return mayGiveUpEnd && r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
-	}
 	deepening := plan.cluster.Report.Deepening()
 	var size int64
 	for _, p := range plan.partitions {
-		if p.Seen.InFull() || p.Where(mayAsk) == nil {
+		if !hasUnreadQuestion(p) {
 			continue
 		}
 		deepening.Add(p.Seen.Name)
@@ -30,7 +25,7 @@ func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 			size += r.CheckResult.StoredSize()
 		}
 	}
-	isCertain := func(s *planned.Step) bool { return s.Of == nil || s.Of.Where(mayAsk) == nil }
+	isCertain := func(s *planned.Step) bool { return s.Of == nil || s.Of.Where(mayAskAboutTransaction) == nil }
 	mayChangeNothing := len(plan.Steps) > 0 && !slices.ContainsFunc(plan.Steps, isCertain)
 	worthReading := size <= facts.FullUpTo || mayChangeNothing
 	if size == 0 || !worthReading {
@@ -39,11 +34,19 @@ func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 	return deepening
 }
 
-// canBeSelected reports whether a repair with --topic and --partition takes the same steps for a partition. Lost markers
-// only count after a power cut, which the other partitions may have to show.
-func canBeSelected(p *planned.Partition) bool {
-	return !p.Seen.Name.IsMetadata() && p.Seen.LostMarkers() == nil
+func mayAskAboutTransaction(r *planned.Replica) bool {
+	asksIfOnlyBroker := r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
+	mayGiveUpEnd := r.Rewritten || asksIfOnlyBroker
+	return mayGiveUpEnd && r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
 }
+
+// hasUnreadQuestion reports whether a full read of the partition may lead to a question about a transaction.
+func hasUnreadQuestion(p *planned.Partition) bool {
+	return !p.Seen.InFull() && p.Where(mayAskAboutTransaction) != nil
+}
+
+// canBeSelected reports whether --topic and --partition can name a partition.
+func canBeSelected(p *planned.Partition) bool { return !p.Seen.Name.IsMetadata() }
 
 // CatchesUpAfterPowerCut reports whether the steps copy records between replicas that have all lost power.
 func (plan *Plan) CatchesUpAfterPowerCut() bool {

@@ -56,15 +56,20 @@ func setReason(objections []*objection, describe func([]*repair.Remedy) string) 
 
 // costOfRestart says what happens if the broker starts without a repair of lost ends that no replica has.
 func (s *Report) costOfRestart(problems []*repair.Remedy) string {
-	costs := []string{"reuse lost offsets in " + partitionsOf(problems)}
+	cost := "a plain restart would reuse lost offsets in " + partitionsOf(problems)
+	// A group that commits leader epochs notices the loss, and a coordinator may still end a transaction.
+	var risks []string
 	if count := s.groupsPastEnd(problems); count > 0 {
-		costs = append(costs, "make "+text.Count(count, "group")+" skip or repeat records")
+		risks = append(risks, "make "+text.Count(count, "group")+" skip or repeat records")
 	}
 	open := slices.DeleteFunc(slices.Clone(problems), func(p *repair.Remedy) bool { return !p.Replica.HasOpenTransaction() })
 	if len(open) > 0 {
-		costs = append(costs, "leave a transaction open in "+partitionsOf(open))
+		risks = append(risks, "leave a transaction open in "+partitionsOf(open))
 	}
-	return "a plain restart would " + text.List(costs, "and")
+	if risks != nil {
+		cost += ", and may " + text.List(risks, "and")
+	}
+	return cost
 }
 
 // groupsPastEnd counts the groups that have committed an offset in the lost end of one of the partitions.

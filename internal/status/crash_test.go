@@ -38,8 +38,8 @@ func TestLostEndsShareOneReason(t *testing.T) {
 	}{
 		"two replicas of a partition": {problems: remedies{gone, gone}, want: reuses + "orders-0"},
 		"two partitions":              {problems: remedies{gone, lostEnd(allSeen, lost, another)}, want: reuses + "2 partitions"},
-		"groups have read the end":    {problems: remedies{lostEnd(allSeen, lost, consumed)}, want: reuses + "orders-0 and make 2 groups skip or repeat records"},
-		"a marker is lost":            {problems: remedies{lostEnd(allSeen, lost, inTransaction)}, want: reuses + "orders-0 and leave a transaction open in orders-0"},
+		"groups have read the end":    {problems: remedies{lostEnd(allSeen, lost, consumed)}, want: reuses + "orders-0, and may make 2 groups skip or repeat records"},
+		"a marker is lost":            {problems: remedies{lostEnd(allSeen, lost, inTransaction)}, want: reuses + "orders-0, and may leave a transaction open in orders-0"},
 		"broker 0 has the end":        {problems: remedies{lostEnd(held)}, want: "in orders-0, a replica lacks records that another one still has"},
 		"it may be a follower":        {problems: remedies{lostEnd(waitsFor(decision.Decision{OnlyNeedsLeader: true}))}, want: "another broker may have the newest records of orders-0"},
 		"a replica wasn't seen":       {problems: remedies{lostEnd(lost, waitsFor(decision.Decision{}))}, want: own},

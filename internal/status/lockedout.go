@@ -7,6 +7,8 @@ type LockedOutObject struct {
 	CoordinatorEpoch int16  `json:"epochInCoordinator"`
 	Partition        string `json:"partition"`
 	PartitionEpoch   int16  `json:"epochInPartition"`
+	// Streams means that Kafka Streams has derived the transactional id from its process id.
+	Streams bool `json:"streams,omitempty"`
 }
 
 func (s *Report) lockedOutObjects(names Names) (all []LockedOutObject) {
@@ -17,6 +19,7 @@ func (s *Report) lockedOutObjects(names Names) (all []LockedOutObject) {
 			CoordinatorEpoch: l.Coordinator.ProducerEpoch,
 			Partition:        names.Partition(l.Replica.Name.String()),
 			PartitionEpoch:   l.Epoch,
+			Streams:          l.Coordinator.IsOfStreams(),
 		}
 		if names != Verbatim { // a bundle has nothing from the key of a record
 			object.TransactionalID = "(withheld)"

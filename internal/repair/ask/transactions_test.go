@@ -33,31 +33,26 @@ func TestWhichTransactionMayStillCommit(t *testing.T) {
 }
 
 func TestWhichOutcomeTheCoordinatorSuggestsAtALostEnd(t *testing.T) {
-	const producer, other = 7, 8
-	lost := func(id int64, c txnstate.Completion) []facts.LostMarker {
-		return []facts.LostMarker{{ProducerID: id, Completion: c}}
-	}
-	commit := txnstate.Completion{Committed: true}
+	const other = 7
+	type completion = txnstate.Completion
 	for name, c := range map[string]struct {
-		markers  []facts.LostMarker
-		prepared []int64
-		inHole   bool
-		want     salvage.Outcome
+		open facts.Unfinished
+		want salvage.Outcome
 	}{
-		"a completed commit":            {markers: lost(producer, commit), want: salvage.Commit},
-		"a completed abort":             {markers: lost(producer, txnstate.Completion{}), want: salvage.Abort},
-		"a prepared commit":             {prepared: []int64{producer}, want: salvage.Commit},
-		"another producer's commit":     {markers: lost(other, commit), prepared: []int64{other}},
-		"the commit may be a later one": {markers: lost(producer, txnstate.Completion{Committed: true, MayBeLater: true})},
-		"the marker was in a hole":      {markers: lost(producer, commit), inHole: true},
+		"a completed commit":            {facts.Unfinished{Completion: &completion{Committed: true}}, salvage.Commit},
+		"a completed abort":             {facts.Unfinished{Completion: &completion{}}, salvage.Abort},
+		"a prepared commit":             {facts.Unfinished{Completion: &completion{Committed: true, OnlyPrepared: true}}, salvage.Commit},
+		"another producer's commit":     {facts.Unfinished{ProducerID: other, Completion: &completion{Committed: true}}, ""},
+		"the commit may be a later one": {facts.Unfinished{Completion: &completion{Committed: true, MayBeLater: true}}, ""},
+		"the marker was in a hole":      {facts.Unfinished{FirstOffset: 9, Completion: &completion{Committed: true}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			checked := &facts.Replica{LostEnd: true, LostMarkers: c.markers, PreparedCommits: c.prepared}
-			replica := &survey.Replica{LogDir: &facts.LogDir{}, CheckResult: checked}
+			replica := &survey.Replica{LogDir: &facts.LogDir{}}
 			replica.Replica = &inventory.Replica{}
 			log := &rewrite.Log{Replica: replica, Partition: &survey.Partition{Replicas: []*survey.Replica{replica}}}
-			questions := transactions{log: log, atLostEnd: !c.inHole, commands: suggest.Commands{Unwritable: true}}
-			d := questions.about(salvage.Undecided{Transaction: salvage.Transaction{ProducerID: producer}})
+			questions := transactions{log: log, atLostEnd: true, commands: suggest.Commands{Unwritable: true}}
+			questions.unfinished = map[int64][]*facts.Unfinished{c.open.ProducerID: {&c.open}}
+			d := questions.about(salvage.Undecided{})
 			repairtest.Equal(t, "committed", d.Transaction.CommittedElsewhere, c.want == salvage.Commit)
 			repairtest.Equal(t, "aborted", d.Transaction.AbortedByCoordinator, c.want == salvage.Abort)
 			repairtest.Mentions(t, d.Advice, string(c.want)+" it, because", c.want != "")

@@ -1,6 +1,9 @@
 package txnstate
 
-import "slices"
+import (
+	"regexp"
+	"slices"
+)
 
 // A coordinator stores each epoch of a producer before the producer can use it. But a power cut can take more seconds
 // from __transaction_state than from another partition. The coordinator then hands out an epoch that the partition
@@ -71,3 +74,9 @@ func (s *State) markerEpoch() int {
 func (s Seen) isPast(epoch int) bool {
 	return int(s.Epoch) > epoch || int(s.Epoch) == epoch && s.InTransaction
 }
+
+// streamsID matches APPLICATION-PROCESS-THREAD, where PROCESS is a UUID.
+var streamsID = regexp.MustCompile(`.-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-9]+$`)
+
+// IsOfStreams reports whether the transactional id has the form that Kafka Streams gives it with exactly_once_v2.
+func (s *State) IsOfStreams() bool { return streamsID.MatchString(s.ID) }

@@ -43,6 +43,8 @@ type State struct {
 	ClientVersion int16  `json:"clientTransactionVersion"` // transaction version of the client
 	Partition     string `json:"partition"`                // of __transaction_state
 	RecordOffset  int64  `json:"recordOffset"`             // of the record in __transaction_state
+	// LastCommit is when the coordinator last accepted a commit, or 0 if its log shows none.
+	LastCommit int64 `json:"-"`
 }
 
 // Pending reports whether there is a current transaction. It holds back
@@ -83,6 +85,10 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 			default:
 				s := stateOf(r)
 				s.Partition = logs[logIndex].Source.Name
+				s.LastCommit = states[s.ID].LastCommit
+				if s.State == "PrepareCommit" {
+					s.LastCommit = s.LastUpdate
+				}
 				states[s.ID] = s
 			}
 		},

@@ -33,17 +33,35 @@ func endedWith(outcome string, began uint64, partition uint32) []batchtest.Recor
 }
 
 // lostMarkerOf returns the outcome of the marker that t-0 has lost, or "" if the report has no loss there.
-func lostMarkerOf(report *facts.Report) string {
+func lostMarkerOf(t *testing.T, report *facts.Report) string {
 	for _, p := range report.Problems {
-		switch {
-		case p.Partition != "t-0" || !p.Lost || p.Replica.LostMarkers == nil:
-		case p.Replica.LostMarkers[0].Committed:
-			return "commit"
-		default:
-			return "abort"
+		if p.Partition != "t-0" || !p.Lost || !p.Replica.HasProvedLostEnd() {
+			continue
 		}
+		return outcomeIn(t, report, p.Replica)
 	}
 	return ""
+}
+
+// outcomeIn says what the other logs show about a replica's first open transaction.
+func outcomeIn(t *testing.T, report *facts.Report, r *facts.Replica) string {
+	switch open := report.Unfinished(t.Context(), r); {
+	case len(open) == 0:
+		return "none"
+	case open[0].Witness != nil:
+		return "witness"
+	case !open[0].IsDecided():
+		return "unknown"
+	case open[0].Completion.Committed:
+		return "commit"
+	}
+	return "abort"
+}
+
+// replicaOf returns the first broker's replica of a partition.
+func replicaOf(report *facts.Report, name string) *facts.Replica {
+	replicas := report.Dirs[0].Replicas
+	return replicas[slices.IndexFunc(replicas, func(r *facts.Replica) bool { return r.Name.String() == name })]
 }
 
 func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
@@ -81,7 +99,7 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 		"only another log is torn":                     {change: logs(open, torn), want: "commit"},
 		"it is the producer's first transaction":       {change: logs(inTransaction(0, producerID), torn), want: "commit"},
 		"it may be a copy of a running broker":         {change: logs(open)},
-		"it may be a copy of a preallocated log":       {change: logs(slices.Concat(open, make([]byte, 4096)))},
+		"it may be a copy of a preallocated log":       {change: logs(slices.Concat(open, make([]byte, 8192-len(open))))},
 		"the log went on":                              {change: logs(slices.Concat(open, anHourLater, torn))},
 		"a producer's clock is a little ahead":         {change: logs(slices.Concat(open, withinTolerance), torn), want: "commit"},
 		"the log went on under another leader":         {change: logs(slices.Concat(open, ofNextLeader), torn)},
@@ -105,7 +123,7 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 			s := producerScene{crashed: true, logs: [][]byte{open, torn}, laterStates: commit}
 			c.change(&s)
 			for _, depth := range []facts.Depth{facts.Quick, facts.Full} {
-				if got := lostMarkerOf(s.read(t, depth)); got != c.want {
+				if got := lostMarkerOf(t, s.read(t, depth)); got != c.want {
 					t.Errorf("depth %v: the lost marker is %q, want %q", depth, got, c.want)
 				}
 			}
@@ -113,25 +131,14 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 	}
 }
 
-func TestAPreparedCommitIsNotedWithoutALoss(t *testing.T) {
+func TestAPreparedOutcomeIsKnownWithoutALoss(t *testing.T) {
 	open := inTransaction(0, producerID)
-	for name, c := range map[string]struct {
-		states []batchtest.Record
-		want   []int64
-	}{
-		"a prepared commit": {states: endedWith("Commit", writtenAt, 0)[:1], want: []int64{producerID}},
-		"a prepared abort":  {states: endedWith("Abort", writtenAt, 0)[:1]},
-	} {
-		s := producerScene{crashed: true, logs: [][]byte{slices.Concat(open, open[:30])}, laterStates: c.states}
-		var got []int64
-		for _, r := range s.read(t, facts.Quick).Dirs[0].Replicas {
-			got = append(got, r.PreparedCommits...)
-			if r.RoomForMarkers != nil {
-				t.Errorf("%s: a repair would give up %s", name, r.RoomForMarkers)
-			}
-		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: got the producers %v, want %v", name, got, c.want)
+	for prepared, want := range map[string]string{"Commit": "commit", "Abort": "abort"} {
+		s := producerScene{crashed: true, logs: [][]byte{slices.Concat(open, open[:30])}, laterStates: endedWith(prepared, writtenAt, 0)[:1]}
+		report := s.read(t, facts.Quick)
+		r := replicaOf(report, "t-0")
+		if got := outcomeIn(t, report, r); got != want || r.RoomForMarkers != nil {
+			t.Errorf("a prepared %s: the outcome is %s, and a repair would give up %s", want, got, r.RoomForMarkers)
 		}
 	}
 }
@@ -139,7 +146,7 @@ func TestAPreparedCommitIsNotedWithoutALoss(t *testing.T) {
 func TestALostMarkerIsNoSecondLossIfACheckpointProvesOne(t *testing.T) {
 	s := producerScene{crashed: true, lostEnd: true, logs: [][]byte{inTransaction(0, producerID)}, laterStates: endedWith("Commit", writtenAt, 0)}
 	report := s.read(t, facts.Quick)
-	if got := lostMarkerOf(report); got != "commit" {
+	if got := lostMarkerOf(t, report); got != "commit" {
 		t.Errorf("the lost marker is %q", got)
 	}
 	for _, r := range report.Dirs[0].Replicas {
@@ -156,8 +163,8 @@ func TestAMarkerThatAnotherReplicaHasIsNotLost(t *testing.T) {
 	paths := writeCluster(t, 2, false, s.partitions()...)
 	writeFile(t, filepath.Join(paths[1], "t-0", batchtest.FileName(0, ".log")), string(slices.Concat(open, marker)))
 	for _, r := range readReport(t, facts.Quick, paths...).Dirs[0].Replicas {
-		if r.LostMarkers != nil {
-			t.Errorf("%s has lost %+v", r.Name, r.LostMarkers)
+		if r.HasProvedLostEnd() {
+			t.Errorf("%s has lost %+v", r.Name, r.State.Missing)
 		}
 	}
 }

@@ -1,0 +1,128 @@
+package facts
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
+
+// This file replays __transaction_state, once for all rules that need the latest state of a producer.
+
+const transactionTopic = "__transaction_state"
+
+// coordinators are the partitions of a cluster's __transaction_state that are available, whether chosen or not.
+type coordinators struct {
+	logs []*coordinatorLog
+	size int64 // of these logs, in bytes
+	// partitions is how many the topic has. Without metadata, the highest available one counts as the last.
+	partitions int
+	// byProducer is nil until the logs are replayed.
+	byProducer map[int64]storedState
+}
+
+// coordinatorLog is the replica of one partition that is furthest ahead.
+type coordinatorLog struct {
+	*Replica
+	allReplicasGiven bool
+	lostPowerAlone   bool
+	// mayBeRestored means that a repair may bring later states back.
+	mayBeRestored bool
+	// isReplayed means that no fault hides a state.
+	isReplayed bool
+}
+
+// storedState is the state of a producer, with the log that has it.
+type storedState struct {
+	*txnstate.State
+	log *coordinatorLog
+}
+
+// coordinatorsOf returns the coordinators of a replica's cluster.
+func (s *Report) coordinatorsOf(of *Replica) *coordinators {
+	id := of.LogDir.clusterID()
+	if c := s.coordinators[id]; c != nil {
+		return c
+	}
+	c := &coordinators{}
+	s.coordinators[id] = c
+	for _, replicas := range s.knownPartitions(id) {
+		if replicas[0].Name.Topic != transactionTopic {
+			continue
+		}
+		r, allReplicasGiven := furthestLoaded(replicas)
+		c.logs = append(c.logs, &coordinatorLog{
+			Replica:          r,
+			allReplicasGiven: allReplicasGiven,
+			lostPowerAlone:   s.lostPowerAlone(r),
+			mayBeRestored:    slices.ContainsFunc(replicas, (*Replica).logNeedsRepair),
+		})
+		c.size += storedSize(r.Partition)
+		c.partitions = int(r.Name.Partition) + 1
+	}
+	if cluster := of.LogDir.Evidence.Cluster; cluster != nil {
+		anyTopicID := statefile.ZeroUUID
+		if topic := cluster.Topic(transactionTopic, anyTopicID); topic != nil {
+			c.partitions = len(topic.Partitions)
+		}
+	}
+	return c
+}
+
+// states returns the latest state of each producer.
+func (c *coordinators) states(ctx context.Context) map[int64]storedState {
+	if c.byProducer != nil {
+		return c.byProducer
+	}
+	c.byProducer = map[int64]storedState{}
+	for _, log := range c.logs {
+		for _, state := range log.replay(ctx) {
+			// A producer whose epochs run out gets a new id while its transaction ends.
+			c.byProducer[state.PreviousProducerID] = storedState{&state, log}
+			c.byProducer[state.ProducerID] = storedState{&state, log}
+		}
+	}
+	return c.byProducer
+}
+
+// replay returns nothing if the log has any other fault than a lost end, because that could hide a later state.
+func (log *coordinatorLog) replay(ctx context.Context) []txnstate.State {
+	hidesRecords := func(f *finding.Finding) bool {
+		return f.Severity == finding.Error && f.Code.Area() != finding.AreaIndex && !crash.IsLostEnd(log.Partition, f)
+	}
+	damaged := slices.ContainsFunc(log.Findings, hidesRecords)
+	// Beside a running broker, the coordinator's log must be seen later than all other partitions.
+	now, err := log.Partition.Relist()
+	if err != nil || damaged {
+		return nil
+	}
+	targets := []*logdir.Target{{Path: log.Path, Partition: now}}
+	result, err := txnstate.Load(ctx, targets, typed.Newest, func(f finding.Finding) { damaged = damaged || hidesRecords(&f) })
+	if err != nil || damaged || result.Skipped > 0 {
+		return nil
+	}
+	log.isReplayed = true
+	return result.States
+}
+
+// all reports whether every partition of the topic was replayed, and meets a condition.
+func (c *coordinators) all(meets func(*coordinatorLog) bool) bool {
+	fails := func(log *coordinatorLog) bool { return !log.isReplayed || !meets(log) }
+	return len(c.logs) > 0 && len(c.logs) == c.partitions && !slices.ContainsFunc(c.logs, fails)
+}
+
+// afterPowerCut returns the state of a producer, or nil, and whether its coordinator is going to start with just that.
+func (c *coordinators) afterPowerCut(ctx context.Context, producerID int64) (state *txnstate.State, isLatest bool) {
+	isFinal := func(log *coordinatorLog) bool {
+		return log.lostPowerAlone || log.allReplicasGiven && !log.LogDir.Evidence.BrokerRunning
+	}
+	if stored, known := c.states(ctx)[producerID]; known {
+		return stored.State, isFinal(stored.log)
+	}
+	return nil, c.all(isFinal)
+}

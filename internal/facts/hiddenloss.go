@@ -1,0 +1,198 @@
+package facts
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
+
+// The checkpoints are some seconds old at a power cut, so they often don't show that a log has lost its end. This file
+// finds the lost ends that only other partitions show, so that the same repair covers them.
+
+// clockTolerance is how far a producer's clock may be ahead before its records count as written after a marker.
+const clockTolerance = 5 * time.Second
+
+// findLostMarkers reports a log in which a transaction is still open although its coordinator has completed it.
+func (s *Report) findLostMarkers(ctx context.Context) {
+	if s.BrokerRunning {
+		return
+	}
+	for _, replicas := range s.Partitions() {
+		open, allReplicasGiven := openAfterCrash(replicas)
+		for _, r := range open {
+			noneHasMore := allReplicasGiven && r.LogDir.PowerCut != NoPowerCut
+			if r.State.Missing == nil && (noneHasMore || s.lostPowerAlone(r)) {
+				s.reportLostMarkers(ctx, r)
+			}
+		}
+	}
+}
+
+func (s *Report) reportLostMarkers(ctx context.Context, r *Replica) {
+	lost := slices.DeleteFunc(slices.Clone(s.Unfinished(ctx, r)), func(t *Unfinished) bool { return !t.hadMarkerInLostEnd() })
+	if len(lost) == 0 {
+		return
+	}
+	s.reportHiddenLoss(r, finding.Claim{
+		File:       lost[0].Completion.Path,
+		Says:       "this log lacks the marker of " + text.Count(len(lost), "completed transaction"),
+		LastOffset: r.State.EndOffset + int64(len(lost)) - 1,
+	})
+	r.LogDir.ProvedLoss = true
+	r.LogDir.PowerCut = LostPower
+}
+
+// hadMarkerInLostEnd is false if the log went on after the completion, because that marker wasn't at the end.
+func (t *Unfinished) hadMarkerInLostEnd() bool {
+	if t.Completion == nil || t.Completion.OnlyPrepared {
+		return false
+	}
+	wentOnAfterRestart := t.part.leaderEpoch < t.tail.lastEpoch
+	return !wentOnAfterRestart && t.tail.lastTime <= t.Completion.Timestamp+clockTolerance.Milliseconds()
+}
+
+// openAfterCrash returns the crashed replicas of a partition that are furthest ahead, and have an open transaction. It
+// returns none if other damage may hide the marker.
+func openAfterCrash(replicas []*Replica) (open []*Replica, allReplicasGiven bool) {
+	if slices.ContainsFunc(replicas, (*Replica).hasOtherDamage) {
+		return nil, false
+	}
+	ahead, allReplicasGiven := furthestLoaded(replicas)
+	for _, r := range replicas {
+		isAhead := r.loadedAsPartition() && compareEpochThenEnd(r, ahead) == 0
+		if isAhead && r.HasOpenTransaction() && crash.HasCrashed(r.Partition) {
+			open = append(open, r)
+		}
+	}
+	return open, allReplicasGiven
+}
+
+func (r *Replica) hasOtherDamage() bool {
+	return r.loadedAsPartition() && r.logNeedsRepair() && !r.LostEnd
+}
+
+// lostPowerAlone reports whether a replica has lost power, and no other one can make up for that.
+func (s *Report) lostPowerAlone(r *Replica) bool {
+	return r.LogDir.PowerCut == LostPower && r.loadedAsPartition() && s.isOnlyReplica(r)
+}
+
+// findEndsThatApplicationsNeed reports the only replicas in which a plain restart would harm a group or a transaction.
+func (s *Report) findEndsThatApplicationsNeed(ctx context.Context) {
+	for _, d := range s.Dirs {
+		crashedAt := d.lastBrokerTimestamp()
+		for _, r := range d.Replicas {
+			if s.lostPowerAlone(r) && !r.hasOtherDamage() && r.Partition.Newest() != nil {
+				s.reportConsumedEnd(r, crashedAt)
+				s.reportAbandoned(ctx, r)
+			}
+		}
+	}
+}
+
+// lastBrokerTimestamp returns the newest timestamp in the internal topics. Unlike a file's time, it survives a copy.
+func (d *LogDir) lastBrokerTimestamp() (last int64) {
+	for _, r := range d.knownReplicas() {
+		if topics.ForDirectory(r.Name.String()) != topics.None {
+			last = max(last, r.newestBatches().MaxTimestamp)
+		}
+	}
+	return last
+}
+
+// reportConsumedEnd sets Replica.Consumed. An old commit past the end has another cause, such as a reset by hand.
+func (s *Report) reportConsumedEnd(r *Replica, crashedAt int64) {
+	logEnd := r.State.EndOffset
+	if r.Prediction != nil && r.Prediction.Loads {
+		logEnd = r.Prediction.LogEnd // without a torn batch
+	}
+	consumedTo := logEnd
+	for _, commit := range s.commits[topicPartition{r.Name.Topic, r.Name.Partition}] {
+		isRecent := crashedAt-commit.CommitTimestamp <= checkpointPeriod.Milliseconds()
+		fitsSegment := int64(commit.Offset)-r.Partition.Newest().BaseOffset <= math.MaxInt32
+		if isRecent && fitsSegment {
+			consumedTo = max(consumedTo, int64(commit.Offset))
+		}
+	}
+	r.Consumed = offsets.Between(logEnd, consumedTo)
+	if r.Consumed != nil && r.State.Missing == nil {
+		s.reportHiddenLoss(r, finding.Claim{
+			File:       topics.ConsumerOffsets.String(),
+			Says:       fmt.Sprintf("a group has committed offset %d", consumedTo),
+			LastOffset: max(consumedTo-1, r.State.EndOffset),
+		})
+	}
+}
+
+// reportAbandoned takes one offset for each transaction that only a repair can end correctly. Otherwise the next commit
+// of the restarted application would commit these records too.
+func (s *Report) reportAbandoned(ctx context.Context, r *Replica) {
+	if r.State.Missing != nil { // the repair of that loss ends all transactions
+		return
+	}
+	var abandoned int64
+	for _, t := range s.Unfinished(ctx, r) {
+		state, isLatest := s.coordinatorsOf(r).afterPowerCut(ctx, t.ProducerID)
+		if !isLatest || t.getsMarkerFrom(state) && t.hasOutcomeOf(state) {
+			continue
+		}
+		abandoned++
+		isOldest := r.Hanging == nil || t.FirstOffset < r.Hanging.FirstOffset
+		if !t.getsMarkerFrom(state) && r.Copies.Known && isOldest {
+			r.Hanging = &Hanging{r, t.ProducerID, t.FirstOffset}
+		}
+	}
+	if abandoned == 0 {
+		return
+	}
+	claim := finding.Claim{
+		File:       transactionTopic,
+		Says:       "no coordinator will correctly end " + text.Count(abandoned, "open transaction"),
+		LastOffset: r.State.EndOffset + abandoned - 1,
+	}
+	for _, f := range s.reportHiddenLoss(r, claim) {
+		f.Message = "the power cut may have taken the end of this log, and " + claim.Says
+	}
+}
+
+// getsMarkerFrom reports whether a coordinator that starts with a state, which may be nil, ends the transaction.
+func (t *Unfinished) getsMarkerFrom(state *txnstate.State) bool {
+	seen := txnstate.Seen{ProducerID: t.ProducerID, Epoch: t.part.epoch, InTransaction: true}
+	return state != nil && state.WillEnd(t.lookup.Topic, t.lookup.Partition, seen)
+}
+
+// hasOutcomeOf reports whether that marker is the right one, as far as the logs show.
+func (t *Unfinished) hasOutcomeOf(state *txnstate.State) bool {
+	commits := state.State == "PrepareCommit"
+	switch {
+	case t.IsDecided():
+		return commits == t.Completion.Committed
+	case t.Witness != nil:
+		return commits
+	}
+	// A coordinator that has lost its last records repeats the commit of an earlier transaction.
+	previous := t.lookup.PreviousMarker
+	isEarlier := t.lookup.OnCoordinatorClock && previous != txnstate.UnknownTime && state.LastUpdate <= previous
+	return !commits || !isEarlier
+}
+
+// reportHiddenLoss gives a replica a lost end, and returns the findings about that.
+func (s *Report) reportHiddenLoss(r *Replica, claim finding.Claim) (added []*finding.Finding) {
+	known := len(r.State.Findings)
+	r.State = r.LogDir.Evidence.WithLostEnd(r.Partition, r.State, claim)
+	for _, f := range r.State.Findings[known:] {
+		added = append(added, &f)
+		r.Findings = append(slices.Clip(r.Findings), &f)
+		s.Add(r.problemOf(&f))
+	}
+	r.noteLostEnd()
+	return added
+}

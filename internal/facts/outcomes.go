@@ -1,0 +1,106 @@
+package facts
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
+
+// This file has the one answer that all commands give about a transaction which a crash has left open. Unlike a loss, an
+// outcome can be shown without seeing all replicas.
+
+// Unfinished is a transaction without a marker at the end of a replica, with what other logs show of its outcome.
+type Unfinished struct {
+	ProducerID  int64
+	FirstOffset int64
+	// Completion is the coordinator's record of its end, or nil.
+	Completion *txnstate.Completion
+	// Witness is only looked for unless the transaction IsDecided, and may be nil.
+	Witness *Witness
+
+	part   *transactionPart
+	tail   *logTail
+	lookup txnstate.Open
+}
+
+// IsDecided reports whether the Completion shows the outcome.
+func (t *Unfinished) IsDecided() bool { return t.Completion != nil && !t.Completion.MayBeLater }
+
+// Unfinished returns the open transactions of a chosen replica. The first call reads the evidence for its whole cluster,
+// which a follower or a killed broker never needs.
+func (s *Report) Unfinished(ctx context.Context, r *Replica) []*Unfinished {
+	if r.loadedAsPartition() && r.HasOpenTransaction() && r.unfinished == nil {
+		s.findOutcomes(ctx, r.LogDir.clusterID())
+	}
+	return r.unfinished
+}
+
+func (s *Report) findOutcomes(ctx context.Context, cluster string) {
+	replicas := slices.DeleteFunc(slices.Concat(s.knownPartitions(cluster)...), func(r *Replica) bool { return !r.HasOpenTransaction() })
+	search := tailSearch{logs: len(replicas), suffices: (*logTail).hasPreviousMarkers}
+	var all []*Unfinished
+	for _, r := range replicas {
+		tail := search.read(ctx, r)
+		if tail.isTooShort && !tail.hasAllOpen() {
+			s.skip(SkippedOutcomes)
+		}
+		r.unfinished = tail.unfinished(s.isOnOnlyBroker(r))
+		all = append(all, r.unfinished...)
+	}
+	s.findCompletions(ctx, cluster, all)
+	undecided := slices.DeleteFunc(all, (*Unfinished).IsDecided)
+	searchedAll := s.findWitnesses(ctx, cluster, undecided)
+	for _, t := range undecided {
+		if t.Witness == nil && (t.tail.isTooShort || !searchedAll) {
+			s.skip(SkippedOutcomes)
+		}
+	}
+}
+
+func (s *Report) findCompletions(ctx context.Context, cluster string, all []*Unfinished) {
+	var lookups []txnstate.Open
+	for _, t := range all {
+		lookups = append(lookups, t.lookup)
+	}
+	completions := txnstate.ReadCompletions(ctx, s.store.Dirs(), cluster, lookups)
+	for _, t := range all {
+		if completion, found := completions[t.lookup]; found {
+			t.Completion = &completion
+		}
+	}
+}
+
+func (tail *logTail) hasAllOpen() bool {
+	return int64(len(tail.open)) >= tail.replica.countOpenTransactions()
+}
+
+// hasPreviousMarkers reports whether the tail has each open transaction, and the end of the one before it. Before Kafka 4,
+// only that marker's time identifies the transaction in the coordinator's log.
+func (tail *logTail) hasPreviousMarkers() bool {
+	for producer := range tail.open {
+		if _, found := tail.markers[producer]; !found {
+			return false
+		}
+	}
+	return tail.hasAllOpen()
+}
+
+// unfinished lists the open transactions by producer. The result isn't nil.
+func (tail *logTail) unfinished(onCoordinatorClock bool) []*Unfinished {
+	all := make([]*Unfinished, 0, len(tail.open))
+	for _, producer := range slices.Sorted(maps.Keys(tail.open)) {
+		part := tail.open[producer]
+		lookup := txnstate.Open{
+			Topic:              tail.replica.Name.Topic,
+			Partition:          tail.replica.Name.Partition,
+			ProducerID:         producer,
+			Epoch:              part.epoch,
+			PreviousMarker:     tail.previousMarker(producer),
+			OnCoordinatorClock: onCoordinatorClock,
+		}
+		all = append(all, &Unfinished{ProducerID: producer, FirstOffset: part.firstOffset, part: part, tail: tail, lookup: lookup})
+	}
+	return all
+}

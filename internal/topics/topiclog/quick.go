@@ -1,0 +1,16 @@
+package topiclog
+
+import "github.com/kafsck/kafsck/internal/logdir"
+
+// QuickLimit is the size of a coordinator's logs, in bytes, up to which a quick check decodes their keys and values.
+// That takes ten times as long as the checksums.
+const QuickLimit = 4 << 20
+
+// ExceedsQuickLimit reports whether some logs are larger than that together.
+func ExceedsQuickLimit(logs []logdir.Entry) bool {
+	var size int64
+	for _, log := range logs {
+		size += log.Size
+	}
+	return size > QuickLimit
+}

@@ -1,0 +1,74 @@
+package statusview
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// lockedOutText names the transactional producers that can't write, and says what to do. It is "" if there is none.
+func lockedOutText(all []status.LockedOutObject) string {
+	switch len(all) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf("producer %q is locked out, because its coordinator has lost epochs that %s has: %s",
+			all[0].TransactionalID, all[0].Partition, lockOutRemedy(all, "it"))
+	}
+	var names []string
+	for _, producer := range all {
+		names = append(names, strconv.Quote(producer.TransactionalID))
+	}
+	return producersText(names) + " are locked out, because their coordinators have lost epochs: " + lockOutRemedy(all, "each")
+}
+
+func lockOutRemedy(all []status.LockedOutObject, whom string) string {
+	var remedies []string
+	if slices.ContainsFunc(all, func(p status.LockedOutObject) bool { return !p.Streams }) {
+		remedies = append(remedies, "give "+whom+" a new transactional.id")
+	}
+	if slices.ContainsFunc(all, func(p status.LockedOutObject) bool { return p.Streams }) {
+		remedies = append(remedies, "restart Kafka Streams without the file kafka-streams-process-metadata in its state.dir")
+	}
+	return strings.Join(remedies, ", or ")
+}
+
+// IncompleteText warns that a power cut has broken exactly-once processing. It is "" for nil. After the repair, it is
+// only a reminder, without the producers.
+func IncompleteText(found *status.IncompleteObject) string {
+	if found == nil {
+		return ""
+	}
+	whose := "transactions"
+	if !found.Repaired {
+		var names []string
+		for _, p := range found.Producers {
+			name := text.Int(p.ProducerID)
+			if p.TransactionalID != "" {
+				name = strconv.Quote(p.TransactionalID)
+			}
+			names = append(names, name)
+		}
+		whose += " of " + producersText(names)
+	}
+	if found.IfOnlyBroker {
+		whose = "without another replica, " + whose
+	}
+	since := time.UnixMilli(found.Since).UTC().Format(time.RFC3339)
+	return fmt.Sprintf("%s since %s may be incomplete or repeated. To redo them, which repeats records, see kafsck groups --at %s", whose, since, since)
+}
+
+// producersText names the first of some producers, and counts the others.
+func producersText(names []string) string {
+	const mostNamed = 3
+	noun := text.Plural(len(names), "producer")
+	if others := len(names) - mostNamed; others > 0 {
+		names = append(names[:mostNamed:mostNamed], text.Number(others)+" more (see --format json)")
+	}
+	return noun + " " + text.List(names, "and")
+}
