@@ -61,7 +61,10 @@ func (d *LogDir) hasCrashed() bool { return !d.Clean && !d.Evidence.BrokerRunnin
 
 // mayBeCopiedWhileRunning reports whether the logs may show different moments, so that the coordinator's only seems to
 // be behind.
-func (d *LogDir) mayBeCopiedWhileRunning() bool { return d.hasCrashed() && d.PowerCut == NoPowerCut }
+func (d *LogDir) mayBeCopiedWhileRunning() bool {
+	looksLikeKill := d.hasCrashed() && d.PowerCut == NoPowerCut
+	return looksLikeKill || d.Evidence.Listing.PackedWhileRunning()
+}
 
 // HasProvedLostEnd reports whether a LostEnd has offsets that a repair must give up, unless another copy has them.
 func (r *Replica) HasProvedLostEnd() bool { return r.LostEnd && r.State.Missing != nil }

@@ -29,6 +29,7 @@ type liveWriteFilter struct {
 // DowngradeIfInUse lowers a finding about a log of the partition to info if a running broker
 // explains it, and reports whether it is an info now.
 func (p *Partition) DowngradeIfInUse(f *finding.Finding) bool {
+	p.DowngradeIfPackedLive(f)
 	shared := p.shared.orNew()
 	shared.liveWritesMutex.Lock()
 	defer shared.liveWritesMutex.Unlock()

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 )
 
 // kafsck unpacks archives and compressed files into a temporary directory, but its output must show
@@ -26,6 +27,7 @@ type mounts struct {
 	// notUnpacked has the names that an unpacked directory lacks. Unlike the other maps, it is keyed by the real
 	// path, because links can give a directory several paths.
 	notUnpacked memo[[]string]
+	dirTimes    memo[time.Time] // the modification times that an archive has recorded for its directories
 }
 
 // Mount shows the file or directory at actual under another path, such as the path of the archive

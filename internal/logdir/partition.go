@@ -3,6 +3,7 @@ package logdir
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sort"
 )
@@ -222,6 +223,12 @@ func (p *Partition) NextBaseOffset(base int64) int64 {
 		}
 	}
 	return -1
+}
+
+// IsInNewestSegment reports whether a file is a log or an index, and no later segment has a log.
+func (p *Partition) IsInNewestSegment(file string) bool {
+	name := ParseName(filepath.Base(file))
+	return name.Kind.IsSegment() && p.NextBaseOffset(name.BaseOffset) < 0
 }
 
 // Cleaned reports whether the log cleaner has compacted the partition: its checkpoint says so, or

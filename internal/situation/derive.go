@@ -75,6 +75,8 @@ func PlaceOfDir(d *logdir.Dir) Fact[Place] {
 	switch {
 	case d.Running():
 		return Fact[Place]{Running, Lock}
+	case d.PackedWhileRunning():
+		return Fact[Place]{Running, ArchiveTimes}
 	case d.Clean():
 		return Fact[Place]{CleanShutdown, ShutdownMarker}
 	case hasBrokerFiles(d):

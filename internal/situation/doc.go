@@ -4,7 +4,7 @@
 //
 // A check calls [Of] or [OfFile] once, and passes the [Facts] to its rules. Each [Fact] has a [Source], and stays
 // unknown if no file shows it. The facts only depend on the files, and never on which directory the user has named,
-// or on any date.
+// or on today's date.
 //
 // A "copy" is a partition or a file that no broker is going to load from where it is, such as a test fixture. A copy
 // of a whole log dir is not a copy in this sense, because its files show how its broker was stopped.

@@ -35,7 +35,7 @@ type Place uint8
 // The places.
 const (
 	Copy          Place = iota // outside a broker's log dir
-	Running                    // in the log dir of a running broker
+	Running                    // in the log dir of a running broker, or in an archive that was made while it ran
 	CleanShutdown              // in the log dir of a broker that was shut down cleanly
 	Crashed                    // in the log dir of a stopped broker that will recover its logs
 )
@@ -48,6 +48,8 @@ const (
 	Unknown Source = iota
 	// Lock means that a process holds the lock of the log dir.
 	Lock
+	// ArchiveTimes means that an archive has a checkpoint which the broker wrote while the log dir was packed.
+	ArchiveTimes
 	// ShutdownMarker means that the log dir has a .kafka_cleanshutdown.
 	ShutdownMarker
 	// BrokerFiles means that the log dir has files that a running broker writes, but no clean-shutdown marker.

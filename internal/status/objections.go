@@ -61,10 +61,18 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		o.unverified = f
 		all = append(all, o)
 	}
+	if s.packedWhileRunning() {
+		all = append(all, leavesOpen(finding.NeedsCompleteLogs, "this copy lacks the newest records; to start from it, unpack it and check it again"))
+	}
 	if s.allRunning() {
 		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()}})
 	}
 	return all
+}
+
+// packedWhileRunning reports whether a log dir is in an archive that was made while its broker ran.
+func (s *Report) packedWhileRunning() bool {
+	return slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return d.Evidence.Listing.PackedWhileRunning() })
 }
 
 // runningReason says which kind of node is running on the log dirs.

@@ -13,7 +13,7 @@ import (
 // Notes returns notes about inputs and flags that had no effect, so that the user doesn't mistake a
 // run that checked nothing for a clean result.
 func (s *Store) Notes() (notes []string) {
-	notes = slices.Concat(s.newerKafkaNotes(), s.graylogNotes())
+	notes = slices.Concat(s.newerKafkaNotes(), s.graylogNotes(), s.packedLiveNotes())
 	for _, a := range s.unpacker.archives {
 		notes = append(notes, a.notes()...)
 	}
@@ -56,6 +56,20 @@ func (s *Store) Notes() (notes []string) {
 		}
 		for _, selector := range s.Filter().Unmatched(all) {
 			notes = append(notes, selector+" matches no partition "+among)
+		}
+	}
+	return notes
+}
+
+// packedLiveNotes names the log dirs that were packed while their broker was running.
+func (s *Store) packedLiveNotes() (notes []string) {
+	if len(s.unpacker.archives) == 0 {
+		return nil
+	}
+	for _, d := range s.Dirs() {
+		if d.PackedWhileRunning() {
+			notes = append(notes, d.Path+" was packed while its broker was running, so as a backup it lacks the newest records. "+
+				"kafsck doesn't count them as lost")
 		}
 	}
 	return notes

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
@@ -46,7 +47,13 @@ func OnOwnFiles(why string) advice.Step {
 
 const archivesStay = "kafsck doesn't change archives or piped input"
 
-func useOwnFiles(*fault) advice.Step { return OnOwnFiles(archivesStay) }
+// useOwnFiles also names a copy of a running broker as a possible cause, unless crash.Sentence already does.
+func useOwnFiles(f *fault) advice.Step {
+	if crash.MayBeFromLiveCopy(f.partition, f.Finding) && !crash.IsLostEnd(f.partition, f.Finding) {
+		return OnOwnFiles("a copy of a running broker can have this fault although the broker doesn't. " + archivesStay)
+	}
+	return OnOwnFiles(archivesStay)
+}
 
 func checkMount(f *fault) advice.Step {
 	return advice.Do(`if the disk is new, read "kafsck explain dir-empty". Otherwise, check that the right disk is mounted`, advice.Run("df", "-h").Paths(f.File))

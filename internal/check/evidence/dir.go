@@ -15,7 +15,8 @@ type Dir struct {
 	// Listing is the log dir. For a partition outside of a log dir, it has no files.
 	Listing *logdir.Dir
 	Path    string
-	// CleanShutdown means that there is a clean-shutdown marker.
+	// CleanShutdown means that there is a clean-shutdown marker. BrokerRunning also holds for an archive that was made
+	// while the broker ran.
 	CleanShutdown, BrokerRunning bool
 	// MetaProperties is the content of meta.properties, nil if it is missing or damaged.
 	MetaProperties *statefile.MetaProperties
@@ -44,7 +45,7 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 		Listing:       listing,
 		Path:          listing.Path,
 		CleanShutdown: listing.Clean(),
-		BrokerRunning: listing.Running(),
+		BrokerRunning: listing.Live(),
 		Broker:        s.brokerOf(listing),
 		setup:         s,
 		brokerUser:    brokerUserOf(listing, s.User),

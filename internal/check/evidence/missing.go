@@ -147,6 +147,9 @@ func (a *stateBuilder) logAt(base int64) string {
 // if the last record has offset 99 and a snapshot was written at 120, the offsets 100 to 119 are lost. m is the range
 // that is still open, or nil. next is the offset after the last record, or −1 if there is no log.
 func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
+	if a.partition.PackedWhileRunning() { // any other file may have been packed later than the log
+		return
+	}
 	if next < 0 {
 		next = a.firstOffset()
 		if m != nil {
@@ -241,6 +244,10 @@ func (a *stateBuilder) limitToEvidence(m *Missing, maxOffset int64) bool {
 // empty. maxOffset is the offset before the next log, or math.MaxInt64 at the end of the partition.
 func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	if !a.limitToEvidence(m, maxOffset) {
+		return
+	}
+	if a.partition.MayLackRemovedFiles() {
+		a.Findings = append(a.Findings, m.uncertainFinding(logdir.ChangedWhilePacked))
 		return
 	}
 	// An index has no entry for the last batches, so it may only prove a part of the gap before the next log. At the

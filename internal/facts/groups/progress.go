@@ -35,6 +35,8 @@ type Progress struct {
 	HasNewRecords bool
 	// MayLag means that a replica that kafsck hasn't seen may have a longer log.
 	MayLag bool
+	// LogMayBeOlder means that the log may have been packed before the commit was, so its end says nothing about the group.
+	LogMayBeOlder bool
 	// LoadFails means that the group has a LoadFailure.
 	LoadFails bool
 }
@@ -56,7 +58,7 @@ func (p *Progress) In(log Extent) Continuation {
 	switch {
 	case p.LoadFails:
 		c.Obstacle = Unloadable
-	case p.Offset > log.End:
+	case p.Offset > log.End && !p.LogMayBeOlder:
 		c.Obstacle = PastEnd
 	case p.Offset < log.Start && !p.Share: // the broker moves a share group up to the log start
 		c.Obstacle = BeforeStart

@@ -38,7 +38,11 @@ func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *d
 	// copied out meanwhile.
 	if dir.Evidence.BrokerRunning && f.Code != finding.PartitionDelete {
 		d.Kind = decision.Running
-		d.Recommend(advice.ToWait, advice.Do("check again after you stop the broker"))
+		step := advice.Do("check again after you stop the broker")
+		if dir.Evidence.Listing.PackedWhileRunning() { // the fault may only be in the archive
+			step = advice.Do("check the broker's own files")
+		}
+		d.Recommend(advice.ToWait, step)
 		return d
 	}
 	explanation, _ := finding.Explain(f.Code)

@@ -42,6 +42,7 @@ type member struct {
 func (u *unpacker) archive(name string, content io.Reader, members func(io.Reader) error) error {
 	u.root = path.Join("content", cmp.Or(name, "stdin"))
 	u.Path, u.Archive = u.scratch.Path(u.root), true
+	u.DirTimes = map[string]time.Time{}
 	if err := u.scratch.Mkdir(u.root); err != nil {
 		return err
 	}
@@ -90,6 +91,7 @@ func (u *unpacker) add(m member) error {
 		return err
 	case slices.Contains(strings.Split(name, "/"), logdir.MacOSFolder):
 	case m.kind.IsDir():
+		u.keepDirTime(m)
 		return u.scratch.Mkdir(name)
 	case m.kind == fs.ModeSymlink && len(u.links) < mostLinks && len(m.name)+len(m.link) < longestLink:
 		u.links = append(u.links, member{name: strings.Clone(m.name), link: strings.Clone(m.link)})
@@ -101,6 +103,16 @@ func (u *unpacker) add(m member) error {
 		return u.regular(name, m)
 	}
 	return nil
+}
+
+// keepDirTime records the first time that the archive has for a directory. Like links, these are limited because they
+// stay in memory.
+func (u *unpacker) keepDirTime(m member) {
+	const mostDirs, longestName = 50_000, 512
+	name := path.Clean(m.name)
+	if _, known := u.DirTimes[name]; !known && len(u.DirTimes) < mostDirs && len(name) < longestName {
+		u.DirTimes[strings.Clone(name)] = m.modTime
+	}
 }
 
 // regular unpacks a plain file.
