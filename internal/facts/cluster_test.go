@@ -61,7 +61,12 @@ func archive(t *testing.T, logDir string) string {
 
 func readReport(t *testing.T, depth facts.Depth, paths ...string) *facts.Report {
 	t.Helper()
-	report, err := facts.Read(t.Context(), storetest.With(t, store.Options{Archives: true}, paths...), facts.Options{Depth: depth})
+	return readWith(t, facts.Options{Depth: depth}, paths...)
+}
+
+func readWith(t *testing.T, options facts.Options, paths ...string) *facts.Report {
+	t.Helper()
+	report, err := facts.Read(t.Context(), storetest.With(t, store.Options{Archives: true}, paths...), options)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,11 +1,16 @@
 package facts
 
 import (
+	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestWhichBrokersStartWithAnUnwritablePartitionDirectory(t *testing.T) {
@@ -27,4 +32,139 @@ func TestWhichBrokersStartWithAnUnwritablePartitionDirectory(t *testing.T) {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}
+}
+
+func TestWhichFindingsAreProblems(t *testing.T) {
+	const never = finding.Error + 1
+	for code, from := range map[finding.Code]finding.Severity{
+		finding.IndexMissing:     finding.Info,
+		finding.PartitionStray:   finding.Warning,
+		finding.TimeIndexMissing: finding.Warning,
+		finding.TransactionGhost: finding.Warning,
+		finding.BatchCRCMismatch: finding.Error,
+		finding.Unsupported:      never,
+	} {
+		for _, severity := range []finding.Severity{finding.Info, finding.Warning, finding.Error} {
+			if got := IsProblem(&finding.Finding{Code: code, Severity: severity}); got != (severity >= from) {
+				t.Errorf("%s as %s: got %t", code, severity, got)
+			}
+		}
+	}
+}
+
+// effectOf names what startup does about a problem, which may be nil.
+func effectOf(p *Problem) string {
+	switch {
+	case p == nil:
+		return "none"
+	case p.FailsStartup:
+		return "fails"
+	case p.Harmless:
+		return "harmless"
+	case p.Lost && p.TruncatedAtStartup:
+		return "truncated"
+	case p.Lost:
+		return "lost"
+	}
+	return "stays"
+}
+
+func TestTheEffectOfAFaultInALogDir(t *testing.T) {
+	for name, c := range map[string]struct {
+		code     finding.Code
+		severity finding.Severity
+		file     string
+		mode     evidence.Mode
+		want     string
+	}{
+		"a note":                        {finding.FileLeftover, finding.Info, "other", evidence.KRaft, "none"},
+		"a note about a refused file":   {finding.FileLeftover, finding.Info, "refused", evidence.KRaft, "fails"},
+		"a wrong node id":               {finding.NodeIDMismatch, finding.Error, "other", evidence.KRaft, "fails"},
+		"a missing log dir":             {finding.LogDirMissing, finding.Error, "other", evidence.KRaft, "lost"},
+		"ZooKeeper's files under KRaft": {finding.ModeMismatch, finding.Error, "other", evidence.KRaft, "lost"},
+		"KRaft's files under ZooKeeper": {finding.ModeMismatch, finding.Error, "other", evidence.ZooKeeper, "fails"},
+	} {
+		d := &LogDir{Refusal: &startup.Failure{File: "refused"}, Evidence: &evidence.Dir{Broker: evidence.Broker{Mode: c.mode}}}
+		if got := effectOf(d.problemOf(&finding.Finding{Code: c.code, Severity: c.severity, File: c.file})); got != c.want {
+			t.Errorf("%s: got %s", name, got)
+		}
+	}
+}
+
+func TestTheEffectOfAFaultInAReplica(t *testing.T) {
+	type change = func(*Replica, *finding.Finding)
+	endsAt := func(offset int64) change { return func(_ *Replica, f *finding.Finding) { f.LastOffset = offset } }
+	unpredicted := func(r *Replica, _ *finding.Finding) { r.Prediction = nil }
+	metadata := func(r *Replica, _ *finding.Finding) { r.Name.Topic = "__cluster_metadata" }
+	clean := func(r *Replica, _ *finding.Finding) { r.LogDir.Clean, r.Prediction.Options.Clean = true, true }
+	warning := func(_ *Replica, f *finding.Finding) { f.Severity = finding.Warning }
+	ofTopic := func(name string) change {
+		return func(r *Replica, _ *finding.Finding) { r.State.Topic = &cluster.Topic{Name: name} }
+	}
+	in := func(base int64, suffix string) change {
+		return func(r *Replica, f *finding.Finding) { f.File = filepath.Join(r.Path, batchtest.FileName(base, suffix)) }
+	}
+	cutTo := func(size, position int64) change {
+		return func(r *Replica, f *finding.Finding) {
+			r.decisions = map[string]*startup.Decision{f.File: {SizeBefore: 100, SizeAfter: size}}
+			f.Position = position
+		}
+	}
+	snapshots := func(r *Replica, f *finding.Finding) { r.Partition.KRaftSnapshots = []logdir.Entry{{Path: f.File}} }
+	also := func(code finding.Code, severity finding.Severity) change {
+		return func(r *Replica, _ *finding.Finding) {
+			r.Findings = []*finding.Finding{{Code: code, Severity: severity}}
+		}
+	}
+	for name, c := range map[string]struct {
+		code    finding.Code
+		changes []change
+		want    string
+	}{
+		"a gap":                                  {finding.RecordsMissing, []change{endsAt(1)}, "stays"},
+		"a lost end":                             {finding.RecordsMissing, []change{endsAt(2)}, "truncated"},
+		"a gap without a prediction":             {finding.RecordsMissing, []change{endsAt(1), unpredicted}, "stays"},
+		"a lost end without a prediction":        {finding.RecordsMissing, []change{endsAt(2), unpredicted}, "truncated"},
+		"a lost end after damage":                {finding.RecordsMissing, []change{endsAt(2), also(finding.BatchCRCMismatch, finding.Error)}, "lost"},
+		"a lost end after a note":                {finding.RecordsMissing, []change{endsAt(2), also(finding.LogZeroTail, finding.Info)}, "truncated"},
+		"a lost end and a wrong index":           {finding.RecordsMissing, []change{endsAt(2), also(finding.IndexOffsetMismatch, finding.Error)}, "truncated"},
+		"a stray partition":                      {finding.PartitionStray, nil, "lost"},
+		"a duplicate":                            {finding.PartitionDuplicate, nil, "fails"},
+		"an unknown topic id":                    {finding.TopicIDMismatch, nil, "stays"},
+		"another id of the same topic":           {finding.TopicIDMismatch, []change{ofTopic("t")}, "stays"},
+		"the id of another topic":                {finding.TopicIDMismatch, []change{ofTopic("u")}, "fails"},
+		"an undecodable record":                  {finding.RecordUndecodable, nil, "stays"},
+		"an undecodable metadata record":         {finding.RecordUndecodable, []change{metadata}, "fails"},
+		"a wrong name in the metadata log":       {finding.FileName, []change{metadata}, "fails"},
+		"the newest KRaft snapshot":              {finding.KRaftCheckpointMalformed, []change{snapshots}, "fails"},
+		"an older KRaft snapshot":                {finding.KRaftCheckpointMalformed, []change{snapshots, in(0, ".checkpoint")}, "harmless"},
+		"a KRaft snapshot that isn't listed":     {finding.KRaftCheckpointMalformed, []change{metadata}, "harmless"},
+		"a log of another user":                  {finding.OwnerMismatch, []change{clean, in(0, ".log")}, "fails"},
+		"the user is uncertain":                  {finding.OwnerMismatch, []change{warning}, "stays"},
+		"the active time index of another user":  {finding.OwnerMismatch, []change{clean, in(1, ".timeindex")}, "fails"},
+		"damage that is cut off":                 {finding.BatchCRCMismatch, []change{cutTo(50, 50)}, "harmless"},
+		"damage before the cut":                  {finding.BatchCRCMismatch, []change{cutTo(50, 49)}, "stays"},
+		"damage without a cut":                   {finding.BatchCRCMismatch, []change{cutTo(100, 100)}, "stays"},
+		"an index that is recovered":             {finding.IndexOffsetMismatch, []change{in(1, ".index")}, "harmless"},
+		"an index that happens to be rebuilt":    {finding.IndexOffsetMismatch, []change{clean, in(1, ".index")}, "harmless"},
+		"a .txnindex that is recovered":          {finding.TxnIndexMismatch, []change{in(1, ".txnindex")}, "harmless"},
+		"a .txnindex that happens to be rebuilt": {finding.TxnIndexMismatch, []change{clean, in(1, ".txnindex")}, "stays"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := replicaWith(t, segmentAt(0, 1), segmentAt(1, 1))
+			f := finding.At(c.code, r.Partition.Newest().Log.Path)
+			f.Severity = finding.Error
+			for _, change := range c.changes {
+				change(r, &f)
+			}
+			if got := effectOf(r.problemOf(&f)); got != c.want {
+				t.Errorf("got %s", got)
+			}
+		})
+	}
+}
+
+// segmentAt returns a segment with one record.
+func segmentAt(offset, timestamp int64) *batchtest.Segment {
+	return batchtest.NewSegment(offset, batchtest.NewBatch(offset, timestamp, batchtest.KV("k", "v")))
 }
