@@ -113,7 +113,7 @@ func (s *Report) isOnlyReplica(r *Replica) bool {
 	if r.Copies.Known {
 		return len(r.Copies.Others) == 0
 	}
-	return s.BrokerID >= 0 && !s.options.HasPeers
+	return !r.Name.IsMetadata() && s.BrokerID >= 0 && !s.options.HasPeers
 }
 
 // isOnOnlyBroker is like isOnlyReplica for the whole cluster, in which one clock has then dated all markers.
