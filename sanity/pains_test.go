@@ -167,7 +167,8 @@ func indexPains() []pain {
 		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), nil), zoo.Tree{".lock": nil})}}
 	unwritten.Sparse = map[string]int64{"data/" + zoo.Dir0 + timeFile: 10485756}
 	closed := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", Targets: []string{"data"},
-		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), padded(idxFile, 10<<20-24)), zoo.Tree{".kafka_cleanshutdown": nil})}}
+		Tree: zoo.LogDir("data", zoo.Built(zoo.Of(g(4)...), padded(idxFile, 10<<20-24)), zoo.Tree{".kafka_cleanshutdown": nil})},
+		loud: []string{"index-preallocated warning data/small-0/" + idxFile + " 24 3"}}
 	remote := pain{Exhibit: zoo.Exhibit{Name: "KAFKA-15401 index in a remote log index cache", Targets: []string{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index"},
 		Tree: zoo.Tree{"0_XBrKSZx8RQ6yJwWIDcVMgQ.index": make([]byte, 13)}},
 		loud: []string{"index-size error 0_XBrKSZx8RQ6yJwWIDcVMgQ.index 8 -1"}}
@@ -183,7 +184,7 @@ func indexPains() []pain {
 		rolled,
 		unwritten.with("timeindex-preallocated info data/" + zoo.Dir0 + timeFile + " 0 0"),
 		sick("KAFKA-9156 index of full size behind a crash", g(4), padded(idxFile, 10<<20-24)).with("index-preallocated info " + idxFile + " 24 3"),
-		closed.with("index-preallocated info data/small-0/" + idxFile + " 24 3"),
+		closed,
 		sick("KAFKA-7076 one entry of zeros", g(4), replaced(idxFile, make([]byte, 8))),
 		sick("KAFKA-7487 last offsets of batches", g(4), nil),
 		sick("KAFKA-7487 first offsets of batches", g(4), index(batchtest.IndexEntry{Offset: 3, Position: 118}, batchtest.IndexEntry{Offset: 5, Position: 217}, batchtest.IndexEntry{Offset: 9, Position: 354})),

@@ -68,7 +68,7 @@ func TestAnIndexIsAsSparseAsItsTopicWants(t *testing.T) {
 	}
 	for _, path := range []string{dir, index} {
 		for interval, want := range map[string]bool{"4096": true, "100000000": false} {
-			if got := configured(t, "log.index.interval.bytes="+interval, path).String(); strings.Contains(got, string(IndexSparse)) != want {
+			if got := configured(t, "log.index.interval.bytes="+interval, path).String(); strings.Contains(got, string(IndexEntriesMissing)) != want {
 				t.Errorf("%s, interval %s:\n%s", path, interval, got)
 			}
 		}

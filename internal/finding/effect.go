@@ -15,3 +15,9 @@ func EffectOf(f *Finding) string {
 	}
 	return f.Broker
 }
+
+// OnlySlowsFetches reports whether a finding is a warning about an .index that gives right answers, but only after a long
+// scan of the log.
+func OnlySlowsFetches(f *Finding) bool {
+	return f.Severity == Warning && (f.Code == IndexEntriesMissing || f.Code == IndexPreallocated)
+}

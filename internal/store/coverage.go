@@ -73,6 +73,14 @@ func (c *Coverage) Rename(original func(path string) string) {
 	}
 }
 
+// WithoutReported leaves out the tally for a reason if findings have named all its files. reported is their number.
+func (c Coverage) WithoutReported(reason Reading, reported int64) Coverage {
+	if c.tallies[reason].Count <= reported {
+		c.tallies[reason] = Tally{}
+	}
+	return c
+}
+
 // Has reports whether the run has left out any file for this reason.
 func (c Coverage) Has(reason Reading) bool {
 	return slices.ContainsFunc(c.LeftOut(), func(t Tally) bool { return t.Reading == reason })

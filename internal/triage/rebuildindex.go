@@ -83,7 +83,7 @@ func compareReplicas(f *fault) advice.Step {
 func rebuildIndexes(f *fault) advice.Step {
 	s := f.store
 	p := f.partition
-	findings := slices.Concat(f.peers, f.otherMissingIndexes())
+	findings := slices.Concat(f.peers, f.otherIndexWarnings())
 	paths := partitionsOf(findings, f.Finding)
 	const few = 3 // the most partitions whose logs the command lists one by one
 	d := p.LogDir()
@@ -124,11 +124,12 @@ func rebuildIndexes(f *fault) advice.Step {
 	return NoteIfStartupRebuilds(s, step, files)
 }
 
-// otherMissingIndexes returns the warnings about missing indexes that the rebuild for an error can create too.
-func (f *fault) otherMissingIndexes() []*finding.Finding {
+// otherIndexWarnings returns the warnings about missing or slow indexes that the rebuild for an error can fix too.
+func (f *fault) otherIndexWarnings() []*finding.Finding {
 	return slices.DeleteFunc(slices.Clone(f.all), func(o *finding.Finding) bool {
 		isOtherWarning := o.Severity == finding.Warning && f.Severity == finding.Error && !o.Detail.Baseline
-		if !isOtherWarning || !isMissingIndex(o) {
+		needsRebuild := isMissingIndex(o) || finding.OnlySlowsFetches(o)
+		if !isOtherWarning || !needsRebuild {
 			return true
 		}
 		p, d := partitionAndLogDir(f.store, o.File)

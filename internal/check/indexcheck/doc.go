@@ -30,4 +30,7 @@
 // Offsets, Times and Txns are the checks of an .index, a .timeindex and a .txnindex. Each keeps a state for every slot.
 // An entry is right if it agrees with the log, and wrong if it has a fault. It stays unchecked, and isn't reported, if
 // the log is damaged or inconsistent there, so that the index can't be blamed.
+//
+// A broker adds entries to the .index and the .timeindex in pairs, except that closing a segment adds one to the
+// .timeindex alone. A stretch is a part of the log without an .index entry, and the time entries within it are unpaired.
 package indexcheck

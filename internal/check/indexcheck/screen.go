@@ -33,6 +33,8 @@ type Screen struct {
 	// Aborts is what the other segments show about aborted transactions. The more likely they make an abort in this
 	// segment, the more of the log is searched for abort markers.
 	Aborts Aborts
+	// Pairing finds an .index that has lost entries. It may be nil.
+	Pairing *Pairing
 	// The indexes; nil if there is no such file.
 	Offsets *indexfile.OffsetReader
 	Times   *indexfile.TimeReader
@@ -44,8 +46,9 @@ type Screen struct {
 	offsets, times, txns sampler
 
 	index        []indexed // all of the .index
-	markers      []int64   // the last offsets in the .txnindex
-	preallocated bool      // an active index ends in zeros, so the segment was not closed
+	stretches    stretches
+	markers      []int64 // the last offsets in the .txnindex
+	preallocated bool    // an active index ends in zeros, so the segment was not closed
 
 	// These describe the batches that were looked at so far.
 	largest       int64 // the largest timestamp that the .timeindex must cover
@@ -66,8 +69,8 @@ const screenReach = 1 << 20
 // larger timestamp. If there are more, the search begins at the last entry of the .index.
 const smallTail = 256 << 10
 
-// Passes reports whether the entries are in order, the sample fits, and a search of the log finds no abort marker that
-// the .txnindex lacks.
+// Passes reports whether the entries are in order, the sample fits, the .index has lost no entries, and a search of
+// the log finds no abort marker that the .txnindex lacks.
 func (s *Screen) Passes() bool {
 	buffer := indexBuffers.Get().(*[]indexed)
 	defer func() {
@@ -82,7 +85,11 @@ func (s *Screen) Passes() bool {
 		return false
 	}
 	entriesFit := s.offsetsFit() && s.timesFit() && s.txnsFit()
-	return entriesFit && !s.lacksAbort()
+	return entriesFit && !s.lacksOffsets() && !s.lacksAbort()
+}
+
+func (s *Screen) lacksOffsets() bool {
+	return s.Offsets != nil && !s.preallocated && s.Pairing.longestLost(&s.stretches) != nil
 }
 
 // timesMayBeZeroed reports whether the .timeindex ends in zeros that the .index may disprove: the .index is trimmed,
@@ -149,15 +156,14 @@ func (s *Screen) readOffsets() bool {
 // readTimes reports whether the timestamps of the .timeindex rise, and its offsets never fall. It also notes
 // which offsets the .index has too, so readOffsets must run first.
 func (s *Screen) readTimes() bool {
-	p, inIndex := &s.times, 0
+	p := &s.times
+	s.stretches = stretches{logSize: s.LogSize, index: s.index}
 	return s.Times == nil || readAll(s, &s.Times.Reader, p, func(e indexfile.TimeEntry) bool {
 		followsLast := e.Timestamp > p.last.value && e.Offset >= p.last.offset
 		rises := p.slots == 0 || followsLast
 		p.add(point{e.Offset, e.Timestamp})
-		for inIndex < len(s.index) && s.index[inIndex].relativeOffset < e.RelativeOffset {
-			inIndex++
-		}
-		if inIndex < len(s.index) && s.index[inIndex].relativeOffset == e.RelativeOffset {
+		s.stretches.add(e)
+		if inIndex := s.stretches.next; inIndex < len(s.index) && s.index[inIndex].relativeOffset == e.RelativeOffset {
 			// A broker adds entries to both indexes together, so they share many offsets. A page that shares
 			// unusually few may come from another file, and gets into the sample.
 			s.offsets.markShared(inIndex)

@@ -358,13 +358,20 @@ func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 		f.Broker = "the broker reads the zeros as entries; unless the segment begins at offset 0, the next startup recovers it"
 		all = append(all, f)
 	} else if l.Preallocated() {
-		f := s.at(codes[s.Kind].preallocated, l.Tail.First, l.Tail.First+l.Tail.Slots-1)
-		f.Detail.Count = 0
-		f.Message = fmt.Sprintf("the file has %s, followed by %s of zeros", text.Count(l.Entries, "entry"), text.Count(l.Tail.Slots*width, "byte"))
+		f := s.zerosAtEnd()
 		f.Broker = preallocated(s.Kind, end)
 		all = append(all, f)
 	}
 	return all
+}
+
+// zerosAtEnd returns the finding about an .index or a .timeindex that ends in zeros, without its consequence.
+func (s *slots) zerosAtEnd() finding.Finding {
+	zeros := s.Layout.Tail
+	f := s.at(codes[s.Kind].preallocated, zeros.First, zeros.First+zeros.Slots-1)
+	f.Detail.Count = 0
+	f.Message = fmt.Sprintf("the file has %s, followed by %s of zeros", text.Count(s.Layout.Entries, "entry"), text.Count(zeros.Slots*s.Kind.EntrySize(), "byte"))
+	return f
 }
 
 // preallocated describes what happens to zeros at the end of an index. Only a roll, a clean shutdown or a recovery

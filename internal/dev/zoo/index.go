@@ -7,11 +7,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// long returns a log of forty batches of 4,000 bytes.
-func long() *batchtest.Partition {
+// long returns a log of forty batches of 5,000 bytes, whose timestamps are so many milliseconds apart.
+func long(pause int64) *batchtest.Partition {
 	var entries []batchtest.Entry
 	for i := range int64(40) {
-		entries = append(entries, batchtest.NewBatch(i, At+i, batchtest.KV("k", string(bytes.Repeat([]byte{'x'}, 4000)))))
+		entries = append(entries, batchtest.NewBatch(i, At+i*pause, batchtest.KV("k", string(bytes.Repeat([]byte{'x'}, 5000)))))
 	}
 	p := Of(entries...)
 	p.IndexInterval = 0
@@ -46,9 +46,12 @@ func indexExhibits() []Exhibit {
 		{Code: finding.IndexOffsetMismatch, Name: "in the middle of its batch", Tree: Small(func(t Tree) { index(t, func(b []byte) []byte { b[3] = 3; return b }) }), File: Seg0 + ".index", Position: 0, Slot: 0, Severity: finding.Error, Quiet: true},
 		{Code: finding.IndexOffsetMismatch, Name: "the offset of the batch before", Tree: Small(func(t Tree) { index(t, func(b []byte) []byte { b[11] = 4; return b }) }), File: Seg0 + ".index", Position: 8, Slot: 1, Severity: finding.Error},
 
-		{Code: finding.IndexSparse, Name: "empty", Tree: Built(long(), func(t Tree) { t[Seg0+".index"] = nil }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
-		{Code: finding.IndexSparse, Name: "first entry alone", Tree: Built(long(), func(t Tree) { index(t, func(b []byte) []byte { return b[:8] }) }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
-		{Code: finding.IndexSparse, Name: "last entry alone", Tree: Built(long(), func(t Tree) { index(t, func(b []byte) []byte { return b[len(b)-8:] }) }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
+		{Code: finding.IndexEntriesMissing, Name: "empty", Tree: Built(long(1), func(t Tree) { t[Seg0+".index"] = nil }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Warning, Quiet: true},
+		{Code: finding.IndexEntriesMissing, Name: "first entry alone", Tree: Built(long(1), func(t Tree) { index(t, func(b []byte) []byte { return b[:8] }) }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Warning, Quiet: true},
+		{Code: finding.IndexEntriesMissing, Name: "last entries alone", Tree: Built(long(1), func(t Tree) { index(t, func(b []byte) []byte { return b[len(b)-16:] }) }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Warning, Quiet: true},
+		{Code: finding.IndexSparse, Name: "empty", Tree: Built(long(0), func(t Tree) { t[Seg0+".index"] = nil }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
+		{Code: finding.IndexSparse, Name: "first entry alone", Tree: Built(long(0), func(t Tree) { index(t, func(b []byte) []byte { return b[:8] }) }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
+		{Code: finding.IndexSparse, Name: "last entry alone", Tree: Built(long(0), func(t Tree) { index(t, func(b []byte) []byte { return b[len(b)-8:] }) }), File: Seg0 + ".index", Position: -1, Slot: -1, Severity: finding.Info, Quiet: true},
 
 		{Code: finding.TimeIndexMissing, Name: "first segment", Tree: Small(func(t Tree) { delete(t, Seg0+".timeindex") }), File: Seg0 + ".timeindex", Position: -1, Slot: -1, Severity: finding.Error, Quiet: true},
 		{Code: finding.TimeIndexMissing, Name: "newest segment", Tree: Small(func(t Tree) { delete(t, Seg8+".timeindex") }), File: Seg8 + ".timeindex", Position: -1, Slot: -1, Severity: finding.Warning, Quiet: true},
