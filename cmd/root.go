@@ -102,7 +102,7 @@ broker's log.dirs). Commands that read also accept an archive of these, or - for
 standard input.
 
 Examples:
-  kafsck dump --print-data-log orders-3      # print a partition's records
+  kafsck dump --tail 10 -f table orders-3    # print the last ten records
   kafsck sanity-check /var/lib/kafka/data    # find all damage in a log dir
   kafsck rebuild-index orders-3              # a dry run; --in-place writes
   kafsck status /var/lib/kafka/data          # is it safe to start the broker?

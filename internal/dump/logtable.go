@@ -1,0 +1,58 @@
+package dump
+
+import (
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// This file turns records into the rows of the format Table.
+
+// Row is a record in a table.
+type Row struct {
+	// Source is the directory of the record's log, or the path of any other file, such as a KRaft snapshot.
+	Source     string
+	Offset     int64
+	Timestamp  int64 // negative if the record has none
+	Key, Value Cell
+}
+
+// Cell is the text of a key or a value. It may have any bytes.
+type Cell struct {
+	Text   string
+	IsNull bool
+	IsCut  bool // Text is only the beginning of a very long value
+}
+
+// RowWriter lays out a table. It may hold rows back until Flush, so that it can fit the columns to them.
+type RowWriter interface {
+	WriteRows([]Row) error
+	Flush()
+}
+
+// rowOverhead is about how many bytes of memory a Row needs besides its texts.
+const rowOverhead = 80
+
+// addRow adds a record to the output. d is zero unless the record was decoded.
+func (w *renderer) addRow(r *recordbatch.Record, d decoded) {
+	row := Row{Source: w.rowSource, Offset: r.Offset, Timestamp: r.Timestamp, Key: Cell{IsNull: true}, Value: Cell{IsNull: true}}
+	if r.HasKey {
+		row.Key = newCell(r.Key, w.decodedKey(d), w.ValueFormat.rawText(w.KeyText))
+	}
+	if r.HasValue {
+		row.Value = newCell(r.Value, w.decodedValue(d), w.ValueFormat.rawText(w.ValueText))
+	}
+	w.out.rows = append(w.out.rows, row)
+	w.out.rowBytes += rowOverhead + len(row.Key.Text) + len(row.Value.Text)
+}
+
+// newCell returns the decoded text if there is one, and otherwise what the decoder makes of the content.
+func newCell(content, decodedText []byte, decoder Decoder) Cell {
+	if len(decodedText) > 0 {
+		content = decodedText
+		decoder = rawText
+	}
+	isCut := len(content) > longValue && decoder.cut != nil
+	if isCut {
+		content = content[:decoder.cut(content, longValue)]
+	}
+	return Cell{Text: string(decoder.append(nil, content)), IsCut: isCut}
+}

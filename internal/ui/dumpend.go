@@ -1,0 +1,85 @@
+package ui
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+)
+
+// A dump reports damage where it meets it, so the report has usually scrolled away by the end. This file repeats it.
+
+// ConcludeDump is Conclude for kafsck dump. It only suggests how to check the files that were left out if they are the
+// reason why the run fails. That is so if it fails although no error was printed.
+func (p *Printer) ConcludeDump(s *store.Store) {
+	if p.sharesTerminal() && !p.Quiet {
+		p.repeatWorstFault()
+	}
+	p.conclude(s, func() advice.Step {
+		if p.HasFailed() && !p.printedError {
+			return NextAfterCheck(s, p.faults, s.Coverage())
+		}
+		return p.namingDamage(triage.Next(s, p.faults))
+	})
+}
+
+// sharesTerminal reports whether the data and the findings go to a terminal.
+func (p *Printer) sharesTerminal() bool { return p.width > 0 && p.NotesOnTerminal() }
+
+// countRows keeps track of how far the first fault has scrolled up.
+func (p *Printer) countRows(written []byte) {
+	if len(p.faults) > 0 && p.sharesTerminal() {
+		p.rowsSinceFault += max(bytes.Count(written, []byte("\n")), len(written)/p.width)
+	}
+}
+
+// repeatWorstFault shows the worst fault again, unless all faults are still on the screen. Damage in a log comes before
+// that of an index, which may only follow from it.
+func (p *Printer) repeatWorstFault() {
+	const rowsOfAdvice = 8
+	faults := slices.DeleteFunc(slices.Clone(p.faults), func(f *finding.Finding) bool { return f.Severity == finding.Info })
+	if len(faults) == 0 || p.rowsSinceFault+rowsOfAdvice < p.height {
+		return
+	}
+	worst := slices.MinFunc(faults, func(a, b *finding.Finding) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(!IsIndexFault(a), !IsIndexFault(b)))
+	})
+	var repeated []finding.Finding
+	for _, f := range faults {
+		if f == worst || IsIndexFault(worst) && f.File == worst.File { // the faults of an index share one block
+			repeated = append(repeated, *f)
+		}
+	}
+	p.showBlocks(repeated)
+	if len(faults) > len(repeated) {
+		p.Note("there are more problems above; kafsck sanity-check lists all of them")
+	}
+}
+
+// namingDamage begins the reason for a step with the damaged files, unless a terminal shows the damage just above.
+func (p *Printer) namingDamage(step advice.Step) advice.Step {
+	errs := slices.DeleteFunc(slices.Clone(p.faults), func(f *finding.Finding) bool { return f.Severity < finding.Error || f.Code.Unchecked() })
+	if len(errs) == 0 || step.IsZero() || p.sharesTerminal() {
+		return step
+	}
+	damage := fmt.Sprintf("there is damage in %s (%s)", errs[0].File, errs[0].Code)
+	files := map[string]bool{}
+	for _, f := range errs {
+		files[f.File] = true
+	}
+	if len(files) > 1 {
+		damage += " and in " + text.Count(len(files)-1, "more file")
+	}
+	if step.Why != "" {
+		damage += ". " + text.Capitalized(step.Why)
+	}
+	step.Why = damage
+	return step
+}

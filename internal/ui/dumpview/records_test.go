@@ -1,0 +1,68 @@
+package dumpview
+
+import (
+	"bytes"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+func tableOf(t *testing.T, out io.Writer, rows ...dump.Row) *RecordTable {
+	table := &RecordTable{p: ui.New(out, io.Discard, ui.Options{Color: ui.Never})}
+	if err := table.WriteRows(rows); err != nil {
+		t.Fatal(err)
+	}
+	return table
+}
+
+func (t *RecordTable) end() {
+	t.Flush()
+	t.p.Flush()
+}
+
+func TestRecordTableShowsUnusualRecords(t *testing.T) {
+	var out bytes.Buffer
+	tableOf(t, &out,
+		dump.Row{Offset: 9, Timestamp: -1, Key: dump.Cell{IsNull: true}},
+		dump.Row{Offset: 10, Key: dump.Cell{Text: "é\n"}, Value: dump.Cell{Text: "\x1b[2J\xff"}},
+		dump.Row{Offset: 1234567, Timestamp: math.MaxInt64, Value: dump.Cell{Text: "long", IsCut: true}},
+	).end()
+	want := ` offset  time (UTC)               key      value
+      9  -                        (null)   (empty)
+     10  1970-01-01 00:00:00.000  é\n      \x1b[2J\xff
+1234567  9223372036854775807      (empty)  long…
+`
+	if out.String() != want {
+		t.Errorf("got:\n%swant:\n%s", &out, want)
+	}
+}
+
+func TestRecordTableFitsTheTerminal(t *testing.T) {
+	long := dump.Cell{Text: strings.Repeat("ü", 200)}
+	for columns := 64; columns <= 140; columns++ {
+		var out bytes.Buffer
+		table := tableOf(t, ui.Screen{Writer: &out, Columns: columns, Rows: 24}, dump.Row{Offset: math.MaxInt64, Key: long, Value: long})
+		table.end()
+		if row := strings.Split(out.String(), "\n")[1]; text.Width(row) != columns || !table.shortened {
+			t.Errorf("%d columns: %s", columns, row)
+		}
+	}
+}
+
+func TestRecordTableHoldsOnlySomeRows(t *testing.T) {
+	const records = 1000
+	var out bytes.Buffer
+	row := dump.Row{Value: dump.Cell{Text: strings.Repeat("x", mostHeldBytes/100)}}
+	table := tableOf(t, &out, slices.Repeat([]dump.Row{row}, records)...)
+	held := len(table.held)
+	table.end()
+	if lines := strings.Count(out.String(), "\n"); held > 100 || lines != records+1 {
+		t.Errorf("held %d rows, and printed %d lines", held, lines)
+	}
+}
