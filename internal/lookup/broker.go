@@ -94,8 +94,19 @@ func (l *lookup) askBroker() error {
 	if err != nil && !b.answer.failWith(err) {
 		return err
 	}
+	b.dropMatchPastEnd()
 	l.result.Broker = &b.answer
 	return b.compare()
+}
+
+// dropMatchPastEnd follows Partition.fetchOffsetForTimestamp, which returns no match at or above the high watermark.
+// A wrong log end lowers that watermark too.
+func (b *brokerSearch) dropMatchPastEnd() {
+	a := &b.answer
+	isMatch := b.result.Target.ByTime && a.Outcome == Finds
+	if isMatch && a.WrongLogEnd != nil && a.Offset >= *a.WrongLogEnd {
+		a.Outcome = FindsNothing
+	}
 }
 
 // failWith records the error of a search, and returns false if that error is kafsck's own.
@@ -219,7 +230,7 @@ func (b *brokerSearch) seekIn(s *logdir.Segment, target int64) error {
 func (b *brokerSearch) seekLargest() error {
 	best := Considered{Timestamp: indexfile.NoTimestamp}
 	for i := range b.partition.Segments {
-		c, err := b.consider(i, b.surveyed, math.MaxInt64)
+		c, err := b.consider(i, b.result.surveyed, math.MaxInt64)
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -117,7 +118,8 @@ func damageIndex(t *testing.T, random *rand.Rand, s *logdir.Segment) string {
 
 var offsetInAnswer = regexp.MustCompile(`(?:: |offset=)(-?\d+)`)
 
-// kafkaAnswers returns Kafka's answers in the words of brokerAnswer. The targets by offset must come first.
+// kafkaAnswers returns Kafka's answers in the words of brokerAnswer. The targets by offset must come first, and
+// Latest must come last.
 func kafkaAnswers(k *oracle.Client, dir string, targets []Target) (words []string) {
 	var offsets, times []int64
 	for _, target := range targets {
@@ -144,6 +146,13 @@ func kafkaAnswers(k *oracle.Client, dir string, targets []Target) (words []strin
 			words = append(words, nothing)
 		default:
 			words = append(words, offset[1])
+		}
+	}
+	// The harness asks UnifiedLog. The layer above it drops a match at or past the high watermark.
+	end, _ := strconv.Atoi(words[len(words)-1])
+	for i := len(offsets); i < len(words)-1; i++ {
+		if match, err := strconv.Atoi(words[i]); err == nil && match >= end {
+			words[i] = nothing
 		}
 	}
 	return words

@@ -104,7 +104,7 @@ func TestHowAnOffsetIndexIsUsed(t *testing.T) {
 		{"the first entry", offsetEntries(1, 1), IndexUsed, 1, false},
 		{"only later entries", offsetEntries(3, 3), IndexUsed, 0, false},
 		{"no entries", []byte{}, IndexEmpty, 0, false},
-		{"only zeros", make([]byte, 80), IndexEmpty, 0, false},
+		{"only zeros", make([]byte, 80), IndexEmpty, 0, true},
 		{"no file", nil, IndexMissing, 0, true},
 		{"an incomplete entry", append(offsetEntries(1, 1), 0), IndexUsed, 1, true},
 		{"an entry that skips the record", offsetEntries(2, 3), IndexLies, 0, true},

@@ -37,6 +37,9 @@ func (l *lookup) scan(w *Walk, reaches func(*logcheck.Step) bool, matches func(*
 	if l.result.Found == nil {
 		w.EndPosition = max(w.EndPosition, w.LogSize)
 	}
+	if err == nil {
+		l.explainLongScan(w)
+	}
 	return err
 }
 

@@ -1,6 +1,8 @@
 package lookup
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
@@ -30,13 +32,35 @@ func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
 	return r.Found.BatchBaseOffset - 1, r.Found.BatchBaseOffset > 0
 }
 
-// addLosses adds a finding if the answer is wrong because the partition has lost records.
-func (p *Partition) addLosses(r *Result) {
-	offset, ok := offsetBeforeAnswer(r)
-	if !ok || !evidence.HasReached(p.listing, offset) { // no file shows that the offset was ever written
-		return
+// endsOfShortLogs returns the end offsets of the segments in which a lookup by time expects a match, but whose logs have
+// none. For example, the target is 12:00, and a .timeindex ends at 13:00, but its log is empty or ends at 11:00.
+func endsOfShortLogs(r *Result) (ends []int64) {
+	for _, c := range slices.Concat(r.Considered, r.surveyed) {
+		indexOutlivesLog := c.Source != FromTimeIndex && c.lastSlotTimestamp >= r.Target.Timestamp && c.lastEntryOffset >= c.end
+		searchedInVain := c.Chosen && r.Why == NoTimeInside
+		if indexOutlivesLog || searchedInVain {
+			ends = append(ends, c.end)
+		}
 	}
-	lost := p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})
-	r.Lost = len(lost) > 0
-	r.Findings = append(r.Findings, lost...)
+	return ends
+}
+
+// addLosses adds a finding for each loss of records that may have changed the answer.
+func (p *Partition) addLosses(r *Result) {
+	skipped := endsOfShortLogs(r)
+	if offset, ok := offsetBeforeAnswer(r); ok {
+		skipped = append(skipped, offset)
+	}
+	slices.Sort(skipped)
+	reportedUpTo := int64(-1)
+	for _, offset := range skipped {
+		if offset <= reportedUpTo || !evidence.HasReached(p.listing, offset) { // no file shows that it was ever written
+			continue
+		}
+		for _, loss := range p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset}) {
+			r.Lost = true
+			r.Findings = append(r.Findings, loss)
+			reportedUpTo = loss.LastOffset
+		}
+	}
 }

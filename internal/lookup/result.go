@@ -89,10 +89,23 @@ type Result struct {
 
 	// Findings are the problems found: damage, missing indexes, wrong entries.
 	Findings []finding.Finding
+
+	// surveyed has the largest timestamp of every segment. Only a lookup of MaxTimestamp sets it.
+	surveyed []Considered
 }
 
 // BrokerDiffers reports whether a broker is known to give another answer than the log.
 func (r *Result) BrokerDiffers() bool { return r.Broker != nil && r.Broker.Differs }
+
+// BrokerSendsDamagedBatch reports whether a fetch finds the right batch, which the consumer then refuses.
+func (r *Result) BrokerSendsDamagedBatch() bool {
+	b := r.Broker
+	if b == nil || b.Failure != InvalidBatch || r.Target.ByTime || r.Damage() != DamageInFound {
+		return false
+	}
+	last := &b.Walks[len(b.Walks)-1]
+	return last.Segment.BaseOffset == r.Found.segment && last.FetchPosition == r.Found.BatchPosition
+}
 
 // HasError reports whether any finding is an error.
 func (r *Result) HasError() bool {

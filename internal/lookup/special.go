@@ -94,7 +94,7 @@ func (l *lookup) maxTimestamp() (largest int64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		l.surveyed = append(l.surveyed, c)
+		l.result.surveyed = append(l.result.surveyed, c)
 		// For a segment without timestamps, largestTimestamp falls back on the file's modification time.
 		if c.Source != FromModTime {
 			largest = max(largest, c.Timestamp)

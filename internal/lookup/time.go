@@ -2,6 +2,7 @@ package lookup
 
 import (
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -135,10 +136,17 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 	if c.Timestamp >= 0 && x.state == IndexMissing {
 		l.reportMissing(indexfile.Time)
 	}
-	if c.Timestamp < 0 {
+	if c.Timestamp < 0 && !l.partition.wasEmptied(s) {
 		c.Timestamp, c.Source = s.Log.ModTime.UnixMilli(), FromModTime
 	}
 	return c, err
+}
+
+// wasEmptied reports whether a rolled segment has an empty log, but still has the .timeindex of its records. A broker
+// goes by that index, so the modification time of the log must not end the search there.
+func (p *Partition) wasEmptied(s *logdir.Segment) bool {
+	keepsTimes := s.TimeIndex != nil && s.TimeIndex.Size >= indexfile.TimeEntrySize && p.useOf(s) == indexcheck.Trusted
+	return s.Log.Size == 0 && keepsTimes && p.listing.NextBaseOffset(s.BaseOffset) >= 0
 }
 
 // walkTime searches one segment and adds the walk to the result.
