@@ -146,7 +146,7 @@ var readers = []reader{
 
 var (
 	// allClear matches a verdict without a limit.
-	allClear = regexp.MustCompile(`(?m)^(healthy:|no problem:|no index is damaged$)`)
+	allClear = regexp.MustCompile(`(?m)^(healthy:|no index is damaged$)`)
 	// admits matches a finding, or words that limit the verdict.
 	admits = regexp.MustCompile(`not checked|checked in part|no other index was checked|could be checked|-missing|is missing|file-orphan|is damaged:`)
 )

@@ -72,7 +72,7 @@ func followAdvice(t *testing.T, command, path string) (last remedy, screens []st
 }
 
 func remedyOf(step, screen string) remedy {
-	if strings.Contains(screen, "startup would rebuild this too") {
+	if strings.Contains(screen, "Startup would also rebuild these indexes") {
 		return remedyOther
 	}
 	for _, r := range remedies {

@@ -30,7 +30,7 @@ func TestDamageStaysInView(t *testing.T) {
 	t.Chdir(filepath.Join(fixture.Root(), "example"))
 	for line, result := range map[string]string{
 		"lookup --offset 200 orders-0": `broker .* skips 60 records\n  log +has the record at offset 200`,
-		"index orders-0":               `(?s)0000\.index +10  ok\n.*128\.index +5  5 wrong\n.*260\.timeindex +3  ok\n.*damaged: `,
+		"index orders-0":               `(?s)0000\.index +10  healthy\n.*128\.index +5  5 wrong\n.*260\.timeindex +3  healthy\n.*damaged: `,
 		"index .":                      `place: +orders-0.0+128\.index`,
 		"index orders-0/00000000000000000128.log": `damaged: `,
 		"dump --only-damaged orders-0":            `place: +orders-0.0+128\.index`,
@@ -45,6 +45,26 @@ func TestDamageStaysInView(t *testing.T) {
 			if !regexp.MustCompile(want).MatchString(visible) {
 				t.Errorf("%s: %s is not in view:\n%s", line, want, visible)
 			}
+		}
+	}
+}
+
+// However much a dump prints after the damage, the last screen names its place exactly once.
+func TestDumpEndsWithThePlaceOfTheDamage(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	t.Chdir(fixture.Copy(t, "kafka-4.4.0/closed/many-0"))
+	const log = "00000000000000000000.log"
+	data := contentOf(t, log)
+	data[100] ^= 1
+	putFile(t, log, data)
+	for _, args := range []string{log, ".", "--limit 1 " + log, "--only-damaged .", "-f table --print-data-log .", "-f json " + log} {
+		var out bytes.Buffer
+		screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
+		Run(t.Context(), strings.Fields("dump --progress never "+args), Streams{Out: screen, Err: screen})
+		rows := strings.Split(out.String(), "\n")
+		visible := strings.Join(rows[max(0, len(rows)-screenRows):], "\n")
+		if strings.Count(visible, "position 0 (offsets 0") != 1 {
+			t.Errorf("dump %s ends with:\n%s", args, visible)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func TestARemoteFolderIsAPartition(t *testing.T) {
 		expectOutput(t, 0, "healthy: 0 errors, 0 warnings", "sanity-check", folder)
 		expectOutput(t, 0, "healthy: 0 errors, 0 warnings", append([]string{"sanity-check"}, matching(t, filepath.Join(folder, "*"))...)...)
 		expectOutput(t, 0, "the record at offset 300", "lookup", "--offset", "300", folder)
-		expectOutput(t, 0, `no problem: examined \d+ indexes`, "index", folder)
+		expectOutput(t, 0, `healthy: examined \d+ indexes`, "index", folder)
 		expectOutput(t, 0, "^(lz4|ledger) 0 300\n$", "dump", "-f", `%t %p %o\n`, "--from-offset", "300", "--to-offset", "300", folder)
 		expectOutput(t, 0, "no index is damaged", "rebuild-index", folder)
 		expectOutput(t, 0, `-0: kept .* offsets 0 to (599|1456), in \d segments\n  written to .*\n(Read|  transactions)`, "salvage", folder, "--out-dir", filepath.Join(t.TempDir(), "out"))

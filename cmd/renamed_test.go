@@ -49,7 +49,7 @@ func TestRenamedFilesMeetOnlyTheirOwn(t *testing.T) {
 	log := saved(t, dir+first+" (1).log", contentOf(t, dir+first+".log"))
 	index := saved(t, dir+first+" (1).index", contentOf(t, dir+first+".index"))
 	saved(t, dir+first+".log", contentOf(t, dir+second+".log")[1:])
-	if code, said := withInput(t, nil, "index", index); code != exitOK || !strings.Contains(said, ": ok") {
+	if code, said := withInput(t, nil, "index", index); code != exitOK || !strings.Contains(said, ": matches") {
 		t.Errorf("with its own log: exit %d\n%s", code, said)
 	}
 	saved(t, index, bytes.Repeat([]byte{0, 0, 0, 1}, 2))

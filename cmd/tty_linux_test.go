@@ -154,7 +154,7 @@ func TestGarbageEntriesStayAligned(t *testing.T) {
 		putFile(t, index, garbage)
 		screen := onTerminal(t, screenColumns, "index", index)
 		checkFitsScreen(t, index, screen, 0)
-		rows := regexp.MustCompile(`(?m)^( +(?:slot|\d+))( +(?:offset|-?\d+))( +(?:position|timestamp|-?\d+))`).FindAllStringSubmatch(screen, -1)
+		rows := regexp.MustCompile(`(?m)^( +(?:entry|\d+))( +(?:offset|-?\d+))( +(?:position|timestamp|-?\d+))`).FindAllStringSubmatch(screen, -1)
 		isMisaligned := func(row []string) bool {
 			return !slices.EqualFunc(row, rows[0], func(a, b string) bool { return len(a) == len(b) })
 		}
@@ -184,7 +184,7 @@ func TestIndexFitsTheTerminal(t *testing.T) {
 	screen := onTerminal(t, 60, "--color", "never", "index", "many-0/00000000000000000450.index", "many-0/00000000000000000450.timeindex")
 	entries := 0
 	for line := range strings.Lines(screen) {
-		if !strings.Contains(line, ": ok") {
+		if !strings.Contains(line, " matches") {
 			continue
 		}
 		entries++

@@ -11,7 +11,13 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-func fileOf(r *Report) string { return r.File.Path }
+// fileOf marks a missing index with a question mark.
+func fileOf(r *Report) string {
+	if r.IsMissing() {
+		return r.Path + "?"
+	}
+	return r.Path
+}
 
 func (d *logDir) reports(names string) (reports []*Report) {
 	for r, err := range Reports(d.Context(), d.open(names)) {
@@ -23,6 +29,7 @@ func (d *logDir) reports(names string) (reports []*Report) {
 
 func TestWhichIndexesAPathMeans(t *testing.T) {
 	const all = "0.index 0.timeindex 0.txnindex 4.index 4.timeindex"
+	const allMissing = "0.index? 0.timeindex? 0.txnindex? 4.index? 4.timeindex? "
 	for _, c := range []struct{ name, paths, removed, want string }{
 		{"an index", "0.timeindex", "", "0.timeindex"},
 		{"a log", "4.log", "", "4.index 4.timeindex"},
@@ -30,11 +37,13 @@ func TestWhichIndexesAPathMeans(t *testing.T) {
 		{"a partition", "t-0", "", all},
 		{"a log dir", ".", "", all + " " + all},
 		{"a snapshot", "4.snapshot 0.index", "", "error 0.index"},
+		{"a log without its .index", "4.log", "4.index", "4.index? 4.timeindex"},
+		{"an index beside a missing one", "4.timeindex", "4.index", "4.timeindex"},
 		{"a log without indexes", "4.log", "4.*index", "error"},
 		{"the same with its snapshot", "4.log 4.snapshot", "4.*index", "error"},
 		{"a partition without indexes", "t-0 t-1", "t-0/*index", "error " + all},
-		{"the same inside a log dir", ".", "t-0/*index", all},
-		{"a log dir without indexes", ".", "t-?/*index", "error"},
+		{"the same inside a log dir", ".", "t-0/*index", allMissing + all},
+		{"a log dir without indexes", ".", "t-?/*index", allMissing + allMissing + "error"},
 	} {
 		d := newLogDir(t)
 		d.remove(c.removed)

@@ -1,6 +1,10 @@
 package lookupview
 
 import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -49,7 +53,24 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 		lookupText(v.p, in, r, v.drawMap)
 	}
 	v.note(in, caveats(in, r))
-	v.p.EntryFindings(r.Findings)
+	if v.p.JSON() {
+		v.p.EntryFindings(r.Findings)
+	} else {
+		v.p.EntryFindings(withoutSymptoms(r.Findings))
+	}
+}
+
+// withoutSymptoms leaves out that an .index continues past its log, if the lost records of that log are reported.
+func withoutSymptoms(findings []finding.Finding) []finding.Finding {
+	hasLoss := map[string]bool{}
+	for _, f := range findings {
+		if f.Code == finding.RecordsMissing {
+			hasLoss[f.File] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(findings), func(f finding.Finding) bool {
+		return f.Code == finding.IndexBeyondLog && hasLoss[logdir.SiblingPath(f.File, logdir.KindLog)]
+	})
 }
 
 // Failed takes the place of Add for a path that could not be searched. r is nil if the search hasn't begun.

@@ -51,7 +51,7 @@ func TestIncidentPage(t *testing.T) {
 		t.Error("the worst partition does not come first")
 	}
 	for _, want := range []string{
-		`position 200 to 300`, `<b>Consequence:</b> orders`, `<code class="command">kafsck recovery orders</code>`,
+		`position 200 to 300`, `<b>Effect:</b> orders`, `<code class="command">kafsck recovery orders</code>`,
 		`aria-label="3 segments, 1.0 kB in total; 2 of them with damaged or removed parts."`, `<label for="query">`, `@media print`, `prefers-color-scheme: dark`,
 		`<rect class="lost" x="500.00" y="9" width="400.00" height="10"><title>2.log, position 200 to 600: lost</title></rect>`,
 		`<rect class="damaged" x="500.00" y="1" width="100.00" height="26">`, `<rect class="cut" x="900.00" y="11" width="100.00" height="6">`,

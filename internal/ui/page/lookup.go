@@ -25,6 +25,8 @@ func BrokerAnswer(r *lookup.Result) string {
 		return ""
 	case b.Differs:
 		return differentAnswer(r) + causeOfDifference(r)
+	case r.Target.ByTime && r.Damage() == lookup.DamageInFound:
+		return "returns that offset, because its search doesn't check the batch. A consumer that fetches it can get stuck"
 	case r.Damage().AffectsResult(), r.Lost: // the answer is the same, but that is no reassurance
 		return ""
 	case b.Rebuilds:
@@ -68,6 +70,8 @@ func failedAnswer(r *lookup.Result) string {
 		return "refuses the offset as out of range, so a consumer applies its auto.offset.reset"
 	case r.Target.ByTime:
 		return fails + ", so the client gets an error instead of an offset"
+	case r.BrokerSendsDamagedBatch():
+		return "sends the damaged batch unchecked, so a consumer fails there"
 	case b.Failure == lookup.InvalidBatch:
 		return "returns bytes that aren't a valid batch, so a consumer fails at this offset"
 	}
@@ -95,7 +99,7 @@ func DamagedTarget(r *lookup.Result) string {
 	case !r.Damage().AffectsResult():
 		return ""
 	case r.Target.ByTime, r.Found == nil: // nothing proves that the target was ever written
-		return "the answer may be in a damaged part of the log, where a broker's search can fail"
+		return "the answer may be in a damaged part of the log"
 	}
 	return fmt.Sprintf("offset %d is in a damaged part of the log, where consumers can get stuck or miss records", r.Target.Offset)
 }

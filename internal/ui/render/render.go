@@ -64,7 +64,7 @@ func Place(f *finding.Finding) string {
 	}
 	span("position", f.Position, f.EndPosition)
 	span("offset", f.Offset, f.LastOffset)
-	span("slot", f.Slot, f.Detail.LastSlot) // the numbers of entries in an index
+	span("entry", f.Slot, f.Detail.LastSlot)
 	return strings.Join(parts, ", ")
 }
 
@@ -76,7 +76,7 @@ func sentence(f *finding.Finding) string {
 		s = at + ": " + s
 	}
 	if f.Broker != "" { // what a broker does about the problem
-		s += "; broker: " + f.Broker
+		s += "; effect: " + f.Broker
 	}
 	return text.Quote(s)
 }

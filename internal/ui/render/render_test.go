@@ -74,9 +74,9 @@ func TestGitHub(t *testing.T) {
 		sample(finding.EpochDecreased, "a/0.log", 5, -1),
 		sample(finding.TransactionOpen, "a/0.log", -1, -1),
 	})
-	want := `::error file=a%2Cb%3Ac/0.log,title=batch-crc-mismatch%3A a batch's checksum is wrong::position 1234-1302, offset 567-580: stored 3117226911, computed 12; broker: recovery cuts the log at 1234 (kafsck explain batch-crc-mismatch)
-::warning file=a/0.log,title=epoch-decreased%3A a leader epoch decreases::position 5, offset 567-580: stored 3117226911, computed 12; broker: recovery cuts the log at 5 (kafsck explain epoch-decreased)
-::notice file=a/0.log,title=transaction-open%3A a transaction is still open at the end of the log::offset 567-580: stored 3117226911, computed 12; broker: recovery cuts the log at -1 (kafsck explain transaction-open)
+	want := `::error file=a%2Cb%3Ac/0.log,title=batch-crc-mismatch%3A a batch's checksum is wrong::position 1234-1302, offset 567-580: stored 3117226911, computed 12; effect: recovery cuts the log at 1234 (kafsck explain batch-crc-mismatch)
+::warning file=a/0.log,title=epoch-decreased%3A a leader epoch decreases::position 5, offset 567-580: stored 3117226911, computed 12; effect: recovery cuts the log at 5 (kafsck explain epoch-decreased)
+::notice file=a/0.log,title=transaction-open%3A a transaction is still open at the end of the log::offset 567-580: stored 3117226911, computed 12; effect: recovery cuts the log at -1 (kafsck explain transaction-open)
 kafsck: 12 files, 1 error, 0 warnings, 0 notes, 0 unchecked: damage was found
 `
 	if string(got) != want {

@@ -238,7 +238,7 @@ function show() {
 
 function steps() {
   const { found, index } = state, list = [];
-  const entry = (slot) => `slot ${slot} (offset ${absolute(index.offset[slot])})`;
+  const entry = (slot) => `entry ${slot} (offset ${absolute(index.offset[slot])})`;
   if (index.n === 0) list.push("The index has no entry, so there is nothing to search.");
   else {
     list.push(`Search the index: ${counted(found.read.length, "entry is", "entries are")} read, in this order: ${found.read.map(entry).join(", ")}.` + (found.warm ? " All in the warm section." : ""));
