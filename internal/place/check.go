@@ -92,7 +92,7 @@ func spaceAt(path string) (logdir.Space, error) { return logdir.Disk.Space(path)
 
 // checkFreeSpace returns an error if the file system lacks the space.
 func checkFreeSpace(dir *os.File, path string, needs int64) error {
-	if space, err := spaceAt(dir.Name()); err != nil || space.Free < needs {
+	if space, err := spaceAt(dir.Name()); err != nil || space.Lacks(needs) {
 		return errors.Join(err, refuse(path, "%d MB are needed, and %d MB are free; choose a disk with more space", (needs+999_999)/1_000_000, space.Free/1_000_000))
 	}
 	return nil

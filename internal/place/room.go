@@ -127,7 +127,7 @@ func (m *Meter) Check(uses []Use) error {
 			d.Free += d.Reserved
 		}
 		switch needs := peak[d.ID]; {
-		case needs.bytes > d.Free:
+		case d.Lacks(needs.bytes):
 			return refuse(d.dir, "its disk has %s free, and needs %s more; make room on that disk first", text.Size(d.Free), text.Size(needs.bytes-d.Free))
 		case d.Inodes > 0 && needs.inodes > d.FreeInodes: // Inodes is 0 if their number isn't limited
 			return refuse(d.dir, "its disk needs %s; make room on that disk first", text.Count(needs.inodes-d.FreeInodes, "more free inode"))

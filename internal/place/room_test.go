@@ -51,6 +51,7 @@ func TestMeterChecksThePeakOfEachDisk(t *testing.T) {
 		{"root can", logdir.Space{Free: 100, Reserved: 50}, true, []use{{bytes: 150}}, true},
 		{"exactly the free inodes", logdir.Space{Inodes: 9, FreeInodes: 2}, false, []use{{inodes: 2}}, true},
 		{"one inode more", logdir.Space{Inodes: 9, FreeInodes: 2}, false, []use{{inodes: 3}}, false},
+		{"the file system reports no size", logdir.Space{Unmeasured: true}, false, []use{{bytes: 100}}, true},
 		{"no fixed number of inodes, as on btrfs", logdir.Space{}, false, []use{{inodes: 3}}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {

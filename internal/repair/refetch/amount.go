@@ -143,7 +143,7 @@ func estimateBytes(segments []inventory.Segment, offsets int64) (bytes int64, kn
 // freeIn returns the free bytes on the disk of a log dir, or −1.
 func freeIn(fsys *logdir.FS, logDir string) int64 {
 	space, err := fsys.Space(logDir)
-	if err != nil {
+	if err != nil || space.Unmeasured {
 		return -1
 	}
 	return space.Free
