@@ -162,7 +162,7 @@ func (s *straySearch) straysIn(dir string, names []string, consider func(name st
 			continue
 		}
 		file := stray{path: filepath.Join(dir, name), root: s.root, offsets: offsets.All}
-		if s.covered[file.path] != nil || !consider(name) {
+		if s.covered[file.path] != nil || !consider(name) || logdir.IsTransient(name) {
 			continue
 		}
 		found := foundFile{fs: s.fs, dir: dir, name: name, neighbours: names}

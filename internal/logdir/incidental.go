@@ -1,0 +1,32 @@
+package logdir
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// transientName matches the names under which NFS, FUSE and SMB keep a deleted file while a program has it open, and
+// the name of a file that rsync is still receiving, such as .00000000000000000450.log.Ab3xYz.
+var transientName = regexp.MustCompile(`^\.(nfs[[:xdigit:].]+|fuse_hidden[[:xdigit:]]+|smbdelete.+|.+\.[[:alnum:]]{6})$`)
+
+// IsTransient reports whether a file system or rsync has named a file. Such a file may contain batches, but they are
+// outdated or incomplete. So, like a .deleted file, it is only read if the user names it.
+func IsTransient(name string) bool {
+	return strings.HasPrefix(name, ".") && transientName.MatchString(name)
+}
+
+var fileManagerNames = []string{".DS_Store", "Thumbs.db", "desktop.ini"}
+
+// IsIncidental reports whether a file with this name can appear without anybody's intent, for example because
+// somebody has looked at the directory in a file manager.
+func IsIncidental(name string) bool {
+	return slices.Contains(fileManagerNames, name) || MayBeAddedByMacOS(name) || IsTransient(name)
+}
+
+// IsWrittenByBroker reports whether a broker could have given a file this name.
+func IsWrittenByBroker(name string) bool {
+	parsed := ParseName(name)
+	isKafscks := parsed.Suffix == Backup || parsed.Suffix == Rebuilding
+	return parsed.Kind != KindUnknown && !isKafscks && !IsIncidental(name)
+}
