@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/clock"
 )
 
 // A repair copies files and directories to back them up and to install their replacements. This file makes such a copy,
@@ -53,7 +55,9 @@ func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) e
 				err = e.makeFile(ctx, r, c, n, progress)
 			default: // a symbolic link
 				err = e.do("symlink", path, func() error { return r.Symlink(n.Target, name) })
-				if err == nil && !c.Private {
+				if c.Private {
+					err = unlessDeclined(err) // the node has all that is needed to restore the link
+				} else if err == nil {
 					_ = r.Lchown(name, n.UID, n.GID) // a link's owner doesn't affect access to its target
 				}
 			}
@@ -93,18 +97,23 @@ func (e *Editor) finishDir(dir dirHandle, c Copy, n Node) error {
 
 // setTime gives a file of a copy the modification time of its node, unless the copy is Private.
 func (e *Editor) setTime(r dirHandle, c Copy, n Node) error {
-	name := n.In(filepath.Base(c.Path))
-	return e.do("set the time of", n.In(c.Path), func() error {
+	if c.Private {
+		return nil
+	}
+	return e.setModified(r, n.In(filepath.Base(c.Path)), n.Modified)
+}
+
+// setModified sets the modification time of a file, if the file system allows that. It may also round or ignore the
+// time, so a caller that relies on it must read it back.
+func (e *Editor) setModified(r dirHandle, name string, modified int64) error {
+	return unlessDeclined(e.do("set the time of", filepath.Join(r.Name(), name), func() error {
 		info, err := r.Lstat(name)
-		if err != nil {
+		if err != nil || NodeOf(info).Modified == modified {
 			return err
 		}
-		if c.Private || NodeOf(info).Modified == n.Modified {
-			return nil
-		}
-		var keepAccessTime time.Time
-		return r.Chtimes(name, keepAccessTime, time.Unix(0, n.Modified))
-	})
+		accessed := clock.System() // libfuse 2 ignores a request that leaves out either time
+		return r.Chtimes(name, accessed, time.Unix(0, modified))
+	}))
 }
 
 // link makes a file of the copy by a hard link. Both names share one owner and mode, so these are set on the

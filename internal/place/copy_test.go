@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -179,7 +180,7 @@ func TestCopyReportsEveryFailure(t *testing.T) {
 		e := newEdited(t)
 		c := e.copyOfPartition(t, e.changeDir("t-1"), false)
 		e.fails = operation
-		if err := e.Make(t.Context(), c, func(int64) {}); !errors.Is(err, errors.ErrUnsupported) {
+		if err := e.Make(t.Context(), c, func(int64) {}); !errors.Is(err, syscall.EIO) {
 			t.Errorf("%q failed, and Make returned %v", operation, err)
 		}
 		e.fails = ""

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
@@ -63,7 +64,7 @@ func newEdited(t *testing.T) *edited {
 	e.Editor, err = place.OpenEditor(e.keep, []string{e.logDir}, place.EditorOptions{Fault: func(operation, _ string) error {
 		e.operations = append(e.operations, operation)
 		if operation == e.fails {
-			return errors.ErrUnsupported
+			return syscall.EIO
 		}
 		return nil
 	}})

@@ -153,6 +153,7 @@ func (d *Dir) checkExistingFiles() error {
 	slices.Sort(names)
 	for _, name := range names {
 		switch own := d.isOwnName(finalName(name)); {
+		case logdir.IsIncidental(name):
 		case d.amongOthers && !own:
 		case d.amongOthers && !d.resumed:
 			return refuse(d.path, "it already holds %q, which kafsck doesn't overwrite; remove that, or name another directory", name)

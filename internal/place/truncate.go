@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -48,9 +47,7 @@ func (e *Editor) Truncate(path string, want Node) error {
 		if err := e.do("truncate", path, func() error { return f.Truncate(want.Size) }); err != nil {
 			return err
 		}
-		var keepAccessTime time.Time
-		err = e.do("set the time of", path, func() error { return r.Chtimes(name, keepAccessTime, time.Unix(0, want.Modified)) })
-		if err != nil {
+		if err := e.setModified(r, name, want.Modified); err != nil {
 			return err
 		}
 		return e.sync(path, f.Sync)

@@ -1,5 +1,7 @@
 package journal
 
+import "time"
+
 // Op is a kind of change.
 type Op string
 
@@ -27,6 +29,8 @@ type Change struct {
 	Diverged bool
 	// Recovered means that the next startup recovers the file's segment because of a crash, and so ignores its indexes.
 	Recovered bool
+	// Modified, if not zero, is the modification time for the new file.
+	Modified time.Time
 
 	from     string
 	data     []byte

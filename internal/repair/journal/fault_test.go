@@ -27,6 +27,7 @@ type fault struct {
 	at      int
 	killed  bool // all later writes fail too
 	noLinks bool // as between file systems
+	noTimes bool // as on an SMB share
 	writes  int
 }
 
@@ -34,6 +35,9 @@ func (f *fault) options() journal.Options {
 	return journal.Options{Fault: func(operation, path string) error {
 		if operation == "link" && f.noLinks {
 			return syscall.EXDEV
+		}
+		if operation == "set the time of" && f.noTimes {
+			return syscall.EPERM
 		}
 		if f.writes++; f.writes == f.at && operation == "write" {
 			if file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0); err == nil {
@@ -75,10 +79,10 @@ func (d day) requireHarmless(when string) {
 // can go on, and it can go back.
 func TestFaultAtEveryWrite(t *testing.T) {
 	fixture.SkipIfShort(t)
-	for _, kind := range []fault{{killed: true}, {noLinks: true}} {
+	for _, kind := range []fault{{killed: true}, {noLinks: true}, {killed: true, noLinks: true, noTimes: true}} {
 		for _, inUndo := range []bool{false, true} {
 			for _, forward := range []bool{false, true} {
-				t.Run(fmt.Sprintf("killed=%v,undo=%v,forward=%v", kind.killed, inUndo, forward), func(t *testing.T) {
+				t.Run(fmt.Sprintf("killed=%v,noTimes=%v,undo=%v,forward=%v", kind.killed, kind.noTimes, inUndo, forward), func(t *testing.T) {
 					d := newDayIn(t, inMemory(t))
 					for kind.at = 1; d.survives(kind, inUndo, forward); {
 						kind.at++
@@ -97,8 +101,9 @@ func TestFaultAtEveryWrite(t *testing.T) {
 func (d day) survives(f fault, inUndo, forward bool) bool {
 	when, before, run := fmt.Sprint("write ", f.at), d.state(d.root), d.repair
 	d.must(os.RemoveAll(d.keep))
+	undisturbed := (&fault{noTimes: f.noTimes}).options()
 	if inUndo {
-		d.must(d.repair(quick))
+		d.must(d.repair(undisturbed))
 		run = d.undo
 	}
 	if err := run(f.options()); errors.Is(err, syscall.ENOSPC) != (f.writes >= f.at) {
@@ -106,10 +111,10 @@ func (d day) survives(f fault, inUndo, forward bool) bool {
 	}
 	d.requireHarmless(when)
 	if forward {
-		d.must(d.repair(quick))
+		d.must(d.repair(undisturbed))
 		d.requireState(when+", resumed", d.repaired())
 	}
-	d.must(d.undo(quick))
+	d.must(d.undo(undisturbed))
 	d.requireState(when+", undone", before)
 	return f.writes >= f.at
 }

@@ -47,6 +47,7 @@ type Journal struct {
 	resumed      *round          // the interrupted round that Resume found, or nil
 	accessFinder accessFinder    // finds the owners and modes for new files
 	linked       map[string]bool // staged files that are hard-linked already; replicas must not share one
+	unrecorded   []deviation     // wait for the next record
 }
 
 // Open locks the log directories and opens the journal in dir, which is new, empty, or from an

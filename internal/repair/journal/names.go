@@ -44,6 +44,10 @@ func unescape(name string) string {
 func (r record) withNames(convert func(string) string) record {
 	r.Dir = convert(r.Dir)
 	r.LogDirs = mapped(r.LogDirs, convert)
+	r.Deviations = mapped(r.Deviations, func(d deviation) deviation {
+		d.Name = convert(d.Name)
+		return d
+	})
 	if r.Round == nil {
 		return r
 	}

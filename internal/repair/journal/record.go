@@ -58,6 +58,8 @@ type record struct {
 	LogDirs []string `json:"log_dirs,omitempty"`
 	Round   *round   `json:"round,omitempty"`
 	Taken   int      `json:"taken,omitempty"` // the number of finished steps
+	// Deviations were found since the previous record. An older kafsck ignores them, and takes those files for changed.
+	Deviations []deviation `json:"times,omitempty"`
 }
 
 // round is a list of steps that are prepared together.
@@ -123,6 +125,7 @@ type history struct {
 	roundsInEffect  []*round // rounds that have ended, and have steps in effect
 	unfinishedRound *round   // the round that hasn't ended, if any
 	rounds          int
+	deviations      map[location]deviation
 	size            int64 // the bytes of the complete records
 }
 
@@ -212,6 +215,9 @@ func (h *history) add(r record) error {
 	default:
 		return errors.New("the record doesn't follow from those before it")
 	}
+	for _, d := range r.Deviations {
+		h.addDeviation(d)
+	}
 	return nil
 }
 
@@ -251,6 +257,7 @@ func (h *history) path(l location) string {
 
 // write appends a record durably, in place of any torn last line, and adds it to the journal's history.
 func (j *Journal) write(r record) error {
+	r.Deviations = j.unrecorded
 	line, err := json.Marshal(r.withNames(escape))
 	if err != nil {
 		return err
@@ -265,6 +272,7 @@ func (j *Journal) write(r record) error {
 	if err := j.editor.Record(fileName, j.size, line); err != nil {
 		return err
 	}
+	j.unrecorded = nil
 	if err := j.add(r); err != nil {
 		return err
 	}

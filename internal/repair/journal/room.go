@@ -182,6 +182,7 @@ func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(byt
 	}
 	if err != nil {
 		_ = j.editor.RemoveAll(c.Path) // if this fails, the next run removes it
+		return err
 	}
-	return err
+	return j.readBackTimes(r.Steps[i].tempLocation(), c.Tree)
 }

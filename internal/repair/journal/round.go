@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -44,9 +45,11 @@ func isTemp(name string) bool {
 	return filepath.Base(name) == name && (isTempFile || isTempDir)
 }
 
-func (j *Journal) tempPath(s step) string {
-	return filepath.Join(filepath.Dir(j.path(s.location)), s.Temp)
+func (s step) tempLocation() location {
+	return location{s.LogDir, path.Join(path.Dir(s.Name), s.Temp)}
 }
+
+func (j *Journal) tempPath(s step) string { return j.path(s.tempLocation()) }
 
 // lacksTemp reports whether a step has a new tree that isn't under its temporary name. Trees are compared by their
 // stamps, which are hashes that show whether files have changed.
@@ -54,8 +57,8 @@ func (j *Journal) lacksTemp(s step) bool {
 	if s.OnlyOwnersOrModes || len(s.newTree()) == 0 {
 		return false
 	}
-	temp, err := place.Scan(j.tempPath(s))
-	return err != nil || stampOf(temp) != stampOf(s.After)
+	temp, err := j.scan(s.tempLocation())
+	return err != nil || !sameFiles(temp, s.After)
 }
 
 func (j *Journal) keptDir(round int) string {
@@ -96,7 +99,7 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 	// Stamp the entries that no step replaces, so that a later run notices if another program has changed them.
 	r.Stamps = make([]stamps, len(j.logDirs))
 	for i := range r.Stamps {
-		if r.Stamps[i], err = j.stamp(i, r); err != nil {
+		if r.Stamps[i], err = j.stamp(i, r, leftAloneByBroker); err != nil {
 			return err
 		}
 	}
@@ -179,6 +182,14 @@ func (j *Journal) prepare(ctx context.Context, copies []place.Copy) error {
 			return err
 		}
 	}
+	for i, s := range j.unfinishedRound.Steps {
+		if s.OnlyOwnersOrModes || j.unfinishedRound.newFilesWaitInJournal(i) {
+			continue
+		}
+		if err := j.readBackTimes(s.tempLocation(), s.newTree()); err != nil {
+			return err
+		}
+	}
 	return ctx.Err()
 }
 
@@ -211,11 +222,19 @@ func (j *Journal) takeSteps(ctx context.Context, from int) error {
 }
 
 func (j *Journal) take(s step) error {
+	if s.OnlyOwnersOrModes {
+		return j.editor.SetAccess(j.path(s.location), s.After)
+	}
+	if err := j.changeContent(s); err != nil {
+		return err
+	}
+	return j.readBackTimes(s.location, s.After)
+}
+
+func (j *Journal) changeContent(s step) error {
 	path := j.path(s.location)
 	dir, name := filepath.Dir(path), filepath.Base(path)
 	switch {
-	case s.OnlyOwnersOrModes:
-		return j.editor.SetAccess(path, s.After)
 	case s.Truncates:
 		return j.editor.Truncate(path, s.After[0])
 	case len(s.After) > 0:
@@ -252,11 +271,15 @@ func (j *Journal) countTakenSteps() (taken int, err error) {
 		return 0, err
 	}
 	if s.Truncates {
-		return j.resolveTruncation(r, now)
+		return j.resolveTruncation(r, j.withPlannedTimes(s.location, now))
 	}
 	// The rename has happened if the result is in place, and no longer under its temporary name.
 	removed := len(now) == 0
-	if stampOf(now) == stampOf(s.After) && (removed || j.lacksTemp(s)) {
+	isInPlace := sameFiles(j.withPlannedTimes(s.tempLocation(), now), s.After)
+	if isInPlace && (removed || j.lacksTemp(s)) {
+		if err := j.readBackTimes(s.location, s.After); err != nil {
+			return 0, err
+		}
 		taken++
 	}
 	return taken, j.verify(r, taken)

@@ -6,11 +6,13 @@ import (
 	"hash/fnv"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/place"
 )
@@ -45,6 +47,22 @@ func stampOf(t place.Tree) string {
 	return strconv.FormatUint(sum, 16)
 }
 
+// sameFiles compares two states of a tree that a step replaces. The step removes all of that tree, so every file
+// counts that somebody may miss.
+func sameFiles(a, b place.Tree) bool {
+	return stampOf(without(a, logdir.IsIncidental)) == stampOf(without(b, logdir.IsIncidental))
+}
+
+// without returns a copy of a tree that lacks the regular files with certain names.
+func without(t place.Tree, isIgnored func(name string) bool) place.Tree {
+	return slices.DeleteFunc(slices.Clone(t), func(n place.Node) bool {
+		return n.Mode.IsRegular() && n.Name != "." && isIgnored(path.Base(n.Name))
+	})
+}
+
+// leftAloneByBroker reports whether a file says nothing about whether a broker has run, such as an operator's notes.
+func leftAloneByBroker(name string) bool { return !logdir.IsWrittenByBroker(name) }
+
 // expected returns what must be at each location of a round once its first taken steps are finished: the result of
 // the last of these steps at that location, or else what was there before the round.
 func (r *round) expected(taken int) map[location]place.Tree {
@@ -61,8 +79,8 @@ func (r *round) expected(taken int) map[location]place.Tree {
 	return trees
 }
 
-// stamp returns the stamps of a log directory, without what a round replaces.
-func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
+// stamp returns the stamps of a log directory, without what a round replaces, and without the ignored files.
+func (j *Journal) stamp(logDir int, r *round, isIgnored func(name string) bool) (stamps, error) {
 	entries, err := os.ReadDir(j.logDirs[logDir])
 	if err != nil {
 		return nil, err
@@ -75,7 +93,8 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 		return ok || isTemp(filepath.Base(name)) || strings.HasPrefix(name, brokerlock.Name)
 	}
 	for _, e := range entries {
-		if skipped(e.Name()) {
+		isIgnoredFile := e.Type().IsRegular() && isIgnored(e.Name())
+		if isIgnoredFile || skipped(e.Name()) {
 			continue
 		}
 		path := j.path(location{logDir, e.Name()})
@@ -91,6 +110,7 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 			child, _, _ := strings.Cut(n.Name, "/")
 			return skipped(e.Name() + "/" + child)
 		})
+		tree = j.withPlannedTimes(location{logDir, e.Name()}, without(tree, isIgnored))
 		all[strings.ToValidUTF8(e.Name(), "?")] = stampOf(tree) // the key is stored as JSON
 	}
 	return all, nil
@@ -99,7 +119,6 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 // verify returns ErrWritten unless the disk is as the latest round r left it after the given number of steps. It
 // ignores the log directories in which no round has a step.
 func (j *Journal) verify(r *round, taken int) error {
-	written := func(l location) error { return fmt.Errorf("%s has changed: %w", j.path(l), ErrWritten) }
 	hasSteps := make(map[int]bool) // by log dir
 	for _, anyRound := range append(slices.Clone(j.roundsInEffect), r) {
 		for _, s := range anyRound.Steps {
@@ -108,15 +127,8 @@ func (j *Journal) verify(r *round, taken int) error {
 	}
 	// What r leaves alone must still have the recorded stamps, and no entry may be added or removed.
 	for _, logDir := range slices.Sorted(maps.Keys(hasSteps)) {
-		recorded := r.Stamps[logDir]
-		now, err := j.stamp(logDir, r)
-		if err != nil {
+		if err := j.verifyStamps(logDir, r); err != nil {
 			return err
-		}
-		for _, name := range slices.AppendSeq(slices.Sorted(maps.Keys(recorded)), maps.Keys(now)) {
-			if now[name] != recorded[name] && recorded[name] != unlistedStamp {
-				return written(location{logDir, name})
-			}
 		}
 	}
 	// What r replaces must be in its old or its new state, depending on whether the step was taken.
@@ -125,13 +137,37 @@ func (j *Journal) verify(r *round, taken int) error {
 		if s.OnlyOwnersOrModes {
 			continue
 		}
-		now, err := place.Scan(j.path(s.location))
+		now, err := j.scan(s.location)
 		if err != nil {
 			return err
 		}
-		if stampOf(now) != stampOf(expected[s.location]) {
-			return written(s.location)
+		if !sameFiles(now, expected[s.location]) {
+			return j.errWritten(s.location)
 		}
 	}
 	return nil
+}
+
+// verifyStamps returns ErrWritten if an entry of a log directory differs from its stamp in the round r.
+func (j *Journal) verifyStamps(logDir int, r *round) error {
+	now, err := j.stamp(logDir, r, leftAloneByBroker)
+	if err != nil {
+		return err
+	}
+	// The stamps in the journals of 96e197b0 and earlier builds cover every file.
+	ofAllFiles, err := j.stamp(logDir, r, func(string) bool { return false })
+	if err != nil {
+		return err
+	}
+	recorded := r.Stamps[logDir]
+	for _, name := range slices.AppendSeq(slices.Sorted(maps.Keys(recorded)), maps.Keys(now)) {
+		if stamp := recorded[name]; stamp != now[name] && stamp != ofAllFiles[name] && stamp != unlistedStamp {
+			return j.errWritten(location{logDir, name})
+		}
+	}
+	return nil
+}
+
+func (j *Journal) errWritten(l location) error {
+	return fmt.Errorf("%s has changed: %w", j.path(l), ErrWritten)
 }

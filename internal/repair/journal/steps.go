@@ -170,6 +170,7 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	if s.Before, err = restorable(full); err != nil {
 		return nil, err
 	}
+	s.Before = j.withPlannedTimes(at, s.Before)
 	var kind fs.FileMode
 	switch {
 	case g.dir != nil:
@@ -252,7 +253,7 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 	if c.Op == OpTruncate {
 		n.Size = c.size
 	}
-	n.Modified = place.RoundTime(modified).UnixNano()
+	n.Modified = place.RoundTime(cmp.Or(c.Modified, modified)).UnixNano()
 	s.After = append(s.After, n)
 	s.sources[n.Name] = source
 	return nil
