@@ -16,6 +16,7 @@ import (
 type flagSet struct {
 	command *cobra.Command
 	set     *pflag.FlagSet
+	output  *string // the value of the outputDir flag, or nil
 }
 
 // flagValue holds the value of any flag that isn't boolean.

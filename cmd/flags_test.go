@@ -23,7 +23,7 @@ import (
 // parseSelection parses the shared flags as a command would.
 func parseSelection(line string) (*request, error) {
 	c := new(cobra.Command)
-	r := &request{flagSet: &flagSet{c, c.Flags()}}
+	r := &request{flagSet: &flagSet{command: c, set: c.Flags()}}
 	(withSelection | withSettings).declare(r)
 	return r, c.ParseFlags(strings.Fields(line))
 }

@@ -42,7 +42,7 @@ func interruptedAt(t *testing.T, reads int, construct func(*globalOptions) *cobr
 		return check(r)
 	}
 	built := c.build(global)
-	global.declare(&flagSet{built, built.PersistentFlags()})
+	global.declare(&flagSet{command: built, set: built.PersistentFlags()})
 	built.SilenceErrors, built.SilenceUsage = true, true
 	built.SetArgs(append(args, "--workers", "1"))
 	code = report(ctx, built.ExecuteContext(ctx), io.Discard)

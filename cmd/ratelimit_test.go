@@ -42,7 +42,7 @@ func limitedBytes(t *testing.T, construct func(*globalOptions) *cobra.Command, a
 		return err
 	}
 	built := c.build(global)
-	global.declare(&flagSet{built, built.PersistentFlags()})
+	global.declare(&flagSet{command: built, set: built.PersistentFlags()})
 	built.SetArgs(append(args, "--rate-limit", "100GB/s"))
 	if err := built.ExecuteContext(t.Context()); err != nil {
 		t.Errorf("%s %v: %v", built.Name(), args, err)

@@ -128,7 +128,7 @@ Examples:
 	root.SetVersionTemplate("kafsck {{.Version}}\n")
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) { writeHelp(global, cmd, asksForSummary(args)) })
 	root.SuggestionsMinimumDistance = 2
-	global.declare(&flagSet{root, root.PersistentFlags()})
+	global.declare(&flagSet{command: root, set: root.PersistentFlags()})
 
 	root.AddCommand(
 		newStatusCommand(global),

@@ -126,12 +126,11 @@ func TestDraftReportsFailures(t *testing.T) {
 }
 
 func TestSpillFileIsRemovedWhenClosed(t *testing.T) {
-	d, err := place.NewDraft(t.TempDir())
-	must(t, err)
-	f, err := d.Spill("spill")
+	path := filepath.Join(t.TempDir(), "spill")
+	f, err := place.NewSpillFile(path)
 	must(t, err)
 	must(t, f.Close())
-	if _, err := os.Stat(d.Path("spill")); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the file is left: %v", err)
 	}
 }
