@@ -8,5 +8,5 @@
 //	    ^ recovery point
 //
 // Damage before the recovery point, or before an intact batch, is never a lost end. Neither is anything in a copy, in the
-// log dir of a running broker, or after a clean shutdown.
+// log dir of a running broker, or after a clean shutdown, nor a loss that the files show to cover many minutes.
 package crash
