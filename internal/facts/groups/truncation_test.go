@@ -2,14 +2,17 @@ package groups_test
 
 import (
 	"encoding/binary"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/facts/groups"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -161,4 +164,37 @@ func loadGroups(t *testing.T, root string) []groups.Group {
 		t.Fatal(err)
 	}
 	return result.Groups
+}
+
+// A power cut keeps the time of a log, so that file looks newer than the commit.
+func TestNoRewindIfNoBrokerHasRunSinceTheCut(t *testing.T) {
+	const committedAt = 1_700_000_000_000
+	records := func(offset int64) []byte {
+		return batchtest.NewBatch(offset, committedAt-1, make([]batchtest.Record, 10)...).Encode()
+	}
+	placeholder := logcheck.EmptyPlaceholder(14, 0, committedAt-1)
+	for name, c := range map[string]struct {
+		log                    []byte
+		watermark, continuesAt int64
+	}{
+		"as the crash left it":               {records(0), 15, 10},
+		"a broker has lowered the watermark": {records(0), 10, 0},
+		"repaired":                           {slices.Concat(records(0), placeholder), 15, 15},
+		"a broker has run after the repair":  {slices.Concat(records(0), placeholder, records(15)), 25, 0},
+	} {
+		empty := &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{batchtest.NewSegment(0)}}
+		root := writeLogDir(t, empty, commitAt(99, 0, committedAt))
+		for file, content := range map[string][]byte{
+			"meta.properties":               []byte("version=0\nbroker.id=1\n"),
+			"replication-offset-checkpoint": fmt.Appendf(nil, "0\n1\nt 0 %d\n", c.watermark),
+			"t-0/00000000000000000000.log":  c.log,
+		} {
+			if err := os.WriteFile(filepath.Join(root, file), content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := loadGroups(t, root)[0].Offsets[0].Progress.Now(); got.Obstacle != groups.PastEnd || got.At != c.continuesAt {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
 }
