@@ -164,6 +164,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("%s lacks %s that broker %d has", name, records, p.Holder), false
 	case p.Code == finding.PartitionStray && p.Lost:
 		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
+	case p.Lost && noIntactCopy && p.Records == 0 && p.TruncatedAtStartup:
+		return fmt.Sprintf("startup would truncate %s and reuse its last offsets; if a repair was interrupted, run it again", name), true
 	case p.Lost && noIntactCopy:
 		return fmt.Sprintf("%s would lose %s at startup%s", name, records, intactPart(p)), true
 	case p.Code == finding.PartitionDelete:
