@@ -129,6 +129,18 @@ func (c Command) Flag(name, value string) Command {
 	return c.Args(name, value)
 }
 
+// ValuesOf returns the values that Flag has added for a name.
+func (c Command) ValuesOf(name string) (values []string) {
+	for i, word := range c {
+		if i > 0 && c[i-1] == Literal(name) {
+			values = append(values, word.text)
+		} else if value, isJoined := strings.CutPrefix(word.text, name+"="); isJoined {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
 // Quoted returns the words as a shell needs them. A path at or below one of the given
 // paths is spelled as the user typed that one; all others are absolute.
 func (c Command) Quoted(given ...string) []string {
