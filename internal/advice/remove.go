@@ -68,6 +68,16 @@ func IfUnchanged(refusal, log string, size int64, files ...TextFile) Command {
 	return check.With(Word{syntax: "|| { " + Run("echo", refusal).Line() + " >&2; false; }"}, and)
 }
 
+// InScript returns c in a form that also fails if an earlier such command has, because a script exits with the status of
+// its last command. Calling exit instead would skip the other partitions, and close the terminal of somebody who pastes
+// the command. PowerShell needs no help, because a failed check throws.
+func (c Command) InScript() Command {
+	if runtime.GOOS == "windows" {
+		return c
+	}
+	return c.With(Word{syntax: `|| failed=1; test -z "${failed-}"`})
+}
+
 func outputOf(c Command) Word { return Word{syntax: `"$(` + c.Line() + `)"`} }
 
 // ThenWrite returns a command that runs c, and then gives an existing file its new lines. The file keeps its owner, and is

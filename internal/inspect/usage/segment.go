@@ -24,7 +24,7 @@ type segment struct {
 	codecs []string
 	// codecsSampled means that more batches follow, which may have other codecs.
 	codecsSampled bool
-	// looksCompacted means that the batches in its first bytes lack records, or skip offsets.
+	// looksCompacted means that the batches in its first bytes lack records, or skip offsets that no repair has given up.
 	looksCompacted bool
 	// inherited means that the segment has only expired by retention settings that the topic inherits from the
 	// broker. By the settings in the topic's own config, it would still be kept.
@@ -42,7 +42,8 @@ func newSegment(s *logdir.Segment) (segment, error) {
 	err := headers(s.Log, headBytes, func(b *recordbatch.Batch) {
 		read = b.EndPosition()
 		skipsOffsets := !b.IsLegacy() && b.BaseOffset() > next // the header of a v0 or v1 wrapper has no first offset
-		g.looksCompacted = g.looksCompacted || skipsOffsets || logcheck.Compacted(b)
+		skipsCompacted := skipsOffsets && !logcheck.SubstitutesLostData(b)
+		g.looksCompacted = g.looksCompacted || skipsCompacted || logcheck.Compacted(b)
 		next = b.LastOffset() + 1
 		g.oldest = earlier(g.oldest, b.FirstTimestamp())
 		if !b.IsControl() && b.Count != 0 { // no broker compresses a marker or an emptied batch

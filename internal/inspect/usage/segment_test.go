@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -26,5 +27,13 @@ func TestWhatTheFirstBatchesShowAboutASegment(t *testing.T) {
 		if err != nil || !slices.Equal(got.codecs, c.codecs) || got.looksCompacted != c.compacted {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
+	}
+}
+
+func TestOffsetsThatARepairGaveUpDoNotLookCompacted(t *testing.T) {
+	s := newScene(t)
+	s.write(inT+"00.log", tenRecords(5, day).Append(logcheck.EmptyPlaceholder(4, 0, captured.UnixMilli())))
+	if got, err := newSegment(&s.listT().Segments[0]); err != nil || got.looksCompacted {
+		t.Errorf("%+v, %v", got, err)
 	}
 }
