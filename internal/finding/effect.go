@@ -21,3 +21,9 @@ func EffectOf(f *Finding) string {
 func OnlySlowsFetches(f *Finding) bool {
 	return f.Severity == Warning && (f.Code == IndexEntriesMissing || f.Code == IndexPreallocated)
 }
+
+// SuggestsLongerLog reports whether a finding is about index entries outside their log. The log may then have lost
+// records, and rebuilding the index would be the wrong advice.
+func SuggestsLongerLog(f Finding) bool {
+	return f.Code == IndexBeyondLog || f.Code == IndexOffsetOutOfRange || f.Code == TimeIndexOffsetOutOfRange
+}

@@ -1,10 +1,15 @@
 package lookup
 
 import (
+	"cmp"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
@@ -45,22 +50,37 @@ func endsOfShortLogs(r *Result) (ends []int64) {
 	return ends
 }
 
-// addLosses adds a finding for each loss of records that may have changed the answer.
-func (p *Partition) addLosses(r *Result) {
+// addLosses adds a finding for each loss of records that may have changed the answer, or that explains a finding about
+// an index. If the user has named one log, only such a finding is a reason to look at the rest of the partition.
+func (p *Partition) addLosses(r *Result, isNamedLog bool) {
+	var losses []finding.Finding
+	for _, f := range r.Findings {
+		if finding.SuggestsLongerLog(f) {
+			base := logdir.ParseName(filepath.Base(f.File)).BaseOffset
+			losses = append(losses, p.store.LostRecords(p.listing, store.OffsetsOf(p.listing, base))...)
+		}
+	}
+	if isNamedLog && len(losses) == 0 {
+		return
+	}
+	skipped := p.skippedLosses(r)
+	r.Lost = len(skipped) > 0
+	losses = append(losses, skipped...)
+	slices.SortFunc(losses, func(a, b finding.Finding) int { return cmp.Compare(a.Offset, b.Offset) })
+	losses = slices.CompactFunc(losses, func(a, b finding.Finding) bool { return a.Offset == b.Offset })
+	r.Findings = append(r.Findings, losses...)
+}
+
+// skippedLosses returns the losses that may have changed the answer. One loss may occur several times.
+func (p *Partition) skippedLosses(r *Result) (losses []finding.Finding) {
 	skipped := endsOfShortLogs(r)
 	if offset, ok := offsetBeforeAnswer(r); ok {
 		skipped = append(skipped, offset)
 	}
-	slices.Sort(skipped)
-	reportedUpTo := int64(-1)
 	for _, offset := range skipped {
-		if offset <= reportedUpTo || !evidence.HasReached(p.listing, offset) { // no file shows that it was ever written
-			continue
-		}
-		for _, loss := range p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset}) {
-			r.Lost = true
-			r.Findings = append(r.Findings, loss)
-			reportedUpTo = loss.LastOffset
+		if evidence.HasReached(p.listing, offset) { // some file shows that the offset was once written
+			losses = append(losses, p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})...)
 		}
 	}
+	return losses
 }
