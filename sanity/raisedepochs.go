@@ -5,6 +5,9 @@ import "github.com/kafsck/kafsck/internal/topics/txnstate"
 // raisedEpochs returns the producers whose epoch is above 0 after startup. Only those can be ahead of their
 // coordinator, and they are few, whereas every idempotent producer begins with epoch 0.
 func (p *partitionCheck) raisedEpochs() (raised []txnstate.Seen) {
+	if earlier := p.earlierSurvey(); earlier != nil {
+		return earlier.RaisedEpochs
+	}
 	add := func(id int64, epoch int16, openSince int64) {
 		if epoch > 0 {
 			raised = append(raised, txnstate.Seen{ProducerID: id, Epoch: epoch, InTransaction: openSince >= 0})

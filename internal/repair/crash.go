@@ -20,7 +20,7 @@ func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 		if !hasUnreadQuestion(p) {
 			continue
 		}
-		deepening.Add(p.Seen.Name)
+		deepening.Add(p.Seen.Name, offsetsToPlanFrom(p))
 		for _, r := range p.Seen.Local() {
 			size += r.CheckResult.StoredSize()
 		}

@@ -49,7 +49,8 @@ type epochRun struct {
 type outlinedProducer struct {
 	inTransaction bool
 	// since is the producer's last marker from a coordinator, whose epoch a new marker needs, or else its first batch.
-	since batchPlace
+	since     batchPlace
+	hasMarker bool
 }
 
 // add notes the next item of a log. A nil outline ignores it.
@@ -102,6 +103,7 @@ func (o *outline) noteProducer(b *recordbatch.Batch, here batchPlace) {
 	if !isKnown || isFromCoordinator {
 		producer.since = here
 	}
+	producer.hasMarker = producer.hasMarker || isFromCoordinator
 	producer.inTransaction = !b.IsControl()
 	o.producers[b.ProducerID] = producer
 }
@@ -131,6 +133,8 @@ func (s *inventoryBuilder) addOutlined(ctx context.Context, log *Log, segment *i
 	if !s.outline.describes(ctx, log, s.mapOf(log)) {
 		return log.read(ctx, s.misfits.add), 0
 	}
+	log.regular = true
+	log.last = s.outline.last
 	for _, run := range s.outline.runs {
 		s.add(segment, batchSummary{Run: run.Run})
 		s.epochs.AddRun(run.Epoch, run.First, run.batches)
@@ -154,6 +158,12 @@ func (r *Replica) OpenAtEnd(ctx context.Context, kept offsets.Span) Batches {
 	o := r.outline
 	if o == nil || o.last.log == "" || o.last.Last != kept.Last || len(r.Listing.Swapped()) > 0 {
 		return nil
+	}
+	for _, earlier := range r.transactionalBeforeWindow() {
+		later := o.producers[earlier.ProducerID]
+		if mayBeOpen := earlier.InTransaction() || later.inTransaction; mayBeOpen && !later.hasMarker {
+			return nil
+		}
 	}
 	from := o.last
 	for _, producer := range o.producers {

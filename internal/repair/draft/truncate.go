@@ -22,7 +22,14 @@ func (d *draft) truncate(ctx context.Context, name string, s merge.Segment) (don
 		return false, err
 	}
 	defer f.Close()
-	prefix := prefixCheck{old: bufio.NewReaderSize(io.NewSectionReader(f, 0, size), 256<<10)}
+	var prefix prefixCheck
+	// If the batches before the last one are known to be intact and consecutive, only that one needs to be compared.
+	keepsAll := s.Pieces[0].First == s.Base && s.End() == d.r.Seen.IntactEnd()
+	if position, known := d.r.Seen.IntactTo()[old.Path]; known && keepsAll && old.IsRegular() {
+		prefix.size = position
+		s.Pieces = d.r.Log.Target.Between(s.End()-1, s.End())
+	}
+	prefix.old = bufio.NewReaderSize(io.NewSectionReader(f, prefix.size, size-prefix.size), 256<<10)
 	_, err = d.r.Log.WriteSegment(ctx, &prefix, s)
 	switch {
 	case errors.Is(err, errNoPrefix):

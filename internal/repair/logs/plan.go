@@ -317,7 +317,7 @@ func (pl *planner) planTargets(ctx context.Context) error {
 		pl.work.Ask(obstacle)
 		return pl.askAhead(ctx, obstacle, changed)
 	}
-	if pl.seen.InFull() { // a rehearsal needs all batches
+	if pl.seen.InDepth() { // a rehearsal needs the batches
 		mayWrite, err := pl.rehearse(ctx, changed)
 		if errors.Is(err, errOtherBase) {
 			return pl.planTargets(ctx)

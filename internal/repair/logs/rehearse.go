@@ -52,7 +52,7 @@ func (pl *planner) rehearse(ctx context.Context, changed []*rewrite.Log) (mayWri
 func (pl *planner) askAhead(ctx context.Context, loss *decision.Decision, changed []*rewrite.Log) error {
 	isCertain := loss.Kind == decision.Lost && loss.AnswerFlags != nil
 	offersLoss := isCertain || loss.IfOnlyBroker != nil
-	if !offersLoss || !pl.seen.InFull() || ask.Fetch(changed...) != nil {
+	if !offersLoss || !pl.seen.InDepth() || ask.Fetch(changed...) != nil {
 		return nil
 	}
 	i := slices.IndexFunc(changed, func(l *rewrite.Log) bool { return l.Replica.Transactional })
@@ -142,7 +142,7 @@ func (pl *planner) offerOtherBase(ctx context.Context, d *decision.Decision) err
 // check needs a full read of the logs, so without one it returns the first base untried.
 func firstToPass(ctx context.Context, p *survey.Partition, bases []*survey.Replica, in Inputs) (passes *survey.Replica, refused []*survey.Replica, err error) {
 	for i, base := range bases {
-		if !p.InFull() {
+		if !p.InDepth() {
 			return base, nil, nil
 		}
 		// Plan the repair as if the operator had chosen this base with --prefer.

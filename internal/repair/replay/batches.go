@@ -14,10 +14,10 @@ import (
 
 // checkBatches compares each batch of the inputs with the result, and follows the transactions of
 // all logs.
-func (t *checker) checkBatches(ctx context.Context) error {
+func (t *checker) checkBatches(ctx context.Context, open map[int64]transaction) error {
 	logs := t.logs()
 	var afterPreviousRow int64
-	transactions := newTransactions(ctx, t)
+	transactions := newTransactions(ctx, t, open)
 	err := walk(ctx, logs, func(s *row) error {
 		for _, input := range t.inputs {
 			if err := t.checkConflict(s, input); err != nil {
@@ -35,6 +35,9 @@ func (t *checker) checkBatches(ctx context.Context) error {
 	})
 	if err != nil {
 		return err
+	}
+	if part := t.result.part; part.endsEarly() {
+		return t.checkStillOpenAt(part.Last + 1)
 	}
 	return transactions.finish()
 }

@@ -22,6 +22,8 @@
 //   - transactions.go: each transaction has the same outcome as before;
 //   - keys.go: in a compacted log, each key has its latest value, or stays deleted.
 //
+// It first tries to apply them only where the files have changed (window.go).
+//
 // Kafka itself lets replicas differ: a follower that is offline for longer than delete.retention.ms
 // misses tombstones and markers. So a difference passes if the replica had it before the repair, at
 // a place without damage.

@@ -63,12 +63,14 @@ type transactions struct {
 	decoder recordbatch.Decoder
 }
 
-func newTransactions(ctx context.Context, t *checker) *transactions {
+func newTransactions(ctx context.Context, t *checker, open map[int64]transaction) *transactions {
 	x := &transactions{checker: t, all: t.logs()}
 	x.decoder.Within(ctx)
 	for _, l := range x.all {
 		l.ledger = ledger{open: map[int64]transaction{}, notCommitted: map[int64][]transaction{}}
 	}
+	maps.Copy(t.result.ledger.open, open)
+	maps.Copy(t.beforeRepair.ledger.open, open)
 	return x
 }
 

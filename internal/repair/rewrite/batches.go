@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"maps"
 	"slices"
 	"sort"
 	"time"
@@ -44,7 +45,7 @@ func (l *Log) splice(ctx context.Context, pieces []merge.Piece) survey.Batches {
 				if c := cursors[from]; c != nil {
 					c.Stop()
 				}
-				cursors[from] = survey.NewCursor(l.Partition.ReplicaOf(from).Logs[piece.Segment.Base].Batches(ctx))
+				cursors[from] = survey.NewCursor(l.Partition.ReplicaOf(from).Logs[piece.Segment.Base].BatchesNear(ctx, piece.First))
 				reading[from] = piece.Segment
 			}
 			for k := range cursors[from].UpTo(piece.Last) {
@@ -112,7 +113,18 @@ func (l *Log) timestampBefore(ctx context.Context, pieces []merge.Piece) (timest
 	if i < 0 {
 		return timestamp, nil
 	}
-	for e, err := range l.splice(ctx, all[i:i+1]) {
+	lastBatch := all[i]
+	lastBatch.First = lastBatch.Last
+	if timestamp, err = l.lastTimestamp(ctx, lastBatch); timestamp != logcheck.NoTimestamp || err != nil {
+		return timestamp, err
+	}
+	return l.lastTimestamp(ctx, all[i])
+}
+
+// lastTimestamp returns the timestamp of the last batch of a piece that has one, or logcheck.NoTimestamp.
+func (l *Log) lastTimestamp(ctx context.Context, piece merge.Piece) (timestamp int64, err error) {
+	timestamp = logcheck.NoTimestamp
+	for e, err := range l.splice(ctx, []merge.Piece{piece}) {
 		if err != nil {
 			return timestamp, err
 		}
@@ -188,9 +200,12 @@ func (l *Log) FindMarkers(ctx context.Context, s *store.Store, choose func(salva
 			witnesses = append(witnesses, files)
 		}
 	}
-	sources := salvage.Sources{Replicas: witnesses, Earlier: l.Earlier(), Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
-	sources.IntactTo = l.Replica.IntactTo()
-	targetBatches := l.batchesAroundHoles(ctx, lost[0].First)
+	targetBatches, earlier := l.batchesAroundHoles(ctx, lost[0].First)
+	sources := salvage.Sources{Replicas: witnesses, Earlier: earlier, Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
+	sources.IntactTo = make(map[string]int64)
+	for _, o := range l.Partition.Replicas {
+		maps.Copy(sources.IntactTo, o.IntactTo())
+	}
 	l.Markers, l.Undecided, err = salvage.LostMarkers(ctx, targetBatches, lost, sources)
 	return err
 }

@@ -55,22 +55,36 @@ func (l *Log) Check(ctx context.Context) error {
 	return nil
 }
 
-// mayContradict returns the offsets of the new segments that must be compared with the copy o. A segment is left out
-// if checksums have already shown that its sources have the same batches as o (Alike). The offset before a segment is
-// included, because agreeing on that batch shows that the segment continues the same log.
+// mayContradict returns the offsets of the new segments that must be compared with the copy o, as one range for each
+// segment. The offset before a segment with such offsets counts too, because agreeing on that batch shows that the segment
+// continues the same log.
 func mayContradict(p *survey.Partition, o *survey.Replica, t *merge.Target) offsets.Spans {
-	alike := make(map[*verdict.Copy]offsets.Spans)
+	// settled has, for each source, the offsets at which checksums have shown that it has the same batches as o.
+	settled := make(map[*verdict.Copy]offsets.Spans)
 	for _, source := range p.Replicas {
-		if suppliesWrites(t, &source.Copy) {
-			alike[&source.Copy] = p.Alike(source, o)
+		if &source.Copy == t.Copy { // the batches that the replica keeps are no reason to read more of a log
+			settled[t.Copy] = p.Alike(source, o).Plus(o.Skipped()).Plus(source.Skipped())
+		} else if suppliesWrites(t, &source.Copy) {
+			settled[&source.Copy] = p.Alike(source, o)
 		}
 	}
-	// Batches that were corrected are always compared.
-	mayDiffer := func(piece merge.Piece) bool { return piece.Healed || !alike[piece.Source].Covers(piece.Span) }
+	unsettled := func(pieces []merge.Piece) (hull offsets.Spans) {
+		for _, piece := range pieces {
+			spans := offsets.Spans{piece.Span}
+			if !piece.Healed { // batches that were corrected are always compared
+				spans = spans.Minus(settled[piece.Source])
+			}
+			for _, span := range spans {
+				hull.Widen(span)
+			}
+		}
+		return hull
+	}
 	var spans []offsets.Span
 	for _, s := range t.Writes {
-		if slices.ContainsFunc(s.Pieces, mayDiffer) {
-			spans = append(spans, offsets.Span{First: max(0, s.Base-1), Last: s.End() - 1})
+		if inSegment := unsettled(s.Pieces); inSegment != nil {
+			spans = append(spans, inSegment...)
+			spans = append(spans, unsettled(t.Between(s.Base-1, s.Base))...)
 		}
 	}
 	return offsets.Union(spans...)
