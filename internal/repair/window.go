@@ -80,8 +80,7 @@ func changedSince(plan *Plan) func(*logdir.Partition) offsets.Spans {
 	for _, p := range plan.partitions {
 		// A replica that still waits for something is compared with all of the repaired ones.
 		isUnsettled := func(r *planned.Replica) bool { return r.DirReplaced || r.Refetched }
-		hasSteps := slices.ContainsFunc(p.Given, func(r *planned.Replica) bool { return len(r.Steps) > 0 })
-		if hasSteps && !slices.ContainsFunc(p.Given, isUnsettled) {
+		if p.HasSteps() && !slices.ContainsFunc(p.Given, isUnsettled) {
 			for _, r := range p.Given {
 				byPath[r.Seen.Path] = r
 			}

@@ -51,6 +51,15 @@ func Split(segments []logdir.Segment, wanted offsets.Spans) (inside, outside []l
 	return inside, outside
 }
 
+// Bytes returns the size of the logs whose names allow one of some offsets.
+func Bytes(segments []logdir.Segment, wanted offsets.Spans) (bytes int64) {
+	inside, _ := Split(segments, wanted)
+	for _, log := range logdir.Logs(inside) {
+		bytes += log.AllocatedBytes
+	}
+	return bytes
+}
+
 func spanOf(segments []logdir.Segment, i int) offsets.Span {
 	span := offsets.All
 	if i > 0 {

@@ -59,6 +59,10 @@ func Open(path string) (*File, int64, error) {
 // Count adds what is read from now on to two counters.
 func (f *File) Count(bytes, reads *atomic.Int64) { f.bytes, f.reads = bytes, reads }
 
+// EvictOnlyIf leaves the page cache to the kernel unless brokerMayRun returns true. That is asked at most once, when the
+// first page would be dropped. Call it before the first read.
+func (f *File) EvictOnlyIf(brokerMayRun func() bool) { f.guard.onlyIf(brokerMayRun) }
+
 // Pad completes a read that reached the end of the file after n bytes, because a running broker has trimmed the file's
 // preallocated zeros since it was opened. It supplies those zeros up to size, the file's earlier size.
 func Pad(p []byte, n int, position, size int64) (int, error) {
