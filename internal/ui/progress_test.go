@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 	"unicode/utf8"
+
+	"github.com/kafsck/kafsck/internal/stream/progress"
 )
 
 // screen emulates as much of a terminal as the bar and the data need: characters,
@@ -129,6 +131,40 @@ func TestProgressBeyondItsTotal(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestProgressNamesThePhaseAndOnlyATimeThatItKnows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var read atomic.Int64
+		s := &screen{t: t}
+		p := New(io.Discard, s, Options{Progress: Always})
+		p.StartProgress(func() int64 { return 400 }, read.Load)
+		defer p.StopProgress()
+		afterReading := func(bytes int64, want string) {
+			t.Helper()
+			read.Add(bytes)
+			time.Sleep(time.Second)
+			synctest.Wait()
+			if got := s.text(); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+		p.BeginPhase(progress.Phase{Doing: "checking", Partitions: 200})
+		afterReading(100, "checking 1 of 200 partitions: 25%, 100 B, 100 B/s, 3s left")
+		p.PartitionDone()
+		p.MoreToRead(400)
+		afterReading(100, "checking 2 of 200 partitions: 25%, 200 B, 100 B/s, 6s left")
+		afterReading(700, "checking 2 of 200 partitions: 900 B, 300 B/s")
+		p.Wrote(50, 100)
+		afterReading(0, "writing: 50% [████████        ] 50 B, 50 B/s, 1s left")
+		p.Wrote(100, 100)
+		afterReading(0, "putting the files in place")
+		for _, want := range progress.Over(p, "verifying", []string{"1 of 2 partitions: 10 B", "2 of 2 partitions: 20 B"}) {
+			p.MoreToRead(1000)
+			afterReading(10, "verifying "+want+", 10 B/s")
+		}
+		afterReading(10, "10 B, 10 B/s")
+	})
 }
 
 func TestWantsProgress(t *testing.T) {

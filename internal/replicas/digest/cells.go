@@ -32,6 +32,11 @@ func (c *Cells) AddBatch(b *recordbatch.Batch, bytes int64) Sum {
 	return s
 }
 
+// AddBatchInto is AddBatch for sums that aren't stored, whose owner chooses the limit on the cells.
+func (c *Cells) AddBatchInto(b *recordbatch.Batch, cells int64) {
+	c.add(b.Offset, batchSum(b), max(cells, cellsAtLeast))
+}
+
 // add adds a sum to the cell of an offset. If that would need more than maxCells cells, it widens the
 // cells first.
 func (c *Cells) add(offset int64, s Sum, maxCells int64) {

@@ -126,6 +126,26 @@ func TestScanLeavesCacheAsItWas(t *testing.T) {
 	}
 }
 
+func TestPagesAreOnlyDroppedForABroker(t *testing.T) {
+	const size = 8 << 20
+	usedUp(t)
+	for brokerMayRun, want := range map[bool]int64{false: size, true: 0} {
+		path, ask := cold(t, size)
+		f, _, err := Open(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.EvictOnlyIf(func() bool { return brokerMayRun })
+		_, err = f.ReadAt(make([]byte, size), 0)
+		if err = errors.Join(err, f.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if n := bytesNotDropped(t, ask, 0, size); n != want {
+			t.Errorf("a broker may run: %t, and %d bytes are cached", brokerMayRun, n)
+		}
+	}
+}
+
 func TestSmallFilesMayStay(t *testing.T) {
 	before := leftInCache.Swap(0)
 	defer leftInCache.Store(before)
