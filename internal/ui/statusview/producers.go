@@ -60,7 +60,7 @@ func IncompleteText(found *status.IncompleteObject) string {
 		whose = "without another replica, " + whose
 	}
 	since := time.UnixMilli(found.Since).UTC().Format(time.RFC3339)
-	return fmt.Sprintf("%s since %s may be incomplete or repeated. To redo them, which repeats records, see kafsck groups --at %s", whose, since, since)
+	return fmt.Sprintf("%s since %s may be incomplete or repeated. To redo them, which repeats records, see kafsck groups --at %s LOGDIR", whose, since, since)
 }
 
 // producersText names the first of some producers, and counts the others.
