@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -63,12 +64,19 @@ func TestConfiguredCompactionCountsLikeTheFlag(t *testing.T) {
 func TestAnIndexIsAsSparseAsItsTopicWants(t *testing.T) {
 	dir := fixture.Copy(t, "kafka-4.4.0/closed/codec-none-0")
 	index := filepath.Join(dir, "00000000000000000000.index")
-	if err := os.Truncate(index, 0); err != nil {
+	timeIndex := filepath.Join(dir, "00000000000000000000.timeindex")
+	times, err := os.ReadFile(timeIndex)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// With a large interval, a broker only writes the time entry that closes the segment.
+	lastTime := times[len(times)-indexfile.TimeEntrySize:]
+	if err := errors.Join(os.Truncate(index, 0), os.WriteFile(timeIndex, lastTime, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range []string{dir, index} {
 		for interval, want := range map[string]bool{"4096": true, "100000000": false} {
-			if got := configured(t, "log.index.interval.bytes="+interval, path).String(); strings.Contains(got, string(IndexEntriesMissing)) != want {
+			if got := configured(t, "log.index.interval.bytes="+interval, path).String(); strings.Contains(got, string(IndexSparse)) != want {
 				t.Errorf("%s, interval %s:\n%s", path, interval, got)
 			}
 		}

@@ -52,7 +52,7 @@ type rhythm struct {
 
 	odds        float64 // of the current series of entries that are in step
 	interrupted bool    // some entry was not in step
-	sameLeader  int     // entries before which the leader hasn't changed
+	sameLeader  int     // entries without a change of leader since the previous one
 	notEarly    int     // those among them that are in step or late
 	newLeader   int     // the other entries
 }
