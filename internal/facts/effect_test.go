@@ -168,3 +168,80 @@ func TestTheEffectOfAFaultInAReplica(t *testing.T) {
 func segmentAt(offset, timestamp int64) *batchtest.Segment {
 	return batchtest.NewSegment(offset, batchtest.NewBatch(offset, timestamp, batchtest.KV("k", "v")))
 }
+
+func TestWhichProblemsOnlyThePredictionShows(t *testing.T) {
+	type change = func(*Replica)
+	intact := startup.Loss{Bytes: 1, Records: 1, IntactBatches: 1, IntactRecords: 1}
+	damaged := startup.Loss{Bytes: 1, Records: 1}
+	cuts := func(reason finding.Code, loss startup.Loss) change {
+		return func(r *Replica) {
+			r.Prediction.Decisions = []startup.Decision{{Reason: string(reason), Lost: loss}}
+			r.Prediction.Lost = loss
+		}
+	}
+	truncates := cuts(finding.BatchCRCMismatch, intact)
+	belowStart := cuts(finding.CheckpointOffsetOutOfRange, intact)
+	pastEnd := func(r *Replica) { r.Prediction.PastEnd = intact }
+	clean := func(r *Replica) { r.Prediction.Options.Clean = true }
+	startsAt := func(offset int64) change { return func(r *Replica) { r.Prediction.Options.LogStart = offset } }
+	metadata := func(r *Replica) { r.Name.Topic = "__cluster_metadata" }
+	snapshotAt := func(offset int64) change {
+		return func(r *Replica) {
+			r.Partition.KRaftSnapshots = make([]logdir.Entry, 1)
+			r.Partition.KRaftSnapshots[0].ParsedName.BaseOffset = offset
+		}
+	}
+	zooKeeper := func(r *Replica) { r.LogDir.Evidence.Broker.Mode = evidence.ZooKeeper }
+	for name, c := range map[string]struct {
+		changes []change
+		want    string
+	}{
+		"a torn batch":                       {[]change{cuts(finding.LogTornTail, damaged)}, ""},
+		"bytes without records":              {[]change{cuts(finding.BatchCRCMismatch, startup.Loss{Bytes: 1})}, ""},
+		"a damaged last batch":               {[]change{cuts(finding.BatchCRCMismatch, damaged)}, "batch-crc-mismatch stays"},
+		"intact records after a torn batch":  {[]change{cuts(finding.LogTornTail, intact), clean, zooKeeper}, "log-torn-tail truncated"},
+		"a running broker":                   {[]change{truncates, func(r *Replica) { r.LogDir.Evidence.BrokerRunning = true }}, ""},
+		"a deleted partition":                {[]change{truncates, func(r *Replica) { r.Name.Marker = logdir.Delete }}, ""},
+		"metadata that a snapshot has":       {[]change{truncates, metadata, snapshotAt(1)}, "batch-crc-mismatch harmless"},
+		"metadata after the snapshot":        {[]change{truncates, metadata, snapshotAt(0)}, "batch-crc-mismatch truncated"},
+		"metadata without a snapshot":        {[]change{truncates, metadata}, "batch-crc-mismatch truncated"},
+		"metadata under ZooKeeper":           {[]change{truncates, metadata, zooKeeper}, ""},
+		"the index ends below the log start": {[]change{belowStart, clean, startsAt(1)}, "index-offset-mismatch truncated"},
+		"the log does":                       {[]change{belowStart, clean, startsAt(2)}, "checkpoint-offset-out-of-range truncated"},
+		"the recovered log does":             {[]change{belowStart, startsAt(1)}, "checkpoint-offset-out-of-range truncated"},
+		"records past the recovered end":     {[]change{pastEnd}, "offset-not-increasing lost"},
+		"records past the indexed end":       {[]change{pastEnd, clean}, "index-offset-mismatch lost"},
+	} {
+		r := replicaWith(t, segmentAt(0, 1))
+		for _, change := range c.changes {
+			change(r)
+		}
+		got := ""
+		for _, p := range r.Problems() {
+			got += string(p.Code) + " " + effectOf(p)
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestWhichReplicaShowsItsTransactions(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Replica)
+		want   bool
+	}{
+		"a damaged log":              {func(r *Replica) { r.worstProblem = &Problem{Code: finding.BatchCRCMismatch} }, false},
+		"startup removes the damage": {func(r *Replica) { r.worstProblem = &Problem{Code: finding.BatchCRCMismatch, Harmless: true} }, true},
+		"a damaged index":            {func(r *Replica) { r.worstProblem = &Problem{Code: finding.IndexOffsetMismatch} }, true},
+		"it becomes stray":           {func(r *Replica) { r.State.StartupAction = evidence.Stray }, false},
+		"it is a future replica":     {func(r *Replica) { r.Name.Marker = logdir.Future }, false},
+		"its directory is missing":   {func(r *Replica) { r.Partition = nil }, false},
+	} {
+		r := replicaWith(t, segmentAt(0, 1))
+		c.change(r)
+		if ahead, _ := furthest([]*Replica{r}); (len(ahead) > 0) != c.want {
+			t.Errorf("%s: ahead are %+v", name, ahead)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 func TestWhichForecastIsDamage(t *testing.T) {
@@ -54,6 +55,35 @@ func TestWhichFindingsAForecastAddsToItsPrediction(t *testing.T) {
 	} {
 		if got := r.isBeyondPrediction(&finding.Finding{Code: code, Severity: finding.Error, File: r.Partition.Newest().Log.Path}); got != want {
 			t.Errorf("%s: got %t", code, got)
+		}
+	}
+}
+
+func TestWhichReplicaIsKnownToLead(t *testing.T) {
+	replicas := []*Replica{replicaOn(t, 0), replicaOn(t, 1), replicaOn(t, 2)}
+	replicas[2].Name.Marker = logdir.Delete
+	for name, c := range map[string]struct {
+		inSync []int32
+		want   *Replica
+	}{
+		"only another one is in sync":    {[]int32{1}, replicas[1]},
+		"only this one is":               {[]int32{0}, nil},
+		"several are":                    {[]int32{1, 0}, nil},
+		"its directory is being deleted": {[]int32{2}, nil},
+		"it isn't given":                 {[]int32{3}, nil},
+	} {
+		replicas[0].Copies.InSync = c.inSync
+		if got := replicas[0].Leader(replicas); got != c.want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestAForecastIsOnlyNamedByItsPathIfThatHasASuffix(t *testing.T) {
+	for marker, want := range map[logdir.Marker]string{logdir.NoMarker: "t-0", logdir.Delete: "directory"} {
+		f := PartitionForecast{Prediction: &startup.Prediction{Partition: "t-0", Path: "directory", Marker: marker}}
+		if got := f.Name(); got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

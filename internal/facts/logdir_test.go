@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -86,6 +88,57 @@ func TestADeepeningReadsOnlyItsPartitionsInFull(t *testing.T) {
 			t.Errorf("with %d deepened, the problems are %+v", deepened, report.Problems)
 		}
 		options.Deepening = report.Deepening()
-		options.Deepening.Add(first.Name)
+		options.Deepening.Add(first.Name, offsets.Between(0, 5))
+	}
+}
+
+func TestOnlyABrokersWritesCountAsTheLastWrite(t *testing.T) {
+	checkpointed := time.Unix(1_700_000_000, 0)
+	for name, c := range map[string]struct {
+		later           time.Duration
+		running, counts bool
+	}{
+		"soon after the checkpoints": {later: 2 * time.Minute, counts: true},
+		"long after them":            {later: 3 * time.Minute},
+		"while it is running":        {later: 3 * time.Minute, running: true, counts: true},
+	} {
+		dir := producerScene{crashed: true, running: c.running}.write(t)[0]
+		written := checkpointed.Add(c.later)
+		for pattern, modified := range map[string]time.Time{"*-checkpoint": checkpointed, "*/0*": written} {
+			paths, _ := filepath.Glob(filepath.Join(dir, pattern))
+			for _, path := range paths {
+				if err := os.Chtimes(path, modified, modified); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		if got := readReport(t, facts.Quick, dir).LastWrite; got.Equal(written) != c.counts {
+			t.Errorf("%s: the last write is at %s", name, got)
+		}
+	}
+}
+
+func TestASelectionOnlyReadsOtherTopicsIfItsAdviceDependsOnThem(t *testing.T) {
+	plain, open := plainAt(0, writtenAt), inTransaction(0, producerID)
+	for name, c := range map[string]struct {
+		log         []byte
+		brokers     int
+		clean, want bool
+	}{
+		"a transaction at a clean shutdown": {log: open, brokers: 1, clean: true},
+		"an intact follower":                {log: plain, brokers: 2},
+		"a torn follower":                   {log: tornBatch, brokers: 2, want: true},
+		"a follower with a transaction":     {log: open, brokers: 2, want: true},
+		"an only replica":                   {log: plain, brokers: 1, want: true},
+	} {
+		other := busyLog(1, 1)
+		partitions := append(producerScene{logs: [][]byte{c.log}}.partitions(), other)
+		s := storetest.Open(t, filepath.Join(writeCluster(t, c.brokers, c.clean, partitions...)[0], "t-0"))
+		if _, err := facts.Read(t.Context(), s, facts.Options{}); err != nil {
+			t.Fatal(err)
+		}
+		if read := s.FS().Counts().Bytes; (read > int64(len(other.Segments[0].Data))) != c.want {
+			t.Errorf("%s: %d bytes were read", name, read)
+		}
 	}
 }

@@ -35,23 +35,26 @@ func TestWhichLogDirHasLostPower(t *testing.T) {
 	intact := plainAt(0, writtenAt)
 	zerosUpTo := func(size int) []byte { return slices.Concat(intact, make([]byte, size-len(intact))) }
 	crashed := func(logs ...[]byte) producerScene { return producerScene{crashed: true, logs: logs} }
+	flipped := slices.Clone(intact)
+	flipped[len(flipped)-2] ^= 1
 	repaired := slices.Concat(intact, logcheck.EmptyPlaceholder(8, 0, writtenAt))
 	for name, c := range map[string]struct {
 		scene producerScene
 		want  facts.PowerCut
 	}{
-		"a killed broker":                {crashed(intact), facts.NoPowerCut},
-		"one torn log":                   {crashed(intact, tornBatch), facts.PossiblePowerCut},
-		"two torn logs":                  {afterPowerCut(intact), facts.LostPower},
-		"zeros of any length":            {crashed(intact, zerosUpTo(9001), zerosUpTo(9001)), facts.LostPower},
-		"zeros that fill a page":         {crashed(intact, zerosUpTo(4096), zerosUpTo(4096)), facts.LostPower},
-		"preallocated logs":              {crashed(zerosUpTo(8192), zerosUpTo(9000), make([]byte, 4096)), facts.NoPowerCut},
-		"a checkpoint proves a loss":     {producerScene{crashed: true, lostEnd: true, logs: [][]byte{intact}}, facts.LostPower},
-		"a repair has given up an end":   {crashed(intact, repaired), facts.LostPower},
-		"that log has gone on":           {crashed(slices.Concat(repaired, plainAt(9, writtenAt))), facts.NoPowerCut},
-		"a leader epoch has begun since": {producerScene{crashed: true, logs: [][]byte{repaired}, epochs: "0\n2\n0 0\n1 9\n"}, facts.NoPowerCut},
-		"it was shut down since":         {producerScene{logs: [][]byte{repaired}}, facts.NoPowerCut},
-		"it is running":                  {producerScene{running: true, logs: [][]byte{repaired}}, facts.NoPowerCut},
+		"a killed broker":                  {crashed(intact), facts.NoPowerCut},
+		"one torn log":                     {crashed(intact, tornBatch), facts.PossiblePowerCut},
+		"flipped bits in two last batches": {crashed(flipped, flipped), facts.NoPowerCut},
+		"two torn logs":                    {afterPowerCut(intact), facts.LostPower},
+		"zeros of any length":              {crashed(intact, zerosUpTo(9001), zerosUpTo(9001)), facts.LostPower},
+		"zeros that fill a page":           {crashed(intact, zerosUpTo(4096), zerosUpTo(4096)), facts.LostPower},
+		"preallocated logs":                {crashed(zerosUpTo(8192), zerosUpTo(9000), make([]byte, 4096)), facts.NoPowerCut},
+		"a checkpoint proves a loss":       {producerScene{crashed: true, lostEnd: true, logs: [][]byte{intact}}, facts.LostPower},
+		"a repair has given up an end":     {crashed(intact, repaired), facts.LostPower},
+		"that log has gone on":             {crashed(slices.Concat(repaired, plainAt(9, writtenAt))), facts.NoPowerCut},
+		"a leader epoch has begun since":   {producerScene{crashed: true, logs: [][]byte{repaired}, epochs: "0\n2\n0 0\n1 9\n"}, facts.NoPowerCut},
+		"it was shut down since":           {producerScene{logs: [][]byte{repaired}}, facts.NoPowerCut},
+		"it is running":                    {producerScene{running: true, logs: [][]byte{repaired}}, facts.NoPowerCut},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := c.scene.write(t)[0]

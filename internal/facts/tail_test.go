@@ -12,8 +12,13 @@ import (
 // replicaWith returns the checked replica of a crashed broker.
 func replicaWith(t *testing.T, segments ...*batchtest.Segment) *Replica {
 	t.Helper()
+	return replicaOn(t, 0, segments...)
+}
+
+func replicaOn(t *testing.T, node int, segments ...*batchtest.Segment) *Replica {
+	t.Helper()
 	path := t.TempDir()
-	dir := batchtest.LogDir{Partitions: []*batchtest.Partition{{Topic: "t", Segments: segments}}}
+	dir := batchtest.LogDir{NodeID: node, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", DirectoryID: [16]byte{9}, Partitions: []*batchtest.Partition{{Topic: "t", Segments: segments}}}
 	if err := dir.Write(path); err != nil {
 		t.Fatal(err)
 	}
