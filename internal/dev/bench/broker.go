@@ -21,7 +21,7 @@ type broker struct {
 	node        int               // 1 if 0
 	replicas    int               // each partition is on the nodes from 1 to this; 1 if 0
 	elsewhere   int               // partitions of another topic, on another node
-	cleanedTo   int64             // if positive, the topic is compacted, and this is the cleaner's offset in t-0
+	cleanedTo   int64             // if positive, the topic is compacted, and this is the cleaner's offset
 	leaderEpoch int32
 	killed      bool
 	noOps       int // records of an idle controller, which writes two a second
@@ -37,8 +37,11 @@ func (b broker) write(root string) error {
 		d.Partitions = append(d.Partitions, &batchtest.Partition{Topic: b.topic, Number: n, TopicID: topicID, Segments: b.segments, Files: b.files})
 	}
 	if b.cleanedTo > 0 {
-		line := batchtest.TopicPartitionOffset{Topic: b.topic, Offset: b.cleanedTo}
-		d.Files = map[string][]byte{"cleaner-offset-checkpoint": batchtest.OffsetCheckpoint(line)}
+		var lines []batchtest.TopicPartitionOffset
+		for n := range b.partitions {
+			lines = append(lines, batchtest.TopicPartitionOffset{Topic: b.topic, Partition: n, Offset: b.cleanedTo})
+		}
+		d.Files = map[string][]byte{"cleaner-offset-checkpoint": batchtest.OffsetCheckpoint(lines...)}
 	}
 	err := d.Write(root)
 	active := b.segments[len(b.segments)-1].Layout.BaseOffset

@@ -21,6 +21,8 @@ type cost struct {
 	memory int64 // peak, in bytes
 	read   int64 // bytes; 0 where the kernel doesn't count
 	output int64 // bytes
+	// fromDevice is how many bytes the page cache has had to load.
+	fromDevice int64
 	// runs has the CPU time of each run, if this is the cost of several.
 	runs []time.Duration
 }
@@ -45,13 +47,14 @@ func (t *tally) Write(p []byte) (int, error) {
 }
 
 // counts are what the kernel saw of a command, so that no reader can evade them.
-type counts struct{ bytes, reads, opens, written int64 }
+type counts struct{ bytes, reads, opens, written, fromDevice int64 }
 
 // readsSoFar returns the reads and writes of this process and of its ended children, on Linux.
 func readsSoFar() (c counts, err error) {
 	data, err := os.ReadFile("/proc/self/io")
 	if err == nil {
-		_, err = fmt.Sscanf(string(data), "rchar: %d\nwchar: %d\nsyscr: %d", &c.bytes, &c.written, &c.reads)
+		var writes int64
+		_, err = fmt.Sscanf(string(data), "rchar: %d\nwchar: %d\nsyscr: %d\nsyscw: %d\nread_bytes: %d", &c.bytes, &c.written, &c.reads, &writes, &c.fromDevice)
 	}
 	return c, err
 }
@@ -129,6 +132,14 @@ func (b *bench) once(program []string, line, root string) (c cost, code int, err
 		defer func() { _ = f.Close() }() // only the program has written to it
 		process.Stdout = f
 	}
+	c, code, err = measure(process)
+	c.output = int64(output)
+	c.read = max(0, c.read-c.output) // this process has read the output
+	return c, code, err
+}
+
+// measure runs a process.
+func measure(process *exec.Cmd) (c cost, code int, err error) {
 	before, _ := readsSoFar()
 	began := time.Now()
 	if err := process.Run(); process.ProcessState == nil {
@@ -137,8 +148,9 @@ func (b *bench) once(program []string, line, root string) (c cost, code int, err
 	wall := time.Since(began)
 	after, _ := readsSoFar()
 	state := process.ProcessState
-	c = cost{cpu: state.UserTime() + state.SystemTime(), wall: wall, memory: peakMemory(state), output: int64(output)}
-	c.read = max(0, after.bytes-before.bytes-c.output) // this process has read the output
+	c = cost{cpu: state.UserTime() + state.SystemTime(), wall: wall, memory: peakMemory(state)}
+	c.read = after.bytes - before.bytes
+	c.fromDevice = after.fromDevice - before.fromDevice
 	return c, state.ExitCode(), nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -31,21 +32,64 @@ func (p powerCut) counter(t *testing.T) (count func(line string, code int) count
 // Each log also costs a few megabytes whatever its size, so the test compares two sizes.
 func TestPowerCutCostsStatusTwoReads(t *testing.T) {
 	const partitions, size = 3, 5e6
-	for _, transactional := range []bool{false, true} {
-		small, _ := powerCut{partitions, size, transactional}.counter(t)
-		large, _ := powerCut{partitions, 2 * size, transactional}.counter(t)
+	for _, kind := range []topicKind{plainTopic, transactionalTopic} {
+		small, _ := powerCut{kind: kind, replicas: 1, partitions: partitions, size: size}.counter(t)
+		large, _ := powerCut{kind: kind, replicas: 1, partitions: partitions, size: 2 * size}.counter(t)
 		for _, line := range []string{"status DIR", "status --full DIR"} {
 			if reads := float64(large(line, 3).bytes-small(line, 3).bytes) / (partitions * size); reads > 2.3 {
-				t.Errorf("%s reads the logs %.2f times (transactional: %t)", line, reads, transactional)
+				t.Errorf("%s reads the logs %.2f times (%s)", line, reads, kind)
 			}
+		}
+	}
+}
+
+// extraPasses returns how often a repair reads the bytes by which one cluster is larger than another.
+func extraPasses(t *testing.T, flags string, small, large powerCut) float64 {
+	read := func(p powerCut) int64 {
+		count, _ := p.counter(t)
+		defer count("status --full DIRS", 0)
+		return count(afterPowerCut+flags+" DIRS", 3).bytes
+	}
+	return float64(read(large)-read(small)) / float64(large.logBytes()-small.logBytes())
+}
+
+func TestRepairAfterPowerCutSparesOldSegments(t *testing.T) {
+	fixture.SkipIfShort(t)
+	for _, kind := range topicKinds {
+		for _, replicas := range []int{1, 2} {
+			few := powerCut{kind: kind, replicas: replicas, partitions: 1, oldSegments: 2, size: 3e6}
+			many := few
+			many.oldSegments += 3
+			limits := map[string]float64{" --quick": 0.3, "": 1.3}
+			if kind == compactedTopic { // the plan reads it again, to see how far it is compacted
+				limits[""]++
+			}
+			for flags, limit := range limits {
+				if passes := extraPasses(t, flags, few, many); passes > limit {
+					t.Errorf("%+v%s: an old segment is read %.2f times", many, flags, passes)
+				}
+			}
+		}
+	}
+}
+
+func TestQuickRepairReadsAChangedSegmentSixTimes(t *testing.T) {
+	fixture.SkipIfShort(t)
+	for _, kind := range topicKinds {
+		small := powerCut{kind: kind, replicas: 1, partitions: 3, oldSegments: 1, size: 4e6}
+		large := small
+		large.size *= 2
+		const activeShare = 0.5 // of the extra bytes
+		if passes := extraPasses(t, " --quick", small, large) / activeShare; passes > 6.5 {
+			t.Errorf("%s: %.2f passes", kind, passes)
 		}
 	}
 }
 
 func TestPowerCutCostsRepairNoCopy(t *testing.T) {
 	const partitions, size = 3, 2e6
-	count, root := powerCut{partitions: partitions, size: size}.counter(t)
-	log := filepath.Join(root, "t-0", batchtest.FileName(0, ".log"))
+	count, root := powerCut{kind: plainTopic, replicas: 1, partitions: partitions, size: size}.counter(t)
+	log := filepath.Join(root, "1", "t-0", batchtest.FileName(0, ".log"))
 	torn, _ := os.ReadFile(log)
 	if written := count(afterPowerCut+" DIR", 3).written; written > partitions*size/20 {
 		t.Errorf("the repair writes %d bytes", written)

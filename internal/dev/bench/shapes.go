@@ -43,7 +43,7 @@ var shapes = map[string]shape{
 		return broker{segments: segments}.write(root)
 	},
 	"broken":     broken,
-	"power-cut":  func(root string, n int) error { return fullPowerCut(n).write(root) },
+	"power-cut":  func(root string, n int) error { return coldRuns()[n].write(root) }, // n selects the run
 	"production": func(root string, n int) error { return fullSize(n).write(root, 3) },
 	"damages": func(root string, n int) error {
 		s, next := batchtest.NewSegment(0), single(8)
