@@ -42,7 +42,7 @@ func mayAskAboutTransaction(r *planned.Replica) bool {
 
 // hasUnreadQuestion reports whether a full read of the partition may lead to a question about a transaction.
 func hasUnreadQuestion(p *planned.Partition) bool {
-	return !p.Seen.InFull() && p.Where(mayAskAboutTransaction) != nil
+	return !p.Seen.InDepth() && p.Where(mayAskAboutTransaction) != nil
 }
 
 // canBeSelected reports whether --topic and --partition can name a partition.

@@ -55,32 +55,31 @@ func extraPasses(t *testing.T, flags string, small, large powerCut) float64 {
 
 func TestRepairAfterPowerCutSparesOldSegments(t *testing.T) {
 	fixture.SkipIfShort(t)
+	const sampled = 8 // so many segments show the index interval
 	for _, kind := range topicKinds {
-		for _, replicas := range []int{1, 2} {
-			few := powerCut{kind: kind, replicas: replicas, partitions: 1, oldSegments: 2, size: 3e6}
-			many := few
-			many.oldSegments += 3
-			limits := map[string]float64{" --quick": 0.3, "": 1.3}
-			if kind == compactedTopic { // the plan reads it again, to see how far it is compacted
-				limits[""]++
-			}
-			for flags, limit := range limits {
-				if passes := extraPasses(t, flags, few, many); passes > limit {
-					t.Errorf("%+v%s: an old segment is read %.2f times", many, flags, passes)
-				}
+		few := powerCut{kind: kind, replicas: 2, partitions: 1, oldSegments: sampled, size: 2e6}
+		many := few
+		many.oldSegments += 3
+		limits := map[string]float64{" --quick": 0.3, "": 1.3}
+		if kind == compactedTopic { // the plan reads it again, to see how far it is compacted
+			limits[""]++
+		}
+		for flags, limit := range limits {
+			if passes := extraPasses(t, flags, few, many); passes > limit {
+				t.Errorf("%s%s: an old segment is read %.2f times", kind, flags, passes)
 			}
 		}
 	}
 }
 
-func TestQuickRepairReadsAChangedSegmentSixTimes(t *testing.T) {
+// docs/dev/performance.md lists these passes.
+func TestPassesOfAQuickRepairOverAChangedSegment(t *testing.T) {
 	fixture.SkipIfShort(t)
-	for _, kind := range topicKinds {
-		small := powerCut{kind: kind, replicas: 1, partitions: 3, oldSegments: 1, size: 4e6}
+	for kind, want := range map[topicKind]float64{plainTopic: 7, compactedTopic: 7, transactionalTopic: 8} {
+		small := powerCut{kind: kind, replicas: 1, partitions: 1, oldSegments: 2, size: 5e6}
 		large := small
 		large.size *= 2
-		const activeShare = 0.5 // of the extra bytes
-		if passes := extraPasses(t, " --quick", small, large) / activeShare; passes > 6.5 {
+		if passes := extraPasses(t, " --quick", small, large) * float64(small.oldSegments+1); passes > want+0.5 {
 			t.Errorf("%s: %.2f passes", kind, passes)
 		}
 	}

@@ -2,6 +2,7 @@ package replay
 
 import (
 	"io"
+	"math"
 
 	"github.com/kafsck/kafsck/internal/check/window"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -37,7 +38,13 @@ func (p *part) positionIn(s logdir.Segment, log io.ReaderAt, size int64) int64 {
 	case p.firstBatch.position > 0 && p.firstBatch.base == s.BaseOffset:
 		return p.firstBatch.position
 	}
-	return s.Position(log, size, p.First)
+	// After a crash, the last entries of the index may point at batches that are gone.
+	for back := int64(0); back < min(p.First-s.BaseOffset, math.MaxInt32); back = 4*back + 1 {
+		if position := s.Position(log, size, p.First-back); position > 0 {
+			return position
+		}
+	}
+	return 0
 }
 
 // readsFrom returns the first offset of the copy that is compared.
