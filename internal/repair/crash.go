@@ -10,7 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/planned"
 )
 
-// deepeningForTransactions returns the partitions that a quick check should read in full after all, or nil. Only their batches
+// deepeningForTransactions returns the partitions that a quick check should read in depth after all, or nil. Only their batches
 // show whether the repair has to ask about a transaction at a lost end. Large logs are left to the repair, unless that
 // has no other step, and so might change nothing.
 func (plan *Plan) deepeningForTransactions() *facts.Deepening {
@@ -40,7 +40,7 @@ func mayAskAboutTransaction(r *planned.Replica) bool {
 	return mayGiveUpEnd && r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
 }
 
-// hasUnreadQuestion reports whether a full read of the partition may lead to a question about a transaction.
+// hasUnreadQuestion reports whether a closer look at the partition may lead to a question about a transaction.
 func hasUnreadQuestion(p *planned.Partition) bool {
 	return !p.Seen.InDepth() && p.Where(mayAskAboutTransaction) != nil
 }

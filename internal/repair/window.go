@@ -78,9 +78,9 @@ func restsOnWhatWasRead(p *planned.Partition) bool {
 func changedSince(plan *Plan) func(*logdir.Partition) offsets.Spans {
 	byPath := make(map[string]*planned.Replica)
 	for _, p := range plan.partitions {
-		// A replica that still waits for something is compared with all of the repaired ones.
-		isUnsettled := func(r *planned.Replica) bool { return r.DirReplaced || r.Refetched }
-		if p.HasSteps() && !slices.ContainsFunc(p.Given, isUnsettled) {
+		// A replica that is left to fetch records may now get them from any part of a repaired one.
+		willFetch := func(r *planned.Replica) bool { return r.DirReplaced || r.Refetched }
+		if p.HasSteps() && !slices.ContainsFunc(p.Given, willFetch) {
 			for _, r := range p.Given {
 				byPath[r.Seen.Path] = r
 			}

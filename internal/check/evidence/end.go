@@ -34,7 +34,12 @@ func readEnd(s *logdir.Segment) (logcheck.Map, error) {
 	log.Base = s.BaseOffset
 	end, err := readMap(log)
 	// If a hole is exactly where the index entry points, the entry may be wrong, and not the log.
-	if log.From > 0 && end.Holes != nil && end.Holes[0].Finding.Position == log.From {
+	beginsInHole := func() bool { return log.From > 0 && end.Holes != nil && end.Holes[0].Finding.Position == log.From }
+	if beginsInHole() && size > smallLog { // as for a torn last batch, which an earlier entry can confirm
+		log.From = lastIndexed(s, f, log.From)
+		end, err = readMap(log)
+	}
+	if beginsInHole() {
 		log.From = 0
 		end, err = readMap(log)
 	}
