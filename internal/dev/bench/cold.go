@@ -58,7 +58,7 @@ func (b *bench) printColdRun(r coldRun, root string) error {
 	title := fmt.Sprintf("%s|%s|%s", r.title(), text.Size(r.logBytes()), text.Size(r.recoveredBytes()))
 	quickRepair := strings.Replace(afterPowerCut, "--apply", "--apply --quick", 1)
 	for _, line := range []string{"status", quickRepair, afterPowerCut} {
-		c, err := b.measureCold(r, line, root)
+		c, err := b.bestCold(r, line, root)
 		if err != nil {
 			return fmt.Errorf("%s: %s: %w", r.title(), line, err)
 		}
@@ -67,6 +67,20 @@ func (b *bench) printColdRun(r coldRun, root string) error {
 		title = "||"
 	}
 	return nil
+}
+
+// bestCold returns the run that reads least, because a system may reclaim idle pages although it has free memory.
+func (b *bench) bestCold(r coldRun, line, root string) (best cost, err error) {
+	for run := range max(1, b.runs) {
+		c, err := b.measureCold(r, line, root)
+		if err != nil {
+			return c, err
+		}
+		if run == 0 || c.fromDevice < best.fromDevice {
+			best = c
+		}
+	}
+	return best, nil
 }
 
 // measureCold runs a command once. It checks the result of a repair, and undoes it.

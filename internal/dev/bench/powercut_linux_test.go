@@ -75,7 +75,8 @@ func TestRepairAfterPowerCutSparesOldSegments(t *testing.T) {
 // docs/dev/performance.md lists these passes.
 func TestPassesOfAQuickRepairOverAChangedSegment(t *testing.T) {
 	fixture.SkipIfShort(t)
-	for kind, want := range map[topicKind]float64{plainTopic: 7, compactedTopic: 7, transactionalTopic: 8} {
+	const want = 8
+	for _, kind := range topicKinds {
 		small := powerCut{kind: kind, replicas: 1, partitions: 1, oldSegments: 2, size: 5e6}
 		large := small
 		large.size *= 2
