@@ -68,10 +68,11 @@ func (p *partitionCheck) ghosts(v *logdir.View, prediction *startup.Prediction) 
 	if p.checker.survey.Quick {
 		maxBytes = quickGhostSearch
 	}
-	ghosts, err := prediction.Ghosts(p.ctx, v, maxBytes)
+	ghosts, hitLimit, err := prediction.Ghosts(p.ctx, v, maxBytes)
 	if err != nil {
 		p.report.unreadable(p.listing.Path, noPosition, err)
 	}
+	p.hitGhostLimit = hitLimit
 	for _, e := range ghosts {
 		f := finding.At(finding.TransactionGhost, prediction.TrustedSnapshot.Path)
 		f.Offset, f.LastOffset = e.CurrentTxnFirstOffset, prediction.LogEnd-1

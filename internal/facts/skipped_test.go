@@ -75,3 +75,42 @@ func TestLargeGroupsAreReadOrNamed(t *testing.T) {
 		})
 	}
 }
+
+func TestAShortenedSearchForGhostsIsNamed(t *testing.T) {
+	const mebibytes = 66
+	record := batchtest.KV("k", "v")
+	rolled := batchtest.NewSegment(0, batchtest.NewBatch(0, writtenAt, record).WithProducer(producerID, 0, 0).WithAttributes(batchtest.AttrTransactional))
+	rolled.Data = slices.Grow(rolled.Data, (mebibytes+1)<<20)
+	large := batchtest.Record{Value: make([]byte, 1<<20)}
+	for i := range int64(mebibytes) {
+		rolled.Add(batchtest.NewBatch(1+i, writtenAt, large))
+	}
+	active := batchtest.NewSegment(1+mebibytes, batchtest.NewBatch(1+mebibytes, writtenAt, record))
+	dirs := writeCluster(t, 1, true, &batchtest.Partition{Topic: "t", TopicID: [16]byte{1}, Segments: []*batchtest.Segment{rolled, active}})
+	for depth, want := range map[facts.Depth][]facts.SkippedCheck{facts.Quick: {facts.SkippedGhosts}, facts.Full: nil} {
+		if got := readReport(t, depth, dirs...).Skipped; !slices.Equal(got, want) {
+			t.Errorf("depth %d: skipped are %v", depth, got)
+		}
+	}
+}
+
+func TestTooManyProducersAreNamed(t *testing.T) {
+	const limit = 65_536
+	for name, c := range map[string]struct {
+		producers  int64
+		attributes int16
+	}{
+		"all are followed":         {limit, 0},
+		"an idle one is forgotten": {limit + 1, 0},
+		"none can be forgotten":    {limit + 1, batchtest.AttrTransactional},
+	} {
+		var log []byte
+		for id := range c.producers {
+			log = append(log, batchtest.NewBatch(id, writtenAt, batchtest.Record{}).WithProducer(id, 0, 0).WithAttributes(c.attributes).Encode()...)
+		}
+		skipped := producerScene{logs: [][]byte{log}, running: true}.read(t, facts.Full).Skipped
+		if slices.Contains(skipped, facts.SkippedProducers) != (c.producers > limit) {
+			t.Errorf("%s: skipped are %v", name, skipped)
+		}
+	}
+}

@@ -28,10 +28,11 @@ type Ghost struct {
 // v holds the partition's files open, and must be the one that the prediction was made from.
 //
 // It reads the batch headers from the oldest open transaction up to the snapshot that the broker loads, which is
-// a lot only if that transaction is old. It stops after maxBytes of the log.
-func (p *Prediction) Ghosts(ctx context.Context, v *logdir.View, maxBytes int64) ([]Ghost, error) {
+// a lot only if that transaction is old. It stops after maxBytes of the log, and hitLimit then means that there
+// may be more ghosts.
+func (p *Prediction) Ghosts(ctx context.Context, v *logdir.View, maxBytes int64) (ghosts []Ghost, hitLimit bool, err error) {
 	if len(p.Open) == 0 || len(v.Logs()) == 0 {
-		return nil, nil
+		return nil, false, nil
 	}
 	search := ghostSearch{open: p.Open, logBegin: v.Logs()[0].ParsedName.BaseOffset, snapshotOffset: p.TrustedSnapshot.Offset, maxBytes: maxBytes}
 	return search.find(func(from int64) iter.Seq2[logcheck.Step, error] {
@@ -49,14 +50,14 @@ type ghostSearch struct {
 
 // find returns the transactions that have a marker before the snapshot, or have no batch left there.
 // It finds none if that part of the log has damage or a misplaced batch, because either may hide their batches.
-func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, error]) (ghosts []Ghost, err error) {
+func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, error]) (ghosts []Ghost, hitLimit bool, err error) {
 	// The log can't contradict a transaction that began before it, and the broker has seen the
 	// beginning of one that began after the snapshot.
 	suspects := slices.DeleteFunc(slices.Clone(s.open), func(e statefile.ProducerEntry) bool {
 		return e.CurrentTxnFirstOffset < s.logBegin || e.CurrentTxnFirstOffset >= s.snapshotOffset
 	})
 	if len(suspects) == 0 {
-		return nil, nil
+		return nil, false, nil
 	}
 	traces := make(map[int64]*transactionTrace, len(suspects))
 	for _, e := range suspects {
@@ -66,7 +67,7 @@ func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, 
 	var read int64
 	for step, err := range stepsFrom(suspects[0].CurrentTxnFirstOffset) {
 		if err != nil || !step.InPlace() {
-			return nil, err
+			return nil, false, err
 		}
 		b := step.Batch
 		if t := traces[b.ProducerID]; t != nil && b.BaseOffset() < s.snapshotOffset {
@@ -89,7 +90,7 @@ func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, 
 			ghosts = append(ghosts, Ghost{ProducerEntry: e, WrongSnapshot: t.hasMarker})
 		}
 	}
-	return ghosts, nil
+	return ghosts, !complete && len(ghosts) < len(suspects), nil
 }
 
 // transactionTrace is what the log has of one transaction.

@@ -75,14 +75,32 @@ func TestWhichOpenTransactionsAreGhosts(t *testing.T) {
 			t.Errorf("%s: the search reads more than is drawn", c.name)
 			return nil
 		}
-		if ghosts, err := c.search.find(drawnLog(c.log, atEnd)); err != nil || (len(ghosts) == 1) != c.want {
+		if ghosts, _, err := c.search.find(drawnLog(c.log, atEnd)); err != nil || (len(ghosts) == 1) != c.want {
 			t.Errorf("%s: %v, %v", c.name, ghosts, err)
 		} else if c.want && ghosts[0].WrongSnapshot != slices.Contains(strings.Fields(c.log), "+") {
 			t.Errorf("%s: %+v", c.name, ghosts[0])
 		}
 	}
 	unreadable := drawnLog("B' B'", func() error { return io.ErrUnexpectedEOF })
-	if _, err := (ghostSearch{open: open, snapshotOffset: 5, maxBytes: math.MaxInt64}).find(unreadable); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, _, err := (ghostSearch{open: open, snapshotOffset: 5, maxBytes: math.MaxInt64}).find(unreadable); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a read error gives %v", err)
+	}
+}
+
+func TestWhenTheLimitMayHideAGhost(t *testing.T) {
+	batchSize := int64(len(batchtest.NewBatch(0, 0, batchtest.KV("k", "v")).Encode()))
+	for _, c := range []struct {
+		log     string
+		batches int64
+		want    bool
+	}{
+		{"A B' B'", 2, true},
+		{"A B' B'", 3, false},
+		{"A + B'", 2, false},
+	} {
+		search := ghostSearch{open: []statefile.ProducerEntry{{ProducerID: 1}}, snapshotOffset: 3, maxBytes: c.batches * batchSize}
+		if _, got, err := search.find(drawnLog(c.log, func() error { return nil })); got != c.want || err != nil {
+			t.Errorf("%+v: got %t, %v", c, got, err)
+		}
 	}
 }

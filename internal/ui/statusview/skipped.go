@@ -9,10 +9,12 @@ import (
 
 var skippedNames = map[facts.SkippedCheck]string{
 	facts.SkippedCoordinatorLoad: "the coordinators' records",
+	facts.SkippedGhosts:          "old transactions in producer snapshots",
 	facts.SkippedGroups:          "the offsets of groups",
 	facts.SkippedHanging:         "hanging transactions",
 	facts.SkippedLockedOut:       "locked-out producers",
 	facts.SkippedOutcomes:        "older markers that may show a commit",
+	facts.SkippedProducers:       "the state of some producers",
 }
 
 // SkippedText names the rules that a size limit has switched off. It is "" if there is none.
