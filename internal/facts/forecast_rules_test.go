@@ -1,6 +1,8 @@
 package facts
 
 import (
+	"fmt"
+	"os"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
@@ -86,4 +88,71 @@ func TestAForecastIsOnlyNamedByItsPathIfThatHasASuffix(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
+}
+
+func TestWhatHappensToRecordsAfterTheyAreLoaded(t *testing.T) {
+	follows := func(log string) step {
+		return all(peer(1, drawn(log)), func(s *scene) { s.Copies.InSync = []int32{1} })
+	}
+	expiresEarly := func(s *scene) { s.ExpiresEarly = &EarlyExpiry{Records: 1} }
+	expect := rule(t, func(s *scene) string { return fmt.Sprint(s.report.forecastOf(t.Context(), s.Replica).After) })
+	expect("nothing", "[]")
+	expect("a missing directory", "[]", absent, becomingStray)
+	expect("an equal leader", "[]", follows("p p"))
+	expect("a shorter leader", "[{truncate 1}]", drawn("p p p"), follows("p p"))
+	expect("no epochs to compare", "[{truncate 1}]", follows("p"), func(s *scene) { s.State.Epochs = nil })
+	expect("only an empty batch is truncated", "[]", drawn("p (A)"), follows("p"))
+	expect("a stray follower", "[{stray 2}]", follows("p"), becomingStray)
+	expect("a stray without records", "[{stray 0}]", drawn("(A)"), becomingStray)
+	expect("a stray without offsets", "[]", drawn(""), becomingStray)
+	expect("retention", "[{expire 1}]", expiresEarly)
+	expect("it doesn't get that far", "[]", expiresEarly, failsToLoad)
+}
+
+func TestAForecastOmitsWhatItsPredictionShows(t *testing.T) {
+	expect := rule(t, func(s *scene) int { return len(s.report.forecastOf(t.Context(), s.Replica).Findings) })
+	expect("a ghost", 1, has(finding.TransactionGhost))
+	expect("a note", 0, has(finding.TransactionGhost), asNote)
+	expect("the cause of the failure", 0, has(finding.OwnerMismatch), failsToLoad)
+	expect("a torn end that is cut off", 0, has(finding.LogTornTail), cutOff)
+	expect("one in a log that doesn't load", 0, has(finding.LogTornTail), inFile(0, ".log"), failsToLoad)
+	expect("a malformed quorum-state", 1, has(finding.QuorumStateMalformed))
+}
+
+func TestWhichProblemOfALogDirIsDamageInAForecast(t *testing.T) {
+	for p, want := range map[*Problem]bool{{}: false, {Lost: true}: true, {FailsStartup: true}: true} {
+		if got := (&Report{Problems: []*Problem{p}}).Forecast(t.Context()).Damage; got != want {
+			t.Errorf("%+v: got %t", p, got)
+		}
+	}
+}
+
+func TestTheLeaderMayBeTheFirstReplica(t *testing.T) {
+	leader, follower := replicaOn(t, 0), replicaOn(t, 1)
+	follower.Copies.InSync = []int32{0}
+	if got := follower.Leader([]*Replica{leader, follower}); got != leader {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestTheObjectionsOfALogDir(t *testing.T) {
+	ofLogDir := func(s *scene) { s.LogDir.Findings = s.Findings }
+	unverified := func(s *scene) { s.report.AddUnverified(s.LogDir, *s.fault) }
+	withdrawn := func(s *scene) { s.report.Withdraw(func(finding.Finding) bool { return true }) }
+	expect := rule(t, func(s *scene) int { return len(s.LogDir.Objections()) }, withdrawn, has(finding.NodeIDMismatch))
+	expect("a problem", 1, ofLogDir)
+	expect("a note", 0, ofLogDir, asNote)
+	expect("a doubt", 1, unverified)
+	expect("it was ruled out", 0, unverified, withdrawn)
+}
+
+func TestWhichReplicaHasAForecast(t *testing.T) {
+	type counts struct{ known, unknown int }
+	expect := rule(t, func(s *scene) counts {
+		f := s.report.Forecast(t.Context())
+		return counts{f.Plans, len(f.Unknown)}
+	})
+	expect("a readable one", counts{known: 1})
+	expect("an unreadable one", counts{unknown: 1}, func(s *scene) { s.Err = os.ErrPermission })
+	expect("one that never existed", counts{}, absent, func(s *scene) { s.Findings = nil })
 }

@@ -3,6 +3,8 @@ package facts
 import (
 	"testing"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 func TestWrittenByBroker(t *testing.T) {
@@ -21,5 +23,31 @@ func TestWrittenByBroker(t *testing.T) {
 		if got := writtenByBroker(c.file, c.checkpoints); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
+	}
+}
+
+// checkpointed sets the times of the high watermarks and the log starts, counted from sceneTime.
+func checkpointed(watermarks, logStarts time.Duration) step {
+	return func(s *scene) {
+		d := s.Partition.LogDir()
+		d.HighWatermarks.ModTime = time.UnixMilli(sceneTime).Add(watermarks)
+		d.LogStarts = &logdir.Entry{ModTime: time.UnixMilli(sceneTime).Add(logStarts)}
+		d.RecoveryPoints = nil
+	}
+}
+
+func TestUntilWhenABrokerRan(t *testing.T) {
+	expect := rule(t, func(s *scene) time.Duration { return RanUntil(s.Partition.LogDir()).Sub(time.UnixMilli(sceneTime)) })
+	expect("the checkpoints are close", time.Minute, checkpointed(time.Minute, 0))
+	expect("a repair's rounded time", 0, checkpointed(time.Hour, 0))
+	expect("a broker's exact time", time.Hour+1, checkpointed(time.Hour+1, 0))
+}
+
+func TestAnOlderSegmentIsNotTheLastWrite(t *testing.T) {
+	s := readScene(t, writeLogDir(t, 0, sceneSegments()...))
+	want := s.report.LastWrite
+	s.report.advanceLastWrite(s.LogDir, &logdir.Segment{Log: &logdir.Entry{ModTime: want.Add(-time.Second)}})
+	if !s.report.LastWrite.Equal(want) {
+		t.Errorf("got %s, want %s", s.report.LastWrite, want)
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -45,4 +48,39 @@ func TestWhichCopyHasDivergedFromTheLeader(t *testing.T) {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
+}
+
+func TestWhichMetadataLogsAreCompared(t *testing.T) {
+	leader := all(drawn("p A p"), ofMetadata)
+	expect := rule(t, func(s *scene) bool {
+		s.report.findDivergedMetadataLogs(t.Context())
+		return s.count(finding.ReplicaDiverged) > 0
+	})
+	expect("without a cluster", false, ofMetadata, peer(1, leader))
+	expect("a topic", false, inCluster(2), peer(1, leader))
+	expect("two copies of one node", false, ofMetadata, inCluster(2), peer(0, leader))
+	follower := all(ofMetadata, inCluster(2), peer(1, leader))
+	expect("a follower", true, follower)
+	expect("a running one", false, follower, running)
+	expect("a deleted copy", false, follower, beingDeleted)
+	expect("a damaged log", false, follower, has(finding.BatchCRCMismatch))
+	expect("a warning", true, follower, has(finding.LogZeroTail), asWarning)
+	expect("a damaged index", true, follower, has(finding.IndexOffsetMismatch))
+	expect("no common offset", false, follower, func(s *scene) { s.State.StartOffset = 2 })
+	expect("an unread directory", false, follower, func(s *scene) { s.State = nil })
+}
+
+func TestAnEpochWithoutRecordsIsNotTheLast(t *testing.T) {
+	epochs := []statefile.EpochEntry{{Epoch: 1, StartOffset: 0}, {Epoch: 2, StartOffset: 5}}
+	for end, want := range map[int64]int32{0: -1, 5: 1, 6: 2} {
+		if got := (&Replica{State: &evidence.PartitionState{Epochs: epochs, EndOffset: end}}).lastEpoch(); got != want {
+			t.Errorf("up to %d: got %d", end, got)
+		}
+	}
+}
+
+func TestHeadersStayWithinTheirOffsets(t *testing.T) {
+	expect := rule(t, func(s *scene) int { return len(s.headers(t.Context(), 1, 3)) })
+	expect("a longer log", 2, drawn("p p p p"))
+	expect("a gap", 1, drawn("p p . p"))
 }

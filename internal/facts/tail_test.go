@@ -1,11 +1,14 @@
 package facts
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/notation"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -17,16 +20,7 @@ func replicaWith(t *testing.T, segments ...*batchtest.Segment) *Replica {
 
 func replicaOn(t *testing.T, node int, segments ...*batchtest.Segment) *Replica {
 	t.Helper()
-	path := t.TempDir()
-	dir := batchtest.LogDir{NodeID: node, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", DirectoryID: [16]byte{9}, Partitions: []*batchtest.Partition{{Topic: "t", Segments: segments}}}
-	if err := dir.Write(path); err != nil {
-		t.Fatal(err)
-	}
-	report, err := Read(t.Context(), storetest.Open(t, path), Options{Depth: Quick})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return report.Dirs[0].Replicas[0]
+	return readScene(t, writeLogDir(t, node, segments...)).Replica
 }
 
 func TestHowFarASearchReadsBack(t *testing.T) {
@@ -76,4 +70,81 @@ func TestDamageMayHideAMarkerFromATail(t *testing.T) {
 			t.Errorf("with %d batches after the damage, the transaction is open", following)
 		}
 	}
+}
+
+func TestWhatATailShowsOfThePreviousMarker(t *testing.T) {
+	type result struct {
+		open              int
+		isKnown, suffices bool
+	}
+	expect := rule(t, func(s *scene) result {
+		tail := tailSearch{logs: 1}.readFrom(t.Context(), s.Replica, 0)
+		return result{len(tail.open), tail.previousMarker(1) != txnstate.UnknownTime, tail.hasPreviousMarkers()}
+	})
+	expect("it has the marker", result{1, true, true}, drawn(". A + A"))
+	expect("there has never been one", result{1, true, false}, drawn("p A"))
+	expect("it may be in a gap", result{1, false, false}, drawn(". p A"))
+	expect("an emptied batch opens nothing", result{0, true, false}, drawn("(A)"))
+	expect("the end is unread", result{0, true, false}, drawn("A"), func(s *scene) { s.State.EndOffset++ })
+	expect("a crash has taken it", result{1, true, false}, drawn("A"), lostEnd, func(s *scene) { s.State.EndOffset++ })
+}
+
+func TestASearchKeepsOnlyTheWantedParts(t *testing.T) {
+	search := tailSearch{logs: 1, keeps: func(part *transactionPart) bool { return part.committed }}
+	expect := rule(t, func(s *scene) int { return len(search.readFrom(t.Context(), s.Replica, 0).ended) })
+	expect("a commit and an abort", 1, drawn("A + A -"))
+	expect("an emptied marker", 0, drawn("A (+)"))
+}
+
+func TestTheTimesOfATailWithoutMarkers(t *testing.T) {
+	tail := &logTail{firstTime: sceneTime, lastTime: sceneTime + 5}
+	if got := tail.endTime(); got != tail.lastTime {
+		t.Errorf("it ends at %d", got)
+	}
+	if reachesBack(sceneTime)(tail) || !reachesBack(sceneTime+1)(tail) {
+		t.Error("it must begin before a time, because earlier batches may have the same one")
+	}
+}
+
+// buried draws a log with 1 MB of plain batches at the slash.
+func buried(picture string) step {
+	segment := batchtest.NewSegment(0)
+	for _, batch := range notation.Parse(strings.Replace(picture, "/", strings.Repeat(" p ", 50), 1)).Batches() {
+		segment.Add(batch.Build(sceneTime, batchtest.Record{Value: make([]byte, 20_000)}))
+	}
+	return withSegments(segment)
+}
+
+// amongManyLogs leaves a search 512 KiB for each log. The other logs count as having the same open transactions.
+func amongManyLogs(s *scene) {
+	empty := replicaWith(s.t)
+	empty.Prediction = s.Prediction
+	s.LogDir.unchosen = slices.Repeat([]*Replica{empty}, 2048)
+}
+
+func TestAShortenedSearchForOutcomesIsNamed(t *testing.T) {
+	expect := rule(t, func(s *scene) bool {
+		s.report.Unfinished(t.Context(), s.Replica)
+		return slices.Contains(s.report.Skipped, SkippedOutcomes)
+	})
+	expect("everything is read", false, buried("A /"))
+	expect("the transaction is out of reach", true, buried("A /"), amongManyLogs)
+	expect("a witness may be", true, drawn("A"), peer(1, buried("/ A -")), peer(2), amongManyLogs)
+	expect("a witness is found", false, buried("/ A"), peer(1, drawn("A +")), amongManyLogs)
+
+	expect = rule(t, func(s *scene) bool {
+		s.report.committedAfter(t.Context(), s.LogDir.knownReplicas(), 0)
+		return slices.Contains(s.report.Skipped, SkippedOutcomes)
+	}, buried("/ A +"))
+	expect("all commits are read", false)
+	expect("some are out of reach", true, amongManyLogs)
+}
+
+func TestWhichTornLogHasTransactions(t *testing.T) {
+	torn := all(has(finding.LogTornTail), lostEnd)
+	rolled := withSegments(batchtest.NewSegment(0, batchtest.Marker(0, sceneTime, 1, 0, true, 0)), segmentAt(1, sceneTime))
+	expect := rule(t, func(s *scene) int { return len(s.report.cutTransactionalTails(t.Context(), s.report.Partitions())) })
+	expect("in its newest segment", 1, drawn("A +"), torn)
+	expect("in an older one", 1, rolled, torn, coordinator())
+	expect("nothing suggests looking there", 0, rolled, torn)
 }
