@@ -108,3 +108,14 @@ func TestStrayAndExpiredRecordsAreCountedApart(t *testing.T) {
 		t.Errorf("%+v are stray, and %+v have expired", strays, report.ExpiredEarly())
 	}
 }
+
+func TestDeletedRecordsDoNotExpireEarly(t *testing.T) {
+	onlyThatSegment := func(s *scene) { s.Partition.Segments = s.Partition.Segments[:1] }
+	for logStart, want := range map[int64]bool{1: true, 2: false} {
+		expect := rule(t, func(s *scene) bool {
+			limits := retention.Limits{Ms: s.report.store.Now().UnixMilli() - sceneTime/2, Bytes: -1, LogStart: logStart}
+			return s.report.earlyExpiry(s.Replica, limits) != nil
+		}, outdatedTimeIndex, onlyThatSegment, has(finding.TimeIndexLastEntryMissing), inFile(0, ".timeindex"))
+		expect(fmt.Sprint("the log starts at ", logStart), want)
+	}
+}

@@ -68,6 +68,8 @@ func TestWhichMetadataLogsAreCompared(t *testing.T) {
 	expect("a damaged index", true, follower, has(finding.IndexOffsetMismatch))
 	expect("no common offset", false, follower, func(s *scene) { s.State.StartOffset = 2 })
 	expect("an unread directory", false, follower, func(s *scene) { s.State = nil })
+	expect("its last batch is unreadable", false, drawn("p A"), follower, func(s *scene) { s.State.EndOffset++ }, peer(2, drawn("p A p p"), ofMetadata))
+	expect("the leader has a gap there", false, ofMetadata, inCluster(2), peer(1, drawn("p . p"), ofMetadata))
 }
 
 func TestAnEpochWithoutRecordsIsNotTheLast(t *testing.T) {
