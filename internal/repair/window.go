@@ -50,7 +50,12 @@ func isOnlyUnflushed(r *planned.Replica) bool {
 		return false
 	}
 	unflushed := window.From(situation.RecoveryPointOf(listing).Value)
-	return r.InQuestion().Minus(window.Around(listing.Segments, unflushed)) == nil
+	// A quick check can't tell every lost end from other damage, so its target doesn't count yet.
+	inQuestion := r.Seen.Faulty()
+	if r.Partition.Seen.InDepth() {
+		inQuestion = r.InQuestion()
+	}
+	return inQuestion.Minus(window.Around(listing.Segments, unflushed)) == nil
 }
 
 // restsOnWhatWasRead reports whether the windows that were read are enough for the plan that has come of them.

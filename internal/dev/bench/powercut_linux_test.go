@@ -77,7 +77,7 @@ func TestPassesOfAQuickRepairOverAChangedSegment(t *testing.T) {
 	fixture.SkipIfShort(t)
 	const want = 8
 	for _, kind := range topicKinds {
-		small := powerCut{kind: kind, replicas: 1, partitions: 1, oldSegments: 2, size: 5e6}
+		small := powerCut{kind: kind, replicas: 1, partitions: 2, oldSegments: 2, size: 5e6}
 		large := small
 		large.size *= 2
 		if passes := extraPasses(t, " --quick", small, large) * float64(small.oldSegments+1); passes > want+0.5 {
