@@ -5,7 +5,10 @@ import (
 	"context"
 	"math"
 	"slices"
+	"time"
 
+	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/ask"
 	"github.com/kafsck/kafsck/internal/repair/decision"
@@ -95,10 +98,19 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 		return nil
 	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
 	// fixes nothing else, if records are gone without such bytes, as in a deleted segment, or if it may cost remote records.
-	case !fixesMore, leftNoBytes, pl.terms.Remote.NeedsConsent():
+	case !fixesMore, leftNoBytes, lacksDays(first.Replica, lost), pl.terms.Remote.NeedsConsent():
 		return pl.ask.LostRecords(first, lost)
 	}
 	return nil
+}
+
+// lacksDays reports whether a crashed replica lacks more than a day of records after its last intact batch. A backup
+// probably has some of them, so the operator is asked even if the log happens to end in a torn batch or in zeros.
+func lacksDays(r *survey.Replica, lost offsets.Spans) bool {
+	isLongEnd := func(span offsets.Span) bool {
+		return span.First >= r.IntactEnd() && crash.LostPeriod(r.Listing, span) > 24*time.Hour
+	}
+	return crash.HasCrashed(r.Listing) && slices.ContainsFunc(lost, isLongEnd)
 }
 
 // outsideDamage returns the lost offsets that are in no damaged segment of any copy.
