@@ -21,7 +21,10 @@ const (
 
 // skippedDirs are directories to skip: they hold copies of their neighbours, or many
 // files that are not from a broker.
-var skippedDirs = []string{".git", ".hg", ".svn", ".snapshot", ".zfs", "lost+found", "node_modules", MacOSFolder, RemoteIndexCacheDir}
+var skippedDirs = []string{
+	".git", ".hg", ".svn", ".snapshot", ".zfs", "lost+found", "node_modules", MacOSFolder, RemoteIndexCacheDir,
+	".~tmp~", ".rsync-partial", // rsync keeps files there until it has received them
+}
 
 // Find returns the paths to read for a path from the user: path itself if it is a file, a partition or a log
 // directory, and for a parent directory all log directories below it, by name. It also finds partition directories
