@@ -111,6 +111,7 @@ func nextCommand(t *testing.T, args ...string) string {
 		t.Errorf("%v needs %d rows:\n%s", args, rows, &out)
 	}
 	if _, command, ok := strings.Cut(out.String(), "\nnext: kafsck "); ok {
+		command, _, _ = strings.Cut(command, "\n") // later steps may follow
 		return "kafsck " + command
 	}
 	return ""

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -123,6 +124,6 @@ func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 }
 
 func TestAFullCheckDecodesALargeCoordinatorLog(t *testing.T) {
-	large := batchtest.NewBatch(0, zoo.At, batchtest.Record{Key: []byte("\x00\x01\x00\x09g"), Value: make([]byte, mostDecoded)})
+	large := batchtest.NewBatch(0, zoo.At, batchtest.Record{Key: []byte("\x00\x01\x00\x09g"), Value: make([]byte, topiclog.QuickLimit)})
 	expect(t, "an incomplete key", "p", "record-undecodable", inDir("__consumer_offsets-0"), exchanged(0, large), fully)
 }
