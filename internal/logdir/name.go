@@ -52,6 +52,15 @@ func CutTemp(name string) (original string, ok bool) {
 	return name, false
 }
 
+// RepairTemp is the name that a repair passes to TempName for all its new files.
+const RepairTemp = "repair"
+
+// IsRepairTemp reports whether a repair has prepared a file, and hasn't put it in place yet.
+func IsRepairTemp(name string) bool {
+	original, ok := CutTemp(name)
+	return ok && original == RepairTemp
+}
+
 // Name is the parsed name of a file.
 type Name struct {
 	Kind   Kind

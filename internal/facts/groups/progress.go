@@ -37,6 +37,8 @@ type Progress struct {
 	MayLag bool
 	// LogMayBeOlder means that the log may have been packed before the commit was, so its end says nothing about the group.
 	LogMayBeOlder bool
+	// Crashed means that the broker of the log has crashed, and is still stopped.
+	Crashed bool
 	// LoadFails means that the group has a LoadFailure.
 	LoadFails bool
 }

@@ -90,6 +90,9 @@ func intoRange(all []groups.Group) advice.Step {
 
 // doubts returns the sentences that say why the resets may repeat records, and how to avoid that.
 func doubts(list stuck) (sentences string) {
+	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.Crashed && c.Obstacle == groups.PastEnd }) {
+		sentences += ". The broker has crashed, so run kafsck status first, because a repair may make the reset unnecessary"
+	}
 	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.MayBeValid() }) {
 		sentences += ". If there are other brokers, add their log dirs first, because this replica may only be lagging, and the reset would then repeat records"
 	}

@@ -26,23 +26,18 @@ import (
 
 // A broker ignores unknown files, but an unknown directory keeps it from starting. So
 // a temporary directory has the name of a partition that is being deleted.
-const (
-	tempFile      = "repair"
-	tempDirPrefix = "kafsck-repair-0.000000000000000000000000"
-)
+const tempDirPrefix = "kafsck-repair-0.000000000000000000000000"
 
 func tempName(s step, number uint32) string {
 	if s.Before.IsDir() || s.After.IsDir() {
 		return fmt.Sprintf("%s%08x-%s", tempDirPrefix, number, logdir.Delete)
 	}
-	return logdir.TempName(tempFile, number)
+	return logdir.TempName(logdir.RepairTemp, number)
 }
 
 func isTemp(name string) bool {
-	original, ok := logdir.CutTemp(name)
-	isTempFile := ok && original == tempFile
 	isTempDir := strings.HasPrefix(name, tempDirPrefix)
-	return filepath.Base(name) == name && (isTempFile || isTempDir)
+	return filepath.Base(name) == name && (logdir.IsRepairTemp(name) || isTempDir)
 }
 
 func (s step) tempLocation() location {
