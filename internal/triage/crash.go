@@ -47,7 +47,7 @@ func onlyEndsAreLost(f *fault) bool {
 }
 
 func checkStartupAfterCrash(f *fault) advice.Step {
-	return because("a replica that has a leader elsewhere normally needs no repair", checkStartup(f))
+	return because("whether this needs a repair depends on whether another broker still has the newest records", checkStartup(f))
 }
 
 // HasCrashedLogDir reports whether the user has named a log dir whose broker has crashed. s is nil for a bundle.

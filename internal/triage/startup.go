@@ -61,11 +61,11 @@ func loadedPartition(s *store.Store, path string) *logdir.Partition {
 }
 
 // NoteIfStartupRebuilds adds to a step that rebuilds some indexes that startup would do so too, if it recovers all their
-// segments. It refers to status, because recovery also truncates a damaged log.
+// segments. That is no advice to start, because recovery also truncates a damaged log.
 func NoteIfStartupRebuilds(s *store.Store, step advice.Step, indexes []string) advice.Step {
 	staysAsItIs := func(path string) bool { return !startupRebuilds(s, path) }
 	if len(indexes) > 0 && !slices.ContainsFunc(indexes, staysAsItIs) {
-		step.Why = "startup would also rebuild these indexes, so this step is optional if kafsck status says that the broker may start"
+		step.Why = "startup would also rebuild these indexes, but would then take longer"
 	}
 	return step
 }
