@@ -30,14 +30,14 @@ func jsonOf(t *testing.T, each func(put func(any))) string {
 // A bundle stores the screen without advice, because commands have the real paths.
 func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
 	r := newScene(t).status(facts.Options{})
-	step := advice.Do("", advice.Run("private"))
+	step := advice.Do("", advice.Run("only-on-request"))
 	r.Next = step
 	r.CatchUp = step
 	r.Preconditions[0].Next = step
-	r.Costs = []string{"private"}
+	r.Costs = []string{"only-on-request"}
 	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Finding: new(finding.Finding)}, Step: step}}
 	for commands, want := range map[status.Commands]int{status.WithCommands: 5, status.WithoutCommands: 0} {
-		if got := jsonOf(t, r.Screen(status.Verbatim, commands).Each); strings.Count(got, "private") != want {
+		if got := jsonOf(t, r.Screen(status.Verbatim, commands).Each); strings.Count(got, "only-on-request") != want {
 			t.Errorf("with commands: %v: %s", commands, got)
 		}
 	}
