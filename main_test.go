@@ -18,6 +18,7 @@ import (
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -88,6 +89,7 @@ func TestScripts(t *testing.T) {
 			"state":    stateCmd,
 			"incident": incidentCmd,
 			"later":    later,
+			"backdate": backdate,
 			"patch":    patch,
 			"keeps":    keeps,
 		},
@@ -169,6 +171,28 @@ func later(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	shift += time.Duration(days) * 24 * time.Hour
 	ts.Setenv(clockShift, shift.String())
+}
+
+// backdate DIR moves the times of all files of a capture by the same amount, so that the newest is a day old. The files
+// that the script writes are then newer on any date.
+func backdate(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: backdate dir")
+	}
+	dir := ts.MkAbs(args[0])
+	tree, err := place.Scan(dir)
+	ts.Check(err)
+	var newest int64
+	for _, n := range tree {
+		newest = max(newest, n.Modified)
+	}
+	shift := time.Since(time.Unix(0, newest)) - 24*time.Hour
+	for _, n := range tree {
+		if n.Mode.IsRegular() {
+			modified := time.Unix(0, n.Modified).Add(shift)
+			ts.Check(os.Chtimes(n.In(dir), modified, modified))
+		}
+	}
 }
 
 // patch damages a file:
