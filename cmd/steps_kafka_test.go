@@ -44,7 +44,7 @@ var trials = []struct {
 		"to keep the records, set log.retention.ms=-1", "if the log begins at offset 0",
 	}},
 	{"bad snapshot", badSnapshotTrial, []string{"do nothing: the broker deletes"}},
-	{"preallocated", preallocatedTrial, []string{"do nothing if this is the newest segment", "kafsck rebuild-index --kinds offset --in-place DIR/BASE.log"}},
+	{"preallocated", preallocatedTrial, []string{"do nothing if this is the newest segment", "kafsck rebuild-index --only-damaged --in-place DIR"}},
 	{"deletion", deletionTrial, []string{"do nothing, unless you need the data", "if you don't need them, start the broker"}},
 	{"strange directory", strangeDirTrial, []string{"while the broker is stopped, move the file or directory out", "if the directory's id belongs to a topic with another name"}},
 	{"topic id", partitionMetadataTrial, []string{"while the broker is stopped, copy the file from another"}},
@@ -384,6 +384,6 @@ func preallocatedTrial(t *testing.T, k *oracle.Client, logDir string) {
 	}
 	closed := filepath.Join(dir, "00000000000000000450.index")
 	brokers := change(t, closed, func(b []byte) []byte { return append(b, make([]byte, 80000)...) })
-	works(t, "rebuild-index", "--kinds", "offset", "--in-place", filepath.Join(dir, "00000000000000000450.log"))
+	works(t, "rebuild-index", "--only-damaged", "--in-place", dir)
 	same(t, "the closed index", brokers, change(t, closed, bytes.Clone))
 }

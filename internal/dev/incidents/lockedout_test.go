@@ -93,7 +93,10 @@ func TestLockedOutProducers(t *testing.T) {
 	forgetStates(p, dir, producers)
 
 	status := p.shell("kafsck status --format json data")
-	isNamed := func(f forgottenProducer) bool { return strings.Contains(status, `"transactionalId":"`+f.id()+`"`) }
+	lockedOut := regexp.MustCompile(`"lockedOutProducers":\[.*?\}\]`) // other fields name producers too
+	isNamed := func(f forgottenProducer) bool {
+		return strings.Contains(lockedOut.FindString(status), `"transactionalId":"`+f.id()+`"`)
+	}
 	up = k.ClusterUp(oracle.BrokerOpts{}, dir)
 	// Those that should work go first, so that the coordinator is ready when the others get their short time.
 	for _, round := range []struct {
