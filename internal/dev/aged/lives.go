@@ -156,5 +156,10 @@ func (f *file) write(to string) error {
 	if err == nil && f.size > int64(len(f.content)) {
 		err = os.Truncate(to, f.size)
 	}
-	return errors.Join(err, os.Chtimes(to, f.modTime, f.modTime))
+	// The files that a test writes, such as the list of leaders, must be newer even if the system's date is earlier.
+	modTime := f.modTime
+	if now := time.Now(); modTime.After(now) {
+		modTime = now.AddDate(0, 0, -1)
+	}
+	return errors.Join(err, os.Chtimes(to, modTime, modTime))
 }

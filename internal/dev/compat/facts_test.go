@@ -9,17 +9,23 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/clock"
 )
 
 // program runs a kafsck with the words of a command line.
 type program func(t *testing.T, line string) (stdout []byte, exit int)
 
+// afterRecordings is the day after the newest release was recorded. The age of the inputs decides some values, such as
+// why usage says that data is kept.
+var afterRecordings = time.Date(2027, time.January, 2, 0, 0, 0, 0, time.UTC)
+
 func today(t *testing.T, line string) ([]byte, int) {
 	t.Helper()
 	var out, messages bytes.Buffer
-	exit := cmd.Run(t.Context(), strings.Fields(line), cmd.Streams{In: strings.NewReader(""), Out: &out, Err: &messages})
+	exit := cmd.Run(clock.At(t.Context(), afterRecordings), strings.Fields(line), cmd.Streams{In: strings.NewReader(""), Out: &out, Err: &messages})
 	if (exit == 1 || exit == 2) && testing.Verbose() {
 		t.Logf("%s: %s", line, &messages)
 	}
