@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
@@ -58,7 +59,12 @@ func remove(t *testing.T, pattern string) {
 
 func accountOf(t *testing.T, logDir string) *evidence.PartitionState {
 	t.Helper()
-	s := storetest.Open(t, filepath.Join(logDir, "many-0"))
+	captured, err := fixture.TimeAfterCapture(logDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	retentionIsDue := captured.AddDate(0, 1, 0)
+	s := storetest.At(t, retentionIsDue, store.Options{}, filepath.Join(logDir, "many-0"))
 	p := s.Targets()[0].Partition
 	a, err := s.Evidence(p).Partition(p, evidence.Known{})
 	if err != nil {
