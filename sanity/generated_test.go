@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"testing"
@@ -67,6 +68,11 @@ func TestDamageIsFound(t *testing.T) {
 func damageIsFound(t *testing.T, p *batchtest.Partition, files map[string][]byte, d batchtest.Damage) {
 	segment, name := zoo.Hits(p, d)
 	out, what := d.Apply(files[name], &segment.Layout)
+	// The table describes each file by itself. Here, the .timeindex shows that an .index without entries has lost them.
+	if d.File == ".index" && len(bytes.Trim(out, "\x00")) == 0 {
+		what.Codes = []string{string(finding.IndexEntriesMissing)}
+		what.At = -1 // the finding is about the whole file
+	}
 	damaged := *p
 	damaged.Files = map[string][]byte{name: out}
 	if out == nil {
