@@ -28,7 +28,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{manual.Graylog, "Graylog's journal", "sh", "internal/dev/incidents and the script graylog"},
 	{manual.Kubernetes, "Kubernetes", "sh", "internal/dev/recipes with a mock of Kubernetes"},
 	{manual.Docker, "Docker and Compose", "sh", ".ci/docker with a real broker"},
-	{manual.Outages, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
+	{manual.Repair, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
 	{"docs/cli.md", "Archives", "", "the script packed_ci, which sends archives to standard input without ssh"},
 	{"docs/dump.md", "In place of kafka-dump-log.sh", "sh", "internal/dev/recipes"},
 	{"docs/dump.md", "Find a record", "sh", "internal/dev/recipes with a topic that has schemas"},
@@ -36,7 +36,7 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{"docs/dump.md", "The latest value of each key", "sh", "internal/dev/recipes with DuckDB"},
 	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module"},
 	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
-	{"docs/fleet.md", "Recipes", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
+	{"docs/fleet.md", "Run it on a schedule", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
 	{"docs/install.md", "Installing", "sh", "internal/dev/recipes, which installs kafsck from git and builds the packages"},
 	{"README.md", "kafsck", "sh", "TestReadmesFirstCommand; the other commands install kafsck and run these tests"},
 }

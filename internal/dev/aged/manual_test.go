@@ -11,7 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/manual"
 )
 
-// docs/incidents.md shows what repair prints for a decision.
+// docs/repair.md shows what repair prints for a decision.
 func TestWorkedDecision(t *testing.T) {
 	c := aged.Copy{Life: aged.Elections, Name: "killed"}.Lay(t)
 	for node, position := range map[int32]int{1: 1024, 2: 2048, 3: 512} {
@@ -22,7 +22,7 @@ func TestWorkedDecision(t *testing.T) {
 	var out bytes.Buffer
 	cmd.Run(c.RunContext(), strings.Fields(command), cmd.Streams{In: strings.NewReader(""), Out: &out, Err: &out})
 	printed := strings.TrimSpace(filepath.ToSlash(out.String()))
-	if want := "$ kafsck " + command + "\n" + printed + "\n```"; !strings.Contains(manual.Read(t, manual.Outages), want) {
-		t.Errorf("docs/incidents.md should show\n%s", want)
+	if want := "$ kafsck " + command + "\n" + printed + "\n```"; !strings.Contains(manual.Read(t, manual.Repair), want) {
+		t.Errorf("docs/repair.md should show\n%s", want)
 	}
 }

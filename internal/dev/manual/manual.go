@@ -20,6 +20,9 @@ const (
 	Docker     = "docs/docker.md"
 )
 
+// Repair is the page whose worked decision the package aged reproduces.
+const Repair = "docs/repair.md"
+
 // Block is a fenced or an indented code block.
 type Block struct {
 	Headings []string // of the sections that contain the block, from the page's title down
