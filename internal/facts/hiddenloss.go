@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
@@ -69,7 +69,7 @@ func openAfterCrash(replicas []*Replica) (open []*Replica, allReplicasGiven bool
 	ahead, allReplicasGiven := furthestLoaded(replicas)
 	for _, r := range replicas {
 		isAhead := r.loadedAsPartition() && compareEpochThenEnd(r, ahead) == 0
-		if isAhead && r.HasOpenTransaction() && crash.HasCrashed(r.Partition) {
+		if isAhead && r.HasOpenTransaction() && situation.HasCrashed(r.Partition) {
 			open = append(open, r)
 		}
 	}

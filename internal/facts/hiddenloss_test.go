@@ -115,7 +115,7 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 		"the commit was in another partition":          {change: states(endedWith("Commit", began, 1))},
 		"all replicas lack the marker":                 {change: func(s *producerScene) { s.brokers = 2 }, want: "commit"},
 		"a replica isn't given":                        {change: func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }},
-		"the files are in an archive":                  {change: func(s *producerScene) { s.archived = true }},
+		"the files are in an archive":                  {change: func(s *producerScene) { s.archived = true }, want: "commit"},
 		"the broker is running":                        {change: func(s *producerScene) { s.running = true }},
 		"the broker was shut down cleanly":             {change: func(s *producerScene) { s.crashed = false }},
 	} {

@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -32,7 +33,7 @@ const (
 // PowerCutOf decides for a log dir without checking it. It reads only the ends of the logs.
 func PowerCutOf(ctx context.Context, s *store.Store, listing *logdir.Dir) PowerCut {
 	d := (&Report{store: s}).dirOf(listing, listing.Path)
-	d.readEnds(ctx, func(logdir.PartitionDir) bool { return d.hasCrashed() })
+	d.readEnds(ctx, func(logdir.PartitionDir) bool { return d.Place == situation.Crashed })
 	d.decidePowerCut(ctx)
 	return d.PowerCut
 }
@@ -44,7 +45,7 @@ func (d *LogDir) decidePowerCut(ctx context.Context) {
 	d.ProvedLoss = slices.ContainsFunc(replicas, (*Replica).HasProvedLostEnd)
 	isRepaired := func(r *Replica) bool { return r.endWasGivenUp(ctx) }
 	switch {
-	case !d.hasCrashed(), d.HasCopies, d.Evidence.Listing.FS().InArchive(d.Path):
+	case d.Place != situation.Crashed:
 		d.PowerCut = NoPowerCut
 	case d.ProvedLoss, len(torn) > 1, slices.ContainsFunc(replicas, isRepaired):
 		d.PowerCut = LostPower
@@ -57,13 +58,11 @@ func (s *Report) mayHaveLostPower() bool {
 	return slices.ContainsFunc(s.Dirs, func(d *LogDir) bool { return d.PowerCut != NoPowerCut })
 }
 
-func (d *LogDir) hasCrashed() bool { return !d.Clean && !d.Evidence.BrokerRunning }
-
 // mayBeCopiedWhileRunning reports whether the logs may show different moments, so that the coordinator's only seems to
 // be behind.
 func (d *LogDir) mayBeCopiedWhileRunning() bool {
-	looksLikeKill := d.hasCrashed() && d.PowerCut == NoPowerCut
-	return looksLikeKill || d.Evidence.Listing.PackedWhileRunning()
+	looksLikeKill := d.Place == situation.Crashed && d.PowerCut == NoPowerCut
+	return looksLikeKill || d.Place == situation.PackedRunning
 }
 
 // HasProvedLostEnd reports whether a LostEnd has offsets that a repair must give up, unless another copy has them.

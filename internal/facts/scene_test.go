@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -120,8 +121,13 @@ func withConfig(settings string) step {
 
 // The other steps only change facts.
 
-func running(s *scene)       { s.LogDir.Evidence.BrokerRunning, s.report.BrokerRunning = true, true }
-func shutDown(s *scene)      { s.LogDir.Clean, s.Prediction.Options.Clean = true, true }
+func running(s *scene) { s.LogDir.Evidence.BrokerRunning, s.report.BrokerRunning = true, true }
+func shutDown(s *scene) {
+	s.LogDir.Place = situation.CleanShutdown
+	s.LogDir.Clean = true
+	s.Prediction.Options.Clean = true
+}
+
 func checkedInFull(s *scene) { s.report.options.Depth = Full }
 func notPredicted(s *scene)  { s.Prediction = nil }
 func ofMetadata(s *scene)    { s.Name.Topic = logdir.MetadataTopic }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // A selection limits what is reported and changed, but never the evidence. This file adds the partitions that the user
@@ -41,7 +42,7 @@ func (r *Replica) dependsOnCoordinator() bool {
 // dependsOnPowerCut is false for an intact replica without transactions whose other replicas may be elsewhere.
 func (s *Report) dependsOnPowerCut(r *Replica) bool {
 	mayCatchUp := len(s.replicas[r.key()]) > 1
-	return r.LogDir.hasCrashed() && (r.LostEnd || r.dependsOnCoordinator() || mayCatchUp || s.isOnlyReplica(r))
+	return r.LogDir.Place == situation.Crashed && (r.LostEnd || r.dependsOnCoordinator() || mayCatchUp || s.isOnlyReplica(r))
 }
 
 // readEnds adds some partitions to a log dir's unchosen ones, and reads only the ends of their logs. One that can't be read

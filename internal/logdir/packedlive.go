@@ -46,9 +46,6 @@ func (p *Partition) PackedWhileRunning() bool {
 	return p.FS().InArchive(p.Path) && p.LogDir().PackedWhileRunning()
 }
 
-// Live reports whether a broker is changing the files, or was changing them while they were packed.
-func (d *Dir) Live() bool { return d.Running() || d.PackedWhileRunning() }
-
 // MayLackRemovedFiles reports whether the broker may have deleted files of the partition before the archiver reached
 // them. That is only assumed if retention or compaction has already changed this log.
 func (p *Partition) MayLackRemovedFiles() bool {

@@ -3,7 +3,6 @@ package repair
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/check/window"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -46,7 +45,7 @@ func offsetsToPlanFrom(p *planned.Partition) offsets.Spans {
 // recovers.
 func isOnlyUnflushed(r *planned.Replica) bool {
 	listing := r.Seen.Listing
-	if !crash.HasCrashed(listing) || r.Seen.EpochsInferred {
+	if !situation.HasCrashed(listing) || r.Seen.EpochsInferred {
 		return false
 	}
 	unflushed := window.From(situation.RecoveryPointOf(listing).Value)

@@ -51,11 +51,14 @@ func OfSegment(s *logdir.Segment, p *logdir.Partition) Facts {
 
 // PlaceOf returns only the Place of a partition.
 func PlaceOf(p *logdir.Partition) Fact[Place] {
-	if !p.HasName || p.Remote != nil { // a broker only loads directories that are named TOPIC-PARTITION
+	if !isLoadable(p) {
 		return Fact[Place]{Copy, Name}
 	}
 	return PlaceOfDir(p.LogDir())
 }
+
+// isLoadable reports whether a partition is local and named TOPIC-PARTITION, as those are that a broker loads.
+func isLoadable(p *logdir.Partition) bool { return p.HasName && p.Remote == nil }
 
 // PlaceOfTarget returns the Place of a file, a partition, or the partitions in a directory.
 func PlaceOfTarget(t *logdir.Target) Fact[Place] {
@@ -76,13 +79,23 @@ func PlaceOfDir(d *logdir.Dir) Fact[Place] {
 	case d.Running():
 		return Fact[Place]{Running, Lock}
 	case d.PackedWhileRunning():
-		return Fact[Place]{Running, ArchiveTimes}
+		return Fact[Place]{PackedRunning, ArchiveTimes}
 	case d.Clean():
 		return Fact[Place]{CleanShutdown, ShutdownMarker}
 	case hasBrokerFiles(d):
 		return Fact[Place]{Crashed, BrokerFiles}
 	}
 	return Fact[Place]{Copy, NoBrokerFiles}
+}
+
+// DirHasCrashed reports whether the next startup of a Kafka node recovers a directory, which may be nil.
+func DirHasCrashed(d *logdir.Dir) bool {
+	return PlaceOfDir(d).Value == Crashed && !d.IsGraylogJournal()
+}
+
+// HasCrashed is DirHasCrashed for a partition that the node will serve again. p may be nil.
+func HasCrashed(p *logdir.Partition) bool {
+	return p != nil && isLoadable(p) && !p.ParsedName.Marker.IsDeleteOrStray() && DirHasCrashed(p.LogDir())
 }
 
 // IsInUse reports whether a broker, or Graylog, keeps its logs in a directory, which may be nil. Otherwise the

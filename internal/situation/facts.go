@@ -29,16 +29,20 @@ type Fact[T any] struct {
 // Known reports whether any file shows the value.
 func (f Fact[T]) Known() bool { return f.Source != Unknown }
 
-// Place is where the files are.
+// Place is where the files are, and how their broker was left. It is the only answer to that question.
 type Place uint8
 
-// The places.
+// The places. An archive of a stopped broker has the same place as its directory.
 const (
 	Copy          Place = iota // outside a broker's log dir
-	Running                    // in the log dir of a running broker, or in an archive that was made while it ran
+	Running                    // in the log dir of a running broker
+	PackedRunning              // in an archive which shows that the broker was running while it was made
 	CleanShutdown              // in the log dir of a broker that was shut down cleanly
 	Crashed                    // in the log dir of a stopped broker that will recover its logs
 )
+
+// Live reports whether a broker is changing the files, or was changing them while they were packed.
+func (p Place) Live() bool { return p == Running || p == PackedRunning }
 
 // Source is how a fact is known.
 type Source uint8
@@ -70,8 +74,8 @@ const (
 // InCopy reports whether the files are outside a broker's log dir.
 func (f Facts) InCopy() bool { return f.Place.Value == Copy }
 
-// Running reports whether a broker is using the files.
-func (f Facts) Running() bool { return f.Place.Value == Running }
+// Running reports whether a broker is using the files, or was using them while they were packed.
+func (f Facts) Running() bool { return f.Place.Value.Live() }
 
 // Closed reports whether the newest segment is known to be closed.
 func (f Facts) Closed() bool { return f.NewestClosed.Value }

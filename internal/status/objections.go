@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -72,7 +73,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 
 // packedWhileRunning reports whether a log dir is in an archive that was made while its broker ran.
 func (s *Report) packedWhileRunning() bool {
-	return slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return d.Evidence.Listing.PackedWhileRunning() })
+	return slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return d.Place == situation.PackedRunning })
 }
 
 // runningReason says which kind of node is running on the log dirs.

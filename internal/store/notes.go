@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -67,7 +68,7 @@ func (s *Store) packedLiveNotes() (notes []string) {
 		return nil
 	}
 	for _, d := range s.Dirs() {
-		if d.PackedWhileRunning() {
+		if situation.PlaceOfDir(d).Value == situation.PackedRunning {
 			notes = append(notes, d.Path+" was packed while its broker was running, so as a backup it lacks the newest records. "+
 				"kafsck doesn't count them as lost")
 		}

@@ -49,11 +49,3 @@ func onlyEndsAreLost(f *fault) bool {
 func checkStartupAfterCrash(f *fault) advice.Step {
 	return because("whether this needs a repair depends on whether another broker still has the newest records", checkStartup(f))
 }
-
-// HasCrashedLogDir reports whether the user has named a log dir whose broker has crashed. s is nil for a bundle.
-func HasCrashedLogDir(s *store.Store) bool {
-	return s != nil && slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool {
-		d := t.LogDir
-		return d != nil && d.HighWatermarks != nil && !d.Clean() && !d.Live()
-	})
-}

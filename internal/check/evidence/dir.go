@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -41,11 +42,12 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 		isEarlierListing := func(o *logdir.Dir) bool { return o.Path == listing.Path }
 		s.Dirs = append(slices.DeleteFunc(slices.Clone(s.Dirs), isEarlierListing), listing)
 	}
+	place := situation.PlaceOfDir(listing).Value
 	d := &Dir{
 		Listing:       listing,
 		Path:          listing.Path,
 		CleanShutdown: listing.Clean(),
-		BrokerRunning: listing.Live(),
+		BrokerRunning: place.Live(),
 		Broker:        s.brokerOf(listing),
 		setup:         s,
 		brokerUser:    brokerUserOf(listing, s.User),

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -43,7 +43,7 @@ func (c *powerCut) read(ctx context.Context, s *store.Store) {
 // notePowerCut reports a lost end after an open transaction, and sets the outcomes that the coordinators show.
 func (s *scan) notePowerCut(ctx context.Context) {
 	r := &s.report
-	if len(r.OpenList) == 0 || !crash.HasCrashed(s.partition) {
+	if len(r.OpenList) == 0 || !situation.HasCrashed(s.partition) {
 		return
 	}
 	if s.powerCut.lostEnds == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // obstacle returns the first obstacle to writing the changed logs that the summaries of the copies show, or nil.
@@ -110,7 +111,7 @@ func lacksDays(r *survey.Replica, lost offsets.Spans) bool {
 	isLongEnd := func(span offsets.Span) bool {
 		return span.First >= r.IntactEnd() && crash.LostPeriod(r.Listing, span) > 24*time.Hour
 	}
-	return crash.HasCrashed(r.Listing) && slices.ContainsFunc(lost, isLongEnd)
+	return situation.HasCrashed(r.Listing) && slices.ContainsFunc(lost, isLongEnd)
 }
 
 // outsideDamage returns the lost offsets that are in no damaged segment of any copy.

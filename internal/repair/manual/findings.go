@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/metadata"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -39,7 +40,7 @@ func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *d
 	if dir.Evidence.BrokerRunning && f.Code != finding.PartitionDelete {
 		d.Kind = decision.Running
 		step := advice.Do("check again after you stop the broker")
-		if dir.Evidence.Listing.PackedWhileRunning() { // the fault may only be in the archive
+		if dir.Place == situation.PackedRunning { // the fault may only be in the archive
 			step = advice.Do("check the broker's own files")
 		}
 		d.Recommend(advice.ToWait, step)

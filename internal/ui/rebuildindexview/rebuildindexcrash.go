@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/crash"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -15,8 +14,7 @@ import (
 // announceCrash says how many logs have lost their ends in a crash, and returns the same plans. That sentence comes
 // before any list, so the plans of a crashed broker are held back until the run has ended.
 func announceCrash(p *ui.Printer, s *store.Store, plans iter.Seq2[*rebuild.Plan, error]) iter.Seq2[*rebuild.Plan, error] {
-	hasCrashed := func(d *logdir.Dir) bool { return situation.PlaceOfDir(d).Value == situation.Crashed }
-	if p.JSON() || !slices.ContainsFunc(s.Dirs(), hasCrashed) {
+	if p.JSON() || !slices.ContainsFunc(s.Dirs(), situation.DirHasCrashed) {
 		return plans
 	}
 	type result struct {
