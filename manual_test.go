@@ -68,7 +68,7 @@ func TestWalkThroughs(t *testing.T) {
 		rest := shown
 		for _, b := range blocks {
 			before, after, _ := strings.Cut(rest, "```console\n"+b.Text)
-			printed.WriteString(before + "```console\n" + transcript(t, dir, b.Text, page == "README.md"))
+			printed.WriteString(before + "```console\n" + walkThrough(t, dir, b.Text, page == "README.md"))
 			rest = after
 		}
 		printed.WriteString(rest)
@@ -103,6 +103,32 @@ func TestReadmesFirstCommand(t *testing.T) {
 	out, err := shell.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "| offset: 299 ") {
 		t.Errorf("%s: %v\n%s", first, err, out)
+	}
+}
+
+// The README links to the table of contents, so every page for users is within two clicks of it.
+func TestContentsListEveryPage(t *testing.T) {
+	const contentsPage = "docs/README.md"
+	if !strings.Contains(manual.Read(t, "README.md"), "]("+contentsPage+")") {
+		t.Errorf("README.md doesn't link to %s", contentsPage)
+	}
+	contents := manual.Read(t, contentsPage)
+	for _, page := range manual.Pages(t) {
+		name := strings.TrimPrefix(page, "docs/")
+		if name != "README.md" && !strings.Contains(contents, "]("+name+")") {
+			t.Errorf("%s doesn't link to %s", contentsPage, name)
+		}
+	}
+}
+
+// linkToDesignNote matches a link to a page for maintainers.
+var linkToDesignNote = regexp.MustCompile(`\]\([^)]*\bdev/[^)]*\)`)
+
+func TestUsersNeedNoDesignNote(t *testing.T) {
+	for _, page := range manual.Pages(t) {
+		for _, link := range linkToDesignNote.FindAllString(manual.Read(t, page), -1) {
+			t.Errorf("%s has the link %s; give the fact in the manual instead", page, link)
+		}
 	}
 }
 
@@ -198,6 +224,21 @@ func addFilesOfManual(t *testing.T, dir string) {
 var backupTime = regexp.MustCompile(`\.bak-\d{8}T\d{6}\.\d{9}Z`)
 
 const shownBackupTime = ".bak-20270101T002418.821863250Z"
+
+// pipeIntoJQ matches the rest of a command line from its pipe into jq.
+var pipeIntoJQ = regexp.MustCompile(`\| jq .*`)
+
+// walkThrough returns what a console block should show. If the block needs jq and that isn't installed,
+// only the commands before jq are run, and the block stays as it is.
+func walkThrough(t *testing.T, dir, block string, onTerminal bool) string {
+	t.Helper()
+	if _, err := exec.LookPath("jq"); err != nil && pipeIntoJQ.MatchString(block) {
+		t.Logf("not compared, as there is no jq:\n%s", block)
+		transcript(t, dir, pipeIntoJQ.ReplaceAllString(block, ""), onTerminal)
+		return block
+	}
+	return transcript(t, dir, block, onTerminal)
+}
 
 // transcript runs the commands of a block, and returns each with its output.
 func transcript(t *testing.T, dir, block string, onTerminal bool) string {
