@@ -33,7 +33,7 @@ type stretch struct {
 	// spansHoles means that the producer's sequence numbers account for every offset of the holes. The
 	// holes then had only this producer's records, and no marker.
 	spansHoles bool
-	// abortsKnown means that the .txnindex files show all abort markers in the holes. If none is this producer's, the
+	// abortsKnown means that the .txnindex files would list an abort of it in the holes. If they don't, the
 	// transaction was either committed there or continues afterwards.
 	abortsKnown bool
 

@@ -1,6 +1,10 @@
 package salvage
 
-import "sort"
+import (
+	"sort"
+
+	"github.com/kafsck/kafsck/internal/offsets"
+)
 
 // This file narrows down in which hole a lost transaction marker can have been, with the help of the witnesses.
 
@@ -52,8 +56,8 @@ func (all *suspects) consider(h hole) {
 }
 
 // of returns the holes that may have had the marker that ends s, a series of batches of one transaction. The candidates
-// are s.holes, which lie between s and the producer's next batch. covered reports whether all abort markers in the
-// returned holes are known, so that any other marker there was a commit.
+// are s.holes, which lie between s and the producer's next batch. covered reports whether the indexes would list that
+// marker if it were an abort.
 //
 // If a producer snapshot shows the transaction as still open, the holes before that snapshot are ruled out:
 //
@@ -73,5 +77,24 @@ func (all *suspects) of(s *stretch) (holes []hole, covered bool) {
 		return nil, true
 	}
 	from += sort.Search(to-from, func(i int) bool { return mayHaveEndedBy(from + i) })
-	return all.holes[from:to], all.uncoveredBefore[to] == all.uncoveredBefore[from]
+	return all.holes[from:to], all.knowAborts(from, to, all.witnesses.endedBefore(s.Transaction))
+}
+
+// knowAborts reports whether the abort markers in a range of suspects are known, as far as they come before bound. An
+// index may have lost its later entries, because those can't be about a transaction that had already ended:
+//
+//	473  [474-532 lost]      the producer's transaction at 473 is open
+//	      474-478            the index covers this, and its only entry is the same producer's abort of 476-478
+func (all *suspects) knowAborts(from, to int, bound int64) bool {
+	if bound <= all.holes[from].First { // the index contradicts the log, in which the transaction is still open there
+		bound = noBound
+	}
+	reaching := from + sort.Search(to-from, func(i int) bool { return all.holes[from+i].Last >= bound })
+	if all.uncoveredBefore[reaching] > all.uncoveredBefore[from] {
+		return false
+	}
+	if reaching == to || all.holes[reaching].First >= bound {
+		return true
+	}
+	return all.witnesses.knowsAllAborts(offsets.Span{First: all.holes[reaching].First, Last: bound - 1})
 }
