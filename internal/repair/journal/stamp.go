@@ -154,14 +154,21 @@ func (j *Journal) verifyStamps(logDir int, r *round) error {
 	if err != nil {
 		return err
 	}
-	// The stamps in the journals of 96e197b0 and earlier builds cover every file.
-	ofAllFiles, err := j.stamp(logDir, r, func(string) bool { return false })
-	if err != nil {
-		return err
-	}
+	// The stamps in the journals of 96e197b0 and earlier builds cover every file. That takes a second scan, which only
+	// a mismatch makes necessary.
+	var ofAllFiles stamps
 	recorded := r.Stamps[logDir]
 	for _, name := range slices.AppendSeq(slices.Sorted(maps.Keys(recorded)), maps.Keys(now)) {
-		if stamp := recorded[name]; stamp != now[name] && stamp != ofAllFiles[name] && stamp != unlistedStamp {
+		stamp := recorded[name]
+		if stamp == now[name] || stamp == unlistedStamp {
+			continue
+		}
+		if ofAllFiles == nil {
+			if ofAllFiles, err = j.stamp(logDir, r, func(string) bool { return false }); err != nil {
+				return err
+			}
+		}
+		if stamp != ofAllFiles[name] {
 			return j.errWritten(location{logDir, name})
 		}
 	}
