@@ -18,6 +18,7 @@ func TestDigestKeepsEverySetting(t *testing.T) {
 		"retention.bytes": "7", "log.retention.bytes": "7",
 		"delete.retention.ms": "7", "log.cleaner.delete.retention.ms": "7",
 		"cleanup.policy": "compact", "log.cleanup.policy": "compact",
+		"preallocate": "true", "log.preallocate": "true",
 		"remote.storage.enable": "true", uncleanKey: "true",
 	}
 	withSecret := maps.Clone(settings)

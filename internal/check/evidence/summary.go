@@ -39,7 +39,7 @@ type configSummary struct {
 // aboutLogs reports whether a config of a topic or a broker decides how logs are stored.
 func aboutLogs(key string) bool {
 	first, _, _ := strings.Cut(strings.TrimPrefix(key, "log."), ".")
-	families := []string{"cleanup", "index", "local", "retention", "segment", "unclean"}
+	families := []string{"cleanup", "index", "local", "preallocate", "retention", "segment", "unclean"}
 	singleKeys := []string{"remote.storage.enable", "delete.retention.ms", "log.cleaner.delete.retention.ms"}
 	return slices.Contains(families, first) || slices.Contains(singleKeys, key)
 }
