@@ -89,6 +89,11 @@ func (r *Replica) dateSegments(segments []logdir.Segment, faults map[int64]*find
 	return believed, actual, nil
 }
 
+// CausesEarlyExpiry reports whether the problem is the Cause of its replica's EarlyExpiry.
+func (p *Problem) CausesEarlyExpiry() bool {
+	return p.Replica != nil && p.Replica.ExpiresEarly != nil && p.Finding == p.Replica.ExpiresEarly.Cause
+}
+
 // escalate makes the problem that causes the expiry an error with lost records. e may be nil.
 func (e *EarlyExpiry) escalate(p *Problem) {
 	if e == nil || p.Finding != e.Cause {

@@ -167,6 +167,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
 	case p.Lost && noIntactCopy && p.Records == 0 && p.TruncatedAtStartup:
 		return fmt.Sprintf("startup would truncate %s and reuse its last offsets; if a repair was interrupted, run it again", name), true
+	case p.Lost && noIntactCopy && p.CausesEarlyExpiry():
+		return p.Replica.RetentionGuess.Qualify(fmt.Sprintf("%s would lose %s at startup", name, records)), true
 	case p.Lost && noIntactCopy:
 		return fmt.Sprintf("%s would lose %s at startup%s", name, records, intactPart(p)), true
 	case p.Code == finding.PartitionDelete:
