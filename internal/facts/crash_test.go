@@ -1,7 +1,6 @@
 package facts
 
 import (
-	"math"
 	"path/filepath"
 	"testing"
 	"time"
@@ -13,8 +12,8 @@ import (
 
 func TestWhichLogLacksOnlyItsEnd(t *testing.T) {
 	expect := rule(t, func(s *scene) int {
-		s.noteLostEnd()
-		s.noteLostEnd() // as after a loss that only other logs show
+		s.report.classifyEnd(s.Replica)
+		s.report.classifyEnd(s.Replica) // as after a loss that only other logs show
 		return s.report.LostEnds()
 	}, has(finding.LogTornTail))
 	expect("a torn one", 1)
@@ -41,12 +40,20 @@ func TestThePeriodOfALostEnd(t *testing.T) {
 	expect("the earliest timestamp", sceneTime*time.Millisecond, withSegments(segmentAt(0, 0)), crashedAfter(0))
 }
 
-func TestWhichLostEndIsTorn(t *testing.T) {
-	inLogOf := func(size int64) step { return func(s *scene) { s.Partition.Newest().Log.Size = size } }
-	expect := rule(t, (*scene).isTorn, lostEnd)
-	expect("zeros up to the largest segment.bytes", false, has(finding.LogZeroTail), inLogOf(math.MaxInt32))
-	expect("a torn batch in a round size", true, has(finding.LogTornTail), inLogOf(8192))
-	expect("a fault of an index", false, has(finding.IndexMissing))
+func TestWhatALostEndHasLeft(t *testing.T) {
+	preallocating := withConfig("log.preallocate=true")
+	expect := rule(t, func(s *scene) remnant {
+		s.LostEnd = true
+		s.report.classifyEnd(s.Replica)
+		return s.remnant
+	})
+	expect("a torn batch", tornBatch, has(finding.LogTornTail))
+	expect("zeros", unwrittenData, has(finding.LogZeroTail))
+	expect("a batch that ends in zeros", unwrittenData, has(finding.BatchCRCMismatch))
+	expect("preallocated zeros", noRemnant, preallocating, has(finding.LogZeroTail))
+	expect("a batch that ends in those", tornBatch, preallocating, has(finding.BatchCRCMismatch), has(finding.LogZeroTail))
+	expect("nothing at all", noRemnant, has(finding.RecordsMissing))
+	expect("a fault of an index", noRemnant, has(finding.IndexMissing))
 }
 
 func TestTheNewestBatchesMayBeInARolledSegment(t *testing.T) {

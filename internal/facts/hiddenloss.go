@@ -21,24 +21,37 @@ import (
 // clockTolerance is how far a producer's clock may be ahead before its records count as written after a marker.
 const clockTolerance = 5 * time.Second
 
-// findLostMarkers reports a log in which a transaction is still open although its coordinator has completed it.
+// findLostMarkers reports the logs in which a transaction is still open although its coordinator has completed it.
 func (s *Report) findLostMarkers(ctx context.Context) {
-	if s.BrokerRunning {
-		return
-	}
 	for _, replicas := range s.Partitions() {
 		open, allReplicasGiven := openAfterCrash(replicas)
 		for _, r := range open {
-			noneHasMore := allReplicasGiven && r.LogDir.PowerCut != NoPowerCut
-			if r.State.Missing == nil && (noneHasMore || s.lostPowerAlone(r)) {
-				s.reportLostMarkers(ctx, r)
+			noneHasMore := allReplicasGiven || s.isOnlyReplica(r)
+			if r.LogDir.PowerCut == LostPower && noneHasMore {
+				s.reportLostMarkers(r, s.lostMarkers(ctx, r))
 			}
 		}
 	}
 }
 
-func (s *Report) reportLostMarkers(ctx context.Context, r *Replica) {
-	lost := slices.DeleteFunc(slices.Clone(s.Unfinished(ctx, r)), func(t *Unfinished) bool { return !t.hadMarkerInLostEnd() })
+// allReplicasLackMarker reports whether a replica has lostMarkers, and the files show that no other one has more.
+func (s *Report) allReplicasLackMarker(ctx context.Context, r *Replica) bool {
+	if !r.loadedAsPartition() {
+		return false
+	}
+	open, allReplicasGiven := openAfterCrash(s.replicas[r.key()])
+	return allReplicasGiven && slices.Contains(open, r) && len(s.lostMarkers(ctx, r)) > 0
+}
+
+// lostMarkers returns the completed transactions whose markers were at the end of a log, unless another loss covers them.
+func (s *Report) lostMarkers(ctx context.Context, r *Replica) []*Unfinished {
+	if s.BrokerRunning || r.State.Missing != nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.Unfinished(ctx, r)), func(t *Unfinished) bool { return !t.hadMarkerInLostEnd() })
+}
+
+func (s *Report) reportLostMarkers(r *Replica, lost []*Unfinished) {
 	if len(lost) == 0 {
 		return
 	}
@@ -47,8 +60,6 @@ func (s *Report) reportLostMarkers(ctx context.Context, r *Replica) {
 		Says:       "this log lacks the marker of " + text.Count(len(lost), "completed transaction"),
 		LastOffset: r.State.EndOffset + int64(len(lost)) - 1,
 	})
-	r.LogDir.ProvedLoss = true
-	r.LogDir.PowerCut = LostPower
 }
 
 // hadMarkerInLostEnd is false if the log went on after the completion, because that marker wasn't at the end.
@@ -193,6 +204,6 @@ func (s *Report) reportHiddenLoss(r *Replica, claim finding.Claim) (added []*fin
 		r.Findings = append(slices.Clip(r.Findings), &f)
 		s.Add(r.problemOf(&f))
 	}
-	r.noteLostEnd()
+	s.classifyEnd(r)
 	return added
 }

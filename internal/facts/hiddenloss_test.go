@@ -99,7 +99,8 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 		"only another log is torn":                     {change: logs(open, torn), want: "commit"},
 		"it is the producer's first transaction":       {change: logs(inTransaction(0, producerID), torn), want: "commit"},
 		"it may be a copy of a running broker":         {change: logs(open)},
-		"it may be a copy of a preallocated log":       {change: logs(slices.Concat(open, make([]byte, 8192-len(open))))},
+		"it may be a copy of preallocated logs":        {change: logs(slices.Concat(open, make([]byte, 8192-len(open))), make([]byte, 8192))},
+		"the zeros may not be preallocated":            {change: logs(slices.Concat(open, make([]byte, 8192-len(open)))), want: "commit"},
 		"the log went on":                              {change: logs(slices.Concat(open, anHourLater, torn))},
 		"a producer's clock is a little ahead":         {change: logs(slices.Concat(open, withinTolerance), torn), want: "commit"},
 		"the log went on under another leader":         {change: logs(slices.Concat(open, ofNextLeader), torn)},
@@ -123,8 +124,12 @@ func TestACompletedTransactionWithoutAMarkerProvesALostEnd(t *testing.T) {
 			s := producerScene{crashed: true, logs: [][]byte{open, torn}, laterStates: commit}
 			c.change(&s)
 			for _, depth := range []facts.Depth{facts.Quick, facts.Full} {
-				if got := lostMarkerOf(t, s.read(t, depth)); got != c.want {
+				report := s.read(t, depth)
+				if got := lostMarkerOf(t, report); got != c.want {
 					t.Errorf("depth %v: the lost marker is %q, want %q", depth, got, c.want)
+				}
+				if lostPower := report.Dirs[0].PowerCut == facts.LostPower; lostPower != (c.want != "") {
+					t.Errorf("depth %v: the log dir has lost power: %t", depth, lostPower)
 				}
 			}
 		})

@@ -47,10 +47,14 @@ func (s *Report) findIncompleteTransactions(ctx context.Context) {
 	if len(cut) == 0 {
 		return
 	}
+	crashedAt := map[*LogDir]int64{}
+	for _, d := range s.Dirs {
+		crashedAt[d] = d.lastBrokerTimestamp()
+	}
 	found := &Incomplete{Since: math.MaxInt64, Repaired: true}
 	earliestEnd := int64(math.MaxInt64)
 	for _, tail := range cut {
-		earliestEnd = min(earliestEnd, tail.endTime())
+		earliestEnd = min(earliestEnd, tail.endTime(crashedAt[tail.replica.LogDir]))
 		found.Since = min(found.Since, max(0, cmp.Or(tail.lastMarker, tail.firstTime)-markerSpread))
 		found.IfOnlyBroker = found.IfOnlyBroker || tail.replica.LostEnd && !tail.replica.Copies.Known
 		found.Repaired = found.Repaired && !tail.replica.HasProvedLostEnd()
@@ -63,12 +67,16 @@ func (s *Report) findIncompleteTransactions(ctx context.Context) {
 }
 
 // endTime returns a time at which the log was still complete. The last record's time only counts if it is plausible,
-// because a producer can choose any.
-func (tail *logTail) endTime() int64 {
+// because a producer can choose any. A quiet log was complete until its torn batch, unless the broker had acknowledged that.
+func (tail *logTail) endTime(crashedAt int64) int64 {
+	end := max(tail.lastMarker, tail.lastTime)
 	if tail.lastMarker > 0 && tail.lastTime-tail.lastMarker > checkpointPeriod.Milliseconds() {
-		return tail.lastMarker
+		end = tail.lastMarker
 	}
-	return max(tail.lastMarker, tail.lastTime)
+	if r := tail.replica; !r.HasProvedLostEnd() {
+		end = max(end, r.tornAt(crashedAt))
+	}
+	return end
 }
 
 // cutTransactionalTails reads the logs with transactions whose lost ends no replica has.
@@ -82,7 +90,7 @@ func (s *Report) cutTransactionalTails(ctx context.Context, partitions [][]*Repl
 		if !mayBeAll || !mayHaveTransactions {
 			continue
 		}
-		if !r.HasProvedLostEnd() && !r.isTorn() && !r.endWasGivenUp(ctx) {
+		if !r.HasProvedLostEnd() && r.remnant == noRemnant && !r.endWasGivenUp(ctx) {
 			continue
 		}
 		if tail := search.read(ctx, r); tail.isTransactional {

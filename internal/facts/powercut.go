@@ -2,11 +2,8 @@ package facts
 
 import (
 	"context"
-	"math"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/crash"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -14,8 +11,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file decides, once for all rules, whether a log dir has lost power. A killed broker has lost nothing. In a copy of
-// a running broker, the logs only contradict each other because they were copied at different moments.
+// This file decides, once for all rules, whether a crash has taken records from a log dir. Only a power cut does that. A
+// broker that was killed, or has halted on a full disk, has lost nothing that it had acknowledged. In a copy of a running
+// broker, the logs only contradict each other because they were copied at different moments.
 
 // PowerCut says how clearly a log dir has lost power since a broker last ran on it.
 type PowerCut uint8
@@ -23,35 +21,54 @@ type PowerCut uint8
 // The degrees.
 const (
 	NoPowerCut PowerCut = iota
-	// PossiblePowerCut means that one log is torn, which killing a broker can do too. It takes a contradiction between a
-	// partition and a transaction coordinator to show a loss.
+	// PossiblePowerCut means that some logs end in bytes which may also have a harmless cause.
 	PossiblePowerCut
 	// LostPower means that any log may lack its last records, even if none of its own files shows that.
 	LostPower
 )
 
-// PowerCutOf decides for a log dir without checking it. It reads only the ends of the logs.
+// PowerCutOf decides for a log dir without checking it. It reads only the ends of the logs, so a lost marker doesn't
+// raise a PossiblePowerCut.
 func PowerCutOf(ctx context.Context, s *store.Store, listing *logdir.Dir) PowerCut {
-	d := (&Report{store: s}).dirOf(listing, listing.Path)
-	d.readEnds(ctx, func(logdir.PartitionDir) bool { return d.Place == situation.Crashed })
-	d.decidePowerCut(ctx)
-	return d.PowerCut
+	report := &Report{store: s}
+	d := report.dirOf(listing, listing.Path)
+	report.readEnds(ctx, d, func(logdir.PartitionDir) bool { return d.Place == situation.Crashed })
+	return report.powerCutOf(ctx, d)
 }
 
-// decidePowerCut sets ProvedLoss and PowerCut.
-func (d *LogDir) decidePowerCut(ctx context.Context) {
-	replicas := d.knownReplicas()
-	torn := slices.DeleteFunc(slices.Clone(replicas), func(r *Replica) bool { return !r.isTorn() })
-	d.ProvedLoss = slices.ContainsFunc(replicas, (*Replica).HasProvedLostEnd)
-	isRepaired := func(r *Replica) bool { return r.endWasGivenUp(ctx) }
-	switch {
-	case d.Place != situation.Crashed:
-		d.PowerCut = NoPowerCut
-	case d.ProvedLoss, len(torn) > 1, slices.ContainsFunc(replicas, isRepaired):
-		d.PowerCut = LostPower
-	case len(torn) == 1:
-		d.PowerCut = PossiblePowerCut
+// powerCutOf returns the value of LogDir.PowerCut.
+func (s *Report) powerCutOf(ctx context.Context, d *LogDir) PowerCut {
+	if d.Place != situation.Crashed {
+		return NoPowerCut
 	}
+	replicas := d.knownReplicas()
+	isRepaired := func(r *Replica) bool { return r.endWasGivenUp(ctx) }
+	hasRemnant := func(r *Replica) bool { return r.remnant != noRemnant }
+	lacksMarker := func(r *Replica) bool { return s.allReplicasLackMarker(ctx, r) }
+	switch {
+	case slices.ContainsFunc(replicas, (*Replica).HasProvedLostEnd), d.remnantsShowPowerCut(), slices.ContainsFunc(replicas, isRepaired):
+		return LostPower
+	case !slices.ContainsFunc(replicas, hasRemnant):
+		return NoPowerCut
+	case slices.ContainsFunc(d.Replicas, lacksMarker):
+		return LostPower
+	}
+	return PossiblePowerCut
+}
+
+// remnantsShowPowerCut reports whether several logs are incomplete, and one of them in a way that no interrupted write
+// explains. A broker halts as soon as a write fails, so a full disk tears all its logs at the last moment.
+func (d *LogDir) remnantsShowPowerCut() bool {
+	incomplete := slices.DeleteFunc(d.knownReplicas(), func(r *Replica) bool { return !r.endsIncomplete() })
+	crashedAt := d.lastBrokerTimestamp()
+	return len(incomplete) > 1 && slices.ContainsFunc(incomplete, func(r *Replica) bool {
+		if r.remnant == unwrittenData {
+			return true
+		}
+		tornAt := r.tornAt(crashedAt)
+		newest := max(tornAt, r.newestBatches().MaxTimestamp) // another producer's clock may be more exact
+		return tornAt > 0 && newest < crashedAt-clockTolerance.Milliseconds()
+	})
 }
 
 func (s *Report) mayHaveLostPower() bool {
@@ -63,26 +80,6 @@ func (s *Report) mayHaveLostPower() bool {
 func (d *LogDir) mayBeCopiedWhileRunning() bool {
 	looksLikeKill := d.Place == situation.Crashed && d.PowerCut == NoPowerCut
 	return looksLikeKill || d.Place == situation.PackedRunning
-}
-
-// HasProvedLostEnd reports whether a LostEnd has offsets that a repair must give up, unless another copy has them.
-func (r *Replica) HasProvedLostEnd() bool { return r.LostEnd && r.State.Missing != nil }
-
-// isTorn reports whether a LostEnd has left bytes that are neither a batch nor unused space.
-func (r *Replica) isTorn() bool {
-	return r.LostEnd && slices.ContainsFunc(r.Findings, func(f *finding.Finding) bool {
-		isUnused := f.Code == finding.LogZeroTail && mayBePreallocated(r.Partition.Newest().Log.Size, f.Position)
-		return crash.MayBeLostEnd(f) && !isUnused
-	})
-}
-
-// mayBePreallocated reports whether the zeros from a position to the end of a log may come from log.preallocate, with
-// which a running broker has them too. That setting is often unknown, but people choose round numbers for segment.bytes.
-// The zeros of a power cut end where a batch did, or fill up the last page.
-func mayBePreallocated(size, zerosFrom int64) bool {
-	const pageSize = 4096
-	isRound := size%1024 == 0 || size%1000 == 0 || size == math.MaxInt32
-	return isRound && size-zerosFrom >= pageSize
 }
 
 // endWasGivenUp reports whether a repair has given up the end of the log, and no leader epoch has begun since.

@@ -1,12 +1,14 @@
 package facts_test
 
 import (
+	"math/rand/v2"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -26,9 +28,13 @@ func markerAt(offset, timestamp int64, commit bool) []byte {
 
 var tornBatch = plainAt(0, writtenAt)[:30]
 
-// afterPowerCut returns a scene with some logs, and two torn ones after them.
+// tornAt returns a batch that ends right after the timestamps in its header.
+func tornAt(offset, timestamp int64) []byte { return plainAt(offset, timestamp)[:43] }
+
+// afterPowerCut returns a scene with some logs, and after them two whose only batch hasn't reached the disk.
 func afterPowerCut(logs ...[]byte) producerScene {
-	return producerScene{crashed: true, logs: append(logs, tornBatch, tornBatch)}
+	unwritten := make([]byte, 100)
+	return producerScene{crashed: true, logs: append(logs, unwritten, unwritten)}
 }
 
 func TestWhichLogDirHasLostPower(t *testing.T) {
@@ -42,19 +48,27 @@ func TestWhichLogDirHasLostPower(t *testing.T) {
 		scene producerScene
 		want  facts.PowerCut
 	}{
-		"a killed broker":                  {crashed(intact), facts.NoPowerCut},
-		"one torn log":                     {crashed(intact, tornBatch), facts.PossiblePowerCut},
-		"flipped bits in two last batches": {crashed(flipped, flipped), facts.NoPowerCut},
-		"two torn logs":                    {afterPowerCut(intact), facts.LostPower},
-		"zeros of any length":              {crashed(intact, zerosUpTo(9001), zerosUpTo(9001)), facts.LostPower},
-		"zeros that fill a page":           {crashed(intact, zerosUpTo(4096), zerosUpTo(4096)), facts.LostPower},
-		"preallocated logs":                {crashed(zerosUpTo(8192), zerosUpTo(9000), make([]byte, 4096)), facts.NoPowerCut},
-		"a checkpoint proves a loss":       {producerScene{crashed: true, lostEnd: true, logs: [][]byte{intact}}, facts.LostPower},
-		"a repair has given up an end":     {crashed(intact, repaired), facts.LostPower},
-		"that log has gone on":             {crashed(slices.Concat(repaired, plainAt(9, writtenAt))), facts.NoPowerCut},
-		"a leader epoch has begun since":   {producerScene{crashed: true, logs: [][]byte{repaired}, epochs: "0\n2\n0 0\n1 9\n"}, facts.NoPowerCut},
-		"it was shut down since":           {producerScene{logs: [][]byte{repaired}}, facts.NoPowerCut},
-		"it is running":                    {producerScene{running: true, logs: [][]byte{repaired}}, facts.NoPowerCut},
+		"a killed broker":                      {crashed(intact), facts.NoPowerCut},
+		"one torn log":                         {crashed(intact, tornBatch), facts.PossiblePowerCut},
+		"flipped bits in two last batches":     {crashed(flipped, flipped), facts.NoPowerCut},
+		"two torn logs":                        {crashed(intact, tornBatch, tornBatch), facts.PossiblePowerCut},
+		"both were torn in the last seconds":   {crashed(intact, tornAt(0, writtenAt-5000), tornAt(0, writtenAt)), facts.PossiblePowerCut},
+		"the broker went on after one of them": {crashed(intact, tornAt(0, writtenAt-5001), tornBatch), facts.LostPower},
+		"only that one is torn":                {crashed(intact, tornAt(0, writtenAt-5001)), facts.PossiblePowerCut},
+		"its log has a newer batch":            {crashed(slices.Concat(intact, tornAt(1, writtenAt-5001)), tornBatch), facts.PossiblePowerCut},
+		"its producer chooses old timestamps":  {crashed(intact, tornAt(0, writtenAt-120_001), tornBatch), facts.PossiblePowerCut},
+		"zeros in one log":                     {crashed(intact, zerosUpTo(900)), facts.PossiblePowerCut},
+		"zeros in two logs":                    {afterPowerCut(intact), facts.LostPower},
+		"zeros and a torn log":                 {crashed(zerosUpTo(900), tornBatch), facts.LostPower},
+		"zeros that fill a page":               {crashed(intact, zerosUpTo(4096), zerosUpTo(4096)), facts.LostPower},
+		"zeros that may be preallocated":       {crashed(intact, zerosUpTo(9001), zerosUpTo(9002)), facts.PossiblePowerCut},
+		"preallocated logs":                    {crashed(zerosUpTo(9001), zerosUpTo(9001), zerosUpTo(900), zerosUpTo(901)), facts.NoPowerCut},
+		"a checkpoint proves a loss":           {producerScene{crashed: true, lostEnd: true, logs: [][]byte{intact}}, facts.LostPower},
+		"a repair has given up an end":         {crashed(intact, repaired), facts.LostPower},
+		"that log has gone on":                 {crashed(slices.Concat(repaired, plainAt(9, writtenAt))), facts.NoPowerCut},
+		"a leader epoch has begun since":       {producerScene{crashed: true, logs: [][]byte{repaired}, epochs: "0\n2\n0 0\n1 9\n"}, facts.NoPowerCut},
+		"it was shut down since":               {producerScene{logs: [][]byte{repaired}}, facts.NoPowerCut},
+		"it is running":                        {producerScene{running: true, logs: [][]byte{repaired}}, facts.NoPowerCut},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := c.scene.write(t)[0]
@@ -70,6 +84,54 @@ func TestWhichLogDirHasLostPower(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// quietLogs returns transactional logs whose last commits are up to a minute apart.
+func quietLogs(random *rand.Rand) (logs [][]byte) {
+	for range 3 + random.IntN(4) {
+		committedAt := writtenAt - random.Int64N(60_000)
+		data := batchtest.NewBatch(0, committedAt, batchtest.KV("k", "v")).WithProducer(producerID, 1, 0).WithAttributes(batchtest.AttrTransactional)
+		logs = append(logs, slices.Concat(data.Encode(), batchtest.Marker(1, committedAt, producerID, 1, true, 0).Encode()))
+	}
+	return logs
+}
+
+func TestOnlyAPowerCutLosesRecords(t *testing.T) {
+	for name, c := range map[string]struct {
+		// end returns what follows the batches of a log.
+		end                         func(random *rand.Rand, number, size int) []byte
+		lostPower, leavesIncomplete bool
+	}{
+		"a full disk": {leavesIncomplete: true, end: func(random *rand.Rand, _, _ int) []byte {
+			batch := plainAt(2, writtenAt-random.Int64N(1000))
+			return batch[:1+random.IntN(len(batch)-1)]
+		}},
+		"a kill with preallocated logs": {end: func(random *rand.Rand, number, size int) []byte {
+			if number < 2 { // two partitions of one topic
+				return make([]byte, 12_345-size)
+			}
+			return make([]byte, 12+random.IntN(8000))
+		}},
+		"a power cut": {lostPower: true, leavesIncomplete: true, end: func(random *rand.Rand, number, _ int) []byte {
+			if number > 0 && random.IntN(3) == 0 {
+				return plainAt(2, writtenAt)[:1+random.IntN(60)]
+			}
+			return make([]byte, 12+random.IntN(4000))
+		}},
+	} {
+		for seed := range fixture.Seeds(t, 8) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			s := producerScene{crashed: true, logs: quietLogs(random), withoutMetadata: seed%2 == 0, archived: seed%4 < 2}
+			for i, log := range s.logs {
+				s.logs[i] = append(log, c.end(random, i, len(log))...)
+			}
+			report := s.read(t, facts.Quick)
+			lostPower := report.Dirs[0].PowerCut == facts.LostPower
+			if lostPower != c.lostPower || (report.Incomplete != nil) != c.lostPower || (report.LostEnds() > 0) != c.leavesIncomplete {
+				t.Errorf("%s, seed %d: lost power %t, %d incomplete logs, transactions %+v", name, seed, lostPower, report.LostEnds(), report.Incomplete)
+			}
+		}
 	}
 }
 
@@ -225,6 +287,10 @@ func TestWhichTransactionsMayBeIncomplete(t *testing.T) {
 		"the cut log has no transactions":    {log(0, plainAt(0, writtenAt), tornBatch), nil},
 		"it went on without transactions":    {log(0, cut, plainAt(2, writtenAt+120_000), tornBatch), nil},
 		"its last record is from the future": {log(0, cut, plainAt(2, writtenAt+120_001), tornBatch), &found},
+		"it was quiet until its torn batch":  {log(0, cut, tornAt(2, writtenAt+1)), nil},
+		"that batch is from the future":      {log(0, cut, tornAt(2, writtenAt+120_001)), &found},
+		"that batch was acknowledged":        {func(s *producerScene) { s.logs[0], s.lostEnd = slices.Concat(cut, tornAt(2, writtenAt+1)), true }, &found},
+		"a full disk":                        {func(s *producerScene) { s.logs[2], s.logs[3] = tornBatch, tornBatch }, nil},
 		"it was repaired":                    {log(0, cut, logcheck.EmptyPlaceholder(8, 0, writtenAt+500)), &repaired},
 		"a killed broker":                    {func(s *producerScene) { s.logs = s.logs[:2] }, nil},
 		"a follower":                         {func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }, nil},

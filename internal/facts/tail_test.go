@@ -97,8 +97,8 @@ func TestASearchKeepsOnlyTheWantedParts(t *testing.T) {
 }
 
 func TestTheTimesOfATailWithoutMarkers(t *testing.T) {
-	tail := &logTail{firstTime: sceneTime, lastTime: sceneTime + 5}
-	if got := tail.endTime(); got != tail.lastTime {
+	tail := &logTail{replica: &Replica{}, firstTime: sceneTime, lastTime: sceneTime + 5}
+	if got := tail.endTime(sceneTime); got != tail.lastTime {
 		t.Errorf("it ends at %d", got)
 	}
 	if reachesBack(sceneTime)(tail) || !reachesBack(sceneTime+1)(tail) {
@@ -141,7 +141,7 @@ func TestAShortenedSearchForOutcomesIsNamed(t *testing.T) {
 }
 
 func TestWhichTornLogHasTransactions(t *testing.T) {
-	torn := all(has(finding.LogTornTail), lostEnd)
+	torn := all(has(finding.LogTornTail), func(s *scene) { s.report.classifyEnd(s.Replica) })
 	rolled := withSegments(batchtest.NewSegment(0, batchtest.Marker(0, sceneTime, 1, 0, true, 0)), segmentAt(1, sceneTime))
 	expect := rule(t, func(s *scene) int { return len(s.report.cutTransactionalTails(t.Context(), s.report.Partitions())) })
 	expect("in its newest segment", 1, drawn("A +"), torn)

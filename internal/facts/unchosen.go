@@ -28,7 +28,7 @@ func (s *Report) addUnchosen(ctx context.Context) {
 		for _, r := range d.Replicas {
 			isChosen[r.Name] = true
 		}
-		d.readEnds(ctx, func(name logdir.PartitionDir) bool {
+		s.readEnds(ctx, d, func(name logdir.PartitionDir) bool {
 			isNeededCoordinator := needsCoordinators && name.Topic == transactionTopic
 			return !isChosen[name] && (needsAll || isNeededCoordinator)
 		})
@@ -47,7 +47,7 @@ func (s *Report) dependsOnPowerCut(r *Replica) bool {
 
 // readEnds adds some partitions to a log dir's unchosen ones, and reads only the ends of their logs. One that can't be read
 // is no evidence.
-func (d *LogDir) readEnds(ctx context.Context, wanted func(logdir.PartitionDir) bool) {
+func (s *Report) readEnds(ctx context.Context, d *LogDir, wanted func(logdir.PartitionDir) bool) {
 	for _, ref := range d.Evidence.Listing.Partitions {
 		if ref.ParsedName.Marker != logdir.NoMarker || !wanted(ref.ParsedName) || ctx.Err() != nil {
 			continue
@@ -70,7 +70,7 @@ func (d *LogDir) readEnds(ctx context.Context, wanted func(logdir.PartitionDir) 
 				r.Findings = append(r.Findings, hole.Finding)
 			}
 		}
-		r.LostEnd = r.lacksOnlyItsEnd()
+		s.classifyEnd(r)
 		d.unchosen = append(d.unchosen, r)
 	}
 }

@@ -26,11 +26,21 @@ func LostEnds(s *store.Store, findings []*finding.Finding) int {
 		}
 	}
 	for _, f := range findings {
-		if !lacksFlushed[f.File] && IsLostEnd(s, f) {
+		if !lacksFlushed[f.File] && IsLostEnd(s, f) && !MayBeUnusedSpace(s, f) {
 			partitions[logdir.Parent(f.File)] = true
 		}
 	}
 	return len(partitions)
+}
+
+// MayBeUnusedSpace reports whether a finding about a lost end only shows zeros that preallocation can explain, and no
+// other file shows a loss. Such a log isn't called incomplete. f may be nil.
+func MayBeUnusedSpace(s *store.Store, f *finding.Finding) bool {
+	if f == nil || f.Code != finding.LogZeroTail {
+		return false
+	}
+	p := loadedPartition(s, f.File)
+	return p != nil && s.ZerosAtEnd(p) != store.UnwrittenZeros && len(s.LostRecords(p, store.OffsetsOf(p, p.NewestBase()))) == 0
 }
 
 // isRecoveredIndex reports whether a finding is about an index that the recovery after a crash rebuilds anyway. An entry

@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
 )
@@ -25,7 +26,7 @@ func announceCrash(p *ui.Printer, s *store.Store, plans iter.Seq2[*rebuild.Plan,
 	lostEnds := 0
 	for plan, err := range plans {
 		results = append(results, result{plan, err})
-		if plan != nil && plan.LostEnd {
+		if plan != nil && plan.LostEnd && !triage.MayBeUnusedSpace(s, plan.DamagedBytes) {
 			lostEnds++
 		}
 	}

@@ -1,0 +1,93 @@
+package facts
+
+import (
+	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// This file says what the bytes after the last intact batch of a LostEnd show about the crash.
+
+// remnant is what follows that batch.
+type remnant uint8
+
+// The remnants, by rising weight as evidence of a power cut.
+const (
+	noRemnant remnant = iota // also unused space
+	// unclearZeros may be preallocated.
+	unclearZeros
+	// tornBatch is an interrupted write, which a kill or a full disk leaves too.
+	tornBatch
+	// unwrittenData are zeros in place of data. Only a power cut leaves those.
+	unwrittenData
+)
+
+// classifyEnd sets LostEnd and the remnant.
+func (s *Report) classifyEnd(r *Replica) {
+	r.LostEnd = r.LostEnd || r.lacksOnlyItsEnd()
+	if !r.LostEnd {
+		return
+	}
+	for _, f := range r.Findings {
+		if crash.MayBeLostEnd(f) {
+			r.remnant = max(r.remnant, s.remnantOf(r, f))
+		}
+	}
+}
+
+func (s *Report) remnantOf(r *Replica, f *finding.Finding) remnant {
+	switch f.Code {
+	case finding.RecordsMissing:
+		return noRemnant
+	case finding.LogTornTail:
+		return tornBatch
+	}
+	switch zeros := s.store.ZerosAtEnd(r.Partition); {
+	case zeros == store.UnwrittenZeros:
+		return unwrittenData
+	case f.Code == finding.BatchCRCMismatch: // in a preallocated log, zeros follow the part that was written
+		return tornBatch
+	case zeros == store.UnclearZeros:
+		return unclearZeros
+	}
+	return noRemnant
+}
+
+// HasProvedLostEnd reports whether a LostEnd has offsets that a repair must give up, unless another copy has them.
+func (r *Replica) HasProvedLostEnd() bool { return r.LostEnd && r.State.Missing != nil }
+
+// endsIncomplete is false for a LostEnd that only has zeros which preallocation can explain.
+func (r *Replica) endsIncomplete() bool { return r.HasProvedLostEnd() || r.remnant >= tornBatch }
+
+// tornAt returns the timestamp in the header of a torn batch, or 0. A producer can choose any, so it only counts if it is
+// near the broker's own last timestamp.
+func (r *Replica) tornAt(crashedAt int64) int64 {
+	for _, f := range r.Findings {
+		if f.Code != finding.LogTornTail || !r.LostEnd {
+			continue
+		}
+		written := r.timestampOfHeaderAt(f.Position)
+		if margin := checkpointPeriod.Milliseconds(); crashedAt-margin <= written && written <= crashedAt+margin {
+			return max(written, 0)
+		}
+	}
+	return 0
+}
+
+// timestampOfHeaderAt returns the largest timestamp of a batch in the newest log, or −1 if the file ends before that field.
+func (r *Replica) timestampOfHeaderAt(position int64) int64 {
+	const endOfMaxTimestamp = 43
+	file, _, err := r.Partition.Newest().Log.Open()
+	if err != nil {
+		return -1 // the check of the files has reported it
+	}
+	defer file.Close()
+	header := make([]byte, recordbatch.HeaderSize)
+	if n, _ := file.ReadAt(header, position); n < endOfMaxTimestamp {
+		return -1
+	}
+	var b recordbatch.Batch
+	recordbatch.ParseHeader(&b, header, position)
+	return b.MaxTimestamp
+}
