@@ -3,8 +3,6 @@ package recordbatch
 import (
 	"encoding/binary"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -72,15 +70,11 @@ func framedRecords(magic int8, plain []byte) (n int) {
 func TestDecompressCaptures(t *testing.T) {
 	var d Decompressor
 	seen := map[string]int{}
-	err := filepath.WalkDir(fixture.Segments(t), func(name string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || filepath.Ext(name) != ".log" {
-			return err
+	for _, name := range fixture.Files(t) {
+		if filepath.Ext(name) != ".log" {
+			continue
 		}
-		log, err := os.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		for i, c := range capturedPayloads(log) {
+		for i, c := range capturedPayloads(fixture.ReadFile(t, name)) {
 			if err := d.Reset(c.codec, c.magic, c.payload); err != nil {
 				t.Fatal(err)
 			}
@@ -91,10 +85,6 @@ func TestDecompressCaptures(t *testing.T) {
 			}
 			seen[c.codec.String()+" "+string('0'+rune(c.magic))]++
 		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	for _, kind := range []string{"gzip 0", "gzip 1", "gzip 2", "snappy 0", "snappy 1", "snappy 2", "lz4 0", "lz4 1", "lz4 2", "zstd 2"} {
 		if seen[kind] == 0 {

@@ -68,7 +68,11 @@ func readString(path string) string {
 // TestRealFiles reads every small file that real brokers of nine versions wrote,
 // and checks that nothing in the files is lost.
 func TestRealFiles(t *testing.T) {
-	roots := []string{fixture.Segments(t)}
+	legacy := t.TempDir()
+	if err := fixture.Unpack(legacy, filepath.Join(fixture.Segments(t), fixture.LegacyArchive)); err != nil {
+		t.Fatal(err)
+	}
+	roots := []string{fixture.Segments(t), legacy}
 	for _, state := range []string{"kraft", "tiered"} {
 		roots = append(roots, fixture.State(t, state))
 	}

@@ -120,6 +120,7 @@ func TestRecoverIsTheBrokers(t *testing.T) {
 	n := 0
 	for r := range fixture.Recovered(t, "kafka-4.4.0", "clients") {
 		dir := r.Partition.Dir(t)
+		captured := fixture.Copy(t, r.Rel)
 		for _, name := range r.Files(t) {
 			if path.Ext(name) != ".index" {
 				continue
@@ -135,7 +136,7 @@ func TestRecoverIsTheBrokers(t *testing.T) {
 				t.Errorf("%s %d: %v", r.Rel, base, rec.Failure)
 			}
 			for _, suffix := range []string{".index", ".timeindex", ".txnindex"} {
-				want := fileOrNil(t, filepath.Join(fixture.Segments(t), r.Rel, strings.TrimSuffix(name, ".index")+suffix))
+				want := fileOrNil(t, filepath.Join(captured, strings.TrimSuffix(name, ".index")+suffix))
 				got := fileOrNil(t, SegmentFile(filepath.Join(out, r.Partition.Name), base, suffix))
 				if !bytes.Equal(want, got) {
 					t.Errorf("%s %d%s: %d bytes, captured %d", r.Rel, base, suffix, len(got), len(want))

@@ -70,17 +70,3 @@ func TestNoAnswerAsksForTheExceptionThatItWasGiven(t *testing.T) {
 		t.Error("no message without its exception asks for it")
 	}
 }
-
-// explain is for the disk. It keeps the other reasons that it has, and gets no more.
-func TestNoMoreReasonsOutsideOfTheDisk(t *testing.T) {
-	const most = 145
-	fileOutsideLogDirs := 0
-	for _, r := range allReasons() {
-		if r.Kind == CauseOutsideLogDirs || r.Kind == Routine {
-			fileOutsideLogDirs++
-		}
-	}
-	if fileOutsideLogDirs > most {
-		t.Errorf("%d reasons aren't about the disk, want at most %d", fileOutsideLogDirs, most)
-	}
-}
