@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,46 +38,88 @@ func TestEveryCodeHasItsConstant(t *testing.T) {
 	}
 }
 
-// A function with a parameter of an internal type must say that it isn't for other modules.
-func TestWhatOthersCannotCallIsDeprecated(t *testing.T) {
-	for _, dir := range []string{".", "../rebuild"} {
-		names, err := filepath.Glob(filepath.Join(dir, "*.go"))
-		if err != nil || len(names) == 0 {
-			t.Fatal(names, err)
+// takeInternalTypes are the public functions that no other module can call, because a parameter has an internal type.
+// They are released, so they stay. Don't add to them: use an alias of the type, or put the function below internal.
+var takeInternalTypes = []string{
+	"rebuild.ForStore",
+	"rebuild.Jobs",
+	"rebuild.Rebuilder.Partition",
+	"rebuild.Store",
+	"sanity.Check",
+	"sanity.CheckFile",
+	"sanity.CheckIndexes",
+	"sanity.CheckSegment",
+	"sanity.CheckStore",
+	"sanity.CheckSuspect",
+	"sanity.CheckWholeSegment",
+	"sanity.CheckWithin",
+	"sanity.Indexes.Missing",
+	"sanity.Survey.Run",
+	"sanity.Suspects",
+	"sanity.TapLogs",
+	"sanity.TapSegment",
+}
+
+func TestNoFurtherFunctionTakesInternalTypes(t *testing.T) {
+	var found []string
+	for _, dir := range []string{"cmd", "indexfile", "rebuild", "recordbatch", "recordbatch/batchtest", "sanity"} {
+		found = append(found, functionsWithInternalTypes(t, filepath.Join("..", dir))...)
+	}
+	for _, name := range found {
+		if !slices.Contains(takeInternalTypes, name) {
+			t.Errorf("%s takes an internal type: use its alias, or put the function below internal", name)
 		}
-		for _, name := range names {
-			if strings.HasSuffix(name, "_test.go") {
-				continue
-			}
-			file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, decl := range file.Decls {
-				function, ok := decl.(*ast.FuncDecl)
-				if !ok || !isPublic(function) {
-					continue
-				}
-				deprecated := strings.Contains(function.Doc.Text(), "\nDeprecated: only kafsck itself can use it.")
-				if namesInternalType(file, function.Type.Params) && !deprecated {
-					t.Errorf("%s: %s takes an internal type: use its alias, or deprecate the function", name, function.Name)
-				}
-			}
+	}
+	for _, name := range takeInternalTypes {
+		if !slices.Contains(found, name) {
+			t.Errorf("%s takes no internal type: remove it from the list", name)
 		}
 	}
 }
 
-// isPublic reports whether go doc shows a function or method.
-func isPublic(function *ast.FuncDecl) bool {
+// functionsWithInternalTypes returns names such as "sanity.Check" and "sanity.Survey.Run".
+func functionsWithInternalTypes(t *testing.T, dir string) (found []string) {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	if err != nil || len(names) == 0 {
+		t.Fatalf("no Go files in %s: %v", dir, err)
+	}
+	for _, name := range names {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, decl := range file.Decls {
+			function, ok := decl.(*ast.FuncDecl)
+			if !ok {
+				continue
+			}
+			name, public := publicName(function)
+			if public && namesInternalType(file, function.Type.Params) {
+				found = append(found, file.Name.Name+"."+name)
+			}
+		}
+	}
+	return found
+}
+
+// publicName returns the name of a function or method, and whether go doc shows it.
+func publicName(function *ast.FuncDecl) (name string, public bool) {
 	if function.Recv == nil {
-		return function.Name.IsExported()
+		return function.Name.Name, function.Name.IsExported()
 	}
 	receiver := function.Recv.List[0].Type
 	if pointer, ok := receiver.(*ast.StarExpr); ok {
 		receiver = pointer.X
 	}
-	name, ok := receiver.(*ast.Ident)
-	return ok && name.IsExported() && function.Name.IsExported()
+	owner, ok := receiver.(*ast.Ident)
+	if !ok {
+		return "", false
+	}
+	return owner.Name + "." + function.Name.Name, owner.IsExported() && function.Name.IsExported()
 }
 
 func namesInternalType(file *ast.File, parameters *ast.FieldList) bool {

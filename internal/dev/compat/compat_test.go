@@ -7,27 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rogpeppe/go-internal/txtar"
-
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
-
-var releases = []string{"e46bb6b", "f0e517f", "3ca243b", "9c9c0f39", "e53beb63", "2f845c6c", "e07b98b1", "0164edc3", "96e197b0"}
 
 func TestInterface(t *testing.T) {
 	fixture.SkipIfShort(t)
 	EnterInputs(t)
-	promised := map[string]map[string]string{} // by command and fact: the newest release that has it
-	for _, release := range releases {
-		for _, section := range txtar.Parse(read(t, testdata(release, "facts.txtar"))).Files {
-			if promised[section.Name] == nil {
-				promised[section.Name] = map[string]string{}
-			}
-			for fact := range strings.Lines(string(section.Data)) {
-				promised[section.Name][strings.TrimSpace(fact)] = release
-			}
-		}
-	}
+	promised := readPromises(t)
 	for _, command := range slices.Sorted(maps.Keys(promised)) {
 		t.Run(command, func(t *testing.T) {
 			holds := observe(t, today, command)

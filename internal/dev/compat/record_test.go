@@ -3,14 +3,11 @@ package compat
 import (
 	"errors"
 	"flag"
-	"maps"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
@@ -34,9 +31,12 @@ func TestRecord(t *testing.T) {
 	if *releaseName == "" {
 		t.Skip("the script record runs this")
 	}
+	if !slices.Contains(releases, *releaseName) {
+		t.Fatalf("add %s to releases first", *releaseName)
+	}
 	EnterInputs(t)
 	check(t, os.MkdirAll(testdata(*releaseName), 0o755))
-	archive := txtar.Archive{Comment: []byte("Written by internal/dev/compat/record. DO NOT EDIT.\n")}
+	promised := readPromises(t)
 	completions, err := exec.Command(*releaseFile, "__complete", "help", "").Output()
 	check(t, err)
 	for line := range strings.Lines(string(completions)) {
@@ -47,11 +47,12 @@ func TestRecord(t *testing.T) {
 					delete(all, implied)
 				}
 			}
-			text := strings.Join(slices.Sorted(maps.Keys(all)), "\n")
-			archive.Files = append(archive.Files, txtar.File{Name: command, Data: []byte(text)})
+			for fact := range all {
+				promised.add(command, fact, *releaseName)
+			}
 		}
 	}
-	write(t, testdata(*releaseName, "facts.txtar"), txtar.Format(&archive))
+	promised.write(t)
 	for _, f := range formats {
 		if !slices.Contains(f.notIn, *releaseName) {
 			check(t, os.MkdirAll("stored/"+f.name, 0o755))

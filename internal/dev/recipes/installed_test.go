@@ -3,6 +3,7 @@
 package recipes
 
 import (
+	"archive/zip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -56,17 +57,26 @@ func TestInstalledFromGit(t *testing.T) {
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+source+".insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/kafsck/kafsck",
 		filepath.Join(strings.TrimSpace(output(t, source, "go", "env", "GOROOT")), "bin", "go"),
 		"install", "-trimpath", "-modcacherw", "github.com/kafsck/kafsck@v0.0.1")
-	info, err := os.Stat(filepath.Join(dir, "modules", "cache", "download", "github.com", "kafsck", "kafsck", "@v", "v0.0.1.zip"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if t.Logf("the module has %d bytes", info.Size()); info.Size() > 5<<20 {
-		t.Error("the module is too large: are fixtures in it?")
-	}
+	requireNoFixtures(t, filepath.Join(dir, "modules", "cache", "download", "github.com", "kafsck", "kafsck", "@v", "v0.0.1.zip"))
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
 	}
 	requireMainJob(t, dir)
+}
+
+// requireNoFixtures checks the archive of a module. A go.mod in each testdata directory keeps that out of it.
+func requireNoFixtures(t *testing.T, module string) {
+	t.Helper()
+	archive, err := zip.OpenReader(module)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer archive.Close()
+	for _, file := range archive.File {
+		if strings.Contains(file.Name, "/testdata/") {
+			t.Errorf("the module contains the fixture %s", file.Name)
+		}
+	}
 }
 
 // The deb of a snapshot works. Only this machine's target is built.
