@@ -73,7 +73,6 @@ func runJob(t *testing.T, dir string, job manual.Block) (out string, passed bool
 }
 
 func TestCIJobsPassACloneAndFailForEachCutLog(t *testing.T) {
-	fixture.SkipIfShort(t)
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("git is not installed")
 	}

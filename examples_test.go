@@ -21,7 +21,6 @@ import (
 // Every example of every help works as written, with its paths
 // replaced by fixtures.
 func TestExamples(t *testing.T) {
-	fixture.SkipIfShort(t)
 	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("examples are for a shell: ", err)
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
@@ -33,7 +32,6 @@ func locked(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func TestScriptsUnderALock(t *testing.T) {
-	fixture.SkipIfShort(t)
 	testscript.Run(t, testscript.Params{
 		Setup: setUpScript,
 		Dir:   "testdata/script/locked",

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"testing"
@@ -60,9 +59,6 @@ func (m withFixtures) Run() int {
 	return fixture.Run(m.M)
 }
 
-// ofMainCommand matches the working directories of the scripts that -short runs.
-var ofMainCommand = regexp.MustCompile(`^script-(dump|index|lookup|rebuild_index|sanity)`)
-
 // TestScripts runs testdata/script/*.txtar, the specification of the command
 // line.
 func TestScripts(t *testing.T) {
@@ -77,9 +73,6 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Files: scripts,
 		Setup: func(env *testscript.Env) error {
-			if testing.Short() && !ofMainCommand.MatchString(filepath.Base(env.WorkDir)) {
-				env.T().Skip("-short only runs the scripts of the five main commands")
-			}
 			env.Setenv("TESTDATA", segments+"/testdata")
 			return setUpScript(env)
 		},

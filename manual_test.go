@@ -15,7 +15,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/manual"
 )
 
@@ -135,7 +134,6 @@ func TestUsersNeedNoDesignNote(t *testing.T) {
 // Every other command of the manual succeeds as written. A block that begins with "cd testdata/example"
 // runs there, and the others run among the fixtures of the help's examples.
 func TestManualCommands(t *testing.T) {
-	fixture.SkipIfShort(t)
 	example := filepath.Join(clone(t), "testdata/example")
 	fixtures := exampleDir(t)
 	addFilesOfManual(t, fixtures)

@@ -17,37 +17,10 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-const lfsPointer = "version https://git-lfs.github.com/spec/v1\noid sha256:4d7a214614ab2935c943f9e0ff69d22eadbb8f32b1258daaa5e2ca24d17e2393\nsize 12345\n"
-
 // A mishap changes one file. The random numbers choose where.
 type mishap struct {
 	name  string
 	apply func(t *testing.T, random *rand.Rand, path string)
-}
-
-var mishaps = []mishap{
-	{"absent", func(t *testing.T, _ *rand.Rand, path string) {
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
-	}},
-	{"pointer", func(t *testing.T, _ *rand.Rand, path string) { putFile(t, path, []byte(lfsPointer)) }},
-	{"garbage", func(t *testing.T, random *rand.Rand, path string) {
-		data := contentOf(t, path)
-		for i := range data {
-			data[i] = byte(random.Uint32())
-		}
-		putFile(t, path, data)
-	}},
-	{"flipped", func(t *testing.T, random *rand.Rand, path string) {
-		data := contentOf(t, path)
-		if filepath.Ext(path) == ".log" {
-			data[100+random.IntN(200)] ^= 16 // in the records of the first batch, which no entry leads to
-		} else {
-			data[len(data)-4] ^= 64 // the position or the offset of the last entry
-		}
-		putFile(t, path, data)
-	}},
 }
 
 // scene is a partition in a log dir, and one of its segments.
@@ -178,38 +151,8 @@ func (r reader) read(t *testing.T, paths []string, stdin []byte) (code int, said
 	return withInput(t, stdin, slices.Concat(strings.Fields(r.line), paths)...)
 }
 
-// However a segment is named, and whichever of its files is harmed: a command reports that,
-// or says that it didn't look there.
-func TestNoPassOverWhatWasNotRead(t *testing.T) {
-	fixture.SkipIfShort(t)
-	random := rand.New(rand.NewPCG(51, 1))
-	for _, extension := range segmentExtensions {
-		for _, m := range mishaps {
-			s := newScene(t)
-			m.apply(t, random, s.stem+extension)
-			for _, n := range namings {
-				paths, stdin := n.paths(t, s)
-				for _, r := range readers {
-					if n.several && r.onePath || !r.owes(n, m, extension) {
-						continue
-					}
-					code, said := r.read(t, paths, stdin)
-					passes := code == exitOK && !admits.MatchString(said)
-					if passes || allClear.MatchString(said) || code == exitUsage {
-						t.Errorf("%s %s, named as %s: %s: exit %d\n%s", m.name, extension, n.name, r.line, code, lastLines(said))
-					}
-					if m.name == "pointer" && code == exitDamage {
-						t.Errorf("a pointer as %s, named as %s: %s calls it damage\n%s", extension, n.name, r.line, lastLines(said))
-					}
-				}
-			}
-		}
-	}
-}
-
 // What one command takes, all take, and intact files pass.
 func TestEveryCommandTakesEveryNaming(t *testing.T) {
-	fixture.SkipIfShort(t)
 	s := newScene(t)
 	for _, n := range namings {
 		paths, stdin := n.paths(t, s)

@@ -97,7 +97,6 @@ func turnIntoLogDir(t *testing.T, partition string, clean bool) {
 // Whichever command a user begins with, its advice leads to a remedy that fits the place of the files, and that no other
 // command's advice contradicts.
 func TestCommandsNeverContradictEachOther(t *testing.T) {
-	fixture.SkipIfShort(t)
 	seen := map[remedy]int{}
 	for seed := range fixture.Seeds(t, 90) {
 		random := rand.New(rand.NewPCG(seed, 0))

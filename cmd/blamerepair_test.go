@@ -23,7 +23,6 @@ var movedPartitions = []string{
 }
 
 func TestHealingNeverChangesAnIntactBatch(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for i, partition := range movedPartitions {
 		t.Run(partition, func(t *testing.T) {
 			t.Parallel()
@@ -48,7 +47,6 @@ func TestHealingNeverChangesAnIntactBatch(t *testing.T) {
 
 // The damaged replica is named first, so that it wins if only the order decides.
 func TestRepairNeverSpreadsAWrongOffset(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for i, partition := range movedPartitions {
 		t.Run(partition, func(t *testing.T) {
 			t.Parallel()

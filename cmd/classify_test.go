@@ -44,7 +44,6 @@ func receivedLog(seed uint64) []byte {
 }
 
 func TestAFileIsTheSameHoweverItArrives(t *testing.T) {
-	fixture.SkipIfShort(t)
 	codeAndPosition := regexp.MustCompile(`"(?:code|position)":[^,]*`)
 	for seed := range uint64(60) {
 		t.Chdir(t.TempDir())

@@ -113,34 +113,6 @@ func redate(t *testing.T, random *rand.Rand, dir string) {
 	}
 }
 
-func TestACopyGetsOneVerdictHoweverItIsNamed(t *testing.T) {
-	fixture.SkipIfShort(t)
-	commands := [][]string{{"sanity-check"}, {"index"}, {"dump", "--verify-index-only"}, {"rebuild-index", "--only-damaged"}}
-	failing := 0
-	for seed := range fixture.Seeds(t, 40) {
-		random := rand.New(rand.NewPCG(seed, 0))
-		repo, partition := copyOfPartition(t, random)
-		damage := damageOneFile(t, random, partition)
-		archive := repo + ".tar"
-		tarOf(t, archive, repo)
-		for _, command := range commands {
-			want, _ := exitAndOutput(t, command, partition)
-			if want != 0 {
-				failing++
-			}
-			redate(t, random, repo)
-			for _, name := range []string{partition, filepath.Dir(partition), repo, archive} {
-				if got, out := exitAndOutput(t, command, name); got != want {
-					t.Errorf("seed %d, %s: %v %s exits with %d, but with %d for the partition:\n%s", seed, damage, command, name, got, want, out)
-				}
-			}
-		}
-	}
-	if failing == 0 {
-		t.Error("no command noticed any damage")
-	}
-}
-
 // git doesn't keep dates. A log that lacks its first segments has no batch that says when they were written.
 func TestFileDatesDoNotDecideWhetherALogDirPasses(t *testing.T) {
 	for seed := range fixture.Seeds(t, 10) {

@@ -28,7 +28,6 @@ func configFile(t *testing.T, lines ...string) string {
 
 // Kafka 4.4.0 ignores partitions in a metadata.log.dir of its own.
 func TestPartitionsAreNeverRestoredIntoMetadataLogDir(t *testing.T) {
-	fixture.SkipIfShort(t)
 	backup, metadata, data := fixture.Copy(t, "kafka-4.4.0/closed"), newDisk(t, "M"), newDisk(t, "D")
 	if err := os.Rename(filepath.Join(backup, "__cluster_metadata-0"), filepath.Join(metadata, "__cluster_metadata-0")); err != nil {
 		t.Fatal(err)

@@ -59,7 +59,6 @@ func mendsIndex(t *testing.T, what string, args ...string) {
 
 // Whatever a wrong index does to a start, the advice is to rebuild it.
 func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
-	fixture.SkipIfShort(t)
 	dir := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
 	active := filepath.Join(dir, "00000000000000001800.index")
 	sound, err := os.ReadFile(active)
@@ -97,7 +96,6 @@ func withoutMetadata(t *testing.T) string {
 
 // Where a setting can't be seen, all advisers take the interval from the intact indexes.
 func TestAdviceUsesTheIntervalOfTheIntactIndexes(t *testing.T) {
-	fixture.SkipIfShort(t)
 	zooKeeper, kraft, config := withoutMetadata(t), fixture.Copy(t, "kafka-4.4.0/closed"), filepath.Join(t.TempDir(), "server.properties")
 	putFile(t, config, []byte("log.index.interval.bytes=2000\nlog.dirs="+zooKeeper))
 	segments, _ := filepath.Glob(kraft + "/many-0/0*") // for a topic without an interval of its own

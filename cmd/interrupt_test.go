@@ -51,7 +51,6 @@ func interruptedAt(t *testing.T, reads int, construct func(*globalOptions) *cobr
 
 // Wherever a check is interrupted, it gives no all-clear, and keeps the damage it has seen.
 func TestInterruptedCheckPrintsWhatItFound(t *testing.T) {
-	fixture.SkipIfShort(t)
 	dir := fixture.Copy(t, "kafka-4.4.0/closed/many-0")
 	if err := os.WriteFile(filepath.Join(dir, "00000000000000000000.index"), bytes.Repeat([]byte{0x9b}, 43), 0o644); err != nil {
 		t.Fatal(err)

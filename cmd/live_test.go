@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -27,7 +26,6 @@ func (m *meanwhile) Write(p []byte) (int, error) {
 // A file that a broker deletes after it was listed is still read: the view holds
 // it. Without a running broker it is a failure.
 func TestFilesThatGoMeanwhile(t *testing.T) {
-	fixture.SkipIfShort(t)
 	first := batchtest.NewBatch(0, 1000, batchtest.KV("k", "v")).Encode()
 	files := map[string][]byte{
 		"00000000000000000000.log": first, "00000000000000000000.index": {1, 2, 3}, // damage is the first thing written about it

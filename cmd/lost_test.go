@@ -15,7 +15,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // exampleSegments are the offsets in the segments of orders-1 in testdata/example.
@@ -59,31 +58,6 @@ func expectLossEverywhere(t *testing.T, partition string, lost offsets.Span) {
 		fmt.Sprint("lookup --offset ", lost.Last),
 	} {
 		expectLosses(t, line, partition, 3, lost)
-	}
-}
-
-// A log that is cut between two batches has no damaged byte.
-func TestAllCommandsReportALogThatWasCutBetweenBatches(t *testing.T) {
-	fixture.SkipIfShort(t)
-	for _, segment := range exampleSegments {
-		partition := copyOfExamplePartition(t)
-		log := filepath.Join(partition, logdir.FileName(segment.First, logdir.KindLog))
-		data, err := os.ReadFile(log)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for batch, err := range recordbatch.Headers(bytes.NewReader(data), int64(len(data)), 0) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(log, data[:batch.Position], 0o644); err != nil {
-				t.Fatal(err)
-			}
-			lost := offsets.Span{First: batch.BaseOffset(), Last: segment.Last}
-			expectLossEverywhere(t, partition, lost)
-			expectLosses(t, "rebuild-index --only-damaged", partition, 0, lost)
-			expectLosses(t, "dump", log, 0) // as Kafka's tool
-		}
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -61,7 +60,6 @@ func smallLogDir(t *testing.T, dir string) {
 }
 
 func TestNestedArchivesReadLikeOneArchive(t *testing.T) {
-	fixture.SkipIfShort(t)
 	facts := regexp.MustCompile(`"(?:type|code|position|offset|value)":[^,]*`)
 	printedPath := regexp.MustCompile(`"file":"([^"]+\.log)"`)
 	outcome := func(line, path string) string {

@@ -91,7 +91,6 @@ var writers = []string{
 }
 
 func TestNewerFormatsAreNeitherDamagedNorRewritten(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for pattern, change := range newerFormats {
 		known, newer := exampleWith(t, "metadata.version", 33), exampleWith(t, "metadata.version", 34)
 		changeFiles(t, known, pattern, change)

@@ -29,7 +29,6 @@ var packers = []string{
 // An archive in the place of a directory gives the same output, fingerprints included.
 // Its name doesn't show what it is.
 func TestAnArchiveIsADirectory(t *testing.T) {
-	fixture.SkipIfShort(t)
 	answers := func(t *testing.T) (all []string) {
 		for _, line := range []string{"sanity-check -f json", "sanity-check -f sarif", "dump -f json", "index -f json", "transactions -f json"} {
 			var out bytes.Buffer

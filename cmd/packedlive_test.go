@@ -28,7 +28,6 @@ func runOnArchive(t *testing.T, line string, archive []byte) (said string, exit 
 
 // The broker was healthy, but rolled, deleted and compacted segments while tar read them.
 func TestArchiveOfABusyBrokerRaisesNoAlarm(t *testing.T) {
-	fixture.SkipIfShort(t)
 	archive, err := os.ReadFile(filepath.Join(fixture.Root(), "incidents", "running.tar.xz"))
 	if err != nil {
 		t.Fatal(err)

@@ -73,7 +73,6 @@ func TestExitFor(t *testing.T) {
 // The work on files is completed even if nobody reads the output, and the exit code
 // describes its outcome.
 func TestExitCodesWithoutAReader(t *testing.T) {
-	fixture.SkipIfShort(t)
 	dir := t.TempDir()
 	for _, name := range []string{"many-0", "eight-0", "txn-0"} {
 		if err := fixture.CopyTo(filepath.Join(dir, name), "kafka-4.4.0/closed/"+name); err != nil {

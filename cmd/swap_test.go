@@ -1,4 +1,4 @@
-//go:build unix
+//go:build long && unix
 
 package cmd
 
@@ -38,7 +38,6 @@ func completeSwap(t *testing.T, partition string) {
 
 // Damage beside a complete .swap counts if it outlasts the start, and then it can be mended.
 func TestASwapIsJudgedAsTheStartLeavesIt(t *testing.T) {
-	fixture.SkipIfShort(t)
 	stages := []string{"4-all-swap-old-present", "5-swap-first-old-deleted", "5b-swap-second-old-deleted-log-only", "6-swap-all-old-deleted", "7-log-final-rest-swap"}
 	kinds := []string{"*0.index.swap", "*0.timeindex.swap", "00000000000000000[0-3]*log*", "00000000000000000[0-3]*index*"}
 	faulty := 0

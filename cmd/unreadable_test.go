@@ -25,7 +25,6 @@ var obstacles = map[string]func(path string) error{
 
 // If a small file can't be read, a partition fails or passes as its log dir does.
 func TestUnreadableFilesDoNotDependOnTheName(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const starts = "log-start-offset-checkpoint"
 	files := []string{starts, "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint",
 		"meta.properties", "eight-0/partition.metadata", "eight-0/leader-epoch-checkpoint"}
@@ -64,7 +63,6 @@ func outcomeOf(t *testing.T, line string) (exit int, notes string) {
 // If log-start-offset-checkpoint doesn't parse, salvage and lookup fail: they would show
 // deleted records. An index is right without it, so rebuild-index only names the file.
 func TestMalformedLogStartsDoNotDependOnTheName(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const starts = "log-start-offset-checkpoint"
 	exits := map[string]int{"salvage --out-dir out": 1, "lookup --offset 0 --topic eight --partition 0": 1, "rebuild-index --all": 0, "rebuild-index --only-damaged --quick": 0}
 	for _, content := range []string{"garbage", "0\n2\neight 0 3\n", "0\n1\neight 0 x\n", "\x00\x00\x00\x00"} {

@@ -2,77 +2,24 @@ package cmd_test
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/advicetest"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// The advice of kafsck explain works on the zoo. For each code, this carries out the first step that runs kafsck, and
-// every step that repairs. A step that shows damage must show it, and a step that repairs must remove the finding.
-// KAFSCK_SEEDS sets how many inputs each code gets.
-func TestAdviceOfEachCodeWorks(t *testing.T) {
-	fixture.SkipIfShort(t)
-	most := fixture.Seeds(t, 3)
-	tried := map[sanity.Code]uint64{}
-	var carriedOut sync.Map // the codes whose first step wasn't skipped
-	t.Cleanup(func() {
-		for _, code := range advicetest.Codes(advicetest.Zoo) {
-			if _, done := carriedOut.Load(code); !done && !isFiltered() {
-				t.Errorf("%s: its first step wasn't carried out", code)
-			}
-		}
-	})
-	try := func(code sanity.Code, input zoo.Input) {
-		tried[code]++
-		for i, step := range stepsToTry(code) {
-			t.Run(fmt.Sprintf("%s/%s/%s", code, input.Name, step.Command), func(t *testing.T) {
-				t.Parallel()
-				newTrial(t, input).carryOut(code, finding.CallOf(step))
-				if i == 0 {
-					carriedOut.Store(code, true)
-				}
-			})
-		}
-	}
-	anyInput := map[sanity.Code]zoo.Input{}
-	for _, input := range zoo.Inputs() {
-		x := newTrial(t, input)
-		for _, f := range x.findings {
-			anyInput[f.Code] = input
-		}
-		for _, code := range x.worstCodes() {
-			if tried[code] < most {
-				try(code, input)
-			}
-		}
-	}
-	for _, code := range advicetest.Codes(advicetest.Zoo) {
-		if input, exists := anyInput[code]; exists && tried[code] == 0 { // a worse finding always comes with it
-			try(code, input)
-		}
-	}
-}
-
-// isFiltered reports whether the flag -run selects subtests.
-func isFiltered() bool { return strings.Contains(flag.Lookup("test.run").Value.String(), "/") }
-
 // The copy that sanity-check and dump advise for a fault in a batch's content no longer has any such fault.
 func TestAdvisedCopyHasNoFaultInItsContent(t *testing.T) {
-	fixture.SkipIfShort(t)
 	advised := regexp.MustCompile(`(?m)^next: kafsck (salvage .*)OUT$`)
 	tried := map[sanity.Code]bool{}
 	for _, input := range zoo.Inputs() {
@@ -112,20 +59,6 @@ func shellWords(line string) []string {
 		words[i] = strings.Trim(words[i], "'")
 	}
 	return words
-}
-
-func stepsToTry(code sanity.Code) (steps []finding.Step) {
-	explanation, _ := finding.Explain(code)
-	for _, step := range explanation.Next {
-		call := finding.CallOf(step)
-		if call == nil || hasFlag(call, "FOLDER") { // that is a download from remote storage, which no input has
-			continue
-		}
-		if call.Subcommand != "" && (steps == nil || repairs(code, call)) {
-			steps = append(steps, step)
-		}
-	}
-	return steps
 }
 
 // repairs reports whether a command is advised in order to remove a finding. A copy can't bring back missing records.

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -225,7 +224,6 @@ func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 }
 
 func TestOnlyDamagedReportsTheSameDamageAsAFullRebuild(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for segment := range 2 {
 		b := draw(t, "aaa|aaa")
 		log := b.file(segment, ".log")

@@ -16,7 +16,6 @@ import (
 // Whichever index is spoiled and however, OnlyDamaged writes that file if the
 // check finds fault with it, and never another. Then the check is content.
 func TestOnlyDamagedAgreesWithTheCheck(t *testing.T) {
-	fixture.SkipIfShort(t)
 	random := rand.New(rand.NewPCG(7, 8))
 	rebuilt := 0
 	for seed := range uint64(60) {

@@ -29,7 +29,6 @@ import (
 // A whole run in which the k-th operation fails, for every k: every index is
 // the old or the new one, the failure is reported, and nothing else changed.
 func TestRunFailsAtEveryOperation(t *testing.T) {
-	fixture.SkipIfShort(t)
 	dir := spoiled(t)
 	keep := filepath.Join(t.TempDir(), "keep")
 	if err := os.CopyFS(keep, os.DirFS(dir)); err != nil {
@@ -165,7 +164,6 @@ func process(t *testing.T, env string) (c *exec.Cmd, line string, stop func()) {
 // every index is old or new. In the end all are new, and no temporary file
 // remains.
 func TestKilled(t *testing.T) {
-	fixture.SkipIfShort(t)
 	dir := spoiled(t)
 	keep := filepath.Join(t.TempDir(), "keep")
 	if err := os.CopyFS(keep, os.DirFS(dir)); err != nil {

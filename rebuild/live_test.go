@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -86,7 +85,6 @@ func (r reading) ReadAt(p []byte, position int64) (int, error) {
 }
 
 func TestRunningBrokerExplainsOnlyTheEndOfTheActiveLog(t *testing.T) {
-	fixture.SkipIfShort(t)
 	b := draw(t, "aa|aaaaaa|aa")
 	b.crash()
 	locktest.Hold(t, b.root)

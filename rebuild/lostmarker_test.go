@@ -40,7 +40,6 @@ func withoutMarker(t *testing.T, seed uint64, marker int64, keepSnapshots bool) 
 }
 
 func TestALostMarkerDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
-	fixture.SkipIfShort(t)
 	refusals := 0
 	for seed := range fixture.Seeds(t, 20) {
 		_, producerAt := randomTransactions(seed, noOffset)

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store"
@@ -104,7 +103,6 @@ func eachLostSegment(t *testing.T, test func(t *testing.T, s *store.Store, produ
 }
 
 func TestALostSegmentDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
-	fixture.SkipIfShort(t)
 	eachLostSegment(t, func(t *testing.T, s *store.Store, producerAt map[int64]int64, hasSnapshots bool) {
 		p := s.Targets()[0].Partition
 		o := rebuild.Options{Kinds: []indexfile.Kind{indexfile.Txn}, Content: true}
@@ -131,7 +129,6 @@ func TestALostSegmentDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
 }
 
 func TestARebuiltSnapshotHasNoTransactionThatEndedInALostSegment(t *testing.T) {
-	fixture.SkipIfShort(t)
 	eachLostSegment(t, func(t *testing.T, s *store.Store, _ map[int64]int64, _ bool) {
 		p := s.Targets()[0].Partition
 		for plan, err := range rebuild.ForStore(s, rebuild.Options{Snapshots: true, Content: true}).Partition(t.Context(), p, p.Segments, 0) {
@@ -153,7 +150,6 @@ func TestARebuiltSnapshotHasNoTransactionThatEndedInALostSegment(t *testing.T) {
 }
 
 func TestALostSegmentDoesNotMakeLaterTxnIndexesWrong(t *testing.T) {
-	fixture.SkipIfShort(t)
 	eachLostSegment(t, func(t *testing.T, s *store.Store, _ map[int64]int64, _ bool) {
 		_, err := sanity.CheckStore(t.Context(), s, sanity.Options{}, func(f *finding.Finding) error {
 			if filepath.Ext(f.File) == ".txnindex" {

@@ -7,13 +7,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // Another module can name everything that a check and a rebuild need.
 func TestFromAnotherModule(t *testing.T) {
-	fixture.SkipIfShort(t)
 	ours, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/pierrec/lz4/v4"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/stream/budget"
 )
 
@@ -31,7 +30,6 @@ func zstdRLE(window byte, n int) []byte {
 // Payloads that expand far beyond the limit end at the limit. Neither the plain
 // bytes nor the payload's claims decide how much memory is used.
 func TestDecompressBombs(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const limit = 48 << 20
 	const mib = 1 << 20
 	block := lz4Framed(make([]byte, 4*mib), lz4.ChecksumOption(false))

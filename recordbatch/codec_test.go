@@ -13,8 +13,6 @@ import (
 	"github.com/golang/snappy"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // decompress reads a payload with a fresh Decompressor.
@@ -193,7 +191,6 @@ func plains() map[string][]byte {
 }
 
 func TestDecompressRoundTrips(t *testing.T) {
-	fixture.SkipIfShort(t)
 	var reused Decompressor
 	for name, plain := range plains() {
 		for _, w := range writers {

@@ -233,7 +233,6 @@ func TestFlipOfEveryBit(t *testing.T) {
 // A log full of damage takes time in proportion to its size, and the scan still
 // reports where each damage is.
 func TestMuchDamage(t *testing.T) {
-	fixture.SkipIfShort(t)
 	original := fixture.ReadFile(t, "kafka-4.4.0/closed/txn-0/00000000000000000000.log")
 	first := extents(original)[0]
 	bad := slices.Clone(original[:first.size])

@@ -1,3 +1,5 @@
+//go:build long
+
 package recordbatch
 
 import (
@@ -18,7 +20,6 @@ import (
 // refuses, and the timestamps of v1 wrappers that a broker stamped, where it
 // returns those of the inner messages.
 func TestCapturedAsFranzReads(t *testing.T) {
-	fixture.SkipIfShort(t)
 	records, logs := 0, 0
 	for p := range fixture.Partitions(t) {
 		names, err := filepath.Glob(filepath.Join(p.Dir(t), "*.log"))

@@ -79,7 +79,6 @@ func (h *holes) ReadAt(p []byte, position int64) (int, error) {
 // Logs with zeros, garbage and cuts anywhere give the same results with and
 // without holes.
 func TestHolesChangeNothing(t *testing.T) {
-	fixture.SkipIfShort(t)
 	var batches [][]byte
 	for _, name := range []string{"kafka-4.4.0/closed/many-0", "kafka-4.4.0/closed/codec-none-0", "seed/log-demo-0"} {
 		data := fixture.ReadFile(t, name+"/00000000000000000000.log")
@@ -142,7 +141,6 @@ func TestHoleIsNotRead(t *testing.T) {
 
 // The same with files, with the holes that the file system reports.
 func TestSparseFiles(t *testing.T) {
-	fixture.SkipIfShort(t)
 	log := fixture.ReadFile(t, "kafka-4.4.0/closed/codec-none-0/00000000000000000000.log")
 	log = log[:min(len(log), 64<<10)]
 	type piece struct {

@@ -11,7 +11,6 @@ import (
 
 // Every field of every batch and record is the same as in Kafka's own classes.
 func TestFieldsAreKafkas(t *testing.T) {
-	fixture.SkipIfShort(t)
 	files := 0
 	for f := range fixture.Records(t) {
 		files++

@@ -63,7 +63,6 @@ func sameVerdicts(t testing.TB, name string, data []byte) {
 }
 
 func TestVerdictsFromSumsAreTheSame(t *testing.T) {
-	fixture.SkipIfShort(t)
 	size, claim := 300_000, 40_000
 	for name, log := range batchtest.ClaimLogs {
 		sameVerdicts(t, name, log(size, claim))

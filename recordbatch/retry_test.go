@@ -6,7 +6,6 @@ import (
 	"io"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -119,7 +118,6 @@ func TestManyDamagesAreReadInProportion(t *testing.T) {
 // log's size: at most its read budget for checksums, the log once more, and
 // some pages for each damage.
 func TestClaimsAreReadInProportion(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const size, claim, granted, perByte, perDamage = 1_000_000, 400_000, 80 << 20, 16, 16 << 10
 	for name, log := range batchtest.ClaimLogs {
 		log := log(size, claim)

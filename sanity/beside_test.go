@@ -13,7 +13,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
@@ -24,7 +23,6 @@ import (
 // A batch that is written over the zeros of a preallocated log is read again,
 // also when a whole partition is checked.
 func TestBatchThatIsBeingWritten(t *testing.T) {
-	fixture.SkipIfShort(t)
 	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	path := m.path("00000000000000000008.log")
 	whole := m.files[path]
@@ -103,7 +101,6 @@ func TestFileThatIsExchanged(t *testing.T) {
 // A broker may append any number of bytes between two reads. All readers of a view then
 // agree on the size of the log, and none raises an alarm.
 func TestLogThatGrowsBetweenReads(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const name = "00000000000000000008.log"
 	for seed := range uint64(80) {
 		random, files := rand.New(rand.NewPCG(seed, 0)), zoo.SmallV2().Build()

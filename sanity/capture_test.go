@@ -12,7 +12,6 @@ import (
 // TestCapturesAreClean: there is no finding above info for anything that a real
 // broker wrote, of any version, live or closed, at any depth.
 func TestCapturesAreClean(t *testing.T) {
-	fixture.SkipIfShort(t)
 	n, batches := 0, int64(0)
 	for p := range fixture.Partitions(t) {
 		dir := p.Dir(t)
@@ -45,7 +44,6 @@ var torn = map[string]string{
 // TestStates: whole log directories in unusual but healthy states, and one
 // damaged one.
 func TestStates(t *testing.T) {
-	fixture.SkipIfShort(t)
 	dirs := 0
 	for _, name := range fixture.States(t) {
 		for _, dir := range fixture.LogDirs(t, fixture.State(t, name)) {

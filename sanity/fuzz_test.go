@@ -3,8 +3,10 @@ package sanity
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
@@ -117,3 +119,11 @@ func FuzzPartition(f *testing.F) {
 }
 
 func isSnapshot(name string) bool { return len(name) > 9 && name[len(name)-9:] == ".snapshot" }
+
+func fingerprint(findings []*finding.Finding) string {
+	var b strings.Builder
+	for _, f := range findings {
+		fmt.Fprintf(&b, "%s %s %s %d %d\n", f.Code, f.Severity, f.File, f.Position, f.Slot)
+	}
+	return b.String()
+}

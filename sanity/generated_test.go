@@ -52,7 +52,6 @@ func TestGeneratedAreClean(t *testing.T) {
 
 // TestDamageIsFound applies every damage of the tables to three partitions.
 func TestDamageIsFound(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 3) {
 		for _, tables := range zoo.DamageTables(seed) {
 			files := tables.Partition.Build()

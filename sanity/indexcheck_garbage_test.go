@@ -11,7 +11,6 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -63,7 +62,6 @@ func fetches(t *testing.T, s *batchtest.Segment, index *indexfile.OffsetReader, 
 // An index is called harmless only if every fetch finds its record, and every
 // offset that a finding names as lost really is.
 func TestConsequencesAreThoseOfABrokersSearch(t *testing.T) {
-	fixture.SkipIfShort(t)
 	s := batchtest.Generate(3, batchtest.Plain())
 	entries, _ := s.Layout.RebuiltIndexes(500)
 	random := rand.New(rand.NewPCG(1, 2))

@@ -18,7 +18,6 @@ import (
 // nearly all are proved right: live, closed, compacted, with messages of every
 // format.
 func TestRealIndexesAreRight(t *testing.T) {
-	fixture.SkipIfShort(t)
 	var totals [3]indexcheck.Count
 	for p := range fixture.Partitions(t) {
 		for _, path := range glob(t, p.Dir(t), "*index") {

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 )
@@ -53,7 +52,6 @@ func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
 // moment later. The check looks for the entry again before it reports it as
 // missing.
 func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
-	fixture.SkipIfShort(t)
 	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	const index = "00000000000000000000.txnindex"
 	whole := m.files[m.path(index)]
@@ -93,7 +91,6 @@ func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
 // A snapshot is written in place: an empty one is read again before it is
 // reported.
 func TestSnapshotThatIsBeingWritten(t *testing.T) {
-	fixture.SkipIfShort(t)
 	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	const name = "00000000000000000008.snapshot"
 	check := func(live bool, comes int) int {

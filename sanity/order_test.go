@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -97,7 +96,6 @@ func TestConsequencesOfDamage(t *testing.T) {
 }
 
 func TestDamageBesideARunningBroker(t *testing.T) {
-	fixture.SkipIfShort(t)
 	expect(t, "in the log dir", "ppp", "error batch-crc-mismatch", running, corrupted(1))
 	expect(t, "in a quick check", "ppp", "error batch-crc-mismatch", running, corrupted(1), quickly)
 	expect(t, "a torn end in a quick check", "pp", noAlarm, running, extended("0.log", zoo.KV(2).Encode()[:65]), quickly)

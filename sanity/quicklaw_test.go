@@ -9,7 +9,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -65,7 +64,6 @@ func withContent(t *testing.T, path string, content []byte, test func()) {
 
 // A quick check and a full one name the same files, whichever page or index is lost.
 func TestQuickCheckAgreesOnLostPagesAndIndexes(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const page = 4096
 	for name, c := range map[string]struct {
 		profile           batchtest.Profile

@@ -17,7 +17,6 @@ var readers = []string{"0.8.0", "0.8.1", "0.8.2", "0.9.0.1", "0.10.0", "0.10.1.1
 // that release or a later one. There is no exception: since 0.8.0 no release
 // has refused what an earlier one had written in the same place.
 func TestCapturesAreCleanToTheirReaders(t *testing.T) {
-	fixture.SkipIfShort(t)
 	checks := 0
 	for p := range fixture.Partitions(t) {
 		own := "4.4"
@@ -46,7 +45,6 @@ func TestCapturesAreCleanToTheirReaders(t *testing.T) {
 // TestStatesAreCleanToTheirReader: whole log directories written by 4.3.1 and
 // 4.4.0. The damaged one has the same findings as without a named release.
 func TestStatesAreCleanToTheirReader(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, name := range fixture.States(t) {
 		for _, dir := range fixture.LogDirs(t, fixture.State(t, name)) {
 			r := check(t, Options{KafkaVersion: mustParse(t, "4.4"), Depth: Checksums, Workers: 2}, dir)

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -20,7 +19,6 @@ import (
 // Additional findings are what the release can't read. A severity rises only if
 // the release does not start.
 func TestReadersHideNoDamage(t *testing.T) {
-	fixture.SkipIfShort(t)
 	versions := []string{"0.8.0", "0.8.2", "0.9", "0.10.2", "0.11", "2.2.2", "3.0", "4.3", "4.4"}
 	more := map[finding.Code]bool{finding.BatchBadMagic: true, finding.BatchBadCodec: true, finding.BatchUnknownAttributes: true}
 	type place struct {

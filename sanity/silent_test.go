@@ -1,14 +1,14 @@
+//go:build long
+
 package sanity
 
 import (
 	"bytes"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -53,7 +53,6 @@ func be32(b []byte) int64 {
 // ways, of all binary files of two small partitions. Each change causes a new
 // finding, or has an explanation.
 func TestEveryFlipIsFoundOrExplained(t *testing.T) {
-	fixture.SkipIfShort(t)
 	used := map[string]int{}
 	for _, p := range []*batchtest.Partition{zoo.SmallV2(), zoo.SmallV1()} {
 		files := p.Build()
@@ -129,12 +128,4 @@ func variants(data []byte, position int) [][]byte {
 		add(b)
 	}
 	return all
-}
-
-func fingerprint(findings []*finding.Finding) string {
-	var b strings.Builder
-	for _, f := range findings {
-		fmt.Fprintf(&b, "%s %s %s %d %d\n", f.Code, f.Severity, f.File, f.Position, f.Slot)
-	}
-	return b.String()
 }

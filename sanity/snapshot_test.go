@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -123,7 +122,6 @@ func TestEmptySnapshot(t *testing.T) {
 }
 
 func TestFilesThatCannotBeOpened(t *testing.T) {
-	fixture.SkipIfShort(t)
 	expect(t, "gone", "p", "io-error 1.snapshot", unopenable("1.snapshot", fs.ErrNotExist))
 	expect(t, "deleted by a running broker", "p", noAlarm, unopenable("1.snapshot", fs.ErrNotExist), running)
 	expect(t, "no permission", "p", "io-error 1.snapshot|: open: permission", unopenable("1.snapshot", fs.ErrPermission), running)

@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 )
@@ -17,7 +16,6 @@ import (
 // directory of many partitions are reported as they are found, and checked
 // partitions aren't kept in memory.
 func TestFirstFindingComesBeforeTheLastPartitionIsRead(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const partitions = 2000
 	root := t.TempDir()
 	for i := range partitions {

@@ -111,7 +111,6 @@ func committedBy(t *testing.T, path string) (dumped, salvaged []string) {
 // With any damage, dump and salvage give the same records, of a partition and of each of its
 // logs, and call only committed records committed. Without damage, they give all of those.
 func TestCommittedHasOneRule(t *testing.T) {
-	fixture.SkipIfShort(t)
 	seeds := []uint64{2306} // a wrong offset fits a hole
 	for seed := range fixture.Seeds(t, 150) {
 		seeds = append(seeds, seed)

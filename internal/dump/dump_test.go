@@ -127,7 +127,6 @@ var modes = map[string]func(*Options){
 
 // The output doesn't depend on the number of workers.
 func TestWorkersDoNotShow(t *testing.T) {
-	fixture.SkipIfShort(t)
 	data := mixed(t)
 	if len(data) < 256<<10 {
 		t.Fatalf("%d bytes are worked on by one", len(data))
@@ -363,7 +362,6 @@ func TestDumpEnds(t *testing.T) {
 
 // Rendering a batch or a record allocates nothing once the buffers are warm.
 func TestRenderingAllocatesNothing(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for name, set := range modes {
 		if strings.Contains(name, "hex") {
 			continue // only for debugging

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -38,7 +37,6 @@ func TestFileThatGoes(t *testing.T) {
 // A preallocated segment is rolled, and so trimmed, while it is dumped. No damage
 // is reported: its zeros were read, but by then there is a newer segment.
 func TestSegmentThatIsRolled(t *testing.T) {
-	fixture.SkipIfShort(t)
 	log := batchtest.OneRecord(0)
 	const first, second = "00000000000000000000.log", "00000000000000000001.log"
 	for _, c := range []struct{ live, trimmed bool }{{true, true}, {true, false}, {false, false}} {
@@ -80,7 +78,6 @@ func (a afterwards) ReadAt(p []byte, position int64) (int, error) {
 
 // A snapshot that a broker is writing is dumped once it is complete.
 func TestSnapshotThatIsWritten(t *testing.T) {
-	fixture.SkipIfShort(t)
 	whole := statefile.AppendProducerSnapshot(nil, []statefile.ProducerEntry{{ProducerID: 7, LastOffset: 3, CurrentTxnFirstOffset: -1}})
 	const name = "00000000000000000004.snapshot"
 	for _, c := range []struct {

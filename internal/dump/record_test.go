@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/text/javatext"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -19,7 +18,6 @@ import (
 // Records of any size are rendered in pieces, and joined they equal the text in one
 // piece.
 func TestLargeRecordsComeInPieces(t *testing.T) {
-	fixture.SkipIfShort(t)
 	text := bytes.Repeat([]byte("ü€😀 \"quoted\" \\ \t\x7f line\n"), 60_000)
 	large := map[string]batchtest.Record{
 		"text":    {Key: []byte("k"), Value: text},

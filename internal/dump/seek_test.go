@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -32,7 +31,6 @@ func wavering(t *testing.T, seed uint64) (dir string, times []int64) {
 
 // However an index is damaged, a search by time finds the same records.
 func TestIndexesNeverChangeASearchByTime(t *testing.T) {
-	fixture.SkipIfShort(t)
 	dir, times := wavering(t, 1)
 	other, _ := wavering(t, 2)
 	random := rand.New(rand.NewPCG(5, 6))

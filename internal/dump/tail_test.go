@@ -17,7 +17,6 @@ import (
 
 // With any filter, and whatever the indexes hold, Tail gives the end of the whole dump.
 func TestTailIsTheEndOfTheDump(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 30) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		profile := batchtest.Wild()

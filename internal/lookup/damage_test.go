@@ -30,7 +30,6 @@ func contents(l *batchtest.Layout) scanned {
 // Whatever the damage to the indexes, every lookup returns the right result, and
 // --verify reports the wrong entries.
 func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
-	fixture.SkipIfShort(t)
 	damages := slices.Concat(batchtest.IndexDamages(), batchtest.TimeIndexDamages())
 	told := 0
 	for seed := range fixture.Seeds(t, 6) {
@@ -105,7 +104,6 @@ func TestUnwrittenIndexesMatchTheLog(t *testing.T) {
 
 // Damage in the log is reported, and records after it are still found.
 func TestDamagedLogs(t *testing.T) {
-	fixture.SkipIfShort(t)
 	s := batchtest.Generate(1, batchtest.Plain())
 	entries, _ := s.Layout.RebuiltIndexes(1000)
 	index := batchtest.AppendIndex(nil, 0, entries...)

@@ -53,7 +53,6 @@ func scanPartition(t testing.TB, p *Partition) (segments []scanned) {
 // In all captures, live and closed, of every version, every lookup finds the same
 // as a full scan, with and without the index, and reports no intact file.
 func TestLookupsFindWhatAScanFinds(t *testing.T) {
-	fixture.SkipIfShort(t)
 	ctx := context.Background()
 	lookups, found := 0, 0
 	for part := range fixture.Partitions(t) {

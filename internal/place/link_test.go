@@ -105,7 +105,6 @@ func TestNoLinkLeadsIntoALogDir(t *testing.T) {
 // No hook reaches the moments in which Open resolves its path, so a race tries them.
 // The scheduler decides who wins: only the log directory is judged.
 func TestNoRacingLinkLeadsIntoALogDir(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for range 100 {
 		d := newDetour(t)
 		var ended atomic.Bool

@@ -138,7 +138,6 @@ func TestNeeds(t *testing.T) {
 // Many files and a large one: files that are written, hashed and synced in parallel
 // are complete, and Commit reports failures in the background.
 func TestManyAndLarge(t *testing.T) {
-	fixture.SkipIfShort(t)
 	large := bytes.Repeat([]byte("0123456789abcde\n"), 40<<20/16)
 	putMany := func(dir string, f *placetest.Faults) (sum []byte, err error) {
 		d, err := place.Open(dir, place.Options{System: f.System})
@@ -206,7 +205,6 @@ func TestManyAndLarge(t *testing.T) {
 // complete content, the failure is reported, and old files are kept. A second run
 // that resumes completes the work.
 func TestEveryFailure(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, crash := range []bool{false, true} {
 		untouched := false
 		for at := 1; !untouched; at++ {

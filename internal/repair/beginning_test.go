@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -76,7 +75,6 @@ func TestASegmentUnderTheNameBeforeItToo(t *testing.T) {
 
 // Each broker rolls its own segments, so the log of one replica can begin inside a segment of another.
 func TestThePlanIsCompleteWhereverRetentionHasCutTheLogs(t *testing.T) {
-	fixture.SkipIfShort(t)
 	rolledAt := func(offset int64) string { return "abcde"[:offset] + "|" + "abcde"[offset:] + "|f" }
 	for name, damage := range map[string]func(*scene){
 		"no directory":     func(s *scene) { s.remove("0/t-0") },

@@ -141,7 +141,6 @@ func generatedBroker(t *testing.T, seed uint64, magic int8) *testCluster {
 }
 
 func TestAnAcceptedLossStaysAcceptedAndLeavesEverySegmentDated(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 45) {
 		magic := int8(seed % 3)
 		t.Run(fmt.Sprintf("seed %d, v%d", seed, magic), func(t *testing.T) {

@@ -100,7 +100,6 @@ func TestEmptyPlaceholdersOfEarlierVersionsAreReplacedUnasked(t *testing.T) {
 
 // A replica can also get an old placeholder from another one, or lose the record that follows its own.
 func TestNoRepairHangsTheTransactionCoordinator(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 30) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		picture := []byte("abc|def|ghi|j")

@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/journal"
@@ -91,7 +90,6 @@ func TestARunningLeadersRecordsAreNotGivenUpUnseen(t *testing.T) {
 
 // A broker may start after a killed repair.
 func TestTheEpochGoesBeforeTheReplica(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for killedAt, done := 1, false; !done; killedAt++ {
 		c, o := afterCleanStop(t, eligible)
 		writes := 0

@@ -18,7 +18,6 @@ const firstMetadataSegment = "__cluster_metadata-0/00000000000000000000.log"
 // Wherever a real broker's metadata log is cut off, its partitions are still live. No plan may recommend removing one,
 // and no question about them may remain once a backup has restored the log.
 func TestTruncatedMetadataMakesNoPartitionStray(t *testing.T) {
-	fixture.SkipIfShort(t)
 	logDir := func() string { return filepath.Join(fixture.State(t, "killed", "a/killed"), "a", "killed", "d1") }
 	backup := logDir()
 	var options Options

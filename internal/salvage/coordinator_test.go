@@ -111,7 +111,6 @@ func logDirWith(t *testing.T, cluster string, logs map[string]*batchtest.Segment
 }
 
 func TestTheCoordinatorsLogDecidesLostMarkers(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 100) {
 		h := randomHistory(seed)
 		path := logDirWith(t, "one", map[string]*batchtest.Segment{"t": h.log, "__transaction_state": h.coordinator})

@@ -126,7 +126,6 @@ func complaints(t *testing.T, dir string) (all []string) {
 
 // A cut has exactly the batches that it needs, and is healthy, however the indexes of the source are damaged.
 func TestCutsOfGeneratedLogs(t *testing.T) {
-	fixture.SkipIfShort(t)
 	profiles := []batchtest.Profile{batchtest.Transactional(), batchtest.Compacted(), batchtest.Compressed(), batchtest.Legacy()}
 	damages := batchtest.IndexDamages()
 	for seed := range fixture.Seeds(t, 60) {

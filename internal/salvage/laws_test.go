@@ -17,7 +17,6 @@ import (
 // Whatever has happened to the replicas, and whichever is named first, their merge has
 // every intact record, and nothing that was taken away.
 func TestMergeLaws(t *testing.T) {
-	fixture.SkipIfShort(t)
 	shapes := []chaos.Shape{{}, {Compacted: true}, {Diverged: true}, {Compacted: true, Diverged: true, ZooKeeper: true}, {Compacted: true, TwoDisks: true}}
 	for seed := range fixture.Seeds(t, 40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -45,7 +44,6 @@ func wreck(r *rand.Rand, data []byte) []byte {
 // contains only batches that exist in a replica, in order, and every batch that
 // is whole in some replica.
 func TestRandomDamage(t *testing.T) {
-	fixture.SkipIfShort(t)
 	profiles := []batchtest.Profile{batchtest.Plain(), batchtest.Transactional(), batchtest.Compacted(), batchtest.Wild(), batchtest.Legacy()}
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

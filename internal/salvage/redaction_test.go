@@ -112,7 +112,6 @@ func (s *secrets) damage(log *batchtest.Segment) {
 }
 
 func TestRedactionLeavesNoSecret(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 60) {
 		s := &secrets{random: rand.New(rand.NewPCG(seed, 0)), pieces: map[uint64]bool{}}
 		log := s.segment(batchtest.Codecs[seed%5])

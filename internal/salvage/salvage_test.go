@@ -184,7 +184,6 @@ func withoutEpoch(b []byte) []byte {
 // once and in order, and nothing else. Each byte of the sources is accounted
 // for.
 func TestEveryDamage(t *testing.T) {
-	fixture.SkipIfShort(t)
 	profiles := map[string]batchtest.Profile{
 		"plain": batchtest.Plain(), "transactional": batchtest.Transactional(), "compressed": batchtest.Compressed(),
 	}

@@ -15,7 +15,6 @@ import (
 // Wherever zeros fall after the header of an uncompressed batch, --heal --records gives
 // the records that they didn't touch, but for the one before them, and no other.
 func TestZerosAtEveryPosition(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, c := range []struct {
 		records, zeros, step int
 		last                 bool // of the log

@@ -34,7 +34,6 @@ func cutTimeIndex(t *testing.T, path string, entries int) time.Time {
 // Kafka 4.4.0 deletes a segment by the last entry that its .timeindex has left, even if
 // only the closing one is gone.
 func TestACutTimeIndexForbidsStartupWhileItsSegmentLooksTooOld(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, name := range []string{"many-0/00000000000000000000.timeindex", "many-0/00000000000000001800.timeindex", "time-disorder-0/00000000000000000000.timeindex"} {
 		path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), name)
 		for entries := len(fixture.ReadFile(t, "kafka-4.4.0/closed/"+name))/indexfile.TimeEntrySize - 1; entries > 0; entries-- {

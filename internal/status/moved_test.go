@@ -4,7 +4,6 @@ import (
 	"os"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/sanity"
@@ -12,7 +11,6 @@ import (
 
 // In this incident, the checkpoint on d2 says that erased-0 starts at offset 250, and so do its leader epochs.
 func TestLogStartLeftBehind(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const oldStarts, newStarts = "d2/log-start-offset-checkpoint", "d1/log-start-offset-checkpoint"
 	for name, c := range map[string]struct {
 		change func(*scene)

@@ -46,7 +46,6 @@ func TestEachFileIsReadOnce(t *testing.T) {
 
 // Starting at the newest checkpoint gives the state that the whole log gives.
 func TestShortReplayEqualsTheWholeOne(t *testing.T) {
-	fixture.SkipIfShort(t)
 	s, err := Open(t.Context(), []string{fixture.State(t, "kraft")}, Options{})
 	if err != nil {
 		t.Fatal(err)

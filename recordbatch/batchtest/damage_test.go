@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 func plain(t *testing.T, seed uint64) *Segment {
@@ -23,7 +21,6 @@ func logDamages() []Damage { return concat(LogDamages(), HostileDamages(), BombD
 // What a damage expects is true: bytes outside its range are unchanged, and
 // every batch listed as intact is present.
 func TestLogDamageTellsTheTruth(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range uint64(6) {
 		s := plain(t, seed)
 		before := bytes.Clone(s.Data)

@@ -5,13 +5,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // The list behaves like a map that keeps its order.
 func TestSnapshotsAreAMapInOrder(t *testing.T) {
-	fixture.SkipIfShort(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	list, want := new(snapshots), map[int64]string{}
 	offsets := func(keep func(int64) bool) (all []snapshot) {

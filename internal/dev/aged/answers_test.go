@@ -1,3 +1,5 @@
+//go:build long
+
 package aged_test
 
 import (
@@ -11,7 +13,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
@@ -61,7 +62,6 @@ func requireNoBolderPart[T any](o operator, dirs, others []string, flag, whole s
 }
 
 func TestNoPartOfTheLeadersIsBolder(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const quiet = "Topic: quiet\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: \n" +
 		"\tTopic: quiet\tPartition: 0\tLeader: 3\tReplicas: 1,3,2\tIsr: 3,2\tElr: \tLastKnownElr: \n"
 	read := func(s string) (*described.Cluster, error) { return described.Read(strings.NewReader(s)) }
@@ -83,7 +83,6 @@ func TestNoPartOfTheLeadersIsBolder(t *testing.T) {
 
 // A partition of the replaced disk waits for the broker. The other disk shows what a cut has removed.
 func TestNoPartOfTheLeadersIsBolderForANewDisk(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const waits = "Topic: %s Partition: 0 Leader: none Replicas: 1,2,3 Isr:  Elr: 1 LastKnownElr: 1\n"
 	const led = "Topic: %s Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 2,3 Elr:  LastKnownElr: \n"
 	o := operator{t, aged.Copy{Life: aged.Elections, Name: "clean"}.LayNode(t, 1)}
@@ -104,7 +103,6 @@ func TestNoPartOfTheLeadersIsBolderForANewDisk(t *testing.T) {
 
 // Of three voters, only the leader has caught up. The node may not know who votes.
 func TestNoPartOfTheQuorumIsBolder(t *testing.T) {
-	fixture.SkipIfShort(t)
 	read := func(s string) (*described.Quorum, error) { return described.ReadQuorum(strings.NewReader(s)) }
 	for _, lost := range []string{"nothing", "quorum-state", "."} {
 		t.Run("without "+lost, func(t *testing.T) {

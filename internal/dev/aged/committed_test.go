@@ -1,3 +1,5 @@
+//go:build long
+
 package aged_test
 
 import (
@@ -8,12 +10,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // dump --committed prints what a real consumer got from each replica while that led.
 func TestCommitted(t *testing.T) {
-	fixture.SkipIfShort(t)
 	consumed := []aged.Copy{{Life: aged.Quiet2, Name: "02-stopped"}, {Life: aged.BusyZooKeeper, Name: "10-read"}, {Life: aged.BusyKRaft, Name: "23-read"}}
 	for _, each := range consumed {
 		t.Run(each.String(), func(t *testing.T) {

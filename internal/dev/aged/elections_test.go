@@ -1,3 +1,5 @@
+//go:build long
+
 package aged_test
 
 import (
@@ -17,7 +19,6 @@ import (
 // One broker of a real cluster is harmed while the others run, in a state that Kafka's controller
 // picks. After the steps and a "yes", no future elects a replica that lacks a record.
 func TestNoShortReplicaIsElected(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const topic, partition = "plain", "plain-0"
 	fetchedAgain := 0
 	for seed := range fixture.Seeds(t, 48) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // These tests lay one fault on every replica of a broker, so that it meets each kind of topic,
@@ -39,17 +38,6 @@ func (o operator) requireNamed(paths []string, lines []line) {
 			o.Errorf("nothing names %s", o.short(path))
 		}
 	}
-}
-
-func TestEveryFlippedLastOffsetIsFoundAndHealed(t *testing.T) {
-	fixture.SkipIfShort(t)
-	o := operator{t, longAway.Lay(t)}
-	hurt := o.hurtAll(func(r *aged.Replica) bool { return r.FlipLastOffset(20) })
-	findings := o.on(o.Dirs(1), "sanity-check").of("finding")
-	o.requireNamed(hurt, slices.DeleteFunc(findings, func(l line) bool { return l.Code != "offset-not-increasing" }))
-	plan := o.on(o.Dirs(), "repair")
-	o.requireNamed(hurt, plan.of("repair-step"))
-	o.complain(o.Dirs(), plan.of("repair-loss"))
 }
 
 // After a crash, the start splits a segment whose offsets overflow. That doesn't mend a wrong offset.
@@ -130,29 +118,4 @@ func TestAnEmptyReplicaKeepsItsOffset(t *testing.T) {
 		t.Errorf("it ends at %d, not at %d", got, end)
 	}
 	o.requireNoError(o.Dirs(), "status", "--topic", "plain")
-}
-
-// After a truncation, Kafka 4 can write a producer snapshot without the last markers, and from it
-// wrong entries. A .txnindex that is rebuilt from that snapshot would be wrong again.
-func TestAStaleSnapshotIsRebuiltBeforeTheTxnIndex(t *testing.T) {
-	fixture.SkipIfShort(t)
-	for name, damage := range map[string]func(*aged.Replica){
-		"the log is intact": func(r *aged.Replica) { r.Zero("127.txnindex", 0, 1<<20) },
-		"damage hides it":   func(r *aged.Replica) { r.Zero("127.log", 0, 512) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := newDay(t, aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t), "txn-0")
-			d.only = []string{"--topic", "txn"}
-			r := d.Replica(1, "txn-0")
-			stale, err := os.ReadFile(r.File("63.snapshot"))
-			if err == nil {
-				err = os.WriteFile(r.File("127.snapshot"), stale, 0o644)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			damage(r)
-			d.mend()
-		})
-	}
 }

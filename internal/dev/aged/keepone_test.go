@@ -1,4 +1,4 @@
-//go:build unix
+//go:build long && unix
 
 package aged_test
 
@@ -10,13 +10,11 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // In these power cuts, all in-sync replicas of a compacted partition lose their ends, and the check
 // refuses the repair even with --accept-loss. The last choice must end the decision by itself.
 func TestKeepingOneReplicaEndsAFailedCheck(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, seed := range []uint64{45, 46, 648} {
 		each := aged.Copy{Life: aged.Elections, Name: electionStates[seed%uint64(len(electionStates))]}
 		t.Run(fmt.Sprint(each.Name, "/", seed), func(t *testing.T) {

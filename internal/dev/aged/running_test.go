@@ -1,3 +1,5 @@
+//go:build long
+
 package aged_test
 
 import (
@@ -28,7 +30,6 @@ type onCall struct {
 // Whatever the faults and the controller's state, the advice for one broker ends in a yes or in a
 // decision for a person, and no command comes up twice with the same answer.
 func TestTheAdviceForOneBrokerEnds(t *testing.T) {
-	fixture.SkipIfShort(t)
 	started := 0
 	for seed := range fixture.Seeds(t, 32) {
 		each := aged.Copy{Life: aged.Elections, Name: []string{"clean", "killed", "zk-clean", "zk-killed"}[seed%4]}

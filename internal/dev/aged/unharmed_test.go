@@ -27,13 +27,6 @@ var laws = []struct {
 	{"apply", operator.repairChangesNoRecord},
 }
 
-func TestUnharmed(t *testing.T) {
-	fixture.SkipIfShort(t)
-	for _, each := range aged.UnharmedCopies(t) {
-		t.Run(each.String(), func(t *testing.T) { checkLaws(t, each.Lay(t)) })
-	}
-}
-
 func checkLaws(t *testing.T, c *aged.Cluster) {
 	for _, law := range laws {
 		t.Run(law.name, func(t *testing.T) { law.check(operator{t, c}) })

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -100,7 +99,6 @@ func TestEveryCommandIsCounted(t *testing.T) {
 }
 
 func TestOnlyWhatIsNeededIsReadOnce(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const once, twice, little = 1.2, 2.2, 0.15
 	for in, shares := range map[input]map[string]float64{
 		{"singles", 20_000}: {

@@ -111,7 +111,7 @@ func label(line string) string {
 
 func (b *bench) printWorkloads() error {
 	franzProgram := filepath.Join(b.dir, "franz")
-	if err := goBuild("-o", franzProgram, "github.com/kafsck/kafsck/internal/dev/bench/franz"); err != nil {
+	if err := goBuild("-tags", "long", "-o", franzProgram, "github.com/kafsck/kafsck/internal/dev/bench/franz"); err != nil {
 		return err
 	}
 	fmt.Println("|input|command|wall s|CPU s|MiB|CPU to earlier|\n|---|---|---|---|---|---|")

@@ -1,3 +1,5 @@
+//go:build long
+
 package chaos_test
 
 import (
@@ -11,14 +13,12 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/elections"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 )
 
 // One broker is harmed while the others run, in a state that Kafka's controller picks. After the
 // steps and a "yes", no future elects a replica that lacks a record.
 func TestNoShortReplicaIsElected(t *testing.T) {
-	fixture.SkipIfShort(t)
 	// The quiet faults of a lived cluster show only beside another copy.
 	together := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.apart || k.Quorum || k.Lived })
 	seed, started := uint64(0), 0

@@ -5,10 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 var nextLine = regexp.MustCompile(`(?m)^next: (.*)$`)
@@ -24,39 +22,36 @@ func (o *operator) advises(args ...string) string {
 }
 
 // One situation has one remedy, in text and JSON, and whichever command is asked.
-func TestOneRemedy(t *testing.T) {
-	fixture.SkipIfShort(t)
+func oneRemedy(o *operator, _ kind) {
 	type summary struct{ Start, Command, CatchUpCommand string }
-	eachDay(t, 2, func(o *operator, _ kind) {
-		o.Hurt()
-		out, _ := o.run(append([]string{"status", "--full"}, o.Dirs()...)...)
-		status := lines[summary](o, out, "status")[0]
-		if status.Start == "yes" {
-			return
-		}
-		if text := o.advises("status"); text != status.Command {
-			o.Errorf("status advises %q, its JSON %q", text, status.Command)
-		}
-		// recovery reads only what the start reads, and leads on to a check of the rest.
-		if text := o.advises("recovery"); text != status.Command && !strings.HasPrefix(text, "kafsck sanity-check") {
-			o.Errorf("recovery advises %q, status %q", text, status.Command)
-		}
-		out, _ = o.run(append([]string{"repair"}, o.Dirs()...)...)
-		plan := lines[summary](o, out, "repair-summary")[0]
-		if text := o.advises("repair"); text != plan.Command {
-			o.Errorf("repair advises %q, its JSON %q", text, plan.Command)
-		}
-		offered := []string{plan.Command, plan.CatchUpCommand}
-		for _, d := range lines[struct{ Recommended string }](o, out, "repair-decision") {
-			offered = append(offered, d.Recommended)
-		}
-		if strings.HasPrefix(status.Command, "kafsck repair --apply") && !slices.Contains(offered, status.Command) {
-			o.Errorf("repair advises %q, status %q", offered, status.Command)
-		}
-		// A check knows no other replica, so it only advises what can't lose records.
-		check := o.advises("sanity-check")
-		if leadsThere := regexp.MustCompile(`^$|^kafsck (repair /|rebuild-index|explain)`); !leadsThere.MatchString(check) {
-			o.Errorf("sanity-check advises %q, status %q", check, status.Command)
-		}
-	})
+	o.Hurt()
+	out, _ := o.run(append([]string{"status", "--full"}, o.Dirs()...)...)
+	status := lines[summary](o, out, "status")[0]
+	if status.Start == "yes" {
+		return
+	}
+	if text := o.advises("status"); text != status.Command {
+		o.Errorf("status advises %q, its JSON %q", text, status.Command)
+	}
+	// recovery reads only what the start reads, and leads on to a check of the rest.
+	if text := o.advises("recovery"); text != status.Command && !strings.HasPrefix(text, "kafsck sanity-check") {
+		o.Errorf("recovery advises %q, status %q", text, status.Command)
+	}
+	out, _ = o.run(append([]string{"repair"}, o.Dirs()...)...)
+	plan := lines[summary](o, out, "repair-summary")[0]
+	if text := o.advises("repair"); text != plan.Command {
+		o.Errorf("repair advises %q, its JSON %q", text, plan.Command)
+	}
+	offered := []string{plan.Command, plan.CatchUpCommand}
+	for _, d := range lines[struct{ Recommended string }](o, out, "repair-decision") {
+		offered = append(offered, d.Recommended)
+	}
+	if strings.HasPrefix(status.Command, "kafsck repair --apply") && !slices.Contains(offered, status.Command) {
+		o.Errorf("repair advises %q, status %q", offered, status.Command)
+	}
+	// A check knows no other replica, so it only advises what can't lose records.
+	check := o.advises("sanity-check")
+	if leadsThere := regexp.MustCompile(`^$|^kafsck (repair /|rebuild-index|explain)`); !leadsThere.MatchString(check) {
+		o.Errorf("sanity-check advises %q, status %q", check, status.Command)
+	}
 }

@@ -74,63 +74,41 @@ func (o *operator) judge(left []decision) error {
 	return err
 }
 
-// The judge passes every healthy cluster, and fails most after their faults.
-func TestJudge(t *testing.T) {
-	fixture.SkipIfShort(t)
-	days, failed := 0, 0
-	eachDay(t, 4, func(o *operator, _ kind) {
-		o.check(o.judge(nil))
-		o.Hurt()
-		if days++; o.judge(nil) != nil {
-			failed++
-		}
-	})
-	if 3*failed < 2*days {
-		t.Errorf("only %d of %d days need a repair", failed, days)
-	}
-}
-
 // Lag, a diverged follower and different cleanings are no damage. Only with ZooKeeper may
 // such a replica lead.
-func TestHealthyClusterStays(t *testing.T) {
-	fixture.SkipIfShort(t)
-	eachDay(t, 1, func(o *operator, k kind) {
-		before := o.state()
-		left := o.repair(k)
-		if o.check(o.judge(left)); !k.ZooKeeper {
-			o.requireState(before, "a repair without faults")
-			if o.asked != nil {
-				o.Error(o.asked)
-			}
+func healthyClusterStays(o *operator, k kind) {
+	before := o.state()
+	left := o.repair(k)
+	if o.check(o.judge(left)); !k.ZooKeeper {
+		o.requireState(before, "a repair without faults")
+		if o.asked != nil {
+			o.Error(o.asked)
 		}
-	})
+	}
 }
 
 // A repair ends after one run unless records are lost, loses nothing that is intact, brings
 // back nothing that was removed, and can be undone exactly.
-func TestRepairLaws(t *testing.T) {
-	fixture.SkipIfShort(t)
-	eachDay(t, 4, func(o *operator, k kind) {
-		o.Hurt()
-		before := o.state()
-		left := o.repair(k)
-		o.check(o.judge(left))
-		for _, d := range o.asked {
-			if !o.mayAsk(d, k.apart, slices.ContainsFunc(left, func(l decision) bool { return l.String() == d.String() })) {
-				o.Fatal("needless decision: ", d)
-			}
+func repairLaws(o *operator, k kind) {
+	o.Hurt()
+	before := o.state()
+	left := o.repair(k)
+	o.check(o.judge(left))
+	for _, d := range o.asked {
+		if !o.mayAsk(d, k.apart, slices.ContainsFunc(left, func(l decision) bool { return l.String() == d.String() })) {
+			o.Fatal("needless decision: ", d)
 		}
-		repaired := o.state()
-		o.decided = nil
-		if again := o.apply(o.Dirs()...); left == nil {
-			o.requireState(repaired, "a second run")
-			if out, _ := o.run(append([]string{"status", "--full"}, o.Dirs()...)...); again != nil || !bytes.Contains(out, []byte(`"start":"yes"`)) {
-				o.Fatalf("no start after the repair: %v\n%s", again, out)
-			}
+	}
+	repaired := o.state()
+	o.decided = nil
+	if again := o.apply(o.Dirs()...); left == nil {
+		o.requireState(repaired, "a second run")
+		if out, _ := o.run(append([]string{"status", "--full"}, o.Dirs()...)...); again != nil || !bytes.Contains(out, []byte(`"start":"yes"`)) {
+			o.Fatalf("no start after the repair: %v\n%s", again, out)
 		}
-		o.undo()
-		o.requireState(before, "after the undo")
-	})
+	}
+	o.undo()
+	o.requireState(before, "after the undo")
 }
 
 // mayAsk reports whether the faults justify a decision. stays means that the operator's
@@ -149,39 +127,6 @@ func (o *operator) mayAsk(d decision, apart, stays bool) bool {
 		return !stays || d.Kind == "compaction" // nothing tells a loss from the cleaner's work
 	}
 	return !stays && (!p.Whole() || p.Compacted && d.Kind == "compaction")
-}
-
-// After a kill or a full disk at any write, a broker would lose nothing more than before,
-// and the next run goes on to the same result, or back.
-func TestRepairSurvivesFaults(t *testing.T) {
-	fixture.SkipIfShort(t)
-	eachDayOf(t, kinds, 1, func(o *operator, _ kind) {
-		o.Hurt()
-		before, served := o.state(), o.served()
-		writes, err := o.applyUntil(0, false)
-		o.check(err)
-		repaired := o.state()
-		o.undo()
-		step := max(1, writes/4)
-		if fixture.SeedsAreSet() {
-			step = 1
-		}
-		for n, at := 0, 1+len(o.Faults)%step; at <= writes; n, at = n+1, at+step {
-			when := fmt.Sprintf("a fault at write %d of %d", at, writes)
-			_, _ = o.applyUntil(at, n%2 == 0) // some writes have a way around
-			for path, offsets := range o.served() {
-				if i := slices.IndexFunc(served[path], func(offset int64) bool { return !slices.Contains(offsets, offset) }); i >= 0 {
-					o.Fatalf("%s: %s has lost offset %d", when, path, served[path][i])
-				}
-			}
-			if n%4 < 2 {
-				o.run(append([]string{"repair", "--apply", "--keep-in", o.kept[0]}, o.Dirs()...)...)
-				o.requireState(repaired, "going on after "+when)
-			}
-			o.undo()
-			o.requireState(before, "the undo after "+when)
-		}
-	})
 }
 
 // applyUntil repairs while one write fails, and after a kill all later ones too.

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // lines decodes the JSON lines of one type.
@@ -139,38 +138,35 @@ func TestHealthyClusterIsQuiet(t *testing.T) {
 
 // status and compare see the same holes. A repair that asks nothing gives each key the value
 // that salvage gives it.
-func TestOneVerdict(t *testing.T) {
-	fixture.SkipIfShort(t)
-	eachDay(t, 3, func(o *operator, _ kind) {
-		o.Hurt()
-		alarms, verdicts := o.alarms(), o.verdicts()
-		merged := map[*chaos.Partition]*chaos.Log{}
-		for _, p := range o.Partitions {
-			alarm, raised := alarms[p.Name()]
-			verdict := verdicts[p.Name()]
-			if raised && p.HasHole() && isQuiet(verdict) {
-				o.Errorf("compare says %s, but status: %v", verdict, alarm)
-			}
-			if !raised && (verdict == "missing" || verdict == "differs") {
-				o.Errorf("status is quiet, but compare says of %s: %s", p.Name(), verdict)
-			}
-			merged[p], _ = o.salvage(p)
+func oneVerdict(o *operator, _ kind) {
+	o.Hurt()
+	alarms, verdicts := o.alarms(), o.verdicts()
+	merged := map[*chaos.Partition]*chaos.Log{}
+	for _, p := range o.Partitions {
+		alarm, raised := alarms[p.Name()]
+		verdict := verdicts[p.Name()]
+		if raised && p.HasHole() && isQuiet(verdict) {
+			o.Errorf("compare says %s, but status: %v", verdict, alarm)
 		}
-		if o.apply(o.Dirs()...) != nil {
-			return
+		if !raised && (verdict == "missing" || verdict == "differs") {
+			o.Errorf("status is quiet, but compare says of %s: %s", p.Name(), verdict)
 		}
-		for _, p := range o.Partitions {
-			o.checkDump(p)
-			// A replica that was moved away, or ends early, fetches from the longest one.
-			var longest *chaos.Log
-			for _, r := range p.Replicas {
-				if l := p.Load(r.Path); r.InSync && (longest == nil || l.End() > longest.End()) {
-					longest = l
-				}
-			}
-			if merged[p] != nil && !maps.Equal(values(p, merged[p]), values(p, longest)) {
-				o.Errorf("%s: the keys have other values after repair than after salvage", p.Name())
+		merged[p], _ = o.salvage(p)
+	}
+	if o.apply(o.Dirs()...) != nil {
+		return
+	}
+	for _, p := range o.Partitions {
+		o.checkDump(p)
+		// A replica that was moved away, or ends early, fetches from the longest one.
+		var longest *chaos.Log
+		for _, r := range p.Replicas {
+			if l := p.Load(r.Path); r.InSync && (longest == nil || l.End() > longest.End()) {
+				longest = l
 			}
 		}
-	})
+		if merged[p] != nil && !maps.Equal(values(p, merged[p]), values(p, longest)) {
+			o.Errorf("%s: the keys have other values after repair than after salvage", p.Name())
+		}
+	}
 }

@@ -6,12 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 func TestInterface(t *testing.T) {
-	fixture.SkipIfShort(t)
 	EnterInputs(t)
 	promised := readPromises(t)
 	for _, command := range slices.Sorted(maps.Keys(promised)) {

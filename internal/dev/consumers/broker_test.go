@@ -146,14 +146,3 @@ func (b *broker) write(f fault) {
 		b.Fatal(err)
 	}
 }
-
-func deleteSnapshots(_ *broker, snapshots map[string][]byte) {
-	for name := range snapshots {
-		snapshots[name] = nil
-	}
-}
-
-func restoreOlderSnapshot(b *broker, snapshots map[string][]byte) {
-	older := b.bases[1+b.dice.IntN(len(b.bases)-1)]
-	snapshots[batchtest.FileName(logEnd, ".snapshot")] = snapshots[batchtest.FileName(older, ".snapshot")]
-}

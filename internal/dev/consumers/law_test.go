@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -13,15 +12,6 @@ import (
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
-
-var faults = []fault{
-	{name: "none", compacted: true},
-	{name: "crash", compacted: true, crashed: true},
-	{name: "crash with a torn end", compacted: true, crashed: true, tornTail: true},
-	{name: "no snapshots", changeSnapshot: deleteSnapshots},
-	{name: "an older snapshot", changeSnapshot: restoreOlderSnapshot},
-	{name: "purged", changeSnapshot: deleteSnapshots, purged: true},
-}
 
 // line has the keys of the JSON lines that the laws need.
 type line struct {
@@ -70,34 +60,6 @@ func (b *broker) harmsConsumers(f fault) bool {
 	}
 	slices.Sort(waitsFor)
 	return !slices.Equal(slices.Compact(waitsFor), want)
-}
-
-func TestStatusKnowsWhatHarmsConsumers(t *testing.T) {
-	fixture.SkipIfShort(t)
-	for _, f := range faults {
-		harmful, withGhosts := 0, 0
-		seeds := fixture.Seeds(t, 12)
-		for seed := range seeds {
-			t.Run(fmt.Sprint(f.name, "/", seed), func(t *testing.T) {
-				b := newBroker(t, seed)
-				b.write(f)
-				harm := b.harmsConsumers(f)
-				if harm {
-					harmful++
-				}
-				hasGhosts := b.checkGhosts(f)
-				if hasGhosts {
-					withGhosts++
-				}
-				b.checkVerdict(f, harm || hasGhosts)
-				b.checkRepair(f)
-			})
-		}
-		t.Logf("%s: %d of %d log dirs harm consumers, and %d have ghosts", f.name, harmful, seeds, withGhosts)
-		if f.crashed && seeds >= 12 && withGhosts == 0 {
-			t.Errorf("%s: no seed gives a ghost", f.name)
-		}
-	}
 }
 
 // checkGhosts checks that all commands name the same ghosts, and reports whether there are any.

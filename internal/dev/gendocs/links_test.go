@@ -10,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 var (
@@ -81,7 +79,6 @@ func brokenLinks(t *testing.T, tree fs.FS) (broken []string, followed int) {
 }
 
 func TestLinksLeadSomewhere(t *testing.T) {
-	fixture.SkipIfShort(t)
 	broken, followed := brokenLinks(t, os.DirFS("../../.."))
 	if len(broken) > 0 || followed < 50 {
 		t.Errorf("of %d links, these are broken:\n%s", followed, strings.Join(broken, "\n"))
@@ -90,7 +87,6 @@ func TestLinksLeadSomewhere(t *testing.T) {
 
 // Packages have the manual without the source, so its pages link only to each other.
 func TestManualLinksOnlyToItself(t *testing.T) {
-	fixture.SkipIfShort(t)
 	repository, manual := os.DirFS("../../.."), fstest.MapFS{}
 	for _, pattern := range []string{"*.md", "*LICENSE*", "docs/*.*", "docs/dev/*", "docs/install/*", "docs/recipes/*", "docs/reference/*"} {
 		names, _ := fs.Glob(repository, pattern)

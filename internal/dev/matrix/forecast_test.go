@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 func kafsck(t *testing.T, args ...string) (stdout []byte, exit int) {
@@ -106,7 +105,6 @@ func (b broker) prepare(t *testing.T, c cell) (home string) {
 }
 
 func TestStatusAgreesWithTheBrokers(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, b := range brokers {
 		t.Run(b.name, func(t *testing.T) {
 			b.eachCell(t, func(t *testing.T, c cell, o outcome) {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
@@ -40,7 +39,6 @@ func TestAFullRegistryTakesNoMore(t *testing.T) {
 }
 
 func TestDroppedSchemasAreCompiledAgain(t *testing.T) {
-	fixture.SkipIfShort(t)
 	const count = 3 * maxCacheBytes / (8 << 20)
 	var entries []entry
 	for id := range count { // each counts as 8 MiB

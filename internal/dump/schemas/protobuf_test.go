@@ -10,8 +10,6 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/dynamicpb"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 const (
@@ -118,7 +116,6 @@ func randomMessage(random *rand.Rand, m *protoMessage, depth int) (b []byte) {
 
 // The walk gives what dynamicpb and protojson give, and fails where they fail.
 func TestProtobufAgreesWithTheLibrary(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, schema := range []string{proto3, proto2} {
 		c, err := compileProtobuf([]source{{"m", schema}})
 		if err != nil {

@@ -17,7 +17,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -198,7 +197,6 @@ func appendTo(t *testing.T, path, text string) {
 
 // A file system repair can leave payloads in any file.
 func TestNoPayloadOfDamagedFiles(t *testing.T) {
-	fixture.SkipIfShort(t)
 	logs := markerLogs()
 	secret := []byte(strings.Repeat(marker, 40))
 	damages := batchtest.LogDamages()

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -14,7 +13,6 @@ import (
 
 // Whatever the limit, damaged, growing and overdue logs all get their turn, and known errors stay open.
 func TestEveryLimitedRunMakesProgress(t *testing.T) {
-	fixture.SkipIfShort(t)
 	batch := func(offset int64) []byte { return batchtest.NewBatch(offset, 1000, batchtest.KV("k", "v")).Encode() }
 	size := int64(len(batch(0)))
 	for _, c := range []struct {

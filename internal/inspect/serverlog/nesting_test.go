@@ -7,8 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // causedBy returns a line of a trace with the message of a pattern.
@@ -46,7 +44,6 @@ func TestTheInnermostCauseDecides(t *testing.T) {
 }
 
 func TestNoAnswerAsksForTheExceptionThatItWasGiven(t *testing.T) {
-	fixture.SkipIfShort(t)
 	asks := regexp.MustCompile(`whole entry|left out its stack trace|exception (in or )?below|first exception in that`)
 	asked := 0
 	seen := map[*Reason]bool{}

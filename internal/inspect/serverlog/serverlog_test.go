@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // samples returns logs, each named by its first cause as summary prints it.
@@ -46,7 +44,6 @@ func asJSON(s string) []byte {
 }
 
 func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
-	fixture.SkipIfShort(t)
 	carriers := map[string]func(line string) string{
 		"plain":    func(l string) string { return l },
 		"windows":  func(l string) string { return l + "\r" },
@@ -100,7 +97,6 @@ func TestLinesMayEndInABareCR(t *testing.T) {
 }
 
 func TestNoMessageHidesAnother(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, p := range patterns() {
 		message := fmt.Sprintf("%s: %s", p.exception, p.parts)
 		if got := diagnose(t, message); got.Reason != p.reason {
@@ -110,7 +106,6 @@ func TestNoMessageHidesAnother(t *testing.T) {
 }
 
 func TestNoSurvivedErrorHidesTheFatalOne(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, p := range patterns() {
 		for _, fatal := range []string{"No space left on device", "com.example.OddException"} {
 			log := fmt.Sprintf("[2024-05-02 10:00:00,000] ERROR %s\n[2024-05-09 10:00:00,000] ERROR Encountered fatal fault: %s\n", p.parts, fatal)
@@ -152,7 +147,6 @@ func TestCommandsUseWhatTheMessageNames(t *testing.T) {
 }
 
 func TestWrappingChangesNoCause(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, p := range patterns() {
 		if len(p.parts) > 1 || p.reason.weight() != weightOfCause {
 			continue

@@ -10,7 +10,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/grants"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/repair/journal"
@@ -19,7 +18,6 @@ import (
 // Before each write of a repair and of its undo, where a kill may come, the broker can use
 // all files. Root's undo also restores every attribute.
 func TestBrokerKeepsItsAccess(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, way := range grants.Ways {
 		for _, writer := range []grants.Account{grants.Root, grants.Broker} {
 			for _, links := range []bool{true, false} {

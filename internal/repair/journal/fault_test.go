@@ -11,8 +11,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -71,27 +69,6 @@ func (d day) requireHarmless(when string) {
 	for name, state := range now {
 		if _, ok := logdir.ParsePartitionDir(filepath.Base(name)); !ok && state[0] == 'd' && strings.Count(name, "/") == 1 && name != "a/backup" {
 			d.Fatalf("%s: %s stops a broker", when, name)
-		}
-	}
-}
-
-// After a kill or a full disk at any write of a repair or of its undo, the next run
-// can go on, and it can go back.
-func TestFaultAtEveryWrite(t *testing.T) {
-	fixture.SkipIfShort(t)
-	for _, kind := range []fault{{killed: true}, {noLinks: true}, {killed: true, noLinks: true, noTimes: true}} {
-		for _, inUndo := range []bool{false, true} {
-			for _, forward := range []bool{false, true} {
-				t.Run(fmt.Sprintf("killed=%v,noTimes=%v,undo=%v,forward=%v", kind.killed, kind.noTimes, inUndo, forward), func(t *testing.T) {
-					d := newDayIn(t, inMemory(t))
-					for kind.at = 1; d.survives(kind, inUndo, forward); {
-						kind.at++
-					}
-					if kind.at < 30 {
-						t.Errorf("only %d writes", kind.at)
-					}
-				})
-			}
 		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/place"
@@ -94,26 +93,6 @@ func (d fullDay) requireRepaired(when string) {
 	written := strings.HasSuffix(now["a"+points], "0\n0\n") && strings.HasSuffix(now["a/t-0"+seg0+".index"], "new index")
 	if !written || now["a/z-0"]+now["a/backup"] != "" {
 		d.Fatalf("%s: %q", when, now)
-	}
-}
-
-// A repair that frees more than it writes works on a full disk, and so does its undo.
-// After a kill at any write, the next run goes on or back.
-func TestFullDisk(t *testing.T) {
-	fixture.SkipIfShort(t)
-	for _, ofInodes := range []bool{false, true} {
-		for _, killed := range []string{"repair, then resumed", "repair, then undone", "undo"} {
-			t.Run(fmt.Sprintf("inodes=%v/%s", ofInodes, killed), func(t *testing.T) {
-				d := newFullDay(t, ofInodes)
-				at := 1
-				for d.survivesKill(at, killed) {
-					at++
-				}
-				if at < 20 {
-					t.Errorf("only %d writes", at)
-				}
-			})
-		}
 	}
 }
 

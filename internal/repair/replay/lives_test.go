@@ -77,28 +77,9 @@ func (p loadedPartition) unchanged(r *aged.Replica) (repair Repair) {
 	return repair
 }
 
-// What Kafka itself has made of a replica is never refused.
-func TestUnharmedReplicasPass(t *testing.T) {
-	fixture.SkipIfShort(t)
-	for _, each := range aged.UnharmedCopies(t) {
-		t.Run(each.String(), func(t *testing.T) {
-			c := each.Lay(t)
-			for _, name := range c.Names() {
-				p := loadPartition(c, name)
-				for _, r := range c.Replicas[name] {
-					if err := Check(t.Context(), p.unchanged(r)); err != nil {
-						t.Errorf("%s: %v", r.Path, err)
-					}
-				}
-			}
-		})
-	}
-}
-
 // With faults in all other replicas, the copy of an intact leader passes. Without one of its
 // batches, it is refused whenever a consumer would notice.
 func TestGeneratedResults(t *testing.T) {
-	fixture.SkipIfShort(t)
 	states := []string{"killed", "diverged", "unclean", "one", "zk-clean", "zk-diverged"}
 	noticed := 0
 	for seed := range fixture.Seeds(t, 6) {

@@ -38,7 +38,6 @@ func digests(t testing.TB, path string) (*Header, []*Partition) {
 }
 
 func TestFile(t *testing.T) {
-	fixture.SkipIfShort(t)
 	h, list := digests(t, filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1"))
 	list[0].Damaged = []Range{{5, 9}}
 	var out bytes.Buffer

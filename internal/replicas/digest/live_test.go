@@ -34,7 +34,6 @@ func TestRunningCleaner(t *testing.T) {
 // A partition isn't absent if it could not be opened, or was created after the listing
 // of the log dir.
 func TestAbsent(t *testing.T) {
-	fixture.SkipIfShort(t)
 	path := filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1")
 	s := storetest.Open(t, path)
 	if err := os.RemoveAll(filepath.Join(path, "txn-0")); err != nil {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -154,7 +153,6 @@ func find(t testing.TB, image []byte) []Partition {
 // partitions, and everything that is whole is found. If nothing is lost, each
 // partition is in one piece.
 func TestFindRandomDisks(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for seed := range uint64(60) {
 		d := &disk{rng: rand.New(rand.NewPCG(7, seed))}
 		producers, shared := d.rng.IntN(4), d.rng.IntN(2) == 0

@@ -6,15 +6,12 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 var errKilled = errors.New("killed")
 
 // A search that is stopped repeatedly finds the same as one that isn't.
 func TestFindGoesOn(t *testing.T) {
-	fixture.SkipIfShort(t)
 	stops := 0
 	for seed := range uint64(30) {
 		d := &disk{rng: rand.New(rand.NewPCG(9, seed))}

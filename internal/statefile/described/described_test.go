@@ -9,7 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
@@ -128,7 +127,6 @@ func (endlessLines) Read(p []byte) (int, error) {
 }
 
 func TestEndlessInput(t *testing.T) {
-	fixture.SkipIfShort(t)
 	if _, err := Read(io.MultiReader(strings.NewReader(current), endlessLines{})); !errors.Is(err, limit.Error{Limit: limit.Leaders}) {
 		t.Errorf("got %v", err)
 	}

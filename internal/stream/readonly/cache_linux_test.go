@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // cold creates a file of a size that isn't in the page cache, and a guard to query
@@ -94,7 +92,6 @@ func usedUp(t *testing.T) {
 const scanned = 120 << 20
 
 func TestScanLeavesCacheAsItWas(t *testing.T) {
-	fixture.SkipIfShort(t)
 	usedUp(t)
 	path, ask := cold(t, scanned)
 	scan(t, path)

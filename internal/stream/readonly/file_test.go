@@ -8,8 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // build writes pieces at their positions into a new file of a size.
@@ -44,7 +42,6 @@ func open(t *testing.T, path string) (*File, int64) {
 // NextData skips only zeros, and ReadAt returns the content of the file, for any
 // size and position of the read.
 func TestReadsWhatIsThere(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for name, path := range map[string]string{
 		"empty":              build(t, 0, nil),
 		"no hole":            build(t, 200_000, map[int64]string{0: string(bytes.Repeat([]byte("kafka"), 40_000))}),

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"testing"
 	"unicode/utf8"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // slowJSON escapes a string byte by byte.
@@ -55,7 +53,6 @@ func TestJSONStringOfEveryByte(t *testing.T) {
 
 // A long text is checked and escaped in parts, so one odd byte must be found wherever it is.
 func TestJSONStringOfLongTexts(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, odd := range []byte{0, '"', '\\', 0x7f, 0x80, 0xdc, 0xff} {
 		for length := range 2*escapedAtOnce + 10 {
 			checkJSON(t, bytes.Repeat([]byte{odd}, length))

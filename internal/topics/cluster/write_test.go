@@ -9,7 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
@@ -57,7 +56,6 @@ func TestAppendCheckpoint(t *testing.T) {
 
 // Many records are split into batches that are small enough for a controller.
 func TestAppendRecords(t *testing.T) {
-	fixture.SkipIfShort(t)
 	records := make([]cluster.Record, 100_000)
 	for i := range records {
 		records[i] = cluster.PartitionRecord(cluster.UUID{1}, int32(i), &cluster.Partition{Replicas: []int32{1, 2, 3}, ISR: []int32{1}})

@@ -39,7 +39,6 @@ func keyOf(t *testing.T, partitionDir string) Key {
 
 // The reference is the remote store itself, whose file names have the base offset and the id of each segment.
 func TestStoredSegmentsAreThoseInTheRemoteStore(t *testing.T) {
-	fixture.SkipIfShort(t)
 	root := fixture.Incident(t, "tiered")
 	folders, _ := filepath.Glob(filepath.Join(root, "store", "*"))
 	if len(folders) == 0 {

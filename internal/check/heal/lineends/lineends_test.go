@@ -18,7 +18,6 @@ var bare = regexp.MustCompile(`(^|[^\r])\n`)
 // Batches of real logs are restored from each conversion, byte for byte, and the
 // next batch is found.
 func TestUndo(t *testing.T) {
-	fixture.SkipIfShort(t)
 	for _, name := range []string{"codec-none-0", "codec-zstd-0", "odd-0", "many-0"} {
 		log := fixture.ReadFile(t, "kafka-4.4.0/closed/"+name+"/00000000000000000000.log")
 		for change, convert := range map[string]func([]byte) []byte{

@@ -1,4 +1,7 @@
-// Command franz decodes a log with franz-go, for the benchmark to compare kafsck with.
+//go:build long
+
+// Command franz decodes a log with franz-go, for the benchmark to compare kafsck with. Its build tag keeps
+// the Kafka client out of plain go test.
 package main
 
 import (

@@ -1,0 +1,13 @@
+//go:build long
+
+package chaos_test
+
+import "testing"
+
+func TestHealthyClusterStays(t *testing.T) { eachDay(t, 1, healthyClusterStays) }
+
+func TestRepairLaws(t *testing.T) { eachDay(t, 4, repairLaws) }
+
+func TestOneVerdict(t *testing.T) { eachDay(t, 3, oneVerdict) }
+
+func TestOneRemedy(t *testing.T) { eachDay(t, 2, oneRemedy) }
