@@ -94,15 +94,27 @@ var clientReasons = []Reason{
 		Title: "the broker lacks a producer's last sequence",
 		Why:   "Retention or producer.id.expiration.ms removed the state of an idle producer, or a new leader lacks its last batches. Current clients continue by themselves; restart an older one.",
 		recognisedBy: []finding.Message{
-			{Exception: "OutOfOrderSequenceException"},
 			{Exception: "UnknownProducerIdException"},
-			{Text: "Out of order sequence number"},
 			{Text: "Invalid sequence number"},
 			{Text: "Found no record of producerId"},
 			{Text: "UNKNOWN_PRODUCER_ID"},
-			{Text: "OUT_OF_ORDER_SEQUENCE_NUMBER"},
-			{Text: "out of order sequence number"},
 			{Text: "could not locate the producer metadata"},
+			// Of this producer, only a transaction marker is left.
+			{Text: "-1 (current end sequence number)"},
+			{Text: "(incoming seq. number), but expected 0"},
+		},
+	},
+	{
+		Kind:  Routine,
+		Title: "a producer's batch doesn't continue its sequence",
+		Why: "The broker knows the producer, and expected another sequence number. The client has left out a batch that failed or timed out, " +
+			"or a new leader lacks its last batches. If the error repeats, create a new producer instance, and look for the first failure in the client's log.",
+		recognisedBy: []finding.Message{
+			{Exception: "OutOfOrderSequenceException"},
+			{Text: "Out of order sequence number"},
+			{Text: "out of order sequence number"},
+			{Text: "OUT_OF_ORDER_SEQUENCE_NUMBER"},
+			{Text: "Invalid sequence number for new epoch"},
 		},
 	},
 	{
