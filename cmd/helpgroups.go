@@ -52,7 +52,7 @@ var flagGroups = map[string][]helpGroup{
 	"dump": {
 		{"Select records", []string{
 			"tail", "limit", "from-offset", "to-offset", "from-time", "to-time", "key", "value", "header", "producer-id",
-			"committed", "only-damaged", "only-undecodable",
+			"committed", "skip-damaged", "only-damaged", "only-undecodable",
 		}},
 		{"Choose what to print", []string{"print-data-log", "deep-iteration", "skip-record-metadata", "summary", "hex"}},
 		{"Decode keys and values", []string{"decode", "schemas", "value-format"}},

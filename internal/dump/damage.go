@@ -3,7 +3,6 @@ package dump
 import (
 	"context"
 	"io"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dump/kafkatool"
@@ -32,39 +31,48 @@ type logDamage struct {
 	firstReported int64
 }
 
-// newLogDamage prepares for a scan of the log e that begins at the byte position from.
-func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *logDamage {
+// fault is what is wrong with one item of a log.
+type fault struct {
+	finding     *finding.Finding // nil if the finding of an earlier item covers this one
+	isUnchecked bool             // true of all records of the batch
+}
+
+// newWalk returns a walk over the log e from a byte position on.
+func (r *run) newWalk(e *logdir.Entry, f io.ReaderAt, size, from int64) *logcheck.Walk {
 	p := e.Partition()
 	mayBeCompacted := func() bool { return r.store.Compaction(p).Possible() }
 	log := logcheck.Log{Segment: logcheck.SegmentOf(e, p), Reader: f, Size: size, From: from, MayBeCompacted: mayBeCompacted}
+	return logcheck.NewWalk(r.ctx, log)
+}
+
+// newLogDamage prepares for a scan of the log e that begins at the byte position from.
+func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *logDamage {
 	return &logDamage{
 		run: r, log: e, file: kafkatool.File{ReaderAt: f, Size: size, Path: e.Path},
-		walk:       logcheck.NewWalk(r.ctx, log),
+		walk:       r.newWalk(e, f, size, from),
 		lastIntact: from, beforeFault: -1, firstReported: -1,
 	}
 }
 
 // inChunk returns the faults in the next chunk of the log, by the index of their item.
-func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.Finding) {
+func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]fault) {
 	for i := range chunk.Items {
 		item := &chunk.Items[i]
 		step := d.walk.StepInChunk(chunk, i)
 		if step.Damaged && item.IsBatch() && !item.Batch.Valid() {
 			d.invalidShown = true
 		}
-		if step.Finding == nil {
-			if step.InPlace() {
-				d.lastIntact = item.Batch.Position
-			}
+		if step.Finding == nil && step.InPlace() {
+			d.lastIntact = item.Batch.Position
 			continue
 		}
-		if d.beforeFault < 0 {
+		if step.Finding != nil && d.beforeFault < 0 {
 			d.beforeFault = d.lastIntact
 		}
 		if faults == nil {
-			faults = map[int]*finding.Finding{}
+			faults = map[int]fault{}
 		}
-		faults[i] = step.Finding
+		faults[i] = fault{finding: step.Finding, isUnchecked: !step.InPlace()}
 	}
 	return faults
 }
@@ -98,7 +106,7 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	if from < 0 {
 		return nil
 	}
-	options := kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.ReadsRecords(), InvalidShown: d.invalidShown}
+	options := kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.ReadsRecords(), InvalidShown: d.invalidShown && !r.SkipDamaged}
 	report, err := kafkatool.Log(ctx, d.file, options)
 	// Kafka's tool calls the last InvalidBytes of the file invalid, even if there are intact batches among them.
 	if callsIntactInvalid := d.lastIntact > d.file.Size-report.InvalidBytes; callsIntactInvalid {
@@ -130,21 +138,6 @@ func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segmen
 // or at a clean shutdown.
 func trimsIndexes(p *logdir.Partition, base int64) bool {
 	return p.NextBaseOffset(base) >= 0 || situation.Of(p).IndexesTrimmed()
-}
-
-// noteUncheckedIndexes says that a flag for indexes does nothing if the user gave only a .log. Kafka's tool
-// silently ignores it.
-func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
-	flag := "--verify-index-only"
-	if r.IndexSanityCheck {
-		flag = "--index-sanity-check"
-	} else if !r.VerifyIndexOnly {
-		return
-	}
-	segment := log.Segment()
-	if !slices.ContainsFunc(segment.Indexes(), r.store.IsNamed) {
-		r.sink.out.Note("note: %s checks no index when it is given a .log. To check the indexes of %s, name its .index and .timeindex instead", flag, log.Path)
-	}
 }
 
 // What precedes the report of Kafka's tool about an index, so that it isn't mistaken for a further problem.

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/dump/schemas"
@@ -56,6 +57,12 @@ func (d decoded) failed() bool {
 	internalFailed := d.internal != nil && d.internal.Err != nil
 	schemaFailed := d.schema != nil && d.schema.Failed()
 	return internalFailed || schemaFailed
+}
+
+// hasContents reports whether a decoder has taken the record for one of its own.
+func (d decoded) hasContents() bool {
+	s := cmp.Or(d.schema, &noSchema)
+	return d.internal != nil || s.Key.JSON != nil || s.Value.JSON != nil || s.Failed()
 }
 
 // decode decodes a record according to the decoding of its file, whose fields are available through w. Control

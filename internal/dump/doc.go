@@ -9,4 +9,7 @@
 //
 // The "ranges" are the filters by offset, time and producer. A "search" filters by content, with --key, --value,
 // --header or --only-undecodable. The functions named "selects" apply all filters.
+//
+// A record is "unchecked" if it may differ from what the broker wrote: its batch is damaged, or has offsets that can't
+// be believed, or the record is an old message with a wrong checksum of its own.
 package dump

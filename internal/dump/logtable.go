@@ -13,6 +13,8 @@ type Row struct {
 	Offset     int64
 	Timestamp  int64 // negative if the record has none
 	Key, Value Cell
+	// IsUnchecked means that any of the other fields may be wrong.
+	IsUnchecked bool
 }
 
 // Cell is the text of a key or a value. It may have any bytes.

@@ -15,6 +15,12 @@ type Summary struct {
 	// Read means that the file has batches, and that they were counted.
 	Read bool
 	Figures
+
+	Kind      logdir.Kind
+	Shown     int64 // how many records were printed, or batches if the dump reads no records
+	Decoded   bool  // one of those records has a schema, or belongs to one of Kafka's internal topics
+	Skipped   int64 // how many of the selected batches have records that were left out because they are unchecked
+	Unchecked Unchecked
 }
 
 // Group is the segments of one partition with their total, or one file that is no segment.
@@ -52,7 +58,7 @@ func Groups(files []Summary) (groups []Group) {
 
 // newSummary returns the summary of a file that is about to be dumped.
 func (r *run) newSummary(e *logdir.Entry) Summary {
-	s := Summary{File: e.Path, Figures: noFigures()}
+	s := Summary{File: e.Path, Kind: e.ParsedName.Kind, Figures: noFigures()}
 	isSegment := e.ParsedName.Kind == logdir.KindLog && e.ParsedName.HasOffset
 	// A log only counts toward its partition if the broker serves it after its next startup. If the user named the file
 	// itself, the map is nil, and the file counts as served unless it has a suffix such as .deleted.

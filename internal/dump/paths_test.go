@@ -23,8 +23,7 @@ func TestOptionThatDoesNotApplyToANamedFileIsNoted(t *testing.T) {
 		{"a limit for an index", nil, "4.index", "limit=0", noted},
 		{"the tail of an index", nil, "4.index", "tail=1", noted},
 		{"committed records of an index", nil, "4.index", "committed", counts{"note:": 1, "offset: ": 3}},
-		{"an index flag for a log", nil, "4.log", "index-sanity", counts{"note: --index-sanity-check": 1}},
-		{"the same with its index", nil, "4.log 4.index", "verify-index", silent},
+		{"an index flag for a log and its index", nil, "4.log 4.index", "verify-index", silent},
 		{"an index without a base offset", changes{"../x/copy.index": offsetEntries(1, 1)}, "../x/copy.index", "", noted},
 	}.run(t)
 }

@@ -40,7 +40,7 @@ func TestSearchPrintsHeadingsOnlyForMatches(t *testing.T) {
 		{"no search", log, "deep", counts{"baseOffset": 1}},
 		{"no match", log, "value=x", counts{"Dumping": 0, none: 1}},
 		{"a marker has no value to match", logOf(batchtest.Marker(0, 0, 1, 0, true, 0)), "value=.*", counts{none: 1}},
-		{"an empty range in text", log, "from=9", counts{"Dumping": 1, none: 0}},
+		{"an empty range in text", log, "from=9", counts{"Dumping": 1, none: 1}},
 		{"an empty range in a format string", log, "%s from=9", counts{none: 1}},
 		{"an empty log in a format string", nil, "%s", counts{none: 0}},
 	}.run(t)

@@ -67,7 +67,9 @@ type tailSearch struct {
 
 // window is a range of positions in an open log. It begins with a batch.
 type window struct {
+	entry    *logdir.Entry
 	log      io.ReaderAt
+	size     int64 // of the log
 	from, to int64
 }
 
@@ -85,7 +87,7 @@ func (s *tailSearch) inLog(e *logdir.Entry) (start *tailStart, err error) {
 		return nil, err
 	}
 	segment := e.Partition().SegmentOf(e)
-	w := window{log: ratelimit.Until(s.ctx, f), from: size}
+	w := window{entry: e, log: ratelimit.Until(s.ctx, f), size: size, from: size}
 	// step is how many offsets the next window goes back.
 	for offset, step := s.ToOffset, s.missing; w.from > 0; step = min(step, math.MaxInt64/2) * 2 {
 		// The window ends where the previous one began. It begins where the index leads for offset, or at 0.
@@ -132,16 +134,23 @@ func (s *tailSearch) selected(w window) iter.Seq2[place, error] {
 	return func(yield func(place, error) bool) {
 		filter := &s.renderer
 		options := recordbatch.Options{From: w.from, Base: max(filter.base, 0)}
+		walk := s.newWalk(w.entry, w.log, w.size, w.from)
 		for b, err := range recordbatch.NewScanner(w.log, w.to, options).Batches() {
-			if _, damage := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damage {
+			damage, isDamage := errors.AsType[*recordbatch.CorruptError](err)
+			if err != nil && !isDamage {
 				yield(place{}, cmp.Or(s.ctx.Err(), err))
 				return
 			}
+			// The walk may read ahead, so it only takes steps if their results matter.
+			filter.batchIsUnchecked = s.leavesOutUnchecked() && !walk.Step(b, damage, nil).InPlace()
 			if b == nil || b.IsControl() || !b.HasContent() || !filter.selectsBatch(b) {
 				continue
 			}
 			for filter.decoder.Reset(b); filter.decoder.Next(); {
 				r := filter.decoder.Record()
+				if s.leavesOutUnchecked() && filter.isUnchecked(r) {
+					continue
+				}
 				if _, selected := filter.selects(b, r); selected && !yield(place{b.Position, r.Offset}, nil) {
 					return
 				}

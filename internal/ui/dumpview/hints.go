@@ -1,0 +1,43 @@
+package dumpview
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// This file names the flags that show records, or show them better.
+
+// NoteWithheldValues names the flag that prints keys and values, if a dump has shown records without them. Text only
+// gets the note on a terminal, but JSON always does, because its nulls could be taken for tombstones.
+func NoteWithheldValues(p *ui.Printer, o *dump.Options, files []dump.Summary) {
+	hasShown := slices.ContainsFunc(files, func(s dump.Summary) bool { return s.Shown > 0 })
+	switch {
+	case o.PrintData || !hasShown:
+	case o.Format == dump.JSON && o.ReadsRecords():
+		p.Note("note: keys and values are printed as null. To get them, add --print-data-log")
+	case o.Format == dump.JSON && o.HasFilter():
+		p.Note("note: only batches are printed. To print their records too, add --print-data-log")
+	case o.Format == dump.Text && o.HasFilter() && p.NotesOnTerminal():
+		p.Note("to see keys and values, add --print-data-log or -f table")
+	}
+}
+
+// SuggestRecordTable tells someone at a terminal how to get a table of records, if they have got something else.
+func SuggestRecordTable(p *ui.Printer, s *store.Store, o *dump.Options) {
+	hasDirectory := slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.File == nil })
+	hasLog := slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.File != nil && t.File.ParsedName.Kind == logdir.KindLog })
+	switch {
+	case !p.Terminal() || p.Code() != ui.ExitOK || o.Format != dump.Text:
+	case o.Tail > 0:
+		p.Note("for one row for each record, with a readable time, add -f table")
+	case o.HasFilter(): // NoteWithheldValues has the advice for that
+	case hasLog && !o.ReadsRecords():
+		p.Note("each line above describes a batch. To see the records, add --print-data-log -f table")
+	case hasDirectory && o.PrintData:
+		p.Note("this dump includes indexes, snapshots and checkpoints. To see only the records, add -f table")
+	}
+}
