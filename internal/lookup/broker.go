@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -239,7 +240,7 @@ func (b *brokerSearch) seekLargest() error {
 		}
 	}
 	if best.Segment == nil {
-		return nil
+		return b.seekWithoutTimestamp()
 	}
 	best.Chosen = true
 	b.answer.Considered = []Considered{best}
@@ -254,6 +255,29 @@ func (b *brokerSearch) seekLargest() error {
 		return err
 	}
 	return b.scanForTime(w, best.Timestamp, func(largest int64) bool { return largest == best.Timestamp })
+}
+
+// seekWithoutTimestamp is seekLargest if the broker knows of no timestamp; see firstWithoutTimestamp.
+func (b *brokerSearch) seekWithoutTimestamp() error {
+	first := &b.partition.Segments[0]
+	b.answer.Considered = []Considered{{Segment: first, Timestamp: indexfile.NoTimestamp, Chosen: true}}
+	if err := b.enter(first); err != nil || b.deletesLog() {
+		return err
+	}
+	w, err := b.beginWalk(nil, first.BaseOffset)
+	if err != nil {
+		return err
+	}
+	return b.readHeaders(w, func(h *logsegment.Headers, batch *recordbatch.Batch) (more bool, err error) {
+		w.countBatch(batch)
+		if batch.MaxTimestamp != indexfile.NoTimestamp {
+			return true, nil
+		}
+		if batch.Magic > 0 {
+			err = b.seekInBatch(h, batch, indexfile.NoTimestamp)
+		}
+		return false, err
+	})
 }
 
 // deletesLog reports whether startup deletes all segments, because the log seems to end before its start.

@@ -86,7 +86,7 @@ func (b *brokerSearch) reportCause() error {
 // means that the broker takes it for too low.
 func (b *brokerSearch) misjudgedSegment() (s *logdir.Segment, skips bool) {
 	target := b.result.Target
-	right, chosen := b.result.chosen(), b.answer.chosen()
+	right, chosen := b.result.Chosen(), b.answer.Chosen()
 	switch {
 	case right == nil:
 		return nil, false
@@ -102,8 +102,8 @@ func (b *brokerSearch) misjudgedSegment() (s *logdir.Segment, skips bool) {
 	return nil, false
 }
 
-// chosen returns the segment that a lookup by time has searched, or nil.
-func (s *Steps) chosen() *Considered {
+// Chosen returns the segment that a lookup by time has searched, or nil.
+func (s *Steps) Chosen() *Considered {
 	if n := len(s.Considered); n > 0 && s.Considered[n-1].Chosen {
 		return &s.Considered[n-1]
 	}

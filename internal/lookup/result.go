@@ -50,6 +50,8 @@ type Steps struct {
 type Result struct {
 	Target Target
 	Steps  // of the log's search
+	// IgnoresIndexes is Options.NoIndex.
+	IgnoresIndexes bool
 
 	// Broker is nil if the files don't show what a broker does, and with Options.NoIndex.
 	Broker *Broker

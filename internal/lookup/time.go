@@ -47,7 +47,41 @@ func (l *lookup) byTime() error {
 		return nil
 	}
 	l.result.Why, l.result.LargestTimestamp = NoSuchTime, largest
+	if l.result.Target.Special == MaxTimestamp {
+		return l.firstWithoutTimestamp()
+	}
 	return nil
+}
+
+// firstWithoutTimestamp answers MaxTimestamp if no record has a timestamp. A broker then takes −1 for the largest one,
+// and so returns the first record of the first segment, even a deleted one. It looks into only one batch, so there is
+// no answer if that is empty or has the format v0 (RecordBatch.offsetOfMaxTimestamp).
+func (l *lookup) firstWithoutTimestamp() error {
+	s := &l.partition.Segments[0]
+	f, err := l.openSegment(s)
+	if err != nil {
+		return err
+	}
+	w := Walk{Segment: s, LogSize: f.size, FromOffset: s.BaseOffset, Offset: l.searchOffset(s.BaseOffset)}
+	lacksTimestamp := func(r *recordbatch.Record) bool { return r.Timestamp == indexfile.NoTimestamp }
+	err = l.scanHeaders(0, func(step *logcheck.Step) (more bool, err error) {
+		b := step.Batch
+		w.countBatch(b)
+		if b.MaxTimestamp != indexfile.NoTimestamp {
+			w.lastSkipped = b.Position
+			return true, nil
+		}
+		w.FetchPosition = b.Position
+		if b.Magic > 0 {
+			l.result.Found, w.Records, err = l.findRecord(step, lacksTimestamp)
+		}
+		return false, err
+	})
+	if l.result.Found != nil {
+		l.result.Why = NotAbsent
+		l.result.Walks = append(l.result.Walks, w)
+	}
+	return err
 }
 
 // findMissed searches the segments after the one in which a broker gives up. That happens

@@ -11,10 +11,9 @@ import (
 
 // overview is the text for several partitions. It has one line for each, followed by the results that need more words.
 type overview struct {
-	target   string // "" until there is a result
-	rows     [][]string
-	unusual  []partitionResult
-	verified int // the partitions in which --verify has confirmed the indexes
+	target  string // "" until there is a result
+	rows    [][]string
+	unusual []partitionResult
 }
 
 type partitionResult struct {
@@ -35,9 +34,6 @@ func (o *overview) add(in *lookup.Partition, r *lookup.Result) {
 		o.rows = append(o.rows, []string{in.Path, offset, "see below"})
 		return
 	}
-	if r.IndexesMatchLog != nil {
-		o.verified++
-	}
 	o.rows = append(o.rows, []string{in.Path, offset, shortResult(in, r)})
 }
 
@@ -45,14 +41,15 @@ func (o *overview) addFailure(path string) {
 	o.rows = append(o.rows, []string{path, "-", "unknown, because the search failed"})
 }
 
-func (o *overview) show(p *ui.Printer) {
+// show prints the lines, and below them the sentences about all paths.
+func (o *overview) show(p *ui.Printer, sentences []string) {
 	if o.target == "" {
 		return
 	}
 	p.Line("%s", o.target)
 	p.Columns("", []string{"path", "offset", "result"}, o.rows)
-	if o.verified > 0 {
-		p.Fit("In %d of the %d paths, the indexes that were used match the log.", o.verified, len(o.rows))
+	for _, sentence := range sentences {
+		p.Fit("%s", sentence)
 	}
 	for _, unusual := range o.unusual {
 		p.Line("")

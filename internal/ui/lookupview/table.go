@@ -37,7 +37,8 @@ func (t *costTable) add(in *lookup.Partition, r *lookup.Result) {
 	})
 }
 
-func (t *costTable) show(p *ui.Printer) {
+// show prints the table, and below it the sentences about all paths.
+func (t *costTable) show(p *ui.Printer, sentences []string) {
 	if len(t.rows) == 0 {
 		return
 	}
@@ -49,6 +50,9 @@ func (t *costTable) show(p *ui.Printer) {
 		p.NoteBelowTable("An offset without a timestamp or position is a boundary of the log, not a record.")
 	}
 	p.NoteBelowTable("The last five columns show the cost of this lookup.")
+	for _, sentence := range sentences {
+		p.NoteBelowTable(sentence)
+	}
 }
 
 // missingFromTable returns the parts of a result for which the table has no column.

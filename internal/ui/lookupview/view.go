@@ -1,6 +1,7 @@
 package lookupview
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -20,6 +21,12 @@ type View struct {
 	answered bool // at least one partition has an answer
 	table    costTable
 	overview overview
+
+	paths     int // also those that could not be searched
+	confirmed int // the paths in which --verify has confirmed the indexes
+
+	// Done says which of the things that flags ask for have happened in at least one partition.
+	Done struct{ Verified, IgnoredIndex, DrewMap bool }
 }
 
 // New returns the view for a number of partitions. For several, the text has one line each instead of the steps of the
@@ -31,6 +38,8 @@ func New(p *ui.Printer, partitions int, drawMap bool) *View {
 // Add takes the result for one partition, which has either the record (Found), or the reason why there is none (Why).
 func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 	v.results++
+	v.paths++
+	v.noteIndexUse(r)
 	// A special timestamp such as "latest" can have an offset as its answer, although no record is there.
 	if _, hasOffset := r.Answer(); hasOffset || r.Found != nil {
 		v.answered = true
@@ -50,7 +59,9 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 		if v.results > 1 {
 			v.p.Line("")
 		}
-		lookupText(v.p, in, r, v.drawMap)
+		steps := newStepsView(v.p, in, r, v.drawMap)
+		lookupText(steps)
+		v.Done.DrewMap = v.Done.DrewMap || steps.hasMap()
 	}
 	v.note(in, caveats(in, r))
 	if v.p.JSON() {
@@ -58,6 +69,32 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 	} else {
 		v.p.EntryFindings(withoutSymptoms(r.Findings))
 	}
+}
+
+func (v *View) noteIndexUse(r *lookup.Result) {
+	if r.IndexesMatchLog != nil {
+		v.Done.Verified = true
+		if *r.IndexesMatchLog && !r.Unverified {
+			v.confirmed++
+		}
+	}
+	// A search for a time that finds no segment has still scanned the logs in place of their time indexes.
+	if r.IgnoresIndexes && len(r.Walks)+len(r.Considered) > 0 {
+		v.Done.IgnoredIndex = true
+	}
+}
+
+// aboutIndexes returns what a table must say about --verify and --no-index, because it doesn't show the steps.
+func (v *View) aboutIndexes() []string {
+	switch {
+	case v.Done.IgnoredIndex:
+		return []string{"No index was used, because of --no-index."}
+	case v.confirmed == 0:
+		return nil
+	case v.paths == 1:
+		return []string{"The indexes that were used match the log."}
+	}
+	return []string{fmt.Sprintf("In %d of the %d paths, the indexes that were used match the log.", v.confirmed, v.paths)}
 }
 
 // withoutSymptoms leaves out that an .index continues past its log, if the lost records of that log are reported.
@@ -79,13 +116,14 @@ func (v *View) Failed(path string, r *lookup.Result, err error) {
 		v.p.Findings(r.Findings...)
 	}
 	v.p.ReportIfError(err)
+	v.paths++
 	v.overview.addFailure(path)
 }
 
 // End prints what needs all results. As with grep, a match in one partition is a success.
 func (v *View) End() {
-	v.table.show(v.p)
-	v.overview.show(v.p)
+	v.table.show(v.p, v.aboutIndexes())
+	v.overview.show(v.p, v.aboutIndexes())
 	if !v.answered {
 		v.p.RaiseExitCode(ui.ExitNotFound)
 	}
