@@ -17,7 +17,8 @@ import (
 // index.interval.bytes. kafsck index --simulate prints it, to help the operator choose a value.
 type Simulation struct {
 	Results           []simulate.Simulation
-	Smallest, Largest int64 // the sizes of the smallest and the largest batch, in bytes
+	Smallest, Largest int64                // the sizes of the smallest and the largest batch, in bytes
+	MaxIndexSize      store.Setting[int64] // the partition's segment.index.bytes
 }
 
 // ConfigureSimulation sets the options that the store for Simulate needs. A simulation reads only logs, so a path that
@@ -32,24 +33,24 @@ func ConfigureSimulation(o *store.Options) {
 // with that value as segment.bytes. Damage is yielded as a *recordbatch.CorruptError. The sequence continues after
 // an error, unless the run was cancelled.
 func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentBytes int64) iter.Seq2[*Simulation, error] {
-	rules := make([]simulate.Rule, len(intervals))
-	for i, interval := range intervals {
-		rules[i] = simulate.Rule{Interval: interval, SegmentBytes: jsonvalue.Offset(segmentBytes)}
-	}
 	return func(yield func(*Simulation, error) bool) {
 		// t is a path that the user named, and v reads one partition in it.
 		visit(ctx, s, func(t *logdir.Target, v *logdir.View, segments []logdir.Segment) bool {
 			logs := (&logdir.Partition{Segments: segments}).Logs()
+			simulated := func(name string, logs []logdir.Entry) bool {
+				settings := simulatedSettings{intervals, segmentBytes, s.Config(v.Partition).MaxIndexSize}
+				return simulateLogs(v, name, logs, settings, yield)
+			}
 			switch {
 			case t.File != nil && t.File.ParsedName.Kind != logdir.KindLog:
 				return yield(nil, fmt.Errorf("%s: --simulate needs a .log or a partition", t.Path))
 			case len(logs) == 0: // only an error if the user named this partition, and not its log dir
 				return t.LogDir != nil || yield(nil, fmt.Errorf("%s: contains no .log file", t.Path))
 			case segmentBytes > 0 && t.File == nil:
-				return simulateLogs(v, v.Path, logs, rules, yield)
+				return simulated(v.Path, logs)
 			}
 			for i := range logs {
-				if !simulateLogs(v, logs[i].Path, logs[i:i+1], rules, yield) {
+				if !simulated(logs[i].Path, logs[i:i+1]) {
 					return false
 				}
 			}
@@ -58,13 +59,24 @@ func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentByt
 	}
 }
 
+// simulatedSettings are the settings that the user wants to try, and the one that stays as the partition has it.
+type simulatedSettings struct {
+	intervals    []int64
+	segmentBytes int64
+	maxIndexSize store.Setting[int64]
+}
+
 // simulateLogs yields one simulation for the batches of all given logs, and returns whether to continue.
-func simulateLogs(v *logdir.View, name string, logs []logdir.Entry, rules []simulate.Rule, yield func(*Simulation, error) bool) bool {
-	simulators := make([]*simulate.Simulator, len(rules))
-	for i, rule := range rules {
-		simulators[i] = simulate.New(rule)
+func simulateLogs(v *logdir.View, name string, logs []logdir.Entry, settings simulatedSettings, yield func(*Simulation, error) bool) bool {
+	var simulators []*simulate.Simulator
+	for _, interval := range settings.intervals {
+		simulators = append(simulators, simulate.New(simulate.Rule{
+			Interval:     interval,
+			SegmentBytes: jsonvalue.Offset(settings.segmentBytes),
+			MaxIndexSize: settings.maxIndexSize.Value,
+		}))
 	}
-	s := &Simulation{Smallest: math.MaxInt64}
+	s := &Simulation{Smallest: math.MaxInt64, MaxIndexSize: settings.maxIndexSize}
 	previousLastOffset := int64(-1)
 	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, Headers: true}) {
 		if err != nil && (!yield(nil, err) || errors.Is(err, context.Canceled)) {

@@ -124,3 +124,12 @@ func (c *Client) Load(dir string, opts LoadOpts) *Loaded {
 	c.must("load", map[string]any{"dir": dir}, opts, l)
 	return l
 }
+
+// Append appends the batches of a .log to an empty partition, one at a time as a follower does, and returns its segments.
+// With OutDir, the partition is kept in OutDir/appended-0. It needs Kafka 4.0.1 or later.
+func (c *Client) Append(file string, opts LogOpts) []LoadedSegment {
+	c.tb.Helper()
+	l := new(Loaded)
+	c.must("append", map[string]any{"file": file}, opts, l)
+	return l.Segments
+}

@@ -10,24 +10,27 @@ const (
 	TooSparse   Advice = "too-sparse"    // a lookup scans more than a megabyte on average
 	NoEntries   Advice = "no-entries"    // no batch begins beyond the interval, so every lookup scans from its start
 	EveryBatch  Advice = "every-batch"   // nearly every batch has an entry: more entries would make no lookup faster
-	IndexTooBig Advice = "index-too-big" // larger than segment.index.bytes: the broker rolls before the segment is full
+	IndexTooBig Advice = "index-too-big" // reaches segment.index.bytes: the broker rolls before the segment is full
 )
 
 // sparseScan is the mean scan in bytes above which an interval is too sparse:
 // reading that much takes as long as a seek of a disk.
 const sparseScan = 1 << 20
 
-func (s *Simulation) advice() Advice {
+func (s *Simulator) advice() Advice {
+	r := &s.result
+	// Without segment.bytes, no roll is simulated, so a full index stays full until the end.
+	wouldRoll := r.SegmentBytes <= 0 && s.appender.hasFullIndex()
 	switch {
-	case s.EarlyRolls > 0 || s.LargestIndexBytes > MaxIndexBytes:
+	case r.EarlyRolls > 0 || wouldRoll:
 		return IndexTooBig
-	case s.ScanBytesMean > sparseScan:
+	case r.ScanBytesMean > sparseScan:
 		return TooSparse
-	case s.Entries == 0:
+	case r.Entries == 0:
 		return NoEntries
 	// More than 90 % of the batches have an entry. The first batch of a segment never has one, so a log needs at least
 	// 11 batches for this rating.
-	case s.Entries*10 > s.Batches*9:
+	case r.Entries*10 > r.Batches*9:
 		return EveryBatch
 	}
 	return Balanced

@@ -23,11 +23,10 @@ type Simulation struct {
 	EntriesReadMean float64 `json:"entriesReadMean"` // comparisons per search
 	Advice          Advice  `json:"advice"`
 
-	Batches           int64 `json:"-"`
-	Bytes             int64 `json:"-"`
-	Offsets           int64 `json:"-"` // number of lookups
-	Segments          int64 `json:"-"`
-	LargestIndexBytes int64 `json:"-"` // in one segment
+	Batches  int64 `json:"-"`
+	Bytes    int64 `json:"-"`
+	Offsets  int64 `json:"-"` // number of lookups
+	Segments int64 `json:"-"`
 }
 
 // Simulator simulates one rule.
@@ -113,9 +112,7 @@ func (s *Simulator) endSegment() {
 	r := &s.result
 	n := len(s.equal)
 	r.Entries += int64(n)
-	bytes := int64(n) * indexfile.OffsetEntrySize
-	r.IndexBytes += bytes
-	r.LargestIndexBytes = max(r.LargestIndexBytes, bytes)
+	r.IndexBytes += int64(n) * indexfile.OffsetEntrySize
 	if n > 0 {
 		s.readSum += s.searches(n)
 	}
@@ -175,6 +172,6 @@ func (s *Simulator) Result() Simulation {
 		r.EntriesReadMean = float64(s.readSum) / float64(r.Offsets)
 		r.ScanBytesP99 = min(s.scans.at(0.99, r.Offsets), r.ScanBytesMax)
 	}
-	r.Advice = r.advice()
+	r.Advice = s.advice()
 	return *r
 }

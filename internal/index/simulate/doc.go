@@ -10,8 +10,9 @@
 //     since the segment began. Exactly the interval is not enough.
 //   - The segment is rolled before a batch that would make it larger than
 //     segment.bytes; before a batch whose last offset is too far from the base
-//     offset for the index; and when an index is full. An empty segment is never
-//     rolled: a batch larger than segment.bytes gets its own segment.
+//     offset for the index; and when an index has reached segment.index.bytes.
+//     An empty segment is never rolled: a batch larger than segment.bytes gets
+//     its own segment.
 //   - A .timeindex gets an entry with each of the .index if the largest
 //     timestamp has grown, and one at the roll, for which its last slot is kept.
 //

@@ -8,9 +8,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// MaxIndexBytes is Kafka's default for segment.index.bytes.
-const MaxIndexBytes = 10 << 20
-
 // Batch has the fields of a batch that the rules need.
 type Batch struct {
 	Size         int64
@@ -25,6 +22,18 @@ type Rule struct {
 	// SegmentBytes is segment.bytes. If it isn't positive, the segment is never rolled. Although it is a size, it has
 	// the type Offset, so that −1 is written as null in JSON.
 	SegmentBytes jsonvalue.Offset `json:"segmentBytes"`
+	// MaxIndexSize is segment.index.bytes. With 0, an index is never full.
+	MaxIndexSize int64 `json:"maxIndexSize,omitempty"`
+}
+
+// EntriesWhenFull returns the number of entries with which a broker treats an index as full, and rolls its segment before
+// the next batch. A .timeindex keeps its last slot for an entry at the roll.
+func EntriesWhenFull(kind indexfile.Kind, maxIndexSize int64) int64 {
+	slots := maxIndexSize / int64(kind.EntrySize())
+	if kind == indexfile.Time {
+		return slots - 1
+	}
+	return slots
 }
 
 // Appender works out where a broker would roll segments and add index entries, starting from an empty partition.
@@ -96,13 +105,20 @@ func (a *Appender) shouldRoll(b Batch) Roll {
 		return NotRolled
 	case a.size > int64(a.rule.SegmentBytes)-b.Size:
 		return RolledBySize
-	case a.entries >= MaxIndexBytes/indexfile.OffsetEntrySize,
-		a.timeEntries >= MaxIndexBytes/indexfile.TimeEntrySize-1: // the last slot is kept for the entry at the roll
+	case a.hasFullIndex():
 		return RolledByIndex
 	case b.LastOffset-a.base > math.MaxInt32:
 		return RolledByOffset
 	}
 	return NotRolled
+}
+
+func (a *Appender) hasFullIndex() bool {
+	size := a.rule.MaxIndexSize
+	if size == 0 {
+		return false
+	}
+	return a.entries >= EntriesWhenFull(indexfile.Offset, size) || a.timeEntries >= EntriesWhenFull(indexfile.Time, size)
 }
 
 // BatchOf returns the fields of a batch that decide which index entries a broker writes for it. previousLast is the

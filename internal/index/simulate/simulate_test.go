@@ -112,7 +112,7 @@ func TestWorkedExample(t *testing.T) {
 	r := s.Result()
 	want := Simulation{
 		Type: "simulation", Advice: Balanced, Rule: Rule{Interval: 30, SegmentBytes: 90}, Batches: 6, Bytes: 125, Offsets: 6,
-		Segments: 2, Rolls: 1, Entries: 2, IndexBytes: 16, LargestIndexBytes: 8,
+		Segments: 2, Rolls: 1, Entries: 2, IndexBytes: 16,
 		ScanBytesMean: 165.0 / 6, ScanBytesP99: 40, ScanBytesMax: 40, ScanBatchesMax: 2, EntriesReadMean: 11.0 / 6,
 	}
 	if r != want {
@@ -147,18 +147,19 @@ func TestOversizedBatchStandsAlone(t *testing.T) {
 }
 
 func TestFullIndexRollsEarly(t *testing.T) {
+	const size = 1200
 	for _, test := range []struct {
 		name    string
 		batches int64
 		same    bool // whether all timestamps are equal
 		want    int64
 	}{
-		{"time index", MaxIndexBytes/12 + 1, false, 1}, // one slot is kept for the roll
-		{"no full time index", MaxIndexBytes / 12, false, 0},
-		{"offset index", MaxIndexBytes/8 + 2, true, 1},
-		{"no full offset index", MaxIndexBytes/8 + 1, true, 0},
+		{"time index", size/12 + 1, false, 1}, // one slot is kept for the roll
+		{"no full time index", size / 12, false, 0},
+		{"offset index", size/8 + 2, true, 1},
+		{"no full offset index", size/8 + 1, true, 0},
 	} {
-		s := New(Rule{SegmentBytes: 1 << 30})
+		s := New(Rule{SegmentBytes: 1 << 30, MaxIndexSize: size})
 		for i := range test.batches {
 			b := Batch{Size: 10, FirstOffset: i, LastOffset: i, MaxTimestamp: i}
 			if test.same {
@@ -227,7 +228,7 @@ func TestCostsAreThoseOfLookups(t *testing.T) {
 		n := len(scans)
 		rank := int(math.Ceil(0.99 * float64(n)))
 		want := Simulation{
-			Type: got.Type, Advice: got.Advice, Rule: got.Rule, Batches: got.Batches, Bytes: got.Bytes, EarlyRolls: got.EarlyRolls, LargestIndexBytes: got.LargestIndexBytes,
+			Type: got.Type, Advice: got.Advice, Rule: got.Rule, Batches: got.Batches, Bytes: got.Bytes, EarlyRolls: got.EarlyRolls,
 			Offsets: int64(n), Segments: int64(len(segments)), Rolls: int64(len(segments) - 1), Entries: entries, IndexBytes: 8 * entries,
 			ScanBytesMean: float64(sum) / float64(n), ScanBytesMax: scans[n-1], ScanBatchesMax: mostBatches,
 			EntriesReadMean: float64(reads) / float64(n), ScanBytesP99: scans[rank-1],
@@ -275,6 +276,19 @@ func TestAShortLogIsNeverRatedEveryBatch(t *testing.T) {
 		}
 		if got := s.Result().Advice; (got == EveryBatch) != (batches >= 11) {
 			t.Errorf("%d batches: advice %s", batches, got)
+		}
+	}
+}
+
+// With rising timestamps, the .timeindex is full long before the .index has reached the limit.
+func TestFullIndexIsRatedWithoutSegmentBytes(t *testing.T) {
+	for batches, want := range map[int]bool{9: false, 10: true} {
+		s := New(Rule{MaxIndexSize: 120})
+		for _, b := range ofSizes(slices.Repeat([]int64{100}, batches)...) {
+			s.Append(b)
+		}
+		if r := s.Result(); (r.Advice == IndexTooBig) != want || r.Rolls > 0 {
+			t.Errorf("%d batches: %+v", batches, r)
 		}
 	}
 }

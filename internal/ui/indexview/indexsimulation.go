@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/index"
 	"github.com/kafsck/kafsck/internal/index/simulate"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -24,7 +25,7 @@ func simulationAdvice(r *simulate.Simulation) string {
 	case simulate.EveryBatch:
 		return "nearly every batch has an entry, so a smaller interval gains nothing"
 	case simulate.IndexTooBig:
-		return fmt.Sprintf("too small: the index outgrows segment.index.bytes (%s), so a broker must roll the segment early", text.Size(simulate.MaxIndexBytes))
+		return "too small: an index reaches segment.index.bytes, so a broker must roll the segment early"
 	}
 	return "balanced: the index is small, and a lookup scans little of the log"
 }
@@ -33,7 +34,7 @@ const simulationLegend = "Each row simulates one value of index.interval.bytes; 
 	`a broker reads index entries ("index reads" is the mean), and then scans bytes and batches of the log.`
 
 const (
-	rollsLegend    = `"rolls" counts the new segments that --segment-bytes would cause.`
+	rollsLegend    = `"rolls" counts the new segments that --segment-bytes or a full index would cause.`
 	noRollsLegend  = `"rolls" counts the new segments that a broker would start, which is only simulated with --segment-bytes.`
 	balancedLegend = `"balanced" means that the value is a good choice: the index is small, and a lookup scans little of the log.`
 )
@@ -42,6 +43,13 @@ const (
 func simulatesRolls(r simulate.Simulation) bool { return r.SegmentBytes > 0 }
 
 func isBalanced(r simulate.Simulation) bool { return r.Advice == simulate.Balanced }
+
+// indexSizeMatters reports whether the output should name segment.index.bytes: somebody has set it, or a result depends on it.
+func indexSizeMatters(s *index.Simulation) bool {
+	return s.MaxIndexSize.Source != store.FromDefault || slices.ContainsFunc(s.Results, func(r simulate.Simulation) bool {
+		return simulatesRolls(r) || r.Advice == simulate.IndexTooBig
+	})
+}
 
 // rollsCell returns a cell of the column "rolls" in text output, which only has that column if segments are rolled.
 func rollsCell(r *simulate.Simulation, cell string) string {
@@ -53,12 +61,13 @@ func rollsCell(r *simulate.Simulation, cell string) string {
 
 // Simulations prints what lookups would cost with each index.interval.bytes, for kafsck index --simulate. Each item is
 // a log or a partition, with one result for each interval. Damage and errors are reported, and the output continues.
-func Simulations(p *ui.Printer, all iter.Seq2[*index.Simulation, error]) {
+func Simulations(p *ui.Printer, all iter.Seq2[*index.Simulation, error], configPath string) {
 	if p.Format == ui.Text && 0 < p.Width() && p.Width() < simulationColumns {
 		p.Format = ui.Table // the text is too wide, but a table can be printed with several lines for each row
 	}
 	var rows [][]string
 	var hasBatches, hasRolls, hasBalanced bool
+	var limits []string // the values of segment.index.bytes that matter, with their sources
 	for s, err := range all {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			p.Findings(finding.FromCorrupt(damage))
@@ -67,12 +76,20 @@ func Simulations(p *ui.Printer, all iter.Seq2[*index.Simulation, error]) {
 			hasBatches = hasBatches || s.Largest > 0
 			hasRolls = hasRolls || slices.ContainsFunc(s.Results, simulatesRolls)
 			hasBalanced = hasBalanced || slices.ContainsFunc(s.Results, isBalanced)
+			limit := fmt.Sprintf("%d from %s", s.MaxIndexSize.Value, ui.SettingSource(s.MaxIndexSize.Source, configPath))
+			if indexSizeMatters(s) && !slices.Contains(limits, limit) {
+				limits = append(limits, limit)
+			}
 		}
 	}
+	limitsLegend := "The simulation uses segment.index.bytes " + text.List(limits, "and") + "."
 	if p.Format == ui.Text && hasBatches {
 		legend := simulationLegend
 		if hasRolls {
 			legend += " " + rollsLegend
+		}
+		if len(limits) > 0 {
+			legend += " " + limitsLegend
 		}
 		p.Wrap("", "", legend)
 	}
@@ -86,6 +103,9 @@ func Simulations(p *ui.Printer, all iter.Seq2[*index.Simulation, error]) {
 			p.NoteBelowTable(rollsLegend)
 		} else {
 			p.NoteBelowTable(noRollsLegend)
+		}
+		if len(limits) > 0 {
+			p.NoteBelowTable(limitsLegend)
 		}
 		if hasBalanced {
 			p.NoteBelowTable(balancedLegend)

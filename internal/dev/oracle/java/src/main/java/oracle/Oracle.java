@@ -32,6 +32,7 @@ public final class Oracle {
         Map.entry("records", List.of("file")),
         Map.entry("recover", List.of("dir", "base")),
         Map.entry("load", List.of("dir")),
+        Map.entry("append", List.of("file")),
         Map.entry("load-earlier", List.of("dir")),
         Map.entry("lookup", List.of("dir", "base")),
         Map.entry("indexes", List.of("dir", "base")),
@@ -54,7 +55,7 @@ public final class Oracle {
         Capture cap = new Capture();
         cap.install();
         if (args.length == 0) {
-            STDOUT.println("usage: serve | broker | records | recover | load | lookup | indexes | snapshot | dump | consume | generate | history | restart | elections | version  (see README.md)");
+            STDOUT.println("usage: serve | broker | records | recover | load | append | lookup | indexes | snapshot | dump | consume | generate | history | restart | elections | version  (see README.md)");
             STDOUT.flush();
             System.exit(2);
         }
@@ -169,6 +170,7 @@ public final class Oracle {
             }
             case "recover": return SegmentCmd.recover(q);
             case "load": return LoadCmd.run(q);
+            case "append": return LoadCmd.append(q);
             case "load-earlier": return EarlierCmd.load(q);
             case "lookup": return SegmentCmd.lookup(q);
             case "indexes": return SegmentCmd.indexes(q);
