@@ -106,6 +106,11 @@ func seeRepairPlan(f *fault) advice.Step {
 		f.kafsck("repair").Paths(logDirsWith(f.store, f.logDir)...))
 }
 
+func addLogsOrSeeRepairPlan(f *fault) advice.Step {
+	return because("no partition of this log dir has a .log. If it is a copy, put them back, because they may only have been left out, "+
+		"for example by "+ignoredByGit, seeRepairPlan(f))
+}
+
 // saveDeleted returns the step that copies the records out of the -delete directories, because the next startup
 // removes them all.
 func saveDeleted(f *fault) advice.Step {
@@ -143,7 +148,10 @@ func renameSegments(f *fault) advice.Step {
 	return step
 }
 
+// ignoredByGit is the usual reason why test fixtures lack their logs.
+const ignoredByGit = "*.log in a .gitignore"
+
 func addMissingLogs() advice.Step {
-	return because("kafsck needs the .log of each segment. They are often left out of a copy, for example because of *.log in a .gitignore",
+	return because("kafsck needs the .log of each segment. They are often left out of a copy, for example because of "+ignoredByGit,
 		advice.Do("put the missing .log files back beside the other files, and run this command again"))
 }

@@ -97,10 +97,12 @@ var nextSteps = []rule{
 	{warningFault, changeable, always, explainWarning},
 
 	// Errors. In a log dir, only the repair plan knows enough.
+	{errorFault, inLogDir, logDirHasNoLogs, addLogsOrSeeRepairPlan},
 	{checkedFault, inLogDir, always, seeRepairPlan},
 	{errorFault, inCopy, hasCode(finding.MetadataGap), restoreMetadataOnBroker},
 	{errorFault, inCopy, isInLooseLog, salvageLooseLog},
 	{errorFault, inCopy, isInSalvageableLog, salvageCopies},
+	{errorFault, inCopy, lostAllLogs, addLogsOrMerge},
 	{errorFault, inCopy, needsOtherReplica, mergeWithOtherCopy},
 	{errorFault, inCopy, isInEpochCheckpoint, salvageForEpochs},
 	{errorFault, inCopy, isSegmentWithoutOffset, moveOutOfPartition},
@@ -155,6 +157,19 @@ func mayBeInUnreadLog(f *fault) bool {
 func wasCopiedWithoutLogs(f *fault) bool {
 	p := f.partition
 	return p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !situation.IsInUse(f.logDir)
+}
+
+// lostAllLogs reports whether records are missing because a copy has no log under any name.
+func lostAllLogs(f *fault) bool {
+	return f.Code == finding.RecordsMissing && wasCopiedWithoutLogs(f) && len(f.partition.IgnoredLogs(f.Offset, f.LastOffset)) == 0
+}
+
+// logDirHasNoLogs reports whether no partition of the log dir has a .log, as in a clone of a repository that ignores them.
+func logDirHasNoLogs(f *fault) bool {
+	return f.Code == finding.RecordsMissing && !slices.ContainsFunc(f.logDir.Partitions, func(ref logdir.PartitionRef) bool {
+		p, err := ref.Open()
+		return err != nil || p.Running() || len(p.Logs())+len(p.Swapped()) > 0
+	})
 }
 
 // mayShowMovedBatch reports whether a wrong index entry may be the only sign of a batch with wrong offsets. A .txnindex

@@ -151,7 +151,7 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 		return
 	}
 	if next < 0 {
-		next = a.firstOffset()
+		next = a.firstOffsetWithoutLogs()
 		if m != nil {
 			m.First = min(m.First, next)
 		}
@@ -224,6 +224,18 @@ func (a *stateBuilder) firstOffset() int64 {
 		return max(a.Epochs[0].StartOffset, a.logStart())
 	}
 	return a.logStart()
+}
+
+// firstOffsetWithoutLogs returns the first offset of a partition that has lost all its logs. The offsets before its oldest
+// index only count in a broker's log dir, and only if a file shows that the log began earlier, because a copy may never
+// have had the older segments.
+func (a *stateBuilder) firstOffsetWithoutLogs() int64 {
+	known := situation.Of(a.partition)
+	isRecorded := len(a.Epochs) > 0 || known.LogStart.Source == situation.CheckpointLine
+	if len(a.partition.Segments) == 0 || isRecorded && !known.InCopy() {
+		return a.firstOffset()
+	}
+	return max(a.firstOffset(), a.partition.Segments[0].BaseOffset)
 }
 
 // logStart returns the offset below which records were deleted on purpose,
