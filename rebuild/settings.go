@@ -18,7 +18,7 @@ type Settings struct {
 	IntervalSource     Source
 	MaxIndexSize       int // segment.index.bytes
 	MaxIndexSizeSource Source
-	// Suggested is the interval that intact indexes of the partition suggest,
+	// Suggested is the interval that intact indexes of the partition or its topic suggest,
 	// if Interval is only a guess and doesn't fit them; else nil. It is only reported, and the rebuild still uses
 	// Interval, because either value gives valid indexes.
 	Suggested *int64

@@ -33,7 +33,8 @@ func TestRestartsSuggestNoOtherInterval(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, other := indexcheck.OtherInterval(storetest.Open(t, dir).Targets()[0].Partition, store.DefaultIndexInterval)
+		got, isShown := indexcheck.IntervalOf(storetest.Open(t, dir).Targets()[0].Partition, store.DefaultIndexInterval)
+		other := isShown && got != store.DefaultIndexInterval
 		if interval == store.DefaultIndexInterval && other || other && got < interval {
 			t.Errorf("seed %d: %d is suggested for %d", seed, got, interval)
 		}
@@ -105,7 +106,8 @@ func TestOtherInterval(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, other := indexcheck.OtherInterval(storetest.Open(t, dir).Targets()[0].Partition, c.usual); other != c.want || other && got != 256 {
+		got, isShown := indexcheck.IntervalOf(storetest.Open(t, dir).Targets()[0].Partition, c.usual)
+		if other := isShown && got != c.usual; other != c.want || other && got != 256 {
 			t.Errorf("%s: %d, %v", c.name, got, other)
 		}
 	}

@@ -1,7 +1,9 @@
 package logdir
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -18,20 +20,36 @@ func withUserToRunAs(path string, denied error) error {
 	if err != nil {
 		return denied
 	}
-	if user := accessOf(info).readerOtherThan(os.Geteuid()); user != "" {
+	if user := accessOf(info).userOtherThan(os.Geteuid(), ownerMayRead); user != "" {
 		return fmt.Errorf("%w (run kafsck as %s)", denied, user)
 	}
 	return denied
 }
 
-// readerOtherThan names the users who can read a file that the user with this id can't. It returns "" for the owner
+// WithUserToWriteAs replaces a permission error from writing in a directory by one that says which user can do that. It
+// returns any other error as it is.
+func (fsys *FS) WithUserToWriteAs(dir string, err error) error {
+	if !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	if user := fsys.Access(dir).userOtherThan(os.Geteuid(), ownerMayWrite); user != "" {
+		return fmt.Errorf("can't write to %s: %w (run kafsck as %s)", dir, fs.ErrPermission, user)
+	}
+	return err
+}
+
+const (
+	ownerMayRead  fs.FileMode = 0o400
+	ownerMayWrite fs.FileMode = 0o200
+)
+
+// userOtherThan names the users who have a permission that the user with this id lacks. It returns "" for the owner
 // and for root, whom another user wouldn't help.
-func (a Access) readerOtherThan(uid int) string {
-	const ownerMayRead = 0o400
+func (a Access) userOtherThan(uid int, ownerPermission fs.FileMode) string {
 	switch {
 	case !a.Known || uid == 0 || int(a.UID) == uid:
 		return ""
-	case a.UID == 0 || a.Mode&ownerMayRead == 0:
+	case a.UID == 0 || a.Mode&ownerPermission == 0:
 		return "root"
 	}
 	return fmt.Sprintf("user %d, who owns it, or as root", a.UID)

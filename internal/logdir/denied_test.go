@@ -15,7 +15,7 @@ func TestReaderOtherThan(t *testing.T) {
 		{Access{UID: 1000, Mode: 0o400, Known: true}, 0, ""},
 		{Access{}, 65532, ""},
 	} {
-		if got := c.file.readerOtherThan(c.uid); got != c.want {
+		if got := c.file.userOtherThan(c.uid, ownerMayRead); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

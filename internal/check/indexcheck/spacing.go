@@ -94,9 +94,9 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 // mostSampled is how many of the newest segments are sampled.
 const mostSampled = 8
 
-// OtherInterval returns the interval that the intact indexes of a partition suggest, if
-// the usual one doesn't fit them.
-func OtherInterval(p *logdir.Partition, usual int64) (int64, bool) {
+// IntervalOf returns the interval that the intact indexes of a partition suggest, which is the usual one if that fits
+// them. It returns false if they show nothing.
+func IntervalOf(p *logdir.Partition, usual int64) (int64, bool) {
 	// longer counts the distances that are too long for the usual interval, and fitting all others.
 	all, fitting, longer := NoSpacing, 0, 0
 	for _, segment := range p.Segments[max(0, len(p.Segments)-mostSampled):] {
@@ -120,10 +120,9 @@ func OtherInterval(p *logdir.Partition, usual int64) (int64, bool) {
 	}
 	// No distance is too short for the usual interval, and restarts explain the few long ones.
 	if all.High >= usual && longer <= fitting {
-		return usual, false
+		return usual, true
 	}
-	interval, ok := all.Suggest(usual)
-	return interval, ok && interval != usual
+	return all.Suggest(usual)
 }
 
 // sampleOf ignores files that can't be read: a suggestion is only a hint.

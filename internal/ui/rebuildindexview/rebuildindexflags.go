@@ -1,0 +1,80 @@
+package rebuildindexview
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/rebuild"
+)
+
+// This file says what became of the flags that the rest of the output doesn't show.
+
+// verifiedCount sums up the indexes that were written with --verify.
+type verifiedCount struct {
+	files, entries int
+	confirmed      int // the entries that the log has confirmed; it can't do that for all entries of a .txnindex
+}
+
+func isVerified(x *rebuild.Index, o *rebuild.Options) bool {
+	return o.Verify && x.Written != "" && !x.Snapshot
+}
+
+func (c *verifiedCount) add(x *rebuild.Index) {
+	c.files++
+	c.entries += x.Entries
+	c.confirmed += x.Verified
+}
+
+func (c *verifiedCount) String() string {
+	indexes := text.Count(c.files, "new index")
+	switch {
+	case c.files == 0:
+		return "--verify had nothing to check, because no index was written"
+	case c.confirmed < c.entries:
+		return fmt.Sprintf("verified %s against the log, which confirms %s of %s and contradicts none",
+			indexes, text.Number(c.confirmed), text.Count(c.entries, "entry"))
+	}
+	return fmt.Sprintf("verified %s with %s against the log", indexes, text.Count(c.entries, "entry"))
+}
+
+// printSettingsFromFlags is for a run over several partitions, of which only the damaged ones name their settings.
+func (v *rebuildView) printSettingsFromFlags() {
+	var given []string
+	if v.settings.IntervalSource == store.FromFlag {
+		given = append(given, fmt.Sprintf("index.interval.bytes %d", v.settings.Interval))
+	}
+	if v.settings.MaxIndexSizeSource == store.FromFlag {
+		given = append(given, fmt.Sprintf("segment.index.bytes %d", v.settings.MaxIndexSize))
+	}
+	if len(given) > 0 && !v.onlySnapshots() {
+		v.Fit("used %s for all partitions", text.List(given, "and"))
+	}
+}
+
+func (v *rebuildView) printEffectOfFlags() {
+	o := v.options
+	isUsualModel := o.Rule == rebuild.Recover && o.Version == (kafkaversion.Version{})
+	if !isUsualModel && v.files > 0 && !v.onlySnapshots() {
+		v.Fit("the indexes were built as %s writes them", v.model())
+	}
+	if o.Prefix && !v.cutShort && v.damagedLog == "" {
+		v.Fit("--damaged=prefix had no effect, because no log that was read is damaged")
+	}
+	if o.Verify {
+		v.Fit("%s", &v.verified)
+	}
+}
+
+// model names whose indexes the run imitates, according to --rule and --kafka-version.
+func (v *rebuildView) model() string {
+	model := "a broker's recovery"
+	if v.options.Rule == rebuild.Append {
+		model = "an appending leader"
+	}
+	if release := v.options.Version; release != (kafkaversion.Version{}) {
+		model += " in Kafka " + release.Name()
+	}
+	return model
+}
