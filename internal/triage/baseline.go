@@ -11,6 +11,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"unique"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/stream/limit"
@@ -29,9 +30,9 @@ import (
 // releases of kafsck compute that range differently. The same goes for damaged bytes and misplaced batches in a log,
 // whose offsets earlier releases took from the damaged header.
 //
-// It keeps about 80 bytes per finding, whatever their texts.
+// It keeps about 150 bytes per finding and one copy of each path, whatever the findings' texts.
 type Baseline struct {
-	known map[key]extent
+	known map[key]*entry
 	// Old releases of kafsck reported some faults under other codes. former has such findings, by directory.
 	former map[string][]line
 	// pending are the findings of the output being read that belong in former or wrongEntries if an old release
@@ -47,6 +48,17 @@ type Baseline struct {
 // key is a digest of the fields that identify a finding.
 type key [16]byte
 
+// entry is a finding of the earlier run.
+type entry struct {
+	extent
+	file unique.Handle[string] // with slashes
+	code unique.Handle[finding.Code]
+	// nameKey is the finding's key without the directory of its file.
+	nameKey key
+	// joined means that the previous finding now covers this one; see joinDamage.
+	joined bool
+}
+
 // extent is how bad a finding was.
 type extent struct {
 	severity                         finding.Severity
@@ -58,24 +70,40 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 	if b == nil || f.Code.Unchecked() {
 		return false
 	}
-	was, ok := b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, f.Offset)]
-	if !ok && f.Code == finding.RecordsUncertain { // earlier releases reported some of these as RecordsMissing
-		was, ok = b.known[keyOf(string(finding.RecordsMissing), f.File, f.Position, f.Slot, f.Offset)]
-	}
-	if !ok && f.Code == finding.LogTornTail { // earlier releases took a header's leading zeros for a tail of zeros
-		was, ok = b.known[keyOf(string(finding.LogZeroTail), f.File, f.Position, f.Slot, f.Offset)]
-		ok = ok && was.end == f.EndPosition
-	}
+	was := b.entryOf(f)
 	// Two fallbacks are for a baseline from an old release of kafsck. hadUnderAnotherCode finds a fault whose code has
 	// changed since, and hadEntries finds the same wrong index entries, however they were divided among codes.
-	if !ok {
+	if was == nil {
 		return b.hadUnderAnotherCode(f) || b.hadEntries(f)
 	}
-	return !worse(extentOf(f), was) || b.hadEntries(f)
+	return !worse(extentOf(f), was.extent) || b.hadEntries(f)
+}
+
+// entryOf returns the earlier finding about the same fault, however bad it was then, or nil.
+func (b *Baseline) entryOf(f *finding.Finding) *entry {
+	withCode := func(code finding.Code) *entry {
+		return b.known[keyOf(string(code), f.File, f.Position, f.Slot, f.Offset)]
+	}
+	if was := withCode(f.Code); was != nil {
+		return was
+	}
+	switch f.Code {
+	case finding.RecordsUncertain: // earlier releases reported some of these as RecordsMissing
+		return withCode(finding.RecordsMissing)
+	case finding.RecordsMissing: // for a partition without any log, earlier releases let the loss begin at 0
+		if f.Position < 0 {
+			return b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, 0)]
+		}
+	case finding.LogTornTail: // earlier releases took a header's leading zeros for a tail of zeros
+		if was := withCode(finding.LogZeroTail); was != nil && was.end == f.EndPosition {
+			return was
+		}
+	}
+	return nil
 }
 
 func newBaseline() *Baseline {
-	return &Baseline{known: map[key]extent{}, former: map[string][]line{}, wrongEntries: map[string][]line{}}
+	return &Baseline{known: map[key]*entry{}, former: map[string][]line{}, wrongEntries: map[string][]line{}}
 }
 
 // read reads the output of sanity-check --format json: one object per line,
@@ -162,7 +190,7 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 	if next := l.Detail.ContinueOffset; next != nil && code.IsTail() {
 		e.lastOffset = *next - 1 // it is worse if the next segment is gone too
 	}
-	b.joinDamage(&l, k)
+	joined := b.joinDamage(&l, k)
 	// If the baseline has a finding several times, keep the worst value of each field.
 	if was, ok := b.known[k]; ok {
 		e = extent{
@@ -170,7 +198,11 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 			lastSlot: max(e.lastSlot, was.lastSlot), count: max(e.count, was.count),
 		}
 	}
-	b.known[k] = e
+	file := portable(l.File)
+	b.known[k] = &entry{
+		extent: e, file: unique.Make(file), code: unique.Make(code), joined: joined,
+		nameKey: keyOf(l.Code, path.Base(file), orMinusOne(l.Position), orMinusOne(l.Slot), orMinusOne(l.Offset)),
+	}
 	return l.Type, nil
 }
 
@@ -181,20 +213,20 @@ func isKnownByPosition(code finding.Code, position int64) bool {
 	return position >= 0 && (class == finding.BrokenBytes || hasWrongOffsets)
 }
 
-// joinDamage extends the previous finding to the end of l, if l is damage that begins where that one ends. Earlier
-// releases reported the parts of one fault separately.
-func (b *Baseline) joinDamage(l *line, k key) {
+// joinDamage extends the previous finding to the end of l, if l is damage that begins where that one ends, and reports
+// whether it is. Earlier releases reported the parts of one fault separately.
+func (b *Baseline) joinDamage(l *line, k key) bool {
 	if finding.Code(l.Code).Class() != finding.BrokenBytes || l.Position == nil || l.EndPosition == nil {
-		return
+		return false
 	}
 	was := b.known[b.lastDamage]
 	if l.File != b.lastDamagedFile || was.end != *l.Position {
 		b.lastDamage = k
 		b.lastDamagedFile = l.File
-		return
+		return false
 	}
 	was.end = *l.EndPosition
-	b.known[b.lastDamage] = was
+	return true
 }
 
 func extentOf(f *finding.Finding) extent {

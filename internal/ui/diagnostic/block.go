@@ -1,13 +1,16 @@
 package diagnostic
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -23,6 +26,9 @@ type Layout struct {
 	InFull bool
 	// MostPlaces limits the number of those other places; 0 means no limit.
 	MostPlaces int
+	// RowsOfFirstBlock makes the first block leave out further places until it has no more lines than this. It always
+	// describes its worst finding. With 0 or InFull, there is no limit.
+	RowsOfFirstBlock int
 }
 
 // mostInFull is the number of findings up to which a block describes all of them.
@@ -36,11 +42,12 @@ type heading struct {
 	known    bool // the findings are in the baseline
 }
 
-// Blocks returns the lines of each block, the block with the worst finding first.
+// Blocks returns the lines of each block, the block with the worst finding first. The problems that a baseline has
+// come after the new ones.
 func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	var headings []heading
 	members := map[heading][]*finding.Finding{}
-	for _, f := range slices.SortedStableFunc(slices.Values(findings), triage.WorstFirst) {
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), newAndWorstFirst) {
 		h := heading{severity: f.Severity, code: f.Code, title: title(f), known: f.Detail.Baseline}
 		if members[h] == nil {
 			headings = append(headings, h)
@@ -49,21 +56,52 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	}
 	blocks := make([][]string, len(headings))
 	for i, h := range headings {
-		blocks[i] = l.block(h, members[h])
+		mostRows := math.MaxInt
+		if i == 0 && l.RowsOfFirstBlock > 0 && !l.InFull {
+			mostRows = l.RowsOfFirstBlock
+		}
+		blocks[i] = l.fittedBlock(h, members[h], mostRows)
 	}
 	return blocks
 }
 
-func (l Layout) block(h heading, findings []*finding.Finding) []string {
-	described := len(findings)
-	if described > mostInFull && !l.InFull {
-		described = 1
+func newAndWorstFirst(a, b *finding.Finding) int {
+	isNewProblem := func(f *finding.Finding) bool { return f.Severity > finding.Info && !f.Detail.Baseline }
+	return cmp.Or(order.TrueFirst(isNewProblem(a), isNewProblem(b)), triage.WorstFirst(a, b))
+}
+
+// fittedBlock returns the fullest form of a block that has at most mostRows lines, or else the shortest.
+func (l Layout) fittedBlock(h heading, findings []*finding.Finding, mostRows int) []string {
+	if len(findings) <= mostInFull || l.InFull {
+		if lines := l.block(h, findings, len(findings), 0); len(lines) <= mostRows {
+			return lines
+		}
 	}
+	places := len(findings) - 1
+	if l.MostPlaces > 0 && places > l.MostPlaces+1 { // a count in place of a single line would save nothing
+		places = l.MostPlaces
+	}
+	lines := l.block(h, findings, 1, places)
+	for places > 0 && len(lines) > mostRows {
+		places--
+		lines = l.block(h, findings, 1, places)
+	}
+	return lines
+}
+
+// block describes some findings, gives only the places of the next ones, and counts the rest.
+func (l Layout) block(h heading, findings []*finding.Finding, described, places int) []string {
 	lines := l.headline(h, len(findings))
 	for _, f := range findings[:described] {
 		lines = append(lines, l.description(f)...)
 	}
-	return append(lines, l.otherPlaces(findings[described:])...)
+	for _, f := range findings[described : described+places] {
+		lines = append(lines, l.place("also", f)...)
+	}
+	if more := len(findings) - described - places; more > 0 {
+		lines = append(lines, l.sentence("also", text.Count(more, "more place")+"; add --notes to see all of them")...)
+	}
+	return lines
 }
 
 func (l Layout) headline(h heading, places int) []string {
@@ -139,20 +177,6 @@ func Resumption(f *finding.Finding) string {
 		return intact + ", but until the log is repaired, a consumer can only resume at offset " + text.Int(*f.Detail.ResumeOffset)
 	}
 	return "a consumer can continue at offset " + text.Int(*next)
-}
-
-func (l Layout) otherPlaces(findings []*finding.Finding) (lines []string) {
-	listed := len(findings)
-	if l.MostPlaces > 0 && listed > l.MostPlaces+1 { // a count in place of a single line would save nothing
-		listed = l.MostPlaces
-	}
-	for _, f := range findings[:listed] {
-		lines = append(lines, l.place("also", f)...)
-	}
-	if more := len(findings) - listed; more > 0 {
-		lines = append(lines, l.sentence("also", text.Count(more, "more place")+"; add --notes to see all of them")...)
-	}
-	return lines
 }
 
 // place names the file of a finding and the part of it. A path is never broken, so that it can be copied.
