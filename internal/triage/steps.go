@@ -107,8 +107,8 @@ func seeRepairPlan(f *fault) advice.Step {
 }
 
 func addLogsOrSeeRepairPlan(f *fault) advice.Step {
-	return because("no partition of this log dir has a .log. If it is a copy, put them back, because they may only have been left out, "+
-		"for example by "+ignoredByGit, seeRepairPlan(f))
+	return because("no partition of this log dir has a .log. If it is a copy, the logs may only have been left out, "+
+		"for example because of "+ignoredByGit, seeRepairPlan(f))
 }
 
 // saveDeleted returns the step that copies the records out of the -delete directories, because the next startup

@@ -219,7 +219,11 @@ func (s segment) drawInto(cells []mark) {
 		return min(int(share*float64(len(cells))), len(cells)-1)
 	}
 	for _, sp := range s.spans {
-		for i := cellOf(sp.from); i <= cellOf(max(sp.to-1, sp.from)); i++ {
+		last := cellOf(max(sp.to-1, sp.from))
+		if s.size == 0 { // no cell of a missing or empty log may look intact
+			last = len(cells) - 1
+		}
+		for i := cellOf(sp.from); i <= last; i++ {
 			cells[i] = max(cells[i], sp.mark)
 		}
 	}
