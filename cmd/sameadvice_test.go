@@ -19,11 +19,12 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// The images are real power cuts. A transaction only has --commit here if its application did commit it.
+// The images are real power cuts. A transaction only has --commit here if its application did commit it. It needs
+// no answer if a .txnindex proves its outcome.
 func TestAdviceAboutATransactionIsTheSameForEveryCommandSelectionAndSize(t *testing.T) {
 	for image, answers := range map[string]map[string]string{
 		"power/xfs-load3":   {"payments-0": "--commit payments-0:183", "ledger-0": "--abort ledger-0:186"},
-		"bank/kraft39-25":   {"accounts-1": "--abort accounts-1:565", "accounts-2": "--commit accounts-2:345"},
+		"bank/kraft39-25":   {"accounts-1": "--abort accounts-1:565", "accounts-2": ""},
 		"bank/zkext4-12":    {"accounts-1": "--commit accounts-1:305"},
 		"bank/streams44-03": {"accounts-0": "--commit accounts-0:210", "accounts-1": "--commit accounts-1:183"},
 	} {
@@ -57,8 +58,8 @@ func checkSameAdvice(t *testing.T, logDir, partition, want string, commands []st
 			return out.String()
 		}
 		for _, command := range commands {
-			if got := slices.Compact(answer.FindAllString(output(command), -1)); !slices.Equal(got, []string{want}) {
-				t.Errorf("%s %s suggests %q, want %s", command, selection, got, want)
+			if got := strings.Join(slices.Compact(answer.FindAllString(output(command), -1)), " "); got != want {
+				t.Errorf("%s %s suggests %q, want %q", command, selection, got, want)
 			}
 		}
 		if got := output("transactions"); !strings.Contains(got, "next: kafsck status ") || strings.Contains(got, "kafka-transactions.sh") {
