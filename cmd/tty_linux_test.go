@@ -170,7 +170,7 @@ func TestAdviceIsWholeOnTheTerminal(t *testing.T) {
 	for columns := uint16(60); columns <= 80; columns += 10 {
 		screen := onTerminal(t, columns, "status", example)
 		_, row, _ := strings.Cut(screen, "lookups")
-		if words := strings.Join(strings.Fields(row), " "); !strings.HasPrefix(words, "rebuild the damaged indexes") {
+		if words := strings.Join(strings.Fields(row), " "); !strings.Contains(words, "rebuild the damaged indexes") {
 			t.Errorf("%d columns:\n%s", columns, screen)
 		}
 	}

@@ -41,7 +41,7 @@ func (r *repeating) add(arguments []Command) {
 }
 
 // splitRepeatable finds the repeatable arguments of a command. They are the directories of mkdir -p, the sources of
-// scp -rp, and the last --accept-loss of kafsck.
+// scp -rp and of a mv to OUT, and the last --accept-loss of kafsck.
 func splitRepeatable(c Command) repeating {
 	begins := func(words ...string) bool { return len(c) > len(words) && slices.Equal(c[:len(words)], Run(words...)) }
 	each := func(words Command) []Command { return slices.Collect(slices.Chunk(words, 1)) }
@@ -50,6 +50,8 @@ func splitRepeatable(c Command) repeating {
 		return repeating{before: c[:2], arguments: each(c[2:])}
 	case begins("scp", "-rp"):
 		return repeating{before: c[:2], arguments: each(c[2 : len(c)-1]), after: c[len(c)-1:]}
+	case begins("mv") && c[len(c)-1] == Out:
+		return repeating{before: c[:1], arguments: each(c[1 : len(c)-1]), after: c[len(c)-1:]}
 	case begins("kafsck"):
 		for i := len(c) - 2; i > 0; i-- {
 			if c[i] == Literal("--accept-loss") {

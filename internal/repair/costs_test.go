@@ -49,7 +49,7 @@ func TestCostsNameOrCountThePartitions(t *testing.T) {
 	}.Check(t, lossText)
 }
 
-func (o outline) costs() string { return strings.Join(o.Costs(), ". ") }
+func (o outline) costs() string { return strings.Join(o.Costs().Sentences(), ". ") }
 
 func TestCostsNameThePartitionsThatLoseNothing(t *testing.T) {
 	partition := func(number int32) *planned.Partition {

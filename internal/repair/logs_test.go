@@ -19,7 +19,7 @@ func TestHealthyReplicasNeedNothing(t *testing.T) {
 	repairtest.Equal(t, "damage", o.LeavesDamage(), false)
 	repairtest.Equal(t, "left to startup", o.LeavesAllToStartup(), false)
 	repairtest.Equal(t, "scope", o.Scope(), "")
-	repairtest.Equal(t, "costs", len(o.Costs()), 0)
+	repairtest.Equal(t, "costs", len(o.Costs().Sentences()), 0)
 }
 
 func TestAHoleIsFilledFromAnotherReplica(t *testing.T) {
@@ -29,7 +29,7 @@ func TestAHoleIsFilledFromAnotherReplica(t *testing.T) {
 	o.lists("sources", step.Sources, []string{s.Replica(1)})
 	o.lists("files", step.Files, []string{batchtest.FileName(0, ".log")})
 	o.lists("unchecked keys", o.KeysUnchecked(), nil)
-	o.lists("costs", o.Costs(), nil)
+	o.lists("costs", o.Costs().Sentences(), nil)
 	o.runs(o.Next(), "repair")
 	repairtest.Equal(t, "restored", step.Restored, 2)
 	repairtest.Equal(t, "at stake", *o.remedy().AtStake, 0)
@@ -55,7 +55,7 @@ func TestGarbageWithoutRecordsIsRemoved(t *testing.T) {
 func TestRecordsDamagedInAllReplicasAreLeftOut(t *testing.T) {
 	o := kraft(t, "abc|d").zero(0, 1).plans("write-log 0/t-0", "lose 1..1").advises(advice.ToSave, nobody, repairOne)
 	repairtest.Equal(t, "damage", o.LeavesDamage(), true)
-	repairtest.Mentions(t, firstOf(t, o.Costs()), "offset 1 in t-0", true)
+	repairtest.Mentions(t, firstOf(t, o.Costs().Sentences()), "offset 1 in t-0", true)
 	repairtest.Mentions(t, o.Steps[0].Text, "offset 1", true)
 }
 

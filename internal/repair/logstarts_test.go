@@ -52,17 +52,17 @@ func TestLogStarts(t *testing.T) {
 
 func TestALogStartIsRestoredFromAnotherReplica(t *testing.T) {
 	o := kraft(t, "abc", "abc").write("0"+logStarts, garbage).write("1"+logStarts, entry(2)).repair()
-	o.is("write-checkpoint 0"+logStarts).leaves("0"+logStarts, entry(2)).lists("costs", o.Costs(), nil)
+	o.is("write-checkpoint 0"+logStarts).leaves("0"+logStarts, entry(2)).lists("costs", o.Costs().Sentences(), nil)
 }
 
 func TestALostLogStartIsNamedAsACost(t *testing.T) {
 	o := kraft(t, "abc").write("0"+logStarts, garbage).repair().leaves("0"+logStarts, "0\n0\n")
-	repairtest.Mentions(t, firstOf(t, o.Costs()), "1 partition", true)
+	repairtest.Mentions(t, firstOf(t, o.Costs().Sentences()), "1 partition", true)
 }
 
 func TestALostLogStartThatCostsNothing(t *testing.T) {
-	repairtest.Equal(t, "an empty log", len(zooKeeper(t, "").write("0"+logStarts, garbage).plan().Costs()), 0)
-	repairtest.Equal(t, "a digest has it", len(zooKeeper(t, "a", "a").write("0"+logStarts, garbage).digest(1).plan().Costs()), 0)
+	repairtest.Equal(t, "an empty log", len(zooKeeper(t, "").write("0"+logStarts, garbage).plan().Costs().Sentences()), 0)
+	repairtest.Equal(t, "a digest has it", len(zooKeeper(t, "a", "a").write("0"+logStarts, garbage).digest(1).plan().Costs().Sentences()), 0)
 }
 
 func TestAReadableLogStartStaysUnlessItIsPastTheEnd(t *testing.T) {

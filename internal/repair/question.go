@@ -12,7 +12,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/metadata"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // Question returns what to ask the running cluster, or nil if that would resolve nothing. It asks who leads, and whether
@@ -34,7 +33,7 @@ func (plan *Plan) Question() *advice.Question {
 	if helpsUnloadable || slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.AsksLeaders }) {
 		q = leadersQuestion(plan.cluster, plan.Commands())
 		if !helpsUnloadable && onlyNeedLeaders(plan.Decisions) {
-			q.Then = plan.Commands().StatusWithLeaders()
+			q.Then = plan.Commands().StatusWithLeaders().WithInstruction("check again")
 			if plan.cluster.Leaders == nil {
 				q.Unknown = "A follower needs no repair, because it fetches these records from its leader."
 			}
@@ -99,9 +98,9 @@ func forOnlyBroker(decisions []*decision.Decision, commands suggest.Commands) ad
 	if flags == nil {
 		return advice.Step{}
 	}
-	instruction := "if this is the only broker, and no backup has the missing records, accept their loss" + cautions.String()
+	instruction := "if this is the only broker and no backup has the records, accept their loss" + cautions.String()
 	if len(transactions) > 0 {
-		instruction += ". " + text.Capitalized(transactions.explainAnswers())
+		instruction += ". " + transactions.explainAnswers()
 	}
 	return commands.Apply(instruction, flags.With(transactions.answerFlags()...)...)
 }

@@ -98,7 +98,7 @@ func TestCostsCoverWhatOnlyTheRepairReads(t *testing.T) {
 		o := s.preview(reading)
 		o.Losses = nil // as if the preview had skipped the damage
 		o.Facts().LogBytes = logBytes
-		return strings.Join(o.CostsOfApplying(t.Context()), ". ")
+		return strings.Join(o.CostsOfApplying(t.Context()).Sentences(), ". ")
 	}
 	forecast := facts.Options{Depth: facts.Quick, Forecast: true}
 	repairtest.Mentions(t, costs(forecast, facts.FullUpTo), "offset 1 in t-0", true)
@@ -113,5 +113,5 @@ func TestCostsCoverDamageThatAForecastDoesNotSee(t *testing.T) {
 	s := kraft(t, "abcdefghijklmnopqrstuvwxyz|a").cleanShutdown(0)
 	s.Edit(0, 3, func(b []byte) { clear(b[100:200]) })
 	o := s.preview(facts.Options{Depth: facts.Quick, Forecast: true}).is()
-	repairtest.Mentions(t, strings.Join(o.CostsOfApplying(t.Context()), ". "), "offset 3 in t-0", true)
+	repairtest.Mentions(t, strings.Join(o.CostsOfApplying(t.Context()).Sentences(), ". "), "offset 3 in t-0", true)
 }

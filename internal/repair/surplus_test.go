@@ -52,7 +52,7 @@ func TestOnlyRefusedRecordsGoAfterAFailedAppend(t *testing.T) {
 			repairtest.Mentions(t, o.decision().Recommended.Instruction, count, true)
 			o = s.acceptLoss().repair()
 			repairtest.Mentions(t, describe(o.Plan), count, true)
-			repairtest.Equal(t, "costs", len(o.Costs()), 1)
+			repairtest.Equal(t, "costs", len(o.Costs().Sentences()), 1)
 			for node := range s.Dirs {
 				repairtest.Equal(t, "the log", s.Log(node), undamaged)
 			}
@@ -86,7 +86,7 @@ func TestWhichRecordsAreSurplus(t *testing.T) {
 
 func TestSurplusThatStartupRemovesIsOnlyNamed(t *testing.T) {
 	s := kraft(t, "abcd").insert(0, 2, refusedBatch(2, 2)).zero(0, 0)
-	repairtest.Mentions(t, strings.Join(s.plan().Costs(), ". "), "2 intact records", true)
+	repairtest.Mentions(t, strings.Join(s.plan().Costs().Sentences(), ". "), "2 intact records", true)
 	o := s.cleanShutdown(0).plans(asksAboutSurplus)
 	repairtest.Mentions(t, o.decision().Recommended.Instruction, "loss of offset 0", true)
 	repairtest.Equal(t, "at stake", *o.remedy().AtStake, 3)

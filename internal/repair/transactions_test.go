@@ -42,7 +42,7 @@ func TestTheSuggestedAnswersAreExplained(t *testing.T) {
 		"an unknown outcome": {
 			open:  openTransactions{unknown},
 			flags: "--abort t-0:1",
-			says:  "aborts it",
+			says:  "aborts 1 transaction whose outcome is unknown",
 			omits: "timed out",
 		},
 		"a commit marker in another partition": {
@@ -54,20 +54,20 @@ func TestTheSuggestedAnswersAreExplained(t *testing.T) {
 		"the coordinator shows an abort": {
 			open:  openTransactions{aborted},
 			flags: "--abort t-0:4",
-			says:  "the command aborts 1 transaction",
-			omits: "can't tell",
+			says:  "aborts 1 transaction that the coordinator shows as aborted",
+			omits: "unknown",
 		},
 		"one of each": {
 			open:  openTransactions{unknown, committed},
 			flags: "--abort t-0:1 --commit t-0:2",
-			says:  "commits 1 transaction",
-			omits: "aborts them",
+			says:  "aborts 1 transaction whose outcome is unknown, and commits 1 that",
+			omits: "coordinator",
 		},
 		"the application may still commit": {
 			open:  openTransactions{waiting, unknown},
 			flags: "--abort t-0:3 --abort t-0:1",
 			says:  "t-0:3 hasn't timed out",
-			omits: "aborts it",
+			omits: "t-0:1",
 		},
 	} {
 		repairtest.Equal(t, name, c.open.answerFlags().Line(), c.flags)

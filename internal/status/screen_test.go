@@ -34,7 +34,7 @@ func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
 	r.Next = step
 	r.CatchUp = step
 	r.Preconditions[0].Next = step
-	r.Costs = []string{"only-on-request"}
+	r.Costs.Others = []string{"only-on-request"}
 	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Finding: new(finding.Finding)}, Step: step}}
 	for commands, want := range map[status.Commands]int{status.WithCommands: 5, status.WithoutCommands: 0} {
 		if got := jsonOf(t, r.Screen(status.Verbatim, commands).Each); strings.Count(got, "only-on-request") != want {

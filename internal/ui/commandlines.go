@@ -24,6 +24,9 @@ const (
 // log and directory, so that commands spell those the same way.
 func (p *Printer) spellings() []string {
 	paths := slices.Clone(p.Paths)
+	if p.ConfigFile != "" && p.ConfigFile != "-" {
+		paths = append(paths, p.ConfigFile)
+	}
 	for _, path := range p.Paths {
 		if logdir.ParseName(filepath.Base(path)).Kind.IsSegment() {
 			log := strings.TrimSuffix(path, filepath.Ext(path)) + logdir.KindLog.String()
@@ -43,6 +46,7 @@ func (p *Printer) CommandLines(prefix string, s advice.Step) []string {
 		}
 		words = append(words, c.Quoted(p.spellings()...)...)
 	}
+	words = joinAnswers(words)
 	width := p.width - len(continued)
 	if !canContinueLines {
 		width = 0
@@ -53,6 +57,19 @@ func (p *Printer) CommandLines(prefix string, s advice.Step) []string {
 		lines[i] += continued
 	}
 	return lines
+}
+
+// joinAnswers keeps each flag that answers a question of repair on one line with its value, because the operator must
+// check these pairs, and may have to change one.
+func joinAnswers(words []string) (joined []string) {
+	for i, word := range words {
+		if i > 0 && slices.Contains([]string{"--abort", "--commit", "--accept-loss"}, words[i-1]) {
+			joined[len(joined)-1] += " " + word
+		} else {
+			joined = append(joined, word)
+		}
+	}
+	return joined
 }
 
 // chainedCommands is like CommandLines, but begins a new line for each command, which makes long commands easier to

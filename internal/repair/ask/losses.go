@@ -21,7 +21,7 @@ func countOf(lost offsets.Spans) int64 { return cmp.Or(offsets.Union(lost...).Co
 func (q Partition) LostRecords(l *rewrite.Log, lost offsets.Spans) *decision.Decision {
 	d := &decision.Decision{
 		Kind: decision.Lost, Path: l.Replica.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), Situation: "no replica has " + lost.String(),
-		ShortAdvice: "restore a backup, or accept the loss", Choices: []advice.Step{q.fromBackup()},
+		ShortAdvice: "restore a backup, or accept the loss", Choices: []advice.Step{q.fromBackup()}, Missing: lost,
 	}
 	d.StartupLosesNoMore = q.startupLosesNoMore(l)
 	q.recommendLoss(d, "if no backup has the missing records, accept their loss")

@@ -20,6 +20,7 @@ func (q Partition) RepeatedOffsets(r *survey.Replica, lost offsets.Spans) *decis
 		Situation: fmt.Sprintf("several intact batches have %s, but a log can only keep one record for each offset. "+
 			"The usual cause is a failed append, whose producer got an error", surplus.Offsets),
 		ShortAdvice: "keep one record for each offset",
+		Missing:     lost,
 		Look: advice.Do("to see the batches",
 			advice.Kafsck("dump").Flag("--from-offset", text.Int(surplus.Offsets[0].First)).Paths(r.Path)),
 	}

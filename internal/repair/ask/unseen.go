@@ -22,6 +22,7 @@ func (q Partition) UnseenReplica(l *rewrite.Log, lost offsets.Spans, elections *
 	d := &decision.Decision{
 		Kind: decision.Unseen, Path: l.Replica.Path, RecordsAtStake: countOf(lost), Copies: decision.CopyStates(q.Seen), ShortAdvice: "look for the records on " + who,
 		Situation: fmt.Sprintf("the paths that you gave have no intact records at %s, but %s may have them", lost, who),
+		Missing:   lost,
 	}
 	d.StartupLosesNoMore = q.Seen.Assigned == nil && q.startupLosesNoMore(l)
 	if restored := l.Target.Restored; restored != nil {

@@ -50,6 +50,8 @@ type Decision struct {
 	// Situation describes what is at stake. RecordsAtStake is −1 if the number is unknown.
 	Situation      string
 	RecordsAtStake int64
+	// Missing are the offsets that the Situation names, if the operator can give them up with --accept-loss.
+	Missing offsets.Spans
 	// Copies are those of the partition, if the decision is about its records.
 	Copies []CopyState
 	// Choices are the ways to decide, the safest first.
@@ -193,6 +195,10 @@ func CopyStates(p *survey.Partition) (states []CopyState) {
 // OpenTransaction is a transaction whose outcome the operator has to give.
 type OpenTransaction struct {
 	TransactionID
+	// Producer is its transactional id, or its producer id if no coordinator's log has the former.
+	Producer string
+	// Evidence names where the outcome can be seen, if CommittedElsewhere or AbortedByCoordinator is set.
+	Evidence string
 	// AtLostEnd means that a crash has taken all that followed. An abort is then the same as if the crash had taken this
 	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if nobody knows better.
 	AtLostEnd bool

@@ -11,23 +11,22 @@ import (
 // make them all at once. It has at least one member.
 type Group []*Decision
 
-// fewestInGroup is the number of partitions from which one list of choices is easier to read than several.
-const fewestInGroup = 3
-
-// Groups sorts decisions into groups, in the order of their first members. Only decisions about missing records are
-// joined, because for the other kinds the operator must look at each case.
+// Groups sorts decisions into groups, in the order of their first members. Only decisions about missing records
+// and about fixes by hand are joined, because for the other kinds the operator must compare the copies of each partition.
 func Groups(decisions []*Decision) (groups []Group) {
 	alike := make(map[string]Group)
 	keys := make([]string, len(decisions))
 	for i, d := range decisions {
-		if aboutMissing := d.Kind == Vanished || d.Kind == Lost || d.Kind == Unseen; aboutMissing && !d.Warning {
+		aboutMissing := (d.Kind == Vanished || d.Kind == Lost || d.Kind == Unseen) && !d.Warning
+		byHand := d.Kind == Manual && d.Expiring == nil && !d.AwaitsMetadata
+		if aboutMissing || byHand {
 			keys[i] = d.wording()
 			alike[keys[i]] = append(alike[keys[i]], d)
 		}
 	}
 	for i, d := range decisions {
 		switch group := alike[keys[i]]; {
-		case len(group) < fewestInGroup:
+		case group == nil:
 			groups = append(groups, Group{d})
 		case group[0] == d:
 			groups = append(groups, group)
@@ -38,16 +37,19 @@ func Groups(decisions []*Decision) (groups []Group) {
 
 // wording is the same for two decisions whose choices read the same, apart from the arguments of their commands.
 func (d *Decision) wording() string {
-	parts := []string{string(d.Kind), d.Advice}
+	parts := []string{string(d.Kind), string(d.Code), d.Advice}
 	for _, choice := range d.Choices {
 		parts = append(parts, choice.Instruction, strconv.Itoa(len(choice.Commands)))
 	}
 	return strings.Join(parts, "\n")
 }
 
-// Combined returns the first decision, with choices whose commands cover all members.
+// IsByHand reports whether the members need separate commands, which could get in each other's way if they were pasted together.
+func (g Group) IsByHand() bool { return g[0].Kind == Manual }
+
+// Combined returns the first decision, with choices whose commands cover all members unless the group IsByHand.
 func (g Group) Combined() *Decision {
-	if len(g) == 1 {
+	if len(g) == 1 || g.IsByHand() {
 		return g[0]
 	}
 	combined := *g[0]

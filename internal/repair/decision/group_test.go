@@ -8,7 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
-func TestOnlyManyDecisionsWithTheSameChoicesAreGrouped(t *testing.T) {
+func TestOnlyDecisionsWithTheSameChoicesAreGrouped(t *testing.T) {
 	with := func(kind Kind, instruction string) *Decision {
 		return &Decision{Kind: kind, Choices: []advice.Step{advice.Do(instruction)}}
 	}
@@ -16,7 +16,7 @@ func TestOnlyManyDecisionsWithTheSameChoicesAreGrouped(t *testing.T) {
 	conflict := func() *Decision { return with(Conflict, "prefer") }
 	cautioned := with(Lost, "accept, with a caution")
 	repairtest.Rows[[]*Decision, string]{
-		"two":                    {[]*Decision{lost(), lost()}, "[1 1]"},
+		"two":                    {[]*Decision{lost(), lost()}, "[2]"},
 		"three, and another one": {[]*Decision{lost(), cautioned, lost(), lost()}, "[3 1]"},
 		"conflicts":              {[]*Decision{conflict(), conflict(), conflict()}, "[1 1 1]"},
 	}.Check(t, func(decisions []*Decision) string {

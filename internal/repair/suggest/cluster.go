@@ -12,7 +12,7 @@ const QuorumFile = "quorum.txt"
 
 // These are parts of several instructions.
 const (
-	SaveLeaders = "save the list of partition leaders"
+	SaveLeaders = "save the partition leaders"
 	SaveWhole   = "the file may be incomplete, so save the output for all topics again"
 )
 

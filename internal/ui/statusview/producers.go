@@ -59,8 +59,19 @@ func IncompleteText(found *status.IncompleteObject) string {
 	if found.IfOnlyBroker {
 		whose = "without another replica, " + whose
 	}
-	since := time.UnixMilli(found.Since).UTC().Format(time.RFC3339)
-	return fmt.Sprintf("%s since %s may be incomplete or repeated. To redo them, which repeats records, see kafsck groups --at %s LOGDIR", whose, since, since)
+	return fmt.Sprintf("%s since %s may be incomplete or repeated", whose, incompleteSince(found))
+}
+
+// IncompleteWithRemedy is IncompleteText with what to do about it, which only matters after the repair.
+func IncompleteWithRemedy(found *status.IncompleteObject) string {
+	if found == nil {
+		return ""
+	}
+	return IncompleteText(found) + ". To redo them, which repeats records, see kafsck groups --at " + incompleteSince(found) + " LOGDIR"
+}
+
+func incompleteSince(found *status.IncompleteObject) string {
+	return time.UnixMilli(found.Since).UTC().Format(time.RFC3339)
 }
 
 // producersText names the first of some producers, and counts the others.

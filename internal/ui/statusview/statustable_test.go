@@ -3,23 +3,73 @@ package statusview
 import (
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-func TestRecordsThatSeveralReplicasHaveLostCountOnce(t *testing.T) {
-	lostEnd := func(logDir, partition string, records int) status.ProblemObject {
-		problem := lossIn(partition, records)
-		problem.Path = logDir + "/" + partition
-		problem.LostEnd = true
-		return problem
+func lossIn(partition string, records int) status.ProblemObject {
+	return status.ProblemObject{
+		Partition: &partition, Path: "data/" + partition, Code: finding.BatchCRCMismatch, Severity: "error",
+		Records: jsonvalue.Offset(records), Action: advice.ToSave, Why: "repair it, keeping only the intact records",
 	}
+}
+
+func badIndexIn(partition string) status.ProblemObject {
+	return status.ProblemObject{
+		Partition: &partition, Path: "data/" + partition, Code: finding.IndexSize, Severity: "error",
+		Records: 500, Bytes: -1, Action: advice.ToRebuildIndex, Why: "rebuild the index",
+	}
+}
+
+func TestIdenticalRowsAreMergedAndLossesComeFirst(t *testing.T) {
+	wrongRelease := status.ProblemObject{Path: "data", Code: finding.ReleaseMismatch, Severity: "error", Why: "upgrade"}
 	problems := []status.ProblemObject{
-		lostEnd("data1", "a-0", 30),
-		lostEnd("data2", "a-0", 28),
-		lostEnd("data1", "b-0", 5),
+		wrongRelease, wrongRelease, badIndexIn("a-0"), badIndexIn("a-1"), badIndexIn("a-2"), lossIn("b-0", 7), lossIn("b-1", 5),
 	}
-	rows := newProblemTable(problems, 80, Options{}).rows
-	if len(rows) != 1 || rows[0].stake != "35 records" {
-		t.Errorf("got %+v, want one row with 35 records", rows)
+	want := []string{
+		"  where     problem                at stake   what to do",
+		"  data      release-mismatch (2×)  -          upgrade",
+		"  b-0       batch-crc-mismatch     7 records  repair it, keeping only the intact",
+		"                                              records",
+		"  b-1       batch-crc-mismatch     5 records  as above",
+		"  3 places  index-size             lookups    rebuild the index",
+		"    (a-0, a-1, a-2)",
+	}
+	table := newProblemTable(problems, 80, Options{})
+	if diff := cmp.Diff(want, table.lines(len(table.rows))); diff != "" {
+		t.Error(diff)
+	}
+	if rest := table.lines(2); rest[len(rest)-1] != "  and 4 more (b-1, a-0, a-1, a-2)" {
+		t.Errorf("got %q", rest)
+	}
+	if rows := newProblemTable(problems, 80, Options{All: true}).rows; len(rows) != 6 {
+		t.Errorf("--all has %d rows", len(rows))
+	}
+}
+
+func TestLossesAreSummedUpHoweverFewAreNamed(t *testing.T) {
+	hole := status.Loss{Partition: "a-0", Records: 3, Offsets: offsets.Spans{{First: 4, Last: 6}}}
+	end := func(partition string) status.Loss {
+		return status.Loss{Partition: partition, Records: 10, MayBeMore: true, AtEnd: true}
+	}
+	for _, c := range []struct {
+		losses status.Losses
+		named  int
+		want   string
+	}{
+		{status.Losses{hole}, 1, "3 records of a-0 (offsets 4-6)"},
+		{status.Losses{end("b-0"), hole}, 2, "at least 13 records of b-0 and a-0"},
+		{status.Losses{end("b-0"), end("b-1"), end("b-2")}, 1, "at least 30 records at the ends of b-0 and 2 more partitions"},
+		{status.Losses{end("b-0"), end("b-1")}, 0, "at least 20 records at the ends of 2 partitions"},
+		{status.Losses{{Partition: "c-0", MayBeMore: true}}, 1, "an unknown number of records of c-0"},
+	} {
+		if got := LossText(c.losses, c.named); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
 	}
 }

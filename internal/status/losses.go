@@ -1,0 +1,121 @@
+package status
+
+// This file sums up the records that are gone, so that one line can describe any number of partitions.
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+)
+
+// Loss describes the records that no given replica of a partition has intact.
+type Loss struct {
+	Partition string
+	// Records counts the known ones. MayBeMore means that there may be others.
+	Records   int64
+	MayBeMore bool
+	// Offsets are those of the known records, or nil if there is only a count.
+	Offsets offsets.Spans
+	// AtEnd means that a crash has taken them from the end of the log.
+	AtEnd bool
+}
+
+// Losses have one entry for each partition, the largest first.
+type Losses []Loss
+
+// Has reports whether a partition is among the losses.
+func (all Losses) Has(partition string) bool {
+	return slices.ContainsFunc(all, func(l Loss) bool { return l.Partition == partition })
+}
+
+func sortedLosses(byPartition map[string]Loss) Losses {
+	return slices.SortedFunc(maps.Values(byPartition), func(a, b Loss) int {
+		return cmp.Or(cmp.Compare(b.Records, a.Records), cmp.Compare(a.Partition, b.Partition))
+	})
+}
+
+// with returns the loss with more offsets. A span whose Last is negative has no known end.
+func (l Loss) with(spans ...offsets.Span) Loss {
+	l.MayBeMore = l.MayBeMore || slices.ContainsFunc(spans, func(s offsets.Span) bool { return s.Last < 0 })
+	l.Offsets = offsets.Union(slices.Concat(l.Offsets, spans)...)
+	l.Records = l.Offsets.Count()
+	return l
+}
+
+// LossesOf sums up what a repair gives up.
+func LossesOf(givenUp []*planned.Loss) Losses {
+	spans := make(map[string]offsets.Spans)
+	byPartition := make(map[string]Loss)
+	for _, l := range givenUp {
+		if spans[l.Partition] == nil {
+			byPartition[l.Partition] = Loss{Partition: l.Partition, AtEnd: l.Of != nil && l.Of.Seen.LostInCrash(l.First)}
+		}
+		spans[l.Partition] = append(spans[l.Partition], l.Span)
+	}
+	for partition, loss := range byPartition {
+		byPartition[partition] = loss.with(spans[partition]...)
+	}
+	return sortedLosses(byPartition)
+}
+
+// Losses returns the records that the advised repair gives up without asking, and those that are only missing so far,
+// because another broker or a backup may have them. The latter are the ends that a crash has taken, and the records
+// whose loss one of the advised commands accepts.
+func (s *Report) Losses() (lost, missing Losses) {
+	lost = LossesOf(s.Costs.Losses)
+	accepted := acceptedLosses(s.Next)
+	if s.Question != nil {
+		accepted = acceptedLosses(s.Question.OtherCases()...)
+	}
+	byPartition := make(map[string]Loss)
+	for _, p := range s.Problems {
+		loss, found := lossOfReplica(p, slices.Contains(accepted, p.Partition))
+		// The replicas of a partition lack the same records, which count once.
+		if found && loss.Records >= byPartition[p.Partition].Records {
+			byPartition[p.Partition] = loss
+		}
+	}
+	for _, l := range lost {
+		delete(byPartition, l.Partition)
+	}
+	return lost, sortedLosses(byPartition)
+}
+
+// lossOfReplica returns what a replica lacks, if a crash has taken it or if its loss is to be accepted.
+func lossOfReplica(p *repair.Remedy, isAccepted bool) (loss Loss, found bool) {
+	loss = Loss{Partition: p.Partition, AtEnd: p.IsLostEnd()}
+	atStake := *cmp.Or(p.AtStake, &p.Records)
+	switch d := p.WaitsFor; {
+	case isAccepted && d != nil && d.Missing != nil:
+		return loss.with(d.Missing...), true
+	case isAccepted && d != nil && d.RecordsAtStake < 0:
+		loss.MayBeMore = true
+		return loss, true
+	case loss.AtEnd && p.Action != advice.ToStart && atStake > 0:
+		loss.Records = atStake
+		loss.MayBeMore = true
+		return loss, true
+	}
+	return Loss{}, false
+}
+
+// acceptedLosses returns the partitions in which the commands of some steps give up records with a flag.
+func acceptedLosses(steps ...advice.Step) (partitions []string) {
+	for _, step := range steps {
+		for _, c := range step.Commands {
+			partitions = append(partitions, c.ValuesOf("--accept-loss")...)
+			for _, transaction := range slices.Concat(c.ValuesOf("--abort"), c.ValuesOf("--commit")) {
+				partition, _, _ := strings.Cut(transaction, ":")
+				partitions = append(partitions, partition)
+			}
+		}
+		partitions = append(partitions, acceptedLosses(slices.Concat(step.More, step.Later)...)...)
+	}
+	return partitions
+}

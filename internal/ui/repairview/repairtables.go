@@ -1,0 +1,163 @@
+package repairview
+
+// This file prints the tables of a plan, which have a row for each partition or transaction.
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/ui/paint"
+)
+
+// printTable quotes the cells, and prints them below a header.
+func printTable(p *ui.Printer, indent string, header []string, rows [][]string) {
+	for _, row := range rows {
+		for i, cell := range row {
+			row[i] = text.Quote(cell)
+		}
+	}
+	width := max(0, p.Width()-len(indent))
+	for _, line := range slices.Concat(ui.WrappedTable(header, rows, width)...) {
+		p.Lines(indent + line)
+	}
+}
+
+// placeOf returns a path for a table. If there is only one log dir, it leaves that out.
+func placeOf(plan *repair.Plan, path string) string {
+	if dirs := plan.Facts().Dirs; len(dirs) == 1 {
+		return strings.TrimPrefix(path, filepath.Clean(dirs[0].Path)+string(filepath.Separator))
+	}
+	return path
+}
+
+// offsetsCell returns some offsets for a column whose header has the word "offsets". The last span may have no known end.
+func offsetsCell(spans offsets.Spans) string {
+	const mostListed = 3
+	known := offsets.Union(spans...)
+	var ranges []string
+	for _, span := range known[:min(len(known), mostListed)] {
+		cell := text.Int(span.First)
+		if span.Last > span.First {
+			cell += "-" + text.Int(span.Last)
+		}
+		ranges = append(ranges, cell)
+	}
+	if len(known) > mostListed {
+		ranges = append(ranges, text.Count(len(known)-mostListed, "more range"))
+	}
+	if len(spans) == 0 || spans[len(spans)-1].Last >= 0 {
+		return cmp.Or(strings.Join(ranges, ", "), "-")
+	}
+	if from := spans[len(spans)-1].First; known == nil || from != known.End() {
+		return strings.Join(append(ranges, "any from "+text.Int(from)), ", ")
+	}
+	return strings.Join(ranges, ", ") + ", maybe more"
+}
+
+func stepsSummary(plan *repair.Plan) string {
+	summary := text.Count(len(plan.Steps), "step")
+	if bytes := plan.Bytes(); bytes > 0 {
+		summary += ", about " + text.Size(bytes) + " of new files"
+	}
+	if open := len(plan.OpenDecisions()); open > 0 {
+		summary += "; " + text.Count(open, "decision") + " still open"
+	}
+	return summary
+}
+
+// stepTable prints a row for each replica or file that changes. With --format table, each step has its own row.
+func stepTable(p *ui.Printer, plan *repair.Plan) {
+	if len(plan.Steps) == 0 {
+		return
+	}
+	var rows [][]string
+	if p.Format == ui.Table {
+		for _, s := range plan.Steps {
+			rows = append(rows, []string{string(s.Kind), s.Path, s.Text})
+		}
+		p.Table([]string{"step", "path", "what"}, rows)
+		return
+	}
+	header := []string{"partition", "change"}
+	rowOf := make(map[string][]string)
+	for _, s := range plan.Steps {
+		if s.Of == nil {
+			header[0] = "where"
+		}
+		if row := rowOf[s.Path]; row != nil {
+			row[1] += "; " + s.Text
+			continue
+		}
+		rowOf[s.Path] = []string{placeOf(plan, s.Path), s.Text}
+		rows = append(rows, rowOf[s.Path])
+	}
+	printTable(p, "", header, rows)
+}
+
+// memberTable lists the places of some decisions that have the same situation, with their missing offsets if there are any.
+func memberTable(p *ui.Printer, plan *repair.Plan, decisions []*decision.Decision) {
+	var rows [][]string
+	for _, d := range decisions {
+		if d.Missing == nil {
+			p.Line("    %s", text.Quote(placeOf(plan, d.Path)))
+		} else {
+			rows = append(rows, []string{placeOf(plan, d.Path), offsetsCell(d.Missing)})
+		}
+	}
+	if rows != nil {
+		printTable(p, "  ", []string{"partition", "missing offsets"}, rows)
+	}
+}
+
+// tabledTransactions returns the decisions about transactions that one suggested command answers together. It returns nil
+// if there is only one, for which kafsck suggests no answer, because that is shown with its choices like any other decision.
+func tabledTransactions(plan *repair.Plan, question *advice.Question) (all []*decision.Decision) {
+	for _, d := range plan.Decisions {
+		if d.Transaction != nil {
+			all = append(all, d)
+		}
+	}
+	// With a question, no command at the end of the screen answers them.
+	isAnsweredBelow := question == nil && slices.ContainsFunc(all, (*decision.Decision).IsAtLostEnd)
+	if len(all) == 1 && !isAnsweredBelow {
+		return nil
+	}
+	for _, d := range plan.Decisions {
+		if d.IfOnlyBroker != nil && question != nil {
+			all = append(all, slices.DeleteFunc(slices.Clone(d.FollowUps), func(f *decision.Decision) bool { return !f.IsAtLostEnd() })...)
+		}
+	}
+	return all
+}
+
+func transactionTable(p *ui.Printer, decisions []*decision.Decision) {
+	if len(decisions) == 0 {
+		return
+	}
+	var rows [][]string
+	for _, d := range decisions {
+		t := d.Transaction
+		outcome := "unknown"
+		switch {
+		case t.CommittedElsewhere:
+			outcome = "commit"
+		case t.AbortedByCoordinator:
+			outcome = "abort"
+		}
+		rows = append(rows, []string{t.String(), t.Producer, text.Number(d.RecordsAtStake), offsetsCell(offsets.Union(t.Lost...)), outcome, cmp.Or(t.Evidence, "-")})
+	}
+	p.Line("")
+	p.Fit("%s how %s ended, because %s may have been at lost offsets:", p.Paint(paint.Yellow, asChoice.label),
+		text.Count(len(rows), "transaction"), text.Plural(len(rows), "marker"))
+	printTable(p, "", []string{"transaction", "producer", "records", "lost offsets", "outcome", "evidence"}, rows)
+	p.Wrap("  ", "  ", "An abort hides the records from read_committed consumers. If you know that a transaction was committed, change its --abort to --commit in the command.")
+	p.Lines(p.CommandLines("  To see "+text.Quote(decisions[0].Transaction.String())+": ", decisions[0].Look)...)
+}

@@ -1,0 +1,123 @@
+package statusview
+
+// This file has the fixed layout of status, and decides how much of each part fits the terminal.
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// part is a place on the screen. Its forms are ordered from the shortest to the most complete. The first form is the
+// least that is shown, and is empty if the part may be left out.
+type part struct {
+	forms [][]string
+	shown int
+}
+
+func required(lines []string) *part { return &part{forms: [][]string{lines}} }
+
+func optional(lines []string) *part {
+	if len(lines) == 0 {
+		return required(nil)
+	}
+	return &part{forms: [][]string{nil, lines}}
+}
+
+func (p *part) isComplete() bool { return p.shown == len(p.forms)-1 }
+
+func linesOf(parts ...*part) (lines []string) {
+	for _, p := range parts {
+		lines = append(lines, p.forms[p.shown]...)
+	}
+	return lines
+}
+
+// layout has the parts of the screen, from top to bottom.
+type layout struct {
+	p             *ui.Printer
+	title, ids    *part
+	state, answer *part
+	losses        []*part
+	cause         *part
+	risks         []*part
+	table         *part
+	notes         *part
+	// The advice is what the commands do, an optional explanation, the choices, and an optional hint.
+	costs, explanation *part
+	choices            ui.Choices
+	hint               *part
+
+	// What only --all shows, however much room there is.
+	omitsDetails, omitsProblems, omitsChoices bool
+}
+
+// fit gives the rows that the required parts leave to the others, in the order of their importance. A room of 0 is
+// unlimited.
+func (l *layout) fit(room int) {
+	// grow shows the longest form of a part that fits, up to a limit.
+	grow := func(limit int, parts ...*part) {
+		for _, p := range parts {
+			shorter := p.shown
+			for p.shown = min(limit, len(p.forms)-1); p.shown > shorter; p.shown-- {
+				if room == 0 || l.p.Rows(l.lines()) <= room {
+					break
+				}
+			}
+		}
+	}
+	const firstRows = 3
+	complete := len(l.table.forms) + mostLossRows
+	grow(firstRows, l.table)
+	grow(complete, l.risks...)
+	grow(complete, l.cause, l.explanation, l.notes, l.hint)
+	grow(complete, l.losses...)
+	grow(complete, l.table, l.ids)
+}
+
+func (l *layout) lines() []string {
+	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer}, l.losses, []*part{l.cause}, l.risks)...)
+	advice := slices.Concat(linesOf(l.costs, l.explanation), l.choices.Lines(), linesOf(l.hint))
+	for _, section := range [][]string{linesOf(l.table), linesOf(l.notes), advice} {
+		if len(section) > 0 {
+			lines = slices.Concat(lines, []string{""}, section)
+		}
+	}
+	return append(lines, l.p.Paragraph("", l.omissions())...)
+}
+
+// omissions says what --all would add, or returns "".
+func (l *layout) omissions() string {
+	var omitted []string
+	if l.omitsProblems || !l.table.isComplete() {
+		omitted = append(omitted, "every problem")
+	}
+	if risks := slices.DeleteFunc(slices.Clone(l.risks), (*part).isComplete); len(risks) > 0 {
+		omitted = append(omitted, text.Count(len(risks), "more risk"))
+	}
+	if l.omitsChoices {
+		omitted = append(omitted, "what to do in other cases")
+	}
+	if l.omitsDetails && omitted == nil {
+		omitted = append(omitted, "what was checked")
+	}
+	if omitted == nil {
+		return ""
+	}
+	return "Add --all to see " + text.List(omitted, "and") + "."
+}
+
+// labelled wraps a sentence after a label, which is padded to the width of all labels.
+func labelled(label, sentence string, width int) []string {
+	if sentence == "" {
+		return nil
+	}
+	return text.Wrap(padded(label), padded(""), text.Quote(sentence), width)
+}
+
+func padded(label string) string {
+	const width = 8
+	return "  " + label + strings.Repeat(" ", width-len(label))
+}

@@ -1,0 +1,69 @@
+package statusview
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// A line about losses always has their total. It names as many partitions as fit into its rows, and counts the others.
+const (
+	fewestLossRows = 2
+	mostLossRows   = 4
+)
+
+func lossPart(label string, losses status.Losses, width int) *part {
+	if len(losses) == 0 {
+		return required(nil)
+	}
+	p := new(part)
+	names := 1
+	for rows := fewestLossRows; rows <= mostLossRows; rows++ {
+		fits := func(names int) bool {
+			return len(labelled(label, LossText(losses, names), cmp.Or(width, ui.ProseWidth))) <= rows
+		}
+		// The last name may take less room than the words that would count it.
+		for more := names + 1; more <= min(len(losses), names+ui.ProseWidth); more++ {
+			if fits(more) {
+				names = more
+			} else if more < len(losses)-1 {
+				break
+			}
+		}
+		p.forms = append(p.forms, labelled(label, LossText(losses, names), width))
+	}
+	return p
+}
+
+// LossText counts the lost records, and says where they were. It names at most so many partitions.
+func LossText(losses status.Losses, mostNamed int) string {
+	var records int64
+	var names []string
+	for _, l := range losses {
+		records += l.Records
+		names = append(names, l.Partition)
+	}
+	amount := text.Count(records, "record")
+	switch {
+	case records == 0:
+		amount = "an unknown number of records"
+	case slices.ContainsFunc(losses, func(l status.Loss) bool { return l.MayBeMore }):
+		amount = "at least " + amount
+	}
+	where := " of "
+	if !slices.ContainsFunc(losses, func(l status.Loss) bool { return !l.AtEnd }) {
+		where = " at the " + text.Plural(len(losses), "end") + " of "
+	}
+	switch others := len(names) - mostNamed; {
+	case mostNamed == 0:
+		names = []string{text.Count(others, "partition")}
+	case others > 0:
+		names = append(names[:mostNamed], text.Count(others, "more partition"))
+	case len(losses) == 1 && losses[0].Offsets != nil:
+		names[0] += " (" + losses[0].Offsets.String() + ")"
+	}
+	return amount + where + text.List(names, "and")
+}
