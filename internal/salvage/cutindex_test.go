@@ -57,6 +57,18 @@ func TestHowMuchOfAnIndexProvesACommit(t *testing.T) {
 	}
 }
 
+func TestAnEntryThatContradictsTheLogProvesNoCommit(t *testing.T) {
+	dir := replicaOf(t, "A=1 X=1' -' b=1! c=1", ".snapshot")
+	entry := batchtest.AbortedTxn{ProducerID: 2, FirstOffset: 1, LastOffset: 2, LastStableOffset: 3} // a=1 was still open
+	if err := os.WriteFile(filepath.Join(dir, batchtest.FileName(0, ".txnindex")), batchtest.AppendTxnIndex(nil, entry), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r := salvage(t, call{Paths: []string{dir}, Request: Request{Options: Options{Undecided: Abort}}})
+	if got := consumed(t, r.dir); got != "4:c=1" {
+		t.Errorf("a consumer gets %q", got)
+	}
+}
+
 func TestAnIndexProvesACommitIfAndOnlyIfItHasALaterEntry(t *testing.T) {
 	for seed := range fixture.Seeds(t, 40) {
 		random := rand.New(rand.NewPCG(seed, 0))

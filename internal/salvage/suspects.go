@@ -77,7 +77,8 @@ func (all *suspects) of(s *stretch) (holes []hole, covered bool) {
 		return nil, true
 	}
 	from += sort.Search(to-from, func(i int) bool { return mayHaveEndedBy(from + i) })
-	return all.holes[from:to], all.knowAborts(from, to, all.witnesses.endedBefore(s.Transaction))
+	bound := all.witnesses.endedBefore(s.Transaction, all.holes[from].First)
+	return all.holes[from:to], all.knowAborts(from, to, bound)
 }
 
 // knowAborts reports whether the abort markers in a range of suspects are known, as far as they come before bound. An
@@ -86,9 +87,6 @@ func (all *suspects) of(s *stretch) (holes []hole, covered bool) {
 //	473  [474-532 lost]      the producer's transaction at 473 is open
 //	      474-478            the index covers this, and its only entry is the same producer's abort of 476-478
 func (all *suspects) knowAborts(from, to int, bound int64) bool {
-	if bound <= all.holes[from].First { // the index contradicts the log, in which the transaction is still open there
-		bound = noBound
-	}
 	reaching := from + sort.Search(to-from, func(i int) bool { return all.holes[from+i].Last >= bound })
 	if all.uncoveredBefore[reaching] > all.uncoveredBefore[from] {
 		return false
