@@ -3,7 +3,6 @@ package usageview
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/inspect/usage"
@@ -37,14 +36,13 @@ func usageText(p *ui.Printer, u Usage) {
 	belowTable := func(shown int) []string {
 		return fitted(p, tableRemarks(u.Topics, shown, isNarrowed, slices.Contains(header, codecsColumn))...)
 	}
-	const promptRows = 1
-	room := p.Height() - promptRows - len(totals) - rowsOfNotes(p, u)
+	room := p.Room() - p.Rows(totals) - rowsOfNotes(p, u)
 	fits := func(shown int, legend []string) bool {
 		const headerAndGap = 2
-		return p.Height() == 0 || headerAndGap+shown+len(belowTable(shown))+len(legend) <= room
+		return p.Room() == 0 || headerAndGap+shown+len(belowTable(shown))+len(legend) <= room
 	}
 	shown := len(rows)
-	if p.Height() > 0 {
+	if p.Room() > 0 {
 		shown = min(shown, max(room, fewestTopics))
 	}
 	for shown > fewestTopics && !fits(shown, nil) {
@@ -163,17 +161,16 @@ func rowsOfNotes(p *ui.Printer, u Usage) (rows int) {
 		return 0
 	}
 	for _, note := range u.settingNotes(p.Format) {
-		rows += len(fitted(p, "kafsck: "+note))
+		rows += p.Rows(fitted(p, "kafsck: "+note))
 	}
 	return rows
 }
 
-// fitted returns the lines that Printer.Fit would write for each sentence.
-func fitted(p *ui.Printer, sentences ...string) (lines []string) {
-	for _, sentence := range sentences {
-		words := strings.TrimLeft(sentence, " ")
-		indent := sentence[:len(sentence)-len(words)]
-		lines = append(lines, text.Wrap(indent, indent+"  ", words, p.Width())...)
-	}
-	return lines
+// fitted returns the lines of some sentences, wrapped for the terminal.
+func fitted(p *ui.Printer, sentences ...string) []string {
+	return p.Collect(func() {
+		for _, sentence := range sentences {
+			p.Fit("%s", sentence)
+		}
+	})
 }
