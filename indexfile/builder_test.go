@@ -289,3 +289,12 @@ func TestBuildersWrap(t *testing.T) {
 		t.Errorf("%v, %x", err, times.Bytes())
 	}
 }
+
+func TestTheSmallestIndexHasOneSlot(t *testing.T) {
+	if b, err := NewOffsetBuilder(0, OffsetEntrySize); err != nil || b.Capacity() != 1 {
+		t.Errorf("an .index of %d bytes: %+v, %v", OffsetEntrySize, b, err)
+	}
+	if b, err := NewTimeBuilder(0, TimeEntrySize); err != nil || b.Capacity() != 1 {
+		t.Errorf("a .timeindex of %d bytes: %+v, %v", TimeEntrySize, b, err)
+	}
+}

@@ -203,3 +203,11 @@ func TestReadErrorKeepsWhatWasRead(t *testing.T) {
 		})
 	}
 }
+
+func TestAnErrorOnlyNamesAKnownFile(t *testing.T) {
+	unnamed := (&ReadError{Err: io.ErrUnexpectedEOF}).Error()
+	named := (&ReadError{File: "0.index", Err: io.ErrUnexpectedEOF}).Error()
+	if named != `"0.index": `+unnamed {
+		t.Errorf("with a name the error is %q, and without one %q", named, unnamed)
+	}
+}

@@ -123,3 +123,24 @@ func TestLimitOfOnePayload(t *testing.T) {
 		}
 	}
 }
+
+func TestGzipIgnoresARestWithHalfItsMagic(t *testing.T) {
+	member := batchtest.Compression{Stored: true}.Append(nil, batchtest.Gzip, []byte("abc"))
+	runFramingRows(t, CodecGzip, []framingRow{
+		{"another first byte", joined(member, patched(member, 0, 0)), "abc", nil},
+		{"another second byte", joined(member, patched(member, 1, 0)), "abc", nil},
+	})
+}
+
+func TestAPayloadThatEndsAtTheLimitIsComplete(t *testing.T) {
+	for _, codec := range []batchtest.Codec{batchtest.Gzip, batchtest.Snappy, batchtest.Lz4, batchtest.Zstd} {
+		payload := batchtest.Compression{}.Append(nil, codec, []byte("abcdef"))
+		for limit, want := range map[int64]error{5: ErrDecompressLimit, 6: nil} {
+			d := Decompressor{Limit: limit}
+			_ = d.Reset(Codec(codec), 2, payload)
+			if got, err := io.ReadAll(&d); string(got) != "abcdef"[:limit] || !errors.Is(err, want) {
+				t.Errorf("%v with a limit of %d: %q, %v; want %v", codec, limit, got, err, want)
+			}
+		}
+	}
+}

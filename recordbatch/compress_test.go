@@ -47,3 +47,14 @@ func TestCompressorWritesWhatKafkaReads(t *testing.T) {
 		t.Errorf("codec 5: %v", err)
 	}
 }
+
+func TestSnappyWritesNoEmptyBlock(t *testing.T) {
+	var out bytes.Buffer
+	w, err := new(Compressor).Open(&out, CodecSnappy)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Close(); err != nil || out.Len() != xerialHeaderSize {
+		t.Errorf("no records give %x, %v; want only the header", out.Bytes(), err)
+	}
+}

@@ -69,3 +69,14 @@ func TestWriteToNoticesChangedBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestALoadedBatchIsNotReadAgain(t *testing.T) {
+	b := loadedBatch(messageV1(3))
+	b.source = failingReader{}
+	if err := b.Load(); err != nil {
+		t.Errorf("Load: %v", err)
+	}
+	if in, err := new(Decoder).Inspect(b); err != nil || in.Count != 1 {
+		t.Errorf("Inspect: %+v, %v", in, err)
+	}
+}

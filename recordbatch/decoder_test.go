@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -282,5 +283,51 @@ func TestRecordsBeforeAWrongTrailerAreDecoded(t *testing.T) {
 	b.Payload = joined(unhex(t, "1f8b08000000000000ff 01 0900 f6ff"), plain, make([]byte, 8))
 	if in, err := new(Decoder).Inspect(loadedBatch(b.Encode())); in.Count != 1 || !errors.Is(err, ErrDecompress) {
 		t.Errorf("%+v, %v", in, err)
+	}
+}
+
+func TestNextKeepsItsResultAfterTheEnd(t *testing.T) {
+	record := batchtest.Record{}.Append(nil)
+	for _, c := range []struct {
+		name    string
+		records []byte
+		count   int32
+		want    error
+	}{
+		{"intact", record, 1, nil},
+		{"a second record is cut", joined(record, record[:3]), 1, ErrTrailingBytes},
+		{"a negative length follows", joined(record, []byte{1}), 1, ErrTrailingBytes},
+		{"only the length of a record", []byte{12}, 1, ErrRecord},
+	} {
+		var d Decoder
+		d.Reset(loadedBatch(rawBatch(c.count, c.records).Encode()))
+		for d.Next() {
+		}
+		if d.Next() || !errors.Is(d.Err(), c.want) {
+			t.Errorf("%s: %v, want %v", c.name, d.Err(), c.want)
+		}
+	}
+}
+
+// The fast path reads at most two bytes of each number. It must not take a longer one for other fields.
+func TestTheFastPathAgreesWithTheParserOnAnyShortRecord(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	values := []byte{0, 0, 1, 1, 2, 0x80, 0x80, 0x81}
+	var b Batch
+	for range 30_000 {
+		data := make([]byte, 16)
+		for i := range data {
+			data[i] = values[random.IntN(len(values))]
+		}
+		data[0] = byte(2 * (6 + random.IntN(4)))
+		var fast, slow Record
+		size := parseShortRecord(&fast, data, &b)
+		if size == 0 {
+			continue
+		}
+		err := parseRecord(&slow, data[1:size], &b)
+		if err != nil || fast.Offset != slow.Offset || fast.Timestamp != slow.Timestamp || fast.KeySize() != slow.KeySize() || fast.ValueSize() != slow.ValueSize() {
+			t.Fatalf("%x: the fast path reads %+v, and the parser %+v, %v", data[:size], fast, slow, err)
+		}
 	}
 }

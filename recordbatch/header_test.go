@@ -1,9 +1,12 @@
 package recordbatch
 
 import (
+	"bytes"
 	"math"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // The table in the package comment, the one for --hex and the constants agree.
@@ -60,5 +63,33 @@ func TestVarints(t *testing.T) {
 		if v, n := varlong([]byte(c.in), 0); v != c.value || n != c.n {
 			t.Errorf("varlong(%x) = %d, %d; want %d, %d", c.in, v, n, c.value, c.n)
 		}
+	}
+}
+
+func TestWithOffsetOnlyGivesAV2BatchALeaderEpoch(t *testing.T) {
+	batch := func(offset int64, epoch int32) []byte {
+		return batchtest.NewBatch(offset, 0, batchtest.Record{}).WithEpoch(epoch).Encode()
+	}
+	for _, c := range []struct {
+		name       string
+		data, want []byte
+	}{
+		{"a batch", batch(1, 2), batch(7, 9)},
+		{"a message has its checksum there", messageV1(1), messageV1(7)},
+		{"the magic is cut off", batch(1, 2)[:MagicPosition], batch(7, 2)[:MagicPosition]},
+	} {
+		if got := WithOffset(c.data, 7, 9); !bytes.Equal(got, c.want) {
+			t.Errorf("%s: %x, want %x", c.name, got, c.want)
+		}
+	}
+}
+
+func TestLikelyHeaderNeedsTheWholeHeaderOfABatch(t *testing.T) {
+	var b Batch
+	if LikelyHeader(&b, batch100(1)[:HeaderSize-1], 0) {
+		t.Error("a header without its last byte is likely")
+	}
+	if LikelyHeader(&b, batch100(7)[:minHeader], 0); b.Offset != 7 {
+		t.Errorf("the bytes up to the magic give offset %d, want 7", b.Offset)
 	}
 }

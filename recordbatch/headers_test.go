@@ -223,3 +223,13 @@ func BenchmarkHeaders(b *testing.B) {
 		})
 	}
 }
+
+func TestHeaderWindowReadsAgainForAnEarlierPosition(t *testing.T) {
+	log := joined(batch100(1), batch100(2))
+	w := headerWindow{r: bytes.NewReader(log), size: int64(len(log)), want: minHeaderRead}
+	for _, position := range []int64{100, 0} {
+		if head, err := w.at(position); err != nil || !bytes.Equal(head, log[position:position+maxHeader]) {
+			t.Errorf("at %d: %x, %v", position, head, err)
+		}
+	}
+}

@@ -2,8 +2,10 @@ package recordbatch
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"iter"
 	"slices"
 	"strings"
@@ -189,6 +191,107 @@ func TestAScanCanBeStoppedAnywhere(t *testing.T) {
 			if !slices.Equal(strings.Fields(got), all[:count]) {
 				t.Errorf("the first %d: %s", count, got)
 			}
+		}
+	}
+}
+
+func TestAChecksumOnlyCorrectsTheLengthOfABatchThatCanBeLoaded(t *testing.T) {
+	for size, want := range map[int]bool{maxLoaded: true, maxLoaded + 1: false} {
+		// The length differs from the right one in several bits.
+		wrong := patched(batchOfSize(1, size), 8, 0, 0x70, 0x07, 0x07)
+		b := headOf(wrong)
+		insp, _ := countingInspector(wrong)
+		if got, err := insp.isCompleteAtEnd(&b, wrong[:maxHeader]); got != want || err != nil {
+			t.Errorf("%d bytes at the end of the file: complete is %v, %v", size, got, err)
+		}
+		insp, _ = countingInspector(joined(wrong, batch100(2)))
+		if end, err := insp.endByChecksum(&b); (end == int64(size)) != want || err != nil {
+			t.Errorf("%d bytes before an intact batch: the end is %d, %v", size, end, err)
+		}
+	}
+}
+
+func TestAnImpossibleHeaderIsNeverCompleteAtTheEnd(t *testing.T) {
+	runScanRows(t, Options{}, []scanRow{
+		{"only its length is wrong", withLength(batch100(1), 700), "size:100"},
+		{"its offset is negative too", withLength(batch100(-1), 700), "garbage:100"},
+	})
+}
+
+func TestZerosEndWhereABatchBeginsWithAnotherByte(t *testing.T) {
+	const large = 1 << 56
+	runScanRows(t, Options{}, []scanRow{
+		{"a large offset", joined(make([]byte, 50), batch100(large)), fmt.Sprint("hole:50 ", large)},
+	})
+}
+
+func TestTheWrongKindOfChecksumIsOnlyNamedForALikelyBatch(t *testing.T) {
+	withIEEE := func(data []byte) []byte {
+		return patched(data, crcStart-4, binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(data[crcStart:]))...)
+	}
+	for _, c := range []struct {
+		name  string
+		data  []byte
+		named bool
+	}{
+		{"the largest batch that is loaded", withIEEE(batchOfSize(1, maxLoaded)), true},
+		{"a larger one isn't read twice", withIEEE(batchOfSize(1, maxLoaded+1)), false},
+		{"an impossible header", withIEEE(batch100(-1)), false},
+	} {
+		insp, _ := countingInspector(c.data)
+		b := headOf(c.data)
+		detail, err := insp.describeMismatch(&b, c.data[:maxHeader])
+		if named := strings.Contains(detail, wrongKindOfChecksum); named != c.named || err != nil {
+			t.Errorf("%s: %q, %v", c.name, detail, err)
+		}
+	}
+}
+
+func TestALengthThatLeadsToZerosIsCorrected(t *testing.T) {
+	runScanRows(t, Options{}, []scanRow{
+		{"one bit is flipped", joined(withLength(batch100(1), 88^32), make([]byte, 100)), "size:100 zeros:100"},
+	})
+}
+
+func TestBytesAreOnlyReadAgainWithinTheCredit(t *testing.T) {
+	data := batch100(1)
+	for spent, want := range map[int64]bool{rereadCredit - 100: true, rereadCredit - 99: false} {
+		insp, _ := countingInspector(data)
+		insp.bytesReread = spent
+		if got, err := insp.intactNow(data[:maxHeader], 0); got != want || err != nil {
+			t.Errorf("100 bytes with %d left: intact is %v, %v", rereadCredit-spent, got, err)
+		}
+	}
+}
+
+func TestASearchFromTheStartIsRememberedToo(t *testing.T) {
+	insp, _ := countingInspector(batch100(1))
+	for range 2 {
+		if found, err := insp.nextIntact(0); found != 0 || err != nil {
+			t.Errorf("the first batch is found at %d, %v", found, err)
+		}
+		insp.r = failingReader{}
+	}
+	if found, err := insp.nextIntact(1); err == nil {
+		t.Errorf("a search after that batch returns %d without reading", found)
+	}
+}
+
+func TestTheEndOfTheFileConfirmsNoRecordThatReachesPastIt(t *testing.T) {
+	insp, _ := countingInspector(junk(50))
+	for position, want := range map[int64]bool{50: true, 51: false} {
+		if got, err := insp.recordOrBatchBeginsAt(position, eofAllowed); got != want || err != nil {
+			t.Errorf("position %d of 50: %v, %v", position, got, err)
+		}
+	}
+}
+
+func TestAMessageWhoseKeyLeavesNoRoomForItsValueIsNotPlausible(t *testing.T) {
+	for _, key := range []int{0, 60} {
+		message := batchtest.V0(1, make([]byte, key), nil).Append(nil)
+		insp, _ := countingInspector(patched(message, 21, byte(key+1)))
+		if b, err := insp.plausibleHeaderAt(0); b.Size != 0 || err != nil {
+			t.Errorf("a key of %d bytes that claims one more: %+v, %v", key, b, err)
 		}
 	}
 }

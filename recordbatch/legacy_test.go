@@ -80,3 +80,11 @@ func TestLogAppendTimeOfAWrapper(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInnerV1MessageNeedsRoomForItsTimestamp(t *testing.T) {
+	// A v0 message has no timestamp, so with magic 1 it is eight bytes short.
+	short := patched(messageV0(0), MagicPosition, 1)
+	if _, err := new(Decoder).Inspect(loadedBatch(wrapperOf(1, 0, short))); !errors.Is(err, ErrRecord) {
+		t.Errorf("%v, want %v", err, ErrRecord)
+	}
+}

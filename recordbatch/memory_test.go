@@ -98,3 +98,52 @@ func TestDamageEverywhereNeedsFewPages(t *testing.T) {
 		t.Errorf("%d of %d pages have memory", used, len(scanner.inspector.ranges.pages))
 	}
 }
+
+func TestOnlyBuffersAboveTheKeptSizeNeedBudget(t *testing.T) {
+	d := Decompressor{share: decoderWithMemory(t, 0).share}
+	if _, err := d.scratch(keptScratch); err != nil {
+		t.Fatalf("the largest lz4 block: %v", err)
+	}
+	if d.release(); d.buf == nil {
+		t.Error("the buffer for the largest lz4 block isn't kept")
+	}
+	if _, err := d.scratch(keptScratch + 1); !errors.Is(err, ErrDecompressLimit) {
+		t.Errorf("one more byte, without a budget: %v", err)
+	}
+}
+
+func TestAGrowingBufferReturnsWhatItHeld(t *testing.T) {
+	d := decoderWithMemory(t, 1<<30)
+	d.buffer = make([]byte, budget.Small)
+	for _, want := range []int64{2 * budget.Small, 4 * budget.Small} {
+		d.writeAt = len(d.buffer)
+		if !d.grow(MaxRecordSize*8) || d.held != want {
+			t.Fatalf("a buffer of %d bytes holds %d of the budget, want %d", len(d.buffer), d.held, want)
+		}
+	}
+}
+
+func TestARecordsLengthIsBelievedOnceAnEighthHasArrived(t *testing.T) {
+	for arrived, want := range map[int]int{99: 2 * 99, 100: 800} {
+		d := decoderWithMemory(t, 0)
+		d.buffer = make([]byte, arrived)
+		d.writeAt = arrived
+		if !d.grow(800) || len(d.buffer) != want {
+			t.Errorf("after %d of 800 bytes the buffer has %d, want %d", arrived, len(d.buffer), want)
+		}
+	}
+}
+
+func TestOnlyASmallZstdWindowIsKept(t *testing.T) {
+	for window, kept := range map[uint64]bool{zstdKeptWindow: true, zstdKeptWindow + 1: false} {
+		stream, err := newZstd()
+		if err != nil {
+			t.Fatal(err)
+		}
+		z := zstdReader{stream: stream, window: window}
+		if z.release(); (z.stream != nil) != kept {
+			t.Errorf("a window of %d bytes: kept is %v", window, !kept)
+		}
+		stream.Close()
+	}
+}

@@ -201,3 +201,42 @@ func BenchmarkClaims(b *testing.B) {
 		})
 	}
 }
+
+func TestChecksumsComeFromPrefixesOnceReadingCostsTooMuch(t *testing.T) {
+	const size = 8 * smallestStep
+	for _, c := range []struct {
+		name            string
+		fileSize, spent int64
+		fromPrefixes    bool
+	}{
+		{"the file was read four times", size, directPerByte * size, false},
+		{"it was read more often", size, directPerByte * (size + 1), true},
+		{"the credit is spent in a large file", 1 << 27, directCredit, true},
+	} {
+		data := junk(size)
+		insp := NewScanner(bytes.NewReader(junk(2*inspectorBuffer)), c.fileSize, Options{}).inspector
+		insp.checksumBytesRead = c.spent
+		got, err := insp.checksum(crc32IEEE, 0, size)
+		if err != nil || got != crc32.ChecksumIEEE(data) {
+			t.Errorf("%s: the checksum is %d, %v", c.name, got, err)
+		}
+		if fromPrefixes := len(insp.ranges.sums[1].sums) > 1; fromPrefixes != c.fromPrefixes {
+			t.Errorf("%s: from prefixes is %v", c.name, fromPrefixes)
+		}
+	}
+}
+
+func TestTheStepOfPrefixesGrowsWithTheFile(t *testing.T) {
+	log := bytes.NewReader(junk(2 * inspectorBuffer))
+	for fileSize, want := range map[int64]int64{
+		maxSums * smallestStep:       smallestStep,
+		(maxSums + 1) * smallestStep: 2 * smallestStep,
+		1 << 50:                      inspectorBuffer,
+	} {
+		insp := NewScanner(log, fileSize, Options{}).inspector
+		insp.checksumBytesRead = directCredit
+		if _, err := insp.checksum(crc32IEEE, 0, 100); err != nil || insp.ranges.sums[1].step != want {
+			t.Errorf("a file of %d bytes has a step of %d, want %d (%v)", fileSize, insp.ranges.sums[1].step, want, err)
+		}
+	}
+}

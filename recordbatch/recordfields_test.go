@@ -2,6 +2,7 @@ package recordbatch_test
 
 import (
 	"bytes"
+	"errors"
 	"hash/crc32"
 	"slices"
 	"strings"
@@ -114,6 +115,106 @@ func TestAChecksumOfTheWrongKindIsNamed(t *testing.T) {
 		isNamed := func(f recordbatch.Field) bool { return strings.Contains(f.Value, "a correct CRC-32,") }
 		if fields := recordbatch.HeaderFields(unframed(t, data)); slices.ContainsFunc(fields, isNamed) != named {
 			t.Errorf("checksum %d: %v", checksum, fields)
+		}
+	}
+}
+
+// fieldNames lists the names of a batch's fields, and returns the error of the last one.
+func fieldNames(b *recordbatch.Batch) (names string, err error) {
+	var all []string
+	for f := range new(recordbatch.Decoder).Fields(b) {
+		all = append(all, f.Name)
+		err = f.Err
+	}
+	return strings.Join(all, " "), err
+}
+
+func TestFieldsEndAtTheFirstFault(t *testing.T) {
+	const head = "length attributes timestampDelta offsetDelta "
+	const whole = head + "keyLength valueLength headersCount"
+	null := batchtest.Record{}.Append(nil)
+	counted := func(count int32, records []byte) batchtest.Batch {
+		b := batchtest.NewBatch(0, 1000)
+		b.Count = &count
+		b.RawRecords = records
+		return b
+	}
+	withoutTrailer := func(records []byte) batchtest.Batch {
+		b := counted(1, nil).WithCodec(batchtest.Gzip, batchtest.Compression{})
+		payload := batchtest.Compression{Stored: true}.Append(nil, batchtest.Gzip, records)
+		b.Payload = payload[:len(payload)-8]
+		return b
+	}
+	message := batchtest.V0(0, nil, nil).Append(nil)
+	wrapped := batchtest.Compression{Stored: true}.Append(nil, batchtest.Gzip, message)
+	wrapper := func(payload []byte) []byte {
+		return batchtest.Message{Attributes: int8(batchtest.Gzip), Value: payload}.Append(nil)
+	}
+	const inner = "keyLength valueLength value offset length crc magic attributes"
+	for _, c := range []struct {
+		name  string
+		data  []byte
+		names string
+		err   error
+		cut   bool // the compressed stream is blamed
+	}{
+		{"one record too many", counted(1, slices.Concat(null, null)).Encode(), whole + " rest", recordbatch.ErrTrailingBytes, false},
+		{"one record too few", counted(2, null).Encode(), whole + " rest", recordbatch.ErrCount, false},
+		{"the stream ends within a record", withoutTrailer(null[:4]).Encode(), head + "keyLength", nil, true},
+		{"a record is too short for its fields", withoutTrailer(slices.Concat([]byte{6, 0, 0, 0}, null)).Encode(), head + "keyLength", nil, false},
+		{"an impossible length before the stream ends", withoutTrailer([]byte{0xff, 0xff, 0xff, 0xff, 0xff}).Encode(), "length", nil, false},
+		{"bytes after a message's value", append(slices.Clone(message), 1), "keyLength valueLength rest", nil, false},
+		{"a wrapper's stream ends early", wrapper(wrapped[:len(wrapped)-8]), inner + " keyLength valueLength rest", nil, true},
+		{"an inner message ends after its checksum", wrapper(batchtest.Compression{}.Append(nil, batchtest.Gzip, message[:16])),
+			strings.TrimSuffix(inner, " attributes"), nil, false},
+	} {
+		names, err := fieldNames(unframed(t, c.data))
+		rightError := err != nil && (c.err == nil || errors.Is(err, c.err)) && errors.Is(err, recordbatch.ErrDecompress) == c.cut
+		if names != c.names || !rightError {
+			t.Errorf("%s: the fields are %q and end with %v; want %q", c.name, names, err, c.names)
+		}
+	}
+}
+
+func TestFieldsCanBeStoppedAnywhere(t *testing.T) {
+	b := unframed(t, batchtest.NewBatch(0, 0, batchtest.KV("a", "b"), batchtest.KV("c", "d")).Encode())
+	const fieldsOfTwoRecords = 18
+	for want := 1; want <= fieldsOfTwoRecords; want++ {
+		got := 0
+		new(recordbatch.Decoder).Fields(b)(func(recordbatch.RecordField) bool {
+			got++
+			return got < want
+		})
+		if got != want {
+			t.Errorf("%d fields were yielded, although the caller stopped after %d", got, want)
+		}
+	}
+}
+
+func TestFieldsExplainTheirValues(t *testing.T) {
+	withValue := func(value []byte) batchtest.Batch { return batchtest.NewBatch(0, 1000, batchtest.Record{Value: value}) }
+	forty := strings.Repeat("x", 40)
+	for _, c := range []struct {
+		name        string
+		batch       batchtest.Batch
+		field, want string
+	}{
+		{"a null value", withValue(nil), "valueLength", "-1, so it is null"},
+		{"an empty value", withValue([]byte{}), "valueLength", "0"},
+		{"an empty value has no bytes", withValue([]byte{}), "value", ""},
+		{"the longest value that is shown", withValue([]byte(forty)), "value", `"` + forty + `"`},
+		{"a longer value", withValue([]byte(forty + "y")), "value", `"` + forty + `"...`},
+		{"the producer's time", withValue(nil), "timestampDelta", "0, so the timestamp is 1000"},
+		{"the broker's time", withValue(nil).WithAttributes(batchtest.AttrLogAppendTime), "timestampDelta", "0, but the batch's maxTimestamp applies"},
+	} {
+		got := ""
+		for f := range new(recordbatch.Decoder).Fields(unframed(t, c.batch.Encode())) {
+			if f.Name == c.field {
+				got = f.Value
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: %s is %q, want %q", c.name, c.field, got, c.want)
 		}
 	}
 }

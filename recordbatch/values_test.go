@@ -51,3 +51,22 @@ func loaded(built batchtest.Batch) *recordbatch.Batch {
 	b.Data = data
 	return &b
 }
+
+func TestAppendValuesLeavesAWrongHeaderToTheDecoder(t *testing.T) {
+	usual := batchtest.NewBatch(7, 1000, batchtest.KV("key", "value"))
+	later := usual
+	later.MaxTimestamp = 2000
+	for _, c := range []struct {
+		name  string
+		batch batchtest.Batch
+		ok    bool
+	}{
+		{"an unknown attribute", usual.WithAttributes(1 << 9), false},
+		{"no record has the largest timestamp", later, false},
+		{"the broker has set the largest timestamp", later.WithAttributes(batchtest.AttrLogAppendTime), true},
+	} {
+		if _, ok := loaded(c.batch).AppendValues(nil, "\n"); ok != c.ok {
+			t.Errorf("%s: ok is %v", c.name, ok)
+		}
+	}
+}
