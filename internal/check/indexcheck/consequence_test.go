@@ -1,6 +1,12 @@
 package indexcheck
 
-import "testing"
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+)
 
 func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
 	runOffsetRows(t, []indexRow{
@@ -78,4 +84,84 @@ func TestConsequenceOfPreallocatedSpace(t *testing.T) {
 		{"without a log", missingLog, entries, rolled, "", "!error"},
 		{"stale entries remain a note", validLog(1), pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "info timeindex-stale-tail"},
 	})
+}
+
+// brokerSlot is the slot at which AbstractIndex.indexSlotRangeFor ends in a small index, or −1.
+func brokerSlot(keys []int64, target int64) int {
+	switch {
+	case keys[0] > target:
+		return -1
+	case keys[0] == target:
+		return 0
+	}
+	low, high := 0, len(keys)-1
+	for low < high {
+		switch middle := (low + high + 1) / 2; {
+		case keys[middle] > target:
+			high = middle - 1
+		case keys[middle] < target:
+			low = middle
+		default:
+			return middle
+		}
+	}
+	return low
+}
+
+func TestKeysEndingAtFollowsTheBrokersSearchInAnyOrder(t *testing.T) {
+	const count, largestKey = 6, 8
+	random := rand.New(rand.NewPCG(1, 2))
+	s := slots{Kind: indexfile.Offset, Layout: indexfile.Layout{Entries: count, Slots: count}, states: make([]state, count)}
+	keys := make([]int64, count)
+	for range 500 {
+		for i := range keys {
+			keys[i] = random.Int64N(largestKey)
+		}
+		for slot := range keys {
+			low, high := s.keysEndingAt(slot, func(slot int) int64 { return keys[slot] })
+			for target := range int64(largestKey + 1) {
+				if inRange := low <= target && target <= high; inRange != (brokerSlot(keys, target) == slot) {
+					t.Fatalf("keys %v: slot %d gets %d to %d, but a broker's search for %d ends at slot %d", keys, slot, low, high, target, brokerSlot(keys, target))
+				}
+			}
+		}
+	}
+}
+
+func TestTheHarmOfAllWrongEntriesIsAddedUp(t *testing.T) {
+	runOffsetRows(t, []indexRow{
+		// The lookups of 19 to 28 and of 39 begin inside a batch.
+		{"two entries", validLog(5), pairs{{19, 150}, {29, 200}, {39, 350}, {40, 400}}, rolled, "", "affect 11 offsets"},
+	})
+}
+
+func TestAFindingKeepsTheFirstMisdirectedOffsetOfItsFirstEntry(t *testing.T) {
+	// The search for offset 19 ends at the first entry, and that for 20 at the second.
+	found := validLog(5).check(offsetsOf(t, pairs{{19, 150}, {20, 260}}.offsets()), rolled)
+	if first := found[0].Detail.OffsetOfFirstEntry; first == nil || *first != 19 {
+		t.Errorf("the finding %+v doesn't keep offset 19", found[0])
+	}
+}
+
+func TestAHighLastTimeEntryOnlyRefusesWritesIfTheBrokerContinuesTheFile(t *testing.T) {
+	const year = 365 * 24 * 60 * 60 * 1000
+	copied := End{Newest: true, Growing: true, Copied: true}
+	runTimeRows(t, []indexRow{
+		{"a copy", validLog(2), pairs{{2000, 50}}, copied, "", "producers can fail"},
+		{"an active segment", validLog(2), pairs{{2000, 50}}, active, "", "!producers can fail"},
+		{"zeros follow", validLog(100), pairs{{1000, 9}, {2000, 1900}, {}}, closed, "ok offset-out-of-range", "!producers can fail"},
+		{"a year ahead", validLog(2), pairs{{2000 + year, 50}}, closed, "", "producers can fail"},
+		{"more than a year ahead", validLog(2), pairs{{2001 + year, 50}}, closed, "", "!producers can fail"},
+		{"damage may hide its batch", fakeLog{valid, valid, damaged}, pairs{{500, 9}, {3000, 50}}, closed, "mismatch ?", "!producers can fail"},
+	})
+}
+
+func TestZerosAreOnlyAnErrorIfTheyMisdateTheSegment(t *testing.T) {
+	for timestamp, wantError := range map[int64]bool{0: false, 1: true} {
+		x := timesOf(t, pairs{{}, {}}.times())
+		found := x.End(feed(x, 2, []int64{timestamp}))
+		if len(found) != 1 || (found[0].Severity == finding.Error) != wantError {
+			t.Errorf("largest timestamp %d: %+v; want an error: %v", timestamp, found, wantError)
+		}
+	}
 }

@@ -3,6 +3,7 @@ package indexcheck
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -206,6 +207,29 @@ func TestScreenFailsShortTimeIndex(t *testing.T) {
 		}
 		if got := s.Passes(); got != c.passes {
 			t.Errorf("%s: passes %v", c.name, got)
+		}
+	}
+}
+
+func TestAHarmfulLastTimeHasBothTimestamps(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		entries pairs
+		use     Use
+		want    bool
+	}{
+		{"a cut file", pairs{{0, 9}}, Trusted, true},
+		{"an empty file", nil, Trusted, false},
+		{"an active segment", pairs{{0, 9}}, Active, false},
+	} {
+		x := timesOf(t, c.entries.times())
+		x.End(feed(x, 2, []int64{0, 1000}))
+		f := x.LastTime(c.use)
+		if got := f.Detail.EntryTimestamp != nil; got != c.want {
+			t.Errorf("%s: has the entry's timestamp: %v", c.name, got)
+		}
+		if usesFileTime := strings.Contains(f.Broker, "modification time"); usesFileTime != (c.entries == nil) {
+			t.Errorf("%s: the consequence is %q, but only an empty file makes the broker use the file's time", c.name, f.Broker)
 		}
 	}
 }

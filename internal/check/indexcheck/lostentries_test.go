@@ -3,12 +3,16 @@ package indexcheck
 import (
 	"bytes"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -243,6 +247,79 @@ func TestLongLossIsFoundInAnyTraffic(t *testing.T) {
 		s = s.withEntries(0, random.IntN(len(s.index)/indexfile.OffsetEntrySize/2))
 		if s.codeFrom(t, s.pairing()) != finding.IndexEntriesMissing || s.passesScreen() {
 			t.Errorf("seed %d: the loss isn't found", seed)
+		}
+	}
+}
+
+func TestPairingOnlyChecksIndexesThatAreFinalAndServed(t *testing.T) {
+	in := func(place situation.Place, recoveryPoint int64) situation.Facts {
+		return situation.Facts{
+			Place:         situation.Fact[situation.Place]{Value: place, Source: situation.BrokerFiles},
+			NewestClosed:  situation.Fact[bool]{Value: place == situation.CleanShutdown, Source: situation.BrokerFiles},
+			RecoveryPoint: situation.Fact[int64]{Value: recoveryPoint, Source: situation.CheckpointLine},
+		}
+	}
+	dir := t.TempDir()
+	const first, newest, deleted = "00000000000000000000.log", "00000000000000000100.log", "00000000000000000050.log.deleted"
+	for _, name := range []string{first, newest, deleted} {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p, err := logdir.NewFS(t.Context(), logdir.FSOptions{}).Partition(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stray := in(situation.CleanShutdown, 100)
+	stray.Suffix = logdir.Stray
+	for _, c := range []struct {
+		name    string
+		log     *logdir.Entry
+		known   situation.Facts
+		checked bool
+	}{
+		{"after a clean shutdown", p.Segments[0].Log, in(situation.CleanShutdown, 0), true},
+		{"flushed", p.Segments[0].Log, in(situation.Running, 100), true},
+		{"not flushed", p.Segments[0].Log, in(situation.Running, 99), false},
+		{"active", p.Segments[1].Log, in(situation.Running, 100), false},
+		{"in a stray directory", p.Segments[0].Log, stray, false},
+		{"deleted", &p.Leftovers[0], in(situation.CleanShutdown, 100), false},
+	} {
+		if checked := NewPairing(p, c.known, c.log, nil, 0, nil) != nil; checked != c.checked {
+			t.Errorf("%s: checked is %v", c.name, checked)
+		}
+	}
+}
+
+func TestPairingNeedsBothFilesComplete(t *testing.T) {
+	busy := steady(sessionsOf(1, 92), mediumValue, 5).files()
+	cutInAnEntry := busy
+	cutInAnEntry.index = busy.index[:3]
+	if code := cutInAnEntry.codeFrom(t, busy.pairing()); code != "" {
+		t.Errorf("an incomplete entry has its own finding, but also gets %s", code)
+	}
+	if code := busy.emptied().codeFrom(t, nil); code != "" {
+		t.Errorf("a nil Pairing finds %s", code)
+	}
+	if f := busy.pairing().Finding(offsetsOf(t, nil), TimeEntriesIn(nil, 0)); f != nil {
+		t.Errorf("without a .timeindex, an empty .index gets %s", f.Code)
+	}
+}
+
+func TestZerosOnlyMatterIfTheLogNeedsAnIndex(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		entries  pairs
+		interval int64
+		want     bool
+	}{
+		{"the last batch is past the interval", nil, 4*ruleSize - 1, true},
+		{"the last batch is at the interval", nil, 4 * ruleSize, false},
+		{"the index has an entry", pairs{{19, ruleSize}}, 4 * ruleSize, true},
+	} {
+		p := Pairing{Log: bytes.NewReader(ruleLog), LogSize: int64(len(ruleLog)), Interval: func() int64 { return c.interval }}
+		if got := p.Finding(offsetsOf(t, append(c.entries, [2]int64{}).offsets()), nil) != nil; got != c.want {
+			t.Errorf("%s: reported is %v", c.name, got)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package indexcheck
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -170,5 +171,75 @@ func TestEntryNamesItsBatch(t *testing.T) {
 		if x.Entry(1).HasBatch || x.Entry(2) != (Entry{}) {
 			t.Errorf("%T, after the log: %+v, %+v", x, x.Entry(1), x.Entry(2))
 		}
+	}
+}
+
+func TestHasEntryIn(t *testing.T) {
+	x := offsetsOf(t, pairs{{9, 0}, {19, 100}}.offsets())
+	for _, c := range []struct {
+		from, to int64
+		want     bool
+	}{
+		{100, 101, true},
+		{101, 200, false},
+		{1, 100, false},
+		{0, 50, false}, // no broker has written the entry for position 0
+	} {
+		if got := x.HasEntryIn(c.from, c.to); got != c.want {
+			t.Errorf("from %d up to %d: %v, want %v", c.from, c.to, got, c.want)
+		}
+	}
+}
+
+func TestAnEntryIsRequiredAboveTwiceTheDistanceAndBatch(t *testing.T) {
+	if EntryRequired(12_000, 5000, 1000) || !EntryRequired(12_001, 5000, 1000) {
+		t.Error("with entries 5000 bytes apart and batches of 1000 bytes, the limit isn't 12,000 bytes")
+	}
+}
+
+func TestOffsetsAtTheEdgesOfTheLog(t *testing.T) {
+	runOffsetRows(t, []indexRow{
+		{"an empty log", validLog(0), pairs{{19, 100}}, rolled, "beyond-log", "the log is empty|find no records"},
+		{"an empty log and a huge position", validLog(0), pairs{{19, 1 << 30}}, rolled, "beyond-log", "find no records"},
+		{"a log that was longer", validLog(2), pairs{{19, 100}, {29, 200}}, End{Next: 30}, "ok beyond-log", "ends at position 200|find no records"},
+		{"the next segment continues the log", validLog(2), pairs{{19, 100}, {29, 200}}, End{Next: 20}, "ok beyond-log", "!find no records"},
+		{"position 0", validLog(2), pairs{{19, 0}}, rolled, "position-out-of-range", "entry for the first batch|read more of the log"},
+		{"right after damage", fakeLog{valid, damaged, valid, damaged, valid}, pairs{{29, 200}}, rolled, "ok", ""},
+		{"zeros in a rolled segment are not left over", validLog(2), pairs{{19, 100}, {29, 200}, {}}, rolled, "ok beyond-log", ""},
+	})
+}
+
+func TestAnEmptyLogHasNoneOfTheOffsetsBeforeIt(t *testing.T) {
+	x := offsetsOf(t, pairs{{19, 100}}.offsets())
+	x.End(&End{LastOffset: 19, Next: 20})
+	if got := statuses(x); got != "beyond-log" || !x.Outlives() {
+		t.Errorf("the entry is %s, and Outlives is %v; want an entry that proves a longer log", got, x.Outlives())
+	}
+}
+
+func TestAnOffsetPastTheLogNamesItsEnd(t *testing.T) {
+	for _, c := range []struct {
+		end  End
+		want string
+	}{
+		{End{Size: 100, LastOffset: 0}, "ends with offset 0"},
+		{End{Size: 100, LastOffset: -1}, "no records"},
+		{End{Size: 0, LastOffset: 9}, "no records"}, // that offset is in an earlier segment
+	} {
+		if got := c.end.describeOffsetPast(50); !strings.Contains(got, c.want) {
+			t.Errorf("%d bytes up to offset %d: %q, want %q", c.end.Size, c.end.LastOffset, got, c.want)
+		}
+	}
+}
+
+func TestOnlyTheLatestEntriesWaitForALaterBatch(t *testing.T) {
+	var entries pairs
+	for n := int64(1); n <= mostWaiting+1; n++ {
+		entries = append(entries, [2]int64{10*(n+20) + 9, 100 * n})
+	}
+	x := offsetsOf(t, entries.offsets())
+	validLog(40).check(x, rolled)
+	if got := x.Entry(0).Code; got != finding.IndexOffsetMismatch {
+		t.Errorf("the oldest of %d waiting entries has the code %q, want a mismatch", len(entries), got)
 	}
 }

@@ -76,3 +76,15 @@ func TestAFewSharedOffsetsSayNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestAPageSharesTooFewBelowThreeQuartersOfItsNeighbour(t *testing.T) {
+	for shared, want := range map[int]bool{59: true, 60: false} {
+		p := sampler{all: []page{{entries: 100, shared: shared}, {entries: 100, shared: 80}}}
+		if got := p.sharesTooFew(0); got != want {
+			t.Errorf("%d%% next to 80%%: too few is %v", shared, got)
+		}
+	}
+	if slots := new(sampler).sample(); slots != nil {
+		t.Errorf("the sample of an empty index is %v", slots)
+	}
+}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/notation"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -200,5 +202,91 @@ func TestScreenFindsAPageWithOtherOffsets(t *testing.T) {
 	}
 	if (screenFiles{log: log, offsets: foreign.offsets(), times: times.times()}).pass(closedScreen) {
 		t.Error("the foreign page passes")
+	}
+}
+
+func TestScreenOfACopyFailsZerosThatTheIndexMayDisprove(t *testing.T) {
+	entry, timed := [2]int64{19, ruleSize}, [2]int64{3000, 49}
+	for _, c := range []struct {
+		name           string
+		offsets, times []byte
+		want           bool
+	}{
+		{"both are trimmed", pairs{entry}.offsets(), pairs{timed}.times(), true},
+		{"both are preallocated", pairs{entry, {}}.offsets(), pairs{timed, {}}.times(), true},
+		{"both have only zeros", pairs{{}, {}}.offsets(), pairs{{}, {}}.times(), true},
+		{"there is no .index", nil, pairs{timed, {}}.times(), true},
+		{"there is no .timeindex", pairs{entry}.offsets(), nil, true},
+		{"the .index is trimmed", pairs{entry}.offsets(), pairs{timed, {}}.times(), false},
+		{"the .index is empty", []byte{}, pairs{timed, {}}.times(), false},
+		{"only the .index has an entry", pairs{entry, {}}.offsets(), pairs{{}, {}}.times(), false},
+	} {
+		files := screenFiles{log: ruleLog, offsets: c.offsets, times: c.times}
+		if got := files.pass(Screen{Next: -1, Growing: true, Copied: true}); got != c.want {
+			t.Errorf("%s: passes is %v", c.name, got)
+		}
+	}
+	if !(screenFiles{log: ruleLog, offsets: pairs{entry}.offsets(), times: pairs{timed, {}}.times()}).pass(activeScreen) {
+		t.Error("zeros beside a full .index fail in a broker's own log dir")
+	}
+}
+
+func TestScreenComparesTimesWithTheLog(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		files screenFiles
+		want  bool
+	}{
+		{"right", screenFiles{log: ruleLog, times: pairs{{1000, 9}, {3000, 49}}.times()}, true},
+		{"a wrong first timestamp", screenFiles{log: ruleLog, times: pairs{{1001, 9}, {3000, 49}}.times()}, false},
+		{"an empty log", screenFiles{times: []byte{}}, true},
+	} {
+		if got := c.files.pass(closedScreen); got != c.want {
+			t.Errorf("%s: passes is %v", c.name, got)
+		}
+	}
+}
+
+func TestScreenOnlyMissesEntriesOfAFinalIndex(t *testing.T) {
+	busy := steady(sessionsOf(1, 92), mediumValue, 5).files()
+	for _, c := range []struct {
+		name    string
+		offsets []byte
+		growing bool
+		want    bool
+	}{
+		{"emptied", []byte{}, false, false},
+		{"deleted, which has its own finding", nil, false, true},
+		{"preallocated", pairs{{}}.offsets(), true, true},
+	} {
+		files := screenFiles{log: busy.log, offsets: c.offsets, times: busy.times}
+		if got := files.pass(Screen{Next: -1, Growing: c.growing, Pairing: busy.pairing()}); got != c.want {
+			t.Errorf("%s: passes is %v", c.name, got)
+		}
+	}
+}
+
+func TestOnlyASmallControlBatchWithARecordIsAnAbort(t *testing.T) {
+	marker := batchtest.Marker(0, 5, 1, 0, false, 0)
+	emptied, padded := marker, marker
+	emptied.Records = nil
+	padded.Records = []batchtest.Record{{Key: marker.Records[0].Key, Value: make([]byte, 300)}}
+	for _, c := range []struct {
+		name     string
+		batch    batchtest.Batch
+		unread   int // bytes at its end
+		suspects bool
+	}{
+		{"an abort", marker, 0, true},
+		{"emptied", emptied, 0, false},
+		{"too large", padded, 0, false},
+		{"an unreadable commit", batchtest.Marker(0, 5, 1, 0, true, 0), 10, true},
+	} {
+		data := c.batch.Encode()
+		header := logdir.HeaderIn(bytes.NewReader(data), int64(len(data)), 0)
+		s := Screen{Log: bytes.NewReader(data[:len(data)-c.unread])}
+		if got := s.isAbort(*header, new(recordbatch.Decoder)); got != c.suspects {
+			t.Errorf("%s: %v, want %v", c.name, got, c.suspects)
+		}
 	}
 }

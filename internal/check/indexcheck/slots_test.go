@@ -3,6 +3,7 @@ package indexcheck
 import (
 	"bytes"
 	"errors"
+	"math"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -53,5 +54,30 @@ func TestAnUnreadableIndexNeverPasses(t *testing.T) {
 		if err == nil && file.left < 0 {
 			requireText(t, x.End(&End{Damaged: true}), "io-error")
 		}
+	}
+}
+
+func TestOnlyAMappedIndexCanBeTooLarge(t *testing.T) {
+	for _, c := range []struct {
+		kind     indexfile.Kind
+		bytes    int64
+		findings int
+	}{
+		{indexfile.Offset, math.MaxInt32, 0},
+		{indexfile.Offset, math.MaxInt32 + 1, 1},
+		{indexfile.Txn, math.MaxInt32 + 1, 0},
+	} {
+		s := slots{Kind: c.kind, Layout: indexfile.Layout{FileBytes: c.bytes}}
+		if found := s.sizeFindings(&rolled); len(found) != c.findings {
+			t.Errorf("%v of %d bytes: %+v, want %d findings", c.kind, c.bytes, found, c.findings)
+		}
+	}
+}
+
+func TestEntriesBeyondTheLimitAreUnsupportedAndNotSearched(t *testing.T) {
+	s := slots{Kind: indexfile.Offset, Layout: indexfile.Layout{Entries: 5, Slots: 5}, states: []state{right, right}}
+	requireText(t, s.report(&rolled, nil), string(finding.Unsupported)+" at slots 2-4")
+	if got := s.searched(); got != 2 {
+		t.Errorf("%d slots are searched, want the 2 that were read", got)
 	}
 }

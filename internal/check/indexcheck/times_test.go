@@ -3,6 +3,8 @@ package indexcheck
 import (
 	"slices"
 	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
 )
 
 func TestTimesInADamagedLog(t *testing.T) {
@@ -49,4 +51,53 @@ func TestStaleTimes(t *testing.T) {
 		{"the .index has no later entry either", rising, entries, indexedUpTo(100), "ok stale", ""},
 		{"the .index has a later entry", rising, entries, indexedUpTo(101), "ok offset-out-of-range", ""},
 	})
+}
+
+func TestTimesWithoutALogAreComparedWithEachOther(t *testing.T) {
+	runTimeRows(t, []indexRow{
+		{"one timestamp twice", missingLog, pairs{{1000, 9}, {1000, 19}}, rolled, "? not-increasing", ""},
+		{"two entries that are too low", missingLog, pairs{{1000, 9}, {5000, 49}, {7000, 69}, {2000, 19}, {1500, 14}, {8000, 79}}, rolled,
+			"? ? ? not-increasing not-increasing ?", ""},
+		{"one entry that is too low", missingLog, pairs{{5000, 49}, {2000, 19}, {6000, 59}}, rolled, "? not-increasing ?", "follows timestamp 5000"},
+	})
+}
+
+func TestALaterTimeEntryOfZerosIsAlwaysWrong(t *testing.T) {
+	x := timesOf(t, pairs{{0, 0}, {0, 0}, {1000, 19}}.times())
+	x.End(feed(x, 2, []int64{0, 1000}))
+	if got, want := statuses(x), "ok zero-hole ok"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestAWrongTimeEntryNamesABatchWithOneOffset(t *testing.T) {
+	runTimeRows(t, []indexRow{
+		{"another timestamp", fakeLog{valid, onlyLastOffset}, pairs{{1500, 19}}, rolled, "mismatch", "its batch has 2000"},
+	})
+}
+
+func TestOnlyTheIndexOfACopyDisprovesPreallocatedTimes(t *testing.T) {
+	trimmed := &indexfile.Layout{FileBytes: 80, Entries: 10, Slots: 10}
+	running := End{Newest: true, Growing: true, OffsetIndex: trimmed}
+	copied := End{Newest: true, Growing: true, Copied: true, OffsetIndex: trimmed}
+	runTimeRows(t, []indexRow{
+		{"a running broker", validLog(3), pairs{{1000, 9}, {}}, running, "ok", "none: a broker preallocates"},
+		{"a copy", validLog(3), pairs{{1000, 9}, {}}, copied, "ok", "the .index shows"},
+		{"entries that a truncation has left", validLog(3), pairs{{1000, 9}, {5000, 49}, {}}, copied, "ok stale", "none: a broker preallocates"},
+	})
+}
+
+func TestOneSettingPreallocatesBothIndexes(t *testing.T) {
+	var sizes [][2]int64
+	for setting := range int64(120) {
+		sizes = append(sizes, [2]int64{setting / 8 * 8, setting / 12 * 12})
+	}
+	for offsetBytes := int64(0); offsetBytes < 100; offsetBytes += 8 {
+		for timeBytes := int64(0); timeBytes < 100; timeBytes += 12 {
+			want := slices.Contains(sizes, [2]int64{offsetBytes, timeBytes})
+			if got := preallocatedAlike(offsetBytes, timeBytes); got != want {
+				t.Errorf("an .index of %d bytes and a .timeindex of %d: %v, want %v", offsetBytes, timeBytes, got, want)
+			}
+		}
+	}
 }

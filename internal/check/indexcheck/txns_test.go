@@ -2,12 +2,15 @@ package indexcheck
 
 import (
 	"bytes"
+	"math"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -269,4 +272,129 @@ func TestAWrongFirstOffsetIsNamedInAFollowersEntry(t *testing.T) {
 			t.Errorf("last stable offset %d: %+v", stable, got)
 		}
 	}
+}
+
+func TestStableOffsetPastAnOpenTransaction(t *testing.T) {
+	// Another producer's transaction has offset 12, and is still open at the marker.
+	headless := []Batch{abortAt(20, Abort{FirstOffset: 15, Stable: -1, StableBelow: 13, Since: 10, After: 2})}
+	known := []Batch{abortAt(20, Abort{FirstOffset: 15, Stable: 12, StableBelow: 13, After: 2, Known: true})}
+	emptied := []Batch{abortAt(20, Abort{FirstOffset: -1, Stable: 12, StableBelow: 13, After: 2, Known: true})}
+	fromZero := []Batch{abortAt(20, Abort{Stable: 12, StableBelow: 13, After: -1, Known: true})}
+	runTxnRows(t, []txnRow{
+		{"at that transaction", aborts{{1, 15, 20, 12}}, headless, rolled, "ok", ""},
+		{"past it", aborts{{1, 15, 20, 13}}, headless, rolled, "mismatch", "offset 12 is still open"},
+		{"the start is before the log", aborts{{1, 9, 20, 13}}, headless, rolled, "mismatch", "still open|!begins at"},
+		{"the stable offset is known", aborts{{1, 15, 20, 13}}, known, rolled, "mismatch", "it is 12"},
+		{"no record is left", aborts{{1, 15, 20, 13}}, emptied, rolled, "mismatch", "it is 12"},
+		{"the start is wrong too", aborts{{1, 15, 20, 13}}, fromZero, rolled, "mismatch", "begins at 0"},
+	})
+}
+
+func TestAnUnprovenStartIsOnlyBlamedIfTheStableOffsetIsPlausible(t *testing.T) {
+	marker := abortAt(20, Abort{FirstOffset: 15, Since: 10, After: 2})
+	runTxnRows(t, []txnRow{
+		{"a wrong start", aborts{{1, 12, 20, 21}}, []Batch{marker}, rolled, "mismatch", "begins at 15"},
+		{"a wrong stable offset", aborts{{1, 9, 20, 25}}, []Batch{marker}, End{Next: 21}, "mismatch", "last stable offset 25"},
+	})
+}
+
+func TestTransactionThatBeganInAnUnreadSegment(t *testing.T) {
+	// According to a producer snapshot, the transaction began at offset 0. stillThere is what the earlier segment shows.
+	marker := func(stillThere int64, a Abort) []Batch {
+		a.FirstOffset, a.After = -1, -1
+		a.LookBack = func() int64 { return stillThere }
+		return []Batch{abortAt(20, a)}
+	}
+	late := aborts{{1, 5, 20, 21}}
+	runTxnRows(t, []txnRow{
+		{"the entry begins there", aborts{{1, 0, 20, 21}}, marker(0, Abort{}), rolled, "ok", ""},
+		{"the entry begins later", late, marker(0, Abort{}), rolled, "mismatch", "begins at 0"},
+		{"the first record is compacted", late, marker(-1, Abort{}), rolled, "ok", ""},
+		{"the marker is of a later transaction", late, marker(0, Abort{OfLater: true}), rolled, "ok", ""},
+		{"a gap interrupts it", late, marker(0, Abort{Resumed: 5}), rolled, "ok", ""},
+		{"damage may hide a marker", late, []Batch{incomplete(marker(0, Abort{})[0])}, rolled, "ok", ""},
+	})
+}
+
+func TestALostSegmentExplainsAnotherFirstOffset(t *testing.T) {
+	lost := Abort{Gaps: offsets.Spans{{First: 10, Last: 19}}, GapsBetweenSegments: []int64{10}}
+	compacted := Abort{Gaps: lost.Gaps}
+	for _, c := range []struct {
+		name           string
+		marker         Abort
+		inEntry, inLog int64
+		refuted        bool
+	}{
+		{"it began in the gap", lost, 12, 25, false},
+		{"it began before the gap", lost, 9, 25, true},
+		{"an earlier one ended in the gap", lost, 11, 5, false},
+		{"the gap has no room for that marker", lost, 10, 5, true},
+		{"both are before the gap", lost, 8, 5, true},
+		{"both are after the gap", lost, 28, 25, true},
+		{"compaction keeps the marker of remaining records", compacted, 12, 5, true},
+	} {
+		if got := c.marker.refutes(c.inEntry, c.inLog); got != c.refuted {
+			t.Errorf("%s: the log has %d and the entry %d; refuted is %v", c.name, c.inLog, c.inEntry, got)
+		}
+	}
+}
+
+func TestAMarkerCanOnlyBeLostInTheGapAtTheEndOfACompactedSegment(t *testing.T) {
+	compacted := End{Compacted: true, Next: 30}
+	runTxnRows(t, []txnRow{
+		{"the last offset of the gap", aborts{{3, 4, 29, 30}}, nil, compacted, "marker-missing", ""},
+		{"in the next segment", aborts{{3, 4, 30, 31}}, nil, compacted, "mismatch", ""},
+		{"below the segment", aborts{{3, 4, 9, 10}}, nil, compacted, "mismatch", ""},
+		{"not compacted", aborts{{3, 4, 29, 30}}, nil, End{Next: 30}, "mismatch", ""},
+		{"the newest segment", aborts{{3, 4, 29, 30}}, nil, End{Compacted: true, Newest: true, Next: 30}, "mismatch", ""},
+		{"a later transaction lacks its entry", aborts{{3, 4, 10, 11}}, []Batch{
+			{FirstOffset: 11, LastOffset: 11},
+			{FirstOffset: 14, LastOffset: 14, Abort: &Abort{ProducerID: 3, FirstOffset: 13, After: 12}},
+		}, compacted, "marker-missing", "entry-missing"},
+		{"wrong content in an undamaged log", aborts{{3, 4, 10, 11}}, []Batch{{FirstOffset: 10, LastOffset: 12, Unreliable: true}}, compacted, "mismatch", ""},
+	})
+}
+
+func TestAMisplacedBatchExcusesATxnEntry(t *testing.T) {
+	misplaced := finding.Finding{Offset: 10, LastOffset: 19}
+	misplaced.Detail.OtherPosition = new(int64)
+	disputed := End{Holes: logcheck.Holes{{Finding: &misplaced}}}
+	runTxnRows(t, []txnRow{
+		{"at its first offset", aborts{{1, 15, 25, 26}}, nil, disputed, "?", ""},
+		{"at its marker", aborts{{1, 5, 15, 16}}, nil, disputed, "?", ""},
+		{"elsewhere", aborts{{1, 22, 25, 26}}, nil, disputed, "mismatch", ""},
+		{"a right entry stays right", aborts{{1, 15, 25, 26}}, []Batch{abortAt(25, Abort{FirstOffset: 15})}, disputed, "ok", ""},
+	})
+}
+
+func TestAMarkerHasOnlyOneEntry(t *testing.T) {
+	twice := aborts{{1, 15, 20, 21}, {1, 15, 20, 21}}
+	runTxnRows(t, []txnRow{
+		{"with the log", twice, []Batch{abortAt(20, Abort{FirstOffset: 15})}, rolled, "ok not-increasing", ""},
+		{"an unreadable log", twice, nil, End{Damaged: true}, "? ?", ""},
+	})
+}
+
+func TestWhatConfirmsAFollowersStableOffset(t *testing.T) {
+	entry := aborts{{1, 15, 20, 25}}
+	marker := abortAt(20, Abort{FirstOffset: 15})
+	upTo24 := Batch{FirstOffset: 21, LastOffset: 24}
+	runTxnRows(t, []txnRow{
+		{"a new leader there explains it, but is no proof", entry, []Batch{marker, upTo24, {FirstOffset: 25, LastOffset: 25, NewLeader: true}}, rolled, "?", ""},
+		{"the same leader continues in the next segment", entry, []Batch{marker}, End{Next: 21, NewLeaderFollows: func() bool { return false }}, "mismatch", ""},
+		{"damage separates it from a later entry", aborts{{1, 15, 20, 25}, {1, 21, 22, 23}},
+			[]Batch{marker, {FirstOffset: 21, LastOffset: 21}, incomplete(abortAt(22, Abort{FirstOffset: 21}))}, End{Damaged: true}, "? ok", ""},
+		{"the last offset that fits the segment", aborts{{1, 15, 20, 10 + math.MaxInt32}}, []Batch{marker}, closed, "?", ""},
+	})
+}
+
+func TestOnlyRemainingRecordsCanBeHidden(t *testing.T) {
+	first := abortAt(20, Abort{FirstOffset: -1})
+	entries := aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}
+	damaged := End{Damaged: true, Next: 40}
+	runTxnRows(t, []txnRow{
+		{"they remain", entries, []Batch{first, abortAt(30, Abort{FirstOffset: 24, Stable: -1, Known: true})}, damaged, "? ok", "warning"},
+		{"damage may hide them", entries, []Batch{first, abortAt(30, Abort{FirstOffset: -1, Emptied: true})}, damaged, "? ok", "warning"},
+		{"a leader's entry hides nothing", aborts{{1, 15, 20, 21}, {1, 18, 30, 31}}, []Batch{first, abortAt(30, Abort{FirstOffset: -1})}, damaged, "ok ok", "!warning"},
+	})
 }
