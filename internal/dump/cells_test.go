@@ -1,0 +1,31 @@
+package dump
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+func TestACellIsOnlyNullIfTheRecordLacksThatPart(t *testing.T) {
+	for _, c := range []struct {
+		record     recordbatch.Record
+		key, value Cell
+	}{
+		{recordbatch.Record{HasKey: true, Key: []byte("k")}, Cell{Text: "k"}, Cell{IsNull: true}},
+		{recordbatch.Record{HasValue: true}, Cell{IsNull: true}, Cell{}},
+	} {
+		w := renderer{recordWriter: recordWriter{logDump: &logDump{Options: optionsOf(t, "")}}, out: new(rendered)}
+		w.addRow(&c.record, decoded{})
+		if row := w.out.rows[0]; row.Key != c.key || row.Value != c.value {
+			t.Errorf("%+v gives %+v", c.record, row)
+		}
+	}
+}
+
+func TestACellPrefersTheDecodedTextAndKeepsItWhole(t *testing.T) {
+	text := strings.Repeat("x", longValue)
+	if cell := newCell([]byte("raw"), []byte(text), hexText); cell != (Cell{Text: text}) {
+		t.Errorf("the cell has %d bytes that begin with %.10q; IsCut is %v", len(cell.Text), cell.Text, cell.IsCut)
+	}
+}

@@ -1,0 +1,40 @@
+package dump
+
+import "testing"
+
+func TestOptionsThatImplyOthers(t *testing.T) {
+	for _, c := range []struct {
+		name                  string
+		set                   func(*Options)
+		printData, useSchemas bool
+	}{
+		{"none", func(*Options) {}, false, false},
+		{"schemas", func(o *Options) { o.UseSchemas = true }, true, true},
+		{"a path with schemas", func(o *Options) { o.Schemas = []string{"export.json"} }, true, true},
+		{"undecodable records", func(o *Options) { o.OnlyUndecodable = true }, true, true},
+		{"a table", func(o *Options) { o.Format = Table }, true, false},
+		{"a format string", func(o *Options) { o.Format, o.Template = Formatted, new(Template) }, true, false},
+		{"the last records", func(o *Options) { o.Tail = 1 }, true, false},
+	} {
+		o := DefaultOptions()
+		c.set(&o)
+		if o.AddImplied(); o.PrintData != c.printData || o.UseSchemas != c.useSchemas {
+			t.Errorf("%s: PrintData is %v, and UseSchemas %v", c.name, o.PrintData, o.UseSchemas)
+		}
+	}
+}
+
+func TestWhichOptionsContradictEachOther(t *testing.T) {
+	for settings, valid := range map[string]bool{
+		"table from=1":       true,
+		"table value=v":      false,
+		"table header=h":     false,
+		"table undecodable":  false,
+		"table committed":    false,
+		"tail=1 max-bytes=0": false,
+	} {
+		if err := optionsOf(t, settings).Validate(); (err == nil) != valid {
+			t.Errorf("%s: Validate returns %v", settings, err)
+		}
+	}
+}
