@@ -16,6 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -280,3 +281,18 @@ var (
 	quickly       = surveyed(Survey{Quick: true})
 	fully         = surveyed(Survey{})
 )
+
+// newCheckOf returns a check of a drawn partition that has read nothing yet, for the tests of its single steps.
+func newCheckOf(t *testing.T, drawing string, steps ...step) *partitionCheck {
+	s, p := openPartition(t, drawing, steps...)
+	return newPartitionCheck(t.Context(), newChecker(s, Options{}), p, situation.Of(p))
+}
+
+// described returns the findings of a check so far, as describe prints them.
+func described(p *partitionCheck) string {
+	var out strings.Builder
+	for _, f := range p.report.findings {
+		out.WriteString(describe(f))
+	}
+	return out.String()
+}

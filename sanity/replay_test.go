@@ -1,0 +1,206 @@
+package sanity
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
+
+func TestWhichTransactionWasOpenAtOffset10(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		producer producer
+		want     bool
+	}{
+		{"still open", producer{hasRecords: true, firstOffset: 5, firstKept: 5, lastMarker: -1}, true},
+		{"it begins there", producer{hasRecords: true, firstOffset: 10, firstKept: 10, lastMarker: -1}, true},
+		{"it begins later", producer{hasRecords: true, firstOffset: 11, firstKept: 11, lastMarker: -1}, false},
+		{"the latest batch has ended it", producer{hasRecords: true, firstOffset: -1, firstKept: 5, lastMarker: 11}, true},
+		{"it has ended there", producer{hasRecords: true, firstOffset: -1, firstKept: 5, lastMarker: 10}, false},
+		{"its records are compacted", producer{firstOffset: 5, firstKept: 5, lastMarker: -1}, false},
+		{"its records are below the log start", producer{hasRecords: true, firstOffset: 5, firstKept: -1, lastMarker: -1}, false},
+	} {
+		all := producers{byID: map[int64]*producer{0: &c.producer}}
+		if _, got := all.openAt(0, 10); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAGapIsAfterAnOffsetIfItEndsAboveIt(t *testing.T) {
+	p := partitionCheck{rangeOfGaps: offsets.Spans{{First: 5, Last: 9}}}
+	if !p.hasGapAfter(8) || p.hasGapAfter(9) {
+		t.Errorf("the gap 5-9 is after 8: %v, and after 9: %v", p.hasGapAfter(8), p.hasGapAfter(9))
+	}
+}
+
+func TestAMarkerEndsATransactionOfItsOwnEpochOrThePreviousOne(t *testing.T) {
+	for marker, want := range map[int16]bool{3: false, 4: false, 5: true} {
+		if got := isOfLater(marker, 3); got != want {
+			t.Errorf("a marker of epoch %d after a batch of epoch 3: it is of a later transaction: %v", marker, got)
+		}
+	}
+}
+
+// The log starts at offset 25.
+func TestWhatAReplayFromTheLogStartMayKnow(t *testing.T) {
+	p := newCheckOf(t, "p", logStartAt(25))
+	for _, c := range []struct {
+		name      string
+		producer  *producer
+		mayForget bool
+		beginsAt  []int64
+	}{
+		{"batches on both sides", &producer{firstOffset: 10, firstKept: 30, lastOffset: 40}, false, []int64{20, 30}},
+		{"only earlier batches", &producer{firstOffset: 10, firstKept: -1, lastOffset: 20}, true, []int64{20}},
+		{"it begins at the log start", &producer{firstOffset: 25, firstKept: -1, lastOffset: 40}, false, nil},
+		{"no transaction", &producer{firstOffset: -1, firstKept: -1, lastOffset: 40}, false, nil},
+	} {
+		begins := slices.DeleteFunc([]int64{10, 20, 30, 40}, func(offset int64) bool { return !p.replayMayBeginAt(c.producer, offset) })
+		if forgets := p.replayMayForget(c.producer); forgets != c.mayForget || !slices.Equal(begins, c.beginsAt) {
+			t.Errorf("%s: it may be forgotten: %v; it may begin at %v, want %v", c.name, forgets, begins, c.beginsAt)
+		}
+	}
+	if p.replayMayForget(nil) {
+		t.Error("an unknown producer may be forgotten")
+	}
+}
+
+func TestASnapshotMayHaveProducersThatTheCheckHasDropped(t *testing.T) {
+	for _, forgotten := range []bool{false, true} {
+		p := checkSetup{}.newCheck()
+		p.producers.forgotten = forgotten
+		mismatches := false
+		p.compareProducer(&statefile.ProducerEntry{ProducerID: 1}, nil, func(int64, string, ...any) { mismatches = true })
+		if mismatches == forgotten {
+			t.Errorf("some producers were dropped: %v; an unknown one is a mismatch: %v", forgotten, mismatches)
+		}
+	}
+}
+
+// missingFrom returns the loss of one offset.
+func missingFrom(offset int64) evidence.Losses {
+	var loss evidence.Missing
+	loss.First = offset
+	loss.Last = offset
+	return evidence.Losses{loss}
+}
+
+func TestWhichSnapshotsCoverALoss(t *testing.T) {
+	p := checkSetup{}.newCheck()
+	p.partitionState.Missing = missingFrom(10)
+	for name, want := range map[logdir.Name]bool{
+		{BaseOffset: 10}:                 false,
+		{BaseOffset: 11}:                 true,
+		{BaseOffset: 5, RemoteID: "abc"}: true,
+	} {
+		if got := p.coversLoss(name); got != want {
+			t.Errorf("%+v after a loss from offset 10 on: %v", name, got)
+		}
+	}
+}
+
+func TestWhenTheCheckOfAnAbortIsCertain(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		distrust     distrust
+		seeded       bool
+		first        int64 // of the transaction, in a log that is read from offset 10 on
+		known, needs bool
+	}{
+		{"everything was read", 0, false, 12, true, false},
+		{"a snapshot replaces the earlier logs", startUnread, true, 12, true, false},
+		{"the earlier logs are needed", startUnread, false, 12, false, true},
+		{"they wouldn't help after damage", startUnread | damaged, true, 12, false, false},
+		{"they wouldn't help below the log start", startUnread, true, 3, false, false},
+		{"the cleaner may have removed its start", startUnread | compacted, true, 5, false, true},
+	} {
+		p := newCheckOf(t, "p", logStartAt(5), plainTopic)
+		p.firstOffset, p.distrust.partition, p.seededFromSnapshot = 10, c.distrust, c.seeded
+		s := newSegmentCheck(p, "", 10, -1)
+		s.indexes.txns = new(indexcheck.Txns)
+		a := p.producers.expectedAbort(s, &batchSummary{base: 20}, &producer{}, c.first, -1)
+		if a.Known != c.known || p.needsEarlierLogs != c.needs || (a.LookBack != nil) != c.distrust.any(compacted) {
+			t.Errorf("%s: %+v; the earlier logs are needed: %v", c.name, a, p.needsEarlierLogs)
+		}
+	}
+}
+
+func TestAHighEpochOnlyShowsALaterTransactionIfAMarkerMayBeLost(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		distrust distrust
+		first    int64
+		epoch    int16
+		want     bool
+	}{
+		{"after damage", damaged, 12, 2, true},
+		{"its own epoch", damaged, 12, 1, false},
+		{"an intact log", 0, 12, 2, false},
+		{"no transaction is open", damaged, -1, 2, false},
+		{"it began in an unread, compacted log", startUnread | compacted, 5, 2, true},
+	} {
+		p := newCheckOf(t, "p")
+		p.firstOffset, p.distrust.partition = 10, c.distrust
+		marker := batchSummary{base: 20, producerEpoch: c.epoch}
+		if a := p.producers.expectedAbort(newSegmentCheck(p, "", 10, -1), &marker, &producer{}, c.first, -1); a.OfLater != c.want {
+			t.Errorf("%s: OfLater is %v", c.name, a.OfLater)
+		}
+	}
+}
+
+func TestLookingBackIgnoresTheRecordsOfAnEarlierEpoch(t *testing.T) {
+	s := newSegmentCheck(newCheckOf(t, "pA|-"), "", 2, -1)
+	for epoch, want := range map[int16]int64{1: 1, 2: -1} {
+		if got := s.lookBack(1, 1, epoch)(); got != want {
+			t.Errorf("a marker of epoch %d finds the offset %d, want %d", epoch, got, want)
+		}
+	}
+}
+
+func TestOnlyRaisedEpochsAreKept(t *testing.T) {
+	p := newCheckOf(t, "p")
+	p.producers.byID = map[int64]*producer{1: {epoch: 0}, 2: {epoch: 1, firstOffset: 0}}
+	want := []txnstate.Seen{{ProducerID: 2, Epoch: 1, InTransaction: true}}
+	if got := p.raisedEpochs(); !slices.Equal(got, want) {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+	earlier := &Surveyed{Plan: new(startup.Prediction), RaisedEpochs: []txnstate.Seen{{ProducerID: 9, Epoch: 4}}}
+	p.checker.survey.Earlier = map[string]*Surveyed{p.listing.Path: earlier}
+	if got := p.raisedEpochs(); !slices.Equal(got, earlier.RaisedEpochs) {
+		t.Errorf("after an earlier survey: %+v, want %+v", got, earlier.RaisedEpochs)
+	}
+}
+
+func TestTooManyProducersAreRemembered(t *testing.T) {
+	p := checkSetup{}.newCheck()
+	p.distrust.partition = tooManyProducers
+	if p.resetProducers(); !p.hitProducerLimit {
+		t.Error("the result doesn't say that some producers weren't followed")
+	}
+}
+
+func TestOnlyDamageInsideALogHidesBatches(t *testing.T) {
+	for _, c := range []struct {
+		code     finding.Code
+		severity finding.Severity
+		want     bool
+	}{
+		{finding.LogGarbage, finding.Error, true},
+		{finding.LogGarbage, finding.Warning, false},
+		{finding.LogTornTail, finding.Error, false},
+		{finding.IndexSize, finding.Error, false},
+	} {
+		if got := hidesBatches(&finding.Finding{Code: c.code, Severity: c.severity}); got != c.want {
+			t.Errorf("%v %s: %v, want %v", c.severity, c.code, got, c.want)
+		}
+	}
+}
