@@ -1,9 +1,11 @@
 package rebuild_test
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -104,6 +106,23 @@ func TestACopyMayEndInZerosButNotInsideABatch(t *testing.T) {
 		plan := b.plans(rebuild.Options{OnlyDamaged: c.onlyDamaged}, b.copied())[0]
 		if errors.Is(plan.Err, rebuild.ErrDamaged) != c.refused || plan.Damage == nil || plan.Damage.IncompleteCopy != c.incomplete {
 			t.Errorf("%s: the damage is %#v, and the error %v", c.name, plan.Damage, plan.Err)
+		}
+	}
+}
+
+func TestTheIndexesOfACopyAreTrimmedTogetherOnlyInItsNewestSegment(t *testing.T) {
+	for place, want := range map[string]string{"a copy": "0.index 3.index 3.timeindex", "a log dir": "0.index 3.index"} {
+		b := draw(t, "aaa|aaa")
+		b.crash()
+		b.spoil(b.file(0, ".index"))
+		b.write(b.file(1, ".index"), slices.Concat(bytes.Repeat([]byte{0xff}, 8), read(t, b.file(1, ".index"))[8:], make([]byte, 224)))
+		b.appendTo(b.file(1, ".timeindex"), make([]byte, 216))
+		dir := filepath.Join(b.root, "t-0")
+		if place == "a copy" {
+			dir = b.copied()
+		}
+		if got := filesThat(b.mustRebuild(rebuild.Options{OnlyDamaged: true}, dir), areDamaged); got != want {
+			t.Errorf("%s: %q is damaged, want %q", place, got, want)
 		}
 	}
 }

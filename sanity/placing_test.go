@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -127,6 +128,27 @@ func TestHowManyFirstBatchesShowWhetherALogNeedsATimeIndex(t *testing.T) {
 		s, p := openPartition(t, "ppp", c.steps...)
 		if _, first := newScreener(t.Context(), s, p, situation.Of(p)).segment(0); int64(first.Batches) != c.want {
 			t.Errorf("%s: %d batches are read, want %d", c.name, first.Batches, c.want)
+		}
+	}
+}
+
+func TestAGapAboveTheCleanedPartIsOnlyReportedWithinItsSegment(t *testing.T) {
+	p := checkSetup{}.newCheck()
+	p.distrust.partition = compacted
+	p.known.CleanedTo = situation.Fact[int64]{Value: 10, Source: situation.CheckpointLine}
+	for last, want := range map[int64]bool{9: false, 10: true} {
+		if _, got := p.uncleanedPart(pendingGap{base: 10, first: offsets.Span{First: 5, Last: last}}); got != want {
+			t.Errorf("the gap 5-%d before a batch of segment 10: reported is %v", last, got)
+		}
+	}
+}
+
+func TestEmptySegmentsAtTheStartCountAsAGap(t *testing.T) {
+	for first, want := range map[int64]bool{5: true, 10: false} {
+		p := newCheckOf(t, "p")
+		p.hasReadLogs, p.firstOffset = true, first
+		if newSegmentCheck(p, "", 10, -1).gap(&batchSummary{base: 10}); (p.rangeOfGaps != nil) != want {
+			t.Errorf("the first log begins at %d, and the first batch at 10: the gaps are %v", first, p.rangeOfGaps)
 		}
 	}
 }

@@ -71,3 +71,11 @@ func TestAnOldReleaseChecksTheNewestIndexAfterACleanShutdown(t *testing.T) {
 	expect(t, "clean", "pp", fatal, wrongLast, readBy("0.8.2"), cleanShutdown)
 	expect(t, "crashed", "pp", "!"+fatal, wrongLast, readBy("0.8.2"))
 }
+
+func TestAnOldReleaseFailsAtZerosInATimeIndex(t *testing.T) {
+	expect(t, "a rolled segment", "pp|p", "timeindex-preallocated|fails the check of Kafka 2.2", extended("0.timeindex", make([]byte, 24)), readBy("2.2"), cleanShutdown)
+}
+
+func TestARefusedSuffixIsNoLeftover(t *testing.T) {
+	expect(t, "a stray", "p", "file-name|!file-leftover", stray, readBy("3.5"))
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestWhichTransactionWasOpenAtOffset10(t *testing.T) {
@@ -201,6 +202,93 @@ func TestOnlyDamageInsideALogHidesBatches(t *testing.T) {
 	} {
 		if got := hidesBatches(&finding.Finding{Code: c.code, Severity: c.severity}); got != c.want {
 			t.Errorf("%v %s: %v, want %v", c.severity, c.code, got, c.want)
+		}
+	}
+}
+
+func TestWhichBatchesMayMakeABrokersReplayDiffer(t *testing.T) {
+	plain := batchSummary{magic: 2, count: 1}
+	inTransaction := batchSummary{magic: 2, count: 1, transactional: true}
+	for _, c := range []struct {
+		name    string
+		batches []batchSummary
+		want    bool
+	}{
+		{"plain batches", []batchSummary{plain, plain}, false},
+		{"a transaction", []batchSummary{inTransaction, inTransaction}, false},
+		{"an emptied plain batch", []batchSummary{{magic: 2}}, false},
+		{"an emptied batch of a transaction", []batchSummary{{magic: 2, transactional: true}}, true},
+		{"a plain batch inside a transaction", []batchSummary{inTransaction, plain}, true},
+		{"such a batch without a producer", []batchSummary{{magic: 2, transactional: true, producerID: -1}}, false},
+	} {
+		p := newCheckOf(t, "p")
+		s := newSegmentCheck(p, "", 0, -1)
+		for i, b := range c.batches {
+			b.base, b.last = int64(i), int64(i)
+			b.baseSequence, b.lastSequence = int32(i), int32(i)
+			p.producers.batch(s, &b)
+		}
+		if p.producers.replayMayDiffer != c.want {
+			t.Errorf("%s: %v, want %v", c.name, p.producers.replayMayDiffer, c.want)
+		}
+	}
+}
+
+func TestAnEmptiedMarkerInterruptsATransactionOnce(t *testing.T) {
+	p := newCheckOf(t, "p")
+	s := newSegmentCheck(p, "", 0, -1)
+	p.producers.batch(s, &batchSummary{magic: 2, transactional: true, count: 1})
+	for _, offset := range []int64{4, 8} {
+		p.producers.batch(s, &batchSummary{magic: 2, transactional: true, control: true, base: offset, last: offset})
+	}
+	if got := p.producers.get(0).resumed; got != 5 {
+		t.Errorf("after emptied markers at 4 and 8 the transaction resumes at %d, want 5", got)
+	}
+}
+
+func TestOnlyTheOldestOpenTransactionsAreTried(t *testing.T) {
+	for emptied, want := range map[int64]int64{15: 15, 16: -1} {
+		p := checkSetup{}.newCheck()
+		for id := range emptied + 1 {
+			v := p.producers.add(id)
+			p.producers.begin(v, &batchSummary{base: id}, "")
+			v.firstKept = id
+			v.hasRecords = id == emptied
+		}
+		if got := p.producers.certainlyOpenSince(p); got != want {
+			t.Errorf("after %d transactions without records: offset %d, want %d", emptied, got, want)
+		}
+	}
+}
+
+func TestASnapshotIsOnlyPastTheEndIfThatIsKnown(t *testing.T) {
+	for end, findings := range map[int64]int{1: 1, 2: 0, -1: 0} {
+		p := newCheckOf(t, "**", withFile("2.snapshot", batchtest.Snapshot()))
+		p.hasReadLogs, p.endOffset, p.uncheckedSnapshots = true, end, p.listing.Snapshots
+		if p.reportWrongSnapshots(); len(p.report.findings) != findings {
+			t.Errorf("snapshot 2 of a log that ends at %d: %q", end, described(p))
+		}
+	}
+}
+
+func TestASnapshotIsOnlyComparedWithTheLogBeforeIt(t *testing.T) {
+	unknownProducer := withFile("2.snapshot", batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 9, LastOffset: -1, CurrentTxnFirstOffset: -1}))
+	for _, c := range []struct {
+		name        string
+		first, last int64 // the offsets that were read
+		wrongOffset bool
+		compared    bool
+	}{
+		{"up to the snapshot", 0, 1, false, true},
+		{"from the snapshot on", 2, 1, false, false},
+		{"no batch", 0, -1, false, false},
+		{"a misplaced batch", 0, 1, true, false},
+	} {
+		p := newCheckOf(t, "**", unknownProducer, plainTopic)
+		p.hasReadLogs, p.firstOffset, p.lastOffset = true, c.first, c.last
+		p.producers.sawWrongOffsets = c.wrongOffset
+		if p.snapshot(&p.listing.Snapshots[0]); (p.wrongSnapshots != nil) != c.compared {
+			t.Errorf("%s: compared is %v", c.name, !c.compared)
 		}
 	}
 }

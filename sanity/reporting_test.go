@@ -1,14 +1,18 @@
 package sanity
 
 import (
+	"errors"
 	"io"
 	"io/fs"
 	"math"
 	"testing"
+	"testing/fstest"
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestHowAnUnreadableFileIsReported(t *testing.T) {
@@ -139,5 +143,22 @@ func TestAUnitOnlyHasOffsetsIfItIsAPartitionWithRecords(t *testing.T) {
 	p.singleFile = true
 	if u := (&unitResult{report: p.report, partition: p}).forCaller(); u.IsPartition {
 		t.Errorf("a single file gives %+v", u)
+	}
+}
+
+func TestAMalformedFileWithoutACauseStillHasAMessage(t *testing.T) {
+	var r report
+	r.stateFault(finding.CheckpointMalformed, "checkpoint", &statefile.Error{Kind: statefile.ErrMalformed, Position: -1}, "")
+	if f := r.findings[0]; f.Message == "" {
+		t.Errorf("the finding is %+v", f)
+	}
+}
+
+func TestAnInterruptedCheckOfAFileSystemIsNotHealthy(t *testing.T) {
+	files := fstest.MapFS{"t-0/" + fullName("0.log"): {Data: batchtest.OneRecord(0)}}
+	stop := errors.New("stop")
+	summary, err := CheckFS(t.Context(), files, []string{"t-0"}, Options{Done: func(Unit) error { return stop }}, nil)
+	if !errors.Is(err, stop) || summary.Healthy() {
+		t.Errorf("healthy is %v after %v", summary.Healthy(), err)
 	}
 }

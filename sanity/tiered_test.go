@@ -6,8 +6,10 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/internal/topics/remotelog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -60,4 +62,19 @@ func TestAMissingRemoteIndexIsAnErrorIfOthersWereDownloaded(t *testing.T) {
 	expect(t, "one .index", "pp|pp", "error index-missing", lacking("2.index"), uploaded)
 	expect(t, "all time indexes", "pp|pp", "!error index-missing", lacking("2.index", ".timeindex"), uploaded)
 	expect(t, "all indexes of one segment", "pp|A-", "error txnindex-entry-missing", lacking("2.index", "2.timeindex", "2.txnindex"), uploaded)
+}
+
+func TestEpochsThatBeginAtTheLogStartCoverTheRemoteOffsets(t *testing.T) {
+	tiered := withMetadata(21, cluster.UUID{1, 2, 3}, cluster.TopicConfigRecord("small", "remote.storage.enable", "true"))
+	expect(t, "after DeleteRecords", "pp|p", "!remote-unreachable", expiredHead, tiered, epochsFrom(1), cleanShutdown, logStartAt(1))
+}
+
+func TestTheFaultsOfRemoteObjects(t *testing.T) {
+	p := newCheckOf(t, "p")
+	p.listing.Remote = &logdir.RemoteFolder{Faults: map[int64][]logdir.ObjectFault{0: {{Path: "log", StopsFetches: true}, {Path: "epochs"}}}}
+	p.checkRemoteObjects(&p.listing.Segments[0])
+	requireParts(t, described(p), "error remote-incomplete log|warning remote-incomplete epochs")
+	if p.singleFile = true; p.objectFaults(&p.listing.Segments[0]) != nil {
+		t.Error("the check of one file reports the other objects")
+	}
 }

@@ -6,7 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dump/schemas"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -124,4 +126,39 @@ func TestRegistryWithAnotherNameIsNotDecodedWithItsOwnSchemas(t *testing.T) {
 	o := optionsOf(t, "data use-schemas")
 	o.Schemas = []string{log}
 	dumpOf(t, o, nil, log).expect(t, "the topic t", counts{"| offset": 1, " error: ": 0})
+}
+
+func TestWhenARecordCountsAsDecoded(t *testing.T) {
+	side := schemas.Side{JSON: []byte("1")}
+	for name, d := range map[string]decoded{
+		"internal": {internal: new(topics.Decoded)},
+		"a key":    {schema: &schemas.Record{Key: side}},
+		"a value":  {schema: &schemas.Record{Value: side}},
+		"nothing":  {schema: new(schemas.Record)},
+	} {
+		if got := d.hasContents(); got != (name != "nothing") {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestASummarySaysWhetherAShownRecordWasDecoded(t *testing.T) {
+	framedThenTombstone := append(framedLog(), logOf(batchtest.NewBatch(2, 0, batchtest.Record{Key: []byte("gone")}))...)
+	dir := sample(t, changes{schemasLog: registryLog(), "0.log": framedThenTombstone})
+	for settings, want := range map[string]bool{"": true, "from=1 to=1": true, "from=2": false, "key=gone": false} {
+		if got := dumpIn(t, dir, "0.log", "use-schemas "+settings).summaries[0].Decoded; got != want {
+			t.Errorf("%q: Decoded is %v", settings, got)
+		}
+	}
+}
+
+func TestOnlyAnotherInternalTopicsDecoderGetsANote(t *testing.T) {
+	const note, offsets = "another internal topic", "../__consumer_offsets-0/0.log"
+	changed := changes{offsets: logOf(batchtest.EmptyBatch(0, 0, 0))}
+	sampleCases{
+		{"the wrong one", changed, offsets, "data decode=__transaction_state", counts{note: 1}},
+		{"the right one", changed, offsets, "data decode=__consumer_offsets", counts{note: 0}},
+		{"none", changed, offsets, "data", counts{note: 0}},
+		{"an ordinary topic", changed, "4.log", "data decode=__transaction_state", counts{note: 0}},
+	}.run(t)
 }

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -118,4 +119,14 @@ func TestFirstOffsetIsAMismatchOnlyAfterALastOffset(t *testing.T) {
 		{"an old broker", withEntries(5, 7), "4.index", "", counts{mismatches: 0}},
 		{"a newer broker", withEntries(6, 7), "4.index", "", counts{mismatches: 1}},
 	}.run(t)
+}
+
+func TestAnIndexIsCheckedEvenIfItsLogIsOnlyDumpedInPart(t *testing.T) {
+	wrong := changes{"4.index": offsetEntries(1, 1, 3, 2, 2, 3)}
+	for _, settings := range []string{"limit=0", "limit=1", "max-bytes=0"} {
+		r := dumpIn(t, sample(t, wrong), ".", settings)
+		if !strings.Contains(string(r.messages), "index-offset-mismatch") {
+			t.Errorf("%s: the wrong entry isn't reported in:\n%s", settings, r.messages)
+		}
+	}
 }

@@ -1,9 +1,14 @@
 package dump
 
 import (
+	"errors"
+	"io"
+	"os"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dump/kafkatool"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -75,4 +80,31 @@ func TestZerosInTheIndexOfAClosedSegmentAreReported(t *testing.T) {
 		{"after a clean shutdown", zeros(changes{}), "4.index", "", counts{"index-preallocated": 1}},
 		{"after a crash", zeros(changes{cleanShutdown: nil}), "4.index", "", counts{"index-preallocated": 0}},
 	}.run(t)
+}
+
+func TestKafkasWordsDoNotRepeatAnInvalidBatchThatWasPrinted(t *testing.T) {
+	log := logOf(batchAt(0), withWrongChecksum(batchAt(1)), batchAt(2))
+	const invalid = "isvalid: false"
+	dumpLog(t, log, "").expect(t, "the batch is printed", counts{invalid: 1})
+
+	dir := t.TempDir()
+	must(t, os.WriteFile(fileIn(dir, "0.log"), log, 0o600))
+	o := optionsOf(t, "")
+	o.SkipDamaged = true
+	dumpOf(t, o, nil, fileIn(dir, "0.log")).expect(t, "the batch is skipped", counts{invalid: 1})
+}
+
+func TestOnlyZerosAreUntrimmed(t *testing.T) {
+	p := storetest.Open(t, sample(t, nil)).Targets()[0].Partition
+	if isUntrimmed(&finding.Finding{Code: finding.IndexSparse}, p, &p.Segments[0]) {
+		t.Error("a sparse index of a rolled segment is called untrimmed")
+	}
+}
+
+func TestAReadErrorInKafkasReportFailsTheDumpOfAStoppedBroker(t *testing.T) {
+	log := storetest.Open(t, sample(t, nil)).Targets()[0].Partition.Segments[0].Log
+	r := run{ctx: t.Context()}
+	if err := r.writeReport(kafkatool.Report{}, log, io.ErrUnexpectedEOF); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("the error is %v", err)
+	}
 }

@@ -52,3 +52,9 @@ func TestSingleRecordsNameTheirOwnFile(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEntryWithoutFieldsIsValidJSON(t *testing.T) {
+	if got := appendObject(nil, "kind", "file", struct{}{}); !json.Valid(got) {
+		t.Errorf("got %s", got)
+	}
+}

@@ -38,3 +38,30 @@ func TestWhichOptionsContradictEachOther(t *testing.T) {
 		}
 	}
 }
+
+func TestADecoderOrASearchPrintsKeysAndValues(t *testing.T) {
+	for _, settings := range []string{"decode=__consumer_offsets", "key=k"} {
+		o := optionsOf(t, settings)
+		if o.AddImplied(); !o.PrintData {
+			t.Errorf("%s doesn't imply PrintData", settings)
+		}
+	}
+}
+
+func TestWhenAnEmptyOutputIsExplained(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		set  func(*Options)
+		want bool
+	}{
+		{"no filter", func(*Options) {}, false},
+		{"a table", func(o *Options) { o.Format = Table }, true},
+		{"a range in which no file lies", func(o *Options) { o.FromOffset = 100 }, true},
+	} {
+		r := run{Options: optionsOf(t, "")}
+		c.set(r.Options)
+		if got := r.explainsEmptyOutput(); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -1,6 +1,8 @@
 package dump
 
 import (
+	"bytes"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -151,4 +153,25 @@ func TestWrongOffsetDoesNotEndARangeEarly(t *testing.T) {
 		entries = append(entries, batchtest.NewBatch(offset, 0, batchtest.Record{Value: make([]byte, 1<<20)}))
 	}
 	expectOutputs(t, logOf(entries...), map[string]string{"%o to=3": "023"})
+}
+
+func TestMaxBytesHidesOnlyTheCutThatItMakes(t *testing.T) {
+	log := logOf(batchAt(0), withWrongChecksum(batchAt(1)), batchAt(2))
+	dumpLog(t, log, "max-bytes=140").expect(t, "damage in the last batch", counts{"batch-crc-mismatch": 1})
+}
+
+func TestALimitOfZeroPrintsNoRecord(t *testing.T) {
+	for _, settings := range []string{"%s limit=0", "deep limit=0"} {
+		if got := dumpLog(t, logOf(batchAt(0), batchAt(1)), settings).String(); strings.Contains(got, "| offset") || got == "v" || got == "vv" {
+			t.Errorf("%s prints %q", settings, got)
+		}
+	}
+}
+
+func TestAWrongHeaderIsFoundWithoutReadingRecords(t *testing.T) {
+	log := logOf(batchAt(0).WithAttributes(1 << 9))
+	plain, deep := dumpLog(t, log, ""), dumpLog(t, log, "deep")
+	if len(plain.messages) == 0 || bytes.Count(deep.messages, []byte("\n")) != bytes.Count(plain.messages, []byte("\n")) {
+		t.Errorf("an unknown attribute must be reported once, but without records there is %q, and with them %q", plain.messages, deep.messages)
+	}
 }

@@ -111,3 +111,20 @@ func TestSearchByTimeReadsASmallLogWhole(t *testing.T) {
 	early := changes{"4.log": logOf(withWrongChecksum(batchAt(4)), batchAt(5), batchAt(6), batchAt(7))}
 	dumpIn(t, sample(t, early), "4.log", "since=70").expect(t, "damage before the time", counts{"batch-crc-mismatch": 1})
 }
+
+func TestARangeSkipsTheBatchesBeforeItsIndexEntry(t *testing.T) {
+	early := changes{"4.log": logOf(batchAt(4), withWrongChecksum(batchAt(5)), batchAt(6), batchAt(7))}
+	dumpIn(t, sample(t, early), "4.log", "from=7").expect(t, "damage before the range", counts{"batch-crc-mismatch": 0, "baseOffset: 7 ": 1})
+}
+
+func TestAnOldMessageNeverConfirmsATimeEntry(t *testing.T) {
+	message := batchtest.V1(6, 60, nil, make([]byte, batchBytes-34)) // as large as a batch
+	changed := changes{"4.log": logOf(batchAt(4), batchAt(5), message, batchAt(7))}
+	segment := storetest.Open(t, sample(t, changed)).Targets()[0].Partition.Segments[1]
+	log, size, err := segment.Log.Open()
+	must(t, err)
+	defer log.Close()
+	if got := seekTime(&segment, log, size, 70); got != 0 {
+		t.Errorf("the search begins at position %d", got)
+	}
+}

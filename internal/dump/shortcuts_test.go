@@ -92,3 +92,11 @@ func TestWhenABatchIsDecompressedToMeasureIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEmptiedBatchIsNotDecompressed(t *testing.T) {
+	counted := tally{Figures: new(noFigures())}
+	counted.count(&recordbatch.Batch{Magic: 2, Size: recordbatch.HeaderSize, Attributes: recordbatch.Attributes(recordbatch.CodecGzip)})
+	if counted.Estimated || counted.compressed != 0 {
+		t.Errorf("it counts as %d compressed bytes, and Estimated is %v", counted.compressed, counted.Estimated)
+	}
+}

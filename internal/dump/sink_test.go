@@ -39,3 +39,48 @@ func TestWhichFindingsCountAsDamageOfAFile(t *testing.T) {
 		}
 	}
 }
+
+// flushCounter counts how often the output, or the rows of a table, are flushed.
+type flushCounter struct {
+	recorder
+	flushes int
+}
+
+func (f *flushCounter) Flush()                { f.flushes++ }
+func (f *flushCounter) WriteRows([]Row) error { return nil }
+
+func TestOutputIsFlushedBeforeALargeFileOrOnATerminal(t *testing.T) {
+	for _, c := range []struct {
+		size     int64
+		terminal bool
+		flushes  int
+	}{
+		{smallLog - 1, false, 0},
+		{smallLog, false, 1},
+		{0, true, 1},
+	} {
+		var out flushCounter
+		s := sink{out: &out, terminal: c.terminal}
+		if s.begin(&logdir.Entry{Size: c.size}, new(Summary)); out.flushes != c.flushes {
+			t.Errorf("%+v: %d flushes", c, out.flushes)
+		}
+	}
+}
+
+func TestHeldRowsComeBeforeAFinding(t *testing.T) {
+	var rows flushCounter
+	s := sink{out: new(recorder), rows: &rows, entry: new(logdir.Entry), summary: new(Summary)}
+	must(t, s.finding(new(finding.At(finding.CheckpointMalformed, "checkpoint"))))
+	if rows.flushes != 1 {
+		t.Errorf("the rows were flushed %d times", rows.flushes)
+	}
+}
+
+func TestAFileIsDecodedIfAnyOfItsPiecesIs(t *testing.T) {
+	s := sink{summary: new(Summary)}
+	s.count(&rendered{decoded: true})
+	s.count(&rendered{})
+	if !s.summary.Decoded {
+		t.Error("a later piece without decoded records has reset the summary")
+	}
+}

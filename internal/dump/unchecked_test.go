@@ -2,9 +2,11 @@ package dump
 
 import (
 	"math/rand/v2"
+	"os"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestUncheckedOffsetsStayFewAndComplete(t *testing.T) {
@@ -44,5 +46,37 @@ func TestMessageWithAWrongChecksumOfItsOwn(t *testing.T) {
 		o := optionsOf(t, c.settings)
 		o.SkipDamaged = c.skipDamaged
 		dumpOf(t, o, nil, fileIn(dir, "0.log")).expect(t, c.settings, c.want)
+	}
+}
+
+func TestSkippedMessagesCountOncePerWrapperInTheRange(t *testing.T) {
+	wrong := func(offset int64) batchtest.Message {
+		m := messageAt(offset)
+		m.CRC = new(uint32(1))
+		return m
+	}
+	path := fileIn(t.TempDir(), "0.log")
+	must(t, os.WriteFile(path, logOf(wrapperOf(wrong(0), wrong(1), messageAt(2))), 0o600))
+	for settings, want := range map[string]int64{"deep": 1, "deep from=2": 0} {
+		o := optionsOf(t, settings)
+		o.SkipDamaged = true
+		if got := dumpOf(t, o, nil, path).summaries[0].Skipped; got != want {
+			t.Errorf("%s: %d batches have skipped records, want %d", settings, got, want)
+		}
+	}
+}
+
+func TestTheClosestUncheckedSpansAreJoinedFirst(t *testing.T) {
+	var u Unchecked
+	for n := range int64(mostUncheckedSpans - 1) {
+		u.add(10 * n)
+	}
+	u.add(52)
+	if u.IsWidened {
+		t.Fatalf("%d spans are too many", len(u.Offsets))
+	}
+	u.add(72)
+	if want := (offsets.Span{First: 50, Last: 52}); !u.IsWidened || u.Offsets[5] != want {
+		t.Errorf("the spans are %v, want %v among them", u.Offsets, want)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -221,5 +222,153 @@ func TestWhatABrokerDoesWithTheIndexesOfTheNewestSegment(t *testing.T) {
 		if got := p.useOf(&p.Segments[0]); got != c.want {
 			t.Errorf("%s: use %d, want %d", c.name, got, c.want)
 		}
+	}
+}
+
+func TestWhichMagicBytesABrokerReads(t *testing.T) {
+	withMagic := func(magic int8) []byte {
+		b := batchAt(0)
+		b.Magic = &magic
+		return b.Encode()
+	}
+	for _, c := range []struct {
+		name   string
+		log    []byte
+		target Target
+		want   string
+	}{
+		{"a fetch of format v0", logOf(batchtest.V0(0, nil, nil)), Target{}, "0"},
+		{"a fetch of a later format", withMagic(3), Target{}, fails},
+		{"a fetch of a negative magic", withMagic(-1), Target{}, fails},
+		{"a time in a negative magic", withMagic(-1), byTime(0), fails},
+		{"a time after format v0", logOf(batchtest.V0(0, nil, nil), batchAt(1)), byTime(10), "1"},
+	} {
+		p := inMemory(0, c.log, []byte{}, []byte{})
+		b := brokerSearch{lookup: p.newLookup(t.Context(), c.target, Options{}), version: kafkaversion.Latest}
+		_, err := b.openSegment(&p.Segments[0])
+		must(t, err)
+		w := &Walk{Segment: &p.Segments[0], FetchPosition: -1}
+		if c.target.ByTime {
+			err = b.scanForTime(w, c.target.Timestamp, func(largest int64) bool { return largest >= c.target.Timestamp })
+		} else {
+			err = b.scanForOffset(w, c.target.Offset)
+		}
+		if err != nil {
+			b.answer.failWith(err)
+		}
+		if got := brokerAnswer(&Result{Broker: &b.answer}); got != c.want {
+			t.Errorf("%s: %s, want %s (%v)", c.name, got, c.want, err)
+		}
+		b.close()
+	}
+}
+
+func TestAFetchAtTheLogStartIsNeverOutOfRange(t *testing.T) {
+	dir := twoSegments(t, files{logStarts: startAt(20)})
+	for offset, want := range map[int64]string{20: nothing, 21: outOfRange} {
+		if _, r := find(t, dir, Target{Offset: offset}, Options{}); brokerAnswer(r) != want {
+			t.Errorf("offset %d of a log that starts at 20, after its last batch: %s, want %s", offset, brokerAnswer(r), want)
+		}
+	}
+}
+
+func TestOnlyAStoppedBrokerRebuildsAnIndex(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		place situation.Place
+		code  finding.Code
+		base  int64
+		want  bool
+	}{
+		{"a missing index", situation.CleanShutdown, finding.IndexMissing, 4, true},
+		{"a running broker", situation.Running, finding.IndexMissing, 4, false},
+		{"damage in the log", situation.CleanShutdown, finding.LogGarbage, 4, false},
+		{"a file before the first log", situation.CleanShutdown, finding.IndexMissing, 0, false},
+	} {
+		p := inMemory(4, logOf(batchAt(4)), nil, nil)
+		p.known.Place.Value = c.place
+		b := brokerSearch{lookup: p.newLookup(t.Context(), Target{}, Options{})}
+		b.report(finding.At(c.code, batchtest.FileName(c.base, ".log")))
+		if got := b.metReplacedIndex(); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+// listed returns the partition of twoSegments, for the tests of a lookup's single steps.
+func listed(t *testing.T, changed files) *Partition {
+	s := storetest.Open(t, twoSegments(t, changed))
+	listing := s.Targets()[0].Partition
+	return &Partition{Segments: listing.Segments, listing: listing, known: situation.Of(listing), store: s}
+}
+
+func TestWhenATimeIndexIsBlamedForABrokersAnswer(t *testing.T) {
+	damaged := logOf(batchAt(0), batchAt(1), batchAt(2), batchAt(3))
+	clear(damaged[3*batchBytes:])
+	short := timeEntries(10, 1)
+	for _, c := range []struct {
+		name          string
+		changed       files
+		skips, blamed bool
+	}{
+		{"it is too short", files{"0.timeindex": short}, true, true},
+		{"it is missing", files{"0.timeindex": nil}, true, true},
+		{"it is right", nil, true, false},
+		{"a record of a damaged log is later", files{"0.timeindex": short, "0.log": damaged}, true, true},
+		{"the damage may have had its time", files{"0.log": damaged}, false, false},
+	} {
+		p := listed(t, c.changed)
+		l := p.newLookup(t.Context(), byTime(20), Options{})
+		l.result.Found = new(Found)
+		must(t, l.reportMisled(&p.Segments[0], c.skips))
+		if blamed := l.result.Misled != nil; blamed != c.blamed {
+			t.Errorf("%s: blamed is %v, with the findings %q", c.name, blamed, codesOf(&l.result))
+		}
+	}
+}
+
+func TestRecordsAreOnlyCountedAsSkippedBeforeALaterAnswer(t *testing.T) {
+	for name, change := range map[string]func(*brokerSearch){
+		"":                        func(*brokerSearch) {},
+		"the broker fails":        func(b *brokerSearch) { b.answer.Outcome = Fails },
+		"the record is unknown":   func(b *brokerSearch) { b.result.Found.HasRecord = false },
+		"no segment was searched": func(b *brokerSearch) { b.answer.Walks = nil },
+		"the log is damaged":      func(b *brokerSearch) { b.report(damageAt(b.result.Walks[0].Segment, 0, 1)) },
+	} {
+		p := inMemory(0, logOf(batchAt(0), batchAt(1), batchAt(2)), nil, nil)
+		b := brokerSearch{lookup: p.newLookup(t.Context(), Target{}, Options{}), answer: Broker{Outcome: Finds, Offset: 2}}
+		b.result.Found = &Found{HasRecord: true, BatchSize: batchBytes}
+		b.result.Walks = []Walk{{Segment: &p.Segments[0]}}
+		b.answer.Walks = b.result.Walks
+		change(&b)
+		must(t, b.countSkipped())
+		if counted := b.answer.Skipped == 2; counted != (name == "") {
+			t.Errorf("with the change %q, %d records are skipped", name, b.answer.Skipped)
+		}
+		b.close()
+	}
+}
+
+func TestOnlyAConfirmedSearchOfTheSameSlotsIsUsedAgain(t *testing.T) {
+	used, wrong := Search[int]{State: IndexUsed, Entries: 3}, Search[int]{State: IndexLies, Entries: 3}
+	if !used.confirmedAmong(3) || used.confirmedAmong(4) || wrong.confirmedAmong(3) {
+		t.Errorf("the same slots: %v; more slots: %v; a wrong entry: %v", used.confirmedAmong(3), used.confirmedAmong(4), wrong.confirmedAmong(3))
+	}
+}
+
+func TestZerosThatABrokerSearchesAreNoWrongEntry(t *testing.T) {
+	zeros := files{"0.index": offsetEntries(1, 1, 0, 0, 0, 0), "4.timeindex": timeEntries(50, 1, 0, 0, 0, 0)}
+	p := listed(t, zeros)
+	b := brokerSearch{lookup: p.newLookup(t.Context(), byTime(60), Options{})}
+	defer b.close()
+	_, err := b.openSegment(&p.Segments[0])
+	must(t, err)
+	if search := b.offsetEntryFor(2); search.Slot != 2 || search.State != IndexUsed {
+		t.Errorf("in the .index: %+v, want the last slot", search)
+	}
+	_, err = b.openSegment(&p.Segments[1])
+	must(t, err)
+	if search := b.timeEntryFor(60); search.Slot != 2 || search.State != IndexUsed {
+		t.Errorf("in the .timeindex: %+v, want the last slot", search)
 	}
 }

@@ -2,14 +2,14 @@ package lookup
 
 import (
 	"bytes"
+	"io"
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/recordbatch"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 func TestWhichEntriesStayInsideTheirSegment(t *testing.T) {
@@ -101,53 +101,45 @@ func TestOnlyARolledLogCanHaveBeenEmptied(t *testing.T) {
 	}
 }
 
-func TestOnlyTheDataOfATransactionIsTransactional(t *testing.T) {
-	data := batchAt(1).WithProducer(7, 0, 0).WithAttributes(batchtest.AttrTransactional)
-	for offset, want := range []bool{false, true, false} {
-		r := lookupInLog(t, Target{Offset: int64(offset)}, batchAt(0), data, batchtest.Marker(2, 20, 7, 0, true, 0))
-		if r.Found.Transactional != want {
-			t.Errorf("offset %d: Transactional is %v", offset, r.Found.Transactional)
-		}
-	}
-}
-
-func TestAFindingIsReportedOncePerPlace(t *testing.T) {
-	var l lookup
-	for _, slot := range []int64{1, 2, 1} {
-		l.report(finding.Finding{Code: finding.IndexOffsetMismatch, Slot: slot})
-	}
-	if got := len(l.result.Findings); got != 2 {
-		t.Errorf("the slots 1, 2 and 1 give %d findings, want 2", got)
-	}
-}
-
-func TestOnlyVerifyChecksIndexes(t *testing.T) {
-	for _, verify := range []bool{false, true} {
-		var options store.Options
-		Options{Verify: verify}.Configure(&options)
-		if checked := options.Scope.Indexes == store.IndexesChecked; checked != verify {
-			t.Errorf("Verify is %v, and the scope %+v", verify, options.Scope)
-		}
-	}
-}
-
-func TestLastOffsetOfADamagedBatch(t *testing.T) {
-	batch := &recordbatch.Batch{Magic: 2, Offset: 10, LastOffsetDelta: 5}
-	limited := finding.Finding{LastOffset: -1}
-	limited.Detail.ContinueOffset = new(int64)
+func TestOnlyAnIndexThatExistsHasACheck(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		finding finding.Finding
-		want    int64
+		changed        files
+		offsets, times bool
 	}{
-		{"the next batch limits it", finding.Finding{LastOffset: 0}, 0},
-		{"nothing limits it", finding.Finding{LastOffset: -1}, 15},
-		{"its neighbours leave it no offset", limited, -1},
+		{files{"0.index": nil}, false, true},
+		{files{"0.timeindex": nil}, true, false},
 	} {
-		step := logcheck.Step{Batch: batch, Finding: &c.finding}
-		step.Damaged = true
-		if got := lastOffsetOf(&step); got != c.want {
-			t.Errorf("%s: %d, want %d", c.name, got, c.want)
+		p := listed(t, c.changed)
+		l := p.newLookup(t.Context(), byTime(10), Options{})
+		_, err := l.openSegment(&p.Segments[0])
+		must(t, err)
+		offsets, times := l.checkOf(indexfile.Offset), l.checkOf(indexfile.Time)
+		if (offsets != nil) != c.offsets || (times != nil) != c.times || l.logWasCut() {
+			t.Errorf("without %v: the checks are %T and %T; the log was cut: %v", slices.Collect(maps.Keys(c.changed)), offsets, times, l.logWasCut())
+		}
+		if !c.offsets && l.rejectEntry(indexfile.Offset, 0) != IndexLies {
+			t.Error("an entry that can't be checked is blamed on the log")
+		}
+		l.close()
+	}
+}
+
+func TestAnEntryPastACutLogIsNotReportedUnlessItIsUsed(t *testing.T) {
+	p := listed(t, files{"4.log": logOf(batchAt(4), batchAt(5))})
+	l := p.newLookup(t.Context(), Target{Offset: 5}, Options{})
+	defer l.close()
+	must(t, l.run())
+	if l.result.Findings != nil || l.result.Found == nil {
+		t.Errorf("the log's search reports %q", codesOf(&l.result))
+	}
+}
+
+func TestAnIndexThatIsTooLargeHasAWrongSize(t *testing.T) {
+	for cause, want := range map[error]finding.Code{indexfile.ErrTooLarge: finding.IndexSize, io.ErrNoProgress: finding.IOError} {
+		var l lookup
+		x := offsetIndex{kind: indexfile.Offset, file: new(logdir.Entry)}
+		if x.reportUnreadable(&l, cause); codesOf(&l.result) != string(want) {
+			t.Errorf("%v is reported as %q, want %s", cause, codesOf(&l.result), want)
 		}
 	}
 }

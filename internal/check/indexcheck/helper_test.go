@@ -2,10 +2,13 @@ package indexcheck
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -150,3 +153,19 @@ var (
 	closed = End{Newest: true}
 	active = End{Newest: true, Growing: true}
 )
+
+// partitionWith writes files into a directory, and lists it.
+func partitionWith(t *testing.T, files map[string][]byte) *logdir.Partition {
+	t.Helper()
+	dir := t.TempDir()
+	for name, content := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p, err := logdir.Disk.Partition(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}

@@ -3,8 +3,6 @@ package indexcheck
 import (
 	"bytes"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -259,17 +257,7 @@ func TestPairingOnlyChecksIndexesThatAreFinalAndServed(t *testing.T) {
 			RecoveryPoint: situation.Fact[int64]{Value: recoveryPoint, Source: situation.CheckpointLine},
 		}
 	}
-	dir := t.TempDir()
-	const first, newest, deleted = "00000000000000000000.log", "00000000000000000100.log", "00000000000000000050.log.deleted"
-	for _, name := range []string{first, newest, deleted} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	p, err := logdir.NewFS(t.Context(), logdir.FSOptions{}).Partition(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := partitionWith(t, map[string][]byte{batchtest.FileName(0, ".log"): nil, batchtest.FileName(100, ".log"): nil, batchtest.FileName(50, ".log.deleted"): nil})
 	stray := in(situation.CleanShutdown, 100)
 	stray.Suffix = logdir.Stray
 	for _, c := range []struct {
@@ -320,6 +308,47 @@ func TestZerosOnlyMatterIfTheLogNeedsAnIndex(t *testing.T) {
 		p := Pairing{Log: bytes.NewReader(ruleLog), LogSize: int64(len(ruleLog)), Interval: func() int64 { return c.interval }}
 		if got := p.Finding(offsetsOf(t, append(c.entries, [2]int64{}).offsets()), nil) != nil; got != c.want {
 			t.Errorf("%s: reported is %v", c.name, got)
+		}
+	}
+}
+
+func TestOnlyACopyExcusesManyZeros(t *testing.T) {
+	const room = 100 // entries that the log can have had
+	for _, c := range []struct {
+		copied bool
+		zeros  int
+		want   bool
+	}{
+		{true, room + 1, true},
+		{true, room, false},
+		{false, room + 1, false},
+	} {
+		p := Pairing{LogSize: room * testInterval, Interval: func() int64 { return testInterval }, Copied: c.copied}
+		if got := p.wasCopiedWhileOpen(offsetsOf(t, make([]byte, c.zeros*indexfile.OffsetEntrySize))); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestATimeEntryOf1970IsNotZeros(t *testing.T) {
+	if _, ok := new(Pairing).stretchesOf(offsetsOf(t, nil), timesOf(t, pairs{{0, 5}}.times()).Entries); !ok {
+		t.Error("the timestamp 0 at offset 5 is taken for preallocated space")
+	}
+}
+
+func TestAStretchIsSuspiciousFromTwoUnpairedEntriesOn(t *testing.T) {
+	for entries, unpaired := range map[int]int{2: 0, 3: 2, 2 * mostRestarts: mostRestarts} {
+		var all stretches
+		for range entries {
+			all.add(indexfile.TimeEntry{})
+		}
+		all.endStretch()
+		got := 0
+		for _, s := range all.suspicious {
+			got += s.unpaired()
+		}
+		if got != unpaired {
+			t.Errorf("of %d time entries, %d are kept as unpaired, want %d", entries, got, unpaired)
 		}
 	}
 }

@@ -243,3 +243,18 @@ func TestOnlyTheLatestEntriesWaitForALaterBatch(t *testing.T) {
 		t.Errorf("the oldest of %d waiting entries has the code %q, want a mismatch", len(entries), got)
 	}
 }
+
+func TestOnlyTheFirstEntryMayPointAtTheFirstBatch(t *testing.T) {
+	runOffsetRows(t, []indexRow{
+		{"a second one", validLog(3), pairs{{9, 0}, {19, 100}, {29, 0}}, rolled, "", "info index-position-out-of-range at slots 0-0|error index-position-out-of-range at slots 2-2"},
+		{"the log is empty", validLog(0), pairs{{-1, 0}}, rolled, "", "!info"},
+	})
+}
+
+func TestADistanceAfterDamageHasNoLowerBound(t *testing.T) {
+	x := offsetsOf(t, pairs{{19, 100}, {39, 300}}.offsets())
+	fakeLog{valid, valid, damaged, valid}.check(x, rolled)
+	if low, high := x.Interval(); low != 0 || high != 199 {
+		t.Errorf("the interval is %d to %d, want 0 to 199", low, high)
+	}
+}

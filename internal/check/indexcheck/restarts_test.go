@@ -100,3 +100,10 @@ func TestABatchSplitsTheGuessedIntervals(t *testing.T) {
 		}
 	}
 }
+
+func TestASeriesThatEndsBeforeTheLogDoesNeedsTheHighestOdds(t *testing.T) {
+	s := stretchWith(3, 60_000)
+	if got := new(rhythm).neededOdds(s, s.to+1); got != oddsAnywhere {
+		t.Errorf("the odds are %v, want %v", got, oddsAnywhere)
+	}
+}

@@ -290,3 +290,20 @@ func TestOnlyASmallControlBatchWithARecordIsAnAbort(t *testing.T) {
 		}
 	}
 }
+
+func TestScreenFailsEntriesOutsideTheSegmentWithoutReadingTheLog(t *testing.T) {
+	for entry, want := range map[[2]int64]bool{{0, 1}: true, {9, 99}: true, {-1, 1}: false, {9, 100}: false} {
+		data := pairs{entry}.offsets()
+		s := Screen{LogSize: 100, Next: -1, Offsets: indexfile.NewOffsetReader(bytes.NewReader(data), int64(len(data)), 0)}
+		if got := s.readOffsets(); got != want {
+			t.Errorf("the entry %v for a log of 100 bytes: passes is %v", entry, got)
+		}
+	}
+}
+
+func TestScreenReadsOnlyAPartOfALongTail(t *testing.T) {
+	log := slices.Concat(timedBatch(0, 5, screenReach), timedBatch(1, 6, 0))
+	if !(screenFiles{log: log, times: pairs{{5, 0}}.times()}).pass(closedScreen) {
+		t.Error("the screen has read beyond its reach")
+	}
+}
