@@ -7,8 +7,9 @@ import (
 )
 
 // transientName matches the names under which NFS, FUSE and SMB keep a deleted file while a program has it open, and
-// the name of a file that rsync is still receiving, such as .00000000000000000450.log.Ab3xYz.
-var transientName = regexp.MustCompile(`^\.(nfs[[:xdigit:].]+|fuse_hidden[[:xdigit:]]+|smbdelete.+|.+\.[[:alnum:]]{6})$`)
+// the name of a file that rsync is still receiving, such as .00000000000000000450.log.Ab3xYz. openrsync appends ten
+// characters instead of six. A name that begins with ._ is from macOS.
+var transientName = regexp.MustCompile(`^\.(nfs[[:xdigit:].]+|fuse_hidden[[:xdigit:]]+|smbdelete.+|[^_].*\.[[:alnum:]]{6,})$`)
 
 // IsTransient reports whether a file system or rsync has named a file. Such a file may contain batches, but they are
 // outdated or incomplete. So, like a .deleted file, it is only read if the user names it.

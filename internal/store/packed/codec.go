@@ -2,7 +2,6 @@ package packed
 
 import (
 	"bufio"
-	"bytes"
 	"compress/bzip2"
 	"errors"
 	"fmt"
@@ -23,7 +22,7 @@ var errWindow = refusal(fmt.Sprintf("needs a window of more than %d MiB: decompr
 
 // decompressors has the formats that kafsck can read.
 var decompressors = map[sniff.Compression]func(*bufio.Reader) (io.Reader, error){
-	sniff.Gzip:  func(r *bufio.Reader) (io.Reader, error) { return gzip.NewReader(r) },
+	sniff.Gzip:  openGzip,
 	sniff.Zstd:  openZstd,
 	sniff.Bzip2: func(r *bufio.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil },
 	sniff.Xz:    func(r *bufio.Reader) (io.Reader, error) { return xz.NewReader(r, 1<<windowLog) },
@@ -49,28 +48,55 @@ func Decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
 	}
 	var end error // once set, every further read returns it
 	return bufio.NewReaderSize(readerFunc(func(p []byte) (n int, _ error) {
-		if end == nil {
-			if n, end = r.Read(p); end != nil {
-				end = endOfStream(end, raw)
+		for n == 0 && end == nil && len(p) > 0 {
+			n, end = r.Read(p)
+			if endsStream(end) {
+				r, end = nextStream(raw, format, end)
 			}
+		}
+		if exceedsWindow(end) {
+			end = errWindow
 		}
 		return n, end
 	}), 64<<10), nil
 }
 
-// endOfStream interprets the error with which a decompressor ended. Zeros after a
-// complete stream are no damage: bsdtar pads what it writes to a pipe.
-func endOfStream(err error, raw *bufio.Reader) error {
-	switch {
-	case exceedsWindow(err):
-		return errWindow
-	// After one stream, these decompressors look for another, and fail with these errors at anything else.
-	case errors.Is(err, gzip.ErrHeader), errors.Is(err, zstd.ErrMagicMismatch), errors.Is(err, bzip2.StructuralError("bad magic value in continuation file")):
-		if rest, end := raw.Peek(raw.Size()); errors.Is(end, io.EOF) && len(bytes.Trim(rest, "\x00")) == 0 {
-			return io.EOF
+// endsStream reports whether a decompressor has stopped after a complete stream. Those for zstd and bzip2 go on to the
+// next stream by themselves, and fail with these errors at anything else.
+func endsStream(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, zstd.ErrMagicMismatch) ||
+		errors.Is(err, bzip2.StructuralError("bad magic value in continuation file"))
+}
+
+// nextStream opens the stream that follows the one which has ended with end. It returns io.EOF if there is none. Zeros
+// after a stream are no damage, because bsdtar pads what it writes to a pipe.
+func nextStream(raw *bufio.Reader, format sniff.Compression, end error) (io.Reader, error) {
+	const mostPadding = 1 << 20
+	for range mostPadding {
+		next, err := raw.Peek(1)
+		if err != nil {
+			return nil, err
 		}
+		if next[0] != 0 {
+			break
+		}
+		_, _ = raw.Discard(1) // it is buffered
 	}
-	return err
+	// If the decompressor has already met something else than a stream, its error stands.
+	if head, _ := raw.Peek(sniff.TarBlock); sniff.CompressionOf(head) != format && !errors.Is(end, io.EOF) {
+		return nil, end
+	}
+	return decompressors[format](raw)
+}
+
+// openGzip returns a decompressor that stops after one stream, and leaves what follows unread.
+func openGzip(raw *bufio.Reader) (io.Reader, error) {
+	r, err := gzip.NewReader(raw)
+	if err != nil {
+		return nil, err
+	}
+	r.Multistream(false)
+	return r, nil
 }
 
 func exceedsWindow(err error) bool {
