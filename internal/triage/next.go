@@ -41,6 +41,9 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	if step := ForFailingDisk(s); !step.IsZero() {
 		return step
 	}
+	if step := ForDeletedLog(s, all); !step.IsZero() {
+		return step
+	}
 	peers := needingAction(s, all)
 	if len(peers) == 0 {
 		return FitToPlace(s, forNotes(s, all))

@@ -15,7 +15,9 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
 	"github.com/kafsck/kafsck/internal/situation"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
 )
 
 // Adviser makes the decisions about single findings.
@@ -35,15 +37,10 @@ func (a Adviser) controllers() metadata.Adviser {
 func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *decision.Decision {
 	d := &decision.Decision{Kind: decision.Manual, Path: path, Code: f.Code, Cause: f, RecordsAtStake: f.Records(), Warning: f.Severity < finding.Error,
 		Situation: strings.TrimSuffix(f.Message+" → "+f.Broker, " → ")}
-	// While the broker runs, the only advice is to stop it, except for a -delete directory, whose records can be
-	// copied out meanwhile.
+	// While the broker runs, nothing can be repaired. But the records of a -delete directory can be copied out.
 	if dir.Evidence.BrokerRunning && f.Code != finding.PartitionDelete {
 		d.Kind = decision.Running
-		step := advice.Do("check again after you stop the broker")
-		if dir.Place == situation.PackedRunning { // the fault may only be in the archive
-			step = advice.Do("check the broker's own files")
-		}
-		d.Recommend(advice.ToWait, step)
+		d.Recommend(advice.ToWait, a.whileRunning(dir))
 		return d
 	}
 	explanation, _ := finding.Explain(f.Code)
@@ -65,6 +62,31 @@ func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *d
 	}
 	a.tailorToCode(d, f, dir, path)
 	return d
+}
+
+// whileRunning returns the step for any fault in the log dir of a running broker.
+func (a Adviser) whileRunning(dir *facts.LogDir) advice.Step {
+	isOfOtherBroker := func(other *facts.LogDir) bool { return other.Evidence.NodeID() != dir.Evidence.NodeID() }
+	disks := slices.DeleteFunc(slices.Clone(a.Cluster.Report.Dirs), isOfOtherBroker)
+	if step := ForDeletedLog(a.Cluster.Store, disks); !step.IsZero() {
+		return step
+	}
+	if dir.Place == situation.PackedRunning { // the fault may only be in the archive
+		return advice.Do("check the broker's own files")
+	}
+	return advice.Do("check again after you stop the broker")
+}
+
+// ForDeletedLog is [triage.ForDeletedLog] for all partitions in some log dirs.
+func ForDeletedLog(s *store.Store, dirs []*facts.LogDir) advice.Step {
+	for _, d := range dirs {
+		for _, r := range d.Replicas {
+			if step := triage.ForDeletedLog(s, r.Findings); !step.IsZero() {
+				return step
+			}
+		}
+	}
+	return advice.Step{}
 }
 
 // tailorToCode adapts the general choices of a decision for the codes that have more specific advice.

@@ -1,0 +1,56 @@
+package cmd_test
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+)
+
+// The example also has a corrupt index, for which the advice would be to stop the broker.
+func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
+	for _, command := range []string{"status", "sanity-check"} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			logDir := filepath.Join(t.TempDir(), "my data")
+			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
+			locktest.Hold(t, logDir)
+			log := filepath.Join(logDir, "orders-1", "00000000000000000132.log")
+			want, err := os.ReadFile(log)
+			must(t, err)
+			pid := holdOpen(t, log)
+			must(t, os.Remove(log))
+
+			var out bytes.Buffer
+			cmd.Run(t.Context(), []string{command, logDir}, cmd.Streams{Out: &out, Err: &out})
+			_, next, _ := strings.Cut(out.String(), "\nnext: ")
+			next, _, _ = strings.Cut(next, "\n")
+			if !strings.HasPrefix(next, "find ") || strings.Contains(out.String(), "after you stop") {
+				t.Fatalf("the advice doesn't save the log:\n%s", &out)
+			}
+			said, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Replace(next, "PID", strconv.Itoa(pid), 1)).CombinedOutput()
+			if got, _ := os.ReadFile(log); err != nil || !bytes.Equal(got, want) {
+				t.Errorf("%s has restored %d of %d bytes: %v %s", next, len(got), len(want), err, said)
+			}
+		})
+	}
+}
+
+// holdOpen starts a process that has a file open until the test ends.
+func holdOpen(t *testing.T, path string) (pid int) {
+	f, err := os.Open(path)
+	must(t, err)
+	defer f.Close()
+	holder := exec.CommandContext(t.Context(), "sleep", "600")
+	holder.ExtraFiles = []*os.File{f}
+	must(t, holder.Start())
+	t.Cleanup(func() { _ = holder.Wait() }) // the end of the test has killed it
+	return holder.Process.Pid
+}
