@@ -63,10 +63,29 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		return func(files fstest.MapFS) { delete(files, name) }
 	}
 	shutDown := func(files fstest.MapFS) { files["data/.kafka_cleanshutdown"] = &fstest.MapFile{} }
-	expire := func(files fstest.MapFS) {
-		files[first+".snapshot.deleted"] = &fstest.MapFile{}
-		delete(files, closed+".log")
+	all := func(changes ...change) change {
+		return func(files fstest.MapFS) {
+			for _, apply := range changes {
+				apply(files)
+			}
+		}
 	}
+	shift := func(name string, by time.Duration) change {
+		return func(files fstest.MapFS) { files[name].ModTime = files["data"].ModTime.Add(by) }
+	}
+	write := func(name, content string) change {
+		return func(files fstest.MapFS) {
+			files[name] = &fstest.MapFile{Data: []byte(content), ModTime: files["data"].ModTime}
+		}
+	}
+	negate := func(name string) change {
+		return func(files fstest.MapFS) { files[name].Data[0] |= 0x80 }
+	}
+	expiredBefore := write(first+".snapshot.deleted", "")
+	compacted := write("data/cleaner-offset-checkpoint", "0\n1\norders 1 132\n")
+	const endSnapshot, recoveryPoints = "data/orders-1/00000000000000000300.snapshot", "data/recovery-point-offset-checkpoint"
+	flushed := all(write(recoveryPoints, "0\n1\norders 1 300\n"), shift("data/orders-1/partition.metadata", -time.Hour))
+	rolled := shift(newest+".snapshot", time.Second)
 	for _, c := range []struct {
 		name    string
 		newerBy time.Duration // the checkpoint, compared with its directory
@@ -77,9 +96,25 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		{"a power cut", 0, nothing, 3, "copy of a running broker"},
 		{"a checkpoint that was edited days later", 72 * time.Hour, nothing, 3, "records-missing"},
 		{"a clean shutdown", time.Minute, shutDown, 3, "records-missing"},
-		{"a quick copy", time.Second, nothing, 0, packedLiveNote},
+		{"a difference that rounding explains", 2 * time.Second, nothing, 3, "records-missing"},
+		{"files that were copied twice", time.Minute, shift("data/meta.properties", time.Minute), 3, "records-missing"},
+		{"a quick copy", 3 * time.Second, nothing, 0, packedLiveNote},
 		{"a log that was being written", time.Hour, cut(newest + ".log"), 0, packedLiveNote},
-		{"retention during the copy", time.Minute, expire, 0, "records-uncertain"},
+		{"a log behind an older snapshot", time.Minute, all(cut(newest+".log"), shift(endSnapshot, -time.Second)), 3, "records-missing"},
+		{"a log behind a newer recovery point", time.Minute, all(cut(newest+".log"), flushed), 0, packedLiveNote},
+		{"a log behind an older recovery point", time.Minute, all(cut(newest+".log"), flushed, shift(recoveryPoints, -time.Second)), 3, "records-missing"},
+		{"a log that was rolled after it had been read", time.Minute, all(cut(closed+".log"), rolled), 0, "records-uncertain"},
+		{"a negative entry in the newest index", time.Minute, negate(newest + ".index"), 3, "index-offset-out-of-range"},
+		{"retention during the copy", time.Minute, all(expiredBefore, remove(closed+".log")), 0, "next: find /proc/PID/fd"},
+		{"a cut log, which retention can't cause", time.Minute, all(expiredBefore, cut(closed+".log")), 3, "log-torn-tail"},
+		{"compaction during the copy", time.Minute, all(compacted, remove(closed+".log")), 0, "records-uncertain"},
+		{"a negative entry in a compacted log", time.Minute, all(compacted, negate(closed+".index")), 3, "index-offset-out-of-range"},
+		{"no log is left", time.Minute, all(compacted, remove(first+".log"), remove(closed+".log"), remove(newest+".log")), 3, "records-missing"},
+		{"the newest log is gone, and only a newer file names its offsets", time.Minute,
+			all(remove(newest+".log"), remove(newest+".timeindex"), remove(endSnapshot), write(newest+".index", "")), 3, "records-missing"},
+		{"a topic that was deleted during the copy", time.Minute, all(remove(closed+".log"), func(files fstest.MapFS) {
+			files[watermarksFile].Data = []byte("0\n0\n")
+		}), 0, "records-uncertain"},
 		{"a lost segment", time.Minute, remove(closed + ".log"), 3, "records-missing"},
 		{"a truncated closed segment", time.Minute, cut(closed + ".log"), 3, "log-torn-tail"},
 		{"a wrong checksum", time.Minute, flip(newest+".log", 100), 3, "batch-crc-mismatch"},
@@ -88,18 +123,47 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		files := logDirBehindItsCheckpoint(t)
 		files[watermarksFile].ModTime = files["data"].ModTime.Add(c.newerBy)
 		c.change(files)
-		var archive bytes.Buffer
-		w := tar.NewWriter(&archive)
-		if err := errors.Join(w.AddFS(files), w.Close()); err != nil {
-			t.Fatal(err)
-		}
-		if said, exit := runOnArchive(t, "sanity-check", archive.Bytes()); exit != c.exit || !strings.Contains(said, c.want) {
+		archive := tarOfFiles(t, files)
+		if said, exit := runOnArchive(t, "sanity-check", archive); exit != c.exit || !strings.Contains(said, c.want) {
 			t.Errorf("%s: exit %d, want %d and %q:\n%s", c.name, exit, c.exit, c.want, said)
 		}
-		if said, exit := runOnArchive(t, "status", archive.Bytes()); exit != c.exit || strings.Contains(said, "start?  yes") {
+		if said, exit := runOnArchive(t, "status", archive); exit != c.exit || strings.Contains(said, "start?  yes") {
 			t.Errorf("%s: status exits with %d, want %d and no yes:\n%s", c.name, exit, c.exit, said)
 		}
 	}
+}
+
+// A busy broker changes its log dir all the time, so the recipe's second checkpoint may be just a moment newer than that.
+func TestACheckpointThatIsSentTwiceShowsARunningBroker(t *testing.T) {
+	first := logDirBehindItsCheckpoint(t)
+	first[watermarksFile].ModTime = first["data"].ModTime.Add(-4 * time.Second)
+	again := &fstest.MapFile{Data: first[watermarksFile].Data, ModTime: first["data"].ModTime.Add(time.Second)}
+	archive := append(tarOfFiles(t, first), tarOfFiles(t, fstest.MapFS{watermarksFile: again})...)
+	if said, exit := runOnArchive(t, "sanity-check", archive); exit != 0 || !strings.Contains(said, packedLiveNote) {
+		t.Errorf("exit %d:\n%s", exit, said)
+	}
+}
+
+func TestStatusNamesTheOffsetsThatAnArchiveCannotVouchFor(t *testing.T) {
+	files := logDirBehindItsCheckpoint(t)
+	files[watermarksFile].ModTime = files["data"].ModTime.Add(time.Minute)
+	delete(files, "data/orders-1/00000000000000000000.log")
+	said, exit := runOnArchive(t, "status", tarOfFiles(t, files))
+	said = strings.Join(strings.Fields(said), " ")
+	for _, want := range []string{"the archive lacks 132 offsets of orders-1", "next: find /proc/PID/fd"} {
+		if exit != 0 || !strings.Contains(said, want) || strings.Contains(said, "state healthy") {
+			t.Errorf("exit %d, want 0 and %q: %s", exit, want, said)
+		}
+	}
+}
+
+func tarOfFiles(t *testing.T, files fstest.MapFS) []byte {
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	if err := errors.Join(w.AddFS(files), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return archive.Bytes()
 }
 
 // logDirBehindItsCheckpoint returns the intact partition of the example, with a high watermark past its end.

@@ -29,7 +29,10 @@ type liveWriteFilter struct {
 // DowngradeIfInUse lowers a finding about a log of the partition to info if a running broker
 // explains it, and reports whether it is an info now.
 func (p *Partition) DowngradeIfInUse(f *finding.Finding) bool {
-	p.DowngradeIfPackedLive(f)
+	if f.Code.IsTail() && p.WasActiveWhilePacked(ParseName(filepath.Base(f.File)).BaseOffset) {
+		f.Severity = finding.Info
+		f.Broker = MidWrite
+	}
 	shared := p.shared.orNew()
 	shared.liveWritesMutex.Lock()
 	defer shared.liveWritesMutex.Unlock()

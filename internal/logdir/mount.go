@@ -27,7 +27,7 @@ type mounts struct {
 	// notUnpacked has the names that an unpacked directory lacks. Unlike the other maps, it is keyed by the real
 	// path, because links can give a directory several paths.
 	notUnpacked memo[[]string]
-	dirTimes    memo[time.Time] // the modification times that an archive has recorded for its directories
+	firstTimes  memo[time.Time] // see SetFirstTimes
 }
 
 // Mount shows the file or directory at actual under another path, such as the path of the archive

@@ -70,7 +70,7 @@ func (s *Store) packedLiveNotes() (notes []string) {
 	for _, d := range s.Dirs() {
 		if situation.PlaceOfDir(d).Value == situation.PackedRunning {
 			notes = append(notes, d.Path+" was packed while its broker was running, so as a backup it lacks the newest records. "+
-				"kafsck doesn't count them as lost")
+				"Only files from before the copy can show whether the broker has lost the end of a log")
 		}
 	}
 	return notes

@@ -105,7 +105,7 @@ func (s *Store) mount(path string, how arrival) (*packed.Unpacked, error) {
 	}
 	const mostNamed = 20 // the others only appear as unreadable in the listings of their directories
 	s.fs.Mount(path, unpacked.Path)
-	s.fs.SetDirTimes(path, unpacked.DirTimes)
+	s.fs.SetFirstTimes(path, unpacked.FirstTimes)
 	s.fs.MarkNotUnpacked(path, unpacked.Missing)
 	for _, name := range unpacked.Missing[:min(len(unpacked.Missing), mostNamed)] {
 		link := filepath.Join(path, name)

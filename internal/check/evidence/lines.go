@@ -19,7 +19,8 @@ import (
 // A clean shutdown rewrites the recovery points and the high watermarks. After a crash they are
 // seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.
 func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
-	if a.logDir.BrokerRunning { // it keeps changing the files
+	// A running broker may have appended to the log since it was read. For an archive, the caller knows the files' ages.
+	if a.logDir.BrokerRunning && !isPackedRunning(a.partition) && !a.lacksNewestLog() {
 		return nil, ""
 	}
 	flushed := logcheck.VotesOf(a.partition, logdir.KindRecoveryPoints)
@@ -43,6 +44,16 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 		return evidence, "the follower may have truncated them since then, because the topic allows unclean elections"
 	}
 	return evidence, ""
+}
+
+// lacksNewestLog reports whether the newest segment has only indexes. No append explains that, because a broker creates
+// the log first.
+func (a *stateBuilder) lacksNewestLog() bool {
+	if len(a.partition.Segments) == 0 {
+		return false
+	}
+	newest := a.partition.Segments[len(a.partition.Segments)-1]
+	return newest.Log == nil && !a.partition.WasBeingRemoved(newest.BaseOffset)
 }
 
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just

@@ -147,9 +147,6 @@ func (a *stateBuilder) logAt(base int64) string {
 // if the last record has offset 99 and a snapshot was written at 120, the offsets 100 to 119 are lost. m is the range
 // that is still open, or nil. next is the offset after the last record, or −1 if there is no log.
 func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
-	if a.partition.PackedWhileRunning() { // any other file may have been packed later than the log
-		return
-	}
 	if next < 0 {
 		next = a.firstOffsetWithoutLogs()
 		if m != nil {
@@ -161,11 +158,13 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 	}
 	end := max(next, m.First)
 	snapshots, outdated := a.snapshotsPast(end)
-	proofs := slices.Concat(m.Evidence, snapshots, a.uploadsPast(end))
-	epochs := logcheck.VotesOf(a.partition, logdir.KindLeaderEpochCheckpoint).ClaimsPast(end)
+	outdated = a.olderThanLog(outdated)
+	proofs := a.olderThanLog(slices.Concat(m.Evidence, snapshots, a.uploadsPast(end)))
+	epochs := a.olderThanLog(logcheck.VotesOf(a.partition, logdir.KindLeaderEpochCheckpoint).ClaimsPast(end))
 	m.Evidence = slices.Concat(proofs, epochs)
 	// caveat says why the checkpoints don't prove a loss, for example because a follower may have truncated its log since.
 	evidence, caveat := a.checkpointed(end)
+	evidence = a.olderThanLog(evidence)
 	onlyEpochs := epochs != nil && proofs == nil && evidence == nil
 	switch {
 	case onlyEpochs && a.mayHaveCrashedBeforeGap():
@@ -258,8 +257,10 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	if !a.limitToEvidence(m, maxOffset) {
 		return
 	}
-	if a.partition.MayLackRemovedFiles() {
-		a.Findings = append(a.Findings, m.uncertainFinding(logdir.ChangedWhilePacked))
+	if a.mayBeMissingOnlyInArchive(m) {
+		f := m.uncertainFinding(changedWhilePacked)
+		f.Severity = finding.Warning
+		a.Findings = append(a.Findings, f)
 		return
 	}
 	// An index has no entry for the last batches, so it may only prove a part of the gap before the next log. At the

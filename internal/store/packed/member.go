@@ -42,7 +42,7 @@ type member struct {
 func (u *unpacker) archive(name string, content io.Reader, members func(io.Reader) error) error {
 	u.root = path.Join("content", cmp.Or(name, "stdin"))
 	u.Path, u.Archive = u.scratch.Path(u.root), true
-	u.DirTimes = map[string]time.Time{}
+	u.FirstTimes = map[string]time.Time{}
 	if err := u.scratch.Mkdir(u.root); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (u *unpacker) add(m member) error {
 		return err
 	case slices.Contains(strings.Split(name, "/"), logdir.MacOSFolder):
 	case m.kind.IsDir():
-		u.keepDirTime(m)
+		u.keepFirstTime(m)
 		return u.scratch.Mkdir(name)
 	case m.kind == fs.ModeSymlink && len(u.links) < mostLinks && len(m.name)+len(m.link) < longestLink:
 		u.links = append(u.links, member{name: strings.Clone(m.name), link: strings.Clone(m.link)})
@@ -105,13 +105,13 @@ func (u *unpacker) add(m member) error {
 	return nil
 }
 
-// keepDirTime records the first time that the archive has for a directory. Like links, these are limited because they
+// keepFirstTime records the first time that the archive has for a member. Like links, these are limited because they
 // stay in memory.
-func (u *unpacker) keepDirTime(m member) {
-	const mostDirs, longestName = 50_000, 512
+func (u *unpacker) keepFirstTime(m member) {
+	const mostNames, longestName = 50_000, 512
 	name := path.Clean(m.name)
-	if _, known := u.DirTimes[name]; !known && len(u.DirTimes) < mostDirs && len(name) < longestName {
-		u.DirTimes[strings.Clone(name)] = m.modTime
+	if _, known := u.FirstTimes[name]; !known && len(u.FirstTimes) < mostNames && len(name) < longestName {
+		u.FirstTimes[strings.Clone(name)] = m.modTime
 	}
 }
 
@@ -135,6 +135,9 @@ func (u *unpacker) regular(name string, m member) error {
 			return nil
 		}
 		m.content = io.MultiReader(bytes.NewReader(head.Bytes), m.content)
+	}
+	if slices.Contains(logdir.Checkpoints[:], logdir.ParseName(path.Base(name)).Kind) {
+		u.keepFirstTime(m)
 	}
 	return u.write(name, m.content, m.modTime)
 }

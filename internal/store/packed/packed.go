@@ -69,8 +69,9 @@ type Unpacked struct {
 	LeftOut int
 	// Missing lists the members counted in LeftOut that are named like a partition or a broker's file.
 	Missing []string
-	// DirTimes has the modification times of the directories, by their names in the archive.
-	DirTimes map[string]time.Time
+	// FirstTimes has the modification times with which directories and checkpoints first appear, by their names in the
+	// archive.
+	FirstTimes map[string]time.Time
 	// AppleFiles counts the ._ members in which macOS stores attributes. They are skipped.
 	AppleFiles int
 	// Notation is set if the input was a batch that was pasted as text.

@@ -1,0 +1,41 @@
+package evidence
+
+import (
+	"testing"
+	"time"
+)
+
+func TestWhichSegmentsRetentionMayHaveTakenDuringACopy(t *testing.T) {
+	const day = 24 * time.Hour
+	assumed := Retention{Deletes: true, Ms: (7 * day).Milliseconds(), Bytes: -1}
+	oneDay := Retention{Deletes: true, Ms: day.Milliseconds(), MsKnown: true, Bytes: -1}
+	forever := Retention{Deletes: true, Ms: -1, MsKnown: true, Bytes: -1}
+	bySize := Retention{Deletes: true, Ms: -1, MsKnown: true, Bytes: 1000}
+	young := new(time.Hour)
+	for name, c := range map[string]struct {
+		segment vanishedSegment
+		want    bool
+	}{
+		"its age is reached":                    {vanishedSegment{retention: oneDay, closed: true, age: new(day)}, true},
+		"the whole log has expired":             {vanishedSegment{retention: oneDay, age: new(9 * day)}, true},
+		"its age is unknown":                    {vanishedSegment{retention: oneDay, closed: true}, true},
+		"it is younger than the known limit":    {vanishedSegment{retention: oneDay, closed: true, age: young, shortened: true}, false},
+		"the topic keeps everything":            {vanishedSegment{retention: forever, topicKnown: true, closed: true, oldest: true}, false},
+		"a client keeps deleting records":       {vanishedSegment{retention: forever, topicKnown: true, closed: true, shortened: true}, true},
+		"the log starts after it":               {vanishedSegment{retention: oneDay, closed: true, age: young, belowLogStart: true}, true},
+		"the log is too large":                  {vanishedSegment{retention: bySize, closed: true, logBytes: 1000}, true},
+		"the log has never been too large":      {vanishedSegment{retention: bySize, closed: true, logBytes: 100}, false},
+		"the size doesn't take the active one":  {vanishedSegment{retention: bySize, logBytes: 1000, shortened: true}, false},
+		"the assumed limit is just reached":     {vanishedSegment{retention: assumed, topicKnown: true, closed: true, age: new(7 * day)}, true},
+		"the assumed limit passed long ago":     {vanishedSegment{retention: assumed, topicKnown: true, closed: true, age: new(9 * day)}, false},
+		"the broker's limit may be shorter":     {vanishedSegment{retention: assumed, topicKnown: true, closed: true, age: young, shortened: true}, true},
+		"the broker has never deleted anything": {vanishedSegment{retention: assumed, topicKnown: true, closed: true, age: young, oldest: true}, false},
+		"no setting is known":                   {vanishedSegment{retention: assumed, closed: true, age: young, oldest: true}, true},
+		"the topic is tiered":                   {vanishedSegment{retention: Retention{Tiered: true}, closed: true}, true},
+		"the policy doesn't delete":             {vanishedSegment{closed: true, shortened: true}, false},
+	} {
+		if got := c.segment.mayHaveExpired(); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
