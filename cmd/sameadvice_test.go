@@ -40,6 +40,9 @@ func TestAdviceAboutATransactionIsTheSameForEveryCommandSelectionAndSize(t *test
 				for partition, answer := range answers {
 					checkSameAdvice(t, logDir, partition, answer, commands)
 				}
+				if !isLarge {
+					checkSameAdviceInArchive(t, logDir)
+				}
 			})
 		}
 	}
@@ -65,6 +68,32 @@ func checkSameAdvice(t *testing.T, logDir, partition, want string, commands []st
 		if got := output("transactions"); !strings.Contains(got, "next: kafsck status ") || strings.Contains(got, "kafka-transactions.sh") {
 			t.Errorf("transactions %s doesn't lead to status:\n%s", selection, got)
 		}
+	}
+}
+
+// checkSameAdviceInArchive compares the steps and decisions of the plans, because an archive gets no commands.
+func checkSameAdviceInArchive(t *testing.T, logDir string) {
+	ctx := fixture.AfterCapture(t, logDir)
+	shrinkPreallocation(t, logDir)
+	archive := writeArchive(t, "data.tar", tarOf(t, logDir, "."))
+	output := func(args ...string) string {
+		var out bytes.Buffer
+		if exit := cmd.Run(ctx, args, cmd.Streams{Out: &out, Err: &out}); exit != 3 {
+			t.Errorf("%s exits with %d:\n%s", args, exit, &out)
+		}
+		return out.String()
+	}
+	for _, command := range []string{"status", "transactions"} {
+		if got := output(command, archive); strings.Contains(got, "kafka-transactions.sh") {
+			t.Errorf("%s advises Kafka's tool for the archive:\n%s", command, got)
+		}
+	}
+	planUpToChoices := func(path string) []string {
+		plan := strings.ReplaceAll(output("repair", "-f", "json", path), path, "PATH")
+		return regexp.MustCompile(`(?m)^.*?"message":"(\\.|[^"])*"`).FindAllString(plan, -1)
+	}
+	if got, want := planUpToChoices(archive), planUpToChoices(logDir); len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("the plan for the archive says %q, want %q", got, want)
 	}
 }
 
