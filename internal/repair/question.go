@@ -35,7 +35,7 @@ func (plan *Plan) Question() *advice.Question {
 		if !helpsUnloadable && onlyNeedLeaders(plan.Decisions) {
 			q.Then = plan.Commands().StatusWithLeaders().WithInstruction("check again")
 			if plan.cluster.Leaders == nil {
-				q.Unknown = "A follower needs no repair, because it fetches these records from its leader."
+				q.Unknown = "If another broker leads, this one needs no repair: it fetches the records."
 			}
 		}
 		// Without an active controller, the remaining brokers still answer, but always with the same ISR.

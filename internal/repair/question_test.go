@@ -11,7 +11,7 @@ func TestTheQuestionSaysWhyItNeedsTheLeaders(t *testing.T) {
 	cutFollower := func() *scene { return kraft(t, "ab", "abcd").losesPower(0, 4).only("0") }
 	for reason, s := range map[string]*scene{
 		"Other brokers may have an intact copy": zooKeeper(t, "ab|c").zero(0, 0),
-		"A follower needs no repair":            cutFollower(),
+		"If another broker leads":               cutFollower(),
 		"kafsck needs a new one":                cutFollower().leaders(otherTopic),
 	} {
 		repairtest.Mentions(t, s.plan().Question().Unknown, reason, true)

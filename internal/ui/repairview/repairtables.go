@@ -138,7 +138,7 @@ func tabledTransactions(plan *repair.Plan, question *advice.Question) (all []*de
 	return all
 }
 
-func transactionTable(p *ui.Printer, decisions []*decision.Decision) {
+func transactionTable(p *ui.Printer, plan *repair.Plan, decisions []*decision.Decision) {
 	if len(decisions) == 0 {
 		return
 	}
@@ -155,8 +155,12 @@ func transactionTable(p *ui.Printer, decisions []*decision.Decision) {
 		rows = append(rows, []string{t.String(), t.Producer, text.Number(d.RecordsAtStake), offsetsCell(offsets.Union(t.Lost...)), outcome, cmp.Or(t.Evidence, "-")})
 	}
 	p.Line("")
-	p.Fit("%s how %s ended, because %s may have been at lost offsets:", p.Paint(paint.Yellow, asChoice.label),
-		text.Count(len(rows), "transaction"), text.Plural(len(rows), "marker"))
+	decide := p.Paint(paint.Yellow, asChoice.label) + " how " + text.Count(len(rows), "transaction") + " ended"
+	if isOpenAlready := slices.Contains(plan.Decisions, decisions[0]); isOpenAlready {
+		p.Fit("%s, whose %s may be among the lost records:", decide, text.Plural(len(rows), "marker"))
+	} else {
+		p.Fit("if you accept the loss, also %s:", decide)
+	}
 	printTable(p, "", []string{"transaction", "producer", "records", "lost offsets", "outcome", "evidence"}, rows)
 	p.Wrap("  ", "  ", "An abort hides the records from read_committed consumers. If you know that a transaction was committed, change its --abort to --commit in the command.")
 	p.Lines(p.CommandLines("  To see "+text.Quote(decisions[0].Transaction.String())+": ", decisions[0].Look)...)
