@@ -29,11 +29,6 @@ type Loss struct {
 // Losses have one entry for each partition, the largest first.
 type Losses []Loss
 
-// Has reports whether a partition is among the losses.
-func (all Losses) Has(partition string) bool {
-	return slices.ContainsFunc(all, func(l Loss) bool { return l.Partition == partition })
-}
-
 func sortedLosses(byPartition map[string]Loss) Losses {
 	return slices.SortedFunc(maps.Values(byPartition), func(a, b Loss) int {
 		return cmp.Or(cmp.Compare(b.Records, a.Records), cmp.Compare(a.Partition, b.Partition))
@@ -69,13 +64,17 @@ func LossesOf(givenUp []*planned.Loss) Losses {
 // whose loss one of the advised commands accepts.
 func (s *Report) Losses() (lost, missing Losses) {
 	lost = LossesOf(s.Costs.Losses)
-	accepted := acceptedLosses(s.Next)
+	advised := []advice.Step{s.Next}
 	if s.Question != nil {
-		accepted = acceptedLosses(s.Question.OtherCases()...)
+		advised = s.Question.OtherCases()
+	}
+	isAccepted := make(map[string]bool)
+	for _, partition := range acceptedLosses(advised...) {
+		isAccepted[partition] = true
 	}
 	byPartition := make(map[string]Loss)
 	for _, p := range s.Problems {
-		loss, found := lossOfReplica(p, slices.Contains(accepted, p.Partition))
+		loss, found := lossOfReplica(p, isAccepted[p.Partition])
 		// The replicas of a partition lack the same records, which count once.
 		if found && loss.Records >= byPartition[p.Partition].Records {
 			byPartition[p.Partition] = loss

@@ -25,13 +25,11 @@ func lossPart(label string, losses status.Losses, width int) *part {
 		fits := func(names int) bool {
 			return len(labelled(label, LossText(losses, names), cmp.Or(width, ui.ProseWidth))) <= rows
 		}
-		// The last name may take less room than the words that would count it.
-		for more := names + 1; more <= min(len(losses), names+ui.ProseWidth); more++ {
-			if fits(more) {
-				names = more
-			} else if more < len(losses)-1 {
-				break
-			}
+		for names < len(losses) && fits(names+1) {
+			names++
+		}
+		if fits(len(losses)) { // the last names may take less room than the words that would count them
+			names = len(losses)
 		}
 		p.forms = append(p.forms, labelled(label, LossText(losses, names), width))
 	}
