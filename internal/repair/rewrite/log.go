@@ -237,9 +237,9 @@ func markersText(markers []salvage.Marker) string {
 			counts = append(counts, text.Count(n, strings.ToUpper(string(outcome))+" marker"))
 		}
 	}
-	line := "write " + text.List(counts, "and") + " for " + text.Count(len(markers), "transaction") + " whose marker was lost"
+	line := "write " + text.List(counts, "and")
 	if slices.ContainsFunc(markers, func(m salvage.Marker) bool { return !m.Proved }) {
 		return line
 	}
-	return line + " (the transaction indexes or __transaction_state show the outcome)"
+	return line + " (the files prove the outcome)"
 }
