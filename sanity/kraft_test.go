@@ -115,12 +115,12 @@ func TestDataBeforeTheSnapshotHeader(t *testing.T) {
 	expect(t, "bootstrap.checkpoint", "", "SNAPSHOT_HEADER", withFile("../bootstrap.checkpoint", header.Append(zoo.KV(0).Encode())))
 }
 
-func TestAMetadataLogThatNoNodeLoadsIsNotReplayed(t *testing.T) {
+func TestNamesInAStrayMetadataLogStopNoNode(t *testing.T) {
 	strayMetadata := inDir("__cluster_metadata-0" + strayEnding)
 	expect(t, "a misnamed snapshot", "p", "!error", metadataLog, strayMetadata, withFile("x.checkpoint", nil))
 }
 
-func TestAKRaftLogDirNeedsBothIDs(t *testing.T) {
+func TestAKRaftLogDirNeedsAClusterID(t *testing.T) {
 	const code = "meta-properties-malformed"
 	metadata := withMetadata(21, cluster.UUID{1, 2, 3})
 	expect(t, "no cluster id", "p", code, metadata, withFile("../meta.properties", []byte("version=1\nnode.id=1\n")))

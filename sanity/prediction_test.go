@@ -27,7 +27,7 @@ func TestWhenTheCheckAloneShowsThatRecoveryChangesNothing(t *testing.T) {
 		{"no checksum was verified", func(p *partitionCheck, _ *startup.Options) { p.checker.options.Depth = Headers }, false},
 		{"too many producers", func(p *partitionCheck, _ *startup.Options) { p.distrust.partition |= tooManyProducers }, false},
 		{"an old format", func(p *partitionCheck, _ *startup.Options) { p.sawLegacy = true }, false},
-		{"lost records", func(p *partitionCheck, _ *startup.Options) { p.partitionState.Missing = missingFrom(1) }, false},
+		{"lost records", func(p *partitionCheck, _ *startup.Options) { p.partitionState.Missing = lossAt(1) }, false},
 		{"damage", adding(finding.LogGarbage), false},
 		{"a missing entry", adding(finding.TxnIndexEntryMissing), true},
 		{"room for both batches", func(_ *partitionCheck, o *startup.Options) { o.Interval, o.MaxIndexSize = 0, 5*12 }, true},

@@ -87,8 +87,8 @@ func TestASnapshotMayHaveProducersThatTheCheckHasDropped(t *testing.T) {
 	}
 }
 
-// missingFrom returns the loss of one offset.
-func missingFrom(offset int64) evidence.Losses {
+// lossAt returns the loss of one offset.
+func lossAt(offset int64) evidence.Losses {
 	var loss evidence.Missing
 	loss.First = offset
 	loss.Last = offset
@@ -97,7 +97,7 @@ func missingFrom(offset int64) evidence.Losses {
 
 func TestWhichSnapshotsCoverALoss(t *testing.T) {
 	p := checkSetup{}.newCheck()
-	p.partitionState.Missing = missingFrom(10)
+	p.partitionState.Missing = lossAt(10)
 	for name, want := range map[logdir.Name]bool{
 		{BaseOffset: 10}:                 false,
 		{BaseOffset: 11}:                 true,

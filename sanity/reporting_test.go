@@ -154,7 +154,7 @@ func TestAMalformedFileWithoutACauseStillHasAMessage(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedCheckOfAFileSystemIsNotHealthy(t *testing.T) {
+func TestACheckOfAFileSystemThatEndsEarlyIsNotHealthy(t *testing.T) {
 	files := fstest.MapFS{"t-0/" + fullName("0.log"): {Data: batchtest.OneRecord(0)}}
 	stop := errors.New("stop")
 	summary, err := CheckFS(t.Context(), files, []string{"t-0"}, Options{Done: func(Unit) error { return stop }}, nil)

@@ -124,7 +124,7 @@ func TestOnlyAnIndexThatExistsHasACheck(t *testing.T) {
 	}
 }
 
-func TestAnEntryPastACutLogIsNotReportedUnlessItIsUsed(t *testing.T) {
+func TestAnUnusedEntryPastACutLogIsNotReported(t *testing.T) {
 	p := listed(t, files{"4.log": logOf(batchAt(4), batchAt(5))})
 	l := p.newLookup(t.Context(), Target{Offset: 5}, Options{})
 	defer l.close()
