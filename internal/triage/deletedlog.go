@@ -21,7 +21,7 @@ func ForDeletedLog(s *store.Store, findings []*finding.Finding) advice.Step {
 		Args("-lname", "*/0*.log (deleted)", "-exec", "sh", "-c", `l=$(readlink "$0"); cp -pn "$0" "${l% *}"`, "{}", ";")
 	const why = "if somebody has deleted a .log, the broker still has it open, and stopping it destroys that copy. " +
 		"The command below needs root on the broker's machine, and PID is the broker's process id"
-	return because(why, advice.Do("keep the broker running, and copy its deleted logs back", copyBack))
+	return because(why, advice.Do("keep the broker running, and copy any deleted logs back", copyBack))
 }
 
 // mayBeStillOpen reports whether a finding shows that a whole .log is gone from the log dir of a running broker.

@@ -40,7 +40,7 @@ func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *d
 	// While the broker runs, nothing can be repaired. But the records of a -delete directory can be copied out.
 	if dir.Evidence.BrokerRunning && f.Code != finding.PartitionDelete {
 		d.Kind = decision.Running
-		d.Recommend(advice.ToWait, a.whileRunning(dir))
+		d.Recommend(advice.ToWait, a.whileRunning(f, dir))
 		return d
 	}
 	explanation, _ := finding.Explain(f.Code)
@@ -64,15 +64,19 @@ func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *d
 	return d
 }
 
-// whileRunning returns the step for any fault in the log dir of a running broker.
-func (a Adviser) whileRunning(dir *facts.LogDir) advice.Step {
+// whileRunning returns the step for a fault in the log dir of a running broker.
+func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step {
+	if dir.Place == situation.PackedRunning {
+		if step := triage.ForDeletedLog(a.Cluster.Store, []*finding.Finding{f}); !step.IsZero() {
+			return step
+		}
+		return advice.Do("check the broker's own files") // the fault may only be in the archive
+	}
+	// Stopping the broker for this fault would also close the deleted logs of its other partitions.
 	isOfOtherBroker := func(other *facts.LogDir) bool { return other.Evidence.NodeID() != dir.Evidence.NodeID() }
 	disks := slices.DeleteFunc(slices.Clone(a.Cluster.Report.Dirs), isOfOtherBroker)
 	if step := ForDeletedLog(a.Cluster.Store, disks); !step.IsZero() {
 		return step
-	}
-	if dir.Place == situation.PackedRunning { // the fault may only be in the archive
-		return advice.Do("check the broker's own files")
 	}
 	return advice.Do("check again after you stop the broker")
 }
