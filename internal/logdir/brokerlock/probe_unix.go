@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // probe returns the holder of the lock of a file, unless this process holds it.
@@ -22,7 +24,7 @@ func probe(path string) (Holder, error) {
 	if isOwn(info) {
 		return Holder{}, nil // except on Linux, opening and closing the file would drop this process's lock
 	}
-	f, err := os.Open(path)
+	f, err := readonly.OpenUnpolled(path)
 	if err != nil {
 		return Holder{}, err
 	}

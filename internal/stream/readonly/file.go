@@ -39,7 +39,7 @@ func Open(path string) (*File, int64, error) {
 	if !disk && !info.Mode().IsRegular() {
 		return nil, 0, fmt.Errorf("%s: is a %s, not a file", path, TypeName(info.Mode()))
 	}
-	f, err := openFile(path)
+	f, err := OpenUnpolled(path)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -4,4 +4,5 @@ package readonly
 
 import "os"
 
-func openFile(path string) (*os.File, error) { return os.Open(path) }
+// OpenUnpolled is os.Open, which only wastes system calls on Unix.
+func OpenUnpolled(path string) (*os.File, error) { return os.Open(path) }

@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// openFile is os.Open without the attempt to register the file with Go's poller. That takes five system calls, and
-// always fails for a regular file or a disk.
-func openFile(path string) (*os.File, error) {
+// OpenUnpolled is os.Open without the attempt to register the file with Go's poller. That takes five system calls, and
+// always fails for a regular file or a disk. Like os.Open, it blocks at a named pipe.
+func OpenUnpolled(path string) (*os.File, error) {
 	for {
 		fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 		switch {
