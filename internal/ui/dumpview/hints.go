@@ -21,7 +21,7 @@ func NoteWithheldValues(p *ui.Printer, o *dump.Options, files []dump.Summary) {
 		p.Note("note: keys and values are printed as null. To get them, add --print-data-log")
 	case o.Format == dump.JSON && o.HasFilter():
 		p.Note("note: only batches are printed. To print their records too, add --print-data-log")
-	case o.Format == dump.Text && o.HasFilter() && p.NotesOnTerminal():
+	case o.Format == dump.Text && o.AsksForRecords() && p.NotesOnTerminal():
 		p.Note("to see keys and values, add --print-data-log or -f table")
 	}
 }
@@ -34,10 +34,9 @@ func SuggestRecordTable(p *ui.Printer, s *store.Store, o *dump.Options) {
 	case !p.Terminal() || p.Code() != ui.ExitOK || o.Format != dump.Text:
 	case o.Tail > 0:
 		p.Note("for one row for each record, with a readable time, add -f table")
-	case o.HasFilter(): // NoteWithheldValues has the advice for that
-	case hasLog && !o.ReadsRecords():
+	case hasLog && !o.ReadsRecords() && !o.AsksForRecords(): // otherwise NoteWithheldValues has given that advice
 		p.Note("each line above describes a batch. To see the records, add --print-data-log -f table")
-	case hasDirectory && o.PrintData:
+	case hasDirectory && o.PrintData && !o.HasFilter():
 		p.Note("this dump includes indexes, snapshots and checkpoints. To see only the records, add -f table")
 	}
 }
