@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,12 @@ var lowLevel = []string{
 	"Rmdir", "Symlink", "Symlinkat", "Truncate", "Unlink", "Unlinkat", "Write",
 }
 
+// opensReadOnly reports whether a call spells out the flags of os.Open, with which it can change nothing either.
+func opensReadOnly(call *ast.CallExpr) bool {
+	isOpen := types.ExprString(call.Fun) == "syscall.Open" && len(call.Args) == 3
+	return isOpen && types.ExprString(call.Args[1]) == "syscall.O_RDONLY | syscall.O_CLOEXEC"
+}
+
 // forbiddenCalls returns "file:line: os.Create" for each use of a function of
 // the table in a Go source.
 func forbiddenCalls(fset *token.FileSet, file *ast.File, table map[string][]string) []string {
@@ -54,9 +61,13 @@ func forbiddenCalls(fset *token.FileSet, file *ast.File, table map[string][]stri
 	if path, dotted := names["."]; dotted {
 		found = append(found, fset.Position(file.Pos()).String()+": dot import of "+path)
 	}
+	var readOnlyOpen ast.Expr // the function of the latest such call
 	ast.Inspect(file, func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok && opensReadOnly(call) {
+			readOnlyOpen = call.Fun
+		}
 		sel, ok := n.(*ast.SelectorExpr)
-		if !ok {
+		if !ok || sel == readOnlyOpen {
 			return true
 		}
 		pkg, ok := sel.X.(*ast.Ident)
@@ -144,5 +155,23 @@ func f() {
 	want := []string{"x.go:11:2: os.Create", "x.go:13:7: os.Remove", "x.go:14:2: golang.org/x/sys/unix.Unlink"}
 	if !slices.Equal(got, want) {
 		t.Errorf("found %q, want %q", got, want)
+	}
+}
+
+func TestOpenIsOnlyAllowedWithReadOnlyFlags(t *testing.T) {
+	for flags, want := range map[string]int{
+		"syscall.O_RDONLY|syscall.O_CLOEXEC":                 0,
+		"syscall.O_RDONLY|syscall.O_CLOEXEC|syscall.O_TRUNC": 1,
+		"syscall.O_RDWR|syscall.O_CLOEXEC":                   1,
+		"flags":                                              1,
+	} {
+		fset := token.NewFileSet()
+		file, err := parser.ParseFile(fset, "x.go", `package x; import "syscall"; func f() { syscall.Open("a", `+flags+`, 0) }`, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := forbiddenCalls(fset, file, changing); len(got) != want {
+			t.Errorf("%s: found %q, want %d", flags, got, want)
+		}
 	}
 }
