@@ -61,6 +61,12 @@ func (plan *Plan) Question() *advice.Question {
 	return nil
 }
 
+// LastResorts returns the decisions that have choices left if the answer to a question doesn't resolve them.
+func (plan *Plan) LastResorts(question *advice.Question) []decision.Group {
+	hasNone := func(d *decision.Decision) bool { return !d.IsAskedBy(question) || len(d.ChoicesBesideQuestion()) == 0 }
+	return decision.Groups(slices.DeleteFunc(slices.Clone(plan.Decisions), hasNone))
+}
+
 // onlyNeedLeaders reports whether a leader elsewhere resolves, without a repair, every decision that asks for the leaders.
 func onlyNeedLeaders(decisions []*decision.Decision) bool {
 	return !slices.ContainsFunc(decisions, func(d *decision.Decision) bool { return d.AsksLeaders && !d.OnlyNeedsLeader })

@@ -86,6 +86,38 @@ func (s *Report) Losses() (lost, missing Losses) {
 	return lost, sortedLosses(byPartition)
 }
 
+// LossesAtStartup returns what is lost without the advised repair: the records that it gives up, and those that it
+// keeps although startup would truncate them and no other replica has them.
+func (s *Report) LossesAtStartup() Losses {
+	byPartition := make(map[string]Loss)
+	for _, l := range LossesOf(s.Costs.Losses) {
+		byPartition[l.Partition] = l
+	}
+	for _, p := range s.Problems {
+		losesForGood := p.Lost && p.TruncatedAtStartup && p.Holder < 0
+		if p.Planned && losesForGood && p.Records > byPartition[p.Partition].Records {
+			byPartition[p.Partition] = Loss{Partition: p.Partition, Records: p.Records}
+		}
+	}
+	return sortedLosses(byPartition)
+}
+
+// Records counts the records that are known to be lost.
+func (losses Losses) Records() (records int64) {
+	for _, l := range losses {
+		records += l.Records
+	}
+	return records
+}
+
+// NamedPath returns the path of the problem that the Reason names, or "". Lost ends share a reason that counts them.
+func (s *Report) NamedPath() string {
+	if o := s.mainObjection; o != nil && o.problem != nil && !o.problem.IsLostEnd() {
+		return o.problem.Path
+	}
+	return ""
+}
+
 // lossOfReplica returns what a replica lacks, if a crash has taken it or if its loss is to be accepted.
 func lossOfReplica(p *repair.Remedy, isAccepted bool) (loss Loss, found bool) {
 	loss = Loss{Partition: p.Partition, AtEnd: p.IsLostEnd()}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -14,6 +16,8 @@ type statusAdvice struct {
 	costs    repair.Costs
 	step     advice.Step
 	question *advice.Question // replaces the step, unless it is nil
+	// lastResorts are for when the answer to the question doesn't help.
+	lastResorts []decision.Group
 }
 
 // addAdvice says why the advice is needed, what the suggested repair gives up or brings back, and what the operator can do.
@@ -22,6 +26,7 @@ func (v statusView) addAdvice(l *layout) {
 	if v.next.reason != "" {
 		costs = v.p.Paragraph("", "Reason for the next step: "+v.next.reason+".")
 	}
+	costs = append(costs, v.p.Paragraph("", lossComparison(v.lostAtStartup, v.lost))...)
 	l.costs = required(append(costs, v.p.CostLines(v.costs())...))
 	if v.next.question == nil {
 		l.explanation = required(nil)
@@ -33,10 +38,32 @@ func (v statusView) addAdvice(l *layout) {
 	l.explanation = optional(v.p.Paragraph("", question.Unknown))
 	question.Unknown = ""
 	if v.isBrief() {
-		question, l.omitsChoices = ui.WithoutProcedures(*question)
+		question, l.omitsChoices = v.p.BriefQuestion(*question, "--all")
 	}
 	l.choices = v.p.LayOutQuestion(question)
 	l.hint = optional(v.aboutAborts(question.OnlyBroker))
+	if v.All {
+		l.choices.After = append(l.choices.After, LastResortLines(v.p, v.next.lastResorts)...)
+	}
+}
+
+// LastResortLines lays out the choices that remain if asking the running cluster doesn't resolve some decisions.
+func LastResortLines(p *ui.Printer, groups []decision.Group) []string {
+	return p.Collect(func() {
+		for _, group := range groups {
+			subject := group[0].Path + "."
+			if len(group) > 1 {
+				subject = group[0].Path + " and " + text.Count(len(group)-1, "more partition") + ". Check the condition of a choice for each partition."
+			}
+			p.Line("")
+			p.Wrap("", "  ", "Last resorts for "+subject+" Only change files while the broker is stopped:")
+			for _, choice := range group.Combined().ChoicesBesideQuestion() {
+				choice.StopBrokerFirst = false // the heading says so
+				p.Step("  - ", choice)
+				p.Lines(p.PlaceholderLines("    ", choice)...)
+			}
+		}
+	})
 }
 
 // costs returns the side effects of the suggested repair. The "lost" line has the amounts already.

@@ -36,20 +36,31 @@ func lossPart(label string, losses status.Losses, width int) *part {
 	return p
 }
 
+// lossAmount counts the lost records.
+func lossAmount(losses status.Losses) string {
+	amount := text.Count(losses.Records(), "record")
+	switch {
+	case losses.Records() == 0:
+		return "an unknown number of records"
+	case slices.ContainsFunc(losses, func(l status.Loss) bool { return l.MayBeMore }):
+		return "at least " + amount
+	}
+	return amount
+}
+
+// lossComparison says what the repair saves if startup would lose more than the repair gives up, or returns "".
+func lossComparison(atStartup, afterRepair status.Losses) string {
+	if len(afterRepair) == 0 || atStartup.Records() <= afterRepair.Records() {
+		return ""
+	}
+	return "Starting now loses " + lossAmount(atStartup) + " in all; repairing first loses " + lossAmount(afterRepair) + "."
+}
+
 // LossText counts the lost records, and says where they were. It names at most so many partitions.
 func LossText(losses status.Losses, mostNamed int) string {
-	var records int64
 	var names []string
 	for _, l := range losses {
-		records += l.Records
 		names = append(names, l.Partition)
-	}
-	amount := text.Count(records, "record")
-	switch {
-	case records == 0:
-		amount = "an unknown number of records"
-	case slices.ContainsFunc(losses, func(l status.Loss) bool { return l.MayBeMore }):
-		amount = "at least " + amount
 	}
 	where := " of "
 	if !slices.ContainsFunc(losses, func(l status.Loss) bool { return !l.AtEnd }) {
@@ -63,5 +74,5 @@ func LossText(losses status.Losses, mostNamed int) string {
 	case len(losses) == 1 && losses[0].Offsets != nil:
 		names[0] += " (" + losses[0].Offsets.String() + ")"
 	}
-	return amount + where + text.List(names, "and")
+	return lossAmount(losses) + where + text.List(names, "and")
 }

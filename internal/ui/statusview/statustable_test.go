@@ -32,23 +32,44 @@ func TestIdenticalRowsAreMergedAndLossesComeFirst(t *testing.T) {
 		wrongRelease, wrongRelease, badIndexIn("a-0"), badIndexIn("a-1"), badIndexIn("a-2"), lossIn("b-0", 7), lossIn("b-1", 5),
 	}
 	want := []string{
-		"  where     problem                at stake   what to do",
-		"  data      release-mismatch (2×)  -          upgrade",
-		"  b-0       batch-crc-mismatch     7 records  repair it, keeping only the intact",
-		"                                              records",
-		"  b-1       batch-crc-mismatch     5 records  as above",
-		"  3 places  index-size             lookups    rebuild the index",
+		"  where     problem                at stake          what to do",
+		"  data      release-mismatch (2×)  -                 upgrade",
+		"  b-0       batch-crc-mismatch     7 records         repair it, keeping only the",
+		"                                                     intact records",
+		"  b-1       batch-crc-mismatch     5 records         as above",
+		"  3 places  index-size             lookups may fail  rebuild the index",
 		"    (a-0, a-1, a-2)",
 	}
-	table := newProblemTable(problems, 80, Options{})
+	table := newProblemTable(problems, "data", 80, Options{})
 	if diff := cmp.Diff(want, table.lines(len(table.rows))); diff != "" {
 		t.Error(diff)
 	}
 	if rest := table.lines(2); rest[len(rest)-1] != "  and 4 more (b-1, a-0, a-1, a-2)" {
 		t.Errorf("got %q", rest)
 	}
-	if rows := newProblemTable(problems, 80, Options{All: true}).rows; len(rows) != 6 {
+	if rows := newProblemTable(problems, "", 80, Options{All: true}).rows; len(rows) != 6 {
 		t.Errorf("--all has %d rows", len(rows))
+	}
+}
+
+func TestTheTableBeginsWithTheNamedProblemAndThenTheLosses(t *testing.T) {
+	problems := []status.ProblemObject{badIndexIn("a-0"), badIndexIn("a-1"), lossIn("b-0", 7), lossIn("b-1", 5)}
+	for _, named := range problems {
+		rows := newProblemTable(problems, named.Path, 80, Options{}).rows
+		if rows[0].names[0] != *named.Partition || rows[1].records == 0 {
+			t.Errorf("with %s named, got %+v", named.Path, rows)
+		}
+	}
+}
+
+func TestLossesAreComparedIfTheRepairSavesRecords(t *testing.T) {
+	few := status.Losses{{Partition: "a-0", Records: 4, MayBeMore: true}}
+	many := status.Losses{{Partition: "a-0", Records: 100}, {Partition: "b-0", Records: 86}}
+	if got := lossComparison(many, few); got != "Starting now loses 186 records in all; repairing first loses at least 4 records." {
+		t.Errorf("got %q", got)
+	}
+	if got := lossComparison(few, few) + lossComparison(few, many); got != "" {
+		t.Errorf("got %q", got)
 	}
 }
 
