@@ -43,6 +43,48 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 	}
 }
 
+func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
+	const newest = "orders-1/00000000000000000264"
+	for _, c := range []struct {
+		name    string
+		deleted []string // patterns
+		created string   // a directory
+		want    string   // "" if nothing is wrong with orders-1
+	}{
+		{name: "all files", deleted: []string{"orders-1/*"}, want: "orders-1 records-missing"},
+		{name: "the directory", deleted: []string{"orders-1"}, want: "orders-1 records-uncertain"},
+		{name: "a directory without a recovery point", deleted: []string{"orders-1", "recovery-point-*"}},
+		{name: "a directory without a high watermark", deleted: []string{"orders-1", "replication-*"}},
+		{name: "a directory that the broker has renamed", deleted: []string{"orders-1"}, created: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
+		{name: "a log whose offsets no file names", want: "orders-1 file-orphan",
+			deleted: []string{newest + ".log", newest + ".timeindex", "orders-1/*300.snapshot", "re*-checkpoint"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			logDir := filepath.Join(t.TempDir(), "data")
+			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
+			must(t, os.Truncate(filepath.Join(logDir, newest+".index"), 0))
+			locktest.Hold(t, logDir)
+			for _, pattern := range c.deleted {
+				paths, err := filepath.Glob(filepath.Join(logDir, pattern))
+				must(t, err)
+				for _, path := range paths {
+					must(t, os.RemoveAll(path))
+				}
+			}
+			must(t, os.MkdirAll(filepath.Join(logDir, c.created), 0o755))
+
+			var out bytes.Buffer
+			cmd.Run(t.Context(), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
+			said := strings.Join(strings.Fields(out.String()), " ")
+			advisesCopy := strings.Contains(said, "next: find ")
+			if !strings.Contains(said, c.want) || advisesCopy != (c.want != "") {
+				t.Errorf("want %q:\n%s", c.want, &out)
+			}
+		})
+	}
+}
+
 // holdOpen starts a process that has a file open until the test ends.
 func holdOpen(t *testing.T, path string) (pid int) {
 	f, err := os.Open(path)

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -86,6 +88,18 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 	const endSnapshot, recoveryPoints = "data/orders-1/00000000000000000300.snapshot", "data/recovery-point-offset-checkpoint"
 	flushed := all(write(recoveryPoints, "0\n1\norders 1 300\n"), shift("data/orders-1/partition.metadata", -time.Hour))
 	rolled := shift(newest+".snapshot", time.Second)
+	olderIndexes := all(shift(newest+".index", -time.Second), shift(newest+".timeindex", -time.Second))
+	preallocated := func(files fstest.MapFS) {
+		for _, name := range []string{newest + ".index", newest + ".timeindex"} {
+			files[name].Data = append(files[name].Data, make([]byte, 240)...)
+		}
+	}
+	abortPastEnd := write(newest+".txnindex", string(indexfile.AppendTxnEntry(nil,
+		indexfile.TxnEntry{ProducerID: 7, FirstOffset: 305, LastOffset: 310, LastStableOffset: 311})))
+	withoutPartition := func(files fstest.MapFS) {
+		maps.DeleteFunc(files, func(name string, _ *fstest.MapFile) bool { return strings.HasPrefix(name, "data/orders-1/") })
+	}
+	vanished := all(flushed, shift(recoveryPoints, -time.Second), withoutPartition, write("data/other-0/00000000000000000000.log", ""))
 	for _, c := range []struct {
 		name    string
 		newerBy time.Duration // the checkpoint, compared with its directory
@@ -104,6 +118,13 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		{"a log behind a newer recovery point", time.Minute, all(cut(newest+".log"), flushed), 0, packedLiveNote},
 		{"a log behind an older recovery point", time.Minute, all(cut(newest+".log"), flushed, shift(recoveryPoints, -time.Second)), 3, "records-missing"},
 		{"a log that was rolled after it had been read", time.Minute, all(cut(closed+".log"), rolled), 0, "records-uncertain"},
+		{"a log that was rolled before the copy", time.Minute,
+			all(cut(closed+".log"), rolled, shift(closed+".timeindex", -time.Second)), 3, "log-torn-tail"},
+		{"a log behind indexes that were trimmed before the copy", time.Minute, all(cut(newest+".log"), olderIndexes), 3, "records-missing"},
+		{"a log behind mapped indexes that only look older", time.Minute, all(cut(newest+".log"), olderIndexes, preallocated), 0, packedLiveNote},
+		{"a log behind a newer abort", time.Minute, abortPastEnd, 0, packedLiveNote},
+		{"a log behind an older abort", time.Minute, all(abortPastEnd, shift(newest+".txnindex", -time.Second)), 3, "txnindex-mismatch"},
+		{"a partition that is gone", time.Minute, vanished, 0, "records-uncertain"},
 		{"a negative entry in the newest index", time.Minute, negate(newest + ".index"), 3, "index-offset-out-of-range"},
 		{"retention during the copy", time.Minute, all(expiredBefore, remove(closed+".log")), 0, "next: find /proc/PID/fd"},
 		{"a cut log, which retention can't cause", time.Minute, all(expiredBefore, cut(closed+".log")), 3, "log-torn-tail"},
@@ -150,9 +171,20 @@ func TestStatusNamesTheOffsetsThatAnArchiveCannotVouchFor(t *testing.T) {
 	delete(files, "data/orders-1/00000000000000000000.log")
 	said, exit := runOnArchive(t, "status", tarOfFiles(t, files))
 	said = strings.Join(strings.Fields(said), " ")
-	for _, want := range []string{"the archive lacks 132 offsets of orders-1", "next: find /proc/PID/fd"} {
-		if exit != 0 || !strings.Contains(said, want) || strings.Contains(said, "state healthy") {
+	for _, want := range []string{"orders-1 records-uncertain 132 records", "next: find /proc/PID/fd"} {
+		if exit != 0 || !strings.Contains(said, want) || strings.Contains(said, "healthy") {
 			t.Errorf("exit %d, want 0 and %q: %s", exit, want, said)
+		}
+	}
+}
+
+func TestCompactionDoesNotExcuseTheOldestLogOfAnArchive(t *testing.T) {
+	for log, want := range map[string]int{"00000000000000000000.log": 3, "00000000000000000132.log": 0} {
+		files := logDirBehindItsCheckpoint(t)
+		files[watermarksFile].ModTime = files["data"].ModTime.Add(time.Minute)
+		delete(files, "data/orders-1/"+log)
+		if said, exit := runOnArchive(t, "sanity-check --cleanup-policy compact", tarOfFiles(t, files)); exit != want {
+			t.Errorf("without %s: exit %d, want %d:\n%s", log, exit, want, said)
 		}
 	}
 }

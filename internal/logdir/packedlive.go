@@ -1,9 +1,12 @@
 package logdir
 
 import (
+	"io"
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/kafsck/kafsck/indexfile"
 )
 
 // An archive of a running broker has each file as of another moment, so it looks much like the result of a power cut:
@@ -73,5 +76,23 @@ func (p *Partition) WasActiveWhilePacked(base int64) bool {
 		return true
 	}
 	snapshot := p.Segments[i+1].Snapshot
-	return snapshot != nil && snapshot.ModTime.After(p.LogDir().PackingBegan())
+	rolledMeanwhile := snapshot != nil && snapshot.ModTime.After(p.LogDir().PackingBegan())
+	// If segments are missing in between, that snapshot is from the roll of another one.
+	return rolledMeanwhile && !p.WasClosedBeforePacking(&p.Segments[i])
+}
+
+// WasClosedBeforePacking reports whether the broker had closed a segment before the archiver read any log. The time
+// index of an active segment always has an unused entry, and trimming it sets the file's time.
+func (p *Partition) WasClosedBeforePacking(s *Segment) bool {
+	if s.TimeIndex == nil || !s.TimeIndex.ModTime.Before(p.LogDir().PackingBegan()) {
+		return false
+	}
+	return Parse(s.TimeIndex, func(r io.ReaderAt, size int64) (bool, error) {
+		entries := indexfile.NewTimeReader(r, size, s.BaseOffset)
+		if entries.Slots() == 0 {
+			return false, nil
+		}
+		isUnused, err := entries.IsZero(entries.Slots() - 1)
+		return !isUnused, err
+	}).Value
 }

@@ -19,9 +19,17 @@ func ForDeletedLog(s *store.Store, findings []*finding.Finding) advice.Step {
 	// Linux shows an open file that was deleted as a link to "PATH (deleted)", through which it can still be read.
 	copyBack := advice.Run("find").With(advice.Placeholder("/proc/PID/fd")).
 		Args("-lname", "*/0*.log (deleted)", "-exec", "sh", "-c", `l=$(readlink "$0"); cp -pn "$0" "${l% *}"`, "{}", ";")
-	const why = "if somebody has deleted a .log, the broker still has it open, and stopping it destroys that copy. " +
+	why := "if somebody has deleted a .log, the broker still has it open, and stopping it destroys that copy. " +
 		"The command below needs root on the broker's machine, and PID is the broker's process id"
+	if slices.ContainsFunc(findings, func(f *finding.Finding) bool { return mayBeStillOpen(s, f) && lacksPartition(s, f) }) {
+		why += ". First create each missing partition directory, as the broker's user"
+	}
 	return because(why, advice.Do("keep the broker running, and copy any deleted logs back", copyBack))
+}
+
+func lacksPartition(s *store.Store, f *finding.Finding) bool {
+	p, _ := partitionAndLogDir(s, f.File)
+	return p == nil
 }
 
 // mayBeStillOpen reports whether a finding shows that a whole .log is gone from the log dir of a running broker.
@@ -30,8 +38,11 @@ func mayBeStillOpen(s *store.Store, f *finding.Finding) bool {
 	if !isAboutLoss || f.Severity == finding.Info || f.Detail.Baseline {
 		return false
 	}
-	p, _ := partitionAndLogDir(s, f.File)
-	if p == nil || !situation.PlaceOf(p).Value.Live() {
+	p, logDir := partitionAndLogDir(s, f.File)
+	if p == nil { // the whole directory is gone
+		return f.Code != finding.FileOrphan && logDir != nil && situation.PlaceOfDir(logDir).Value.Live()
+	}
+	if !situation.PlaceOf(p).Value.Live() {
 		return false
 	}
 	// Old indexes can outlive their log, but those of the newest segment can't.

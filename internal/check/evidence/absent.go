@@ -1,11 +1,16 @@
 package evidence
 
 import (
+	"errors"
+	"io/fs"
 	"iter"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
@@ -18,7 +23,7 @@ import (
 // had records, its state lists them as missing.
 func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	if d.BrokerRunning {
-		return nil
+		return d.absentWhileRunning(filter)
 	}
 	// onBroker has the partitions that the broker does have, in any of its log dirs.
 	onBroker := make(map[string]bool)
@@ -64,6 +69,48 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		}
 	}
 	return absent
+}
+
+// absentWhileRunning is Absent for a running broker, which creates, moves and deletes partitions by itself. Its
+// checkpoints lag behind, so even if both of them list a partition, its records only count as uncertain.
+func (d *Dir) absentWhileRunning(filter logdir.Filter) (absent []*PartitionState) {
+	onBroker := make(map[string]bool)
+	for _, o := range d.Broker.Dirs {
+		for _, ref := range o.Partitions {
+			onBroker[logdir.PartitionDir{Topic: ref.ParsedName.Topic, Partition: ref.ParsedName.Partition, Canonical: true}.String()] = true
+		}
+	}
+	for _, e := range d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value.Sorted() {
+		name := logdir.PartitionDir{Topic: e.Topic, Partition: e.Partition, Canonical: true}
+		isValid := e.Partition >= 0 && logdir.CheckTopic(e.Topic) == nil
+		if !isValid || onBroker[name.String()] || !filter.Match(name) || d.Offsets(e.Topic, e.Partition).HighWatermark < 0 {
+			continue
+		}
+		p := d.Listing.Absent(name)
+		if d.mayBeNewerThanListing(p) {
+			continue
+		}
+		a := &stateBuilder{PartitionState: &PartitionState{Path: p.Path}, logDir: d, partition: p}
+		m := a.gapAt(0)
+		m.Evidence = slices.Concat(logcheck.VotesOf(p, logdir.KindRecoveryPoints), logcheck.VotesOf(p, logdir.KindHighWatermarks)).ClaimsPast(0)
+		if !a.limitToEvidence(m, math.MaxInt64) {
+			continue
+		}
+		f := m.uncertainFinding("the broker may just have deleted or moved the partition, whose directory is missing")
+		f.Severity = finding.Warning
+		a.Findings = append(a.Findings, f)
+		absent = append(absent, a.PartitionState)
+	}
+	return absent
+}
+
+// mayBeNewerThanListing reports whether a running broker may have created a partition after its log dir was listed.
+func (d *Dir) mayBeNewerThanListing(p *logdir.Partition) bool {
+	if isPackedRunning(p) {
+		return !predatesCopy(p, d.Listing.RecoveryPoints)
+	}
+	_, err := d.Listing.FS().Partition(p.Path)
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // standsForPartition reports whether a directory in one of the broker's log dirs counts as the

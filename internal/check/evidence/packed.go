@@ -27,6 +27,19 @@ func predatesCopy(p *logdir.Partition, file *logdir.Entry) bool {
 	return file != nil && file.ModTime.Before(p.LogDir().PackingBegan())
 }
 
+// predatesLogs is predatesCopy for a file that may be an index. The offset and time indexes of an active segment are
+// mapped into memory, so their times don't show the last change.
+func predatesLogs(p *logdir.Partition, file *logdir.Entry) bool {
+	if !predatesCopy(p, file) {
+		return false
+	}
+	if kind := file.ParsedName.Kind; kind != logdir.KindOffsetIndex && kind != logdir.KindTimeIndex {
+		return true
+	}
+	i, found := p.FindSegment(file.ParsedName.BaseOffset)
+	return found && p.WasClosedBeforePacking(&p.Segments[i])
+}
+
 // olderThanLog returns the claims about the end of the log without those that an archive may have from a later moment.
 func (a *stateBuilder) olderThanLog(claims []finding.Claim) (older []finding.Claim) {
 	p := a.partition
@@ -40,8 +53,7 @@ func (a *stateBuilder) olderThanLog(claims []finding.Claim) (older []finding.Cla
 	}
 	for _, claim := range claims {
 		i := slices.IndexFunc(files, func(e logdir.Entry) bool { return e.Path == claim.File })
-		// The newest indexes are mapped into memory, so their times don't show the last change.
-		if i >= 0 && predatesCopy(p, &files[i]) && !files[i].ParsedName.Kind.IsIndex() {
+		if i >= 0 && predatesLogs(p, &files[i]) {
 			older = append(older, claim)
 		}
 	}
@@ -108,7 +120,9 @@ func (d *Dir) mayHaveCompacted(p *logdir.Partition) bool {
 // mayHaveRemoved reports whether the broker may have deleted the files of the segment with an offset, after the archiver
 // had listed them.
 func (d *Dir) mayHaveRemoved(p *logdir.Partition, offset int64) bool {
-	if leftBroker(p) || d.mayHaveCompacted(p) {
+	// The cleaner gives its result the name of the first segment that it replaces, so the oldest log stays.
+	isBeforeOldestLog := offset < p.NextBaseOffset(-1)
+	if leftBroker(p) || !isBeforeOldestLog && d.mayHaveCompacted(p) {
 		return true
 	}
 	if p.ParsedName.IsMetadata() {
@@ -124,7 +138,7 @@ func (d *Dir) mayHaveRemoved(p *logdir.Partition, offset int64) bool {
 		topicKnown:    d.Cluster != nil && d.Cluster.Topic(p.ParsedName.Topic, p.TopicID().Value) != nil,
 		belowLogStart: offset < logStart,
 		closed:        p.NextBaseOffset(offset) >= 0,
-		oldest:        offset < p.NextBaseOffset(-1),
+		oldest:        isBeforeOldestLog,
 		shortened:     logStart > 0 || slices.ContainsFunc(p.Leftovers, isDeleted),
 		logBytes:      sizeOfLogs(p),
 	}

@@ -66,7 +66,7 @@ func isDueToAppends(p *logdir.Partition, s *logdir.Segment, file *logdir.Entry, 
 		return true
 	case slices.Contains(lacksEntries, f.Code):
 		return !predatesCopy(p, s.Log)
-	case slices.Contains(mayBePastLog, f.Code):
+	case slices.Contains(mayBePastLog, f.Code) && !predatesLogs(p, file):
 		end, err := readEnd(s)
 		return err == nil && max(f.Offset, f.LastOffset) >= end.NextOffset && isWellFormed(file)
 	}
