@@ -49,21 +49,13 @@ type flushCounter struct {
 func (f *flushCounter) Flush()                { f.flushes++ }
 func (f *flushCounter) WriteRows([]Row) error { return nil }
 
-func TestOutputIsFlushedBeforeALargeFileOrOnATerminal(t *testing.T) {
-	for _, c := range []struct {
-		size     int64
-		terminal bool
-		flushes  int
-	}{
-		{smallLog - 1, false, 0},
-		{smallLog, false, 1},
-		{0, true, 1},
-	} {
-		var out flushCounter
-		s := sink{out: &out, terminal: c.terminal}
-		if s.begin(&logdir.Entry{Size: c.size}, new(Summary)); out.flushes != c.flushes {
-			t.Errorf("%+v: %d flushes", c, out.flushes)
-		}
+// With a rate limit or a slow disk, even a small file takes long, and only a write shows that a pipe was closed.
+func TestOutputIsFlushedBeforeEachFile(t *testing.T) {
+	var out flushCounter
+	s := sink{out: &out}
+	s.begin(&logdir.Entry{Size: 1}, new(Summary))
+	if out.flushes != 1 {
+		t.Errorf("the output was flushed %d times, want once", out.flushes)
 	}
 }
 
