@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -249,7 +250,7 @@ func (c *cluster) damagedReplica(p *page) {
 	c.up.StopNode(1)
 	flip(p.t, filepath.Join(c.b, "pair-0"), 0)
 	p.next("BROKER=" + c.up.Address())
-	if done := p.next("LOGDIR="+c.b, p.out()); !strings.Contains(done, "pair-0: restore offsets") {
+	if done := p.next("LOGDIR="+c.b, p.out()); !regexp.MustCompile(`pair-0 +restore offsets`).MatchString(done) {
 		p.t.Fatalf("a replica that its checksums heal isn't filled: %s", done)
 	}
 	c.up.StartNode(1)
