@@ -126,7 +126,7 @@ func TestHowManyFirstBatchesShowWhetherALogNeedsATimeIndex(t *testing.T) {
 		{"from before time indexes", []step{v0(0), v0(1), lacking(".timeindex")}, 1},
 	} {
 		s, p := openPartition(t, "ppp", c.steps...)
-		if _, first := newScreener(t.Context(), s, p, situation.Of(p)).segment(0); int64(first.Batches) != c.want {
+		if _, first := newScreener(t.Context(), s, p, situation.Of(p)).segment(0); first.Batches != c.want {
 			t.Errorf("%s: %d batches are read, want %d", c.name, first.Batches, c.want)
 		}
 	}
