@@ -10,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file has the steps for errors in copies, which kafsck repair doesn't handle because no broker uses them.
@@ -63,11 +62,8 @@ func restoreMetadataOnBroker(f *fault) advice.Step {
 }
 
 func mergeWithOtherCopy(f *fault) advice.Step {
-	why := "capture these files again if the originals are complete. Otherwise, only another replica or a backup of this partition can have the lost records"
-	if i, found := f.partition.FindSegment(f.Offset); found && f.partition.Segments[i].Log == nil {
-		why = "a .log is missing beside its indexes, perhaps because of " + ignoredByGit + ". " + text.Capitalized(why)
-	}
-	return because(why, orAccept(advice.SalvageWithOtherCopy(f.partition.Path)))
+	return because("capture these files again if the originals are complete. Otherwise, only another replica or a backup of this partition can have the lost records",
+		orAccept(advice.SalvageWithOtherCopy(f.partition.Path)))
 }
 
 // addLogsOrMerge returns the step for a copy without any .log, whose originals most likely still exist.

@@ -378,6 +378,9 @@ func (a *stateBuilder) visibleCause(m *Missing) string {
 	switch {
 	case !found || len(a.swaps) > 0: // a .swap file may take the place of that .log
 		return ""
+	case a.partition.Segments[i].Log == nil && situation.PlaceOf(a.partition).Value == situation.Copy:
+		// The reports for CI have no advice, so the finding itself names the usual cause.
+		return ", because the segment's .log is missing (is *.log in a .gitignore?)"
 	case a.partition.Segments[i].Log == nil:
 		return ", because the segment's .log is missing"
 	case a.partition.Segments[i].Log.Size == 0:
