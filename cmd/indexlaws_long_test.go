@@ -124,7 +124,7 @@ func followIndexAdvice(t *testing.T) {
 
 	advisers := []string{"status", "sanity-check", "rebuild-index", "explain"}
 	seeds := int(fixture.Seeds(t, 60))
-	mended := 0
+	repaired := 0
 	for seed := range seeds {
 		victim, fault := spoilIndex(t, rand.New(rand.NewPCG(uint64(seed), 27)), "data")
 		adviser, partition := advisers[seed%len(advisers)], filepath.Dir(victim)
@@ -140,7 +140,7 @@ func followIndexAdvice(t *testing.T) {
 			if left := faultsIn(t, "data"); !maps.EqualFunc(left, others, slices.Equal) {
 				t.Fatalf("%s: after %s: %v", what, command, left)
 			}
-			mended++
+			repaired++
 		case codes != nil && (adviser != "status" || verdictOn(t, partition).Start != "yes"):
 			t.Errorf("%s: no advice on %v", what, codes)
 		}
@@ -157,7 +157,7 @@ func followIndexAdvice(t *testing.T) {
 			}
 		}
 	}
-	if mended < seeds/2 {
-		t.Errorf("only %d of %d faults were mended", mended, seeds)
+	if repaired < seeds/2 {
+		t.Errorf("only %d of %d faults were repaired", repaired, seeds)
 	}
 }

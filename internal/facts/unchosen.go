@@ -41,8 +41,11 @@ func (r *Replica) dependsOnCoordinator() bool {
 
 // dependsOnPowerCut is false for an intact replica without transactions whose other replicas may be elsewhere.
 func (s *Report) dependsOnPowerCut(r *Replica) bool {
+	if r.LogDir.Place != situation.Crashed {
+		return false
+	}
 	mayCatchUp := len(s.replicas[r.key()]) > 1
-	return r.LogDir.Place == situation.Crashed && (r.LostEnd || r.dependsOnCoordinator() || mayCatchUp || s.isOnlyReplica(r))
+	return r.LostEnd || r.dependsOnCoordinator() || mayCatchUp || s.isOnlyReplica(r)
 }
 
 // readEnds adds some partitions to a log dir's unchosen ones, and reads only the ends of their logs. One that can't be read

@@ -20,7 +20,8 @@ import (
 // seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.
 func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
 	// A running broker may have appended to the log since it was read. For an archive, the caller knows the files' ages.
-	hasNothingToAppendTo := a.lacksNewestLog() || len(a.partition.Segments) == 0 && len(a.partition.Leftovers) == 0
+	hasNoSegmentFiles := len(a.partition.Segments) == 0 && len(a.partition.Leftovers) == 0
+	hasNothingToAppendTo := a.lacksNewestLog() || hasNoSegmentFiles
 	if a.logDir.BrokerRunning && !isPackedRunning(a.partition) && !hasNothingToAppendTo {
 		return nil, ""
 	}
