@@ -32,7 +32,7 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 			cmd.Run(t.Context(), []string{command, logDir}, cmd.Streams{Out: &out, Err: &out})
 			_, next, _ := strings.Cut(out.String(), "\nnext: ")
 			next, _, _ = strings.Cut(next, "\n")
-			if !strings.HasPrefix(next, "find ") || strings.Contains(out.String(), "after you stop") {
+			if !strings.HasPrefix(next, "find ") || strings.Contains(out.String(), "stop the broker, and check again") {
 				t.Fatalf("the advice doesn't save the log:\n%s", &out)
 			}
 			said, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Replace(next, "PID", strconv.Itoa(pid), 1)).CombinedOutput()

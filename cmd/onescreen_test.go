@@ -90,13 +90,17 @@ func checkOutageScreens(ctx context.Context, t *testing.T, args ...string) (stat
 	return statusScreen, plan
 }
 
-// checkImage checks the screens for some log dirs of real brokers, on which status must not scroll at all.
+// checkImage checks the screens for some log dirs of real brokers, on which status must not scroll at all, and the
+// plan must keep its problems in view.
 func checkImage(t *testing.T, root string, logDirs ...string) {
 	t.Helper()
 	ctx := fixture.AfterCapture(t, root)
 	t.Chdir(root)
-	screen, _ := checkOutageScreens(ctx, t, logDirs...)
+	screen, plan := checkOutageScreens(ctx, t, logDirs...)
 	checkFitsScreen(t, screen.command, screen.all(), screenRows)
+	if problem := `  (fixes|leaves|problem) `; regexp.MustCompile("(?m)^" + problem).MatchString(plan.all()) {
+		plan.keepsInView(t, problem)
+	}
 }
 
 func TestPowerCutsFitOneScreen(t *testing.T) {
@@ -170,6 +174,9 @@ func checkGenerated(t *testing.T, s *scenes.Scene, problems int) {
 	// Only a command that names every partition may be too long.
 	if problems <= 3 || !strings.Contains(screen.all(), "--accept-loss") {
 		checkFitsScreen(t, screen.command, screen.all(), screenRows)
+	}
+	if !regexp.MustCompile(`(?m)^  (fixes|problem) +orders-`).MatchString(plan.all()) {
+		t.Errorf("the plan doesn't say what is wrong:\n%s", plan.all())
 	}
 	for i := range problems {
 		if !regexp.MustCompile(fmt.Sprintf(`\borders-%d\b`, i)).MatchString(plan.all()) {

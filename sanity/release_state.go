@@ -63,8 +63,13 @@ var metaRules = []struct {
 	},
 	{
 		kafkaversion.Since(4),
+		func(m *statefile.MetaProperties) bool { return m.ID() < 0 && m.NodeID == nil },
+		"node.id is missing; %s won't start without it", "KafkaRaftServer.initializeLogDirs",
+	},
+	{
+		kafkaversion.Since(4),
 		func(m *statefile.MetaProperties) bool { return m.ID() < 0 },
-		"node.id is missing, or is ignored because the line version=1 is missing; %s won't start without it", "KafkaRaftServer.initializeLogDirs",
+		"node.id is negative, or is ignored because the line version=1 is missing; %s won't start without it", "KafkaRaftServer.initializeLogDirs",
 	},
 	{
 		kafkaversion.Since(4),

@@ -35,10 +35,12 @@ type Step struct {
 	// More are alternatives, and commands that show more. They are printed below the step, and
 	// are no part of its Line.
 	More []Step
+	// IsUsualCase is set on an alternative in More that applies to most operators, so that it is printed first.
+	IsUsualCase bool
+	// IsReminder is set on the step in More that WithRecheck adds, which is printed last.
+	IsReminder bool
 	// Later are the steps for other problems, which remain to be done after this one. The output numbers them.
 	Later []Step
-
-	recheck bool // More has the reminder of WithRecheck
 }
 
 // Command is a program and its arguments.
@@ -199,9 +201,9 @@ func (s Step) WithInstruction(instruction string) Step {
 
 // WithRecheck returns the step with a reminder that it doesn't solve every problem.
 func (s Step) WithRecheck() Step {
-	if !s.recheck {
-		s.recheck = true
-		s.More = append(slices.Clip(s.More), Do("afterwards, repeat this check to get advice on the remaining problems"))
+	if !slices.ContainsFunc(s.More, func(other Step) bool { return other.IsReminder }) {
+		reminder := Step{Instruction: "afterwards, repeat this check to get advice on the remaining problems", IsReminder: true}
+		s.More = append(slices.Clip(s.More), reminder)
 	}
 	return s
 }

@@ -33,9 +33,9 @@ func (plan *Plan) Question() *advice.Question {
 	if helpsUnloadable || slices.ContainsFunc(plan.Decisions, func(d *decision.Decision) bool { return d.AsksLeaders }) {
 		q = leadersQuestion(plan.cluster, plan.Commands())
 		if !helpsUnloadable && onlyNeedLeaders(plan.Decisions) {
-			q.Then = plan.Commands().StatusWithLeaders().WithInstruction("check again")
+			q.Then = plan.Commands().StatusWithLeaders().WithInstruction("check whether this broker can simply fetch the records, so that it needs no repair")
 			if plan.cluster.Leaders == nil {
-				q.Unknown = "If another broker leads, this one needs no repair: it fetches the records."
+				q.Unknown = ""
 			}
 		}
 		// Without an active controller, the remaining brokers still answer, but always with the same ISR.
@@ -44,6 +44,9 @@ func (plan *Plan) Question() *advice.Question {
 			q.Otherwise = []advice.Step{plan.Commands().WithOtherLogDirs(ifNoQuorum)}
 		}
 		q.OnlyBroker = plan.full.WithRoom(forOnlyBroker(plan.Decisions, plan.Commands()))
+		if !q.OnlyBroker.IsZero() && plan.cluster.Leaders == nil {
+			q.Unknown = "No file shows whether there are other brokers, so choose the case that applies."
+		}
 	}
 	// A decision is only a warning if nothing is known to be damaged: the missing log may just be on another disk. Real
 	// damage comes before that, and before a new disk.

@@ -10,12 +10,13 @@ import (
 func TestTheQuestionSaysWhyItNeedsTheLeaders(t *testing.T) {
 	cutFollower := func() *scene { return kraft(t, "ab", "abcd").losesPower(0, 4).only("0") }
 	for reason, s := range map[string]*scene{
-		"Other brokers may have an intact copy": zooKeeper(t, "ab|c").zero(0, 0),
-		"If another broker leads":               cutFollower(),
+		"Other brokers may have an intact copy": kraft(t, "ab|c", "ab|c").zero(0, 0).only("0"),
+		"whether there are other brokers":       zooKeeper(t, "ab|c").zero(0, 0),
 		"kafsck needs a new one":                cutFollower().leaders(otherTopic),
 	} {
 		repairtest.Mentions(t, s.plan().Question().Unknown, reason, true)
 	}
+	repairtest.Mentions(t, cutFollower().plan().Question().Then.Instruction, "needs no repair", true)
 }
 
 func TestAnUnrelatedDecisionDoesNotMakeAFollowerNeedARepair(t *testing.T) {

@@ -26,10 +26,10 @@ func TestADeletionIsTheLastReasonNotToStart(t *testing.T) {
 		command     string
 		offersStart bool
 	}{
-		"a deleted partition":                 {problems: remedies{deleted}, reason: "would delete", command: "save", offersStart: true},
+		"a deleted partition":                 {problems: remedies{deleted}, reason: "deleted partition", command: "save", offersStart: true},
 		"truncated segments":                  {problems: remedies{truncated}, reason: ".deleted files", command: "save", offersStart: true},
-		"beside what startup repairs":         {problems: remedies{deleted, torn}, reason: "would delete", command: "save", offersStart: true},
-		"beside another problem":              {problems: remedies{deleted, lagging}, reason: "would delete", command: "save"},
+		"beside what startup repairs":         {problems: remedies{deleted, torn}, reason: "deleted partition", command: "save", offersStart: true},
+		"beside another problem":              {problems: remedies{deleted, lagging}, reason: "deleted partition", command: "save"},
 		"beside a replica that must not lead": {problems: remedies{deleted, catchesUp}, reason: ownMessage, command: "compare"},
 		"beside another objection":            {problems: remedies{deleted}, others: disk, reason: "a disk", command: "mount"},
 	} {

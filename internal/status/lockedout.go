@@ -1,5 +1,7 @@
 package status
 
+import "github.com/kafsck/kafsck/internal/facts"
+
 // LockedOutObject is a transactional producer that a partition refuses, because its coordinator has an older epoch.
 type LockedOutObject struct {
 	TransactionalID  string `json:"transactionalId"`
@@ -11,8 +13,9 @@ type LockedOutObject struct {
 	Streams bool `json:"streams,omitempty"`
 }
 
-func (s *Report) lockedOutObjects(names Names) (all []LockedOutObject) {
-	for _, l := range s.LockedOut {
+// LockedOutObjectsOf returns the producers that a check has found to be locked out.
+func LockedOutObjectsOf(found *facts.Report, names Names) (all []LockedOutObject) {
+	for _, l := range found.LockedOut {
 		object := LockedOutObject{
 			TransactionalID:  l.Coordinator.ID,
 			ProducerID:       l.Coordinator.ProducerID,

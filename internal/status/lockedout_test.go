@@ -12,7 +12,7 @@ func TestABundleHasNoTransactionalID(t *testing.T) {
 	r := new(Report)
 	r.LockedOut = []facts.LockedOut{{Coordinator: &txnstate.State{ID: "billing"}, Replica: new(facts.Replica)}}
 	for names, want := range map[Names]string{Verbatim: "billing", bundleNames{}: "(withheld)"} {
-		if got := r.lockedOutObjects(names)[0].TransactionalID; got != want {
+		if got := LockedOutObjectsOf(&r.Report, names)[0].TransactionalID; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -5,12 +5,14 @@ package status
 import (
 	"cmp"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 )
 
@@ -59,9 +61,23 @@ func LossesOf(givenUp []*planned.Loss) Losses {
 	return sortedLosses(byPartition)
 }
 
+// MissingIn sums up the records that some decisions are about.
+func MissingIn(decisions []*decision.Decision) Losses {
+	byPartition := make(map[string]Loss)
+	for _, d := range decisions {
+		if d.Missing != nil {
+			partition := filepath.Base(d.Path)
+			loss := byPartition[partition]
+			loss.Partition = partition
+			byPartition[partition] = loss.with(d.Missing...)
+		}
+	}
+	return sortedLosses(byPartition)
+}
+
 // Losses returns the records that the advised repair gives up without asking, and those that are only missing so far,
 // because another broker or a backup may have them. The latter are the ends that a crash has taken, and the records
-// whose loss one of the advised commands accepts.
+// that a decision is about.
 func (s *Report) Losses() (lost, missing Losses) {
 	lost = LossesOf(s.Costs.Losses)
 	advised := []advice.Step{s.Next}
@@ -78,6 +94,11 @@ func (s *Report) Losses() (lost, missing Losses) {
 		// The replicas of a partition lack the same records, which count once.
 		if found && loss.Records >= byPartition[p.Partition].Records {
 			byPartition[p.Partition] = loss
+		}
+	}
+	for _, l := range MissingIn(s.openDecisions) {
+		if _, isKnown := byPartition[l.Partition]; !isKnown {
+			byPartition[l.Partition] = l
 		}
 	}
 	for _, l := range lost {
@@ -108,14 +129,6 @@ func (losses Losses) Records() (records int64) {
 		records += l.Records
 	}
 	return records
-}
-
-// NamedPath returns the path of the problem that the Reason names, or "". Lost ends share a reason that counts them.
-func (s *Report) NamedPath() string {
-	if o := s.mainObjection; o != nil && o.problem != nil && !o.problem.IsLostEnd() {
-		return o.problem.Path
-	}
-	return ""
 }
 
 // lossOfReplica returns what a replica lacks, if a crash has taken it or if its loss is to be accepted.

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -50,6 +51,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, objectionsOf(p)...)
 	}
 	s.explainLostEnds(all)
+	explainDeletions(all)
 	for _, o := range s.Objections { // those that aren't about a single replica
 		all = append(all, &objection{Objection: o})
 	}
@@ -69,6 +71,24 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()}})
 	}
 	return all
+}
+
+// explainDeletions gives the objections about several -delete directories one reason, which counts them.
+func explainDeletions(objections []*objection) {
+	isOther := func(o *objection) bool {
+		return o.problem == nil || o.problem.Code != finding.PartitionDelete || o.Refutes
+	}
+	deletions := slices.DeleteFunc(slices.Clone(objections), isOther)
+	if len(deletions) < 2 {
+		return
+	}
+	setReason(deletions, func(problems []*repair.Remedy) string {
+		return aboutDeleted(text.Count(len(problems), "deleted partition"))
+	})
+}
+
+func aboutDeleted(partitions string) string {
+	return "first decide whether you still need the records of " + partitions + ", which startup removes"
 }
 
 // packedWhileRunning reports whether a log dir is in an archive that was made while its broker ran.
@@ -132,6 +152,9 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	if p.Records > 0 && p.Code == finding.RecordsMissing {
 		records = missingAmount(p)
 	}
+	if hasUncountedRecords(p) {
+		records = "at least " + records
+	}
 	about, _ := finding.Explain(p.Code)
 	noIntactCopy := p.Holder < 0
 	switch {
@@ -164,21 +187,29 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.RecordsMissing:
 		return fmt.Sprintf("%s lacks %s that broker %d has", name, records, p.Holder), false
 	case p.Code == finding.PartitionStray && p.Lost:
-		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
+		return fmt.Sprintf("the cluster's metadata doesn't list the directory %s, so startup would set its %s aside as -stray", name, records), true
 	case p.Lost && noIntactCopy && p.Records == 0 && p.TruncatedAtStartup:
 		return fmt.Sprintf("startup would truncate %s and reuse its last offsets; if a repair was interrupted, run it again", name), true
 	case p.Lost && noIntactCopy && p.CausesEarlyExpiry():
-		return p.Replica.RetentionGuess.Qualify(fmt.Sprintf("%s would lose %s at startup", name, records)), true
+		return p.Replica.RetentionGuess.Qualify(fmt.Sprintf("a damaged index makes records look expired, so %s would lose %s at startup", name, records)), true
 	case p.Lost && noIntactCopy:
 		return fmt.Sprintf("%s would lose %s at startup%s", name, records, intactPart(p)), true
 	case p.Code == finding.PartitionDelete:
-		return "startup would delete " + name + " with its records", false
+		dir, _ := logdir.ParsePartitionDir(name)
+		return aboutDeleted(fmt.Sprintf("the deleted partition %s-%d", dir.Topic, dir.Partition)), false
 	case p.Code == finding.SegmentsTruncated:
 		return fmt.Sprintf("startup would remove the .deleted files of %s, which may be the last copy of %s", name, records), false
 	case p.Code == finding.StrayRecords:
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}
 	return "in " + name + ", " + about.Title, false
+}
+
+// hasUncountedRecords reports whether startup truncates more offsets of a damaged log than it has readable records. The
+// records in a batch whose header is destroyed can't be counted.
+func hasUncountedRecords(p *repair.Remedy) bool {
+	isCounted := p.TruncatedAtStartup && p.Code.Class() == finding.BrokenBytes && p.Records > 0 && p.FirstOffset >= 0
+	return isCounted && !p.Compacted && p.LastOffset-p.FirstOffset+1 > p.Records
 }
 
 // intactPart counts the intact records among those that startup truncates, as sanity-check does. It returns "" if all

@@ -4,21 +4,47 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// reasonForNext returns the objection that the advice deals with, if that isn't the main one. For example, the main
+// objectionForNext returns the objection that the advice deals with, if that isn't the main one. For example, the main
 // objection may be a damaged index, while the advice asks for the partition leaders because of a replica that no
 // coordinator can load.
-func (a adviser) reasonForNext() string {
+func (a adviser) objectionForNext() *objection {
 	r := a.report
 	if r.mainObjection == nil || r.Next.IsZero() || a.adviceDealsWith(r.mainObjection) {
-		return ""
+		return nil
 	}
 	i := slices.IndexFunc(r.allObjections, a.adviceDealsWith)
 	if i < 0 || r.allObjections[i].Reason == r.Reason {
+		return nil
+	}
+	return r.allObjections[i]
+}
+
+// NextReason returns what makes the next step or question necessary. It is "" if Reason already says so.
+func (s *Report) NextReason() string {
+	if s.nextObjection == nil {
 		return ""
 	}
-	return r.allObjections[i].Reason
+	return s.nextObjection.Reason
+}
+
+// AdviceFixesReason reports whether the advised repair also fixes the problem that Reason describes.
+func (s *Report) AdviceFixesReason() bool {
+	o := s.mainObjection
+	return s.Applies() && o != nil && o.problem != nil && o.problem.Planned && o.problem.WaitsFor == nil
+}
+
+// NamedPaths returns the paths of the problems that Reason and NextReason name. Lost ends share a reason that counts them.
+func (s *Report) NamedPaths() (paths []string) {
+	for _, o := range []*objection{s.mainObjection, s.nextObjection} {
+		if o != nil && o.problem != nil && !o.problem.IsLostEnd() {
+			paths = append(paths, o.problem.Path)
+		}
+	}
+	return paths
 }
 
 func (a adviser) adviceDealsWith(o *objection) bool {
@@ -44,4 +70,19 @@ func isSameAction(a, b advice.Step) bool {
 	}
 	action := func(c advice.Command) advice.Command { return c[:min(len(c), 2)] }
 	return slices.Equal(action(a.Commands[0]), action(b.Commands[0]))
+}
+
+// HiddenDamage returns an error in the log of each replica whose problem is about another file. A replica only has its
+// worst finding as a problem, so a malformed checkpoint would otherwise hide a damaged batch.
+func (s *Report) HiddenDamage() (damage []facts.Problem) {
+	harmsLog := func(f *finding.Finding) bool { return f.Severity == finding.Error && f.Code.Class().HarmsLog() }
+	for _, p := range s.Problems {
+		if p.Replica == nil || p.Code.Class().HarmsLog() {
+			continue
+		}
+		if i := slices.IndexFunc(p.Replica.Findings, harmsLog); i >= 0 {
+			damage = append(damage, facts.Problem{Partition: p.Partition, Finding: p.Replica.Findings[i]})
+		}
+	}
+	return damage
 }

@@ -36,7 +36,8 @@ func TestTheNextStepGetsAReasonIfTheHeadlineIsAboutSomethingElse(t *testing.T) {
 		other := &objection{Objection: facts.Objection{Reason: c.reason}, problem: problemWith(finding.LogGarbage, c.other)}
 		a.report = &Report{Reason: "main", mainObjection: main, allObjections: []*objection{other, main}}
 		a.report.First = repair.First{Next: c.next, Question: c.question}
-		if got := a.reasonForNext(); got != c.want {
+		a.report.nextObjection = a.objectionForNext()
+		if got := a.report.NextReason(); got != c.want {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}

@@ -85,7 +85,7 @@ func TestWhatAProblemMeansForStartup(t *testing.T) {
 		"startup truncates one of two":       {problemWith(damage, lost, held), "in orders-0, ", false},
 		"a stray with the only copy":         {problemWith(finding.PartitionStray, lost), "stray with 5 records", true},
 		"a stray that other brokers have":    {problemWith(finding.PartitionStray), "in orders-0, ", false},
-		"a deleted partition":                {problemWith(finding.PartitionDelete), "would delete orders-0", false},
+		"a deleted partition":                {problemWith(finding.PartitionDelete), "the deleted partition orders-0, which startup removes", false},
 		"records in a -stray directory":      {problemWith(finding.StrayRecords), "-stray", false},
 	} {
 		reason, refutes := reasonOf(c.problem)

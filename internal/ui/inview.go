@@ -51,6 +51,19 @@ func (p *Printer) Collect(write func()) []string {
 	return strings.Split(strings.TrimSuffix(collected.String(), "\n"), "\n")
 }
 
+// Sections joins the parts of a screen, with exactly one empty line between those that have text.
+func Sections(parts ...[]string) (lines []string) {
+	for _, part := range parts {
+		for _, line := range slices.Concat(part, []string{""}) {
+			followsText := len(lines) > 0 && lines[len(lines)-1] != ""
+			if line != "" || followsText {
+				lines = append(lines, line)
+			}
+		}
+	}
+	return lines[:max(0, len(lines)-1)]
+}
+
 // EndWithAnswer returns the lines of a screen. If its answer or its next command would scroll out of a number of rows,
 // it repeats them at the end. answer and next are parts of the lines, and next may be empty. A room of 0 is unlimited.
 func (p *Printer) EndWithAnswer(lines, answer, next []string, room int) []string {

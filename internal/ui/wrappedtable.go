@@ -10,20 +10,40 @@ import (
 
 // WrappedTable lays out an indented table whose last column has sentences. It returns the lines of each row, beginning
 // with the header. The cells must be quoted already. On a terminal, the first column shrinks to make room for the last,
-// which is wrapped. If that is still too narrow, each sentence goes below its row, after the name of the column.
-func WrappedTable(header []string, rows [][]string, width int) (lines [][]string) {
+// which is wrapped. If that is too narrow, or takes more lines, each sentence goes below its row instead.
+func WrappedTable(header []string, rows [][]string, width int) [][]string {
 	const narrowestName, narrowestSentence = 24, 20
 	widths, total := ColumnWidths(header, rows)
-	last := len(header) - 1
-	between := total - widths[0] - widths[last] // the other columns, and all gaps
-	needed := min(widths[last], max(narrowestSentence, longestWord(rows, last)))
-	goesBelow := width > 0 && min(widths[0], narrowestName)+between+needed > width
-	switch {
-	case goesBelow:
-		widths[0] = min(widths[0], max(narrowestName, width-between))
-	case width > 0:
-		widths[0] = min(widths[0], width-between-needed)
+	if width == 0 {
+		return wrappedRows(header, rows, widths, width, sentenceBeside)
 	}
+	last := len(header) - 1
+	longestName := widths[0]
+	between := total - longestName - widths[last] // the other columns, and all gaps
+	needed := min(widths[last], max(narrowestSentence, longestWord(rows, last)))
+	widths[0] = min(longestName, max(narrowestName, width-between))
+	below := wrappedRows(header, rows, widths, width, sentenceBelow)
+	if min(longestName, narrowestName)+between+needed > width {
+		return below
+	}
+	widths[0] = min(longestName, width-between-needed)
+	beside := wrappedRows(header, rows, widths, width, sentenceBeside)
+	if len(slices.Concat(below...)) < len(slices.Concat(beside...)) {
+		return below
+	}
+	return beside
+}
+
+// sentencePlace is where a table has the sentence of each row.
+type sentencePlace int
+
+const (
+	sentenceBeside sentencePlace = iota
+	sentenceBelow                // after the name of its column
+)
+
+func wrappedRows(header []string, rows [][]string, widths []int, width int, place sentencePlace) (lines [][]string) {
+	last := len(header) - 1
 	for i, row := range append([][]string{header}, rows...) {
 		firstColumns := fmt.Sprintf("  %-*s  ", widths[0], text.Shorten(row[0], widths[0]))
 		for column := 1; column < last; column++ {
@@ -32,7 +52,7 @@ func WrappedTable(header []string, rows [][]string, width int) (lines [][]string
 		layOut := func(sentence string) []string {
 			return text.Wrap(firstColumns, strings.Repeat(" ", text.Width(firstColumns)), sentence, width)
 		}
-		if goesBelow {
+		if place == sentenceBelow {
 			layOut = func(sentence string) []string {
 				return slices.Insert(text.Wrap("    "+header[last]+": ", "      ", sentence, width), 0, firstColumns)
 			}

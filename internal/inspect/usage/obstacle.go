@@ -96,7 +96,7 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 			advice.Do("set retention.bytes, or have the running broker delete all records of that segment", tools.DeleteRecords(u.name.Topic, u.name.Partition, u.futureSegment.end))
 	case OpenTransaction:
 		return fmt.Sprintf("compaction of %s stops at a transaction that has been open since offset %d", u.Partition, u.firstUnstable),
-			advice.Do("end the transaction. This command shows whether it hangs, and how to abort it", advice.Kafsck("transactions").Paths(logdir.Parent(u.Path)))
+			advice.Do("see whether the transaction hangs, and how to abort it", advice.Kafsck("transactions").Paths(logdir.Parent(u.Path)))
 	case CleanerBehind:
 		return "this data has been waiting for compaction for over a day. " +
 				"Either min.cleanable.dirty.ratio isn't reached, or the log cleaner has given up on a damaged log until the next restart",

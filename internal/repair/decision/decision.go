@@ -139,6 +139,9 @@ func (d *Decision) IsAskedBy(q *advice.Question) bool {
 	switch {
 	case q == nil:
 		return false
+	// Such a question has no case for a single broker, so a decision that needs one keeps its own choices.
+	case q.Quorum != nil && q.Quorum.WithLeaders && d.AsksLeaders:
+		return d.IfOnlyBroker == nil
 	case q.Quorum != nil: // it asks whether the controllers are running without one node
 		return d.QuorumOf != nil && d.QuorumOf.Evidence.NodeID() == q.Quorum.Node
 	}

@@ -78,7 +78,7 @@ func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step
 	if step := ForDeletedLog(a.Cluster.Store, disks); !step.IsZero() {
 		return step
 	}
-	return advice.Do("check again after you stop the broker")
+	return advice.Do("stop the broker, and check again to get a repair")
 }
 
 // ForDeletedLog is [triage.ForDeletedLog] for all partitions in some log dirs.
@@ -160,7 +160,7 @@ func (a Adviser) commandFor(call *finding.Call, f *finding.Finding, dir *facts.L
 // offerToEditMeta says where to find the values for a malformed meta.properties. No command can supply them.
 func offerToEditMeta(d *decision.Decision, f *finding.Finding) {
 	const sources = "copy the values from the meta.properties in another log dir of this broker, but not directory.id. " +
-		"If it has no other log dir, take cluster.id from another broker, and node.id from server.properties. " +
+		"If it has no other log dir, take cluster.id from another node or an old server.log, and node.id from server.properties. " +
 		"With KRaft, the file also needs the line version=1"
 	d.ShortAdvice = "correct the file by hand"
 	d.Recommended = advice.Change("correct " + f.File + " by hand")

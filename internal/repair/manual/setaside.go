@@ -2,6 +2,7 @@ package manual
 
 import (
 	"cmp"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -9,6 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
 )
 
 // adviseStray completes the decision about a directory that startup would rename to -stray, or has renamed already. A
@@ -64,13 +67,44 @@ func offerToSave(d *decision.Decision, dir *facts.LogDir, path string) {
 	if alreadyRenamed && !dir.Evidence.BrokerRunning {
 		d.Choices = []advice.Step{copyOut.WithInstruction("or copy only its intact records, and leave the directory where it is")}
 		d.Recommend(advice.ToSave, move.WithInstruction("if you still need the records, move the directory out of the log dir"))
-		d.ShortAdvice = "save it if you need it" // beside the long name of such a directory, the table has little room
+		d.ShortAdvice = "save it if you need it"
 		return
 	}
 	d.Advice = cmp.Or(d.Advice, "carry out the two steps below in order")
 	d.Choices = []advice.Step{moveAfterSalvage(path, "then move the directory out of the log dir")}
 	d.Recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
-	d.Recommended.Instruction += ". Don't start the broker until you have moved the directory out of the log dir (kafsck repair prints that command)"
+	d.Recommended = saveAndMove(d.Recommended, path)
+	if !alreadyRenamed {
+		d.Recommended.Why = "Kafka 3.3 to 3.6 delete a stray partition instead of renaming it"
+	}
+}
+
+// saveAndMove completes a step that copies the records of some directories with the step that moves them away.
+func saveAndMove(copyOut advice.Step, paths ...string) advice.Step {
+	move := advice.MoveInto(advice.Placeholder("SAVED"), paths...)
+	move.Instruction = "whether you need them or not, move the " + text.Plural(len(paths), "directory") + " out of the log dir"
+	copyOut.Later = []advice.Step{move}
+	return copyOut
+}
+
+// SavesStray reports whether the recommended choice copies the records of a stray partition, and then moves it away.
+func SavesStray(d *decision.Decision) bool {
+	return d.Code == finding.PartitionStray && d.Action == advice.ToSave && d.Recommended.Later != nil
+}
+
+// SaveStrays returns the recommended step of like, extended to the other stray partitions. It leaves a second directory with
+// the same name for a later run, because both can't be moved to one place.
+func SaveStrays(decisions []*decision.Decision, like *decision.Decision) advice.Step {
+	paths := []string{like.Path}
+	for _, d := range decisions {
+		hasSameName := func(path string) bool { return filepath.Base(path) == filepath.Base(d.Path) }
+		if SavesStray(d) && len(paths) < triage.MostNamed && !slices.ContainsFunc(paths, hasSameName) {
+			paths = append(paths, d.Path)
+		}
+	}
+	step := like.Recommended
+	step.Commands = advice.Salvage(paths).Commands
+	return saveAndMove(step, paths...)
 }
 
 // moveAfterSalvage moves a directory away whose records were salvaged. The command has its own placeholder for the

@@ -71,6 +71,7 @@ func (a Adviser) Question(d *decision.Decision, leaders *advice.Question) *advic
 	dir := d.QuorumOf
 	q := &advice.Question{Quorum: &advice.QuorumQuestion{
 		Node: dir.Evidence.NodeID(), OtherDisk: MayBeOnAnotherDisk(dir), Unanswered: a.Cluster.AgainstRefetch(dir),
+		WithLeaders: leaders != nil,
 	}}
 	q.Otherwise = a.ifNoMajority(dir)
 	q.Ask, q.Then = a.askQuorum(d, leaders)
@@ -85,7 +86,11 @@ func (a Adviser) askQuorum(d *decision.Decision, leaders *advice.Question) (ask,
 	movesLog := d.Kind == decision.Metadata && dir.Evidence.Broker.Has(logdir.MetadataTopic, 0)
 	// Suggest kafsck repair if there may be something to change, and otherwise only kafsck status.
 	if movesLog || leaders != nil || a.Commands.HasSteps() {
-		return ask, a.Commands.Apply("apply the repair, which lets the node fetch the metadata log again", flags...)
+		fetched := "the metadata log"
+		if leaders != nil {
+			fetched += " and the damaged replicas"
+		}
+		return ask, a.Commands.Apply("apply the repair, which lets the node fetch "+fetched+" again", flags...)
 	}
 	return ask, a.Commands.Status(flags...).WithInstruction("check whether the node can safely start and fetch the metadata log")
 }

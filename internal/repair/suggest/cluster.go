@@ -27,7 +27,7 @@ func (c Commands) DescribeTopics() advice.Command {
 
 // ApplyWithLeaders returns the step that runs the repair with the --leaders file.
 func (c Commands) ApplyWithLeaders() advice.Step {
-	const reason = "apply the repair. If a damaged replica has a leader elsewhere, kafsck moves it to OUT, and the broker fetches it again after startup"
+	const reason = "apply the repair. It moves each damaged replica that another broker leads to OUT, so that it is fetched again after startup"
 	return c.Apply(reason, c.LeadersFlag()...)
 }
 

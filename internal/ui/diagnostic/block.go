@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
@@ -48,7 +49,7 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	var headings []heading
 	members := map[heading][]*finding.Finding{}
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), newAndWorstFirst) {
-		h := heading{severity: f.Severity, code: f.Code, title: title(f), known: f.Detail.Baseline}
+		h := heading{severity: f.Severity, code: f.Code, title: Title(f), known: f.Detail.Baseline}
 		if members[h] == nil {
 			headings = append(headings, h)
 		}
@@ -134,9 +135,9 @@ func SeverityWord(code finding.Code, severity finding.Severity) (string, paint.S
 	return "note", paint.BoldCyan
 }
 
-// title says in a few words what is wrong. That is the title of the code, unless it would call intact data damaged or
+// Title says in a few words what is wrong. That is the title of the code, unless it would call intact data damaged or
 // lost.
-func title(f *finding.Finding) string {
+func Title(f *finding.Finding) string {
 	switch {
 	case f.Detail.TooNew:
 		return "intact, but too new for this Kafka release"
@@ -169,12 +170,14 @@ func Resumption(f *finding.Finding) string {
 	intact := "the intact batches continue at offset " + text.Int(*next)
 	dir, _ := logdir.ParsePartitionDir(filepath.Base(filepath.Dir(f.File)))
 	switch {
-	case dir.IsMetadata(): // it has no consumers
+	case dir.IsMetadata(), slices.Contains([]string{"__consumer_offsets", "__transaction_state"}, dir.Topic): // only Kafka reads them
 		return intact
 	case f.Detail.Unreachable:
 		return intact + ", but a broker can't find them until the log is repaired"
 	case f.Detail.ResumeOffset != nil:
-		return intact + ", but until the log is repaired, a consumer can only resume at offset " + text.Int(*f.Detail.ResumeOffset)
+		hidden := offsets.Spans{{First: *next, Last: *f.Detail.ResumeOffset - 1}}
+		return "a stuck consumer can skip to offset " + text.Int(*f.Detail.ResumeOffset) + ". It then also misses " + hidden.String() +
+			", which a repair would make readable again"
 	}
 	return "a consumer can continue at offset " + text.Int(*next)
 }

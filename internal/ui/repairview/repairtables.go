@@ -62,17 +62,6 @@ func offsetsCell(spans offsets.Spans) string {
 	return strings.Join(ranges, ", ") + ", maybe more"
 }
 
-func stepsSummary(plan *repair.Plan) string {
-	summary := text.Count(len(plan.Steps), "step")
-	if bytes := plan.Bytes(); bytes > 0 {
-		summary += ", about " + text.Size(bytes) + " of new files"
-	}
-	if open := len(plan.OpenDecisions()); open > 0 {
-		summary += "; " + text.Count(open, "decision") + " still open"
-	}
-	return summary
-}
-
 // stepTable prints a row for each replica or file that changes. With --format table, each step has its own row.
 func stepTable(p *ui.Printer, plan *repair.Plan) {
 	if len(plan.Steps) == 0 {
@@ -138,7 +127,8 @@ func tabledTransactions(plan *repair.Plan, question *advice.Question) (all []*de
 	return all
 }
 
-func transactionTable(p *ui.Printer, plan *repair.Plan, decisions []*decision.Decision) {
+func (v planView) transactionTable(decisions []*decision.Decision) {
+	p := v.p
 	if len(decisions) == 0 {
 		return
 	}
@@ -156,12 +146,19 @@ func transactionTable(p *ui.Printer, plan *repair.Plan, decisions []*decision.De
 	}
 	p.Line("")
 	decide := p.Paint(paint.Yellow, asChoice.label) + " how " + text.Count(len(rows), "transaction") + " ended"
-	if isOpenAlready := slices.Contains(plan.Decisions, decisions[0]); isOpenAlready {
-		p.Fit("%s, whose %s may be among the lost records:", decide, text.Plural(len(rows), "marker"))
-	} else {
+	markers := "whose " + text.Plural(len(rows), "marker") + " may be among the lost records"
+	isUnanswered := func(d *decision.Decision) bool { return !d.IsAtLostEnd() }
+	switch {
+	case v.endsTransactions() && !slices.ContainsFunc(decisions, isUnanswered):
+		p.Fit("The repair ends %s, %s:", text.Count(len(rows), "transaction"), markers)
+	case slices.Contains(v.Decisions, decisions[0]):
+		p.Fit("%s, %s:", decide, markers)
+	default:
 		p.Fit("if you accept the loss, also %s:", decide)
 	}
 	printTable(p, "", []string{"transaction", "producer", "records", "lost offsets", "outcome", "evidence"}, rows)
-	p.Wrap("  ", "  ", "An abort hides the records from read_committed consumers. If you know that a transaction was committed, change its --abort to --commit in the command.")
+	if mayAbort := func(d *decision.Decision) bool { return !d.Transaction.CommittedElsewhere }; slices.ContainsFunc(decisions, mayAbort) {
+		p.Wrap("  ", "  ", "An abort hides the records from read_committed consumers.")
+	}
 	p.Lines(p.CommandLines("  To see "+text.Quote(decisions[0].Transaction.String())+": ", decisions[0].Look)...)
 }

@@ -4,7 +4,6 @@ package statusview
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -41,8 +40,9 @@ type layout struct {
 	title, ids    *part
 	state, answer *part
 	losses        []*part
-	cause         *part
+	also, cause   *part
 	risks         []*part
+	graveRisks    int // so many of the first risks matter more than the table
 	table         *part
 	notes         *part
 	// The advice is what the commands do, an optional explanation, the choices, and an optional hint.
@@ -51,7 +51,8 @@ type layout struct {
 	hint               *part
 
 	// What only --all shows, however much room there is.
-	omitsDetails, omitsProblems, omitsChoices bool
+	omitsDetails, omitsProblems bool
+	omittedChoices              string
 }
 
 // fit gives the rows that the required parts leave to the others, in the order of their importance. A room of 0 is
@@ -70,35 +71,34 @@ func (l *layout) fit(room int) {
 	}
 	const firstRows = 3
 	complete := len(l.table.forms) + mostLossRows
+	grow(complete, l.risks[:l.graveRisks]...)
+	grow(complete, l.also)
 	grow(firstRows, l.table)
+	grow(complete, l.hint)
 	grow(complete, l.risks...)
-	grow(complete, l.cause, l.explanation, l.notes, l.hint)
+	grow(complete, l.cause, l.explanation, l.notes)
 	grow(complete, l.losses...)
 	grow(complete, l.table, l.ids)
 }
 
 func (l *layout) lines() []string {
-	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer}, l.losses, []*part{l.cause}, l.risks)...)
+	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer}, l.losses, []*part{l.also, l.cause}, l.risks)...)
 	advice := slices.Concat(linesOf(l.costs, l.explanation), l.choices.Lines(), linesOf(l.hint))
-	for _, section := range [][]string{linesOf(l.table), linesOf(l.notes), advice} {
-		if len(section) > 0 {
-			lines = slices.Concat(lines, []string{""}, section)
-		}
-	}
+	lines = ui.Sections(lines, linesOf(l.table), linesOf(l.notes), advice)
 	return append(lines, l.p.Paragraph("", l.omissions())...)
 }
 
 // omissions says what --all would add, or returns "".
 func (l *layout) omissions() string {
 	var omitted []string
-	if l.omitsProblems || !l.table.isComplete() {
+	if l.omitsProblems || !l.table.isComplete() || !l.also.isComplete() {
 		omitted = append(omitted, "every problem")
 	}
 	if risks := slices.DeleteFunc(slices.Clone(l.risks), (*part).isComplete); len(risks) > 0 {
 		omitted = append(omitted, text.Count(len(risks), "more risk"))
 	}
-	if l.omitsChoices {
-		omitted = append(omitted, "what to do in other cases")
+	if l.omittedChoices != "" {
+		omitted = append(omitted, l.omittedChoices)
 	}
 	if l.omitsDetails && omitted == nil {
 		omitted = append(omitted, "what was checked")
@@ -107,17 +107,4 @@ func (l *layout) omissions() string {
 		return ""
 	}
 	return "Add --all to see " + text.List(omitted, "and") + "."
-}
-
-// labelled wraps a sentence after a label, which is padded to the width of all labels.
-func labelled(label, sentence string, width int) []string {
-	if sentence == "" {
-		return nil
-	}
-	return text.Wrap(padded(label), padded(""), text.Quote(sentence), width)
-}
-
-func padded(label string) string {
-	const width = 8
-	return "  " + label + strings.Repeat(" ", width-len(label))
 }

@@ -23,7 +23,7 @@ func lossPart(label string, losses status.Losses, width int) *part {
 	names := 1
 	for rows := fewestLossRows; rows <= mostLossRows; rows++ {
 		fits := func(names int) bool {
-			return len(labelled(label, LossText(losses, names), cmp.Or(width, ui.ProseWidth))) <= rows
+			return len(ui.Labelled(label, LossText(losses, names), cmp.Or(width, ui.ProseWidth))) <= rows
 		}
 		for names < len(losses) && fits(names+1) {
 			names++
@@ -31,7 +31,7 @@ func lossPart(label string, losses status.Losses, width int) *part {
 		if fits(len(losses)) { // the last names may take less room than the words that would count them
 			names = len(losses)
 		}
-		p.forms = append(p.forms, labelled(label, LossText(losses, names), width))
+		p.forms = append(p.forms, ui.Labelled(label, LossText(losses, names), width))
 	}
 	return p
 }
@@ -48,20 +48,30 @@ func lossAmount(losses status.Losses) string {
 	return amount
 }
 
-// lossComparison says what the repair saves if startup would lose more than the repair gives up, or returns "".
-func lossComparison(atStartup, afterRepair status.Losses) string {
-	if len(afterRepair) == 0 || atStartup.Records() <= afterRepair.Records() {
-		return ""
+// savedRecords counts the records that startup would lose beyond those that the repair gives up. It is 0 for a repair without
+// a loss, because the answer then has that number.
+func savedRecords(atStartup, afterRepair status.Losses) int64 {
+	if len(afterRepair) == 0 {
+		return 0
 	}
-	return "Starting now loses " + lossAmount(atStartup) + " in all; repairing first loses " + lossAmount(afterRepair) + "."
+	return max(0, atStartup.Records()-afterRepair.Records())
+}
+
+// somePartitions names the partitions of one or two losses, and counts those of more.
+func somePartitions(losses status.Losses) string {
+	if len(losses) > 2 {
+		return text.Count(len(losses), "partition")
+	}
+	return text.List(partitionNames(losses), "and")
 }
 
 // LossText counts the lost records, and says where they were. It names at most so many partitions.
 func LossText(losses status.Losses, mostNamed int) string {
-	var names []string
-	for _, l := range losses {
-		names = append(names, l.Partition)
+	// The largest come first, so those of unknown size are at the end.
+	if counted := slices.IndexFunc(losses, func(l status.Loss) bool { return l.Records == 0 }); counted > 0 && mostNamed >= len(losses) {
+		return LossText(losses[:counted], mostNamed) + ", and records of " + text.List(partitionNames(losses[counted:]), "and")
 	}
+	names := partitionNames(losses)
 	where := " of "
 	if !slices.ContainsFunc(losses, func(l status.Loss) bool { return !l.AtEnd }) {
 		where = " at the " + text.Plural(len(losses), "end") + " of "
@@ -75,4 +85,11 @@ func LossText(losses status.Losses, mostNamed int) string {
 		names[0] += " (" + losses[0].Offsets.String() + ")"
 	}
 	return lossAmount(losses) + where + text.List(names, "and")
+}
+
+func partitionNames(losses status.Losses) (names []string) {
+	for _, l := range losses {
+		names = append(names, l.Partition)
+	}
+	return names
 }

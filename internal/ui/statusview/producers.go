@@ -11,20 +11,19 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// lockedOutText names the transactional producers that can't write, and says what to do. It is "" if there is none.
-func lockedOutText(all []status.LockedOutObject) string {
-	switch len(all) {
-	case 0:
+// LockedOutText names the transactional producers that can't write, and says what to do. It is "" if there is none.
+func LockedOutText(all []status.LockedOutObject) string {
+	if len(all) == 0 {
 		return ""
-	case 1:
-		return fmt.Sprintf("producer %q is locked out, because its coordinator has lost epochs that %s has: %s",
-			all[0].TransactionalID, all[0].Partition, lockOutRemedy(all, "it"))
 	}
 	var names []string
 	for _, producer := range all {
 		names = append(names, strconv.Quote(producer.TransactionalID))
 	}
-	return producersText(names) + " are locked out, because their coordinators have lost epochs: " + lockOutRemedy(all, "each")
+	if len(all) == 1 {
+		return producersText(names) + " is locked out, which kafsck can't repair. Before you restart its application, " + lockOutRemedy(all, "it")
+	}
+	return producersText(names) + " are locked out, which kafsck can't repair. Before you restart their applications, " + lockOutRemedy(all, "each")
 }
 
 func lockOutRemedy(all []status.LockedOutObject, whom string) string {
@@ -33,7 +32,7 @@ func lockOutRemedy(all []status.LockedOutObject, whom string) string {
 		remedies = append(remedies, "give "+whom+" a new transactional.id")
 	}
 	if slices.ContainsFunc(all, func(p status.LockedOutObject) bool { return p.Streams }) {
-		remedies = append(remedies, "restart Kafka Streams without the file kafka-streams-process-metadata in its state.dir")
+		remedies = append(remedies, "delete the file kafka-streams-process-metadata in the state.dir of Kafka Streams")
 	}
 	return strings.Join(remedies, ", or ")
 }
@@ -67,7 +66,7 @@ func IncompleteWithRemedy(found *status.IncompleteObject) string {
 	if found == nil {
 		return ""
 	}
-	return IncompleteText(found) + ". To redo them, which repeats records, see kafsck groups --at " + incompleteSince(found) + " LOGDIR"
+	return IncompleteText(found) + ". Check the applications' output since then, or rewind their consumer groups to that time with kafsck groups --at, which repeats records"
 }
 
 func incompleteSince(found *status.IncompleteObject) string {

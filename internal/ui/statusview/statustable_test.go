@@ -40,14 +40,14 @@ func TestIdenticalRowsAreMergedAndLossesComeFirst(t *testing.T) {
 		"  3 places  index-size             lookups may fail  rebuild the index",
 		"    (a-0, a-1, a-2)",
 	}
-	table := newProblemTable(problems, "data", 80, Options{})
+	table := newProblemTable(problems, []string{"data"}, 80, Options{})
 	if diff := cmp.Diff(want, table.lines(len(table.rows))); diff != "" {
 		t.Error(diff)
 	}
 	if rest := table.lines(2); rest[len(rest)-1] != "  and 4 more (b-1, a-0, a-1, a-2)" {
 		t.Errorf("got %q", rest)
 	}
-	if rows := newProblemTable(problems, "", 80, Options{All: true}).rows; len(rows) != 6 {
+	if rows := newProblemTable(problems, nil, 80, Options{All: true}).rows; len(rows) != 6 {
 		t.Errorf("--all has %d rows", len(rows))
 	}
 }
@@ -55,7 +55,7 @@ func TestIdenticalRowsAreMergedAndLossesComeFirst(t *testing.T) {
 func TestTheTableBeginsWithTheNamedProblemAndThenTheLosses(t *testing.T) {
 	problems := []status.ProblemObject{badIndexIn("a-0"), badIndexIn("a-1"), lossIn("b-0", 7), lossIn("b-1", 5)}
 	for _, named := range problems {
-		rows := newProblemTable(problems, named.Path, 80, Options{}).rows
+		rows := newProblemTable(problems, []string{named.Path}, 80, Options{}).rows
 		if rows[0].names[0] != *named.Partition || rows[1].records == 0 {
 			t.Errorf("with %s named, got %+v", named.Path, rows)
 		}
@@ -65,11 +65,11 @@ func TestTheTableBeginsWithTheNamedProblemAndThenTheLosses(t *testing.T) {
 func TestLossesAreComparedIfTheRepairSavesRecords(t *testing.T) {
 	few := status.Losses{{Partition: "a-0", Records: 4, MayBeMore: true}}
 	many := status.Losses{{Partition: "a-0", Records: 100}, {Partition: "b-0", Records: 86}}
-	if got := lossComparison(many, few); got != "Starting now loses 186 records in all; repairing first loses at least 4 records." {
-		t.Errorf("got %q", got)
+	if got := savedRecords(many, few); got != 182 {
+		t.Errorf("got %d", got)
 	}
-	if got := lossComparison(few, few) + lossComparison(few, many); got != "" {
-		t.Errorf("got %q", got)
+	if got := savedRecords(few, few) + savedRecords(few, many) + savedRecords(many, nil); got != 0 {
+		t.Errorf("got %d", got)
 	}
 }
 
@@ -87,6 +87,7 @@ func TestLossesAreSummedUpHoweverFewAreNamed(t *testing.T) {
 		{status.Losses{end("b-0"), hole}, 2, "at least 13 records of b-0 and a-0"},
 		{status.Losses{end("b-0"), end("b-1"), end("b-2")}, 1, "at least 30 records at the ends of b-0 and 2 more partitions"},
 		{status.Losses{end("b-0"), end("b-1")}, 0, "at least 20 records at the ends of 2 partitions"},
+		{status.Losses{hole, {Partition: "c-0", MayBeMore: true}}, 2, "3 records of a-0 (offsets 4-6), and records of c-0"},
 		{status.Losses{{Partition: "c-0", MayBeMore: true}}, 1, "an unknown number of records of c-0"},
 	} {
 		if got := LossText(c.losses, c.named); got != c.want {

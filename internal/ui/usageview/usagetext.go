@@ -11,7 +11,8 @@ import (
 )
 
 // This file prints the report of kafsck usage as text. On a terminal, the largest topics and the totals must stay in view.
-// So the table drops columns and the smallest topics, and the legend goes above it if it doesn't fit below.
+// So the table drops columns and the smallest topics. If the legend doesn't fit below it, it drops the obvious reasons, or
+// else goes above it.
 
 var textColumns = []ui.Column{
 	{Name: "topic"},
@@ -53,11 +54,17 @@ func usageText(p *ui.Printer, u Usage) {
 			p.Columns("", header, rows[:shown])
 			p.Lines(append(belowTable(shown), "")...)
 		}
-		if legend := u.legend(p, "The reasons in the last column mean:", shown); fits(shown, legend) {
+		reasons := usageReasons(u.Topics[:shown])
+		legend := append(fitted(p, "The reasons in the last column mean:"), u.legend(p, reasons)...)
+		if !fits(shown, legend) {
+			legend = u.legend(p, slices.DeleteFunc(slices.Clone(reasons), isCommonKnowledge))
+		}
+		if fits(shown, legend) {
 			table()
 			p.Lines(legend...)
 		} else {
-			p.Lines(u.legend(p, "The reasons in the last column of the table below mean:", shown)...)
+			p.Fit("The reasons in the last column of the table below mean:")
+			p.Lines(u.legend(p, reasons)...)
 			table()
 		}
 	}
@@ -120,10 +127,18 @@ func bytesOf(topics []*usage.Topic) (bytes int64) {
 	return bytes
 }
 
-// legend explains the reasons of the first few topics, and ends with an empty line.
-func (u Usage) legend(p *ui.Printer, heading string, shown int) []string {
-	sentences := []string{heading}
-	for _, r := range usageReasons(u.Topics[:shown]) {
+// isCommonKnowledge reports whether the name of a reason is clear to anyone who operates Kafka.
+func isCommonKnowledge(r usage.Reason) bool {
+	return slices.Contains([]usage.Reason{usage.Retention, usage.Forever, usage.Compacted, usage.ActiveSegment}, r)
+}
+
+// legend explains some reasons, and ends with an empty line.
+func (u Usage) legend(p *ui.Printer, reasons []usage.Reason) []string {
+	if len(reasons) == 0 {
+		return nil
+	}
+	var sentences []string
+	for _, r := range reasons {
 		sentences = append(sentences, "  - "+usageReason(r)+": "+u.meaning(r))
 	}
 	return append(fitted(p, sentences...), "")

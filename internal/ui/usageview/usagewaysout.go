@@ -34,8 +34,8 @@ func usageWaysOut(p *ui.Printer, u Usage) {
 			"This helps only for a short time, because the broker fetches them again. To list the replicas that are safe to move"))
 	}
 	if !u.All && u.risky() > 0 {
-		steps = append(steps, advice.Do("delete the oldest segments, with rm if the broker is stopped. This can free up to "+text.Size(u.risky())+
-			", but loses records. To see the commands, beginning with the records that every group has read", u.WithAll))
+		steps = append(steps, advice.Do("to free up to "+text.Size(u.risky())+", delete the oldest segments, which loses their records. "+
+			"This lists the commands, beginning with the records that every group has read", u.WithAll))
 	}
 	obstacles := u.Obstacles()
 	truncated := 0 // these come first, and can't wait
@@ -102,7 +102,10 @@ func obstacleSteps(obstacles []*usage.Obstacle) (steps []advice.Step) {
 		if len(topics) > 1 {
 			noun = "topics "
 		}
-		step.Instruction = obstacleInstruction(first, noun+text.List(topics, "and")) + ". This can free up to " + text.Size(bytes)
+		step.Instruction = obstacleInstruction(first, noun+text.List(topics, "and"))
+		if first.Reason != usage.Truncated { // its purpose is to save records
+			step.Instruction = "to free up to " + text.Size(bytes) + ", " + step.Instruction
+		}
 		steps = append(steps, step)
 	}
 	return steps
@@ -111,12 +114,12 @@ func obstacleSteps(obstacles []*usage.Obstacle) (steps []advice.Step) {
 // obstacleInstruction says what to do about the topics that have an obstacle like o. It begins with the action, as
 // the other steps of the list do.
 func obstacleInstruction(o *usage.Obstacle, topics string) string {
-	goal := "free space in " + topics
+	goal := "look at " + topics
 	switch o.Reason {
 	case usage.Retention:
 		return "lower the retention of " + topics + " once the broker is running. Kafka then deletes the older records on all replicas"
 	case usage.Forever:
-		return "to let Kafka delete old records, limit the retention of " + topics + " once the broker is running"
+		return "limit the retention of " + topics + " once the broker is running"
 	case usage.RetentionUnknown:
 		return "check on the running broker whether you can lower the retention of " + topics
 	case usage.ActiveSegment:
@@ -129,7 +132,7 @@ func obstacleInstruction(o *usage.Obstacle, topics string) string {
 	case usage.OpenTransaction, usage.CleanerBehind, usage.NotCleanedYet:
 		goal = "let Kafka compact " + topics
 	}
-	return goal + ": " + o.Why + ". " + ui.AsSentence(o.Step.Instruction, "")
+	return goal + ". " + ui.AsSentence(o.Why, ". ") + ui.AsSentence(o.Step.Instruction, "")
 }
 
 // commentStep writes an item of a list as lines that a shell ignores. The commands of the step and of step.More

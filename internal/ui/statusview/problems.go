@@ -1,0 +1,75 @@
+package statusview
+
+// This file chooses the problems that the table shows.
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// addTable adds the table of problems.
+func (v statusView) addTable(l *layout) {
+	problems := v.Problems
+	if v.isBrief() {
+		problems = v.problemsInBrief()
+	}
+	table := newProblemTable(problems, v.namedPaths, v.p.Width(), v.Options)
+	if v.All {
+		l.table = required(table.lines(len(table.rows)))
+		return
+	}
+	const rowsInPipe = 15
+	mostRows := cmp.Or(v.p.Room(), rowsInPipe)
+	l.table = table.part(mostRows)
+	l.omitsProblems = len(table.rows) > mostRows || len(v.Problems) > max(1, len(problems))
+}
+
+// problemsInBrief returns the worst problem of each partition, so that the table counts partitions, as the lines above
+// it do. It returns none if the "lost" and "missing" lines already describe them all, but never only leaves out those,
+// because a table without the losses would mislead. Advice that the next step repeats at length is shortened.
+func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
+	const fewWords = 32
+	isSummedUp := make(map[string]bool)
+	for _, l := range slices.Concat(v.lost, v.missing) {
+		isSummedUp[l.Partition] = true
+	}
+	needsRow := func(x status.ProblemObject) bool {
+		onlyLacksRecords := x.Partition != nil && (x.LostEnd || x.Code == finding.RecordsMissing)
+		return !onlyLacksRecords || !isSummedUp[*x.Partition]
+	}
+	if !slices.ContainsFunc(v.Problems, needsRow) {
+		return nil
+	}
+	rowOf := make(map[string]int)
+	sourcesDiffer := false
+	for _, x := range v.Problems {
+		if x.Partition != nil {
+			if row, hasRow := rowOf[*x.Partition]; hasRow && !slices.Contains(v.namedPaths, x.Path) {
+				sourcesDiffer = sourcesDiffer || hasIntactCopy(x) && hasIntactCopy(problems[row]) && problems[row].Why != x.Why
+				continue
+			}
+			rowOf[*x.Partition] = len(problems)
+		}
+		if x.Why == v.next.step.Instruction && text.Width(x.Why) > fewWords {
+			x.Why = "see the next step"
+		}
+		problems = append(problems, x)
+	}
+	// A row stands for all replicas of its partition, so it mustn't name a source that is only right for one of them.
+	for i := range problems {
+		if sourcesDiffer && hasIntactCopy(problems[i]) {
+			problems[i].Why = "repair each replica from the others"
+		}
+	}
+	return problems
+}
+
+// hasIntactCopy reports whether the advice is to restore all affected records from another copy.
+func hasIntactCopy(x status.ProblemObject) bool {
+	return x.Action == advice.ToRestore && x.AtStake != nil && *x.AtStake == 0
+}

@@ -1,0 +1,33 @@
+package usageview
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/inspect/usage"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// usageSummaryOfScript says on one screen what the script of --free deletes, and how to save it.
+func usageSummaryOfScript(p *ui.Printer, u Usage) {
+	const mostRows = 6
+	safe := slices.DeleteFunc(slices.Clone(u.Proposals), func(c usage.Proposal) bool { return c.Loses })
+	slices.SortStableFunc(safe, func(a, b usage.Proposal) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	var rows [][]string
+	for i := range safe[:min(len(safe), mostRows)] {
+		c := &safe[i]
+		rows = append(rows, []string{text.Quote(ui.ShortDirName(c.Partition)), text.Size(c.Bytes), text.Quote(usageProposedFiles(c, u.ConfigPath))})
+	}
+	table := slices.Concat(ui.WrappedTable([]string{"partition", "size", "what is deleted"}, rows, p.Width())...)
+	if others := len(safe) - len(rows); others > 0 {
+		table = append(table, "  and "+text.Number(others)+" more")
+	}
+	save := advice.Do("save the script that deletes these files, on a disk that isn't full. Review it, and run it"+whenToRun(u),
+		u.Typed.With(advice.RedirectTo, advice.Literal("free.sh")))
+	if u.lossless() < u.Need {
+		save.More = []advice.Step{advice.Do("the comments at the end of the script list the ways to get more space")}
+	}
+	p.Lines(ui.Sections(p.Paragraph("", safeAmount(u)+" Nothing was deleted yet."), table, p.NextLines(save))...)
+}
