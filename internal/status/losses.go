@@ -24,6 +24,8 @@ type Loss struct {
 	MayBeMore bool
 	// Offsets are those of the known records, or nil if there is only a count.
 	Offsets offsets.Spans
+	// UnknownFrom is the offset from which an unknown number of records is lost, or nil.
+	UnknownFrom *int64
 	// AtEnd means that a crash has taken them from the end of the log.
 	AtEnd bool
 }
@@ -39,7 +41,10 @@ func sortedLosses(byPartition map[string]Loss) Losses {
 
 // with returns the loss with more offsets. A span whose Last is negative has no known end.
 func (l Loss) with(spans ...offsets.Span) Loss {
-	l.MayBeMore = l.MayBeMore || slices.ContainsFunc(spans, func(s offsets.Span) bool { return s.Last < 0 })
+	if i := slices.IndexFunc(spans, func(s offsets.Span) bool { return s.Last < 0 }); i >= 0 {
+		l.MayBeMore = true
+		l.UnknownFrom = new(spans[i].First)
+	}
 	l.Offsets = offsets.Union(slices.Concat(l.Offsets, spans)...)
 	l.Records = l.Offsets.Count()
 	return l

@@ -83,7 +83,7 @@ func TestWhatAProblemMeansForStartup(t *testing.T) {
 		"a gap that a given copy fills":      {problemWith(finding.RecordsMissing, allSeen, held), "orders-0 lacks 5 records that broker 0 has", false},
 		"startup truncates the only copy":    {problemWith(damage, lost, compacted), "would lose 5 records", true},
 		"startup truncates one of two":       {problemWith(damage, lost, held), "in orders-0, ", false},
-		"a stray with the only copy":         {problemWith(finding.PartitionStray, lost), "stray with 5 records", true},
+		"a stray with the only copy":         {problemWith(finding.PartitionStray, lost), "its 5 records aside as -stray", true},
 		"a stray that other brokers have":    {problemWith(finding.PartitionStray), "in orders-0, ", false},
 		"a deleted partition":                {problemWith(finding.PartitionDelete), "the deleted partition orders-0, which startup removes", false},
 		"records in a -stray directory":      {problemWith(finding.StrayRecords), "-stray", false},

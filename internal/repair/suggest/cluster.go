@@ -27,7 +27,7 @@ func (c Commands) DescribeTopics() advice.Command {
 
 // ApplyWithLeaders returns the step that runs the repair with the --leaders file.
 func (c Commands) ApplyWithLeaders() advice.Step {
-	const reason = "apply the repair. It moves each damaged replica that another broker leads to OUT, so that it is fetched again after startup"
+	const reason = "apply the repair. If another broker is the leader, the damaged replica goes into OUT, and is fetched again after startup. If not, kafsck asks you again"
 	return c.Apply(reason, c.LeadersFlag()...)
 }
 

@@ -19,12 +19,7 @@ func (v planView) details() {
 	p := v.p
 	stepTable(p, v.Plan)
 	v.lostOffsets()
-	if paths := v.RepairedByStartup(); paths != nil {
-		for i, path := range paths {
-			paths[i] = placeOf(v.Plan, path)
-		}
-		p.Wrap("", "  ", "No step is needed for "+ui.FirstFew(paths)+", whose damaged files Kafka truncates or rebuilds at startup.")
-	}
+	v.startupRepairs()
 	v.decisions()
 	for _, step := range v.Together() {
 		if !p.FromArchive {
@@ -50,6 +45,25 @@ func (v planView) details() {
 	repairRemainder(p, v.Plan) // the Refetches: partitions that the broker fetches from their leaders after startup
 	p.Line("")
 	repairRemarks(p, v.Plan, v.question)
+}
+
+// startupRepairs names the replicas that need no step.
+func (v planView) startupRepairs() {
+	var cut, others []string
+	for _, r := range v.StartupRepairs() {
+		if place := placeOf(v.Plan, r.Path); r.CutsEnd {
+			cut = append(cut, place+" (at offset "+text.Int(r.LogEnd)+")")
+		} else {
+			others = append(others, place)
+		}
+	}
+	if cut != nil {
+		v.p.Wrap("", "  ", "Startup cuts off the unreadable "+text.Plural(len(cut), "end")+" of "+ui.FirstFew(cut)+
+			" by itself. Any records there are lost, unless another copy has them.")
+	}
+	if others != nil {
+		v.p.Wrap("", "  ", "Kafka repairs "+ui.FirstFew(others)+" by itself at the next startup.")
+	}
 }
 
 // decisions prints the decisions. It skips the ones about fetching files and about expiring records, which

@@ -103,7 +103,8 @@ func (v planView) summary() (lines []string) {
 	} else {
 		add("problem", ui.SumUp(left, mostKinds)...)
 	}
-	switch lost := status.LossesOf(v.givenUp()); {
+	lost := status.LossesOf(v.givenUp())
+	switch {
 	case len(lost) == 0:
 	case v.stage == applied:
 		add("lost", briefLossText(lost))
@@ -118,6 +119,7 @@ func (v planView) summary() (lines []string) {
 			add("", "Whether to give these up is your decision")
 		}
 	}
+	add("risk", statusview.InternalLossTexts(lost)...)
 	add("risk", v.GroupCaution())
 	incomplete := incompleteOf(v.Plan)
 	if v.stage == applied {

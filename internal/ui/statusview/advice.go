@@ -39,24 +39,24 @@ func (v statusView) addAdvice(l *layout) {
 	if v.next.question == nil {
 		l.explanation = required(nil)
 		l.choices = v.p.LayOutStep(v.next.step)
-		l.hint = optional(AboutAborts(v.p, v.next.step))
+		l.hint = v.hintAboutAborts(v.next.step)
 		return
 	}
 	question := new(*v.next.question)
 	l.explanation = optional(v.p.Paragraph("", question.Unknown))
 	question.Unknown = ""
-	if v.isBrief() {
+	if v.isBrief() && len(v.next.lastResorts) > 0 {
+		l.omittedChoices = "the last resorts"
+	}
+	if v.shortensQuestion {
 		brief, omitsCases := v.p.BriefQuestion(*question, "--all")
-		switch {
-		case omitsCases:
+		if omitsCases {
 			l.omittedChoices = ui.OmittedCases(question)
-		case len(v.next.lastResorts) > 0:
-			l.omittedChoices = "the last resorts"
 		}
 		question = brief
 	}
 	l.choices = v.p.LayOutQuestion(question)
-	l.hint = optional(AboutAborts(v.p, question.OnlyBroker))
+	l.hint = v.hintAboutAborts(question.OnlyBroker)
 	if v.All {
 		l.choices.After = append(l.choices.After, LastResortLines(v.p, v.next.lastResorts)...)
 	}
@@ -113,6 +113,17 @@ func (v statusView) leavesMissingRecords() bool {
 	}
 	isPlainRepair := v.next.question == nil && v.next.step.Repairs() && !slices.ContainsFunc(v.next.step.Commands, answers)
 	return isPlainRepair && len(v.missing) > 0
+}
+
+// hintAboutAborts is AboutAborts, and also says what an abort means if there is room.
+func (v statusView) hintAboutAborts(step advice.Step) *part {
+	short := AboutAborts(v.p, step)
+	hint := optional(short)
+	if short != nil {
+		meaning := v.p.Paragraph("", "An abort hides records from read_committed consumers; kafsck repair lists them.")
+		hint.forms = append(hint.forms, slices.Concat(meaning, short))
+	}
+	return hint
 }
 
 // AboutAborts says how to overrule the outcomes that a step gives to transactions at lost ends.

@@ -73,12 +73,22 @@ func (l *layout) fit(room int) {
 	complete := len(l.table.forms) + mostLossRows
 	grow(complete, l.risks[:l.graveRisks]...)
 	grow(complete, l.also)
+	grow(1, l.hint)
 	grow(firstRows, l.table)
-	grow(complete, l.hint)
 	grow(complete, l.risks...)
-	grow(complete, l.cause, l.explanation, l.notes)
+	grow(complete, l.cause, l.hint, l.explanation, l.notes)
 	grow(complete, l.losses...)
 	grow(complete, l.table, l.ids)
+}
+
+// leavesRoomForProblems reports whether a fitted layout shows at least the first row of its table, and all that is
+// more important.
+func (l *layout) leavesRoomForProblems(room int) bool {
+	hasTable := l.table.shown > 0 || l.table.isComplete()
+	isCutShort := func(p *part) bool { return !p.isComplete() }
+	important := slices.Concat(l.risks[:l.graveRisks], []*part{l.also, l.cause})
+	hasHint := l.hint.shown > 0 || l.hint.isComplete()
+	return l.p.Rows(l.lines()) <= room && hasTable && hasHint && !slices.ContainsFunc(important, isCutShort)
 }
 
 func (l *layout) lines() []string {

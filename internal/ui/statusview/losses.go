@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -69,7 +70,7 @@ func somePartitions(losses status.Losses) string {
 func LossText(losses status.Losses, mostNamed int) string {
 	// The largest come first, so those of unknown size are at the end.
 	if counted := slices.IndexFunc(losses, func(l status.Loss) bool { return l.Records == 0 }); counted > 0 && mostNamed >= len(losses) {
-		return LossText(losses[:counted], mostNamed) + ", and records of " + text.List(partitionNames(losses[counted:]), "and")
+		return LossText(losses[:counted], mostNamed) + ", and " + uncountedText(losses[counted:])
 	}
 	names := partitionNames(losses)
 	where := " of "
@@ -85,6 +86,32 @@ func LossText(losses status.Losses, mostNamed int) string {
 		names[0] += " (" + losses[0].Offsets.String() + ")"
 	}
 	return lossAmount(losses) + where + text.List(names, "and")
+}
+
+// InternalLossTexts say what it means that an internal topic has lost records in the middle of its log. The loss of its end
+// is a part of a power cut, for which there are more exact warnings.
+func InternalLossTexts(losses status.Losses) (sentences []string) {
+	for _, internal := range []struct{ topic, effect string }{
+		{"__consumer_offsets", "commits, so groups may fall back to older offsets. After the repair, check them with kafsck groups"},
+		{"__transaction_state", "states of transactions, so some may hang. After the repair, check them with kafsck transactions"},
+	} {
+		isAffected := func(l status.Loss) bool {
+			dir, _ := logdir.ParsePartitionDir(l.Partition)
+			return dir.Topic == internal.topic && !l.AtEnd
+		}
+		if slices.ContainsFunc(losses, isAffected) {
+			sentences = append(sentences, "the lost records of "+internal.topic+" may be "+internal.effect)
+		}
+	}
+	return sentences
+}
+
+// uncountedText describes losses whose sizes are unknown.
+func uncountedText(losses status.Losses) string {
+	if from := losses[0].UnknownFrom; len(losses) == 1 && from != nil {
+		return "all of " + losses[0].Partition + " from offset " + text.Int(*from) + " on"
+	}
+	return "records of " + text.List(partitionNames(losses), "and")
 }
 
 func partitionNames(losses status.Losses) (names []string) {

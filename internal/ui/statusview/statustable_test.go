@@ -1,6 +1,7 @@
 package statusview
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -92,6 +93,23 @@ func TestLossesAreSummedUpHoweverFewAreNamed(t *testing.T) {
 	} {
 		if got := LossText(c.losses, c.named); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestOnlyHolesInInternalTopicsGetAWarning(t *testing.T) {
+	for _, c := range []struct {
+		loss status.Loss
+		want string
+	}{
+		{status.Loss{Partition: "__consumer_offsets-7"}, "kafsck groups"},
+		{status.Loss{Partition: "__transaction_state-0"}, "kafsck transactions"},
+		{status.Loss{Partition: "__consumer_offsets-7", AtEnd: true}, ""},
+		{status.Loss{Partition: "__consumer_offsets-copy-0"}, ""},
+	} {
+		got := strings.Join(InternalLossTexts(status.Losses{c.loss}), "\n")
+		if !strings.HasSuffix(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%+v: got %q", c.loss, got)
 		}
 	}
 }
