@@ -41,7 +41,7 @@ func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 	}
 	r.Question = &advice.Question{OnlyBroker: advice.Do("accept", advice.Kafsck("repair").Flag("--accept-loss", "-accepted-0"))}
 	lost, missing := r.Losses()
-	wantLost := Losses{{Partition: "given-up-0", Records: 4, MayBeMore: true, Offsets: offsets.Spans{{First: 6, Last: 9}}}}
+	wantLost := Losses{{Partition: "given-up-0", Records: 4, MayBeMore: true, Offsets: offsets.Spans{{First: 6, Last: 9}}, UnknownFrom: new(int64(10))}}
 	wantMissing := Losses{
 		{Partition: "two-replicas-0", Records: 30, MayBeMore: true, AtEnd: true},
 		{Partition: "-accepted-0", Records: 3, Offsets: hole},

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/ui/diagnostic"
 )
 
 // A dump reports damage where it meets it, so the report has usually scrolled away by the end. This file repeats it.
@@ -51,6 +52,10 @@ func (p *Printer) repeatWorstFault() {
 	worst := slices.MinFunc(faults, func(a, b *finding.Finding) int {
 		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(!IsIndexFault(a), !IsIndexFault(b)))
 	})
+	if p.Format == Table { // a whole block would push the table off the screen
+		p.Note("%s: %s; the details are further up", worst.File, diagnostic.Title(worst))
+		return
+	}
 	var repeated []finding.Finding
 	for _, f := range faults {
 		if f == worst || IsIndexFault(worst) && f.File == worst.File { // the faults of an index share one block

@@ -111,6 +111,12 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		} else {
 			offerToEditMeta(d, f)
 		}
+	case finding.LogDirUnformatted:
+		if dir.HasRecords() { // most of the explanation is about formatting a new disk
+			d.ShortAdvice = "restore meta.properties, or write it by hand"
+			d.Recommended.Instruction = "check that the right disk is mounted. Then restore meta.properties from a backup, " +
+				"or write it by hand. To see which values it needs"
+		}
 	case finding.JournalReadOffset:
 		offerToResetReadOffset(d)
 	case finding.DiskFull: // the first general choice lists what can be deleted without losing records

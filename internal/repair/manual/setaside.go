@@ -75,14 +75,14 @@ func offerToSave(d *decision.Decision, dir *facts.LogDir, path string) {
 	d.Recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
 	d.Recommended = saveAndMove(d.Recommended, path)
 	if !alreadyRenamed {
-		d.Recommended.Why = "consumers can't read a stray partition, and Kafka 3.3 to 3.6 delete it"
+		d.Recommended.Instruction = "if you want to use the records elsewhere, export them. Otherwise skip this step"
 	}
 }
 
 // saveAndMove completes a step that copies the records of some directories with the step that moves them away.
 func saveAndMove(copyOut advice.Step, paths ...string) advice.Step {
 	move := advice.MoveInto(advice.Placeholder("SAVED"), paths...)
-	move.Instruction = "move the " + text.Plural(len(paths), "directory") + " out of the log dir, so that startup can't delete anything"
+	move.Instruction = "move the " + text.Plural(len(paths), "directory") + " out of the log dir, which keeps the files"
 	copyOut.Later = []advice.Step{move}
 	return copyOut
 }

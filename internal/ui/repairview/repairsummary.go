@@ -116,7 +116,7 @@ func (v planView) summary() (lines []string) {
 	if missing := v.missing(); len(missing) > 0 {
 		add("missing", briefLossText(missing))
 		if hasWork && v.choice.IsZero() {
-			add("", "Whether to give these up is your decision")
+			add("", "The repair leaves these for you to decide in a later run")
 		}
 	}
 	add("risk", statusview.InternalLossTexts(lost)...)

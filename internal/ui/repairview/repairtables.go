@@ -157,8 +157,25 @@ func (v planView) transactionTable(decisions []*decision.Decision) {
 		p.Fit("if you accept the loss, also %s:", decide)
 	}
 	printTable(p, "", []string{"transaction", "producer", "records", "lost offsets", "outcome", "evidence"}, rows)
+	if hasMixedOutcomes(decisions) {
+		p.Wrap("  ", "  ", "The rows of one producer can belong to different transactions, one after the other.")
+	}
 	if mayAbort := func(d *decision.Decision) bool { return !d.Transaction.CommittedElsewhere }; slices.ContainsFunc(decisions, mayAbort) {
 		p.Wrap("  ", "  ", "An abort hides the records from read_committed consumers.")
 	}
 	p.Lines(p.CommandLines("  To see "+text.Quote(decisions[0].Transaction.String())+": ", decisions[0].Look)...)
+}
+
+// hasMixedOutcomes reports whether a producer has both a committed transaction and another one, which could be mistaken for
+// the two halves of one.
+func hasMixedOutcomes(decisions []*decision.Decision) bool {
+	isCommitted := make(map[string]bool)
+	for _, d := range decisions {
+		t := d.Transaction
+		if committed, isKnown := isCommitted[t.Producer]; isKnown && committed != t.CommittedElsewhere {
+			return true
+		}
+		isCommitted[t.Producer] = t.CommittedElsewhere
+	}
+	return false
 }

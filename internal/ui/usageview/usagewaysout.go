@@ -34,8 +34,8 @@ func usageWaysOut(p *ui.Printer, u Usage) {
 			"This helps only for a short time, because the broker fetches them again. To list the replicas that are safe to move"))
 	}
 	if !u.All && u.risky() > 0 {
-		steps = append(steps, advice.Do("to free up to "+text.Size(u.risky())+", delete the oldest segments, which loses their records. "+
-			"This lists the commands, beginning with the records that every group has read", u.WithAll))
+		steps = append(steps, advice.Do("to free up to "+text.Size(u.risky())+", delete the oldest segments, with rm if the broker is stopped. That loses records. "+
+			"To see the commands, beginning with the records that every group has read", u.WithAll))
 	}
 	obstacles := u.Obstacles()
 	truncated := 0 // these come first, and can't wait
