@@ -187,7 +187,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.RecordsMissing:
 		return fmt.Sprintf("%s lacks %s that broker %d has", name, records, p.Holder), false
 	case p.Code == finding.PartitionStray && p.Lost:
-		return fmt.Sprintf("the cluster's metadata doesn't list the directory %s, so startup would set its %s aside as -stray, or delete them in Kafka 3.3 to 3.6", name, records), true
+		return fmt.Sprintf("the cluster's metadata doesn't list the directory %s, "+
+			"so startup would set its %s aside as -stray, or delete them in Kafka 3.3 to 3.6", name, records), true
 	case p.Lost && noIntactCopy && p.Records == 0 && p.TruncatedAtStartup:
 		return fmt.Sprintf("startup would truncate %s and reuse its last offsets; if a repair was interrupted, run it again", name), true
 	case p.Lost && noIntactCopy && p.CausesEarlyExpiry():

@@ -14,10 +14,15 @@ func OfPlan(plan *repair.Plan) *Report { return newReport(plan, plan.Store()) }
 // meta.properties by hand. Otherwise it returns the zero Step.
 func (s *Report) Prerequisite() advice.Step {
 	worst := slices.IndexFunc(s.Problems, func(p *repair.Remedy) bool { return p.Action != advice.ToStart })
-	if worst < 0 || !slices.Contains(s.openDecisions, s.Problems[worst].WaitsFor) || s.Question != nil || s.Next.Repairs() {
+	beginsOutsideRepair := s.Question == nil && !s.Next.Repairs()
+	if worst < 0 || !beginsOutsideRepair {
 		return advice.Step{}
 	}
-	if p := s.Problems[worst]; explainsOthers(p) || restoresMetadata(p) && isSameAction(s.Next, p.WaitsFor.Recommended) {
+	p := s.Problems[worst]
+	// The plan asks nothing about a problem that its steps remove along the way, such as a missing log dir that it fills.
+	isLeftOpen := slices.Contains(s.openDecisions, p.WaitsFor)
+	beginsWithMetadata := restoresMetadata(p) && isSameAction(s.Next, p.WaitsFor.Recommended)
+	if isLeftOpen && (explainsOthers(p) || beginsWithMetadata) {
 		return s.Next.WithRecheck()
 	}
 	return advice.Step{}

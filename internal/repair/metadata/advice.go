@@ -124,7 +124,8 @@ func (a Adviser) RecommendRebuild(d *decision.Decision, dir *facts.LogDir) {
 		step.Why = "the cluster has only one controller, so no other one can supply the metadata log"
 	}
 	d.Recommend(advice.ToRebuildMetadata, step)
-	d.Recommended.Instruction += ". This only writes to OUT. It then says whether configs or ACLs are lost, and lists the steps that install the result, which you must take too. " +
+	d.Recommended.Instruction += ". This only writes to OUT. It then says whether configs or ACLs are lost, " +
+		"and lists the steps that install the result, which you must take too. " +
 		"Add the log dirs of any other brokers to the command"
 	if a.backups() == nil {
 		d.Recommended.Instruction += ", and any backup of the metadata log"

@@ -138,14 +138,17 @@ func incompleteOf(plan *repair.Plan) *status.IncompleteObject {
 // faults divides the problems into those that the repair fixes and those that it leaves to the operator, each with the
 // worst first. Those that startup fixes are in neither list.
 func (v planView) faults() (fixed, left []ui.Fault) {
+	endsTransactions := v.endsTransactions()
 	for _, r := range v.status.Problems {
 		fault := ui.FaultOf(cmp.Or(r.Partition, r.Path), r.Finding)
 		if r.IsLostEnd() {
 			fault = ui.LostEndIn(r.Partition)
 		}
+		needsOnlySteps := r.WaitsFor == nil && r.Planned
+		isAnswered := endsTransactions && r.WaitsFor != nil && r.WaitsFor.IsAtLostEnd()
 		switch {
 		case r.Action == advice.ToStart:
-		case r.WaitsFor == nil && r.Planned, r.WaitsFor != nil && r.WaitsFor.IsAtLostEnd() && v.endsTransactions():
+		case needsOnlySteps, isAnswered:
 			fixed = append(fixed, fault)
 		default:
 			left = append(left, fault)
