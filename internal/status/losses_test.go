@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -48,5 +49,18 @@ func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 	}
 	if diff := cmp.Diff([]Losses{wantLost, wantMissing}, []Losses{lost, missing}); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestRecordsThatWaitForADecisionAreMissing(t *testing.T) {
+	hole := offsets.Spans{{First: 4, Last: 6}}
+	r := &Report{openDecisions: []*decision.Decision{
+		{Path: "1/t-0", Missing: hole},
+		{Path: "2/t-0", Missing: hole}, // the same records
+		{Path: "1/u-0"},
+	}}
+	lost, missing := r.Losses()
+	if len(lost) != 0 || len(missing) != 1 || missing[0].Partition != "t-0" || !slices.Equal(missing[0].Offsets, hole) {
+		t.Errorf("lost %+v, missing %+v", lost, missing)
 	}
 }

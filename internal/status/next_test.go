@@ -74,6 +74,7 @@ func TestWhichProblemComesFirst(t *testing.T) {
 	decision := problemWith(finding.RecordsMissing, withStep(run("decide")))
 	noCommand := problemWith(finding.RecordsMissing, withStep(advice.Do("think")))
 	wrongDisk := problemWith(finding.NodeIDMismatch, ofLogDir, withStep(run("mount")))
+	metadata := metadataProblem(run("rebuild-metadata"))
 	for name, c := range map[string]struct {
 		problems problems
 		steps    int
@@ -81,6 +82,10 @@ func TestWhichProblemComesFirst(t *testing.T) {
 	}{
 		"a problem that may explain the others": {problems{wrongDisk, damage}, 1, "mount"},
 		"a repair comes before a decision":      {problems{decision, damage}, 1, "repair --apply"},
+		"the metadata comes before an index":    {problems{metadata, index}, 1, "rebuild-metadata"},
+		"but not before a repair":               {problems{metadata, damage}, 1, "repair --apply"},
+		"nor if it has no command":              {problems{metadataProblem(advice.Do("think")), index}, 1, "--only-damaged"},
+		"an index comes before a decision":      {problems{decision, index}, 1, "--only-damaged"},
 		"the plan covers indexes too":           {problems{index, damage}, 2, "repair --apply"},
 		"a few indexes":                         {slices.Repeat(problems{index}, repair.MostNamed), 1, "--only-damaged"},
 		"too many to name":                      {slices.Repeat(problems{index}, repair.MostNamed+1), 1, "repair --apply"},

@@ -79,3 +79,42 @@ func TestAForecastAssumesThatABrokerStartsOnTheFiles(t *testing.T) {
 		t.Errorf("a running broker: %s", got[0].Reason)
 	}
 }
+
+func TestACountIsALowerBoundIfMoreOffsetsAreTruncated(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*repair.Remedy)
+		want   bool
+	}{
+		"six offsets for five records": {func(*repair.Remedy) {}, true},
+		"as many as records":           {func(p *repair.Remedy) { p.LastOffset = 4 }, false},
+		"compaction explains the gap":  {compacted, false},
+		"startup keeps them":           {func(p *repair.Remedy) { p.TruncatedAtStartup = false }, false},
+		"no bytes are damaged":         {func(p *repair.Remedy) { p.Code = finding.RecordsMissing }, false},
+		"no record is counted":         {func(p *repair.Remedy) { p.Records = 0 }, false},
+		"the offsets are unknown":      {func(p *repair.Remedy) { p.FirstOffset = -1 }, false},
+	} {
+		truncated := func(p *repair.Remedy) {
+			p.TruncatedAtStartup = true
+			p.LastOffset = 5
+		}
+		if hasUncountedRecords(problemWith(finding.BatchCRCMismatch, truncated, c.change)) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
+
+func TestSeveralDeletionsShareAReason(t *testing.T) {
+	deleted := func(partition string, changes ...func(*repair.Remedy)) *repair.Remedy {
+		p := problemWith(finding.PartitionDelete, changes...)
+		p.Partition = partition
+		return p
+	}
+	for want, problems := range map[string]remedies{
+		aboutDeleted("the deleted partition a-0"): {deleted("a-0"), deleted("b-0", stops), problemWith(finding.LogGarbage)},
+		aboutDeleted("2 deleted partitions"):      {deleted("a-0"), deleted("b-0")},
+	} {
+		if got := (&Report{Problems: problems}).objections(nil)[0].Reason; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

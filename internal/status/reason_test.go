@@ -42,3 +42,45 @@ func TestTheNextStepGetsAReasonIfTheHeadlineIsAboutSomethingElse(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAdviceFixesTheReasonOnlyIfItRepairsItWithoutADecision(t *testing.T) {
+	repairs := advice.Repair([]string{"data"})
+	for name, c := range map[string]struct {
+		main *objection
+		next advice.Step
+		want bool
+	}{
+		"a planned problem":   {&objection{problem: problemWith(finding.LogGarbage, inPlan)}, repairs, true},
+		"another command":     {&objection{problem: problemWith(finding.LogGarbage, inPlan)}, run("other"), false},
+		"it has no step":      {&objection{problem: problemWith(finding.LogGarbage)}, repairs, false},
+		"it needs a decision": {&objection{problem: problemWith(finding.LogGarbage, inPlan, waitsFor(decision.Decision{}))}, repairs, false},
+		"it is no problem":    {new(objection), repairs, false},
+		"there is no reason":  {nil, repairs, false},
+	} {
+		r := &Report{mainObjection: c.main, First: repair.First{Next: c.next}}
+		if r.AdviceFixesReason() != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
+
+func TestOnlyErrorsInALogAreHiddenDamage(t *testing.T) {
+	beside := func(code finding.Code, severity finding.Severity) func(*repair.Remedy) {
+		return func(p *repair.Remedy) { p.Replica.Findings = []*finding.Finding{{Code: code, Severity: severity}} }
+	}
+	const worst = finding.PartitionMetadataMalformed
+	for name, c := range map[string]struct {
+		problem *repair.Remedy
+		want    int
+	}{
+		"a bad batch":             {problemWith(worst, beside(finding.BatchCRCMismatch, finding.Error)), 1},
+		"a warning":               {problemWith(worst, beside(finding.LogTornTail, finding.Warning)), 0},
+		"an index":                {problemWith(worst, beside(finding.IndexSize, finding.Error)), 0},
+		"the problem is in a log": {problemWith(finding.LogGarbage, beside(finding.BatchCRCMismatch, finding.Error)), 0},
+		"a log dir":               {problemWith(finding.MetaPropertiesMalformed, ofLogDir), 0},
+	} {
+		if got := (&Report{Problems: remedies{c.problem}}).HiddenDamage(); len(got) != c.want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}

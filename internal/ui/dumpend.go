@@ -53,7 +53,11 @@ func (p *Printer) repeatWorstFault() {
 		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(!IsIndexFault(a), !IsIndexFault(b)))
 	})
 	if p.Format == Table { // a whole block would push the table off the screen
-		p.Note("%s: %s; the details are further up", worst.File, diagnostic.Title(worst))
+		place := worst.File
+		if part := diagnostic.PartOfFile(worst); part != "" {
+			place += ", " + part
+		}
+		p.Note("%s: %s; the details are further up", place, diagnostic.Title(worst))
 		return
 	}
 	var repeated []finding.Finding

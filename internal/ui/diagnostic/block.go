@@ -185,7 +185,7 @@ func Resumption(f *finding.Finding) string {
 // place names the file of a finding and the part of it. A path is never broken, so that it can be copied.
 func (l Layout) place(label string, f *finding.Finding) []string {
 	path := text.Quote(f.File)
-	if part := partOfFile(f); part != "" {
+	if part := PartOfFile(f); part != "" {
 		return l.field(label, []string{path + ",", part})
 	}
 	return l.field(label, []string{path})
@@ -205,8 +205,8 @@ func (l Layout) field(label string, words []string) []string {
 	return lines
 }
 
-// partOfFile returns the index entries or the position of a finding, and its offsets.
-func partOfFile(f *finding.Finding) string {
+// PartOfFile returns the index entries or the position of a finding, and its offsets.
+func PartOfFile(f *finding.Finding) string {
 	part, offsets := entriesOrPosition(f), affectedOffsets(f)
 	if part == "" || offsets == "" {
 		return part + offsets

@@ -1,0 +1,49 @@
+package status
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+)
+
+func metadataProblem(recommended advice.Step) *repair.Remedy {
+	return problemWith(finding.LogGarbage, waitsFor(decision.Decision{Kind: decision.Metadata, Recommended: recommended}))
+}
+
+func TestWhatComesBeforeARepair(t *testing.T) {
+	byHand := problemWith(finding.MetaPropertiesMalformed, ofLogDir, waitsFor(decision.Decision{Kind: decision.Manual}))
+	metadata := metadataProblem(run("rebuild"))
+	gap := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost}))
+	torn := problemWith(finding.LogTornTail, leftToStartup)
+	for name, c := range map[string]struct {
+		problems remedies
+		first    repair.First
+		isFilled bool // the plan has no decision about the problem
+		want     string
+	}{
+		"no problem":                   {first: repair.First{Next: run("start")}},
+		"a file of the log dir":        {problems: remedies{byHand, gap}, first: repair.First{Next: run("edit")}, want: "edit"},
+		"behind what startup repairs":  {problems: remedies{torn, byHand}, first: repair.First{Next: run("edit")}, want: "edit"},
+		"the plan deals with it":       {problems: remedies{byHand}, first: repair.First{Next: run("edit")}, isFilled: true},
+		"status begins with a repair":  {problems: remedies{byHand}, first: repair.First{Next: advice.Repair([]string{"data"})}},
+		"it asks the cluster":          {problems: remedies{byHand}, first: repair.First{Next: run("ask"), Question: new(advice.Question)}},
+		"the metadata log":             {problems: remedies{metadata}, first: repair.First{Next: run("rebuild")}, want: "rebuild"},
+		"it begins with another thing": {problems: remedies{metadata}, first: repair.First{Next: run("other")}},
+		"a decision of the repair":     {problems: remedies{gap}, first: repair.First{Next: run("decide")}},
+	} {
+		r := &Report{Problems: c.problems, First: c.first}
+		for _, p := range c.problems {
+			if p.WaitsFor != nil && !c.isFilled {
+				r.openDecisions = append(r.openDecisions, p.WaitsFor)
+			}
+		}
+		step := r.Prerequisite()
+		checkStep(t, name, step, c.want)
+		if remindsToCheck := addsInstruction(step, "repeat this check"); remindsToCheck != (c.want != "") {
+			t.Errorf("%s: %+v", name, step.More)
+		}
+	}
+}
