@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
 
 func (o outline) fixesUnloadable(want string) outline {
@@ -72,4 +73,10 @@ func TestAnUnloadableBackupDoesNotHoldBackStartup(t *testing.T) {
 	backup := firstOf(t, o.partitions[0].Seen.Where(func(r *survey.Replica) bool { return r.Backup }))
 	backup.Findings = append(backup.Findings, new(finding.At(finding.CoordinatorFails, backup.Path)))
 	o.objects()
+}
+
+func TestOnlyAnUnloadableReplicaThatMayLeadIsKeptFromAnElection(t *testing.T) {
+	o := zooKeeper(t, "ab|c").unloadable(0).leaders(unclean + ledByOther).plans().fixesUnloadable("configs, " + askAgain)
+	o.replica(0).Seen.Role = verdict.Follower
+	o.fixesUnloadable(byHand)
 }

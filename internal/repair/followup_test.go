@@ -67,3 +67,17 @@ func TestAStepIsNotRepeatedBecauseAnotherPartitionHasANewOne(t *testing.T) {
 	keepFollowUps(o.Plan, []*planned.Step{o.Steps[0]})
 	o.is("rebuild 0/t-1")
 }
+
+func TestOnlyAPartitionMayBeGoneWhenTheResultIsChecked(t *testing.T) {
+	repairtest.Rows[string, bool]{
+		"a partition that was moved away": {In: "0/t-0", Want: false},
+		"a log dir that has vanished":     {In: "0", Want: true},
+	}.Check(t, func(path string) (fails bool) {
+		s := zooKeeper(t, "ab|c").badIndex(0, 0).only(path)
+		applied := &Applied{Plan: s.plans("rebuild 0/t-0").Plan}
+		s.remove(path)
+		after, err := applied.planAgain(t.Context(), applied.Store())
+		repairtest.Equal(t, "a further plan", after, nil)
+		return err != nil
+	})
+}

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/merge"
+	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
@@ -114,4 +117,48 @@ func TestCostsCoverDamageThatAForecastDoesNotSee(t *testing.T) {
 	s.Edit(0, 3, func(b []byte) { clear(b[100:200]) })
 	o := s.preview(facts.Options{Depth: facts.Quick, Forecast: true}).is()
 	repairtest.Mentions(t, strings.Join(o.CostsOfApplying(t.Context()).Sentences(), ". "), "offset 3 in t-0", true)
+}
+
+func TestAnyPartOfAPlanCallsForACloserLook(t *testing.T) {
+	s := zooKeeper(t, "ab|c")
+	repairtest.Rows[func(*planned.Replica), bool]{
+		"nothing is planned": {
+			In:   func(*planned.Replica) {},
+			Want: false,
+		},
+		"a decision about the partition": {
+			In:   func(r *planned.Replica) { r.Partition.Pending = &decision.Decision{Kind: decision.Unseen} },
+			Want: true,
+		},
+		"a decision about a finding": {
+			In:   func(r *planned.Replica) { r.Decisions = []*decision.Decision{{Kind: decision.Manual}} },
+			Want: true,
+		},
+		"a step": {
+			In:   func(r *planned.Replica) { r.Steps = []*planned.Step{{Kind: planned.Rebuild}} },
+			Want: true,
+		},
+		"a log that must change": {
+			In:   func(r *planned.Replica) { r.Log.Target.Writes = []merge.Segment{{Base: 2}} },
+			Want: true,
+		},
+	}.Check(t, func(change func(*planned.Replica)) bool {
+		r := s.plan().replica(0)
+		change(r)
+		return needsCloserLook(r.Partition)
+	})
+}
+
+func TestCostsWarnOfAQuestionThatOnlyTheRepairCanAsk(t *testing.T) {
+	repairtest.Rows[string, bool]{
+		"a transaction is open at the lost end": {In: "aB", Want: true},
+		"no transaction is open":                {In: "ab", Want: false},
+	}.Check(t, func(picture string) bool {
+		s := kraft(t, picture).losesPower(0, 4)
+		plan, err := read(t.Context(), s.open(), Options{Quick: true}, facts.Options{Depth: facts.Quick})
+		s.Must(err)
+		costs := strings.Join(plan.CostsOfApplying(t.Context()).Sentences(), ". ")
+		repairtest.Mentions(t, costs, "reads more", true)
+		return strings.Contains(costs, "how open transactions ended")
+	})
 }

@@ -7,8 +7,11 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
 
 func TestARemedyNamesTheStepThatFixesItsProblem(t *testing.T) {
@@ -110,4 +113,63 @@ func TestLeavingTheEligibleLeadersDoesNotFixAnOlderIndex(t *testing.T) {
 func TestAPendingDecisionDoesNotHideWhatStartupWouldTruncate(t *testing.T) {
 	o := zooKeeper(t, "abcde", "abcde").zero(0, 1, 2).zero(1, 2).plan()
 	repairtest.Equal(t, "records", o.remedyOf(0).Records, o.replica(0).Seen.CheckResult.Problem().Records)
+}
+
+func TestStartupOnlyWarnsOfACutEndInALogThatItServes(t *testing.T) {
+	const (
+		cuts    = "startup cuts off the damaged end, with any records that were there"
+		repairs = "startup repairs it"
+		id      = "0123456789abcdef0123456789abcdef"
+	)
+	o := zooKeeper(t, "ab").plan()
+	repairtest.Rows[string, string]{
+		"a replica":           {In: "t-0", Want: cuts},
+		"the metadata log":    {In: logdir.MetadataTopic + "-0", Want: repairs},
+		"a deleted replica":   {In: "t-0." + id + "-delete", Want: repairs},
+		"a replica set aside": {In: "t-0." + id + "-stray", Want: repairs},
+	}.Check(t, func(dir string) string {
+		name, ok := logdir.ParsePartitionDir(dir)
+		repairtest.Equal(t, dir+" is a partition", ok, true)
+		r := o.replica(0)
+		r.Partition.Seen.Name = name
+		remedy := NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Harmless: true})
+		o.adviser().adviseReplica(remedy, r)
+		return remedy.Why
+	})
+}
+
+func TestOnlyRecordsFromAnotherCopyMakeAnElectionARisk(t *testing.T) {
+	// Both brokers lack offset 2, and broker 0 also lacks offset 3.
+	s := kraft(t, "ab|c|d|e", "ab|c|d|e").remove("*/t-0/*02.*", segmentFile(0, 3, ".*"))
+	repairtest.Rows[func(*planned.Replica), int]{
+		"another copy restores records": {In: func(*planned.Replica) {}, Want: 1},
+		"no other copy is needed":       {In: func(r *planned.Replica) { r.Log.Target.Pieces = nil }, Want: 0},
+		"nothing is restored":           {In: func(r *planned.Replica) { r.Log.Target.Restored = nil }, Want: 0},
+		"the replica wasn't compared":   {In: func(r *planned.Replica) { r.Log = nil }, Want: 0},
+		"the replica can't be elected":  {In: func(r *planned.Replica) { r.Seen.Role = verdict.Follower }, Want: 0},
+	}.Check(t, func(change func(*planned.Replica)) int {
+		o := s.plan()
+		r := o.replica(0)
+		change(r)
+		a := o.adviser()
+		a.adviseBlocked(NoRemedy(&facts.Problem{Code: finding.RecordsMissing}), r.Partition, r)
+		return len(a.objections)
+	})
+}
+
+func TestTheHolderIsTheSupplierOrElseTheFirstEligibleBroker(t *testing.T) {
+	type brokers struct {
+		leader   int32
+		eligible []int32
+	}
+	p := zooKeeper(t, "abc|d").zero(0, 1).plan().partitions[0]
+	repairtest.Rows[brokers, int32]{
+		"broker 0 leads":      {In: brokers{leader: 0, eligible: []int32{2, 1}}, Want: 0},
+		"no broker leads":     {In: brokers{leader: -1, eligible: []int32{2, 1}}, Want: 2},
+		"nor is one eligible": {In: brokers{leader: -1}, Want: -1},
+	}.Check(t, func(b brokers) int32 {
+		p.Seen.RunningLeader = b.leader
+		p.Seen.Eligible = b.eligible
+		return holder(p)
+	})
 }

@@ -4,7 +4,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
 func TestStartupOnlyCutsAnEndThatNoOtherReplicaShows(t *testing.T) {
@@ -61,4 +64,34 @@ func TestARefusedPlanNeedsTheWholeLogs(t *testing.T) {
 			t.Errorf("%s: it isn't read again", kind)
 		}
 	}
+}
+
+func TestStartupOnlyCutsAnEndThatNothingReplaces(t *testing.T) {
+	s := zooKeeper(t, "ab").tear(segmentFile(0, 0, ".log"))
+	repairtest.Rows[func(*planned.Replica), bool]{
+		"nothing replaces it":     {In: func(*planned.Replica) {}, Want: true},
+		"the broker fetches it":   {In: func(r *planned.Replica) { r.Refetched = true }, Want: false},
+		"it is the metadata log":  {In: func(r *planned.Replica) { r.Partition.Seen.Name.Topic = logdir.MetadataTopic }, Want: false},
+		"startup isn't predicted": {In: func(r *planned.Replica) { r.Seen.CheckResult.Prediction = nil }, Want: false},
+	}.Check(t, func(change func(*planned.Replica)) bool {
+		o := s.plan()
+		change(o.replica(0))
+		return firstOf(t, o.StartupRepairs()).CutsEnd
+	})
+}
+
+func TestOneChoiceOnlyCoversALossThatItsLastChoiceSettles(t *testing.T) {
+	s := kraft(t, "ab|cd|e").remove("0/t-0/*2.*").cleanShutdown(0).write("0/lost+found/file", "")
+	transactions := []*decision.Decision{{Kind: decision.Transaction, Transaction: new(decision.OpenTransaction)}}
+	repairtest.Rows[func(*decision.Decision), bool]{
+		"a plain loss":                 {In: func(*decision.Decision) {}, Want: true},
+		"a whole partition is lost":    {In: func(d *decision.Decision) { d.Kind = decision.Vanished }, Want: false},
+		"no flag accepts it":           {In: func(d *decision.Decision) { d.AnswerFlags = nil }, Want: false},
+		"the advice is another choice": {In: func(d *decision.Decision) { d.AdviceIsLastChoice = false }, Want: false},
+		"further decisions follow":     {In: func(d *decision.Decision) { d.FollowUps = transactions }, Want: false},
+	}.Check(t, func(change func(*decision.Decision)) bool {
+		o := s.plan()
+		change(o.decision())
+		return !o.RestoreOrAccept().IsZero()
+	})
 }

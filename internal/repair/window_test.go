@@ -11,9 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/check/window"
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/draft"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/planned"
@@ -150,12 +153,106 @@ func TestAQuickRepairOfAPowerCutWritesWhatAFullOneDoes(t *testing.T) {
 }
 
 func TestAQuickRepairReadsInFullWhatACrashDoesNotExplain(t *testing.T) {
-	cut := func() *scene {
-		return zooKeeper(t, "ab|cd|ef").losesPower(0, 8).write("0"+recoveryPoints, entry(4))
+	cutInLastSegment(t).readsInFull(false)
+	cutInLastSegment(t).badIndex(0, 0).readsInFull(true)
+	cutInLastSegment(t).cleanShutdown(0).readsInFull(true)
+	cutInLastSegment(t).remove("0" + leaderEpochs).readsInFull(true)
+	cutInLastSegment(t).remove("0/t-0/*.snapshot").readsInFull(true)
+}
+
+// cutInLastSegment returns a broker that has flushed offsets 0-3, still has 4 and 5, and has lost 6 and 7.
+func cutInLastSegment(t *testing.T) *scene {
+	return zooKeeper(t, "ab|cd|ef").losesPower(0, 8).write("0"+recoveryPoints, entry(4))
+}
+
+func TestTheWindowOfAPlanBeginsWhereACrashedReplicaIsInQuestion(t *testing.T) {
+	s := cutInLastSegment(t)
+	whole := window.Whole().String()
+	repairtest.Rows[func(*planned.Replica), string]{
+		"only the end is lost": {
+			In:   func(*planned.Replica) {},
+			Want: window.From(6).String(),
+		},
+		"it diverges before its end": {
+			In:   func(r *planned.Replica) { r.Seen.DivergesAt = 5 },
+			Want: window.From(5).String(),
+		},
+		"it lacks an offset before its end": {
+			In:   func(r *planned.Replica) { r.Seen.Missing = offsets.Between(5, 8) },
+			Want: window.From(5).String(),
+		},
+		"it is compacted up to the window": {
+			In:   func(r *planned.Replica) { r.Seen.CleanedTo = 6 },
+			Want: window.From(6).String(),
+		},
+		"it is compacted into the window": {
+			In:   func(r *planned.Replica) { r.Seen.CleanedTo = 7 },
+			Want: whole,
+		},
+		"its epochs are inferred": {
+			In:   func(r *planned.Replica) { r.Seen.EpochsInferred = true },
+			Want: whole,
+		},
+		"it wasn't compared": {
+			In:   func(r *planned.Replica) { r.Partition.Seen.Verdict = nil },
+			Want: whole,
+		},
+		"the operator names it": {
+			In:   func(r *planned.Replica) { r.Partition.Seen.Preferred = r.Seen },
+			Want: whole,
+		},
+	}.Check(t, func(change func(*planned.Replica)) string {
+		r := s.preview(facts.Options{Depth: facts.Quick}).replica(0)
+		change(r)
+		return offsetsToPlanFrom(r.Partition).String()
+	})
+}
+
+func TestWithoutAReplicaInQuestionThereIsNoWindowToPlanFrom(t *testing.T) {
+	p := zooKeeper(t, "ab|c").plan().partitions[0]
+	repairtest.Equal(t, "the offsets", offsetsToPlanFrom(p).String(), window.Whole().String())
+}
+
+func TestAPlanMustHaveReadItsWindowAndAllThatItCopies(t *testing.T) {
+	// The window begins at offset 5, but broker 0 gets its torn segment anew from offset 4.
+	s := kraft(t, "ab|cd|e", "ab|cd|efgh").losesPower(0, 8).write("0"+recoveryPoints, entry(4)).cleanShutdown(1)
+	s.tear(segmentFile(0, 4, ".log"))
+	skip := func(skipped offsets.Spans) func(outline) {
+		return func(o outline) {
+			o.replica(0).Seen.CheckResult.Skipped = skipped
+			o.replica(1).Seen.CheckResult.Skipped = skipped
+		}
 	}
-	cut().readsInFull(false)
-	cut().badIndex(0, 0).readsInFull(true)
-	cut().cleanShutdown(0).readsInFull(true)
-	cut().remove("0" + leaderEpochs).readsInFull(true)
-	cut().remove("0/t-0/*.snapshot").readsInFull(true)
+	repairtest.Rows[func(outline), bool]{
+		"only older segments were skipped":       {In: skip(offsets.Between(0, 4)), Want: true},
+		"a copied offset was skipped":            {In: skip(offsets.Between(0, 5)), Want: false},
+		"the window's end was skipped":           {In: skip(window.From(8)), Want: false},
+		"an intact replica has no log to change": {In: func(o outline) { o.replica(1).Log = nil }, Want: true},
+	}.Check(t, func(change func(outline)) bool {
+		o := s.plans("write-log 0/t-0")
+		change(o)
+		return restsOnWhatWasRead(o.replica(0).Partition)
+	})
+}
+
+func TestARepairedReplicaIsReadInFullIfAnotherOneWillFetchFromIt(t *testing.T) {
+	s := zooKeeper(t, "ab|cd|e", "ab|cd|e").zero(0, 2)
+	repairtest.Rows[planned.Changes, bool]{
+		"the other one stays as it is": {In: planned.Changes{}, Want: false},
+		"it fetches some records":      {In: planned.Changes{Refetched: true}, Want: true},
+		"it fetches the whole log":     {In: planned.Changes{DirReplaced: true}, Want: true},
+	}.Check(t, func(other planned.Changes) bool {
+		o := s.plans("write-log 0/t-0")
+		o.replica(1).Changes = other
+		return changedSince(o.Plan)(o.replica(0).Seen.Listing).Covers(offsets.All)
+	})
+}
+
+func TestOnlyAPartitionThatWasReadInWindowsCountsAsReadAtItsEnd(t *testing.T) {
+	s := cutInLastSegment(t)
+	repairtest.Equal(t, "a full read", s.plan().ReadAtEnds(), 0)
+	repairtest.Equal(t, "a quick check", s.preview(facts.Options{Depth: facts.Quick}).ReadAtEnds(), 0)
+	plan, err := Read(t.Context(), s.open(), Options{Quick: true})
+	s.Must(err)
+	repairtest.Equal(t, "a quick repair", plan.ReadAtEnds(), 1)
 }
