@@ -4,11 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/triage"
 )
 
 func TestAnIncompleteCopyIsCapturedAgain(t *testing.T) {
@@ -62,4 +65,24 @@ func TestCopiesNeedNeitherFormattingNorAStartup(t *testing.T) {
 	a.report.Start = facts.Yes
 	a.report.Checked.Warnings = 1
 	checkStep(t, "copies with a warning", a.next(), "")
+}
+
+func TestTheTornEndOfACopyExplainsItsMissingRecords(t *testing.T) {
+	s := scenes.New(t)
+	s.Rename("data/orders-0", "orders-0")
+	s.Given = []string{"orders-0"}
+	a := adviserOn(s, facts.Options{})
+	missing := problemWith(finding.RecordsMissing, rebuilt)
+	missing.Finding.Severity = finding.Error
+	missing.Finding.File = s.At("orders-0/00000000000000000002.log")
+	torn := &finding.Finding{Code: finding.LogTornTail, Severity: finding.Error, File: missing.Finding.File}
+	missing.Replica.Findings = []*finding.Finding{missing.Finding, torn}
+	a.report.Problems = remedies{missing}
+	want := triage.Next(a.store, []*finding.Finding{torn})
+	if cmp.Equal(want, triage.Next(a.store, []*finding.Finding{missing.Finding})) {
+		t.Fatalf("both findings have the step %+v", want)
+	}
+	if diff := cmp.Diff(want, a.askForCompleteCopies()); diff != "" {
+		t.Error(diff)
+	}
 }

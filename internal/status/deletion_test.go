@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,6 +44,30 @@ func TestADeletionIsTheLastReasonNotToStart(t *testing.T) {
 		}
 		if addsInstruction(r.Next, "just start the broker") != c.offersStart {
 			t.Errorf("%s: %+v", name, r.Next.More)
+		}
+	}
+}
+
+func TestAHangingTransactionIsAdvisedAfterADeletion(t *testing.T) {
+	deleted := problemWith(finding.PartitionDelete)
+	hanging := &facts.Hanging{Replica: new(facts.Replica)}
+	for name, c := range map[string]struct {
+		hanging *facts.Hanging
+		want    []string
+	}{
+		"a transaction hangs": {hanging: hanging, want: []string{"see how to end the hanging transaction"}},
+		"none does":           {},
+	} {
+		r := reportOn(facts.Replica{Hanging: c.hanging})
+		r.Problems = remedies{deleted}
+		r.mainObjection = &objection{problem: deleted}
+		adviser{report: r}.offerToLetDelete()
+		var got []string
+		for _, step := range r.Next.Later {
+			got = append(got, step.Instruction)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

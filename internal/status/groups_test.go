@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts/groups"
@@ -23,6 +24,24 @@ func TestTheCautionAboutGroups(t *testing.T) {
 	} {
 		if got := (&Screen{Object: c.object}).GroupCaution(); got != c.want {
 			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestOnlyTheHighestCommitPastTheEndOfAPartitionIsKept(t *testing.T) {
+	first := CommitObject{Partition: "t-0", Offset: 7}
+	lower := CommitObject{Partition: "t-0", Offset: 6}
+	higher := CommitObject{Partition: "t-0", Offset: 8}
+	elsewhere := CommitObject{Partition: "t-1", Offset: 6}
+	for added, want := range map[CommitObject][]CommitObject{
+		lower:     {first},
+		higher:    {higher},
+		elsewhere: {first, elsewhere},
+	} {
+		screen := &Screen{Object: Object{CommitsPastEnd: []CommitObject{first}}}
+		screen.addCommitPastEnd(added)
+		if !slices.Equal(screen.CommitsPastEnd, want) {
+			t.Errorf("after %+v: got %+v", added, screen.CommitsPastEnd)
 		}
 	}
 }

@@ -7,10 +7,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/replicas/inventory"
 )
 
 func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
@@ -62,5 +66,102 @@ func TestRecordsThatWaitForADecisionAreMissing(t *testing.T) {
 	lost, missing := r.Losses()
 	if len(lost) != 0 || len(missing) != 1 || missing[0].Partition != "t-0" || !slices.Equal(missing[0].Offsets, hole) {
 		t.Errorf("lost %+v, missing %+v", lost, missing)
+	}
+}
+
+func TestALossIsOnlyAtTheEndIfACrashExplainsIt(t *testing.T) {
+	crashed := &survey.Replica{LogDir: new(facts.LogDir), CheckResult: &facts.Replica{LostEnd: true}}
+	crashed.Replica = new(inventory.Replica)
+	with := func(replicas ...*survey.Replica) *planned.Partition {
+		return &planned.Partition{Seen: &survey.Partition{Replicas: replicas}}
+	}
+	for name, c := range map[string]struct {
+		of   *planned.Partition
+		want bool
+	}{
+		"a crash has taken the end":        {of: with(crashed), want: true},
+		"no replica has a lost end":        {of: with()},
+		"an interrupted repair gave it up": {},
+	} {
+		if got := LossesOf([]*planned.Loss{{Partition: "orders-0", Of: c.of}}); got[0].AtEnd != c.want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestWhichRecordsOfAPartitionCountAsMissing(t *testing.T) {
+	const partition = "orders-0"
+	hole := offsets.Spans{{First: 10, Last: 12}}
+	unknown := waitsFor(decision.Decision{RecordsAtStake: -1})
+	atEnd := func(records int64) Losses {
+		return Losses{{Partition: partition, Records: records, MayBeMore: true, AtEnd: true}}
+	}
+	for name, c := range map[string]struct {
+		problems remedies
+		accepted bool
+		open     []*decision.Decision
+		want     Losses
+	}{
+		"the replica that lacks most counts": {
+			problems: remedies{lostEnd(counts(30)), lostEnd(counts(28))},
+			want:     atEnd(30),
+		},
+		"a lost end of one record": {
+			problems: remedies{lostEnd(counts(1))},
+			want:     atEnd(1),
+		},
+		"a lost end without records": {problems: remedies{lostEnd(counts(0))}},
+		"a lost end comes before a decision": {
+			problems: remedies{lostEnd()},
+			open:     []*decision.Decision{{Path: partition, Missing: hole}},
+			want:     atEnd(5),
+		},
+		"an accepted loss of unknown size": {
+			problems: remedies{problemWith(finding.LogGarbage, unknown)},
+			accepted: true,
+			want:     Losses{{Partition: partition, MayBeMore: true}},
+		},
+		"such a loss that isn't accepted": {problems: remedies{problemWith(finding.LogGarbage, unknown)}},
+		"an accepted decision with nothing at stake": {
+			problems: remedies{problemWith(finding.LogGarbage, waitsFor(decision.Decision{}))},
+			accepted: true,
+		},
+		"an accepted partition without a decision": {
+			problems: remedies{problemWith(finding.LogGarbage)},
+			accepted: true,
+		},
+	} {
+		r := &Report{Problems: c.problems, openDecisions: c.open}
+		if c.accepted {
+			r.Next = advice.Do("accept", advice.Kafsck("repair").Flag("--accept-loss", partition))
+		}
+		_, missing := r.Losses()
+		if diff := cmp.Diff(c.want, missing); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
+
+func TestStartupAlsoLosesWhatOnlyTheRepairWouldKeep(t *testing.T) {
+	const partition = "orders-0"
+	span := offsets.Span{First: 10, Last: 12}
+	givenUp := Loss{Partition: partition, Records: 3, Offsets: offsets.Spans{span}}
+	for name, c := range map[string]struct {
+		change func(*repair.Remedy)
+		want   Loss
+	}{
+		"startup truncates one more record": {counts(4), Loss{Partition: partition, Records: 4}},
+		"as many as the repair gives up":    {counts(3), givenUp},
+		"fewer":                             {counts(2), givenUp},
+		"another replica has them":          {held, givenUp},
+		"they aren't lost":                  {func(p *repair.Remedy) { p.Lost = false }, givenUp},
+		"startup doesn't truncate them":     {func(p *repair.Remedy) { p.TruncatedAtStartup = false }, givenUp},
+		"the repair doesn't keep them":      {func(p *repair.Remedy) { p.Planned = false }, givenUp},
+	} {
+		r := &Report{Problems: remedies{problemWith(finding.LogGarbage, inPlan, lost, cutAtStartup, c.change)}}
+		r.Costs.Losses = []*planned.Loss{{Partition: partition, Span: span}}
+		if diff := cmp.Diff(Losses{c.want}, r.LossesAtStartup()); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
 	}
 }

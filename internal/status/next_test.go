@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
@@ -182,6 +183,7 @@ func TestTheNextStepOfRecovery(t *testing.T) {
 		"one partition after a crash":          {func(f *Forecast) { f.Dirs = []*facts.LogDir{{}} }, check},
 		"a log dir after a clean shutdown":     {func(f *Forecast) { f.Dirs = []*facts.LogDir{{Clean: true, FullyChecked: true}} }, check},
 		"a follower fetches what it loses":     {with(leftToStartup), "it fetches"},
+		"a problem that startup leaves alone":  {with(), check},
 		"harmless damage":                      {with(leftToStartup, func(p *repair.Remedy) { p.Harmless = true }), check},
 		"an incomplete batch is truncated":     {func(f *Forecast) { f.Lost.Bytes = 58 }, "no intact records"},
 	} {
@@ -332,4 +334,38 @@ func TestNobodyIsAskedForAConfigThatWasGiven(t *testing.T) {
 	s.Configure(scenes.Combined, "data")
 	step := adviserOn(s, facts.Options{}).stepToResolve(leavesOpen(finding.NeedsAllPartitions, "a disk is missing"))
 	checkStep(t, "a missing disk", step, "")
+}
+
+func TestOnlyADoubtAboutTheLeaderAsksForAComparison(t *testing.T) {
+	a := adviserOn(scenes.New(t), facts.Options{})
+	a.Facts().Unproven = []facts.UnprovenReplica{{Partition: "orders-0", Evidence: facts.NoEvidence}}
+	for precondition, want := range map[finding.Precondition]string{
+		finding.NeedsNoShortLeader: "--assume-complete orders-0",
+		finding.NeedsCompleteLogs:  "",
+	} {
+		checkStep(t, string(precondition), a.stepToResolve(leavesOpen(precondition, "unknown")), want)
+	}
+}
+
+func TestAQuestionAboutANewDiskSkipsNothingWithoutAnObjection(t *testing.T) {
+	a := adviser{report: new(Report)}
+	if a.skipsMainObjection(new(advice.Question), run("fix")) {
+		t.Error("the question is put off")
+	}
+}
+
+func TestADeletedLogIsOnlyCopiedBackFromARunningBroker(t *testing.T) {
+	for _, running := range []bool{true, false} {
+		s := scenes.New(t)
+		s.Remove("data/orders-0/00000000000000000002.log")
+		if running {
+			locktest.Hold(t, s.At("data"))
+		}
+		a := adviserOn(s, facts.Options{})
+		a.advise()
+		copiesBack := strings.HasPrefix(a.report.Next.Instruction, "keep the broker running")
+		if copiesBack != running || a.report.SavesDeletedLog != running {
+			t.Errorf("running: %v, but got %+v", running, a.report.Next)
+		}
+	}
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 func TestAReasonClaimsNoMoreThanIsKnown(t *testing.T) {
 	const missing = finding.RecordsMissing
 	const hasLost = "has lost 5 records; restore them from a backup, or accept the loss"
-	counts := func(records int64) func(*repair.Remedy) { return func(p *repair.Remedy) { p.Records = records } }
 	truncates := func(loss startup.Loss) *repair.Remedy {
 		p := problemWith(finding.LogGarbage, lost)
 		p.Replica.Prediction = &startup.Prediction{Lost: loss}
@@ -49,6 +49,10 @@ func TestAReasonClaimsNoMoreThanIsKnown(t *testing.T) {
 		"an accepted loss":                  {problem: problemWith(missing, allSeen, inPlan), ends: hasLost},
 		"remote storage lacks them too":     {problem: problemWith(missing, allSeen, tiered), ends: hasLost},
 		"truncated segments":                {problem: problemWith(finding.SegmentsTruncated), ends: "may be the last copy of 5 records"},
+		"startup truncates only offsets":    {problem: problemWith(finding.LogGarbage, lost, cutAtStartup, counts(0)), ends: "run it again"},
+		"it truncates records too":          {problem: problemWith(finding.LogGarbage, lost, cutAtStartup), ends: "would lose 5 records at startup"},
+		"no record and no truncation":       {problem: problemWith(finding.LogGarbage, lost, counts(0)), ends: "would lose 0 records at startup"},
+		"two offsets of a compacted log":    {problem: problemWith(missing, compacted, held, counts(2)), ends: "lacks up to 2 records that broker 0 has"},
 	} {
 		if got, _ := reasonOf(c.problem); !strings.HasSuffix(got, c.ends) {
 			t.Errorf("%s: got %q", name, got)
@@ -115,6 +119,27 @@ func TestSeveralDeletionsShareAReason(t *testing.T) {
 	} {
 		if got := (&Report{Problems: problems}).objections(nil)[0].Reason; got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAGapWithoutAReplicaHasItsOwnCount(t *testing.T) {
+	if got := missingAmount(problemWith(finding.RecordsMissing, ofLogDir)); got != "5 records" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnArchiveOfARunningBrokerMayLackRecords(t *testing.T) {
+	for place, want := range map[situation.Place]bool{
+		situation.PackedRunning: true,
+		situation.Crashed:       false,
+	} {
+		r := new(Report)
+		r.Dirs = []*facts.LogDir{{Place: place}}
+		got := r.objections(nil)
+		objects := len(got) == 1 && got[0].Precondition == finding.NeedsCompleteLogs && !got[0].Refutes
+		if objects != want {
+			t.Errorf("%v: got %+v", place, got)
 		}
 	}
 }

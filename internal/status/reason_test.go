@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -81,6 +82,27 @@ func TestOnlyErrorsInALogAreHiddenDamage(t *testing.T) {
 	} {
 		if got := (&Report{Problems: remedies{c.problem}}).HiddenDamage(); len(got) != c.want {
 			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestOnlyAReasonAboutOneProblemNamesAPath(t *testing.T) {
+	at := func(path string) func(*repair.Remedy) { return func(p *repair.Remedy) { p.Path = path } }
+	first := &objection{problem: problemWith(finding.LogGarbage, at("first"))}
+	second := &objection{problem: problemWith(finding.LogGarbage, at("second"))}
+	for name, c := range map[string]struct {
+		main *objection
+		next *objection
+		want []string
+	}{
+		"two problems":     {main: first, next: second, want: []string{"first", "second"}},
+		"only one reason":  {main: first, want: []string{"first"}},
+		"missing evidence": {main: new(objection), next: second, want: []string{"second"}},
+		"a lost end":       {main: &objection{problem: lostEnd(at("end"))}, next: second, want: []string{"second"}},
+	} {
+		r := &Report{mainObjection: c.main, nextObjection: c.next}
+		if got := r.NamedPaths(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

@@ -42,6 +42,11 @@ func compacted(p *repair.Remedy)    { p.Compacted = true }
 func tiered(p *repair.Remedy)       { p.Tiered = true }
 func onlyAWarning(p *repair.Remedy) { p.Severity = finding.Warning }
 func ofLogDir(p *repair.Remedy)     { p.Replica, p.Partition = nil, "" }
+func cutAtStartup(p *repair.Remedy) { p.TruncatedAtStartup = true }
+
+func counts(records int64) func(*repair.Remedy) {
+	return func(p *repair.Remedy) { p.Records = records }
+}
 
 func waitsFor(d decision.Decision) func(*repair.Remedy) {
 	return func(p *repair.Remedy) { p.WaitsFor = &d }
@@ -106,7 +111,7 @@ func TestWhichClaimsAProblemSpeaksAgainst(t *testing.T) {
 		"startup repairs it":      {problemWith(finding.LogTornTail, leftToStartup), nil},
 		"a missing directory":     {problemWith(finding.RecordsMissing, absent), claims{finding.NeedsAllPartitions, finding.NeedsNoShortLeader}},
 		"another node's log dir":  {problemWith(finding.NodeIDMismatch, ofLogDir, stops), claims{finding.NeedsOwnLogDir}},
-		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, func(p *repair.Remedy) { p.TruncatedAtStartup = true }), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
+		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, cutAtStartup), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
 	} {
 		var got claims
 		for _, o := range objectionsOf(c.problem) {
