@@ -165,3 +165,13 @@ func TestStartupAlsoLosesWhatOnlyTheRepairWouldKeep(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASpanWithoutAnEndMakesALossOpenEnded(t *testing.T) {
+	if first := (Loss{}).with(offsets.Span{First: 0, Last: 0}); first.MayBeMore || first.Records != 1 {
+		t.Errorf("offset 0: got %+v", first)
+	}
+	open := (Loss{}).with(offsets.Span{First: 7, Last: -1})
+	if diff := cmp.Diff(Loss{MayBeMore: true, UnknownFrom: new(int64(7))}, open); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -16,7 +16,7 @@ func metadataProblem(recommended advice.Step) *repair.Remedy {
 func TestWhatComesBeforeARepair(t *testing.T) {
 	byHand := problemWith(finding.MetaPropertiesMalformed, ofLogDir, waitsFor(decision.Decision{Kind: decision.Manual}))
 	metadata := metadataProblem(run("rebuild"))
-	gap := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost}))
+	gap := problemWith(finding.RecordsMissing, waitsFor(decision.Decision{Kind: decision.Lost, Recommended: run("decide")}))
 	torn := problemWith(finding.LogTornTail, leftToStartup)
 	for name, c := range map[string]struct {
 		problems remedies

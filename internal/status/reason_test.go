@@ -27,6 +27,7 @@ func TestTheNextStepGetsAReasonIfTheHeadlineIsAboutSomethingElse(t *testing.T) {
 		"it resolves the other":         {other: withStep(run("fix")), reason: "other", next: run("fix"), want: "other"},
 		"both have one reason":          {other: withStep(run("fix")), reason: "main", next: run("fix")},
 		"it is the other's instruction": {other: withStep(advice.Do("wait")), reason: "other", next: advice.Do("wait"), want: "other"},
+		"there is no next step":         {other: asksQuorum, reason: "other", question: quorum},
 		"it resolves neither":           {other: withStep(advice.Do("wait")), reason: "other", next: advice.Do("think")},
 		"the other has no step":         {other: withStep(advice.Step{}), reason: "other", next: advice.Do("", advice.Run("fix"))},
 		"the other needs the quorum":    {other: asksQuorum, reason: "other", next: run("ask"), question: quorum, want: "other"},

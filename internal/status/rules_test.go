@@ -59,6 +59,11 @@ func endUnknown(p *repair.Remedy) {
 // The answer is "no" only if startup fails, or loses records that no available copy has.
 func TestWhatAProblemMeansForStartup(t *testing.T) {
 	const damage = finding.BatchCRCMismatch
+	cutsNoRecord := func(p *repair.Remedy) {
+		p.Records = 0
+		p.TruncatedAtStartup = true
+	}
+	expires := func(p *repair.Remedy) { p.Replica.ExpiresEarly = &facts.EarlyExpiry{Cause: p.Finding} }
 	for name, c := range map[string]struct {
 		problem *repair.Remedy
 		// says is a part of the reason, or "" if the problem doesn't speak against startup.
@@ -88,6 +93,13 @@ func TestWhatAProblemMeansForStartup(t *testing.T) {
 		"a gap that a given copy fills":      {problemWith(finding.RecordsMissing, allSeen, held), "orders-0 lacks 5 records that broker 0 has", false},
 		"startup truncates the only copy":    {problemWith(damage, lost, compacted), "would lose 5 records", true},
 		"startup truncates one of two":       {problemWith(damage, lost, held), "in orders-0, ", false},
+		"an empty end that is lost":          {problemWith(damage, cutsNoRecord, lost), "reuse its last offsets", true},
+		"an empty end that isn't":            {problemWith(damage, cutsNoRecord), "in orders-0, ", false},
+		"an empty end that a copy has":       {problemWith(damage, cutsNoRecord, lost, held), "in orders-0, ", false},
+		"an index expires the only copy":     {problemWith(finding.TimeIndexPreallocated, expires, lost), "look expired", true},
+		"it expires one of two":              {problemWith(finding.TimeIndexPreallocated, expires, lost, held), "in orders-0, ", false},
+		"it expires nothing that counts":     {problemWith(finding.TimeIndexPreallocated, expires), "in orders-0, ", false},
+		"an absent replica's other fault":    {problemWith(damage, absent, uncounted), "in orders-0, ", false},
 		"a stray with the only copy":         {problemWith(finding.PartitionStray, lost), "its 5 records aside as -stray", true},
 		"a stray that other brokers have":    {problemWith(finding.PartitionStray), "in orders-0, ", false},
 		"a deleted partition":                {problemWith(finding.PartitionDelete), "the deleted partition orders-0, which startup removes", false},
