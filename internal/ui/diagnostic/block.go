@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
@@ -170,7 +171,7 @@ func Resumption(f *finding.Finding) string {
 	intact := "the intact batches continue at offset " + text.Int(*next)
 	dir, _ := logdir.ParsePartitionDir(filepath.Base(filepath.Dir(f.File)))
 	switch {
-	case dir.IsMetadata(), slices.Contains([]string{"__consumer_offsets", "__transaction_state"}, dir.Topic): // only Kafka reads them
+	case dir.IsMetadata(), dir.Topic == topics.ConsumerOffsets.String(), dir.Topic == topics.TransactionState.String(): // only Kafka reads them
 		return intact
 	case f.Detail.Unreachable:
 		return intact + ", but a broker can't find them until the log is repaired"

@@ -7,7 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/planned"
 )
 
-// givenUp returns the losses of a repair, or those of the command that a preview suggests.
+// givenUp returns the records that a repair gives up. In a preview, that includes the effect of the suggested outcomes of transactions.
 func (v planView) givenUp() []*planned.Loss {
 	if v.endsTransactions() {
 		return v.Costs().Losses

@@ -27,7 +27,7 @@ func (v planView) headline() []string {
 	switch {
 	case len(v.Steps) > 0, v.endsTransactions():
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": " + v.stepsSummary()
-	case len(v.Losses) > 0: // those of an interrupted repair
+	case len(v.Losses) > 0: // an interrupted repair has given up records
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": no further step"
 	case v.question == nil && slices.ContainsFunc(v.OpenDecisions(), needsChoice):
 		sentence = "nothing can be repaired until you make a decision"
@@ -61,6 +61,14 @@ func (v planView) endsTransactions() bool {
 	return canSuggest && slices.ContainsFunc(v.Decisions, (*decision.Decision).IsAtLostEnd)
 }
 
+// unanswered returns the open decisions that the suggested command doesn't make.
+func (v planView) unanswered() []*decision.Decision {
+	if v.endsTransactions() {
+		return slices.DeleteFunc(v.OpenDecisions(), (*decision.Decision).IsAtLostEnd)
+	}
+	return v.OpenDecisions()
+}
+
 func (v planView) stepsSummary() string {
 	var parts []string
 	if len(v.Steps) > 0 {
@@ -69,11 +77,9 @@ func (v planView) stepsSummary() string {
 	if bytes := v.Bytes(); bytes > 0 {
 		parts = append(parts, "about "+text.Size(bytes)+" of new files")
 	}
-	open := v.OpenDecisions()
+	open := v.unanswered()
 	if v.endsTransactions() {
-		others := slices.DeleteFunc(slices.Clone(open), (*decision.Decision).IsAtLostEnd)
-		parts = append(parts, text.Count(len(open)-len(others), "transaction")+" to end")
-		open = others
+		parts = append(parts, text.Count(len(v.OpenDecisions())-len(open), "transaction")+" to end")
 	}
 	summary := strings.Join(parts, ", ")
 	if len(open) > 0 {
@@ -113,7 +119,7 @@ func (v planView) summary() (lines []string) {
 		add("lost", briefLossText(lost))
 		add("", "The repair gives them up. To use a backup instead, add --from DIR")
 	}
-	if missing := v.missing(); len(missing) > 0 {
+	if missing := status.MissingIn(v.unanswered()); len(missing) > 0 {
 		add("missing", briefLossText(missing))
 		if hasWork && v.choice.IsZero() {
 			add("", "The repair leaves these for you to decide in a later run")
@@ -155,15 +161,6 @@ func (v planView) faults() (fixed, left []ui.Fault) {
 		}
 	}
 	return fixed, left
-}
-
-// missing returns the records that open decisions are about.
-func (v planView) missing() status.Losses {
-	open := v.OpenDecisions()
-	if v.endsTransactions() { // their losses are those of the suggested repair
-		open = slices.DeleteFunc(open, (*decision.Decision).IsAtLostEnd)
-	}
-	return status.MissingIn(open)
 }
 
 // briefLossText only counts the partitions if there are many, because the tables name them.

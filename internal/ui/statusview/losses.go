@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -58,7 +59,7 @@ func savedRecords(atStartup, afterRepair status.Losses) int64 {
 	return max(0, atStartup.Records()-afterRepair.Records())
 }
 
-// somePartitions names the partitions of one or two losses, and counts those of more.
+// somePartitions names one or two partitions. If more have lost records, it only counts them.
 func somePartitions(losses status.Losses) string {
 	if len(losses) > 2 {
 		return text.Count(len(losses), "partition")
@@ -68,8 +69,10 @@ func somePartitions(losses status.Losses) string {
 
 // LossText counts the lost records, and says where they were. It names at most so many partitions.
 func LossText(losses status.Losses, mostNamed int) string {
-	// The largest come first, so those of unknown size are at the end.
-	if counted := slices.IndexFunc(losses, func(l status.Loss) bool { return l.Records == 0 }); counted > 0 && mostNamed >= len(losses) {
+	// The losses are sorted by size, so the losses of unknown size come last.
+	counted := slices.IndexFunc(losses, func(l status.Loss) bool { return l.Records == 0 })
+	namesAll := mostNamed >= len(losses)
+	if counted > 0 && namesAll {
 		return LossText(losses[:counted], mostNamed) + ", and " + uncountedText(losses[counted:])
 	}
 	names := partitionNames(losses)
@@ -92,8 +95,8 @@ func LossText(losses status.Losses, mostNamed int) string {
 // is a part of a power cut, for which there are more exact warnings.
 func InternalLossTexts(losses status.Losses) (sentences []string) {
 	for _, internal := range []struct{ topic, effect string }{
-		{"__consumer_offsets", "commits, so groups may fall back to older offsets. After the repair, check them with kafsck groups"},
-		{"__transaction_state", "states of transactions, so some may hang. After the repair, check them with kafsck transactions"},
+		{topics.ConsumerOffsets.String(), "commits, so groups may fall back to older offsets. After the repair, check them with kafsck groups"},
+		{topics.TransactionState.String(), "states of transactions, so some may hang. After the repair, check them with kafsck transactions"},
 	} {
 		isAffected := func(l status.Loss) bool {
 			dir, _ := logdir.ParsePartitionDir(l.Partition)

@@ -34,10 +34,7 @@ func (v statusView) addTable(l *layout) {
 // because a table without the losses would mislead. Advice that the next step repeats at length is shortened.
 func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 	const fewWords = 32
-	isSummedUp := make(map[string]bool)
-	for _, l := range slices.Concat(v.lost, v.missing) {
-		isSummedUp[l.Partition] = true
-	}
+	isSummedUp := v.summedUp()
 	needsRow := func(x status.ProblemObject) bool {
 		onlyLacksRecords := x.Partition != nil && (x.LostEnd || x.Code == finding.RecordsMissing)
 		return !onlyLacksRecords || !isSummedUp[*x.Partition]
@@ -50,7 +47,10 @@ func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 	for _, x := range v.Problems {
 		if x.Partition != nil {
 			if row, hasRow := rowOf[*x.Partition]; hasRow && !slices.Contains(v.namedPaths, x.Path) {
-				sourcesDiffer = sourcesDiffer || hasIntactCopy(x) && hasIntactCopy(problems[row]) && problems[row].Why != x.Why
+				bothAreRestored := isRestored(&x) && isRestored(&problems[row])
+				if bothAreRestored && problems[row].Why != x.Why {
+					sourcesDiffer = true
+				}
 				continue
 			}
 			rowOf[*x.Partition] = len(problems)
@@ -62,14 +62,26 @@ func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 	}
 	// A row stands for all replicas of its partition, so it mustn't name a source that is only right for one of them.
 	for i := range problems {
-		if sourcesDiffer && hasIntactCopy(problems[i]) {
+		if sourcesDiffer && isRestored(&problems[i]) {
 			problems[i].Why = "repair each replica from the others"
 		}
 	}
 	return problems
 }
 
-// hasIntactCopy reports whether the advice is to restore all affected records from another copy.
-func hasIntactCopy(x status.ProblemObject) bool {
-	return x.Action == advice.ToRestore && x.AtStake != nil && *x.AtStake == 0
+// summedUp returns the partitions whose records the "lost" and "missing" lines count.
+func (v statusView) summedUp() map[string]bool {
+	partitions := make(map[string]bool)
+	for _, l := range slices.Concat(v.lost, v.missing) {
+		partitions[l.Partition] = true
+	}
+	return partitions
+}
+
+// hasIntactCopy reports whether another copy has every affected offset intact.
+func hasIntactCopy(x *status.ProblemObject) bool { return x.AtStake != nil && *x.AtStake == 0 }
+
+// isRestored reports whether the advice is to restore all affected records from such a copy.
+func isRestored(x *status.ProblemObject) bool {
+	return x.Action == advice.ToRestore && hasIntactCopy(x)
 }
