@@ -191,7 +191,7 @@ func (r *run) writeKafkaIndexReport(e *logdir.Entry, introduction string) error 
 // terminal, sink.path escapes unsafe characters in them. If reading the file for the report has failed with err,
 // nothing is written.
 func (r *run) writeReport(report kafkatool.Report, e *logdir.Entry, err error) error {
-	if err != nil && e.Partition().Running() {
+	if err != nil && e.Partition().Locked() {
 		return r.ctx.Err() // the broker has truncated the file since it was dumped
 	}
 	if err != nil {

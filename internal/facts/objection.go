@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // kafsck only says that a broker may start if a fixed list of preconditions holds, for example that all its partitions
@@ -70,9 +71,9 @@ const (
 // startup that Report.Forecast returns.
 func (s *Report) Forecasts() bool { return s.options.Forecast }
 
-// Stopped reports whether the log dir's broker is stopped: no process holds the lock of any of its log dirs.
+// Stopped reports whether the log dir's broker is stopped, which means that it is running on none of its log dirs.
 func (d *LogDir) Stopped() bool {
-	return !slices.ContainsFunc(d.Evidence.Broker.Dirs, (*logdir.Dir).Running)
+	return !slices.ContainsFunc(d.Evidence.Broker.Dirs, situation.DirIsRunning)
 }
 
 // HasRecords reports whether any selected partition in the log dir, except the metadata log, has records.

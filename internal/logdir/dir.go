@@ -187,7 +187,7 @@ func (d *Dir) Absent(name PartitionDir) *Partition {
 // be read; nil if there are none. Files that a running broker deleted meanwhile
 // don't count.
 func (d *Dir) Unread() error {
-	return joined(unread(d.Issues, d.Running))
+	return joined(unread(d.Issues, d.Locked))
 }
 
 // Files returns all files of the log directory itself, by name.

@@ -46,7 +46,7 @@ func (p *Partition) Await(ctx context.Context, condition func() bool) bool {
 	shared := p.shared.orNew()
 	shared.liveWritesMutex.Lock()
 	defer shared.liveWritesMutex.Unlock()
-	return shared.liveWrites.retryBudget.Until(ctx, p.Running, condition)
+	return shared.liveWrites.retryBudget.Until(ctx, p.Locked, condition)
 }
 
 // excuse lowers a finding if a broker is running on the log directory, and the finding is an
@@ -66,7 +66,7 @@ func (w *liveWriteFilter) excuse(f *finding.Finding) {
 		return
 	}
 	switch {
-	case w.fs.InArchive(f.File) || !w.fs.running(Parent(dir)): // the file is in an archive, or the broker is stopped
+	case w.fs.InArchive(f.File) || !w.fs.locked(Parent(dir)): // the file is in an archive, or the broker is stopped
 		w.noBrokerIn = dir
 	case f.Code.IsTail() && w.isNewest(f.File):
 		f.Severity = finding.Info

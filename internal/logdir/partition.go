@@ -69,7 +69,7 @@ func (p *Partition) Unread() error { return joined(p.UnreadIssues()) }
 
 // UnreadIssues returns the issues that Unread joins.
 func (p *Partition) UnreadIssues() []Issue {
-	return unread(p.Issues, p.Running)
+	return unread(p.Issues, p.Locked)
 }
 
 func byName(a, b Entry) int { return cmp.Compare(a.Name, b.Name) }

@@ -13,7 +13,7 @@ import (
 func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err error) {
 	f, size, err = e.Open()
 	tooLargeToCopy := size > statefile.MostCopied
-	if err != nil || tooLargeToCopy || !e.Partition().Running() {
+	if err != nil || tooLargeToCopy || !e.Partition().Locked() {
 		return f, size, err
 	}
 	// The first attempt copies the file that is already open. Each later attempt opens it again, to get its new size.

@@ -14,8 +14,8 @@ import (
 // open, so that it isn't affected when a running broker creates, renames or deletes files.
 type View struct {
 	*Partition
-	// BrokerRunning means that a broker was running when the view began.
-	BrokerRunning bool
+	// LockHeld means that a broker held the lock of the log dir when the view began, so the files may change.
+	LockHeld bool
 
 	ctx     context.Context
 	loaded  func() *Partition // the partition as the broker will load it, with complete .swap files in place
@@ -43,7 +43,7 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 		if err = read(outer); errors.Is(err, ErrChanged) {
 			outer.changed.Store(true)
 		}
-	case !p.Running():
+	case !p.Locked():
 		defer shared.leaveView()
 		err = read(shared.enterView(newView(ctx, p)))
 	default: // a broker is running, so retry for up to a second
@@ -68,7 +68,7 @@ func always() bool { return true }
 // newLiveView returns a view of a partition whose broker is running.
 func newLiveView(ctx context.Context, p *Partition) *View {
 	v := newView(ctx, p)
-	v.BrokerRunning = true
+	v.LockHeld = true
 	return v
 }
 
@@ -149,7 +149,7 @@ const listPause = 50 * time.Millisecond
 // if a running broker has changed the segments since the view began. The broker changes files one by one
 // (LogSegment.open, changeFileSuffixes, LocalLog.replaceSegments), so a view may have caught it halfway.
 func (v *View) Confirm() error {
-	if !v.BrokerRunning {
+	if !v.LockHeld {
 		return nil
 	}
 	select {

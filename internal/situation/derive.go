@@ -76,7 +76,7 @@ func PlaceOfTarget(t *logdir.Target) Fact[Place] {
 // PlaceOfDir returns the Place of the partitions in a directory, which may be nil.
 func PlaceOfDir(d *logdir.Dir) Fact[Place] {
 	switch {
-	case d.Running():
+	case d.Locked():
 		return Fact[Place]{Running, Lock}
 	case d.PackedWhileRunning():
 		return Fact[Place]{PackedRunning, ArchiveTimes}
@@ -87,6 +87,12 @@ func PlaceOfDir(d *logdir.Dir) Fact[Place] {
 	}
 	return Fact[Place]{Copy, NoBrokerFiles}
 }
+
+// IsRunning is Facts.Running for a partition whose other facts aren't needed.
+func IsRunning(p *logdir.Partition) bool { return PlaceOf(p).Value.Live() }
+
+// DirIsRunning is IsRunning for the partitions in a directory, which may be nil.
+func DirIsRunning(d *logdir.Dir) bool { return PlaceOfDir(d).Value.Live() }
 
 // DirHasCrashed reports whether the next startup of a Kafka node recovers a directory, which may be nil.
 func DirHasCrashed(d *logdir.Dir) bool {

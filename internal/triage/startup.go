@@ -54,7 +54,7 @@ func startupRebuilds(s *store.Store, path string) bool {
 func loadedPartition(s *store.Store, path string) *logdir.Partition {
 	p, d := partitionAndLogDir(s, path)
 	isOfBroker := p != nil && situation.IsInUse(d) && !d.IsGraylogJournal()
-	if !isOfBroker || p.Running() || p.ParsedName.Marker.IsDeleteOrStray() {
+	if !isOfBroker || situation.IsRunning(p) || p.ParsedName.Marker.IsDeleteOrStray() {
 		return nil
 	}
 	return p

@@ -168,7 +168,7 @@ func lostAllLogs(f *fault) bool {
 func logDirHasNoLogs(f *fault) bool {
 	return f.Code == finding.RecordsMissing && !slices.ContainsFunc(f.logDir.Partitions, func(ref logdir.PartitionRef) bool {
 		p, err := ref.Open()
-		return err != nil || p.Running() || len(p.Logs())+len(p.Swapped()) > 0
+		return err != nil || p.Locked() || len(p.Logs())+len(p.Swapped()) > 0
 	})
 }
 

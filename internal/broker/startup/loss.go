@@ -171,7 +171,7 @@ func (l *load) countLoss(p *logDecision) error {
 	}
 	// The simulation has truncated the log at a position where this later scan finds nothing wrong.
 	truncatedWithoutDamage := p.Action == Truncate && p.Reason == "" && c.firstDamage == ""
-	if brokerRuns := l.view.BrokerRunning; brokerRuns && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
+	if brokerRuns := l.view.LockHeld; brokerRuns && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
 		// The simulation stopped at preallocated zeros, and the running broker has since written batches over them.
 		// Before 0.11 there is another explanation, a batch in a later format, which is handled below.
 		c.lost = NoLoss()

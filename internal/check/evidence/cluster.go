@@ -145,7 +145,7 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 // after lastOffset. It reuses the search for missing offsets in ordinary partitions.
 func hasLostEnd(p *logdir.Partition, lastOffset int64) bool {
 	state := &PartitionState{EndOffset: lastOffset + 1, Epochs: p.ValidEpochs()}
-	builder := &stateBuilder{PartitionState: state, logDir: &Dir{Listing: p.LogDir(), BrokerRunning: situation.PlaceOf(p).Value.Live()}, partition: p}
+	builder := &stateBuilder{PartitionState: state, logDir: &Dir{Listing: p.LogDir(), BrokerRunning: situation.IsRunning(p)}, partition: p}
 	builder.findMissingOffsets()
 	return len(state.Missing) > 0
 }

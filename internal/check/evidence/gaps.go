@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -227,7 +228,7 @@ func (a *stateBuilder) allCleanersSeen() bool {
 	}
 	unseen := func(node int32) bool {
 		return !slices.ContainsFunc(a.logDir.logDirsOfCluster(), func(d *logdir.Dir) bool {
-			upToDate := d.Checkpoint(logdir.KindCleanerOffsets).OK() && !d.Running()
+			upToDate := d.Checkpoint(logdir.KindCleanerOffsets).OK() && !situation.DirIsRunning(d)
 			return d.Node() == node && d.Has(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition) && upToDate
 		})
 	}

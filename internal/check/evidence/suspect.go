@@ -50,7 +50,7 @@ func HasReached(p *logdir.Partition, offset int64) bool {
 	votes := logcheck.VotesOf(p, logdir.KindHighWatermarks, logdir.KindRecoveryPoints, logdir.KindProducerSnapshot, logdir.KindLeaderEpochCheckpoint)
 	reached := offset < votes.Reach() || newestIndexReaches(p, offset)
 	// Beside a running broker, these files may be newer than the log that the caller has read.
-	return reached && !p.Running()
+	return reached && !p.Locked()
 }
 
 // newestIndexReaches reports whether the newest segment may have an index entry at or after an offset.

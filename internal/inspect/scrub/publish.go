@@ -164,7 +164,7 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 // partitionDigest combines the checksums of a partition's segments. If the broker is running, it first lists
 // the partition again, because an outdated leader-epoch-checkpoint would look like a diverging history.
 func (s *scrub) partitionDigest(p *logdir.Partition, logs []logdir.Entry, segments []*digest.Segment) (_ *digest.Partition, err error) {
-	if p.Running() {
+	if p.Locked() {
 		if p, err = p.Relist(); err != nil {
 			return nil, err
 		}

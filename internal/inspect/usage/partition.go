@@ -149,7 +149,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	}
 	// A stopped broker may truncate the log at its next startup, which changes what retention.bytes lets it
 	// delete.
-	if err == nil && s.options.Propose && l.limits.Bytes >= 0 && !p.Running() {
+	if err == nil && s.options.Propose && l.limits.Bytes >= 0 && !situation.IsRunning(p) {
 		err = s.applyStartupTruncation(ctx, p, &l)
 	}
 	l.limits.LogStart = situation.LogStartOf(p).Checkpointed()

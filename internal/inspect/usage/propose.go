@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/text/timeunit"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -15,7 +16,7 @@ import (
 
 // propose collects the files of a partition that could be deleted.
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
-	running := p.Running()
+	running := situation.IsRunning(p)
 	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
 	// If the broker has kept a segment past the assumed retention, the topic probably has a longer one.
 	isMeantToStay := l.isUnlimited() || l.assumed && l.findOverdueSegment(p.LogDir()) != nil

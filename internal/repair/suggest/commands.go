@@ -147,7 +147,7 @@ func (c Commands) stoppedBrokers() int {
 	for _, d := range c.Store.Dirs() {
 		// The locks are only queried again if the check found a running broker, because this function is called for
 		// every suggested command.
-		running := c.Report.BrokerRunning && d.Running()
+		running := c.Report.BrokerRunning && d.Locked()
 		if node := d.Node(); node >= 0 && !running && !slices.Contains(nodes, node) {
 			nodes = append(nodes, node)
 		}
@@ -162,7 +162,7 @@ func (c Commands) stoppedPaths() []string {
 	if c.Report.BrokerRunning { // leave out its log dirs, because a repair locks all that it gets
 		paths = nil
 		for _, t := range c.Store.Targets() {
-			if !t.EnclosingLogDir().Running() {
+			if !t.EnclosingLogDir().Locked() {
 				paths = append(paths, t.Path)
 			}
 		}
@@ -173,7 +173,7 @@ func (c Commands) stoppedPaths() []string {
 // stoppedLogDirs returns the log dirs on which no broker is running, even if the operator gave only a path inside them.
 func (c Commands) stoppedLogDirs() (paths []string) {
 	for _, d := range c.Store.Dirs() {
-		if !d.Running() {
+		if !d.Locked() {
 			paths = append(paths, d.Path)
 		}
 	}
