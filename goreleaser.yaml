@@ -64,13 +64,9 @@ archives:
         info: *info
       - src: CHANGELOG.md
         info: *info
-      - src: CONTRIBUTING.md
-        info: *info
       - src: SECURITY.md
         info: *info
       - src: docs/*.*
-        info: *info
-      - src: docs/dev/*
         info: *info
       - src: docs/install/*
         info: *info
@@ -178,10 +174,6 @@ nfpms:
         type: dir
         file_info: *dir
         packager: rpm
-      - dst: /usr/share/doc/kafsck/docs/dev
-        type: dir
-        file_info: *dir
-        packager: rpm
       - dst: /usr/share/doc/kafsck/docs/install
         type: dir
         file_info: *dir
@@ -237,11 +229,9 @@ nfpms:
         file_info: *file
         packager: rpm
       # The manual, for a bad day on a machine without a network. The README's links lead there.
+      # CONTRIBUTING.md and docs/dev are left out, because they are of no use without the source.
       - src: docs/*.*
         dst: /usr/share/doc/kafsck/docs/
-        file_info: *file
-      - src: docs/dev/*
-        dst: /usr/share/doc/kafsck/docs/dev/
         file_info: *file
       - src: docs/install/*
         dst: /usr/share/doc/kafsck/docs/install/
@@ -256,8 +246,14 @@ nfpms:
       - src: testdata/example/
         dst: /usr/share/doc/kafsck/testdata/example
         file_info: *file
-      - src: "*.md"
-        dst: /usr/share/doc/kafsck/
+      - src: README.md
+        dst: /usr/share/doc/kafsck/README.md
+        file_info: *file
+      - src: CHANGELOG.md
+        dst: /usr/share/doc/kafsck/CHANGELOG.md
+        file_info: *file
+      - src: SECURITY.md
+        dst: /usr/share/doc/kafsck/SECURITY.md
         file_info: *file
       - src: copyright
         dst: /usr/share/doc/kafsck/LICENSE

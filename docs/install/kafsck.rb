@@ -13,7 +13,8 @@ class Kafsck < Formula
     system "go", "build", *std_go_args(ldflags: "-s -w -X github.com/kafsck/kafsck/cmd.buildVersion=#{version}")
     system "go", "run", "./internal/dev/gendocs", "-version", version, "-man", "man"
     man1.install Dir["man/*.1"]
-    doc.install Dir["*.md"], "LICENSE", "THIRD_PARTY_LICENSES", "docs"
+    doc.install "README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "THIRD_PARTY_LICENSES"
+    (doc/"docs").install Dir["docs/*"] - ["docs/dev"]
     (doc/"testdata").install "testdata/example"
     generate_completions_from_executable(bin/"kafsck", "completion")
   end

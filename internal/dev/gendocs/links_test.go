@@ -85,10 +85,10 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-// Packages have the manual without the source, so its pages link only to each other.
+// Packages have the manual without the source and the notes for maintainers, so its pages link only to each other.
 func TestManualLinksOnlyToItself(t *testing.T) {
 	repository, manual := os.DirFS("../../.."), fstest.MapFS{}
-	for _, pattern := range []string{"*.md", "*LICENSE*", "docs/*.*", "docs/dev/*", "docs/install/*", "docs/recipes/*", "docs/reference/*"} {
+	for _, pattern := range []string{"README.md", "CHANGELOG.md", "SECURITY.md", "*LICENSE*", "docs/*.*", "docs/install/*", "docs/recipes/*", "docs/reference/*"} {
 		names, _ := fs.Glob(repository, pattern)
 		for _, name := range names {
 			data, err := fs.ReadFile(repository, name)

@@ -95,13 +95,24 @@ func TestArchPackage(t *testing.T) {
 	if out := run(t, dir, "pkg/usr/bin/kafsck", "version"); !strings.HasPrefix(out, "kafsck 1.2.3\n") {
 		t.Error(out)
 	}
-	for _, file := range []string{"man/man1/kafsck.1", "bash-completion/completions/kafsck", "licenses/kafsck/LICENSE", "doc/kafsck/LICENSE", "doc/kafsck/docs/incidents.md", "doc/kafsck/docs/dev/elections.md", "doc/kafsck/docs/reference/paths.md"} {
+	for _, file := range []string{"man/man1/kafsck.1", "bash-completion/completions/kafsck", "licenses/kafsck/LICENSE", "doc/kafsck/LICENSE", "doc/kafsck/docs/incidents.md", "doc/kafsck/docs/reference/paths.md"} {
 		if _, err := os.Stat(filepath.Join(dir, "pkg", "usr", "share", file)); err != nil {
 			t.Error(err)
 		}
 	}
+	requireNoDesignNotes(t, filepath.Join(dir, "pkg/usr/share/doc/kafsck"))
 	if info := read(t, filepath.Join(dir, "aur", ".SRCINFO")); !strings.Contains(info, "\tpkgver = 1.2.3\n") {
 		t.Error(info)
+	}
+}
+
+// requireNoDesignNotes checks that an installed manual has none of the pages for maintainers.
+func requireNoDesignNotes(t *testing.T, installed string) {
+	t.Helper()
+	for _, name := range []string{"CONTRIBUTING.md", "docs/dev"} {
+		if _, err := os.Stat(filepath.Join(installed, name)); err == nil {
+			t.Errorf("the package contains %s", name)
+		}
 	}
 }
 
@@ -145,4 +156,5 @@ raise "no incident pages" unless (kafsck.doc/"docs/incidents.md").exist?
 func TestFormula(t *testing.T) {
 	dir := packaged(t)
 	run(t, filepath.Join(dir, "kafsck-1.2.3"), "ruby", "-e", brew, filepath.Join(dir, "brew"), filepath.Join(dir, "tap", "Formula", "kafsck.rb"))
+	requireNoDesignNotes(t, filepath.Join(dir, "brew/share/doc/kafsck"))
 }

@@ -99,9 +99,10 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	for _, file := range []string{"usr/lib/systemd/system/kafsck-scrub.timer", "usr/share/man/man1/kafsck.1.gz", "etc/default/kafsck"} {
 		read(t, filepath.Join(root, file))
 	}
-	for _, page := range []string{"README.md", "SECURITY.md", "LICENSE", "docs/incidents.md", "docs/dev/elections.md", "docs/recipes/rescue-pod.yaml", "docs/reference/paths.md"} {
+	for _, page := range []string{"README.md", "SECURITY.md", "LICENSE", "docs/incidents.md", "docs/recipes/rescue-pod.yaml", "docs/reference/paths.md"} {
 		read(t, filepath.Join(root, "usr/share/doc/kafsck", page))
 	}
+	requireNoDesignNotes(t, filepath.Join(root, "usr/share/doc/kafsck"))
 	output(t, root, "diff", "-r", filepath.Join(fixture.Root(), "example"), "usr/share/doc/kafsck/testdata/example")
 	requireMainJob(t, filepath.Join(root, "usr", "bin"))
 }
