@@ -9,7 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// These are the claims of docs/ci.md about dates.
+// These are the claims of docs/reference/paths.md about dates.
 func TestOnlyALogDirExcusesItsFirstSegmentOnceRetentionIsDue(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare      func(*scenes.Scene) (path string)

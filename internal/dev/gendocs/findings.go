@@ -39,11 +39,31 @@ In commands, ` + "`FILE`" + ` is the file of the finding, ` + "`DIR`" + ` its pa
 	for _, e := range finding.Explanations() {
 		fmt.Fprintf(&w, "| [`%s`](#%s) | %s | %s |\n", e.Code, e.Code, e.Code.Severity(), e.Title)
 	}
+	w.WriteString(offsetsOfFindings)
 	for _, chapter := range finding.Chapters() {
 		writeChapter(&w, chapter)
 	}
 	return []byte(w.String())
 }
+
+// offsetsOfFindings is the section that applies to all codes about a damaged log.
+const offsetsOfFindings = `
+## Which offsets a finding covers
+
+The header of a damaged batch can't be believed, so kafsck takes the offsets of a finding from the intact batches around
+it. If the batch before the damage ends at offset 199 and the next intact one begins at 250, the finding has the offsets
+200 to 249, and says that a consumer can continue at 250. In a compacted topic, some of these offsets may have had no
+record. Bytes that were inserted between two batches, or a batch that is there twice, affect no offsets. If a closed
+segment ends inside a batch, the finding covers all offsets up to the next segment.
+
+A broker finds an offset by following the batch lengths from the nearest index entry. If the damage has destroyed a
+length or raised a base offset, the broker can't reach the batches before the next index entry until the log is repaired.
+The finding then also gives the first offset that the broker finds.
+
+In a compacted topic, two neighbouring batches can contradict each other although either of them would fit. Unless an
+entry of the ` + "`.index`" + ` shows which one is wrong, the finding names both positions, and its offsets cover both batches.
+Likewise, if an index entry would be right with a batch elsewhere in a gap, the finding about the entry also names that batch.
+`
 
 // common is what the explanations of a chapter repeat, and the page prints once.
 type common struct {
