@@ -187,8 +187,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.RecordsMissing:
 		return fmt.Sprintf("%s lacks %s that broker %d has", name, records, p.Holder), false
 	case p.Code == finding.PartitionStray && p.Lost:
-		return fmt.Sprintf("the cluster's metadata doesn't list the directory %s, "+
-			"so startup would set its %s aside as -stray, or delete them in Kafka 3.3 to 3.6", name, records), true
+		return aboutStray(p, name, records), true
 	case p.Lost && noIntactCopy && p.Records == 0 && p.TruncatedAtStartup:
 		return fmt.Sprintf("startup would truncate %s and reuse its last offsets; if a repair was interrupted, run it again", name), true
 	case p.Lost && noIntactCopy && p.CausesEarlyExpiry():
@@ -204,6 +203,15 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}
 	return "in " + name + ", " + about.Title, false
+}
+
+// aboutStray says why startup would treat a directory as a stray, and what happens to its records.
+func aboutStray(p *repair.Remedy, name, records string) string {
+	if p.Replica != nil && p.Replica.Partition != nil && p.Replica.Partition.TopicID().Absent() {
+		return fmt.Sprintf("%s lacks the partition.metadata with its topic id, so startup would set its %s aside as -stray", name, records)
+	}
+	return fmt.Sprintf("the cluster's metadata doesn't list the directory %s, "+
+		"so startup would set its %s aside as -stray, or delete them in Kafka 3.3 to 3.6", name, records)
 }
 
 // hasUncountedRecords reports whether startup truncates more offsets of a damaged log than it has readable records. The
