@@ -87,7 +87,8 @@ func TestConsequencesOfDamage(t *testing.T) {
 	zeros, junk := make([]byte, 70), bytes.Repeat([]byte{0xee}, 70)
 	magic := func(m int8) step { return altered(1, func(b *batchtest.Batch) { b.Magic = &m }) }
 	expect(t, "two places", "ppppp", "would delete 2 intact batches|wouldn't get this far", corrupted(1), corrupted(3))
-	expect(t, "at the end", "pp", "consumers stop here, and a broker's recovery truncates the log here; no intact batch follows", corrupted(1))
+	expect(t, "at the end", "pp", "startup cuts off the unreadable end|!consumers stop", corrupted(1))
+	expect(t, "at the end of a closed log", "pp", "consumers stop here, and a broker's recovery truncates the log here; no intact batch follows", cleanShutdown, corrupted(1))
 	expect(t, "magic 1", "ppp", "truncates the log here", magic(1))
 	expect(t, "magic 3 before other damage", "ppppp", "keeps the batch|would delete 1 intact batch", magic(3), corrupted(3))
 	expect(t, "zeros end inside a batch", "pppp", "log-zero-hole 0.log [1-2]|the next 70 bytes are not a batch either|!log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(2, batchtest.Raw(junk)))

@@ -52,7 +52,7 @@ func TestVersionsOfSmallFiles(t *testing.T) {
 func TestWhatOldReleasesCannotLoad(t *testing.T) {
 	expect(t, "v2 between messages", "ppp", "magic 0.log [0-0] ×1|magic 0.log [2-2] ×1|truncates", v1At(1), readBy("0.10.2"))
 	expect(t, "zeros in a .timeindex", "pp|p", "warning timeindex-preallocated", readBy("2.2"), extended("0.timeindex", make([]byte, 12)))
-	expect(t, "a magic above 2", "p", "truncates", readBy("0.10.2"), altered(0, func(b *batchtest.Batch) { b.Magic = new(int8(3)) }))
+	expect(t, "a magic above 2", "p", "cuts off", readBy("0.10.2"), altered(0, func(b *batchtest.Batch) { b.Magic = new(int8(3)) }))
 	var everySecond []int64
 	for i := range int64(MostOfCode + 1) {
 		everySecond = append(everySecond, 2*i+1)

@@ -59,8 +59,8 @@ func TestLostRecordsAreThoseOfStartup(t *testing.T) {
 
 func TestATornEndIsOnlyTruncatedAfterACrash(t *testing.T) {
 	for want, state := range map[string]zoo.Tree{
-		"recovery truncates the log here": {"recovery-point-offset-checkpoint": batchtest.OffsetCheckpoint()},
-		"the broker appends after it":     {".kafka_cleanshutdown": nil},
+		"startup cuts off the unreadable end": {"recovery-point-offset-checkpoint": batchtest.OffsetCheckpoint()},
+		"the broker appends after it":         {".kafka_cleanshutdown": nil},
 	} {
 		torn := zoo.Small(func(files zoo.Tree) {
 			files[zoo.Seg8+".log"] = append(files[zoo.Seg8+".log"], zoo.KV(11).Encode()[:65]...)

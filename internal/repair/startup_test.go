@@ -4,13 +4,16 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
-func TestStartupOnlyCutsAnEndThatNoOtherReplicaShows(t *testing.T) {
+func TestStartupCutsATornEndOfAnyReplica(t *testing.T) {
 	log := segmentFile(0, 0, ".log")
 	for name, c := range map[string]struct {
 		scene *scene
@@ -18,7 +21,7 @@ func TestStartupOnlyCutsAnEndThatNoOtherReplicaShows(t *testing.T) {
 	}{
 		"an intact log":   {kraft(t, "ab"), nil},
 		"the only copy":   {kraft(t, "ab").tear(log), []bool{true}},
-		"another replica": {kraft(t, "ab", "ab").tear(log), []bool{false}},
+		"another replica": {kraft(t, "ab", "ab").tear(log), []bool{true}},
 		"only an index":   {kraft(t, "ab").badIndex(0, 0), []bool{false}},
 	} {
 		var got []bool
@@ -66,17 +69,24 @@ func TestARefusedPlanNeedsTheWholeLogs(t *testing.T) {
 	}
 }
 
-func TestStartupOnlyCutsAnEndThatNothingReplaces(t *testing.T) {
+func TestThePlanAndTheRemedyAgreeThatStartupCutsAnEnd(t *testing.T) {
 	s := zooKeeper(t, "ab").tear(segmentFile(0, 0, ".log"))
 	repairtest.Rows[func(*planned.Replica), bool]{
-		"nothing replaces it":     {In: func(*planned.Replica) {}, Want: true},
-		"the broker fetches it":   {In: func(r *planned.Replica) { r.Refetched = true }, Want: false},
-		"it is the metadata log":  {In: func(r *planned.Replica) { r.Partition.Seen.Name.Topic = logdir.MetadataTopic }, Want: false},
+		"a torn batch":            {In: func(*planned.Replica) {}, Want: true},
+		"the broker fetches it":   {In: func(r *planned.Replica) { r.Refetched = true }, Want: true},
+		"it is the metadata log":  {In: func(r *planned.Replica) { r.Partition.Seen.Name.Topic = logdir.MetadataTopic }, Want: true},
+		"a deleted replica":       {In: func(r *planned.Replica) { r.Partition.Seen.Name.Marker = logdir.Delete }, Want: false},
+		"only zeros":              {In: func(r *planned.Replica) { r.Seen.CheckResult.Prediction.Lost.Bytes = 0 }, Want: false},
+		"intact batches go too":   {In: func(r *planned.Replica) { r.Seen.CheckResult.Prediction.Lost.IntactBatches = 1 }, Want: false},
 		"startup isn't predicted": {In: func(r *planned.Replica) { r.Seen.CheckResult.Prediction = nil }, Want: false},
 	}.Check(t, func(change func(*planned.Replica)) bool {
 		o := s.plan()
 		change(o.replica(0))
-		return firstOf(t, o.StartupRepairs()).CutsEnd
+		cutsEnd := firstOf(t, o.StartupRepairs()).CutsEnd
+		remedy := NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Harmless: true})
+		o.adviser().adviseReplica(remedy, o.replica(0))
+		repairtest.Equal(t, "the remedy names the cut", remedy.Why == logcheck.CutAtStartup("end"), cutsEnd)
+		return cutsEnd
 	})
 }
 
