@@ -1,7 +1,6 @@
 package triage
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -14,7 +13,6 @@ import (
 	"unique"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
 // Baseline holds the findings of an earlier run, from its NDJSON output, so that a later run can tell known faults
@@ -106,29 +104,33 @@ func newBaseline() *Baseline {
 	return &Baseline{known: map[key]*entry{}, former: map[string][]line{}, wrongEntries: map[string][]line{}}
 }
 
-// read reads the output of sanity-check --format json: one object per line,
-// of which only the findings count. The outputs of several runs may be
-// concatenated. Any other input is an error, so that a wrong file isn't mistaken
-// for an empty baseline.
+// read reads the output of sanity-check --format json: a series of objects, of which only the findings count. They may
+// have been indented, and the outputs of several runs may be concatenated. Any other input is an error, so that a wrong
+// file isn't mistaken for an empty baseline.
 func (b *Baseline) read(r io.Reader) error {
-	lines := limit.BaselineLine.Lines(r)
-	n, objects := 0, 0
-	for lines.Scan() {
-		n++
-		line := bytes.Trim(lines.Bytes(), " \t\r\ufeff") // each of several joined files may have a byte order mark
-		if len(line) == 0 {
-			continue
+	text := newBaselineText(r)
+	decoder := json.NewDecoder(text)
+	decoder.UseNumber()
+	objects := 0
+	for {
+		var l line
+		err := decoder.Decode(&l)
+		if errors.Is(err, io.EOF) {
+			break
 		}
-		kind, err := b.add(line)
+		switch {
+		case err == nil:
+			err = b.add(l)
+		case text.failure() == nil:
+			err = fmt.Errorf("no JSON object (%w). A baseline must be the saved output of sanity-check --format json", err)
+		}
 		if err != nil {
-			return fmt.Errorf("line %d: %w", n, err)
+			return fmt.Errorf("line %d: %w", text.number, err)
 		}
-		if kind == "finding" || kind == "summary" {
+		if l.Type == "finding" || l.Type == "summary" {
 			objects++
 		}
-	}
-	if err := lines.Err(); err != nil {
-		return fmt.Errorf("line %d: %w", n+1, err)
+		text.endObject()
 	}
 	if objects == 0 {
 		return errors.New("this isn't a baseline; create one by saving the output of sanity-check --format json")
@@ -152,30 +154,21 @@ type line struct {
 	Detail      finding.Detail `json:"detail"`
 }
 
-// add adds one line of the output, and returns its type. A finding that an old release may have reported differently is
-// also kept in b.pending (noteFormer), until the summary shows which release wrote it (endOutput).
-func (b *Baseline) add(text []byte) (kind string, err error) {
-	var l line
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	if err := decoder.Decode(&l); err != nil {
-		return "", fmt.Errorf("no JSON object (%w). A baseline must be the saved output of sanity-check --format json", err)
-	}
-	if decoder.More() {
-		return "", errors.New("more than one JSON object")
-	}
+// add adds one object of the output. A finding that an old release may have reported differently is also kept in
+// b.pending (noteFormer), until the summary shows which release wrote it (endOutput).
+func (b *Baseline) add(l line) error {
 	if l.Type == "summary" {
-		return l.Type, b.endOutput(l.Version)
+		return b.endOutput(l.Version)
 	}
 	if l.Type != "finding" {
-		return l.Type, nil
+		return nil
 	}
 	if l.Code == "" || l.File == "" {
-		return "", errors.New("a finding without code or file")
+		return errors.New("a finding without code or file")
 	}
 	severity, err := finding.ParseSeverity(l.Severity)
 	if err != nil {
-		return "", err
+		return err
 	}
 	b.noteFormer(&l)
 	k := keyOf(l.Code, l.File, orMinusOne(l.Position), orMinusOne(l.Slot), orMinusOne(l.Offset))
@@ -203,7 +196,7 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 		extent: e, file: unique.Make(file), code: unique.Make(code), joined: joined,
 		nameKey: keyOf(l.Code, path.Base(file), orMinusOne(l.Position), orMinusOne(l.Slot), orMinusOne(l.Offset)),
 	}
-	return l.Type, nil
+	return nil
 }
 
 // isKnownByPosition reports whether a finding is about bytes of a log whose offsets only follow from their neighbours.

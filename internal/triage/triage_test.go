@@ -1,6 +1,8 @@
 package triage
 
 import (
+	"bytes"
+	"encoding/json"
 	"io"
 	"runtime"
 	"strings"
@@ -153,16 +155,19 @@ func TestBaselineSurvivesAnyName(t *testing.T) {
 
 func TestReadBaselineRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
-		"nothing":           {"", "a baseline; create one"},
-		"text":              {"kafsck: all is well\n", "line 1: no JSON object"},
-		"other objects":     {`{"type":"batch"}` + "\n", "a baseline; create one"},
-		"an array":          {"[]\n", "line 1: no JSON object"},
-		"two on a line":     {`{"type":"summary"}{"type":"summary"}`, "line 1: more than one"},
-		"cut":               {`{"type":"summary"}` + "\n" + `{"type":"finding","co`, "line 2: no JSON object"},
-		"no code":           {`{"type":"finding","severity":"error","file":"a"}`, "without code or file"},
-		"no severity":       {`{"type":"finding","code":"log-garbage","file":"a"}`, "unknown severity"},
-		"an endless line":   {`{"type":"` + strings.Repeat("x", 1<<20) + `"}`, "line 1: exceeds kafsck's limit of 1 MiB"},
-		"a fractional byte": {`{"type":"finding","code":"c","severity":"info","file":"a","position":1.5}`, "line 1: no JSON object"},
+		"nothing":                  {"", "a baseline; create one"},
+		"text":                     {"kafsck: all is well\n", "line 1: no JSON object"},
+		"other objects":            {`{"type":"batch"}` + "\n", "a baseline; create one"},
+		"an array":                 {"[]\n", "line 1: no JSON object"},
+		"text after an object":     {`{"type":"summary"} done`, "line 1: no JSON object"},
+		"indented and cut":         {"{\n  \"type\": \"summary\"\n}\n{\n  \"type\":\n", "line 5: no JSON object"},
+		"a line break in a string": {"{\"type\":\"sum\nmary\"}", "line 1: no JSON object"},
+		"an endless object":        {"{\n" + strings.Repeat(`"a":"`+strings.Repeat("x", 1<<10)+"\",\n", 2<<10), "exceeds kafsck's limit of 1 MiB"},
+		"cut":                      {`{"type":"summary"}` + "\n" + `{"type":"finding","co`, "line 2: no JSON object"},
+		"no code":                  {`{"type":"finding","severity":"error","file":"a"}`, "without code or file"},
+		"no severity":              {`{"type":"finding","code":"log-garbage","file":"a"}`, "unknown severity"},
+		"an endless line":          {`{"type":"` + strings.Repeat("x", 1<<20) + `"}`, "line 1: exceeds kafsck's limit of 1 MiB"},
+		"a fractional byte":        {`{"type":"finding","code":"c","severity":"info","file":"a","position":1.5}`, "line 1: no JSON object"},
 	} {
 		if _, err := readBaseline(strings.NewReader(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
@@ -171,6 +176,24 @@ func TestReadBaselineRefuses(t *testing.T) {
 	b, err := readBaseline(strings.NewReader("\n" + `{"type":"summary","exit":0}` + "\r\n\n"))
 	if err != nil || len(b.known) != 0 {
 		t.Errorf("a clean run is a baseline: %v, %d", err, len(b.known))
+	}
+}
+
+func TestABaselineMayBeLaidOutInAnyWay(t *testing.T) {
+	known := []*finding.Finding{sample(finding.LogGarbage), sample(finding.BatchCRCMismatch)}
+	for name, layOut := range map[string]func(to *bytes.Buffer, object []byte) error{
+		"indented":    func(to *bytes.Buffer, object []byte) error { return json.Indent(to, append(object, '\n'), "", "\t") },
+		"on one line": json.Compact,
+	} {
+		var text bytes.Buffer
+		for _, f := range known {
+			if err := layOut(&text, f.AppendJSON(nil)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if b, err := readBaseline(&text); err != nil || !b.Has(known[0]) || !b.Has(known[1]) {
+			t.Errorf("%s: a finding isn't known: %v", name, err)
+		}
 	}
 }
 

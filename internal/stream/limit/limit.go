@@ -30,7 +30,7 @@ var (
 	SchemaEntry      = Limit{"one entry of a registry", 8}
 	Schemas          = Limit{"all schemas of a registry", 256}
 	Baseline         = Limit{"a baseline", 256}
-	BaselineLine     = Limit{"a line of a baseline", 1}
+	BaselineObject   = Limit{"one object in a baseline", 1}
 	BundleManifest   = Limit{"the manifest of a bundle", 64}
 	BundleMember     = Limit{"a command's output in a bundle", 256}
 	BundleLine       = Limit{"a line of output in a bundle", 4}

@@ -1,0 +1,64 @@
+package triage
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+
+	"github.com/kafsck/kafsck/internal/stream/limit"
+)
+
+// baselineText gives a JSON decoder one line of a baseline at a time, so that an error can name its line. An object may
+// have several lines, as after jq has indented it.
+type baselineText struct {
+	lines      limit.Lines
+	number     int    // of the current line
+	rest       []byte // of the current line
+	objectSize int64  // the bytes of all lines since endObject
+	err        error  // why no more lines can be read
+}
+
+func newBaselineText(r io.Reader) *baselineText {
+	return &baselineText{lines: limit.BaselineObject.Lines(r)}
+}
+
+func (t *baselineText) Read(p []byte) (int, error) {
+	for len(t.rest) == 0 && t.err == nil {
+		t.nextLine()
+	}
+	if t.err != nil {
+		return 0, t.err
+	}
+	n := copy(p, t.rest)
+	t.rest = t.rest[n:]
+	return n, nil
+}
+
+func (t *baselineText) nextLine() {
+	if !t.lines.Scan() {
+		t.err = cmp.Or(t.lines.Err(), io.EOF)
+		if t.failure() != nil {
+			t.number++
+		}
+		return
+	}
+	t.number++
+	line := bytes.Trim(t.lines.Bytes(), " \t\r\ufeff") // each of several joined files may have a byte order mark
+	if len(line) > 0 {
+		t.objectSize += int64(len(line))
+		t.err = limit.BaselineObject.Check(t.objectSize)
+		t.rest = append(bytes.Clone(line), '\n')
+	}
+}
+
+// endObject must be called after each object, because the limit applies to one at a time.
+func (t *baselineText) endObject() { t.objectSize = 0 }
+
+// failure returns why the text couldn't be read to its end, or nil.
+func (t *baselineText) failure() error {
+	if errors.Is(t.err, io.EOF) {
+		return nil
+	}
+	return t.err
+}
