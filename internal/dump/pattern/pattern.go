@@ -1,0 +1,77 @@
+// Package pattern matches the regular expressions of a search quickly.
+//
+// Go's regexp only skips ahead to a literal at the very start of a pattern, so (?i)timeout or \b4711\b take tens of
+// nanoseconds for each byte. This package first looks for the literals that every match must contain, and lets regexp
+// decide about the few texts that have them. The result is always that of regexp.
+//
+// # Terms
+//
+// A "literal" is a fixed string of bytes. A "choice" is a set of literals, and a text "has" the choice if it contains
+// at least one of them. For example, every match of (Timeout|Refused) after \d+ ms has the two choices
+// {"Timeout after ", "Refused after "} and {" ms"}.
+//
+// If any part of a pattern ignores case, all bytes are compared with their caseBit set. That also confuses some other
+// characters, such as @ and `, which only lets more texts through to regexp.
+package pattern
+
+import (
+	"regexp"
+	"regexp/syntax"
+)
+
+// Pattern is a regular expression in Go's syntax. Several goroutines may use it at once.
+type Pattern struct {
+	regexp   *regexp.Regexp
+	required []*finder // one for each choice that every match has, the most selective first
+}
+
+// mostChoices limits how often a text is searched before regexp gets it.
+const mostChoices = 4
+
+// Compile parses a regular expression. Its errors are those of regexp.Compile.
+func Compile(expression string) (*Pattern, error) {
+	compiled, err := regexp.Compile(expression)
+	if err != nil {
+		return nil, err
+	}
+	tree, err := syntax.Parse(expression, syntax.Perl)
+	if err != nil {
+		return nil, err
+	}
+	a := analysis{}
+	if ignoresCase(tree) {
+		a.ignoredBits = caseBit
+	}
+	choices := a.literalsOf(tree).choices()
+	p := &Pattern{regexp: compiled}
+	for _, c := range choices[:min(len(choices), mostChoices)] {
+		p.required = append(p.required, newFinder(c, a.ignoredBits))
+	}
+	return p, nil
+}
+
+// String returns the source of the pattern.
+func (p *Pattern) String() string { return p.regexp.String() }
+
+// Match reports whether a text contains a match.
+func (p *Pattern) Match(text []byte) bool { return p.MayMatchIn(text) && p.regexp.Match(text) }
+
+// MatchWhole reports whether the first match covers all of a text.
+func (p *Pattern) MatchWhole(text []byte) bool {
+	if !p.MayMatchIn(text) {
+		return false
+	}
+	match := p.regexp.FindIndex(text)
+	return match != nil && match[1]-match[0] == len(text)
+}
+
+// MayMatchIn returns false only if Match is false for every part of data. So one call can rule out all the values in a
+// batch.
+func (p *Pattern) MayMatchIn(data []byte) bool {
+	for _, f := range p.required {
+		if !f.isIn(data) {
+			return false
+		}
+	}
+	return true
+}
