@@ -146,7 +146,7 @@ func TestASummarySaysWhetherAShownRecordWasDecoded(t *testing.T) {
 	framedThenTombstone := append(framedLog(), logOf(batchtest.NewBatch(2, 0, batchtest.Record{Key: []byte("gone")}))...)
 	dir := sample(t, changes{schemasLog: registryLog(), "0.log": framedThenTombstone})
 	for settings, want := range map[string]bool{"": true, "from=1 to=1": true, "from=2": false, "key=gone": false} {
-		if got := dumpIn(t, dir, "0.log", "use-schemas "+settings).summaries[0].Decoded; got != want {
+		if got := dumpIn(t, dir, "0.log", "use-schemas "+settings).summaries[0].Decoding.HasContents; got != want {
 			t.Errorf("%q: Decoded is %v", settings, got)
 		}
 	}

@@ -12,4 +12,7 @@
 //
 // A record is "unchecked" if it may differ from what the broker wrote: its batch is damaged, or has offsets that can't
 // be believed, or the record is an old message with a wrong checksum of its own.
+//
+// A record is "undecoded" if its key or value should have a schema, or the format of an internal topic, but kafsck can
+// only show its raw bytes.
 package dump

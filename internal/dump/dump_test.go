@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -119,7 +118,7 @@ var modes = map[string]func(*Options){
 	"hex":          func(o *Options) { o.Format = Hex },
 	"json":         func(o *Options) { o.Format = JSON },
 	"json data":    func(o *Options) { o.Format, o.PrintData = JSON, true },
-	"key":          func(o *Options) { o.Format, o.Key = JSON, regexp.MustCompile("1") },
+	"key":          func(o *Options) { o.Format, o.Key = JSON, patternOf("1") },
 	"damaged":      func(o *Options) { o.OnlyDamaged = true },
 	"damaged data": func(o *Options) { o.Format, o.PrintData, o.OnlyDamaged = JSON, true, true },
 	"overview":     func(o *Options) { o.Format, o.Deep = Overview, true },

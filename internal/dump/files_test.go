@@ -3,7 +3,6 @@ package dump
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -16,8 +15,8 @@ func TestSelectionsLeaveOutObsoleteCopies(t *testing.T) {
 		return batchtest.NewBatch(0, 1000, batchtest.KV("k", value)).WithProducer(5, 0, 0).Encode()
 	}
 	selections := map[string]func(*Options){
-		"key":      func(o *Options) { o.Key = regexp.MustCompile("k") },
-		"value":    func(o *Options) { o.Value = regexp.MustCompile(".") },
+		"key":      func(o *Options) { o.Key = patternOf("k") },
+		"value":    func(o *Options) { o.Value = patternOf(".") },
 		"offset 0": func(o *Options) { o.HasFromOffset = true },
 		"to":       func(o *Options) { o.ToOffset = 9 },
 		"time":     func(o *Options) { o.FromTime = 1 },

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dump/pattern"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -29,7 +29,7 @@ func optionsOf(t *testing.T, settings string) *Options {
 		"from": &o.FromOffset, "to": &o.ToOffset, "since": &o.FromTime, "until": &o.ToTime,
 		"limit": &o.Limit, "tail": &o.Tail, "max-bytes": &o.MaxBytes,
 	}
-	patterns := map[string]**regexp.Regexp{"key": &o.Key, "value": &o.Value}
+	patterns := map[string]**pattern.Pattern{"key": &o.Key, "value": &o.Value}
 	for word := range strings.FieldsSeq(settings) {
 		var err error
 		switch name, value, _ := strings.Cut(word, "="); {
@@ -46,7 +46,7 @@ func optionsOf(t *testing.T, settings string) *Options {
 		case numbers[name] != nil:
 			*numbers[name], err = strconv.ParseInt(value, 10, 64)
 		case patterns[name] != nil:
-			*patterns[name], err = regexp.Compile(value)
+			*patterns[name], err = pattern.Compile(value)
 		case name == "header":
 			var header Header
 			header, err = ParseHeader(value)
@@ -61,6 +61,14 @@ func optionsOf(t *testing.T, settings string) *Options {
 		must(t, err)
 	}
 	return &o
+}
+
+func patternOf(expression string) *pattern.Pattern {
+	p, err := pattern.Compile(expression)
+	if err != nil {
+		panic(err)
+	}
+	return p
 }
 
 func must(t *testing.T, err error) {

@@ -15,6 +15,8 @@ type Row struct {
 	Key, Value Cell
 	// IsUnchecked means that any of the other fields may be wrong.
 	IsUnchecked bool
+	// Failure says why the key or the value doesn't decode. It is empty for any other record.
+	Failure string
 }
 
 // Cell is the text of a key or a value. It may have any bytes.
@@ -42,8 +44,9 @@ func (w *renderer) addRow(r *recordbatch.Record, d decoded) {
 	if r.HasValue {
 		row.Value = newCell(r.Value, w.decodedValue(d), w.ValueFormat.rawText(w.ValueText))
 	}
+	row.Failure = d.failure()
 	w.out.rows = append(w.out.rows, row)
-	w.out.rowBytes += rowOverhead + len(row.Key.Text) + len(row.Value.Text)
+	w.out.rowBytes += rowOverhead + len(row.Key.Text) + len(row.Value.Text) + len(row.Failure)
 }
 
 // newCell returns the decoded text if there is one, and otherwise what the decoder makes of the content.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -111,7 +110,7 @@ func TestAppendInt(t *testing.T) {
 func TestSearchByBase64(t *testing.T) {
 	log := batchtest.NewBatch(0, 1, batchtest.KV("\xff\xfeab", "v"), batchtest.KV("ab", "v")).Encode()
 	for pattern, want := range map[string]int{"//5hYg==": 1, "5h": 0, "YWI=": 0, "ab": 2} {
-		out, _, _ := dumped(t, log, func(o *Options) { o.Format, o.Key = JSON, regexp.MustCompile(pattern) })
+		out, _, _ := dumped(t, log, func(o *Options) { o.Format, o.Key = JSON, patternOf(pattern) })
 		if got := strings.Count(out, `"type":"record"`); got != want {
 			t.Errorf("%s finds %d records, want %d", pattern, got, want)
 		}

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"math/rand/v2"
 	"testing"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -45,4 +46,48 @@ func TestSearchPrintsHeadingsOnlyForMatches(t *testing.T) {
 		{"an empty log in a format string", nil, "%s", counts{none: 0}},
 	}.run(t)
 	sampleCases{{"a file that wasn't searched", changes{"notes.txt": []byte("x")}, "notes.txt", "value=x", counts{"failed:": 1, none: 0}}}.run(t)
+}
+
+// A search of values skips the records of a batch that lacks the pattern's literals. A pattern with an alternative
+// that has no literal, and never matches, takes the long way.
+func TestRulingOutABatchChangesNothing(t *testing.T) {
+	random := rand.New(rand.NewPCG(9, 10))
+	words := []string{"Timeout", "timeout", "paid", "\xff\xfe\xfd", ""}
+	word := func() string { return words[random.IntN(len(words))] }
+	hasFindings := 0
+	for range 40 {
+		var log []byte
+		for offset := int64(0); offset < 30; offset += 3 {
+			b := batchtest.NewBatch(offset, 10, batchtest.KV(word(), word()), withHeaders(batchtest.KV(word(), word())), batchtest.KV(word(), word()))
+			switch random.IntN(12) {
+			case 0:
+				b = withWrongChecksum(b)
+			case 1:
+				b.Records[2].OffsetDelta = 1
+			case 2:
+				b.Records[1].TimestampDelta = 5
+				b.MaxTimestamp = 10
+			case 3:
+				b.Count = new(int32(2 + 2*random.IntN(2)))
+			case 4:
+				b = b.WithCodec(batchtest.Snappy, batchtest.Compression{})
+			}
+			log = b.Append(log)
+		}
+		dir := sample(t, changes{"0.log": log})
+		expression := []string{"Timeout", "(?i)TIMEOUT", "absent", "^//79$", "^fffefd$"}[random.IntN(5)]
+		for _, settings := range []string{"data", "json", "%o", "%o as-hex", "%o limit=2", "only-damaged", "committed", "from=7 to=19"} {
+			short := dumpIn(t, dir, "0.log", settings+" value="+expression)
+			long := dumpIn(t, dir, "0.log", settings+" value="+expression+`|\b\B`)
+			if short.String() != long.String() || string(short.messages) != string(long.messages) {
+				t.Fatalf("%s, %s:\n%s%s\nwant:\n%s%s", settings, expression, short, short.messages, long, long.messages)
+			}
+			if short.summaries[0].Findings > 0 {
+				hasFindings++
+			}
+		}
+	}
+	if hasFindings < 100 {
+		t.Errorf("the test is weak: only %d dumps have findings", hasFindings)
+	}
 }

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -75,7 +74,7 @@ func TestWhatADumpReads(t *testing.T) {
 		most float64
 	}{
 		"all files":    {func(*Options) {}, 1.1},
-		"a key":        {func(o *Options) { o.Key = regexp.MustCompile("x") }, 1},
+		"a key":        {func(o *Options) { o.Key = patternOf("x") }, 1},
 		"the last few": {func(o *Options) { o.FromTime = slices.Max(times) }, 0.15},
 	} {
 		o := DefaultOptions()

@@ -70,9 +70,9 @@ func TestHeldRowsComeBeforeAFinding(t *testing.T) {
 
 func TestAFileIsDecodedIfAnyOfItsPiecesIs(t *testing.T) {
 	s := sink{summary: new(Summary)}
-	s.count(&rendered{decoded: true})
+	s.count(&rendered{decoding: Decoding{HasContents: true}})
 	s.count(&rendered{})
-	if !s.summary.Decoded {
+	if !s.summary.Decoding.HasContents {
 		t.Error("a later piece without decoded records has reset the summary")
 	}
 }

@@ -38,7 +38,7 @@ func TestTailIsTheEndOfTheDump(t *testing.T) {
 		middle := records[random.IntN(len(records))]
 		for name, filter := range map[string]func(*Options){
 			"none":      func(*Options) {},
-			"key":       func(o *Options) { o.Key = regexp.MustCompile("[a-c]") },
+			"key":       func(o *Options) { o.Key = patternOf("[a-c]") },
 			"committed": func(o *Options) { o.Committed = true },
 			"from":      func(o *Options) { o.FromOffset = middle.Offset },
 			"to":        func(o *Options) { o.ToOffset = middle.Offset },

@@ -3,7 +3,6 @@ package dump
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -148,7 +147,7 @@ func TestOnlyValuesEqualsTheGeneralCase(t *testing.T) {
 			"time":      func(o *Options) { o.FromTime = middle.Timestamp },
 			"limit":     func(o *Options) { o.Limit = 13 },
 			"tail":      func(o *Options) { o.Tail = 13 },
-			"key":       func(o *Options) { o.Key = regexp.MustCompile("[a-c]") },
+			"key":       func(o *Options) { o.Key = patternOf("[a-c]") },
 			"committed": func(o *Options) { o.Committed = true },
 			"hex":       func(o *Options) { o.ValueFormat = ValueHex },
 		} {

@@ -17,8 +17,9 @@ const (
 
 // Decoder decodes the records of one topic. It is for one goroutine.
 type Decoder struct {
-	key, value sideDecoder
-	record     Record
+	key, value  sideDecoder
+	record      Record
+	valueHeader recordbatch.Header // of the current record; it may name the schema of the value
 }
 
 // sideDecoder decodes the keys or the values.
@@ -41,17 +42,17 @@ func (r *Registry) Decoder(topic string, allValues bool) *Decoder {
 	}
 }
 
-// Decode decodes a record. It returns nil if neither its key nor its value has a schema or should
-// have one. The result is valid until the next call.
-func (d *Decoder) Decode(r *recordbatch.Record) *Record {
-	var keyHeader, valueHeader recordbatch.Header
+// DecodeKey begins to decode a record. The result has only the key, and is valid until the next record.
+func (d *Decoder) DecodeKey(r *recordbatch.Record) *Record {
+	var keyHeader recordbatch.Header
+	d.valueHeader = recordbatch.Header{}
 	if r.HeaderCount > 0 {
 		for h := range r.Headers() {
 			switch string(h.Key) {
 			case "__key_schema_id":
 				keyHeader = h
 			case "__value_schema_id":
-				valueHeader = h
+				d.valueHeader = h
 			}
 		}
 	}
@@ -59,8 +60,14 @@ func (d *Decoder) Decode(r *recordbatch.Record) *Record {
 	if r.HasKey {
 		d.key.decode(&d.record.Key, r.Key, &keyHeader)
 	}
+	return &d.record
+}
+
+// DecodeValue completes the record that DecodeKey has begun. It returns nil if neither the key nor the value has a
+// schema or should have one.
+func (d *Decoder) DecodeValue(r *recordbatch.Record) *Record {
 	if r.HasValue {
-		d.value.decode(&d.record.Value, r.Value, &valueHeader)
+		d.value.decode(&d.record.Value, r.Value, &d.valueHeader)
 	}
 	if d.record.Key.Format == "" && d.record.Value.Format == "" && !d.record.Failed() {
 		return nil

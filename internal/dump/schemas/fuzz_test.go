@@ -30,7 +30,9 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, format uint8, schema string, value []byte) {
 		before := allocated()
 		d := single(formats[int(format)%len(formats)], " "+schema)
-		r := d.Decode(&recordbatch.Record{HasValue: true, Value: value})
+		record := &recordbatch.Record{HasValue: true, Value: value}
+		d.DecodeKey(record)
+		r := d.DecodeValue(record)
 		if used := allocated() - before; used > 256<<20 {
 			t.Fatalf("%d bytes were allocated", used)
 		}

@@ -40,7 +40,9 @@ func framed(id uint32, data string) string {
 
 // shown returns the JSON of a value, followed by its error.
 func shown(d *Decoder, value string) string {
-	r := d.Decode(&recordbatch.Record{HasValue: true, Value: []byte(value)})
+	record := &recordbatch.Record{HasValue: true, Value: []byte(value)}
+	d.DecodeKey(record)
+	r := d.DecodeValue(record)
 	if r == nil {
 		return "no schema"
 	}

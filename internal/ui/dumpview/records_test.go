@@ -66,3 +66,20 @@ func TestRecordTableHoldsOnlySomeRows(t *testing.T) {
 		t.Errorf("held %d rows, and printed %d lines", held, lines)
 	}
 }
+
+func TestRecordTableSaysWhyARecordDoesNotDecode(t *testing.T) {
+	row := dump.Row{Offset: 1, Timestamp: -1, Value: dump.Cell{Text: "\x00"}, Failure: "value, byte 1, field \x1b: schema 2 is not among the schemas"}
+	var piped, screen bytes.Buffer
+	tableOf(t, &piped, row).end()
+	tableOf(t, ui.Screen{Writer: &screen, Columns: 60, Rows: 24}, row).end()
+	if want := `\x00  error: value, byte 1, field \x1b: schema 2 is not among the schemas` + "\n"; !strings.HasSuffix(piped.String(), want) {
+		t.Errorf("in a pipe:\n%s", &piped)
+	}
+	const want = `\x00
+        error: value, byte 1, field \x1b: schema 2 is not
+          among the schemas
+`
+	if !strings.HasSuffix(screen.String(), want) {
+		t.Errorf("on a terminal:\n%s", &screen)
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/dump/pattern"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -139,7 +140,7 @@ func TestAlteredRecordNeverLooksIntact(t *testing.T) {
 	profiles := []func() batchtest.Profile{batchtest.Plain, batchtest.Legacy, batchtest.Compressed, batchtest.Transactional, batchtest.Compacted}
 	selections := []func(*dump.Options){
 		func(o *dump.Options) { o.Tail = 30 },
-		func(o *dump.Options) { o.Value = regexp.MustCompile("[0-4]") },
+		func(o *dump.Options) { o.Value, _ = pattern.Compile("[0-4]") },
 		func(o *dump.Options) { o.FromOffset = 15 },
 		func(o *dump.Options) { o.Committed = true },
 	}
