@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
@@ -22,6 +23,7 @@ func (s *Store) Notes() (notes []string) {
 		notes = append(notes, macOSNotes(root, s.inventory.macOSFiles[root])...)
 	}
 	notes = append(notes, s.unpacker.notes()...)
+	notes = append(notes, s.skippedByArchiverNotes()...)
 	notes = append(notes, s.strayNotes()...)
 	if len(s.nonKafkaPaths) > 0 {
 		notes = append(notes, "skipped these paths, because they aren't Kafka's files: "+firstFew(s.nonKafkaPaths))
@@ -71,6 +73,29 @@ func (s *Store) packedLiveNotes() (notes []string) {
 		if situation.PlaceOfDir(d).Value == situation.PackedRunning {
 			notes = append(notes, d.Path+" was packed while its broker was running, so as a backup it lacks the newest records. "+
 				"Only files from before the copy can show whether the broker has lost the end of a log")
+		}
+	}
+	return notes
+}
+
+// skippedByArchiverNotes names the partition directories that are empty in an archive.
+func (s *Store) skippedByArchiverNotes() (notes []string) {
+	if len(s.unpacker.archives) == 0 {
+		return nil
+	}
+	for _, d := range s.Dirs() {
+		if !s.FS().InArchive(d.Path) {
+			continue
+		}
+		var empty []string
+		for _, ref := range d.Partitions {
+			if p, err := ref.Open(); err == nil && evidence.ArchiverMayHaveSkipped(p) {
+				empty = append(empty, filepath.Base(p.Path))
+			}
+		}
+		if len(empty) > 0 {
+			notes = append(notes, d.Path+" has no files in "+firstFew(empty)+". The archive may be incomplete, because bsdtar stops early "+
+				"if a running broker removes a directory. If tar has reported an error, pack the files again")
 		}
 	}
 	return notes

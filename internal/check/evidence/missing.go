@@ -376,6 +376,8 @@ func (m *Missing) uncertainFinding(why string) finding.Finding {
 func (a *stateBuilder) visibleCause(m *Missing) string {
 	i, found := a.partition.FindSegment(m.First)
 	switch {
+	case isPackedRunning(a.partition) && ArchiverMayHaveSkipped(a.partition):
+		return ", unless the archive ended early, which would explain the empty directory"
 	case !found || len(a.swaps) > 0: // a .swap file may take the place of that .log
 		return ""
 	case a.partition.Segments[i].Log == nil && situation.PlaceOf(a.partition).Value == situation.Copy:

@@ -21,6 +21,15 @@ func isPackedRunning(p *logdir.Partition) bool {
 	return situation.PlaceOf(p).Value == situation.PackedRunning
 }
 
+// ArchiverMayHaveSkipped reports whether an archive has the directory of a partition, but none of its files, although
+// its broker hadn't shut down. bsdtar records all directories of a log dir before their files. If one has vanished by
+// then, it skips the remaining ones, and still ends the archive properly.
+func ArchiverMayHaveSkipped(p *logdir.Partition) bool {
+	logDir := p.LogDir()
+	mayHaveRun := logDir != nil && !logDir.Clean()
+	return mayHaveRun && p.FS().InArchive(p.Path) && len(p.Issues) == 0 && len(p.Files()) == 0
+}
+
 // predatesCopy reports whether a file, which may be nil, had its content before the archiver read any log. The times
 // in an archive are coarse, so an equal one doesn't show that.
 func predatesCopy(p *logdir.Partition, file *logdir.Entry) bool {
@@ -205,8 +214,8 @@ func (s vanishedSegment) mayHaveExpired() bool {
 		return false
 	case s.isOverAge():
 		return true
-	case !s.closed: // only its age makes a broker delete the active segment
-		return false
+	case !s.closed: // a broker never deletes so much that less than retention.bytes remains
+		return r.Bytes == 0
 	case r.Bytes >= 0 && s.logBytes >= r.Bytes:
 		return true
 	case r.MsKnown && r.Ms >= 0 && r.Bytes < 0: // the known limit explains earlier deletions, and wasn't reached

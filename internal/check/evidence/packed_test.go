@@ -26,6 +26,7 @@ func TestWhichSegmentsRetentionMayHaveTakenDuringACopy(t *testing.T) {
 		"the log is too large":                  {vanishedSegment{retention: bySize, closed: true, logBytes: 1000}, true},
 		"the log has never been too large":      {vanishedSegment{retention: bySize, closed: true, logBytes: 100}, false},
 		"the size doesn't take the active one":  {vanishedSegment{retention: bySize, logBytes: 1000, shortened: true}, false},
+		"unless the limit is 0 bytes":           {vanishedSegment{retention: Retention{Deletes: true, Ms: -1, MsKnown: true}}, true},
 		"the assumed limit is just reached":     {vanishedSegment{retention: assumed, topicKnown: true, closed: true, age: new(7 * day)}, true},
 		"the assumed limit passed long ago":     {vanishedSegment{retention: assumed, topicKnown: true, closed: true, age: new(9 * day)}, false},
 		"the broker's limit may be shorter":     {vanishedSegment{retention: assumed, topicKnown: true, closed: true, age: young, shortened: true}, true},

@@ -37,26 +37,51 @@ func ExcuseIfPacked(p *logdir.Partition, f *finding.Finding, dirOf func(*logdir.
 	}
 	segment := &p.Segments[i]
 	file := *segment.File(name.Kind)
-	wasActive := p.WasActiveWhilePacked(segment.BaseOffset)
-	if wasActive && isDueToAppends(p, segment, file, f) {
+	if p.WasActiveWhilePacked(segment.BaseOffset) && isDueToAppends(p, segment, file, f) {
 		f.Severity = finding.Info
 		f.Broker = "none on the broker, which was writing to this segment while it was packed"
 		return
 	}
+	// The broker can append to a segment, roll it, and then delete or compact it, all during one copy.
 	isOfIndex := f.Code.Area() == finding.AreaIndex
 	mayBeChanged := false
 	switch {
-	case wasActive:
 	case f.Code == finding.FileOrphan, isOfIndex && file == nil:
 		mayBeChanged = dirOf(p).mayHaveRemoved(p, segment.BaseOffset)
 	// The cleaner gives a new segment the name of an old one, so an archive can mix the files of both.
 	case f.Code == finding.OffsetOverlapsNextSegment, isOfIndex && isWellFormed(file):
-		mayBeChanged = dirOf(p).mayHaveCompacted(p)
+		mayBeChanged = wasRolled(p, segment) && dirOf(p).mayHaveCompacted(p)
 	}
 	if mayBeChanged {
 		f.Severity = finding.Warning
 		f.Broker = changedWhilePacked
 	}
+}
+
+// wasRolled reports whether a segment was closed by the end of the copy, without which the cleaner leaves it alone.
+//
+// The archiver may have listed the partition before the next segment began. The roll then shows in an index that was
+// trimmed during the copy, together with a high watermark past the end of the log.
+func wasRolled(p *logdir.Partition, s *logdir.Segment) bool {
+	if s.Log == nil || s != &p.Segments[len(p.Segments)-1] {
+		return true
+	}
+	if !isTrimmed(s.Index) && !isTrimmed(s.TimeIndex) || p.WasClosedBeforePacking(s) {
+		return false
+	}
+	watermark, isListed := p.Checkpointed(logdir.KindHighWatermarks)
+	end, err := readEnd(s)
+	return isListed && err == nil && watermark > end.NextOffset
+}
+
+// isTrimmed reports whether an offset or time index, which may be nil, ends in an entry. That of an active segment ends
+// in zeros.
+func isTrimmed(index *logdir.Entry) bool {
+	return logdir.Parse(index, func(r io.ReaderAt, size int64) (bool, error) {
+		var end [8]byte // the shorter kind of entry
+		_, err := r.ReadAt(end[:], size-int64(len(end)))
+		return err == nil && end != [8]byte{}, nil
+	}).Value
 }
 
 // isDueToAppends reports whether appending to a segment can cause a finding about its file, which is nil if it is missing.
