@@ -2,16 +2,19 @@ package cmd_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // The example also has a corrupt index, for which the advice would be to stop the broker.
@@ -32,8 +35,14 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 			cmd.Run(t.Context(), []string{command, logDir}, cmd.Streams{Out: &out, Err: &out})
 			_, next, _ := strings.Cut(out.String(), "\nnext: ")
 			next, _, _ = strings.Cut(next, "\n")
-			if !strings.HasPrefix(next, "find ") || strings.Contains(out.String(), "stop the broker, and check again") {
+			if !strings.HasPrefix(next, "sh -c ") || strings.Contains(out.String(), "stop the broker, and check again") {
 				t.Fatalf("the advice doesn't save the log:\n%s", &out)
+			}
+			var screen strings.Builder
+			terminal := ui.Screen{Writer: &screen, Columns: 80, Rows: 24}
+			cmd.Run(t.Context(), []string{command, "--progress=never", logDir}, cmd.Streams{Out: terminal, Err: terminal})
+			if strings.Count(screen.String(), "next: ") != 1 {
+				t.Errorf("the command doesn't fit the screen:\n%s", &screen)
 			}
 			said, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Replace(next, "PID", strconv.Itoa(pid), 1)).CombinedOutput()
 			if got, _ := os.ReadFile(log); err != nil || !bytes.Equal(got, want) {
@@ -77,11 +86,39 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 			var out bytes.Buffer
 			cmd.Run(t.Context(), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
 			said := strings.Join(strings.Fields(out.String()), " ")
-			advisesCopy := strings.Contains(said, "next: find ")
+			advisesCopy := strings.Contains(said, "next: sh -c ")
 			if !strings.Contains(said, c.want) || advisesCopy != (c.want != "") {
 				t.Errorf("want %q:\n%s", c.want, &out)
 			}
 		})
+	}
+}
+
+// Only a copy can hide that the broker writes to a deleted file. If the log itself was shortened, there is none.
+func TestAShortLogIsOnlyRescuedIfTheBrokerMayHaveAnother(t *testing.T) {
+	for _, isCopy := range []bool{false, true} {
+		logDir := filepath.Join(t.TempDir(), "data")
+		must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
+		log := filepath.Join(logDir, "orders-1", "00000000000000000132.log")
+		// The process with the lock inherits a descriptor that isn't closed on exec.
+		descriptor, err := syscall.Open(log, syscall.O_RDONLY, 0)
+		must(t, err)
+		locktest.Hold(t, logDir)
+		must(t, syscall.Close(descriptor))
+		content, err := os.ReadFile(log)
+		must(t, err)
+		if isCopy {
+			must(t, os.Remove(log))
+		}
+		const lengthField, beforeRecords = 8, 12
+		firstBatch := content[:beforeRecords+binary.BigEndian.Uint32(content[lengthField:])]
+		must(t, os.WriteFile(log, firstBatch, 0o644))
+
+		var out bytes.Buffer
+		cmd.Run(t.Context(), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
+		if !strings.Contains(out.String(), "records-missing") || strings.Contains(out.String(), "next: sh -c ") != isCopy {
+			t.Errorf("a copy: %t\n%s", isCopy, &out)
+		}
 	}
 }
 

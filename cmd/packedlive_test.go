@@ -19,6 +19,7 @@ import (
 
 const (
 	packedLiveNote = "was packed while its broker was running"
+	checkOwnFiles  = "next: keep the broker running, and check its own files"
 	watermarksFile = "data/replication-offset-checkpoint"
 )
 
@@ -100,6 +101,11 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		maps.DeleteFunc(files, func(name string, _ *fstest.MapFile) bool { return strings.HasPrefix(name, "data/orders-1/") })
 	}
 	vanished := all(flushed, shift(recoveryPoints, -time.Second), withoutPartition, write("data/other-0/00000000000000000000.log", ""))
+	emptied := all(flushed, shift(recoveryPoints, -time.Second), withoutPartition, func(files fstest.MapFS) {
+		files["data/orders-1"] = &fstest.MapFile{Mode: fs.ModeDir}
+	})
+	wrongNewestIndex := all(compacted, flip(newest+".index", 7))
+	const mayBeChanged = "may have changed these segments"
 	for _, c := range []struct {
 		name    string
 		newerBy time.Duration // the checkpoint, compared with its directory
@@ -126,7 +132,7 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		{"a log behind an older abort", time.Minute, all(abortPastEnd, shift(newest+".txnindex", -time.Second)), 3, "txnindex-mismatch"},
 		{"a partition that is gone", time.Minute, vanished, 0, "records-uncertain"},
 		{"a negative entry in the newest index", time.Minute, negate(newest + ".index"), 3, "index-offset-out-of-range"},
-		{"retention during the copy", time.Minute, all(expiredBefore, remove(closed+".log")), 0, "next: find /proc/PID/fd"},
+		{"retention during the copy", time.Minute, all(expiredBefore, remove(closed+".log")), 0, checkOwnFiles},
 		{"a cut log, which retention can't cause", time.Minute, all(expiredBefore, cut(closed+".log")), 3, "log-torn-tail"},
 		{"compaction during the copy", time.Minute, all(compacted, remove(closed+".log")), 0, "records-uncertain"},
 		{"a negative entry in a compacted log", time.Minute, all(compacted, negate(closed+".index")), 3, "index-offset-out-of-range"},
@@ -137,6 +143,19 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 			files[watermarksFile].Data = []byte("0\n0\n")
 		}), 0, "records-uncertain"},
 		{"a lost segment", time.Minute, remove(closed + ".log"), 3, "records-missing"},
+		{"a lost segment needs the rescue", time.Minute, remove(closed + ".log"), 3, "next: sh -c 'cd /proc/"},
+		{"a directory that bsdtar didn't reach", time.Minute, emptied, 3, "bsdtar stops early"},
+		{"an empty directory needs no rescue yet", time.Minute, emptied, 3, checkOwnFiles},
+		{"a segment that was rolled and compacted", time.Minute, all(compacted, rolled, flip(closed+".index", 7)), 0, mayBeChanged},
+		{"a segment that was only rolled", time.Minute, all(rolled, flip(closed+".index", 7)), 3, "index-position-not-a-batch"},
+		{"a negative entry after a roll and compaction", time.Minute, all(compacted, rolled, negate(closed+".index")), 3, "index-offset-out-of-range"},
+		{"a wrong checksum after a roll and compaction", time.Minute, all(compacted, rolled, flip(closed+".log", 100)), 3, "batch-crc-mismatch"},
+		{"the newest segment was rolled and compacted", time.Minute, wrongNewestIndex, 0, mayBeChanged},
+		{"the cleaner leaves the active segment alone", time.Minute, all(wrongNewestIndex, preallocated), 3, "index-position-not-a-batch"},
+		{"no record follows the newest segment", time.Minute, all(wrongNewestIndex, func(files fstest.MapFS) {
+			files[watermarksFile].Data = []byte("0\n1\norders 1 300\n")
+		}), 3, "index-position-not-a-batch"},
+		{"the newest indexes were trimmed before the copy", time.Minute, all(wrongNewestIndex, olderIndexes), 3, "index-position-not-a-batch"},
 		{"a truncated closed segment", time.Minute, cut(closed + ".log"), 3, "log-torn-tail"},
 		{"a wrong checksum", time.Minute, flip(newest+".log", 100), 3, "batch-crc-mismatch"},
 		{"a wrong closed index", time.Minute, flip(closed+".index", 7), 3, "index-position-not-a-batch"},
@@ -171,7 +190,7 @@ func TestStatusNamesTheOffsetsThatAnArchiveCannotVouchFor(t *testing.T) {
 	delete(files, "data/orders-1/00000000000000000000.log")
 	said, exit := runOnArchive(t, "status", tarOfFiles(t, files))
 	said = strings.Join(strings.Fields(said), " ")
-	for _, want := range []string{"orders-1 records-uncertain 132 records", "next: find /proc/PID/fd"} {
+	for _, want := range []string{"orders-1 records-uncertain 132 records", checkOwnFiles} {
 		if exit != 0 || !strings.Contains(said, want) || strings.Contains(said, "healthy") {
 			t.Errorf("exit %d, want 0 and %q: %s", exit, want, said)
 		}

@@ -22,6 +22,7 @@ var meanings = []Explained{
 	{Name: "MACHINE", Means: "the host of the other broker or controller"},
 	{Name: "FILE", Means: "the name of a new file"},
 	{Name: "LOGDIR", Means: "the broker's log dirs"},
+	{Name: "PID", Means: "the broker's process id"},
 	{Name: "USER", Means: "the user that the broker runs as"},
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -12,33 +13,52 @@ import (
 
 // ForDeletedLog returns the step for a running broker that lacks a .log, or the zero Step. It comes before any advice
 // that stops the broker, whose open file may be the last copy of those records.
-func ForDeletedLog(s *store.Store, findings []*finding.Finding) advice.Step {
-	if !slices.ContainsFunc(findings, func(f *finding.Finding) bool { return mayBeStillOpen(s, f) }) {
-		return advice.Step{}
+func ForDeletedLog(s *store.Store, findings []*finding.Finding) (step advice.Step) {
+	for _, f := range findings {
+		if !isAboutLoss(f) {
+			continue
+		}
+		p, logDir := partitionAndLogDir(s, f.File)
+		switch {
+		case !mayBeStillOpen(f, p, logDir):
+		case mayOnlyBeInArchive(s, f, p):
+			step = because("the files may only be missing from the archive. But if somebody has deleted a .log, stopping the broker destroys its last copy",
+				advice.Do("keep the broker running, and check its own files"))
+		default:
+			return restoreDeletedLogs(p != nil && s.Config(p).Preallocate.Value)
+		}
 	}
-	// Linux shows an open file that was deleted as a link to "PATH (deleted)", through which it can still be read.
-	copyBack := advice.Run("find").With(advice.Placeholder("/proc/PID/fd")).
-		Args("-lname", "*/0*.log (deleted)", "-exec", "sh", "-c", `l=$(readlink "$0"); cp -pn "$0" "${l% *}"`, "{}", ";")
-	why := "if somebody has deleted a .log, the broker still has it open, and stopping it destroys that copy. " +
-		"The command below needs root on the broker's machine, and PID is the broker's process id"
-	if slices.ContainsFunc(findings, func(f *finding.Finding) bool { return mayBeStillOpen(s, f) && lacksPartition(s, f) }) {
-		why += ". First create each missing partition directory, as the broker's user"
-	}
-	return because(why, advice.Do("keep the broker running, and copy any deleted logs back", copyBack))
+	return step
 }
 
-func lacksPartition(s *store.Store, f *finding.Finding) bool {
-	p, _ := partitionAndLogDir(s, f.File)
-	return p == nil
+// restoreDeletedLogs returns the step with all its conditions. It is the same for closed segments as for the newest,
+// because the command also finds the logs of partitions that weren't checked.
+func restoreDeletedLogs(preallocated bool) advice.Step {
+	why := "if somebody has deleted a .log, the broker keeps writing to it, and a shutdown destroys that last copy. " +
+		"The command below saves such logs, and then stops the broker. " +
+		"Run it as the broker's user, on its machine or in its container. " +
+		"The disk needs room for the copies. If you can, first turn off automatic restarts"
+	if preallocated { // the command only catches up with such a log after the shutdown, which it may not outlive
+		why += ". In a container, you must first stop the producers, because the logs are preallocated"
+	}
+	step := because(why, advice.Do("keep the broker running, and copy any deleted logs back", advice.RestoreDeletedLogs()))
+	step.More = []advice.Step{advice.Do("then repeat this check with the broker stopped, before you start it again")}
+	return step
 }
 
-// mayBeStillOpen reports whether a finding shows that a whole .log is gone from the log dir of a running broker.
-func mayBeStillOpen(s *store.Store, f *finding.Finding) bool {
-	isAboutLoss := f.Code == finding.RecordsMissing || f.Code == finding.RecordsUncertain || f.Code == finding.FileOrphan
-	if !isAboutLoss || f.Severity == finding.Info || f.Detail.Baseline {
-		return false
-	}
-	p, logDir := partitionAndLogDir(s, f.File)
+func isAboutLoss(f *finding.Finding) bool {
+	hasCode := f.Code == finding.RecordsMissing || f.Code == finding.RecordsUncertain || f.Code == finding.FileOrphan
+	return hasCode && f.Severity != finding.Info && !f.Detail.Baseline
+}
+
+// mayOnlyBeInArchive reports whether the way in which an archive was made can explain a loss. p may be nil.
+func mayOnlyBeInArchive(s *store.Store, f *finding.Finding, p *logdir.Partition) bool {
+	return s.FS().InArchive(f.File) && (f.Severity < finding.Error || p != nil && evidence.ArchiverMayHaveSkipped(p))
+}
+
+// mayBeStillOpen reports whether a loss may be that of a whole .log in the log dir of a running broker. p and logDir
+// may be nil.
+func mayBeStillOpen(f *finding.Finding, p *logdir.Partition, logDir *logdir.Dir) bool {
 	if p == nil { // the whole directory is gone
 		return f.Code != finding.FileOrphan && logDir != nil && situation.PlaceOfDir(logDir).Value.Live()
 	}
@@ -53,5 +73,6 @@ func mayBeStillOpen(s *store.Store, f *finding.Finding) bool {
 	lacksItsLog := func(segment logdir.Segment) bool {
 		return segment.Log == nil && f.Offset <= segment.BaseOffset && segment.BaseOffset <= f.LastOffset
 	}
-	return namesAbsentLog || slices.ContainsFunc(p.Segments, lacksItsLog)
+	// A log that ends too early may be a copy that somebody has put back, while the broker appends to the deleted file.
+	return namesAbsentLog || slices.ContainsFunc(p.Segments, lacksItsLog) || p.MayHaveBeenReplaced(f.File)
 }

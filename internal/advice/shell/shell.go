@@ -31,9 +31,13 @@ func posixWord(s string) string {
 	case utf8.ValidString(s) && strings.IndexFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) < 0:
 		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 	}
+	// $(…) removes final newlines, and not every shell has $'…'. So they are taken from IFS, which every shell sets to a
+	// space, a tab and a newline.
+	inner := strings.TrimRight(s, "\n")
+	finalNewlines := strings.Repeat("${IFS#??}", len(s)-len(inner))
 	var b strings.Builder
-	for i := range len(s) {
-		c := s[i]
+	for i := range len(inner) {
+		c := inner[i]
 		looksLikeOption := i == 0 && c == '-'
 		specialToPrintf := c == '%' || looksLikeOption
 		if strings.IndexByte(plain, c) >= 0 && !specialToPrintf {
@@ -42,11 +46,7 @@ func posixWord(s string) string {
 			fmt.Fprintf(&b, `\%03o`, c)
 		}
 	}
-	// $(…) would remove a final newline. $'…' keeps it, but is only used here, because not every shell supports it.
-	if strings.HasSuffix(s, "\n") {
-		return "$'" + b.String() + "'"
-	}
-	return `"$(printf '` + b.String() + `')"`
+	return `"$(printf '` + b.String() + `')` + finalNewlines + `"`
 }
 
 // windowsWord keeps backslashes, which aren't special there. cmd.exe doesn't

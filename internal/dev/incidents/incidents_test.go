@@ -3,7 +3,6 @@
 package incidents
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,6 +44,9 @@ func (c *cluster) read() map[string]got {
 	return partitions
 }
 
+// deletedLogPage is followed by TestRescueOfDeletedLogs.
+const deletedLogPage = "A segment deleted by hand"
+
 // TestIncidents follows each page of docs/incidents.md. All pages use the same
 // cluster, since starting one takes the most time.
 func TestIncidents(t *testing.T) {
@@ -70,7 +72,6 @@ func TestIncidents(t *testing.T) {
 		{"A hanging transaction", (*cluster).hangingTransaction},
 		{"A consumer group reset by mistake", (*cluster).groupReset},
 		{"A group out of range", (*cluster).groupOutOfRange},
-		{"A segment deleted by hand", (*cluster).deletedSegment},
 		{"The cluster id doesn't match", (*cluster).otherClusterID},
 		{"A damaged replica", (*cluster).damagedReplica},
 		{"A volume set back to a snapshot", (*cluster).restoredVolume},
@@ -98,6 +99,7 @@ func TestIncidents(t *testing.T) {
 		delete(c.pages, title)
 	}
 	delete(c.pages, metadataPage)
+	delete(c.pages, deletedLogPage)
 	delete(c.pages, readOffsetPage)
 	delete(c.pages, "Repair the journal") // testdata/script/graylog.txtar has its commands
 	if len(c.pages) > 0 {
@@ -217,24 +219,6 @@ func (c *cluster) otherClusterID(p *page) {
 	}
 	p.next("LOGDIR="+c.b, "ID="+id)
 	// The next page starts it.
-}
-
-func (c *cluster) deletedSegment(p *page) {
-	if _, err := os.Stat("/proc/self/fd"); err != nil {
-		p.t.Log("no /proc here")
-		p.blocks = nil
-		return
-	}
-	log := logsOf(p.t, filepath.Join(c.b, "pair-0"))[1]
-	p.shell("rm " + strings.TrimSuffix(log, "log") + "*")
-	p.next("LOGDIR="+c.b, fmt.Sprintf("PID=%d", c.up.PID(1)))
-	c.up.StopNode(1)
-	p.next("LOGDIR="+c.b, "PARTITION=pair-0")
-	c.same(p, "pair-0")
-	if found := p.shell("kafsck sanity-check " + filepath.Join(c.b, "pair-0")); !strings.Contains(found, "healthy: 0 errors, 0 warnings") {
-		p.t.Error(found)
-	}
-	// A later page starts it.
 }
 
 // same compares the two replicas of a partition.

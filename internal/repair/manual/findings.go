@@ -83,14 +83,13 @@ func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step
 
 // ForDeletedLog is [triage.ForDeletedLog] for all partitions in some log dirs.
 func ForDeletedLog(s *store.Store, dirs []*facts.LogDir) advice.Step {
+	var findings []*finding.Finding
 	for _, d := range dirs {
 		for _, r := range d.Replicas {
-			if step := triage.ForDeletedLog(s, r.Findings); !step.IsZero() {
-				return step
-			}
+			findings = append(findings, r.Findings...)
 		}
 	}
-	return advice.Step{}
+	return triage.ForDeletedLog(s, findings)
 }
 
 // tailorToCode adapts the general choices of a decision for the codes that have more specific advice.
