@@ -46,7 +46,7 @@ func (q Partition) LacksRemoteEpochs() bool {
 // OfferRemoteEpochs gives the choices to the decision about a leader-epoch-checkpoint that can't be rebuilt for that
 // reason.
 func (q Partition) OfferRemoteEpochs(d *decision.Decision) {
-	d.Situation += fmt.Sprintf(". The local segments aren't enough to rebuild %s, because it also needs the leader epochs of any segments in remote storage", d.Cause.File)
+	d.AddToSituation(fmt.Sprintf(". The local segments aren't enough to rebuild %s, because it also needs the leader epochs of any segments in remote storage", d.Cause.File))
 	if q.Seen.RunningLeader >= 0 {
 		d.Choices = nil
 		d.Recommend(advice.ToRestore, q.fromRunning())

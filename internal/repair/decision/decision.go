@@ -50,6 +50,9 @@ type Decision struct {
 	// Situation describes what is at stake. RecordsAtStake is −1 if the number is unknown.
 	Situation      string
 	RecordsAtStake int64
+	// SharedSituation is the Situation with EachOfThese for the partition's name, and OffsetsBelow for the Missing offsets,
+	// so that it can stand above a list of partitions. It is "" if the Situation has neither.
+	SharedSituation string
 	// Missing are the offsets that the Situation names, if the operator can give them up with --accept-loss.
 	Missing offsets.Spans
 	// Copies are those of the partition, if the decision is about its records.
@@ -111,6 +114,33 @@ type RemoteSegment struct {
 	Bytes int64  `json:"bytes"`
 	// WithSiblings means that all other files of its directory are needed too.
 	WithSiblings bool `json:"-"`
+}
+
+// The words with which a SharedSituation refers to the list below it.
+const (
+	EachOfThese  = "each of these"
+	OffsetsBelow = "the offsets below"
+)
+
+// DescribePartition sets both forms of a situation that names the partition.
+func (d *Decision) DescribePartition(name string, situation func(partition string) string) {
+	d.Situation = situation(name)
+	d.SharedSituation = situation(EachOfThese)
+}
+
+// DescribeMissing sets the Missing offsets, and both forms of a situation that names them.
+func (d *Decision) DescribeMissing(missing offsets.Spans, situation func(offsets string) string) {
+	d.Missing = missing
+	d.Situation = situation(missing.String())
+	d.SharedSituation = situation(OffsetsBelow)
+}
+
+// AddToSituation appends a clause, with the punctuation before it, to both forms of the situation.
+func (d *Decision) AddToSituation(clause string) {
+	d.Situation += clause
+	if d.SharedSituation != "" {
+		d.SharedSituation += clause
+	}
 }
 
 // Recommend adds s as the first choice, and makes it the one that status prints.

@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -42,6 +43,28 @@ func (d *Decision) wording() string {
 		parts = append(parts, choice.Instruction, strconv.Itoa(len(choice.Commands)))
 	}
 	return strings.Join(parts, "\n")
+}
+
+// Subgroup are the members of a Group that are in the same situation.
+type Subgroup struct {
+	Situation string
+	Members   []*Decision
+}
+
+// BySituation divides the group, in the order of the first members.
+func (g Group) BySituation() (all []Subgroup) {
+	indexOf := make(map[string]int)
+	for _, d := range g {
+		situation := cmp.Or(d.SharedSituation, d.Situation)
+		i, isKnown := indexOf[situation]
+		if !isKnown {
+			i = len(all)
+			indexOf[situation] = i
+			all = append(all, Subgroup{Situation: situation})
+		}
+		all[i].Members = append(all[i].Members, d)
+	}
+	return all
 }
 
 // IsByHand reports whether the members need separate commands, which could get in each other's way if they were pasted together.

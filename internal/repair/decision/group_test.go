@@ -2,9 +2,11 @@ package decision
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
@@ -26,4 +28,28 @@ func TestOnlyDecisionsWithTheSameChoicesAreGrouped(t *testing.T) {
 		}
 		return fmt.Sprint(sizes)
 	})
+}
+
+func TestMembersShareASituationWhateverTheirNamesAndOffsets(t *testing.T) {
+	lacking := func(first int64, clause string) *Decision {
+		d := new(Decision)
+		d.DescribeMissing(offsets.Spans{{First: first, Last: first}}, func(offsets string) string { return "no replica has " + offsets })
+		d.AddToSituation(clause)
+		return d
+	}
+	gone := func(name string) *Decision {
+		d := new(Decision)
+		d.DescribePartition(name, func(partition string) string { return "startup creates " + partition })
+		return d
+	}
+	group := Group{lacking(4, ""), gone("a-0"), lacking(9, "; no broker leads"), lacking(7, ""), gone("b-0"), {Situation: "other"}}
+	var got []string
+	for _, alike := range group.BySituation() {
+		got = append(got, fmt.Sprint(len(alike.Members), " ", alike.Situation))
+	}
+	want := []string{"2 no replica has the offsets below", "2 startup creates each of these", "1 no replica has the offsets below; no broker leads", "1 other"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+	repairtest.Equal(t, "the situation of one", group[2].Situation, "no replica has offset 9; no broker leads")
 }

@@ -226,7 +226,7 @@ func (a Adviser) Retention() *decision.Decision {
 	d.Situation = expiring[0].Expires.Message
 	d.Advice = "this is normal, so do nothing unless you still need the expired records"
 	if len(expiring) > 1 {
-		d.Situation += ". It may also empty " + text.Count(len(expiring)-1, "other replica")
+		d.AddToSituation(". It may also empty " + text.Count(len(expiring)-1, "other replica"))
 	}
 	for _, r := range expiring {
 		d.Expiring = append(d.Expiring, r.Name.String())
