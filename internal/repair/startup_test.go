@@ -71,12 +71,18 @@ func TestARefusedPlanNeedsTheWholeLogs(t *testing.T) {
 
 func TestThePlanAndTheRemedyAgreeThatStartupCutsAnEnd(t *testing.T) {
 	s := zooKeeper(t, "ab").tear(segmentFile(0, 0, ".log"))
+	onlyZeros := func(r *planned.Replica) {
+		r.Seen.CheckResult.Prediction.Lost.Bytes = 0
+		for _, f := range r.Seen.CheckResult.Findings {
+			f.Code = finding.LogZeroTail
+		}
+	}
 	repairtest.Rows[func(*planned.Replica), bool]{
 		"a torn batch":            {In: func(*planned.Replica) {}, Want: true},
 		"the broker fetches it":   {In: func(r *planned.Replica) { r.Refetched = true }, Want: true},
 		"it is the metadata log":  {In: func(r *planned.Replica) { r.Partition.Seen.Name.Topic = logdir.MetadataTopic }, Want: true},
 		"a deleted replica":       {In: func(r *planned.Replica) { r.Partition.Seen.Name.Marker = logdir.Delete }, Want: false},
-		"only zeros":              {In: func(r *planned.Replica) { r.Seen.CheckResult.Prediction.Lost.Bytes = 0 }, Want: false},
+		"only zeros":              {In: onlyZeros, Want: false},
 		"intact batches go too":   {In: func(r *planned.Replica) { r.Seen.CheckResult.Prediction.Lost.IntactBatches = 1 }, Want: false},
 		"startup isn't predicted": {In: func(r *planned.Replica) { r.Seen.CheckResult.Prediction = nil }, Want: false},
 	}.Check(t, func(change func(*planned.Replica)) bool {
