@@ -4,13 +4,11 @@ package cmd
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
-	"github.com/kafsck/kafsck/internal/kafkaversion"
 )
 
 // Each log dir is given alone, and also together with those beside it.
@@ -48,15 +46,9 @@ func TestEverySceneKeepsItsAnswerInView(t *testing.T) {
 		t.Run(start.Name, func(t *testing.T) {
 			s := scenes.New(t)
 			start.Change(s)
-			args := slices.Clone(s.Given)
-			if s.Config != "" {
-				args = append(args, "--config", s.Config)
-			}
-			if s.Version != (kafkaversion.Version{}) {
-				args = append(args, "--kafka-version", s.Version.String())
-			}
 			t.Chdir(s.Root)
-			checkOutageScreens(s.Context(), t, args...)
+			checkOutageScreens(s.Context(), t, commandLineOf(s)...)
+			checkSameNextCommand(s.Context(), t, commandLineOf(s)...)
 		})
 	}
 }

@@ -97,8 +97,9 @@ func checkImage(t *testing.T, root string, logDirs ...string) {
 	ctx := fixture.AfterCapture(t, root)
 	t.Chdir(root)
 	screen, plan := checkOutageScreens(ctx, t, logDirs...)
+	checkSameNextCommand(ctx, t, logDirs...)
 	checkFitsScreen(t, screen.command, screen.all(), screenRows)
-	if problem := `  (fixes|leaves|problem) `; regexp.MustCompile("(?m)^" + problem).MatchString(plan.all()) {
+	if problem := `  (fixes|leaves|problem|cause) `; regexp.MustCompile("(?m)^" + problem).MatchString(plan.all()) {
 		plan.keepsInView(t, problem)
 	}
 }
@@ -171,11 +172,12 @@ func TestTheAnswerStaysInViewWithAnyNumberOfProblems(t *testing.T) {
 func checkGenerated(t *testing.T, s *scenes.Scene, problems int) {
 	t.Helper()
 	screen, plan := checkOutageScreens(s.Context(), t, "data")
+	checkSameNextCommand(s.Context(), t, "data")
 	// Only a command that names every partition may be too long.
 	if problems <= 3 || !strings.Contains(screen.all(), "--accept-loss") {
 		checkFitsScreen(t, screen.command, screen.all(), screenRows)
 	}
-	if !regexp.MustCompile(`(?m)^  (fixes|problem) +orders-`).MatchString(plan.all()) {
+	if !regexp.MustCompile(`(?m)^  (fixes|problem|cause) +orders-`).MatchString(plan.all()) {
 		t.Errorf("the plan doesn't say what is wrong:\n%s", plan.all())
 	}
 	for i := range problems {

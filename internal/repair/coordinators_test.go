@@ -41,7 +41,7 @@ func TestAnUnloadableFollowerStaysWithoutARunningLeader(t *testing.T) {
 func TestOffsetsAreSavedIfNoReplicaLoads(t *testing.T) {
 	o := kraft(t, "ab", "ab").unloadable(0).unloadable(1).plans().fixesUnloadable(byHand)
 	repairtest.Mentions(t, o.Unloadable().Message(), "1 more", true)
-	repairtest.Mentions(t, cannotLoad([]string{"t-0"}), "more", false)
+	repairtest.Mentions(t, (&Unloadable{Paths: []string{"t-0"}}).Message(), "more", false)
 }
 
 func TestWhichCopyReplacesAnUnloadableOne(t *testing.T) {

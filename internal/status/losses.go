@@ -136,6 +136,29 @@ func (losses Losses) Records() (records int64) {
 	return records
 }
 
+// Partitions returns the set of partitions that have a loss.
+func (losses Losses) Partitions() map[string]bool {
+	partitions := make(map[string]bool)
+	for _, l := range losses {
+		partitions[l.Partition] = true
+	}
+	return partitions
+}
+
+// LossObject is the JSON form of a Loss.
+type LossObject struct {
+	Partition string `json:"partition"`
+	Records   int64  `json:"records"`
+	MayBeMore bool   `json:"mayBeMore"`
+}
+
+func (losses Losses) objects(names Names) (all []LossObject) {
+	for _, l := range losses {
+		all = append(all, LossObject{names.Partition(l.Partition), names.Number(l.Records), l.MayBeMore})
+	}
+	return all
+}
+
 // lossOfReplica returns what a replica lacks, if a crash has taken it or if its loss is to be accepted.
 func lossOfReplica(p *repair.Remedy, isAccepted bool) (loss Loss, found bool) {
 	loss = Loss{Partition: p.Partition, AtEnd: p.IsLostEnd()}

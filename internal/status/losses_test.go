@@ -175,3 +175,14 @@ func TestOnlyASpanWithoutAnEndMakesALossOpenEnded(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestLossesAreComparedIfTheRepairSavesRecords(t *testing.T) {
+	few := Losses{{Partition: "a-0", Records: 4, MayBeMore: true}}
+	many := Losses{{Partition: "a-0", Records: 100}, {Partition: "b-0", Records: 86}}
+	if got := savedRecords(many, few); got != 182 {
+		t.Errorf("got %d", got)
+	}
+	if got := savedRecords(few, few) + savedRecords(few, many) + savedRecords(many, nil); got != 0 {
+		t.Errorf("got %d", got)
+	}
+}

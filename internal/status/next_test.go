@@ -364,7 +364,7 @@ func TestADeletedLogIsOnlyCopiedBackFromARunningBroker(t *testing.T) {
 		a := adviserOn(s, facts.Options{})
 		a.advise()
 		copiesBack := strings.HasPrefix(a.report.Next.Instruction, "keep the broker running")
-		if copiesBack != running || a.report.SavesDeletedLog != running {
+		if copiesBack != running || a.report.savesDeletedLog != running {
 			t.Errorf("running: %v, but got %+v", running, a.report.Next)
 		}
 	}

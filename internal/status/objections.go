@@ -28,6 +28,8 @@ type objection struct {
 	problem    *repair.Remedy
 	unverified *finding.Finding
 	next       advice.Step
+	// unloadable is as in repair.Objection.
+	unloadable []*repair.Remedy
 }
 
 func leavesOpen(precondition finding.Precondition, reason string) *objection {
@@ -56,7 +58,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, &objection{Objection: o})
 	}
 	for _, o := range ofPlan {
-		all = append(all, &objection{Objection: o.Objection, next: o.Next})
+		all = append(all, &objection{Objection: o.Objection, next: o.Next, unloadable: o.Unloadable})
 	}
 	for i := range s.Unverified { // faults that the given files can neither confirm nor rule out
 		f := &s.Unverified[i]

@@ -102,7 +102,11 @@ func TestOnlyAReasonAboutOneProblemNamesAPath(t *testing.T) {
 		"a lost end":       {main: &objection{problem: lostEnd(at("end"))}, next: second, want: []string{"second"}},
 	} {
 		r := &Report{mainObjection: c.main, nextObjection: c.next}
-		if got := r.NamedPaths(); !slices.Equal(got, c.want) {
+		var got []string
+		for _, p := range slices.Concat(r.mainObjection.namedProblems(), r.nextObjection.namedProblems()) {
+			got = append(got, p.Path)
+		}
+		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}

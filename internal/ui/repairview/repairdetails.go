@@ -44,22 +44,19 @@ func (v planView) details() {
 	repairFetch(p, v.Plan)
 	repairRemainder(p, v.Plan) // the Refetches: partitions that the broker fetches from their leaders after startup
 	p.Line("")
-	repairRemarks(p, v.Plan, v.question)
+	repairRemarks(p, v.Plan, v.result.Question)
 }
 
 // startupRepairs names the replicas that need no step.
 func (v planView) startupRepairs() {
-	var cut, others []string
+	var others []string
 	for _, r := range v.StartupRepairs() {
-		if place := placeOf(v.Plan, r.Path); r.CutsEnd {
-			cut = append(cut, place+" (at offset "+text.Int(r.LogEnd)+")")
-		} else {
-			others = append(others, place)
+		if !r.CutsEnd {
+			others = append(others, placeOf(v.Plan, r.Path))
 		}
 	}
-	if cut != nil {
-		v.p.Wrap("", "  ", "Startup cuts off the unreadable "+text.Plural(len(cut), "end")+" of "+ui.FirstFew(cut)+
-			" by itself. Any records there are lost, unless another copy has them.")
+	if cut := v.cutEnds(); cut != "" && len(v.result.Lost) == 0 { // otherwise the summary has them
+		v.p.Wrap("", "  ", ui.AsSentence(cut, "."))
 	}
 	if others != nil {
 		v.p.Wrap("", "  ", "Kafka repairs "+ui.FirstFew(others)+" by itself at the next startup.")
@@ -72,7 +69,7 @@ func (v planView) startupRepairs() {
 func (v planView) decisions() {
 	p := v.p
 	var seeminglyStray []string
-	transactions := tabledTransactions(v.Plan, v.question)
+	transactions := tabledTransactions(v.Plan, v.result.Question)
 	for _, group := range decision.Groups(v.Decisions) {
 		d := group[0]
 		isInTable := d.Transaction != nil && transactions != nil
@@ -83,8 +80,8 @@ func (v planView) decisions() {
 			seeminglyStray = append(seeminglyStray, d.Path)
 			continue
 		}
-		isInChoice := !v.choice.IsZero() && !d.Warning
-		isAsked := d.IsAskedBy(v.question) || isInChoice
+		isInChoice := v.result.MakesDecisions && !d.Warning
+		isAsked := d.IsAskedBy(v.result.Question) || d.IsAskedBy(v.result.Postponed) || isInChoice
 		showsNoChoice := isAsked || len(d.Choices) < 2
 		title := asChoice // the label is "decide", or "problem" with asProblem
 		if showsNoChoice {
@@ -101,7 +98,7 @@ func (v planView) decisions() {
 	}
 	v.transactionTable(transactions)
 	// The screen ends with the question then, and not with the command that answers for these transactions.
-	if answer := v.AnswerAtLostEnds(); v.question != nil && transactions != nil && !answer.IsZero() {
+	if answer := v.AnswerAtLostEnds(); v.result.Question != nil && transactions != nil && !answer.IsZero() {
 		printChoice(p, "  - ", answer)
 		p.Lines(statusview.AboutAborts(p, answer)...)
 	}

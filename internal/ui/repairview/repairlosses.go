@@ -5,18 +5,35 @@ import (
 
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/statusview"
 )
 
-// givenUp returns the records that a repair gives up. In a preview, that includes the effect of the suggested outcomes of transactions.
-func (v planView) givenUp() []*planned.Loss {
-	if v.endsTransactions() {
-		return v.Costs().Losses
+// mostNamedLosses is the number of partitions up to which the summary names them.
+const mostNamedLosses = 2
+
+// briefLossText only counts the partitions if there are many, because the tables name them.
+func briefLossText(losses status.Losses) string {
+	if len(losses) > mostNamedLosses {
+		return statusview.LossText(losses, 0)
 	}
-	return v.Losses
+	return statusview.LossText(losses, mostNamedLosses)
 }
 
-// lostOffsets lists the offsets that a repair gives up, unless the table of its steps has them. That is so if a step
-// rewrites the log, and it is known where the loss ends.
+// cutEnds names the replicas whose ends startup cuts off, or returns "".
+func (v planView) cutEnds() string {
+	var places []string
+	for _, r := range v.StartupRepairs() {
+		if r.CutsEnd {
+			places = append(places, placeOf(v.Plan, r.Path)+" (at offset "+text.Int(r.LogEnd)+")")
+		}
+	}
+	return statusview.CutEndsText(places)
+}
+
+// lostOffsets lists the offsets that a repair gives up, unless the summary or the table of its steps has them. The table
+// does if a step rewrites the log, and it is known where the loss ends.
 func (v planView) lostOffsets() {
 	isRewritten := make(map[*planned.Partition]bool)
 	for _, s := range v.Steps {
@@ -30,7 +47,9 @@ func (v planView) lostOffsets() {
 			isInTable[l.Partition] = true
 		}
 	}
-	losses := slices.DeleteFunc(slices.Clone(v.Losses), func(l *planned.Loss) bool { return isInTable[l.Partition] })
+	isInSummary := statusview.WithAllOffsets(v.result.Lost, mostNamedLosses)
+	isTold := func(l *planned.Loss) bool { return isInTable[l.Partition] || isInSummary[l.Partition] }
+	losses := slices.DeleteFunc(slices.Clone(v.Losses), isTold)
 	for len(losses) > 0 {
 		name := losses[0].Partition
 		var spans offsets.Spans

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/status"
@@ -25,21 +24,21 @@ func (v planView) headline() []string {
 	mayLoseAtStartup := func(d *decision.Decision) bool { return d.Expiring == nil }
 	var sentence string
 	switch {
-	case len(v.Steps) > 0, v.endsTransactions():
+	case len(v.Steps) > 0, v.result.EndsTransactions:
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": " + v.stepsSummary()
 	case len(v.Losses) > 0: // an interrupted repair has given up records
 		sentence = v.p.Paint(paint.Bold, string(v.stage)) + ": no further step"
-	case v.question == nil && slices.ContainsFunc(v.OpenDecisions(), needsChoice):
+	case v.result.Question == nil && v.result.Postponed == nil && slices.ContainsFunc(v.OpenDecisions(), needsChoice):
 		sentence = "nothing can be repaired until you make a decision"
-	case v.LeavesDamage() && v.question != nil && v.question.OnlyLeaders && v.Unloadable() == nil:
+	case v.LeavesDamage() && v.result.Question != nil && v.result.Question.OnlyLeaders && v.Unloadable() == nil:
 		sentence = "nothing is repaired yet, because another broker may have the missing records"
-	case v.LeavesDamage() && v.question != nil:
+	case v.LeavesDamage() && v.result.Question != nil:
 		sentence = "nothing is repaired yet: kafsck needs the state of the running cluster to choose a repair"
 	case v.LeavesDamage(): // a decision is open, but has nothing to choose from yet
 		sentence = "nothing is repaired yet: kafsck needs you to take the first step"
 	case v.Unloadable() != nil: // some replicas are intact, but the group coordinator can't load them
 		sentence = "no file is damaged in what was read"
-	case v.question != nil:
+	case v.result.Question != nil:
 		return slices.Concat(
 			v.p.Paragraph("", "don't start the node yet: kafsck needs the state of the cluster before it can plan a repair"),
 			v.p.Paragraph("", v.p.ExitCaveat("no damage found in the existing files")))
@@ -55,20 +54,6 @@ func (v planView) headline() []string {
 	return text.Wrap("", "  ", sentence, v.p.Width())
 }
 
-// endsTransactions reports whether the suggested command gives outcomes to transactions that a crash has left open.
-func (v planView) endsTransactions() bool {
-	canSuggest := v.stage == previewed && v.question == nil && !v.p.FromArchive
-	return canSuggest && slices.ContainsFunc(v.Decisions, (*decision.Decision).IsAtLostEnd)
-}
-
-// unanswered returns the open decisions that the suggested command doesn't make.
-func (v planView) unanswered() []*decision.Decision {
-	if v.endsTransactions() {
-		return slices.DeleteFunc(v.OpenDecisions(), (*decision.Decision).IsAtLostEnd)
-	}
-	return v.OpenDecisions()
-}
-
 func (v planView) stepsSummary() string {
 	var parts []string
 	if len(v.Steps) > 0 {
@@ -77,8 +62,8 @@ func (v planView) stepsSummary() string {
 	if bytes := v.Bytes(); bytes > 0 {
 		parts = append(parts, "about "+text.Size(bytes)+" of new files")
 	}
-	open := v.unanswered()
-	if v.endsTransactions() {
+	open := v.result.Unanswered
+	if v.result.EndsTransactions {
 		parts = append(parts, text.Count(len(v.OpenDecisions())-len(open), "transaction")+" to end")
 	}
 	summary := strings.Join(parts, ", ")
@@ -99,17 +84,16 @@ func (v planView) summary() (lines []string) {
 		}
 	}
 	const mostKinds = 3
-	hasWork := len(v.Steps) > 0 || v.endsTransactions()
-	fixed, left := v.faults()
+	hasWork := len(v.Steps) > 0 || v.result.EndsTransactions
 	if v.stage == previewed {
-		add("fixes", ui.SumUp(fixed, mostKinds)...)
+		add("fixes", ui.SumUp(faultsOf(v.result.Fixed), mostKinds)...)
 	}
 	if hasWork {
-		add("leaves", ui.SumUp(left, mostKinds)...)
+		add("leaves", ui.SumUp(faultsOf(v.result.Left), mostKinds)...)
 	} else {
-		add("problem", ui.SumUp(left, mostKinds)...)
+		add("problem", ui.SumUp(faultsOf(v.result.Left), mostKinds)...)
 	}
-	lost := status.LossesOf(v.givenUp())
+	lost := v.result.Lost
 	switch {
 	case len(lost) == 0:
 	case v.stage == applied:
@@ -118,12 +102,16 @@ func (v planView) summary() (lines []string) {
 	default:
 		add("lost", briefLossText(lost))
 		add("", "The repair gives them up. To use a backup instead, add --from DIR")
+		add("cause", ui.SumUp(faultsOf(v.result.Causes), mostKinds)...)
 	}
-	if missing := status.MissingIn(v.unanswered()); len(missing) > 0 {
-		add("missing", briefLossText(missing))
-		if hasWork && v.choice.IsZero() {
+	if len(v.result.Missing) > 0 {
+		add("missing", briefLossText(v.result.Missing))
+		if hasWork && !v.result.MakesDecisions {
 			add("", "The repair leaves these for you to decide in a later run")
 		}
+	}
+	if len(lost) > 0 { // the losses would look complete without these ends
+		add("also", v.cutEnds())
 	}
 	add("risk", statusview.InternalLossTexts(lost)...)
 	add("risk", v.GroupCaution())
@@ -141,33 +129,13 @@ func incompleteOf(plan *repair.Plan) *status.IncompleteObject {
 	return status.IncompleteObjectOf(plan.Facts().Incomplete, status.Verbatim)
 }
 
-// faults divides the problems into those that the repair fixes and those that it leaves to the operator, each with the
-// worst first. Those that startup fixes are in neither list.
-func (v planView) faults() (fixed, left []ui.Fault) {
-	endsTransactions := v.endsTransactions()
-	for _, r := range v.status.Problems {
-		fault := ui.FaultOf(cmp.Or(r.Partition, r.Path), r.Finding)
+func faultsOf(problems []*repair.Remedy) (faults []ui.Fault) {
+	for _, r := range problems {
 		if r.IsLostEnd() {
-			fault = ui.LostEndIn(r.Partition)
-		}
-		needsOnlySteps := r.WaitsFor == nil && r.Planned
-		isAnswered := endsTransactions && r.WaitsFor != nil && r.WaitsFor.IsAtLostEnd()
-		switch {
-		case r.Action == advice.ToStart:
-		case needsOnlySteps, isAnswered:
-			fixed = append(fixed, fault)
-		default:
-			left = append(left, fault)
+			faults = append(faults, ui.LostEndIn(r.Partition))
+		} else {
+			faults = append(faults, ui.FaultOf(cmp.Or(r.Partition, r.Path), r.Finding))
 		}
 	}
-	return fixed, left
-}
-
-// briefLossText only counts the partitions if there are many, because the tables name them.
-func briefLossText(losses status.Losses) string {
-	const mostNamed = 2
-	if len(losses) > mostNamed {
-		return statusview.LossText(losses, 0)
-	}
-	return statusview.LossText(losses, mostNamed)
+	return faults
 }

@@ -149,7 +149,7 @@ func (v planView) transactionTable(decisions []*decision.Decision) {
 	markers := "whose " + text.Plural(len(rows), "marker") + " may be among the lost records"
 	isUnanswered := func(d *decision.Decision) bool { return !d.IsAtLostEnd() }
 	switch {
-	case v.endsTransactions() && !slices.ContainsFunc(decisions, isUnanswered):
+	case v.result.EndsTransactions && !slices.ContainsFunc(decisions, isUnanswered):
 		p.Fit("The repair ends %s, %s:", text.Count(len(rows), "transaction"), markers)
 	case slices.Contains(v.Decisions, decisions[0]):
 		p.Fit("%s, %s:", decide, markers)

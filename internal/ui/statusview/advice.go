@@ -5,47 +5,34 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
-// statusAdvice is the advice with which the screen of status ends.
-type statusAdvice struct {
-	reason string // what makes the advice necessary, unless the "start?" line already says so
-	// fixesAnswer means that the advice also fixes the problem on the "start?" line.
-	fixesAnswer bool
-	costs       repair.Costs
-	step        advice.Step
-	question    *advice.Question // replaces the step, unless it is nil
-	// lastResorts are for when the answer to the question doesn't help.
-	lastResorts []decision.Group
-}
-
 // addAdvice says why the advice is needed, what the suggested repair gives up or brings back, and what the operator can do.
 func (v statusView) addAdvice(l *layout) {
 	var costs []string
 	switch {
-	case v.next.reason == "":
+	case v.next.Reason == "":
 	case v.Live: // the answer only says that the broker is running
-		l.cause = required(ui.Labelled("problem", v.next.reason, v.p.Width()))
-	case v.next.fixesAnswer:
-		costs = v.p.Paragraph("", "The repair below fixes what prevents startup, and also another problem: "+v.next.reason+".")
-	default:
-		costs = v.p.Paragraph("", "Begin with a different problem: "+v.next.reason+".")
+		l.cause = required(ui.Labelled("problem", v.next.Reason, v.p.Width()))
+	case !v.next.FixesAnswer:
+		costs = v.p.Paragraph("", "Begin with a different problem: "+v.next.Reason+".")
+	case v.repeatsReason || !v.next.ReasonHasRow:
+		costs = v.p.Paragraph("", "The repair below also deals with another problem: "+v.next.Reason+".")
 	}
 	l.costs = required(append(costs, v.costLines()...))
-	if v.next.question == nil {
+	if v.next.Question == nil {
 		l.explanation = required(nil)
-		l.choices = v.p.LayOutStep(v.next.step)
-		l.hint = v.hintAboutAborts(v.next.step)
+		l.choices = v.p.LayOutStep(v.next.Step)
+		l.hint = v.hintAboutAborts(v.next.Step)
 		return
 	}
-	question := new(*v.next.question)
+	question := new(*v.next.Question)
 	l.explanation = optional(v.p.Paragraph("", question.Unknown))
 	question.Unknown = ""
-	if v.isBrief() && len(v.next.lastResorts) > 0 {
+	if v.isBrief() && len(v.next.LastResorts) > 0 {
 		l.omittedChoices = "the last resorts"
 	}
 	if v.shortensQuestion {
@@ -58,7 +45,7 @@ func (v statusView) addAdvice(l *layout) {
 	l.choices = v.p.LayOutQuestion(question)
 	l.hint = v.hintAboutAborts(question.OnlyBroker)
 	if v.All {
-		l.choices.After = append(l.choices.After, LastResortLines(v.p, v.next.lastResorts)...)
+		l.choices.After = append(l.choices.After, LastResortLines(v.p, v.next.LastResorts)...)
 	}
 }
 
@@ -90,29 +77,20 @@ func (v statusView) costLines() []string {
 		sentences = append(sentences, subject+predicate+".")
 		subject = "It "
 	}
-	if saved := savedRecords(v.lostAtStartup, v.lost); saved > 0 {
-		add("saves " + text.Count(saved, "record") + " that startup would delete")
+	if v.next.Saves > 0 {
+		add("saves " + text.Count(v.next.Saves, "record") + " that startup would delete")
 	}
-	others := v.next.costs.Others
+	others := v.next.Costs.Others
 	switch {
 	case v.All:
-		others = v.next.costs.Sentences()
-	case len(v.lost) > 0:
-		add("gives up the lost records of " + somePartitions(v.lost) + ". To use a backup, add --from DIR")
+		others = v.next.Costs.Sentences()
+	case len(v.next.GivesUp) > 0:
+		add("gives up the lost records of " + somePartitions(v.next.GivesUp) + ". To use a backup, add --from DIR")
 	}
-	if v.leavesMissingRecords() {
-		add("doesn't deal with what is missing from " + somePartitions(v.missing) + ", so check again before you start the broker")
+	if len(v.next.LeavesMissing) > 0 {
+		add("doesn't deal with what is missing from " + somePartitions(v.next.LeavesMissing) + ", so check again before you start the broker")
 	}
 	return append(v.p.Paragraph("", strings.Join(sentences, " ")), v.p.CostLines(others)...)
-}
-
-// leavesMissingRecords reports whether the next step is a repair that doesn't deal with those on the "missing" line.
-func (v statusView) leavesMissingRecords() bool {
-	answers := func(c advice.Command) bool {
-		return slices.Concat(c.ValuesOf("--accept-loss"), c.ValuesOf("--from")) != nil
-	}
-	isPlainRepair := v.next.question == nil && v.next.step.Repairs() && !slices.ContainsFunc(v.next.step.Commands, answers)
-	return isPlainRepair && len(v.missing) > 0
 }
 
 // hintAboutAborts is AboutAborts, and also says what an abort means if there is room.

@@ -39,11 +39,13 @@ type layout struct {
 	p             *ui.Printer
 	title, ids    *part
 	state, answer *part
+	ifStarted     *part
 	losses        []*part
 	also, cause   *part
 	risks         []*part
 	graveRisks    int // so many of the first risks matter more than the table
 	table         *part
+	namedRows     int // so many of its first rows have the problems that the answer and the advice name
 	notes         *part
 	// The advice is what the commands do, an optional explanation, the choices, and an optional hint.
 	costs, explanation *part
@@ -62,7 +64,7 @@ func (l *layout) fit(room int) {
 	grow := func(limit int, parts ...*part) {
 		for _, p := range parts {
 			shorter := p.shown
-			for p.shown = min(limit, len(p.forms)-1); p.shown > shorter; p.shown-- {
+			for p.shown = max(shorter, min(limit, len(p.forms)-1)); p.shown > shorter; p.shown-- {
 				if room == 0 || l.p.Rows(l.lines()) <= room {
 					break
 				}
@@ -74,6 +76,8 @@ func (l *layout) fit(room int) {
 	grow(complete, l.risks[:l.graveRisks]...)
 	grow(complete, l.also)
 	grow(1, l.hint)
+	grow(complete, l.ifStarted)
+	grow(l.namedRows, l.table)
 	grow(firstRows, l.table)
 	grow(complete, l.risks...)
 	grow(complete, l.cause, l.hint, l.explanation, l.notes)
@@ -86,13 +90,15 @@ func (l *layout) fit(room int) {
 func (l *layout) leavesRoomForProblems(room int) bool {
 	hasTable := l.table.shown > 0 || l.table.isComplete()
 	isCutShort := func(p *part) bool { return !p.isComplete() }
-	important := slices.Concat(l.risks[:l.graveRisks], []*part{l.also, l.cause})
+	important := slices.Concat(l.risks[:l.graveRisks], []*part{l.ifStarted, l.also, l.cause})
 	hasHint := l.hint.shown > 0 || l.hint.isComplete()
 	return l.p.Rows(l.lines()) <= room && hasTable && hasHint && !slices.ContainsFunc(important, isCutShort)
 }
 
+func (l *layout) showsNamedRows() bool { return l.table.shown >= l.namedRows || l.table.isComplete() }
+
 func (l *layout) lines() []string {
-	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer}, l.losses, []*part{l.also, l.cause}, l.risks)...)
+	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer, l.ifStarted}, l.losses, []*part{l.also, l.cause}, l.risks)...)
 	advice := slices.Concat(linesOf(l.costs, l.explanation), l.choices.Lines(), linesOf(l.hint))
 	lines = ui.Sections(lines, linesOf(l.table), linesOf(l.notes), advice)
 	return append(lines, l.p.Paragraph("", l.omissions())...)

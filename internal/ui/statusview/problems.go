@@ -18,7 +18,7 @@ func (v statusView) addTable(l *layout) {
 	if v.isBrief() {
 		problems = v.problemsInBrief()
 	}
-	table := newProblemTable(problems, v.namedPaths, v.p.Width(), v.Options)
+	table := newProblemTable(problems, v.p.Width(), v.Options)
 	if v.All {
 		l.table = required(table.lines(len(table.rows)))
 		return
@@ -26,6 +26,7 @@ func (v statusView) addTable(l *layout) {
 	const rowsInPipe = 15
 	mostRows := cmp.Or(v.p.Room(), rowsInPipe)
 	l.table = table.part(mostRows)
+	l.namedRows = table.namedRows()
 	l.omitsProblems = len(table.rows) > mostRows || len(v.Problems) > max(1, len(problems))
 }
 
@@ -34,7 +35,7 @@ func (v statusView) addTable(l *layout) {
 // because a table without the losses would mislead. Advice that the next step repeats at length is shortened.
 func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 	const fewWords = 32
-	isSummedUp := v.summedUp()
+	isSummedUp := slices.Concat(v.lost, v.missing).Partitions()
 	needsRow := func(x status.ProblemObject) bool {
 		onlyLacksRecords := x.Partition != nil && (x.LostEnd || x.Code == finding.RecordsMissing)
 		return !onlyLacksRecords || !isSummedUp[*x.Partition]
@@ -46,7 +47,7 @@ func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 	sourcesDiffer := false
 	for _, x := range v.Problems {
 		if x.Partition != nil {
-			if row, hasRow := rowOf[*x.Partition]; hasRow && !slices.Contains(v.namedPaths, x.Path) {
+			if row, hasRow := rowOf[*x.Partition]; hasRow && !x.IsNamed {
 				bothAreRestored := isRestored(&x) && isRestored(&problems[row])
 				if bothAreRestored && problems[row].Why != x.Why {
 					sourcesDiffer = true
@@ -55,33 +56,21 @@ func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 			}
 			rowOf[*x.Partition] = len(problems)
 		}
-		if x.Why == v.next.step.Instruction && text.Width(x.Why) > fewWords {
-			x.Why = "see the next step"
+		if x.ToDo == v.next.Step.Instruction && text.Width(x.ToDo) > fewWords {
+			x.ToDo = "see the next step"
 		}
 		problems = append(problems, x)
 	}
 	// A row stands for all replicas of its partition, so it mustn't name a source that is only right for one of them.
 	for i := range problems {
 		if sourcesDiffer && isRestored(&problems[i]) {
-			problems[i].Why = "repair each replica from the others"
+			problems[i].ToDo = "repair each replica from the others"
 		}
 	}
 	return problems
 }
 
-// summedUp returns the partitions whose records the "lost" and "missing" lines count.
-func (v statusView) summedUp() map[string]bool {
-	partitions := make(map[string]bool)
-	for _, l := range slices.Concat(v.lost, v.missing) {
-		partitions[l.Partition] = true
-	}
-	return partitions
-}
-
-// hasIntactCopy reports whether another copy has every affected offset intact.
-func hasIntactCopy(x *status.ProblemObject) bool { return x.AtStake != nil && *x.AtStake == 0 }
-
 // isRestored reports whether the advice is to restore all affected records from such a copy.
 func isRestored(x *status.ProblemObject) bool {
-	return x.Action == advice.ToRestore && hasIntactCopy(x)
+	return x.Action == advice.ToRestore && x.HasIntactCopy()
 }

@@ -1,6 +1,7 @@
 package statusview
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,7 +29,7 @@ func badIndexIn(partition string) status.ProblemObject {
 }
 
 func TestIdenticalRowsAreMergedAndLossesComeFirst(t *testing.T) {
-	wrongRelease := status.ProblemObject{Path: "data", Code: finding.ReleaseMismatch, Severity: "error", Why: "upgrade"}
+	wrongRelease := status.ProblemObject{Path: "data", Code: finding.ReleaseMismatch, Severity: "error", Why: "upgrade", IsNamed: true}
 	problems := []status.ProblemObject{
 		wrongRelease, wrongRelease, badIndexIn("a-0"), badIndexIn("a-1"), badIndexIn("a-2"), lossIn("b-0", 7), lossIn("b-1", 5),
 	}
@@ -41,36 +42,27 @@ func TestIdenticalRowsAreMergedAndLossesComeFirst(t *testing.T) {
 		"  3 places  index-size             lookups may fail  rebuild the index",
 		"    (a-0, a-1, a-2)",
 	}
-	table := newProblemTable(problems, []string{"data"}, 80, Options{})
+	table := newProblemTable(problems, 80, Options{})
 	if diff := cmp.Diff(want, table.lines(len(table.rows))); diff != "" {
 		t.Error(diff)
 	}
 	if rest := table.lines(2); rest[len(rest)-1] != "  and 4 more (b-1, a-0, a-1, a-2)" {
 		t.Errorf("got %q", rest)
 	}
-	if rows := newProblemTable(problems, nil, 80, Options{All: true}).rows; len(rows) != 6 {
+	if rows := newProblemTable(problems, 80, Options{All: true}).rows; len(rows) != 6 {
 		t.Errorf("--all has %d rows", len(rows))
 	}
 }
 
 func TestTheTableBeginsWithTheNamedProblemAndThenTheLosses(t *testing.T) {
 	problems := []status.ProblemObject{badIndexIn("a-0"), badIndexIn("a-1"), lossIn("b-0", 7), lossIn("b-1", 5)}
-	for _, named := range problems {
-		rows := newProblemTable(problems, []string{named.Path}, 80, Options{}).rows
+	for i, named := range problems {
+		withName := slices.Clone(problems)
+		withName[i].IsNamed = true
+		rows := newProblemTable(withName, 80, Options{}).rows
 		if rows[0].names[0] != *named.Partition || rows[1].records == 0 {
 			t.Errorf("with %s named, got %+v", named.Path, rows)
 		}
-	}
-}
-
-func TestLossesAreComparedIfTheRepairSavesRecords(t *testing.T) {
-	few := status.Losses{{Partition: "a-0", Records: 4, MayBeMore: true}}
-	many := status.Losses{{Partition: "a-0", Records: 100}, {Partition: "b-0", Records: 86}}
-	if got := savedRecords(many, few); got != 182 {
-		t.Errorf("got %d", got)
-	}
-	if got := savedRecords(few, few) + savedRecords(few, many) + savedRecords(many, nil); got != 0 {
-		t.Errorf("got %d", got)
 	}
 }
 
@@ -93,6 +85,30 @@ func TestLossesAreSummedUpHoweverFewAreNamed(t *testing.T) {
 	} {
 		if got := LossText(c.losses, c.named); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestWithAllOffsetsAgreesWithTheText(t *testing.T) {
+	hole := func(partition string) status.Loss {
+		return status.Loss{Partition: partition, Records: 3, Offsets: offsets.Spans{{First: 40, Last: 42}}}
+	}
+	end := func(partition string) status.Loss {
+		return status.Loss{Partition: partition, MayBeMore: true, UnknownFrom: new(int64(77))}
+	}
+	both := hole("a-0")
+	both.UnknownFrom = new(int64(77))
+	for _, losses := range []status.Losses{
+		{hole("a-0")}, {end("a-0")}, {both}, {hole("a-0"), end("b-0")}, {hole("a-0"), hole("b-0")}, {end("a-0"), end("b-0")},
+	} {
+		for mostNamed := range 3 {
+			said := LossText(losses, mostNamed)
+			for _, l := range losses {
+				want := (l.Offsets == nil || strings.Contains(said, "40-42")) && (l.UnknownFrom == nil || strings.Contains(said, "77"))
+				if got := WithAllOffsets(losses, mostNamed)[l.Partition]; got != want {
+					t.Errorf("%q has all offsets of %s: got %t", said, l.Partition, got)
+				}
+			}
 		}
 	}
 }

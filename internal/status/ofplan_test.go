@@ -40,7 +40,7 @@ func TestWhatComesBeforeARepair(t *testing.T) {
 				r.openDecisions = append(r.openDecisions, p.WaitsFor)
 			}
 		}
-		step := r.Prerequisite()
+		step := r.prerequisite()
 		checkStep(t, name, step, c.want)
 		if remindsToCheck := addsInstruction(step, "repeat this check"); remindsToCheck != (c.want != "") {
 			t.Errorf("%s: %+v", name, step.More)

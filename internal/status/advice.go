@@ -1,0 +1,103 @@
+package status
+
+// This file has the advice with which status ends. Text and JSON both print it as it is.
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+)
+
+// Commands says which commands of the advice a screen has.
+type Commands uint8
+
+// The files in a support bundle or in an archive can't be repaired.
+const (
+	WithoutCommands Commands = iota // for a support bundle, which must not have the operator's paths
+	ForArchive                      // only what the operator can do beside the running broker
+	WithCommands
+)
+
+// Advice is what the operator should do next, and what that means for the records.
+type Advice struct {
+	Step advice.Step
+	// Question replaces the Step, unless it is nil. LastResorts are for when its answer doesn't help.
+	Question    *advice.Question
+	LastResorts []decision.Group
+
+	// Reason is what makes the advice necessary. It is "" if the reason not to start already says so.
+	Reason string
+	// ReasonHasRow means that Reason describes one of the screen's problems.
+	ReasonHasRow bool
+	// FixesAnswer means that the advice also fixes the problem that is given as the reason not to start.
+	FixesAnswer bool
+
+	// Costs are the side effects of the advised repair, and GivesUp are its losses.
+	Costs   repair.Costs
+	GivesUp Losses
+	// Saves counts the records that startup would lose beyond those. It is 0 for a repair without a loss, because the
+	// reason not to start then has that number.
+	Saves int64
+	// LeavesMissing are the missing records that the advised repair doesn't deal with.
+	LeavesMissing Losses
+}
+
+// Advice returns what the operator should do next.
+func (s *Report) Advice(commands Commands) Advice {
+	switch {
+	case commands == ForArchive && s.savesDeletedLog:
+		return Advice{Step: s.Next}
+	case commands != WithCommands:
+		return Advice{}
+	}
+	lost, missing := s.Losses()
+	a := Advice{
+		Step:         s.NextStep(),
+		Question:     s.Question,
+		LastResorts:  s.LastResorts,
+		Reason:       s.NextReason(),
+		ReasonHasRow: len(s.nextObjection.namedProblems()) > 0,
+		FixesAnswer:  s.AdviceFixesReason(),
+		Costs:        s.Costs,
+		GivesUp:      lost,
+		Saves:        savedRecords(s.LossesAtStartup(), lost),
+	}
+	if a.isPlainRepair() {
+		a.LeavesMissing = missing
+	}
+	affectsApplications := len(s.LockedOut) > 0 || s.Incomplete != nil
+	if s.Start == facts.Yes && a.Step.IsZero() && affectsApplications {
+		a.Step = advice.Do("start the broker, but deal with each risk above before you restart the applications")
+	}
+	return a
+}
+
+// isPlainRepair reports whether the next step is a repair that neither restores missing records nor gives them up.
+func (a Advice) isPlainRepair() bool {
+	answers := func(c advice.Command) bool {
+		return slices.Concat(c.ValuesOf("--accept-loss"), c.ValuesOf("--from")) != nil
+	}
+	return a.Question == nil && a.Step.Repairs() && !slices.ContainsFunc(a.Step.Commands, answers)
+}
+
+func savedRecords(atStartup, afterRepair Losses) int64 {
+	if len(afterRepair) == 0 {
+		return 0
+	}
+	return max(0, atStartup.Records()-afterRepair.Records())
+}
+
+// toDoAbout says what the advice does about a problem. A problem's own remedy is the smallest one, so it may be to
+// rebuild a file although the advised repair does that along with its other steps.
+func (s *Report) toDoAbout(p *repair.Remedy) string {
+	switch {
+	case !s.Applies() || !p.Planned || p.Action != advice.ToRebuildIndex:
+		return p.Why
+	case p.Indexes == nil:
+		return "repair its snapshots"
+	}
+	return "repair its indexes"
+}
