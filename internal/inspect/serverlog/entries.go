@@ -27,13 +27,14 @@ type level uint8
 
 const (
 	levelNone level = iota // pasted without its header, or printed outside of the logger
+	levelDebug
 	levelInfo
 	levelWarning
 	levelError
 )
 
 var levels = map[string]level{
-	"TRACE": levelInfo, "DEBUG": levelInfo, "INFO": levelInfo,
+	"TRACE": levelDebug, "DEBUG": levelDebug, "INFO": levelInfo,
 	"WARN": levelWarning, "WARNING": levelWarning, "ERROR": levelError, "FATAL": levelError,
 }
 

@@ -14,7 +14,7 @@ type pattern struct {
 	exception string
 	parts     [][]byte
 	length    int  // of its text; 0 if it is only the name of an exception
-	info      bool // the broker logs it at level INFO
+	info      bool // it counts at any level, whatever its reason is
 	rank      int  // its index in patterns()
 }
 
@@ -37,10 +37,39 @@ var patterns = sync.OnceValue(func() (all []pattern) {
 
 var everyPattern = sync.OnceValue(func() *patternIndex { return indexPatterns(patterns()) })
 
-// infoPatterns returns the patterns for entries below the level WARN. Those are most of a log.
+// infoPatterns returns the patterns for entries of the level INFO, which are most of a log. Kafka logs some harm only at
+// that level, such as the deletion of segments that it takes to be decades old.
 var infoPatterns = sync.OnceValue(func() *patternIndex {
-	return indexPatterns(slices.DeleteFunc(slices.Clone(patterns()), func(p pattern) bool { return !p.info }))
+	return indexPatternsIf(func(p pattern) bool { return p.info || p.reason.showsFaultOfLogDirs() })
 })
+
+// debugPatterns returns the patterns for the levels below INFO, whose entries name errors that have done no harm.
+var debugPatterns = sync.OnceValue(func() *patternIndex {
+	return indexPatternsIf(func(p pattern) bool { return p.info })
+})
+
+func indexPatternsIf(wanted func(pattern) bool) *patternIndex {
+	return indexPatterns(slices.DeleteFunc(slices.Clone(patterns()), func(p pattern) bool { return !wanted(p) }))
+}
+
+// harmlessInformation has parts of the INFO messages that a healthy broker logs, although they match the pattern of a fault.
+var harmlessInformation = []string{
+	"Since this is the first record to be appended",   // to a new follower's log
+	"should only happen when voter set membership",    // changes, as it does when a controller is added
+	"have an overlapping majority with the new voter", // the next snapshot has skipped some changes of the voters
+}
+
+// patternsFor returns the patterns that count for an entry of a whole log.
+func patternsFor(e *entry) *patternIndex {
+	switch e.level {
+	case levelDebug:
+		return debugPatterns()
+	case levelInfo:
+		return infoPatterns()
+	default:
+		return everyPattern()
+	}
+}
 
 // match returns the reason for an entry, or nil, and the line that shows it. If several lines match, the later one
 // wins, unless the earlier reason outweighs it by being more specific. But a later exception whose reason names a
@@ -49,8 +78,8 @@ var infoPatterns = sync.OnceValue(func() *patternIndex {
 // With anyLevel, which is for pasted text, an entry of the level INFO or WARN is matched like an error.
 func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	among := everyPattern()
-	if e.level == levelInfo && !anyLevel {
-		among = infoPatterns()
+	if !anyLevel {
+		among = patternsFor(e)
 	}
 	for line := range bytes.Lines(e.text) {
 		// A stack frame is only matched if it is the whole entry.
@@ -76,7 +105,16 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 			return reason, line
 		}
 	}
+	// A producer's counter is only to blame if the broker has refused the batch, and not if it fails on its own log.
+	if found == nil || !found.showsFaultOfLogDirs() {
+		if reason, line := wrappedReason(e); reason != nil {
+			return reason, line
+		}
+	}
 	if found == nil {
+		return nil, nil
+	}
+	if e.level == levelInfo && !anyLevel && hasAny(e.text, harmlessInformation...) {
 		return nil, nil
 	}
 	// For a warning, it isn't worth reporting only which part of Kafka failed.

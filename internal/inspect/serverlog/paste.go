@@ -29,7 +29,7 @@ func (p *paste) Write(data []byte) (int, error) {
 
 // conclude returns the diagnosis. If the input is a short excerpt whose root cause wasn't recognised, it reads the
 // text three more times: as it is, with its wrapped lines joined by a space, and with them joined directly. The most
-// specific result wins. Unlike the first reading, these also consider INFO messages (history.pasted).
+// specific result wins. Unlike the first reading, these consider all INFO messages (history.pasted).
 func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	best := h.diagnosis()
 	// A text with a startup is no excerpt.

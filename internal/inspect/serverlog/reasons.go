@@ -102,6 +102,9 @@ func (r *Reason) outweighs(other *Reason) bool {
 // saysWhy reports whether the message names a cause, and not only what failed or followed.
 func (r *Reason) saysWhy() bool { return !r.vague() && r.Kind != ResultOfEarlierError }
 
+// showsFaultOfLogDirs reports whether the message names a cause that is in the broker's files or disks.
+func (r *Reason) showsFaultOfLogDirs() bool { return r.Kind == CauseInLogDirs && r.saysWhy() }
+
 // RulesOutFiles reports whether the message proves a cause outside of the log dirs. A routine
 // message doesn't: the node that doesn't answer may have a full disk.
 func (r *Reason) RulesOutFiles() bool { return r.Kind == CauseOutsideLogDirs && !r.vague() }
@@ -127,7 +130,7 @@ func allReasons() []*Reason {
 		all = append(all, &others[i])
 	}
 	return append(all, &sentCorrupt, &fetchedCorrupt, &remoteCorrupt, &streamsState, &zooKeeperFiles, &dumpFailed,
-		&openAtStart, &checkpointOnWindows, &recovering, &exitMessage)
+		&openAtStart, &checkpointOnWindows, &recovering, &exitMessage, &sequenceWrapped, &epochWrapped)
 }
 
 var unknown = Reason{

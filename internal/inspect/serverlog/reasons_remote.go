@@ -40,7 +40,7 @@ var remoteReasons = []Reason{
 			{Text: "Encountered error while creating … remote"},
 			{Text: "Encountered error while initializing producer/consumer"},
 			{Text: "Existing topic partition count"},
-			{Text: "Custom metadata size … exceeds configured limit"},
+			{Text: "INFO Custom metadata size … exceeds configured limit"},
 			{Text: "can not be transitioned to target state"},
 			{Text: "No resource found for partition"},
 			{Text: "Remote log metadata cache is not initialized"},

@@ -59,7 +59,7 @@ type history struct {
 	run      int    // counts the broker's startups
 	started  int    // the newest run that came up
 	progress        // of the current run
-	// pasted means that the user asks about exactly this text, so INFO messages count too. If a short excerpt
+	// pasted means that the user asks about exactly this text, so all INFO messages count. If a short excerpt
 	// shows no root cause, conclude reads it again in this mode.
 	pasted bool
 	paste  paste  // a copy of the input for that purpose, unless it is too long

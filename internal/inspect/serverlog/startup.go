@@ -116,8 +116,7 @@ func (h *history) receiveSignal(e *entry) {
 // followsFromSignal reports whether a message is only a consequence of an interrupted startup. Damage that the broker
 // still finds in its files is not.
 func (h *history) followsFromSignal(reason *Reason) bool {
-	showsDamage := reason.Kind == CauseInLogDirs && reason.saysWhy()
-	return h.interrupted && !showsDamage
+	return h.interrupted && !reason.showsFaultOfLogDirs()
 }
 
 // addStartupCause adds a cause that no single message shows. e is the entry to quote.
