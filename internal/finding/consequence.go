@@ -56,7 +56,7 @@ var consequences = map[Code]string{
 	CoordinatorFails:         "while this broker leads the partition, the consumer groups stored in it don't work",
 	CoordinatorHangs:         "before Kafka 4, the transaction coordinator never finishes loading this partition, and its transactional producers time out",
 	MetadataGap:              "the node doesn't notice the gap, so it lacks metadata changes that the other nodes have",
-	MetadataReference:        "a controller fails when it replays a record that refers to an unknown topic, partition or broker",
+	MetadataReference:        "a controller stops at this record at every startup",
 	RecordUndecodable:        "the node does not start",
 	KRaftCheckpointMalformed: "a controller or broker that loads this snapshot fails to start",
 

@@ -197,6 +197,11 @@ var Starts = []struct {
 		s.Version = kafkaversion.Version{3, 9}
 	}},
 	{"upgrade of old metadata", facts.No, finding.ReleaseMismatch, func(s *Scene) { s.WriteMetadata(6, ordersOn(1)...); s.Version = kafkaversion.Latest }},
+	{"upgrade before a snapshot replaces old metadata", facts.No, finding.ReleaseMismatch, func(s *Scene) {
+		s.WriteMetadata(6, append(ordersOn(1), cluster.FeatureRecord("metadata.version", 21))...)
+		s.Configure(Combined, "data")
+		s.Version = kafkaversion.Latest
+	}},
 	{"upgrade with small segments", facts.No, finding.ReleaseMismatch, func(s *Scene) {
 		s.WriteMetadata(21, append(ordersOn(1), cluster.TopicConfigRecord("orders", "segment.bytes", "1048575"))...)
 		s.Version = kafkaversion.Latest

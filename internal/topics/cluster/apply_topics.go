@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -11,7 +12,11 @@ import (
 // handles one type of record, such as TopicRecord. An error means that the record contradicts the image, for example
 // because its topic doesn't exist.
 
-const leaderRecovering = 1 // Kafka's LeaderRecoveryState.RECOVERING
+// The values of Kafka's LeaderRecoveryState.
+const (
+	leaderRecovered  = 0
+	leaderRecovering = 1
+)
 
 func (im *Image) topic(v *message.Value) error {
 	t := &Topic{Name: v.Get("name").Text(), ID: v.Get("topicId").UUID(), Partitions: map[int32]*Partition{}}
@@ -61,9 +66,25 @@ func (im *Image) partition(v *message.Value) error {
 		ELR: v.Get("eligibleLeaderReplicas").Ints(), LastKnownELR: v.Get("lastKnownElr").Ints(),
 		Directories: uuids(v.Get("directories")), Recovering: v.Get("leaderRecoveryState").Int == leaderRecovering,
 	}
-	t.Partitions[int32(v.Get("partitionId").Int)] = p
+	number := int32(v.Get("partitionId").Int)
+	t.Partitions[number] = p
 	im.trackELR(t.ID, p)
-	return nil
+	return cmp.Or(t.checkDirectories(number, p.Replicas, p.Directories), t.checkRecoveryState(number, v.Get("leaderRecoveryState").Int))
+}
+
+// checkDirectories checks that a partition has a directory for each replica, or none as before Kafka 3.7.
+func (t *Topic) checkDirectories(number int32, replicas []int32, dirs []UUID) error {
+	if len(dirs) == 0 || len(dirs) == len(replicas) {
+		return nil
+	}
+	return fmt.Errorf("partition %d of topic %q has a different number of replicas (%d) and directories (%d)", number, t.Name, len(replicas), len(dirs))
+}
+
+func (t *Topic) checkRecoveryState(number int32, state int64) error {
+	if state == leaderRecovered || state == leaderRecovering {
+		return nil
+	}
+	return fmt.Errorf("partition %d of topic %q has the unknown leader recovery state %d", number, t.Name, state)
 }
 
 // changePartition applies the fields that are set in a change
@@ -86,12 +107,7 @@ func (im *Image) changePartition(v *message.Value) error {
 		p.Leader = int32(leader)
 		p.LeaderEpoch++
 	}
-	if replicas := v.Get("replicas"); !replicas.Null {
-		list := replicas.Ints()
-		im.retire(t.ID, number, p, list) // records that the replicas outside of list were removed
-		p.Directories = directories(p, list)
-		p.Replicas = list
-	}
+	err = im.changeReplicas(t, number, v.Get("replicas"), v.Get("directories"))
 	oldISR := p.ISR
 	for _, change := range []struct {
 		field string
@@ -110,19 +126,43 @@ func (im *Image) changePartition(v *message.Value) error {
 	}
 	if state := v.Get("leaderRecoveryState").Int; state != sameState {
 		p.Recovering = state == leaderRecovering
-	}
-	if list := v.Get("directories"); !list.Null {
-		p.Directories = uuids(list)
+		err = cmp.Or(err, t.checkRecoveryState(number, state))
 	}
 	p.PartitionEpoch++
-	return nil
+	return err
+}
+
+// changeReplicas applies the replicas and the directories of a change, each of which is null if it stays as it is.
+func (im *Image) changeReplicas(t *Topic, number int32, newReplicas, newDirs *message.Value) (err error) {
+	p := t.Partitions[number]
+	replicas := p.Replicas
+	if !newReplicas.Null {
+		replicas = newReplicas.Ints()
+		im.retire(t.ID, number, p, replicas) // records that the other replicas were removed
+	}
+	dirs := p.Directories
+	if !newDirs.Null {
+		dirs = uuids(newDirs)
+	}
+	// If all directories are unknown, Kafka adjusts their number, unless the record has both lists.
+	hasBoth := !newReplicas.Null && !newDirs.Null
+	knowsDirectory := slices.ContainsFunc(dirs, func(id UUID) bool { return id != UUID{} })
+	if hasBoth || knowsDirectory {
+		err = t.checkDirectories(number, replicas, dirs)
+	}
+	if newDirs.Null && len(dirs) != len(replicas) {
+		dirs = directories(p, replicas)
+	}
+	p.Replicas = replicas
+	p.Directories = dirs
+	return err
 }
 
 // directories returns the directories of the new replicas. Replicas that stay keep
 // theirs. For a new one it is unknown, which Kafka stores as the zero id.
 func directories(p *Partition, replicas []int32) []UUID {
-	if p.Directories == nil {
-		return nil
+	if len(p.Directories) == 0 {
+		return p.Directories
 	}
 	list := make([]UUID, len(replicas))
 	for i, id := range replicas {
@@ -136,7 +176,7 @@ func directories(p *Partition, replicas []int32) []UUID {
 // clearELR removes the eligible leader replicas of one topic, or of all.
 func (im *Image) clearELR(v *message.Value) error {
 	name := v.Get("topicName").Text()
-	if _, ok := im.topicIDs[name]; name != "" && !ok {
+	if id, ok := im.topicIDs[name]; name != "" && (!ok || im.Topics[id] == nil) {
 		return fmt.Errorf("there is no topic %q", name)
 	}
 	cleared := im.withELR

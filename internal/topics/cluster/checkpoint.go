@@ -23,14 +23,16 @@ type checkpoint struct {
 // footer last. Damage isn't returned as an error: it is reported as a finding and clears intact, so that the replay of
 // the metadata log won't start from this checkpoint.
 func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint, error) {
-	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.ParsedName.Epoch, Timestamp: -1}, state: replay{image: newImage()}, intact: true}
+	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.ParsedName.Epoch, Timestamp: -1}, intact: true}
 	if entry.ParsedName.Kind == logdir.KindKRaftCheckpoint {
 		c.EndOffset = entry.ParsedName.BaseOffset
 	}
 	reportDamage := func(f finding.Finding) {
 		c.intact = false
+		c.state.incomplete = true
 		l.finding(f)
 	}
+	c.state = replay{image: newImage(), report: reportDamage, inSnapshot: true}
 	// Errors explained by a damaged batch aren't reported again.
 	malformed := func(position int64, format string, args ...any) {
 		if !c.intact {
@@ -65,9 +67,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 		},
 		Record: func(r *topiclog.Record) {
 			checkPosition(r.Batch, r.Offset, inBody)
-			if err := c.state.record(r); err != nil {
-				reportDamage(missingReferenceFinding(entry.Path, r.Batch, r.Offset, err))
-			}
+			c.state.record(entry.Path, r)
 		},
 		Control: func(b *recordbatch.Batch, r *recordbatch.Record, k recordbatch.Control) {
 			checkPosition(b, r.Offset, placeOf(k.Type))

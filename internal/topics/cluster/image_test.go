@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -39,17 +37,9 @@ func feature(name string, level byte) batchtest.Record {
 	return value(12, str(name)+"\x00"+string(rune(level))+"\x00")
 }
 
-func writeLog(t testing.TB, records ...batchtest.Record) string {
+func writeLog(t *testing.T, records ...batchtest.Record) string {
 	t.Helper()
-	dir := filepath.Join(t.TempDir(), "__cluster_metadata-0")
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	log := batchtest.NewBatch(0, 1600000000000, records...).Encode()
-	if err := os.WriteFile(filepath.Join(dir, log0), log, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return dir
+	return writeFile(t, log0, batchtest.NewBatch(0, 1600000000000, records...).Encode())
 }
 
 func TestReferences(t *testing.T) {

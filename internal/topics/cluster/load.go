@@ -39,6 +39,8 @@ type Result struct {
 	OpenTransaction *string
 	Pending         int
 	QuorumState     *statefile.QuorumState // nil if there is none
+	// RefusedBySome has records that are no findings, because the files don't show which release is going to replay them.
+	RefusedBySome []Refusal
 }
 
 // Checkpoint is a KRaft snapshot: a .checkpoint file with the state of the metadata log up to EndOffset.
@@ -148,12 +150,14 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 		l.result.LastOffset = begin.EndOffset - 1
 		l.result.LastEpoch = begin.Epoch
 		l.result.LastTimestamp = begin.Timestamp
+		l.result.RefusedBySome = begin.state.refusedBySome
 		log.state.image = begin.state.image
+		log.state.incomplete = begin.state.incomplete
 		log.from = begin.EndOffset
 		l.result.IntactOffset = begin.EndOffset - 1
 		l.result.BrokerConfigs = make(map[Resource]map[string]string)
 		for resource, values := range l.result.Configs {
-			if resource.Type == "broker" {
+			if resource.Type == resourceBroker {
 				l.result.BrokerConfigs[resource] = maps.Clone(values)
 			}
 		}

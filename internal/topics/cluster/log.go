@@ -45,6 +45,10 @@ type epochStart struct {
 
 func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	p.first, p.epoch = -1, -1
+	p.state.report = func(f finding.Finding) {
+		p.flushGap()
+		p.finding(f)
+	}
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.last, Visitor: topiclog.Visitor{
 		File: func(e logdir.Entry) { p.file = e.Path }, Batch: p.batch,
 		Finding: func(f finding.Finding) {
@@ -63,10 +67,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 				return
 			}
 			p.result.LastOffset, p.result.LastTimestamp = r.Offset, r.Timestamp
-			if err := p.state.record(r); err != nil {
-				p.flushGap()
-				p.finding(missingReferenceFinding(p.file, r.Batch, r.Offset, err))
-			}
+			p.state.record(p.file, r)
 		},
 		Control: p.control,
 	}}
@@ -81,6 +82,8 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		p.reportGap(logs[0].Path, 0, p.from, p.first)
 	}
 	p.flushGap()
+	p.state.checkPending()
+	p.result.RefusedBySome = append(p.result.RefusedBySome, p.state.refusedBySome...)
 	p.result.Records += p.state.records
 	p.result.Skipped += p.state.skipped
 	if p.state.open { // the log ends within a metadata transaction, whose records were not applied
@@ -126,6 +129,7 @@ func (p *logReplay) batch(b *recordbatch.Batch) {
 	}
 	if b.LastOffset() >= p.from {
 		p.sawGap = p.sawGap || b.BaseOffset() > max(p.next, p.from)
+		p.state.incomplete = p.state.incomplete || p.sawGap
 		if !p.sawGap {
 			p.result.IntactOffset = min(b.LastOffset(), p.last)
 		}

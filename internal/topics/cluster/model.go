@@ -4,6 +4,8 @@
 package cluster
 
 import (
+	"maps"
+
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -34,8 +36,10 @@ type Image struct {
 	LeaderID    int32
 	LeaderEpoch int32
 
-	highest  map[string]int16 // each feature's highest level so far, which a replaying controller must support
-	topicIDs map[string]UUID
+	highest      map[string]int16 // each feature's highest level so far, which a replaying controller must support
+	topicIDs     map[string]UUID
+	logDirOwners map[UUID]int32 // the broker that has registered each directory id
+	aclRules     map[ACL]bool   // the ACLs without their ids
 	// withELR lists the partitions of each topic that may have eligible leader
 	// replicas, so that clearing them costs no more than setting them. It may
 	// contain duplicates.
@@ -155,6 +159,32 @@ func newImage() *Image {
 		Features: map[string]int16{}, highest: map[string]int16{}, Brokers: map[int32]*Broker{}, Controllers: map[int32]*Controller{},
 		Topics: map[UUID]*Topic{}, topicIDs: map[string]UUID{}, Configs: map[Resource]map[string]string{},
 		ACLs: map[UUID]ACL{}, Quotas: map[string]*Quota{}, Scram: map[ScramKey]int32{}, Tokens: map[string]Token{},
+		logDirOwners: map[UUID]int32{}, aclRules: map[ACL]bool{},
 		NextProducerID: -1, KRaftVersion: -1, LeaderID: -1, LeaderEpoch: -1,
 	}
+}
+
+// scratchCopy returns an image on which records can be tried out. It has only the parts that decide whether a record
+// can be applied.
+func (im *Image) scratchCopy() *Image {
+	c := newImage()
+	maps.Copy(c.Features, im.Features)
+	maps.Copy(c.Controllers, im.Controllers)
+	maps.Copy(c.ACLs, im.ACLs)
+	maps.Copy(c.Scram, im.Scram)
+	maps.Copy(c.topicIDs, im.topicIDs)
+	maps.Copy(c.logDirOwners, im.logDirOwners)
+	maps.Copy(c.aclRules, im.aclRules)
+	c.NextProducerID = im.NextProducerID
+	for id, b := range im.Brokers {
+		c.Brokers[id] = new(*b)
+	}
+	for id, t := range im.Topics {
+		partitions := make(map[int32]*Partition, len(t.Partitions))
+		for number, p := range t.Partitions {
+			partitions[number] = new(*p)
+		}
+		c.Topics[id] = &Topic{Name: t.Name, ID: id, Partitions: partitions}
+	}
+	return c
 }

@@ -3,8 +3,10 @@ package cluster
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
@@ -18,72 +20,139 @@ const (
 	abortTransaction = "ABORT_TRANSACTION_RECORD"
 )
 
-// replay applies the records of the KRaft metadata log or of a snapshot to an image. It holds back the records of a
-// metadata transaction until its end, because it may be aborted.
+// replay applies the records of the KRaft metadata log or of a snapshot to an image, and reports those at which
+// Kafka's replay fails. It holds back the records of a metadata transaction until its end, because it may be aborted.
 type replay struct {
-	image   *Image
+	image      *Image
+	report     func(finding.Finding)
+	inSnapshot bool
+	// incomplete means that the image lacks earlier records, so that it can't show whether Kafka accepts a later one.
+	incomplete bool
+
 	records int64 // decoded records, without control records
 	skipped int64 // records that couldn't be decoded
+	// refusedBySome has the first record that each range of releases refuses.
+	refusedBySome []Refusal
 
 	// open means that a metadata transaction has begun; name and pending are its name and its records.
-	open    bool
-	name    *string
-	pending []pendingRecord
+	open      bool
+	name      *string
+	pending   []pendingRecord
+	discarded int // the number of transactions whose records were checked, but not applied
+}
+
+// location is where a record is.
+type location struct {
+	file                  string
+	position, endPosition int64 // of its batch
+	offset                int64
 }
 
 type pendingRecord struct {
-	offset int64
-	value  []byte
+	location
+	value []byte
 }
 
-// errUnmatchedTransaction means that a transaction begins inside another, or that none is open at
-// an end.
-var errUnmatchedTransaction = errors.New("transactions of metadata records don't match")
+// Refusal is a record that only some of the releases that can run the cluster fail to replay.
+type Refusal struct {
+	Releases kafkaversion.Range
+	Reason   string
+}
 
-// record applies r or holds it back. It returns an error if a record refers to something that doesn't exist, such as
-// an unknown topic, or if the beginnings and ends of transactions don't match.
-func (p *replay) record(r *topiclog.Record) error {
+// The errors for records that begin or end a metadata transaction.
+var (
+	errNestedTransaction     = errors.New("a transaction of metadata records begins inside another one")
+	errNoTransaction         = errors.New("a transaction of metadata records ends, but none has begun")
+	errTransactionInSnapshot = errors.New("a snapshot can't contain a transaction of metadata records")
+)
+
+// record applies a record of a file, or holds it back.
+func (p *replay) record(file string, r *topiclog.Record) {
 	if r.Err != nil {
 		p.skipped++
-		return nil
+		// A record of an unknown type, such as a vendor's own, is taken to change nothing that Kafka's records refer to.
+		_, unknownType := errors.AsType[*topics.UnknownTypeError](r.Err)
+		p.incomplete = p.incomplete || !unknownType
+		return
 	}
 	p.records++
-	switch r.Type {
-	case beginTransaction:
-		wasOpen := p.open
-		p.open, p.name, p.pending = true, r.Value.Get("name").TextOrNil(), nil
-		if wasOpen {
-			return errUnmatchedTransaction
-		}
-	case endTransaction, abortTransaction:
-		return p.end(r.Type == endTransaction)
-	default:
+	at := location{file: file, position: r.Batch.Position, endPosition: r.Batch.EndPosition(), offset: r.Offset}
+	isBoundary := r.Type == beginTransaction || r.Type == endTransaction || r.Type == abortTransaction
+	switch {
+	case isBoundary && p.inSnapshot:
+		p.refuse(at, errTransactionInSnapshot)
+	case r.Type == beginTransaction:
 		if p.open {
-			p.pending = append(p.pending, pendingRecord{r.Offset, bytes.Clone(r.RawValue)})
-			return nil
+			p.checkPending()
+			p.refuse(at, errNestedTransaction)
 		}
-		return p.image.apply(r.Type, &r.Value.Value)
+		p.open, p.name, p.pending = true, r.Value.Get("name").TextOrNil(), nil
+	case isBoundary:
+		p.end(at, r.Type == endTransaction)
+	case p.open:
+		p.pending = append(p.pending, pendingRecord{at, bytes.Clone(r.RawValue)})
+	default:
+		p.apply(p.image, at, r.Type, &r.Value.Value)
 	}
-	return nil
+}
+
+// apply applies a record to an image, and reports it if Kafka refuses it.
+func (p *replay) apply(im *Image, at location, kind string, v *message.Value) {
+	err := im.apply(kind, v)
+	some, dependsOnRelease := errors.AsType[*releaseError](err)
+	switch {
+	case err == nil:
+	case !dependsOnRelease || im.needsOneOf(some.releases):
+		p.refuse(at, err)
+	case !p.incomplete && !slices.ContainsFunc(p.refusedBySome, func(r Refusal) bool { return r.Releases == some.releases }):
+		p.refusedBySome = append(p.refusedBySome, Refusal{Releases: some.releases, Reason: some.reason})
+	}
+}
+
+// refuse reports a record at which Kafka's replay fails.
+func (p *replay) refuse(at location, err error) {
+	if p.incomplete {
+		return
+	}
+	f := finding.At(finding.MetadataReference, at.file)
+	f.Position, f.EndPosition = at.position, at.endPosition
+	f.Offset, f.LastOffset = at.offset, at.offset
+	f.Message = err.Error()
+	p.report(f)
 }
 
 // end ends the open transaction, and applies or discards its records.
-func (p *replay) end(apply bool) error {
-	pending := p.pending
-	wasOpen := p.open
+func (p *replay) end(at location, commit bool) {
+	switch {
+	case !p.open:
+		p.refuse(at, errNoTransaction)
+	case commit:
+		p.applyPending(p.image)
+	default:
+		p.checkPending()
+	}
 	p.open, p.name, p.pending = false, nil, nil
-	if !wasOpen {
-		return errUnmatchedTransaction
+}
+
+func (p *replay) applyPending(im *Image) {
+	for _, r := range p.pending {
+		var noKey []byte
+		d := topics.ClusterMetadata.Decode(r.offset, noKey, r.value)
+		p.apply(im, r.location, d.Type, &d.Value.Value)
 	}
-	var errs []error
-	for _, r := range pending {
-		if apply {
-			var noKey []byte
-			d := topics.ClusterMetadata.Decode(r.offset, noKey, r.value)
-			errs = append(errs, p.image.apply(d.Type, &d.Value.Value))
-		}
+}
+
+// mostDiscarded limits the transactions that checkPending checks, because each costs a copy of the image. Kafka only
+// aborts one if its controller fails while it creates the cluster or migrates it from ZooKeeper.
+const mostDiscarded = 10
+
+// checkPending checks the records of a transaction that isn't committed, without changing the image. Kafka applies
+// them as they come, and only takes them back at an abort, so it fails at a wrong one too.
+func (p *replay) checkPending() {
+	if len(p.pending) > 0 && p.discarded < mostDiscarded {
+		p.discarded++
+		p.applyPending(p.image.scratchCopy())
 	}
-	return errors.Join(errs...)
 }
 
 // control applies a control record of the quorum. It returns the timestamp in the
@@ -120,14 +189,4 @@ func voters(v *message.Value) []Voter {
 		}
 	}
 	return list
-}
-
-// missingReferenceFinding returns the finding for a record that refers to something that doesn't
-// exist.
-func missingReferenceFinding(file string, b *recordbatch.Batch, offset int64, err error) finding.Finding {
-	f := finding.At(finding.MetadataReference, file)
-	f.Position, f.EndPosition = b.Position, b.EndPosition()
-	f.Offset, f.LastOffset = offset, offset
-	f.Message = err.Error()
-	return f
 }

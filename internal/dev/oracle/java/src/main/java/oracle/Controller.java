@@ -172,7 +172,7 @@ final class Controller {
         return builder;
     }
 
-    private static Object quorumFeatures() throws Exception {
+    static Object quorumFeatures() throws Exception {
         Class<?> type = Class.forName(MANAGERS + "QuorumFeatures");
         Method supported;
         try {
@@ -191,7 +191,7 @@ final class Controller {
     }
 
     /** Calls the method of this name that takes the arguments. */
-    private static Object call(Object target, String name, Object... arguments) throws Exception {
+    static Object call(Object target, String name, Object... arguments) throws Exception {
         for (Method m : target.getClass().getDeclaredMethods()) {
             if (m.getName().equals(name) && takes(m, arguments)) {
                 m.setAccessible(true);

@@ -191,6 +191,7 @@ public final class Oracle {
                 }
             }
             case "elections": return ElectionsCmd.run(q);
+            case "replay": return ReplayCmd.run(q);
             case "version": return version();
             default: throw new IllegalArgumentException("unknown cmd: " + q.str("cmd"));
         }
