@@ -3,11 +3,13 @@ package metadata
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 func TestDropped(t *testing.T) {
@@ -68,5 +70,37 @@ func TestTheRecordsAfterAGapAreCounted(t *testing.T) {
 	}
 	if records, _ := p.Dropped(); records == 0 || p.BaseCopy.LastOffset+records != intact.BaseCopy.LastOffset {
 		t.Errorf("%d records are dropped after offset %d of %d", records, p.BaseCopy.LastOffset, intact.BaseCopy.LastOffset)
+	}
+}
+
+// status advises a rebuild if the only controller can't replay its log, so the result must not have that record again.
+func TestTheNewLogEndsBeforeARecordThatFails(t *testing.T) {
+	undecodable := cluster.TopicRecord("t", UUID{1})
+	undecodable.Schema = message.Named(message.Metadata(), "NoOpRecord")
+	for name, wrong := range map[string]cluster.Record{"refused": cluster.RemoveTopicRecord(UUID{9}), "undecodable": undecodable} {
+		t.Run(name, func(t *testing.T) {
+			dir := filepath.Join(fixture.State(t, "kraft"), "a", "clean", "n1")
+			intact := planOf(t, []string{dir}).BaseCopy
+			logs, err := filepath.Glob(filepath.Join(dir, Directory, "*.log"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			newest := slices.Max(logs)
+			log, err := os.ReadFile(newest)
+			if err != nil {
+				t.Fatal(err)
+			}
+			config := cluster.TopicConfigRecord("t", "retention.ms", "1")
+			log, next := cluster.AppendRecords(log, intact.LastOffset+1, intact.LastEpoch, intact.LastTimestamp, []cluster.Record{config, wrong})
+			log, _ = cluster.AppendRecords(log, next, intact.LastEpoch, intact.LastTimestamp, []cluster.Record{config})
+			if err := os.WriteFile(newest, log, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			p := planOf(t, []string{dir})
+			if dropped, _ := p.Dropped(); dropped != 3 || p.BaseCopy.LastOffset != intact.LastOffset {
+				t.Errorf("the copy is used up to offset %d instead of %d, and %d records are dropped", p.BaseCopy.LastOffset, intact.LastOffset, dropped)
+			}
+			written(t, p) // it fails at any finding
+		})
 	}
 }

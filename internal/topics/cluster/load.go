@@ -29,8 +29,8 @@ type Result struct {
 	LastOffset    int64
 	LastEpoch     int32
 	LastTimestamp int64
-	// IntactOffset is the offset of the last record before the first gap; LastOffset is
-	// larger if the log continues after damage.
+	// IntactOffset is the offset of the last record before the first gap, or before the first batch at which
+	// Kafka's replay fails. LastOffset is larger if the log continues after such damage.
 	IntactOffset int64
 	Records      int64 // number applied, including the checkpoint's records
 	Skipped      int64 // number that could not be decoded, or have a newer type

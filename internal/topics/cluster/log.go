@@ -83,6 +83,9 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	}
 	p.flushGap()
 	p.state.checkPending()
+	if failure := p.state.firstFailure; failure != nil {
+		p.result.IntactOffset = min(p.result.IntactOffset, max(failure.baseOffset, p.from)-1)
+	}
 	p.result.RefusedBySome = append(p.result.RefusedBySome, p.state.refusedBySome...)
 	p.result.Records += p.state.records
 	p.result.Skipped += p.state.skipped

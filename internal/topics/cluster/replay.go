@@ -31,6 +31,8 @@ type replay struct {
 
 	records int64 // decoded records, without control records
 	skipped int64 // records that couldn't be decoded
+	// firstFailure is where the first record is that Kafka refuses or can't decode; nil if there is none.
+	firstFailure *location
 	// refusedBySome has the first record that each range of releases refuses.
 	refusedBySome []Refusal
 
@@ -45,6 +47,7 @@ type replay struct {
 type location struct {
 	file                  string
 	position, endPosition int64 // of its batch
+	baseOffset            int64 // of its batch
 	offset                int64
 }
 
@@ -68,15 +71,18 @@ var (
 
 // record applies a record of a file, or holds it back.
 func (p *replay) record(file string, r *topiclog.Record) {
+	at := location{file: file, position: r.Batch.Position, endPosition: r.Batch.EndPosition(), baseOffset: r.Batch.BaseOffset(), offset: r.Offset}
 	if r.Err != nil {
 		p.skipped++
+		if r.Damaged() { // the reader has reported it
+			p.noteFailure(at)
+		}
 		// A record of an unknown type, such as a vendor's own, is taken to change nothing that Kafka's records refer to.
 		_, unknownType := errors.AsType[*topics.UnknownTypeError](r.Err)
 		p.incomplete = p.incomplete || !unknownType
 		return
 	}
 	p.records++
-	at := location{file: file, position: r.Batch.Position, endPosition: r.Batch.EndPosition(), offset: r.Offset}
 	isBoundary := r.Type == beginTransaction || r.Type == endTransaction || r.Type == abortTransaction
 	switch {
 	case isBoundary && p.inSnapshot:
@@ -119,6 +125,14 @@ func (p *replay) refuse(at location, err error) {
 	f.Offset, f.LastOffset = at.offset, at.offset
 	f.Message = err.Error()
 	p.report(f)
+	p.noteFailure(at)
+}
+
+// noteFailure keeps the earliest failure. The records of a transaction are checked late, so it may not come first.
+func (p *replay) noteFailure(at location) {
+	if p.firstFailure == nil || at.offset < p.firstFailure.offset {
+		p.firstFailure = &at
+	}
 }
 
 // end ends the open transaction, and applies or discards its records.
