@@ -29,7 +29,7 @@ func main() {
 	flag.StringVar(&b.against, "against", "", "an earlier kafsck to measure beside it")
 	flag.StringVar(&b.kafka, "kafka", "", "the path of kafka-dump-log.sh")
 	flag.StringVar(&b.only, "only", "", "only the inputs whose title contains this")
-	flag.StringVar(&b.tables, "tables", "speed,dump,fixtures,growth,repairs,tombstones,production,power-cut", "the tables to print")
+	flag.StringVar(&b.tables, "tables", "speed,dump,search,fixtures,growth,repairs,tombstones,production,power-cut", "the tables to print")
 	flag.IntVar(&b.runs, "runs", fewestRuns, "run each command at least this often")
 	flag.BoolVar(&b.verbose, "v", false, "print every measurement to stderr")
 	shape := flag.String("build", "", "only build this shape into -dir")
@@ -77,6 +77,7 @@ func (b *bench) run() (err error) {
 	printers := map[string]func() error{
 		"speed":      b.printWorkloads,
 		"dump":       b.printDumps,
+		"search":     b.printSearches,
 		"fixtures":   b.printFixtures,
 		"growth":     func() error { return b.printGrowths(ofLogDirs) },
 		"repairs":    func() error { return b.printGrowths(ofRepairs) },

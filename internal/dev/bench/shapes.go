@@ -23,13 +23,15 @@ func shapeOf(name string) shape {
 // shapes build one log dir.
 var shapes = map[string]shape{
 	"plain": large(batchtest.None), "lz4": large(batchtest.Lz4), "zstd": large(batchtest.Zstd),
-	"singles":       func(root string, n int) error { return broker{segments: rolled(n, n, single(8))}.write(root) },
-	"forty":         func(root string, n int) error { return broker{segments: rolled(n, n/40, single(8))}.write(root) },
-	"producers":     func(root string, n int) error { return broker{segments: rolled(n, n, single(n))}.write(root) },
-	"transactions":  func(root string, n int) error { return broker{segments: rolled(2*n, n, transaction)}.write(root) },
-	"segments":      func(root string, n int) error { return broker{segments: rolled(30*n, 30, single(8))}.write(root) },
-	"tiny-segments": func(root string, n int) error { return broker{segments: rolled(2*n, 2, transaction)}.write(root) },
-	"partitions":    func(root string, n int) error { return broker{segments: small(), partitions: n}.write(root) },
+	"events": events(batchtest.None), "zstd-events": events(batchtest.Zstd),
+	"event-segments": func(root string, n int) error { return broker{segments: rolled(6*n, 6, eventBatch)}.write(root) },
+	"singles":        func(root string, n int) error { return broker{segments: rolled(n, n, single(8))}.write(root) },
+	"forty":          func(root string, n int) error { return broker{segments: rolled(n, n/40, single(8))}.write(root) },
+	"producers":      func(root string, n int) error { return broker{segments: rolled(n, n, single(n))}.write(root) },
+	"transactions":   func(root string, n int) error { return broker{segments: rolled(2*n, n, transaction)}.write(root) },
+	"segments":       func(root string, n int) error { return broker{segments: rolled(30*n, 30, single(8))}.write(root) },
+	"tiny-segments":  func(root string, n int) error { return broker{segments: rolled(2*n, 2, transaction)}.write(root) },
+	"partitions":     func(root string, n int) error { return broker{segments: small(), partitions: n}.write(root) },
 	"killed": func(root string, n int) error {
 		return broker{segments: small(), partitions: n, killed: true}.write(root)
 	},
