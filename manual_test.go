@@ -30,9 +30,9 @@ var notRunHere = []struct{ page, section, language, checkedBy string }{
 	{manual.Repair, "Decisions", "console", "internal/dev/aged with a damaged copy of a real cluster"},
 	{"docs/cli.md", "Archives", "", "the script packed_ci, which sends archives to standard input without ssh"},
 	{"docs/dump.md", "In place of kafka-dump-log.sh", "sh", "internal/dev/recipes"},
-	{"docs/dump.md", "Find a record", "sh", "internal/dev/recipes with a topic that has schemas"},
-	{"docs/dump.md", "Schemas", "sh", "internal/dev/recipes with a topic that has schemas"},
-	{"docs/dump.md", "The latest value of each key", "sh", "internal/dev/recipes with DuckDB"},
+	{"docs/schemas.md", "Records with a schema", "sh", "internal/dev/recipes with a topic that has schemas"},
+	{"docs/schemas.md", "Find the records that don't decode", "sh", "internal/dev/recipes with a topic that has schemas"},
+	{"docs/recipes.md", "Get the latest value of each key", "sh", "internal/dev/recipes with DuckDB"},
 	{"docs/fixtures.md", "Run kafsck with go tool", "sh", "internal/dev/recipes in a new module"},
 	{"docs/fixtures.md", "See changes in git diff", "sh", "internal/dev/recipes in a new repository"},
 	{"docs/fleet.md", "Run it on a schedule", "sh", "internal/dev/recipes, which tests the units; installing them would change the machine"},
@@ -223,17 +223,19 @@ var backupTime = regexp.MustCompile(`\.bak-\d{8}T\d{6}\.\d{9}Z`)
 
 const shownBackupTime = ".bak-20270101T002418.821863250Z"
 
-// pipeIntoJQ matches the rest of a command line from its pipe into jq.
-var pipeIntoJQ = regexp.MustCompile(`\| jq .*`)
+// pipeIntoTool matches the rest of a command line from its pipe into jq or ripgrep.
+var pipeIntoTool = regexp.MustCompile(`\| (jq|rg) .*`)
 
-// walkThrough returns what a console block should show. If the block needs jq and that isn't installed,
-// only the commands before jq are run, and the block stays as it is.
+// walkThrough returns what a console block should show. If the block needs jq or ripgrep and that isn't installed,
+// only the commands before it are run, and the block stays as it is.
 func walkThrough(t *testing.T, dir, block string, onTerminal bool) string {
 	t.Helper()
-	if _, err := exec.LookPath("jq"); err != nil && pipeIntoJQ.MatchString(block) {
-		t.Logf("not compared, as there is no jq:\n%s", block)
-		transcript(t, dir, pipeIntoJQ.ReplaceAllString(block, ""), onTerminal)
-		return block
+	for _, pipe := range pipeIntoTool.FindAllStringSubmatch(block, -1) {
+		if _, err := exec.LookPath(pipe[1]); err != nil {
+			t.Logf("not compared, as there is no %s:\n%s", pipe[1], block)
+			transcript(t, dir, pipeIntoTool.ReplaceAllString(block, ""), onTerminal)
+			return block
+		}
 	}
 	return transcript(t, dir, block, onTerminal)
 }

@@ -11,12 +11,15 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// The commands and the query of docs/dump.md find the order, the ten spoiled orders, and
+// The commands and the query of the pages on dump find the order, the ten spoiled orders, and
 // the last value that a real consumer got for each key.
 func TestRecords(t *testing.T) {
 	dir := filepath.Join(fixture.State(t, "schemas"), "a")
 	blocks := map[string]string{}
-	for _, m := range regexp.MustCompile("(?s)```(sh|sql)\n(.*?)```").FindAllStringSubmatch(read(t, recipe("../dump.md")), -1) {
+	_, latestValues, _ := strings.Cut(read(t, recipe("../recipes.md")), "### Get the latest value of each key")
+	latestValues, _, _ = strings.Cut(latestValues, "\n#")
+	pages := read(t, recipe("../dump.md")) + read(t, recipe("../schemas.md")) + latestValues
+	for _, m := range regexp.MustCompile("(?s)```(sh|sql)\n(.*?)```").FindAllStringSubmatch(pages, -1) {
 		blocks[m[1]] += m[2]
 	}
 	home := t.TempDir()
