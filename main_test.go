@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 			if err != nil {
 				panic(err)
 			}
-			os.Exit(cmd.Run(clock.Shifted(context.Background(), shift), args, streams))
+			os.Exit(cmd.Run(clock.WithoutSleep(clock.Shifted(context.Background(), shift)), args, streams))
 		},
 	})
 }

@@ -32,7 +32,7 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 			must(t, os.Remove(log))
 
 			var out bytes.Buffer
-			cmd.Run(t.Context(), []string{command, logDir}, cmd.Streams{Out: &out, Err: &out})
+			cmd.Run(besideIdleBroker(t, logDir), []string{command, logDir}, cmd.Streams{Out: &out, Err: &out})
 			_, next, _ := strings.Cut(out.String(), "\nnext: ")
 			next, _, _ = strings.Cut(next, "\n")
 			if !strings.HasPrefix(next, "sh -c ") || strings.Contains(out.String(), "stop the broker, and check again") {
@@ -40,7 +40,7 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 			}
 			var screen strings.Builder
 			terminal := ui.Screen{Writer: &screen, Columns: 80, Rows: 24}
-			cmd.Run(t.Context(), []string{command, "--progress=never", logDir}, cmd.Streams{Out: terminal, Err: terminal})
+			cmd.Run(besideIdleBroker(t, logDir), []string{command, "--progress=never", logDir}, cmd.Streams{Out: terminal, Err: terminal})
 			if strings.Count(screen.String(), "next: ") != 1 {
 				t.Errorf("the command doesn't fit the screen:\n%s", &screen)
 			}
@@ -61,10 +61,11 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 		want    string   // "" if nothing is wrong with orders-1
 	}{
 		{name: "all files", deleted: []string{"orders-1/*"}, want: "orders-1 records-missing"},
-		{name: "the directory", deleted: []string{"orders-1"}, want: "orders-1 records-uncertain"},
-		{name: "a directory without a recovery point", deleted: []string{"orders-1", "recovery-point-*"}},
+		{name: "the directory", deleted: []string{"orders-1"}, want: "orders-1 records-missing"},
+		{name: "a directory without a recovery point", deleted: []string{"orders-1", "recovery-point-*"}, want: "orders-1 records-missing"},
 		{name: "a directory without a high watermark", deleted: []string{"orders-1", "replication-*"}},
-		{name: "a directory that the broker has renamed", deleted: []string{"orders-1"}, created: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
+		{name: "a directory that the broker has renamed", deleted: []string{"orders-1", "recovery-point-*"}, created: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
+		{name: "the metadata log", deleted: []string{"__cluster_metadata-0/*"}, want: "metadata-log-missing"},
 		{name: "a log whose offsets no file names", want: "orders-1 file-orphan",
 			deleted: []string{newest + ".log", newest + ".timeindex", "orders-1/*300.snapshot", "re*-checkpoint"}},
 	} {
@@ -84,7 +85,7 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 			must(t, os.MkdirAll(filepath.Join(logDir, c.created), 0o755))
 
 			var out bytes.Buffer
-			cmd.Run(t.Context(), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
+			cmd.Run(besideIdleBroker(t, logDir), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
 			said := strings.Join(strings.Fields(out.String()), " ")
 			advisesCopy := strings.Contains(said, "next: sh -c ")
 			if !strings.Contains(said, c.want) || advisesCopy != (c.want != "") {
@@ -115,7 +116,7 @@ func TestAShortLogIsOnlyRescuedIfTheBrokerMayHaveAnother(t *testing.T) {
 		must(t, os.WriteFile(log, firstBatch, 0o644))
 
 		var out bytes.Buffer
-		cmd.Run(t.Context(), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
+		cmd.Run(besideIdleBroker(t, logDir), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
 		if !strings.Contains(out.String(), "records-missing") || strings.Contains(out.String(), "next: sh -c ") != isCopy {
 			t.Errorf("a copy: %t\n%s", isCopy, &out)
 		}

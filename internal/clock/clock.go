@@ -2,7 +2,8 @@
 //
 // A run of kafsck has one clock, which travels in its context. Every rule that depends on the date, such as whether
 // retention is due, reads it with [Now], so that a test can run a whole command on the day of its capture. A
-// [Stopwatch] only measures how long something takes, and ignores the run's clock.
+// test can also let the time of [Sleep] pass at once. A [Stopwatch] only measures how long something takes, and
+// ignores the run's clock.
 package clock
 
 import (
@@ -10,7 +11,10 @@ import (
 	"time"
 )
 
-type contextKey struct{}
+type (
+	contextKey struct{}
+	sleepKey   struct{}
+)
 
 // Now returns the time of the run that ctx belongs to. That is the system's time, unless a test has set another.
 func Now(ctx context.Context) time.Time {
@@ -24,14 +28,37 @@ func Now(ctx context.Context) time.Time {
 // with the times that the file system gives to other files.
 func System() time.Time { return time.Now() }
 
-// At returns a context whose clock stands still at t.
+// At returns a context whose clock stands still at t. Nothing happens while it does, so Sleep returns at once.
 func At(ctx context.Context, t time.Time) context.Context {
-	return context.WithValue(ctx, contextKey{}, func() time.Time { return t })
+	return context.WithValue(WithoutSleep(ctx), contextKey{}, func() time.Time { return t })
 }
 
 // Shifted returns a context whose clock runs ahead of the system's, or behind it if the shift is negative.
 func Shifted(ctx context.Context, shift time.Duration) context.Context {
 	return context.WithValue(ctx, contextKey{}, func() time.Time { return time.Now().Add(shift) })
+}
+
+// Sleep pauses the run. It returns the error of ctx as soon as that ends.
+func Sleep(ctx context.Context, d time.Duration) error {
+	if sleep, ok := ctx.Value(sleepKey{}).(func(time.Duration)); ok {
+		sleep(d)
+		return ctx.Err()
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err()
+}
+
+// WithSleep returns a context in which Sleep calls a function instead, which can do what a broker would do meanwhile.
+func WithSleep(ctx context.Context, sleep func(time.Duration)) context.Context {
+	return context.WithValue(ctx, sleepKey{}, sleep)
+}
+
+// WithoutSleep returns a context in which Sleep returns at once.
+func WithoutSleep(ctx context.Context) context.Context {
+	return WithSleep(ctx, func(time.Duration) {})
 }
 
 // Stopwatch measures the time since it was started. It can't tell the date.

@@ -33,3 +33,25 @@ func TestClocksAfterAMinute(t *testing.T) {
 		}
 	})
 }
+
+func TestSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		endsEarly, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		for _, c := range []struct {
+			name  string
+			ctx   context.Context
+			takes time.Duration
+			fails bool
+		}{
+			{"interrupted", endsEarly, time.Second, true},
+			{"the system's", t.Context(), time.Minute, false},
+			{"standing", At(t.Context(), time.Now()), 0, false},
+		} {
+			stopwatch := Start()
+			if err := Sleep(c.ctx, time.Minute); (err != nil) != c.fails || stopwatch.Elapsed() != c.takes {
+				t.Errorf("%s: %v after %v", c.name, err, stopwatch.Elapsed())
+			}
+		}
+	})
+}

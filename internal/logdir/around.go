@@ -88,20 +88,22 @@ func (fsys *FS) dirAbove(path string) *Dir {
 // ListLogDir lists any directory as a log directory, and caches the result. If listing fails, Dir.Unread
 // returns the error, and the result has the files that can still be opened by name.
 func (fsys *FS) ListLogDir(path string) *Dir {
-	return fsys.cachedDir(path, func() *Dir {
-		l, err := fsys.readDir(path)
-		if err == nil {
-			return newDir(path, l)
-		}
-		l = listing{fs: fsys}
-		l.addIssue(path, Unreadable, withoutPath(err))
-		for _, kind := range table { // all kinds of file that Kafka writes
-			if info, err := fsys.Stat(filepath.Join(path, kind.Name)); kind.InLogDir && err == nil {
-				l.add(path, fs.FileInfoToDirEntry(info))
-			}
-		}
+	return fsys.cachedDir(path, func() *Dir { return fsys.listLogDirNow(path) })
+}
+
+func (fsys *FS) listLogDirNow(path string) *Dir {
+	l, err := fsys.readDir(path)
+	if err == nil {
 		return newDir(path, l)
-	})
+	}
+	l = listing{fs: fsys}
+	l.addIssue(path, Unreadable, withoutPath(err))
+	for _, kind := range table { // all kinds of file that Kafka writes
+		if info, err := fsys.Stat(filepath.Join(path, kind.Name)); kind.InLogDir && err == nil {
+			l.add(path, fs.FileInfoToDirEntry(info))
+		}
+	}
+	return newDir(path, l)
 }
 
 // cachedDir returns the cached listing of path, and calls list if there is none yet.

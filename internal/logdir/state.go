@@ -164,7 +164,11 @@ func (p *Partition) Checkpointed(kind Kind) (offset int64, ok bool) {
 	if !p.HasName {
 		return 0, false
 	}
-	return p.LogDir().Checkpoint(kind).Value.Lookup(p.ParsedName.Topic, p.ParsedName.Partition)
+	logDir := p.shared.orNew().laterLogDir
+	if logDir == nil {
+		logDir = p.LogDir()
+	}
+	return logDir.Checkpoint(kind).Value.Lookup(p.ParsedName.Topic, p.ParsedName.Partition)
 }
 
 // PartitionMetadata returns the content of partition.metadata.

@@ -261,6 +261,8 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 	case p.Action == advice.ToRebuildMetadata: // its advice already considers the other nodes
 		// The log may have lost far more, but the records that a snapshot covers aren't counted.
 		return fmt.Sprintf("%s lacks %s that no snapshot covers", name, records)
+	case p.Replica != nil && p.Replica.LogDir.Evidence.BrokerRunning: // it counts among the unseen brokers itself
+		return fmt.Sprintf("%s lacks %s", name, records)
 	case len(p.Unseen) > 0: // the brokers whose replicas weren't compared
 		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
 	case !p.AllSeen: // it isn't known whether there are more replicas

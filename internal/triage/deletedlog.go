@@ -47,8 +47,8 @@ func restoreDeletedLogs(preallocated bool) advice.Step {
 }
 
 func isAboutLoss(f *finding.Finding) bool {
-	hasCode := f.Code == finding.RecordsMissing || f.Code == finding.RecordsUncertain || f.Code == finding.FileOrphan
-	return hasCode && f.Severity != finding.Info && !f.Detail.Baseline
+	codes := []finding.Code{finding.RecordsMissing, finding.RecordsUncertain, finding.FileOrphan, finding.MetadataLogMissing}
+	return slices.Contains(codes, f.Code) && f.Severity != finding.Info && !f.Detail.Baseline
 }
 
 // mayOnlyBeInArchive reports whether the way in which an archive was made can explain a loss. p may be nil.

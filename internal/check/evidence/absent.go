@@ -72,7 +72,8 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 }
 
 // absentWhileRunning is Absent for a running broker, which creates, moves and deletes partitions by itself. Its
-// checkpoints lag behind, so even if both of them list a partition, its records only count as uncertain.
+// checkpoints lag behind, so even if both of them list a partition, its records only count as uncertain until
+// the broker confirms the loss (SuspectedAbsent).
 func (d *Dir) absentWhileRunning(filter logdir.Filter) (absent []*PartitionState) {
 	onBroker := make(map[string]bool)
 	for _, o := range d.Broker.Dirs {

@@ -19,6 +19,10 @@ import (
 // A clean shutdown rewrites the recovery points and the high watermarks. After a crash they are
 // seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.
 func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
+	committed := logcheck.VotesOf(a.partition, logdir.KindHighWatermarks)
+	if a.known.WatermarkReadFirst && committed.Reach() > end {
+		return committed.ClaimsPast(end), ""
+	}
 	// A running broker may have appended to the log since it was read. For an archive, the caller knows the files' ages.
 	hasNoSegmentFiles := len(a.partition.Segments) == 0 && len(a.partition.Leftovers) == 0
 	hasNothingToAppendTo := a.lacksNewestLog() || hasNoSegmentFiles
@@ -26,7 +30,6 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 		return nil, ""
 	}
 	flushed := logcheck.VotesOf(a.partition, logdir.KindRecoveryPoints)
-	committed := logcheck.VotesOf(a.partition, logdir.KindHighWatermarks)
 	// If neither checkpoint lists the partition, fall back on cleaner-offset-checkpoint, which only suggests a loss.
 	if flushed == nil && committed == nil {
 		return logcheck.VotesOf(a.partition, logdir.KindCleanerOffsets).ClaimsPast(end), namesakesLine

@@ -32,8 +32,7 @@ func (a *stateBuilder) findMissingOffsets() {
 		if n := len(a.partition.KRaftSnapshots); n > 0 {
 			next = max(next, a.partition.KRaftSnapshots[n-1].ParsedName.BaseOffset)
 		}
-		var noOpenRange *Missing
-		a.findLostEnd(noOpenRange, next)
+		a.findLostEnd(a.deletedMetadataLog(next), next)
 		return
 	}
 	compaction := a.logDir.setup.Compaction(a.partition)
@@ -167,6 +166,10 @@ func (a *stateBuilder) findLostEnd(m *Missing, next int64) {
 	evidence = a.olderThanLog(evidence)
 	onlyEpochs := epochs != nil && proofs == nil && evidence == nil
 	switch {
+	case onlyEpochs && a.partition.ParsedName.Marker == logdir.Future && !a.endsInDamage():
+		// A fetch whose append fails leaves its epochs for good. Until the move ends, the other directory has the records.
+		a.reportUnverified(m, m.Evidence, "the move between log dirs may not have copied them yet")
+		return
 	case onlyEpochs && a.mayHaveCrashedBeforeGap():
 		a.reportUnverified(m, m.Evidence, "the follower may have crashed while it fetched a gap of a compacted log")
 		return

@@ -85,6 +85,7 @@ func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step
 func ForDeletedLog(s *store.Store, dirs []*facts.LogDir) advice.Step {
 	var findings []*finding.Finding
 	for _, d := range dirs {
+		findings = append(findings, d.Findings...)
 		for _, r := range d.Replicas {
 			findings = append(findings, r.Findings...)
 		}

@@ -1,7 +1,10 @@
 // Package progress lets the code that reads files say how far it has come, without knowing who shows that.
 package progress
 
-import "iter"
+import (
+	"iter"
+	"time"
+)
 
 // Phase is one part of a run.
 type Phase struct {
@@ -21,6 +24,10 @@ type Observer interface {
 	PartitionDone()
 	// MoreToRead adds to the estimate of the bytes, if there is one.
 	MoreToRead(bytes int64)
+	// BeginWait announces that the run waits for a broker's checkpoints, to confirm what it suspects of some partitions.
+	BeginWait(partitions []string, limit time.Duration)
+	// Unconfirmed names the partitions whose loss of records the broker has neither confirmed nor refuted.
+	Unconfirmed(partitions []string)
 }
 
 // Nobody is the Observer of a run that shows no progress.
@@ -34,6 +41,12 @@ func (Nobody) PartitionDone() {}
 
 // MoreToRead does nothing.
 func (Nobody) MoreToRead(int64) {}
+
+// BeginWait does nothing.
+func (Nobody) BeginWait([]string, time.Duration) {}
+
+// Unconfirmed does nothing.
+func (Nobody) Unconfirmed([]string) {}
 
 // Over yields the partitions of a phase with their numbers, and counts each one when the loop is done with it.
 func Over[P any](o Observer, doing string, partitions []P) iter.Seq2[int, P] {

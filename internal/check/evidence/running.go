@@ -1,0 +1,150 @@
+package evidence
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// The checkpoints of a running broker lag behind its logs, so a single look at them proves no loss. This file has what
+// a check needs to suspect one, and to report it once package confirm has seen it last.
+
+// LostEnd returns the offsets that are missing after the last record, or nil.
+func (a *PartitionState) LostEnd() *Missing {
+	if n := len(a.Missing); n > 0 && a.Missing[n-1].Last >= a.EndOffset {
+		return &a.Missing[n-1]
+	}
+	return nil
+}
+
+// IsAboutEnd reports whether a finding says that offsets after the last record are lost, or may be.
+func (a *PartitionState) IsAboutEnd(f *finding.Finding) bool {
+	isAboutLoss := f.Code == finding.RecordsMissing || f.Code == finding.RecordsUncertain
+	return isAboutLoss && f.LastOffset >= a.EndOffset
+}
+
+// EndsBeforeWatermark reports whether the high watermark of p, whose state this is, lies past the end of its logs.
+func (a *PartitionState) EndsBeforeWatermark(p *logdir.Partition) bool {
+	watermark, listed := p.Checkpointed(logdir.KindHighWatermarks)
+	return listed && watermark > max(a.EndOffset, 0) && !p.ParsedName.Marker.IsDeleteOrStray()
+}
+
+// WithEndOf returns a copy of the state with the lost end of later, a state of the same logs that had more evidence.
+func (a *PartitionState) WithEndOf(later *PartitionState) *PartitionState {
+	state := *a
+	isAtEnd := func(m Missing) bool { return m.Last >= a.EndOffset }
+	end := later.LostEnd()
+	state.Missing = append(slices.DeleteFunc(slices.Clone(a.Missing), isAtEnd), *end)
+	state.Uncertain = slices.DeleteFunc(slices.Clone(a.Uncertain), isAtEnd)
+	state.Proofs = maps.Clone(later.Proofs)
+	maps.Copy(state.Proofs, a.Proofs)
+	state.Findings = slices.DeleteFunc(slices.Clone(a.Findings), func(f finding.Finding) bool { return a.IsAboutEnd(&f) })
+	for _, f := range later.Findings {
+		if later.IsAboutEnd(&f) {
+			state.Findings = append(state.Findings, f)
+		}
+	}
+	return &state
+}
+
+// UnconfirmedFinding returns the note about a lost end that the broker hasn't confirmed.
+func (m *Missing) UnconfirmedFinding() finding.Finding {
+	return m.uncertainFinding("the running broker hasn't confirmed that with new checkpoints")
+}
+
+// SuspectedAbsent returns the partitions that a running broker's high watermarks list, although it has no directory
+// for them.
+func (d *Dir) SuspectedAbsent(filter logdir.Filter) (names []logdir.PartitionDir) {
+	recoveryPoints := d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value
+	// A broker stops replacing the high watermarks of a log dir once its last partition has left.
+	hostsPartitions := slices.ContainsFunc(d.Listing.Partitions, func(ref logdir.PartitionRef) bool {
+		return !ref.ParsedName.IsMetadata() && !ref.ParsedName.Marker.IsDeleteOrStray()
+	})
+	for _, e := range d.Listing.Checkpoint(logdir.KindHighWatermarks).Value.Sorted() {
+		name := logdir.PartitionDir{Topic: e.Topic, Partition: e.Partition, Canonical: true}
+		isValid := e.Partition >= 0 && logdir.CheckTopic(e.Topic) == nil
+		isOnBroker := slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool { return hosts(o, name) })
+		if !isValid || isOnBroker || !filter.Match(name) {
+			continue
+		}
+		// A broker that deletes a partition renames its directory, and drops its recovery point at once. But a new
+		// partition has no recovery point either, for up to a minute.
+		_, hasRecoveryPoint := recoveryPoints.Lookup(e.Topic, e.Partition)
+		wasRenamed := len(directoriesOf(d.Listing, name)) > 0
+		if hasRecoveryPoint || hostsPartitions && !wasRenamed {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// LacksListed reports whether the high watermarks of a log dir list a partition that has no directory in it.
+func LacksListed(d *logdir.Dir, name logdir.PartitionDir) bool {
+	_, listed := d.Checkpoint(logdir.KindHighWatermarks).Value.Lookup(name.Topic, name.Partition)
+	return listed && !hosts(d, name) && d.Unread() == nil
+}
+
+// hosts reports whether a log dir has the directory of a partition, or the -future one to which it is moving.
+func hosts(d *logdir.Dir, name logdir.PartitionDir) bool {
+	return slices.ContainsFunc(directoriesOf(d, name), func(ref logdir.PartitionRef) bool {
+		return !ref.ParsedName.Marker.IsDeleteOrStray()
+	})
+}
+
+// directoriesOf returns the directories of a partition in a log dir, with any suffix.
+func directoriesOf(d *logdir.Dir, name logdir.PartitionDir) []logdir.PartitionRef {
+	compare := func(ref logdir.PartitionRef, name logdir.PartitionDir) int {
+		return cmp.Or(cmp.Compare(ref.ParsedName.Topic, name.Topic), cmp.Compare(ref.ParsedName.Partition, name.Partition))
+	}
+	first, _ := slices.BinarySearchFunc(d.Partitions, name, compare)
+	end := first
+	for end < len(d.Partitions) && compare(d.Partitions[end], name) == 0 {
+		end++
+	}
+	return d.Partitions[first:end]
+}
+
+// ConfirmedAbsent returns the state of a partition that a running broker still serves, although its directory is gone.
+// now is the listing of the log dir that has confirmed this.
+func (d *Dir) ConfirmedAbsent(name logdir.PartitionDir, now *logdir.Dir) *PartitionState {
+	p := now.Absent(name)
+	a := &stateBuilder{PartitionState: &PartitionState{Path: p.Path}, logDir: d, partition: p}
+	if d.Cluster != nil {
+		a.Topic = d.Cluster.Topic(name.Topic, a.TopicID)
+	}
+	if a.Topic != nil {
+		a.TopicID = a.Topic.ID
+	}
+	m := a.gapAt(0)
+	m.Evidence = logcheck.VotesOf(p, logdir.KindHighWatermarks).ClaimsPast(0)
+	a.reportMissing(m, math.MaxInt64)
+	if a.Findings == nil {
+		f := finding.At(finding.RecordsMissing, m.File)
+		f.Message = "the partition's directory is missing; it had no committed records, but the broker still serves it"
+		f.Broker = "the broker writes new records to deleted files, so they are lost when it stops"
+		a.Findings = append(a.Findings, f)
+	}
+	return a.PartitionState
+}
+
+// deletedMetadataLog returns the open range of a running node whose newest metadata segment lacks its .log, or nil.
+// next is the offset after the other logs and the newest snapshot. No checkpoint lists this partition, so the indexes
+// are the evidence. Even an empty one shows that the segment was begun.
+func (a *stateBuilder) deletedMetadataLog(next int64) *Missing {
+	if !a.logDir.BrokerRunning || !a.lacksNewestLog() {
+		return nil
+	}
+	s := &a.partition.Segments[len(a.partition.Segments)-1]
+	indexes := s.Indexes()
+	if len(indexes) == 0 {
+		return nil
+	}
+	begun := finding.Claim{File: indexes[0].Path, Says: "it belongs to the newest segment", LastOffset: s.BaseOffset}
+	evidence := append(a.indexEvidence(s, logcheck.NewMap(s.BaseOffset)), begun)
+	return &Missing{First: max(next, s.BaseOffset), File: a.logAt(s.BaseOffset), Position: -1, Evidence: evidence}
+}

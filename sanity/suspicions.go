@@ -1,0 +1,181 @@
+package sanity
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/check/confirm"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
+)
+
+// This file says which results of a check are only suspicions beside a running broker, what to read again for each, and
+// how its outcome changes the result. Package confirm explains the method, and heldresults.go applies it to a run.
+
+// suspicion is a confirm.Suspicion about the result of one unit.
+type suspicion struct {
+	confirm.Suspicion
+	// isReported means that the result already has an error for it, which stays unless the fault is gone.
+	isReported bool
+	// ifConfirmed and ifUnconfirmed change the result. They may be nil.
+	ifConfirmed, ifUnconfirmed func()
+	// ifGone is called if the fault no longer shows. It reports whether the partition must be checked again.
+	ifGone func() (isOutdated bool)
+	// now is the last listing of the log dir that Shows was given.
+	now *logdir.Dir
+}
+
+// newSuspicion returns a suspicion that shows for as long as the function says so.
+func newSuspicion(dir *logdir.Dir, name logdir.PartitionDir, fault confirm.Fault, shows func(now *logdir.Dir) bool) *suspicion {
+	s := &suspicion{Suspicion: confirm.Suspicion{LogDir: dir, Subject: name.String(), Fault: fault}}
+	s.Shows = func(now *logdir.Dir) bool {
+		s.now = now
+		return shows(now)
+	}
+	return s
+}
+
+// suspicionsOf returns what must be confirmed before a result is reported. Nothing in an archive can be.
+func (c *checker) suspicionsOf(ctx context.Context, r *unitResult) (all []*suspicion) {
+	if r.interrupted {
+		return nil
+	}
+	for _, name := range r.suspectedAbsent {
+		all = append(all, c.suspectAbsence(r, name))
+	}
+	p := r.partition
+	if p == nil || p.singleFile || p.known.Place.Value != situation.Running {
+		return all
+	}
+	if p.mayHaveLostEnd() {
+		all = append(all, p.suspectEnd(ctx))
+	}
+	for _, f := range r.report.findings {
+		if f.Code == finding.TxnIndexEntryMissing && f.Severity == finding.Error {
+			all = append(all, p.suspectMissingAbort(f))
+		}
+	}
+	return all
+}
+
+// mayHaveLostEnd reports whether the log seems to have lost its end in a way that timing can explain.
+func (p *partitionCheck) mayHaveLostEnd() bool {
+	lost := p.partitionState.LostEnd()
+	if lost == nil {
+		return p.partitionState.EndsBeforeWatermark(p.listing)
+	}
+	// The checkpoints say nothing about the metadata log, so they have no bearing on a .log that it lacks.
+	lacksMetadataLog := p.known.MetadataLog && lost.Position < 0
+	return !lacksMetadataLog
+}
+
+// suspectAbsence is the suspicion that somebody has deleted the directory of a partition. The broker may instead have
+// deleted or moved the partition since its last checkpoint.
+func (c *checker) suspectAbsence(r *unitResult, name logdir.PartitionDir) *suspicion {
+	path := r.dir.Absent(name).Path
+	forgetWarning := func() {
+		r.absent = slices.DeleteFunc(r.absent, func(state *evidence.PartitionState) bool { return state.Path == path })
+		r.report.drop(func(f *finding.Finding) bool {
+			return f.Code == finding.RecordsUncertain && logdir.Parent(f.File) == path
+		})
+	}
+	s := newSuspicion(r.dir, name, confirm.Fault{Path: path, Offset: -1}, func(now *logdir.Dir) bool {
+		return evidence.LacksListed(now, name)
+	})
+	s.ifConfirmed = func() {
+		forgetWarning()
+		r.addAbsent(c.store.DirEvidence(r.dir).ConfirmedAbsent(name, s.now))
+	}
+	s.ifGone = func() bool {
+		forgetWarning()
+		return false
+	}
+	return s
+}
+
+// suspectEnd is the suspicion that a log has lost its end. The high watermark may instead be that of a deleted topic,
+// or from before a follower's truncation. And a follower records the leader epochs of a fetch before it appends it.
+func (p *partitionCheck) suspectEnd(ctx context.Context) *suspicion {
+	checked := p.partitionState
+	var (
+		latest     *evidence.PartitionState // nil if the last look has failed
+		isSameLog  bool
+		timesShown int
+	)
+	fault := confirm.Fault{Path: p.listing.Path, Offset: checked.EndOffset}
+	s := newSuspicion(p.listing.LogDir(), p.listing.ParsedName, fault, func(now *logdir.Dir) bool {
+		latest = p.readEndsAgain(ctx, now)
+		isSameLog = latest != nil && latest.TopicID == checked.TopicID && latest.EndOffset == checked.EndOffset
+		shows := isSameLog && latest.LostEnd() != nil
+		if shows {
+			timesShown++
+		}
+		return shows
+	})
+	s.isReported = checked.LostEnd() != nil
+	s.ifConfirmed = func() {
+		p.partitionState = checked.WithEndOf(latest)
+		p.report.drop(checked.IsAboutEnd)
+		for _, f := range p.partitionState.Findings {
+			if checked.IsAboutEnd(&f) {
+				p.report.add(f)
+			}
+		}
+	}
+	if !s.isReported {
+		s.ifUnconfirmed = func() { p.report.add(latest.LostEnd().UnconfirmedFinding()) }
+	}
+	s.ifGone = func() bool {
+		// If somebody has truncated the log, the broker's next append restores its end, but leaves a hole of zeros.
+		mayHaveHole := timesShown > 0 && !isSameLog
+		return s.isReported || mayHaveHole
+	}
+	return s
+}
+
+// readEndsAgain returns the state that the ends of the logs have now, or nil if they can't be read.
+func (p *partitionCheck) readEndsAgain(ctx context.Context, now *logdir.Dir) (state *evidence.PartitionState) {
+	listing, err := p.listing.RelistAfter(now)
+	if err != nil {
+		return nil
+	}
+	err = listing.View(ctx, func(v *logdir.View) (unread error) {
+		state, unread = p.checker.store.Evidence(v.Partition).Partition(v.Partition, evidence.Known{WatermarkReadFirst: true})
+		return unread
+	})
+	if err != nil {
+		return nil
+	}
+	return state
+}
+
+// suspectMissingAbort is the suspicion that a .txnindex lacks an entry. The broker may instead be about to append it, or
+// have deleted the records of the transaction without a new checkpoint or segment to show for it yet.
+func (p *partitionCheck) suspectMissingAbort(f *finding.Finding) *suspicion {
+	base := logdir.ParseName(baseName(f.File)).BaseOffset
+	checkedSize := sizeOfLog(p.listing, base)
+	fault := confirm.Fault{Path: f.File, Offset: f.LastOffset}
+	s := newSuspicion(p.listing.LogDir(), p.listing.ParsedName, fault, func(now *logdir.Dir) bool {
+		listing, err := p.listing.RelistAfter(now)
+		if err != nil {
+			return false
+		}
+		wasReplaced := sizeOfLog(listing, base) < checkedSize
+		logStart := situation.LogStartOf(listing)
+		mayBeDeleted := logStart != p.known.LogStart && logStart.Value > f.Offset
+		return !wasReplaced && !mayBeDeleted && !p.txnIndexHas(f.File, f.LastOffset)
+	})
+	s.isReported = true
+	s.ifGone = func() bool { return true }
+	return s
+}
+
+// sizeOfLog returns the size of the log with a base offset, or −1 if there is none.
+func sizeOfLog(p *logdir.Partition, base int64) int64 {
+	if i, found := p.FindSegment(base); found && p.Segments[i].Log != nil {
+		return p.Segments[i].Log.Size
+	}
+	return -1
+}
