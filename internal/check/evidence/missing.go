@@ -229,11 +229,14 @@ func (a *stateBuilder) firstOffset() int64 {
 }
 
 // firstOffsetWithoutLogs returns the first offset of a partition that has lost all its logs. The offsets before its oldest
-// index only count in a broker's log dir, and only if a file shows that the log began earlier, because a copy may never
-// have had the older segments.
+// index, or else its oldest snapshot, only count in a broker's log dir, because a copy may never have had the older segments.
+// Before an index, they also need a file which shows that the log began earlier.
 func (a *stateBuilder) firstOffsetWithoutLogs() int64 {
 	known := situation.Of(a.partition)
 	isRecorded := len(a.Epochs) > 0 || known.LogStart.Source == situation.CheckpointLine
+	if snapshots := a.partition.Snapshots; len(a.partition.Segments) == 0 && len(snapshots) > 0 && known.InCopy() {
+		return max(a.firstOffset(), snapshots[0].ParsedName.BaseOffset)
+	}
 	if len(a.partition.Segments) == 0 || isRecorded && !known.InCopy() {
 		return a.firstOffset()
 	}
