@@ -115,3 +115,10 @@ func (b broker) startLogAt(offset int64) {
 	entry := batchtest.TopicPartitionOffset{Topic: "t", Offset: offset}
 	b.write(filepath.Join(b.root, "log-start-offset-checkpoint"), batchtest.OffsetCheckpoint(entry))
 }
+
+func (b broker) compactedTo(offset int64) {
+	entry := batchtest.TopicPartitionOffset{Topic: "t", Offset: offset}
+	b.write(filepath.Join(b.root, "cleaner-offset-checkpoint"), batchtest.OffsetCheckpoint(entry))
+}
+
+var noProducers = batchtest.Snapshot()

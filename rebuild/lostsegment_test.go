@@ -140,7 +140,12 @@ func TestARebuiltSnapshotHasNoTransactionThatEndedInALostSegment(t *testing.T) {
 					continue
 				}
 				snapshot, err := statefile.ReadProducerSnapshot(bytes.NewReader(x.Content()), x.Bytes)
-				spansLoss := func(e statefile.ProducerEntry) bool { return e.InTransaction() && e.CurrentTxnFirstOffset < lostBase }
+				original, _ := os.ReadFile(x.File) // it may have been deleted
+				spansLoss := func(e statefile.ProducerEntry) bool {
+					first, wasOpen := openIn(original)[e.ProducerID]
+					isConfirmed := wasOpen && first == e.CurrentTxnFirstOffset
+					return e.InTransaction() && e.CurrentTxnFirstOffset < lostBase && !isConfirmed
+				}
 				if err != nil || slices.ContainsFunc(snapshot.Entries, spansLoss) {
 					t.Errorf("%s: %+v, %v", filepath.Base(x.File), snapshot.Entries, err)
 				}

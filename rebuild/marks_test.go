@@ -23,7 +23,7 @@ func TestWhichOldTxnIndexARepairNeeds(t *testing.T) {
 		{"it doesn't exist", nil, false},
 	} {
 		x := Index{Kind: indexfile.Txn, Diff: c.diff, Damaged: true}
-		keepOnlyEvidence(&Plan{Lost: make([]finding.Finding, 1)}, &x)
+		keepOnlyEvidence(&Plan{Lost: make([]finding.Finding, 1)}, &x, true)
 		if kept := x.PastLog && !x.Damaged; kept != c.want {
 			t.Errorf("%s: kept as evidence is %v", c.name, kept)
 		}
@@ -33,7 +33,7 @@ func TestWhichOldTxnIndexARepairNeeds(t *testing.T) {
 func TestEntriesPastTheLogOnlyDamageATimeIndex(t *testing.T) {
 	for kind, want := range map[indexfile.Kind]bool{indexfile.Time: true, indexfile.Txn: false} {
 		x := Index{Kind: kind, PastLog: true}
-		if keepOnlyEvidence(new(Plan), &x); x.Damaged != want {
+		if keepOnlyEvidence(new(Plan), &x, true); x.Damaged != want {
 			t.Errorf("%v: Damaged is %v", kind, x.Damaged)
 		}
 	}

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"iter"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -68,6 +70,45 @@ func layoutOf(kind indexfile.Kind, f io.ReaderAt, size int64) (indexfile.Layout,
 		return indexfile.NewTimeReader(f, size, 0).Layout()
 	}
 	return indexfile.NewTxnReader(f, size, 0).Layout()
+}
+
+// entryReader is the reader of one kind of index.
+type entryReader[E any] interface {
+	EntriesBetween(from, to int) iter.Seq2[E, error]
+	Layout() (indexfile.Layout, error)
+}
+
+// entriesOf returns the entries of an old index by slot, as far as they can be read and checked.
+func entriesOf[E any, R entryReader[E]](index *logdir.Entry, newReader func(io.ReaderAt, int64, int64) R) (entries []E) {
+	f, size, err := index.Open()
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	r := newReader(f, size, index.ParsedName.BaseOffset)
+	layout, err := r.Layout()
+	if err != nil {
+		return nil
+	}
+	for e, err := range r.EntriesBetween(0, min(layout.Entries, indexcheck.MostEntries)) {
+		if err != nil {
+			break
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+// usableEntries returns the entries of an old index for which a check has a certain verdict.
+func usableEntries[E any, R entryReader[E]](index *logdir.Entry, newReader func(io.ReaderAt, int64, int64) R,
+	checked indexcheck.Checker, isUsable func(indexcheck.Entry) bool,
+) (usable []E) {
+	for slot, e := range entriesOf(index, newReader) {
+		if isUsable(checked.Entry(slot)) {
+			usable = append(usable, e)
+		}
+	}
+	return usable
 }
 
 func hashOf(f io.ReaderAt, size int64) (string, error) {

@@ -47,6 +47,10 @@ func TestDamagedLog(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(prefix, "00000000000000000010.log"), log[:damage.Position], 0o600); err != nil {
 		t.Fatal(err)
 	}
+	// The valid .txnindex knows more than that part, so it would be kept.
+	if err := os.Remove(filepath.Join(prefix, "00000000000000000010.txnindex")); err != nil {
+		t.Fatal(err)
+	}
 	mustRun(t, prefix, o)
 	for _, name := range indexes(t, dir) {
 		if !bytes.Equal(read(t, dir, name), read(t, prefix, name)) {

@@ -116,8 +116,8 @@ func TestWhichSnapshotsAreDamaged(t *testing.T) {
 		if got := filesThat(b.mustRebuild(rebuild.Options{Snapshots: true, OnlyDamaged: true}), areDamaged); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
-		if got := filesThat(b.mustRebuild(rebuild.Options{Snapshots: true}), areDamaged); got != "" {
-			t.Errorf("%s: %q was checked without OnlyDamaged", c.name, got)
+		if got := filesThat(b.mustRebuild(rebuild.Options{Snapshots: true}), areDamaged); got != c.want {
+			t.Errorf("%s: got %q without OnlyDamaged, want %q", c.name, got, c.want)
 		}
 	}
 }

@@ -27,9 +27,10 @@ func TestWhichTransactionWasOpenAtOffset10(t *testing.T) {
 		{"the latest batch has ended it", producer{hasRecords: true, firstOffset: -1, firstKept: 5, lastMarker: 11}, true},
 		{"it has ended there", producer{hasRecords: true, firstOffset: -1, firstKept: 5, lastMarker: 10}, false},
 		{"its records are compacted", producer{firstOffset: 5, firstKept: 5, lastMarker: -1}, false},
-		{"its records are below the log start", producer{hasRecords: true, firstOffset: 5, firstKept: -1, lastMarker: -1}, false},
+		{"its records are below the log start", producer{hasRecords: true, firstOffset: 3, firstKept: -1, lastMarker: -1}, false},
+		{"only a snapshot has shown it", producer{hasRecords: true, firstOffset: 4, firstKept: -1, lastMarker: -1}, true},
 	} {
-		all := producers{byID: map[int64]*producer{0: &c.producer}}
+		all := producers{byID: map[int64]*producer{0: &c.producer}, logStart: 4}
 		if _, got := all.openAt(0, 10); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
@@ -252,10 +253,11 @@ func TestOnlyTheOldestOpenTransactionsAreTried(t *testing.T) {
 		for id := range emptied + 1 {
 			v := p.producers.add(id)
 			p.producers.begin(v, &batchSummary{base: id}, "")
-			v.firstKept = id
-			v.hasRecords = id == emptied
+			if id == emptied {
+				v.certain = id
+			}
 		}
-		if got := p.producers.certainlyOpenSince(p); got != want {
+		if got := p.producers.certainlyOpenSince(); got != want {
 			t.Errorf("after %d transactions without records: offset %d, want %d", emptied, got, want)
 		}
 	}

@@ -69,12 +69,28 @@ func TestSnapshotOfAnIncompleteLog(t *testing.T) {
 	expect(t, "an expired head", "*|pp", "!"+code, expiredHead)
 	expect(t, "an open transaction after an expired head", "p|A", "!"+code, expiredHead)
 	expect(t, "a closed one", "p|A", "snapshot has none", expiredHead, snapshotWith(2, openSince(-1)))
-	expect(t, "compaction may have removed the marker", "p|A", "!"+code, compactedTopic, snapshotWith(2, openSince(-1)))
 	expect(t, "a missing producer", "pA", "doesn't have it", empty, atDepth(Checksums))
-	expect(t, "a missing producer with compaction", "pA", "!"+code, empty, compactedTopic)
 	expect(t, "an unreadable snapshot", "pA", "snapshot-size|!"+code, withFile("2.snapshot", nil))
 	expect(t, "after the end", "", code, empty, stray)
 	expect(t, "after a damaged end", "pp", "!"+code, corrupted(1), stray)
+}
+
+func TestWhatACompactedLogProvesAboutASnapshot(t *testing.T) {
+	const code = "snapshot-mismatch"
+	emptyAt := func(offset int) step { return withFile(fmt.Sprintf("%d.snapshot", offset), batchtest.Snapshot()) }
+	expect(t, "a closed transaction", "p|A", code+"|doesn't have it", compactedTopic, snapshotWith(2, openSince(-1)))
+	expect(t, "a missing producer", "pA", code+"|doesn't have it", compactedTopic, emptyAt(2))
+	expect(t, "only headers are read", "pA", "!"+code, compactedTopic, emptyAt(2), atDepth(Headers))
+	expect(t, "a gap may have had the marker", "Ap.p", "!"+code, compactedTopic, emptyAt(4))
+	expect(t, "a gap directly before the snapshot", "A.|p", "!"+code, compactedTopic, emptyAt(2), emptyAt(3))
+	expect(t, "an emptied marker", "A(+)", "!"+code, compactedTopic, emptyAt(2))
+	expect(t, "only an emptied batch", "p(A)", "!"+code, compactedTopic, emptyAt(2))
+	expect(t, "records after the gap", "A.Ap", code+"|open since offset 2", compactedTopic, emptyAt(4))
+	expect(t, "it begins too late", "p.AA", code+"|has records at offset 2", compactedTopic, snapshotWith(4, openSince(3)))
+	expect(t, "it begins in the gap", "p.AA", "!"+code, compactedTopic, snapshotWith(4, openSince(1)))
+	expect(t, "a marker has ended it", "A.+p", code+"|has a marker at offset 2", compactedTopic, snapshotWith(4, openSince(0)))
+	expect(t, "the log has no such transaction", "p.*p", code+"|no open transaction in the log", compactedTopic, snapshotWith(4, openSince(3)))
+	expect(t, "its batches may have been in the gap", "*.pp", "!"+code, compactedTopic, snapshotWith(4, openSince(1)))
 }
 
 func TestSnapshotThatStartupTrusts(t *testing.T) {

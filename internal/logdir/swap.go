@@ -65,6 +65,15 @@ func (p *Partition) AfterSwaps() *Partition {
 	return &after
 }
 
+// WithoutSnapshots returns the partition as it would be without some of its producer snapshots.
+func (p *Partition) WithoutSnapshots(isLeftOut func(Entry) bool) *Partition {
+	without := *p
+	without.Segments = slices.Clone(p.Segments)
+	without.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), isLeftOut)
+	without.attachSnapshots()
+	return &without
+}
+
 // endOffset returns the offset after the last intact batch of a log. It ignores errors, which are
 // reported when the log is read.
 func endOffset(log *Entry) (end int64) {

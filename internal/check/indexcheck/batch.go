@@ -48,6 +48,9 @@ type Abort struct {
 	// StableBelow is the offset after one at which another producer's transaction was certainly open, and still is at
 	// the marker. It is 0 if the log shows no such transaction. Unlike Stable, it doesn't depend on Known.
 	StableBelow int64
+	// BeginsBelow is the offset after one at which this transaction certainly had records, because neither a gap nor
+	// damage separates them from the marker. It is 0 if the log shows no such records, and doesn't depend on Known.
+	BeginsBelow int64
 	// Since is the offset from which on the log was seen: the first one that was read, but at least the log start
 	// offset. Only the start of a transaction at or after it can be confirmed, unless Known is set.
 	Since   int64
@@ -67,6 +70,8 @@ type Abort struct {
 	// GapsBetweenSegments has the first offset of each such gap, in order. A transaction may have ended in one, if a
 	// segment is lost.
 	GapsBetweenSegments []int64
+	// Compacted means that such a gap passes for compaction, so that no other finding reports it.
+	Compacted bool
 	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
 	// may have compacted. It returns BeganAt if that record is still there, or else −1.
 	LookBack func() int64
@@ -81,8 +86,10 @@ type End struct {
 	Next       int64 // base offset of the next segment, unless this one is the newest
 	Damaged    bool  // the end of the log is unknown
 	Compacted  bool  // the partition is compacted
-	Newest     bool  // the segment is the newest one
-	Interval   int64 // largest distance between correct entries of the .index, in bytes of the log
+	// PolicyUnknown means that the log has a gap, which compaction may explain although nothing shows it.
+	PolicyUnknown bool
+	Newest        bool  // the segment is the newest one
+	Interval      int64 // largest distance between correct entries of the .index, in bytes of the log
 	// Unindexed is the log position of the last .index entry plus 1, or 0 if that is unknown. A broker adds entries to
 	// both indexes together, so Interval and Unindexed show where the .timeindex should have entries.
 	Unindexed int64

@@ -118,9 +118,12 @@ func TestTxnEntryWithoutAMarker(t *testing.T) {
 		{"a compacted batch", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, AllowsAnyOffset: true}}, rolled, "mismatch", ""},
 		{"a misplaced batch", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, Suspect: true}}, rolled, "?", ""},
 		{"wrong content", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, Unreliable: true}}, rolled, "?", ""},
-		{"after the log", entry, nil, End{Next: 30}, "mismatch", ""},
+		{"after the newest log", entry, nil, End{Newest: true}, "mismatch", ""},
+		{"in the next segment", entry, nil, End{Next: 10}, "mismatch", ""},
+		{"in the gap before it", entry, nil, End{Next: 30}, "?", ""},
+		{"it begins before the producer's last marker", aborts{{1, 2, 10, 11}}, nil, End{Next: 30}, "mismatch", ""},
 		{"after a damaged end", entry, nil, End{Damaged: true}, "?", ""},
-		{"after a compacted end", entry, nil, compacted, "mismatch", ""},
+		{"after a compacted end", entry, nil, compacted, "?", ""},
 		{"the active segment is never compacted", entry, nil, End{Compacted: true, Newest: true, Next: 30}, "mismatch", ""},
 		{"below a compacted segment", belowBase, nil, compacted, "mismatch", ""},
 		{"in the next segment", aborts{{1, 5, 30, 31}}, nil, compacted, "mismatch", ""},
@@ -132,6 +135,12 @@ func TestTransactionThatLostItsMarker(t *testing.T) {
 	afterGap := Batch{FirstOffset: 11, LastOffset: 11}
 	ownMarker := Batch{FirstOffset: 14, LastOffset: 14, Abort: &Abort{ProducerID: 3, FirstOffset: 4, After: 2}}
 	interrupted := []Batch{abortAt(20, Abort{FirstOffset: 10, Resumed: 15, Stable: 21, After: -1, Known: true})}
+	afterSegmentGap := func(compacted, emptied bool) []Batch {
+		return []Batch{abortAt(20, Abort{
+			FirstOffset: 10, Resumed: 15, BeginsBelow: 16, Stable: 21, After: -1, Known: true,
+			GapsBetweenSegments: []int64{12}, Compacted: compacted, Emptied: emptied,
+		})}
+	}
 	runTxnRows(t, []txnRow{
 		{"a gap", entry, []Batch{afterGap}, rolled, "marker-missing", "error|offsets 4-10|not its marker"},
 		{"an emptied marker", entry, []Batch{{FirstOffset: 10, LastOffset: 10, AllowsAnyOffset: true}}, rolled, "marker-missing", ""},
@@ -139,6 +148,12 @@ func TestTransactionThatLostItsMarker(t *testing.T) {
 		{"the entry is of an earlier transaction", aborts{{3, 1, 10, 11}}, []Batch{afterGap}, rolled, "mismatch", ""},
 		{"its marker follows, without an entry", entry, []Batch{afterGap, ownMarker}, rolled, "mismatch", "entry-missing"},
 		{"a gap before the first offset", aborts{{1, 15, 20, 21}}, interrupted, rolled, "marker-missing", "offsets 10-20|or the entry is wrong"},
+		{"a lost segment that looks like compaction", aborts{{1, 14, 20, 21}}, afterSegmentGap(true, false), rolled, "marker-missing", "offsets 10-20"},
+		{"the entry begins with that gap", aborts{{1, 12, 20, 21}}, afterSegmentGap(true, false), rolled, "marker-missing", ""},
+		{"it begins before that gap", aborts{{1, 11, 20, 21}}, afterSegmentGap(true, false), rolled, "mismatch", ""},
+		{"it skips records after that gap", aborts{{1, 16, 20, 21}}, afterSegmentGap(true, false), rolled, "mismatch", "has records at 15"},
+		{"the loss has its own finding", aborts{{1, 14, 20, 21}}, afterSegmentGap(false, false), rolled, "ok", ""},
+		{"no records have lost their marker", aborts{{1, 14, 20, 21}}, afterSegmentGap(true, true), rolled, "ok", ""},
 		{"a gap after the first offset", aborts{{1, 14, 20, 21}}, interrupted, rolled, "mismatch", "begins at 10"},
 	})
 }
@@ -163,6 +178,7 @@ func TestAbortWithoutAnEntry(t *testing.T) {
 		{"without records", nil, []Batch{abortAt(20, Abort{FirstOffset: -1})}, rolled, "", "!txnindex"},
 		{"emptied by compaction", nil, []Batch{abortAt(20, Abort{FirstOffset: 15, Emptied: true})}, rolled, "", "!txnindex"},
 		{"the marker of a later transaction", nil, []Batch{abortAt(20, Abort{FirstOffset: 15, OfLater: true})}, rolled, "", "!txnindex"},
+		{"that transaction has records", nil, []Batch{abortAt(20, Abort{FirstOffset: 15, OfLater: true, BeginsBelow: 19})}, rolled, "", "entry-missing|offsets 18-20"},
 	})
 }
 
@@ -328,10 +344,10 @@ func TestALostSegmentExplainsAnotherFirstOffset(t *testing.T) {
 		{"it began in the gap", lost, 12, 25, false},
 		{"it began before the gap", lost, 9, 25, true},
 		{"an earlier one ended in the gap", lost, 11, 5, false},
-		{"the gap has no room for that marker", lost, 10, 5, true},
+		{"a rebuild begins the entry at a gap of one offset", lost, 10, 5, false},
 		{"both are before the gap", lost, 8, 5, true},
 		{"both are after the gap", lost, 28, 25, true},
-		{"compaction keeps the marker of remaining records", compacted, 12, 5, true},
+		{"a gap inside a segment may be compaction", compacted, 12, 5, true},
 	} {
 		if got := c.marker.refutes(c.inEntry, c.inLog); got != c.refuted {
 			t.Errorf("%s: the log has %d and the entry %d; refuted is %v", c.name, c.inLog, c.inEntry, got)
@@ -345,7 +361,8 @@ func TestAMarkerCanOnlyBeLostInTheGapAtTheEndOfACompactedSegment(t *testing.T) {
 		{"the last offset of the gap", aborts{{3, 4, 29, 30}}, nil, compacted, "marker-missing", ""},
 		{"in the next segment", aborts{{3, 4, 30, 31}}, nil, compacted, "mismatch", ""},
 		{"below the segment", aborts{{3, 4, 9, 10}}, nil, compacted, "mismatch", ""},
-		{"not compacted", aborts{{3, 4, 29, 30}}, nil, End{Next: 30}, "mismatch", ""},
+		{"a cleaner may have worked", aborts{{3, 4, 29, 30}}, nil, End{PolicyUnknown: true, Next: 30}, "marker-missing", ""},
+		{"otherwise the gap has its own finding", aborts{{3, 4, 29, 30}}, nil, End{Next: 30}, "?", ""},
 		{"the newest segment", aborts{{3, 4, 29, 30}}, nil, End{Compacted: true, Newest: true, Next: 30}, "mismatch", ""},
 		{"a later transaction lacks its entry", aborts{{3, 4, 10, 11}}, []Batch{
 			{FirstOffset: 11, LastOffset: 11},

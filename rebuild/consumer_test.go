@@ -1,0 +1,238 @@
+package rebuild_test
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"maps"
+	"slices"
+)
+
+// This file is a model of what consumers get from a broker. It shares no code with the product.
+
+// harm is one way in which a consumer gets a wrong result.
+type harm struct {
+	kind   string
+	offset int64
+}
+
+// The kinds of harm.
+const (
+	hidden   = "hides the committed record"
+	shown    = "shows the aborted record"
+	blocked  = "stops consumers before the record"
+	byOffset = "makes a fetch miss the record"
+	byTime   = "makes a lookup by time miss the record"
+)
+
+func int64At(b []byte, at int) int64 { return int64(binary.BigEndian.Uint64(b[at:])) }
+func int32At(b []byte, at int) int64 { return int64(int32(binary.BigEndian.Uint32(b[at:]))) }
+
+// abort is an entry of a .txnindex.
+type abort struct {
+	producer, first, last, stable int64
+	bytes                         []byte
+}
+
+func abortsIn(index []byte) (all []abort) {
+	for e := range slices.Chunk(index[:len(index)-len(index)%34], 34) {
+		all = append(all, abort{int64At(e, 2), int64At(e, 10), int64At(e, 18), int64At(e, 26), e})
+	}
+	return all
+}
+
+// stored is a batch in a log.
+type stored struct {
+	*written
+	position, timestamp int64
+}
+
+// replica is a partition as a broker has it after startup.
+type replica struct {
+	*history
+	files
+	start int64 // the log start offset
+	// recoversFrom is the offset from which on the segments are recovered after a crash, or neverEnds.
+	recoversFrom int64
+	isRemote     bool // no broker recovers the segments
+}
+
+func (r *replica) log(base int64) (all []stored) {
+	log := r.get(base, ".log")
+	for at := 0; at < len(log); at += 12 + int(int32At(log, at+8)) {
+		all = append(all, stored{r.batches[int64At(log, at)], int64(at), int64At(log, at+35)})
+	}
+	return all
+}
+
+// openIn returns the first offsets of the transactions in a snapshot by producer, or nil if the file is corrupt.
+func openIn(snapshot []byte) map[int64]int64 {
+	if len(snapshot) < 10 || crc32.Checksum(snapshot[6:], crc32.MakeTable(crc32.Castagnoli)) != binary.BigEndian.Uint32(snapshot[2:]) {
+		return nil
+	}
+	open := map[int64]int64{}
+	for e := range slices.Chunk(snapshot[10:], 46) {
+		if first := int64At(e, 38); first >= 0 {
+			open[int64At(e, 0)] = first
+		}
+	}
+	return open
+}
+
+// replay returns the transactions that a broker considers open at the offset end, and the aborts that it has seen since the
+// newest snapshot that isn't above the offset from.
+func (r *replica) replay(from, end int64) (open map[int64]int64, aborts []abort, hasSnapshot bool) {
+	open = map[int64]int64{}
+	since := r.start
+	for _, offset := range r.files.bases(".snapshot") {
+		if listed := openIn(r.get(offset, ".snapshot")); listed != nil && r.start < offset && offset <= from {
+			open = listed
+			since = offset
+		}
+	}
+	for _, base := range r.files.bases(".log") {
+		for _, b := range r.log(base) {
+			first, isOpen := open[b.producer]
+			switch {
+			case b.offset < since || b.offset >= end || b.producer < 0:
+			case b.isMarker:
+				delete(open, b.producer)
+				stable := slices.Min(append(slices.Collect(maps.Values(open)), b.offset+1))
+				if isOpen && !b.committed {
+					aborts = append(aborts, abort{producer: b.producer, first: first, last: b.offset, stable: stable})
+				}
+			case !isOpen:
+				open[b.producer] = b.offset
+			}
+		}
+	}
+	return open, aborts, since > r.start
+}
+
+// segment is a segment after startup.
+type segment struct {
+	base, next int64
+	log        []stored
+	aborts     []abort
+	recovered  bool
+}
+
+func (r *replica) segments() (all []segment) {
+	bases := r.files.bases(".log")
+	for i, base := range bases {
+		s := segment{base: base, next: r.end(), log: r.log(base), aborts: abortsIn(r.get(base, ".txnindex"))}
+		if i+1 < len(bases) {
+			s.next = bases[i+1]
+		}
+		isCorrupt := slices.ContainsFunc(s.aborts, func(a abort) bool { return a.last < base })
+		needsRecovery := r.get(base, ".index") == nil || isCorrupt || base >= r.recoversFrom
+		s.recovered = needsRecovery && !r.isRemote
+		if s.recovered {
+			_, aborts, _ := r.replay(min(base, r.recoversFrom), s.next)
+			s.aborts = slices.DeleteFunc(aborts, func(a abort) bool { return a.last < base })
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// lastStable returns the offset at which read_committed consumers stop.
+func (r *replica) lastStable() int64 {
+	open, _, hasSnapshot := r.replay(min(r.end(), r.recoversFrom), r.end())
+	if !hasSnapshot && r.recoversFrom == neverEnds { // after a clean shutdown, the broker then replays nothing
+		return r.end()
+	}
+	return slices.Min(append(slices.Collect(maps.Values(open)), r.end()))
+}
+
+// harms returns what goes wrong in fetches of one batch, and of the rest of a segment, from each offset, and in lookups.
+func (r *replica) harms() map[harm]bool {
+	harms := map[harm]bool{}
+	segments := r.segments()
+	stable := r.lastStable()
+	for i, s := range segments {
+		// Blocked records are fetched too, because it is no merit of a wrong snapshot that it conceals another fault.
+		readable := slices.DeleteFunc(slices.Clone(s.log), func(b stored) bool { return b.offset >= max(stable, r.stable(r.end())) })
+		for _, b := range readable {
+			if b.committed && !b.isMarker && b.offset >= stable {
+				harms[harm{blocked, b.offset}] = true
+			}
+		}
+		for j := range readable {
+			fetch(harms, readable[j:j+1], segments[i:])
+			fetch(harms, readable[j:], segments[i:])
+		}
+		if !s.recovered {
+			r.lookUp(harms, s)
+		}
+	}
+	return harms
+}
+
+// fetch collects the aborted transactions as the broker does, and filters the batches as the Java consumer does.
+func fetch(harms map[harm]bool, batches []stored, segments []segment) {
+	end := batches[len(batches)-1].offset + 1
+	var listed []abort
+collect:
+	for _, s := range segments {
+		for _, a := range s.aborts {
+			if a.last >= batches[0].offset && a.first < end {
+				listed = append(listed, a)
+			}
+			if a.stable >= end {
+				break collect
+			}
+		}
+	}
+	aborting := map[int64]bool{}
+	for _, b := range batches {
+		listed = slices.DeleteFunc(listed, func(a abort) bool {
+			aborting[a.producer] = aborting[a.producer] || a.first <= b.offset
+			return a.first <= b.offset
+		})
+		switch {
+		case b.producer < 0:
+		case b.isMarker:
+			aborting[b.producer] = aborting[b.producer] && b.committed
+		case b.committed && aborting[b.producer]:
+			harms[harm{hidden, b.offset}] = true
+		case !b.committed && !aborting[b.producer]:
+			harms[harm{shown, b.offset}] = true
+		}
+	}
+}
+
+// lookUp searches each batch of a segment by its offset and by its time.
+func (r *replica) lookUp(harms map[harm]bool, s segment) {
+	index := r.get(s.base, ".index")
+	scanFrom := func(offset int64) (position int64) {
+		for e := range slices.Chunk(index[:len(index)-len(index)%8], 8) {
+			if s.base+int32At(e, 0) <= offset {
+				position = int32At(e, 4)
+			}
+		}
+		return position
+	}
+	times := r.get(s.base, ".timeindex")
+	times = times[:len(times)-len(times)%12]
+	newest := int64(-1)
+	for _, b := range s.log {
+		position := scanFrom(b.offset)
+		if position > b.position || !slices.ContainsFunc(s.log, func(other stored) bool { return other.position == position }) {
+			harms[harm{byOffset, b.offset}] = true
+		}
+		if b.timestamp <= newest {
+			continue
+		}
+		newest = b.timestamp
+		from := s.base
+		for e := range slices.Chunk(times, 12) {
+			if int64At(e, 0) <= b.timestamp {
+				from = s.base + int32At(e, 8)
+			}
+		}
+		skipsSegment := len(times) > 0 && int64At(times, len(times)-12) < b.timestamp
+		if skipsSegment || scanFrom(from) > b.position {
+			harms[harm{byTime, b.offset}] = true
+		}
+	}
+}

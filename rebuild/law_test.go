@@ -1,0 +1,440 @@
+package rebuild_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/rebuild"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// The law has two halves. After any rebuild, every fetch and every lookup is at least as right as before, or the result has
+// named the risk. And a rebuild repairs every wrong file, as far as the log allows. A seed chooses a history, one entry from
+// each of the tables below, and the options.
+
+const plainLawSeeds = 100
+
+func TestARebuildDoesNoHarm(t *testing.T) { tryLaw(t, 0, plainLawSeeds) }
+
+func tryLaw(t *testing.T, from, to uint64) {
+	repaired := 0
+	for seed := from; seed < to; seed++ {
+		d := newDay(seed)
+		t.Run(fmt.Sprintf("%d %s", seed, strings.Join(d.events, ", ")), func(t *testing.T) {
+			if d.try(t) {
+				repaired++
+			}
+		})
+	}
+	if repaired == 0 && !fixture.SeedsAreSet() {
+		t.Error("no rebuild has removed any harm")
+	}
+}
+
+// day is a replica after something has gone wrong.
+type day struct {
+	dice *rand.Rand
+	replica
+	events    []string
+	policy    evidence.Policy
+	cleanedTo int64
+	// elsewhere has the files that consumers depend on, but that the rebuild doesn't see.
+	elsewhere files
+	place     func(*day, *testing.T) (path string)
+	swapped   int64 // the base offset of a segment whose files end in .swap, or −1
+
+	lacksRecords bool // some are lost or damaged
+	lacksStart   bool // nothing shows which transactions are open where the first segment begins
+	spoiled      bool // an index or a snapshot was changed
+}
+
+type event struct {
+	name  string
+	apply func(*day)
+}
+
+var shapes = []event{
+	{"complete", func(*day) {}},
+	{"compacted", func(d *day) {
+		d.cleanedTo = d.history.bases[1+d.dice.IntN(historySegments-1)]
+		for d.cleanedTo > d.stable(d.end()) { // the cleaner doesn't pass an open transaction
+			d.cleanedTo = d.history.bases[slices.Index(d.history.bases, d.cleanedTo)-1]
+		}
+		d.files = d.compacted(d.dice, d.cleanedTo)
+		d.policy = evidence.PolicyCompact
+	}},
+	{"expired", func(d *day) {
+		d.remove(0, segmentSuffixes...)
+		d.start = d.history.bases[1]
+		d.files["leader-epoch-checkpoint"] = batchtest.EpochCheckpoint(batchtest.EpochStart{Offset: d.start})
+	}},
+}
+
+var losses = []event{
+	{"no loss", func(*day) {}},
+	{"no loss", func(*day) {}},
+	{"a lost segment", func(d *day) { d.loseSegment() }},
+	{"a lost segment and snapshot", func(d *day) { d.remove(d.loseSegment(), ".snapshot") }},
+	{"a cut log", func(d *day) {
+		if base, b, ok := d.someBatch(); ok {
+			d.set(base, ".log", d.get(base, ".log")[:b.position])
+		}
+	}},
+	{"a wrong checksum", func(d *day) {
+		if base, b, ok := d.someBatch(); ok {
+			d.get(base, ".log")[b.position+17] ^= 1
+		}
+	}},
+}
+
+var faults = []event{
+	{"valid files", func(d *day) { d.spoiled = false }},
+	{"no .txnindex", func(d *day) { d.removeAll(".txnindex") }},
+	{"no snapshots", func(d *day) { d.removeAll(".snapshot") }},
+	{"neither", func(d *day) { d.removeAll(".txnindex", ".snapshot") }},
+	{"no indexes", func(d *day) { d.removeAll(".index", ".timeindex", ".txnindex") }},
+	{"a shortened .txnindex", func(d *day) { d.changeOne(".txnindex", func(b []byte) []byte { return b[:len(b)-34] }) }},
+	{"a .txnindex with zeros", func(d *day) {
+		d.changeOne(".txnindex", func(b []byte) []byte { return append(b, make([]byte, 34)...) })
+	}},
+	{"a flip in a .txnindex", func(d *day) {
+		d.changeOne(".txnindex", func(b []byte) []byte {
+			b[34*d.dice.IntN(len(b)/34)+9+8*d.dice.IntN(4)] ^= 1 << d.dice.IntN(5) // in the lowest byte of a field
+			return b
+		})
+	}},
+	{"flips in the other indexes", func(d *day) {
+		flip := func(b []byte) []byte {
+			b[d.dice.IntN(len(b))] ^= 1 << d.dice.IntN(8)
+			return b
+		}
+		d.changeOne(".index", flip)
+		d.changeOne(".timeindex", flip)
+	}},
+	{"a stale snapshot", func(d *day) {
+		if all := d.files.bases(".snapshot"); len(all) > 2 {
+			victim := 2 + d.dice.IntN(len(all)-2)
+			d.set(all[victim], ".snapshot", d.get(all[d.dice.IntN(victim)], ".snapshot"))
+		}
+	}},
+}
+
+var places = []event{
+	{"a stopped broker", func(*day) {}},
+	{"a stopped broker", func(*day) {}},
+	{"a crashed broker", func(d *day) {
+		all := d.files.bases(".log")
+		d.recoversFrom = all[len(all)-1-d.dice.IntN(2)]
+		d.remove(d.end(), ".snapshot")
+	}},
+	{"an interrupted compaction", func(d *day) {
+		if d.cleanedTo > 0 {
+			d.swapped = 0
+		}
+	}},
+	{"a tiered topic", func(d *day) {
+		if d.start == 0 && d.cleanedTo == 0 {
+			d.moveTo(d.elsewhere, 0)
+		}
+	}},
+	{"a copy of the last segments", func(d *day) {
+		d.leaveOutFirstSegments()
+		d.place = (*day).writeCopy
+		// Nothing shows whether the cleaner has removed the records of a transaction that began before the copy.
+		d.lacksStart = d.policy == evidence.PolicyCompact
+	}},
+	{"remote segments", func(d *day) {
+		d.leaveOutFirstSegments()
+		d.place = (*day).writeRemote
+		d.isRemote = true
+	}},
+}
+
+var rebuilds = []rebuild.Options{
+	{},
+	{OnlyDamaged: true},
+	{Prefix: true},
+	{Prefix: true, OnlyDamaged: true},
+	{Snapshots: true},
+	{Snapshots: true, OnlyDamaged: true},
+}
+
+func newDay(seed uint64) *day {
+	d := &day{dice: rand.New(rand.NewPCG(seed, 113)), elsewhere: files{}, place: (*day).writeLogDir, swapped: -1, spoiled: true}
+	d.history = newHistory(d.dice)
+	d.files = d.history.files()
+	d.recoversFrom = neverEnds
+	d.policy = []evidence.Policy{evidence.PolicyUnknown, evidence.PolicyDelete}[d.dice.IntN(2)]
+	for _, table := range [][]event{shapes, losses, places, faults} {
+		e := table[d.dice.IntN(len(table))]
+		e.apply(d)
+		d.events = append(d.events, e.name)
+	}
+	first := d.files.bases(".log")[0]
+	if first > d.start && d.get(first, ".snapshot") == nil {
+		d.lacksStart = true
+	}
+	return d
+}
+
+// loseSegment removes a segment that is neither the first nor the newest, and returns the base offset of the next one.
+func (d *day) loseSegment() (next int64) {
+	all := d.files.bases(".log")
+	i := 1 + d.dice.IntN(len(all)-2)
+	d.remove(all[i], segmentSuffixes...)
+	d.remove(all[i], ".snapshot")
+	d.lacksRecords = true
+	return all[i+1]
+}
+
+// someBatch chooses a batch of a closed segment to lose.
+func (d *day) someBatch() (base int64, b stored, ok bool) {
+	all := d.files.bases(".log")
+	base = all[d.dice.IntN(len(all)-1)]
+	log := d.log(base)
+	if len(log) == 0 {
+		return 0, b, false
+	}
+	d.lacksRecords = true
+	return base, log[d.dice.IntN(len(log))], true
+}
+
+func (d *day) changeOne(suffix string, change func([]byte) []byte) {
+	all := slices.DeleteFunc(d.files.bases(suffix), func(base int64) bool { return len(d.get(base, suffix)) == 0 })
+	if len(all) > 0 {
+		base := all[d.dice.IntN(len(all))]
+		d.set(base, suffix, change(slices.Clone(d.get(base, suffix))))
+	}
+}
+
+func (d *day) leaveOutFirstSegments() {
+	for _, base := range d.files.bases(".log")[:1+d.dice.IntN(2)] {
+		d.moveTo(d.elsewhere, base)
+	}
+	withoutSnapshot := d.dice.IntN(2) == 0
+	first := d.files.bases(".log")[0]
+	for _, offset := range d.files.bases(".snapshot") {
+		if offset < first || offset == first && withoutSnapshot {
+			d.elsewhere.set(offset, ".snapshot", d.get(offset, ".snapshot"))
+			d.remove(offset, ".snapshot")
+		}
+	}
+}
+
+func writeAll(t *testing.T, dir string, all files) string {
+	err := os.MkdirAll(dir, 0o700)
+	for name, content := range all {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func (d *day) writeLogDir(t *testing.T) string {
+	at := func(offset int64) []byte {
+		return batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: offset})
+	}
+	root := t.TempDir()
+	logDir := batchtest.LogDir{NodeID: 1, ClusterID: "cluster", DirectoryID: [16]byte{9, 9}, Clean: d.recoversFrom == neverEnds, Files: files{
+		"recovery-point-offset-checkpoint": at(min(d.end(), d.recoversFrom)),
+		"replication-offset-checkpoint":    at(d.end()),
+	}}
+	if d.cleanedTo > 0 {
+		logDir.Files["cleaner-offset-checkpoint"] = at(d.cleanedTo)
+	}
+	if isTiered := len(d.elsewhere) > 0; isTiered {
+		logDir.Files["log-start-offset-checkpoint"] = at(0)
+		writeAll(t, filepath.Join(root, "remote-log-index-cache"), nil)
+	}
+	if err := logDir.Write(root); err != nil {
+		t.Fatal(err)
+	}
+	all := maps.Clone(d.files)
+	if d.swapped >= 0 { // the segment is still there as it was before the compaction
+		old := d.history.files()
+		for _, suffix := range segmentSuffixes {
+			if content := all.get(d.swapped, suffix); content != nil {
+				all.set(d.swapped, suffix+".swap", content)
+				all.set(d.swapped, suffix, old.get(d.swapped, suffix))
+			}
+		}
+	}
+	return writeAll(t, filepath.Join(root, "t-0"), all)
+}
+
+func (d *day) writeCopy(t *testing.T) string {
+	all := maps.Clone(d.files)
+	delete(all, "leader-epoch-checkpoint")
+	return writeAll(t, filepath.Join(t.TempDir(), "t-0"), all)
+}
+
+const remoteID = "zWqu3SQhQPOHDUCHHE0koQ"
+
+// writeRemote writes the segments as they are uploaded: each with the snapshot at its end.
+func (d *day) writeRemote(t *testing.T) string {
+	all := files{}
+	for _, s := range d.segments() {
+		for _, suffix := range segmentSuffixes {
+			if content := d.get(s.base, suffix); content != nil {
+				all.set(s.base, "-"+remoteID+suffix, content)
+			}
+		}
+		rolledAt := append(d.history.bases, d.end())[slices.Index(d.history.bases, s.base)+1]
+		if snapshot := d.get(rolledAt, ".snapshot"); snapshot != nil {
+			all.set(s.base, "-"+remoteID+".snapshot", snapshot)
+		}
+	}
+	d.lacksStart = true
+	return writeAll(t, filepath.Join(t.TempDir(), "t-0-"+remoteID), all)
+}
+
+func (d *day) harmsNow() map[harm]bool {
+	whole := d.replica
+	whole.files = maps.Clone(d.elsewhere)
+	maps.Copy(whole.files, d.files)
+	return whole.harms()
+}
+
+// result is what a rebuild has written, and which risks it has named.
+type result struct {
+	written []string
+	unknown []rebuild.UnknownOutcome
+	notes   string
+	refused bool
+}
+
+// rebuild runs in place, and takes over the new files. For remote segments, it installs them from an output directory.
+func (d *day) rebuild(t *testing.T, path string, o rebuild.Options) (r result) {
+	o.InPlace = !d.isRemote
+	if !o.InPlace {
+		o.OutDir = t.TempDir()
+		o.Snapshots = false
+	}
+	o.Verify = true
+	s := d.open(t, path)
+	o.Version = s.Version()
+	for plan, err := range rebuild.Store(t.Context(), s, o) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		isRefusal := errors.Is(plan.Err, rebuild.ErrDamaged) || errors.Is(plan.Err, rebuild.ErrUnknownTransactions)
+		if plan.Err != nil && (!isRefusal || !d.lacksRecords && !d.lacksStart) {
+			t.Errorf("%s: %v", describe(o), plan.Err)
+		}
+		r.refused = r.refused || plan.Err != nil
+		r.notes += strings.Join(plan.Notes, "\n")
+		for _, x := range plan.Files {
+			if x.Written == "" || x.Kept || x.Identical {
+				continue
+			}
+			content := read(t, x.Written)
+			if !o.InPlace {
+				writeAll(t, path, files{filepath.Base(x.File): content})
+			}
+			name := strings.TrimSuffix(strings.Replace(filepath.Base(x.File), "-"+remoteID, "", 1), ".swap")
+			d.files[name] = append([]byte{}, content...)
+			r.written = append(r.written, name)
+			r.unknown = append(r.unknown, x.UnknownOutcomes...)
+		}
+	}
+	return r
+}
+
+func (d *day) open(t *testing.T, path string) *store.Store {
+	flags := store.TopicFlags{Policy: d.policy, IndexInterval: new(int64(historyInterval))}
+	return storetest.With(t, store.Options{TopicFlags: flags}, path)
+}
+
+func describe(o rebuild.Options) string {
+	return fmt.Sprintf("a rebuild with OnlyDamaged %t, Prefix %t and Snapshots %t", o.OnlyDamaged, o.Prefix, o.Snapshots)
+}
+
+// names reports whether the result has warned of a harm. Nothing excuses hiding a committed record, or blocking consumers.
+func (r *result) names(h harm, d *day) bool {
+	isAfterDamage := strings.Contains(r.notes, "after the damage")
+	switch h.kind {
+	case shown:
+		w := d.batches[h.offset]
+		isUnknown := slices.ContainsFunc(r.unknown, func(u rebuild.UnknownOutcome) bool {
+			return u.ProducerID == w.producer && u.FirstOffset <= w.offset && w.offset <= u.LastOffset
+		})
+		isElsewhere := h.offset < d.files.bases(".log")[0] && strings.Contains(r.notes, "which transactions were open")
+		return isUnknown || isElsewhere || isAfterDamage || strings.Contains(r.notes, "a broker doesn't rebuild it")
+	case byTime:
+		return isAfterDamage
+	}
+	return false
+}
+
+// blamed returns the faults that a check finds in the files with these suffixes.
+func (d *day) blamed(t *testing.T, path string, suffixes ...string) (faults []string) {
+	_, err := sanity.CheckStore(t.Context(), d.open(t, path), sanity.Options{}, func(f *finding.Finding) error {
+		isFault := f.Severity > finding.Info && (f.Code.Area() == finding.AreaIndex || f.Code == finding.SnapshotMismatch)
+		if isFault && slices.Contains(suffixes, filepath.Ext(f.File)) {
+			faults = append(faults, fmt.Sprintf("%s: %s: %s", filepath.Base(f.File), f.Code, f.Message))
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return faults
+}
+
+// try checks the law, and reports whether the rebuilds have removed any harm.
+func (d *day) try(t *testing.T) (helped bool) {
+	path := d.place(d, t)
+	if faults := d.blamed(t, path, ".txnindex", ".snapshot"); !d.spoiled && faults != nil {
+		t.Errorf("correct files are blamed: %q", faults)
+	}
+	first := d.harmsNow()
+	original := maps.Clone(d.files)
+	repairAll := rebuild.Options{OnlyDamaged: true, Snapshots: true, Kinds: []indexfile.Kind{indexfile.Offset, indexfile.Time, indexfile.Txn}}
+	before := first
+	var last result
+	for _, o := range []rebuild.Options{rebuilds[d.dice.IntN(len(rebuilds))], repairAll, repairAll} {
+		last = d.rebuild(t, path, o)
+		after := d.harmsNow()
+		for h := range after {
+			if !before[h] && !last.names(h, d) {
+				t.Errorf("%s %s %d; it wrote %q, and noted %q", describe(o), h.kind, h.offset, last.written, last.notes)
+			}
+		}
+		before = after
+	}
+	if mayHaveGhost := d.recoversFrom != neverEnds && d.cleanedTo > 0; !d.spoiled && !mayHaveGhost {
+		for name, content := range original {
+			if suffix := filepath.Ext(name); (suffix == ".txnindex" || suffix == ".snapshot") && !bytes.Equal(content, d.files[name]) {
+				t.Errorf("the correct file %s was replaced", name)
+			}
+		}
+	}
+	if !d.lacksRecords && !d.lacksStart && len(before) > 0 {
+		t.Errorf("this harm remains: %v", before)
+	}
+	if faults := d.blamed(t, path, ".txnindex"); faults != nil && !last.refused {
+		t.Errorf("a check still asks for a rebuild: %q", faults)
+	}
+	// After a loss or compaction, a new snapshot can show that another file is wrong.
+	if isComplete := !d.lacksRecords && d.cleanedTo == 0; isComplete && last.written != nil {
+		t.Errorf("a repeated rebuild writes %q", last.written)
+	}
+	return len(before) < len(first)
+}
