@@ -143,3 +143,29 @@ func TestAnArchiveOfARunningBrokerMayLackRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestStartingAnywayHasTheWorstOutcomeOfAllObjections(t *testing.T) {
+	about := func(code finding.Code, changes ...func(*repair.Remedy)) *objection {
+		return &objection{problem: problemWith(code, changes...)}
+	}
+	index := about(finding.IndexSize)
+	uncompared := leavesOpen(finding.NeedsNoShortLeader, "")
+	for name, c := range map[string]struct {
+		objections []*objection
+		want       Outcome
+	}{
+		"an index":               {[]*objection{index}, ProblemsRemain},
+		"a lagging replica":      {[]*objection{index, about(finding.ReplicaBehind)}, ShortLeader},
+		"no comparison":          {[]*objection{index, uncompared}, ShortLeader},
+		"a damaged log":          {[]*objection{uncompared, about(finding.LogGarbage)}, RecordsAtRisk},
+		"a disk may be missing":  {[]*objection{index, leavesOpen(finding.NeedsAllPartitions, "")}, UnknownOutcome},
+		"a deleted partition":    {[]*objection{index, about(finding.PartitionDelete)}, UnknownOutcome},
+		"a file of the log dir":  {[]*objection{about(finding.LogGarbage, ofLogDir)}, UnknownOutcome},
+		"a file of another user": {[]*objection{about(finding.OwnerMismatch)}, UnknownOutcome},
+	} {
+		r := &Report{Start: facts.Later, allObjections: c.objections}
+		if got := r.outcomeOfStartingAnyway(); got != c.want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
