@@ -1,9 +1,6 @@
 package sanity
 
 import (
-	"slices"
-
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -17,18 +14,6 @@ const (
 	mostEarlierSegments = 16
 	mostEarlierBytes    = 16 << 20
 )
-
-// mayMissWrongAbort reports whether the check of a single segment has found no error in its .txnindex, but could only
-// check some abort in part.
-func (p *partitionCheck) mayMissWrongAbort() bool {
-	if !p.needsEarlierLogs {
-		return false
-	}
-	isOfTxnIndex := func(f *finding.Finding) bool {
-		return f.Severity == finding.Error && logdir.ParseName(baseName(f.File)).Kind == logdir.KindTxnIndex
-	}
-	return !slices.ContainsFunc(p.report.findings, isOfTxnIndex)
-}
 
 // earlierLogs returns the segments that lead up to one, without their indexes.
 func earlierLogs(listing *logdir.Partition, segment *logdir.Segment) []logdir.Segment {

@@ -61,22 +61,3 @@ func TestASegmentIsReadAgainIfItsAbortBeganInAnEarlierLog(t *testing.T) {
 		t.Errorf("an entry that lacks the first batch of its transaction: %+v, %v", x, err)
 	}
 }
-
-func TestOnlyAnErrorInTheTxnIndexSavesReadingEarlierLogs(t *testing.T) {
-	for _, c := range []struct {
-		file     string
-		severity finding.Severity
-		want     bool
-	}{
-		{"0.txnindex", finding.Error, false},
-		{"0.txnindex", finding.Warning, true},
-		{"0.index", finding.Error, true},
-	} {
-		p := checkSetup{}.newCheck()
-		p.needsEarlierLogs = true
-		p.report.add(finding.Finding{File: fullName(c.file), Severity: c.severity})
-		if got := p.mayMissWrongAbort(); got != c.want {
-			t.Errorf("%v in %s: they are needed: %v", c.severity, c.file, got)
-		}
-	}
-}

@@ -2,15 +2,18 @@ package sanity_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
-	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -59,6 +62,8 @@ func fetches(t *testing.T, s *batchtest.Segment, index *indexfile.OffsetReader, 
 	return false
 }
 
+var failingLookups = regexp.MustCompile(`lookups of offsets? (\d+)(?: to (\d+))?`)
+
 // An index is called harmless only if every fetch finds its record, and every
 // offset that a finding names as lost really is.
 func TestConsequencesAreThoseOfABrokersSearch(t *testing.T) {
@@ -80,21 +85,28 @@ func TestConsequencesAreThoseOfABrokersSearch(t *testing.T) {
 			t.Fatalf("%x: no finding, but %d offsets are lost", data, len(lost))
 		}
 		for _, f := range findings {
-			var low, high int64
-			_, err := fmt.Sscanf(f.Broker, "lookups of offsets %d to %d", &low, &high)
-			if err != nil {
-				_, err = fmt.Sscanf(f.Broker, "lookups of offset %d", &low)
-				high = low
+			ranges := failingLookups.FindAllStringSubmatch(f.Broker, -1)
+			if f.Does(finding.StartupFails) {
+				continue
 			}
-			if named := err == nil; named != (len(lost) > 0) || named && (!lost[low] || !lost[high]) {
+			if (ranges != nil) != (len(lost) > 0) {
 				t.Fatalf("%x: slot %d: %q, but %d offsets are lost", data, f.Slot, f.Broker, len(lost))
-			} else if named {
-				harmful++
-				others := int64(len(lost)) - (high - low + 1)
-				clause := "wrong entries of this file affect " + text.Count(len(lost), "offset")
-				if strings.Contains(f.Broker, clause) != (others > 0) {
-					t.Fatalf("%x: %q, but %d other offsets are lost", data, f.Broker, others)
+			}
+			others := int64(len(lost))
+			for _, named := range ranges {
+				low, _ := strconv.ParseInt(named[1], 10, 64)
+				high, _ := strconv.ParseInt(cmp.Or(named[2], named[1]), 10, 64)
+				if !lost[low] || !lost[high] {
+					t.Fatalf("%x: slot %d: %q names an offset that is found", data, f.Slot, f.Broker)
 				}
+				others -= high - low + 1
+			}
+			clause := "wrong entries of this file affect " + text.Count(len(lost), "offset")
+			if strings.Contains(f.Broker, clause) != (others > 0) {
+				t.Fatalf("%x: %q, but %d other offsets are lost", data, f.Broker, others)
+			}
+			if ranges != nil {
+				harmful++
 			} else {
 				harmless++
 			}

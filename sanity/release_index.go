@@ -41,16 +41,9 @@ func (r *release) loadTimes(s *segmentCheck, x *indexfile.TimeReader) {
 	}
 }
 
-// reportAboutIndex reports a finding about one of the segment's indexes. If any of them fails the load-time check, the
-// release either rebuilds them all or does not start, and the finding says which.
-func (s *segmentCheck) reportAboutIndex(f finding.Finding) {
-	if s.failingIndexes != nil {
-		f = s.partition.checker.release.afterFailedLoadCheck(s, f)
-	}
-	s.partition.report.add(f)
-}
-
-func (r *release) afterFailedLoadCheck(s *segmentCheck, f finding.Finding) finding.Finding {
+// afterFailedLoadCheck corrects a finding about an index of a segment in which an index fails the load-time check. The
+// release then either rebuilds them all or does not start.
+func (r *release) afterFailedLoadCheck(s *segmentCheck, f *finding.Finding) {
 	known := s.partition.known
 	isNewest := s.nextBase < 0
 	recoveredAnyway := isNewest && !known.Closed()
@@ -62,24 +55,25 @@ func (r *release) afterFailedLoadCheck(s *segmentCheck, f finding.Finding) findi
 	if isPadding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated; isPadding {
 		harmless = !fails || !checkMatters // zeros only do harm if they make this index fail a check that matters
 	}
-	if harmless {
-		return f
+	isMissing := f.Code == finding.IndexMissing || f.Code == finding.TimeIndexMissing
+	if harmless || isMissing {
+		return
 	}
 	// Releases before 0.9 don't rebuild a failing index. Before 0.8.1, an index of a wrong size stops the
 	// broker even in a segment that it would recover.
 	sizeIsFatal := f.Code == finding.IndexSize && r.before(0, 8, 1)
 	isFatal := checkMatters || sizeIsFatal
-	// The broker can't take a wrong log end from the last entry of an index that it doesn't use.
-	f.Detail.AtStartup = ""
+	effect := finding.Effect{Harm: finding.RecoveryAtStartup}
 	f.Severity = finding.Warning
 	switch {
 	case r.before(0, 9) && isFatal:
 		f.Severity = finding.Error
-		f.Broker = "the broker does not start: the index fails the check of " + r.name()
+		effect.Harm = finding.StartupFails
+		effect.Text = "the broker does not start: the index fails the check of " + r.name()
 	case fails:
-		f.Broker = "the index fails the check of " + r.name() + ", which then recovers the segment and rebuilds its indexes"
+		effect.Text = "the index fails the check of " + r.name() + ", which then recovers the segment and rebuilds its indexes"
 	default:
-		f.Broker = "the next startup rebuilds this index, because " + baseName(s.failingIndexes[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
+		effect.Text = "the next startup rebuilds this index, because " + baseName(s.failingIndexes[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
 	}
-	return f
+	f.SetEffects(effect)
 }

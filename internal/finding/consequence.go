@@ -2,7 +2,7 @@ package finding
 
 // This file says what a fault means for the broker and its consumers, by its code and by where its file is. Every
 // command prints these sentences. A check only replaces one if it has worked out more, such as the number of records
-// that a recovery would delete, or the offsets whose lookups a wrong index entry misleads.
+// that a recovery would delete. The effect of a damaged index is worked out for its whole segment; see Harm.
 
 const snapshotIsDropped = "at the next startup, the broker deletes it, loads the previous snapshot and replays the log"
 
@@ -62,7 +62,7 @@ var consequences = map[Code]string{
 
 	// Indexes and producer snapshots.
 	IndexMissing:         "the next startup recovers the whole segment to rebuild the index; Kafka before 2.3 may use an empty index instead",
-	TimeIndexMissing:     "until a recovery rebuilds the index, the broker uses the .log file's modification time for retention and for lookups by timestamp, so lookups may skip the segment",
+	TimeIndexMissing:     Undated[0].Text + "; " + Undated[1].Text,
 	TxnIndexEntryMissing: "read_committed consumers get its records, as if it were committed",
 	SnapshotCRCMismatch:  snapshotIsDropped,
 	SnapshotSize:         snapshotIsDropped,
@@ -93,7 +93,7 @@ func (f *Finding) Recode(code Code) {
 // loads nor recovers such a segment, but only downloads its files when a consumer or a follower needs them.
 func RestateAsRemote(f *Finding) {
 	if consequence := remoteConsequence(f.Code); consequence != "" {
-		f.Broker = consequence
+		f.SetConsequence(consequence)
 		// These count what a recovery would truncate.
 		f.Detail.LostBatches = nil
 		f.Detail.LostRecords = nil

@@ -54,15 +54,17 @@ type Detail struct {
 	Evidence  []Claim `json:"evidence,omitempty"`
 	Exception string  `json:"exception,omitempty"` // the class that a broker throws
 	// FirstMessage is the Message about the first of several index entries, without the count of the others.
-	FirstMessage    string  `json:"firstMessage,omitempty"`
-	Group           *uint32 `json:"group,omitempty"`           // id of a Unix group that would give the broker's user access
-	IndexEntriesOff int64   `json:"indexEntriesOff,omitempty"` // entries that damage of the log has made wrong
-	LastSlot        int64   `json:"lastSlot,omitempty"`        // of the last index entry concerned, where there are several
-	Line            int     `json:"line,omitempty"`            // of a text file, from 1
-	LogStart        *int64  `json:"logStart,omitempty"`        // offset at which a metadata log begins
-	LogTimestamp    *int64  `json:"logTimestamp,omitempty"`    // the largest one of a segment
-	LostBatches     *int64  `json:"lostBatches,omitempty"`     // intact ones that a recovery would cut off
-	LostRecords     *int64  `json:"lostRecords,omitempty"`     //
+	FirstMessage string  `json:"firstMessage,omitempty"`
+	Group        *uint32 `json:"group,omitempty"` // id of a Unix group that would give the broker's user access
+	// Harms are the kinds of harm that Finding.Broker describes for a damaged index, the worst first.
+	Harms           []Harm `json:"harms,omitempty"`
+	IndexEntriesOff int64  `json:"indexEntriesOff,omitempty"` // entries that damage of the log has made wrong
+	LastSlot        int64  `json:"lastSlot,omitempty"`        // of the last index entry concerned, where there are several
+	Line            int    `json:"line,omitempty"`            // of a text file, from 1
+	LogStart        *int64 `json:"logStart,omitempty"`        // offset at which a metadata log begins
+	LogTimestamp    *int64 `json:"logTimestamp,omitempty"`    // the largest one of a segment
+	LostBatches     *int64 `json:"lostBatches,omitempty"`     // intact ones that a recovery would cut off
+	LostRecords     *int64 `json:"lostRecords,omitempty"`     //
 	// NegativeEpoch means that a leader-epoch-checkpoint is malformed only because it has a negative number, which
 	// brokers before 2.7 accept.
 	NegativeEpoch bool `json:"-"`

@@ -86,10 +86,7 @@ func (l *lookup) timeIndex() *timeIndex {
 	return x
 }
 
-var (
-	missingCodes = [...]finding.Code{indexfile.Offset: finding.IndexMissing, indexfile.Time: finding.TimeIndexMissing}
-	sizeCodes    = [...]finding.Code{indexfile.Offset: finding.IndexSize, indexfile.Time: finding.TimeIndexSize}
-)
+var sizeCodes = [...]finding.Code{indexfile.Offset: finding.IndexSize, indexfile.Time: finding.TimeIndexSize}
 
 // openFile opens the file, or sets state to the reason why it can't be used.
 func (x *index[E]) openFile(l *lookup) bool {
@@ -120,7 +117,7 @@ func (l *lookup) reportMissing(kind indexfile.Kind) {
 	if l.open.segment.Log.ParsedName.Suffix == logdir.Swap {
 		return // the log cleaner renames the files of a segment one by one, so the index may still have its old name
 	}
-	f := finding.At(missingCodes[kind], l.open.segment.Log.Path)
+	f := indexcheck.Missing(kind, l.open.segment.Log.Path, l.partition.useOf(l.open.segment))
 	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead", kind.Suffix())
 	if kind == indexfile.Offset { // a missing .timeindex can change a broker's answer
 		f.Message += ", which is only slower"

@@ -38,25 +38,7 @@ func (l *load) loadSegments() error {
 // loadSegment opens a segment and checks it (LogSegment.sanityCheck): the
 // offset index must exist, and the transaction index must be valid.
 func (l *load) loadSegment(base int64) error {
-	hadIndex := l.dir.has(fileName(base, extIndex))
-	hadTimes := l.dir.has(fileName(base, extTime))
-	s, err := l.openSegment(base)
-	if err != nil {
-		return err
-	}
-	// Kafka 0.8.0 refuses an .index that ends in the middle of an entry.
-	if f := l.dir.files[fileName(base, extIndex)]; f != nil && l.options.Version.Before(0, 8, 1) && f.size%indexfile.OffsetEntrySize != 0 {
-		return l.failureOnDisk(throw(classIllegalState,
-			"Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.",
-			f.name, f.size), f.name, noPosition)
-	}
-	if l.options.Version.Before(2, 3) {
-		// These releases create missing index files as soon as they open a segment.
-		if err := s.makeIndexes(); err != nil {
-			return err
-		}
-	}
-	reason, err := l.checkIndexes(s, hadIndex, hadTimes)
+	s, reason, err := l.openAndCheck(base)
 	if err != nil {
 		return err
 	}
@@ -73,6 +55,30 @@ func (l *load) loadSegment(base int64) error {
 	}
 	l.add(s)
 	return nil
+}
+
+// openAndCheck opens a segment, and returns why it has to be recovered at once, or "".
+func (l *load) openAndCheck(base int64) (s *segment, reason string, err error) {
+	hadIndex := l.dir.has(fileName(base, extIndex))
+	hadTimes := l.dir.has(fileName(base, extTime))
+	s, err = l.openSegment(base)
+	if err != nil {
+		return nil, "", err
+	}
+	// Kafka 0.8.0 refuses an .index that ends in the middle of an entry.
+	if f := l.dir.files[fileName(base, extIndex)]; f != nil && l.options.Version.Before(0, 8, 1) && f.size%indexfile.OffsetEntrySize != 0 {
+		return nil, "", l.failureOnDisk(throw(classIllegalState,
+			"Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.",
+			f.name, f.size), f.name, noPosition)
+	}
+	if l.options.Version.Before(2, 3) {
+		// These releases create missing index files as soon as they open a segment.
+		if err := s.makeIndexes(); err != nil {
+			return nil, "", err
+		}
+	}
+	reason, err = l.checkIndexes(s, hadIndex, hadTimes)
+	return s, reason, err
 }
 
 // checkIndexes returns why a segment has to be recovered at once, or "".

@@ -39,7 +39,7 @@ func ExcuseIfPacked(p *logdir.Partition, f *finding.Finding, dirOf func(*logdir.
 	file := *segment.File(name.Kind)
 	if p.WasActiveWhilePacked(segment.BaseOffset) && isDueToAppends(p, segment, file, f) {
 		f.Severity = finding.Info
-		f.Broker = "none on the broker, which was writing to this segment while it was packed"
+		f.SetConsequence("none on the broker, which was writing to this segment while it was packed")
 		return
 	}
 	// The broker can append to a segment, roll it, and then delete or compact it, all during one copy.
@@ -54,7 +54,7 @@ func ExcuseIfPacked(p *logdir.Partition, f *finding.Finding, dirOf func(*logdir.
 	}
 	if mayBeChanged {
 		f.Severity = finding.Warning
-		f.Broker = changedWhilePacked
+		f.SetConsequence(changedWhilePacked)
 	}
 }
 

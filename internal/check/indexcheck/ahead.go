@@ -126,7 +126,10 @@ func (b *Barrier) hiding(first int64) finding.Finding {
 	f.Offset = first
 	f.LastOffset = b.reach - 1
 	f.Message = fmt.Sprintf("the entry has last stable offset %d, as a follower writes it, but an aborted transaction already begins at %d", b.stable, first)
-	f.Broker = "if this replica serves a fetch that ends between these offsets, read_committed consumers get aborted records"
+	f.SetEffects(finding.Effect{
+		Harm: finding.AbortedVisible,
+		Text: "if this replica serves a fetch that ends between these offsets, read_committed consumers get aborted records",
+	})
 	return f
 }
 

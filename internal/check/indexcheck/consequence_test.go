@@ -1,6 +1,7 @@
 package indexcheck
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"testing"
 
@@ -15,15 +16,12 @@ func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
 		{"too late", validLog(5), pairs{{15, 300}}, rolled, "", "offsets 15-29:|offsets 15 to 29 start too late"},
 		{"too late for one offset", validLog(5), pairs{{29, 300}}, closed, "", "offset 29 start too late|!clean shutdown"},
 		{"inside a batch", validLog(5), pairs{{19, 100}, {29, 250}, {49, 400}}, rolled, "", "offsets 29 to 48 start inside"},
-		{"past a rolled log", validLog(5), pairs{{29, 500}}, rolled, "", "skip to the next segment|!clean shutdown"},
-		{"past the newest log", validLog(5), pairs{{29, 500}}, closed, "", "consumers hang; after a clean shutdown"},
-		{"past the newest log, but not last", validLog(5), pairs{{29, 500}, {49, 400}}, closed, "", "consumers hang|!clean shutdown"},
-		{"an offset after the newest log", validLog(5), pairs{{50, 400}}, closed, "", "→ after a clean shutdown"},
-		{"the last offset of the newest log", validLog(5), pairs{{49, 450}}, closed, "", "!clean shutdown"},
-		{"the end of the log is damaged anyway", fakeLog{valid, valid, valid, damaged}, pairs{{50, 150}}, closed, "", "!clean shutdown"},
-		{"only the last entry decides the log end", validLog(5), pairs{{19, 150}, {39, 300}, {50, 400}}, closed, "", "or miss their records\n"},
-		{"a negative position", validLog(5), pairs{{29, -1}}, rolled, "", "IllegalArgumentException"},
-		{"a negative position and worse", validLog(5), pairs{{19, -1}, {29, 500}}, rolled, "", "!IllegalArgumentException"},
+		{"at bytes that read as a huge length", validLog(5), pairs{{29, 270}}, rolled, "", "inside a batch and find nothing: consumers skip"},
+		{"past a rolled log", validLog(5), pairs{{29, 500}}, rolled, "", "skip to the next segment"},
+		{"past the newest log", validLog(5), pairs{{29, 500}}, closed, "", "consumers hang"},
+		{"the worst first", validLog(5), pairs{{10, 150}, {30, 500}}, rolled, "", "→ lookups of offsets 30 to 49 start past|; lookups of offsets 10 to 29 start inside"},
+		{"a negative position that no lookup by time gets to", validLog(5), pairs{{29, -1}}, rolled, "", "misleads no lookup"},
+		{"one that it gets to", validLog(5), pairs{{0, -1}}, rolled, "", "IllegalArgumentException|!misleads no lookup"},
 		{"the second entry is worse", validLog(5), pairs{{19, 150}, {21, 260}}, rolled, "", "offsets 21-49:"},
 		{"equally bad entries", validLog(5), pairs{{10, 150}, {30, 260}}, rolled, "", "offsets 10-29:"},
 		{"harmless before a harmful one", validLog(5), pairs{{15, 100}, {29, 200}, {39, 350}}, rolled, "", "offsets 15-15:|!read more|!offsets 0 to 0"},
@@ -55,8 +53,10 @@ func TestOffsetOfFirstEntry(t *testing.T) {
 
 func TestConsequenceOfAWrongTimeEntry(t *testing.T) {
 	runTimeRows(t, []indexRow{
-		{"too late", validLog(4), pairs{{1500, 29}, {4000, 39}}, rolled, "", "times up to 2000 start at offset 29|!retention"},
-		{"too early", validLog(4), pairs{{2500, 9}, {3000, 29}}, rolled, "", "find the right records"},
+		{"too late", validLog(4), pairs{{1500, 29}, {4000, 39}}, rolled, "", "times up to 2000 can start too late, at offset 29|!retention"},
+		{"too late, but the .index gives an earlier position", validLog(4), pairs{{1500, 25}, {4000, 39}}, rolled, "", "misleads no lookup"},
+		{"too early", validLog(4), pairs{{2500, 9}, {4000, 39}}, rolled, "", "misleads no lookup"},
+		{"harmless, but the last entry is gone", validLog(4), pairs{{2500, 9}, {3000, 29}}, rolled, "", "delete the segment early|!misleads no lookup"},
 		{"the right time at a wrong offset", validLog(4), pairs{{4000, 9}}, rolled, "", "!retention"},
 		{"the last time is too small", validLog(4), pairs{{0, 39}}, rolled, "", "delete the segment early"},
 		{"the last time is too large", validLog(4), pairs{{9000, 39}}, rolled, "", "don't reach later segments"},
@@ -67,7 +67,7 @@ func TestConsequenceOfAWrongTimeEntry(t *testing.T) {
 		{"recovery replaces the last offset", validLog(4), pairs{{4000, 300}}, active, "", "!refuses writes"},
 		{"zeros follow the last offset", validLog(4), pairs{{4000, 300}, {}}, closed, "", "!refuses writes"},
 		{"no record will have a later time", validLog(4), pairs{{1 << 60, 300}}, closed, "", "!refuses writes"},
-		{"zeros follow the wrong entry", validLog(4), pairs{{9000, 39}, {}}, rolled, "", "!retention uses|from 1970"},
+		{"zeros follow the wrong entry", validLog(4), pairs{{9000, 39}, {}}, rolled, "", "!too long|from 1970"},
 	})
 }
 
@@ -122,6 +122,33 @@ func TestKeysEndingAtFollowsTheBrokersSearchInAnyOrder(t *testing.T) {
 			for target := range int64(largestKey + 1) {
 				if inRange := low <= target && target <= high; inRange != (brokerSlot(keys, target) == slot) {
 					t.Fatalf("keys %v: slot %d gets %d to %d, but a broker's search for %d ends at slot %d", keys, slot, low, high, target, brokerSlot(keys, target))
+				}
+			}
+		}
+	}
+}
+
+// In entries of any order, the ranges of the slots give what the searches of the index reader give for single keys.
+func TestTheRangesOfSlotsAgreeWithTheSearches(t *testing.T) {
+	const largest = 9
+	random := rand.New(rand.NewPCG(3, 4))
+	for range 500 {
+		entries := make(pairs, 1+random.IntN(6))
+		for i := range entries {
+			entries[i] = [2]int64{random.Int64N(largest), 1 + random.Int64N(largest)}
+		}
+		data := entries.offsets()
+		reader := indexfile.NewOffsetReader(bytes.NewReader(data), int64(len(data)), 0)
+		x := offsetsOf(t, data)
+		slotOf := x.offsetSearch()
+		for key := range int64(largest + 2) {
+			if found, _ := reader.Lookup(key, len(entries), nil); found.Slot != slotOf(key) {
+				t.Fatalf("%v: offset %d is at slot %d, want %d", entries, key, slotOf(key), found.Slot)
+			}
+			bound, _ := reader.UpperBound(0, int32(key), len(entries), nil)
+			for slot := range entries {
+				if low, high := x.fetchEndsBoundedBy(slot); (low <= key && key <= high) != (slot == bound.Slot) {
+					t.Fatalf("%v: slot %d bounds the positions %d to %d, but slot %d bounds %d", entries, slot, low, high, bound.Slot, key)
 				}
 			}
 		}

@@ -22,8 +22,10 @@
 //     missing marker, because the cleaner drops an entry before its marker.
 //
 // Each entry is first checked by itself, against the log. Only the right ones are then compared with each other,
-// so that a wrong entry never makes its neighbours look wrong. A finding only says that a wrong entry misleads the
-// broker if a lookup through that entry really ends in the wrong place.
+// so that a wrong entry never makes its neighbours look wrong.
+//
+// The findings of End say what is wrong. What that does to clients depends on all files of the segment, so a Loaded
+// works it out afterwards, and only for a segment with a fault.
 //
 // # Terms
 //

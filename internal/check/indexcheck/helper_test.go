@@ -1,14 +1,19 @@
 package indexcheck
 
 import (
+	"bytes"
+	"context"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -60,8 +65,61 @@ var missingLog fakeLog
 
 func validLog(batches int) fakeLog { return make(fakeLog, batches) }
 
-// check passes the log to x. It adds the size and the last offset to end.
+// check compares x with the log, and returns the findings with their effects.
 func (l fakeLog) check(x logChecker, end End) []finding.Finding {
+	findings := l.feed(x, &end)
+	if _, isOfTxns := x.(*Txns); l != nil && !isOfTxns {
+		l.explain(x, &end, findings)
+	}
+	return findings
+}
+
+// bytes returns the log. Its batches have a header, followed by zeros and then by bytes that read as a huge length.
+func (l fakeLog) bytes() *bytes.Reader {
+	var log []byte
+	for n := range int64(len(l)) {
+		b := make([]byte, 100)
+		binary.BigEndian.PutUint64(b, uint64(10*n))
+		binary.BigEndian.PutUint32(b[8:], 100-recordbatch.LogOverhead)
+		b[recordbatch.MagicPosition] = 2
+		copy(b[75:], bytes.Repeat([]byte{0x7f}, 25))
+		log = append(log, b...)
+	}
+	return bytes.NewReader(log)
+}
+
+// explain gives the faults their effects. A .timeindex is beside an .index with a right entry for every batch.
+func (l fakeLog) explain(x logChecker, end *End, findings []finding.Finding) {
+	s := &Loaded{IsFirst: true, Log: l.bytes(), End: *end}
+	switch {
+	case end.Copied:
+		s.Use = Copied
+	case end.Newest && end.Growing:
+		s.Use = Active
+	}
+	kind := indexfile.Offset
+	s.Offsets, _ = x.(*Offsets)
+	if times, ok := x.(*Times); ok {
+		var entries pairs
+		for n := int64(1); n < int64(len(l)); n++ {
+			entries = append(entries, [2]int64{10*n + 9, 100 * n})
+		}
+		data := entries.offsets()
+		s.Offsets, _ = NewOffsets(indexfile.NewOffsetReader(bytes.NewReader(data), int64(len(data)), 0))
+		l.feed(s.Offsets, new(*end))
+		kind, s.Times = indexfile.Time, times
+	}
+	var faults []*finding.Finding
+	for i := range findings {
+		if findings[i].Severity > finding.Info {
+			faults = append(faults, &findings[i])
+		}
+	}
+	s.Explain(kind, faults, s.Effects(context.Background(), kind))
+}
+
+// feed passes the log to x, and adds the size and the last offset to end.
+func (l fakeLog) feed(x logChecker, end *End) []finding.Finding {
 	end.LastOffset = -1
 	if l == nil {
 		return x.End(&End{Size: -1, LastOffset: -1, Damaged: true, Newest: true})
@@ -86,7 +144,7 @@ func (l fakeLog) check(x logChecker, end End) []finding.Finding {
 		x.Batch(&b)
 		end.LastOffset = b.LastOffset
 	}
-	return x.End(&end)
+	return x.End(end)
 }
 
 // statuses returns a word for each entry: ok, ? for unchecked, stale, or the end of its code.

@@ -89,27 +89,25 @@ func preallocatedAlike(offsetBytes, timeBytes int64) bool {
 	return max(offsetBytes, timeBytes) < min(offsetBytes+indexfile.OffsetEntrySize, timeBytes+indexfile.TimeEntrySize)
 }
 
+// severityOfEarlyEnd returns how serious it is if the entries of this file end before the largest timestamp.
+func (x *Times) severityOfEarlyEnd(use Use) finding.Severity {
+	looksClosed := x.Layout.Entries > 0 && x.offsetIndexTrimmed()
+	return lastTimeSeverity(use, x.indexedLater(), looksClosed)
+}
+
 // LastTime returns a finding if no entry has the largest timestamp of the log, or else nil. It
 // must be called after End, and only for an undamaged log.
 func (x *Times) LastTime(use Use) *finding.Finding {
 	if !x.lacksLastTime() {
 		return nil
 	}
-	looksClosed := x.Layout.Entries > 0 && x.offsetIndexTrimmed()
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)
-	f.Severity = lastTimeSeverity(use, x.indexedLater(), looksClosed)
+	f.Severity = x.severityOfEarlyEnd(use)
 	f.Message = "no entry has the log's largest timestamp, " + time.UnixMilli(x.largest).UTC().Format(time.RFC3339)
-	last := x.Last()
-	switch {
-	case f.Severity == finding.Info:
+	if f.Severity == finding.Info {
 		f.Broker = "the broker adds the entry when it closes or recovers the segment"
-	case use == Rebuilt:
-		f.Broker = "the broker was not shut down cleanly, so it rebuilds this index at the next startup"
-	case last < 0:
-		f.Broker = "the broker uses the .log file's modification time for retention and for lookups by timestamp, so lookups may skip the segment, and retention may delete it early"
-	default:
-		f.Broker = "lookups of times after the last entry skip the segment, and retention may delete it early"
 	}
+	last := x.Last()
 	if f.Severity > finding.Info && last >= 0 {
 		f.Detail.EntryTimestamp, f.Detail.LogTimestamp = &last, new(x.largest)
 	}

@@ -3,7 +3,6 @@ package indexcheck
 import (
 	"bytes"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -227,9 +226,6 @@ func TestAHarmfulLastTimeHasBothTimestamps(t *testing.T) {
 		f := x.LastTime(c.use)
 		if got := f.Detail.EntryTimestamp != nil; got != c.want {
 			t.Errorf("%s: has the entry's timestamp: %v", c.name, got)
-		}
-		if usesFileTime := strings.Contains(f.Broker, "modification time"); usesFileTime != (c.entries == nil) {
-			t.Errorf("%s: the consequence is %q, but only an empty file makes the broker use the file's time", c.name, f.Broker)
 		}
 	}
 }

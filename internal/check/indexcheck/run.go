@@ -80,6 +80,7 @@ func (x *Offsets) Pass(r *Run) {
 	x.Batches += r.batches
 	x.LargestBatch = max(x.LargestBatch, r.largestBatch)
 	x.last = max(x.last, clamp(r.lastOffset-x.base))
+	x.largest = max(x.largest, r.maxTimestamp)
 	x.size = clamp(r.end - r.position)
 	x.end = r.end
 }

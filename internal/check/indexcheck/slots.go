@@ -341,21 +341,16 @@ func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 		f := finding.At(codes[s.Kind].size, s.File)
 		f.Position, f.EndPosition = l.FileBytes-int64(l.Remainder), l.FileBytes
 		f.Message = fmt.Sprintf("the file has %d bytes, which isn't a multiple of %d", l.FileBytes, width)
-		f.Broker = "brokers since 2.3 ignore the last bytes; older ones rebuild the index at the next startup, or don't start"
-		if s.Kind == indexfile.Txn {
-			f.Broker = "the broker ignores the last bytes: read_committed consumers may get the records of an aborted transaction"
-		}
 		all = append(all, f)
 	}
 	if l.FileBytes > math.MaxInt32 && s.Kind != indexfile.Txn {
 		f := finding.At(codes[s.Kind].size, s.File)
-		f.Message, f.Broker = fmt.Sprintf("the file has %d bytes, more than a broker can map", l.FileBytes), "lookups in the segment fail"
+		f.Message = fmt.Sprintf("the file has %d bytes, more than a broker can map", l.FileBytes)
 		all = append(all, f)
 	}
 	if l.Preallocated() && s.Kind == indexfile.Txn { // no broker preallocates it
 		f := s.at(finding.TxnIndexMismatch, l.Tail.First, l.Tail.First+l.Tail.Slots-1)
 		f.Detail.Count, f.Message = 0, text.Count(l.Entries, "entry")+", then zeros"
-		f.Broker = "the broker reads the zeros as entries; unless the segment begins at offset 0, the next startup recovers it"
 		all = append(all, f)
 	} else if l.Preallocated() {
 		f := s.zerosAtEnd()
@@ -380,18 +375,25 @@ func preallocated(kind indexfile.Kind, end *End) string {
 	if end.Newest && end.Growing {
 		return "none: a broker preallocates the indexes of the newest segment, and trims them when it rolls that segment"
 	}
-	remains := " (a broker doesn't trim preallocated space in a rolled segment)"
-	if end.Copied {
-		remains = " (the .index shows that these zeros are not preallocated space)"
-	} else if end.Newest {
-		remains = " (a broker doesn't trim preallocated space after a clean shutdown)"
-	}
 	if kind == indexfile.Time {
-		return "retention may delete the segment, because the broker reads the zeros as a last entry from 1970" + remains
+		return zerosMisdate + whyZerosRemain(end)
 	}
 	effect := "the broker reads the zeros as entries; lookups that hit them scan from the segment's start"
 	if end.Newest {
 		effect += ", and the segment rolls early because the index looks full"
 	}
-	return effect + remains
+	return effect + whyZerosRemain(end)
+}
+
+const zerosMisdate = "retention may delete the segment, because the broker reads the zeros as a last entry from 1970"
+
+// whyZerosRemain returns a remark on why the zeros at the end of an index aren't the usual preallocated space.
+func whyZerosRemain(end *End) string {
+	switch {
+	case end.Copied:
+		return " (the .index shows that these zeros are not preallocated space)"
+	case end.Newest:
+		return " (a broker doesn't trim preallocated space after a clean shutdown)"
+	}
+	return " (a broker doesn't trim preallocated space in a rolled segment)"
 }

@@ -30,8 +30,8 @@ func TestFindingsOfOneCodeAreLimited(t *testing.T) {
 }
 
 func TestIncompleteLastEntry(t *testing.T) {
-	requireText(t, offsetsOf(t, []byte{1}).End(&End{}), "error index-size", "!read_committed")
-	requireText(t, txnsOf(t, 0, []byte{1}).End(&End{}), "txnindex-size", "read_committed")
+	requireText(t, offsetsOf(t, []byte{1}).End(&End{}), "error index-size")
+	requireText(t, txnsOf(t, 0, []byte{1}).End(&End{}), "txnindex-size")
 }
 
 // failsLater is a file whose reads fail after some have worked.

@@ -175,11 +175,23 @@ func (x *Times) End(end *End) []finding.Finding {
 		x.logEnd.Growing = false
 	}
 	all := x.report(&x.logEnd, x.describe)
-	// Add how the wrong entries affect consumers, and raise the severity of trailing zeros that make retention
-	// delete the segment.
-	x.consequences(all, x.misdirected, x.explain)
 	x.zeroTail(all)
 	return all
+}
+
+// zeroTail raises the severity of zeros at the end of a .timeindex that nobody
+// trims: retention deletes the segment because of them (KAFKA-10207). Kafka
+// 0.10.1 left files of only zeros beside the older segments that it found. So the severity stays as it is if the
+// file has no entry and the segment's last batch is older than format v2.
+func (x *Times) zeroTail(all []finding.Finding) {
+	leftByUpgrade := !x.v2 && len(x.states) == 0
+	for i := range all {
+		// The broker takes a zero for the largest timestamp, although the segment has later ones.
+		misdated := all[i].Code == finding.TimeIndexPreallocated && x.searched() > len(x.states) && x.largest > 0
+		if misdated && !leftByUpgrade {
+			all[i].Severity = finding.Error
+		}
+	}
 }
 
 // overdue reports whether a broker would have written another entry after the last right one: the

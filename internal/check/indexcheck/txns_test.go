@@ -110,9 +110,9 @@ func TestTxnEntryWithoutAMarker(t *testing.T) {
 	belowBase := aborts{{1, 5, 9, 10}}
 	compacted := End{Compacted: true, Next: 30}
 	runTxnRows(t, []txnRow{
-		{"a gap", entry, []Batch{{FirstOffset: 11, LastOffset: 11}}, compacted, "mismatch", "!CorruptIndexException"},
+		{"a gap", entry, []Batch{{FirstOffset: 11, LastOffset: 11}}, compacted, "mismatch", ""},
 		{"a gap in a damaged log", entry, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "?", ""},
-		{"below the segment", belowBase, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "mismatch", "CorruptIndexException"},
+		{"below the segment", belowBase, []Batch{{FirstOffset: 11, LastOffset: 11, Incomplete: true}}, rolled, "mismatch", ""},
 		{"a record", entry, []Batch{{FirstOffset: 10, LastOffset: 10, Incomplete: true}}, rolled, "mismatch", ""},
 		{"an emptied marker after damage", entry, []Batch{{FirstOffset: 10, LastOffset: 10, Incomplete: true, AllowsAnyOffset: true}}, rolled, "?", ""},
 		{"a compacted batch", entry, []Batch{{FirstOffset: 10, LastOffset: 12, Incomplete: true, AllowsAnyOffset: true}}, rolled, "mismatch", ""},

@@ -34,3 +34,13 @@ func UseOf(known situation.Facts, next int64) Use {
 	}
 	return Trusted
 }
+
+// UseAfterStartup is UseOf for a broker that serves clients. Only a running broker has Active indexes then, because
+// startup recovers a segment that was left open.
+func UseAfterStartup(known situation.Facts, next int64) Use {
+	use := UseOf(known, next)
+	if use == Active && !known.Running() {
+		return Rebuilt
+	}
+	return use
+}

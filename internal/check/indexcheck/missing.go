@@ -1,0 +1,23 @@
+package indexcheck
+
+import (
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// Missing returns the finding about a missing .index or .timeindex, without a message. It is for the commands that notice
+// this without a check of the segment. use must be Rebuilt if startup recovers the segment, as it does without an .index.
+func Missing(kind indexfile.Kind, file string, use Use) finding.Finding {
+	if kind == indexfile.Offset {
+		f := finding.At(finding.IndexMissing, file)
+		f.Detail.Harms = []finding.Harm{finding.RecoveryAtStartup}
+		return f
+	}
+	f := finding.At(finding.TimeIndexMissing, file)
+	if use == Rebuilt {
+		f.SetEffects(finding.Effect{Harm: finding.RecoveryAtStartup, Text: "the next startup recovers the segment and rebuilds this index"})
+	} else {
+		f.SetEffects(finding.Undated...)
+	}
+	return f
+}

@@ -1,0 +1,155 @@
+package sanity
+
+import (
+	"encoding/binary"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// In these scenes, every batch has one offset, and every batch of a segment but the first has an entry in both indexes.
+
+// expectHarms checks the kinds of harm that the findings name for each index, as in "0.index: fetches-fail". The broker
+// was shut down cleanly unless a step says otherwise.
+func expectHarms(t *testing.T, name, drawing, want string, steps ...step) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		t.Helper()
+		s := newScene(t, drawing, append([]step{cleanShutdown}, steps...)...)
+		var lines []string
+		_, err := CheckStore(t.Context(), s.open(), s.options, func(f *finding.Finding) error {
+			if f.Severity == finding.Info || f.Code.Area() != finding.AreaIndex {
+				return nil
+			}
+			line := fmt.Sprintf("%s: %s", baseName(f.File)[19:], strings.Trim(fmt.Sprint(f.Detail.Harms), "[]"))
+			if len(lines) == 0 || lines[len(lines)-1] != line {
+				lines = append(lines, line)
+			}
+			if f.Broker == "" {
+				t.Errorf("%s has no effect", f)
+			}
+			return nil
+		})
+		if got := strings.Join(lines, "; "); err != nil || got != want {
+			t.Errorf("got %q (%v), want %q", got, err, want)
+		}
+	})
+}
+
+// patched overwrites four bytes of a file.
+func patched(name string, at int, value int32) step {
+	return func(s *scene) { binary.BigEndian.PutUint32(s.files[fullName(name)][at:], uint32(value)) }
+}
+
+func shortened(name string, size int) step {
+	return func(s *scene) { s.files[fullName(name)] = s.files[fullName(name)][:size] }
+}
+
+// abortEntries replaces a .txnindex. Each entry has the first, the last and the last stable offset, and the producer of
+// the existing first entry.
+func abortEntries(name string, entries ...[3]int64) step {
+	return func(s *scene) {
+		producer := int64(binary.BigEndian.Uint64(s.files[fullName(name)][2:]))
+		var data []byte
+		for _, e := range entries {
+			data = batchtest.AppendTxnIndex(data, batchtest.AbortedTxn{ProducerID: producer, FirstOffset: e[0], LastOffset: e[1], LastStableOffset: e[2]})
+		}
+		s.files[fullName(name)] = data
+	}
+}
+
+var (
+	crashed = lacking(".kafka_cleanshutdown")
+	// inCopy makes the partition a directory outside any log dir.
+	inCopy = func(s *scene) {
+		lacking("../")(s)
+		naming(".")(s)
+	}
+)
+
+const (
+	// insideBatch is a position at which the broker reads a length that is too small, and pastLog one after any log.
+	insideBatch, pastLog = 15, 1 << 20
+	// These are places in the first entry of an .index.
+	entryOffset, entryPosition = 0, 4
+)
+
+func TestStartupComesBeforeAnyLookup(t *testing.T) {
+	lastPastLog := patched("0.index", 8+entryPosition, pastLog)
+	expectHarms(t, "the last entry finds nothing", "ppp", "0.index: wrong-log-end", lastPastLog)
+	expectHarms(t, "an earlier one", "ppp", "0.index: consumers-hang wrong-time-lookups", patched("0.index", entryPosition, pastLog))
+	expectHarms(t, "in a rolled segment", "ppp|p", "0.index: records-skipped wrong-time-lookups", lastPastLog)
+	expectHarms(t, "in a copy, both are possible", "ppp", "0.index: wrong-log-end consumers-hang wrong-time-lookups", lastPastLog, inCopy)
+	expectHarms(t, "after a crash", "ppp", "0.index: recovery-at-startup", lastPastLog, crashed)
+	expectHarms(t, "flushed before a crash", "ppp|p", "0.index: records-skipped wrong-time-lookups", lastPastLog, crashed, recoveryPoint(3))
+	expectHarms(t, "the last entry throws", "ppp", "0.index: startup-fails", patched("0.index", 8+entryPosition, insideBatch))
+	expectHarms(t, "the entry of an open transaction throws", "pAp|p", "0.index: startup-fails", patched("0.index", entryPosition, insideBatch))
+	expectHarms(t, "the same without a transaction", "ppp|p", "0.index: fetches-fail wrong-time-lookups", patched("0.index", entryPosition, insideBatch))
+	expectHarms(t, "more zeros than fit", "ppp", "0.index: startup-fails", extended("0.index", make([]byte, 11<<20)))
+
+	expect(t, "without a log", "ppp", "without the log, kafsck can't tell", patched("0.index", 8+entryOffset, 1), lacking("0.log"), naming("0.index"))
+	expect(t, "the log end is named", "ppp", "ends at offset 0 instead of 3|reuses their offsets", cleanShutdown, lastPastLog)
+	expect(t, "below the log start", "ppp", "deletes all segments", cleanShutdown, lastPastLog, logStartAt(1))
+	expect(t, "another file fails first", "ppp", "ends at offset 0 instead of 3", cleanShutdown, lastPastLog, withFile("leader-epoch-checkpoint", []byte("x")))
+}
+
+func TestStartupDecidesForAllIndexesOfASegment(t *testing.T) {
+	cutTimes := shortened("1.timeindex", 12)
+	expectHarms(t, "by itself", "p|A-p", "1.timeindex: early-retention wrong-time-lookups", cutTimes)
+	expectHarms(t, "without an .index", "p|A-p", "1.index: recovery-at-startup; 1.timeindex: recovery-at-startup", cutTimes, lacking("1.index"))
+	expectHarms(t, "an abort below the segment", "p|A-p", "1.timeindex: recovery-at-startup; 1.txnindex: recovery-at-startup",
+		cutTimes, abortEntries("1.txnindex", [3]int64{0, 0, 0}))
+	expectHarms(t, "an unknown version", "p|A-p", "1.timeindex: startup-fails; 1.txnindex: startup-fails", cutTimes, patched("1.txnindex", 0, -1))
+	expectHarms(t, "the cause wasn't named", "p|A-p", "1.timeindex: startup-fails", cutTimes, patched("1.txnindex", 0, -1), naming("1.timeindex"))
+	expectHarms(t, "a missing .timeindex", "ppp", "0.timeindex: early-retention wrong-time-lookups", lacking("0.timeindex"))
+}
+
+func TestTheLastTimeDecidesWhateverTheFault(t *testing.T) {
+	const misdated = "0.timeindex: early-retention wrong-time-lookups"
+	for size := range 24 {
+		expectHarms(t, fmt.Sprint("cut to ", size), "ppp|p", misdated, shortened("0.timeindex", size))
+	}
+	expectHarms(t, "further bytes", "ppp|p", "0.timeindex: ", extended("0.timeindex", []byte{1, 1}))
+	expectHarms(t, "a running broker", "ppp", "0.timeindex: ", shortened("0.timeindex", 13), crashed, running)
+	future := patched("0.timeindex", 12, 1000) // the upper half of the last timestamp
+	expectHarms(t, "too late", "ppp|p", "0.timeindex: wrong-time-lookups late-retention", future)
+}
+
+func TestRecordsBelowTheLogStartSufferNoHarm(t *testing.T) {
+	expectHarms(t, "below", "pppp|p", "0.index: ", patched("0.index", entryPosition, pastLog), logStartAt(2))
+	expect(t, "across", "pppp|p", "lookups of offsets 2 to 3 ", cleanShutdown, shortened("0.index", 8), patched("0.index", entryPosition, pastLog), logStartAt(2))
+}
+
+func TestAWrongIndexMisleadsReadCommittedConsumers(t *testing.T) {
+	// The last entry has offset 0 instead of 3, and no lookup ends there. But it bounds the fetches that end before it.
+	lowBound := patched("0.index", 16+entryOffset, 0)
+	expectHarms(t, "an aborted transaction", "pA-p|p", "0.index: aborted-visible", lowBound)
+	expectHarms(t, "a committed one", "pA+p|p", "0.index: ", lowBound)
+	expectHarms(t, "aborted in a later segment", "pApp|-", "0.index: aborted-visible", lowBound)
+	// The fetch of offset 1 begins at offset 2, so it has the entry, but not the marker that ends its effect.
+	skipsMarker := func(s *scene) { index := s.files[fullName("0.index")]; copy(index[4:8], index[12:16]) }
+	expectHarms(t, "a skipped marker", "A-A+|p", "0.index: committed-hidden records-skipped wrong-time-lookups", skipsMarker)
+}
+
+func TestTheHarmOfATxnIndexDependsOnTheTransactions(t *testing.T) {
+	for _, c := range []struct {
+		name, drawing, want string
+		entries             [][3]int64
+	}{
+		{"no entry", "A-", "aborted-visible", nil},
+		{"it begins too late", "AA-", "aborted-visible", [][3]int64{{1, 2, 3}}},
+		{"it begins at a commit", "A+A-", "committed-hidden", [][3]int64{{0, 3, 4}}},
+		{"it begins at other records", "pA-", "", [][3]int64{{0, 2, 3}}},
+		{"it begins before another abort", "A-A-", "aborted-visible", [][3]int64{{0, 1, 2}, {0, 3, 4}}},
+		{"it ends after a commit", "A-A+", "committed-hidden", [][3]int64{{0, 3, 2}}},
+		{"it ends after other records", "A-pp", "", [][3]int64{{0, 3, 2}}},
+		{"a low last stable offset", "pA-", "", [][3]int64{{1, 2, 0}}},
+		{"a high one before another entry", "A-A-", "aborted-visible", [][3]int64{{0, 1, 1 << 40}, {2, 3, 4}}},
+		{"it is for the committed transaction", "A+A-p", "aborted-visible committed-hidden", [][3]int64{{0, 1, 2}}},
+	} {
+		expectHarms(t, c.name, c.drawing, "0.txnindex: "+c.want, abortEntries("0.txnindex", c.entries...))
+	}
+}
