@@ -2,18 +2,23 @@ package finding
 
 import "strings"
 
-// EffectOf returns the consequence of a finding. Only the check of a whole partition works out what damaged bytes in a
-// log cost, so without that, the result says what they usually do.
-func EffectOf(f *Finding) string {
-	isDamagedLog := f.Code.Class() == BrokenBytes && strings.HasSuffix(f.File, ".log")
+// IsUnreadable reports whether the code is for bytes that are no valid batch. What those cost depends on what follows
+// them in the log, so such a code has no fixed consequence.
+func (c Code) IsUnreadable() bool {
+	_, isFixed := consequences[c]
+	return c.Class() == BrokenBytes && !isFixed
+}
+
+// SetUsualEffect says what unreadable bytes in a log usually do at the finding's severity, and leaves any other finding
+// as it is. Only the check of a whole partition works out what they cost.
+func SetUsualEffect(f *Finding) {
 	switch {
-	case f.Broker != "" || !isDamagedLog:
+	case !f.Code.IsUnreadable() || !strings.HasSuffix(f.File, ".log"):
 	case f.Severity == Warning && f.Code.IsTail(): // as a crash leaves it
-		return "recovery truncates the log here"
+		f.Broker = "recovery truncates the log here"
 	case f.Severity == Error:
-		return "consumers can get stuck here, and a broker's recovery can truncate the log here"
+		f.Broker = "consumers can get stuck here, and a broker's recovery can truncate the log here"
 	}
-	return f.Broker
 }
 
 // OnlySlowsFetches reports whether a finding is a warning about an .index that gives right answers, but only after a long

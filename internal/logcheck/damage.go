@@ -25,6 +25,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	}
 	f := finding.FromCorrupt(e)
 	f.File = w.log.File
+	finding.SetUsualEffect(&f)
 	defer w.seen.addHole(Hole{Finding: &f}, header)
 	if f.Code.IsTail() {
 		w.rateTail(&f)
