@@ -34,5 +34,5 @@ func TestAMissingTxnIndexIsOnlyExcusedIfNoIndexWasCopied(t *testing.T) {
 	const code = " txnindex-entry-missing"
 	expect(t, "only the logs", "A-|p", "warning"+code, lacking("index"), copied)
 	expect(t, "the other indexes", "A-|p", "error"+code, lacking(".txnindex"), copied)
-	expect(t, "a broker's log dir", "A-|p", "error txnindex-entry-missing", lacking("index"), cleanShutdown)
+	expect(t, "a broker's log dir", "A-|p", "error"+code, lacking("index"), cleanShutdown)
 }

@@ -266,13 +266,10 @@ func (x *Txns) beginsWithinAbort(e *txnEntry) bool {
 	return false
 }
 
-// earliestRecord returns the first offset of the transaction, even if that is in a segment that wasn't read. It is −1 if
-// consumers can get no record of it.
+// earliestRecord is like firstRecord, but also looks into the segments that weren't read if this one has records.
 func (m *Abort) earliestRecord() int64 {
-	if m.LookBack != nil {
-		if first := m.LookBack(); first >= 0 {
-			return first
-		}
+	if m.LookBack != nil && !m.Emptied && !m.OfLater && m.LookBack() >= 0 {
+		return m.LookBack()
 	}
-	return m.FirstOffset
+	return m.firstRecord()
 }

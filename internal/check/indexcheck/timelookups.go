@@ -116,7 +116,7 @@ func (s *Loaded) timeEffectsOfOffsets(ctx context.Context) (effects []finding.Ef
 		switch {
 		case !search.indexMisleads:
 		case search.position >= 0:
-			return []finding.Effect{{Harm: finding.WrongTimeLookups, Text: "lookups by time can fail or give wrong answers"}}
+			return []finding.Effect{{Harm: finding.WrongTimeLookups, Text: "lookups by time go wrong"}}
 		default:
 			effects = []finding.Effect{{Harm: finding.WrongTimeLookups, Text: "lookups by time can throw IllegalArgumentException"}}
 		}
