@@ -141,17 +141,45 @@ func (b *Baseline) read(r io.Reader) error {
 
 // line has the fields of an output object that are used.
 type line struct {
-	Type        string         `json:"type"`
-	Version     int            `json:"version"`
-	Code        string         `json:"code"`
-	Severity    string         `json:"severity"`
-	File        string         `json:"file"`
-	Position    *int64         `json:"position"`
-	EndPosition *int64         `json:"endPosition"`
-	Offset      *int64         `json:"offset"`
-	LastOffset  *int64         `json:"lastOffset"`
-	Slot        *int64         `json:"slot"`
-	Detail      finding.Detail `json:"detail"`
+	Type        string       `json:"type"`
+	Version     int          `json:"version"`
+	Code        string       `json:"code"`
+	Severity    string       `json:"severity"`
+	File        string       `json:"file"`
+	Position    *int64       `json:"position"`
+	EndPosition *int64       `json:"endPosition"`
+	Offset      *savedOffset `json:"offset"`
+	LastOffset  *savedOffset `json:"lastOffset"`
+	Slot        *int64       `json:"slot"`
+	Detail      lineDetail   `json:"detail"`
+}
+
+// lineDetail has the fields of a finding.Detail that are used.
+type lineDetail struct {
+	ContinueOffset *savedOffset `json:"continueOffset"`
+	Count          int64        `json:"count"`
+	LastSlot       int64        `json:"lastSlot"`
+}
+
+// savedOffset is an offset in a baseline. Damage can make an offset huge, and a formatter such as jq 1.6 rounds that to a
+// float64, which may be just outside the range of an int64. So a baseline compares offsets as float64s, which is exact
+// up to 2^53.
+type savedOffset int64
+
+func (o *savedOffset) UnmarshalJSON(text []byte) error {
+	var rounded float64
+	if err := json.Unmarshal(text, &rounded); err != nil {
+		return err
+	}
+	switch {
+	case rounded != math.Trunc(rounded) || math.Abs(rounded) > math.MaxInt64:
+		return fmt.Errorf("%s is not an offset", text)
+	case rounded == math.MaxInt64: // both are 2^63 as a float64
+		*o = math.MaxInt64
+	default:
+		*o = savedOffset(rounded)
+	}
+	return nil
 }
 
 // add adds one object of the output. A finding that an old release may have reported differently is also kept in
@@ -181,7 +209,7 @@ func (b *Baseline) add(l line) error {
 		e.lastOffset = math.MaxInt64 // its offsets don't count
 	}
 	if next := l.Detail.ContinueOffset; next != nil && code.IsTail() {
-		e.lastOffset = *next - 1 // it is worse if the next segment is gone too
+		e.lastOffset = int64(*next) - 1 // it is worse if the next segment is gone too
 	}
 	joined := b.joinDamage(&l, k)
 	// If the baseline has a finding several times, keep the worst value of each field.
@@ -234,7 +262,8 @@ func extentOf(f *finding.Finding) extent {
 }
 
 func worse(is, was extent) bool {
-	return is.severity > was.severity || is.end > was.end || is.lastOffset > was.lastOffset ||
+	hasMoreOffsets := float64(is.lastOffset) > float64(was.lastOffset) // see savedOffset
+	return is.severity > was.severity || is.end > was.end || hasMoreOffsets ||
 		is.lastSlot > was.lastSlot || is.count > was.count
 }
 
@@ -250,19 +279,20 @@ func keyOf(code, file string, position, slot, offset int64) key {
 		_, _ = io.WriteString(h, s) // writing to a hash never fails
 		_, _ = h.Write([]byte{0})
 	}
-	for _, n := range []int64{position, slot, offset} {
+	for _, n := range []int64{position, slot} {
 		_, _ = h.Write(strconv.AppendInt(nil, n, 10))
 		_, _ = h.Write([]byte{0})
 	}
+	_, _ = h.Write(strconv.AppendFloat(nil, float64(offset), 'g', -1, 64)) // see savedOffset
 	return key(h.Sum(nil)[:16])
 }
 
 func portable(file string) string { return path.Clean(strings.ReplaceAll(file, `\`, "/")) }
 
 // orMinusOne returns −1 for null in JSON, as in a finding.
-func orMinusOne(n *int64) int64 {
+func orMinusOne[N ~int64](n *N) int64 {
 	if n == nil {
 		return -1
 	}
-	return *n
+	return int64(*n)
 }
