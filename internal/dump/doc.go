@@ -13,6 +13,6 @@
 // A record is "unchecked" if it may differ from what the broker wrote: its batch is damaged, or has offsets that can't
 // be believed, or the record is an old message with a wrong checksum of its own.
 //
-// A record is "undecoded" if its key or value should have a schema, or the format of an internal topic, but kafsck can
-// only show its raw bytes.
+// The "sides" of a record are its key and its value. A side is "undecoded" if kafsck has only its raw bytes, although it
+// should have a schema or the format of an internal topic, or looks as if it had a schema.
 package dump

@@ -3,6 +3,7 @@ package dump
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -84,6 +85,11 @@ func ParseTemplate(format string) (*Template, error) {
 		t.parts = append(t.parts, templatePart{pending, noToken})
 	}
 	return t, nil
+}
+
+// has reports whether the format string has a token.
+func (t *Template) has(wanted token) bool {
+	return slices.ContainsFunc(t.parts, func(p templatePart) bool { return p.token == wanted })
 }
 
 func isToken(letter rune) bool {

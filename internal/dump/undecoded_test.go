@@ -25,6 +25,12 @@ func TestUndecodedRecordsAreCountedIfTheOutputMayHideThem(t *testing.T) {
 		{"0.log", "value=absent redacted", 2, 1, ""},
 		{"0.log", "value=absent from=2", 1, 2, "value, byte"},
 		{"0.log", "value=absent key=c", 1, 2, "value, byte"},
+		{"0.log", "value=.", 0, 0, ""}, // no match is missed, and the errors are printed
+		{"0.log", "key=b", 0, 0, ""},
+		{"0.log", "%k%o%S", 0, 0, ""},
+		{"0.log", "%o key=b", 0, 0, ""},
+		{"0.log", "%s key=b", 1, 1, "schema 2"},
+		{"0.log", "%s key=b as-hex", 0, 0, ""},
 		{"0.log", "%s", 2, 1, "schema 2"},
 		{"0.log", "%s limit=1", 0, 0, ""},
 		{"0.log", "%s key=a", 0, 0, ""}, // the other values aren't decoded
@@ -33,6 +39,7 @@ func TestUndecodedRecordsAreCountedIfTheOutputMayHideThem(t *testing.T) {
 		{"0.log", "data", 0, 0, ""},
 		{"0.log", "json", 0, 0, ""},
 		{offsetsLog, "auto value=absent", 1, 0, "value: "},
+		{offsetsLog, "auto %o", 0, 0, ""},
 		{offsetsLog, "auto data", 0, 0, ""},
 	} {
 		got := dumpIn(t, dir, c.path, "use-schemas "+c.settings).summaries[0].Decoding
@@ -41,4 +48,26 @@ func TestUndecodedRecordsAreCountedIfTheOutputMayHideThem(t *testing.T) {
 			t.Errorf("%s: %+v", c.settings, got)
 		}
 	}
+}
+
+func TestUnknownSchemasAreCountedWithoutASubject(t *testing.T) {
+	const unknown = "\x00\x00\x00\x00\x02\x04hi!"
+	registry := oneRecord(batchtest.KV(`{"keytype":"SCHEMA","subject":"other-value","version":1,"magic":1}`, stringSchema))
+	log := logOf(batchtest.NewBatch(0, 0, batchtest.KV("a", unknown), batchtest.KV(unknown, "b"), batchtest.KV("c", "plain")))
+	dir := sample(t, changes{schemasLog: registry, "0.log": log})
+	const reason = ", byte 1: schema 2 is not among the schemas"
+	for settings, want := range map[string]Decoding{
+		"value=absent": {SearchedValues: true, Undecoded: 1, FirstReason: "value" + reason, MayMissMatches: true},
+		"key=absent":   {Undecoded: 1, FirstOffset: 1, FirstReason: "key" + reason, MayMissMatches: true, DoubtfulKeys: 1},
+		"%s":           {Undecoded: 1, FirstReason: "value" + reason, PrintsRawBytes: true},
+		"%s key=a":     {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, MayMissMatches: true, DoubtfulKeys: 1},
+		"data json":    {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, DoubtfulKeys: 1},
+		"%o":           {},
+	} {
+		want.HasContents = true
+		if got := dumpIn(t, dir, "0.log", "use-schemas "+settings).summaries[0].Decoding; got != want {
+			t.Errorf("%s: got %+v, want %+v", settings, got, want)
+		}
+	}
+	dumpIn(t, dir, "0.log", "use-schemas data json").expect(t, "a doubt isn't printed", counts{"decoded": 0, "error": 0})
 }

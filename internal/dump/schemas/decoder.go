@@ -63,13 +63,12 @@ func (d *Decoder) DecodeKey(r *recordbatch.Record) *Record {
 	return &d.record
 }
 
-// DecodeValue completes the record that DecodeKey has begun. It returns nil if neither the key nor the value has a
-// schema or should have one.
+// DecodeValue completes the record that DecodeKey has begun. It returns nil if the record is plain without any doubt.
 func (d *Decoder) DecodeValue(r *recordbatch.Record) *Record {
 	if r.HasValue {
 		d.value.decode(&d.record.Value, r.Value, &d.valueHeader)
 	}
-	if d.record.Key.Format == "" && d.record.Value.Format == "" && !d.record.Failed() {
+	if d.record.IsPlain() && !d.record.HasDoubt() {
 		return nil
 	}
 	return &d.record
@@ -93,6 +92,8 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 		to.Name, err = d.body(s)
 	}
 	switch {
+	case guess && err != nil && (s != nil || d.hasPlausibleID(data)):
+		*to = Side{Doubt: err}
 	case guess && (err != nil || d.hasExtraBytes): // the data only happened to look like a frame
 		*to = Side{}
 	case err != nil:
@@ -103,6 +104,22 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 	default:
 		to.JSON = d.out
 	}
+}
+
+// maxIDGap is how far above the highest known id an unknown one is still plausible. A registry counts its ids up from 1,
+// or from 100,001 in Confluent Cloud. Random bytes begin with such a frame about once in five million times.
+const maxIDGap = 200_000
+
+// hasPlausibleID reports whether data of at least idFrameSize bytes begins with an id that a registry may have assigned.
+// An unknown GUID is never plausible, because any 16 bytes could be one.
+func (d *sideDecoder) hasPlausibleID(data []byte) bool {
+	const lengthSize = 4
+	beginsWithItsLength := int64(binary.BigEndian.Uint32(data)) == int64(len(data)-lengthSize)
+	if data[0] != magicID || beginsWithItsLength {
+		return false
+	}
+	id := int64(binary.BigEndian.Uint32(data[1:]))
+	return id > 0 && id <= int64(d.registry.highestID)+maxIDGap
 }
 
 // begin reads the frame and returns the schema that it names. It leaves d.readPosition at the start of the encoded

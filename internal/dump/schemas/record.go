@@ -19,6 +19,9 @@ type Side struct {
 	Format string // AVRO, PROTOBUF or JSON; "" without a known schema
 	Name   string // of the record or message; may be ""
 	Err    *Error
+	// Doubt is why data that looks like the wire format doesn't decode, if nothing says that it must have a schema.
+	// The data may be plain, so this is no failure, and the other fields are empty.
+	Doubt *Error
 }
 
 // Error says where and why a key or a value doesn't decode.
@@ -44,7 +47,8 @@ func (e *Error) in(outer string) *Error {
 
 func (e *Error) inItem(i int) *Error { return e.in("[" + strconv.Itoa(i) + "]") }
 
-func (e *Error) describe(side string) string {
+// Describe returns the error as a text. side is "key" or "value".
+func (e *Error) Describe(side string) string {
 	if e.Field == "" {
 		return fmt.Sprintf("%s, byte %d: %s", side, e.Byte, e.Reason)
 	}
@@ -54,14 +58,20 @@ func (e *Error) describe(side string) string {
 // Failed reports whether the key or the value has an error.
 func (r *Record) Failed() bool { return r.Key.Err != nil || r.Value.Err != nil }
 
+// IsPlain reports whether neither the key nor the value has a schema or should have one.
+func (r *Record) IsPlain() bool { return r.Key.Format == "" && r.Value.Format == "" && !r.Failed() }
+
+// HasDoubt reports whether the key or the value has a Doubt.
+func (r *Record) HasDoubt() bool { return r.Key.Doubt != nil || r.Value.Doubt != nil }
+
 // Failure describes the errors of both sides. It is "" if there are none.
 func (r *Record) Failure() string {
 	var parts []string
 	if r.Key.Err != nil {
-		parts = append(parts, r.Key.Err.describe("key"))
+		parts = append(parts, r.Key.Err.Describe("key"))
 	}
 	if r.Value.Err != nil {
-		parts = append(parts, r.Value.Err.describe("value"))
+		parts = append(parts, r.Value.Err.Describe("value"))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/md5" //nolint:gosec // as in guid.go
 	"encoding/binary"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -43,7 +44,7 @@ func shown(d *Decoder, value string) string {
 	record := &recordbatch.Record{HasValue: true, Value: []byte(value)}
 	d.DecodeKey(record)
 	r := d.DecodeValue(record)
-	if r == nil {
+	if r == nil || r.IsPlain() {
 		return "no schema"
 	}
 	return string(r.Value.JSON) + r.Failure()
@@ -121,6 +122,38 @@ func TestWithoutASubjectEveryByteMustFit(t *testing.T) {
 	} {
 		if got := shown(d, value); got != want {
 			t.Errorf("%q: got %s, want %s", value, got, want)
+		}
+	}
+}
+
+func TestWhichDataWithoutASubjectRaisesADoubt(t *testing.T) {
+	d := replay(registered("other", 1, 1, `"string"`, "")).Decoder("t", false)
+	hasDoubt := func(value []byte) bool {
+		r := &recordbatch.Record{Value: value, HasValue: true}
+		d.DecodeKey(r)
+		got := d.DecodeValue(r)
+		return got != nil && got.HasDoubt()
+	}
+	for value, want := range map[string]bool{
+		framed(2, "\x06abc"):          true,
+		framed(1, "\x08abc"):          true, // a known schema that doesn't fit
+		"\x00\x00\x01\x86\xa7\x06abc": true, // an id of Confluent Cloud
+		framed(1, "\x06abc"):          false,
+		framed(2, "\x04ab"):           false, // 8 bytes
+		framed(0, "\x06abc"):          false,
+		"\x00\x00\x00\x05hello":       false, // a length and a text
+		"\x00h\x00e\x00y":             false, // UTF-16
+	} {
+		if got := hasDoubt([]byte(value)); got != want {
+			t.Errorf("%q: got %v", value, got)
+		}
+	}
+	random := rand.NewChaCha8([32]byte{})
+	hash := make([]byte, 20)
+	for range 100_000 {
+		_, _ = random.Read(hash) // it never fails
+		if hasDoubt(hash) {
+			t.Fatalf("the random bytes %x raise a doubt", hash)
 		}
 	}
 }
