@@ -25,7 +25,10 @@ func (run *partitionRun) describeMissing(plan *Plan, segment *logdir.Segment) {
 		x := &plan.Files[i]
 		if x.Damaged && *segment.File(indexKinds[x.Kind]) == nil && x.Kind != indexfile.Txn && plan.Fault(x) == nil {
 			x.Missing = new(indexcheck.Missing(x.Kind, x.File, use))
-			x.Missing.Message = "the log has no " + x.Kind.Suffix()
+			x.Missing.Message = "the segment has no " + x.Kind.Suffix()
+			if x.Kind == indexfile.Time {
+				x.Missing.Severity = indexcheck.MissingTimesSeverity(use, segment.Index != nil)
+			}
 		}
 	}
 }
