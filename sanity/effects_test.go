@@ -103,6 +103,7 @@ func TestStartupDecidesForAllIndexesOfASegment(t *testing.T) {
 	expectHarms(t, "an abort below the segment", "p|A-p", "1.timeindex: recovery-at-startup; 1.txnindex: recovery-at-startup",
 		cutTimes, abortEntries("1.txnindex", [3]int64{0, 0, 0}))
 	expectHarms(t, "an unknown version", "p|A-p", "1.timeindex: startup-fails; 1.txnindex: startup-fails", cutTimes, patched("1.txnindex", 0, -1))
+	expectHarms(t, "an .index that wasn't named", "p|ppp", "1.timeindex: startup-fails", cutTimes, patched("1.index", 8+entryPosition, insideBatch), naming("1.timeindex"))
 	expectHarms(t, "the cause wasn't named", "p|A-p", "1.timeindex: startup-fails", cutTimes, patched("1.txnindex", 0, -1), naming("1.timeindex"))
 	expectHarms(t, "a missing .timeindex", "ppp", "0.timeindex: early-retention wrong-time-lookups", lacking("0.timeindex"))
 }

@@ -24,7 +24,8 @@ func SetUsualEffect(f *Finding) {
 // OnlySlowsFetches reports whether a finding is a warning about an .index that gives right answers, but only after a long
 // scan of the log.
 func OnlySlowsFetches(f *Finding) bool {
-	return f.Severity == Warning && (f.Code == IndexEntriesMissing || f.Code == IndexPreallocated)
+	doesWorse := len(f.Detail.Harms) > 0 && f.Detail.Harms[0].rank() < SlowFetches.rank()
+	return f.Severity == Warning && (f.Code == IndexEntriesMissing || f.Code == IndexPreallocated) && !doesWorse
 }
 
 // SuggestsLongerLog reports whether a finding is about index entries outside their log. The log may then have lost

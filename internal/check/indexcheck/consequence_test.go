@@ -155,6 +155,16 @@ func TestTheRangesOfSlotsAgreeWithTheSearches(t *testing.T) {
 	}
 }
 
+func TestAStaleEntryOnlyMisleadsInAClosedIndex(t *testing.T) {
+	for name, end := range map[string]End{"closed": closed, "active": active} {
+		x := offsetsOf(t, pairs{{19, 100}, {29, 270}, {}}.offsets())
+		validLog(5).check(x, end)
+		if got := x.MayMislead(); statuses(x) != "ok stale" || got != (name == "closed") {
+			t.Errorf("%s: the entries are %q, and may mislead: %v", name, statuses(x), got)
+		}
+	}
+}
+
 func TestTheHarmOfAllWrongEntriesIsAddedUp(t *testing.T) {
 	runOffsetRows(t, []indexRow{
 		// The lookups of 19 to 28 and of 39 begin inside a batch.

@@ -36,7 +36,8 @@ type Loaded struct {
 	Times   *Times
 	Txns    *Txns
 
-	transactions *transactions // nil until they are needed
+	transactions    *transactions // nil until they are needed
+	indexMayMislead bool          // of the .index; set while the effects of the .txnindex are worked out
 }
 
 // Explain sets the consequence of the warnings and errors about one index, given its Effects. If the file does harm,
@@ -58,14 +59,14 @@ func (s *Loaded) Explain(kind indexfile.Kind, faults []*finding.Finding, effects
 	}
 }
 
-// Effects returns the harm that one index does to clients. Its check must be in s.
+// Effects returns the harm that one index does to clients. Unless that is the .index, its check must be in s.
 func (s *Loaded) Effects(ctx context.Context, kind indexfile.Kind) []finding.Effect {
 	switch kind {
 	case indexfile.Offset:
-		if s.Offsets.Layout.FileBytes > math.MaxInt32 {
+		if s.OffsetCheck(ctx).Layout.FileBytes > math.MaxInt32 {
 			return []finding.Effect{{Harm: finding.FetchesFail, Text: "all lookups in the segment fail"}, {Harm: finding.WrongTimeLookups}}
 		}
-		if s.Offsets.Count().Wrong == 0 {
+		if !s.Offsets.MayMislead() {
 			return nil
 		}
 		return slices.Concat(s.fetchEffects(ctx), s.timeEffectsOfOffsets(ctx), s.abortEffectsOfOffsets(ctx))
@@ -100,8 +101,8 @@ func (s *Loaded) harmlessEntries(kind indexfile.Kind) string {
 // logIsIntact reports whether the checks have seen every batch of the log.
 func (s *Loaded) logIsIntact() bool { return !s.End.Damaged && !s.End.Displaced }
 
-// offsets returns the check of the .index. If the caller has left that file out, it is compared with the headers now.
-func (s *Loaded) offsets(ctx context.Context) *Offsets {
+// OffsetCheck returns the check of the .index. If the caller has left that file out, it is compared with the headers now.
+func (s *Loaded) OffsetCheck(ctx context.Context) *Offsets {
 	if s.Offsets != nil {
 		return s.Offsets
 	}

@@ -71,8 +71,8 @@ func (s *Loaded) skipsAnAbortMarker(ctx context.Context) bool {
 func (s *Loaded) boundsTooLow(ctx context.Context) bool {
 	x := s.Offsets
 	aborted := s.abortedAsIndexed(ctx, x.firstFetchedOffset(s.LogStart))
-	for slot, state := range x.states {
-		if !state.wrong() {
+	for slot := range x.states {
+		if !x.mayMislead(slot) {
 			continue
 		}
 		low, high := x.fetchEndsBoundedBy(slot)
@@ -121,7 +121,7 @@ func (x *Offsets) firstFetchedOffset(logStart int64) int64 {
 	first := int64(math.MaxInt64)
 	for offset := max(x.base, logStart); offset <= x.logEnd.LastOffset; {
 		slot := slotOf(offset)
-		if slot < 0 || x.entries[slot].position <= 0 || !x.states[slot].wrong() {
+		if slot < 0 || x.entries[slot].position <= 0 || !x.mayMislead(slot) {
 			return min(first, offset)
 		}
 		if e := &x.entries[slot]; e.atBatch() {
@@ -149,6 +149,7 @@ func (s *Loaded) abortEffects(ctx context.Context) []finding.Effect {
 	case len(wrong) > mostWrongEntries, slices.Contains(x.states, markerLost), !s.listTransactions(ctx).complete:
 		return showsAndHides("read_committed consumers may get records of aborted transactions, or miss committed ones")
 	}
+	s.indexMayMislead = s.OffsetCheck(ctx).MayMislead()
 	shows := s.missesAnAbort(ctx, wrong)
 	hides := slices.ContainsFunc(wrong, func(slot int) bool { return s.coversACommit(ctx, &x.entries[slot]) })
 	return effectsIf(shows, hides)
@@ -208,11 +209,14 @@ func (s *Loaded) missesAnAbort(ctx context.Context, wrong []int) bool {
 	return false
 }
 
-// upperBound returns the bound of a fetch that ends with the first batch of t, if the .index is right.
+// upperBound returns the bound of a fetch that ends with the first batch of t. If the .index is wrong too, it
+// returns the lowest one that the .index alone isn't blamed for.
 func (s *Loaded) upperBound(ctx context.Context, t *transaction) int64 {
-	x := s.offsets(ctx)
+	x := s.OffsetCheck(ctx)
 	slot := sort.Search(len(x.states), func(slot int) bool { return x.position(slot) >= t.firstEnd })
 	switch {
+	case s.indexMayMislead:
+		return t.first + 1
 	case slot < len(x.states):
 		return max(x.key(slot), t.firstLast+1)
 	case s.End.Newest:

@@ -29,7 +29,7 @@ type timeSearch struct {
 // wrongTimeSearches yields the searches in the segment that fail, or that begin after the record that they should find.
 func (s *Loaded) wrongTimeSearches(ctx context.Context) iter.Seq[timeSearch] {
 	return func(yield func(timeSearch) bool) {
-		index, times := s.offsets(ctx), s.times()
+		index, times := s.OffsetCheck(ctx), s.times()
 		slotOf := index.offsetSearch()
 		reaching := s.timesReachingSegment(index, times)
 		// try examines the lookups of the times from low to high, which begin at an offset.
@@ -40,7 +40,7 @@ func (s *Loaded) wrongTimeSearches(ctx context.Context) iter.Seq[timeSearch] {
 				return true
 			}
 			slot := slotOf(offset)
-			if slot < 0 || index.states[slot] == unchecked || index.states[slot] == stale {
+			if slot < 0 || index.states[slot] == unchecked || index.isOverwritten(slot) {
 				return true
 			}
 			e := &index.entries[slot]
@@ -64,7 +64,7 @@ func (s *Loaded) wrongTimeSearches(ctx context.Context) iter.Seq[timeSearch] {
 		}
 		for slot := range times.states {
 			low, high := times.keysEndingAt(slot, times.key)
-			if times.states[slot] != stale && !try(low, high, index.base+int64(times.entries[slot].offset)) {
+			if !times.isOverwritten(slot) && !try(low, high, index.base+int64(times.entries[slot].offset)) {
 				return
 			}
 		}
@@ -133,7 +133,7 @@ func (s *Loaded) timeEffects(ctx context.Context) []finding.Effect {
 			Text: "producers can fail: the broker refuses writes once it has to add an entry after the last one, whose offset is too high",
 		})
 	}
-	if s.Times.Count().Wrong == 0 {
+	if !s.Times.MayMislead() {
 		return effects
 	}
 	var latest *timeSearch
