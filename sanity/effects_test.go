@@ -135,6 +135,12 @@ func TestAWrongIndexMisleadsReadCommittedConsumers(t *testing.T) {
 	expectHarms(t, "a skipped marker", "A-A+|p", "0.index: committed-hidden records-skipped wrong-time-lookups", skipsMarker)
 }
 
+func TestAWrongEntryHidesThoseOfLaterSegments(t *testing.T) {
+	// Producer 2 has its only batch in the first segment, and its entry in the third. A fetch stops reading in the second.
+	expectHarms(t, "it is aborted", "A'|A-|-'", "1.txnindex: aborted-visible", abortEntries("1.txnindex", [3]int64{1, 2, 1}))
+	expectHarms(t, "it is committed", "A'|A-|+'", "1.txnindex: ", abortEntries("1.txnindex", [3]int64{1, 2, 1}))
+}
+
 func TestTheHarmOfATxnIndexDependsOnTheTransactions(t *testing.T) {
 	for _, c := range []struct {
 		name, drawing, want string

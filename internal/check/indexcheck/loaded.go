@@ -36,8 +36,7 @@ type Loaded struct {
 	Times   *Times
 	Txns    *Txns
 
-	transactions    *transactions // nil until they are needed
-	indexMayMislead bool          // of the .index; set while the effects of the .txnindex are worked out
+	transactions *transactions // nil until they are needed
 }
 
 // Explain sets the consequence of the warnings and errors about one index, given its Effects. If the file does harm,

@@ -149,7 +149,6 @@ func (s *Loaded) abortEffects(ctx context.Context) []finding.Effect {
 	case len(wrong) > mostWrongEntries, slices.Contains(x.states, markerLost), !s.listTransactions(ctx).complete:
 		return showsAndHides("read_committed consumers may get records of aborted transactions, or miss committed ones")
 	}
-	s.indexMayMislead = s.OffsetCheck(ctx).MayMislead()
 	shows := s.missesAnAbort(ctx, wrong)
 	hides := slices.ContainsFunc(wrong, func(slot int) bool { return s.coversACommit(ctx, &x.entries[slot]) })
 	return effectsIf(shows, hides)
@@ -168,6 +167,10 @@ func (s *Loaded) missesAnAbort(ctx context.Context, wrong []int) bool {
 	// isCutOff reports whether the broker stops at a wrong entry before a slot, in a fetch with this upper bound.
 	isCutOff := func(slot int, bound int64) bool {
 		return slices.ContainsFunc(wrong, func(w int) bool { return w < slot && x.entries[w].LastStableOffset >= bound })
+	}
+	// A fetch from an earlier segment reads this file on its way to the later ones.
+	if from := s.listTransactions(ctx).spanningFrom; from >= 0 && isCutOff(len(x.states), from+1) {
+		return true
 	}
 	for _, t := range s.listTransactions(ctx).all {
 		if !t.aborted {
@@ -209,14 +212,11 @@ func (s *Loaded) missesAnAbort(ctx context.Context, wrong []int) bool {
 	return false
 }
 
-// upperBound returns the bound of a fetch that ends with the first batch of t. If the .index is wrong too, it
-// returns the lowest one that the .index alone isn't blamed for.
+// upperBound returns the bound of a fetch that ends with the first batch of t. It assumes a right .index.
 func (s *Loaded) upperBound(ctx context.Context, t *transaction) int64 {
 	x := s.OffsetCheck(ctx)
 	slot := sort.Search(len(x.states), func(slot int) bool { return x.position(slot) >= t.firstEnd })
 	switch {
-	case s.indexMayMislead:
-		return t.first + 1
 	case slot < len(x.states):
 		return max(x.key(slot), t.firstLast+1)
 	case s.End.Newest:

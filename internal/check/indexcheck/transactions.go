@@ -38,6 +38,9 @@ type transactions struct {
 	all []transaction
 	// complete is false if the log is damaged, or has more transactions than are kept.
 	complete bool
+	// spanningFrom is the lowest first offset of the transactions that begin before the segment, and are aborted after it.
+	// It is −1 if there is none.
+	spanningFrom int64
 }
 
 const mostTransactions = 1 << 19
@@ -45,7 +48,7 @@ const mostTransactions = 1 << 19
 // listTransactions reads the transactions of the log, once.
 func (s *Loaded) listTransactions(ctx context.Context) *transactions {
 	if s.transactions == nil {
-		s.transactions = &transactions{}
+		s.transactions = &transactions{spanningFrom: -1}
 		s.transactions.complete = s.transactions.read(ctx, s) && s.logIsIntact()
 		s.markLaterAborts()
 	}
@@ -107,7 +110,7 @@ func (t *transaction) latestAbort() int64 {
 	return t.previousAbort
 }
 
-// markLaterAborts finds out which of the transactions without a marker are aborted in a later segment. Like a broker,
+// markLaterAborts finds out which transactions without a marker here are aborted in a later segment. Like a broker,
 // it reads the later .txnindex files until an entry shows that all of them have ended.
 func (s *Loaded) markLaterAborts() {
 	unended := map[int64]*transaction{}
@@ -118,7 +121,7 @@ func (s *Loaded) markLaterAborts() {
 	}
 	const mostFiles = 64
 	files := 0
-	for i := 0; i < len(s.Later) && len(unended) > 0 && files < mostFiles; i++ {
+	for i := 0; i < len(s.Later) && files < mostFiles; i++ {
 		if s.Later[i].TxnIndex == nil {
 			continue
 		}
@@ -126,6 +129,10 @@ func (s *Loaded) markLaterAborts() {
 		for _, e := range readAborts(&s.Later[i]) {
 			if t := unended[e.ProducerID]; t != nil && e.FirstOffset <= t.last {
 				t.aborted = true
+			}
+			spans := 0 <= e.FirstOffset && e.FirstOffset < s.Files.BaseOffset && s.LogStart < s.Files.BaseOffset && !s.IsFirst
+			if from := &s.transactions.spanningFrom; spans && (*from < 0 || e.FirstOffset < *from) {
+				*from = e.FirstOffset
 			}
 			if e.LastStableOffset >= s.End.Next {
 				return
