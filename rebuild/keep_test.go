@@ -134,6 +134,21 @@ func TestAnEntryDoesNotReachAcrossAGapByAGuess(t *testing.T) {
 	requireNote(t, plans, "producer 1 at offset 1.")
 }
 
+func TestSeveralTransactionsMayBeInterruptedByOneGap(t *testing.T) {
+	for drawing, want := range map[string]string{
+		"AA'|++'|AA'--'": "3-6 2-7",
+		"AA'|+|AA'--'":   "2-5 4-6", // the gap has only one offset
+	} {
+		b := draw(t, drawing)
+		b.remove("*02.*", "*.snapshot", "*.txnindex")
+		b.compactedTo(4)
+		b.mustRebuild(rebuild.Options{InPlace: true, OnlyDamaged: true})
+		if got := abortsOf(t, b.file(2, ".txnindex")); got != want {
+			t.Errorf("%s: got %q, want %q", drawing, got, want)
+		}
+	}
+}
+
 func TestASnapshotHasNoTransactionThatMayHaveEndedInAGap(t *testing.T) {
 	b := draw(t, "aA|+a|aa|a")
 	b.remove("*02.*", "*.snapshot")

@@ -63,6 +63,10 @@ func TestSnapshotOfAnIncompleteLog(t *testing.T) {
 	expect(t, "a gap that may be compaction", "**|p", "!"+code, dropped(1))
 	expect(t, "a gap that can't be", "**pp", code, dropped(1), plainTopic, stray)
 	expect(t, "a gap where no cleaner has been", "**pp", code, dropped(1), withFile("../cleaner-offset-checkpoint", batchtest.OffsetCheckpoint()))
+	lacksSegment := lacking("1.log", "1.index", "1.timeindex", "1.snapshot", "3.snapshot")
+	expect(t, "inside a lost segment", "*|**|p", "!"+code, lacksSegment, withFile("../cleaner-offset-checkpoint", batchtest.OffsetCheckpoint()),
+		snapshotWith(2, func(*batchtest.ProducerEntry) {}))
+	expect(t, "it shows that an abort is of a later transaction", "A|+|-", "!txnindex", lacking("1.log", "1.index", "1.timeindex"), plainTopic)
 	expect(t, "only headers are read", "pA", "!"+code, empty, atDepth(Headers))
 	expect(t, "no gap", "*|p", code, snapshotWith(1, wrongSequence))
 	expect(t, "inside a batch", "*", "!"+code, altered(0, func(b *batchtest.Batch) { *b = gBatch(0, 2, zoo.At) }))

@@ -15,10 +15,10 @@ func (s *scene) replaces(want ...string) {
 	s.Helper()
 	o := s.plan()
 	r := o.replica(0)
-	changes, err := draft.Build(s.Context(), o.cluster.Store, r, s.at("stage"))
+	result, err := draft.Build(s.Context(), o.cluster.Store, r, s.at("stage"))
 	s.Must(err)
 	var got []string
-	for _, change := range changes {
+	for _, change := range result.Changes {
 		got = append(got, strings.TrimLeft(filepath.Base(change.Path), "0"))
 	}
 	o.lists("changed files", got, want)

@@ -57,7 +57,7 @@ type Abort struct {
 	After   int64 // offset of the producer's previous marker, −1 if there is none
 	Emptied bool  // the cleaner has removed all of its records
 	// OfLater means that this marker doesn't belong to the transaction that began at FirstOffset, because its
-	// producer epoch is too high. That transaction's own marker was lost to compaction or damage.
+	// producer epoch is too high, or a snapshot has shown its end. That transaction's own marker was lost to compaction or damage.
 	OfLater bool
 	// Known means that FirstOffset and Stable are certain: the log isn't damaged, and was read from its first record
 	// or from a producer snapshot on.

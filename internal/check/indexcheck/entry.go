@@ -12,7 +12,7 @@ import (
 // checked. BatchBase and BatchLast are only set if HasBatch is.
 type Entry struct {
 	Status    EntryStatus  // Right, Wrong, Unchecked, or Stale (left over from before a truncation)
-	Code      finding.Code // the finding code of a Wrong entry
+	Code      finding.Code // the finding code of a Wrong entry, or of one that reveals a lost marker
 	Why       string       // what is wrong with it
 	HasBatch  bool
 	BatchBase int64 // the first offset of the batch
@@ -35,7 +35,7 @@ func (s *slots) entry(slot int, batch func(slot int) (first, last int64, ok bool
 		return Entry{}
 	}
 	e := Entry{Status: s.states[slot].status()}
-	if e.Status == Wrong {
+	if s.states[slot].wrong() {
 		// The slot's state says what is wrong. Each kind of index reports that fault under its own code.
 		e.Code, e.Why = codes[s.Kind].faults[s.states[slot]], why(slot)
 	}

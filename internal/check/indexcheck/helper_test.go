@@ -2,6 +2,7 @@ package indexcheck
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -153,7 +154,7 @@ func statuses(x Checker) string {
 	for slot := range x.Count().Entries {
 		e := x.Entry(slot)
 		_, fault, _ := strings.Cut(string(e.Code), "-")
-		words = append(words, [...]string{Unchecked: "?", Right: "ok", Stale: "stale", Wrong: fault}[e.Status])
+		words = append(words, [...]string{Unchecked: cmp.Or(fault, "?"), Right: "ok", Stale: "stale", Wrong: fault}[e.Status])
 	}
 	return strings.Join(words, " ")
 }

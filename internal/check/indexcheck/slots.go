@@ -53,6 +53,8 @@ func (s state) wrong() bool { return s > stale }
 
 func (s state) status() EntryStatus {
 	switch {
+	case s == markerLost: // it gets a finding, but the entry may well be right
+		return Unchecked
 	case s.wrong():
 		return Wrong
 	case s == stale:

@@ -123,6 +123,7 @@ func TestTxnEntryWithoutAMarker(t *testing.T) {
 		{"in the gap before it", entry, nil, End{Next: 30}, "?", ""},
 		{"it begins before the producer's last marker", aborts{{1, 2, 10, 11}}, nil, End{Next: 30}, "mismatch", ""},
 		{"after a damaged end", entry, nil, End{Damaged: true}, "?", ""},
+		{"after a damaged end, and across a marker", aborts{{1, 2, 10, 11}}, nil, End{Damaged: true}, "mismatch", ""},
 		{"after a compacted end", entry, nil, compacted, "?", ""},
 		{"the active segment is never compacted", entry, nil, End{Compacted: true, Newest: true, Next: 30}, "mismatch", ""},
 		{"below a compacted segment", belowBase, nil, compacted, "mismatch", ""},

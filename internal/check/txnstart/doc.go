@@ -10,5 +10,5 @@
 // follower gets those when it catches up with a leader that has compacted its log.
 //
 // A *part* is a series of the producer's batches without such a gap, as 5 to 6 above. A *witness* is a file that the broker
-// wrote while it still had the missing offsets: a producer snapshot after the gap, or the .txnindex of the marker's segment.
+// wrote while it still had the missing offsets: a producer snapshot or a .txnindex after the gap.
 package txnstart

@@ -17,9 +17,14 @@ type Start struct {
 	Offset int64
 	// Witnessed means that a witness lists a transaction that begins at Offset.
 	Witnessed bool
+	// Guessed means that no witness shows whether the transaction has ended in Gap.
+	Guessed bool
+	Gap     offsets.Span
 	// Earlier reaches from the first to the last record that the replay has counted to the transaction, although they
 	// come before Offset. It is nil if the replay is right.
 	Earlier *offsets.Span
+	// AbortMarker is the offset of the producer's next marker if that is an abort, or −1. It is only set with Earlier.
+	AbortMarker int64
 	// Resumes is the offset of the producer's first record after those, or math.MaxInt64 if the transaction has none.
 	Resumes int64
 }
@@ -81,17 +86,23 @@ func (f *Finder) Of(producer, first, at int64) (Start, error) {
 	if !hasSnapshot {
 		listed, isListed = f.witnesses.startOfAbort(t.marker.offset, producer, first)
 	}
-	switch {
-	case open.hasSince(producer, first), isListed && listed == first:
+	isConfirmed := open.hasSince(producer, first) || isListed && listed == first
+	if isConfirmed || !hasSnapshot && f.witnesses.holdsBackAfter(gap.Last, first) {
 		return Start{Offset: first, Witnessed: true}, nil
-	case isListed && listed < at && t.mayBeginAt(listed):
+	}
+	isListed = isListed && t.mayBeginAt(listed)
+	if isListed && listed < at {
 		start := t.startAt(listed)
 		start.Witnessed = true
 		return start, nil
-	case t.marker.commits && !hasSnapshot: // the replay hides nothing, and compaction leaves such gaps
+	}
+	start := t.startAt(gap.Last)
+	start.Guessed = !hasSnapshot && !isListed
+	start.Gap = gap
+	if start.Guessed && t.marker.commits { // the replay hides nothing, and compaction leaves such gaps
 		return replayed, nil
 	}
-	return t.startAt(gap.Last), nil
+	return start, nil
 }
 
 func (f *Finder) transaction(b begun) *transaction {
@@ -179,7 +190,10 @@ func (t *transaction) mayBeginAt(offset int64) bool {
 
 // startAt divides the records at an offset, which must follow the first part.
 func (t *transaction) startAt(offset int64) Start {
-	start := Start{Offset: offset, Earlier: new(t.parts[0].records), Resumes: math.MaxInt64}
+	start := Start{Offset: offset, Earlier: new(t.parts[0].records), AbortMarker: -1, Resumes: math.MaxInt64}
+	if t.marker.offset != noMarker && !t.marker.commits {
+		start.AbortMarker = t.marker.offset
+	}
 	for _, p := range t.parts {
 		if p.records.Last >= offset {
 			start.Resumes = p.records.First

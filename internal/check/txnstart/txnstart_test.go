@@ -87,6 +87,8 @@ func TestWhereATransactionBegins(t *testing.T) {
 
 		{"the index confirms the replay", "AA|aa|A-", second, 5, ".txnindex", "0 witnessed"},
 		{"the index of a later segment does", "AA|aa|aa|A-", second, 4, ".txnindex", "0 witnessed"},
+		{"another abort shows that it was open", "AA|aa|A'-'|aa", second, 8, ".txnindex", "0 witnessed"},
+		{"an abort before the gap doesn't", "AA'-'|+|aa", []int64{3}, 6, ".txnindex", "3 without 0-0"},
 		{"the index begins in the gap", "AA|+A|A-", second, 5, ".txnindex", "3 witnessed without 0-1 resumes at 4"},
 		{"the index begins after the gap", "AA|+a|A-", second, 5, ".txnindex", "4 witnessed without 0-1 resumes at 4"},
 		{"the index spans the second gap", "AA|+a|Aa|aa|A-", []int64{2, 6}, 9, ".txnindex", "4 witnessed without 0-1 resumes at 4"},
@@ -100,7 +102,8 @@ func TestWhereATransactionBegins(t *testing.T) {
 func TestAWitnessThatContradictsTheLogIsIgnored(t *testing.T) {
 	for _, first := range []int64{1, 5, 6} { // before the gap, after a certain record, and at the marker
 		p := draw("AA|+a|AA-")
-		p.Files[batchtest.FileName(4, ".txnindex")] = batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{ProducerID: 1, FirstOffset: first, LastOffset: 6})
+		entry := batchtest.AbortedTxn{ProducerID: 1, FirstOffset: first, LastOffset: 6, LastStableOffset: 7}
+		p.Files[batchtest.FileName(4, ".txnindex")] = batchtest.AppendTxnIndex(nil, entry)
 		if got, want := describe(finder(t, p, []int64{2}, ".txnindex").Of(1, 0, 6)), "3 without 0-1 resumes at 4"; got != want {
 			t.Errorf("an entry from %d: got %q, want %q", first, got, want)
 		}

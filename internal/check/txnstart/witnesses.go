@@ -15,6 +15,8 @@ type witnesses struct {
 	open      map[string]firstOffsets // by the path of a snapshot; nil for a corrupt one
 	indexed   *logdir.Partition
 	aborts    abortIndex // the .txnindex that was used last
+	// heldBack has, for each last stable offset in a .txnindex, the last marker at which it applied. It is nil until needed.
+	heldBack map[int64]int64
 }
 
 // firstOffsets has the first offset of each open transaction, by producer.
@@ -77,9 +79,11 @@ func (w *witnesses) indexAt(offset int64) *abortIndex {
 	return &w.aborts
 }
 
+// anyBase serves as the base offset of a .txnindex, whose entries have absolute offsets.
+const anyBase = 0
+
 func readAborts(r io.ReaderAt, size int64) (abortIndex, error) {
 	x := abortIndex{begun: map[begun]bool{}, byMarker: map[int64]begun{}}
-	const anyBase = 0 // the entries have absolute offsets
 	for e, err := range indexfile.NewTxnReader(r, size, anyBase).Entries() {
 		if err != nil {
 			return abortIndex{}, err
@@ -105,4 +109,28 @@ func (w *witnesses) startOfAbort(marker, producer, first int64) (start int64, li
 	}
 	entry, exists := w.indexAt(marker).byMarker[marker]
 	return entry.first, exists && entry.producer == producer
+}
+
+// holdsBackAfter reports whether a transaction that begins at first was still the oldest open one at an abort after an offset.
+func (w *witnesses) holdsBackAfter(offset, first int64) bool {
+	if w.heldBack == nil {
+		w.heldBack = map[int64]int64{}
+		for _, s := range w.indexed.Segments {
+			logdir.Parse(s.TxnIndex, w.readStableOffsets)
+		}
+	}
+	marker, exists := w.heldBack[first]
+	return exists && marker > offset
+}
+
+func (w *witnesses) readStableOffsets(r io.ReaderAt, size int64) (struct{}, error) {
+	for e, err := range indexfile.NewTxnReader(r, size, anyBase).Entries() {
+		if err != nil {
+			return struct{}{}, err
+		}
+		if e.LastStableOffset < e.LastOffset {
+			w.heldBack[e.LastStableOffset] = e.LastOffset
+		}
+	}
+	return struct{}{}, nil
 }
