@@ -15,6 +15,7 @@ type Outcome string
 // The outcomes, the mildest first.
 const (
 	UnknownOutcome Outcome = ""
+	IndexesRebuilt Outcome = "indexes-rebuilt" // startup recovers the segments whose indexes are wrong
 	ProblemsRemain Outcome = "problems-remain" // every log is complete, but other files or its content stay wrong
 	ShortLeader    Outcome = "short-leader"    // a replica that lacks records may be elected
 	RecordsAtRisk  Outcome = "records-at-risk" // a log is damaged or incomplete
@@ -29,7 +30,7 @@ func (s *Report) outcomeOfStartingAnyway() Outcome {
 	for _, o := range s.allObjections {
 		found[o.outcome()] = true
 	}
-	for _, outcome := range []Outcome{UnknownOutcome, RecordsAtRisk, ShortLeader} {
+	for _, outcome := range []Outcome{UnknownOutcome, RecordsAtRisk, ShortLeader, ProblemsRemain, IndexesRebuilt} {
 		if found[outcome] {
 			return outcome
 		}
@@ -60,8 +61,21 @@ func outcomeOf(p *repair.Remedy) Outcome {
 		return RecordsAtRisk
 	case class == finding.Lagging:
 		return ShortLeader
+	case class == finding.Derived && worstHarm(p) == finding.RecoveryAtStartup:
+		return IndexesRebuilt
 	case class == finding.Derived:
 		return ProblemsRemain
 	}
 	return UnknownOutcome
+}
+
+// worstHarm returns what the damaged indexes of a problem's replica do at worst, or "" if that isn't known.
+func worstHarm(p *repair.Remedy) finding.Harm {
+	switch {
+	case p.Replica == nil || p.Code.Area() != finding.AreaIndex:
+		return ""
+	case p.FailsStartup:
+		return finding.StartupFails
+	}
+	return p.Replica.WorstHarm()
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
@@ -48,6 +49,15 @@ func (l Loss) with(spans ...offsets.Span) Loss {
 	l.Offsets = offsets.Union(slices.Concat(l.Offsets, spans)...)
 	l.Records = l.Offsets.Count()
 	return l
+}
+
+// touches reports whether a finding is known to be about some of the lost offsets.
+func (l Loss) touches(f *finding.Finding) bool {
+	if f.Offset < 0 {
+		return false
+	}
+	span := offsets.Span{First: f.Offset, Last: max(f.Offset, f.LastOffset)}
+	return l.Offsets.Intersect(offsets.Spans{span}) != nil || l.UnknownFrom != nil && span.Last >= *l.UnknownFrom
 }
 
 // LossesOf sums up what a repair gives up.
@@ -116,16 +126,28 @@ func (s *Report) Losses() (lost, missing Losses) {
 // keeps although startup would truncate them and no other replica has them.
 func (s *Report) LossesAtStartup() Losses {
 	byPartition := make(map[string]Loss)
+	givenUp := make(map[string]int64)
 	for _, l := range LossesOf(s.Costs.Losses) {
 		byPartition[l.Partition] = l
+		givenUp[l.Partition] = l.Records
 	}
-	for _, p := range s.Problems {
+	for _, p := range s.problemsOfFiles() {
 		losesForGood := p.Lost && p.TruncatedAtStartup && p.Holder < 0
-		if p.Planned && losesForGood && p.Records > byPartition[p.Partition].Records {
-			byPartition[p.Partition] = Loss{Partition: p.Partition, Records: p.Records}
+		// Records lacks those of a batch that can't be read to its end, so it may not include the ones that are given up.
+		records := max(p.Records, intactAfterDamage(p)+givenUp[p.Partition])
+		if p.Planned && losesForGood && records > byPartition[p.Partition].Records {
+			byPartition[p.Partition] = Loss{Partition: p.Partition, Records: records}
 		}
 	}
 	return sortedLosses(byPartition)
+}
+
+// intactAfterDamage counts the intact records that startup truncates along with damaged bytes. A repair keeps them.
+func intactAfterDamage(p *repair.Remedy) int64 {
+	if p.Replica == nil || p.Replica.Prediction == nil || p.Code.Class() != finding.BrokenBytes {
+		return 0
+	}
+	return p.Replica.Prediction.Lost.IntactRecords
 }
 
 // Records counts the records that are known to be lost.

@@ -49,7 +49,7 @@ func isDeletion(p *repair.Remedy) bool {
 // objections returns all objections, the most important first. ofPlan are those that planning the repair has
 // found.
 func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
-	for _, p := range s.Problems {
+	for _, p := range s.problemsOfFiles() {
 		all = append(all, objectionsOf(p)...)
 	}
 	s.explainLostEnds(all)

@@ -23,7 +23,7 @@ type remedies = []*repair.Remedy
 func problemWith(code finding.Code, changes ...func(*repair.Remedy)) *repair.Remedy {
 	p := repair.NoRemedy(&facts.Problem{
 		Partition: "orders-0", Code: code, Severity: finding.Error, Records: 5,
-		Replica: &facts.Replica{LogDir: new(facts.LogDir), Partition: new(logdir.Partition)},
+		Replica: &facts.Replica{LogDir: &facts.LogDir{Evidence: new(evidence.Dir)}, Partition: new(logdir.Partition)},
 		Finding: &finding.Finding{Code: code, File: "the-file", Message: ownMessage},
 	})
 	for _, change := range changes {
