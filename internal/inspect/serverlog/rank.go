@@ -52,6 +52,7 @@ const (
 	rankError
 	rankVague
 	rankSignal
+	rankLosingRecords
 	rankSurvived
 	rankWarning
 	rankResult
@@ -67,6 +68,8 @@ func (c *Cause) rank() int {
 	switch {
 	case c.Reason == &stoppedWhileLoading:
 		return rankSignal
+	case c.StopLoss != "": // Kafka logs this as information, but only a broker that is down is more urgent
+		return rankLosingRecords
 	case c.Reason == &recovering, c.Reason == &loading:
 		return rankUnfinished
 	case c.Reason == &stoppedWhileStarting: // even if startup still went on

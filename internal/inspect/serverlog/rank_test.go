@@ -49,3 +49,18 @@ func TestGoodStartupOutdatesEarlierErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletionOfFreshRecordsRanksBeforeWhatTheBrokerSurvives(t *testing.T) {
+	const deletion = "INFO Deleting segment LogSegment(baseOffset=0, size=900, largestRecordTimestamp=0) due to log retention time 86400000ms breach"
+	for _, other := range []string{
+		"WARN [LogLoader partition=a-0, dir=/data] Corruption found in segment 271, truncating to offset 309",
+		"WARN Found an orphaned index file /data/a-0/00000000000000000000.index, with no corresponding log file.",
+		routineError,
+	} {
+		for _, log := range []string{inWholeLog(other, deletion), inWholeLog(deletion, other)} {
+			if first := causesOf(t, log)[0]; first.StopLoss == "" {
+				t.Errorf("%q comes first in\n%s", first.Title, log)
+			}
+		}
+	}
+}

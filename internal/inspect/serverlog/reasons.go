@@ -28,6 +28,8 @@ type Reason struct {
 	// PossibleCauses lists the causes of a message that has several, the commonest first. The suggested next step shows
 	// which one applies.
 	PossibleCauses []Possibility
+	// StopLoss is set if the broker goes on deleting records, and says how to stop that.
+	StopLoss string
 
 	// askUserFor is set if the message doesn't give the cause. It names the part of the log that does.
 	askUserFor request

@@ -127,10 +127,11 @@ var cleanerReasons = []Reason{
 		recognisedBy: anyText("kafka-log-cleaner-thread … Stopped"),
 	},
 	{
-		Kind:  CauseInLogDirs,
-		Code:  finding.TimeIndexPreallocated,
-		Title: "retention treats segments as decades old",
-		Why:   "The largest timestamp of these segments is 0, so retention deletes them at once. Set retention.ms of the topic to -1 until you know why.",
+		Kind:     CauseInLogDirs,
+		Code:     finding.TimeIndexPreallocated,
+		Title:    "retention treats segments as decades old",
+		Why:      "The largest timestamp of these segments is 0, so retention deletes them at once. " + suspendRetention,
+		StopLoss: suspendRetention,
 		PossibleCauses: []Possibility{
 			{finding.TimeIndexPreallocated, "It happens after a restart: the .timeindex ends with zeros, because a crash or the file system left it untrimmed. Rebuild the indexes while the broker is stopped."},
 			{Text: "A producer writes the timestamp 0. Correct it, or set message.timestamp.type=LogAppendTime."},
@@ -142,3 +143,5 @@ var cleanerReasons = []Reason{
 		),
 	},
 }
+
+const suspendRetention = "Set retention.ms of the topic to -1 until you know why."
