@@ -28,9 +28,9 @@ func (run *partitionRun) lacksOnlyEnd(s *scan) bool {
 }
 
 // isLeftToRecovery reports whether the recovery after a crash replaces a damaged index. A file that is unreadable or too
-// large can make startup fail before that, and an entry that may show a misplaced batch points to a fault in the log.
+// large can make startup fail before that.
 func (run *partitionRun) isLeftToRecovery(plan *Plan, x *Index) bool {
 	isTooLarge := x.Before != nil && x.Before.Entries*x.Kind.EntrySize() > run.settings.MaxIndexSize
-	mayShowMovedBatch := slices.ContainsFunc(plan.Findings, func(f finding.Finding) bool { return f.Detail.BatchPosition != nil })
-	return x.Damaged && !x.Unreadable && !isTooLarge && !mayShowMovedBatch && crash.Recovers(run.partition, x.File)
+	outlastsRecovery := slices.ContainsFunc(plan.Findings, crash.OutlastsRecovery)
+	return x.Damaged && !x.Unreadable && !isTooLarge && !outlastsRecovery && crash.Recovers(run.partition, x.File)
 }

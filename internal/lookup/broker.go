@@ -8,7 +8,9 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -25,6 +27,8 @@ type Broker struct {
 	// Failure says why the Outcome is Fails, and Exception is what Kafka throws, if that is known.
 	Failure   Failure
 	Exception *indexfile.KafkaError
+	// FailsAt is the file at which startup fails, unless that happens in the search for the log end.
+	FailsAt string
 	// WrongLogEnd is the log end offset that startup derives from a wrong .index, or nil if it finds the right one.
 	WrongLogEnd *int64
 	// Continues means that a fetch finds nothing in the one segment that was named, and that another segment follows.
@@ -60,7 +64,7 @@ const (
 	OutOfRange           // the offset is outside of what the broker takes for the log
 	Throws               // the search throws an exception
 	InvalidBatch         // the search ends at bytes that aren't a valid batch
-	DoesNotLoad          // startup throws an exception when it looks for the log end
+	DoesNotLoad          // startup throws an exception
 )
 
 var (
@@ -89,7 +93,10 @@ func (l *lookup) askBroker() error {
 	}
 	b := &brokerSearch{lookup: l, version: version}
 	err := b.search()
-	if errors.Is(err, errUnpredictable) || b.recoveryMeetsDamage() {
+	if failure := b.otherFailureOfStartup(err); failure != nil {
+		b.answer = Broker{FailsAt: failure.File}
+		err = errors.Join(errDoesNotLoad, failure.KafkaError)
+	} else if errors.Is(err, errUnpredictable) || b.recoveryMeetsDamage() {
 		return nil
 	}
 	if err != nil && !b.answer.failWith(err) {
@@ -98,6 +105,18 @@ func (l *lookup) askBroker() error {
 	b.dropMatchPastEnd()
 	l.result.Broker = &b.answer
 	return b.compare()
+}
+
+// otherFailureOfStartup returns why a stopped broker never gets to the search, which has ended with err. It only
+// simulates startup if a finding says that it fails, and the search hasn't shown that itself.
+func (b *brokerSearch) otherFailureOfStartup(err error) *startup.Failure {
+	p := b.partition
+	failsStartup := func(f finding.Finding) bool { return f.Does(finding.StartupFails) }
+	ofStoppedBroker := !p.known.Running() && !p.known.InCopy()
+	if !ofStoppedBroker || errors.Is(err, errDoesNotLoad) || !slices.ContainsFunc(b.result.Findings, failsStartup) {
+		return nil
+	}
+	return p.store.StartupFailure(b.ctx, p.listing)
 }
 
 // dropMatchPastEnd follows Partition.fetchOffsetForTimestamp, which returns no match at or above the high watermark.

@@ -43,15 +43,15 @@ func MayBeUnusedSpace(s *store.Store, f *finding.Finding) bool {
 	return p != nil && s.ZerosAtEnd(p) != store.UnwrittenZeros && len(s.LostRecords(p, store.OffsetsOf(p, p.NewestBase()))) == 0
 }
 
-// isRecoveredIndex reports whether a finding is about an index that the recovery after a crash rebuilds anyway. An entry
-// that may show a misplaced batch doesn't count, because the fault may be in the log.
+// isRecoveredIndex reports whether a finding is about an index that the recovery after a crash rebuilds anyway.
 func isRecoveredIndex(s *store.Store, f *finding.Finding) bool {
-	return f.Code.Area() == finding.AreaIndex && f.Detail.BatchPosition == nil && crash.Recovers(loadedPartition(s, f.File), f.File)
+	return f.Code.Area() == finding.AreaIndex && !crash.OutlastsRecovery(*f) && crash.Recovers(loadedPartition(s, f.File), f.File)
 }
 
-// onlyEndsAreLost reports whether a crash explains all faults, except for those of indexes and those that startup repairs.
+// onlyEndsAreLost reports whether a crash explains all faults, except for those of indexes and those that startup repairs,
+// and none of them stops startup.
 func onlyEndsAreLost(f *fault) bool {
-	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool {
+	return !slices.ContainsFunc(f.peers, failsStartup) && !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool {
 		return o.Code.Area() != finding.AreaIndex && !IsLostEnd(f.store, o) && !startupRepairs(f.store, o)
 	})
 }

@@ -121,7 +121,7 @@ func rebuildIndexes(f *fault) advice.Step {
 	for _, index := range findings {
 		files = append(files, index.File)
 	}
-	return NoteIfStartupRebuilds(s, step, files)
+	return NoteIfStartupRebuilds(s, step, files, findings...)
 }
 
 // otherIndexWarnings returns the warnings about missing or slow indexes that the rebuild for an error can fix too.

@@ -64,9 +64,14 @@ func loadedPartition(s *store.Store, path string) *logdir.Partition {
 	return p
 }
 
+func failsStartup(f *finding.Finding) bool { return f.Does(finding.StartupFails) }
+
 // NoteIfStartupRebuilds adds to a step that rebuilds some indexes that startup would do so too, if it recovers all their
-// segments. That is no advice to start, because recovery also truncates a damaged log.
-func NoteIfStartupRebuilds(s *store.Store, step advice.Step, indexes []string) advice.Step {
+// segments and fails at none of the faults. That is no advice to start, because recovery also truncates a damaged log.
+func NoteIfStartupRebuilds(s *store.Store, step advice.Step, indexes []string, faults ...*finding.Finding) advice.Step {
+	if slices.ContainsFunc(faults, failsStartup) {
+		return step
+	}
 	staysAsItIs := func(path string) bool { return !startupRebuilds(s, path) }
 	if len(indexes) > 0 && !slices.ContainsFunc(indexes, staysAsItIs) {
 		step.Why = "startup would also rebuild these indexes, but would then take longer"

@@ -64,6 +64,8 @@ func failedAnswer(r *lookup.Result) string {
 		fails += " with " + e.Class[strings.LastIndex(e.Class, ".")+1:]
 	}
 	switch {
+	case b.FailsAt != "":
+		return fails + " at startup, when it reads " + text.Quote(filepath.Base(b.FailsAt))
 	case b.Failure == lookup.DoesNotLoad:
 		return fails + " at startup, when it looks for the log end with the newest .index"
 	case b.Failure == lookup.OutOfRange:
