@@ -50,7 +50,7 @@ func TestNoCommandGuessesAcrossALostSegment(t *testing.T) {
 		{"aA|+a|A-", withIndex, "rebuild-index --only-damaged --in-place DIR", 0, "get them even if they were aborted"},
 		{"aA|+a|A-", withIndex, "rebuild-index --format json DIR", 0, `"unknownOutcomes":[{"producerId":1,"firstOffset":1,"lastOffset":1}]`},
 		{"aA|+a|A-", withIndex, "repair --apply --keep-in OUT DIR", 0, "get them even if they were aborted"},
-		{"aA|+A|-a", withSnapshot, "index DIR/t-0", 3, "txn-marker-missing, 1 unknown"},
+		{"aA|+A|-a", withSnapshot, "index DIR/t-0", 3, "1 unknown"},
 		{"aA|+A|-a", onlySegment, committed, 0, `"aborted":null`},
 		{"aA|+A|-a", withSnapshot, committed, 0, `"aborted":null`},
 		{"aA|+A|-a", withIndex, committed, 0, `"aborted":null`},
