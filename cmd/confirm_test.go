@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -144,10 +145,6 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 			e.write(log, "")
 			e.Limit = 1
 		}},
-		{name: "a broker that stops", slept: one, doubts: true, prepare: func(e *runningExample) {
-			e.write(log, "")
-			e.at(1, e.stop)
-		}},
 		{name: "an append after the truncation", want: finding.LogZeroHole, slept: one, prepare: func(e *runningExample) {
 			whole := e.read(log)
 			size := 12 + int(binary.BigEndian.Uint32([]byte(whole[8:]))) // of the first batch
@@ -204,6 +201,9 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 				e := newRunningExample(t)
 				c.prepare(e)
 				got := verdictWithin(e.Context(t.Context(), t), t, command, e.logDir)
+				if c.doubts {
+					requireDoubt(t, got)
+				}
 				if command == "sanity-check" {
 					requireOnlyError(t, got, c.want)
 				}
@@ -218,6 +218,51 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// requireDoubt removes the warning about an unconfirmed loss from a verdict, which must have it.
+func requireDoubt(t *testing.T, got verdict) {
+	before := len(got.faults)
+	maps.DeleteFunc(got.faults, func(fault faultInFile, severity string) bool {
+		return fault.code == finding.RecordsUncertain && severity == "warning"
+	})
+	if len(got.faults) == before {
+		t.Errorf("no warning about uncertain records in %v", got.faults)
+	}
+}
+
+func TestABrokerThatStopsDuringTheWait(t *testing.T) {
+	for name, damage := range map[string]func(*runningExample){
+		"an emptied log":      func(e *runningExample) { e.write(newestOfOrders+".log", "") },
+		"a deleted directory": func(e *runningExample) { e.remove("orders-1") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			during := func(command string) (got verdict, logDir string) {
+				e := newRunningExample(t)
+				damage(e)
+				e.at(1, e.stop)
+				return verdictWithin(e.Context(t.Context(), t), t, command, e.logDir), e.logDir
+			}
+			got, logDir := during("status")
+			want := verdictWithin(t.Context(), t, "status", logDir)
+			if got.exit != 3 || got.start != want.start || !maps.Equal(got.faults, want.faults) {
+				t.Errorf("got %+v, but afterwards %+v", got, want)
+			}
+
+			got, _ = during("sanity-check")
+			requireDoubt(t, got)
+
+			// A run with --leaders doesn't start over.
+			leaders := filepath.Join(t.TempDir(), "leaders")
+			must(t, os.WriteFile(leaders, []byte("\tTopic: orders\tPartition: 1\tLeader: 1\tReplicas: 1\tIsr: 1\n"), 0o644))
+			got, _ = during("status --leaders " + leaders)
+			requireDoubt(t, got)
+			if got.start != `"no"` {
+				t.Errorf("start is %s: %s", got.start, got.notes)
+			}
+		})
 	}
 }
 

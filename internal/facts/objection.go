@@ -71,9 +71,10 @@ const (
 // startup that Report.Forecast returns.
 func (s *Report) Forecasts() bool { return s.options.Forecast }
 
-// Stopped reports whether the log dir's broker is stopped, which means that it is running on none of its log dirs.
+// Stopped reports whether the log dir's broker is stopped, which means that it is running on none of its log dirs. A broker
+// that has stopped during the check doesn't count, because its files were excused as those of a running one.
 func (d *LogDir) Stopped() bool {
-	return !slices.ContainsFunc(d.Evidence.Broker.Dirs, situation.DirIsRunning)
+	return !d.Evidence.BrokerRunning && !slices.ContainsFunc(d.Evidence.Broker.Dirs, situation.DirIsRunning)
 }
 
 // HasRecords reports whether any selected partition in the log dir, except the metadata log, has records.

@@ -16,6 +16,8 @@ type Dir struct {
 	// Listing is the log dir. For a partition outside of a log dir, it has no files.
 	Listing *logdir.Dir
 	Path    string
+	// Place says how the broker was left when the check began.
+	Place situation.Place
 	// CleanShutdown means that there is a clean-shutdown marker. BrokerRunning also holds for an archive that was made
 	// while the broker ran.
 	CleanShutdown, BrokerRunning bool
@@ -46,6 +48,7 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	d := &Dir{
 		Listing:       listing,
 		Path:          listing.Path,
+		Place:         place,
 		CleanShutdown: listing.Clean(),
 		BrokerRunning: place.Live(),
 		Broker:        s.brokerOf(listing),

@@ -52,9 +52,23 @@ func (a *PartitionState) WithEndOf(later *PartitionState) *PartitionState {
 	return &state
 }
 
-// UnconfirmedFinding returns the note about a lost end that the broker hasn't confirmed.
+// UnconfirmedFinding returns the warning about a lost end that the broker hasn't confirmed.
 func (m *Missing) UnconfirmedFinding() finding.Finding {
-	return m.uncertainFinding("the running broker hasn't confirmed that with new checkpoints")
+	f := m.uncertainFinding("the running broker hasn't confirmed that with new checkpoints")
+	f.Severity = finding.Warning
+	return f
+}
+
+// ReplacedLogFinding returns the finding about a newest log that isn't the file to which its broker appends.
+func ReplacedLogFinding(log string, isConfirmed bool) finding.Finding {
+	f := finding.At(finding.RecordsMissing, log)
+	if !isConfirmed {
+		f = finding.At(finding.RecordsUncertain, log)
+		f.Severity = finding.Warning
+	}
+	f.Message = "the broker doesn't write to this file, but to a deleted one that had its name"
+	f.Broker = "the records that only the deleted file has are lost when the broker stops"
+	return f
 }
 
 // SuspectedAbsent returns the partitions that a running broker's high watermarks list, although it has no directory

@@ -78,6 +78,9 @@ func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step
 	if step := ForDeletedLog(a.Cluster.Store, disks); !step.IsZero() {
 		return step
 	}
+	if f.Code == finding.RecordsUncertain { // a broker that is still starting shouldn't be stopped for a mere suspicion
+		return advice.Do("check again once the broker responds, or has stopped")
+	}
 	return advice.Do("stop the broker, and check again to get a repair")
 }
 
