@@ -6,10 +6,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -24,7 +25,7 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 			t.Parallel()
 			logDir := filepath.Join(t.TempDir(), "my data")
 			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
-			locktest.Hold(t, logDir)
+			holdWithLogs(t, logDir)
 			log := filepath.Join(logDir, "orders-1", "00000000000000000132.log")
 			want, err := os.ReadFile(log)
 			must(t, err)
@@ -74,7 +75,7 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 			logDir := filepath.Join(t.TempDir(), "data")
 			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
 			must(t, os.Truncate(filepath.Join(logDir, newest+".index"), 0))
-			locktest.Hold(t, logDir)
+			holdWithLogs(t, logDir)
 			for _, pattern := range c.deleted {
 				paths, err := filepath.Glob(filepath.Join(logDir, pattern))
 				must(t, err)
@@ -101,11 +102,7 @@ func TestAShortLogIsOnlyRescuedIfTheBrokerMayHaveAnother(t *testing.T) {
 		logDir := filepath.Join(t.TempDir(), "data")
 		must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
 		log := filepath.Join(logDir, "orders-1", "00000000000000000132.log")
-		// The process with the lock inherits a descriptor that isn't closed on exec.
-		descriptor, err := syscall.Open(log, syscall.O_RDONLY, 0)
-		must(t, err)
-		locktest.Hold(t, logDir)
-		must(t, syscall.Close(descriptor))
+		holdWithLogs(t, logDir)
 		content, err := os.ReadFile(log)
 		must(t, err)
 		if isCopy {
@@ -121,6 +118,92 @@ func TestAShortLogIsOnlyRescuedIfTheBrokerMayHaveAnother(t *testing.T) {
 			t.Errorf("a copy: %t\n%s", isCopy, &out)
 		}
 	}
+}
+
+func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
+	const (
+		newest  = newestOfOrders + ".log"
+		closed  = "orders-1/00000000000000000132.log"
+		rescue  = "next: sh -c "
+		stop    = "next: stop the broker, and check again"
+		healthy = "state healthy"
+	)
+	replace := func(e *runningExample, name string) {
+		e.write("copy", e.read(name))
+		e.rename("copy", name)
+	}
+	for _, c := range []struct {
+		name    string
+		prepare func(*runningExample)
+		exit    int
+		slept   time.Duration
+		want    []string
+	}{
+		{"a full copy of the newest log", func(e *runningExample) { replace(e, newest) }, 3, 10 * time.Second,
+			[]string{"orders-1 records-missing", "to a deleted one", rescue}},
+		{"a full copy beside a broker that hangs", func(e *runningExample) {
+			replace(e, newest)
+			e.Limit = 1
+		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records-uncertain", rescue}},
+		{"an emptied log beside a broker that hangs", func(e *runningExample) {
+			e.write(newest, "")
+			e.Limit = 1
+		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records-uncertain", "once the broker responds"}},
+		{"a full copy of a closed log", func(e *runningExample) { replace(e, closed) }, 0, 0, []string{healthy}},
+		{"a log that was put back from a hard link", func(e *runningExample) {
+			must(e.t, os.Link(filepath.Join(e.logDir, newest), filepath.Join(e.logDir, "link")))
+			e.remove(newest)
+			e.rename("link", newest)
+		}, 0, 0, []string{healthy}},
+		{"a segment that the broker has created again", func(e *runningExample) {
+			e.rename(newest, newest+".deleted")
+			e.write(newest, e.read(newest+".deleted"))
+			e.remove(newest + ".deleted")
+		}, 0, 0, []string{healthy}},
+		{"a partition that the broker has created again", func(e *runningExample) {
+			const old = "orders-1.6d49ddf612364f4f83b8b57166637647-delete"
+			e.rename("orders-1", old)
+			must(e.t, fixture.CopyTree(filepath.Join(e.logDir, "orders-1"), filepath.Join(e.logDir, old)))
+			e.remove(old)
+		}, 0, 0, []string{healthy}},
+		{"an emptied closed log", func(e *runningExample) { e.write(closed, "") }, 3, 0, []string{stop}},
+		{"a moved log", func(e *runningExample) { e.rename(closed, "../"+filepath.Base(closed)) }, 3, 0, []string{"move the files back"}},
+		{"a renamed log", func(e *runningExample) { e.rename(closed, closed+".bak") }, 3, 0, []string{"move the files back"}},
+		{"a moved directory", func(e *runningExample) { e.rename("orders-1", "../orders-1") }, 3, 10 * time.Second, []string{"move the files back"}},
+		{"a deleted directory", func(e *runningExample) { e.remove("orders-1") }, 3, 10 * time.Second, []string{"aside as -stray", rescue}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			e := &runningExample{t: t, logDir: killedExample(t)}
+			e.LogDirs = []string{e.logDir}
+			holdWithLogs(t, e.logDir)
+			c.prepare(e)
+			var out bytes.Buffer
+			exit := cmd.Run(e.Context(t.Context(), t), []string{"status", e.logDir}, cmd.Streams{Out: &out, Err: &out})
+			said := strings.Join(strings.Fields(out.String()), " ")
+			isMissing := func(want string) bool { return !strings.Contains(said, want) }
+			if exit != c.exit || e.Slept != c.slept || slices.ContainsFunc(c.want, isMissing) {
+				t.Errorf("exit code %d after %v, want %d after %v and %q:\n%s", exit, e.Slept, c.exit, c.slept, c.want, &out)
+			}
+		})
+	}
+}
+
+func TestSanityCheckDoesNotSpeakOfStartingARunningBroker(t *testing.T) {
+	e := newRunningExample(t)
+	e.write(newestOfOrders+".log", "")
+	var out bytes.Buffer
+	cmd.Run(e.Context(t.Context(), t), []string{"sanity-check", e.logDir}, cmd.Streams{Out: &out, Err: &out})
+	if said := out.String(); !strings.Contains(said, "next: kafsck status") || strings.Contains(said, "Before you start") {
+		t.Error(said)
+	}
+}
+
+// holdWithLogs locks a log dir by a process that has all its logs open, as a broker does.
+func holdWithLogs(t *testing.T, logDir string) {
+	logs, err := filepath.Glob(filepath.Join(logDir, "*", "*.log"))
+	must(t, err)
+	locktest.Hold(t, logDir, logs...)
 }
 
 // holdOpen starts a process that has a file open until the test ends.

@@ -52,6 +52,11 @@ func (c *checker) suspicionsOf(ctx context.Context, r *unitResult) (all []*suspi
 	if p.mayHaveLostEnd() {
 		all = append(all, p.suspectEnd(ctx))
 	}
+	if newest := p.listing.Newest(); newest != nil && !p.known.Suffix.IsDeleteOrStray() {
+		if open := c.openLogs.Of(p.listing.LogDir().Path); open.IsReplaced(newest.Log.Path) {
+			all = append(all, p.suspectReplacement(newest.Log.Path, open))
+		}
+	}
 	for _, f := range r.report.findings {
 		if f.Code == finding.TxnIndexEntryMissing && f.Severity == finding.Error {
 			all = append(all, p.suspectMissingAbort(f))
@@ -149,6 +154,17 @@ func (p *partitionCheck) readEndsAgain(ctx context.Context, now *logdir.Dir) (st
 		return nil
 	}
 	return state
+}
+
+// suspectReplacement is the suspicion that somebody has replaced the newest log with a copy, so that the broker appends
+// to a deleted file. The broker may instead be about to close a log that it has deleted and created again.
+func (p *partitionCheck) suspectReplacement(log string, open *logdir.OpenLogs) *suspicion {
+	fault := confirm.Fault{Path: log, Offset: -1}
+	s := newSuspicion(p.listing.LogDir(), p.listing.ParsedName, fault, func(*logdir.Dir) bool { return open.IsReplaced(log) })
+	s.ifConfirmed = func() { p.report.add(evidence.ReplacedLogFinding(log, true /* isConfirmed */)) }
+	s.ifUnconfirmed = func() { p.report.add(evidence.ReplacedLogFinding(log, false /* isConfirmed */)) }
+	s.ifGone = func() bool { return false }
+	return s
 }
 
 // suspectMissingAbort is the suspicion that a .txnindex lacks an entry. The broker may instead be about to append it, or

@@ -1,6 +1,10 @@
 package triage
 
 import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -14,6 +18,7 @@ import (
 // ForDeletedLog returns the step for a running broker that lacks a .log, or the zero Step. It comes before any advice
 // that stops the broker, whose open file may be the last copy of those records.
 func ForDeletedLog(s *store.Store, findings []*finding.Finding) (step advice.Step) {
+	var needsRescue, preallocated, lacksTopicID bool
 	for _, f := range findings {
 		if !isAboutLoss(f) {
 			continue
@@ -24,20 +29,66 @@ func ForDeletedLog(s *store.Store, findings []*finding.Finding) (step advice.Ste
 		case mayOnlyBeInArchive(s, f, p):
 			step = because("the files may only be missing from the archive. But if somebody has deleted a .log, stopping the broker destroys its last copy",
 				advice.Do("keep the broker running, and check its own files"))
-		default:
-			return restoreDeletedLogs(p != nil && s.Config(p).Preallocate.Value)
+		case !logDir.Locked() || logDir.OpenLogs().MayHaveDeleted(): // an archive doesn't show what is open
+			needsRescue = true
+			preallocated = preallocated || p != nil && s.Config(p).Preallocate.Value
+			lacksTopicID = lacksTopicID || losesTopicID(f, p)
+		case step.IsZero():
+			step = moveBack(s, f, p, logDir)
 		}
+	}
+	if needsRescue {
+		return restoreDeletedLogs(preallocated, lacksTopicID)
 	}
 	return step
 }
 
+// losesTopicID reports whether a partition lacks its partition.metadata, which the broker doesn't keep open. p is nil if
+// the whole directory is gone.
+func losesTopicID(f *finding.Finding, p *logdir.Partition) bool {
+	if p == nil {
+		return f.Code != finding.MetadataLogMissing
+	}
+	return !p.ParsedName.IsMetadata() && p.TopicID().Absent()
+}
+
+// moveBack returns the step for a log that the broker has open in another place, or the zero Step. p may be nil. The step
+// has no command, because all partitions use the same names, so the file may be that of another.
+func moveBack(s *store.Store, f *finding.Finding, p *logdir.Partition, logDir *logdir.Dir) advice.Step {
+	dir := logdir.Parent(f.File)
+	logs := []string{f.File}
+	if p != nil {
+		for _, segment := range p.Segments {
+			if segment.Log == nil {
+				logs = append(logs, filepath.Join(dir, fmt.Sprintf("%020d.log", segment.BaseOffset)))
+			}
+		}
+	}
+	for _, log := range logs {
+		moved := logDir.OpenLogs().MovedAway(log)
+		if _, err := s.FS().Stat(log); moved == "" || !errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		step := because("the broker has "+moved+" open, which seems to be "+log+". Use mv, because the broker wouldn't write to a copy",
+			advice.Do("keep the broker running, and move the files back"))
+		step.More = []advice.Step{advice.Do("then repeat this check")}
+		return step
+	}
+	return advice.Step{}
+}
+
 // restoreDeletedLogs returns the step with all its conditions. It is the same for closed segments as for the newest,
 // because the command also finds the logs of partitions that weren't checked.
-func restoreDeletedLogs(preallocated bool) advice.Step {
+func restoreDeletedLogs(preallocated, lacksTopicID bool) advice.Step {
 	why := "if somebody has deleted a .log, the broker keeps writing to it, and a shutdown destroys that last copy. " +
 		"The command below saves such logs, and then stops the broker. " +
 		"Run it as the broker's user, on its machine or in its container. " +
-		"The disk needs room for the copies. If you can, first turn off automatic restarts"
+		"The disk needs room for the copies. "
+	if lacksTopicID {
+		why += "First turn off automatic restarts: without partition.metadata, startup sets a directory aside as -stray"
+	} else {
+		why += "If you can, first turn off automatic restarts"
+	}
 	if preallocated { // the command only catches up with such a log after the shutdown, which it may not outlive
 		why += ". In a container, you must first stop the producers, because the logs are preallocated"
 	}
@@ -74,5 +125,6 @@ func mayBeStillOpen(f *finding.Finding, p *logdir.Partition, logDir *logdir.Dir)
 		return segment.Log == nil && f.Offset <= segment.BaseOffset && segment.BaseOffset <= f.LastOffset
 	}
 	// A log that ends too early may be a copy that somebody has put back, while the broker appends to the deleted file.
-	return namesAbsentLog || slices.ContainsFunc(p.Segments, lacksItsLog) || p.MayHaveBeenReplaced(f.File)
+	mayBeReplaced := logDir.Locked() && (!logDir.OpenLogs().Known || logDir.OpenLogs().IsReplaced(f.File))
+	return namesAbsentLog || slices.ContainsFunc(p.Segments, lacksItsLog) || mayBeReplaced
 }

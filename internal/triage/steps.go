@@ -93,6 +93,10 @@ func checkStartupOnCopy(f *fault) advice.Step {
 }
 
 func seeRepairPlan(f *fault) advice.Step {
+	if f.logDir.Locked() && !f.logDir.IsGraylogJournal() { // there is no plan for files that are in use
+		return advice.Do("a broker is running on these files, so see what to do first",
+			f.kafsck("status").Paths(logDirsWith(f.store, f.logDir)...))
+	}
 	owner := "a broker"
 	if f.logDir.IsGraylogJournal() {
 		owner = "Graylog"

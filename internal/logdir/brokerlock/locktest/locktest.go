@@ -37,17 +37,23 @@ func init() {
 	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &lock); err != nil {
 		panic(err)
 	}
+	for _, log := range os.Args[1:] {
+		if _, err := syscall.Open(log, syscall.O_RDONLY, 0); err != nil {
+			panic(err)
+		}
+	}
 	_, _ = os.Stdout.WriteString("held\n")
 	_, _ = io.Copy(io.Discard, os.Stdin)
 	os.Exit(0)
 }
 
 // Hold starts a process that holds the .lock of a log directory until release is
-// called or the test ends. It creates the file if there is none.
-func Hold(t testing.TB, logDir string) (pid int, release func()) {
+// called or the test ends. It creates the file if there is none. The process also keeps the given logs open.
+func Hold(t testing.TB, logDir string, logs ...string) (pid int, release func()) {
 	t.Helper()
 	holder := exec.Command(os.Args[0])
 	holder.Env = append(os.Environ(), fileToHold+"="+filepath.Join(logDir, brokerlock.Name))
+	holder.Args = append(holder.Args, logs...)
 	stop, err := holder.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
