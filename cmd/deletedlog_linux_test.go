@@ -140,7 +140,7 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		want    []string
 	}{
 		{"a full copy of the newest log", func(e *runningExample) { replace(e, newest) }, 3, 10 * time.Second,
-			[]string{"orders-1 records-missing", "to a deleted one", rescue}},
+			[]string{"orders-1 records-missing", "the newest log was replaced", rescue}},
 		{"a full copy beside a broker that hangs", func(e *runningExample) {
 			replace(e, newest)
 			e.Limit = 1

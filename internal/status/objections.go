@@ -184,6 +184,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("kafsck can't read %s in %s", p.Finding.Detail.UnreadLog, name), false
 	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // the directory and its offsets are gone
 		return p.Finding.Message, p.Lost
+	case p.Code == finding.RecordsMissing && p.Records < 0 && p.Replica != nil && p.Replica.LogDir.Evidence.BrokerRunning:
+		return "in " + name + ", " + p.Finding.Message, false // its log was replaced, so no offsets are known
 	case p.Code == finding.RecordsMissing && noIntactCopy:
 		return missingRecords(p, name, records), false
 	case p.Code == finding.RecordsMissing:

@@ -66,7 +66,7 @@ func ReplacedLogFinding(log string, isConfirmed bool) finding.Finding {
 		f = finding.At(finding.RecordsUncertain, log)
 		f.Severity = finding.Warning
 	}
-	f.Message = "the broker doesn't write to this file, but to a deleted one that had its name"
+	f.Message = "the newest log was replaced, and the broker still writes to the deleted file"
 	f.Broker = "the records that only the deleted file has are lost when the broker stops"
 	return f
 }
