@@ -174,9 +174,7 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			e := &runningExample{t: t, logDir: killedExample(t)}
-			e.LogDirs = []string{e.logDir}
-			holdWithLogs(t, e.logDir)
+			e := exampleWithOpenLogs(t)
 			c.prepare(e)
 			var out bytes.Buffer
 			exit := cmd.Run(e.Context(t.Context(), t), []string{"status", e.logDir}, cmd.Streams{Out: &out, Err: &out})
@@ -190,13 +188,20 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 }
 
 func TestSanityCheckDoesNotSpeakOfStartingARunningBroker(t *testing.T) {
-	e := newRunningExample(t)
+	e := exampleWithOpenLogs(t)
 	e.write(newestOfOrders+".log", "")
 	var out bytes.Buffer
 	cmd.Run(e.Context(t.Context(), t), []string{"sanity-check", e.logDir}, cmd.Streams{Out: &out, Err: &out})
 	if said := out.String(); !strings.Contains(said, "next: kafsck status") || strings.Contains(said, "Before you start") {
 		t.Error(said)
 	}
+}
+
+func exampleWithOpenLogs(t *testing.T) *runningExample {
+	e := &runningExample{t: t, logDir: killedExample(t)}
+	e.LogDirs = []string{e.logDir}
+	holdWithLogs(t, e.logDir)
+	return e
 }
 
 // holdWithLogs locks a log dir by a process that has all its logs open, as a broker does.

@@ -13,7 +13,8 @@ import (
 // OpenLogs are the logs that a running broker had open at one moment. They show what somebody has deleted, replaced or
 // moved behind its back.
 type OpenLogs struct {
-	// Known is false if the system doesn't show them.
+	// Known is false if the system doesn't show them. It is also false if the holder of the lock has no log open at all,
+	// because another process may then have them.
 	Known bool
 	// deleted only has files named .log. A broker renames a log to .deleted before it deletes that itself.
 	deleted []brokerlock.OpenLog
@@ -42,7 +43,7 @@ func (d *Dir) OpenLogs() *OpenLogs { return cmp.Or(d.FS(), new(FS)).openLogs.Of(
 
 func openLogsOf(holder brokerlock.Holder) *OpenLogs {
 	all, known := holder.OpenLogs()
-	logs := &OpenLogs{Known: known, present: make(map[int64][]string)}
+	logs := &OpenLogs{present: make(map[int64][]string)}
 	for _, log := range all {
 		digits, extension, _ := strings.Cut(filepath.Base(log.Path), ".")
 		base, err := strconv.ParseInt(digits, 10, 64)
@@ -54,6 +55,7 @@ func openLogsOf(holder brokerlock.Holder) *OpenLogs {
 			logs.deleted = append(logs.deleted, log)
 		}
 	}
+	logs.Known = known && len(logs.present)+len(logs.deleted) > 0
 	return logs
 }
 
