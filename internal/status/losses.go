@@ -57,7 +57,8 @@ func (l Loss) touches(f *finding.Finding) bool {
 		return false
 	}
 	span := offsets.Span{First: f.Offset, Last: max(f.Offset, f.LastOffset)}
-	return l.Offsets.Intersect(offsets.Spans{span}) != nil || l.UnknownFrom != nil && span.Last >= *l.UnknownFrom
+	reachesUnknownEnd := l.UnknownFrom != nil && span.Last >= *l.UnknownFrom
+	return l.Offsets.Intersect(offsets.Spans{span}) != nil || reachesUnknownEnd
 }
 
 // LossesOf sums up what a repair gives up.

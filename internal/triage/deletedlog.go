@@ -104,7 +104,13 @@ func isAboutLoss(f *finding.Finding) bool {
 
 // mayOnlyBeInArchive reports whether the way in which an archive was made can explain a loss. p may be nil.
 func mayOnlyBeInArchive(s *store.Store, f *finding.Finding, p *logdir.Partition) bool {
-	return s.FS().InArchive(f.File) && (f.Severity < finding.Error || p != nil && evidence.ArchiverMayHaveSkipped(p))
+	if !s.FS().InArchive(f.File) {
+		return false
+	}
+	if f.Severity < finding.Error {
+		return true
+	}
+	return p != nil && evidence.ArchiverMayHaveSkipped(p)
 }
 
 // mayBeStillOpen reports whether a loss may be that of a whole .log in the log dir of a running broker. p and logDir

@@ -75,7 +75,8 @@ var nothing = literals{exact: choice{""}}
 // ignoresCase reports whether a pattern has a literal that matches in any case. The parser has already added the other
 // cases to a class such as (?i)[a-c].
 func ignoresCase(re *syntax.Regexp) bool {
-	return re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase != 0 || slices.ContainsFunc(re.Sub, ignoresCase)
+	isFoldedLiteral := re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase != 0
+	return isFoldedLiteral || slices.ContainsFunc(re.Sub, ignoresCase)
 }
 
 // analysis finds the literals of one pattern.
