@@ -97,7 +97,7 @@ func TestEndsThatACrashLeftHaveAnEffectOnTheTerminal(t *testing.T) {
 	var out bytes.Buffer
 	screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
 	Run(t.Context(), []string{"index", log}, Streams{Out: screen, Err: screen})
-	if !regexp.MustCompile(`(?s)warning log-zero-tail: .*effect: recovery truncates`).Match(out.Bytes()) {
+	if !regexp.MustCompile(`(?s)warning log-zero-tail: .*effect: startup cuts off the zeros`).Match(out.Bytes()) {
 		t.Error(&out)
 	}
 }

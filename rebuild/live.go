@@ -26,7 +26,12 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage, fault error) {
 	}
 	f := finding.FromCorrupt(damage)
 	d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
-	run.rateTail(s, &f)
+	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
+	segment.Next = run.partition.NextBaseOffset(s.segment.BaseOffset)
+	segment.RateTail(&f, run.known)
+	if f.Code.IsTail() {
+		d.effectAtEnd = segment.EffectAtEnd(f.Code, run.known, s.segment.Index == nil)
+	}
 	isLeftOpen := !run.brokerRunning && f.Code.IsTail() && f.Severity < finding.Error
 	d.Tail = isLeftOpen && (run.options.OnlyDamaged || run.isCompleteCopy(s, d.Position))
 	d.IncompleteCopy = f.Code == finding.LogTornTail && run.known.InCopy()
@@ -37,13 +42,6 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage, fault error) {
 func (run *partitionRun) isCompleteCopy(s *scan, zerosFrom int64) bool {
 	offsets := store.OffsetsOf(run.partition, s.segment.BaseOffset)
 	return run.known.InCopy() && !s.segment.IsIndexedFrom(zerosFrom) && len(run.store.LostRecords(run.partition, offsets)) == 0
-}
-
-// rateTail gives a finding about the end of a log the severity that sanity-check gives it.
-func (run *partitionRun) rateTail(s *scan, f *finding.Finding) {
-	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
-	segment.Next = run.partition.NextBaseOffset(s.segment.BaseOffset)
-	segment.RateTail(f, run.known)
 }
 
 // noteChange handles a log that changed while it was read. That is normal in a dry run with a

@@ -29,8 +29,6 @@ type logDamage struct {
 
 	// firstReported is the position of the first damage that the dump has reported, or −1.
 	firstReported int64
-	// firstUnreadable is the first reported finding at which recovery truncates the log, or nil.
-	firstUnreadable *finding.Finding
 }
 
 // fault is what is wrong with one item of a log.
@@ -86,9 +84,6 @@ func (d *logDamage) reported(f *finding.Finding) {
 	isDamage := f.Severity == finding.Error && !f.Code.Unchecked()
 	if d.firstReported < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {
 		d.firstReported = f.Position
-	}
-	if d.firstUnreadable == nil && logcheck.StopsRecovery(f) {
-		d.firstUnreadable = new(*f)
 	}
 }
 

@@ -31,6 +31,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 		w.rateTail(&f)
 		w.locateTail(&f, e)
 		w.nameConversion(&f)
+		w.describeEnd(&f)
 		return &f
 	}
 	w.ahead.moveTo(f.EndPosition, w.log.Base)
@@ -42,6 +43,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	if !d.Whole {
 		w.addResumption(&f, impassable)
 	}
+	w.describeEnd(&f)
 	return &f
 }
 

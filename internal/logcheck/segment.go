@@ -14,6 +14,8 @@ type Segment struct {
 	// Partition is nil if the broker never appends to the file, such as a KRaft snapshot or
 	// a segment that waits for its deletion.
 	Partition *logdir.Partition
+	// Entry is the log in that Partition. If it is nil, a Walk doesn't say what startup does with a damaged end.
+	Entry *logdir.Entry
 }
 
 // SegmentOf derives the Segment of a file with batches from its name and the names of the other segments in p.
@@ -36,11 +38,14 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 		return s
 	}
 	s.Partition = p
+	s.Entry = log
 	if name.Canonical {
 		s.Next = p.NextBaseOffsetOf(name)
 	}
 	return s
 }
+
+func (s *Segment) lacksIndex() bool { return s.Entry != nil && s.Entry.Segment().Index == nil }
 
 // overflows reports whether an index of the segment can't store an offset, because it is too far above the base
 // offset. A file name can have a negative base offset, so the difference is compared as unsigned.

@@ -39,6 +39,8 @@ type Walk struct {
 	afterFault  bool  // as in a Window
 	reportedTo  int64 // the end of the bytes that the last finding covers
 	runFault    Fault // the fault of the last misplaced batch
+	// firstUnreadable is the first damage that StopsRecovery, or nil.
+	firstUnreadable *finding.Finding
 
 	seen Map
 }

@@ -108,12 +108,12 @@ func (l *lookup) askBroker() error {
 }
 
 // otherFailureOfStartup returns why a stopped broker never gets to the search, which has ended with err. It only
-// simulates startup if a finding says that it fails, and the search hasn't shown that itself.
+// simulates startup if the lookup has met a fault, because the cause may then be another one that it hasn't read.
 func (b *brokerSearch) otherFailureOfStartup(err error) *startup.Failure {
 	p := b.partition
-	failsStartup := func(f finding.Finding) bool { return f.Does(finding.StartupFails) }
+	isFault := func(f finding.Finding) bool { return f.Severity > finding.Info && !f.Code.Unchecked() }
 	ofStoppedBroker := !p.known.Running() && !p.known.InCopy()
-	if !ofStoppedBroker || errors.Is(err, errDoesNotLoad) || !slices.ContainsFunc(b.result.Findings, failsStartup) {
+	if !ofStoppedBroker || errors.Is(err, errDoesNotLoad) || !slices.ContainsFunc(b.result.Findings, isFault) {
 		return nil
 	}
 	return p.store.StartupFailure(b.ctx, p.listing)

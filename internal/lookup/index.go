@@ -59,6 +59,9 @@ func (l *lookup) offsetIndex() *offsetIndex {
 		if maybeStale := x.countEntries(l, &r.Reader); maybeStale {
 			x.excludeStale(l, l.offsetFits)
 		}
+		if r.Remainder() != 0 { // only the check of the segment knows what that does
+			l.reportIndexFaults()
+		}
 	}
 	return x
 }

@@ -60,7 +60,7 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 	options := recordbatch.Options{File: f.segment.Log.Path, From: b.Position, To: b.EndPosition(), Base: f.segment.BaseOffset}
 	for whole, err := range recordbatch.NewScanner(f.log, f.size, options).Batches() {
 		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			l.reportLogDamage(*l.newWalk(b.Position).Damage(whole, e))
+			l.report(*l.newWalk(b.Position).Damage(whole, e))
 		} else if err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func (l *lookup) findRecord(step *logcheck.Step, match func(r *recordbatch.Recor
 		// A wrong checksum has been reported, and explains why the records are unreadable.
 		if e, ok := errors.AsType[*recordbatch.CorruptError](d.Err()); ok && whole.Valid() {
 			e.File = l.open.segment.Log.Path
-			l.reportLogDamage(finding.FromCorrupt(e))
+			l.report(finding.FromCorrupt(e))
 		}
 	})
 	if err != nil || readable && !result.HasRecord {

@@ -157,10 +157,9 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 	last := x.lastSlotTime()
 	endsInZeros := x.searched() > len(x.states)
 	lastIsWrong := !endsInZeros && len(x.states) > 0 && x.states[len(x.states)-1].wrong()
-	// A running broker has the value in memory, and so may the broker from which a copy was taken.
-	readsLastSlot := s.Use == Trusted || s.Use == Copied && (lastIsWrong || endsInZeros || x.severityOfEarlyEnd(Copied) > finding.Info)
+	isFaulty := lastIsWrong || endsInZeros || x.severityOfEarlyEnd(Copied) > finding.Info
 	bothLackTimes := last < 0 && x.largest < 0
-	if !readsLastSlot || last == x.largest || bothLackTimes {
+	if !s.Use.ReadsLastSlot(isFaulty) || last == x.largest || bothLackTimes {
 		return nil
 	}
 	both := func(retention finding.Harm, retentionText, lookupText string) []finding.Effect {

@@ -44,3 +44,12 @@ func UseAfterStartup(known situation.Facts, next int64) Use {
 	}
 	return use
 }
+
+// ReadsLastSlot reports whether a broker takes the largest timestamp of a segment from the last slot of its .timeindex. A
+// running broker has that value in memory, and so may the broker from which a copy was taken, unless the file is faulty.
+func (u Use) ReadsLastSlot(isFaulty bool) bool {
+	if u == Copied {
+		return isFaulty
+	}
+	return u == Trusted
+}
