@@ -16,14 +16,14 @@ func (r *Replica) OutrankedLoss() *Problem {
 	if r.worstLoss == nil {
 		return nil
 	}
-	if worst := r.worstProblem; worst.FailsStartup || worst.losesPresentRecords() || worst.Code == r.worstLoss.Code {
+	if worst := r.worstProblem; worst.FailsStartup || worst.losesPresentRecords() || worst.Finding == r.worstLoss.Finding {
 		return nil
 	}
 	return r.worstLoss
 }
 
 func (r *Replica) noteLoss(p Problem) {
-	if !p.losesPresentRecords() || p.Code == finding.IndexOffsetMismatch && r.logExplainsWrongEnd() {
+	if !p.losesPresentRecords() || r.onlyFollowsFromLog(&p) {
 		return
 	}
 	if r.worstLoss == nil || p.Records > r.worstLoss.Records {
@@ -33,33 +33,33 @@ func (r *Replica) noteLoss(p Problem) {
 
 func (p *Problem) losesPresentRecords() bool { return p.Lost && p.Code != finding.RecordsMissing }
 
-// logExplainsWrongEnd reports whether a wrong log end offset follows from damage of the newest log, and so is no fault of
-// its .index.
-func (r *Replica) logExplainsWrongEnd() bool {
-	if r.Partition == nil || r.Partition.Newest() == nil {
+// onlyFollowsFromLog reports whether a problem is a wrong log end offset that no fault of the .index explains, but damage
+// of the newest log does. That damage has its own problem.
+func (r *Replica) onlyFollowsFromLog(p *Problem) bool {
+	if p.Code != finding.IndexOffsetMismatch || p.Finding.Does(finding.WrongLogEnd) || r.Partition == nil {
 		return false
 	}
-	newest := r.Partition.Newest()
-	isInNewestLog := func(f *finding.Finding) bool { return f.File == newest.Log.Path && f.Code.Class().HarmsLog() }
-	misplacesEnd := func(f *finding.Finding) bool { return f.Does(finding.WrongLogEnd) }
-	return slices.ContainsFunc(r.Findings, isInNewestLog) && !slices.ContainsFunc(r.Findings, misplacesEnd)
+	return slices.ContainsFunc(r.Findings, func(f *finding.Finding) bool { return f.Code.Class().HarmsLog() && r.isInNewestLog(f) })
 }
 
-// WorstHarm returns the worst kind of harm among the replica's problems, or "" if it has none or any of them has no kind.
-// Only the faults of indexes have one.
-func (r *Replica) WorstHarm() finding.Harm {
+// WorstHarm returns the worst kind of harm among the replica's problems, or "" if they do none. known is false if the harm
+// of any of them wasn't worked out, as for most faults outside the indexes.
+func (r *Replica) WorstHarm() (harm finding.Harm, known bool) {
 	var worst *finding.Finding
 	for _, f := range r.Findings {
 		switch {
 		case !IsProblem(f) || r.NeverReachesConsumers(f):
+		case f.Detail.MisleadsNobody:
+			known = true
 		case len(f.Detail.Harms) == 0 && !r.StartupRemovesDamage(f):
-			return ""
+			return "", false
+		case len(f.Detail.Harms) == 0:
 		case worst == nil || finding.MostHarmfulFirst(f, worst) < 0:
 			worst = f
 		}
 	}
-	if worst == nil || len(worst.Detail.Harms) == 0 {
-		return ""
+	if worst == nil {
+		return "", known
 	}
-	return worst.Detail.Harms[0]
+	return worst.Detail.Harms[0], true
 }

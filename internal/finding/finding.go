@@ -56,7 +56,10 @@ type Detail struct {
 	// FirstMessage is the Message about the first of several index entries, without the count of the others.
 	FirstMessage string  `json:"firstMessage,omitempty"`
 	Group        *uint32 `json:"group,omitempty"` // id of a Unix group that would give the broker's user access
-	// Harms are the kinds of harm that Finding.Broker describes for a damaged index, the worst first.
+	// MisleadsNobody means that the file was checked for every kind of harm, and does none.
+	MisleadsNobody bool `json:"-"`
+	// Harms are the kinds of harm that Finding.Broker describes for a damaged index, the worst first. A log only has
+	// StartupFails, at the fault that causes it.
 	Harms           []Harm `json:"harms,omitempty"`
 	IndexEntriesOff int64  `json:"indexEntriesOff,omitempty"` // entries that damage of the log has made wrong
 	LastSlot        int64  `json:"lastSlot,omitempty"`        // of the last index entry concerned, where there are several

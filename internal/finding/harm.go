@@ -54,6 +54,7 @@ func (f *Finding) SetEffects(effects ...Effect) {
 	var clauses []string
 	f.Detail.Harms = nil
 	f.Detail.AtStartup = ""
+	f.Detail.MisleadsNobody = false
 	for _, e := range slices.SortedStableFunc(slices.Values(effects), worstFirst) {
 		if e.Text != "" {
 			clauses = append(clauses, e.Text)
@@ -72,6 +73,12 @@ func (f *Finding) SetEffects(effects ...Effect) {
 func (f *Finding) SetConsequence(text string) {
 	f.SetEffects()
 	f.Broker = text
+}
+
+// SetAllClear is SetConsequence for a fault of an index that is known to do no harm.
+func (f *Finding) SetAllClear(text string) {
+	f.SetConsequence(text)
+	f.Detail.MisleadsNobody = true
 }
 
 // Does reports whether the finding has a kind of harm.

@@ -56,12 +56,13 @@ func outcomeOf(p *repair.Remedy) Outcome {
 	if !isSimulated || isDeletion(p) { // the reason for a deletion says what startup does
 		return UnknownOutcome
 	}
+	harm, _ := worstHarm(p)
 	switch class := p.Code.Class(); {
 	case class.HarmsLog(), class == finding.BadContent:
 		return RecordsAtRisk
 	case class == finding.Lagging:
 		return ShortLeader
-	case class == finding.Derived && worstHarm(p) == finding.RecoveryAtStartup:
+	case class == finding.Derived && harm == finding.RecoveryAtStartup:
 		return IndexesRebuilt
 	case class == finding.Derived:
 		return ProblemsRemain
@@ -69,13 +70,13 @@ func outcomeOf(p *repair.Remedy) Outcome {
 	return UnknownOutcome
 }
 
-// worstHarm returns what the damaged indexes of a problem's replica do at worst, or "" if that isn't known.
-func worstHarm(p *repair.Remedy) finding.Harm {
+// worstHarm returns what the damaged indexes of a problem's replica do at worst, or "" if they do no harm.
+func worstHarm(p *repair.Remedy) (harm finding.Harm, known bool) {
 	switch {
 	case p.Replica == nil || p.Code.Area() != finding.AreaIndex:
-		return ""
+		return "", false
 	case p.FailsStartup:
-		return finding.StartupFails
+		return finding.StartupFails, true
 	}
 	return p.Replica.WorstHarm()
 }

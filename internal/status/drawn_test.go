@@ -126,3 +126,18 @@ func TestALaggingReplicaIsOfferedToCatchUp(t *testing.T) {
 		}
 	}
 }
+
+// A script that follows the plan's command would otherwise go back and forth between repair and status.
+func TestAPlanThatLeavesAllToStartupStillAdvisesANeededRepair(t *testing.T) {
+	c := drawn.New(t, "a", "ab")
+	c.Remove(1, "*.index")
+	plan, err := repair.Read(t.Context(), c.Open(), repair.Options{})
+	c.Must(err)
+	ofStatus := read(t, facts.Auto, c.Dirs...).Next
+	if !plan.LeavesAllToStartup() || !ofStatus.Repairs() {
+		t.Fatalf("the plan has %d steps, and status advises %q", len(plan.Steps), ofStatus.Line())
+	}
+	if got := status.OfPlan(plan, status.WithCommands).Next; got.Line() != ofStatus.Line() {
+		t.Errorf("got %q, want %q", got.Line(), ofStatus.Line())
+	}
+}

@@ -159,6 +159,14 @@ func (losses Losses) Records() (records int64) {
 	return records
 }
 
+// of returns the loss of a partition, which is zero if it has none.
+func (losses Losses) of(partition string) Loss {
+	if i := slices.IndexFunc(losses, func(l Loss) bool { return l.Partition == partition }); i >= 0 {
+		return losses[i]
+	}
+	return Loss{}
+}
+
 // Partitions returns the set of partitions that have a loss.
 func (losses Losses) Partitions() map[string]bool {
 	partitions := make(map[string]bool)

@@ -161,7 +161,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	noIntactCopy := p.Holder < 0
 	switch {
 	// The message about Graylog's read offset only has two offsets, so add their effect (Finding.Broker).
-	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "":
+	case p.Code == finding.JournalReadOffset && !p.Harmless:
 		return p.Finding.Message + ". " + p.Finding.Broker, true
 	case p.OfBroker() && !p.Harmless, p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true

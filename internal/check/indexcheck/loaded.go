@@ -49,11 +49,16 @@ func (s *Loaded) Explain(kind indexfile.Kind, faults []*finding.Finding, effects
 		case finding.OnlySlowsFetches(f):
 			f.Detail.Harms = []finding.Harm{finding.SlowFetches}
 		case f.Code == codes[kind].size:
-			f.SetConsequence(s.ignoredBytes(kind))
+			f.SetAllClear(s.ignoredBytes(kind))
 		case kind == indexfile.Txn && f.Severity == finding.Error:
-			f.SetConsequence("this index still hides exactly the aborted records from consumers")
-		case f.Detail.EntryOffset != nil:
-			f.SetConsequence(s.harmlessEntries(kind))
+			f.SetAllClear("this index still hides exactly the aborted records from consumers")
+		case f.Detail.EntryOffset == nil: // it isn't about an entry
+		case kind == indexfile.Time:
+			f.SetAllClear("this index misleads no lookup by time")
+		case s.End.Size == 0 || s.Offsets.Outlives(): // the log is empty, or was once longer and the index is otherwise valid
+			f.SetConsequence("lookups find no records for these entries in this log, and a new index can't change that")
+		default:
+			f.SetAllClear("this index misleads no lookup, but some read more of the log than needed")
 		}
 	}
 }
@@ -84,17 +89,6 @@ func (s *Loaded) ignoredBytes(kind indexfile.Kind) string {
 		return "the broker silently ignores the incomplete last entry"
 	}
 	return "brokers since 2.3 ignore the last bytes; older ones rebuild the index at the next startup, or don't start"
-}
-
-// harmlessEntries is the consequence of wrong entries in a file that does no harm.
-func (s *Loaded) harmlessEntries(kind indexfile.Kind) string {
-	switch {
-	case kind == indexfile.Time:
-		return "this index misleads no lookup by time"
-	case s.End.Size == 0 || s.Offsets.Outlives(): // the log is empty, or was once longer and the index is otherwise valid
-		return "lookups find no records for these entries in this log, and a new index can't change that"
-	}
-	return "this index misleads no lookup, but some read more of the log than needed"
 }
 
 // logIsIntact reports whether the checks have seen every batch of the log.

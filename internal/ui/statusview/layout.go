@@ -51,6 +51,7 @@ type layout struct {
 	costs, explanation *part
 	choices            ui.Choices
 	hint               *part
+	isDense            bool // no empty lines separate the sections
 
 	// What only --all shows, however much room there is.
 	omitsDetails, omitsProblems bool
@@ -101,6 +102,9 @@ func (l *layout) lines() []string {
 	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer, l.ifStarted}, l.losses, []*part{l.also, l.cause}, l.risks)...)
 	advice := slices.Concat(linesOf(l.costs, l.explanation), l.choices.Lines(), linesOf(l.hint))
 	lines = ui.Sections(lines, linesOf(l.table), linesOf(l.notes), advice)
+	if l.isDense {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+	}
 	return append(lines, l.p.Paragraph("", l.omissions())...)
 }
 

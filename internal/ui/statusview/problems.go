@@ -40,14 +40,16 @@ func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 		onlyLacksRecords := x.Partition != nil && (x.LostEnd || x.Code == finding.RecordsMissing)
 		return !onlyLacksRecords || !isSummedUp[*x.Partition]
 	}
-	if !slices.ContainsFunc(v.Problems, needsRow) {
+	listed := v.problemsBesideCutEnds()
+	if !slices.ContainsFunc(listed, needsRow) {
 		return nil
 	}
 	rowOf := make(map[string]int)
 	sourcesDiffer := false
-	for _, x := range v.Problems {
+	for _, x := range listed {
 		if x.Partition != nil {
-			if row, hasRow := rowOf[*x.Partition]; hasRow && !x.IsNamed {
+			needsOwnRow := x.IsNamed || x.CausesLoss
+			if row, hasRow := rowOf[*x.Partition]; hasRow && !needsOwnRow {
 				bothAreRestored := isRestored(&x) && isRestored(&problems[row])
 				if bothAreRestored && problems[row].Why != x.Why {
 					sourcesDiffer = true
@@ -68,6 +70,19 @@ func (v statusView) problemsInBrief() (problems []status.ProblemObject) {
 		}
 	}
 	return problems
+}
+
+// problemsBesideCutEnds returns the problems. A brief screen with a "lost" line names all ends that startup cuts off below
+// that line, so it leaves those out.
+func (v statusView) problemsBesideCutEnds() []status.ProblemObject {
+	if !v.isBrief() || len(v.lost) == 0 {
+		return v.Problems
+	}
+	isCutEnd := func(x status.ProblemObject) bool {
+		isLeftToStartup := x.Partition != nil && x.Action == advice.ToStart && x.Code.Class().HarmsLog()
+		return isLeftToStartup && slices.Contains(v.cutAtStartup, *x.Partition)
+	}
+	return slices.DeleteFunc(slices.Clone(v.Problems), isCutEnd)
 }
 
 // isRestored reports whether the advice is to restore all affected records from such a copy.

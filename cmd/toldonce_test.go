@@ -1,0 +1,240 @@
+package cmd
+
+// This file damages the files of real brokers at random, and requires that the commands tell each fault alike.
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// toldFault has the fields of a finding, or of a problem of status, that the commands must agree on.
+type toldFault struct {
+	Type     string
+	Code     finding.Code
+	Severity string
+	File     string
+	Position int64
+	Broker   string
+	Detail   finding.Detail
+	Reason   string // of the last object of status
+}
+
+func toldBy(ctx context.Context, t *testing.T, kind string, args ...string) (all []toldFault) {
+	t.Helper()
+	for line := range strings.Lines(stdoutOf(ctx, append(args, "--format=json")...)) {
+		var header struct{ Type string }
+		if err := json.Unmarshal([]byte(line), &header); err != nil {
+			t.Fatal(err)
+		}
+		if header.Type != kind {
+			continue
+		}
+		var told toldFault
+		if err := json.Unmarshal([]byte(line), &told); err != nil {
+			t.Fatal(err)
+		}
+		if told.Severity != finding.Info.String() {
+			all = append(all, told)
+		}
+	}
+	return all
+}
+
+// fileDamage returns new content for a file. used is the length of the content without its preallocated zeros.
+type fileDamage func(random *rand.Rand, content []byte, used int) []byte
+
+func flipAnyBit(random *rand.Rand, content []byte, used int) []byte {
+	content[random.IntN(used)] ^= 1 << random.IntN(8)
+	return content
+}
+
+func cutLastBytes(random *rand.Rand, content []byte, used int) []byte {
+	return content[:used-1-random.IntN(min(used, 60))]
+}
+
+func zeroLastBytes(random *rand.Rand, content []byte, used int) []byte {
+	clear(content[used-1-random.IntN(min(used, 600)):])
+	return content
+}
+
+func appendZeros(_ *rand.Rand, content []byte, _ int) []byte {
+	return append(content, make([]byte, 4096)...)
+}
+
+func fillWithGarbage(random *rand.Rand, content []byte, used int) []byte {
+	for i := range used {
+		content[i] = byte(random.Uint32())
+	}
+	return content
+}
+
+// damageAnyFile damages a log or an index of a partition, half of the time in the newest segment, and returns its path.
+func damageAnyFile(t *testing.T, random *rand.Rand, partition string) string {
+	t.Helper()
+	extensions := []string{".log", ".log", ".index", ".index", ".timeindex", ".txnindex"}
+	extension := extensions[random.IntN(len(extensions))]
+	paths, _ := filepath.Glob(filepath.Join(partition, "*"+extension))
+	if len(paths) == 0 {
+		return ""
+	}
+	path := paths[min(len(paths)-1, random.IntN(2*len(paths)))]
+	content := contentOf(t, path)
+	used := len(bytes.TrimRight(content, "\x00"))
+	if used == 0 {
+		return ""
+	}
+	damages := []fileDamage{flipAnyBit, cutLastBytes, zeroLastBytes, fillWithGarbage}
+	if extension == ".log" {
+		damages = []fileDamage{flipAnyBit, cutLastBytes, zeroLastBytes, appendZeros}
+	}
+	putFile(t, path, damages[random.IntN(len(damages))](random, content, used))
+	return path
+}
+
+// capturedBroker changes to a directory with the log dir "d1" of a real broker.
+func capturedBroker(t *testing.T, image string, withZooKeeper bool) context.Context {
+	t.Helper()
+	root := filepath.Join(fixture.State(t, "killed", image), image)
+	ctx := fixture.AfterCapture(t, root)
+	t.Chdir(root)
+	if withZooKeeper {
+		putFile(t, "d1/meta.properties", []byte("version=0\nbroker.id=1\n"))
+		if err := os.RemoveAll("d1/__cluster_metadata-0"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return ctx
+}
+
+// damagedBroker is a capturedBroker that has crashed or was shut down cleanly, with up to three faults in one partition.
+func damagedBroker(t *testing.T, seed uint64) (ctx context.Context, partition string) {
+	t.Helper()
+	random := rand.New(rand.NewPCG(seed, 0))
+	image := []string{"a/killed", "a/killed-recovered"}[random.IntN(2)]
+	withZooKeeper := random.IntN(3) == 0
+	ctx = capturedBroker(t, image, withZooKeeper)
+	partition = filepath.Join("d1", []string{"txn-0", "idem-0"}[random.IntN(2)])
+	for range 1 + random.IntN(3) {
+		t.Log("damaged:", damageAnyFile(t, random, partition))
+	}
+	return ctx, partition
+}
+
+func checkFaultsAreToldAlike(t *testing.T, from, to uint64) {
+	for seed := from; seed < to; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			ctx, partition := damagedBroker(t, seed)
+			findings := toldBy(ctx, t, "finding", "sanity-check", partition)
+			checkStatusNamesTheFindings(ctx, t, partition, findings)
+			checkEndHasOneEffect(ctx, t, partition, findings)
+		})
+	}
+}
+
+func TestFaultsAreToldAlike(t *testing.T) { checkFaultsAreToldAlike(t, 0, 25) }
+
+func stopsStartup(f toldFault) bool {
+	return slices.Contains(f.Detail.Harms, finding.StartupFails) || strings.Contains(f.Broker, "does not load")
+}
+
+func checkStatusNamesTheFindings(ctx context.Context, t *testing.T, partition string, findings []toldFault) {
+	t.Helper()
+	screen := stdoutOf(ctx, "sanity-check", partition)
+	for _, problem := range toldBy(ctx, t, "problem", "status", "--full", "d1") {
+		isSame := func(f toldFault) bool { return f.Code == problem.Code && f.File == problem.File }
+		// Only status asks the transaction coordinator whether a log had more records.
+		if problem.Code == finding.RecordsMissing {
+			continue
+		}
+		if !slices.ContainsFunc(findings, isSame) || !strings.Contains(screen, " "+string(problem.Code)+":") {
+			t.Errorf("status names %s in %s, but sanity-check says:\n%s", problem.Code, problem.File, screen)
+		}
+	}
+	reason := toldBy(ctx, t, "status", "status", "--full", "d1")[0].Reason
+	if strings.HasPrefix(reason, "startup would fail") != slices.ContainsFunc(findings, stopsStartup) {
+		t.Errorf("status says %q, but sanity-check says:\n%s", reason, screen)
+	}
+}
+
+// checkEndHasOneEffect compares what the commands say about damage at the end of the log. Only sanity-check simulates
+// startup and reads the earlier segments, so it may know better if those matter.
+func checkEndHasOneEffect(ctx context.Context, t *testing.T, partition string, findings []toldFault) {
+	t.Helper()
+	logs, _ := filepath.Glob(filepath.Join(partition, "*.log"))
+	newest := logs[len(logs)-1]
+	isInOlderLog := func(f toldFault) bool { return f.File != newest && f.Code.Class().HarmsLog() }
+	if slices.ContainsFunc(findings, stopsStartup) || slices.ContainsFunc(findings, isInOlderLog) {
+		return
+	}
+	base := logdir.ParseName(filepath.Base(newest)).BaseOffset
+	for _, command := range [][]string{
+		{"dump", "--only-damaged"}, {"index"}, {"rebuild-index"}, {"lookup", "--verify", "--offset", strconv.FormatInt(base, 10)},
+	} {
+		for _, told := range toldBy(ctx, t, "finding", append(command, partition)...) {
+			contradicts := func(f toldFault) bool {
+				isSameEnd := f.Code.IsTail() && f.Code == told.Code && f.File == told.File && f.Position == told.Position
+				return isSameEnd && f.Broker != told.Broker
+			}
+			if i := slices.IndexFunc(findings, contradicts); i >= 0 {
+				t.Errorf("%s: %s says %q, but sanity-check says %q", told.Code, command[0], told.Broker, findings[i].Broker)
+			}
+		}
+	}
+}
+
+// Kafka 4.4 refuses this version of an entry, but the releases that run with ZooKeeper only read its other byte.
+func TestEffectsAssumeTheReleaseThatStatusDoes(t *testing.T) {
+	for _, withZooKeeper := range []bool{false, true} {
+		ctx := capturedBroker(t, "a/killed-recovered", withZooKeeper)
+		const index = "d1/txn-0/00000000000000000004.txnindex"
+		content := contentOf(t, index)
+		content[1] = 3
+		putFile(t, index, content)
+		findings := toldBy(ctx, t, "finding", "sanity-check", "d1/txn-0")
+		if slices.ContainsFunc(findings, stopsStartup) == withZooKeeper {
+			t.Errorf("with ZooKeeper: %v: %+v", withZooKeeper, findings)
+		}
+		checkStatusNamesTheFindings(ctx, t, "d1/txn-0", findings)
+	}
+}
+
+func TestALookupDoesNotVouchForABrokerThatFailsToStart(t *testing.T) {
+	ctx := capturedBroker(t, "a/killed-recovered", false)
+	const index = "d1/txn-0/00000000000000000310.index"
+	putFile(t, index, append(contentOf(t, index), 1))
+	lookup := []string{"--offset", "312", "d1/txn-0"}
+	if screen := runOnScreen(ctx, "lookup", lookup).all(); !strings.Contains(screen, "gives the same answer") || !strings.Contains(screen, "effect:") {
+		t.Errorf("with a harmless fault:\n%s", screen)
+	}
+	putFile(t, "d1/txn-0/00000000000000000004.txnindex", bytes.Repeat([]byte{0x55}, 34))
+	if screen := runOnScreen(ctx, "lookup", lookup).all(); !strings.Contains(screen, "fails with KafkaException at startup") {
+		t.Errorf("with a .txnindex that doesn't load:\n%s", screen)
+	}
+}
+
+func TestAnEndThatStartupCutsOffIsToldOnce(t *testing.T) {
+	ctx := capturedBroker(t, "a-torn/torn", false)
+	screen := runOnScreen(ctx, "status", []string{"d1"}).all()
+	for _, partition := range []string{"idem-0", "zs-0"} { // only the second is an error
+		if strings.Count(screen, partition) != 1 {
+			t.Errorf("%s:\n%s", partition, screen)
+		}
+	}
+	// The "lost" line can't count the records of this batch, because its header is damaged too.
+	if !strings.Contains(screen, "about 4 records") {
+		t.Error(screen)
+	}
+}

@@ -1,0 +1,55 @@
+package status
+
+// A replica's problem is its worst fault, but the repair may correct that one completely, and give up the records of
+// another. This file finds that other fault, so that status and repair blame the same one for a loss.
+
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+)
+
+// problemObjects describes a problem, followed by the fault that causes the loss of its partition if that is another one.
+func (s *Report) problemObjects(names Names, p *repair.Remedy, loss Loss, commands Commands) []ProblemObject {
+	own := s.problemObject(names, p, commands)
+	own.IsEstimate = loss.UnknownFrom != nil && loss.Records == 0 && p.Code.Class() == finding.BrokenBytes && !p.Lost
+	cause := otherCause(p, loss)
+	if cause == nil {
+		return []ProblemObject{own}
+	}
+	// The plan's remedy is for the whole replica, and what it says about lost records belongs to the cause.
+	ofCause := *p
+	ofCause.Problem = *p.Replica.NewProblem(cause)
+	second := s.problemObject(names, &ofCause, commands)
+	second.IsNamed = own.IsNamed
+	second.CausesLoss = true
+	own.AtStake = nil
+	if own.ToDo != "" {
+		own.ToDo = "repair it, which loses no records here"
+	}
+	return []ProblemObject{own, second}
+}
+
+// otherCause returns the fault at the lost offsets, if the problem's own faults are known to be elsewhere. Otherwise it
+// returns nil.
+func otherCause(p *repair.Remedy, loss Loss) (cause *finding.Finding) {
+	if p.Replica == nil || !p.Code.Class().HarmsLog() {
+		return nil
+	}
+	isElsewhere := false
+	for _, f := range p.Replica.Findings {
+		switch {
+		case f.Severity == finding.Info || !f.Code.Class().HarmsLog():
+		case f.Code == p.Code && (f.Offset < 0 || loss.touches(f)):
+			return nil
+		case f.Code == p.Code:
+			isElsewhere = true
+		// Missing records only name the effect, so a damaged batch at the same offsets is the better cause.
+		case loss.touches(f) && (cause == nil || cause.Code == finding.RecordsMissing):
+			cause = f
+		}
+	}
+	if !isElsewhere {
+		return nil
+	}
+	return cause
+}
