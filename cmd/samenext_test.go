@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"os"
@@ -50,11 +49,12 @@ func nextCommandIn(screen string, inJSON string) string {
 	return strings.Join(words, " ")
 }
 
-// nextCommandInJSON returns the command of the last object, or else the two commands of its question.
-func nextCommandInJSON(t *testing.T, objects string) string {
+// commandsInJSON returns the two commands of the last object's question, or else its command. alternative is a command
+// that it has beside a question.
+func commandsInJSON(t *testing.T, objects string) (next, alternative string) {
 	t.Helper()
 	if objects == "" {
-		return ""
+		return "", ""
 	}
 	lines := strings.Split(strings.TrimSpace(objects), "\n")
 	var last struct {
@@ -65,9 +65,9 @@ func nextCommandInJSON(t *testing.T, objects string) string {
 		t.Fatal(err)
 	}
 	if last.AskLeaders != nil {
-		return cmp.Or(last.Command, last.AskLeaders.Command+" && "+last.AskLeaders.Then)
+		return last.AskLeaders.Command + " && " + last.AskLeaders.Then, last.Command
 	}
-	return last.Command
+	return last.Command, ""
 }
 
 // checkSameNextCommand compares the text of status and repair with their JSON.
@@ -88,7 +88,12 @@ func compareNextCommands(t *testing.T, screen, objects string) {
 		t.Fatal(err)
 	}
 	relative := strings.NewReplacer(here+string(filepath.Separator), "", here, ".", "./", "").Replace
-	inJSON := strings.Join(strings.Fields(nextCommandInJSON(t, objects)), " ")
+	oneLine := func(s string) string { return strings.Join(strings.Fields(strings.ReplaceAll(s, "\\\n", "")), " ") }
+	next, alternative := commandsInJSON(t, objects)
+	if !strings.Contains(relative(oneLine(screen)), relative(oneLine(alternative))) {
+		t.Errorf("JSON has the alternative %q, but the text is:\n%s", alternative, screen)
+	}
+	inJSON := oneLine(next)
 	if inText := nextCommandIn(screen, inJSON); relative(inText) != relative(inJSON) {
 		t.Errorf("JSON has the command %q, but the text is:\n%s", inJSON, screen)
 	}
@@ -119,5 +124,18 @@ func TestTextAndJSONNameTheSameNextCommand(t *testing.T) {
 			s = sceneWith(first, second)
 			compareNextCommands(t, screen, stdoutOf(s.Context(), "repair", "--format=json", "--apply", "--keep-in", "kept", "data"))
 		}
+	}
+}
+
+// A script can't ask the running cluster, so without this command it would never take the steps that need no answer.
+func TestAPlanWithAQuestionStillHasTheCommandForItsSteps(t *testing.T) {
+	s := singleBrokerWith(t, 2)
+	s.OfZooKeeper()
+	partitionHarms["wrong index"](s, "data/orders-0")
+	partitionHarms["lost segment"](s, "data/orders-1")
+	t.Chdir(s.Root)
+	next, alternative := commandsInJSON(t, stdoutOf(s.Context(), "repair", "--format=json", "data"))
+	if !strings.HasPrefix(next, "kafka-topics.sh") || !strings.HasPrefix(alternative, "kafsck repair --apply") {
+		t.Errorf("the next command is %q, and the alternative %q", next, alternative)
 	}
 }
