@@ -157,6 +157,21 @@ func TestADuplicateIsOnlyComparedWithItsOwnPartition(t *testing.T) {
 	repairtest.Mentions(t, o.decision().Recommended.Line(), s.Replica(0), true)
 }
 
+func TestMovingADuplicateGivesUpNoIntactRecords(t *testing.T) {
+	asOneBroker := func(s *scene) advice.Step {
+		return s.write("1/meta.properties", s.content("0/meta.properties")).plan().decision().Recommended
+	}
+	for damaged := range 2 {
+		s := zooKeeper(t, "abc|d", "abc|d").zero(damaged, 1)
+		repairtest.Mentions(t, asOneBroker(s).Line(), s.Replica(damaged), true)
+	}
+	// The longer copy must stay, so its repair needs the other one.
+	s := zooKeeper(t, "abc|de", "abc|d").zero(0, 1)
+	step := asOneBroker(s)
+	repairtest.Mentions(t, step.Line(), s.Replica(1), true)
+	repairtest.Mentions(t, firstOf(t, step.More).Line(), "--from OUT", true)
+}
+
 func TestOnlyACleanedLogIsTakenBack(t *testing.T) {
 	r := zooKeeper(t, "a").write(segmentFile(0, 0, ".index.swap"), "").plan().replica(0)
 	var d decision.Decision

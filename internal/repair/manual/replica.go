@@ -1,7 +1,6 @@
 package manual
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -147,7 +146,7 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 			adviseRemoteGap(d, f)
 		}
 	case f.Code == finding.PartitionDuplicate:
-		d.Recommend(advice.ToRestore, moveDuplicate(a.Cluster.Partitions, r))
+		d.Recommend(advice.ToRestore, a.moveDuplicate(r))
 	case f.Code.Area() == finding.AreaIndex && !r.CanBeRepairedInPlace():
 		d.Recommend(advice.ToRebuildIndex, triage.RebuildIndex(a.Cluster.Store, r.Path))
 	case f.Code.Area() == finding.AreaLog && p.Name.Marker == logdir.NoMarker: // not -delete, -stray or -future
@@ -181,54 +180,6 @@ func (a Adviser) refineLogStart(d *decision.Decision, p *survey.Partition, r *su
 	d.Kind = decision.LogStart
 	d.Recommend(advice.ToRestore, a.Commands.Apply("correct the log start offset to keep the records, unless someone deleted them on purpose", advice.Run().Flag("--ignore-log-start", p.Name.String())...))
 	d.Recommended.Why = d.Situation // status doesn't show the situation otherwise
-}
-
-// moveDuplicate returns the step for a broker that has two directories for one partition, and therefore doesn't start.
-// It moves the shorter one away.
-func moveDuplicate(partitions []*survey.Partition, r *survey.Replica) advice.Step {
-	copies := duplicatesOf(partitions, r)
-	shortest := copies[0]
-	longest := copies[len(copies)-1]
-	step := advice.MoveAway(shortest.Path).WithInstruction("move the shorter of the two copies out of its log dir")
-	foundOnlyOne := len(copies) == 1
-	switch {
-	case foundOnlyOne && r.Listing.ParsedName.Marker != logdir.NoMarker:
-		// This is a -future directory in the same log dir as the partition itself. duplicatesOf doesn't list the
-		// partition, because its name has no suffix.
-		step.Instruction = "move this -future copy out of the log dir"
-	case foundOnlyOne:
-		// The other directory isn't among the selected paths, so the two log ends can't be compared.
-	case shortest.State.EndOffset == longest.State.EndOffset:
-		step.Why = fmt.Sprintf("both copies of %s end at offset %d", r.Listing.ParsedName, shortest.State.EndOffset)
-		step.Instruction = "move one of the two copies out of its log dir"
-	default:
-		step.Why = fmt.Sprintf("%s ends at offset %d, and %s at offset %d", shortest.Path, shortest.State.EndOffset, longest.Path, longest.State.EndOffset)
-		if shortest != r { // the table of status shows this advice beside r's path
-			step.Instruction = "move the shorter copy, " + shortest.Path + ", out of its log dir"
-		}
-	}
-	return step
-}
-
-// duplicatesOf returns r and its broker's other directories for the same partition that have the same suffix, the
-// shortest log first. Of two equally long ones, the path that sorts later counts as the shorter.
-func duplicatesOf(partitions []*survey.Partition, r *survey.Replica) []*survey.Replica {
-	copies := []*survey.Replica{r}
-	for _, p := range partitions {
-		if p.Name.String() != r.Listing.ParsedName.String() {
-			continue
-		}
-		for _, o := range slices.Concat(p.InGivenLogDirs, p.Local()) { // its copies in the given log dirs; the lists overlap
-			duplicate := o.Node == r.Node && o.Listing.ParsedName.Marker == r.Listing.ParsedName.Marker
-			if duplicate && !slices.Contains(copies, o) {
-				copies = append(copies, o)
-			}
-		}
-	}
-	slices.SortFunc(copies, func(a, b *survey.Replica) int {
-		return cmp.Or(cmp.Compare(a.State.EndOffset, b.State.EndOffset), cmp.Compare(b.Path, a.Path))
-	})
-	return copies
 }
 
 // TooNew returns the decision about a replica that the release in --kafka-version can't read, or nil. Its intact files
