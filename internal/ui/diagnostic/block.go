@@ -42,6 +42,26 @@ type heading struct {
 	code     finding.Code
 	title    string
 	known    bool // the findings are in the baseline
+	effect   effectKind
+}
+
+// effectKind tells apart the findings of one code whose effects differ in more than their numbers. A block may only describe
+// its first finding, so that effect must hold for the others too.
+type effectKind struct {
+	worstHarm finding.Harm
+	logGoesOn bool   // after the fault, whereas startup may cut off one at the end
+	fixedText string // the effect itself, for a code whose effects have no numbers
+}
+
+func effectKindOf(f *finding.Finding) effectKind {
+	kind := effectKind{logGoesOn: f.Detail.ContinueOffset != nil}
+	if len(f.Detail.Harms) > 0 {
+		kind.worstHarm = f.Detail.Harms[0]
+	}
+	if f.Code == finding.RecordsMissing {
+		kind.fixedText = f.Broker
+	}
+	return kind
 }
 
 // Blocks returns the lines of each block, the block with the worst finding first. The problems that a baseline has
@@ -49,8 +69,12 @@ type heading struct {
 func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	var headings []heading
 	members := map[heading][]*finding.Finding{}
+	kindByText := map[string]effectKind{} // findings that print the same effect needn't be told apart
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), newAndWorstFirst) {
-		h := heading{severity: f.Severity, code: f.Code, title: Title(f), known: f.Detail.Baseline}
+		if _, isKnown := kindByText[f.Broker]; !isKnown {
+			kindByText[f.Broker] = effectKindOf(f)
+		}
+		h := heading{severity: f.Severity, code: f.Code, title: Title(f), known: f.Detail.Baseline, effect: kindByText[f.Broker]}
 		if members[h] == nil {
 			headings = append(headings, h)
 		}

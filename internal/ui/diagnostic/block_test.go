@@ -41,6 +41,24 @@ func TestRepeatedFindingsShareABlock(t *testing.T) {
 	}
 }
 
+func TestNoPlaceIsListedUnderAnEffectOfAnotherKind(t *testing.T) {
+	for name, differ := range map[string]func(first, last *finding.Finding){
+		"startup fails": func(_, last *finding.Finding) { last.Detail.Harms = []finding.Harm{finding.StartupFails} },
+		"the log ends":  func(first, _ *finding.Finding) { first.Detail.ContinueOffset = new(int64(20)) },
+		"a lost end": func(first, last *finding.Finding) {
+			first.Code, last.Code = finding.RecordsMissing, finding.RecordsMissing
+		},
+	} {
+		first, last := badBatch("a-0/0.log", 0, 5), badBatch("b-0/0.log", 0, 1)
+		last.Broker = "another effect"
+		differ(first, last)
+		blocks := Layout{}.Blocks([]*finding.Finding{first, first, last})
+		if len(blocks) != 2 || !strings.Contains(strings.Join(blocks[1], "\n"), last.Broker) {
+			t.Errorf("%s: %q", name, blocks)
+		}
+	}
+}
+
 func TestEveryPlaceIsListedOrCounted(t *testing.T) {
 	var findings []*finding.Finding
 	for n := 1; n <= 12; n++ {
