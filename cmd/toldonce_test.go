@@ -238,3 +238,58 @@ func TestAnEndThatStartupCutsOffIsToldOnce(t *testing.T) {
 		t.Error(screen)
 	}
 }
+
+func TestAdviceKeepsTheOtherBrokersThatTheUserNamedByTheirFolders(t *testing.T) {
+	s := singleBrokerWith(t, 1)
+	for node, folder := range []string{"first", "second", "backups/third"} {
+		s.Must(fixture.CopyTree(s.At(folder+"/data"), s.At("data")))
+		s.EditMeta(folder+"/data", "node.id=.*", fmt.Sprint("node.id=", node))
+		s.EditMeta(folder+"/data", "directory.id=.*", "")
+	}
+	s.Must(fixture.CopyTree(s.At("backups/older"), s.At("backups/third")))
+	partitionHarms["zeroed batch"](s, "first/data/orders-0")
+	t.Chdir(s.Root)
+	screen := runOnScreen(s.Context(), "sanity-check", []string{"first", "second", "backups"}).all()
+	if !strings.HasSuffix(screen, "next: kafsck repair "+filepath.FromSlash("first/data second/data")) {
+		t.Error(screen)
+	}
+}
+
+// editAt overwrites four bytes of a file, which is more than kafsck can correct.
+func editAt(t *testing.T, path string, position int) {
+	t.Helper()
+	content := contentOf(t, path)
+	copy(content[position:], "XXXX")
+	putFile(t, path, content)
+}
+
+func TestCountsOfADamagedBatchAreNoMoreExactThanTheFiles(t *testing.T) {
+	ctx := capturedBroker(t, "a/killed", false)
+	const inLastOffsetDelta = 3000
+	editAt(t, "d1/idem-0/00000000000000000000.log", inLastOffsetDelta)
+	if screen := stdoutOf(ctx, "recovery", "d1"); !strings.Contains(screen, "offsets 20 to 310;") {
+		t.Error(screen)
+	}
+	// This batch has 9 offsets, but compaction has left only 2 records.
+	editAt(t, "d1/compacted-0/00000000000000000000.log", 1000)
+	if screen := stdoutOf(ctx, "status", "--topic", "compacted", "d1"); !strings.Contains(screen, "up to 9 records") {
+		t.Error(screen)
+	}
+}
+
+func TestDamageBeforeTheLogStartStopsNoConsumer(t *testing.T) {
+	root := filepath.Join(fixture.State(t, "deleterecords", "a/stopped"), "a/stopped")
+	ctx := fixture.AfterCapture(t, root)
+	t.Chdir(root)
+	editAt(t, "d1/trimmed-0/00000000000000000095.log", 2000) // the log starts at offset 187
+	findings := toldBy(ctx, t, "finding", "sanity-check", "d1/trimmed-0")
+	if len(findings) != 1 || !strings.HasPrefix(findings[0].Broker, "no consumer reads") {
+		t.Errorf("%+v", findings)
+	}
+	// Recovery truncates the log there, and then deletes it because it ends before its start.
+	putFile(t, "d1/recovery-point-offset-checkpoint", []byte("0\n0\n"))
+	if err := os.Remove("d1/.kafka_cleanshutdown"); err != nil {
+		t.Fatal(err)
+	}
+	checkStatusNamesTheFindings(ctx, t, "d1/trimmed-0", findings)
+}

@@ -68,9 +68,11 @@ func (r *Replica) causeOfLoss(d *startup.Decision) *finding.Finding {
 		return r.causeOfWrongEnd(message)
 	}
 	// That action may only follow from an earlier one. For example, cutting zeros off a closed segment loses no record,
-	// but recovery then deletes all later segments.
+	// but recovery then deletes all later segments. And a segment is deleted if its truncation puts the end of the log
+	// before its start.
 	for _, truncation := range slices.Backward(r.Prediction.Decisions) {
-		if truncation.Action != startup.Truncate || truncation.BaseOffset > d.BaseOffset {
+		cutsLog := truncation.Action == startup.Truncate || truncation.Action == startup.Delete && truncation.Position >= 0
+		if !cutsLog || truncation.BaseOffset > d.BaseOffset {
 			continue
 		}
 		if cause := r.firstError(func(f *finding.Finding) bool { return isAt(f, &truncation) }); cause != nil {

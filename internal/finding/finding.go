@@ -56,8 +56,6 @@ type Detail struct {
 	// FirstMessage is the Message about the first of several index entries, without the count of the others.
 	FirstMessage string  `json:"firstMessage,omitempty"`
 	Group        *uint32 `json:"group,omitempty"` // id of a Unix group that would give the broker's user access
-	// MisleadsNobody means that the file was checked for every kind of harm, and does none.
-	MisleadsNobody bool `json:"-"`
 	// Harms are the kinds of harm that Finding.Broker describes for a damaged index, the worst first. A log only has
 	// StartupFails, at the fault that causes it.
 	Harms           []Harm `json:"harms,omitempty"`
@@ -68,6 +66,8 @@ type Detail struct {
 	LogTimestamp    *int64 `json:"logTimestamp,omitempty"`    // the largest one of a segment
 	LostBatches     *int64 `json:"lostBatches,omitempty"`     // intact ones that a recovery would cut off
 	LostRecords     *int64 `json:"lostRecords,omitempty"`     //
+	// MisleadsNobody means that the file was checked for every kind of harm, and does none.
+	MisleadsNobody bool `json:"-"`
 	// NegativeEpoch means that a leader-epoch-checkpoint is malformed only because it has a negative number, which
 	// brokers before 2.7 accept.
 	NegativeEpoch bool `json:"-"`

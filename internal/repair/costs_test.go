@@ -118,6 +118,17 @@ func TestLostOffsetsAreOnlyAtStakeInAProblemOfTheLog(t *testing.T) {
 		"a damaged batch":   {In: finding.BatchCRCMismatch, Want: true},
 		"a stray partition": {In: finding.PartitionStray, Want: false},
 	}.Check(t, func(code finding.Code) bool {
-		return atStake(p, NoRemedy(&facts.Problem{Code: code, Records: 4})) != nil
+		return atStake(p, p.Replicas[0], NoRemedy(&facts.Problem{Code: code, Records: 4})) != nil
+	})
+}
+
+func TestNothingIsAtStakeBesideAnIntactCopyEvenIfTheAdviceHasNoSource(t *testing.T) {
+	repairtest.Rows[*scene, bool]{
+		"the other copy is intact": {In: kraft(t, "abc|d", "abc|d").zero(0, 1), Want: true},
+		"it is damaged elsewhere":  {In: kraft(t, "abc|d", "abc|d").zero(0, 1).zero(1, 2), Want: false},
+	}.Check(t, func(s *scene) bool {
+		r := s.plan().replica(0)
+		count := atStake(r.Partition.Seen, r.Seen, NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Records: 3}))
+		return count != nil && *count == 0
 	})
 }

@@ -23,6 +23,8 @@ type Loss struct {
 	// Records counts the known ones. MayBeMore means that there may be others.
 	Records   int64
 	MayBeMore bool
+	// MayBeFewer means that Records counts offsets, some of which compaction may have emptied before.
+	MayBeFewer bool
 	// Offsets are those of the known records, or nil if there is only a count.
 	Offsets offsets.Spans
 	// UnknownFrom is the offset from which an unknown number of records is lost, or nil.
@@ -67,7 +69,9 @@ func LossesOf(givenUp []*planned.Loss) Losses {
 	byPartition := make(map[string]Loss)
 	for _, l := range givenUp {
 		if spans[l.Partition] == nil {
-			byPartition[l.Partition] = Loss{Partition: l.Partition, AtEnd: l.Of != nil && l.Of.Seen.LostInCrash(l.First)}
+			isAtEnd := l.Of != nil && l.Of.Seen.LostInCrash(l.First)
+			isCompacted := l.Of != nil && l.Of.Seen.Compacted()
+			byPartition[l.Partition] = Loss{Partition: l.Partition, AtEnd: isAtEnd, MayBeFewer: isCompacted && !isAtEnd}
 		}
 		spans[l.Partition] = append(spans[l.Partition], l.Span)
 	}

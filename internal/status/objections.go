@@ -75,6 +75,23 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	return all
 }
 
+// hiddenBehind returns an objection for the damaged log of each replica whose problem is about something else. That
+// problem already stands in the way of startup, but it may belong to another precondition.
+func hiddenBehind(objections []*objection) (hidden []*objection) {
+	for _, o := range objections {
+		if o.problem == nil {
+			continue
+		}
+		if f := hiddenDamageOf(o.problem); f != nil {
+			about, _ := finding.Explain(f.Code)
+			behind := leavesOpen(f.Code.Claim(), "in "+o.problem.Partition+", "+about.Title)
+			behind.problem = o.problem
+			hidden = append(hidden, behind)
+		}
+	}
+	return hidden
+}
+
 // explainDeletions gives the objections about several -delete directories one reason, which counts them.
 func explainDeletions(objections []*objection) {
 	isOther := func(o *objection) bool {
@@ -173,6 +190,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("startup would fail at %s: %s", name, p.Finding.Message), true
 	case p.FailsStartup && p.Code == finding.FileName:
 		return fmt.Sprintf("startup would fail at %s, because %s", p.Finding.File, about.Title), true
+	case p.FailsStartup && failsOneOfSeveralLogDirs(p):
+		return fmt.Sprintf("startup would fail at %s, because %s. That takes its log dir offline", name, about.Title), true
 	case p.FailsStartup:
 		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
 	case p.Harmless, p.Action == advice.ToStart: // startup repairs the damage, or never reads it
@@ -207,6 +226,14 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}
 	return "in " + name + ", " + about.Title, false
+}
+
+// failsOneOfSeveralLogDirs reports whether the broker may come up with its other log dirs, although a replica doesn't load.
+func failsOneOfSeveralLogDirs(p *repair.Remedy) bool {
+	if p.Replica == nil || p.Replica.Prediction == nil || p.Replica.Name.IsMetadata() {
+		return false
+	}
+	return p.Replica.Prediction.TakesLogDirOffline() && len(p.LogDir.Evidence.Broker.Dirs) > 1
 }
 
 // aboutStray says why startup would treat a directory as a stray, and what happens to its records.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -106,12 +107,16 @@ func isLogDir(s *store.Store, path string) bool {
 }
 
 // logDirsWith returns the paths for a suggested command about the log dir d. The more log dirs a repair sees, the more
-// records it can restore, so these are all that the user named. Log dirs that kafsck found by searching a directory may
-// be unrelated, so of those it takes only the disks of the same broker.
+// records it can restore, so these are all that the user named, also by the folder of their broker. Other log dirs that
+// kafsck found by searching a directory may be unrelated, so of those it takes only the disks of the same broker.
 func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
 	dirs := s.Dirs()
 	if s.FoundBelowPaths() {
-		dirs = s.DisksOf(d)
+		related := slices.Concat(s.DisksOf(d), disksOfOtherNamedBrokers(s, d))
+		dirs = slices.DeleteFunc(slices.Clone(dirs), func(other *logdir.Dir) bool { return !slices.Contains(related, other) })
+		if !slices.Contains(dirs, d) {
+			dirs = append(dirs, d)
+		}
 	}
 	for _, other := range dirs {
 		if other == d || !s.FS().InArchive(other.Path) {
@@ -119,4 +124,31 @@ func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// disksOfOtherNamedBrokers returns the log dirs below each given path that has only one broker of d's cluster. For example,
+// the paths broker1 and broker2 stand for broker1/data and broker2/data.
+func disksOfOtherNamedBrokers(s *store.Store, d *logdir.Dir) (all []*logdir.Dir) {
+	for _, path := range s.GivenPaths() {
+		below := slices.DeleteFunc(slices.Clone(s.Dirs()), func(other *logdir.Dir) bool {
+			relative, err := filepath.Rel(path, other.Path)
+			return err != nil || !filepath.IsLocal(relative)
+		})
+		if len(below) == 0 {
+			continue
+		}
+		disks := s.DisksOf(below[0])
+		isOfAnother := func(other *logdir.Dir) bool { return !slices.Contains(disks, other) }
+		isOtherNode := nodeOf(below[0]) != nodeOf(d)
+		isSameCluster := evidence.ClusterID(d) != "" && evidence.ClusterID(below[0]) == evidence.ClusterID(d)
+		if isOtherNode && isSameCluster && !slices.ContainsFunc(below, isOfAnother) {
+			all = append(all, below...)
+		}
+	}
+	return all
+}
+
+func nodeOf(d *logdir.Dir) int32 {
+	meta := d.Meta().Value
+	return meta.ID()
 }

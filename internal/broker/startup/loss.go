@@ -169,6 +169,10 @@ func (l *load) countLoss(p *logDecision) error {
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.cancellable(r), size, lostPart), size); err != nil {
 		return err
 	}
+	// A compacted batch has more offsets than records, but so has one whose last offset is the damaged field.
+	if c.declaredEnd > 0 && c.declaredEnd <= l.view.NextBaseOffset(p.BaseOffset) {
+		c.lost.offsets(c.lost.FirstOffset, c.declaredEnd-1)
+	}
 	// The simulation has truncated the log at a position where this later scan finds nothing wrong.
 	truncatedWithoutDamage := p.Action == Truncate && p.Reason == "" && c.firstDamage == ""
 	if brokerRuns := l.view.LockHeld; brokerRuns && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
@@ -206,9 +210,11 @@ func NewestMagic(v kafkaversion.Version) int8 {
 
 // lossCounter counts the lost records of a log.
 type lossCounter struct {
-	from        int64 // the position at which the lost part begins
-	lostFrom    int64 // batches that end below this offset aren't counted; math.MinInt64 counts all
-	next        int64 // the offset that the next batch should have
+	from     int64 // the position at which the lost part begins
+	lostFrom int64 // batches that end below this offset aren't counted; math.MinInt64 counts all
+	next     int64 // the offset that the next batch should have
+	// declaredEnd is the end offset in the header of the last batch if that is damaged, and otherwise 0.
+	declaredEnd int64
 	lost        Loss
 	firstDamage finding.Code // the kind of damage at the position from, if there is any
 	firstMagic  int8         // the format of the batch at that position, if it is intact
@@ -264,11 +270,13 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 		plausibleCount := b.Count >= 0 && int64(b.Count) <= min(offsetCount, maxRecordsPerByte*b.Size)
 		if !b.IsLegacy() && b.BaseOffset() == c.next && plausibleCount {
 			x.Records += int64(b.Count)
-			x.offsets(b.BaseOffset(), b.LastOffset())
+			x.offsets(b.BaseOffset(), b.BaseOffset()+max(int64(b.Count), 1)-1)
+			c.declaredEnd = b.LastOffset() + 1
 			c.next = b.LastOffset() + 1
 		}
 		return
 	}
+	c.declaredEnd = 0
 	records := int64(b.Count)
 	first := b.BaseOffset()
 	switch {

@@ -137,6 +137,7 @@ func RecommendWithoutSwaps(d *decision.Decision, r *survey.Replica) {
 	}
 	if paths != nil {
 		d.Recommend(advice.ToRestore, advice.MoveAway(paths...).WithInstruction("move the .swap files away: the old segments are still there"))
+		d.Advice = "" // the first choice replaces it
 	}
 }
 

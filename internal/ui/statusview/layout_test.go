@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -39,5 +40,16 @@ func TestTheNamedRowsOutrankTheEmptyLines(t *testing.T) {
 	}
 	if !seen["spacious"] || !seen["dense"] {
 		t.Errorf("the layouts with the row: %v", seen)
+	}
+}
+
+func TestAnUnverifiedFindingIsToldExactlyOnce(t *testing.T) {
+	v := statusView{Screen: &status.Screen{Object: status.Object{Unverified: []status.FindingObject{
+		{Code: finding.DiskFull, Message: "the answer names it", IsNamed: true},
+		{Code: finding.LogDirUnformatted, Message: "nothing else does"},
+		{Code: finding.LogDirUnformatted, Message: "another of its kind"},
+	}}}}
+	if got := v.untoldDoubts(); !slices.Equal(got, []string{"nothing else does"}) {
+		t.Errorf("got %q", got)
 	}
 }
