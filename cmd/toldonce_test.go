@@ -186,7 +186,7 @@ func checkEndHasOneEffect(ctx context.Context, t *testing.T, partition string, f
 		for _, told := range toldBy(ctx, t, "finding", append(command, partition)...) {
 			contradicts := func(f toldFault) bool {
 				isSameEnd := f.Code.IsTail() && f.Code == told.Code && f.File == told.File && f.Position == told.Position
-				return isSameEnd && f.Broker != told.Broker
+				return isSameEnd && !strings.HasSuffix(f.Broker, told.Broker)
 			}
 			if i := slices.IndexFunc(findings, contradicts); i >= 0 {
 				t.Errorf("%s: %s says %q, but sanity-check says %q", told.Code, command[0], told.Broker, findings[i].Broker)
@@ -292,4 +292,39 @@ func TestDamageBeforeTheLogStartStopsNoConsumer(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkStatusNamesTheFindings(ctx, t, "d1/trimmed-0", findings)
+}
+
+// A .txnindex that fails its check makes startup recover that one segment, as a missing .index does.
+func TestEveryCommandKnowsThatATxnIndexCausesARecovery(t *testing.T) {
+	const segment = "d1/txn-0/00000000000000000004"
+	withZeroedTxnIndex := func() context.Context {
+		ctx := capturedBroker(t, "a/killed-recovered", false)
+		putFile(t, segment+".txnindex", make([]byte, len(contentOf(t, segment+".txnindex"))))
+		return ctx
+	}
+	ctx := withZeroedTxnIndex()
+	const inPositionOfThirdEntry = 20
+	editAt(t, segment+".index", inPositionOfThirdEntry)
+	wrongOffset := 4 + int64(contentOf(t, segment+".index")[inPositionOfThirdEntry-1])
+	if screen := stdoutOf(ctx, "lookup", "--offset", fmt.Sprint(wrongOffset), "d1/txn-0"); !strings.Contains(screen, "rebuilds the index at startup") {
+		t.Error(screen)
+	}
+
+	ctx = withZeroedTxnIndex()
+	editAt(t, segment+".log", 30_000)
+	damage := toldBy(ctx, t, "finding", "sanity-check", "d1/txn-0")[0].Detail
+	reason := toldBy(ctx, t, "status", "status", "d1")[0].Reason
+	if !damage.KeepsLaterSegments || !strings.Contains(reason, fmt.Sprint(*damage.LostRecords, " of them intact")) {
+		t.Errorf("status says %q, but sanity-check has %+v", reason, damage)
+	}
+}
+
+func TestOnlyTheNewestSnapshotIsSaidToBeRepairedByStartup(t *testing.T) {
+	for offset, isNewest := range map[int64]bool{300: false, 344: true} {
+		ctx := capturedBroker(t, "a/killed-recovered", false)
+		editAt(t, filepath.Join("d1/txn-0", logdir.FileName(offset, logdir.KindProducerSnapshot)), 20)
+		if screen := stdoutOf(ctx, "status", "d1"); strings.Contains(screen, "startup repairs it") != isNewest {
+			t.Error(screen)
+		}
+	}
 }

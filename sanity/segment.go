@@ -30,8 +30,9 @@ type segmentCheck struct {
 	rules     logcheck.Segment // the place of the file in its partition
 	walk      *logcheck.Walk   // decides which batches are in place
 
-	lacksIndex bool  // the segment has no .index
-	atEnd      tally // up to the end of this log
+	// isRecoveredForIndex means that the .index is missing, or that the .txnindex fails the check at startup.
+	isRecoveredForIndex bool
+	atEnd               tally // up to the end of this log
 
 	summaries [3]batchSummary // memory for spare, held and before, which rotate so that no summary is copied
 	spare     *batchSummary

@@ -4,11 +4,7 @@ package facts
 // at startup. For example, a torn batch in an old segment comes before a wrong .index of the newest one, but only the
 // latter makes the broker reuse offsets. This file keeps such harm in view.
 
-import (
-	"slices"
-
-	"github.com/kafsck/kafsck/internal/finding"
-)
+import "github.com/kafsck/kafsck/internal/finding"
 
 // OutrankedLoss returns the problem by which startup would lose records that the replica still has, if the replica's
 // worst problem says neither that nor that startup fails. Otherwise it returns nil.
@@ -23,7 +19,7 @@ func (r *Replica) OutrankedLoss() *Problem {
 }
 
 func (r *Replica) noteLoss(p Problem) {
-	if !p.losesPresentRecords() || r.onlyFollowsFromLog(&p) {
+	if !p.losesPresentRecords() {
 		return
 	}
 	if r.worstLoss == nil || p.Records > r.worstLoss.Records {
@@ -32,15 +28,6 @@ func (r *Replica) noteLoss(p Problem) {
 }
 
 func (p *Problem) losesPresentRecords() bool { return p.Lost && p.Code != finding.RecordsMissing }
-
-// onlyFollowsFromLog reports whether a problem is a wrong log end offset that no fault of the .index explains, but damage
-// of the newest log does. That damage has its own problem.
-func (r *Replica) onlyFollowsFromLog(p *Problem) bool {
-	if p.Code != finding.IndexOffsetMismatch || p.Finding.Does(finding.WrongLogEnd) || r.Partition == nil {
-		return false
-	}
-	return slices.ContainsFunc(r.Findings, func(f *finding.Finding) bool { return f.Code.Class().HarmsLog() && r.isInNewestLog(f) })
-}
 
 // WorstHarm returns the worst kind of harm among the replica's problems, or "" if they do none. known is false if the harm
 // of any of them wasn't worked out, as for most faults outside the indexes.

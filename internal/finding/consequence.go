@@ -4,7 +4,7 @@ package finding
 // command prints these sentences. A check only replaces one if it has worked out more, such as the number of records
 // that a recovery would delete. The effect of a damaged index is worked out for its whole segment; see Harm.
 
-const snapshotIsDropped = "at the next startup, the broker deletes it, loads the previous snapshot and replays the log"
+const snapshotIsDropped = "if startup needs it, the broker deletes it, loads the previous snapshot and replays the log; normally only the newest one is needed"
 
 // consequences has the usual consequence of a code, for a file that a broker loads from its own disk.
 var consequences = map[Code]string{

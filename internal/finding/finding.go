@@ -56,16 +56,18 @@ type Detail struct {
 	// FirstMessage is the Message about the first of several index entries, without the count of the others.
 	FirstMessage string  `json:"firstMessage,omitempty"`
 	Group        *uint32 `json:"group,omitempty"` // id of a Unix group that would give the broker's user access
-	// Harms are the kinds of harm that Finding.Broker describes for a damaged index, the worst first. A log only has
-	// StartupFails, at the fault that causes it.
+	// Harms are the kinds of harm that Finding.Broker describes for a damaged index, the worst first. Damage of a log
+	// only has the two that concern startup, StartupFails and WrongLogEnd.
 	Harms           []Harm `json:"harms,omitempty"`
 	IndexEntriesOff int64  `json:"indexEntriesOff,omitempty"` // entries that damage of the log has made wrong
-	LastSlot        int64  `json:"lastSlot,omitempty"`        // of the last index entry concerned, where there are several
-	Line            int    `json:"line,omitempty"`            // of a text file, from 1
-	LogStart        *int64 `json:"logStart,omitempty"`        // offset at which a metadata log begins
-	LogTimestamp    *int64 `json:"logTimestamp,omitempty"`    // the largest one of a segment
-	LostBatches     *int64 `json:"lostBatches,omitempty"`     // intact ones that a recovery would cut off
-	LostRecords     *int64 `json:"lostRecords,omitempty"`     //
+	// KeepsLaterSegments means that the recovery which truncates the log here only covers this segment.
+	KeepsLaterSegments bool   `json:"keepsLaterSegments,omitempty"`
+	LastSlot           int64  `json:"lastSlot,omitempty"`     // of the last index entry concerned, where there are several
+	Line               int    `json:"line,omitempty"`         // of a text file, from 1
+	LogStart           *int64 `json:"logStart,omitempty"`     // offset at which a metadata log begins
+	LogTimestamp       *int64 `json:"logTimestamp,omitempty"` // the largest one of a segment
+	LostBatches        *int64 `json:"lostBatches,omitempty"`  // intact ones that a recovery would cut off
+	LostRecords        *int64 `json:"lostRecords,omitempty"`  //
 	// MisleadsNobody means that the file was checked for every kind of harm, and does none.
 	MisleadsNobody bool `json:"-"`
 	// NegativeEpoch means that a leader-epoch-checkpoint is malformed only because it has a negative number, which

@@ -154,7 +154,7 @@ func (b *brokerSearch) recoveryMeetsDamage() bool {
 		if b.result.Damage() != NoDamage {
 			mattersUpTo = math.MaxInt64
 		}
-		return b.result.damagedBetween(w.Segment, 0, mattersUpTo) && b.partition.useOf(w.Segment) != indexcheck.Trusted
+		return b.result.damagedBetween(w.Segment, 0, mattersUpTo) && b.useOf(w.Segment) != indexcheck.Trusted
 	})
 }
 

@@ -19,7 +19,7 @@ func (b *brokerSearch) enter(s *logdir.Segment) error {
 		return err
 	}
 	x := b.offsetIndex()
-	use := b.partition.useOf(s)
+	use := b.useOf(s)
 	wasClosed := use == indexcheck.Trusted || use == indexcheck.Copied && x.zeros == 0
 	if !wasClosed || x.state != IndexUsed {
 		return nil

@@ -27,7 +27,7 @@ func (b *brokerSearch) headersFrom(position int64) *logsegment.Headers {
 func (b *brokerSearch) readHeaders(w *Walk, visit visitor) error {
 	w.EndPosition = w.StartPosition
 	// A log that wasn't closed may end in preallocated space, which the broker doesn't count as part of it.
-	endsAtBadHeader := b.partition.useOf(w.Segment) != indexcheck.Trusted && w.Offset.State != IndexMisleads
+	endsAtBadHeader := b.useOf(w.Segment) != indexcheck.Trusted && w.Offset.State != IndexMisleads
 	h := b.headersFrom(w.StartPosition)
 	for b.ctx.Err() == nil {
 		batch, thrown, err := h.Next()

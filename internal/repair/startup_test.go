@@ -89,7 +89,7 @@ func TestThePlanAndTheRemedyAgreeThatStartupCutsAnEnd(t *testing.T) {
 		o := s.plan()
 		change(o.replica(0))
 		cutsEnd := firstOf(t, o.StartupRepairs()).CutsEnd
-		remedy := NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Harmless: true})
+		remedy := NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Finding: new(finding.Finding), Harmless: true})
 		o.adviser().adviseReplica(remedy, o.replica(0))
 		repairtest.Equal(t, "the remedy names the cut", remedy.Why == logcheck.CutAtStartup("end"), cutsEnd)
 		return cutsEnd

@@ -292,6 +292,8 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 		return fmt.Sprintf("%s lacks %s that no snapshot covers", name, records)
 	case p.Replica != nil && p.Replica.LogDir.Evidence.BrokerRunning: // it counts among the unseen brokers itself
 		return fmt.Sprintf("%s lacks %s", name, records)
+	case p.WaitsFor != nil && p.WaitsFor.Kind == decision.Compaction: // another copy may well have them
+		return fmt.Sprintf("%s lacks %s, and you must decide which compacted copy to trust", name, records)
 	case len(p.Unseen) > 0: // the brokers whose replicas weren't compared
 		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
 	case !p.AllSeen: // it isn't known whether there are more replicas

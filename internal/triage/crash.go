@@ -57,5 +57,8 @@ func onlyEndsAreLost(f *fault) bool {
 }
 
 func checkStartupAfterCrash(f *fault) advice.Step {
+	if !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool { return IsLostEnd(f.store, o) }) {
+		return because("no log has an error, and broker startup may repair some of the other files by itself", checkStartup(f))
+	}
 	return because("whether this needs a repair depends on whether another broker still has the newest records", checkStartup(f))
 }

@@ -58,12 +58,20 @@ func answers(c cell, o outcome) []string {
 	switch {
 	case o.start != "runs":
 		return []string{"no"}
+	case c.hidesRecordsUnseen():
+		return []string{"no"}
 	case o != intact:
 		return []string{"no", "later"}
 	case c.harmsUnseen():
 		return []string{"yes", "later"}
 	}
 	return []string{"yes"}
+}
+
+// hidesRecordsUnseen reports whether startup loses intact records that no client of the matrix reads. The last entry of
+// the .index is past this cut, so Kafka's UnifiedLog takes 0 for the end of a log that still has four records.
+func (c cell) hidesRecordsUnseen() bool {
+	return c.stop == "clean" && c.file == "__transaction_state-0/LAST.log" && c.fault == "cut"
 }
 
 // harmsUnseen reports whether a fault can do harm that the clients of the matrix don't meet:

@@ -9,7 +9,7 @@ import (
 )
 
 // MarkRanges returns the logs with their damaged ranges. It also marks what a broker's recovery removes: the rest of
-// the log at which it truncates first, and all later logs. The logs come with their paths as names, which it shortens
+// the log at which it truncates first, and normally all later logs. The logs come with their paths as names, which it shortens
 // to file names.
 func MarkRanges(logs []page.Log, findings []*finding.Finding) []page.Log {
 	logs = slices.Clone(logs)
@@ -25,13 +25,13 @@ func MarkRanges(logs []page.Log, findings []*finding.Finding) []page.Log {
 		if !known || lost == nil || truncated || f.Position < 0 {
 			continue
 		}
-		truncated = true
+		truncated = !f.Detail.KeepsLaterSegments
 		kind := page.RangeCut
 		if *lost > 0 {
 			kind = page.RangeLost
 		}
 		logs[i].Ranges = append(logs[i].Ranges, page.Range{From: f.Position, To: logs[i].Size, Kind: kind})
-		for j := i + 1; j < len(logs); j++ {
+		for j := i + 1; j < len(logs) && truncated; j++ {
 			logs[j].Ranges = append(logs[j].Ranges, page.Range{To: logs[j].Size, Kind: kind})
 		}
 	}
