@@ -67,20 +67,27 @@ func (r *Replica) causeOfLoss(d *startup.Decision) *finding.Finding {
 	if r.indexEndsBelowStart(d) {
 		return r.causeOfWrongEnd(message)
 	}
-	// That action may only follow from an earlier one. For example, cutting zeros off a closed segment loses no record,
-	// but recovery then deletes all later segments. And a segment is deleted if its truncation puts the end of the log
-	// before its start.
-	for _, truncation := range slices.Backward(r.Prediction.Decisions) {
-		cutsLog := truncation.Action == startup.Truncate || truncation.Action == startup.Delete && truncation.Position >= 0
-		if !cutsLog || truncation.BaseOffset > d.BaseOffset {
-			continue
-		}
-		if cause := r.firstError(func(f *finding.Finding) bool { return isAt(f, &truncation) }); cause != nil {
+	if truncation := r.lastTruncationUpTo(d.BaseOffset); truncation != nil {
+		if cause := r.firstError(func(f *finding.Finding) bool { return isAt(f, truncation) }); cause != nil {
 			return cause
 		}
-		break
 	}
 	return simulated(startup.Code(d.Reason), d.File, message)
+}
+
+// lastTruncationUpTo returns the truncation from which a loss in a segment follows, or nil. It may be that of an earlier
+// segment: cutting zeros off a closed one loses no record, but recovery then deletes all later ones.
+func (r *Replica) lastTruncationUpTo(baseOffset int64) *startup.Decision {
+	for i := range slices.Backward(r.Prediction.Decisions) {
+		d := &r.Prediction.Decisions[i]
+		// A truncated segment is deleted too if the log then ends before its start.
+		isDeletedAfterwards := d.Action == startup.Delete && d.Position >= 0
+		isTruncated := d.Action == startup.Truncate || isDeletedAfterwards
+		if isTruncated && d.BaseOffset <= baseOffset {
+			return d
+		}
+	}
+	return nil
 }
 
 // isAt reports whether a finding is about the damaged bytes at which startup truncates a log.

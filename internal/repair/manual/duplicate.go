@@ -12,7 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// moveDuplicate returns the step that moves the shorter copy away, unless only that one is undamaged and loses nothing.
+// moveDuplicate returns the step that moves the shorter copy away, or the damaged one if both end at the same offset.
 func (a Adviser) moveDuplicate(r *survey.Replica) advice.Step {
 	copies := duplicatesOf(a.Cluster.Partitions, r)
 	shortest := copies[0]
