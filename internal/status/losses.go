@@ -163,12 +163,12 @@ func (losses Losses) Records() (records int64) {
 	return records
 }
 
-// of returns the loss of a partition, which is zero if it has none.
-func (losses Losses) of(partition string) Loss {
-	if i := slices.IndexFunc(losses, func(l Loss) bool { return l.Partition == partition }); i >= 0 {
-		return losses[i]
+func (losses Losses) byPartition() map[string]Loss {
+	all := make(map[string]Loss)
+	for _, l := range losses {
+		all[l.Partition] = l
 	}
-	return Loss{}
+	return all
 }
 
 // Partitions returns the set of partitions that have a loss.

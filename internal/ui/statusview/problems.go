@@ -78,9 +78,13 @@ func (v statusView) problemsBesideCutEnds() []status.ProblemObject {
 	if !v.isBrief() || len(v.lost) == 0 {
 		return v.Problems
 	}
+	isCut := make(map[string]bool)
+	for _, partition := range v.cutAtStartup {
+		isCut[partition] = true
+	}
 	isCutEnd := func(x status.ProblemObject) bool {
 		isLeftToStartup := x.Partition != nil && x.Action == advice.ToStart && x.Code.Class().HarmsLog()
-		return isLeftToStartup && slices.Contains(v.cutAtStartup, *x.Partition)
+		return isLeftToStartup && isCut[*x.Partition]
 	}
 	return slices.DeleteFunc(slices.Clone(v.Problems), isCutEnd)
 }
