@@ -72,7 +72,7 @@ const (
 func (s *Report) Forecasts() bool { return s.options.Forecast }
 
 // Stopped reports whether the log dir's broker is stopped, which means that it is running on none of its log dirs. A broker
-// that has stopped during the check doesn't count, because its files were excused as those of a running one.
+// that has stopped during the check doesn't count, because the check has excused its unfinished writes.
 func (d *LogDir) Stopped() bool {
 	return !d.Evidence.BrokerRunning && !slices.ContainsFunc(d.Evidence.Broker.Dirs, situation.DirIsRunning)
 }

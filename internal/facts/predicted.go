@@ -75,8 +75,8 @@ func (r *Replica) causeOfLoss(d *startup.Decision) *finding.Finding {
 	return simulated(startup.Code(d.Reason), d.File, message)
 }
 
-// lastTruncationUpTo returns the truncation from which a loss in a segment follows, or nil. It may be that of an earlier
-// segment: cutting zeros off a closed one loses no record, but recovery then deletes all later ones.
+// lastTruncationUpTo returns the truncation from which a loss in a segment follows, or nil. It may be in an earlier segment:
+// cutting zeros off a closed segment loses no record, but recovery then deletes all later segments.
 func (r *Replica) lastTruncationUpTo(baseOffset int64) *startup.Decision {
 	for i := range slices.Backward(r.Prediction.Decisions) {
 		d := &r.Prediction.Decisions[i]

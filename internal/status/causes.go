@@ -11,7 +11,9 @@ import (
 // problemObjects describes a problem, followed by the fault that causes the loss of its partition if that is another one.
 func (s *Report) problemObjects(names Names, p *repair.Remedy, loss Loss, commands Commands) []ProblemObject {
 	own := s.problemObject(names, p, commands)
-	own.IsEstimate = loss.UnknownFrom != nil && loss.Records == 0 && p.Code.Class() == finding.BrokenBytes && !p.Lost
+	isUncounted := loss.UnknownFrom != nil && loss.Records == 0
+	costsOnlyDamagedBatches := p.Code.Class() == finding.BrokenBytes && !p.Lost
+	own.IsEstimate = isUncounted && costsOnlyDamagedBatches
 	cause := otherCause(p, loss)
 	if cause == nil {
 		return []ProblemObject{own}

@@ -130,16 +130,12 @@ func (s *Report) Losses() (lost, missing Losses) {
 // LossesAtStartup returns what is lost without the advised repair: the records that it gives up, and those that it
 // keeps although startup would truncate them and no other replica has them.
 func (s *Report) LossesAtStartup() Losses {
-	byPartition := make(map[string]Loss)
-	givenUp := make(map[string]int64)
-	for _, l := range LossesOf(s.Costs.Losses) {
-		byPartition[l.Partition] = l
-		givenUp[l.Partition] = l.Records
-	}
+	givenUp := LossesOf(s.Costs.Losses).byPartition()
+	byPartition := maps.Clone(givenUp)
 	for _, p := range s.problemsOfFiles() {
 		losesForGood := p.Lost && p.TruncatedAtStartup && p.Holder < 0
-		// Records lacks those of a batch that can't be read to its end, so it may not include the ones that are given up.
-		records := max(p.Records, intactAfterDamage(p)+givenUp[p.Partition])
+		// p.Records doesn't count a batch that can't be read to its end, so it may lack the records that are given up.
+		records := max(p.Records, intactAfterDamage(p)+givenUp[p.Partition].Records)
 		if p.Planned && losesForGood && records > byPartition[p.Partition].Records {
 			byPartition[p.Partition] = Loss{Partition: p.Partition, Records: records}
 		}

@@ -2,10 +2,10 @@ package store
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
 )
 
 // Segments also turn up outside a broker's log dirs, for example as test fixtures or in a backup. The rules for a
@@ -19,8 +19,8 @@ func (s *Store) isFolderOfLogDirs(folder *logdir.Target) bool {
 		return false
 	}
 	return slices.ContainsFunc(s.targets, func(t *logdir.Target) bool {
-		below, err := filepath.Rel(folder.Path, t.Path)
-		return t.LogDir != nil && err == nil && filepath.IsLocal(below)
+		_, isBelow := place.Below(folder.Path, t.Path)
+		return t.LogDir != nil && isBelow
 	})
 }
 

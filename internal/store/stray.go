@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
@@ -219,8 +220,8 @@ func (s *straySearch) adoptBelow(root string) {
 	s.root = root
 	s.search(root)
 	isBelow := func(t *logdir.Target) bool {
-		below, err := filepath.Rel(realPath(root), realPath(t.Path))
-		return err == nil && filepath.IsLocal(below)
+		_, ok := place.Below(realPath(root), realPath(t.Path))
+		return ok
 	}
 	isUnchosen := func(file stray) bool { return file.root == root && file.reading == PartitionNotChosen }
 	if failedAt >= 0 && (slices.ContainsFunc(s.targets, isBelow) || slices.ContainsFunc(s.inventory.strays, isUnchosen)) {

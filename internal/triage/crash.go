@@ -48,8 +48,8 @@ func isRecoveredIndex(s *store.Store, f *finding.Finding) bool {
 	return f.Code.Area() == finding.AreaIndex && !crash.OutlastsRecovery(*f) && crash.Recovers(loadedPartition(s, f.File), f.File)
 }
 
-// onlyEndsAreLost reports whether a crash explains all faults, except for those of indexes and those that startup repairs,
-// and none of them stops startup.
+// onlyEndsAreLost reports whether a crash explains all faults, except for damaged indexes and the faults that startup
+// repairs. It is false if any fault stops startup.
 func onlyEndsAreLost(f *fault) bool {
 	return !slices.ContainsFunc(f.peers, failsStartup) && !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool {
 		return o.Code.Area() != finding.AreaIndex && !IsLostEnd(f.store, o) && !startupRepairs(f.store, o)

@@ -2,7 +2,6 @@ package triage
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -31,7 +30,9 @@ func ForDeletedLog(s *store.Store, findings []*finding.Finding) (step advice.Ste
 				advice.Do("keep the broker running, and check its own files"))
 		case !logDir.Locked() || logDir.OpenLogs().MayHaveDeleted(): // an archive doesn't show what is open
 			needsRescue = true
-			preallocated = preallocated || p != nil && s.Config(p).Preallocate.Value
+			if p != nil && s.Config(p).Preallocate.Value {
+				preallocated = true
+			}
 			lacksTopicID = lacksTopicID || losesTopicID(f, p)
 		case step.IsZero():
 			step = moveBack(s, f, p, logDir)
@@ -53,14 +54,14 @@ func losesTopicID(f *finding.Finding, p *logdir.Partition) bool {
 }
 
 // moveBack returns the step for a log that the broker has open in another place, or the zero Step. p may be nil. The step
-// has no command, because all partitions use the same names, so the file may be that of another.
+// has no command, because all partitions use the same names, so the file may belong to another partition.
 func moveBack(s *store.Store, f *finding.Finding, p *logdir.Partition, logDir *logdir.Dir) advice.Step {
 	dir := logdir.Parent(f.File)
 	logs := []string{f.File}
 	if p != nil {
 		for _, segment := range p.Segments {
 			if segment.Log == nil {
-				logs = append(logs, filepath.Join(dir, fmt.Sprintf("%020d.log", segment.BaseOffset)))
+				logs = append(logs, filepath.Join(dir, logdir.FileName(segment.BaseOffset, logdir.KindLog)))
 			}
 		}
 	}
@@ -130,7 +131,15 @@ func mayBeStillOpen(f *finding.Finding, p *logdir.Partition, logDir *logdir.Dir)
 	lacksItsLog := func(segment logdir.Segment) bool {
 		return segment.Log == nil && f.Offset <= segment.BaseOffset && segment.BaseOffset <= f.LastOffset
 	}
-	// A log that ends too early may be a copy that somebody has put back, while the broker appends to the deleted file.
-	mayBeReplaced := logDir.Locked() && (!logDir.OpenLogs().Known || logDir.OpenLogs().IsReplaced(f.File))
-	return namesAbsentLog || slices.ContainsFunc(p.Segments, lacksItsLog) || mayBeReplaced
+	return namesAbsentLog || slices.ContainsFunc(p.Segments, lacksItsLog) || mayBeReplaced(f.File, logDir)
+}
+
+// mayBeReplaced reports whether a log that ends too early may be a copy that somebody has put back, while the broker
+// appends to the deleted file.
+func mayBeReplaced(log string, logDir *logdir.Dir) bool {
+	if !logDir.Locked() {
+		return false
+	}
+	open := logDir.OpenLogs()
+	return !open.Known || open.IsReplaced(log)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	files "github.com/kafsck/kafsck/internal/place" // this package has its own type of that name
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -131,24 +132,19 @@ func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
 func disksOfOtherNamedBrokers(s *store.Store, d *logdir.Dir) (all []*logdir.Dir) {
 	for _, path := range s.GivenPaths() {
 		below := slices.DeleteFunc(slices.Clone(s.Dirs()), func(other *logdir.Dir) bool {
-			relative, err := filepath.Rel(path, other.Path)
-			return err != nil || !filepath.IsLocal(relative)
+			_, isBelow := files.Below(path, other.Path)
+			return !isBelow
 		})
 		if len(below) == 0 {
 			continue
 		}
 		disks := s.DisksOf(below[0])
 		isOfAnother := func(other *logdir.Dir) bool { return !slices.Contains(disks, other) }
-		isOtherNode := nodeOf(below[0]) != nodeOf(d)
+		isOtherNode := below[0].Node() != d.Node()
 		isSameCluster := evidence.ClusterID(d) != "" && evidence.ClusterID(below[0]) == evidence.ClusterID(d)
 		if isOtherNode && isSameCluster && !slices.ContainsFunc(below, isOfAnother) {
 			all = append(all, below...)
 		}
 	}
 	return all
-}
-
-func nodeOf(d *logdir.Dir) int32 {
-	meta := d.Meta().Value
-	return meta.ID()
 }

@@ -42,7 +42,7 @@ func (h Holder) OpenLogs() (logs []OpenLog, known bool) {
 		switch name := filepath.Base(path); {
 		case strings.HasPrefix(name, ".nfs"):
 			return nil, false
-		case name == Name: // without the lock file, this /proc would be that of another PID namespace
+		case name == Name: // a process without the lock file would show that /proc belongs to another PID namespace
 			known = true
 		case strings.Contains(name, ".log"):
 			logs = append(logs, OpenLog{Path: path, IsDeleted: isDeleted, process: process, descriptor: descriptor})
