@@ -78,3 +78,27 @@ func TestReadBack(t *testing.T) {
 		t.Error("a wrong last byte went unnoticed")
 	}
 }
+
+// A worker opens the next log while the check of an earlier segment may have a view of the partition.
+func TestALogStaysOpenWhenAViewOfItsPartitionEnds(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, logdir.FileName(0, logdir.KindLog)), []byte("the bytes of a log"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p, err := logdir.Disk.Partition(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var s *source
+	err = p.View(t.Context(), func(*logdir.View) (err error) {
+		s, err = openSource(t.Context(), p.Segments[0].Log, &Options{})
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	if _, err := s.ReadAt(make([]byte, 1), 0); err != nil {
+		t.Error(err)
+	}
+}
