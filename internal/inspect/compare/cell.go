@@ -22,7 +22,7 @@ type member struct {
 
 // compare returns the first difference in the cell. It only compares copies that cover the same offsets,
 // so that a replica doesn't count as different just because it lags or has a higher log start offset.
-func (c *cell) compare() (d difference, differ bool) {
+func (c cell) compare() (d difference, differ bool) {
 	for len(c.copies) > 0 {
 		first := c.copies[0]
 		var alike, rest []member
@@ -42,7 +42,7 @@ func (c *cell) compare() (d difference, differ bool) {
 }
 
 // vote finds the copies whose checksum differs from the majority's checksum.
-func (c *cell) vote(members []member) (d difference, differ bool) {
+func (c cell) vote(members []member) (d difference, differ bool) {
 	votes := map[digest.Sum]int{}
 	for _, m := range members {
 		votes[m.sum]++
@@ -93,7 +93,7 @@ func (c *cell) vote(members []member) (d difference, differ bool) {
 
 // breakTie compares copies without a majority. If there are two, and one lacks a single batch or all
 // batches, that copy is the odd one. Otherwise it is unknown which copy is wrong.
-func (c *cell) breakTie(members []member) difference {
+func (c cell) breakTie(members []member) difference {
 	d := difference{first: members[0].begin, last: members[0].end - 1}
 	if len(members) != 2 {
 		return d

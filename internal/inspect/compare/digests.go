@@ -116,21 +116,36 @@ func divergences(copies []*digest.Partition, present []int) (result digestResult
 	divergesFrom := make([]int, len(copies)) // number of others from which each copy diverges
 	for x, a := range present {
 		for _, b := range present[x+1:] {
-			d := divergence(copies[a].Epochs, copies[a].End, copies[b].Epochs, copies[b].End)
-			// d.Offset is where the epochs of the two copies part. It is ignored if it is before the start of
-			// either log.
-			if d == nil || d.Offset < max(copies[a].Start, copies[b].Start) {
+			first, found := firstDivergedOffset(copies[a], copies[b])
+			if !found {
 				continue
 			}
 			diverged = true
 			divergesFrom[a]++
 			divergesFrom[b]++
-			result.first = min(result.first, d.Offset)
+			result.first = min(result.first, first)
 			result.last = max(result.last, min(copies[a].End, copies[b].End)-1)
 		}
 	}
 	result.odd = minority(divergesFrom, len(present))
 	return result, diverged
+}
+
+// firstDivergedOffset returns the first offset that both copies have, but from different leaders.
+func firstDivergedOffset(a, b *digest.Partition) (offset int64, found bool) {
+	d := divergence(a.Epochs, a.End, b.Epochs, b.End)
+	if d == nil {
+		return 0, false
+	}
+	sharedStart := max(a.Start, b.Start)
+	if d.Offset >= sharedStart {
+		return d.Offset, true
+	}
+	// The epochs part where one copy has no segment any more, so it only counts if they still differ where both have one.
+	epochA, knownA := a.Epochs.At(sharedStart)
+	epochB, knownB := b.Epochs.At(sharedStart)
+	overlap := sharedStart < min(a.End, b.End)
+	return sharedStart, overlap && knownA && knownB && epochA != epochB
 }
 
 // minority returns the copies that differ from more than half of the others. It returns nil if those are

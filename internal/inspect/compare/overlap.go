@@ -35,7 +35,7 @@ func splitInconclusive(ctx context.Context, cells []cell, files []*logdir.Partit
 }
 
 // inconclusive reports whether two copies have different checksums for ranges that overlap, but aren't equal.
-func (c *cell) inconclusive() bool {
+func (c cell) inconclusive() bool {
 	for i, a := range c.copies {
 		for _, b := range c.copies[i+1:] {
 			if a.part().Compare(b.part()) == digest.Inconclusive {
@@ -50,10 +50,10 @@ func (m member) part() digest.Part {
 	return digest.Part{Offsets: offsets.Between(m.begin, m.end), Sum: m.sum}
 }
 
-// split returns the cells that replace c. If the checksum of a copy can't be split, they include c itself, so that
-// this copy is still compared with those that cover the same offsets.
-func (c *cell) split(ctx context.Context, files []*logdir.Partition) ([]cell, error) {
-	var bounds []int64
+// split divides c where its copies begin and end, and at the offsets in alsoAt. If the checksum of a copy can't be split,
+// the result includes c itself, so that this copy is still compared with those that cover the same offsets.
+func (c cell) split(ctx context.Context, files []*logdir.Partition, alsoAt ...int64) ([]cell, error) {
+	bounds := slices.Clone(alsoAt)
 	for _, m := range c.copies {
 		bounds = append(bounds, m.begin, m.end)
 	}
@@ -77,7 +77,7 @@ func (c *cell) split(ctx context.Context, files []*logdir.Partition) ([]cell, er
 		}
 	}
 	if !allSplit {
-		return slices.Concat(cells, []cell{*c}), nil
+		return slices.Concat(cells, []cell{c}), nil
 	}
 	return cells, nil
 }

@@ -191,6 +191,9 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	if err != nil {
 		return nil, err
 	}
+	if cells, err = withoutDeleted(ctx, cells, copies, files); err != nil {
+		return nil, err
+	}
 	// The result has the verdict, the indexes of the copies in the minority (odd), and the affected offsets from first
 	// to last, or −1.
 	var noKeyDifferences []difference

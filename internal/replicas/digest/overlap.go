@@ -55,7 +55,7 @@ func Split(ctx context.Context, p *logdir.Partition, total Sum, bounds []int64) 
 		logs := v.Logs()
 		for i := range logs {
 			if err := addToSums(ctx, v, LogAt(logs, i), bounds, sums); err != nil {
-				return fmt.Errorf("%s: %w", logs[i].Path, err)
+				return err
 			}
 		}
 		return nil
@@ -77,23 +77,32 @@ func addToSums(ctx context.Context, v *logdir.View, log Log, bounds []int64, sum
 	if log.Next <= begin || log.Base >= end { // the base offsets of the next segment and of this one
 		return nil
 	}
-	f, size, err := log.Open()
+	return log.scanFrom(ctx, v, begin, func(b *recordbatch.Batch) bool {
+		if begin <= b.Offset && b.Offset < end {
+			nextBound, _ := slices.BinarySearch(bounds, b.Offset+1)
+			sums[nextBound-1].Add(batchSum(b))
+		}
+		return b.Offset < end
+	})
+}
+
+// scanFrom passes the intact batches of a log to visit, until that returns false. It uses the index to begin shortly
+// before an offset.
+func (l Log) scanFrom(ctx context.Context, v *logdir.View, offset int64, visit func(*recordbatch.Batch) bool) error {
+	f, size, err := l.Open()
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	options := recordbatch.Options{File: log.Path, Base: log.Base, From: v.SegmentOf(log.Entry).Position(f, size, begin)}
+	options := recordbatch.Options{File: l.Path, Base: l.Base, From: v.SegmentOf(l.Entry).Position(f, size, offset)}
 	for b, err := range recordbatch.NewScanner(ratelimit.Until(ctx, f), size, options).Batches() {
 		_, damaged := errors.AsType[*recordbatch.CorruptError](err)
 		switch {
 		case damaged: // the digest already lists the damage
 		case err != nil:
-			return err
-		case b.Offset >= end:
+			return fmt.Errorf("%s: %w", l.Path, err)
+		case !visit(b):
 			return nil
-		case b.Offset >= begin:
-			nextBound, _ := slices.BinarySearch(bounds, b.Offset+1)
-			sums[nextBound-1].Add(batchSum(b))
 		}
 	}
 	return nil

@@ -1,0 +1,122 @@
+package compare
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// sizedBatch is a batch whose records have unique keys and the same value.
+type sizedBatch struct {
+	first, last int64
+	value       string
+	rolls       bool // it begins a segment
+}
+
+func randomBatches(r *rand.Rand) (list []sizedBatch) {
+	next := int64(0)
+	for range 10 + r.IntN(80) {
+		b := sizedBatch{first: next, last: next + r.Int64N(9), value: "v", rolls: r.IntN(15) == 0}
+		list = append(list, b)
+		next = b.last + 1
+	}
+	return list
+}
+
+// writeWithLogStart writes a log dir in which DeleteRecords has advanced the log start offset.
+func writeWithLogStart(t *testing.T, log []sizedBatch, logStart, cleanedTo int64) string {
+	t.Helper()
+	dir := writeLog(t, nil, cleanedTo)
+	files := map[string][]byte{
+		filepath.Join(dir, "log-start-offset-checkpoint"): batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: logStart}),
+	}
+	segment := logIn(dir, 0)
+	for _, b := range log {
+		if b.rolls {
+			segment = logIn(dir, b.first)
+		}
+		var records []batchtest.Record
+		for offset := b.first; offset <= b.last; offset++ {
+			records = append(records, batchtest.Record{Key: fmt.Appendf(nil, "k%d", offset), Value: []byte(b.value)})
+		}
+		files[segment] = batchtest.NewBatch(b.first, 1000, records...).Append(files[segment])
+	}
+	for path, data := range files {
+		if err := os.WriteFile(path, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// A changed or lost batch is reported exactly if it has a record at or after the log start offset.
+func TestOnlyDeletedBatchesMayDiffer(t *testing.T) {
+	for seed := range fixture.Seeds(t, 40) {
+		r := rand.New(rand.NewPCG(seed, 749))
+		log := randomBatches(r)
+		at := 1 + r.IntN(len(log)-2)
+		hit := log[at]
+		end := log[len(log)-1].last + 1
+		cleanedTo := r.Int64N(2) * log[r.IntN(len(log))].first
+		changed := slices.Clone(log)
+		changed[at].value = "x"
+		lacking := slices.Delete(slices.Clone(log), at, at+1)
+
+		for _, logStart := range []int64{hit.first, hit.last, hit.last + 1, r.Int64N(end), end} {
+			write := func(log []sizedBatch) string { return writeWithLogStart(t, log, logStart, cleanedTo) }
+			intact := []string{write(log), write(log)}[:1+r.IntN(2)]
+			for fault, faulty := range map[Agreement][]sizedBatch{Differs: changed, Lacks: lacking} {
+				p := only(t, slices.Concat(intact, []string{write(faulty)}))
+				isRight := p.Verdict == fault && p.LastOffset == Offset(hit.last)
+				if hit.last < logStart {
+					isRight = !p.Verdict.Alarm()
+				}
+				if !isRight {
+					t.Errorf("seed %d, log start %d, compacted to %d, %s at %d-%d: got %s at %d-%d",
+						seed, logStart, cleanedTo, fault, hit.first, hit.last, p.Verdict, p.FirstOffset, p.LastOffset)
+				}
+			}
+		}
+	}
+}
+
+func TestALogStartOnlyExcusesItsOwnCopy(t *testing.T) {
+	log := []sizedBatch{{first: 0, last: 9, value: "v"}, {first: 10, last: 19, value: "v"}}
+	changed := []sizedBatch{{first: 0, last: 9, value: "x"}, log[1]}
+	intact := writeWithLogStart(t, log, 0, 0)
+	for name, c := range map[string]struct {
+		others []string
+		want   Agreement
+	}{
+		"the changed copy has deleted the batch": {[]string{writeWithLogStart(t, changed, 10, 0)}, Equal},
+		"only a third copy has deleted it":       {[]string{writeWithLogStart(t, log, 10, 0), writeWithLogStart(t, changed, 0, 0)}, Differs},
+		"a log start past the end":               {[]string{writeWithLogStart(t, changed, 21, 0)}, Differs},
+	} {
+		if p := only(t, append(c.others, intact)); p.Verdict != c.want {
+			t.Errorf("%s: got %s, want %s", name, p.Verdict, c.want)
+		}
+	}
+}
+
+// The leader's checkpoint may still have epochs whose segments are deleted or in remote storage.
+func TestADivergenceMayBeginBeforeTheLeadersFirstSegment(t *testing.T) {
+	former := &digest.Partition{End: 30, Epochs: leaderepoch.History{{Epoch: 0}}}
+	for start := range int64(40) {
+		leader := &digest.Partition{Start: start, End: 50, Epochs: leaderepoch.History{{Epoch: 0}, {Epoch: 1, StartOffset: 20}}}
+		want := digestResult{verdict: Diverged, first: max(start, 20)}
+		if start >= former.End {
+			want = digestResult{verdict: Equal, first: -1}
+		}
+		if got := compareDigests([]*digest.Partition{former, leader}, nil, nil); got.verdict != want.verdict || got.first != want.first {
+			t.Errorf("the leader begins at %d: %s from %d", start, got.verdict, got.first)
+		}
+	}
+}
