@@ -27,10 +27,9 @@ type source struct {
 // appends change its size, rewrites of the newest batches change its tail.
 const tailBytes = 64 << 10
 
-// openSource opens a log read-only. It doesn't use Entry.Open, because a worker would then share the file of any view
-// that another goroutine has of the partition, and that view closes its files when it ends.
+// openSource opens a log read-only.
 func openSource(ctx context.Context, log *logdir.Entry, o *Options) (*source, error) {
-	f, size, err := log.FS().OpenFile(log.Path)
+	f, size, err := log.Open()
 	if err != nil {
 		return nil, err
 	}

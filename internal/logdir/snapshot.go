@@ -25,7 +25,7 @@ func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err erro
 			}
 		}
 		inMemory, n, valid, readErr := statefile.CopySnapshot(source, source.size.Load())
-		f = &File{r: inMemory, held: true} // held makes Close do nothing
+		f = (&openFile{r: inMemory}).newHandle()
 		size = n
 		err = errors.Join(readErr, source.Close())
 		f.size.Store(n)

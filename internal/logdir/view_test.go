@@ -53,6 +53,32 @@ func TestViewOpensEachFileOnce(t *testing.T) {
 	}
 }
 
+// A goroutine outside a view may open a file while the view exists.
+func TestAFileStaysOpenUntilItsLastHandleIsClosed(t *testing.T) {
+	p := partitionAt(t, written(t, log0), FSOptions{})
+	var first, second *File
+	err := p.View(t.Context(), func(*View) (err error) {
+		if first, _, err = p.Segments[0].Log.Open(); err == nil {
+			second, _, err = p.Segments[0].Log.Open()
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, handle := range []*File{first, first, second} { // closing one twice must not close the other
+		if _, err := second.ReadAt(make([]byte, 1), 0); err != nil {
+			t.Error(err)
+		}
+		if err := handle.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+	if _, err := second.ReadAt(make([]byte, 1), 0); err == nil {
+		t.Error("the file is still open")
+	}
+}
+
 // Only a running broker explains that a listed file is gone.
 func TestViewOfStoppedBrokerKeepsTheListing(t *testing.T) {
 	path := written(t, log0, log5)
