@@ -82,7 +82,7 @@ func TestConsequenceOfPreallocatedSpace(t *testing.T) {
 		{"after a clean shutdown", validLog(1), entries, closed, "", "error|doesn't trim preallocated space after a clean shutdown"},
 		{"rolled by a running broker", validLog(1), entries, End{Growing: true}, "", "error|in a rolled segment"},
 		{"without a log", missingLog, entries, rolled, "", "!error"},
-		{"stale entries remain a note", validLog(1), pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "info timeindex-stale-tail"},
+		{"no entry of a closed index is stale", validLog(1), pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "error timeindex-offset-out-of-range|!stale-tail"},
 	})
 }
 
@@ -155,11 +155,12 @@ func TestTheRangesOfSlotsAgreeWithTheSearches(t *testing.T) {
 	}
 }
 
-func TestAStaleEntryOnlyMisleadsInAClosedIndex(t *testing.T) {
+func TestAWrongLastEntryOnlyMisleadsInAClosedIndex(t *testing.T) {
 	for name, end := range map[string]End{"closed": closed, "active": active} {
 		x := offsetsOf(t, pairs{{19, 100}, {29, 270}, {}}.offsets())
 		validLog(5).check(x, end)
-		if got := x.MayMislead(); statuses(x) != "ok stale" || got != (name == "closed") {
+		want := map[string]string{"closed": "ok position-not-a-batch", "active": "ok stale"}[name]
+		if got := x.MayMislead(); statuses(x) != want || got != (name == "closed") {
 			t.Errorf("%s: the entries are %q, and may mislead: %v", name, statuses(x), got)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 // begins with offset 25, and the next entry is for offset 30. The lookups of 20 to 24 then miss their records.
 func (x *Offsets) misdirected(slot int) (low, high int64) {
 	e := &x.entries[slot]
-	if !x.mayMislead(slot) || e.position <= 0 { // LogSegment.translateOffset begins at 0 then
+	if !x.states[slot].wrong() || e.position <= 0 { // LogSegment.translateOffset begins at 0 then
 		return emptyKeyRange()
 	}
 	low, high = x.keysEndingAt(slot, x.key)

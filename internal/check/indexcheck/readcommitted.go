@@ -72,7 +72,7 @@ func (s *Loaded) boundsTooLow(ctx context.Context) bool {
 	x := s.Offsets
 	aborted := s.abortedAsIndexed(ctx, x.firstFetchedOffset(s.LogStart))
 	for slot := range x.states {
-		if !x.mayMislead(slot) {
+		if !x.states[slot].wrong() {
 			continue
 		}
 		low, high := x.fetchEndsBoundedBy(slot)
@@ -121,7 +121,7 @@ func (x *Offsets) firstFetchedOffset(logStart int64) int64 {
 	first := int64(math.MaxInt64)
 	for offset := max(x.base, logStart); offset <= x.logEnd.LastOffset; {
 		slot := slotOf(offset)
-		if slot < 0 || x.entries[slot].position <= 0 || !x.mayMislead(slot) {
+		if slot < 0 || x.entries[slot].position <= 0 || !x.states[slot].wrong() {
 			return min(first, offset)
 		}
 		if e := &x.entries[slot]; e.atBatch() {

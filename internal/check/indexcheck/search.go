@@ -64,24 +64,8 @@ func (s *slots) searched() int {
 	return s.Layout.Slots // the entries and the zeros
 }
 
-// mayMislead reports whether a broker reads an entry that doesn't fit the log. A stale entry only counts in a closed
-// index, where no broker overwrites it any more.
-func (s *slots) mayMislead(slot int) bool {
-	return s.states[slot].wrong() || s.states[slot] == stale && !s.logEnd.Growing
-}
-
 // MayMislead reports whether a broker reads any entry that doesn't fit the log. Call it after End.
-func (s *slots) MayMislead() bool {
-	for slot := range s.states {
-		if s.mayMislead(slot) {
-			return true
-		}
-	}
-	return false
-}
-
-// isOverwritten reports whether a slot has a stale entry that the broker doesn't read.
-func (s *slots) isOverwritten(slot int) bool { return s.states[slot] == stale && !s.mayMislead(slot) }
+func (s *slots) MayMislead() bool { return slices.ContainsFunc(s.states, state.wrong) }
 
 // key returns the offset that a broker reads at a slot. The zeros after the last entry read as the base offset.
 func (x *Offsets) key(slot int) int64 {

@@ -222,13 +222,17 @@ func (s *slots) lastValidBefore(i int) int {
 }
 
 // markStaleTail marks the wrong entries at the end of the newest segment's preallocated index as stale, because a
-// truncation leaves such entries, and the broker will overwrite them. due means that the log continues for so long
-// after the last right entry that the broker should have done so by now. That proves nothing after a change of leader,
-// because each truncation restarts the count of bytes, and a whole fetch may get only one entry.
+// truncation leaves such entries, and the broker will overwrite them. In a closed index they stay wrong, because the
+// broker reads them.
+//
+// due means that the log continues for so long after the last right entry that the broker should have overwritten them
+// by now. That proves nothing after a change of leader, because each truncation restarts the count of bytes, and a whole
+// fetch may get only one entry.
 func (s *slots) markStaleTail(end *End, due bool) {
 	from := s.lastRight() + 1
 	mustBeOverwritten := due && !end.NewLeader
-	if mustBeOverwritten || !end.Newest || !s.Layout.Preallocated() || !slices.ContainsFunc(s.states[from:], state.wrong) {
+	isOpen := end.Newest && end.Growing && s.Layout.Preallocated()
+	if mustBeOverwritten || !isOpen || !slices.ContainsFunc(s.states[from:], state.wrong) {
 		return
 	}
 	for i := from; i < len(s.states); i++ {

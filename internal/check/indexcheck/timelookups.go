@@ -40,7 +40,7 @@ func (s *Loaded) wrongTimeSearches(ctx context.Context) iter.Seq[timeSearch] {
 				return true
 			}
 			slot := slotOf(offset)
-			if slot < 0 || index.states[slot] == unchecked || index.isOverwritten(slot) {
+			if slot < 0 || index.states[slot] == unchecked || index.states[slot] == stale {
 				return true
 			}
 			e := &index.entries[slot]
@@ -64,7 +64,7 @@ func (s *Loaded) wrongTimeSearches(ctx context.Context) iter.Seq[timeSearch] {
 		}
 		for slot := range times.states {
 			low, high := times.keysEndingAt(slot, times.key)
-			if !times.isOverwritten(slot) && !try(low, high, index.base+int64(times.entries[slot].offset)) {
+			if times.states[slot] != stale && !try(low, high, index.base+int64(times.entries[slot].offset)) {
 				return
 			}
 		}
