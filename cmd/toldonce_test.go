@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -29,7 +30,8 @@ type toldFault struct {
 	Position int64
 	Broker   string
 	Detail   finding.Detail
-	Reason   string // of the last object of status
+	Start    string // of the last object of status
+	Reason   string // for that answer
 }
 
 func toldBy(ctx context.Context, t *testing.T, kind string, args ...string) (all []toldFault) {
@@ -163,9 +165,39 @@ func checkStatusNamesTheFindings(ctx context.Context, t *testing.T, partition st
 			t.Errorf("status names %s in %s, but sanity-check says:\n%s", problem.Code, problem.File, screen)
 		}
 	}
-	reason := toldBy(ctx, t, "status", "status", "--full", "d1")[0].Reason
-	if strings.HasPrefix(reason, "startup would fail") != slices.ContainsFunc(findings, stopsStartup) {
-		t.Errorf("status says %q, but sanity-check says:\n%s", reason, screen)
+	answer := toldBy(ctx, t, "status", "status", "--full", "d1")[0]
+	if strings.HasPrefix(answer.Reason, "startup would fail") != slices.ContainsFunc(findings, stopsStartup) {
+		t.Errorf("status says %q, but sanity-check says:\n%s", answer.Reason, screen)
+	}
+	if answer.Start == "yes" && slices.ContainsFunc(findings, harmsClients) {
+		t.Errorf("status says that startup is safe, but sanity-check says:\n%s", screen)
+	}
+}
+
+// harmsClients reports whether a damaged index costs more than time or disk space.
+func harmsClients(f toldFault) bool {
+	mild := []finding.Harm{finding.LateRetention, finding.SlowFetches, finding.RecoveryAtStartup}
+	return len(f.Detail.Harms) > 0 && !slices.Contains(mild, f.Detail.Harms[0])
+}
+
+// Zeros that begin inside an entry leave a wrong one, which looks like what a truncation leaves in an open index.
+func TestZerosInAClosedIndexExcuseNoWrongEntry(t *testing.T) {
+	ctx := capturedBroker(t, "a/killed-recovered", false)
+	const index = "d1/txn-0/00000000000000000310.index"
+	intact := contentOf(t, index)
+	harmful := 0
+	for from := range intact {
+		zeroed := make([]byte, len(intact)+indexfile.OffsetEntrySize)
+		copy(zeroed, intact[:from])
+		putFile(t, index, zeroed)
+		findings := toldBy(ctx, t, "finding", "sanity-check", "d1/txn-0")
+		if slices.ContainsFunc(findings, harmsClients) {
+			harmful++
+			checkStatusNamesTheFindings(ctx, t, "d1/txn-0", findings)
+		}
+	}
+	if harmful == 0 {
+		t.Error("no damage has harmed clients")
 	}
 }
 
@@ -323,8 +355,15 @@ func TestOnlyTheNewestSnapshotIsSaidToBeRepairedByStartup(t *testing.T) {
 	for offset, isNewest := range map[int64]bool{300: false, 344: true} {
 		ctx := capturedBroker(t, "a/killed-recovered", false)
 		editAt(t, filepath.Join("d1/txn-0", logdir.FileName(offset, logdir.KindProducerSnapshot)), 20)
-		if screen := stdoutOf(ctx, "status", "d1"); strings.Contains(screen, "startup repairs it") != isNewest {
-			t.Error(screen)
+		for _, promise := range []struct{ command, text string }{
+			{"status", "startup repairs it"},
+			{"status", "fixes the listed problems"},
+			{"sanity-check", "normally repairs this"},
+			{"repair", "Kafka repairs txn-0"},
+		} {
+			if screen := runOnScreen(ctx, promise.command, []string{"d1"}).all(); strings.Contains(screen, promise.text) != isNewest {
+				t.Errorf("snapshot %d, %q:\n%s", offset, promise.text, screen)
+			}
 		}
 	}
 }

@@ -48,5 +48,10 @@ func (c Code) Unchecked() bool { return c.row().area == AreaUnchecked }
 // incomplete batch, or zeros.
 func (c Code) IsTail() bool { return c == LogTornTail || c == LogZeroTail }
 
+// IsUnreadableSnapshot reports whether the code is for a producer snapshot that a broker deletes if it tries to load it.
+func (c Code) IsUnreadableSnapshot() bool {
+	return c == SnapshotCRCMismatch || c == SnapshotSize || c == SnapshotVersion
+}
+
 // Area returns the subject of the code. The next steps depend on it.
 func (c Code) Area() Area { return c.row().area }

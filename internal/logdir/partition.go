@@ -231,6 +231,13 @@ func (p *Partition) IsInNewestSegment(file string) bool {
 	return name.Kind.IsSegment() && p.NextBaseOffset(name.BaseOffset) < 0
 }
 
+// IsOlderSnapshot reports whether a file is a producer snapshot that startup may not read, because there is a newer one.
+func (p *Partition) IsOlderSnapshot(file string) bool {
+	name := filepath.Base(file)
+	i := slices.IndexFunc(p.Snapshots, func(e Entry) bool { return e.Name == name })
+	return i >= 0 && i < len(p.Snapshots)-1
+}
+
 // Cleaned reports whether the log cleaner has compacted the partition: its checkpoint says so, or
 // it has left files.
 func (p *Partition) Cleaned() bool {

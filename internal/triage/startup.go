@@ -23,6 +23,13 @@ func leaveToStartup(f *fault) advice.Step {
 	if !slices.ContainsFunc(f.peers, isOther) { // to call that a repair would hide that records may be gone
 		return because("broker startup cuts off such an end by itself", checkStartup(f))
 	}
+	isOlderSnapshot := func(o *finding.Finding) bool {
+		p := loadedPartition(f.store, o.File)
+		return p != nil && p.IsOlderSnapshot(o.File)
+	}
+	if slices.ContainsFunc(f.peers, isOlderSnapshot) {
+		return because("this normally needs no repair, although an older snapshot stays damaged after startup", checkStartup(f))
+	}
 	return because("broker startup normally repairs this by itself", checkStartup(f))
 }
 
@@ -30,7 +37,7 @@ func leaveToStartup(f *fault) advice.Step {
 // snapshot that it can't read, and after a crash it truncates the incomplete end of the log and rebuilds the newest indexes.
 func startupRepairs(s *store.Store, f *finding.Finding) bool {
 	endsLog := f.Code.IsTail() && f.Detail.ContinueOffset == nil
-	isUnreadableSnapshot := f.Code == finding.SnapshotCRCMismatch || f.Code == finding.SnapshotSize || f.Code == finding.SnapshotVersion
+	isUnreadableSnapshot := f.Code.IsUnreadableSnapshot()
 	if !endsLog && !isUnreadableSnapshot {
 		return isRecoveredIndex(s, f)
 	}

@@ -49,9 +49,12 @@ func (v planView) details() {
 
 // startupRepairs names the replicas that need no step.
 func (v planView) startupRepairs() {
-	var others []string
+	var ignored, others []string
 	for _, r := range v.StartupRepairs() {
-		if !r.CutsEnd {
+		switch {
+		case r.IgnoresFile:
+			ignored = append(ignored, placeOf(v.Plan, r.Path))
+		case !r.CutsEnd:
 			others = append(others, placeOf(v.Plan, r.Path))
 		}
 	}
@@ -60,6 +63,9 @@ func (v planView) startupRepairs() {
 	}
 	if others != nil {
 		v.p.Wrap("", "  ", "Kafka repairs "+ui.FirstFew(others)+" by itself at the next startup.")
+	}
+	if ignored != nil {
+		v.p.Wrap("", "  ", "No repair is needed for "+ui.FirstFew(ignored)+", because the broker deletes a damaged snapshot if it ever needs it.")
 	}
 }
 
