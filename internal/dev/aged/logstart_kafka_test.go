@@ -4,7 +4,9 @@ package aged_test
 
 import (
 	"bytes"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
@@ -57,4 +59,16 @@ func TestAFormerLeaderKeepsItsRecordsBelowTheLogStart(t *testing.T) {
 		}
 	}
 	checkLaws(t, cluster)
+
+	// Each of the two can still be repaired from the other.
+	o := operator{t, cluster}
+	for _, node := range []int32{2, 3} {
+		replica := cluster.Replica(node, "between-batches-0")
+		want := replica.Load().Served(false, 0)
+		replica.ZeroBatch(20)
+		o.on(o.Dirs(), "repair", "--apply", "--keep-in", filepath.Join(filepath.Dir(root), fmt.Sprint("kept-", node)))
+		if got := replica.Load().Served(false, 0); !slices.Equal(got, want) {
+			t.Errorf("after its repair, broker %d serves the offsets %v instead of %v", node, got, want)
+		}
+	}
 }

@@ -55,7 +55,7 @@ func TestTheNearestEpochsShowWhereALogLeaves(t *testing.T) {
 		l := randomHistory(dice)
 		leader := randomHistory(dice)
 		want := leavesByAllPairs(l, leader)
-		if got := l.divergesAt(leader); got != want {
+		if got := l.divergesAt(leader, 0); got != want {
 			t.Fatalf("%v leaves %v with %v below %d at %d, not %d",
 				l.runs, leader.runs, leader.Epochs, leader.divergedFrom, got, want)
 		}
