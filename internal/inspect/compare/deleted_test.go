@@ -31,13 +31,25 @@ func randomBatches(r *rand.Rand) (list []sizedBatch) {
 	return list
 }
 
+func setLogStart(t *testing.T, dir string, offset int64) {
+	t.Helper()
+	starts := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: offset})
+	if err := os.WriteFile(filepath.Join(dir, "log-start-offset-checkpoint"), starts, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // writeWithLogStart writes a log dir in which DeleteRecords has advanced the log start offset.
 func writeWithLogStart(t *testing.T, log []sizedBatch, logStart, cleanedTo int64) string {
 	t.Helper()
 	dir := writeLog(t, nil, cleanedTo)
-	files := map[string][]byte{
-		filepath.Join(dir, "log-start-offset-checkpoint"): batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: logStart}),
+	if cleanedTo == 0 { // any line in that file shows that the topic is compacted
+		if err := os.Remove(filepath.Join(dir, "cleaner-offset-checkpoint")); err != nil {
+			t.Fatal(err)
+		}
 	}
+	setLogStart(t, dir, logStart)
+	files := map[string][]byte{}
 	segment := logIn(dir, 0)
 	for _, b := range log {
 		if b.rolls {
@@ -102,6 +114,30 @@ func TestALogStartOnlyExcusesItsOwnCopy(t *testing.T) {
 	} {
 		if p := only(t, append(c.others, intact)); p.Verdict != c.want {
 			t.Errorf("%s: got %s, want %s", name, p.Verdict, c.want)
+		}
+	}
+}
+
+func TestTheFirstDifferenceIsNotInADeletedBatch(t *testing.T) {
+	write := func(value string) string {
+		return writeWithLogStart(t, []sizedBatch{{first: 0, last: 9, value: value}, {first: 10, last: 19, value: value}}, 10, 0)
+	}
+	if p := only(t, []string{write("v"), write("x")}); p.FirstOffset != 10 || p.FirstDifference != 10 {
+		t.Errorf("%+v", p)
+	}
+}
+
+// Copies that were compacted at different times are compared key by key.
+func TestTheKeysOfDeletedBatchesMayDiffer(t *testing.T) {
+	log := []entry{{0, "a", "v"}, {1, "b", "v"}, {2, "b", "w"}, {3, "c", "v"}}
+	compacted := []entry{{0, "a", "x"}, log[2], log[3]}
+	for logStart, want := range []Agreement{Differs, Compacted} {
+		dirs := []string{writeLog(t, log, 0), writeLog(t, compacted, 3)}
+		for _, dir := range dirs {
+			setLogStart(t, dir, int64(logStart))
+		}
+		if p := only(t, dirs); p.Verdict != want {
+			t.Errorf("log start %d: got %s, want %s", logStart, p.Verdict, want)
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (c *comparison) compareRecords() error {
 	boundsDiffer := c.a.head.First != c.b.head.First || c.a.head.Last != c.b.head.Last
 	r := &Range{Kind: SameRecords}
 	noteDifference := func(offset int64) {
-		if c.summary.FirstDifference < 0 {
+		if c.summary.FirstDifference < 0 && offset >= c.options.From {
 			c.summary.FirstDifference = Offset(offset)
 		}
 	}

@@ -113,10 +113,7 @@ func TestAGapBeforeTheFirstBatchOnlyCountsFromTheLogStartOn(t *testing.T) {
 	for logStart := int64(7); logStart <= 17; logStart++ {
 		write := func(log []entry) string {
 			dir := writeLog(t, log, 0)
-			starts := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: logStart})
-			if err := os.WriteFile(filepath.Join(dir, "log-start-offset-checkpoint"), starts, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			setLogStart(t, dir, logStart)
 			return dir
 		}
 		whole := write(uniqueKeys(0, 200))

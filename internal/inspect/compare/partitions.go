@@ -297,7 +297,7 @@ func (result *digestResult) narrowByReading(ctx context.Context, copies []*diges
 			return nil
 		}
 		if first < 0 {
-			first = r.FirstOffset
+			first = max(r.FirstOffset, Offset(result.first)) // the range may begin with deleted batches
 		}
 		last = r.LastOffset
 		return nil
