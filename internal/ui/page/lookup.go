@@ -29,8 +29,8 @@ func BrokerAnswer(r *lookup.Result) string {
 		return "returns that offset, because its search doesn't check the batch. A consumer that fetches it can get stuck"
 	case r.Damage().AffectsResult(), r.Lost: // the answer is the same, but that is no reassurance
 		return ""
-	case b.Rebuilds:
-		return "rebuilds the index at startup, and then gives the same answer"
+	case b.Rebuilds: // that is a recovery, which also verifies the batches that the lookup has skipped
+		return "rebuilds the index at startup, and then gives the same answer, unless it finds damage earlier in the log"
 	case b.MetWrongEntry():
 		return "gives the same answer, although it uses a wrong index entry. Other lookups may go wrong"
 	case r.HasError():
