@@ -298,6 +298,8 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		state = "unchecked"
 	case len(ignored) > 0:
 		state = "missing"
+	case a.mayBeUploaded(m):
+		state = "missing from this disk (remote storage may have a copy)"
 	}
 	lost := "1 offset is " + state
 	if n := f.Records(); n > 1 {

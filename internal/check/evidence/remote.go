@@ -68,3 +68,12 @@ func showsCompaction(log *logdir.Entry) bool {
 	m := readHeaders(log)
 	return m.CompactedAt >= 0 || m.HasGapFrom(0) || log.Size == 0
 }
+
+// mayBeUploaded reports whether remote storage may have offsets that a local log lacks.
+func (a *stateBuilder) mayBeUploaded(m *Missing) bool {
+	// The metadata log is never tiered, and is checked before any settings are known.
+	if a.partition.Remote != nil || a.partition.ParsedName.IsMetadata() {
+		return false
+	}
+	return a.logDir.setup.Bounds(a.partition).MayBeStored(m.First, m.Last)
+}
