@@ -19,6 +19,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // toldFault has the fields of a finding, or of a problem of status, that the commands must agree on.
@@ -28,6 +29,7 @@ type toldFault struct {
 	Severity string
 	File     string
 	Position int64
+	Message  string
 	Broker   string
 	Detail   finding.Detail
 	Start    string // of the last object of status
@@ -318,6 +320,12 @@ func TestDamageBeforeTheLogStartStopsNoConsumer(t *testing.T) {
 	if len(findings) != 1 || !strings.HasPrefix(findings[0].Broker, "no consumer reads") {
 		t.Errorf("%+v", findings)
 	}
+	for _, command := range []string{"dump", "sanity-check", "status"} {
+		screen := runOnScreen(ctx, command, []string{"d1/trimmed-0"}).all()
+		if strings.Contains(screen, "can continue at") || strings.Contains(screen, "get stuck") {
+			t.Errorf("%s:\n%s", command, screen)
+		}
+	}
 	// Recovery truncates the log there, and then deletes it because it ends before its start.
 	putFile(t, "d1/recovery-point-offset-checkpoint", []byte("0\n0\n"))
 	if err := os.Remove("d1/.kafka_cleanshutdown"); err != nil {
@@ -364,6 +372,42 @@ func TestOnlyTheNewestSnapshotIsSaidToBeRepairedByStartup(t *testing.T) {
 			if screen := runOnScreen(ctx, promise.command, []string{"d1"}).all(); strings.Contains(screen, promise.text) != isNewest {
 				t.Errorf("snapshot %d, %q:\n%s", offset, promise.text, screen)
 			}
+		}
+	}
+}
+
+func TestRecordsThatRemoteStorageHasAreNotCalledLost(t *testing.T) {
+	root := filepath.Join(fixture.State(t, "tiered", "a/d1"), "a")
+	ctx := fixture.AfterCapture(t, root)
+	t.Chdir(root)
+	if err := os.Remove("d1/coldtx-0/00000000000000000262.log"); err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range [][]string{{"sanity-check"}, {"dump"}, {"lookup", "--offset", "270"}} {
+		told := toldBy(ctx, t, "finding", append(command, "d1/coldtx-0")...)
+		namesCopy := func(f toldFault) bool { return strings.Contains(f.Message, "remote storage may have a copy") }
+		if !slices.ContainsFunc(told, namesCopy) {
+			t.Errorf("%s: %+v", command[0], told)
+		}
+	}
+}
+
+// One finding covers neighbouring batches, of which only the first are before the log start offset.
+func TestDamageAcrossTheLogStartStopsConsumers(t *testing.T) {
+	root := filepath.Join(fixture.State(t, "deleterecords", "a/stopped"), "a/stopped")
+	ctx := fixture.AfterCapture(t, root)
+	t.Chdir(root)
+	const log = "d1/trimmed-0/00000000000000000095.log"
+	content := contentOf(t, log)
+	for b, err := range recordbatch.Headers(bytes.NewReader(content), int64(len(content)), 0) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		editAt(t, log, int(b.Position)+recordbatch.HeaderSize)
+		isDeleted := b.LastOffset() < 187
+		told := toldBy(ctx, t, "finding", "sanity-check", "d1/trimmed-0")[0]
+		if told.Detail.BeforeLogStart != isDeleted || strings.HasPrefix(told.Broker, "no consumer reads") != isDeleted {
+			t.Errorf("with damage up to offset %d: %+v", b.LastOffset(), told)
 		}
 	}
 }

@@ -16,6 +16,8 @@ func SetUsualEffect(f *Finding) {
 	case !f.Code.IsUnreadable() || !strings.HasSuffix(f.File, ".log"):
 	case f.Severity == Warning && f.Code.IsTail(): // as a crash leaves it
 		f.Broker = "recovery truncates the log here"
+	case f.Severity == Error && f.Detail.BeforeLogStart:
+		f.Broker = "no consumer reads this part before the log start offset, but a broker's recovery can truncate the log here"
 	case f.Severity == Error:
 		f.Broker = "consumers can get stuck here, and a broker's recovery can truncate the log here"
 	}

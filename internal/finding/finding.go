@@ -41,6 +41,8 @@ type Detail struct {
 	// BatchPosition is where a batch begins in the segment's log, if the files don't show whether that batch or an index
 	// entry has the wrong offset.
 	BatchPosition *int64 `json:"batchPosition,omitempty"`
+	// BeforeLogStart means that a fault in a log only concerns deleted offsets, so that no consumer meets it.
+	BeforeLogStart bool `json:"beforeLogStart,omitempty"`
 	// ContinueOffset is the first offset after a fault in a log at which the batches are intact again.
 	ContinueOffset *int64 `json:"continueOffset,omitempty"`
 	// DeclaredOffset is what a damaged header gives as the first offset, or −1 without a header. It is only set if
@@ -192,6 +194,10 @@ func (f *Finding) Extend(o *Finding) {
 	f.Detail.ContinueOffset = o.Detail.ContinueOffset
 	f.Detail.ResumeOffset = o.Detail.ResumeOffset
 	f.Detail.Unreachable = o.Detail.Unreachable
+	if f.Detail.BeforeLogStart && !o.Detail.BeforeLogStart {
+		f.Detail.BeforeLogStart = false
+		SetUsualEffect(f)
+	}
 	if f.Offset < 0 && f.Slot < 0 {
 		f.Offset = o.Offset
 	}

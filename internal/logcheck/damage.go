@@ -31,6 +31,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 		w.rateTail(&f)
 		w.locateTail(&f, e)
 		w.nameConversion(&f)
+		w.markIfBeforeLogStart(&f)
 		w.describeEnd(&f)
 		return &f
 	}
@@ -43,6 +44,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	if !d.Whole {
 		w.addResumption(&f, impassable)
 	}
+	w.markIfBeforeLogStart(&f)
 	w.describeEnd(&f)
 	return &f
 }

@@ -1,11 +1,13 @@
 package logcheck
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // A broker finds an offset by following the batch lengths from the last index entry before it, up to the first batch
@@ -34,6 +36,19 @@ func (w *Walk) addResumption(f *finding.Finding, passableFrom int64) {
 		f.Detail.Unreachable = true
 	case resume > *next:
 		f.Detail.ResumeOffset = &resume
+	}
+}
+
+// markIfBeforeLogStart notes in a finding that a broker gets past the fault for every offset that a consumer may fetch.
+func (w *Walk) markIfBeforeLogStart(f *finding.Finding) {
+	resume := cmp.Or(f.Detail.ResumeOffset, f.Detail.ContinueOffset)
+	if resume == nil || f.Detail.Unreachable || w.log.Partition == nil {
+		return
+	}
+	logStart := situation.LogStartOf(w.log.Partition).Value
+	if w.log.Base < logStart && *resume <= logStart {
+		f.Detail.BeforeLogStart = true
+		finding.SetUsualEffect(f)
 	}
 }
 

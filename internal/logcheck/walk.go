@@ -166,6 +166,7 @@ func (w *Walk) place(b *Batch, header *recordbatch.Batch, next *recordbatch.Item
 	if fault == Jumps {
 		w.addResumption(verdict.Finding, passableFrom(&window))
 	}
+	w.markIfBeforeLogStart(verdict.Finding)
 	hole := Hole{Finding: verdict.Finding, Fault: fault, Declared: offsets.Span{First: run.First, Last: max(run.Last, run.stored)}}
 	w.seen.addHole(hole, header)
 	first, known := w.log.TrueFirst(fault, &window)

@@ -4,6 +4,8 @@ package status
 // what happens if the operator starts the broker in spite of that.
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
@@ -58,6 +60,8 @@ func outcomeOf(p *repair.Remedy) Outcome {
 	}
 	harm, _ := worstHarm(p)
 	switch class := p.Code.Class(); {
+	case p.Finding.Detail.BeforeLogStart && !slices.ContainsFunc(p.Replica.Findings, mayReachConsumers):
+		return ProblemsRemain
 	case class.HarmsLog(), class == finding.BadContent:
 		return RecordsAtRisk
 	case class == finding.Lagging:
@@ -79,4 +83,8 @@ func worstHarm(p *repair.Remedy) (harm finding.Harm, known bool) {
 		return finding.StartupFails, true
 	}
 	return p.Replica.WorstHarm()
+}
+
+func mayReachConsumers(f *finding.Finding) bool {
+	return facts.IsProblem(f) && !f.Detail.BeforeLogStart
 }

@@ -197,6 +197,8 @@ func Resumption(f *finding.Finding) string {
 	switch {
 	case dir.IsMetadata(), dir.Topic == topics.ConsumerOffsets.String(), dir.Topic == topics.TransactionState.String(): // only Kafka reads them
 		return intact
+	case f.Detail.BeforeLogStart: // a fetch from the next offset may fail as out of range
+		return "no consumer needs to skip this, because the log starts after it"
 	case f.Detail.Unreachable:
 		return intact + ", but a broker can't find them until the log is repaired"
 	case f.Detail.ResumeOffset != nil:
