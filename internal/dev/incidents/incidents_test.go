@@ -3,6 +3,7 @@
 package incidents
 
 import (
+	"encoding/binary"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -284,6 +285,11 @@ func (c *cluster) fullDisk(p *page) {
 	}
 	config := p.config("process.roles=broker", "node.id=2", "log.retention.ms=-1", "log.dirs="+c.b)
 	p.next("LOGDIR="+c.b, config)
+	// It is chance whether the broker's last write to its metadata log still fits.
+	if endsInsideBatch(read(p.t, newest(p.t, filepath.Join(c.b, "__cluster_metadata-0")))) {
+		p.find(p.shell("cat free.sh"), `(__cluster_metadata-0)`)
+		p.shell(`kafsck usage --free 10GB --config "$CONFIG" --metadata "$OTHER" "$LOGDIR" > free.sh`, "LOGDIR="+c.b, "OTHER="+c.a, config)
+	}
 	if freed := p.shell("cat free.sh"); !strings.Contains(freed, "\nrm ") {
 		p.t.Errorf("nothing can go: %s", freed)
 	}
@@ -301,6 +307,15 @@ func (c *cluster) fullDisk(p *page) {
 		p.shell("mount -o remount,size=1g b")
 		c.up.Kill() // the next page starts it
 	}
+}
+
+func endsInsideBatch(log []byte) bool {
+	const lengthPosition, lengthEnd = 8, 12
+	position := 0
+	for position+lengthEnd <= len(log) {
+		position += lengthEnd + int(binary.BigEndian.Uint32(log[position+lengthPosition:]))
+	}
+	return position != len(log)
 }
 
 // fill fills the volume of b until the broker stops. It returns false if this user
