@@ -108,12 +108,19 @@ func damageAnyFile(t *testing.T, random *rand.Rand, partition string) string {
 	return path
 }
 
+// enterCapture changes to a copy of one image of a captured state, and returns a context with the clock of that day.
+func enterCapture(t *testing.T, state, image string) context.Context {
+	t.Helper()
+	root := filepath.Join(fixture.State(t, state, image), image)
+	ctx := fixture.AfterCapture(t, root)
+	t.Chdir(root)
+	return ctx
+}
+
 // capturedBroker changes to a directory with the log dir "d1" of a real broker.
 func capturedBroker(t *testing.T, image string, withZooKeeper bool) context.Context {
 	t.Helper()
-	root := filepath.Join(fixture.State(t, "killed", image), image)
-	ctx := fixture.AfterCapture(t, root)
-	t.Chdir(root)
+	ctx := enterCapture(t, "killed", image)
 	if withZooKeeper {
 		putFile(t, "d1/meta.properties", []byte("version=0\nbroker.id=1\n"))
 		if err := os.RemoveAll("d1/__cluster_metadata-0"); err != nil {
@@ -312,9 +319,7 @@ func TestCountsOfADamagedBatchAreNoMoreExactThanTheFiles(t *testing.T) {
 }
 
 func TestDamageBeforeTheLogStartStopsNoConsumer(t *testing.T) {
-	root := filepath.Join(fixture.State(t, "deleterecords", "a/stopped"), "a/stopped")
-	ctx := fixture.AfterCapture(t, root)
-	t.Chdir(root)
+	ctx := enterCapture(t, "deleterecords", "a/stopped")
 	editAt(t, "d1/trimmed-0/00000000000000000095.log", 2000) // the log starts at offset 187
 	findings := toldBy(ctx, t, "finding", "sanity-check", "d1/trimmed-0")
 	if len(findings) != 1 || !strings.HasPrefix(findings[0].Broker, "no consumer reads") {
@@ -377,9 +382,7 @@ func TestOnlyTheNewestSnapshotIsSaidToBeRepairedByStartup(t *testing.T) {
 }
 
 func TestRecordsThatRemoteStorageHasAreNotCalledLost(t *testing.T) {
-	root := filepath.Join(fixture.State(t, "tiered", "a/d1"), "a")
-	ctx := fixture.AfterCapture(t, root)
-	t.Chdir(root)
+	ctx := enterCapture(t, "tiered", "a")
 	if err := os.Remove("d1/coldtx-0/00000000000000000262.log"); err != nil {
 		t.Fatal(err)
 	}
@@ -394,9 +397,7 @@ func TestRecordsThatRemoteStorageHasAreNotCalledLost(t *testing.T) {
 
 // One finding covers neighbouring batches, of which only the first are before the log start offset.
 func TestDamageAcrossTheLogStartStopsConsumers(t *testing.T) {
-	root := filepath.Join(fixture.State(t, "deleterecords", "a/stopped"), "a/stopped")
-	ctx := fixture.AfterCapture(t, root)
-	t.Chdir(root)
+	ctx := enterCapture(t, "deleterecords", "a/stopped")
 	const log = "d1/trimmed-0/00000000000000000095.log"
 	content := contentOf(t, log)
 	for b, err := range recordbatch.Headers(bytes.NewReader(content), int64(len(content)), 0) {
