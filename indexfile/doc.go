@@ -26,7 +26,7 @@
 //
 //	at  size  field
 //	 0     8  timestamp, milliseconds since 1970: the largest so far
-//	 8     4  relative offset of the batch (before 3.8: or record) that has it
+//	 8     4  relative offset of the batch (before 3.7: or record) that has it
 //
 // Transaction index, .txnindex, 34 bytes an entry, aborted transactions only
 // (Kafka's TransactionIndex and AbortedTxn):
