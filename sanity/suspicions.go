@@ -180,7 +180,8 @@ func (p *partitionCheck) suspectMissingAbort(f *finding.Finding) *suspicion {
 		}
 		wasReplaced := sizeOfLog(listing, base) < checkedSize
 		logStart := situation.LogStartOf(listing)
-		mayBeDeleted := logStart != p.known.LogStart && logStart.Value > f.Offset
+		hasMoved := logStart != p.known.LogStart && logStart.Value > f.Offset
+		mayBeDeleted := hasMoved || logStart.Likely > f.Offset // the checkpoint can be a minute older than the epochs
 		return !wasReplaced && !mayBeDeleted && !p.txnIndexHas(f.File, f.LastOffset)
 	})
 	s.isReported = true

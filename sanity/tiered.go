@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // With tiered storage, a broker can only serve the remote segments of a partition if remote storage is
@@ -32,7 +31,7 @@ func (p *partitionCheck) checkRemoteOffsets() {
 	}
 	// The epochs are only compared with a log start that a clean shutdown has checkpointed. After a crash, that
 	// offset may be older than the epochs.
-	logStartIsCurrent := p.known.LogStart.Source == situation.CheckpointLine && p.known.Closed()
+	logStartIsCurrent := p.known.LogStart.HasLine() && p.known.Closed()
 	epochsDamaged := !epochs.OK() && !epochs.Absent()
 	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
 	entries := epochs.Value.Entries

@@ -45,7 +45,7 @@ func (w *Walk) markIfBeforeLogStart(f *finding.Finding) {
 	if resume == nil || f.Detail.Unreachable || w.log.Partition == nil {
 		return
 	}
-	logStart := situation.LogStartOf(w.log.Partition).Value
+	logStart := situation.LogStartOf(w.log.Partition).DeletedBelow()
 	if w.log.Base < logStart && *resume <= logStart {
 		f.Detail.BeforeLogStart = true
 		finding.SetUsualEffect(f)

@@ -1,7 +1,11 @@
 package logdir
 
 import (
+	"io"
+	"math"
 	"slices"
+
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // FirstBase returns the base offset of the first log after startup, or 0 if there is none. That includes
@@ -37,4 +41,28 @@ func (p *Partition) NewestBase() int64 {
 		return s.BaseOffset
 	}
 	return 0
+}
+
+// IsEmpty reports whether no log has any bytes.
+func (p *Partition) IsEmpty() bool {
+	return !slices.ContainsFunc(p.Segments, func(s Segment) bool { return s.Log != nil && s.Log.Size > 0 })
+}
+
+// EndOfBatches returns the offset after the last complete batch of the newest log, or that log's base offset if it has
+// none or can't be read. It reads the headers from the last index entry on, once for each listing, and verifies no checksum.
+func (p *Partition) EndOfBatches() int64 {
+	newest := p.Newest()
+	if newest == nil {
+		return 0
+	}
+	parsed := parseOnce(&p.shared.orNew().logEnd, newest.Log, func(log io.ReaderAt, size int64) (end int64, _ error) {
+		options := recordbatch.Options{Base: max(newest.BaseOffset, 0), From: newest.Position(log, size, math.MaxInt64)}
+		for header, err := range recordbatch.NewScanner(log, size, options).Headers() {
+			if err == nil {
+				end = header.LastOffset() + 1
+			}
+		}
+		return end, nil
+	})
+	return max(newest.BaseOffset, parsed.Value)
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Of returns what is known about a partition. It reads only the checkpoints, which the listing caches.
+// Of returns what is known about a partition. It reads the checkpoints, which the listing caches, and only
+// looks at a log if they disagree about the log start offset.
 func Of(p *logdir.Partition) Facts {
 	place := PlaceOf(p)
 	return Facts{
@@ -134,27 +135,6 @@ func newestClosed(place Fact[Place], p *logdir.Partition) Fact[bool] {
 	// A broker neither closes nor reads a log that waits for its deletion.
 	closed := place.Value == CleanShutdown && p.ParsedName.Marker != logdir.Delete
 	return Fact[bool]{closed, place.Source}
-}
-
-// LogStartOf returns only the LogStart of a partition. A broker only writes a line into log-start-offset-checkpoint if
-// the log doesn't start with its first segment.
-func LogStartOf(p *logdir.Partition) LogStart {
-	start := checkpointed(p, logdir.KindLogStarts)
-	switch start.Source {
-	case CheckpointLine:
-		return LogStart(start)
-	case NoCheckpointLine:
-		return LogStart{p.FirstBase(), NoCheckpointLine}
-	}
-	epochs := p.ValidEpochs()
-	switch first := p.FirstBase(); {
-	case len(epochs) == 0:
-		return LogStart{}
-	case epochs[0].StartOffset > first:
-		return LogStart{epochs[0].StartOffset, FirstEpoch}
-	default: // no record of the first segment was deleted
-		return LogStart{first, Name}
-	}
 }
 
 // CleanedToOf returns only the CleanedTo of a partition.

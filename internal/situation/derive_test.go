@@ -21,7 +21,9 @@ func factsOf(t *testing.T, partition string, other files) Facts {
 	if err := os.Mkdir(filepath.Join(root, partition), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	other[partition+"/"+firstLog] = ""
+	if _, isGiven := other[partition+"/"+firstLog]; !isGiven {
+		other[partition+"/"+firstLog] = ""
+	}
 	for name, content := range other {
 		path := filepath.Join(root, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
@@ -69,29 +71,6 @@ func TestPlace(t *testing.T) {
 	} {
 		known := factsOf(t, c.partition, c.other)
 		if known.Place.Value != c.want || known.Open() != c.open || known.Closed() != c.closed {
-			t.Errorf("%s: %+v", c.name, known)
-		}
-	}
-}
-
-func TestLogStart(t *testing.T) {
-	const starts, epochs = "log-start-offset-checkpoint", "orders-0/leader-epoch-checkpoint"
-	for _, c := range []struct {
-		name                 string
-		other                files
-		want                 LogStart
-		replay, checkpointed int64
-	}{
-		{"no file shows it", files{}, LogStart{}, 0, 0},
-		{"a line", files{starts: lineAt150, epochs: "0\n1\n3 170\n"}, LogStart{150, CheckpointLine}, 150, 150},
-		{"no line", files{starts: noLines, epochs: "0\n1\n3 170\n"}, LogStart{100, NoCheckpointLine}, 0, 0},
-		{"a purged copy", files{epochs: "0\n2\n3 170\n4 190\n"}, LogStart{170, FirstEpoch}, 170, 0},
-		{"a damaged checkpoint", files{starts: "x", epochs: "0\n1\n3 170\n"}, LogStart{170, FirstEpoch}, 170, 0},
-		{"a copy after retention", files{epochs: "0\n1\n3 100\n"}, LogStart{100, Name}, 0, 0},
-		{"epochs out of order", files{epochs: "0\n2\n3 170\n2 190\n"}, LogStart{}, 0, 0},
-	} {
-		known := factsOf(t, "orders-0", c.other)
-		if known.LogStart != c.want || known.LogStart.ReplayFrom() != c.replay || known.LogStart.Checkpointed() != c.checkpointed {
 			t.Errorf("%s: %+v", c.name, known)
 		}
 	}

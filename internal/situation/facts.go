@@ -66,9 +66,6 @@ const (
 	CheckpointLine
 	// NoCheckpointLine means that the checkpoint is intact, but has no line for the partition.
 	NoCheckpointLine
-	// FirstEpoch is the first entry of leader-epoch-checkpoint, which a broker moves along with the log start. It is an
-	// upper bound, because messages of the formats v0 and v1 may precede it.
-	FirstEpoch
 )
 
 // InCopy reports whether the files are outside a broker's log dir.
@@ -101,27 +98,4 @@ func (f Facts) Recovers(next int64) bool {
 	leftOpen := f.Open() && !f.Running()
 	unflushed := next < 0 || next > f.RecoveryPoint.Value
 	return leftOpen && f.RecoveryPoint.Known() && unflushed
-}
-
-// LogStart is the offset below which Kafka has deleted the records, even if a segment still has them.
-type LogStart Fact[int64]
-
-// Known reports whether any file shows the offset.
-func (s LogStart) Known() bool { return s.Source != Unknown }
-
-// Checkpointed returns the offset that a broker would read at startup, which is 0 without a line in the checkpoint.
-func (s LogStart) Checkpointed() int64 {
-	if s.Source != CheckpointLine {
-		return 0
-	}
-	return s.Value
-}
-
-// ReplayFrom returns the highest offset at which a recovery may have begun to replay the transactions when it last
-// rebuilt the indexes. It is 0 unless records were deleted without their segment, or the topic is tiered.
-func (s LogStart) ReplayFrom() int64 {
-	if s.Source == FirstEpoch {
-		return s.Value
-	}
-	return s.Checkpointed()
 }

@@ -77,7 +77,7 @@ func (from remoteSources) factsOf(p *logdir.Partition) remoteFacts {
 	if p.LogDir().OfBroker() && from.hasIndexCache() {
 		start := situation.LogStartOf(p)
 		signs.HasIndexCache = true
-		signs.StartBelowSegments = start.Source == situation.CheckpointLine && start.Value < p.FirstBase()
+		signs.StartBelowSegments = start.HasLine() && start.Value < p.FirstBase()
 	}
 	return remoteFacts{signs.Setting(), catalog}
 }

@@ -233,7 +233,7 @@ func (a *stateBuilder) firstOffset() int64 {
 // Before an index, they also need a file which shows that the log began earlier.
 func (a *stateBuilder) firstOffsetWithoutLogs() int64 {
 	known := situation.Of(a.partition)
-	isRecorded := len(a.Epochs) > 0 || known.LogStart.Source == situation.CheckpointLine
+	isRecorded := len(a.Epochs) > 0 || known.LogStart.HasLine()
 	if snapshots := a.partition.Snapshots; len(a.partition.Segments) == 0 && len(snapshots) > 0 && known.InCopy() {
 		return max(a.firstOffset(), snapshots[0].ParsedName.BaseOffset)
 	}

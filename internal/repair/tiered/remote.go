@@ -85,7 +85,7 @@ func usesTiering(b *evidence.Broker) bool {
 
 // lostSignsOfTiering reports whether a replica has lost both files that would show remote offsets.
 func lostSignsOfTiering(r *survey.Replica) bool {
-	hasLogStart := situation.LogStartOf(r.Listing).Source == situation.CheckpointLine
+	hasLogStart := situation.LogStartOf(r.Listing).HasLine()
 	return !hasLogStart && !r.Listing.Epochs().OK() && r.Listing.FirstBase() > 0
 }
 
