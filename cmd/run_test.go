@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -73,6 +74,11 @@ func TestExitFor(t *testing.T) {
 // The work on files is completed even if nobody reads the output, and the exit code
 // describes its outcome.
 func TestExitCodesWithoutAReader(t *testing.T) {
+	// The clock of synctest stands still while a command works, so only one that waits can reach unreadFor.
+	synctest.Test(t, exitCodesWithoutAReader)
+}
+
+func exitCodesWithoutAReader(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"many-0", "eight-0", "txn-0"} {
 		if err := fixture.CopyTo(filepath.Join(dir, name), "kafka-4.4.0/closed/"+name); err != nil {

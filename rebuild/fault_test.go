@@ -9,15 +9,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -99,6 +99,7 @@ func oldOrNew(t *testing.T, when, dir, old string, want map[string][]byte, temps
 
 const (
 	rebuildDir = "KAFSCK_TEST_REBUILD"
+	stopBefore = "KAFSCK_TEST_STOP_BEFORE" // the number of the operation before which the rebuild waits to be killed
 	holdFile   = "KAFSCK_TEST_HOLD_LOCK"
 )
 
@@ -110,9 +111,19 @@ func TestMain(m *testing.M) {
 		if err != nil {
 			panic(err)
 		}
+		last, err := strconv.ParseInt(os.Getenv(stopBefore), 10, 64)
+		if err != nil {
+			panic(err)
+		}
+		var operations atomic.Int64
+		faults := &placetest.Faults{Before: func(_, _ string) {
+			if operations.Add(1) == last {
+				os.Stdout.WriteString("ready\n")
+				_, _ = io.Copy(io.Discard, os.Stdin)
+			}
+		}}
 		o := defaults()
-		o.InPlace = true
-		os.Stdout.WriteString("ready\n")
+		o.InPlace, o.System = true, faults.System
 		for plan, err := range rebuild.New(o).Partition(context.Background(), p, p.Segments, 0) {
 			if err != nil || plan.Err != nil {
 				panic(err)
@@ -138,10 +149,10 @@ func TestMain(m *testing.M) {
 }
 
 // process starts this test binary in another role and waits for its first line.
-func process(t *testing.T, env string) (c *exec.Cmd, line string, stop func()) {
+func process(t *testing.T, env ...string) (c *exec.Cmd, line string, stop func()) {
 	t.Helper()
 	c = exec.Command(os.Args[0])
-	c.Env = append(os.Environ(), env)
+	c.Env = append(os.Environ(), env...)
 	in, err := c.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +171,7 @@ func process(t *testing.T, env string) (c *exec.Cmd, line string, stop func()) {
 	return c, line, func() { _ = in.Close(); _ = c.Wait() }
 }
 
-// The process is killed at random moments, then run again. After each kill,
+// The process is killed at points from its first to its last operation, then run again. After each kill,
 // every index is old or new. In the end all are new, and no temporary file
 // remains.
 func TestKilled(t *testing.T) {
@@ -170,18 +181,21 @@ func TestKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := recovered(t)
-	random := rand.New(rand.NewPCG(1, 2))
-	kills := 0
-	for range 24 {
+	counted := &placetest.Faults{}
+	whole := defaults()
+	whole.InPlace, whole.System = true, counted.System
+	mustRun(t, dir, whole)
+	const kills = 24
+	for kill := range kills {
+		operation := 1 + kill*(counted.Operations()-1)/(kills-1)
 		if err := errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(keep))); err != nil {
 			t.Fatal(err)
 		}
-		c, _, stop := process(t, rebuildDir+"="+dir)
-		time.Sleep(time.Duration(random.Int64N(int64(15 * time.Millisecond))))
+		c, _, stop := process(t, rebuildDir+"="+dir, stopBefore+"="+strconv.Itoa(operation))
 		_ = c.Process.Kill()
 		stop()
-		if !c.ProcessState.Success() {
-			kills++
+		if c.ProcessState.Exited() {
+			t.Fatalf("operation %d: the process wasn't killed, but ended with %v", operation, c.ProcessState)
 		}
 		oldOrNew(t, "killed", dir, keep, want, true)
 		o := defaults()
@@ -194,7 +208,6 @@ func TestKilled(t *testing.T) {
 			}
 		}
 	}
-	t.Log(kills, "kills")
 }
 
 func TestLock(t *testing.T) {

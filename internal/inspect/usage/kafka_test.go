@@ -106,6 +106,7 @@ type node struct {
 	client, controller *kgo.Client
 	dir, config        string
 	set                map[resource]settings
+	keys               int // how many were used; no two records have the same
 }
 
 type resource struct {
@@ -193,7 +194,8 @@ func (n *node) fill(name string, records int) {
 	ctx, cancel := context.WithTimeout(n.Context(), oracle.Patience)
 	defer cancel()
 	for range records {
-		r := &kgo.Record{Topic: name, Key: fmt.Append(nil, rand.Uint64()), Value: make([]byte, 600), Timestamp: time.Now().AddDate(0, 0, -30)}
+		n.keys++
+		r := &kgo.Record{Topic: name, Key: fmt.Appendf(nil, "%019d", n.keys), Value: make([]byte, 600), Timestamp: time.Now().AddDate(0, 0, -30)}
 		n.must(n.client.ProduceSync(ctx, r).FirstErr())
 	}
 }
