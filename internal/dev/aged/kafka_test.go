@@ -21,8 +21,10 @@ import (
 func TestFreshLife(t *testing.T) {
 	root := filepath.Join(chaos.TempDir(t), "cluster")
 	opts := oracle.BusyOpts()
-	compacted := opts.Create[slices.IndexFunc(opts.Create, func(t oracle.Topic) bool { return t.Name == "compacted" })].Config
-	opts.Create = append(opts.Create, oracle.Topic{Name: "again", Partitions: 1, Config: compacted}, oracle.Topic{Name: "gone", Partitions: 1}, oracle.Topic{Name: "moved", Partitions: 1})
+	configOf := func(name string) map[string]string {
+		return opts.Create[slices.IndexFunc(opts.Create, func(t oracle.Topic) bool { return t.Name == name })].Config
+	}
+	opts.Create = append(opts.Create, oracle.Topic{Name: "again", Partitions: 1, Config: configOf("compacted")}, oracle.Topic{Name: "gone", Partitions: 1}, oracle.Topic{Name: "moved", Partitions: 1})
 	for i := range opts.Create {
 		opts.Create[i].Replicas = 3
 	}
@@ -30,12 +32,18 @@ func TestFreshLife(t *testing.T) {
 	up := oracle.Open(t).ClusterUp(opts, filepath.Join(root, "1", "data"), filepath.Join(root, "2", "data"), filepath.Join(root, "3", "data"))
 	up.Produce(oracle.Produce{Topic: "again", Count: 200, Codec: "none"}) // rolls, so that the cleaner has work
 
+	// A leader that stops under load may have batches that no other replica gets. If the new leader's log start
+	// then falls inside one of them, Kafka 4.4's former leader doesn't rejoin. So broker 3 never leads plain-0,
+	// whose records the writers delete, and retention pauses while it is away.
+	up.Move("plain", 1, 2, 3)
 	stop := keepBusy(t, up, filepath.Join(root, "1", "data"))
+	up.Configure("short", "retention.bytes", "-1")
 	up.Move("compacted", 3, 2, 1)
 	up.StopNode(2)
 	up.Delete("again")
 	stop()
 	up.StartNode(2)
+	up.Configure("short", "retention.bytes", configOf("short")["retention.bytes"])
 	up.Create([]oracle.Topic{{Name: "again", Partitions: 1, Replicas: 3}}, oracle.Produce{Topic: "again", Count: 5, Codec: "none"})
 
 	stop = keepBusy(t, up, filepath.Join(root, "1", "data"))

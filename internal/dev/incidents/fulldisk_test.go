@@ -69,7 +69,7 @@ func TestTheScreensLeadOutOfAFullDisk(t *testing.T) {
 	// This commit is past the end, as after a truncation. The group has seen none of the records that follow it.
 	end := up.Read("events")["events-0"].EndOffset
 	commitOffset(t, up, end+100)
-	time.Sleep(10 * time.Millisecond)
+	awaitNextMillisecond(t)
 	added := produceUntilRefused(t, up, 2)
 	if screen := p.shell("kafsck status data"); !strings.Contains(screen, "kafsck groups") {
 		t.Error("status doesn't mention the group while the broker runs")

@@ -55,6 +55,7 @@ func TestIncidents(t *testing.T) {
 	base := t.TempDir()
 	c.a, c.b = filepath.Join(base, "a"), filepath.Join(base, "b")
 	small := map[string]string{"internal.segment.bytes": "1000"}
+	t.Cleanup(func() { _ = exec.Command("umount", c.b).Run() }) // see fill; it comes after the brokers' cleanups
 	c.up = c.k.ClusterUp(oracle.BrokerOpts{
 		Format: true, Create: []oracle.Topic{
 			{Name: "pair", Partitions: 2, Replicas: 2, Config: small}, {Name: "alone", Partitions: 1, Config: small}, {Name: "oops", Partitions: 2, Replicas: 2},
@@ -63,7 +64,6 @@ func TestIncidents(t *testing.T) {
 		Produce: slices.Concat(records("pair", 6), records("alone", 6), records("oops", 2)),
 	}, c.a, c.b)
 	c.want = c.read()
-	t.Cleanup(func() { _ = exec.Command("umount", c.b).Run() }) // see fill
 	t.Setenv("PATH", c.k.Tools()+string(os.PathListSeparator)+os.Getenv("PATH"))
 	for _, incident := range []struct {
 		page  string
@@ -173,6 +173,13 @@ func (c *cluster) hangingTransaction(p *page) {
 	}
 }
 
+// awaitNextMillisecond returns a timestamp that is later than that of everything which a broker has acknowledged.
+func awaitNextMillisecond(t *testing.T) int64 {
+	last := time.Now().UnixMilli()
+	oracle.Wait(t, "the clock advances", func() bool { return time.Now().UnixMilli() > last })
+	return time.Now().UnixMilli()
+}
+
 func (c *cluster) groupReset(p *page) {
 	commit := func(offsets ...int64) {
 		oracle.Wait(p.t, "the offsets are committed", func() bool {
@@ -184,9 +191,8 @@ func (c *cluster) groupReset(p *page) {
 		})
 	}
 	commit(70, 0)
-	time.Sleep(50 * time.Millisecond)
-	before := time.Now().UnixMilli()
-	time.Sleep(50 * time.Millisecond)
+	before := awaitNextMillisecond(p.t)
+	awaitNextMillisecond(p.t)
 	commit(3, 0)
 	logDir := c.a
 	if state := p.next("GROUP=billing", "BROKER="+c.up.Address()); !strings.Contains(state, "(1)") {

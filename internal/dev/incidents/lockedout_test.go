@@ -54,6 +54,17 @@ func (f forgottenProducer) write(ctx context.Context, address, id string, commit
 	return offset, nil
 }
 
+// restart lets several instances of the producer follow each other. Each but the last leaves a transaction open,
+// which the coordinator must abort before the next one can write.
+func (f forgottenProducer) restart(ctx context.Context, address string, instances int) error {
+	for i := range instances {
+		if _, err := f.write(ctx, address, f.id(), 1, i < instances-1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // For every state that a coordinator can fall back to, status names exactly the producers that a real broker locks
 // out. A new transactional id and the printed abort then bring their records to consumers.
 func TestLockedOutProducers(t *testing.T) {
@@ -69,18 +80,18 @@ func TestLockedOutProducers(t *testing.T) {
 	t.Setenv("PATH", k.Tools()+string(os.PathListSeparator)+os.Getenv("PATH"))
 	p := &page{t: t, dir: t.TempDir()}
 	dir := filepath.Join(p.dir, "data")
-	up := k.ClusterUp(oracle.BrokerOpts{Format: true, Create: []oracle.Topic{{Name: "pay", Partitions: 2 * states}}}, dir)
+	up := k.ClusterUp(oracle.BrokerOpts{Format: true, Create: []oracle.Topic{{Name: "pay", Partitions: 2*states + 1}}}, dir)
 	lastOffsets := make([]int64, len(producers))
-	forAll := func(limit time.Duration, do func(context.Context, forgottenProducer)) {
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		defer cancel()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*oracle.Patience)
+	defer cancel()
+	forAll := func(do func(forgottenProducer)) {
 		var all sync.WaitGroup
 		for _, f := range producers {
-			all.Go(func() { do(ctx, f) })
+			all.Go(func() { do(f) })
 		}
 		all.Wait()
 	}
-	forAll(2*time.Minute, func(ctx context.Context, f forgottenProducer) {
+	forAll(func(f forgottenProducer) {
 		var err error
 		if lastOffsets[f.partition], err = f.write(ctx, up.Address(), f.id(), commits, f.leavesOpen); err != nil {
 			t.Errorf("%+v: %v", f, err)
@@ -98,22 +109,30 @@ func TestLockedOutProducers(t *testing.T) {
 		return strings.Contains(lockedOut.FindString(status), `"transactionalId":"`+f.id()+`"`)
 	}
 	up = k.ClusterUp(oracle.BrokerOpts{}, dir)
-	// Those that should work go first, so that the coordinator is ready when the others get their short time.
-	for _, round := range []struct {
-		named bool
-		limit time.Duration
-	}{{false, 2 * time.Minute}, {true, 5 * time.Second}} {
-		forAll(round.limit, func(ctx context.Context, f forgottenProducer) {
-			if isNamed(f) != round.named {
+	try := func(ctx context.Context, named bool) {
+		forAll(func(f forgottenProducer) {
+			if isNamed(f) != named {
 				return
 			}
 			// A broker may also drop the record as a duplicate, and answer with an old offset.
 			offset, err := f.write(ctx, up.Address(), f.id(), 1, false)
-			if works := err == nil && offset > lastOffsets[f.partition]; works == round.named {
-				t.Errorf("%+v: named is %v, but it wrote offset %d: %v", f, round.named, offset, err)
+			if works := err == nil && offset > lastOffsets[f.partition]; works == named {
+				t.Errorf("%+v: named is %v, but it wrote offset %d: %v", f, named, offset, err)
 			}
 		})
 	}
+	try(ctx, false)
+	// A producer that is locked out may retry forever. It gets as long as a healthy one needs for ten times the work.
+	whileHealthyWorks, giveUp := context.WithCancel(ctx)
+	var healthy sync.WaitGroup
+	healthy.Go(func() {
+		defer giveUp()
+		if err := (forgottenProducer{partition: 2 * states}).restart(ctx, up.Address(), 10); err != nil {
+			t.Error("the healthy producer:", err)
+		}
+	})
+	try(whileHealthyWorks, true)
+	healthy.Wait()
 
 	stuck := producers[3] // its coordinator waits for a marker that the partition refuses
 	if status = p.shell("kafsck status --format json data"); !isNamed(stuck) {
@@ -133,8 +152,6 @@ func TestLockedOutProducers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer consumer.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
 	var got []*kgo.Record
 	for len(got) == 0 && ctx.Err() == nil {
 		got = consumer.PollFetches(ctx).Records()
