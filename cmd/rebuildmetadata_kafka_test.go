@@ -74,8 +74,7 @@ func TestClusterComesBack(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			back := k.ClusterUp(oracle.BrokerOpts{}, a, b)
-			defer back.Kill() // before its directory is removed
+			back := oracle.Open(t).ClusterUp(oracle.BrokerOpts{}, a, b)
 			if diff := cmp.Diff(want, back.Read("pair", "late")); diff != "" {
 				t.Errorf("-before +after:\n%s", diff)
 			}

@@ -53,7 +53,7 @@ func TestStartsAsFindingsSay(t *testing.T) {
 			if len(loud) > 0 {
 				says = loud[0].Code
 			}
-			r := k.BrokerCheck(dir, oracle.BrokerOpts{Topics: []string{"t"}})
+			r := oracle.Open(t).BrokerCheck(dir, oracle.BrokerOpts{Topics: []string{"t"}})
 			if len(loud) > 1 || says != c.code || found.summary.Errors == 0 != c.starts || r.OK != c.starts {
 				t.Errorf("the broker starts: %v, %v; found\n%s", r.OK, r.Warnings, found)
 			}

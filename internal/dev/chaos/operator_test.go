@@ -16,6 +16,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/failure"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
 )
@@ -45,6 +46,7 @@ func (d decision) String() string { return d.Kind + ": " + d.Path + ": " + d.Mes
 func (d decision) about(p *chaos.Partition) bool { return strings.Contains(d.Path, p.Name()) }
 
 func newOperator(t *testing.T, seed uint64, shape chaos.Shape) *operator {
+	failure.Seed(t, seed)
 	work := chaos.TempDir(t)
 	o := &operator{T: t, Day: chaos.New(t, filepath.Join(work, "cluster"), seed, shape), work: work}
 	t.Cleanup(func() {

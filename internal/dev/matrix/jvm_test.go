@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/dev/failure"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
@@ -92,6 +93,7 @@ var (
 // use ends if the broker exits. It returns outcome.start.
 func (j *jvm) run(t *testing.T, home string, use func(ctx context.Context, address string), settings ...string) string {
 	t.Helper()
+	failure.Keep(t, home) // it has the server log too
 	patience := time.Minute
 	if j.process == nil {
 		j.launch(t)

@@ -128,7 +128,7 @@ func (c *Client) brokerCheck(root string, opts BrokerOpts) (*BrokerReport, error
 	if err != nil {
 		return nil, err
 	}
-	defer b.remove()
+	defer b.kill()
 	r := new(BrokerReport)
 	if err := c.consume(r, opts, b); err != nil {
 		return nil, err

@@ -11,9 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/dev/failure"
 )
 
 // broker is a running broker process.
@@ -38,7 +41,8 @@ func stoppedBroker(root string) *broker {
 }
 
 // startBroker prepares the log directory and starts a broker on it. It doesn't wait
-// for the broker to become ready.
+// for the broker to become ready. At the end of the test the broker is killed, and if
+// the test has failed, its log dirs, configuration and output are kept.
 func (c *Client) startBroker(root string, opts BrokerOpts) (_ *broker, err error) {
 	b := &broker{done: make(chan struct{})}
 	if b.root, err = filepath.Abs(root); err != nil {
@@ -48,9 +52,12 @@ func (c *Client) startBroker(root string, opts BrokerOpts) (_ *broker, err error
 		return nil, err
 	}
 	b.log = filepath.Join(b.tmp, "broker.log")
+	c.tb.Cleanup(func() { _ = os.RemoveAll(b.tmp) })
+	failure.Keep(c.tb, append(strings.Split(b.root, ","), b.config(), b.log)...)
 	if err = c.launch(b, opts); err != nil {
-		return nil, errors.Join(err, os.RemoveAll(b.tmp))
+		return nil, err
 	}
+	c.tb.Cleanup(b.kill)
 	return b, nil
 }
 
@@ -179,10 +186,4 @@ func (b *broker) kill() {
 		_ = b.cmd.Process.Kill()
 		<-b.done
 	}
-}
-
-// remove kills the broker if it is still running, and deletes its own files.
-func (b *broker) remove() {
-	b.kill()
-	_ = os.RemoveAll(b.tmp)
 }

@@ -97,7 +97,7 @@ func (cl *Cluster) start(root string, o BrokerOpts) *broker {
 	if err != nil {
 		cl.tb.Fatalf("kafka broker on %s: %v", root, err)
 	}
-	cl.tb.Cleanup(b.remove)
+	cl.tb.Cleanup(cl.Kill) // all at once, so that none reacts while the files of another are being kept
 	return b
 }
 

@@ -23,7 +23,6 @@ func (c *Client) BrokerUp(root string, opts BrokerOpts) *Live {
 	if err != nil {
 		c.tb.Fatalf("kafka broker on %s: %v", root, err)
 	}
-	c.tb.Cleanup(b.remove)
 	r := new(BrokerReport)
 	if err := c.consume(r, opts, b); err != nil || !r.OK {
 		c.tb.Fatalf("kafka broker on %s: %v %v", root, err, r.Failure)

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/kafsck/kafsck/internal/dev/failure"
 )
 
 // ZooKeeperUp is ClusterUp for release 3.9.1, with a new ZooKeeper that has these nodes.
@@ -74,6 +76,7 @@ func (c *Client) zooKeeper(h harness) (address string) {
 		c.tb.Fatal(err)
 	}
 	dir := c.tb.TempDir()
+	failure.Keep(c.tb, dir)
 	config := filepath.Join(dir, "zoo.cfg")
 	settings := fmt.Appendf(nil, "dataDir=%s\nclientPortAddress=127.0.0.1\nclientPort=%d\nadmin.enableServer=false\nforceSync=no\npreAllocSize=16\n", dir, ports[0])
 	server := exec.CommandContext(c.tb.Context(), h.java, h.jvmArgs("org.apache.zookeeper.server.ZooKeeperServerMain", config)...)
