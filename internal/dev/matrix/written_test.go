@@ -5,6 +5,7 @@ package matrix
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
@@ -257,11 +259,23 @@ func (s *story) requireHangAtEmptyPlaceholder() {
 			return
 		}
 		w.must("a group commits", func() error { return w.commitOffset(w.nameFor(p.number)) })
-		watch, cancel := context.WithTimeout(w.ctx, 5*time.Second)
-		defer cancel()
-		w.ctx = watch
-		if eventually(watch, func() bool { return w.initProducer(id) == nil }) {
-			s.Error("the coordinator has loaded the partition")
-		}
+		// Counting the broker's answers, unlike seconds, gives it more time on a busy machine.
+		const enoughRefusals = 25
+		w.client = w.connect(kgo.RequestRetries(0))
+		defer w.client.Close()
+		refusals := 0
+		w.must("the coordinator keeps saying that it is loading", func() error {
+			err := w.initProducer(id)
+			if err == nil {
+				s.Fatal("the coordinator has loaded the partition")
+			}
+			if errors.Is(err, kerr.CoordinatorLoadInProgress) {
+				refusals++
+			}
+			if refusals < enoughRefusals {
+				return err
+			}
+			return nil
+		})
 	})
 }
