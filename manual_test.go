@@ -249,7 +249,8 @@ func transcript(t *testing.T, dir, block string, onTerminal bool) string {
 		if !ok {
 			continue
 		}
-		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
+		// A user would type the suffix of their own backups.
+		shell := exec.CommandContext(t.Context(), "sh", "-c", strings.ReplaceAll(command, shownBackupTime, ".bak-*Z"))
 		shell.Dir = dir
 		if piped := strings.Contains(command, " | "); onTerminal && !piped {
 			shell.Env = append(os.Environ(), asOnTerminal+"=1", "NO_COLOR=1")

@@ -60,7 +60,7 @@ var adviceTrials = map[finding.Code]adviceTrial{
 	finding.MetadataLogMisplaced: {situation: named("new disk first"), step: "set metadata.log.dir", byHand: func(s *brokerScene) {
 		s.Configure(scenes.Combined+"metadata.log.dir="+filepath.ToSlash(s.At("data")), "new", "data")
 	}},
-	finding.JournalReadOffset: {situation: named("Graylog has read past the end"), step: "mv FILE LOGDIR/read-offset.old", byHand: func(s *brokerScene) {
+	finding.JournalReadOffset: {situation: named("Graylog has read past the end"), step: "while Graylog is stopped, rename", byHand: func(s *brokerScene) {
 		s.Rename("data/graylog2-committed-read-offset", "data/read-offset.old")
 	}},
 	finding.RemoteUnreachable: {situation: named("tiering off"), step: "if the setting is missing, restore", byHand: func(s *brokerScene) {

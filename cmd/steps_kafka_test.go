@@ -97,7 +97,7 @@ var triedByOthers = []string{
 	"if so, replace this replica with a copy of it",                   // matrix.TestBrokersWorkWithWhatKafsckWrites
 	"stop the broker, and delete the files in remote-log-index-cache", // incidents.TestRepairsOfTieredTopics
 	"when you format a controller",                                    // incidents.TestNewDiskOfAVoter
-	"mv FILE LOGDIR/read-offset.old",                                  // incidents.TestGraylogReadOffset
+	"while Graylog is stopped, rename",                                // incidents.TestGraylogReadOffset
 	"or, if you know that all messages in the journal",                // incidents.TestGraylogReadOffset
 }
 

@@ -40,7 +40,7 @@ func (r *repeating) add(arguments []Command) {
 	}
 }
 
-// splitRepeatable finds the repeatable arguments of a command. They are the directories of mkdir -p, the sources of
+// splitRepeatable finds the repeatable arguments of a command. They are the directories of mkdir, the sources of
 // scp -rp and of a mv to OUT, and the last --accept-loss of kafsck.
 func splitRepeatable(c Command) repeating {
 	begins := func(words ...string) bool { return len(c) > len(words) && slices.Equal(c[:len(words)], Run(words...)) }
@@ -48,6 +48,8 @@ func splitRepeatable(c Command) repeating {
 	switch {
 	case begins("mkdir", "-p"):
 		return repeating{before: c[:2], arguments: each(c[2:])}
+	case begins("mkdir"):
+		return repeating{before: c[:1], arguments: each(c[1:])}
 	case begins("scp", "-rp"):
 		return repeating{before: c[:2], arguments: each(c[2 : len(c)-1]), after: c[len(c)-1:]}
 	case begins("mv") && c[len(c)-1] == Out:

@@ -13,9 +13,12 @@ import (
 // This file builds the shell commands that kafsck suggests to the operator for deleting files. It runs none of them.
 // On Windows they are for PowerShell: cmd.exe has no way to keep % in a path from being expanded.
 
+// forPowerShell is a variable, so that a test can run the commands for Windows on any system.
+var forPowerShell = runtime.GOOS == "windows"
+
 // RemoveDir returns the command that deletes a directory with all that is in it.
 func RemoveDir(dir string) Command {
-	if runtime.GOOS == "windows" {
+	if forPowerShell {
 		return removeItems([]string{dir}).Args("-Recurse")
 	}
 	return Run("rm", "-r", "--").Paths(dir)
@@ -23,7 +26,7 @@ func RemoveDir(dir string) Command {
 
 // RemoveFiles returns the command that deletes files.
 func RemoveFiles(files []string) Command {
-	if runtime.GOOS == "windows" {
+	if forPowerShell {
 		return removeItems(files)
 	}
 	return Run("rm", "--").Paths(files...)
@@ -32,7 +35,7 @@ func RemoveFiles(files []string) Command {
 // RemoveSegments returns the command that deletes whole segments. The caller names all their files. Except on
 // Windows, adjacent files of one segment are shortened to one pattern: 100.log and 100.index become 100.*.
 func RemoveSegments(files []string) Command {
-	if runtime.GOOS == "windows" {
+	if forPowerShell {
 		return removeItems(files)
 	}
 	command := Run("rm", "--")
@@ -53,8 +56,9 @@ func (f TextFile) print() Command { return Run("printf", `%s\n`).Args(f.Lines...
 // IfUnchanged returns the beginning of a command. What follows it only runs if a log still has a size, and the files
 // still have their lines. Otherwise the command prints the refusal, and fails.
 func IfUnchanged(refusal, log string, size int64, files ...TextFile) Command {
-	if runtime.GOOS == "windows" {
-		changed := "(Get-Item -LiteralPath " + powerShellList(Path(log).text).syntax + ").Length -ne " + text.Int(size)
+	if forPowerShell {
+		// By default, a missing file is no reason for PowerShell to stop, and has the length 0.
+		changed := "(Get-Item -ErrorAction Stop -LiteralPath " + powerShellList(Path(log).text).syntax + ").Length -ne " + text.Int(size)
 		for _, f := range files {
 			content := "(Get-Content -LiteralPath " + powerShellList(Path(f.Path).text).syntax + ")"
 			changed += " -or (" + content + " -join ',') -ne " + powerShellList(strings.Join(f.Lines, ",")).syntax
@@ -68,11 +72,20 @@ func IfUnchanged(refusal, log string, size int64, files ...TextFile) Command {
 	return check.With(Word{syntax: "|| { " + Run("echo", refusal).Line() + " >&2; false; }"}, and)
 }
 
+// ScriptLines returns the lines of a script that run a removal if a check from IfUnchanged passes. The check may be empty.
+func ScriptLines(check, removal Command) []string {
+	// If the lines are pasted, PowerShell runs the one after a failed check. A POSIX shell doesn't, because of the "&&".
+	if len(check) == 0 || forPowerShell {
+		return []string{check.With(removal...).InScript().Line()}
+	}
+	return []string{check.Line(), removal.InScript().Line()}
+}
+
 // InScript returns c in a form that also fails if an earlier such command has, because a script exits with the status of
 // its last command. Calling exit instead would skip the other partitions, and close the terminal of somebody who pastes
 // the command. PowerShell needs no help, because a failed check throws.
 func (c Command) InScript() Command {
-	if runtime.GOOS == "windows" {
+	if forPowerShell {
 		return c
 	}
 	return c.With(Word{syntax: `|| failed=1; test -z "${failed-}"`})
@@ -87,13 +100,13 @@ func (c Command) ThenWrite(f TextFile, hardLinked bool) Command {
 	file := Path(f.Path)
 	temporary := Path(f.Path + ".tmp") // the name that Kafka uses too
 	switch {
-	case runtime.GOOS == "windows":
+	case forPowerShell:
 		then := Word{syntax: "-ErrorAction Stop;"} // Windows PowerShell has no &&
 		write := Run("Set-Content", "-Encoding", "ascii", "-LiteralPath").With(powerShellList(temporary.text), Literal("-Value"), powerShellList(f.Lines...))
 		move := Run("Move-Item", "-Force", "-LiteralPath").With(powerShellList(temporary.text), Literal("-Destination"), powerShellList(file.text))
 		return slices.Concat(c.With(then), write.With(then), move)
 	case hardLinked:
-		return slices.Concat(c.With(and), Run("cp", "-p").With(file, temporary, and), f.print().With(RedirectTo, temporary, and), Run("mv").With(temporary, file))
+		return slices.Concat(c.With(and), Run("cp", "-p").With(file, temporary, and), f.print().With(redirectTo, temporary, and), Run("mv").With(temporary, file))
 	}
 	size := len(strings.Join(f.Lines, "\n") + "\n")
 	cut := Run("dd", "if=/dev/null", "of="+file.text, "bs=1", "seek="+text.Int(size)).With(Word{syntax: "2>/dev/null"})

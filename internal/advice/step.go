@@ -1,5 +1,3 @@
-// Package advice describes what an operator should do next. Other packages return steps whose commands are
-// lists of words, and only the printer quotes those words for a shell.
 package advice
 
 import (
@@ -56,11 +54,14 @@ type Word struct {
 // Out stands for a new directory that the operator chooses.
 var Out = Placeholder("OUT")
 
-// Pipe connects two programs within a Command.
-var Pipe = Word{syntax: "|"}
+// InOut returns a word that names a file in Out.
+func InOut(name string) Word { return Word{syntax: Out.syntax + "/" + shell.Word(name)} }
 
-// RedirectTo sends the output of a Command to the file that follows.
-var RedirectTo = Word{syntax: ">"}
+// pipe connects two programs within a Command.
+var pipe = Word{syntax: "|"}
+
+// redirectTo sends the output of a Command to the file that follows.
+var redirectTo = Word{syntax: ">"}
 
 // and runs the program that follows within a Command, if the one before succeeded.
 var and = Word{syntax: "&&"}
@@ -83,16 +84,6 @@ func Path(path string) Word {
 	return Word{text: path, isPath: true}
 }
 
-// Remote returns a word that names a file of another machine, for scp.
-func Remote(host, path string) Word { return Literal(host + ":" + shell.RemotePath(path)) }
-
-// RemoteFiles returns the pattern for all files in a directory of another machine, for scp.
-func RemoteFiles(host, dir string) Word {
-	w := Remote(host, dir)
-	w.syntax = "/*"
-	return w
-}
-
 // AnyExtension returns the shell pattern stem.*, for all files of a segment.
 func AnyExtension(stem string) Word {
 	w := Path(stem)
@@ -100,7 +91,7 @@ func AnyExtension(stem string) Word {
 	return w
 }
 
-// Run returns a command of literal words.
+// Run returns a command of literal words. Other packages may only use it for flags, and for programs that write nothing.
 func Run(words ...string) Command { return Command{}.Args(words...) }
 
 // Kafsck returns a command of this program.
@@ -215,6 +206,15 @@ func (s Step) OnlyInspects() bool {
 	}
 	isCommand := func(name string) bool { return s.Commands[0].beginsWith(Kafsck(name)) }
 	return slices.ContainsFunc([]string{"dump", "index", "lookup", "compare", "recovery", "transactions"}, isCommand)
+}
+
+// MustBeChained reports whether the commands are only safe if a failure stops the rest. For example, a mkdir protects
+// the files that the next command would overwrite. Such commands are never printed for the operator to run one by one.
+func (s Step) MustBeChained() bool {
+	guardsTheRest := func(c Command) bool {
+		return c.beginsWith(Run("mkdir")) || c.beginsWith(Run("ln")) || c.beginsWith(Run("ssh"))
+	}
+	return slices.ContainsFunc(s.Commands, guardsTheRest)
 }
 
 func (c Command) beginsWith(prefix Command) bool {

@@ -3,9 +3,6 @@
 package advice_test
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -23,25 +20,6 @@ func TestCommandsShareNoWords(t *testing.T) {
 	first, _ := base.Args("d"), base.Args("e")
 	if got := first.Line(); got != "a b c d" {
 		t.Errorf("got %s", got)
-	}
-}
-
-func TestReplaceDirKeepsTheOldOne(t *testing.T) {
-	t.Chdir(t.TempDir())
-	const dir, source, keep = "-it's-0", "$(new) *", "kept\there"
-	for _, path := range []string{filepath.Join(dir, "old"), filepath.Join(source, "new")} {
-		if err := os.MkdirAll(path, 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
-	line := advice.ReplaceDir(dir, source, keep).Line(dir)
-	if out, err := exec.CommandContext(t.Context(), "sh", "-c", line).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v: %s", line, err, out)
-	}
-	for _, path := range []string{filepath.Join(dir, "new"), filepath.Join(keep, "old"), filepath.Join(source, "new")} {
-		if _, err := os.Stat(path); err != nil {
-			t.Error(err)
-		}
 	}
 }
 

@@ -107,9 +107,9 @@ func (t Tools) DeleteRecords(topic string, partition int32, before int64) Comman
 	tool := t.viaBroker("kafka-delete-records.sh").Args("--offset-json-file")
 	if t.mayBeBefore(2, 5) { // the tool can't read a pipe
 		const file = "delete-records.json"
-		return offsets.With(RedirectTo).Args(file).With(and).With(tool...).Args(file)
+		return offsets.With(redirectTo).Args(file).With(and).With(tool...).Args(file)
 	}
-	return offsets.With(Pipe).With(tool...).Args("/dev/stdin")
+	return offsets.With(pipe).With(tool...).Args("/dev/stdin")
 }
 
 // OpenTransaction is what identifies a transaction to a broker.

@@ -47,7 +47,7 @@ func TestOnlyDeletedLogsWithContentAreSaved(t *testing.T) {
 	s := kraft(t, "ab").write(segmentFile(0, 6, ".log.deleted"), refusedBatch(6, 2))
 	s.write(segmentFile(0, 6, ".index.deleted"), garbage).write(segmentFile(0, 8, ".log.deleted"), "")
 	d := s.plans("segments-truncated? 0/t-0").decision()
-	repairtest.Equal(t, "the command", d.Recommended.Line(), advice.MoveAway(s.at(segmentFile(0, 6, ".log.deleted"))).Line())
+	repairtest.Equal(t, "the command", d.Recommended.Line(), advice.MoveFilesAway(s.at(segmentFile(0, 6, ".log.deleted"))).Line())
 	repairtest.Equal(t, "the last offset", d.Cause.LastOffset, 7)
 }
 

@@ -18,9 +18,9 @@ func TestOnlyTheNeededSegmentsAreFetched(t *testing.T) {
 
 func TestTheFirstFetchDecisionFetchesForAll(t *testing.T) {
 	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).copyDir("0/t-0", "0/t-1").copyDir("1/t-0", "1/t-1").digest(1)
-	o := s.plans("fetch? 0/t-0", "fetch? 0/t-1").offers("mkdir, scp, " + copyHere)
+	o := s.plans("fetch? 0/t-0", "fetch? 0/t-1").offers("mkdir, scp, scp, repair --from")
 	o.runs(o.Decisions[1].Recommended, copyHere)
-	o.runs(o.NextFor(&Remedy{WaitsFor: o.Decisions[1]}), "mkdir, scp, "+copyHere)
+	o.runs(o.NextFor(&Remedy{WaitsFor: o.Decisions[1]}), "mkdir, scp, scp, repair --from")
 }
 
 func TestARemoteReplicaThatMayLeadIsRepairedFirst(t *testing.T) {

@@ -78,7 +78,8 @@ func (o outline) gist(step advice.Step) string {
 	for _, command := range step.Commands {
 		commands = append(commands, o.commandGist(command.Quoted()))
 	}
-	return strings.Join(commands, ", ")
+	// Creating a directory and its parent counts as one command.
+	return strings.ReplaceAll(strings.Join(commands, ", "), "mkdir, mkdir", "mkdir")
 }
 
 func (o outline) commandGist(words []string) string {

@@ -49,7 +49,6 @@ const (
 	CheckAgain                // verify the new files before the broker starts
 	WriteDenser               // rebuild the sparse indexes with more entries
 	UseOriginals              // run it on the broker's own files
-	CopyBack                  // copy the files from --out-dir into their partitions
 	MakeRoom                  // run again, with flags that let the index fit
 	OtherOutDir               // run again, with an empty output directory
 	UpgradeKafka              // use a Kafka release that can read the logs
@@ -98,9 +97,6 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return WriteForUpload
 	case r.Archived:
 		return UseOriginals
-	// A run in place would fail, so the user must copy the new files once the file system is writable again.
-	case r.ReadOnly && r.ToOutDir:
-		return CopyBack
 	}
 	return WriteFiles // after a dry run or --out-dir, the broker's own files still need the rebuild
 }

@@ -13,7 +13,7 @@ func TestTheNextStepAfterARebuild(t *testing.T) {
 		"the same in an archive":          {RebuildRun{Needed: true, Archived: true}, UseOriginals},
 		"the files were replaced":         {RebuildRun{Needed: true, InPlace: true, Written: true}, CheckAgain},
 		"they were written elsewhere":     {RebuildRun{Needed: true, ToOutDir: true, Written: true}, WriteFiles},
-		"the originals are read-only":     {RebuildRun{Needed: true, ToOutDir: true, Written: true, ReadOnly: true}, CopyBack},
+		"the originals are read-only":     {RebuildRun{Needed: true, ToOutDir: true, Written: true, ReadOnly: true}, WriteFiles},
 		"the release is too old":          {RebuildRun{Failed: true, LogDamaged: true, TooNew: true}, UpgradeKafka},
 		"a log is missing":                {RebuildRun{Failed: true, LeftOut: true}, ExamineLeftOut},
 		"the same with --in-place":        {RebuildRun{InPlace: true, LogMissing: true}, ExamineLeftOut},

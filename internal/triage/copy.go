@@ -82,7 +82,7 @@ func salvageForEpochs(f *fault) advice.Step {
 }
 
 func moveOutOfPartition(f *fault) advice.Step {
-	return advice.MoveAway(f.File).WithInstruction("move this file out of the partition directory")
+	return advice.MoveFilesAway(f.File).WithInstruction("move this file out of the partition directory")
 }
 
 func explainChoices(f *fault) advice.Step {

@@ -146,7 +146,7 @@ func renameSegments(f *fault) advice.Step {
 				continue
 			}
 			right := filepath.Join(p.Path, logdir.FileName(segment.BaseOffset, e.ParsedName.Kind))
-			step.Commands = append(step.Commands, advice.Run("mv", "-n").Paths(e.Path, right))
+			step = step.Then(advice.RenameFile(e.Path, right))
 		}
 	}
 	return step

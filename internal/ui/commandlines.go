@@ -92,8 +92,12 @@ func (p *Printer) chainedCommands(label string, s advice.Step) (lines []string) 
 	return lines
 }
 
-// separateCommands returns the commands of a step one below the other, for the operator to run one by one.
+// separateCommands returns the commands of a step one below the other, for the operator to run one by one
+// if that is safe.
 func (p *Printer) separateCommands(indent string, s advice.Step) (lines []string) {
+	if s.MustBeChained() {
+		return p.chainedCommands(indent, s)
+	}
 	for _, command := range s.Commands {
 		lines = append(lines, p.CommandLines(indent, advice.Do("", command))...)
 	}

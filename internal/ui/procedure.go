@@ -12,6 +12,9 @@ import (
 // WhyDeleteSuffix explains the temporary name in the commands that install a directory.
 const WhyDeleteSuffix = "The name that ends in -delete is only temporary, and keeps Kafka from loading a half-finished copy."
 
+// IfInstallationFails says what to do after an error in the commands that install a result.
+const IfInstallationFails = "The first mkdir refuses to run them twice. If a later command fails, remove the cause, and continue from that command."
+
 // ProcedureStep is one item of such a list.
 type ProcedureStep struct {
 	Text string

@@ -36,8 +36,8 @@ func TestGraylogReadOffset(t *testing.T) {
 		"the page": func(p *page, _ int64) { p.next("JOURNAL=journal") },
 		"repair":   func(p *page, _ int64) { p.follow(p.shell("kafsck repair journal")) },
 		"explain": func(p *page, _ int64) {
-			command := p.explained(finding.JournalReadOffset, `(mv \S+ \S+)`)
-			p.shell(strings.NewReplacer("FILE", readOffset, "LOGDIR", "journal").Replace(command))
+			p.explained(finding.JournalReadOffset, `(rename the read offset file)`)
+			p.shell("mv " + readOffset + " journal/read-offset.old")
 		},
 		"all were processed": func(p *page, end int64) {
 			p.explained(finding.JournalReadOffset, `(write the offset of the last one into the file)`)

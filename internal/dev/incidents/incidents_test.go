@@ -224,7 +224,7 @@ func (c *cluster) otherClusterID(p *page) {
 	if shown := p.next(c.dirs()); !strings.Contains(shown, id) || !strings.Contains(shown, other) {
 		p.t.Errorf("not both ids: %s", shown)
 	}
-	p.next("LOGDIR="+c.b, "ID="+id)
+	p.next("LOGDIR="+c.b, "ID="+id, p.out())
 	// The next page starts it.
 }
 

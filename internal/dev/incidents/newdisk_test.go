@@ -31,7 +31,7 @@ func (c *pair) onNewDisks() {
 	c.find(c.shell("kafsck status "+args), `(start\? no: awaited-0 is on no disk of broker 2)`)
 
 	// cp replaces the printed scp.
-	flags := c.find(c.shell("kafsck repair "+args), `scp -rp \S+awaited-0\S* FETCHED kafsck repair .*?(--from FETCHED --fill \S+)`)
+	flags := c.find(c.shell("kafsck repair "+args), `scp -rp \S+awaited-0\S* FETCHED \\ && kafsck repair .*?(--from FETCHED --fill \S+)`)
 	c.shell("mkdir -p FETCHED && cp -rp " + filepath.Join(c.intactDir, "awaited-0") + " FETCHED")
 	// An unclean election could choose the empty replica of the first topic too.
 	c.find(c.shell("kafsck repair "+args), `(scp -rp \S+unclean-0)`)

@@ -213,7 +213,7 @@ func (c *tieredCluster) emptyIndexCache(args string, mendStore func()) {
 func (c *tieredCluster) salvage() {
 	r := c.replica(2, salvaged).keepOnlyActive().flipBit(inActive)
 	printed := c.shell("kafsck salvage --heal --out-dir salvaged --for " + filepath.Dir(r.dir) + " " + r.dir + " 2>&1")
-	c.shell(strings.ReplaceAll(c.find(printed, `(cp -Rp .*?) 5\. Run`), `\ `, ""))
+	c.shell(strings.ReplaceAll(c.find(printed, `(mkdir /.*?) 5\. Run`), `\ `, ""))
 }
 
 func (c *tieredCluster) allBrokersCrash() {

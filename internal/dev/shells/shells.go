@@ -1,5 +1,6 @@
 // Package shells runs the commands that kafsck prints as its users would: with the system's sh and programs, and with
-// nothing but BusyBox, as in Apache's image. Its tests check that every such command works with both.
+// nothing but BusyBox, as in Apache's image. Its tests check that every such command works with both, and that
+// those which write are safe to repeat.
 package shells
 
 import (

@@ -7,15 +7,9 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -31,21 +25,22 @@ var trials = map[string]string{
 	"cat":              `test "$(cat d/a)" = one`,
 	"chmod -R":         `chmod 0 d/a && chmod -R u+rwX d && test -w d/a && test ! -x d/a`,
 	"chown -R":         `chown -R "$(id -u):$(id -g)" d`,
-	"cp":               `cp d/a d/b . && cmp a d/a && cmp b d/b`,
-	"cp -Rp":           `touch -t 200001010000 d/a && cp -Rp d e && test d/b -nt e/a`,
+	"cp -Rp":           `touch -t 200001010000 d/a && chmod 750 d && mkdir e && cp -Rp d/. e && test d/b -nt e/a && ls -ld e | grep -q ^drwxr-x---`,
 	"cp -p":            `touch -t 200001010000 d/a && cp -p d/a c && test d/b -nt c`,
 	"dd":               `dd if=/dev/null of=d/a bs=1 seek=2 && test "$(cat d/a)" = on`,
 	"df -h":            `df -h d`,
 	"echo":             `test "$(echo '{"a":1}')" = '{"a":1}'`,
 	"find -name -size": `head -c 1048577 /dev/zero >d/c && test "$(find d -name '[ac]' -size +1024k)" = d/c`,
+	"ln":               `! ln d/a d/b && ln d/a c && cmp c d/a`,
 	"ls -ldn":          `ls -ldn d | grep -q "^d.* $(id -u) "`,
 	"mkdir":            `mkdir e && test -d e`,
 	"mkdir -p":         `mkdir -p d e/f && test -d e/f`,
 	"mv":               `mv d/a d/b . && test -f a && test -f b`,
-	"mv -n":            `mv -n d/a d/b; test "$(cat d/b)" = two && mv -n d/a c && test -f c`,
 	"printf":           `test "$(printf '%s\n' a b | wc -l)" -eq 2`,
+	"rm":               `rm d/a && test ! -e d/a`,
 	"rm --":            `rm -- d/a && test ! -e d/a`,
 	"rm -r --":         `rm -r -- d && test ! -e d`,
+	"rmdir":            `! rmdir d && mkdir e && rmdir e && test ! -e e`,
 	"sh -c":            `test "$(sh -c 'echo $0' 7)" = 7`, // package advice runs the script itself with both shells
 	"tar -xzOf":        `test "$(tar -xzOf report.tar.gz manifest.json)" = {}`,
 	"test -eq":         `test " 4" -eq 4`,
@@ -141,6 +136,10 @@ func formOf(words []string) string {
 	if len(words) == 0 || slices.Contains(notOfTheShell, words[0]) || strings.HasSuffix(words[0], ".sh") || isOption(words[0]) {
 		return ""
 	}
+	return programWithOptions(words)
+}
+
+func programWithOptions(words []string) string {
 	options := slices.DeleteFunc(slices.Clone(words[1:]), func(word string) bool { return !isOption(word) })
 	return strings.Join(append(words[:1:1], options...), " ")
 }
@@ -151,56 +150,12 @@ func isOption(word string) bool { return strings.HasPrefix(word, "-") }
 func formsInSource(t *testing.T) map[string]string {
 	t.Helper()
 	forms := map[string]string{}
-	positions := token.NewFileSet()
-	err := filepath.WalkDir(filepath.Join("..", "..", ".."), func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && slices.Contains([]string{".git", "dev", "testdata"}, entry.Name()):
-			return fs.SkipDir
-		case filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go"):
-			return nil
-		}
-		file, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
-		if err != nil {
-			return err
-		}
-		run := "advice.Run"
-		if file.Name.Name == "advice" {
-			run = "Run"
-		}
-		seen := map[*ast.CallExpr]bool{} // the outermost call of a chain comes first, and has all its words
-		ast.Inspect(file, func(node ast.Node) bool {
-			if call, isCall := node.(*ast.CallExpr); isCall {
-				first, words := chain(call)
-				if form := formOf(words); types.ExprString(first.Fun) == run && !seen[first] && form != "" {
-					forms[form] = positions.Position(call.Pos()).String()
-				}
-				seen[first] = true
+	for _, source := range productSources(t) {
+		for _, c := range source.commandsIn(source.file) {
+			if form := formOf(c.words); form != "" {
+				forms[form] = c.place
 			}
-			return true
-		})
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
+		}
 	}
 	return forms
-}
-
-// chain returns the first call of an expression such as Run("a").Paths(p).Args("b"), and the literal strings among all
-// its arguments.
-func chain(call *ast.CallExpr) (first *ast.CallExpr, words []string) {
-	first = call
-	if method, isMethod := call.Fun.(*ast.SelectorExpr); isMethod {
-		if before, isCall := method.X.(*ast.CallExpr); isCall {
-			first, words = chain(before)
-		}
-	}
-	for _, argument := range call.Args {
-		if word, err := strconv.Unquote(types.ExprString(argument)); err == nil {
-			words = append(words, word)
-		}
-	}
-	return first, words
 }

@@ -19,10 +19,10 @@ func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 		moment = time.UnixMilli(at.Time).UTC().Format(time.RFC3339Nano)
 	}
 	export := advice.Kafsck("groups").Flag("--group", g.Name).Flag("--at", moment).Flag("--format", "csv").Paths(paths...)
-	export = export.With(advice.RedirectTo).Args("offsets.csv")
-	reset := advice.Tools{}.ResetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute")
+	const file = "offsets.csv"
+	reset := advice.Tools{}.ResetOffsets(g.Name).Args("--from-file").With(advice.InOut(file)).Args("--execute")
 	return advice.Do("if you want to reset the group to these committed offsets, stop its consumers, and then run",
-		export, reset)
+		append(advice.SaveOutput(export, file), reset)...)
 }
 
 // mostGroups is how many groups one step resets.

@@ -116,7 +116,7 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).WithInstruction("move the directory to another disk")
 	case Truncated:
 		return "the broker has cut segments off the end of " + u.Partition + ", and their .deleted files may be the last copy",
-			advice.MoveAway(u.truncated...).WithInstruction("the next startup removes those files, so move them to another disk first. kafsck salvage can read them")
+			advice.MoveFilesAway(u.truncated...).WithInstruction("the next startup removes those files, so move them to another disk first. kafsck salvage can read them")
 	case FutureCopy:
 		return "the broker is moving the partition here from another log dir", advice.Do("finish or cancel the reassignment")
 	case Leftover:

@@ -97,7 +97,7 @@ func statusCommand(from *store.Store) advice.Command {
 // them.
 func listMovable(from *store.Store) advice.Step {
 	return advice.Do("",
-		from.Tools().DescribeTopics().With(advice.RedirectTo).Args(advice.LeadersFile),
+		from.Tools().SaveLeaders(advice.Literal(advice.LeadersFile)),
 		statusCommand(from).Args("--leaders", advice.LeadersFile).Paths(from.GivenPaths()...))
 }
 

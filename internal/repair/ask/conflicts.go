@@ -136,7 +136,7 @@ func RecommendWithoutSwaps(d *decision.Decision, r *survey.Replica) {
 		}
 	}
 	if paths != nil {
-		d.Recommend(advice.ToRestore, advice.MoveAway(paths...).WithInstruction("move the .swap files away: the old segments are still there"))
+		d.Recommend(advice.ToRestore, advice.MoveFilesAway(paths...).WithInstruction("move the .swap files away: the old segments are still there"))
 		d.Advice = "" // the first choice replaces it
 	}
 }
@@ -172,7 +172,7 @@ func (q Partition) offerToKeepOne(d *decision.Decision) {
 	}
 	reason += q.remoteCaution()
 	repair := q.Commands.ApplyAlone(q.Seen.Name.String(), slices.Concat(q.acceptFlags(), PreferFlags(kept)))
-	d.Choices = append(d.Choices, advice.Change(reason, moveApart(moved)...).Then(repair))
+	d.Choices = append(d.Choices, advice.Change(reason, advice.MoveApart(moved...)...).Then(repair))
 }
 
 // replicaToKeep returns the local replica that the operator prefers, or else the one that covers the
@@ -191,20 +191,4 @@ func (q Partition) replicaToKeep() *survey.Replica {
 	}
 	covered := func(r *survey.Replica) int64 { return r.PresentOrCompacted().Count() }
 	return slices.MaxFunc(candidates, func(a, b *survey.Replica) int { return cmp.Compare(covered(a), covered(b)) })
-}
-
-// moveApart returns the commands that move directories into SAVED, a placeholder for a directory of the operator's
-// choice. They may have the same name, so each gets a subdirectory of its own.
-func moveApart(dirs []string) []advice.Command {
-	if len(dirs) == 0 {
-		return nil
-	}
-	mkdir := advice.Run("mkdir").With(advice.Placeholder("SAVED"))
-	var moves []advice.Command
-	for i, dir := range dirs {
-		to := fmt.Sprintf("SAVED/copy%d", i+1)
-		mkdir = mkdir.Args(to)
-		moves = append(moves, advice.Run("mv").Paths(dir).Args(to))
-	}
-	return slices.Insert(moves, 0, mkdir)
 }

@@ -223,7 +223,7 @@ func ChownAdvice(fsys *logdir.FS, d *facts.LogDir, f *finding.Finding) advice.St
 	step := advice.Chown(int(owner.UID), int(owner.GID), d.Path)
 	// chown alone doesn't help if the file already has the right owner, or if its owner can't read and write it.
 	if access := fsys.Access(f.File); access.UID == owner.UID || access.Mode&0o600 != 0o600 {
-		step.Commands = append(step.Commands, advice.Run("chmod", "-R", "u+rwX").Paths(d.Path))
+		step = step.Then(advice.Permit(d.Path))
 	}
 	return step
 }

@@ -121,7 +121,7 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 				"or write it by hand. To see which values it needs"
 		}
 	case finding.JournalReadOffset:
-		offerToResetReadOffset(d)
+		offerToResetReadOffset(d, f)
 	case finding.DiskFull: // the first general choice lists what can be deleted without losing records
 		d.Choices[0].Commands = []advice.Command{a.Commands.FreeSpace(dir.Path)}
 		d.ShortAdvice, d.Recommended = "free some space", d.Choices[0]
@@ -180,9 +180,11 @@ func offerToEditMeta(d *decision.Decision, f *finding.Finding) {
 
 // offerToResetReadOffset recommends the first of the general choices for Graylog's read offset, which moves the file
 // away and loses no message.
-func offerToResetReadOffset(d *decision.Decision) {
+func offerToResetReadOffset(d *decision.Decision, f *finding.Finding) {
+	rename := advice.RenameFile(f.File, filepath.Join(filepath.Dir(f.File), "read-offset.old"))
+	d.Choices[0].Commands = rename.Commands
 	d.ShortAdvice = "rename the read offset file"
-	d.Recommended = advice.Change("rename the read offset file. Graylog then reads the journal from its start, and may process some messages a second time", d.Choices[0].Commands...)
+	d.Recommended = rename.WithInstruction("rename the read offset file. Graylog then reads the journal from its start, and may process some messages a second time")
 }
 
 // askMissingLog adds the choices to the decision about a node without a metadata log. If the node has partitions, and

@@ -121,11 +121,11 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && q.LacksRemoteEpochs():
 		q.OfferRemoteEpochs(d)
 	case f.Code == finding.FileName && logdir.ParseName(filepath.Base(f.File)).Kind.IsIndex():
-		d.Recommend(advice.ToRepair, advice.MoveAway(f.File))
+		d.Recommend(advice.ToRepair, advice.MoveFilesAway(f.File))
 	case f.Code == finding.FileName && hasShortOffset(f.File):
 		name := logdir.FileName(logdir.ParseName(filepath.Base(f.File)).BaseOffset, logdir.KindLog)
 		d.Choices = nil
-		d.Recommend(advice.ToRepair, advice.Change("rename the log, because the broker only opens names with 20 digits", advice.Run("mv", "-n").Paths(f.File, filepath.Join(r.Path, name))))
+		d.Recommend(advice.ToRepair, advice.RenameFile(f.File, filepath.Join(r.Path, name)).WithInstruction("rename the log, because the broker only opens names with 20 digits"))
 	case f.Code == finding.FileLeftover:
 		d.Choices = nil
 		d.Recommend(advice.ToSave, q.Salvage(r))

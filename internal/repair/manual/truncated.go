@@ -16,6 +16,6 @@ func offerToSaveTruncated(d *decision.Decision, r *survey.Replica) {
 	}
 	const instruction = "move the files into a directory of their own, where kafsck dump and kafsck salvage can read them"
 	d.Choices = []advice.Step{advice.Do("if you don't need these records, leave the files for startup to remove")}
-	d.Recommend(advice.ToSave, advice.MoveAway(paths...).WithInstruction(instruction))
+	d.Recommend(advice.ToSave, advice.MoveFilesAway(paths...).WithInstruction(instruction))
 	d.ShortAdvice = "save the .deleted files"
 }

@@ -22,7 +22,7 @@ func (c Commands) DescribeTopics() advice.Command {
 	if c.Typed.LeadersFile != "" {
 		file = advice.Path(c.Typed.LeadersFile)
 	}
-	return c.Store.Tools().DescribeTopics().With(advice.RedirectTo, file)
+	return c.Store.Tools().SaveLeaders(file)
 }
 
 // ApplyWithLeaders returns the step that runs the repair with the --leaders file.
@@ -62,7 +62,7 @@ func (c Commands) DescribeQuorum() advice.Command {
 	if c.Typed.QuorumFile != "" {
 		file = advice.Path(c.Typed.QuorumFile)
 	}
-	return c.Store.Tools().DescribeQuorum().With(advice.RedirectTo, file)
+	return c.Store.Tools().SaveQuorum(file)
 }
 
 // QuorumFlag returns --quorum with its file, unless the operator has typed it.

@@ -110,14 +110,11 @@ func (c Commands) WithAllLogDirs() advice.Step {
 // WithOtherLogDirs returns the step that checks again with the log dirs of stopped nodes, or with their digests.
 // beginning is the start of the instruction, such as its condition.
 func (c Commands) WithOtherLogDirs(beginning string) advice.Step {
-	const remoteFile = "digest.kfd"
-	ssh := advice.Run("ssh").With(advice.Placeholder("MACHINE"))
-	localFile := advice.Placeholder("MACHINE.kfd")
+	fetch, digest := advice.FetchDigestOfMachine()
+	// Stopped nodes have no quorum and no leaders, so the files that describe those don't apply.
+	status := c.Status().Commands[0].WithoutFlag("--quorum").WithoutFlag("--leaders").With(digest)
 	return advice.Do(beginning+" add their log dirs to kafsck status. If they are on other machines, fetch a summary file (a digest) from each",
-		ssh.Args("kafsck", "scrub", "--digest", remoteFile).With(advice.Placeholder("LOGDIR")),
-		ssh.Args("cat", remoteFile).With(advice.RedirectTo, localFile),
-		// Stopped nodes have no quorum and no leaders, so the files that describe those don't apply.
-		c.Status().Commands[0].WithoutFlag("--quorum").WithoutFlag("--leaders").With(localFile))
+		append(fetch, status)...)
 }
 
 // WithTypedFlags adds the flags that the user gave to this run about settings and about how to read the paths.

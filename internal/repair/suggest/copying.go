@@ -3,7 +3,6 @@ package suggest
 import (
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -32,25 +31,22 @@ func (w WantedReplicas) Nodes() []int32 { return slices.Sorted(maps.Keys(w)) }
 // as in "restore the records". The brokers needn't stop, because a repair only takes complete batches.
 func (w WantedReplicas) CopyStep(purpose string) advice.Step {
 	nodes := w.Nodes()
-	mkdir := advice.Run("mkdir", "-p")
-	var copies []advice.Command
+	var all []advice.RemoteDirs
 	for _, node := range nodes {
-		to := "FETCHED"
+		dirs := advice.RemoteDirs{Host: hostOf(node)}
 		if len(nodes) > 1 { // the replicas of a partition have the same name
-			to = path.Join(to, text.Int(node))
+			dirs.Into = text.Int(node)
 		}
-		scp := advice.Run("scp", "-rp")
 		for _, partition := range w[node] {
-			scp = scp.With(advice.Remote(hostOf(node), "LOGDIR/"+partition))
+			dirs.Paths = append(dirs.Paths, "LOGDIR/"+partition)
 		}
-		mkdir = mkdir.Args(to)
-		copies = append(copies, scp.Args(to))
+		all = append(all, dirs)
 	}
 	reason := fmt.Sprintf("copy the directory of another replica to this machine, and %s. %s is the host of broker %d", purpose, hostOf(nodes[0]), nodes[0])
 	if len(nodes) > 1 {
 		reason = fmt.Sprintf("copy all surviving replicas to this machine, and %s. BROKERn is the host of broker n", purpose)
 	}
-	return advice.Do(reason+", which can keep running, and LOGDIR is its log dir", slices.Insert(copies, 0, mkdir)...)
+	return advice.Do(reason+", which can keep running, and LOGDIR is its log dir", advice.FetchDirs(all...)...)
 }
 
 func hostOf(node int32) string { return "BROKER" + text.Int(node) }
@@ -71,24 +67,12 @@ func (c Commands) Fetch(files []decision.RemoteSegment) advice.Step {
 
 // fetching returns the commands of Fetch, with reason as their instruction.
 func (c Commands) fetching(reason string, files []decision.RemoteSegment) advice.Step {
-	var commands []advice.Command
-	made := make(map[string]bool)
+	var wanted []advice.RemoteFile
 	for _, f := range files {
-		to := path.Join("FETCHED", text.Int(f.Node), path.Base(path.Dir(f.Path)))
-		isFirst := !made[to]
-		if isFirst {
-			made[to] = true
-			commands = append(commands, advice.Run("mkdir", "-p", to))
-		}
-		switch {
-		case !f.WithSiblings:
-			commands = append(commands, advice.Run("scp").With(advice.Remote(hostOf(f.Node), f.Path)).Args(to))
-		case isFirst: // one command copies the whole directory
-			commands = append(commands, advice.Run("scp").With(advice.RemoteFiles(hostOf(f.Node), path.Dir(f.Path))).Args(to))
-		}
+		wanted = append(wanted, advice.RemoteFile{Host: hostOf(f.Node), Path: f.Path, WithSiblings: f.WithSiblings, Into: text.Int(f.Node)})
 	}
 	apply := c.Apply("", advice.Literal("--from"), advice.Placeholder("FETCHED"))
-	return advice.Change(reason, append(commands, apply.Commands...)...)
+	return advice.Change(reason, advice.FetchFiles(wanted...)...).Then(apply)
 }
 
 // CompareByCopy returns the step that copies the other replicas into a directory, shown as FETCHED, and runs
@@ -105,9 +89,7 @@ func (c Commands) CompareByDigest(nodes []int32) advice.Step {
 	status := c.Status().Commands[0]
 	for _, node := range nodes {
 		file := fmt.Sprintf("broker%d.kfd", node)
-		step.Commands = append(step.Commands,
-			advice.Run("ssh", hostOf(node), "kafsck", "scrub", "--digest", file).With(advice.Placeholder("LOGDIR")),
-			advice.Run("scp").With(advice.Remote(hostOf(node), file)).Args("."))
+		step.Commands = append(step.Commands, advice.FetchDigest(hostOf(node), file)...)
 		status = status.Args(file)
 	}
 	step.Commands = append(step.Commands, status)

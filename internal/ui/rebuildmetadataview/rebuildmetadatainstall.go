@@ -38,10 +38,10 @@ func installationSteps(plan *metadata.NewMetadata) []ui.ProcedureStep {
 	nodes := "every node"
 	if commands := plan.Steps(); len(commands) > 0 {
 		prepare := "Replace the metadata in the log dirs that you gave. These commands delete nothing: they move the old files to the --out-dir."
-		if plan.Name() == metadata.Directory { // a bootstrap.checkpoint is copied directly
+		if plan.Name() == metadata.Directory { // and not a bootstrap.checkpoint
 			prepare += " " + ui.WhyDeleteSuffix
 		}
-		steps = append(steps, ui.ProcedureStep{Text: prepare, Commands: commands})
+		steps = append(steps, ui.ProcedureStep{Text: prepare + " " + ui.IfInstallationFails, Commands: commands})
 		nodes = "any other node"
 	}
 	properties := []string{"version=1", "cluster.id=" + plan.ClusterID, "node.id=<the controller's node.id>"}

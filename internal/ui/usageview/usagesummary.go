@@ -25,7 +25,7 @@ func usageSummaryOfScript(p *ui.Printer, u Usage) {
 		table = append(table, "  and "+text.Number(others)+" more")
 	}
 	save := advice.Do("save the script that deletes these files, on a disk that isn't full. Review it, and run it"+whenToRun(u),
-		u.Typed.With(advice.RedirectTo, advice.Literal("free.sh")))
+		advice.SaveFreeScript(u.Typed))
 	if u.lossless() < u.Need {
 		save.More = []advice.Step{advice.Do("the comments at the end of the script list the ways to get more space")}
 	}

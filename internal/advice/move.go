@@ -1,0 +1,106 @@
+package advice
+
+import (
+	"fmt"
+	"path/filepath"
+)
+
+// This file has the commands that move and replace files. See the package's comment for the rules that they follow.
+
+// MoveAway moves directories out of a log dir. Out may exist, because mv refuses to replace a directory that has files.
+// It does replace a file, so use MoveFilesAway for those.
+func MoveAway(dirs ...string) Step { return MoveInto(Out, dirs...) }
+
+// MoveInto is MoveAway with another placeholder for the new directory.
+func MoveInto(target Word, dirs ...string) Step {
+	move := Run("mv")
+	for _, dir := range dirs {
+		word := Path(dir)
+		// A Path is printed as the user typed it, but mv refuses "." and "..". Print the absolute path for these.
+		if name := filepath.Base(dir); name == "." || name == ".." {
+			word = Literal(word.text)
+		}
+		move = move.With(word)
+	}
+	return Change("move it away", Run("mkdir", "-p").With(target), move.With(target))
+}
+
+// MoveFilesAway moves some files of one partition to a new subdirectory of Out, which is named after the partition.
+// Several partitions can therefore share Out, although their files have the same names.
+func MoveFilesAway(files ...string) Step {
+	if len(files) == 0 {
+		return Step{}
+	}
+	target := InOut(filepath.Base(filepath.Dir(Path(files[0]).text)))
+	return Change("move it away",
+		Run("mkdir", "-p").With(Out),
+		Run("mkdir").With(target),
+		Run("mv").Paths(files...).With(target))
+}
+
+// MoveApart moves directories into SAVED. They may have the same name, so each gets a subdirectory of its own.
+func MoveApart(dirs ...string) []Command {
+	if len(dirs) == 0 {
+		return nil
+	}
+	mkdir := Run("mkdir").With(Placeholder("SAVED"))
+	var moves []Command
+	for i, dir := range dirs {
+		to := fmt.Sprintf("SAVED/copy%d", i+1)
+		mkdir = mkdir.Args(to)
+		moves = append(moves, Run("mv").Paths(dir).Args(to))
+	}
+	return append([]Command{mkdir}, moves...)
+}
+
+// SetAside moves a file or a directory into keep, which it creates.
+func SetAside(path, keep string) Step {
+	return Change("move it away", Run("mkdir").Paths(keep), Run("mv").Paths(path, keep))
+}
+
+// RenameFile gives a file a name that isn't in use. ln says so if it is, whereas mv -n may do nothing and still succeed.
+func RenameFile(from, to string) Step {
+	return Change("rename the file", Run("ln").Paths(from, to), Run("rm").Paths(from))
+}
+
+// RenameDir gives a directory a name that isn't in use.
+func RenameDir(from, to string) Step {
+	return Change("rename the directory", append(failIfExists(to), Run("mv").Paths(from, to))...)
+}
+
+// ReplaceDir replaces the partition directory dir by a copy of source. It moves the old directory into keep, which it
+// creates. keep is "" if there is no old one.
+//
+// The copy's temporary name ends in -delete, so if copying is interrupted, the broker removes the incomplete directory.
+func ReplaceDir(dir, source, keep string) Step {
+	temporary := dir + ".00000000000000000000000000000000-delete"
+	// With "/.", cp fills the existing directory, so the operator can repeat a cp that has failed.
+	contents := Path(source)
+	contents.syntax = "/."
+	return replace(dir, temporary, keep, Run("mkdir").Paths(temporary), Run("cp", "-Rp").With(contents, Path(temporary)))
+}
+
+// ReplaceFile is ReplaceDir for a file.
+func ReplaceFile(file, source, keep string) Step {
+	temporary := file + ".tmp" // the name that Kafka uses too
+	return replace(file, temporary, keep, Run("cp", "-p").Paths(source, temporary))
+}
+
+// replace returns the step that makes a copy with a temporary name, and only then renames it to path.
+func replace(path, temporary, keep string, copying ...Command) Step {
+	step := Change("put the copy in place")
+	if keep == "" {
+		step.Commands = append(failIfExists(path), copying...)
+	} else {
+		step.Commands = append([]Command{Run("mkdir").Paths(keep)}, copying...)
+		step.Commands = append(step.Commands, Run("mv").Paths(path, keep))
+	}
+	step.Commands = append(step.Commands, Run("mv").Paths(temporary, path))
+	return step
+}
+
+// failIfExists guards a mv to path, which would replace a file there, or move its source into a directory there. Unlike
+// test, mkdir says why it fails.
+func failIfExists(path string) []Command {
+	return []Command{Run("mkdir").Paths(path), Run("rmdir").Paths(path)}
+}
