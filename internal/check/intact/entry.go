@@ -218,12 +218,11 @@ func (e *Entry) setData(data []byte, position int64) {
 	e.Batch.Data, e.Batch.ComputedCRC, e.Batch.Checked = data, e.Batch.CRC, true
 }
 
-// heldChunk releases a chunk when its last batch is no longer needed. Until then its log stays open, because large
-// batches are read from there.
+// heldChunk releases a chunk when its last batch is no longer needed.
 type heldChunk struct {
 	chunk *recordbatch.Chunk
 	users int
-	log   *logdir.File
+	log   *logdir.File // stays open until then if the chunk has a large batch, which is read from there; otherwise nil
 }
 
 func (h *heldChunk) release(open openLogs) {

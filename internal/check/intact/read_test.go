@@ -135,3 +135,38 @@ func TestABrokersMarkerStandsInForNothing(t *testing.T) {
 		t.Error("a broker's marker passes for one of a repair")
 	}
 }
+
+// The window spans many small logs without keeping them open, but a batch that wasn't loaded keeps its log open.
+func TestOnlyLogsWithLargeBatchesStayOpen(t *testing.T) {
+	const segments, large = 40, 20
+	p := batchtest.Partition{Topic: "t"}
+	for offset := range int64(segments) {
+		record := batchtest.KV("k", "v")
+		if offset == large {
+			record.Value = make([]byte, 3<<20)
+		}
+		p.Segments = append(p.Segments, batchtest.NewSegment(offset, batchtest.NewBatch(offset, 1000, record)))
+	}
+	path, err := p.Write(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	listing := storetest.Open(t, path).Targets()[0].Partition // without a view, which would keep the logs open itself
+	r := NewReader(t.Context(), Logs(listing.Logs(), listing), Options{})
+	defer r.Close()
+	var decoder recordbatch.Decoder
+	for offset := range segments {
+		e, err := r.Next()
+		if e == nil {
+			t.Fatalf("offset %d: %v", offset, err)
+		}
+		const mostOpen = 3 // the log that is being scanned, the one with the large batch, and the key nil
+		if len(r.open) > mostOpen {
+			t.Fatalf("offset %d: %d logs are open", offset, len(r.open))
+		}
+		if decoder.Reset(&e.Batch); !decoder.Next() {
+			t.Fatalf("offset %d: %v", offset, decoder.Err())
+		}
+		e.Release()
+	}
+}
