@@ -105,24 +105,17 @@ func newBaseline() *Baseline {
 }
 
 // read reads the output of sanity-check --format json: a series of objects, of which only the findings count. They may
-// have been indented, and the outputs of several runs may be concatenated. Any other input is an error, so that a wrong
-// file isn't mistaken for an empty baseline.
+// have been indented or collected in an array, and the outputs of several runs may be concatenated. Any other input is an
+// error, so that a wrong file isn't mistaken for an empty baseline.
 func (b *Baseline) read(r io.Reader) error {
 	text := newBaselineText(r)
-	decoder := json.NewDecoder(text)
-	decoder.UseNumber()
 	objects := 0
-	for {
-		var l line
-		err := decoder.Decode(&l)
-		if errors.Is(err, io.EOF) {
-			break
-		}
+	for l, err := range text.objects() {
 		switch {
 		case err == nil:
 			err = b.add(l)
 		case text.failure() == nil:
-			err = fmt.Errorf("no JSON object (%w). A baseline must be the saved output of sanity-check --format json", err)
+			err = fmt.Errorf("%w. A baseline must be the saved output of sanity-check --format json", withoutGoNames(err))
 		}
 		if err != nil {
 			return fmt.Errorf("line %d: %w", text.number, err)
@@ -130,13 +123,24 @@ func (b *Baseline) read(r io.Reader) error {
 		if l.Type == "finding" || l.Type == "summary" {
 			objects++
 		}
-		text.endObject()
 	}
 	if objects == 0 {
 		return errors.New("this isn't a baseline; create one by saving the output of sanity-check --format json")
 	}
 	const noVersion = 0 // an output without a summary counts as an old release's
 	return b.endOutput(noVersion)
+}
+
+// withoutGoNames describes an error of the JSON decoder, whose own text may name the types of this package.
+func withoutGoNames(err error) error {
+	wrong, isWrongType := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case !isWrongType:
+		return fmt.Errorf("no JSON object (%w)", err)
+	case wrong.Field == "":
+		return fmt.Errorf("no JSON object (found: %s)", wrong.Value)
+	}
+	return fmt.Errorf("the field %s has the wrong type (found: %s)", wrong.Field, wrong.Value)
 }
 
 // line has the fields of an output object that are used.

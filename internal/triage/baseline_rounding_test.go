@@ -44,3 +44,14 @@ func TestABaselineRefusesWhatIsNoOffset(t *testing.T) {
 		}
 	}
 }
+
+func TestABaselineMayBeAnArray(t *testing.T) {
+	first, second := finding.At(finding.IndexSize, "a.index"), finding.At(finding.IndexSize, "b.index")
+	a, b := string(first.AppendJSON(nil)), string(second.AppendJSON(nil))
+	for _, saved := range []string{"[" + a + "," + b + "]", " [\n  " + a + ",\n  " + b + "\n]\n", "[" + a + "]\n[" + b + "]", a + "\n[" + b + "]"} {
+		baseline := newBaseline()
+		if err := baseline.read(strings.NewReader(saved)); err != nil || !baseline.Has(&first) || !baseline.Has(&second) {
+			t.Errorf("%s: %v", saved, err)
+		}
+	}
+}

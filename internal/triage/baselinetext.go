@@ -3,8 +3,10 @@ package triage
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"io"
+	"iter"
 
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
@@ -15,7 +17,7 @@ type baselineText struct {
 	lines      limit.Lines
 	number     int    // of the current line
 	rest       []byte // of the current line
-	objectSize int64  // the bytes of all lines since endObject
+	objectSize int64  // the bytes of all lines since the last object
 	err        error  // why no more lines can be read
 }
 
@@ -52,8 +54,45 @@ func (t *baselineText) nextLine() {
 	}
 }
 
-// endObject must be called after each object, because the limit applies to one at a time.
-func (t *baselineText) endObject() { t.objectSize = 0 }
+// objects yields the objects of the text, also from inside arrays such as jq --slurp makes. It ends after an error.
+func (t *baselineText) objects() iter.Seq2[line, error] {
+	return func(yield func(line, error) bool) {
+		decoder := json.NewDecoder(t)
+		decoder.UseNumber()
+		inArray := false
+		for {
+			var l line
+			var err error
+			next := nextByte(decoder)
+			isBracket := next == '[' && !inArray || next == ']' && inArray
+			if isBracket {
+				_, err = decoder.Token()
+				inArray = !inArray
+			} else {
+				err = decoder.Decode(&l)
+			}
+			switch isEnd := errors.Is(err, io.EOF); {
+			case isEnd && inArray:
+				yield(l, io.ErrUnexpectedEOF)
+				return
+			case isEnd:
+				return
+			case isBracket && err == nil:
+			case !yield(l, err) || err != nil:
+				return
+			}
+			t.objectSize = 0 // the limit applies to one object at a time
+		}
+	}
+}
+
+// nextByte returns the first byte of the decoder's next token without consuming it, or 0 if there is none.
+func nextByte(decoder *json.Decoder) byte {
+	decoder.More() // skips white space, and reads the byte into the buffer
+	var next [1]byte
+	_, _ = decoder.Buffered().Read(next[:])
+	return next[0]
+}
 
 // failure returns why the text couldn't be read to its end, or nil.
 func (t *baselineText) failure() error {

@@ -158,7 +158,10 @@ func TestReadBaselineRefuses(t *testing.T) {
 		"nothing":                  {"", "a baseline; create one"},
 		"text":                     {"kafsck: all is well\n", "line 1: no JSON object"},
 		"other objects":            {`{"type":"batch"}` + "\n", "a baseline; create one"},
-		"an array":                 {"[]\n", "line 1: no JSON object"},
+		"an empty array":           {"[]\n", "this isn't a baseline"},
+		"an array of numbers":      {"[1]\n", "line 1: no JSON object (found: number)"},
+		"nested arrays":            {`[[{"type":"summary"}]]`, "line 1: no JSON object (found: array)"},
+		"an array without its end": {`[{"type":"summary"}`, "line 1: no JSON object"},
 		"text after an object":     {`{"type":"summary"} done`, "line 1: no JSON object"},
 		"indented and cut":         {"{\n  \"type\": \"summary\"\n}\n{\n  \"type\":\n", "line 5: no JSON object"},
 		"a line break in a string": {"{\"type\":\"sum\nmary\"}", "line 1: no JSON object"},
@@ -167,7 +170,7 @@ func TestReadBaselineRefuses(t *testing.T) {
 		"no code":                  {`{"type":"finding","severity":"error","file":"a"}`, "without code or file"},
 		"no severity":              {`{"type":"finding","code":"log-garbage","file":"a"}`, "unknown severity"},
 		"an endless line":          {`{"type":"` + strings.Repeat("x", 1<<20) + `"}`, "line 1: exceeds kafsck's limit of 1 MiB"},
-		"a fractional byte":        {`{"type":"finding","code":"c","severity":"info","file":"a","position":1.5}`, "line 1: no JSON object"},
+		"a fractional byte":        {`{"type":"finding","code":"c","severity":"info","file":"a","position":1.5}`, "line 1: the field position has the wrong type"},
 	} {
 		if _, err := readBaseline(strings.NewReader(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
