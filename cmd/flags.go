@@ -24,6 +24,7 @@ type flagValue struct {
 	flag     *pflag.Flag
 	complete cobra.CompletionFunc
 	kind     string // the type that pflag reports, such as "path"
+	setting  string // the setting of Kafka that the flag overrides, or ""
 	// parse stores a value in the flag's variable. If the value is ambiguous, note tells the user how it was read,
 	// for example that a time without a zone is in UTC.
 	parse    func(string) (note string, err error)

@@ -41,6 +41,7 @@ var meantFlags = []struct{ guesses, flags []string }{
 	{[]string{"server-properties", "properties", "command-config", "c"}, []string{"config"}},
 	{[]string{"schema-registry", "registry"}, []string{"schemas"}},
 	{[]string{"isolation-level", "read-committed"}, []string{"committed"}},
+	{[]string{"strict", "pedantic", "werror", "warnings-as-errors"}, []string{"fail-on"}},
 	{[]string{"t"}, []string{"topic"}},
 	{[]string{"p"}, []string{"partition"}},
 }
@@ -155,7 +156,10 @@ func flagHint(cmd *cobra.Command, name string) string {
 	case slices.Contains(formatsOf(cmd), name):
 		return "; did you mean --format " + name + "?"
 	}
-	otherwise := helpHint(cmd)
+	if overriding := flagsForSettingIn(cmd, name); len(overriding) > 0 {
+		return similar.Question(overriding, "")
+	}
+	otherwise := similar.Question(flagsNamedIn(cmd, name), helpHint(cmd))
 	if len(owners) > 0 && len(owners) <= 3 {
 		otherwise = "; it is a flag of kafsck " + text.List(owners, "and")
 	}
@@ -200,6 +204,40 @@ func similarFlags(cmd *cobra.Command, name string) (near []string) {
 		near = append(near, "--"+found)
 	}
 	return near
+}
+
+// flagsForSettingIn returns the flags whose Kafka setting a guess contains, as --log.index.interval.bytes does.
+func flagsForSettingIn(cmd *cobra.Command, guess string) (found []string) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if v, ok := f.Value.(*flagValue); ok && isListed(f) && v.setting != "" && containsName(guess, v.setting) {
+			found = append(found, "--"+f.Name)
+		}
+	})
+	return found
+}
+
+// flagsNamedIn returns the flags whose name a guess contains, as --index-interval does. The longest name comes first.
+func flagsNamedIn(cmd *cobra.Command, guess string) (found []string) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if isListed(f) && containsName(guess, f.Name) {
+			found = append(found, "--"+f.Name)
+		}
+	})
+	slices.SortStableFunc(found, func(a, b string) int { return len(b) - len(a) })
+	return found
+}
+
+// containsName reports whether a guess has the words of a name, whatever separates them. A short name must be a whole
+// word of the guess, because --at is also a part of --data.
+func containsName(guess, name string) bool {
+	const longestShortName = 4
+	wordsOf := func(s string) []string {
+		return strings.FieldsFunc(strings.ToLower(s), func(r rune) bool { return strings.ContainsRune("-._", r) })
+	}
+	if len(name) <= longestShortName {
+		return slices.Contains(wordsOf(guess), name)
+	}
+	return strings.Contains(strings.Join(wordsOf(guess), ""), strings.Join(wordsOf(name), ""))
 }
 
 func commandsWithFlag(root *cobra.Command, flag string) (names []string) {

@@ -2,7 +2,10 @@ package cmd
 
 import (
 	"slices"
+	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 )
 
 func TestTheNameOfKafkasToolRunsDump(t *testing.T) {
@@ -33,5 +36,35 @@ func TestGuessesLeadToFlags(t *testing.T) {
 		if len(commandsWithFlag(root, flag)) == 0 && root.PersistentFlags().Lookup(flag) == nil {
 			t.Errorf("no command has --%s", flag)
 		}
+	}
+}
+
+func TestHintsForAGuessThatContainsAFlag(t *testing.T) {
+	root := NewRootCommand(Streams{})
+	for _, c := range []struct{ command, guess, want string }{
+		{"rebuild-index", "index-interval", "; did you mean --interval?"},
+		{"rebuild-index", "index-interval-bytes", "; did you mean --interval?"},
+		{"rebuild-index", "log.index.interval.bytes", "; did you mean --interval?"},
+		{"rebuild-index", "indexIntervalBytes", "; did you mean --interval?"},
+		{"rebuild-index", "segment.index.bytes", "; did you mean --max-index-size?"},
+		{"salvage", "log.segment.bytes", "; did you mean --segment-bytes?"},
+		{"sanity-check", "strict", "; did you mean --fail-on?"},
+		{"dump", "message_key", "; did you mean --key?"},
+		{"dump", "monkeywrench", "; see kafsck dump --help"},
+	} {
+		command, _, err := root.Find([]string{c.command})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := flagHint(command, c.guess); got != c.want {
+			t.Errorf("%s --%s: got %q, want %q", c.command, c.guess, got, c.want)
+		}
+	}
+	for _, command := range root.Commands() {
+		command.Flags().VisitAll(func(f *pflag.Flag) {
+			if hint := flagHint(command, "my.long.guess."+f.Name); isListed(f) && !strings.Contains(hint, "--"+f.Name) {
+				t.Errorf("%s --%s: got %q", command.Name(), f.Name, hint)
+			}
+		})
 	}
 }
