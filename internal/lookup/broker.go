@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -96,6 +97,11 @@ func (l *lookup) askBroker() error {
 	if failure := b.otherFailureOfStartup(err); failure != nil {
 		b.answer = Broker{FailsAt: failure.File}
 		err = errors.Join(errDoesNotLoad, failure.KafkaError)
+	} else if p.known.LogStart.Certainty == situation.StartPastEnd && !errors.Is(err, errDoesNotLoad) {
+		b.answer = answerOfEmptiedLog(l.result.Target, p.known.LogStart.Checkpointed())
+		b.answer.Differs = !b.agrees()
+		l.result.Broker = &b.answer
+		return nil
 	} else if errors.Is(err, errUnpredictable) || b.recoveryMeetsDamage() {
 		return nil
 	}
@@ -105,6 +111,20 @@ func (l *lookup) askBroker() error {
 	b.dropMatchPastEnd()
 	l.result.Broker = &b.answer
 	return b.compare()
+}
+
+// answerOfEmptiedLog returns the answer after a startup that has deleted every segment, because the checkpointed log start
+// offset is past their end. The new log begins and ends at that offset (LogLoader.recoverLog).
+func answerOfEmptiedLog(target Target, start int64) Broker {
+	switch {
+	case target.ByTime, target.Special == MaxTimestamp:
+		return Broker{Outcome: FindsNothing}
+	case target.Special != NotSpecial:
+		return Broker{Outcome: Finds, Offset: start}
+	case target.Offset == start:
+		return Broker{Outcome: FindsNothing}
+	}
+	return Broker{Outcome: Fails, Failure: OutOfRange}
 }
 
 // otherFailureOfStartup returns why a stopped broker never gets to the search, which has ended with err. It only

@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -103,6 +104,72 @@ func TestWhenRemoteStorageMayChangeTheResult(t *testing.T) {
 	} {
 		if _, r := find(t, c.path, c.target, Options{}); r.Why != c.why || (r.Tiered != nil) != c.mayChange {
 			t.Errorf("%s: got %+v", c.name, r)
+		}
+	}
+}
+
+func TestLogStartAboutWhichTheFilesDisagree(t *testing.T) {
+	const epochs = "leader-epoch-checkpoint"
+	epochAt := func(offset int64) []byte { return fmt.Appendf(nil, "0\n1\n0 %d\n", offset) }
+	outdated := files{logStarts: startAt(2), epochs: epochAt(5)}
+	type outcome struct {
+		found                bool
+		likely, startPastEnd int64
+	}
+	for _, c := range []struct {
+		name    string
+		changed files
+		target  Target
+		want    outcome
+	}{
+		{"a current checkpoint", files{logStarts: startAt(5), epochs: epochAt(5)}, Target{Offset: 4}, outcome{}},
+		{"before both", outdated, Target{Offset: 1}, outcome{likely: 5}},
+		{"between them", outdated, Target{Offset: 4}, outcome{found: true, likely: 5}},
+		{"at the first epoch", outdated, Target{Offset: 5}, outcome{found: true}},
+		{"earliest", outdated, Target{Special: Earliest}, outcome{found: true, likely: 5}},
+		{"latest", outdated, Target{Special: Latest}, outcome{}},
+		{"an early time", outdated, Target{ByTime: true}, outcome{found: true, likely: 5}},
+		{"the latest time", outdated, Target{Special: MaxTimestamp}, outcome{found: true}},
+		{"a restored backup", files{logStarts: startAt(90), epochs: epochAt(0)}, Target{Offset: 4}, outcome{found: true, startPastEnd: 90}},
+		{"a purged log without its end", files{logStarts: startAt(90), epochs: epochAt(90)}, Target{Offset: 4}, outcome{}},
+	} {
+		_, r := find(t, twoSegments(t, c.changed), c.target, Options{})
+		if got := (outcome{r.Found != nil, r.LikelyLogStart, r.StartPastEnd}); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
+		}
+		if r.BrokerDiffers() != (c.want.startPastEnd > 0) {
+			t.Errorf("%s: the broker's answer is %+v", c.name, r.Broker)
+		}
+	}
+}
+
+// Whether or not the leader epochs confirm a log start offset past the end, startup leaves an empty log there.
+func TestABrokerBelievesAnyLogStart(t *testing.T) {
+	for _, epoch := range []string{"0 0", "0 90"} {
+		dir := twoSegments(t, files{logStarts: startAt(90), "leader-epoch-checkpoint": []byte("0\n1\n" + epoch + "\n")})
+		for _, c := range []struct {
+			target Target
+			want   Broker
+		}{
+			{Target{Offset: 4}, Broker{Outcome: Fails, Failure: OutOfRange}},
+			{Target{Offset: 90}, Broker{Outcome: FindsNothing}},
+			{Target{ByTime: true}, Broker{Outcome: FindsNothing}},
+			{Target{Special: Earliest}, Broker{Outcome: Finds, Offset: 90}},
+			{Target{Special: Latest}, Broker{Outcome: Finds, Offset: 90}},
+		} {
+			_, r := find(t, dir, c.target, Options{})
+			if b := r.Broker; b == nil || b.Outcome != c.want.Outcome || b.Failure != c.want.Failure || b.Offset != c.want.Offset {
+				t.Errorf("epoch %s, %+v: got %+v", epoch, c.target, b)
+			}
+		}
+	}
+}
+
+func TestOnlyARecordBeforeTheLogStartIsDeleted(t *testing.T) {
+	p := Partition{LogStart: 5}
+	for found, want := range map[*Found]bool{nil: false, {}: false, {HasRecord: true, Offset: 4}: true, {HasRecord: true, Offset: 5}: false} {
+		if got := p.FindsDeleted(&Result{Found: found}); got != want {
+			t.Errorf("%+v: got %v", found, got)
 		}
 	}
 }

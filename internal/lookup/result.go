@@ -78,6 +78,13 @@ type Result struct {
 	// is NoSuchTime; else −1.
 	LargestTimestamp int64
 
+	// LikelyLogStart is a later log start offset that only the leader epochs suggest, if the target or the answer is
+	// before it; else 0.
+	LikelyLogStart int64
+	// StartPastEnd is the checkpointed log start offset if the lookup ignores it, because it is past the end of the log
+	// and may belong to other files; else 0.
+	StartPastEnd int64
+
 	// Tiered has the start offsets of a partition with tiered storage, if the lookup ended at or before its
 	// first local record; else nil.
 	Tiered *tier.Range

@@ -52,15 +52,15 @@ func TestSpecialTimestamps(t *testing.T) {
 		logStart                  int64
 		earliest, latest, largest int64
 	}{
-		"rising":                 {timed([]int64{10, 20}, []int64{30}), 0, 0, 3, 2},
-		"largest in the middle":  {timed([]int64{10, 50, 20}, []int64{30}), 0, 0, 4, 1},
-		"largest several times":  {timed([]int64{10}, []int64{50, 50}, []int64{50}), 0, 0, 4, 1},
-		"largest is deleted":     {timed([]int64{50, 10}, []int64{20}), 1, 1, 3, 0},
-		"empty active segment":   {timed([]int64{10, 20}, nil), 0, 0, 2, 1},
-		"empty":                  {timed(nil), 0, 0, 0, none},
-		"start beyond the end":   {timed([]int64{10}), 5, 5, 5, 0},
-		"no timestamps":          {timed([]int64{-1, -1}), 0, 0, 2, none},
-		"first has no timestamp": {timed([]int64{-1}, []int64{10}), 0, 0, 2, 1},
+		"rising":                           {timed([]int64{10, 20}, []int64{30}), 0, 0, 3, 2},
+		"largest in the middle":            {timed([]int64{10, 50, 20}, []int64{30}), 0, 0, 4, 1},
+		"largest several times":            {timed([]int64{10}, []int64{50, 50}, []int64{50}), 0, 0, 4, 1},
+		"largest is deleted":               {timed([]int64{50, 10}, []int64{20}), 1, 1, 3, 0},
+		"empty active segment":             {timed([]int64{10, 20}, nil), 0, 0, 2, 1},
+		"empty":                            {timed(nil), 0, 0, 0, none},
+		"unconfirmed start beyond the end": {timed([]int64{10}), 5, 0, 1, 0},
+		"no timestamps":                    {timed([]int64{-1, -1}), 0, 0, 2, none},
+		"first has no timestamp":           {timed([]int64{-1}, []int64{10}), 0, 0, 2, 1},
 	} {
 		for special, want := range map[Special]int64{Earliest: c.earliest, EarliestLocal: c.earliest, Latest: c.latest, MaxTimestamp: c.largest} {
 			got, ok := lookupIn(t, c.partition, c.logStart, Target{Special: special}).Answer()

@@ -56,7 +56,10 @@ func (t *costTable) show(p *ui.Printer, sentences []string) {
 }
 
 // missingFromTable returns the parts of a result for which the table has no column.
-func missingFromTable(r *lookup.Result) (notes []string) {
+func missingFromTable(in *lookup.Partition, r *lookup.Result) (notes []string) {
+	if in.FindsDeleted(r) {
+		notes = append(notes, "note: this record is deleted: the log starts at offset "+text.Int(in.LogStart))
+	}
 	if m := r.Missed; m != nil {
 		notes = append(notes, "note: a broker finds nothing, but a later segment has a record at or after this time: "+missedRecord(&m.Found))
 	}

@@ -52,7 +52,7 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 		v.p.Object(lookupObject(in, r))
 	case v.p.Format == ui.Table:
 		v.table.add(in, r)
-		v.note(in, missingFromTable(r))
+		v.note(in, missingFromTable(in, r))
 	case v.several && !v.drawMap:
 		v.overview.add(in, r)
 	default:
@@ -138,8 +138,15 @@ func (v *View) note(in *lookup.Partition, notes []string) {
 	}
 }
 
-// caveats says if a broker searches more segments than kafsck has.
+// caveats says if a broker searches other segments than kafsck has, or may have another log start offset.
 func caveats(in *lookup.Partition, r *lookup.Result) (notes []string) {
+	if start := r.LikelyLogStart; start > 0 {
+		notes = append(notes, fmt.Sprintf("note: the records before offset %d are probably deleted, because the leader epochs begin there", start))
+	}
+	if start := r.StartPastEnd; start > 0 {
+		notes = append(notes, fmt.Sprintf("note: the checkpointed log start offset %d was ignored, because the log ends before it. "+
+			"Broker startup would delete all these records, so run kafsck status on the log dir first", start))
+	}
 	switch {
 	case r.Found == nil, r.Tiered == nil:
 	case r.Target.Special == lookup.MaxTimestamp:
