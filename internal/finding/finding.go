@@ -3,6 +3,7 @@ package finding
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"reflect"
 
 	"github.com/kafsck/kafsck/internal/text"
@@ -52,6 +53,8 @@ type Detail struct {
 	EntryOffset    *int64 `json:"entryOffset,omitempty"`    // what an index entry says
 	EntryPosition  *int32 `json:"entryPosition,omitempty"`  //
 	EntryTimestamp *int64 `json:"entryTimestamp,omitempty"` //
+	// DirectoryMissing means that the whole directory of the partition is gone. File is the log with which it would begin.
+	DirectoryMissing bool `json:"directoryMissing,omitempty"`
 	// Evidence proves that records existed that are missing now.
 	Evidence  []Claim `json:"evidence,omitempty"`
 	Exception string  `json:"exception,omitempty"` // the class that a broker throws
@@ -136,6 +139,15 @@ func (f *Finding) Records() int64 {
 		records = max(records, *f.Detail.LostRecords)
 	}
 	return records
+}
+
+// ShownPath returns the path under which people are told of a finding. That is its file, unless the whole directory of
+// that file is missing.
+func ShownPath(f *Finding) string {
+	if f.Detail.DirectoryMissing {
+		return filepath.Dir(f.File)
+	}
+	return f.File
 }
 
 // OnlyUnchecked reports whether the finding says no more than that kafsck couldn't check some data.

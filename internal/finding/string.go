@@ -27,7 +27,7 @@ func (f Finding) String() string {
 	case f.Offset >= 0:
 		place = append(place, fmt.Sprint("offset ", f.Offset))
 	}
-	where := f.File
+	where := ShownPath(&f)
 	if place != nil {
 		where += ": " + strings.Join(place, ", ")
 	}

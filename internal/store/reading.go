@@ -64,7 +64,7 @@ var readingRows = [readings]readingRow{
 	IndexAlone:         {"index-alone", false, Incomplete, "index", "without a .log"},
 	IndexAbsent:        {"index-absent", false, Incomplete, "log", "with a missing index"},
 	OnlyIfNamed:        {"not-unpacked", false, Incomplete, "file", "that kafsck skips unless you give its path"},
-	NotNamed:           {"not-named", true, Partial, "log", "without its indexes (give its directory to include them)"},
+	NotNamed:           {"not-named", true, Partial, "log", "without the indexes (give the directory to include them)"},
 	LogDamaged:         {"log-damaged", true, Partial, "index", "that can only be compared with the intact part of a damaged .log"},
 	HeadersOnly:        {"headers-only", true, Partial, "log", "whose checksums were not verified"},
 	ChecksumsOnly:      {"checksums-only", true, Partial, "log", "whose records were not decoded"},

@@ -53,7 +53,7 @@ func (p *Printer) repeatWorstFault() {
 		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(!IsIndexFault(a), !IsIndexFault(b)))
 	})
 	if p.Format == Table { // a whole block would push the table off the screen
-		place := worst.File
+		place := finding.ShownPath(worst)
 		if part := diagnostic.PartOfFile(worst); part != "" {
 			place += ", " + part
 		}
@@ -78,7 +78,7 @@ func (p *Printer) namingDamage(step advice.Step) advice.Step {
 	if len(errs) == 0 || step.IsZero() || p.sharesTerminal() {
 		return step
 	}
-	damage := fmt.Sprintf("there is damage in %s (%s)", errs[0].File, errs[0].Code)
+	damage := fmt.Sprintf("there is damage in %s (%s)", finding.ShownPath(errs[0]), errs[0].Code)
 	files := map[string]bool{}
 	for _, f := range errs {
 		files[f.File] = true

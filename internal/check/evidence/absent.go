@@ -41,7 +41,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 			return
 		}
 		known.Path = filepath.Join(d.Path, name.String())
-		a := &stateBuilder{PartitionState: &known, logDir: d, partition: d.Listing.Absent(name)}
+		a := d.buildAbsent(&known, d.Listing.Absent(name))
 		// The checkpoints of a replica that is being added may be from before it was moved away.
 		t := known.Topic
 		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.NodeID()) && !slices.Contains(t.Partitions[n].ISR, d.NodeID())
@@ -71,6 +71,11 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	return absent
 }
 
+// buildAbsent begins the state of a partition that has no directory. p is its empty listing.
+func (d *Dir) buildAbsent(state *PartitionState, p *logdir.Partition) *stateBuilder {
+	return &stateBuilder{PartitionState: state, logDir: d, partition: p, isAbsent: true}
+}
+
 // absentWhileRunning is Absent for a running broker, which creates, moves and deletes partitions by itself. Its
 // checkpoints lag behind, so even if both of them list a partition, its records only count as uncertain until
 // the broker confirms the loss (SuspectedAbsent).
@@ -91,7 +96,7 @@ func (d *Dir) absentWhileRunning(filter logdir.Filter) (absent []*PartitionState
 		if d.mayBeNewerThanListing(p) {
 			continue
 		}
-		a := &stateBuilder{PartitionState: &PartitionState{Path: p.Path}, logDir: d, partition: p}
+		a := d.buildAbsent(&PartitionState{Path: p.Path}, p)
 		m := a.gapAt(0)
 		m.Evidence = slices.Concat(logcheck.VotesOf(p, logdir.KindRecoveryPoints), logcheck.VotesOf(p, logdir.KindHighWatermarks)).ClaimsPast(0)
 		if !a.limitToEvidence(m, math.MaxInt64) {
@@ -103,6 +108,15 @@ func (d *Dir) absentWhileRunning(filter logdir.Filter) (absent []*PartitionState
 		absent = append(absent, a.PartitionState)
 	}
 	return absent
+}
+
+// MayLack reports whether a partition that Absent doesn't return may still be lost, because no metadata shows where it
+// belongs. One checkpoint alone may name a partition that was deleted, so both must list it.
+func (d *Dir) MayLack(name logdir.PartitionDir) bool {
+	hasDirectory := func(o *logdir.Dir) bool { return len(directoriesOf(o, name)) > 0 }
+	_, hasRecoveryPoint := d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value.Lookup(name.Topic, name.Partition)
+	isListed := hasRecoveryPoint && d.Offsets(name.Topic, name.Partition).HighWatermark >= 0
+	return d.Cluster == nil && !d.BrokerRunning && isListed && !slices.ContainsFunc(d.Broker.Dirs, hasDirectory)
 }
 
 // mayBeNewerThanListing reports whether a running broker may have created a partition after its log dir was listed.

@@ -112,7 +112,7 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 // rolled there, the range's File and Position are the end of that log. Otherwise File is the log that should begin at
 // next, and Position is −1.
 func (a *stateBuilder) gapAt(next int64) *Missing {
-	m := &Missing{First: next, File: a.logAt(next), Position: -1}
+	m := &Missing{First: next, File: a.logAt(next), Position: -1, DirectoryMissing: a.isAbsent}
 	if i, _ := a.partition.FindSegment(next); i > 0 && !a.rolledAt(next) {
 		if s := &a.partition.Segments[i-1]; s.Log != nil && a.SegmentEnds[s.BaseOffset].NextOffset == next {
 			m.File, m.Position = s.Log.Path, a.SegmentEnds[s.BaseOffset].Position
@@ -303,7 +303,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	}
 	lost := "1 offset is " + state
 	if n := f.Records(); n > 1 {
-		lost = fmt.Sprintf("%s offsets are %s", text.Number(n), state)
+		lost = fmt.Sprintf("%s%s offsets are %s", m.countPrefix(), text.Number(n), state)
 	}
 	switch {
 	case m.MayBeMore && atEnd:
@@ -376,16 +376,27 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 
 func (m *Missing) uncertainFinding(why string) finding.Finding {
 	f := m.finding(finding.RecordsUncertain)
-	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.FurthestEvidence(), why)
+	f.Message = fmt.Sprintf("%s%s may be lost (%s), but %s", m.countPrefix(), text.Count(f.Records(), "offset"), m.FurthestEvidence(), why)
 	return f
 }
 
-// visibleCause returns a clause about the segment that should hold the offsets, if its .log is gone or empty.
+// countPrefix limits the number of offsets of a partition whose directory is gone, because only its own files
+// showed how many of them retention had deleted.
+func (m *Missing) countPrefix() string {
+	if m.DirectoryMissing {
+		return "up to "
+	}
+	return ""
+}
+
+// visibleCause returns a clause about what should hold the offsets: a directory that is gone, or a .log that is gone or empty.
 func (a *stateBuilder) visibleCause(m *Missing) string {
 	i, found := a.partition.FindSegment(m.First)
 	switch {
 	case isPackedRunning(a.partition) && ArchiverMayHaveSkipped(a.partition):
 		return ", unless the archive ended early, which would explain the empty directory"
+	case a.isAbsent:
+		return ", because the partition's directory is missing"
 	case !found || len(a.swaps) > 0: // a .swap file may take the place of that .log
 		return ""
 	case a.partition.Segments[i].Log == nil && situation.PlaceOf(a.partition).Value == situation.Copy:
@@ -403,6 +414,7 @@ func (m *Missing) finding(code finding.Code) finding.Finding {
 	f := finding.At(code, m.File)
 	f.Position, f.Offset, f.LastOffset = m.Position, m.First, m.Last
 	f.Detail.Evidence = m.Evidence
+	f.Detail.DirectoryMissing = m.DirectoryMissing
 	return f
 }
 

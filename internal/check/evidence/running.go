@@ -127,7 +127,7 @@ func directoriesOf(d *logdir.Dir, name logdir.PartitionDir) []logdir.PartitionRe
 // now is the listing of the log dir that has confirmed this.
 func (d *Dir) ConfirmedAbsent(name logdir.PartitionDir, now *logdir.Dir) *PartitionState {
 	p := now.Absent(name)
-	a := &stateBuilder{PartitionState: &PartitionState{Path: p.Path}, logDir: d, partition: p}
+	a := d.buildAbsent(&PartitionState{Path: p.Path}, p)
 	if d.Cluster != nil {
 		a.Topic = d.Cluster.Topic(name.Topic, a.TopicID)
 	}
@@ -139,6 +139,7 @@ func (d *Dir) ConfirmedAbsent(name logdir.PartitionDir, now *logdir.Dir) *Partit
 	a.reportMissing(m, math.MaxInt64)
 	if a.Findings == nil {
 		f := finding.At(finding.RecordsMissing, m.File)
+		f.Detail.DirectoryMissing = m.DirectoryMissing
 		f.Message = "the partition's directory is missing; it had no committed records, but the broker still serves it"
 		f.Broker = "the broker writes new records to deleted files, so they are lost when it stops"
 		a.Findings = append(a.Findings, f)

@@ -78,3 +78,20 @@ func newestIndexReaches(p *logdir.Partition, offset int64) bool {
 	}).Value
 	return lastTimed.Timestamp > 0 && lastTimed.Offset >= offset
 }
+
+// ListedWithoutDirectory returns the chosen partitions that have no directory in a log dir, although one of its
+// checkpoints has an offset above 0 for them.
+func ListedWithoutDirectory(d *logdir.Dir, filter logdir.Filter) (names []logdir.PartitionDir) {
+	seen := map[logdir.PartitionDir]bool{}
+	for _, kind := range []logdir.Kind{logdir.KindHighWatermarks, logdir.KindRecoveryPoints} {
+		for _, e := range d.Checkpoint(kind).Value.Sorted() {
+			name := logdir.PartitionDir{Topic: e.Topic, Partition: e.Partition, Canonical: true}
+			isValid := e.Partition >= 0 && logdir.CheckTopic(e.Topic) == nil
+			if isValid && e.Offset > 0 && !seen[name] && filter.Match(name) && !hosts(d, name) {
+				seen[name] = true
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}

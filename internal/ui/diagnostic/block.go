@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -49,17 +50,21 @@ type heading struct {
 // its first finding, so that effect must hold for the others too.
 type effectKind struct {
 	worstHarm finding.Harm
-	logGoesOn bool   // after the fault, whereas startup may cut off one at the end
-	fixedText string // the effect itself, for a code whose effects have no numbers
+	// wording is the effect without its numbers. It is only set without a harm, because that kind of effect has no type.
+	wording        string
+	beforeLogStart bool
 }
 
+// variableParts matches what differs between two statements of the same effect: a word with a digit, such as a count or
+// the name of a segment, the unit of a size, and the ending of a plural.
+var variableParts = regexp.MustCompile(`\S*\d\S*( [kMGT]?B\b)?|(e|s|es)\b`)
+
 func effectKindOf(f *finding.Finding) effectKind {
-	kind := effectKind{logGoesOn: f.Detail.ContinueOffset != nil}
+	kind := effectKind{beforeLogStart: f.Detail.BeforeLogStart}
 	if len(f.Detail.Harms) > 0 {
 		kind.worstHarm = f.Detail.Harms[0]
-	}
-	if f.Code == finding.RecordsMissing {
-		kind.fixedText = f.Broker
+	} else {
+		kind.wording = variableParts.ReplaceAllString(f.Broker, "")
 	}
 	return kind
 }
@@ -69,12 +74,8 @@ func effectKindOf(f *finding.Finding) effectKind {
 func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	var headings []heading
 	members := map[heading][]*finding.Finding{}
-	kindByText := map[string]effectKind{} // findings that print the same effect needn't be told apart
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), newAndWorstFirst) {
-		if _, isKnown := kindByText[f.Broker]; !isKnown {
-			kindByText[f.Broker] = effectKindOf(f)
-		}
-		h := heading{severity: f.Severity, code: f.Code, title: Title(f), known: f.Detail.Baseline, effect: kindByText[f.Broker]}
+		h := heading{severity: f.Severity, code: f.Code, title: Title(f), known: f.Detail.Baseline, effect: effectKindOf(f)}
 		if members[h] == nil {
 			headings = append(headings, h)
 		}
@@ -93,7 +94,17 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 
 func newAndWorstFirst(a, b *finding.Finding) int {
 	isNewProblem := func(f *finding.Finding) bool { return f.Severity > finding.Info && !f.Detail.Baseline }
-	return cmp.Or(order.TrueFirst(isNewProblem(a), isNewProblem(b)), triage.WorstFirst(a, b))
+	return cmp.Or(
+		order.TrueFirst(isNewProblem(a), isNewProblem(b)),
+		cmp.Compare(b.Severity, a.Severity),
+		order.TrueFirst(affectsLiveRecords(a), affectsLiveRecords(b)),
+		triage.WorstFirst(a, b),
+	)
+}
+
+// affectsLiveRecords is false for damage before the log start offset, unless it makes a recovery remove intact records.
+func affectsLiveRecords(f *finding.Finding) bool {
+	return !f.Detail.BeforeLogStart || f.Detail.LostRecords != nil && *f.Detail.LostRecords > 0
 }
 
 // fittedBlock returns the fullest form of a block that has at most mostRows lines, or else the shortest.
@@ -168,6 +179,8 @@ func Title(f *finding.Finding) string {
 		return "intact, but too new for this Kafka release"
 	case f.Detail.UnreadLog != "":
 		return "records are in a log that can't be read"
+	case f.Code == finding.RecordsMissing && f.Detail.DirectoryMissing:
+		return "the directory of a partition is missing"
 	case f.Code == finding.RecordsMissing: // they may be in a renamed log, or in another replica
 		return "records are missing"
 	}
@@ -211,7 +224,7 @@ func Resumption(f *finding.Finding) string {
 
 // place names the file of a finding and the part of it. A path is never broken, so that it can be copied.
 func (l Layout) place(label string, f *finding.Finding) []string {
-	path := text.Quote(f.File)
+	path := text.Quote(finding.ShownPath(f))
 	if part := PartOfFile(f); part != "" {
 		return l.field(label, []string{path + ",", part})
 	}

@@ -2,7 +2,10 @@ package diagnostic
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -56,6 +59,66 @@ func TestNoPlaceIsListedUnderAnEffectOfAnotherKind(t *testing.T) {
 		if len(blocks) != 2 || !strings.Contains(strings.Join(blocks[1], "\n"), last.Broker) {
 			t.Errorf("%s: %q", name, blocks)
 		}
+	}
+}
+
+// A block may only describe its first place, so all of its places must have that effect, apart from the numbers.
+func TestABlockHasOneEffect(t *testing.T) {
+	effects := []func(n int64) string{
+		func(int64) string { return "no consumer reads this directory" },
+		func(int64) string { return "consumers stop here" },
+		func(n int64) string {
+			return "recovery deletes " + text.Count(n, "batch") + " with " + text.Count(n, "byte")
+		},
+		func(n int64) string { return fmt.Sprintf("a fetch from %020d.log scans %s", n, text.Size(n*n*n)) },
+	}
+	random := rand.New(rand.NewPCG(1, 21))
+	for range 100 {
+		var findings []*finding.Finding
+		kinds := map[string]bool{}
+		for range 3 + random.IntN(8) {
+			effect, isDeleted := random.IntN(len(effects)), random.IntN(2) == 0
+			kind := fmt.Sprintf("kind%d%v", effect, isDeleted)
+			f := badBatch(kind+"-0/0.log", 0, 1+random.Int64N(9))
+			f.Broker = effects[effect]([]int64{1, 2, 30, 4000}[random.IntN(4)])
+			f.Detail.BeforeLogStart = isDeleted
+			findings = append(findings, f)
+			kinds[kind] = true
+		}
+		blocks := Layout{}.Blocks(findings)
+		for _, block := range blocks {
+			if named := slices.Compact(regexp.MustCompile(`kind\w+`).FindAllString(strings.Join(block, "\n"), -1)); len(named) != 1 {
+				t.Fatalf("one block has %v", named)
+			}
+		}
+		if len(blocks) != len(kinds) {
+			t.Fatalf("%d kinds of effect have these blocks: %q", len(kinds), blocks)
+		}
+	}
+}
+
+func TestDamageThatNobodyReadsComesLast(t *testing.T) {
+	for lost, first := range []string{"read-0", "deleted-0"} {
+		deleted := badBatch("deleted-0/0.log", 0, 50)
+		deleted.Detail.BeforeLogStart = true
+		deleted.Detail.LostRecords = new(int64(lost))
+		blocks := Layout{}.Blocks([]*finding.Finding{deleted, badBatch("read-0/0.log", 0, 1)})
+		if !strings.Contains(blocks[0][1], first) {
+			t.Errorf("if a recovery deletes %d records: %q", lost, blocks)
+		}
+	}
+}
+
+func TestAMissingDirectoryIsNamedAndNotDrawn(t *testing.T) {
+	f := finding.At(finding.RecordsMissing, filepath.Join("t-0", "00000000000000000000.log"))
+	f.Detail.DirectoryMissing = true
+	findings := []*finding.Finding{&f}
+	want := []string{"error records-missing: the directory of a partition is missing", "  place:  t-0"}
+	if diff := cmp.Diff(want, Layout{}.Blocks(findings)[0][:2]); diff != "" {
+		t.Error(diff)
+	}
+	if lines := (Layout{PictureWidth: 80}).Pictures([]Partition{{Path: "data", Findings: findings}}); lines != nil {
+		t.Errorf("the log dir is drawn: %q", lines)
 	}
 }
 

@@ -7,7 +7,7 @@
 //	  effect: …
 //	  resume: …
 //
-// A block is such a headline with the lines below it. Findings that have the same headline share a block. A block gives
-// no advice, because the right step depends on all findings together, and package triage chooses it. A picture is one
-// line that shows the segments of a partition to scale, and where they are damaged.
+// A block is such a headline with the lines below it. Findings with the same headline and the same kind of effect share
+// a block. A block gives no advice, because the right step depends on all findings together, and package triage chooses it.
+// A picture is one line that shows the segments of a partition to scale, and where they are damaged.
 package diagnostic

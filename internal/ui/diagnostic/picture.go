@@ -165,10 +165,11 @@ func (p Partition) segments() (segments []segment) {
 	return segments
 }
 
-// markLoss marks where records are missing. If a whole log is missing, it gets a segment of its own.
+// markLoss marks where records are missing. If a whole log is missing, it gets a segment of its own. A partition whose
+// directory is missing has no segments to draw, and its finding comes with those of the log dir.
 func markLoss(segments []segment, f *finding.Finding) []segment {
 	name := filepath.Base(f.File)
-	if logdir.ParseName(name).Kind != logdir.KindLog {
+	if logdir.ParseName(name).Kind != logdir.KindLog || f.Detail.DirectoryMissing {
 		return segments
 	}
 	// The names of logs sort in the order of their offsets, because they have leading zeros.

@@ -35,7 +35,7 @@ func (g *GitHub) Finding(f *finding.Finding) error {
 		title += ": " + e.Title
 	}
 	message := sentence(f) + " (kafsck explain " + string(f.Code) + ")"
-	g.write("::", command, " file=", githubProperty(f.File), ",title=", githubProperty(title), "::", githubData(message), "\n")
+	g.write("::", command, " file=", githubProperty(finding.ShownPath(f)), ",title=", githubProperty(title), "::", githubData(message), "\n")
 	return g.err
 }
 

@@ -62,7 +62,7 @@ func (j *JUnit) Finding(f *finding.Finding) error {
 	}
 	s.written++
 	if !failing {
-		fmt.Fprintf(&s.notes, "%s %s: %s: %s\n", f.Severity, f.Code, text.Quote(f.File), sentence(f))
+		fmt.Fprintf(&s.notes, "%s %s: %s: %s\n", f.Severity, f.Code, text.Quote(finding.ShownPath(f)), sentence(f))
 		return j.err
 	}
 	element := "failure"
@@ -76,9 +76,10 @@ func (j *JUnit) Finding(f *finding.Finding) error {
 	if at := Place(f); at != "" {
 		name += " at " + at
 	}
+	path := escapeXML(finding.ShownPath(f))
 	fmt.Fprintf(&s.cases, "    <testcase name=\"%s\" classname=\"%s\" file=\"%s\">\n      <%s type=\"%s\" message=\"%s\">",
-		escapeXML(name), escapeXML(f.File), escapeXML(f.File), element, escapeXML(string(f.Code)), escapeXML(f.Message))
-	s.cases.WriteString(escapeXML(f.File))
+		escapeXML(name), path, path, element, escapeXML(string(f.Code)), escapeXML(f.Message))
+	s.cases.WriteString(path)
 	s.cases.WriteString("\n" + escapeXML(sentence(f)))
 	if e, ok := finding.Explain(f.Code); ok {
 		s.cases.WriteString("\n" + escapeXML(e.Title) + "\nkafsck explain " + string(f.Code))

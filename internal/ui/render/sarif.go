@@ -118,7 +118,7 @@ func (s *SARIF) Finding(f *finding.Finding) error {
 		}
 	}
 	at := &r.Locations[0].Physical
-	at.Artifact.URI = fileURI(f.File)
+	at.Artifact.URI = fileURI(finding.ShownPath(f))
 	at.Region.StartLine = 1
 	if f.Position >= 0 {
 		at.Region.ByteOffset = &f.Position

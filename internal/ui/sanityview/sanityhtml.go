@@ -109,7 +109,7 @@ func (r *sanityHTML) advice(findings []*finding.Finding, leftOut store.Coverage)
 
 // findingNote returns a finding as a note on the page.
 func findingNote(f *finding.Finding) page.Note {
-	n := page.Note{Word: f.Severity.String(), Code: string(f.Code), File: f.File, Place: render.Place(f), Text: f.Message, Consequence: f.Broker, State: page.Noted}
+	n := page.Note{Word: f.Severity.String(), Code: string(f.Code), File: finding.ShownPath(f), Place: render.Place(f), Text: f.Message, Consequence: f.Broker, State: page.Noted}
 	switch {
 	case f.Code.Unchecked():
 		n.State, n.Word = page.Unknown, "not checked"
