@@ -65,7 +65,11 @@ func TestNoCommandGuessesAcrossALostSegment(t *testing.T) {
 func TestDumpOmitsAnAbortThatAFileConfirmsAcrossAGap(t *testing.T) {
 	for _, removed := range []string{"*04.snapshot", "*.txnindex"} {
 		root := withLostSegment(t, "aA|aa|-a", "*02.*", removed)
-		if _, said := kafsckOn(t, root, `dump --committed --format %o; DIR/t-0`); said != "0;5;" {
+		if _, said := kafsckOn(t, root, `dump --committed --format %o; --quiet DIR/t-0`); said != "0;5;" {
+			t.Errorf("without %s: got %q", removed, said)
+		}
+		_, said := kafsckOn(t, root, `dump --committed --format %o; DIR/t-0`)
+		if hasNote := strings.Contains(said, "no .txnindex lists them"); hasNote != (removed == "*.txnindex") {
 			t.Errorf("without %s: got %q", removed, said)
 		}
 	}

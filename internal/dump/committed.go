@@ -1,6 +1,8 @@
 package dump
 
 import (
+	"fmt"
+
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage"
 )
@@ -19,11 +21,26 @@ func (r *run) loadConsumer(v *logdir.View) error {
 	for _, l := range c.Misplaced { // intact batches that contradict the other batches
 		r.sink.out.Note("note: %s: positions %d to %d are left out: %s", l.File, l.Position, l.EndPosition, l.Message)
 	}
+	for _, note := range c.ContradictionNotes(r.wantedOffsets()) {
+		r.sink.out.Note("note: %s: %s", v.Path, note)
+	}
 	if c.Last < r.ToOffset {
 		r.sink.out.Note("note: %s: a consumer stops at offset %d, where a transaction is open. To see that transaction, run kafsck transactions", v.Path, max(c.First, v.FirstBase(), c.Last+1))
+	}
+	if max(v.FirstBase(), r.FromOffset) < c.First {
+		r.hiddenDeleted = append(r.hiddenDeleted, DeletedPartition{Path: v.Path, Deleted: Deleted{Below: c.First}})
 	}
 	r.consumer = c
 	r.consumerPath = v.Path
 	r.served = servedNames(v) // the logs that a broker serves after its next startup
 	return v.Unread()         // the errors for files that couldn't be read
+}
+
+// whyNothingIsCommitted returns the end of the note about an empty output, if --committed has left out deleted records.
+func (r *run) whyNothingIsCommitted() string {
+	if len(r.hiddenDeleted) == 0 {
+		return ""
+	}
+	first := r.hiddenDeleted[0]
+	return fmt.Sprintf("; the records before offset %d of %s are deleted", first.Below, first.Path)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -218,4 +219,22 @@ func TestCommittedAfterATransactionBelowTheLogStart(t *testing.T) {
 			t.Errorf("log start %d: dump gives %v, salvage %v, want %v", logStart, dumped, salvaged, want)
 		}
 	}
+}
+
+// The COMMIT at offset 2 is gone from the middle of a segment, and only the .txnindex shows that the abort begins later.
+func TestCommittedWithAGapInsideASegment(t *testing.T) {
+	draw := func(drawing string) []*batchtest.Segment {
+		return notation.Parse(drawing).Encode(func(b notation.Batch) batchtest.Batch {
+			return b.Build(1000, batchtest.KV("k", fmt.Sprint(b.Offset)))
+		})
+	}
+	files := map[string][]byte{batchtest.FileName(2, ".log"): draw("AA|.a|A-")[1].Data}
+	dir, err := (&batchtest.Partition{Topic: "t", Segments: draw("AA|+a|A-"), Files: files}).Write(t.TempDir())
+	must(t, err)
+	want := []string{"0?", "1?", "3"}
+	if dumped, salvaged := committedBy(t, dir); !slices.Equal(dumped, want) || !slices.Equal(salvaged, want) {
+		t.Errorf("dump gives %v, salvage %v, want %v", dumped, salvaged, want)
+	}
+	dumpIn(t, dir, ".", "committed %o").expect(t, "all offsets", counts{"producer 1 at offsets 0-1 are not left out": 1})
+	dumpIn(t, dir, ".", "committed %o from=2").expect(t, "later offsets", counts{"producer 1": 0})
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
@@ -22,7 +23,7 @@ func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
 // reportLosses reports the records that the dump of a partition would have shown if they hadn't
 // been lost.
 func (r *run) reportLosses(p *logdir.Partition) {
-	wanted := offsets.Span{First: r.FromOffset, Last: r.ToOffset}
+	wanted := r.wantedOffsets()
 	gaps := offsets.Union(r.gaps...).Within(wanted)
 	r.gaps = nil
 	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.
@@ -34,4 +35,30 @@ func (r *run) reportLosses(p *logdir.Partition) {
 			r.sink.out.Findings(f)
 		}
 	}
+}
+
+// reportMissingPartitions reports the chosen partitions that have had records in a log dir, but have no directory there.
+func (r *run) reportMissingPartitions(d *logdir.Dir) {
+	if r.stopReason() != nil {
+		return
+	}
+	lost, unproven := r.store.MissingPartitions(d)
+	for _, f := range lost {
+		if f.LastOffset >= r.FromOffset && f.Offset <= r.ToOffset {
+			r.sink.flushRows()
+			r.sink.out.Findings(f)
+		}
+	}
+	if len(unproven) > 0 {
+		r.sink.flushRows()
+		r.sink.out.Note("note: %s: the output lacks %s, which the checkpoints list, but which has no directory here", d.Path, namePartitions(unproven))
+	}
+}
+
+// namePartitions names the first of some partitions, and counts the others.
+func namePartitions(all []logdir.PartitionDir) string {
+	if more := len(all) - 1; more > 0 {
+		return all[0].String() + " (and " + text.Count(more, "more partition") + ")"
+	}
+	return all[0].String()
 }

@@ -160,9 +160,9 @@ func TestMaxBytesHidesOnlyTheCutThatItMakes(t *testing.T) {
 	dumpLog(t, log, "max-bytes=140").expect(t, "damage in the last batch", counts{"batch-crc-mismatch": 1})
 }
 
-func TestALimitOfZeroPrintsNoRecord(t *testing.T) {
-	for _, settings := range []string{"%s limit=0", "deep limit=0"} {
-		if got := dumpLog(t, logOf(batchAt(0), batchAt(1)), settings).String(); strings.Contains(got, "| offset") || got == "v" || got == "vv" {
+func TestALimitOfZeroPrintsNoBatchAndNoRecord(t *testing.T) {
+	for _, settings := range []string{"%s limit=0", "deep limit=0", "limit=0", "json limit=0"} {
+		if got := dumpLog(t, logOf(batchAt(0), batchAt(1)), settings).String(); strings.Contains(got, "| offset") || strings.Contains(got, "baseOffset") || got == "v" || got == "vv" {
 			t.Errorf("%s prints %q", settings, got)
 		}
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"path/filepath"
 	"slices"
 	"sort"
 	"sync"
@@ -59,4 +60,26 @@ func (s *Store) findLosses(path string) (lost []finding.Finding) {
 		return nil
 	}
 	return lost
+}
+
+// MissingPartitions returns the chosen partitions that have no directory in a log dir, although its checkpoints show that
+// they had records. lost has the findings that sanity-check reports about them. unproven has the partitions about which it
+// says nothing, because without the cluster's metadata they may as well have been deleted or moved.
+func (s *Store) MissingPartitions(d *logdir.Dir) (lost []finding.Finding, unproven []logdir.PartitionDir) {
+	suspects := evidence.ListedWithoutDirectory(d, *s.Filter())
+	if len(suspects) == 0 || d.Unread() != nil { // the usual case, which needn't read the metadata log
+		return nil, nil
+	}
+	dir := s.DirEvidence(d)
+	isAbsent := map[string]bool{}
+	for _, state := range dir.Absent(*s.Filter()) {
+		lost = append(lost, state.Findings...)
+		isAbsent[filepath.Base(state.Path)] = true
+	}
+	for _, name := range suspects {
+		if !isAbsent[name.String()] && dir.MayLack(name) {
+			unproven = append(unproven, name)
+		}
+	}
+	return lost, unproven
 }

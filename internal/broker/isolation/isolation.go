@@ -61,7 +61,7 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	if b.IsLegacy() {
 		return
 	}
-	o.advanceTo(b.BaseOffset())
+	o.AdvanceTo(b.BaseOffset())
 	t, open := o.open[b.ProducerID]
 	switch {
 	case !b.IsTransactional():
@@ -77,11 +77,11 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	case o.Snapshot.Opens(b):
 		o.begin(Open{Producer: b.ProducerID, First: b.BaseOffset(), Records: int64(b.Count), stopsAt: b.BaseOffset()})
 	}
-	o.advanceTo(b.LastOffset() + 1)
+	o.AdvanceTo(b.LastOffset() + 1)
 }
 
-// advanceTo moves on to an offset, and applies the producer snapshot on passing the snapshot's offset.
-func (o *Outcomes) advanceTo(offset int64) {
+// AdvanceTo moves on to an offset, and applies the producer snapshot on passing the snapshot's offset.
+func (o *Outcomes) AdvanceTo(offset int64) {
 	if o.next < o.Snapshot.offset && o.Snapshot.offset <= offset {
 		o.applySnapshot()
 	}
@@ -155,6 +155,21 @@ func (o *Outcomes) Lose(resumesAt int64, mayEnd func(Open) bool) {
 			o.endUncommitted(producer, span{first: t.First, last: resumesAt - 1, aborted: false})
 		}
 	}
+}
+
+// OpenOf returns the open transaction of a producer.
+func (o *Outcomes) OpenOf(producer int64) (t Open, isOpen bool) {
+	t, isOpen = o.open[producer]
+	return t, isOpen
+}
+
+// LoseBefore records that a producer's open transaction only begins at the offset first. Its earlier records, of which
+// there are the given number, have lost their own marker, so their outcome is unknown.
+func (o *Outcomes) LoseBefore(producer, first, records int64) {
+	t := o.open[producer]
+	o.lost += records
+	o.notCommitted[producer] = append(o.notCommitted[producer], span{first: t.First, last: first - 1})
+	o.open[producer] = Open{Producer: producer, First: first, Records: t.Records - records, stopsAt: t.stopsAt}
 }
 
 // ForgetOpen drops the open transactions, as a broker does that begins its replay here without a snapshot.

@@ -116,3 +116,23 @@ func TestCleanedLogs(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAbortThatBeginsLater(t *testing.T) {
+	log := drawn("A A . A -")
+	var o Outcomes
+	each(t, log, func(_ int, b *recordbatch.Batch) {
+		if open, isOpen := o.OpenOf(1); b.IsControl() && isOpen && open.Records == 3 {
+			o.LoseBefore(1, 2, 2)
+		}
+		o.Add(b)
+	})
+	each(t, log, func(_ int, b *recordbatch.Batch) {
+		isEarlier := b.BaseOffset() < 2
+		if o.Hides(b) == isEarlier || isEarlier && o.Aborted(b) != nil {
+			t.Errorf("offset %d has the wrong outcome", b.BaseOffset())
+		}
+	})
+	if got := o.Undecided(); got != 2 {
+		t.Errorf("%d records are undecided", got)
+	}
+}

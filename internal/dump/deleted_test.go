@@ -1,0 +1,67 @@
+package dump
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// startingAt changes the sample's checkpointed log start offset and the start of its leader epoch.
+func startingAt(checkpoint, epoch int64) changes {
+	return changes{
+		logStarts:                 batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: checkpoint}),
+		"leader-epoch-checkpoint": fmt.Appendf(nil, "0\n1\n0 %d\n", epoch),
+	}
+}
+
+func TestDeletedRecordsCountOnlyIfTheyAreShown(t *testing.T) {
+	oneBatch := startingAt(6, 6)
+	oneBatch["4.log"] = logOf(batchtest.NewBatch(4, 40, batchtest.KV("a", "v"), batchtest.KV("b", "v"), batchtest.KV("c", "v"), batchtest.KV("d", "v")))
+	leftover := startingAt(5, 5)
+	leftover["0.log.deleted"] = logOf(batchAt(0))
+	damaged := startingAt(5, 5)
+	damaged["4.log"] = logOf(withWrongChecksum(batchAt(4)), batchAt(5), batchAt(6), batchAt(7))
+	for _, c := range []struct {
+		name            string
+		changed         changes
+		paths, settings string
+		want            Deleted
+	}{
+		{"nothing is deleted", nil, ".", "", Deleted{}},
+		{"batches", startingAt(5, 5), ".", "", Deleted{Below: 5}},
+		{"an overview", startingAt(5, 5), ".", "table", Deleted{Below: 5}},
+		{"only values", startingAt(5, 5), ".", `%s\n`, Deleted{Below: 5}},
+		{"a named log", startingAt(5, 5), "4.log", "json data", Deleted{Below: 5}},
+		{"a later log", startingAt(4, 4), "4.log", "data", Deleted{}},
+		{"a short tail", startingAt(5, 5), ".", "tail=3", Deleted{}},
+		{"a long tail", startingAt(5, 5), ".", "tail=4", Deleted{Below: 5}},
+		{"no match", startingAt(5, 5), ".", "key=none", Deleted{}},
+		{"the rest of a batch", oneBatch, "4.log", "key=c", Deleted{}},
+		{"the start of a batch", oneBatch, "4.log", "key=b", Deleted{Below: 6}},
+		{"the header for a later offset", oneBatch, "4.log", "from=6", Deleted{}},
+		{"a leftover", leftover, "0.log.deleted", "data", Deleted{}},
+		{"a damaged batch", damaged, "4.log", "data", Deleted{}},
+		{"committed records", startingAt(5, 5), ".", "committed", Deleted{}},
+		{"an outdated checkpoint", startingAt(1, 5), ".", "data", Deleted{Below: 1, LikelyBelow: 5}},
+		{"committed records with it", startingAt(1, 5), ".", "committed", Deleted{LikelyBelow: 5}},
+		{"a restored backup", startingAt(90, 0), ".", "data", Deleted{}},
+	} {
+		var got Deleted
+		for _, p := range DeletedPartitions(dumpIn(t, sample(t, c.changed), c.paths, c.settings).summaries) {
+			got.add(p.Deleted)
+		}
+		if got != c.want {
+			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestCommittedSaysWhyNothingIsLeft(t *testing.T) {
+	sampleCases{
+		{"a purged log", startingAt(8, 8), ".", "committed", counts{"no record matches; the records before offset 8 of": 1}},
+		{"a deleted range", startingAt(5, 5), ".", "committed to=1", counts{"are deleted": 1}},
+		{"a range past the end", startingAt(5, 5), ".", "committed from=50", counts{"no record matches": 1, "deleted": 0}},
+		{"some are left", startingAt(5, 5), ".", "committed", counts{"deleted": 0}},
+	}.run(t)
+}

@@ -1,0 +1,34 @@
+package dump
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// listing makes both checkpoints of the sample list a partition t-1 that has no directory.
+func listing(end int64, metaProperties string) changes {
+	checkpoint := batchtest.OffsetCheckpoint(
+		batchtest.TopicPartitionOffset{Topic: "t", Offset: 8},
+		batchtest.TopicPartitionOffset{Topic: "t", Partition: 1, Offset: end},
+	)
+	return changes{
+		"../recovery-point-offset-checkpoint": checkpoint,
+		"../replication-offset-checkpoint":    checkpoint,
+		"../meta.properties":                  []byte(metaProperties),
+	}
+}
+
+func TestADumpNamesTheMissingPartitions(t *testing.T) {
+	const zooKeeper, kraft = "version=0\nbroker.id=1\n", "version=1\nnode.id=1\ncluster.id=sample\n"
+	oneCheckpoint := listing(30, kraft)
+	delete(oneCheckpoint, "../recovery-point-offset-checkpoint")
+	sampleCases{
+		{"a proven loss", listing(30, zooKeeper), "..", "%o", counts{"t-1": 1, "up to 30 offsets are lost": 1, "directory is missing": 1}},
+		{"later offsets", listing(30, zooKeeper), "..", "%o from=30", counts{"t-1": 0}},
+		{"without the metadata log", listing(30, kraft), "..", "%o", counts{"the output lacks t-1": 1, "lost": 0}},
+		{"an empty partition", listing(0, kraft), "..", "%o", counts{"t-1": 0}},
+		{"a deleted topic", oneCheckpoint, "..", "%o", counts{"t-1": 0}},
+		{"another partition", listing(30, zooKeeper), ".", "%o", counts{"t-1": 0}},
+	}.run(t)
+}
