@@ -33,6 +33,25 @@ var Harms = []Harm{
 	WritesRefused, FetchesFail, ConsumersHang, WrongTimeLookups, LateRetention, SlowFetches, RecoveryAtStartup,
 }
 
+var harmLabels = map[Harm]string{
+	StartupFails:      "startup fails",
+	WrongLogEnd:       "a wrong log end",
+	EarlyRetention:    "data may expire early",
+	AbortedVisible:    "aborted data may show",
+	CommittedHidden:   "data may be hidden",
+	RecordsSkipped:    "data may be skipped",
+	WritesRefused:     "writes may fail",
+	FetchesFail:       "fetches may fail",
+	ConsumersHang:     "consumers may hang",
+	WrongTimeLookups:  "wrong time lookups",
+	LateRetention:     "data may expire late",
+	SlowFetches:       "slow fetches",
+	RecoveryAtStartup: "a slower startup",
+}
+
+// Label names the harm in a few words, which fit into a table. It is "" for an unknown kind.
+func (h Harm) Label() string { return harmLabels[h] }
+
 // rank is 0 for the worst kind. A kind that only a newer kafsck knows comes even before that.
 func (h Harm) rank() int { return slices.Index(Harms, h) }
 

@@ -19,3 +19,13 @@ func TestEffectsAreToldWorstFirst(t *testing.T) {
 		t.Errorf("a new consequence leaves %+v", f.Detail)
 	}
 }
+
+func TestEachHarmHasALabelOfItsOwn(t *testing.T) {
+	labelled := map[string]Harm{}
+	for _, h := range Harms {
+		if other, isTaken := labelled[h.Label()]; isTaken || h.Label() == "" {
+			t.Errorf("%s has the label %q, like %q", h, h.Label(), other)
+		}
+		labelled[h.Label()] = h
+	}
+}
