@@ -94,6 +94,7 @@ func (f *File) sync() {
 		f.err = fmt.Errorf("%s: %w", f.set.Path(f.name), err)
 	}
 	f.stream = nil
+	awaitingSync.Add(-1)
 }
 
 // Discard removes the file from the disk and from its set.
@@ -110,6 +111,9 @@ func (f *File) Discard() error {
 // remove removes the file, unless it has its final name.
 func (f *File) remove() (err error) {
 	if f.stream != nil {
+		if f.written {
+			awaitingSync.Add(-1)
+		}
 		f.stream.release()
 		err = f.stream.to.Close()
 		f.stream, f.written = nil, true

@@ -11,8 +11,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // Set is a group of new files that are committed together, so that nobody sees a half-written one.
@@ -172,12 +174,23 @@ const (
 	manyFiles = 32
 )
 
+// A file stays open until it is synced. awaitingSync counts such files of all sets, because a command may write many
+// partitions at a time. They may take a quarter of the process's limit, of which the readers in logdir take up to half.
+var (
+	awaitingSync    atomic.Int64
+	maxAwaitingSync = readonly.MostOpen() / 4
+)
+
 // queueForSync registers a file that is completely written. Files are synced together, and
 // while further files are written.
 func (s *Set) queueForSync(f *File) {
 	s.written = append(s.written, f)
 	s.unsynced += f.size
-	if len(s.written) >= maxUnsyncedFiles || s.unsynced >= maxUnsyncedBytes {
+	switch awaiting := awaitingSync.Add(1); {
+	case awaiting >= maxAwaitingSync:
+		s.syncWritten()
+		s.syncing.Wait()
+	case len(s.written) >= maxUnsyncedFiles, s.unsynced >= maxUnsyncedBytes:
 		s.syncWritten()
 	}
 }

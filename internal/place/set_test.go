@@ -43,10 +43,19 @@ func (d *countingDir) Create(string, Access) (Handle, error) {
 }
 
 func (d *countingDir) Lstat(string) (fs.FileInfo, error) { return nil, fs.ErrNotExist }
+func (d *countingDir) Remove(string) error               { return nil }
 func (d *countingDir) Flush()                            { d.flushed = true }
 
 // filledSet returns a set with closed files of one size, after their background syncs.
 func filledSet(t *testing.T, files, size int) (*Set, *countingDir) {
+	const anyNumber = 1 << 20
+	return filledSetWithin(t, anyNumber, files, size)
+}
+
+// filledSetWithin is filledSet for a process in which only so many more files may wait for their sync.
+func filledSetWithin(t *testing.T, mostWaiting int64, files, size int) (*Set, *countingDir) {
+	defer func(usual int64) { maxAwaitingSync = usual }(maxAwaitingSync)
+	maxAwaitingSync = awaitingSync.Load() + mostWaiting
 	dir := new(countingDir)
 	s := (&Dir{fs: dir}).begin(Access{})
 	for i := range files {
@@ -58,12 +67,22 @@ func filledSet(t *testing.T, files, size int) (*Set, *countingDir) {
 	return s, dir
 }
 
-// A file stays open until it is synced, so the limit keeps a run within the usual 1024 descriptors.
 func TestManyFilesAreSyncedBeforeTheCommit(t *testing.T) {
 	for files, want := range map[int]bool{maxUnsyncedFiles - 1: false, maxUnsyncedFiles: true} {
 		if _, dir := filledSet(t, files, 0); dir.last.synced != want {
 			t.Errorf("%d files: synced: %t", files, dir.last.synced)
 		}
+	}
+}
+
+func TestTheLimitOfOpenFilesMakesASetSyncEarlier(t *testing.T) {
+	before := awaitingSync.Load()
+	s, _ := filledSetWithin(t, 4, 10, 0)
+	if waiting := awaitingSync.Load() - before; waiting != 2 {
+		t.Errorf("%d files are still open, want the 2 after two groups of 4", waiting)
+	}
+	if err := s.Discard(); err != nil || awaitingSync.Load() != before {
+		t.Errorf("%d discarded files still count as open: %v", awaitingSync.Load()-before, err)
 	}
 }
 
