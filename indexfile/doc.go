@@ -44,9 +44,10 @@
 // an entry after more than index.interval.bytes of batches since the previous
 // entry. A lookup therefore ends with a scan of the .log from the nearest entry
 // at or before the target. Records before the first entry are found too: a
-// lookup without an entry starts at position 0. A real offset entry therefore
-// has neither position 0 nor relative offset 0, and a segment smaller than the
-// interval has an empty .index. Offsets strictly increase, positions too.
+// lookup without an entry starts at position 0. Kafka therefore writes no
+// offset entry with position 0 or relative offset 0, although other programs
+// do, and a segment smaller than the interval has an empty .index. Offsets
+// strictly increase, positions too.
 // Timestamps strictly increase, their offsets don't decrease, and -1 (no
 // timestamp) is never stored. Aborted transactions are in order of last offset.
 //

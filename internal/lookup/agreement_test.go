@@ -184,25 +184,6 @@ func TestABrokerMayContinueAfterANamedSegment(t *testing.T) {
 	}
 }
 
-func TestOnlyAnErrorInThatFileCounts(t *testing.T) {
-	file := &logdir.Entry{Path: "0.timeindex"}
-	for _, c := range []struct {
-		file    *logdir.Entry
-		finding finding.Finding
-		want    bool
-	}{
-		{file, finding.Finding{File: file.Path, Severity: finding.Error}, true},
-		{file, finding.Finding{File: file.Path, Severity: finding.Warning}, false},
-		{file, finding.Finding{File: "0.index", Severity: finding.Error}, false},
-		{nil, finding.Finding{File: file.Path, Severity: finding.Error}, false},
-	} {
-		l := lookup{result: Result{Findings: []finding.Finding{c.finding}}}
-		if got := l.hasError(c.file); got != c.want {
-			t.Errorf("a %v in %s, for the file %v: %v", c.finding.Severity, c.finding.File, c.file, got)
-		}
-	}
-}
-
 func TestWhatABrokerDoesWithTheIndexesOfTheNewestSegment(t *testing.T) {
 	for _, c := range []struct {
 		name   string

@@ -308,7 +308,22 @@ func (l *lookup) startPosition(s *Search[indexfile.OffsetEntry], target int64) i
 
 // offsetFits reports whether an entry of the .index fits the log, so that a lookup can start at it. The entry's offset
 // must belong to the batch at its position, or end an append of several batches that begins there.
-func (l *lookup) offsetFits(e indexfile.OffsetEntry) bool { return l.probe().OffsetFits(e) }
+func (l *lookup) offsetFits(e indexfile.OffsetEntry) bool {
+	if e.Position == 0 {
+		return l.isEntryOfFirstBatch(e)
+	}
+	return l.probe().OffsetFits(e)
+}
+
+// isEntryOfFirstBatch reports whether an entry with position 0 is right. Only the check of the whole index can tell such an
+// entry, which other programs than Kafka write, from zeros.
+func (l *lookup) isEntryOfFirstBatch(e indexfile.OffsetEntry) bool {
+	if first, err := l.offsetIndex().reader.Entry(0); err != nil || first != e {
+		return false
+	}
+	check := l.checkOf(indexfile.Offset)
+	return check != nil && check.Entry(0).Status == indexcheck.Right
+}
 
 // timeFits reports whether an entry of the .timeindex fits the log: the batch at its offset must have the entry's
 // timestamp as its largest, and be the first to reach it.

@@ -167,6 +167,7 @@ type Considered struct {
 	Source    TimeSource
 	Chosen    bool
 
+	looksActive       bool  // both indexes are preallocated, and the .timeindex has entries
 	lastSlotTimestamp int64 // in the .timeindex: 0 if that ends in zeros, and −1 if it has no slots
 	lastEntryOffset   int64 // of the last entry there
 	unreadable        bool  // the .timeindex could not be read

@@ -147,6 +147,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 	c.unreadable = x.state == IndexUnreadable
 	if x.zeros > 0 {
 		c.lastSlotTimestamp = 0
+		c.looksActive = indexed && l.offsetIndex().zeros > 0
 	}
 	if indexed && c.Timestamp >= target {
 		return c, nil

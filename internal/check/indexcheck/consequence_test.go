@@ -188,6 +188,8 @@ func TestAHighLastTimeEntryOnlyRefusesWritesIfTheBrokerContinuesTheFile(t *testi
 		{"a copy", validLog(2), pairs{{2000, 50}}, copied, "", "producers can fail"},
 		{"an active segment", validLog(2), pairs{{2000, 50}}, active, "", "!producers can fail"},
 		{"zeros follow", validLog(100), pairs{{1000, 9}, {2000, 1900}, {}}, closed, "ok offset-out-of-range", "!producers can fail"},
+		{"an empty log", validLog(0), pairs{{2000, 50}}, closed, "", "producers can fail"},
+		{"the first offset of an empty log", validLog(0), pairs{{2000, 0}}, closed, "", "!producers can fail"},
 		{"a year ahead", validLog(2), pairs{{2000 + year, 50}}, closed, "", "producers can fail"},
 		{"more than a year ahead", validLog(2), pairs{{2001 + year, 50}}, closed, "", "!producers can fail"},
 		{"damage may hide its batch", fakeLog{valid, valid, damaged}, pairs{{500, 9}, {3000, 50}}, closed, "mismatch ?", "!producers can fail"},
@@ -201,5 +203,42 @@ func TestZerosAreOnlyAnErrorIfTheyMisdateTheSegment(t *testing.T) {
 		if len(found) != 1 || (found[0].Severity == finding.Error) != wantError {
 			t.Errorf("largest timestamp %d: %+v; want an error: %v", timestamp, found, wantError)
 		}
+	}
+}
+
+func TestAnAbortPastTheEndOfTheNewestLogHidesLaterCommits(t *testing.T) {
+	for _, c := range []struct {
+		newest     bool
+		lastOffset int64
+		want       bool
+	}{{true, 20, true}, {true, 19, false}, {false, 20, false}} {
+		s := &Loaded{End: End{Newest: c.newest, LastOffset: 19}, transactions: new(transactions)}
+		e := &txnEntry{TxnEntry: indexfile.TxnEntry{FirstOffset: 5, LastOffset: c.lastOffset}}
+		if got := s.coversACommit(t.Context(), e); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
+func TestOnlyAFaultyEndMakesABrokerReadTheLastSlotOfACopy(t *testing.T) {
+	trimmed := &indexfile.Layout{FileBytes: 8, Slots: 1, Entries: 1}
+	for _, c := range []struct {
+		name    string
+		entries pairs
+		want    bool
+	}{
+		{"cut", pairs{{1000, 9}}, true},
+		{"a wrong last entry", pairs{{1000, 9}, {9000, 29}}, true},
+		{"zeros in place of entries", pairs{{1000, 9}, {}}, true},
+		{"a wrong entry before the last one", pairs{{1000, 255}, {3000, 29}, {}}, false},
+	} {
+		x := timesOf(t, c.entries.times())
+		validLog(3).feed(x, &End{Newest: true, Growing: true, Copied: true, OffsetIndex: trimmed})
+		if got := Copied.ReadsLastSlot(x); got != c.want || Active.ReadsLastSlot(x) {
+			t.Errorf("%s: got %t", c.name, got)
+		}
+	}
+	if Copied.ReadsLastSlot(nil) || !Trusted.ReadsLastSlot(nil) {
+		t.Error("without a fault, a broker must read the last slot of just the trusted files")
 	}
 }

@@ -29,7 +29,7 @@ type Probe struct {
 // the batch at its position (mayBeIndexedAs). It may also have the last offset of a later batch (endsAppend),
 // because Kafka 2.0 to 4.0.0 index an append of several batches with its first position and its last offset.
 func (p *Probe) OffsetFits(e indexfile.OffsetEntry) bool {
-	position := int64(e.Position) // no release writes an entry for the first batch, at position 0
+	position := int64(e.Position) // only the check of the whole index can tell an entry with position 0 from zeros
 	return position > 0 && p.batchFits(position, e.Offset, func(header *recordbatch.Batch, _ int64) bool {
 		b := p.batchOf(header)
 		if header.Position == position {

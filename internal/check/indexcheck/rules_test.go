@@ -66,7 +66,7 @@ func TestOffsetEntry(t *testing.T) {
 		{"the batch before", 9, ruleSize, finding.IndexOffsetMismatch},
 		{"an offset after the log", 50, ruleSize, finding.IndexOffsetOutOfRange},
 		{"a negative offset", -1, ruleSize, finding.IndexOffsetOutOfRange},
-		{"the first batch", 9, 0, finding.IndexPositionOutOfRange},
+		{"position 0 for a later batch", 19, 0, finding.IndexPositionOutOfRange},
 		{"a position inside a batch", 19, ruleSize + 1, finding.IndexPositionNotABatch},
 		{"a position inside the last batch", 49, 5*ruleSize - 1, finding.IndexPositionNotABatch},
 		{"the end of the log", 49, 5 * ruleSize, finding.IndexPositionOutOfRange},

@@ -70,6 +70,9 @@ func (s *stretches) possibleIntervals() Spacing {
 	shortest := int64(math.MaxInt64)
 	previous := int64(0)
 	for _, e := range s.index {
+		if e.position == 0 { // another program's entry for the first batch shows no distance
+			continue
+		}
 		shortest = min(shortest, int64(e.position)-previous)
 		previous = int64(e.position)
 	}

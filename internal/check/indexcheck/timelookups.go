@@ -86,7 +86,7 @@ func (s *Loaded) timesReachingSegment(index *Offsets, times *Times) offsets.Span
 	if s.End.LastOffset < s.LogStart {
 		reaching.Last = -1
 	}
-	if last := times.lastSlotTime(); s.Use == Trusted && last >= 0 {
+	if last := times.LastSlotTime(); s.Use == Trusted && last >= 0 {
 		reaching.Last = min(reaching.Last, last)
 	}
 	if s.IsFirst {
@@ -101,12 +101,25 @@ func (s *Loaded) timesReachingSegment(index *Offsets, times *Times) offsets.Span
 	return reaching
 }
 
-// lastSlotTime returns the timestamp in the last slot that a broker reads, or −1 if there is none.
-func (x *Times) lastSlotTime() int64 {
+// LastSlotTime returns the timestamp in the last slot that a broker reads, or −1 if there is none.
+func (x *Times) LastSlotTime() int64 {
 	if x.searched() == 0 {
 		return -1
 	}
 	return x.key(x.searched() - 1)
+}
+
+// endsInZeros reports whether a broker reads zeros as the last entry.
+func (x *Times) endsInZeros() bool { return x.searched() > len(x.states) }
+
+func (x *Times) lastIsWrong() bool {
+	return !x.endsInZeros() && len(x.states) > 0 && x.states[len(x.states)-1].wrong()
+}
+
+// endIsFaulty reports whether the newest .timeindex of a copy ends in a way that an active segment doesn't explain.
+func (x *Times) endIsFaulty() bool {
+	endsEarly := x.LastSlotTime() < x.largest && x.severityOfEarlyEnd(Copied) > finding.Info
+	return x.lastIsWrong() || x.endsInZeros() || endsEarly
 }
 
 // timeEffectsOfOffsets returns what the wrong entries of the .index do to lookups by time. Unlike a fetch, such a lookup
@@ -154,12 +167,10 @@ func (s *Loaded) timeEffects(ctx context.Context) []finding.Effect {
 // effectsOfLastTime returns the harm if the broker takes a wrong value for the largest timestamp of the segment.
 func (s *Loaded) effectsOfLastTime() []finding.Effect {
 	x := s.Times
-	last := x.lastSlotTime()
-	endsInZeros := x.searched() > len(x.states)
-	lastIsWrong := !endsInZeros && len(x.states) > 0 && x.states[len(x.states)-1].wrong()
-	isFaulty := lastIsWrong || endsInZeros || x.severityOfEarlyEnd(Copied) > finding.Info
+	last := x.LastSlotTime()
+	endsInZeros := x.endsInZeros()
 	bothLackTimes := last < 0 && x.largest < 0
-	if !s.Use.ReadsLastSlot(isFaulty) || last == x.largest || bothLackTimes {
+	if !s.Use.ReadsLastSlot(x) || last == x.largest || bothLackTimes {
 		return nil
 	}
 	both := func(retention finding.Harm, retentionText, lookupText string) []finding.Effect {
@@ -176,7 +187,7 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 		return both(finding.EarlyRetention,
 			fmt.Sprintf("retention may delete the segment early, because the broker takes %d for the time of its last record", last),
 			"lookups of later times skip the segment")
-	case !lastIsWrong: // damage of the log may hide the record with that time
+	case !x.lastIsWrong(): // damage of the log may hide the record with that time
 		return nil
 	}
 	lookups := "lookups by time don't reach later segments, and find nothing"
@@ -195,9 +206,11 @@ func (x *Times) refusesWrites() bool {
 	if !isContinued || last < 0 {
 		return false
 	}
-	isAhead := x.states[last].wrong() && x.base+int64(x.entries[last].offset) > end.LastOffset+1
+	nextOffset := max(x.base, end.LastOffset+1)
+	isAhead := x.states[last].wrong() && x.base+int64(x.entries[last].offset) > nextOffset
 	// The broker only adds an entry for a later timestamp, which no record will have if the last one is far in the future.
 	const year = 365 * 24 * time.Hour
-	isReachable := x.key(last) <= x.largest+year.Milliseconds()
+	isLogEmpty := end.Size == 0 // nothing shows what time it is
+	isReachable := isLogEmpty || x.key(last) <= x.largest+year.Milliseconds()
 	return isAhead && isReachable
 }

@@ -29,6 +29,7 @@ type Times struct {
 	largest       int64 // largest timestamp so far
 	v2            bool  // the last batch has the format v2
 	gap           bool  // something after the last batch can't be trusted
+	disordered    bool  // some batch was Suspect or Unreliable
 	end           int64 // position after the last batch
 	largestBatch  int64 // size of the largest batch so far, in bytes
 	lastRightTime int64 // timestamp of the last right entry
@@ -64,6 +65,7 @@ func NewTimes(r *indexfile.TimeReader) (*Times, error) {
 // Batch handles the next intact batch.
 func (x *Times) Batch(b *Batch) {
 	x.gap = x.gap || b.AfterGap // the bytes before b couldn't be read or trusted
+	x.disordered = x.disordered || b.Suspect || b.Unreliable
 	if b.Position == 0 && b.MaxTimestamp == 0 && b.FirstOffset == x.base {
 		x.acceptZeroEntry()
 	}
@@ -109,9 +111,10 @@ func (x *Times) checkEntry(slot int, b *Batch) state {
 		return zero
 	case e.offset < 0:
 		return offsetRange
-	// The entry can't be judged if its batch may have been in the untrusted bytes before b, if b has format v0
-	// and so no timestamp, or if b's own timestamp may be the wrong one.
-	case x.gap && offset < b.FirstOffset, b.Magic < 1, b.Unreliable && e.timestamp != b.MaxTimestamp:
+	case x.gap && offset < b.FirstOffset: // its batch may have been in the untrusted bytes before b
+		return x.besideDamage(e)
+	// The entry can't be judged if b has format v0 and so no timestamp, or if b's own timestamp may be the wrong one.
+	case b.Magic < 1, b.Unreliable && e.timestamp != b.MaxTimestamp:
 		return unchecked
 	// The offset is in an earlier batch, or b breaks the rule at the top of this file.
 	case offset <= x.last, !b.confirmsTime(offset, e.timestamp, x.largest):
@@ -142,7 +145,7 @@ func (x *Times) End(end *End) []finding.Finding {
 		case e.offset < 0:
 			x.states[slot] = offsetRange
 		case end.Damaged || x.gap:
-			x.states[slot] = unchecked
+			x.states[slot] = x.besideDamage(e)
 		default:
 			x.states[slot], e.before = offsetRange, x.largest
 		}
@@ -253,7 +256,7 @@ func (x *Times) why(slot int) string {
 		return fmt.Sprintf("the entry has timestamp %d for offset %d, but its batch has %d", e.timestamp, offset, e.largest)
 	case hasBatch && e.before == e.timestamp:
 		return fmt.Sprintf("the entry has timestamp %d for offset %d, but should point to an earlier batch, which is the first with that timestamp", e.timestamp, offset)
-	case hasBatch && e.before > e.timestamp:
+	case e.before >= e.timestamp:
 		return fmt.Sprintf("the entry has timestamp %d for offset %d, but an earlier batch has %d", e.timestamp, offset, e.before)
 	}
 	return fmt.Sprintf("no batch holds offset %d", offset)

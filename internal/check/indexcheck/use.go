@@ -46,10 +46,11 @@ func UseAfterStartup(known situation.Facts, next int64) Use {
 }
 
 // ReadsLastSlot reports whether a broker takes the largest timestamp of a segment from the last slot of its .timeindex. A
-// running broker has that value in memory, and so may the broker from which a copy was taken, unless the file is faulty.
-func (u Use) ReadsLastSlot(isFaulty bool) bool {
+// running broker has that value in memory, and so may the broker from which a copy was taken, unless the file ends as no
+// active one does. times is the finished check of the file. It only matters for a copy, and is nil if nothing looks wrong.
+func (u Use) ReadsLastSlot(times *Times) bool {
 	if u == Copied {
-		return isFaulty
+		return times != nil && times.endIsFaulty()
 	}
 	return u == Trusted
 }
