@@ -22,6 +22,10 @@ const (
 	blocked  = "stops consumers before the record"
 	byOffset = "makes a fetch miss the record"
 	byTime   = "makes a lookup by time miss the record"
+	// These only show once producers write again.
+	hidesNext     = "hides the next commit of the producer"
+	refusesWrites = "makes the broker refuse the write at"
+	buriesWrites  = "leaves a torn batch before the write at"
 )
 
 func int64At(b []byte, at int) int64 { return int64(binary.BigEndian.Uint64(b[at:])) }
@@ -56,12 +60,32 @@ type replica struct {
 	isRemote     bool // no broker recovers the segments
 }
 
-func (r *replica) log(base int64) (all []stored) {
-	log := r.get(base, ".log")
-	for at := 0; at < len(log); at += 12 + int(int32At(log, at+8)) {
-		all = append(all, stored{r.batches[int64At(log, at)], int64(at), int64At(log, at+35)})
-	}
+// log returns the complete batches of a segment.
+func (r *replica) log(base int64) []stored {
+	all, _ := r.readLog(base)
 	return all
+}
+
+func (r *replica) readLog(base int64) (all []stored, isTorn bool) {
+	log := r.get(base, ".log")
+	for at := 0; at < len(log); {
+		end := at + 12 + int(int32At(log, at+8))
+		if end > len(log) {
+			return all, true
+		}
+		all = append(all, stored{r.batches[int64At(log, at)], int64(at), int64At(log, at+35)})
+		at = end
+	}
+	return all, false
+}
+
+// logEnd returns the offset of the next write, which is below the end of the history if the newest log was cut.
+func (r *replica) logEnd() int64 {
+	newest := slices.Max(r.files.bases(".log"))
+	if log := r.log(newest); len(log) > 0 {
+		return log[len(log)-1].offset + 1
+	}
+	return newest
 }
 
 // openIn returns the first offsets of the transactions in a snapshot by producer, or nil if the file is corrupt.
@@ -137,11 +161,12 @@ func (r *replica) segments() (all []segment) {
 
 // lastStable returns the offset at which read_committed consumers stop.
 func (r *replica) lastStable() int64 {
-	open, _, hasSnapshot := r.replay(min(r.end(), r.recoversFrom), r.end())
+	end := r.logEnd()
+	open, _, hasSnapshot := r.replay(min(end, r.recoversFrom), end)
 	if !hasSnapshot && r.recoversFrom == neverEnds { // after a clean shutdown, the broker then replays nothing
-		return r.end()
+		return end
 	}
-	return slices.Min(append(slices.Collect(maps.Values(open)), r.end()))
+	return slices.Min(append(slices.Collect(maps.Values(open)), end))
 }
 
 // harms returns what goes wrong in fetches of one batch, and of the rest of a segment, from each offset, and in lookups.
@@ -149,9 +174,10 @@ func (r *replica) harms() map[harm]bool {
 	harms := map[harm]bool{}
 	segments := r.segments()
 	stable := r.lastStable()
+	decided := r.stable(r.logEnd())
 	for i, s := range segments {
 		// Blocked records are fetched too, because it is no merit of a wrong snapshot that it conceals another fault.
-		readable := slices.DeleteFunc(slices.Clone(s.log), func(b stored) bool { return b.offset >= max(stable, r.stable(r.end())) })
+		readable := slices.DeleteFunc(slices.Clone(s.log), func(b stored) bool { return b.offset >= max(stable, decided) })
 		for _, b := range readable {
 			if b.committed && !b.isMarker && b.offset >= stable {
 				harms[harm{blocked, b.offset}] = true
@@ -162,10 +188,38 @@ func (r *replica) harms() map[harm]bool {
 			fetch(harms, readable[j:], segments[i:])
 		}
 		if !s.recovered {
-			r.lookUp(harms, s)
+			r.lookUp(harms, s, segments[i+1:])
 		}
 	}
+	if !r.isRemote {
+		r.writeAgain(harms, segments[len(segments)-1])
+	}
 	return harms
+}
+
+// writeAgain lets each producer append and commit a record after startup, and fetches it.
+func (r *replica) writeAgain(harms map[harm]bool, newest segment) {
+	end := r.logEnd()
+	for producer := range int64(3) {
+		record := &written{offset: end, producer: producer, committed: true}
+		marker := &written{offset: end + 1, producer: producer, committed: true, isMarker: true}
+		got := map[harm]bool{}
+		fetch(got, []stored{{written: record}, {written: marker}}, []segment{newest})
+		if got[harm{hidden, end}] {
+			harms[harm{hidesNext, producer}] = true
+		}
+	}
+	if newest.recovered {
+		return
+	}
+	if _, isTorn := r.readLog(newest.base); isTorn {
+		harms[harm{buriesWrites, end}] = true
+	}
+	// The new record has a later time than any other, and TimeIndex.maybeAppend refuses its entry after a higher offset.
+	times := r.get(newest.base, ".timeindex")
+	if last := len(times) - len(times)%12 - 12; last >= 0 && newest.base+int32At(times, last+8) > end {
+		harms[harm{refusesWrites, end}] = true
+	}
 }
 
 // fetch collects the aborted transactions as the broker does, and filters the batches as the Java consumer does.
@@ -201,8 +255,8 @@ collect:
 	}
 }
 
-// lookUp searches each batch of a segment by its offset and by its time.
-func (r *replica) lookUp(harms map[harm]bool, s segment) {
+// lookUp searches each batch of a segment by its offset and by its time. later are the segments after it.
+func (r *replica) lookUp(harms map[harm]bool, s segment, later []segment) {
 	index := r.get(s.base, ".index")
 	scanFrom := func(offset int64) (position int64) {
 		for e := range slices.Chunk(index[:len(index)-len(index)%8], 8) {
@@ -233,6 +287,17 @@ func (r *replica) lookUp(harms map[harm]bool, s segment) {
 		skipsSegment := len(times) > 0 && int64At(times, len(times)-12) < b.timestamp
 		if skipsSegment || scanFrom(from) > b.position {
 			harms[harm{byTime, b.offset}] = true
+		}
+	}
+	if len(times) == 0 {
+		return
+	}
+	// The broker searches only the first segment whose last entry reaches the time.
+	for _, next := range later {
+		for _, b := range next.log {
+			if newest < b.timestamp && b.timestamp <= int64At(times, len(times)-12) {
+				harms[harm{byTime, b.offset}] = true
+			}
 		}
 	}
 }

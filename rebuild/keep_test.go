@@ -3,7 +3,6 @@ package rebuild_test
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -172,13 +171,4 @@ func TestAWrongSnapshotDoesNotSpoilATxnIndex(t *testing.T) {
 			t.Errorf("with the old file %t: got %q", hasTxnIndex, got)
 		}
 	}
-}
-
-func TestANewIndexAloneWarnsThatTheBrokerRebuildsNoOther(t *testing.T) {
-	b := draw(t, "A-|a")
-	b.must(os.Remove(b.file(0, ".index")))
-	b.remove("*00.t*")
-	plans := b.mustRebuild(rebuild.Options{InPlace: true, Kinds: []indexfile.Kind{indexfile.Offset}})
-	requireNote(t, plans, "the .timeindex is still missing")
-	requireNote(t, plans, "the .txnindex is still missing")
 }

@@ -25,7 +25,7 @@ import (
 
 // The law has two halves. After any rebuild, every fetch and every lookup is at least as right as before, or the result has
 // named the risk. And a rebuild repairs every wrong file, as far as the log allows. A seed chooses a history, one entry from
-// each of the tables below, and the options.
+// each of the tables below, and the options. Some faults are in the same segment as the loss.
 
 const plainLawSeeds = 100
 
@@ -57,10 +57,15 @@ type day struct {
 	elsewhere files
 	place     func(*day, *testing.T) (path string)
 	swapped   int64 // the base offset of a segment whose files end in .swap, or −1
+	// hit is the base offset of the segment whose log is cut or damaged, or −1, and hitAt the first offset that this affects.
+	hit, hitAt int64
 
 	lacksRecords bool // some are lost or damaged
 	lacksStart   bool // nothing shows which transactions are open where the first segment begins
 	spoiled      bool // an index or a snapshot was changed
+	// lostOpenTransaction means that a transaction which never ends began in a lost segment. If the gap passes for
+	// compaction, that looks like a finished one.
+	lostOpenTransaction bool
 }
 
 type event struct {
@@ -95,6 +100,11 @@ var losses = []event{
 			d.set(base, ".log", d.get(base, ".log")[:b.position])
 		}
 	}},
+	{"a torn log", func(d *day) {
+		if base, b, ok := d.someBatch(); ok {
+			d.set(base, ".log", d.get(base, ".log")[:b.position+30])
+		}
+	}},
 	{"a wrong checksum", func(d *day) {
 		if base, b, ok := d.someBatch(); ok {
 			d.get(base, ".log")[b.position+17] ^= 1
@@ -119,13 +129,15 @@ var faults = []event{
 		})
 	}},
 	{"flips in the other indexes", func(d *day) {
-		flip := func(b []byte) []byte {
-			b[d.dice.IntN(len(b))] ^= 1 << d.dice.IntN(8)
-			return b
-		}
-		d.changeOne(".index", flip)
-		d.changeOne(".timeindex", flip)
+		d.changeOne(".index", d.flipAnyBit)
+		d.changeOne(".timeindex", d.flipAnyBit)
 	}},
+	{"a flip in the .index beside the loss", func(d *day) { d.changeBesideLoss(".index", d.flipAnyBit) }},
+	{"a zeroed .txnindex beside the loss", func(d *day) {
+		d.changeBesideLoss(".txnindex", func(b []byte) []byte { return make([]byte, len(b)) })
+	}},
+	{"no .index files", func(d *day) { d.removeAll(".index") }},
+	{"no .index and .timeindex beside the loss", func(d *day) { d.remove(d.hit, ".index", ".timeindex") }},
 	{"a stale snapshot", func(d *day) {
 		if all := d.files.bases(".snapshot"); len(all) > 2 {
 			victim := 2 + d.dice.IntN(len(all)-2)
@@ -175,7 +187,7 @@ var rebuilds = []rebuild.Options{
 }
 
 func newDay(seed uint64) *day {
-	d := &day{dice: rand.New(rand.NewPCG(seed, 113)), elsewhere: files{}, place: (*day).writeLogDir, swapped: -1, spoiled: true}
+	d := &day{dice: rand.New(rand.NewPCG(seed, 113)), elsewhere: files{}, place: (*day).writeLogDir, swapped: -1, hit: -1, spoiled: true}
 	d.history = newHistory(d.dice)
 	d.files = d.history.files()
 	d.recoversFrom = neverEnds
@@ -196,22 +208,38 @@ func newDay(seed uint64) *day {
 func (d *day) loseSegment() (next int64) {
 	all := d.files.bases(".log")
 	i := 1 + d.dice.IntN(len(all)-2)
+	isOpen := func(b stored) bool { return b.producer >= 0 && b.endsAt == neverEnds }
+	d.lostOpenTransaction = d.policy != evidence.PolicyDelete && slices.ContainsFunc(d.log(all[i]), isOpen)
 	d.remove(all[i], segmentSuffixes...)
 	d.remove(all[i], ".snapshot")
 	d.lacksRecords = true
 	return all[i+1]
 }
 
-// someBatch chooses a batch of a closed segment to lose.
+// someBatch chooses a batch to lose. It prefers the newest segment, where a loss affects later writes too.
 func (d *day) someBatch() (base int64, b stored, ok bool) {
 	all := d.files.bases(".log")
-	base = all[d.dice.IntN(len(all)-1)]
+	base = all[min(d.dice.IntN(len(all)+2), len(all)-1)]
 	log := d.log(base)
 	if len(log) == 0 {
 		return 0, b, false
 	}
 	d.lacksRecords = true
-	return base, log[d.dice.IntN(len(log))], true
+	b = log[d.dice.IntN(len(log))]
+	d.hit = base
+	d.hitAt = b.offset
+	return base, b, true
+}
+
+func (d *day) flipAnyBit(b []byte) []byte {
+	b[d.dice.IntN(len(b))] ^= 1 << d.dice.IntN(8)
+	return b
+}
+
+func (d *day) changeBesideLoss(suffix string, change func([]byte) []byte) {
+	if content := d.get(d.hit, suffix); len(content) > 0 {
+		d.set(d.hit, suffix, change(slices.Clone(content)))
+	}
 }
 
 func (d *day) changeOne(suffix string, change func([]byte) []byte) {
@@ -318,6 +346,10 @@ type result struct {
 	unknown []rebuild.UnknownOutcome
 	notes   string
 	refused bool
+
+	remaining        []finding.Harm
+	namesTxnIndex    bool
+	preventsRecovery bool
 }
 
 // rebuild runs in place, and takes over the new files. For remote segments, it installs them from an output directory.
@@ -340,6 +372,11 @@ func (d *day) rebuild(t *testing.T, path string, o rebuild.Options) (r result) {
 		}
 		r.refused = r.refused || plan.Err != nil
 		r.notes += strings.Join(plan.Notes, "\n")
+		r.preventsRecovery = r.preventsRecovery || plan.PreventsRecovery
+		for _, f := range plan.Remaining {
+			r.remaining = append(r.remaining, f.Detail.Harms...)
+			r.namesTxnIndex = r.namesTxnIndex || filepath.Ext(f.File) == ".txnindex"
+		}
 		for _, x := range plan.Files {
 			if x.Written == "" || x.Kept || x.Identical {
 				continue
@@ -366,7 +403,7 @@ func describe(o rebuild.Options) string {
 	return fmt.Sprintf("a rebuild with OnlyDamaged %t, Prefix %t and Snapshots %t", o.OnlyDamaged, o.Prefix, o.Snapshots)
 }
 
-// names reports whether the result has warned of a harm. Nothing excuses hiding a committed record, or blocking consumers.
+// names reports whether the result has warned of a harm. Nothing excuses hiding a record that is committed already, or blocking consumers.
 func (r *result) names(h harm, d *day) bool {
 	isAfterDamage := strings.Contains(r.notes, "after the damage")
 	switch h.kind {
@@ -375,12 +412,30 @@ func (r *result) names(h harm, d *day) bool {
 		isUnknown := slices.ContainsFunc(r.unknown, func(u rebuild.UnknownOutcome) bool {
 			return u.ProducerID == w.producer && u.FirstOffset <= w.offset && w.offset <= u.LastOffset
 		})
-		isElsewhere := h.offset < d.files.bases(".log")[0] && strings.Contains(r.notes, "which transactions were open")
-		return isUnknown || isElsewhere || isAfterDamage || strings.Contains(r.notes, "a broker doesn't rebuild it")
+		first := d.files.bases(".log")[0]
+		// A transaction that began elsewhere and is still open has held back the later records too.
+		dependsOnElsewhere := h.offset < first || d.stable(d.logEnd()) < first
+		isElsewhere := dependsOnElsewhere && strings.Contains(r.notes, "which transactions were open")
+		return isUnknown || isElsewhere || isAfterDamage || slices.Contains(r.remaining, finding.AbortedVisible)
 	case byTime:
-		return isAfterDamage
+		return isAfterDamage || slices.Contains(r.remaining, finding.WrongTimeLookups)
+	case hidesNext:
+		return slices.Contains(r.remaining, finding.CommittedHidden)
+	case refusesWrites:
+		return slices.Contains(r.remaining, finding.WritesRefused)
+	case buriesWrites:
+		return r.preventsRecovery
 	}
 	return false
+}
+
+// mustNotRemain reports whether a rebuild with these options has to remove or name a harm, even if it isn't new.
+func (d *day) mustNotRemain(h harm, o rebuild.Options) bool {
+	if !o.Prefix { // a damaged log may be refused
+		return false
+	}
+	isBeforeLoss := d.files.get(d.hit, ".log") != nil && d.hit <= h.offset && h.offset < d.hitAt
+	return h.kind == hidesNext || h.kind == byOffset && isBeforeLoss
 }
 
 // blamed returns the faults that a check finds in the files with these suffixes.
@@ -413,13 +468,13 @@ func (d *day) try(t *testing.T) (helped bool) {
 		last = d.rebuild(t, path, o)
 		after := d.harmsNow()
 		for h := range after {
-			if !before[h] && !last.names(h, d) {
+			if (!before[h] || d.mustNotRemain(h, o)) && !last.names(h, d) {
 				t.Errorf("%s %s %d; it wrote %q, and noted %q", describe(o), h.kind, h.offset, last.written, last.notes)
 			}
 		}
 		before = after
 	}
-	if mayHaveGhost := d.recoversFrom != neverEnds && d.cleanedTo > 0; !d.spoiled && !mayHaveGhost {
+	if mayHaveGhost := d.recoversFrom != neverEnds && d.cleanedTo > 0 || d.lostOpenTransaction; !d.spoiled && !mayHaveGhost {
 		for name, content := range original {
 			if suffix := filepath.Ext(name); (suffix == ".txnindex" || suffix == ".snapshot") && !bytes.Equal(content, d.files[name]) {
 				t.Errorf("the correct file %s was replaced", name)
@@ -429,7 +484,11 @@ func (d *day) try(t *testing.T) (helped bool) {
 	if !d.lacksRecords && !d.lacksStart && len(before) > 0 {
 		t.Errorf("this harm remains: %v", before)
 	}
-	if faults := d.blamed(t, path, ".txnindex"); faults != nil && !last.refused {
+	// A repair needs the aborts past the end of a cut log. The result must name them, unless startup removes them.
+	segments := d.segments()
+	newest := segments[len(segments)-1]
+	keepsAbortsPastTheEnd := d.hit == newest.base && (newest.recovered || last.namesTxnIndex)
+	if faults := d.blamed(t, path, ".txnindex"); faults != nil && !last.refused && !keepsAbortsPastTheEnd {
 		t.Errorf("a check still asks for a rebuild: %q", faults)
 	}
 	// After a loss or compaction, a new snapshot can show that another file is wrong.

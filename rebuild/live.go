@@ -26,15 +26,21 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage, fault error) {
 	}
 	f := finding.FromCorrupt(damage)
 	d.InUse = run.brokerRunning && run.partition.DowngradeIfInUse(&f) // true if an unfinished write explains f
-	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
-	segment.Next = run.partition.NextBaseOffset(s.segment.BaseOffset)
+	segment := run.placeOf(s)
 	segment.RateTail(&f, run.known)
 	if f.Code.IsTail() {
-		d.effectAtEnd = segment.EffectAtEnd(f.Code, run.known, s.segment.Index == nil)
+		d.effectAtEnd = segment.EffectAtEnd(f.Code, run.known, run.isRecoveredForIndex(run.partition, s.segment.BaseOffset))
 	}
 	isLeftOpen := !run.brokerRunning && f.Code.IsTail() && f.Severity < finding.Error
 	d.Tail = isLeftOpen && (run.options.OnlyDamaged || run.isCompleteCopy(s, d.Position))
 	d.IncompleteCopy = f.Code == finding.LogTornTail && run.known.InCopy()
+}
+
+// placeOf returns the place of a log in its partition.
+func (run *partitionRun) placeOf(s *scan) logcheck.Segment {
+	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
+	segment.Next = run.partition.NextBaseOffset(s.segment.BaseOffset)
+	return segment
 }
 
 // isCompleteCopy reports whether a segment is a copy of which no other file shows that records are missing, so that

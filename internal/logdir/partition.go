@@ -17,6 +17,8 @@ type Partition struct {
 	Link       string // target if the directory is a symbolic link
 	// Remote is nil unless the directory is a folder of remote segments.
 	Remote *RemoteFolder
+	// IsAssumed means that some files differ from those on the disk; see Assume.
+	IsAssumed bool
 
 	Segments       []Segment // by base offset, as a number
 	Snapshots      []Entry   // all producer snapshots in use, by number

@@ -1,0 +1,209 @@
+package rebuild
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// A rebuild may leave old indexes beside the new ones, because they know more than the log, or weren't asked for. This
+// file finds out what a broker does with the result. For example, a broker recovers a segment without an .index, and so
+// replaces a .timeindex that points past the end of a cut log. With a new .index, it uses that .timeindex as it is.
+
+// describeResult sets Plan.PreventsRecovery and Plan.Remaining. It reads nothing if the log is intact and all kinds of index
+// are rebuilt.
+func (run *partitionRun) describeResult(plan *Plan, s *scan) error {
+	// The recovery after a crash replaces the indexes, whatever they are.
+	if len(plan.Files) == 0 || run.options.skipsOldChecks() || crash.Recovers(run.partition, plan.Log) {
+		return nil
+	}
+	contents := run.newContents(plan)
+	mayLeaveOutAnIndex := len(contents) > 0 && (run.options.leavesOutAKind() || plan.Err != nil)
+	if !plan.hasFaultyLog() && !mayLeaveOutAnIndex {
+		return nil
+	}
+	wasRecovered := run.isRecoveredForIndex(run.partition, plan.BaseOffset)
+	if !plan.hasFaultyLog() && !wasRecovered {
+		return nil // the other indexes do what they did before
+	}
+	// A check excuses the entries for an unreadable end. But their records are gone, and a broker trusts them all the same.
+	if f := plan.DamagedBytes; f != nil && f.Code.IsTail() {
+		contents[plan.Log] = io.NewSectionReader(s.source, 0, f.Position)
+	}
+	err := run.usable().Assume(run.ctx, contents, func(result *logdir.Partition) (err error) {
+		plan.PreventsRecovery = wasRecovered && !run.isRecoveredForIndex(result, plan.BaseOffset)
+		plan.Remaining, err = run.harmfulIndexes(result, plan.BaseOffset)
+		return err
+	})
+	if plan.PreventsRecovery {
+		run.restateWithoutRecovery(plan, s)
+		run.addUnknownAborts(plan, s)
+	}
+	run.noteResult(plan)
+	return err
+}
+
+// hasFaultyLog reports whether the log is damaged, or lacks records that an old index knows of.
+func (plan *Plan) hasFaultyLog() bool {
+	outlivesLog := func(x Index) bool { return x.PastLog }
+	return plan.hasDamagedLog() || len(plan.Lost) > 0 || slices.ContainsFunc(plan.Files, outlivesLog)
+}
+
+// newContents returns the files that a run in place writes, by path.
+func (run *partitionRun) newContents(plan *Plan) map[string]*io.SectionReader {
+	contents := map[string]*io.SectionReader{}
+	for i := range plan.Files {
+		if x := &plan.Files[i]; run.options.WritesInPlace(x) {
+			contents[x.File] = io.NewSectionReader(bytes.NewReader(x.content), 0, x.Bytes)
+		}
+	}
+	return contents
+}
+
+// isRecoveredForIndex reports whether startup recovers a segment of p because of its indexes, even after a clean shutdown.
+func (run *partitionRun) isRecoveredForIndex(p *logdir.Partition, base int64) bool {
+	i, found := p.FindSegment(base)
+	if !found || p.Remote != nil || run.known.Suffix.IsDeleteOrStray() {
+		return false
+	}
+	segment := startup.OneSegment{Partition: p, Files: p.Segments[i], Version: run.store.Evidence(run.partition).Broker.Release}
+	recoveredFor, _ := segment.Check(run.ctx) // a startup that fails recovers nothing
+	return recoveredFor != ""
+}
+
+// harmfulIndexes checks a segment of p, and returns one finding for each index that gives clients wrong results.
+func (run *partitionRun) harmfulIndexes(p *logdir.Partition, base int64) (harmful []finding.Finding, err error) {
+	i, found := p.FindSegment(base)
+	if !found {
+		return nil, nil
+	}
+	const workers = 1
+	segment := p.Segments[i]
+	checked, err := sanity.CheckWholeSegment(run.ctx, run.store, p, &segment, workers)
+	if err != nil {
+		return nil, err
+	}
+	faults := checked.Faults()
+	// Beside an .index that proves a cut, a check skips the later entries of the other indexes.
+	if checked.Offsets != nil && checked.Offsets.Outlives() {
+		segment.Index = nil
+		if checked, err = sanity.CheckSegment(run.ctx, run.store, p, &segment, workers); err != nil {
+			return nil, err
+		}
+		faults = append(faults, checked.Faults()...)
+	}
+	for _, f := range faults {
+		// All faults of an index have the same harms.
+		isListed := slices.ContainsFunc(harmful, func(other finding.Finding) bool { return other.File == f.File })
+		isErrorInRemoteStorage := p.Remote != nil && f.Severity == finding.Error && !f.Detail.MisleadsNobody // it may have only a text
+		if !isListed && (isErrorInRemoteStorage || slices.ContainsFunc(f.Detail.Harms, isWorseThanSlow)) {
+			harmful = append(harmful, f)
+		}
+	}
+	return harmful, nil
+}
+
+func isWorseThanSlow(h finding.Harm) bool {
+	return h != finding.SlowFetches && h != finding.RecoveryAtStartup
+}
+
+// addUnknownAborts adds a .txnindex that stays missing although the log has abort markers, if the records of their transactions
+// may be out of the check's sight. It only reports a missing entry for records that it has seen.
+func (run *partitionRun) addUnknownAborts(plan *Plan, s *scan) {
+	path := logdir.SiblingPath(plan.Log, logdir.KindTxnIndex)
+	isListed := slices.ContainsFunc(plan.Remaining, func(f finding.Finding) bool { return f.File == path })
+	if s.segment.TxnIndex != nil || !s.hasAbortMarker || isListed {
+		return
+	}
+	isUnasked := !run.options.wants(indexfile.Txn)
+	if errors.Is(plan.Err, ErrUnknownTransactions) || isUnasked && run.mayHaveEarlierRecords() {
+		f := finding.At(finding.TxnIndexEntryMissing, path)
+		f.Message = "the file is missing, although the log has abort markers"
+		f.SetEffects(finding.Effect{Harm: finding.AbortedVisible, Text: "read_committed consumers may get aborted records"})
+		plan.Remaining = append(plan.Remaining, f)
+	}
+}
+
+// restateWithoutRecovery corrects what the plan says about the damage of a log that startup no longer recovers.
+func (run *partitionRun) restateWithoutRecovery(plan *Plan, s *scan) {
+	f := plan.DamagedBytes
+	if f == nil {
+		return
+	}
+	const isRecovered = false
+	segment := run.placeOf(s)
+	effect := segment.EffectAtEnd(f.Code, run.known, isRecovered)
+	if plan.Damage != nil {
+		plan.Damage.effectAtEnd = effect
+	}
+	finding.SetUsualEffect(f)
+	if effect != "" && f.Code.IsTail() {
+		f.Broker = effect
+	}
+}
+
+// noteResult tells the harm that remains, and what avoids it.
+func (run *partitionRun) noteResult(plan *Plan) {
+	for _, f := range plan.Remaining {
+		state := "stays as it is"
+		switch x := plan.fileAt(f.File); {
+		case x != nil && run.options.WritesInPlace(x):
+			state = "is rebuilt, but can't match this log"
+		case !run.exists(plan.BaseOffset, f.File):
+			state = "is still missing"
+		}
+		plan.Notes = append(plan.Notes, fmt.Sprintf("the %s %s, with this effect: %s", filepath.Ext(f.File), state, f.Broker))
+	}
+	if advice := run.betterThanRebuild(plan); advice != "" {
+		plan.Notes = append(plan.Notes, advice)
+	}
+}
+
+// betterThanRebuild says what leaves less harm than this rebuild, or returns "".
+func (run *partitionRun) betterThanRebuild(plan *Plan) string {
+	const prevents = "the new indexes keep startup from recovering this segment. "
+	const repair = "repair the log before you start the broker, because kafsck repair fixes its indexes too"
+	damage := plan.DamagedBytes
+	onlyEndIsDamaged := plan.EndsAtDamage() && damage != nil && damage.EndPosition >= plan.LogBytes
+	switch {
+	case run.partition.Remote != nil, run.known.InCopy() && plan.Remaining == nil: // no broker starts on these files
+		return ""
+	case plan.PreventsRecovery && onlyEndIsDamaged:
+		return prevents + "Without them, a plain start would remove the damaged end, and rebuild all its indexes. With them, " + repair
+	case plan.Remaining == nil:
+		return ""
+	case plan.PreventsRecovery && plan.hasDamagedLog(): // that recovery would delete the intact records after the damage
+		return prevents + "To avoid that effect, " + repair
+	case plan.PreventsRecovery && plan.hasFaultyLog():
+		return prevents + "Without them, a plain start would rebuild all its indexes. With them, " + repair
+	case plan.PreventsRecovery && plan.Err == nil:
+		return prevents + "Without them, a plain start would rebuild all its indexes. With them, rebuild the other kinds of index too"
+	case plan.PreventsRecovery: // kafsck has refused to build the .txnindex
+		return prevents + "Without them, a plain start would rebuild all its indexes from the log alone"
+	}
+	return "to avoid that effect, " + repair
+}
+
+// fileAt returns the file of the plan with a path, or nil.
+func (plan *Plan) fileAt(path string) *Index {
+	if i := slices.IndexFunc(plan.Files, func(x Index) bool { return x.File == path }); i >= 0 {
+		return &plan.Files[i]
+	}
+	return nil
+}
+
+// exists reports whether a segment had an index with a path before the rebuild.
+func (run *partitionRun) exists(base int64, path string) bool {
+	i, found := run.partition.FindSegment(base)
+	return found && slices.ContainsFunc(run.partition.Segments[i].Indexes(), func(e *logdir.Entry) bool { return e.Path == path })
+}
