@@ -38,6 +38,33 @@ type RebuildRun struct {
 	Remote bool
 }
 
+// Run returns the outcome of a finished run. failed means that its exit code isn't 0, and fromArchive that its input is an
+// archive.
+func (t *RebuildTotals) Run(s *store.Store, c store.Coverage, failed, fromArchive bool) RebuildRun {
+	isPlainFile := func(path string) bool { return !s.FS().InArchive(path) }
+	onlyInArchives := t.Files.Needed > 0 && !slices.ContainsFunc(t.Needed.Paths, isPlainFile)
+	return RebuildRun{
+		InPlace:    t.options.InPlace,
+		ToOutDir:   t.options.OutDir != "",
+		Needed:     t.Files.Needed > 0,
+		Written:    t.Files.Written > 0,
+		Refused:    t.Segments.Refused+t.Failures > 0,
+		Failed:     failed,
+		LogDamaged: t.Logs.FirstDamaged != "",
+		DiskFails:  len(s.FS().DiskErrors()) > 0,
+		Crashed:    t.Logs.LostEnds || t.Files.Recovered > 0,
+		TooNew:     t.Logs.TooNew,
+		LeftOut:    c.Fails(false),
+		LogMissing: c.Has(store.LogAbsent),
+		TooLarge:   t.Segments.SettingsTooSmall != nil,
+		OutDirUsed: t.Segments.OutDirUsed,
+		Sparse:     len(t.Files.SparseIn) > 0,
+		ReadOnly:   !fromArchive && slices.ContainsFunc(t.Partitions, s.FS().ReadOnly),
+		Archived:   fromArchive || onlyInArchives,
+		Remote:     t.OnlyRemote(),
+	}
+}
+
 // FollowUp is the kind of step that follows rebuild-index.
 type FollowUp uint8
 

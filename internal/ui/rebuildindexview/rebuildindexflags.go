@@ -11,32 +11,19 @@ import (
 
 // This file says what became of the flags that the rest of the output doesn't show.
 
-// verifiedCount sums up the indexes that were written with --verify.
-type verifiedCount struct {
-	files, entries int
-	confirmed      int // the entries that the log has confirmed; it can't do that for all entries of a .txnindex
-}
-
-func isVerified(x *rebuild.Index, o *rebuild.Options) bool {
-	return o.Verify && x.Written != "" && !x.Snapshot
-}
-
-func (c *verifiedCount) add(x *rebuild.Index) {
-	c.files++
-	c.entries += x.Entries
-	c.confirmed += x.Verified
-}
-
-func (c *verifiedCount) String() string {
-	indexes := text.Count(c.files, "new index")
+// verifiedFiles sums up the indexes that were written with --verify.
+func (v *rebuildView) verifiedFiles() string {
+	files := &v.totals.Files
+	indexes := text.Count(files.Verified, "new index")
+	entries := text.Count(files.VerifiedEntries, "entry")
 	switch {
-	case c.files == 0:
+	case files.Verified == 0:
 		return "--verify had nothing to check, because no index was written"
-	case c.confirmed < c.entries:
+	case files.ConfirmedEntries < files.VerifiedEntries:
 		return fmt.Sprintf("verified %s against the log, which confirms %s of %s and contradicts none",
-			indexes, text.Number(c.confirmed), text.Count(c.entries, "entry"))
+			indexes, text.Number(files.ConfirmedEntries), entries)
 	}
-	return fmt.Sprintf("verified %s with %s against the log", indexes, text.Count(c.entries, "entry"))
+	return fmt.Sprintf("verified %s with %s against the log", indexes, entries)
 }
 
 // printSettingsFromFlags is for a run over several partitions, of which only the damaged ones name their settings.
@@ -56,14 +43,14 @@ func (v *rebuildView) printSettingsFromFlags() {
 func (v *rebuildView) printEffectOfFlags() {
 	o := v.options
 	isUsualModel := o.Rule == rebuild.Recover && o.Version == (kafkaversion.Version{})
-	if !isUsualModel && v.files > 0 && !v.onlySnapshots() {
+	if !isUsualModel && v.totals.Files.All > 0 && !v.onlySnapshots() {
 		v.Fit("the indexes were built as %s writes them", v.model())
 	}
-	if o.Prefix && !v.cutShort && v.damagedLog == "" {
+	if o.Prefix && !v.totals.Logs.CutShort && v.totals.Logs.FirstDamaged == "" {
 		v.Fit("--damaged=prefix had no effect, because no log that was read is damaged")
 	}
 	if o.Verify {
-		v.Fit("%s", &v.verified)
+		v.Fit("%s", v.verifiedFiles())
 	}
 }
 
