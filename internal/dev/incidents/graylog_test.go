@@ -5,7 +5,6 @@ package incidents
 import (
 	"fmt"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
