@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"sync/atomic"
 	"syscall"
-	"time"
 )
 
 // Misplace makes a producer of an earlier release deliver batches of the topic
@@ -26,10 +25,15 @@ func (e *EarlierClient) Misplace(c *Client, root1, root2 string) {
 	cluster := c.ClusterUp(brokers, root1, root2)
 	cluster.consume(BrokerOpts{Create: []Topic{{Name: "secret", Partitions: 6}, {Name: "public", Partitions: 6}}, InSync: true})
 	h := e.c.server.harness
-	cmd := exec.Command(h.java, h.jvmArgs("oracle.MisplaceCmd", cluster.Address())...)
+	ctx, cancel := context.WithTimeout(tb.Context(), Patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, h.java, h.jvmArgs("oracle.MisplaceCmd", cluster.Address())...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
+		tb.Fatal(err)
+	}
+	if slow.begun, err = cmd.StdinPipe(); err != nil {
 		tb.Fatal(err)
 	}
 	slow.on.Store(true)
@@ -51,6 +55,7 @@ func (e *EarlierClient) Misplace(c *Client, root1, root2 string) {
 // reads only the beginning of what a new connection writes.
 type slowBroker struct {
 	on      atomic.Bool
+	begun   io.Writer // gets a line when that beginning has been read
 	release chan struct{}
 	second  bool
 }
@@ -93,11 +98,10 @@ func (s *slowBroker) serve(client net.Conn, address string) {
 		client.Close()
 	}()
 	if s.on.Load() {
-		// A request times out some time after it was sent, a batch some time after
-		// it was created: it waits for the connection, and expires long before the
-		// request.
-		time.Sleep(10 * time.Second)
-		_, _ = io.CopyN(broker, client, 30_000)
+		if _, err := io.CopyN(broker, client, 30_000); err != nil {
+			return
+		}
+		_, _ = io.WriteString(s.begun, "\n") // if the producer has ended, Misplace reports that
 		<-s.release
 	}
 	_, _ = io.Copy(broker, client)
