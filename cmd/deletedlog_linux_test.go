@@ -3,40 +3,39 @@ package cmd_test
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
+const rescueIsNext = "next: kafsck repair --rescue --apply --keep-in OUT "
+
 // The example also has a corrupt index, for which the advice would be to stop the broker.
 func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
-	for _, command := range []string{"status", "sanity-check"} {
+	for _, command := range []string{"status", "sanity-check", "repair"} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
 			logDir := filepath.Join(t.TempDir(), "my data")
 			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
-			holdWithLogs(t, logDir)
+			stopBroker := holdWithLogs(t, logDir)
 			log := filepath.Join(logDir, "orders-1", "00000000000000000132.log")
 			want, err := os.ReadFile(log)
 			must(t, err)
-			pid := holdOpen(t, log)
 			must(t, os.Remove(log))
 
 			var out bytes.Buffer
 			cmd.Run(besideIdleBroker(t, logDir), []string{command, logDir}, cmd.Streams{Out: &out, Err: &out})
-			_, next, _ := strings.Cut(out.String(), "\nnext: ")
-			next, _, _ = strings.Cut(next, "\n")
-			if !strings.HasPrefix(next, "sh -c ") || strings.Contains(out.String(), "stop the broker, and check again") {
+			if !strings.Contains(out.String(), rescueIsNext+"'"+logDir+"'\n") || strings.Contains(out.String(), "stop the broker, and check again") {
 				t.Fatalf("the advice doesn't save the log:\n%s", &out)
 			}
 			var screen strings.Builder
@@ -45,11 +44,103 @@ func TestADeletedLogIsCopiedBackBeforeTheBrokerStops(t *testing.T) {
 			if strings.Count(screen.String(), "next: ") != 1 {
 				t.Errorf("the command doesn't fit the screen:\n%s", &screen)
 			}
-			said, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Replace(next, "PID", strconv.Itoa(pid), 1)).CombinedOutput()
-			if got, _ := os.ReadFile(log); err != nil || !bytes.Equal(got, want) {
-				t.Errorf("%s has restored %d of %d bytes: %v %s", next, len(got), len(want), err, said)
+
+			out.Reset()
+			operator := clock.WithSleep(t.Context(), func(time.Duration) {
+				if !strings.Contains(out.String(), "now stop the broker") || !strings.Contains(out.String(), "kafsck status '"+logDir) {
+					t.Errorf("the rescue waits without an instruction:\n%s", &out)
+				}
+				stopBroker()
+			})
+			args := []string{"repair", "--rescue", "--apply", "--keep-in", filepath.Join(t.TempDir(), "out"), logDir}
+			exit := cmd.Run(operator, args, cmd.Streams{Out: &out, Err: &out})
+			if got, _ := os.ReadFile(log); exit != 0 || !bytes.Equal(got, want) {
+				t.Errorf("the rescue has restored %d of %d bytes, and exits with %d:\n%s", len(got), len(want), exit, &out)
 			}
 		})
+	}
+}
+
+func TestTheRescueInJSON(t *testing.T) {
+	logDir := killedExample(t)
+	stopBroker := holdWithLogs(t, logDir)
+	log := filepath.Join(logDir, newestOfOrders+".log")
+	must(t, os.Remove(log))
+	must(t, os.WriteFile(log, []byte("another file"), 0o644))
+	output := filepath.Join(t.TempDir(), "out")
+	type object struct {
+		Type, File, Copy, Reason, Command string
+		Elsewhere, Exit                   int
+	}
+	run := func(flags ...string) (objects []object) {
+		var out, stderr bytes.Buffer
+		ctx := clock.WithSleep(t.Context(), func(time.Duration) { stopBroker() })
+		exit := cmd.Run(ctx, slices.Concat([]string{"repair", "--rescue", "-f", "json", logDir}, flags), cmd.Streams{Out: &out, Err: &stderr})
+		if exit != ui.ExitDamage {
+			t.Errorf("%q: exit code %d:\n%s", flags, exit, &stderr)
+		}
+		for line := range bytes.Lines(out.Bytes()) {
+			var o object
+			must(t, json.Unmarshal(line, &o))
+			objects = append(objects, o)
+		}
+		return objects
+	}
+	plan := []object{
+		{Type: "rescue-log", File: log, Reason: "place-taken"},
+		{Type: "rescue-summary", Elsewhere: 1, Exit: 3, Command: "kafsck repair --rescue --apply --keep-in OUT " + logDir},
+	}
+	if got := run(); !slices.Equal(got, plan) {
+		t.Errorf("the plan is %+v", got)
+	}
+	repair := "kafsck repair --from " + output + " " + logDir
+	applied := []object{
+		{Type: "rescue-log", File: log, Reason: "place-taken", Copy: filepath.Join(output, newestOfOrders+".log")},
+		{Type: "rescue-ready", Elsewhere: 1, Command: repair},
+		{Type: "rescue-summary", Elsewhere: 1, Exit: 3, Command: repair},
+	}
+	if got := run("--apply", "--keep-in", output); !slices.Equal(got, applied) {
+		t.Errorf("the rescue prints %+v", got)
+	}
+}
+
+// A fault elsewhere would lead to a shutdown, also if no finding shows that a log was deleted.
+func TestNoCommandStopsABrokerThatHasALastCopy(t *testing.T) {
+	for name, deleted := range map[string][]string{
+		"the oldest segment": {"orders-1/00000000000000000000.*"},
+		"a log and the lock": {"orders-1/00000000000000000132.log", ".lock", ".kafka_cleanshutdown"},
+		"all but the lock":   {"[^.]*", ".kafka_cleanshutdown"},
+		"the log dir":        {"."},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			logDir := filepath.Join(t.TempDir(), "data")
+			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
+			holdWithLogs(t, logDir)
+			removeMatches(t, logDir, deleted)
+			lines := [][]string{{"status"}, {"sanity-check"}}
+			if name == "the oldest segment" {
+				lines = append(lines, []string{"status", "--partition", "0"}, []string{"rebuild-index", "--in-place", "--only-damaged"},
+					[]string{"repair", "--apply", "--keep-in", filepath.Join(t.TempDir(), "out")})
+			}
+			for _, line := range lines {
+				var out bytes.Buffer
+				cmd.Run(besideIdleBroker(t, logDir), append(line, logDir), cmd.Streams{Out: &out, Err: &out})
+				if said := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(said, "kafsck repair --rescue") {
+					t.Errorf("%q:\n%s", line, &out)
+				}
+			}
+		})
+	}
+}
+
+func removeMatches(t *testing.T, logDir string, patterns []string) {
+	for _, pattern := range patterns {
+		paths, err := filepath.Glob(filepath.Join(logDir, pattern))
+		must(t, err)
+		for _, path := range paths {
+			must(t, os.RemoveAll(path))
+		}
 	}
 }
 
@@ -58,14 +149,14 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		deleted []string // patterns
-		created string   // a directory
+		renamed string   // the new name of orders-1, whose files are then deleted
 		want    string   // "" if nothing is wrong with orders-1
 	}{
 		{name: "all files", deleted: []string{"orders-1/*"}, want: "orders-1 records-missing"},
 		{name: "the directory", deleted: []string{"orders-1"}, want: "orders-1 records-missing"},
 		{name: "a directory without a recovery point", deleted: []string{"orders-1", "recovery-point-*"}, want: "orders-1 records-missing"},
-		{name: "a directory without a high watermark", deleted: []string{"orders-1", "replication-*"}},
-		{name: "a directory that the broker has renamed", deleted: []string{"orders-1", "recovery-point-*"}, created: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
+		{name: "a directory without a high watermark", deleted: []string{"orders-1", "replication-*"}, want: "last copy of 3 deleted logs"},
+		{name: "a directory that the broker has renamed", deleted: []string{"recovery-point-*"}, renamed: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
 		{name: "the metadata log", deleted: []string{"__cluster_metadata-0/*"}, want: "metadata-log-missing"},
 		{name: "a log whose offsets no file names", want: "orders-1 file-orphan",
 			deleted: []string{newest + ".log", newest + ".timeindex", "orders-1/*300.snapshot", "re*-checkpoint"}},
@@ -76,19 +167,16 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
 			must(t, os.Truncate(filepath.Join(logDir, newest+".index"), 0))
 			holdWithLogs(t, logDir)
-			for _, pattern := range c.deleted {
-				paths, err := filepath.Glob(filepath.Join(logDir, pattern))
-				must(t, err)
-				for _, path := range paths {
-					must(t, os.RemoveAll(path))
-				}
+			removeMatches(t, logDir, c.deleted)
+			if c.renamed != "" {
+				must(t, os.Rename(filepath.Join(logDir, "orders-1"), filepath.Join(logDir, c.renamed)))
+				removeMatches(t, logDir, []string{c.renamed + "/*"})
 			}
-			must(t, os.MkdirAll(filepath.Join(logDir, c.created), 0o755))
 
 			var out bytes.Buffer
 			cmd.Run(besideIdleBroker(t, logDir), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
 			said := strings.Join(strings.Fields(out.String()), " ")
-			advisesCopy := strings.Contains(said, "next: sh -c ")
+			advisesCopy := strings.Contains(said, rescueIsNext)
 			if !strings.Contains(said, c.want) || advisesCopy != (c.want != "") {
 				t.Errorf("want %q:\n%s", c.want, &out)
 			}
@@ -114,7 +202,7 @@ func TestAShortLogIsOnlyRescuedIfTheBrokerMayHaveAnother(t *testing.T) {
 
 		var out bytes.Buffer
 		cmd.Run(besideIdleBroker(t, logDir), []string{"status", logDir}, cmd.Streams{Out: &out, Err: &out})
-		if !strings.Contains(out.String(), "records-missing") || strings.Contains(out.String(), "next: sh -c ") != isCopy {
+		if !strings.Contains(out.String(), "records-missing") || strings.Contains(out.String(), rescueIsNext) != isCopy {
 			t.Errorf("a copy: %t\n%s", isCopy, &out)
 		}
 	}
@@ -124,7 +212,7 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 	const (
 		newest  = newestOfOrders + ".log"
 		closed  = "orders-1/00000000000000000132.log"
-		rescue  = "next: sh -c "
+		rescue  = rescueIsNext
 		stop    = "next: stop the broker, and check again"
 		healthy = "state healthy"
 	)
@@ -170,7 +258,12 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		{"a moved log", func(e *runningExample) { e.rename(closed, "../"+filepath.Base(closed)) }, 3, 0, []string{"move the files back"}},
 		{"a renamed log", func(e *runningExample) { e.rename(closed, closed+".bak") }, 3, 0, []string{"move the files back"}},
 		{"a moved directory", func(e *runningExample) { e.rename("orders-1", "../orders-1") }, 3, 10 * time.Second, []string{"move the files back"}},
-		{"a deleted directory", func(e *runningExample) { e.remove("orders-1") }, 3, 10 * time.Second, []string{"aside as -stray", rescue}},
+		{"a deleted directory", func(e *runningExample) { e.remove("orders-1") }, 3, 10 * time.Second, []string{"This is urgent", rescue}},
+		{"a log that logrotate has compressed", func(e *runningExample) {
+			e.rename(newest, newest+".1")
+			e.remove(newest + ".1")
+			e.write(newest, "")
+		}, 3, 10 * time.Second, []string{rescue}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -205,20 +298,9 @@ func exampleWithOpenLogs(t *testing.T) *runningExample {
 }
 
 // holdWithLogs locks a log dir by a process that has all its logs open, as a broker does.
-func holdWithLogs(t *testing.T, logDir string) {
+func holdWithLogs(t *testing.T, logDir string) (stop func()) {
 	logs, err := filepath.Glob(filepath.Join(logDir, "*", "*.log"))
 	must(t, err)
-	locktest.Hold(t, logDir, logs...)
-}
-
-// holdOpen starts a process that has a file open until the test ends.
-func holdOpen(t *testing.T, path string) (pid int) {
-	f, err := os.Open(path)
-	must(t, err)
-	defer f.Close()
-	holder := exec.CommandContext(t.Context(), "sleep", "600")
-	holder.ExtraFiles = []*os.File{f}
-	must(t, holder.Start())
-	t.Cleanup(func() { _ = holder.Wait() }) // the end of the test has killed it
-	return holder.Process.Pid
+	_, stop = locktest.Hold(t, logDir, logs...)
+	return stop
 }

@@ -81,6 +81,7 @@ var flagGroups = map[string][]helpGroup{
 		{"Make a decision that the plan asks for", []string{
 			"accept-loss", "assume-complete", "prefer", "catch-up", "fill", "commit", "abort", "ignore-log-start",
 		}},
+		{"Save deleted logs beside a running broker", []string{"rescue", "pid"}},
 	},
 	"salvage": {
 		{"Choose the output", []string{"out-dir", "for", "as", "segment-bytes", "resume"}},

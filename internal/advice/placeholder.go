@@ -22,7 +22,6 @@ var meanings = []Explained{
 	{Name: "MACHINE", Means: "the host of the other broker or controller"},
 	{Name: "FILE", Means: "the name of a new file"},
 	{Name: "LOGDIR", Means: "the broker's log dirs"},
-	{Name: "PID", Means: "the broker's process id"},
 	{Name: "USER", Means: "the user that the broker runs as"},
 }
 
@@ -47,6 +46,9 @@ func (s Step) Placeholders() (used []Explained) {
 func (c Command) meaningAt(i int) (Explained, bool) {
 	// Unlike --out-dir, this flag doesn't say what goes into the directory.
 	if c[i] == Out && i > 0 && c[i-1] == Literal("--keep-in") {
+		if c.beginsWith(rescue) {
+			return Explained{Name: "OUT", Means: "a new directory for logs that can't be put back, preferably on another disk"}, true
+		}
 		return Explained{Name: "OUT", Means: "a new directory for the old files, outside of every log dir"}, true
 	}
 	for _, meaning := range meanings {

@@ -11,6 +11,9 @@
 //   - [OpenEditor] is for a repair: it copies and renames whole trees in log
 //     directories, and truncates logs. The guarantees below are then the job of
 //     its caller, which keeps the old files and a journal.
+//   - [OpenLiveLogDir] and [OpenLiveOutput] are for the rescue of deleted logs beside a
+//     running broker. A [LiveDir] takes no lock, and a log in it has its name while it
+//     grows. In exchange, no file is ever overwritten or shortened.
 //
 // # Guarantees
 //

@@ -51,7 +51,7 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 	if err = e.LockRest(); err == nil {
 		// Open refuses a directory inside a log directory. Resume allows it to have the files of an earlier
 		// run, and private makes a new one accessible to this user alone.
-		e.ownDir, err = Open(dir, Options{Sources: logDirs, Own: o.Own, Resume: true, private: true})
+		e.ownDir, err = Open(dir, Options{Sources: logDirs, Own: o.Own, Resume: true, access: new(privateAccess())})
 	}
 	if err != nil {
 		return nil, errors.Join(err, e.releaseCreatedLocks(), locks.Release())

@@ -2,6 +2,7 @@ package place
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
@@ -82,6 +83,10 @@ func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
 		}
 		return f, nil
 	})
+	if errors.Is(err, brokerlock.ErrHeld) && len(new(logdir.OpenLogsCache).Of(r.Name()).Deleted) > 0 {
+		return nil, fmt.Errorf("%s: %w, and has deleted logs open; don't stop the broker before you have saved them with kafsck repair --rescue",
+			r.Name(), brokerlock.ErrHeld)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,8 @@ type Options struct {
 	// Now, if not nil, returns the time for the names of backups.
 	Now func() time.Time
 
-	private bool // a new directory belongs to this user alone; for a repair's journal and backups
+	// access is that of a new directory. If it is nil, the directory gets the access of the sources.
+	access *Access
 }
 
 // Dir is an open directory to write to. It is for one goroutine.
@@ -92,8 +93,10 @@ func Open(path string, o Options) (*Dir, error) {
 		isOwnName = nil // root is only a parent of the new directory, and the command writes no files there
 	}
 	err = root.checkSafeToWrite(path, o.Sources, o.Needs, isOwnName)
-	access := privateAccess()
-	if err == nil && len(missing) > 0 && !o.private {
+	var access Access
+	if o.access != nil {
+		access = *o.access
+	} else if err == nil && len(missing) > 0 {
 		access, err = AccessOf(o.Sources...)
 	}
 	existing := root.Name()

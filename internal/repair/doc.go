@@ -35,6 +35,8 @@
 // old ones, so that an interrupted repair can be resumed, and a finished one undone. A round makes one plan and carries
 // it out.
 //
+// Package deletedlogs is repair --rescue, which has no part in these plans.
+//
 // kafsck status prints one piece of advice for each problem, called a remedy. The remedies are derived from the plan,
 // so that status and repair agree.
 package repair

@@ -10,14 +10,24 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // ForDeletedLog returns the step for a running broker that lacks a .log, or the zero Step. It comes before any advice
-// that stops the broker, whose open file may be the last copy of those records.
-func ForDeletedLog(s *store.Store, findings []*finding.Finding) (step advice.Step) {
-	var needsRescue, preallocated, lacksTopicID bool
+// that stops the broker, whose open file may be the last copy of those records. What the broker of one of the log dirs
+// has open decides. Where the system doesn't show that, the findings about missing records do.
+func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Finding) (step advice.Step) {
+	for _, logDir := range logDirs {
+		if deleted := lastCopies(s, logDir, findings); len(deleted) > 0 {
+			return rescueOpenLogs(logDir.Path, deleted, !slices.ContainsFunc(findings, isAboutLoss))
+		}
+	}
+	if step := forWipedLogDir(s); !step.IsZero() {
+		return step
+	}
 	for _, f := range findings {
 		if !isAboutLoss(f) {
 			continue
@@ -28,29 +38,81 @@ func ForDeletedLog(s *store.Store, findings []*finding.Finding) (step advice.Ste
 		case mayOnlyBeInArchive(s, f, p):
 			step = because("the files may only be missing from the archive. But if somebody has deleted a .log, stopping the broker destroys its last copy",
 				advice.Do("keep the broker running, and check its own files"))
-		case !logDir.Locked() || logDir.OpenLogs().MayHaveDeleted(): // an archive doesn't show what is open
-			needsRescue = true
-			if p != nil && s.Config(p).Preallocate.Value {
-				preallocated = true
-			}
-			lacksTopicID = lacksTopicID || losesTopicID(f, p)
+		case !logDir.Locked(): // an archive shows neither what is open, nor where the log dir is
+			return rescueUnseenLogs(advice.Placeholder("LOGDIR"))
+		case !logDir.OpenLogs().Known || len(logDir.OpenLogs().Deleted) > 0:
+			return rescueUnseenLogs(advice.Path(logDir.Path))
 		case step.IsZero():
 			step = moveBack(s, f, p, logDir)
 		}
 	}
-	if needsRescue {
-		return restoreDeletedLogs(preallocated, lacksTopicID)
+	return step
+}
+
+// lastCopies returns the deleted logs that the broker of a log dir has open, if they call for a rescue. No finding needs
+// to show them. For example, the loss of the oldest segments looks like retention.
+func lastCopies(s *store.Store, logDir *logdir.Dir, findings []*finding.Finding) []logdir.DeletedLog {
+	if logDir == nil || s.FS().InArchive(logDir.Path) {
+		return nil
+	}
+	// If its .lock was deleted too, a running broker looks like one that has crashed. Searching for it takes time.
+	mayHaveLostLock := !logDir.Clean() && slices.ContainsFunc(findings, isAboutLoss)
+	if !logDir.Locked() && !mayHaveLostLock {
+		return nil
+	}
+	deleted := logDir.OpenLogs().Deleted
+	lacksCopy := func(log logdir.DeletedLog) bool { return !log.MayHaveCopy() }
+	mayLeadToStop := func(f *finding.Finding) bool { return f.Severity != finding.Info && !f.Detail.Baseline }
+	// A complete copy of a closed log is as good as the original. But if the broker is to be stopped for a fault anyway, the
+	// rescue also proves that the copy is one.
+	// Somebody who only reads one intact partition isn't told about the others.
+	hasLastCopy := s.IsTarget(logDir) && slices.ContainsFunc(deleted, lacksCopy)
+	if hasLastCopy || slices.ContainsFunc(findings, mayLeadToStop) {
+		return deleted
+	}
+	return nil
+}
+
+// forWipedLogDir returns the step for a PATH that is empty or gone although its broker runs, as after rm -r data/*.
+func forWipedLogDir(s *store.Store) advice.Step {
+	for _, err := range s.PathErrors() {
+		failed, hasPath := errors.AsType[*store.PathError](err)
+		isWiped := errors.Is(err, logdir.ErrEmpty) || errors.Is(err, fs.ErrNotExist)
+		if !hasPath || !isWiped {
+			continue
+		}
+		open := s.FS().OpenLogs(failed.Path)
+		if len(open.Deleted) > 0 {
+			return rescueOpenLogs(failed.Path, open.Deleted, false /* mayBeIntended */)
+		}
+		if holder, _ := brokerlock.Of(failed.Path); holder.Held && !open.Known {
+			return rescueUnseenLogs(advice.Path(failed.Path))
+		}
+	}
+	return advice.Step{}
+}
+
+// rescueOpenLogs returns the step for deleted logs that the broker is known to have open. mayBeIntended means that no
+// records seem to be missing, as when an operator has deleted the oldest segments to make room.
+func rescueOpenLogs(logDir string, deleted []logdir.DeletedLog, mayBeIntended bool) advice.Step {
+	step := rescue("the broker has the last copy of "+text.Count(len(deleted), "deleted log")+", which stopping it would destroy",
+		advice.Path(logDir))
+	if mayBeIntended {
+		step.More = []advice.Step{advice.Do("to see which logs these are, leave out --apply and --keep-in. If you have deleted them on purpose, they need no rescue")}
 	}
 	return step
 }
 
-// losesTopicID reports whether a partition lacks its partition.metadata, which the broker doesn't keep open. p is nil if
-// the whole directory is gone.
-func losesTopicID(f *finding.Finding, p *logdir.Partition) bool {
-	if p == nil {
-		return f.Code != finding.MetadataLogMissing
-	}
-	return !p.ParsedName.IsMetadata() && p.TopicID().Absent()
+// rescueUnseenLogs returns the step for a broker whose open files kafsck can't see.
+func rescueUnseenLogs(logDir advice.Word) advice.Step {
+	step := rescue("if somebody has deleted a .log, the broker has the last copy, which stopping it would destroy", logDir)
+	step.Instruction += ". Run this as the broker's user, on its machine or in its container"
+	return step
+}
+
+func rescue(danger string, logDir advice.Word) advice.Step {
+	return because(danger+". "+text.Capitalized(advice.RescueIsUrgent),
+		advice.Do("keep the broker running, and start the rescue, which tells you when to stop the broker", advice.RescueDeletedLogs(logDir)))
 }
 
 // moveBack returns the step for a log that the broker has open in another place, or the zero Step. p may be nil. The step
@@ -76,26 +138,6 @@ func moveBack(s *store.Store, f *finding.Finding, p *logdir.Partition, logDir *l
 		return step
 	}
 	return advice.Step{}
-}
-
-// restoreDeletedLogs returns the step with all its conditions. It is the same for closed segments as for the newest,
-// because the command also finds the logs of partitions that weren't checked.
-func restoreDeletedLogs(preallocated, lacksTopicID bool) advice.Step {
-	why := "if somebody has deleted a .log, the broker keeps writing to it, and a shutdown destroys that last copy. " +
-		"The command below saves such logs, and then stops the broker. " +
-		"Run it as the broker's user, on its machine or in its container. " +
-		"The disk needs room for the copies. "
-	if lacksTopicID {
-		why += "First turn off automatic restarts: without partition.metadata, startup sets a directory aside as -stray"
-	} else {
-		why += "If you can, first turn off automatic restarts"
-	}
-	if preallocated { // the command only catches up with such a log after the shutdown, which it may not outlive
-		why += ". In a container, you must first stop the producers, because the logs are preallocated"
-	}
-	step := because(why, advice.Do("keep the broker running, and copy any deleted logs back", advice.RestoreDeletedLogs()))
-	step.More = []advice.Step{advice.Do("then repeat this check with the broker stopped, before you start it again")}
-	return step
 }
 
 func isAboutLoss(f *finding.Finding) bool {

@@ -38,10 +38,10 @@ type fault struct {
 // it know neither the other replicas nor what broker startup would do. So it only advises what can't lose records, and
 // refers to kafsck repair for all other damage in a log dir.
 func Next(s *store.Store, all []*finding.Finding) advice.Step {
-	if step := ForFailingDisk(s); !step.IsZero() {
+	if step := ForDeletedLog(s, s.Dirs(), all); !step.IsZero() {
 		return step
 	}
-	if step := ForDeletedLog(s, all); !step.IsZero() {
+	if step := ForFailingDisk(s); !step.IsZero() {
 		return step
 	}
 	peers := needingAction(s, all)

@@ -98,7 +98,6 @@ func TestEachWritingFunctionHasARow(t *testing.T) {
 		}
 	}
 	delete(writing, "MustBeChained")        // it only recognises such commands
-	delete(writing, "RestoreDeletedLogs")   // it needs a running broker, and has a test of its own
 	for found := 0; found < len(writing); { // until all callers of writing functions are known
 		found = len(writing)
 		for name, used := range uses {
@@ -124,7 +123,7 @@ var writingLine = regexp.MustCompile(`(^|\s)(cp|dd|ln|mv|rm|rsync|scp|sed -i|tar
 
 // replaceable matches the lines that only write a report, a setting, or a tool, which the same line can write again.
 var replaceable = regexp.MustCompile(`> (free\.sh|topics\.txt|quorum\.txt|same\.json|server\.properties|\S+/stopped\.conf)` +
-	`|tee topics\.txt|kafka\.properties kafsck-work/|tar -cf - server\.properties kafsck `)
+	`|tee topics\.txt|kafka\.properties kafsck-work/|tar -cf - (server\.properties )?kafsck `)
 
 func TestEachWritingCommandOfTheGuidesHasARow(t *testing.T) {
 	for _, page := range []string{manual.Outages, manual.Graylog, manual.Docker, manual.Kubernetes} {

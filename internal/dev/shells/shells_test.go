@@ -41,7 +41,6 @@ var trials = map[string]string{
 	"rm --":            `rm -- d/a && test ! -e d/a`,
 	"rm -r --":         `rm -r -- d && test ! -e d`,
 	"rmdir":            `! rmdir d && mkdir e && rmdir e && test ! -e e`,
-	"sh -c":            `test "$(sh -c 'echo $0' 7)" = 7`, // package advice runs the script itself with both shells
 	"tar -xzOf":        `test "$(tar -xzOf report.tar.gz manifest.json)" = {}`,
 	"test -eq":         `test " 4" -eq 4`,
 	"wc -c":            `test "$(wc -c <d/a)" -eq 4`,

@@ -15,7 +15,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
 	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
 )
@@ -67,33 +66,18 @@ func (a Adviser) Decision(f *finding.Finding, dir *facts.LogDir, path string) *d
 // whileRunning returns the step for a fault in the log dir of a running broker.
 func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step {
 	if dir.Place == situation.PackedRunning {
-		if step := triage.ForDeletedLog(a.Cluster.Store, []*finding.Finding{f}); !step.IsZero() {
+		if step := triage.ForDeletedLog(a.Cluster.Store, nil /* an archive has no open files */, []*finding.Finding{f}); !step.IsZero() {
 			return step
 		}
 		return advice.Do("check the broker's own files") // the fault may only be in the archive
 	}
-	// Stopping the broker for this fault would also close the deleted logs of its other partitions.
-	isOfOtherBroker := func(other *facts.LogDir) bool { return other.Evidence.NodeID() != dir.Evidence.NodeID() }
-	disks := slices.DeleteFunc(slices.Clone(a.Cluster.Report.Dirs), isOfOtherBroker)
-	if step := ForDeletedLog(a.Cluster.Store, disks); !step.IsZero() {
+	if step := a.Cluster.ForDeletedLog(dir); !step.IsZero() {
 		return step
 	}
 	if f.Code == finding.RecordsUncertain { // a broker that is still starting shouldn't be stopped for a mere suspicion
 		return advice.Do("check again once the broker responds, or has stopped")
 	}
 	return advice.Do("stop the broker, and check again to get a repair")
-}
-
-// ForDeletedLog is [triage.ForDeletedLog] for all partitions in some log dirs.
-func ForDeletedLog(s *store.Store, dirs []*facts.LogDir) advice.Step {
-	var findings []*finding.Finding
-	for _, d := range dirs {
-		findings = append(findings, d.Findings...)
-		for _, r := range d.Replicas {
-			findings = append(findings, r.Findings...)
-		}
-	}
-	return triage.ForDeletedLog(s, findings)
 }
 
 // tailorToCode adapts the general choices of a decision for the codes that have more specific advice.

@@ -1,0 +1,146 @@
+package logdir
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+)
+
+// OpenLogs are the logs that a running broker had open at one moment. They show what somebody has deleted, replaced or
+// moved behind its back.
+type OpenLogs struct {
+	// Known is false if the system doesn't show them. It is also false if the process has no log open at all, because
+	// another process may then have them.
+	Known bool
+	// Deleted are the logs that somebody other than the broker has deleted, in the order of their places.
+	Deleted []DeletedLog
+	// LogDirs are the directories whose .lock the broker has open, by the paths that it sees.
+	LogDirs []string
+
+	// deleted indexes Deleted, and present has the paths of the logs that still have a name.
+	deleted map[segmentKey][]DeletedLog
+	present map[segmentKey][]string
+}
+
+// segmentKey identifies a log wherever its log dir is mounted.
+type segmentKey struct {
+	// partitionDir is the name of the log's directory, or "" if that isn't named like a partition.
+	partitionDir string
+	baseOffset   int64
+}
+
+func keyIn(dir string, baseOffset int64) segmentKey {
+	if _, isPartition := ParsePartitionDir(baseName(dir)); isPartition {
+		return segmentKey{baseName(dir), baseOffset}
+	}
+	return segmentKey{baseOffset: baseOffset}
+}
+
+// OpenLogsCache lists the open logs of each broker once, which takes a system call for each of its files and
+// connections. The zero value is ready to use.
+type OpenLogsCache struct {
+	byProcess memo[*OpenLogs]
+}
+
+// Of returns the open logs of the broker that uses a log dir.
+func (c *OpenLogsCache) Of(logDir string) *OpenLogs {
+	holder, err := brokerlock.Find(logDir)
+	if err != nil || holder.PID == 0 {
+		return new(OpenLogs)
+	}
+	return remember(&c.byProcess, strconv.Itoa(holder.PID), func() *OpenLogs {
+		logs, err := ListOpenLogs(brokerlock.Process{PID: holder.PID})
+		// A process without the lock shows that /proc belongs to another PID namespace.
+		if err != nil || len(logs.LogDirs) == 0 {
+			return new(OpenLogs)
+		}
+		return logs
+	})
+}
+
+// OpenLogs is OpenLogsCache.Of for the advice after a check. The check itself has its own cache, so that the advice
+// also knows of a log that was deleted meanwhile.
+func (fsys *FS) OpenLogs(logDir string) *OpenLogs { return cmp.Or(fsys, new(FS)).openLogs.Of(logDir) }
+
+// OpenLogs is FS.OpenLogs for this log dir.
+func (d *Dir) OpenLogs() *OpenLogs { return d.FS().OpenLogs(d.Path) }
+
+// ListOpenLogs looks into a process.
+func ListOpenLogs(broker brokerlock.Process) (*OpenLogs, error) {
+	files, err := broker.OpenFiles()
+	if err != nil {
+		return nil, err
+	}
+	logs := &OpenLogs{deleted: make(map[segmentKey][]DeletedLog), present: make(map[segmentKey][]string)}
+	for _, file := range files {
+		switch {
+		case file.IsLock():
+			logs.LogDirs = append(logs.LogDirs, filepath.Dir(file.Path))
+		case file.IsDeleted:
+			logs.addDeleted(file)
+		default:
+			logs.addPresent(file.Path)
+		}
+	}
+	slices.SortStableFunc(logs.Deleted, func(a, b DeletedLog) int { return cmp.Compare(a.Place, b.Place) })
+	slices.Sort(logs.LogDirs)
+	logs.LogDirs = slices.Compact(logs.LogDirs)
+	return logs, nil
+}
+
+func (o *OpenLogs) addPresent(path string) {
+	if baseOffset, isLog := baseOffsetInName(filepath.Base(path)); isLog {
+		key := keyIn(filepath.Dir(path), baseOffset)
+		o.present[key] = append(o.present[key], path)
+		o.Known = true
+	}
+}
+
+func (o *OpenLogs) addDeleted(file brokerlock.OpenFile) {
+	log, isLog := asDeletedLog(file)
+	if !isLog {
+		return
+	}
+	o.Known = true
+	key := keyIn(filepath.Dir(log.Place), log.baseOffset)
+	isListed := slices.ContainsFunc(o.deleted[key], func(other DeletedLog) bool { return os.SameFile(log.File, other.File) })
+	if isListed || log.isBackInPlace() {
+		return
+	}
+	o.deleted[key] = append(o.deleted[key], log)
+	o.Deleted = append(o.Deleted, log)
+}
+
+// Uses reports whether the broker has the log open that is at one of its own paths now.
+func (o *OpenLogs) Uses(path string) bool {
+	key := keyIn(filepath.Dir(path), ParseName(filepath.Base(path)).BaseOffset)
+	return slices.Contains(o.present[key], path)
+}
+
+// IsReplaced reports whether the broker is still using a deleted log in place of a file. That is so after somebody has
+// deleted a log, and has put a copy in its place.
+func (o *OpenLogs) IsReplaced(file string) bool {
+	key := keyIn(Parent(file), ParseName(filepath.Base(file)).BaseOffset)
+	return slices.ContainsFunc(o.deleted[key], func(log DeletedLog) bool {
+		return log.IsOpen() && log.Process.SeesAt(log.Place, file)
+	})
+}
+
+// MovedAway returns where the broker sees an absent log now, or "" if it has no file open that can be that log.
+func (o *OpenLogs) MovedAway(log string) string {
+	name := ParseName(filepath.Base(log))
+	if name.Kind != KindLog || !name.HasOffset {
+		return ""
+	}
+	outsidePartitions := segmentKey{baseOffset: name.BaseOffset}
+	for _, path := range slices.Concat(o.present[keyIn(Parent(log), name.BaseOffset)], o.present[outsidePartitions]) {
+		if isRenamedByBroker := ParseName(filepath.Base(path)).Suffix != NoSuffix; !isRenamedByBroker {
+			return path
+		}
+	}
+	return ""
+}

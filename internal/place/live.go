@@ -1,0 +1,231 @@
+package place
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+)
+
+// This file has the only writes that don't take the broker's lock, which are those of a rescue. In exchange, nothing
+// here can overwrite, shorten or rename a file. It needs Linux.
+
+// LiveDir is an open directory below which files are only created and appended to. Names are relative paths, which
+// can't lead out of it.
+type LiveDir struct {
+	// Path names the directory for people.
+	Path string
+
+	root dirHandle
+	self *os.File
+	// output is the directory that the user has named, or nil for a broker's log dir.
+	output *Dir
+}
+
+// OpenLiveLogDir opens a log dir by the path that a running broker has for it. That changes nothing.
+func OpenLiveLogDir(broker brokerlock.Process, path string) (*LiveDir, error) {
+	// A symbolic link in a container must not lead into this program's file system.
+	top, err := os.OpenRoot(broker.Reach("/"))
+	if err != nil {
+		return nil, err
+	}
+	defer top.Close()
+	root, err := top.OpenRoot("." + path)
+	if err != nil {
+		return nil, err
+	}
+	self, err := root.Open(".")
+	if err != nil {
+		return nil, errors.Join(err, root.Close())
+	}
+	return &LiveDir{Path: path, root: dirHandle{root}, self: self}, nil
+}
+
+// OpenLiveOutput opens a directory outside of the sources and of every log dir, which may have files already. If it
+// doesn't exist, it is created for the owner of the file like, and Close removes it again unless it was used.
+func OpenLiveOutput(path string, sources []string, like fs.FileInfo) (*LiveDir, error) {
+	o := Options{Sources: sources, Resume: true, AmongOthers: true, RemoveIfUnused: true, access: new(accessLike(like))}
+	output, err := Open(path, o)
+	if err != nil {
+		return nil, err
+	}
+	return &LiveDir{Path: path, root: output.fs.(dirHandle), self: output.runLock, output: output}, nil
+}
+
+// accessLike returns the access for the copy of a file, and for a directory that holds it.
+func accessLike(original fs.FileInfo) Access {
+	file := NodeOf(original)
+	file.Mode = file.Mode&0o666 | 0o600
+	dir := file
+	dir.Mode |= fs.ModeDir | file.Mode&0o444>>2 // whoever may read the file may enter the directory
+	return Access{file: file, dir: dir}
+}
+
+func (d *LiveDir) accessLike(original fs.FileInfo) Access {
+	access := accessLike(original)
+	access.exact = d.output == nil
+	return access
+}
+
+// Close closes the directory.
+func (d *LiveDir) Close() error {
+	if d.output != nil {
+		return d.output.Close()
+	}
+	return errors.Join(d.self.Close(), d.root.Close())
+}
+
+// Space measures the directory's file system.
+func (d *LiveDir) Space() (logdir.Space, error) {
+	return spaceAt(filepath.Join("/proc/self/fd", strconv.Itoa(int(d.self.Fd()))))
+}
+
+// Lstat describes a file, or a symbolic link itself.
+func (d *LiveDir) Lstat(name string) (fs.FileInfo, error) { return d.root.Lstat(name) }
+
+// Open opens a regular file for reading.
+func (d *LiveDir) Open(name string) (*os.File, error) { return d.openRegular(name, os.O_RDONLY) }
+
+func (d *LiveDir) openRegular(name string, flag int) (*os.File, error) {
+	info, err := d.root.Lstat(name)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() { // opening a pipe would wait forever
+		return nil, refuse(filepath.Join(d.Path, name), "it is not a regular file")
+	}
+	f, err := d.root.open(name, flag, 0)
+	if err != nil {
+		return nil, err
+	}
+	return f.(handle).File, nil
+}
+
+// Continue opens an existing file, so that it can grow. examined is the file that the caller has found under that name.
+func (d *LiveDir) Continue(name string, examined fs.FileInfo) (*GrowingFile, error) {
+	f, err := d.openRegular(name, os.O_RDWR)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.root.checkSameEntry(name, examined); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return &GrowingFile{Dir: d, Name: name, file: f}, nil
+}
+
+// Create creates an empty file that must not exist, and any missing directories. They get the owner of the file like.
+func (d *LiveDir) Create(name string, like fs.FileInfo) (*GrowingFile, error) {
+	access := d.accessLike(like)
+	if err := d.ensureDir(filepath.Dir(name), access); err != nil {
+		return nil, err
+	}
+	f, err := d.root.create(name, access)
+	if err != nil {
+		return nil, err
+	}
+	// The file was created without a name, so Locate would call it deleted unless it is opened again.
+	created, err := f.Stat()
+	if err = errors.Join(err, f.Close()); err != nil {
+		return nil, err
+	}
+	return d.Continue(name, created)
+}
+
+func (d *LiveDir) ensureDir(name string, access Access) error {
+	if _, err := d.root.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := d.ensureDir(filepath.Dir(name), access); err != nil {
+		return err
+	}
+	if d.output == nil {
+		return d.root.createDir(name, logdir.TempName("directory", rand.Uint32()), access)
+	}
+	dir, err := d.root.mkdirAndEnter(name, access)
+	return errors.Join(err, dir.Close())
+}
+
+// CreateWhole creates a small file that must not exist. It only gets its name when it is complete, because a broker
+// fails on an empty partition.metadata.
+func (d *LiveDir) CreateWhole(name string, content []byte, like fs.FileInfo) error {
+	temp := logdir.TempName(name, rand.Uint32())
+	f, err := d.root.create(temp, d.accessLike(like))
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(content)
+	err = errors.Join(err, f.Sync(), f.Close())
+	if err == nil {
+		err = d.root.Link(temp, name)
+	}
+	return errors.Join(err, d.root.Remove(temp))
+}
+
+// RemoveIndex removes an offset index, which a broker rebuilds from its log. It refuses any other file.
+func (d *LiveDir) RemoveIndex(name string) error {
+	if !strings.HasSuffix(name, logdir.KindOffsetIndex.String()) {
+		return refuse(filepath.Join(d.Path, name), "it is not an offset index")
+	}
+	return d.root.Remove(name)
+}
+
+// SyncNames makes the names in a directory below d durable.
+func (d *LiveDir) SyncNames(name string) error {
+	dir, err := d.root.Root.Open(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(syncDir(dir), dir.Close())
+}
+
+// GrowingFile is a file that can be read, and written past its end.
+type GrowingFile struct {
+	Dir *LiveDir
+	// Name is the name under which the file was opened.
+	Name string
+
+	file *os.File
+}
+
+// Path names the file for people.
+func (g *GrowingFile) Path() string { return filepath.Join(g.Dir.Path, g.Name) }
+
+// ReadAt implements io.ReaderAt.
+func (g *GrowingFile) ReadAt(p []byte, position int64) (int, error) {
+	return g.file.ReadAt(p, position)
+}
+
+// Stat describes the file, wherever it is now.
+func (g *GrowingFile) Stat() (fs.FileInfo, error) { return g.file.Stat() }
+
+// Locate returns the path that the file has now, or had when it was deleted.
+func (g *GrowingFile) Locate() (brokerlock.OpenFile, error) {
+	return brokerlock.Self.OpenFile(strconv.Itoa(int(g.file.Fd())))
+}
+
+// AppendAt writes the part of p that belongs past the end of the file, given that p belongs at a position. A position
+// past the end leaves a hole. Unlike with O_APPEND, two programs that add the same bytes don't add them twice.
+func (g *GrowingFile) AppendAt(p []byte, position int64) error {
+	info, err := g.file.Stat()
+	if err != nil {
+		return err
+	}
+	present := min(max(info.Size()-position, 0), int64(len(p)))
+	if _, err := g.file.WriteAt(p[present:], position+present); err != nil {
+		return &fs.PathError{Op: "write", Path: g.Path(), Err: cmp.Or(errors.Unwrap(err), err)}
+	}
+	return nil
+}
+
+// Sync makes the content durable.
+func (g *GrowingFile) Sync() error { return g.file.Sync() }
+
+// Close closes the file.
+func (g *GrowingFile) Close() error { return g.file.Close() }

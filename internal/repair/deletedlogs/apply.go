@@ -1,0 +1,295 @@
+package deletedlogs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/clock"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file has the rounds of a rescue. In a container, the rescue is killed when the broker exits, so it must notice the
+// broker's last writes quickly. A broker stops acknowledging records about a second before it exits.
+
+const (
+	// pause is the time between two rounds.
+	pause = 20 * time.Millisecond
+	// roundsPerScan is how often a round also lists the broker's files, checks idle copies, and repeats what has failed.
+	roundsPerScan = 25
+	// roundsUntilRelease is how long a closed log stays open here. Syncing its copy at once would delay the other logs
+	// during a shutdown, and never closing it would keep retention from freeing its space.
+	roundsUntilRelease = 1500
+)
+
+// Observer is told what the operator must know while a rescue runs.
+type Observer interface {
+	// Copied means that a log has a new copy, which is up to date.
+	Copied(Log)
+	// Failed means that a log's copy is incomplete.
+	Failed(Log, error)
+	// MayStop means that all copies are up to date, so that the operator should stop the broker now. It is called again if
+	// there are new copies, and after a failure has been overcome.
+	MayStop(*Result)
+	// MustWait revokes MayStop after a failure. If the broker has exited, only this program still has the logs.
+	MustWait(brokerHasExited bool)
+}
+
+// Apply copies the deleted logs, and keeps the copies up to date until the broker has exited. Copies that can't go into
+// their places go into the directory output. If no deleted log is open, it returns at once.
+func Apply(ctx context.Context, o Options, output string, observer Observer) (*Result, error) {
+	r, err := newRescue(o)
+	if err != nil {
+		return nil, err
+	}
+	return r.apply(ctx, output, observer)
+}
+
+func (r *rescue) apply(ctx context.Context, output string, observer Observer) (*Result, error) {
+	defer r.close()
+	err := r.openDeleted()
+	if err == nil && len(r.logs) > 0 {
+		r.output, err = place.OpenLiveOutput(output, existing(r.given), r.logs[0].source.File)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%w. Nothing was saved yet. %s", withLimitHint(err), keepRunning)
+	case len(r.logs) == 0:
+		return &Result{PID: r.broker.PID, Applied: true}, nil
+	}
+	run := &rounds{rescue: r, observer: observer}
+	for number := 0; ; number++ {
+		if isOver, err := run.round(ctx, number); isOver {
+			return r.result(), err
+		}
+		if err := clock.Sleep(ctx, pause); err != nil {
+			return r.result(), run.interrupt(err)
+		}
+	}
+}
+
+func withLimitHint(err error) error {
+	if errors.Is(err, syscall.EMFILE) {
+		return fmt.Errorf("%w; raise ulimit -n to more than twice the number of deleted logs", err)
+	}
+	return err
+}
+
+func (r *rescue) result() *Result {
+	result := &Result{PID: r.broker.PID, Applied: true, Logs: slices.Clone(r.finished)}
+	for _, log := range r.logs {
+		if log.failure == nil && log.Copy != "" {
+			result.Logs = append(result.Logs, log.Log)
+		}
+	}
+	result.Next = r.stepAfterExit(result.Logs)
+	return result
+}
+
+// instruction is the last thing that the operator was told to do.
+type instruction int
+
+const (
+	nothingYet instruction = iota
+	stopBroker
+	keepBrokerRunning
+	keepRescueRunning
+)
+
+// rounds is a rescue that is being carried out.
+type rounds struct {
+	*rescue
+	observer  Observer
+	told      instruction
+	hasExited bool
+	// scanFailure is the reason why the last listing may have missed deleted logs, or nil.
+	scanFailure error
+}
+
+// round brings all copies up to date, and tells the operator what follows from that.
+func (r *rounds) round(ctx context.Context, number int) (isOver bool, err error) {
+	// The exit is noticed before the copying, so that the last round sees the broker's last write.
+	exitsNow := !r.hasExited && r.broker.HasExited()
+	if exitsNow {
+		r.hasExited = true
+		r.scanFailure = nil
+		r.room.release()
+	}
+	isThorough := exitsNow || number%roundsPerScan == 0
+	if isThorough && number > 0 && !r.hasExited {
+		r.scan()
+	}
+	for _, log := range r.logs {
+		r.follow(ctx, log, isThorough)
+	}
+	if ctx.Err() != nil {
+		return true, r.interrupt(ctx.Err())
+	}
+	hasNewCopies := r.completeNewCopies(ctx)
+	if isThorough {
+		r.releaseClosed(ctx)
+	}
+	return r.instruct(hasNewCopies)
+}
+
+// scan finds the logs that were deleted since the last listing.
+func (r *rounds) scan() {
+	open, err := logdir.ListOpenLogs(r.broker)
+	if err == nil {
+		r.open = open
+		err = r.openDeleted()
+	}
+	if err != nil && r.broker.HasExited() {
+		return
+	}
+	if err != nil && r.scanFailure == nil {
+		r.observer.Failed(Log{}, withLimitHint(err))
+	}
+	r.scanFailure = err
+}
+
+// follow brings one copy up to date.
+func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) {
+	if log.idleRounds > 0 || !log.source.IsOpen() {
+		log.idleRounds++
+	}
+	isJustClosed := log.idleRounds == 1
+	mayHaveChanged := isJustClosed || log.hasNews()
+	isDue := isThorough || mayHaveChanged && log.failure == nil
+	if !isDue || ctx.Err() != nil {
+		return
+	}
+	err := r.catchUp(ctx, log)
+	if ctx.Err() != nil {
+		return
+	}
+	if err == nil && log.idleRounds > 0 {
+		err = log.dropIndexBesideZeros()
+	}
+	r.setFailure(log, err)
+	if err == nil && !log.isReported {
+		log.isReported = true
+		r.observer.Copied(log.Log)
+	}
+}
+
+func (r *rounds) setFailure(log *followedLog, err error) {
+	if err != nil && log.failure == nil {
+		r.observer.Failed(log.Log, withLimitHint(err))
+	}
+	log.failure = err
+}
+
+// completeNewCopies makes the copies that have just caught up safe against a restart. It reports whether there were any.
+func (r *rounds) completeNewCopies(ctx context.Context) bool {
+	fresh := r.selectLogs(func(log *followedLog) bool { return log.failure == nil && !log.isDurable })
+	if len(fresh) == 0 {
+		return false
+	}
+	r.restoreTopicIDs(ctx, fresh)
+	r.sync(ctx, fresh)
+	return true
+}
+
+// releaseClosed finishes the logs that the broker no longer writes.
+func (r *rounds) releaseClosed(ctx context.Context) {
+	isFinished := func(log *followedLog) bool {
+		return log.failure == nil && log.isDurable && (r.hasExited || log.idleRounds >= roundsUntilRelease)
+	}
+	r.sync(ctx, r.selectLogs(isFinished))
+	for _, log := range r.selectLogs(isFinished) {
+		log.close()
+		r.finished = append(r.finished, log.Log)
+		if r.byDescriptor[log.source.Descriptor] == log { // another file may get the same descriptor and inode
+			delete(r.byDescriptor, log.source.Descriptor)
+		}
+	}
+	r.logs = slices.DeleteFunc(r.logs, isFinished)
+}
+
+func (r *rounds) selectLogs(wanted func(*followedLog) bool) (logs []*followedLog) {
+	for _, log := range r.logs {
+		if wanted(log) {
+			logs = append(logs, log)
+		}
+	}
+	return logs
+}
+
+// sync makes copies durable. Some file systems only report a full disk now, so an error counts as that of a write.
+func (r *rounds) sync(ctx context.Context, logs []*followedLog) {
+	const atOnce = 16 // a file system commits the syncs that wait together
+	failures := make([]error, len(logs))
+	var workers sync.WaitGroup
+	for worker := range atOnce {
+		workers.Go(func() {
+			for i := worker; i < len(logs); i += atOnce {
+				failures[i] = syncCopy(logs[i].copy)
+			}
+		})
+	}
+	workers.Wait()
+	for i, log := range logs {
+		log.isDurable = failures[i] == nil
+		if failures[i] != nil {
+			r.setFailure(log, r.leavePlace(ctx, log, failures[i]))
+		}
+	}
+}
+
+// syncCopy also syncs the directories above a copy, which may be new. Retention may have removed them again.
+func syncCopy(file *place.GrowingFile) error {
+	err := file.Sync()
+	for dir := file.Name; err == nil && dir != "."; {
+		dir = filepath.Dir(dir)
+		if err = file.Dir.SyncNames(dir); errors.Is(err, syscall.ENOENT) {
+			err = nil
+		}
+	}
+	return err
+}
+
+// instruct tells the operator what to do, unless they know that already.
+func (r *rounds) instruct(hasNewCopies bool) (isOver bool, err error) {
+	failed := r.selectLogs(func(log *followedLog) bool { return log.failure != nil })
+	isBehind := slices.ContainsFunc(r.logs, func(log *followedLog) bool { return !log.isDurable })
+	switch hasFailed := len(failed) > 0 || r.scanFailure != nil; {
+	case hasFailed && r.hasExited:
+		r.tell(keepRescueRunning)
+	case hasFailed && r.told == nothingYet:
+		return true, fmt.Errorf("%s couldn't be saved. Don't stop the broker. Remove the cause or name another disk with --keep-in, and run this command again",
+			text.Count(len(failed), "deleted log"))
+	case hasFailed: // the broker may be shutting down already, so the other logs must still be followed
+		r.tell(keepBrokerRunning)
+	case r.hasExited:
+		return len(r.logs) == 0, nil
+	case !isBehind && (hasNewCopies || r.told != stopBroker):
+		r.told = stopBroker
+		r.observer.MayStop(r.result())
+	}
+	return false, nil
+}
+
+func (r *rounds) tell(what instruction) {
+	if r.told != what {
+		r.told = what
+		r.observer.MustWait(what == keepRescueRunning)
+	}
+}
+
+// interrupt makes what was copied durable, so that another run can continue it.
+func (r *rounds) interrupt(cause error) error {
+	for _, log := range r.logs {
+		if log.copy != nil {
+			cause = errors.Join(cause, syncCopy(log.copy))
+		}
+	}
+	return cause
+}

@@ -1,0 +1,158 @@
+package deletedlogs
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
+)
+
+// This file chooses the file to which a log is copied.
+
+// Reason says why a copy isn't in the log's place. The values appear in JSON.
+type Reason string
+
+// The reasons.
+const (
+	// InPlace is no reason.
+	InPlace Reason = ""
+	// PlaceTaken means that the place has something other than a prefix of the source, or a log that the broker uses.
+	PlaceTaken Reason = "place-taken"
+	// BeingDeleted means that there is a .log.deleted, so the broker seems to be removing the segment. Putting the log back
+	// would revive a segment before a gap.
+	BeingDeleted Reason = "being-deleted"
+	// NoPlace means that the log was last outside of the broker's partitions, or that its whole log dir is gone.
+	NoPlace Reason = "no-place"
+	// NoRoom means that the copy would leave the broker too little room.
+	NoRoom Reason = "no-room"
+	// WriteFailed means that the place couldn't be written.
+	WriteFailed Reason = "write-failed"
+	// Diverged means that the source stopped continuing the copy in its place, as when a follower truncates its log.
+	Diverged Reason = "diverged"
+)
+
+// UnknownPartition is the directory in the output directory for logs whose last path names no partition.
+const UnknownPartition = "unknown-partition"
+
+// target is a file that can become the copy of a log.
+type target struct {
+	dir  *place.LiveDir
+	name string
+	// prefix is the file that is there already, or nil.
+	prefix fs.FileInfo
+}
+
+// missingBytes returns the room that the rest of the copy takes.
+func (t target) missingBytes(s *source) int64 {
+	info, err := s.file.Stat()
+	if err != nil {
+		info = s.File
+	}
+	if t.prefix == nil {
+		return readonly.Stored(info)
+	}
+	if t.prefix.Size() == info.Size() {
+		return 0
+	}
+	return max(0, readonly.Stored(info)-readonly.Stored(t.prefix))
+}
+
+func (t target) open(s *source) (*place.GrowingFile, error) {
+	if t.prefix == nil {
+		return t.dir.Create(t.name, s.File)
+	}
+	return t.dir.Continue(t.name, t.prefix)
+}
+
+// examinePlace returns the log's place, or the reason why the copy can't go there. It writes nothing.
+func (r *rescue) examinePlace(ctx context.Context, log *followedLog) (target, Reason) {
+	if log.logDir == nil {
+		return target{}, NoPlace
+	}
+	name := log.nameInLogDir()
+	if _, err := log.logDir.Lstat(name + "." + string(logdir.Deleted)); err == nil {
+		return target{}, BeingDeleted
+	}
+	// A new segment of the same name is empty at first, which is a prefix of everything.
+	if r.open.Uses(log.source.Place) {
+		return target{}, PlaceTaken
+	}
+	t, isFree := r.examine(ctx, log.source, log.logDir, name)
+	switch {
+	case !isFree:
+		return t, PlaceTaken
+	case r.room.checkCopy(t.dir, t.missingBytes(log.source)) != nil:
+		return t, NoRoom
+	}
+	return t, InPlace
+}
+
+// examine reports whether a name is absent, or is that of a prefix of the source. A file that can't be read is neither.
+func (r *rescue) examine(ctx context.Context, s *source, dir *place.LiveDir, name string) (t target, isFree bool) {
+	t = target{dir: dir, name: name}
+	existing, err := dir.Open(name)
+	if err != nil {
+		return t, errors.Is(err, fs.ErrNotExist)
+	}
+	defer existing.Close()
+	if t.prefix, err = existing.Stat(); err != nil {
+		return t, false
+	}
+	isPrefix, _ := s.equals(ctx, existing, 0, t.prefix.Size(), r.comparing)
+	return t, isPrefix
+}
+
+// beginCopy opens the copy of a log, in its place if that is possible.
+func (r *rescue) beginCopy(ctx context.Context, log *followedLog) error {
+	t, reason := r.examinePlace(ctx, log)
+	if reason == PlaceTaken && log.hasDiverged {
+		reason = Diverged
+	}
+	if reason != InPlace {
+		return r.beginInOutput(ctx, log, reason, nil)
+	}
+	if err := log.useCopy(t, InPlace, nil); err != nil {
+		return r.beginInOutput(ctx, log, WriteFailed, err)
+	}
+	return nil
+}
+
+// beginInOutput opens the copy of a log in the output directory. If the log's name there is taken, it tries the
+// subdirectories 2, 3 and so on, each of which has partition directories again. cause is the error that the place gave.
+func (r *rescue) beginInOutput(ctx context.Context, log *followedLog, reason Reason, cause error) error {
+	const mostTries = 100
+	name := filepath.Join(partitionDirOf(log.source.Place), filepath.Base(log.source.Place))
+	t, isFree := r.examine(ctx, log.source, r.output, name)
+	for try := 2; !isFree && try <= mostTries && ctx.Err() == nil; try++ {
+		t, isFree = r.examine(ctx, log.source, r.output, filepath.Join(strconv.Itoa(try), name))
+	}
+	if !isFree {
+		taken := &fs.PathError{Op: "create", Path: filepath.Join(r.output.Path, name), Err: fs.ErrExist}
+		return errors.Join(cause, taken)
+	}
+	err := r.room.checkCopy(t.dir, t.missingBytes(log.source))
+	if err == nil {
+		err = log.useCopy(t, reason, cause)
+	}
+	if err != nil {
+		return errors.Join(cause, err)
+	}
+	return nil
+}
+
+// partitionDirOf returns the name of the partition directory in which a log was last. That may be one level up, as
+// with logrotate's olddir.
+func partitionDirOf(path string) string {
+	dir := filepath.Dir(path)
+	for _, name := range []string{filepath.Base(dir), filepath.Base(filepath.Dir(dir))} {
+		if _, isPartition := logdir.ParsePartitionDir(name); isPartition {
+			return name
+		}
+	}
+	return UnknownPartition
+}

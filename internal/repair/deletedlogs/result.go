@@ -1,0 +1,94 @@
+package deletedlogs
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Log describes the rescue of one deleted log.
+type Log struct {
+	// Place is where the log belongs, below the path that the user gave for its log dir if there is one.
+	Place string
+	// Copy is the path of the copy. In a plan, it is "" unless the copy goes into the place.
+	Copy string
+	// Reason says why the copy isn't in the place. Cause is the error that led to it, or nil.
+	Reason Reason
+	Cause  error
+	// Size is that of the copy. Present is how much of it was there already.
+	Size, Present int64
+	// LacksTopicID means that the log's partition has no partition.metadata, and that the rescue couldn't create it.
+	LacksTopicID bool
+}
+
+// Result describes a plan, or a rescue so far.
+type Result struct {
+	// PID is the broker's process id.
+	PID  int
+	Logs []Log
+	// Applied is false for a plan.
+	Applied bool
+	// Next is the command that carries out a plan, or else what to do once the broker has exited.
+	Next advice.Step
+}
+
+// Elsewhere counts the logs whose copies aren't in their places.
+func (r *Result) Elsewhere() (count int) {
+	for _, log := range r.Logs {
+		if log.Reason != InPlace {
+			count++
+		}
+	}
+	return count
+}
+
+// LeavesDamage reports whether the log dirs still lack something afterwards.
+func (r *Result) LeavesDamage() bool {
+	if !r.Applied {
+		return len(r.Logs) > 0
+	}
+	return r.Elsewhere() > 0 || slices.ContainsFunc(r.Logs, func(log Log) bool { return log.LacksTopicID })
+}
+
+// plannedStep returns the step that carries out a plan.
+func (r *rescue) plannedStep() advice.Step {
+	arguments := advice.Command{}
+	if r.options.PID != 0 {
+		arguments = arguments.Args("--pid", text.Int(r.options.PID))
+	}
+	step := advice.Do("keep the broker running, and start the rescue now, which tells you when to stop the broker",
+		advice.RescueDeletedLogs(arguments.Paths(r.given...)...))
+	step.Why = advice.RescueIsUrgent
+	return step
+}
+
+// stepAfterExit returns what to do once the broker has exited. kafsck status doesn't know the output directory, and would
+// offer to give its records up, so the step names the repair that uses them.
+func (r *rescue) stepAfterExit(logs []Log) advice.Step {
+	var from []string
+	hasUnknownPartition := false
+	for _, log := range logs {
+		if log.Reason != InPlace {
+			partitionDir := filepath.Dir(log.Copy)
+			from = append(from, filepath.Dir(partitionDir))
+			hasUnknownPartition = hasUnknownPartition || filepath.Base(partitionDir) == UnknownPartition
+		}
+	}
+	if len(from) == 0 {
+		return advice.Do("check whether it is safe to start the broker", advice.Kafsck("status").Paths(r.reachableLogDirs()...))
+	}
+	slices.Sort(from)
+	command := advice.Kafsck("repair")
+	for _, dir := range slices.Compact(from) {
+		command = command.Args("--from").Paths(dir)
+	}
+	step := advice.Do("plan a repair from the copies that couldn't be put back, and give it a new directory as --keep-in",
+		command.Paths(r.reachableLogDirs()...))
+	if hasUnknownPartition {
+		step.Why = "kafsck can't tell to which partition the logs in " + UnknownPartition + " belong, so first move each into a directory " +
+			"beside that one, which is named like its partition"
+	}
+	return step
+}
