@@ -156,6 +156,7 @@ func renameSegments(f *fault) advice.Step {
 const ignoredByGit = "*.log in a .gitignore"
 
 func addMissingLogs() advice.Step {
-	return because("kafsck needs the .log of each segment. They are often left out of a copy, for example because of "+ignoredByGit,
-		advice.Do("put the missing .log files back beside the other files, and run this command again"))
+	why := "kafsck needs the .log of each segment. They are often left out of a copy, for example because of " + ignoredByGit +
+		", and rebuild-index --out-dir writes only indexes"
+	return because(why, advice.Do("put the missing .log files back beside the other files, and run this command again"))
 }
