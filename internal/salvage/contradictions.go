@@ -88,8 +88,11 @@ func (p *pass) newIndexComparison(consumer *Consumer) *indexComparison {
 }
 
 func (x *indexComparison) addHole(h hole) {
-	for _, u := range x.unlisted {
+	for producer, u := range x.unlisted {
 		u.gap = min(u.gap, h.First)
+		if x.unlistedOf(producer) == nil { // so that later holes only cost as much as there are open transactions
+			delete(x.unlisted, producer)
+		}
 	}
 }
 

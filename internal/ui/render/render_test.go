@@ -203,3 +203,19 @@ func TestVisible(t *testing.T) {
 		}
 	}
 }
+
+// The fingerprint stays that of the log, so that a dismissed alert doesn't come back.
+func TestAMissingDirectoryIsNamedInsteadOfItsLog(t *testing.T) {
+	f := finding.At(finding.RecordsMissing, "t-0/00000000000000000000.log")
+	before := fingerprint(&f, f.Offset)
+	f.Detail.DirectoryMissing = true
+	junit, sarif, github := all(t, failsAt(finding.Error), []*finding.Finding{&f})
+	for _, document := range []string{string(junit), string(sarif), string(github), f.String()} {
+		if !strings.Contains(document, "t-0") || strings.Contains(document, "0000.log") {
+			t.Errorf("got %s", document)
+		}
+	}
+	if !strings.Contains(string(sarif), before) {
+		t.Errorf("the fingerprint has changed: %s", sarif)
+	}
+}
