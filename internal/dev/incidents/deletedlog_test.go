@@ -153,6 +153,11 @@ func (s *rescueScene) stopAndFollowScreens(rescue runningRescue) {
 			s.t.Fatalf("the screens lead to %s", command)
 		}
 	}
+}
+
+// wantNoDamage is for the time after the next startup, which rebuilds the indexes that were deleted with a log.
+func (s *rescueScene) wantNoDamage() {
+	s.t.Helper()
 	if report := s.shell("kafsck sanity-check " + s.logDir + " 2>&1; echo exit $?"); !strings.HasSuffix(report, "exit 0\n") {
 		s.t.Error("sanity-check finds damage")
 	}
@@ -185,6 +190,7 @@ func TestRescueOfDeletedLogs(t *testing.T) {
 		s.stopAndFollowScreens(rescue)
 		inContainer = exec.Command("unshare", "--pid", "--fork", "--mount-proc", "true").Run() == nil // for the next broker
 	})
+	s.wantNoDamage()
 	lost += s.lostAfter(deletions, func(*busyProducer) {
 		var wrapper []string
 		if inContainer {
@@ -195,6 +201,7 @@ func TestRescueOfDeletedLogs(t *testing.T) {
 		t.Logf("in a container: %t; the rescue ends with %v", inContainer, rescue.Wait())
 		inContainer = false
 	})
+	s.wantNoDamage()
 	if lost > 0 {
 		t.Errorf("the rescue has lost %d records", lost)
 	}
@@ -220,6 +227,7 @@ func TestRescueOnANearlyFullDisk(t *testing.T) {
 		producer.awaitEach(20)
 		s.stopAndFollowScreens(rescue)
 	})
+	s.wantNoDamage()
 	if lost > 0 {
 		t.Errorf("the rescue has lost %d records", lost)
 	}
