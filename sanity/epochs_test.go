@@ -66,7 +66,7 @@ func TestLogStartAfterTheEnd(t *testing.T) {
 	expect(t, "after the end", "pp", says, logStartAt(3))
 	expect(t, "an empty log", "", says, logStartAt(3))
 	expect(t, "at the end", "pp", "!"+says, logStartAt(2))
-	expect(t, "damage explains it", "pp", "!"+says, corrupted(1), logStartAt(3))
+	expect(t, "damage doesn't hide it", "pp", says, corrupted(1), logStartAt(3))
 	expect(t, "a stray", "pp", "!"+says, logStartAt(3), stray)
 	expect(t, "the end wasn't read", "pp", "!"+says, logStartAt(1), quickly)
 	expect(t, "a running broker", "pp", "!"+says, logStartAt(3), running)

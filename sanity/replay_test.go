@@ -2,6 +2,7 @@ package sanity
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
@@ -54,7 +55,7 @@ func TestAMarkerEndsATransactionOfItsOwnEpochOrThePreviousOne(t *testing.T) {
 
 // The log starts at offset 25.
 func TestWhatAReplayFromTheLogStartMayKnow(t *testing.T) {
-	p := newCheckOf(t, "p", logStartAt(25))
+	p := newCheckOf(t, strings.Repeat("p", 25), logStartAt(25))
 	for _, c := range []struct {
 		name      string
 		producer  *producer
@@ -125,7 +126,7 @@ func TestWhenTheCheckOfAnAbortIsCertain(t *testing.T) {
 		{"they wouldn't help below the log start", startUnread, true, 3, false, false},
 		{"the cleaner may have removed its start", startUnread | compacted, true, 5, false, true},
 	} {
-		p := newCheckOf(t, "p", logStartAt(5), plainTopic)
+		p := newCheckOf(t, "ppppp", logStartAt(5), plainTopic)
 		p.firstOffset, p.distrust.partition, p.seededFromSnapshot = 10, c.distrust, c.seeded
 		s := newSegmentCheck(p, "", 10, -1)
 		s.indexes.txns = new(indexcheck.Txns)

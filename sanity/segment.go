@@ -126,6 +126,7 @@ func (s *segmentCheck) item(item, following *recordbatch.Item, decoded *batchche
 	}
 	s.partition.report.summary.Batches++
 	s.partition.report.summary.Records += decoded.Records
+	s.partition.tally.add(&item.Batch, decoded.Records, s.partition.known.LogStart.DeletedBelow())
 	// Hold the new batch back until its successor is known.
 	s.held, s.spare, s.isHolding = next, s.held, true
 }

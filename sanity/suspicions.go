@@ -180,8 +180,7 @@ func (p *partitionCheck) suspectMissingAbort(f *finding.Finding) *suspicion {
 		}
 		wasReplaced := sizeOfLog(listing, base) < checkedSize
 		logStart := situation.LogStartOf(listing)
-		hasMoved := logStart != p.known.LogStart && logStart.Value > f.Offset
-		mayBeDeleted := hasMoved || logStart.Likely > f.Offset // the checkpoint can be a minute older than the epochs
+		mayBeDeleted := logStart != p.known.LogStart && max(logStart.Value, logStart.Likely) > f.Offset
 		return !wasReplaced && !mayBeDeleted && !p.txnIndexHas(f.File, f.LastOffset)
 	})
 	s.isReported = true

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -27,7 +28,7 @@ func (s *Report) countDropped(ctx context.Context, r *Replica) {
 	if !s.InFull(r.Name) && s.store.Compaction(r.Partition).Policy != evidence.PolicyCompact {
 		return
 	}
-	if records, exact, err := r.countRecordsFrom(ctx, 0); exact && err == nil {
+	if records, exact, err := r.countRecordsFrom(ctx, situation.LogStartOf(r.Partition).DeletedBelow()); exact && err == nil {
 		r.Findings[i].Detail.StoredRecords = new(min(records, r.Findings[i].Records()))
 	}
 }
@@ -48,7 +49,7 @@ func (r *Replica) countRecordsFrom(ctx context.Context, from int64) (records int
 				continue
 			}
 			if b.Count >= 0 {
-				records += int64(b.Count)
+				records += min(int64(b.Count), b.LastOffset()+1-from)
 				continue
 			}
 			// The header has no count, because it is damaged or has the format v0 or v1.

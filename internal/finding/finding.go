@@ -49,6 +49,8 @@ type Detail struct {
 	// DeclaredOffset is what a damaged header gives as the first offset, or −1 without a header. It is only set if
 	// that isn't the finding's Offset, and keeps the finding's fingerprint unchanged.
 	DeclaredOffset *int64 `json:"-"`
+	// DeletedBelow is the log start offset, if that is inside or after the log with the fault.
+	DeletedBelow   int64  `json:"-"`
 	Count          int64  `json:"count,omitempty"`          // how many faults are in the finding; 0 also means one
 	EntryOffset    *int64 `json:"entryOffset,omitempty"`    // what an index entry says
 	EntryPosition  *int32 `json:"entryPosition,omitempty"`  //
@@ -119,7 +121,7 @@ type Detail struct {
 	WrongSnapshot bool `json:"-"`
 }
 
-// Records returns how many records are affected, −1 if the finding doesn't have
+// Records returns how many records are affected, without deleted ones. It is −1 if the finding doesn't have
 // the number.
 func (f *Finding) Records() int64 {
 	if f.Detail.StoredRecords != nil {
@@ -127,7 +129,8 @@ func (f *Finding) Records() int64 {
 	}
 	records := int64(-1)
 	if f.Offset >= 0 {
-		records = max(1, f.LastOffset-f.Offset+1)
+		last := max(f.Offset, f.LastOffset)
+		records = max(0, last+1-max(f.Offset, f.Detail.DeletedBelow))
 	}
 	// In a compacted log, the offsets between two intact batches can be far more than the records that were there.
 	// So count at most one record for each damaged byte.

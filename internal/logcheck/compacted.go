@@ -20,3 +20,21 @@ func IsComplete(b *recordbatch.Batch) bool {
 func LacksRecords(b *recordbatch.Batch) bool {
 	return !b.IsLegacy() && b.Count <= b.LastOffsetDelta && !IsPlaceholder(b)
 }
+
+// RecordsFrom counts the records of a batch from an offset inside it on. It only decodes a batch whose header doesn't
+// show that. If the records can't be decoded, each offset counts as one.
+func RecordsFrom(b *recordbatch.Batch, offset int64, decoder *recordbatch.Decoder) (records int64) {
+	offsets := b.LastOffset() + 1 - offset
+	if IsComplete(b) {
+		return offsets
+	}
+	for decoder.Reset(b); decoder.Next(); {
+		if decoder.Record().Offset >= offset {
+			records++
+		}
+	}
+	if decoder.Err() != nil {
+		return offsets
+	}
+	return records
+}

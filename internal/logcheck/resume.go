@@ -41,12 +41,20 @@ func (w *Walk) addResumption(f *finding.Finding, passableFrom int64) {
 
 // markIfBeforeLogStart notes in a finding that a broker gets past the fault for every offset that a consumer may fetch.
 func (w *Walk) markIfBeforeLogStart(f *finding.Finding) {
-	resume := cmp.Or(f.Detail.ResumeOffset, f.Detail.ContinueOffset)
-	if resume == nil || f.Detail.Unreachable || w.log.Partition == nil {
+	if w.log.Partition == nil {
 		return
 	}
 	logStart := situation.LogStartOf(w.log.Partition).DeletedBelow()
-	if w.log.Base < logStart && *resume <= logStart {
+	if logStart <= w.log.Base {
+		return
+	}
+	f.Detail.DeletedBelow = logStart
+	resume := cmp.Or(f.Detail.ResumeOffset, f.Detail.ContinueOffset)
+	// A broker gets past a last batch with a wrong checksum, and appends at the offset that a clean shutdown has recorded.
+	if end, known := situation.Of(w.log.Partition).ClosedEnd(); known && resume == nil && f.Code == finding.BatchCRCMismatch {
+		resume = &end
+	}
+	if resume != nil && !f.Detail.Unreachable && *resume <= logStart {
 		f.Detail.BeforeLogStart = true
 		finding.SetUsualEffect(f)
 	}

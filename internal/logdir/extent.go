@@ -1,6 +1,8 @@
 package logdir
 
 import (
+	"cmp"
+	"errors"
 	"io"
 	"math"
 	"slices"
@@ -49,20 +51,22 @@ func (p *Partition) IsEmpty() bool {
 }
 
 // EndOfBatches returns the offset after the last complete batch of the newest log, or that log's base offset if it has
-// none or can't be read. It reads the headers from the last index entry on, once for each listing, and verifies no checksum.
-func (p *Partition) EndOfBatches() int64 {
+// none. It reads the headers from the last index entry on, once for each listing, and verifies no checksum.
+func (p *Partition) EndOfBatches() (int64, error) {
 	newest := p.Newest()
 	if newest == nil {
-		return 0
+		return 0, p.Unread()
 	}
 	parsed := parseOnce(&p.shared.orNew().logEnd, newest.Log, func(log io.ReaderAt, size int64) (end int64, _ error) {
 		options := recordbatch.Options{Base: max(newest.BaseOffset, 0), From: newest.Position(log, size, math.MaxInt64)}
 		for header, err := range recordbatch.NewScanner(log, size, options).Headers() {
 			if err == nil {
 				end = header.LastOffset() + 1
+			} else if _, isDamage := errors.AsType[*recordbatch.CorruptError](err); !isDamage {
+				return 0, err
 			}
 		}
 		return end, nil
 	})
-	return max(newest.BaseOffset, parsed.Value)
+	return max(newest.BaseOffset, parsed.Value), cmp.Or(parsed.Err, p.Unread())
 }

@@ -99,3 +99,70 @@ func TestIgnoringALogStartHidesNoOtherProblem(t *testing.T) {
 func TestALaggingLogStartHidesNoOtherProblem(t *testing.T) {
 	zooKeeper(t, "abc", "abc").write("1"+logStarts, entry(2)).malformed(0).plans("record-undecodable? 0/t-0")
 }
+
+// purged records a DeleteRecords up to an offset in the checkpoints and the leader epochs of a broker.
+func (s *scene) purged(node int, offset int64) *scene {
+	s.write(fmt.Sprint(node, leaderEpochs), fmt.Sprintf("0\n1\n0 %d\n", offset))
+	return s.write(fmt.Sprint(node, logStarts), entry(offset)).write(fmt.Sprint(node, watermarks), entry(offset))
+}
+
+// restoredBackup returns a broker whose log is older than its checkpoints.
+func restoredBackup(t *testing.T, others ...string) *scene {
+	return kraft(t, append([]string{"abc"}, others...)...).write("0"+logStarts, entry(6)).write("0"+watermarks, entry(6))
+}
+
+func TestAPurgedLogThatLostItsEndIsLeftToStartup(t *testing.T) {
+	kraft(t, "abc").purged(0, 6).plans()
+	s := kraft(t, "abc").purged(0, 6).tear("0/t-0/00000000000000000000.log")
+	repairtest.Equal(t, "steps and decisions", len(s.plan().Steps)+len(s.plan().Decisions), 0)
+}
+
+func TestARepairedLogReachesItsConfirmedStart(t *testing.T) {
+	s := kraft(t, "abc").purged(0, 3).write("0"+recoveryPoints, entry(3)).cleanShutdown(0).zero(0, 2)
+	s.repair().is("write-log 0/t-0").leaves("0"+logStarts, entry(3)).leaves("0"+watermarks, entry(3))
+	repairtest.Equal(t, "a segment at the log start", s.exists("0/t-0/00000000000000000003.log"), true)
+	s.plans()
+}
+
+func TestNoRepairMakesARestoredBackupLookPurged(t *testing.T) {
+	s := restoredBackup(t).acceptLoss()
+	s.plans("log-start? 0/t-0")
+	s.options.IgnoreLogStart = []string{"t-0"}
+	s.repair().leaves("0"+logStarts, "0\n0\n")
+	s.plans()
+}
+
+func TestAnotherReplicaConfirmsALogStart(t *testing.T) {
+	s := restoredBackup(t, "abcdef").purged(1, 6)
+	s.repair().is("write-log 0/t-0").leaves("0"+logStarts, entry(6))
+	s.plans()
+}
+
+func TestAConfirmedLogStartIsOnlyLoweredOnRequest(t *testing.T) {
+	s := kraft(t, "abc", "abc").purged(0, 3).purged(1, 3)
+	s.options.IgnoreLogStart = []string{"t-*"}
+	s.plans()
+	s.options.IgnoreLogStart = []string{"t-0"}
+	s.repair().leaves("0"+logStarts, "0\n0\n").leaves("1"+logStarts, "0\n0\n").leaves("0"+leaderEpochs, "0\n1\n0 0\n")
+	s.plans()
+}
+
+func TestAPatternLowersAConfirmedLogStartThatNoLogReaches(t *testing.T) {
+	s := kraft(t, "abc").purged(0, 6).acceptLoss()
+	s.options.IgnoreLogStart = []string{"t-*"}
+	o := s.repair().leaves("0"+logStarts, "0\n0\n")
+	repairtest.Equal(t, "the first lost offset", firstOf(t, o.Losses).First, 3)
+	s.plans()
+}
+
+func TestAConfirmedLineOfADamagedCheckpointStays(t *testing.T) {
+	s := kraft(t, "abc").purged(0, 6).write("0"+logStarts, "0\n2\nu 0 x\nt 0 6\n").acceptLoss()
+	s.repair().leaves("0"+logStarts, entry(6))
+}
+
+func TestAPurgedLogWhoseDirectoryIsGoneKeepsItsOffsets(t *testing.T) {
+	s := kraft(t, "abc").purged(0, 3).remove("0/t-0")
+	s.repair().is("write-log 0/t-0")
+	repairtest.Equal(t, "a segment at the log start", s.exists("0/t-0/00000000000000000003.log"), true)
+	s.plans()
+}

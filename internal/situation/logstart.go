@@ -29,6 +29,8 @@ type LogStart struct {
 	Likely int64
 
 	checkpoint Fact[int64]
+	// mayUseLikely means that the broker may be using Likely, because it is running or its checkpoint is unknown.
+	mayUseLikely bool
 }
 
 // Certainty is how well a log start offset is known.
@@ -66,8 +68,14 @@ func LogStartOf(p *logdir.Partition) LogStart {
 	}
 	if len(epochs) > 0 && epochs[0].StartOffset > max(s.Value, first) && !predatesEpochs(p, epochs[0].StartOffset-1) {
 		s.Likely = epochs[0].StartOffset
+		s.mayUseLikely = !s.checkpoint.Known() || IsRunning(p)
 	}
 	return s
+}
+
+// BelievesLogStart reports whether a partition's files confirm or reach an offset from a damaged checkpoint.
+func BelievesLogStart(p *logdir.Partition, offset int64) bool {
+	return certaintyOfLine(p, offset) != StartPastEnd
 }
 
 // certaintyOfLine compares a partition's line in log-start-offset-checkpoint with its own files.
@@ -76,7 +84,11 @@ func certaintyOfLine(p *logdir.Partition, offset int64) Certainty {
 		return StartConfirmed
 	}
 	// A running broker has either loaded the line or written it, and may have appended to the log since it was listed.
-	if offset <= p.NewestBase() || IsRunning(p) || offset <= p.EndOfBatches() {
+	if offset <= p.NewestBase() || IsRunning(p) {
+		return StartBelieved
+	}
+	// A log that can't be read is no reason to doubt the line.
+	if end, err := p.EndOfBatches(); offset <= end || err != nil {
 		return StartBelieved
 	}
 	// A directory without records can't be a restored backup, so its high watermark shows how far its log went.
@@ -116,10 +128,10 @@ func (s LogStart) DeletedBelow() int64 {
 	return s.Checkpointed()
 }
 
-// ReplayFrom returns the highest offset at which a recovery may have begun to replay the transactions when it last
-// rebuilt the indexes. It is 0 unless records were deleted without their segment, or the topic is tiered.
+// ReplayFrom returns the highest offset at which a recovery or the log cleaner may have begun to follow the transactions
+// when it last wrote the indexes. It is 0 unless records were deleted without their segment, or the topic is tiered.
 func (s LogStart) ReplayFrom() int64 {
-	if !s.checkpoint.Known() {
+	if s.mayUseLikely {
 		return s.Likely
 	}
 	return s.DeletedBelow()
@@ -160,7 +172,7 @@ func SharedLogStartOf(replicas []*logdir.Partition) int64 {
 	}
 	if needsEnds {
 		for i, p := range replicas {
-			copies[i].End = p.EndOfBatches()
+			copies[i].End, _ = p.EndOfBatches() // a log that can't be read confirms nothing
 		}
 	}
 	return SharedLogStart(copies)

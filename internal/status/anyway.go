@@ -20,6 +20,7 @@ const (
 	IndexesRebuilt Outcome = "indexes-rebuilt" // startup recovers the segments whose indexes are wrong
 	ProblemsRemain Outcome = "problems-remain" // every log is complete, but other files or its content stay wrong
 	ShortLeader    Outcome = "short-leader"    // a replica that lacks records may be elected
+	WritesRefused  Outcome = "writes-refused"  // a partition takes no new records
 	RecordsAtRisk  Outcome = "records-at-risk" // a log is damaged or incomplete
 )
 
@@ -32,7 +33,7 @@ func (s *Report) outcomeOfStartingAnyway() Outcome {
 	for _, o := range s.allObjections {
 		found[o.outcome()] = true
 	}
-	for _, outcome := range []Outcome{UnknownOutcome, RecordsAtRisk, ShortLeader, ProblemsRemain, IndexesRebuilt} {
+	for _, outcome := range []Outcome{UnknownOutcome, RecordsAtRisk, WritesRefused, ShortLeader, ProblemsRemain, IndexesRebuilt} {
 		if found[outcome] {
 			return outcome
 		}
@@ -61,6 +62,9 @@ func outcomeOf(p *repair.Remedy) Outcome {
 	harm, _ := worstHarm(p)
 	switch class := p.Code.Class(); {
 	case p.Finding.Detail.BeforeLogStart && !slices.ContainsFunc(p.Replica.Findings, mayReachConsumers):
+		if slices.ContainsFunc(p.Replica.Findings, refusesWrites) {
+			return WritesRefused
+		}
 		return ProblemsRemain
 	case class.HarmsLog(), class == finding.BadContent:
 		return RecordsAtRisk
@@ -88,3 +92,5 @@ func worstHarm(p *repair.Remedy) (harm finding.Harm, known bool) {
 func mayReachConsumers(f *finding.Finding) bool {
 	return facts.IsProblem(f) && !f.Detail.BeforeLogStart
 }
+
+func refusesWrites(f *finding.Finding) bool { return f.Does(finding.WritesRefused) }

@@ -25,6 +25,8 @@ type Loss struct {
 	MayBeMore bool
 	// MayBeFewer means that Records counts offsets, some of which compaction may have emptied before.
 	MayBeFewer bool
+	// StartUnknown means that retention may have deleted any number of them long ago.
+	StartUnknown bool
 	// Offsets are those of the known records, or nil if there is only a count.
 	Offsets offsets.Spans
 	// UnknownFrom is the offset from which an unknown number of records is lost, or nil.
@@ -70,8 +72,9 @@ func LossesOf(givenUp []*planned.Loss) Losses {
 	for _, l := range givenUp {
 		if spans[l.Partition] == nil {
 			isAtEnd := l.Of != nil && l.Of.Seen.LostInCrash(l.First)
+			startUnknown := l.Of != nil && l.Of.Seen.StartUnknown()
 			isCompacted := l.Of != nil && l.Of.Seen.Compacted()
-			byPartition[l.Partition] = Loss{Partition: l.Partition, AtEnd: isAtEnd, MayBeFewer: isCompacted && !isAtEnd}
+			byPartition[l.Partition] = Loss{Partition: l.Partition, AtEnd: isAtEnd, MayBeFewer: isCompacted && !isAtEnd, StartUnknown: startUnknown}
 		}
 		spans[l.Partition] = append(spans[l.Partition], l.Span)
 	}
@@ -89,6 +92,7 @@ func MissingIn(decisions []*decision.Decision) Losses {
 			partition := filepath.Base(d.Path)
 			loss := byPartition[partition]
 			loss.Partition = partition
+			loss.StartUnknown = loss.StartUnknown || d.StartUnknown
 			byPartition[partition] = loss.with(d.Missing...)
 		}
 	}
@@ -192,7 +196,7 @@ func (losses Losses) objects(names Names) (all []LossObject) {
 
 // lossOfReplica returns what a replica lacks, if a crash has taken it or if its loss is to be accepted.
 func lossOfReplica(p *repair.Remedy, isAccepted bool) (loss Loss, found bool) {
-	loss = Loss{Partition: p.Partition, AtEnd: p.IsLostEnd()}
+	loss = Loss{Partition: p.Partition, AtEnd: p.IsLostEnd(), StartUnknown: p.StartUnknown}
 	atStake := *cmp.Or(p.AtStake, &p.Records)
 	switch d := p.WaitsFor; {
 	case isAccepted && d != nil && d.Missing != nil:

@@ -140,6 +140,10 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	if reason == "" {
 		return nil
 	}
+	countsRecords := p.Code == finding.RecordsMissing || p.Lost && p.TruncatedAtStartup
+	if countsRecords && 0 <= p.FirstOffset && p.FirstOffset < p.LikelyLogStart {
+		reason += fmt.Sprintf(". Its leader epochs suggest that the records before offset %d were deleted on purpose", p.LikelyLogStart)
+	}
 	precondition := p.Code.Claim()
 	switch {
 	case p.Absent(): // the partition's directory is missing
@@ -267,11 +271,13 @@ func intactPart(p *repair.Remedy) string {
 }
 
 // missingAmount says how many records are missing, without being more exact than the files are. p.Records counts
-// offsets, and in a compacted topic some of them may have had no record any more.
+// offsets, and compaction or retention may have removed the records of some.
 func missingAmount(p *repair.Remedy) string {
-	mayBeFewer := p.Compacted && p.Records > 1
+	mayBeFewer := (p.Compacted || p.StartUnknown) && p.Records > 1
 	mayBeMore := p.Replica != nil && p.Replica.State.MayLackMore()
 	switch {
+	case mayBeFewer && mayBeMore && p.StartUnknown:
+		return "up to " + text.Count(p.Records, "record") + " (and any later ones)"
 	case mayBeFewer && mayBeMore:
 		return "the records of at least " + text.Count(p.Records, "offset")
 	case mayBeFewer:

@@ -28,6 +28,8 @@ type load struct {
 	view      *logdir.View // opens the files
 	partition string       // name used in Kafka's messages
 	deleting  bool         // the directory is marked for deletion
+	// deletedBelow is options.LogStart if kafsck believes it, and otherwise 0. The records below it are no loss.
+	deletedBelow int64
 
 	dir          *directory
 	segments     []*segment         // by base offset

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -158,7 +159,7 @@ func (l *load) countLoss(p *logDecision) error {
 	if sizeNow < size {
 		return fmt.Errorf("%s: %w", p.File, errShrunk)
 	}
-	c := lossCounter{lost: NoLoss(), from: p.kept, lostFrom: math.MinInt64, next: p.BaseOffset}
+	c := lossCounter{lost: NoLoss(), from: p.kept, lostFrom: math.MinInt64, next: p.BaseOffset, deletedBelow: l.deletedBelow}
 	switch p.Action {
 	case Remove:
 		c.lostFrom = p.lostFrom
@@ -168,6 +169,9 @@ func (l *load) countLoss(p *logDecision) error {
 	lostPart := recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.cancellable(r), size, lostPart), size); err != nil {
 		return err
+	}
+	if next := l.view.NextBaseOffset(p.BaseOffset); 0 < next && next <= l.deletedBelow { // even its unreadable bytes are deleted
+		c.forgetLoss()
 	}
 	// A compacted batch has more offsets than records, but so has one whose last offset is the damaged field.
 	if c.declaredEnd > 0 && c.declaredEnd <= l.view.NextBaseOffset(p.BaseOffset) {
@@ -183,7 +187,7 @@ func (l *load) countLoss(p *logDecision) error {
 	}
 	if p.Action == Truncate && c.lost.Any() {
 		// Extend the lost range down to the new end of the segment, even if the first lost header is unreadable.
-		c.lost.offsets(p.next, c.lost.LastOffset)
+		c.lost.offsets(max(p.next, l.deletedBelow), c.lost.LastOffset)
 	}
 	p.Lost = c.lost
 	if p.Action == Truncate && p.Reason == "" {
@@ -213,6 +217,8 @@ type lossCounter struct {
 	from     int64 // the position at which the lost part begins
 	lostFrom int64 // batches that end below this offset aren't counted; math.MinInt64 counts all
 	next     int64 // the offset that the next batch should have
+	// deletedBelow is the log start offset. All bytes up to the position deletedTo are known to have earlier records.
+	deletedBelow, deletedTo int64
 	// declaredEnd is the end offset in the header of the last batch if that is damaged, and otherwise 0.
 	declaredEnd int64
 	lost        Loss
@@ -245,17 +251,42 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 			zeroTail = size - damage.Position
 		case b == nil: // damaged bytes without a usable header
 			// Believe the offsets that the damaged bytes declare only if they continue the previous batch.
-			if damage.Offset == c.next && damage.Offset >= c.lostFrom {
-				c.lost.offsets(damage.Offset, damage.LastOffset)
+			switch {
+			case damage.Offset != c.next || damage.Offset < c.lostFrom:
+			case damage.Offset <= damage.LastOffset && damage.LastOffset < c.deletedBelow:
+				c.deletedTo = damage.EndPosition
+			default:
+				c.lost.offsets(max(damage.Offset, c.deletedBelow), damage.LastOffset)
 			}
+		case c.isDeleted(b, !damaged):
+			c.lost.DeletedBatches++
+			c.deletedTo = b.EndPosition()
+			c.next = b.LastOffset() + 1
 		case b.LastOffset() >= c.lostFrom:
 			c.batch(b, !damaged)
 		}
 	}
 	if c.lostFrom == math.MinInt64 { // everything from the position on is lost
-		c.lost.Bytes = size - c.from - zeroTail
+		c.lost.DeletedBytes = max(0, min(c.deletedTo, size-zeroTail)-c.from)
+		c.lost.Bytes = size - c.from - zeroTail - c.lost.DeletedBytes
 	}
 	return nil
+}
+
+// isDeleted reports whether all records of a batch are below the log start offset. The header of a damaged batch is only
+// believed if it continues the previous batch. A low offset after a batch with live records is wrong, and not deleted.
+func (c *lossCounter) isDeleted(b *recordbatch.Batch, intact bool) bool {
+	isInPlace := intact && b.LastOffset() >= c.next || b.BaseOffset() == c.next
+	return isInPlace && c.lost.Records == 0 && b.LastOffset() < c.deletedBelow
+}
+
+// forgetLoss counts all that is lost so far as deleted.
+func (c *lossCounter) forgetLoss() {
+	deleted := NoLoss()
+	deleted.DeletedBatches = c.lost.DeletedBatches + c.lost.Batches
+	deleted.DeletedBytes = c.lost.DeletedBytes + c.lost.Bytes
+	c.lost = deleted
+	c.declaredEnd = 0
 }
 
 // batch counts a lost batch, and widens the ranges of lost offsets and timestamps to include it. Of a damaged batch,
@@ -269,8 +300,10 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 		offsetCount := b.LastOffset() - b.BaseOffset() + 1
 		plausibleCount := b.Count >= 0 && int64(b.Count) <= min(offsetCount, maxRecordsPerByte*b.Size)
 		if !b.IsLegacy() && b.BaseOffset() == c.next && plausibleCount {
-			x.Records += int64(b.Count)
-			x.offsets(b.BaseOffset(), b.BaseOffset()+max(int64(b.Count), 1)-1)
+			first := max(b.BaseOffset(), c.deletedBelow)
+			records := min(int64(b.Count), b.LastOffset()+1-first)
+			x.Records += max(records, 0)
+			x.offsets(first, first+max(records, 1)-1)
 			c.declaredEnd = b.LastOffset() + 1
 			c.next = b.LastOffset() + 1
 		}
@@ -289,6 +322,10 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 		for c.decoder.Reset(b); c.decoder.Next(); records++ {
 			first = min(first, c.decoder.Record().Offset)
 		}
+	}
+	if first < c.deletedBelow && c.deletedBelow <= b.LastOffset() {
+		records = logcheck.RecordsFrom(b, c.deletedBelow, &c.decoder)
+		first = c.deletedBelow
 	}
 	x.Records += records
 	c.newestMagic = max(c.newestMagic, b.Magic)

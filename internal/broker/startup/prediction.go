@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -62,7 +63,7 @@ func (a Action) rank() int {
 	return slices.Index([]Action{Keep, Recover, RebuildIndex, Rename, Split, Truncate, Empty, Remove, Delete}, a)
 }
 
-// Loss is the data that is lost. Zero bytes at the end of a log don't count.
+// Loss is the data that is lost. Zero bytes at the end of a log don't count, and neither do records below the log start offset.
 type Loss struct {
 	Batches, Records, Bytes int64
 	// FirstOffset and LastOffset, FirstTime and LastTime enclose the lost
@@ -71,6 +72,8 @@ type Loss struct {
 	FirstTime, LastTime     int64
 	// IntactBatches and IntactRecords count those whose checksum is right.
 	IntactBatches, IntactRecords int64
+	// DeletedBatches and DeletedBytes are removed too, but only have records below the log start offset.
+	DeletedBatches, DeletedBytes int64
 }
 
 // NoLoss returns a loss of nothing.
@@ -79,6 +82,9 @@ func NoLoss() Loss { return Loss{FirstOffset: -1, LastOffset: -1, FirstTime: -1,
 // Any reports whether anything is lost.
 func (x *Loss) Any() bool { return x.Batches > 0 || x.Bytes > 0 }
 
+// RemovesData reports whether anything but zeros is removed, if only deleted records.
+func (x *Loss) RemovesData() bool { return x.Any() || x.DeletedBytes > 0 }
+
 // Add adds another loss.
 func (x *Loss) Add(o Loss) {
 	x.Batches += o.Batches
@@ -86,6 +92,8 @@ func (x *Loss) Add(o Loss) {
 	x.Bytes += o.Bytes
 	x.IntactBatches += o.IntactBatches
 	x.IntactRecords += o.IntactRecords
+	x.DeletedBatches += o.DeletedBatches
+	x.DeletedBytes += o.DeletedBytes
 	x.offsets(o.FirstOffset, o.LastOffset)
 	x.times(o.FirstTime, o.LastTime)
 }
@@ -240,8 +248,9 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	}
 	l := &load{
 		ctx: ctx, options: o, view: v, partition: partitionOf(p), dir: newDirectory(v), logs: make(map[string]*logDecision),
-		deleting:   strings.HasSuffix(dirName(p.Path), "-delete"),
-		prediction: newPrediction(p, o),
+		deleting:     strings.HasSuffix(dirName(p.Path), "-delete"),
+		prediction:   newPrediction(p, o),
+		deletedBelow: min(o.LogStart, situation.LogStartOf(p).DeletedBelow()),
 	}
 	// Each .log and .log.swap begins as Keep. The simulation updates these decisions, which stay under the name that
 	// the file had before startup (its origin).

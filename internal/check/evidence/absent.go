@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"iter"
 	"maps"
@@ -50,6 +51,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 			var noOpenGap *Missing
 			const noLogEnd = -1
 			a.findLostEnd(noOpenGap, noLogEnd)
+			a.reportForgottenStart()
 		}
 		absent = append(absent, &known)
 	}
@@ -69,6 +71,20 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		}
 	}
 	return absent
+}
+
+// reportForgottenStart reports a missing directory whose records were all deleted. None is lost, but a broker ignores the
+// checkpointed log start offset when it creates a directory.
+func (a *stateBuilder) reportForgottenStart() {
+	start := a.logStart()
+	if start == 0 || a.Findings != nil {
+		return
+	}
+	f := finding.At(finding.RecordsMissing, a.logAt(start))
+	f.Detail.DirectoryMissing = true
+	f.Message = fmt.Sprintf("the directory of %s is missing; its records were all deleted, but it had reached offset %d", a.partition.ParsedName, start)
+	f.Broker = "the broker begins the log again at offset 0, so consumer groups may skip new records"
+	a.Findings = append(a.Findings, f)
 }
 
 // buildAbsent begins the state of a partition that has no directory. p is its empty listing.

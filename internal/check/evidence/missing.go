@@ -243,9 +243,8 @@ func (a *stateBuilder) firstOffsetWithoutLogs() int64 {
 	return max(a.firstOffset(), a.partition.Segments[0].BaseOffset)
 }
 
-// logStart returns the offset below which records were deleted on purpose,
-// according to the log dir's checkpoint, or 0 if that doesn't list the partition.
-func (a *stateBuilder) logStart() int64 { return situation.LogStartOf(a.partition).Checkpointed() }
+// logStart returns the offset below which records were deleted on purpose, or 0.
+func (a *stateBuilder) logStart() int64 { return situation.LogStartOf(a.partition).DeletedBelow() }
 
 // limitToEvidence limits m to the offsets from the log start to the last one that its evidence names, but not past
 // maxOffset. It reports whether any remain.

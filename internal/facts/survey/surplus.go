@@ -115,6 +115,6 @@ func (r *Replica) startupRemoves(b misfit) bool {
 		return false
 	}
 	return slices.ContainsFunc(r.CheckResult.Prediction.Decisions, func(d startup.Decision) bool {
-		return d.File == b.file && d.Lost.Any() && d.SizeAfter <= b.position
+		return d.File == b.file && d.Lost.RemovesData() && d.SizeAfter <= b.position
 	})
 }

@@ -47,11 +47,7 @@ func withoutDeleted(ctx context.Context, cells []cell, copies []*digest.Partitio
 func endsOfDeletedBatches(ctx context.Context, copies []*digest.Partition, files []*logdir.Partition) (ends []int64, err error) {
 	ends = make([]int64, len(copies))
 	for i, c := range copies {
-		if files[i] == nil {
-			continue
-		}
-		// A log start offset past the end is itself a fault, and excuses nothing.
-		if startsInsideLog := c.Start < c.LogStart && c.LogStart <= c.End; !startsInsideLog {
+		if files[i] == nil || c.LogStart <= c.Start {
 			continue
 		}
 		if ends[i], err = digest.EndOfDeletedBatches(ctx, files[i], c.LogStart); err != nil {

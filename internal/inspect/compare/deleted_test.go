@@ -156,3 +156,15 @@ func TestADivergenceMayBeginBeforeTheLeadersFirstSegment(t *testing.T) {
 		}
 	}
 }
+
+func TestALogStartPastTheEndHidesNoLostKey(t *testing.T) {
+	const lost, cleanedTo = 10, 34
+	log := uniqueKeys(0, 40)
+	dirs := []string{writeLog(t, log, cleanedTo), writeLog(t, log, cleanedTo), writeLog(t, without(log, lost), cleanedTo)}
+	for _, dir := range dirs {
+		setLogStart(t, dir, 9000)
+		if p := only(t, dirs); p.Verdict != Lacks || p.FirstOffset != lost {
+			t.Errorf("with the log start 9000 in %s: %s at %d", dir, p.Verdict, p.FirstOffset)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -70,7 +71,7 @@ func restoreLogStarts(d *facts.LogDir, path string, partitions []*planned.Partit
 		// still readable, and higher.
 		offset := r.CheckpointAfter(logdir.KindLogStarts)
 		own, listed := readable.Lookup(r.Seen.Topic, r.Seen.Partition)
-		listed = listed && own <= r.Seen.State.EndOffset // an entry past the end of the log is damaged too
+		listed = listed && situation.BelievesLogStart(r.Seen.Listing, own) // an entry past the end of the log may be damaged too
 		if listed {
 			offset = max(offset, own)
 		} else if hasRecords := r.Seen.PresentOffsets() != nil; hasRecords && !slices.ContainsFunc(p.Replicas, knows) {

@@ -28,11 +28,12 @@ type Input struct {
 // Result is what changes beside the log.
 type Result struct {
 	Steps []*planned.Step
-	// Contents, FilesToRebuild, TakesLogStart and RaisedLogStart belong in the replica's planned.Changes.
-	Contents       map[string][]byte
-	FilesToRebuild []string
-	TakesLogStart  bool
-	RaisedLogStart int64
+	// Contents, FilesToRebuild, TakesLogStart, RaisedLogStart and LoweredLogStart belong in the replica's planned.Changes.
+	Contents        map[string][]byte
+	FilesToRebuild  []string
+	TakesLogStart   bool
+	RaisedLogStart  int64
+	LoweredLogStart *int64
 	// GivenUp are the remote offsets below RaisedLogStart.
 	GivenUp offsets.Spans
 	Handled planned.Handled
@@ -158,8 +159,8 @@ func (f topicIDFile) remedy() planned.StepKind {
 }
 
 // planLogStart gives the replica the log start of the whole partition, if its own entry in log-start-offset-checkpoint
-// makes deleted records look present or lost. That is the highest entry of any replica that some log has reached: if
-// three replicas with the offsets 0-499 have the entries 0, 100 and 9000, it is 100. An entry past the end of the log
+// makes deleted records look present or lost. That is the highest entry of any replica that kafsck believes: if
+// three replicas with the offsets 0-499 have the entries 0, 100 and 9000, it is 100. An entry such as the last
 // makes startup delete every segment, but only --ignore-log-start lowers it.
 func (pl *planner) planLogStart() {
 	p, r := pl.p, pl.r

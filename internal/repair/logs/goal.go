@@ -32,7 +32,19 @@ func (g goal) needsRepair(r *survey.Replica) bool {
 	}
 	lacksRecords := g.seen.Verdict.Damaged(&r.Copy) || g.seen.MayLeadEmpty(r) || g.mustCatchUp(r)
 	hasWrongRecords := g.seen.Disputed(r) || g.overruled(r) || g.terms.RecordsInAcceptedHoles(r) != nil
-	return lacksRecords || hasWrongRecords
+	return lacksRecords || hasWrongRecords || g.endsBelowStartOfOthers(r) || forgetsStart(r)
+}
+
+// endsBelowStartOfOthers reports whether a replica's log ends below its checkpointed log start offset, which only other
+// copies confirm. By itself, the replica looks like a restored backup whose records startup would delete.
+func (g goal) endsBelowStartOfOthers(r *survey.Replica) bool {
+	isOnlyConfirmedByOthers := !r.LogStartBelieved && r.LogStart <= g.seen.Verdict.LogStart
+	return r.LogDir != nil && isOnlyConfirmedByOthers && r.PresentOffsets() != nil && r.IntactEnd() < r.LogStart
+}
+
+// forgetsStart reports whether the broker would create a replica's directory again with the log start offset 0.
+func forgetsStart(r *survey.Replica) bool {
+	return r.LogDir != nil && r.DirectoryMissing() && r.LogStartBelieved
 }
 
 // overruled reports whether the operator prefers another copy to batches of this one that have

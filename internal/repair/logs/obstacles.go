@@ -34,7 +34,11 @@ func (pl *planner) obstacle(ctx context.Context, changed []*rewrite.Log) (*decis
 		}
 	}
 	for _, l := range changed {
+		// Once the new log reaches a doubtful log start offset, nothing would show any more that it may belong to other files.
+		hidesDoubt := p.Verdict.LogStart < l.Replica.LogStart && l.Replica.LogStart <= l.Target.End
 		switch {
+		case hidesDoubt && !pl.in.Answers.IgnoreLogStart:
+			return pl.ask.LogStart(l.Replica), nil
 		case l.Target.Unconfirmed != nil:
 			return pl.ask.Unconfirmed(l, changed, pl.unacceptedLoss(changed)), nil
 		case l.Target.OnlyInOtherCompactedParts != nil:

@@ -37,7 +37,7 @@ type Inputs struct {
 
 // Answers are the operator's flags that apply to the partition.
 type Answers struct {
-	AcceptLoss, CatchUp bool
+	AcceptLoss, CatchUp, IgnoreLogStart bool
 	// AcceptLossByName means that --accept-loss has the partition's own name, and not just a pattern.
 	AcceptLossByName bool
 	Abort, Commit    []decision.TransactionID

@@ -117,7 +117,8 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 	// If this replica's checkpointed log start offset is past the end of every copy, startup would delete its whole
 	// log, so the advice is --ignore-log-start.
 	case f.Code == finding.CheckpointOffsetOutOfRange && p.Verdict != nil && r.LogStart > p.Verdict.LogStart:
-		a.refineLogStart(d, p, r)
+		*d = *q.LogStart(r)
+		d.Cause = f
 	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && q.LacksRemoteEpochs():
 		q.OfferRemoteEpochs(d)
 	case f.Code == finding.FileName && logdir.ParseName(filepath.Base(f.File)).Kind.IsIndex():
@@ -170,16 +171,6 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 func hasShortOffset(path string) bool {
 	name := logdir.ParseName(filepath.Base(path))
 	return name.Kind == logdir.KindLog && name.HasOffset && name.BaseOffset >= 0 && !name.Canonical
-}
-
-// refineLogStart fills in d, the question for the operator about a log start past the end of the log. It recommends
-// running this repair again with --ignore-log-start, because all offsets that the replica has are at stake.
-func (a Adviser) refineLogStart(d *decision.Decision, p *survey.Partition, r *survey.Replica) {
-	d.Situation = fmt.Sprintf("%s has the log start %d, but the log ends at %d: startup would delete all its segments", logdir.KindLogStarts, r.LogStart, r.IntactEnd())
-	d.RecordsAtStake, d.Choices = r.PresentOffsets().Count(), []advice.Step{advice.Do("if the records were deleted on purpose, start the broker")}
-	d.Kind = decision.LogStart
-	d.Recommend(advice.ToRestore, a.Commands.Apply("correct the log start offset to keep the records, unless someone deleted them on purpose", advice.Run().Flag("--ignore-log-start", p.Name.String())...))
-	d.Recommended.Why = d.Situation // status doesn't show the situation otherwise
 }
 
 // TooNew returns the decision about a replica that the release in --kafka-version can't read, or nil. Its intact files

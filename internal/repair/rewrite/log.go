@@ -194,6 +194,13 @@ func (l *Log) Text(from []string) string {
 	if remote := l.Terms.Remote; l.Replica.PresentOffsets() == nil && remote.Begin > l.Partition.Verdict.LogStart && remote.Orphans == nil {
 		does = append(does, fmt.Sprintf("leave the offsets before %d in remote storage", remote.Begin))
 	}
+	switch start := l.Partition.Verdict.LogStart; {
+	case start == 0 || repaired.End != start || len(repaired.Pieces) > 0:
+	case len(repaired.Removes) > 0:
+		does = append(does, fmt.Sprintf("remove the deleted records, so that the log continues at its start offset %d", start))
+	default:
+		does = append(does, fmt.Sprintf("create an empty log that continues at the start offset %d", start))
+	}
 	if len(l.Markers) > 0 {
 		does = append(does, markersText(l.Markers))
 	}

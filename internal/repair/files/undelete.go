@@ -1,0 +1,73 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/repair/rewrite"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// HasDeletedRecords reports whether the segments of a replica still have records below its checkpointed log start offset.
+func HasDeletedRecords(r *survey.Replica) bool {
+	present := r.PresentOffsets()
+	return present != nil && present[0].First < r.LogStart
+}
+
+// Undelete plans to move the log start offset of a replica back to its first segment, in the checkpoint and in the leader
+// epochs. It changes no log.
+func Undelete(ctx context.Context, l *rewrite.Log, isTiered bool) (Result, error) {
+	r := l.Replica
+	pl := &planner{p: l.Partition, r: r}
+	first := r.Listing.FirstBase()
+	if r.DirectoryMissing() || r.LogStart <= first {
+		return pl.out, nil
+	}
+	// Only a tiered log needs an entry, because it would otherwise start in remote segments that Kafka has deleted.
+	pl.out.LoweredLogStart = new(int64(0))
+	if isTiered {
+		pl.out.LoweredLogStart = &first
+	}
+	description := fmt.Sprintf("lower the log start from %d to %d, so that consumers can read the deleted records again", r.LogStart, first)
+	pl.out.Steps = append(pl.out.Steps, &planned.Step{Kind: planned.WriteCheckpoint, Text: description})
+
+	own := leaderepoch.History(r.Listing.ValidEpochs())
+	if len(own) == 0 || own[0].StartOffset <= first {
+		return pl.out, nil
+	}
+	earlier, err := epochsBefore(ctx, r.Listing, own[0].StartOffset)
+	if err != nil {
+		return Result{}, err
+	}
+	content := statefile.AppendLeaderEpochs(nil, own.After(earlier))
+	pl.write(planned.Rebuild, logdir.KindLeaderEpochCheckpoint.String(), content, "add the leader epochs of those records to leader-epoch-checkpoint")
+	return pl.out, nil
+}
+
+// epochsBefore collects the leader epochs of the batches before an offset.
+func epochsBefore(ctx context.Context, p *logdir.Partition, offset int64) (history leaderepoch.History, err error) {
+	err = p.View(ctx, func(v *logdir.View) error {
+		var epochs leaderepoch.Builder
+		for b, err := range v.Batches(logdir.ScanOptions{}) {
+			if _, isDamage := errors.AsType[*recordbatch.CorruptError](err); isDamage {
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			if b.BaseOffset() >= offset {
+				break
+			}
+			epochs.Add(b)
+		}
+		history = epochs.History()
+		return nil
+	})
+	return history, err
+}

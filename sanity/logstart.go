@@ -1,0 +1,61 @@
+package sanity
+
+// This file checks what the log start offset, and the deleted records before it, mean for the broker.
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
+)
+
+// reportLogStartPastEnd compares the checkpointed log start with the end of the log. Package
+// evidence compares the other checkpoints.
+func (p *partitionCheck) reportLogStartPastEnd() {
+	start := p.known.LogStart
+	offset := start.Checkpointed()
+	isDoubted := start.Certainty == situation.StartPastEnd && p.listing.Newest() != nil
+	// Damage may hide later batches, and a running broker may have appended some.
+	endUnknown := p.endOffset < 0 || p.distrust.partition.any(damaged) || p.known.Running()
+	end := p.endOffset
+	if isDoubted {
+		end, _ = p.listing.EndOfBatches() // a log that can't be read isn't doubted
+	} else if endUnknown || offset <= end {
+		return
+	}
+	f := finding.At(finding.CheckpointOffsetOutOfRange, p.listing.LogDir().LogStarts.Path)
+	f.Offset, f.LastOffset = offset, offset
+	f.Message = fmt.Sprintf("the log start of %s is %d, but the log ends at %d", p.listing.ParsedName.String(), offset, end)
+	f.Detail.RecordsAtRisk = isDoubted
+	if !isDoubted {
+		f.Broker = fmt.Sprintf("the broker deletes the segments, whose records were all deleted on purpose, and continues at offset %d", offset)
+	}
+	f.Detail.Topic = p.listing.ParsedName.Topic
+	f.Detail.Partition = new(p.listing.ParsedName.Partition)
+	p.report.add(f)
+}
+
+// refusesWrites reports whether a segment is the newest one, and a broker would load it as it is and then fail at every
+// append. It reads the timestamp of the first batch to decide whether to roll the segment (LogSegment.timeWaitedForRoll),
+// even if that batch is below the log start offset, and throws an exception if its length is too small for any batch.
+func (p *partitionCheck) refusesWrites(segment *logdir.Segment) bool {
+	isNewest := segment.BaseOffset == p.listing.NewestBase()
+	loadsAsItIs := p.known.Closed() && segment.Index != nil && p.listing.Remote == nil
+	isServed := !p.known.Suffix.IsDeleteOrStray() && !p.known.MetadataLog
+	return isNewest && loadsAsItIs && isServed && segment.Log.FirstLengthIsTooSmall()
+}
+
+// noteRefusedWrites adds that harm to the finding about the first bytes of the newest log.
+func (p *partitionCheck) noteRefusedWrites() {
+	newest := p.listing.Newest()
+	for _, f := range p.report.findings {
+		isFirstDamage := newest != nil && f.File == newest.Log.Path && f.Position == 0 && f.Code.IsUnreadable()
+		// If nothing but zeros follows, or startup stumbles over the damage, the finding already says what that does.
+		hasWorseEffect := f.Code.IsTail() || len(f.Detail.Harms) > 0
+		if isFirstDamage && !hasWorseEffect && p.refusesWrites(newest) {
+			const refusal = "the broker rejects all new records, because it reads the first batch of this log before it appends; "
+			f.SetEffects(finding.Effect{Harm: finding.WritesRefused, Text: refusal + f.Broker})
+		}
+	}
+}
