@@ -29,6 +29,9 @@ type Shape struct {
 	// Lived adds what a busy cluster collects: followers that are in sync but lack the last
 	// uncommitted batches, epochs without records, and what deleted or moved partitions leave.
 	Lived bool
+	// Purged lets DeleteRecords move each log start: into a batch, to the start of a segment, or to the end of the log.
+	// It can't be combined with Compacted, Diverged or Lived.
+	Purged bool
 }
 
 // Day is a generated, stopped cluster into which faults can be injected.

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -150,6 +151,34 @@ func (d *Day) Hurt() {
 		f := pick(d.dice, faults)
 		if path := f.strike(s); path != "" {
 			d.Faults = append(d.Faults, f.name+": "+strings.TrimPrefix(path, d.Root))
+		}
+	}
+	d.takeStock()
+}
+
+// CutPower lets all brokers crash. The newest log of most replicas then ends early or in zeros, or has a hole.
+func (d *Day) CutPower() {
+	for _, p := range d.Partitions {
+		for _, r := range p.Replicas {
+			s := &site{Day: d, replica: r}
+			s.remove(filepath.Join(r.disk.path, raw.CleanMarker))
+			s.logs = raw.Files(r.Path, ".log")
+			s.log = s.logs[len(s.logs)-1]
+			s.data = raw.Read(s.log)
+			batches, _ := split(s.data)
+			batch := pick(d.dice, batches)
+			at := batch.position + pick(d.dice, []int{0, 30})
+			switch d.dice.IntN(7) {
+			case 0, 1:
+				s.data = s.data[:at]
+			case 2, 3:
+				clear(s.data[at:])
+			case 4, 5:
+				clear(s.data[at : batch.position+len(batch.data)])
+			default:
+				continue
+			}
+			d.Faults = append(d.Faults, fmt.Sprintf("a power cut: %s at %d", strings.TrimPrefix(s.write(s.log, s.data), d.Root), at))
 		}
 	}
 	d.takeStock()

@@ -125,6 +125,36 @@ func (p *Partition) Load(path string) *Log {
 	return l
 }
 
+// Bounds returns the log start offset and the log end offset. A broker deletes a log that ends before its checkpointed
+// start, and continues there.
+func (l *Log) Bounds() (start, end int64) {
+	start = l.start
+	end = l.End()
+	if logs := raw.Files(l.path, ".log"); logs != nil {
+		start = max(start, raw.BaseOf(logs[0]))
+	}
+	return start, max(start, end)
+}
+
+// Stored returns the offsets of the live records that are intact in the files of a replica, even after damage.
+func (r *Replica) Stored() (offsets []int64) {
+	var data []byte
+	for _, log := range raw.Files(r.Path, ".log") {
+		data = append(data, raw.Read(log)...)
+	}
+	for _, b := range r.log {
+		if !bytes.Contains(data, b.Encode()) {
+			continue
+		}
+		for _, record := range b.Records {
+			if offset := b.BaseOffset + int64(record.OffsetDelta); offset >= r.partition.LogStart {
+				offsets = append(offsets, offset)
+			}
+		}
+	}
+	return offsets
+}
+
 // End returns the offset after the last batch, or 0.
 func (l *Log) End() int64 {
 	if len(l.batches) == 0 {

@@ -11,3 +11,7 @@ func TestRepairLaws(t *testing.T) { eachDay(t, 4, repairLaws) }
 func TestOneVerdict(t *testing.T) { eachDay(t, 3, oneVerdict) }
 
 func TestOneRemedy(t *testing.T) { eachDay(t, 2, oneRemedy) }
+
+func TestDeletedRecordsStayDeleted(t *testing.T) {
+	eachDayOf(t, purgedKinds(), 12, deletedRecordsStayDeleted)
+}

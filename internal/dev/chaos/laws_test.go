@@ -18,3 +18,9 @@ func TestLawsOnOneDay(t *testing.T) {
 		t.Run(law.name+"/"+k.name, func(t *testing.T) { law.check(newOperator(t, uint64(i)<<32|day, k.Shape), k) })
 	}
 }
+
+func TestDeletedRecordsOnOneDay(t *testing.T) {
+	const day = 12 // the first that the long test leaves out
+	k := purgedKinds()[0]
+	deletedRecordsStayDeleted(newOperator(t, day, k.Shape), k)
+}

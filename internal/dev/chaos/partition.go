@@ -37,6 +37,9 @@ type Partition struct {
 // Name returns the name of its directories.
 func (p *Partition) Name() string { return p.Topic + "-0" }
 
+// End returns the offset after the last record that was ever written.
+func (p *Partition) End() int64 { return int64(len(p.records)) }
+
 // Aborted reports whether the record at an offset was aborted.
 func (p *Partition) Aborted(offset int64) bool { return p.records[offset].aborted }
 
@@ -71,6 +74,10 @@ func (d *Day) addPartition(topic string, transactions, compacted bool) {
 	if !compacted && r.IntN(3) == 0 {
 		p.LogStart = r.Int64N(int64(len(p.records)) / 4)
 	}
+	if d.Purged {
+		batch := pick(r, p.batches[len(p.batches)/2:])
+		p.LogStart = pick(r, []int64{batch.LastOffset(), batch.BaseOffset, int64(len(p.records))})
+	}
 	d.Partitions = append(d.Partitions, p)
 	order := r.Perm(len(d.Nodes))[:2+r.IntN(2)]
 	for i, node := range order {
@@ -81,7 +88,7 @@ func (d *Day) addPartition(topic string, transactions, compacted bool) {
 		case last && d.Diverged:
 			replica.log, shared = p.abandoned(r)
 			replica.InSync, replica.divergence = false, p.batches[shared].BaseOffset
-		case last && r.IntN(4) == 0:
+		case last && !d.Purged && r.IntN(4) == 0:
 			shared -= 1 + r.IntN(shared/2)
 			replica.InSync, replica.log = false, p.batches[:shared]
 		case d.Lived && i > 0:
@@ -104,6 +111,10 @@ func (d *Day) writeReplica(replica *Replica, shared int) {
 	for i := 0; i < len(replica.log); i += 6 + r.IntN(8) {
 		bases = append(bases, replica.log[i].BaseOffset)
 	}
+	beginsAtLogStart := func(b batchtest.Batch) bool { return b.BaseOffset == p.LogStart }
+	if d.Purged && slices.ContainsFunc(replica.log, beginsAtLogStart) && r.IntN(4) > 0 {
+		bases = slices.Compact(slices.Sorted(slices.Values(append(bases, p.LogStart))))
+	}
 	whole := replica.log
 	if calm := pick(r, p.calm); p.Compacted && calm < min(shared, p.cleanable) {
 		replica.cleanedTo = p.batches[calm].BaseOffset
@@ -125,7 +136,8 @@ func (d *Day) writeReplica(replica *Replica, shared int) {
 		}
 	}
 	written.Files[raw.Epochs] = batchtest.EpochCheckpoint(replica.epochs(whole)...)
-	for ; len(bases) > 1 && bases[1] <= p.LogStart; bases = bases[1:] {
+	awaitsRetention := d.Purged && r.IntN(2) == 0 // which deletes the segments some minutes later
+	for ; !awaitsRetention && len(bases) > 1 && bases[1] <= p.LogStart; bases = bases[1:] {
 		for _, extension := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot"} {
 			written.Files[batchtest.FileName(bases[0], extension)] = nil
 		}
@@ -161,6 +173,9 @@ func (r *Replica) epochs(log []batchtest.Batch) (epochs []batchtest.EpochStart) 
 		if b.LastOffset() >= start && (epochs == nil || b.LeaderEpoch > epochs[len(epochs)-1].Epoch) {
 			epochs = append(epochs, batchtest.EpochStart{Epoch: b.LeaderEpoch, Offset: max(start, b.BaseOffset)})
 		}
+	}
+	if epochs == nil && start == r.end { // all records are deleted, but their last epoch stays
+		epochs = append(epochs, batchtest.EpochStart{Epoch: log[len(log)-1].LeaderEpoch, Offset: start})
 	}
 	if r.emptyEpoch > 0 {
 		epochs = append(epochs, batchtest.EpochStart{Epoch: r.emptyEpoch, Offset: r.end})

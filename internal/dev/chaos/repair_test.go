@@ -38,6 +38,8 @@ var kinds = []kind{
 	{name: "lived", Shape: chaos.Shape{Lived: true}},
 	{name: "lived-zookeeper", Shape: chaos.Shape{Lived: true, Compacted: true, ZooKeeper: true}},
 	{name: "lived-compacted", Shape: chaos.Shape{Lived: true, Compacted: true, TwoDisks: true}},
+	{name: "purged", Shape: chaos.Shape{Purged: true}},
+	{name: "purged-zookeeper", Shape: chaos.Shape{Purged: true, ZooKeeper: true}, apart: true},
 }
 
 func eachDay(t *testing.T, days uint64, test func(*operator, kind)) {

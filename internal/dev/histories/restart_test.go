@@ -68,8 +68,12 @@ func tryRestarts(t *testing.T, kafka restarter) {
 			if len(partitions) == 0 {
 				t.Skip("no replica of this history is suitable")
 			}
-			for round := range mishapsPerHistory {
+			for round := range mishapsPerHistory + len(purges) {
 				b := newLoneBroker(t, pick(dice, partitions))
+				var purged string
+				if round >= mishapsPerHistory {
+					purged = b.deleteRecords(dice, purges[round-mishapsPerHistory])
+				}
 				undamaged := b.restart(kafka)
 				commit := undamaged.Start + dice.Int64N(undamaged.End-undamaged.Start+1)
 				b.commit(commit)
@@ -78,7 +82,7 @@ func tryRestarts(t *testing.T, kafka restarter) {
 				if round < failedAppends {
 					suffer = b.failAppends
 				}
-				mishap := suffer(dice) + b.mayCrash(dice)
+				mishap := suffer(dice) + b.mayCrash(dice) + purged
 				intact := b.intactBatches()
 				plan := b.run("repair")
 				plain := b.restart(kafka)
@@ -91,6 +95,9 @@ func tryRestarts(t *testing.T, kafka restarter) {
 				}
 				repaired := b.restart(kafka)
 				for _, fault := range worseThan(plain, repaired, undamaged) {
+					t.Errorf("%s: %s", mishap, fault)
+				}
+				for _, fault := range deletedRecordsIn(plan, repaired, undamaged) {
 					t.Errorf("%s: %s", mishap, fault)
 				}
 				gone := without(intact, b.intactBatches())
