@@ -94,6 +94,9 @@ func TestRecordsThatTheIndexDoesNotListAsAborted(t *testing.T) {
 		{"a log without indexes", "A-a", "A-a", without(".txnindex", ".index", ".timeindex"), "[2]", ""},
 		{"an emptied batch", "(A)A-a", "aA-a", nil, "[3]", ""},
 		{"a crash", "A-a", "aaa", func(d *batchtest.LogDir) { d.Clean = false }, "[2]", ""},
+		{"a log start past the end", "A-a", "A-a", func(d *batchtest.LogDir) {
+			d.Files = map[string][]byte{"log-start-offset-checkpoint": batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: 90})}
+		}, "[2]", ""},
 		{"deleted records", "AA-a", "aA-a", func(d *batchtest.LogDir) {
 			d.Files = map[string][]byte{"log-start-offset-checkpoint": batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: 1})}
 		}, "[3]", ""},
