@@ -180,7 +180,7 @@ func (p *partitionCheck) suspectMissingAbort(f *finding.Finding) *suspicion {
 		}
 		wasReplaced := sizeOfLog(listing, base) < checkedSize
 		logStart := situation.LogStartOf(listing)
-		mayBeDeleted := logStart != p.known.LogStart && max(logStart.Value, logStart.Likely) > f.Offset
+		mayBeDeleted := logStart != p.known.LogStart && max(logStart.Value, logStart.ReplayFrom()) > f.Offset
 		return !wasReplaced && !mayBeDeleted && !p.txnIndexHas(f.File, f.LastOffset)
 	})
 	s.isReported = true

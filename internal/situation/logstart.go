@@ -29,8 +29,7 @@ type LogStart struct {
 	Likely int64
 
 	checkpoint Fact[int64]
-	// mayUseLikely means that the broker may be using Likely, because it is running or its checkpoint is unknown.
-	mayUseLikely bool
+	replayFrom int64
 }
 
 // Certainty is how well a log start offset is known.
@@ -66,9 +65,16 @@ func LogStartOf(p *logdir.Partition) LogStart {
 		s.Certainty = StartBelieved
 		s.Value = first
 	}
-	if len(epochs) > 0 && epochs[0].StartOffset > max(s.Value, first) && !predatesEpochs(p, epochs[0].StartOffset-1) {
-		s.Likely = epochs[0].StartOffset
-		s.mayUseLikely = !s.checkpoint.Known() || IsRunning(p)
+	s.replayFrom = s.DeletedBelow()
+	if len(epochs) == 0 || epochs[0].StartOffset <= max(s.Value, first) {
+		return s
+	}
+	firstEpochStart := epochs[0].StartOffset
+	if !s.checkpoint.Known() || IsRunning(p) { // the broker may be using a later start than the checkpoint
+		s.replayFrom = firstEpochStart
+	}
+	if !isFirstEpochOfLog(p, firstEpochStart) {
+		s.Likely = firstEpochStart
 	}
 	return s
 }
@@ -98,19 +104,19 @@ func certaintyOfLine(p *logdir.Partition, offset int64) Certainty {
 	return StartPastEnd
 }
 
-// predatesEpochs reports whether the segment with an offset begins with a message of the format v0 or v1. Those have no
-// leader epoch, so the first epoch begins after them although nothing was deleted.
-func predatesEpochs(p *logdir.Partition, offset int64) bool {
-	after := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > offset })
-	if after == 0 {
+// isFirstEpochOfLog reports whether the log explains by itself why its epochs begin at an offset. Either the earlier messages have
+// the format v0 or v1, which has no epochs, or there are none, as in a follower that has fetched a compacted log.
+func isFirstEpochOfLog(p *logdir.Partition, offset int64) bool {
+	earlier := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset >= offset })
+	if earlier == 0 {
 		return false
 	}
-	first := p.Segments[after-1].Log.FirstHeader()
-	return first != nil && first.IsLegacy()
+	first := p.Segments[earlier-1].Log.FirstHeader()
+	return first != nil && (first.IsLegacy() || earlier == 1 && first.BaseOffset() >= offset)
 }
 
-// Known reports whether any file shows the offset, if only as Likely.
-func (s LogStart) Known() bool { return s.Certainty != StartUnknown || s.Likely > 0 }
+// Known reports whether any file shows the offset, if only the leader epochs.
+func (s LogStart) Known() bool { return s.Certainty != StartUnknown || s.replayFrom > 0 }
 
 // HasLine reports whether log-start-offset-checkpoint lists the partition.
 func (s LogStart) HasLine() bool { return s.checkpoint.Source == CheckpointLine }
@@ -130,12 +136,7 @@ func (s LogStart) DeletedBelow() int64 {
 
 // ReplayFrom returns the highest offset at which a recovery or the log cleaner may have begun to follow the transactions
 // when it last wrote the indexes. It is 0 unless records were deleted without their segment, or the topic is tiered.
-func (s LogStart) ReplayFrom() int64 {
-	if s.mayUseLikely {
-		return s.Likely
-	}
-	return s.DeletedBelow()
-}
+func (s LogStart) ReplayFrom() int64 { return s.replayFrom }
 
 // StartOfCopy is what one copy of a partition contributes to SharedLogStart.
 type StartOfCopy struct {

@@ -1,9 +1,14 @@
 package situation
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -41,8 +46,11 @@ func TestLogStart(t *testing.T) {
 		"a purged copy":             {files{epochs: from(170)}, answers{StartUnknown, 0, 170, 0, 0, 170}},
 		"a damaged checkpoint":      {files{starts: "x", epochs: from(170)}, answers{StartUnknown, 0, 170, 0, 0, 170}},
 		"messages without an epoch": {files{starts: noLines, epochs: from(170), log: legacy}, answers{StartBelieved, 100, 0, 0, 0, 0}},
-		"no line yet":               {files{starts: noLines, epochs: from(170)}, answers{StartBelieved, 100, 170, 0, 0, 0}},
-		"an outdated line":          {files{starts: lineAt150, epochs: from(170)}, answers{StartConfirmed, 150, 170, 150, 150, 150}},
+		"a compacted beginning": {
+			files{starts: noLines, epochs: from(170), log: string(batchtest.OneRecord(170))}, answers{StartBelieved, 100, 0, 0, 0, 0},
+		},
+		"no line yet":      {files{starts: noLines, epochs: from(170)}, answers{StartBelieved, 100, 170, 0, 0, 0}},
+		"an outdated line": {files{starts: lineAt150, epochs: from(170)}, answers{StartConfirmed, 150, 170, 150, 150, 150}},
 		"a purged log without its end": {
 			files{starts: lineAt150, epochs: from(150), log: logUpTo(120)}, answers{StartConfirmed, 150, 0, 150, 150, 150},
 		},
@@ -64,6 +72,25 @@ func TestLogStart(t *testing.T) {
 		if got := (answers{s.Certainty, s.Value, s.Likely, s.Checkpointed(), s.DeletedBelow(), s.ReplayFrom()}); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
+	}
+}
+
+func TestARunningBrokerMayUseTheStartOfItsEpochs(t *testing.T) {
+	root := t.TempDir()
+	for name, content := range (files{"log-start-offset-checkpoint": lineAt150, "orders-0/leader-epoch-checkpoint": "0\n1\n3 170\n", "orders-0/" + firstLog: ""}) {
+		path := filepath.Join(root, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o777), os.WriteFile(path, []byte(content), 0o666)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, release := locktest.Hold(t, root)
+	defer release()
+	p, err := logdir.NewFS(t.Context(), logdir.FSOptions{}).Partition(filepath.Join(root, "orders-0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := LogStartOf(p); s.ReplayFrom() != 170 || s.DeletedBelow() != 150 {
+		t.Errorf("%+v", s)
 	}
 }
 

@@ -11,7 +11,9 @@ import (
 // For every log start offset and every damaged batch, the loss has exactly the records from that offset on.
 func TestDeletedRecordsAreNoLoss(t *testing.T) {
 	const end = 12
-	record := func(delta int32) batchtest.Record { return batchtest.Record{OffsetDelta: delta, Value: []byte("value")} }
+	record := func(delta int32) batchtest.Record {
+		return batchtest.Record{OffsetDelta: delta, Value: []byte("value")}
+	}
 	batches := [][]int32{{0, 1, 2}, {0, 2}, {0, 1, 2}, {0, 1, 2}} // the cleaner has removed offset 4
 	write := func(path string, content []byte) {
 		if err := os.WriteFile(path, content, 0o600); err != nil {
