@@ -22,10 +22,13 @@ func LacksRecords(b *recordbatch.Batch) bool {
 }
 
 // RecordsFrom counts the records of a batch from an offset inside it on. It only decodes a batch whose header doesn't
-// show that. If the records can't be decoded, each offset counts as one.
+// show that. If the records aren't available, each offset counts as one.
 func RecordsFrom(b *recordbatch.Batch, offset int64, decoder *recordbatch.Decoder) (records int64) {
 	offsets := b.LastOffset() + 1 - offset
 	if IsComplete(b) {
+		return offsets
+	}
+	if b.Data == nil { // only its header was read, or it is too large to be in memory
 		return offsets
 	}
 	for decoder.Reset(b); decoder.Next(); {

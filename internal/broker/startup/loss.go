@@ -276,7 +276,7 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 // isDeleted reports whether all records of a batch are below the log start offset. The header of a damaged batch is only
 // believed if it continues the previous batch. A low offset after a batch with live records is wrong, and not deleted.
 func (c *lossCounter) isDeleted(b *recordbatch.Batch, intact bool) bool {
-	isInPlace := intact && b.LastOffset() >= c.next || b.BaseOffset() == c.next
+	isInPlace := b.LastOffset() >= max(c.next, 0) && (intact || b.BaseOffset() == c.next)
 	return isInPlace && c.lost.Records == 0 && b.LastOffset() < c.deletedBelow
 }
 
@@ -323,7 +323,7 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 			first = min(first, c.decoder.Record().Offset)
 		}
 	}
-	if first < c.deletedBelow && c.deletedBelow <= b.LastOffset() {
+	if 0 <= first && first < c.deletedBelow && c.deletedBelow <= b.LastOffset() {
 		records = logcheck.RecordsFrom(b, c.deletedBelow, &c.decoder)
 		first = c.deletedBelow
 	}
