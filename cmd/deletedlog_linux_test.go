@@ -65,8 +65,11 @@ func TestTheRescueInJSON(t *testing.T) {
 	logDir := killedExample(t)
 	stopBroker := holdWithLogs(t, logDir)
 	log := filepath.Join(logDir, newestOfOrders+".log")
+	content, err := os.ReadFile(log)
+	must(t, err)
+	must(t, os.Truncate(log, 0)) // logrotate's copytruncate, whose copy is then moved back
 	must(t, os.Remove(log))
-	must(t, os.WriteFile(log, []byte("another file"), 0o644))
+	must(t, os.WriteFile(log, content, 0o644))
 	output := filepath.Join(t.TempDir(), "out")
 	type object struct {
 		Type, File, Copy, Reason, Command string

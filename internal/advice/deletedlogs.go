@@ -10,6 +10,6 @@ func RescueDeletedLogs(arguments ...Word) Command {
 	return rescue.Args("--apply", "--keep-in").With(Out).With(arguments...)
 }
 
-// RescueIsUrgent says why a rescue can't wait. A broker exits if it fails to rename a deleted log, or to create a file in
-// a deleted directory.
-const RescueIsUrgent = "this is urgent, because retention or a roll to a new segment can make the broker exit"
+// RescueIsUrgent says why a rescue can't wait. A broker exits if it fails to rename a deleted log, to create a file in a
+// deleted directory, or to read the cleaner's checkpoint.
+const RescueIsUrgent = "this is urgent, because retention, compaction or a segment roll can make the broker exit"

@@ -23,13 +23,20 @@ type LiveDir struct {
 	// Path names the directory for people.
 	Path string
 
+	// root and self are the open directory. They are zero while a log dir is absent.
 	root dirHandle
 	self *os.File
-	// output is the directory that the user has named, or nil for a broker's log dir.
-	output *Dir
+	// output is the directory that the user has named, and sources are the paths that it must stay out of. output is nil for
+	// a broker's log dir.
+	output  *Dir
+	sources []string
+	// parent is the directory that has a log dir under the name base. It is nil if it can't be opened.
+	parent *os.Root
+	base   string
 }
 
-// OpenLiveLogDir opens a log dir by the path that a running broker has for it. That changes nothing.
+// OpenLiveLogDir opens a log dir by the path that a running broker has for it. That changes nothing. If somebody has
+// deleted the log dir, it counts as empty until Restore creates it.
 func OpenLiveLogDir(broker brokerlock.Process, path string) (*LiveDir, error) {
 	// A symbolic link in a container must not lead into this program's file system.
 	top, err := os.OpenRoot(broker.Reach("/"))
@@ -37,15 +44,28 @@ func OpenLiveLogDir(broker brokerlock.Process, path string) (*LiveDir, error) {
 		return nil, err
 	}
 	defer top.Close()
+	d := &LiveDir{Path: path, base: filepath.Base(path)}
+	d.parent, _ = top.OpenRoot("." + filepath.Dir(path)) // only Restore needs it
 	root, err := top.OpenRoot("." + path)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = d.use(dirHandle{root})
 	}
-	self, err := root.Open(".")
-	if err != nil {
-		return nil, errors.Join(err, root.Close())
+	if mayRestore := errors.Is(err, fs.ErrNotExist) && d.parent != nil; err != nil && !mayRestore {
+		return nil, errors.Join(err, d.Close())
 	}
-	return &LiveDir{Path: path, root: dirHandle{root}, self: self}, nil
+	return d, nil
+}
+
+// use makes an open directory the log dir.
+func (d *LiveDir) use(root dirHandle) error {
+	self, err := root.Root.Open(".")
+	if err != nil {
+		return errors.Join(err, root.Close())
+	}
+	_ = d.closeItself() // it was deleted
+	d.root = root
+	d.self = self
+	return nil
 }
 
 // OpenLiveOutput opens a directory outside of the sources and of every log dir, which may have files already. If it
@@ -56,7 +76,38 @@ func OpenLiveOutput(path string, sources []string, like fs.FileInfo) (*LiveDir, 
 	if err != nil {
 		return nil, err
 	}
-	return &LiveDir{Path: path, root: output.fs.(dirHandle), self: output.runLock, output: output}, nil
+	return &LiveDir{Path: path, root: output.fs.(dirHandle), self: output.runLock, output: output, sources: sources}, nil
+}
+
+// Restore opens the directory anew if somebody has deleted it, and creates it for the owner of the file like if necessary.
+func (d *LiveDir) Restore(like fs.FileInfo) error {
+	if d.self != nil {
+		if now, err := locate(d.self); err != nil || !now.IsDeleted {
+			return nil
+		}
+	}
+	if d.output != nil {
+		restored, err := OpenLiveOutput(d.Path, d.sources, like)
+		if err != nil {
+			return err
+		}
+		d.output.removable = nil // that path is the new directory's now
+		_ = d.output.Close()
+		*d = *restored
+		return nil
+	}
+	if d.parent == nil {
+		return &fs.PathError{Op: "open", Path: d.Path, Err: fs.ErrNotExist}
+	}
+	root, err := dirHandle{d.parent}.mkdirAndEnter(d.base, d.accessLike(like))
+	if err != nil {
+		return err
+	}
+	return d.use(root)
+}
+
+func locate(f *os.File) (brokerlock.OpenFile, error) {
+	return brokerlock.Self.OpenFile(strconv.Itoa(int(f.Fd())))
 }
 
 // accessLike returns the access for the copy of a file, and for a directory that holds it.
@@ -79,22 +130,43 @@ func (d *LiveDir) Close() error {
 	if d.output != nil {
 		return d.output.Close()
 	}
+	return errors.Join(d.closeItself(), dirHandle{d.parent}.Close())
+}
+
+func (d *LiveDir) closeItself() error {
+	if d.self == nil {
+		return nil
+	}
 	return errors.Join(d.self.Close(), d.root.Close())
 }
 
 // Space measures the directory's file system.
-func (d *LiveDir) Space() (logdir.Space, error) {
-	return spaceAt(filepath.Join("/proc/self/fd", strconv.Itoa(int(d.self.Fd()))))
+func (d *LiveDir) Space() (space logdir.Space, err error) {
+	measure := func(dir *os.File) (err error) {
+		space, err = spaceAt(filepath.Join("/proc/self/fd", strconv.Itoa(int(dir.Fd()))))
+		return err
+	}
+	if d.self == nil {
+		err = dirHandle{d.parent}.withFile(measure)
+	} else {
+		err = measure(d.self)
+	}
+	return space, err
 }
 
 // Lstat describes a file, or a symbolic link itself.
-func (d *LiveDir) Lstat(name string) (fs.FileInfo, error) { return d.root.Lstat(name) }
+func (d *LiveDir) Lstat(name string) (fs.FileInfo, error) {
+	if d.self == nil {
+		return nil, &fs.PathError{Op: "lstat", Path: filepath.Join(d.Path, name), Err: fs.ErrNotExist}
+	}
+	return d.root.Lstat(name)
+}
 
 // Open opens a regular file for reading.
 func (d *LiveDir) Open(name string) (*os.File, error) { return d.openRegular(name, os.O_RDONLY) }
 
 func (d *LiveDir) openRegular(name string, flag int) (*os.File, error) {
-	info, err := d.root.Lstat(name)
+	info, err := d.Lstat(name)
 	if err != nil {
 		return nil, err
 	}
@@ -123,6 +195,9 @@ func (d *LiveDir) Continue(name string, examined fs.FileInfo) (*GrowingFile, err
 // Create creates an empty file that must not exist, and any missing directories. They get the owner of the file like.
 func (d *LiveDir) Create(name string, like fs.FileInfo) (*GrowingFile, error) {
 	access := d.accessLike(like)
+	if err := d.Restore(like); err != nil {
+		return nil, err
+	}
 	if err := d.ensureDir(filepath.Dir(name), access); err != nil {
 		return nil, err
 	}
@@ -139,7 +214,7 @@ func (d *LiveDir) Create(name string, like fs.FileInfo) (*GrowingFile, error) {
 }
 
 func (d *LiveDir) ensureDir(name string, access Access) error {
-	if _, err := d.root.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := d.root.Lstat(name); name == "." || !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err := d.ensureDir(filepath.Dir(name), access); err != nil {
@@ -206,9 +281,7 @@ func (g *GrowingFile) ReadAt(p []byte, position int64) (int, error) {
 func (g *GrowingFile) Stat() (fs.FileInfo, error) { return g.file.Stat() }
 
 // Locate returns the path that the file has now, or had when it was deleted.
-func (g *GrowingFile) Locate() (brokerlock.OpenFile, error) {
-	return brokerlock.Self.OpenFile(strconv.Itoa(int(g.file.Fd())))
-}
+func (g *GrowingFile) Locate() (brokerlock.OpenFile, error) { return locate(g.file) }
 
 // AppendAt writes the part of p that belongs past the end of the file, given that p belongs at a position. A position
 // past the end leaves a hole. Unlike with O_APPEND, two programs that add the same bytes don't add them twice.

@@ -60,24 +60,31 @@ func (r *rescue) apply(ctx context.Context, output string, observer Observer) (*
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%w. Nothing was saved yet. %s", withLimitHint(err), keepRunning)
+		return nil, fmt.Errorf("%w. Nothing was saved yet. %s", r.withLimitHint(err), keepRunning)
 	case len(r.logs) == 0:
-		return &Result{PID: r.broker.PID, Applied: true}, nil
+		return r.withoutDeletedLogs(true /* applied */), nil
 	}
 	run := &rounds{rescue: r, observer: observer}
 	for number := 0; ; number++ {
 		if isOver, err := run.round(ctx, number); isOver {
 			return r.result(), err
 		}
-		if err := clock.Sleep(ctx, pause); err != nil {
-			return r.result(), run.interrupt(err)
+		if err := clock.Sleep(ctx, pause); err == nil {
+			continue
 		}
+		if !r.broker.HasExited() {
+			return r.result(), run.interrupt(ctx.Err())
+		}
+		// Another run couldn't continue this one, so the operator must insist: a second signal kills the process.
+		ctx = context.WithoutCancel(ctx)
+		run.told = keepBrokerRunning // repeat the warning, if a log is still unsaved
 	}
 }
 
-func withLimitHint(err error) error {
+func (r *rescue) withLimitHint(err error) error {
+	const filesPerLog, otherFiles = 2, 100
 	if errors.Is(err, syscall.EMFILE) {
-		return fmt.Errorf("%w; raise ulimit -n to more than twice the number of deleted logs", err)
+		return fmt.Errorf("%w; raise ulimit -n to at least %d", err, filesPerLog*len(r.open.Deleted)+otherFiles)
 	}
 	return err
 }
@@ -130,7 +137,7 @@ func (r *rounds) round(ctx context.Context, number int) (isOver bool, err error)
 		r.follow(ctx, log, isThorough)
 	}
 	if ctx.Err() != nil {
-		return true, r.interrupt(ctx.Err())
+		return false, nil // the pause that follows handles the interrupt
 	}
 	hasNewCopies := r.completeNewCopies(ctx)
 	if isThorough {
@@ -150,7 +157,7 @@ func (r *rounds) scan() {
 		return
 	}
 	if err != nil && r.scanFailure == nil {
-		r.observer.Failed(Log{}, withLimitHint(err))
+		r.observer.Failed(Log{}, r.withLimitHint(err))
 	}
 	r.scanFailure = err
 }
@@ -170,6 +177,9 @@ func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) 
 	if ctx.Err() != nil {
 		return
 	}
+	if r.open.Uses(log.source.Place) {
+		log.wasPlaceInUse = true
+	}
 	if err == nil && log.idleRounds > 0 {
 		err = log.dropIndexBesideZeros()
 	}
@@ -182,7 +192,7 @@ func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) 
 
 func (r *rounds) setFailure(log *followedLog, err error) {
 	if err != nil && log.failure == nil {
-		r.observer.Failed(log.Log, withLimitHint(err))
+		r.observer.Failed(log.Log, r.withLimitHint(err))
 	}
 	log.failure = err
 }
@@ -192,6 +202,9 @@ func (r *rounds) completeNewCopies(ctx context.Context) bool {
 	fresh := r.selectLogs(func(log *followedLog) bool { return log.failure == nil && !log.isDurable })
 	if len(fresh) == 0 {
 		return false
+	}
+	for _, log := range fresh {
+		log.Supersedes = r.supersedesPlace(ctx, log)
 	}
 	r.restoreTopicIDs(ctx, fresh)
 	r.sync(ctx, fresh)
@@ -205,6 +218,7 @@ func (r *rounds) releaseClosed(ctx context.Context) {
 	}
 	r.sync(ctx, r.selectLogs(isFinished))
 	for _, log := range r.selectLogs(isFinished) {
+		log.Supersedes = r.supersedesPlace(ctx, log)
 		log.close()
 		r.finished = append(r.finished, log.Log)
 		if r.byDescriptor[log.source.Descriptor] == log { // another file may get the same descriptor and inode
@@ -270,7 +284,8 @@ func (r *rounds) instruct(hasNewCopies bool) (isOver bool, err error) {
 		r.tell(keepBrokerRunning)
 	case r.hasExited:
 		return len(r.logs) == 0, nil
-	case !isBehind && (hasNewCopies || r.told != stopBroker):
+	case isBehind || r.broker.HasExited(): // the next round goes on
+	case hasNewCopies || r.told != stopBroker:
 		r.told = stopBroker
 		r.observer.MayStop(r.result())
 	}

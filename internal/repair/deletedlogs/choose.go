@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
@@ -26,7 +27,7 @@ const (
 	// BeingDeleted means that there is a .log.deleted, so the broker seems to be removing the segment. Putting the log back
 	// would revive a segment before a gap.
 	BeingDeleted Reason = "being-deleted"
-	// NoPlace means that the log was last outside of the broker's partitions, or that its whole log dir is gone.
+	// NoPlace means that the log was last outside of the partitions in the broker's log dirs.
 	NoPlace Reason = "no-place"
 	// NoRoom means that the copy would leave the broker too little room.
 	NoRoom Reason = "no-room"
@@ -109,6 +110,11 @@ func (r *rescue) examine(ctx context.Context, s *source, dir *place.LiveDir, nam
 
 // beginCopy opens the copy of a log, in its place if that is possible.
 func (r *rescue) beginCopy(ctx context.Context, log *followedLog) error {
+	if log.logDir != nil {
+		if err := log.logDir.Restore(log.source.File); err != nil {
+			return r.beginInOutput(ctx, log, WriteFailed, err)
+		}
+	}
 	t, reason := r.examinePlace(ctx, log)
 	if reason == PlaceTaken && log.hasDiverged {
 		reason = Diverged
@@ -126,6 +132,9 @@ func (r *rescue) beginCopy(ctx context.Context, log *followedLog) error {
 // subdirectories 2, 3 and so on, each of which has partition directories again. cause is the error that the place gave.
 func (r *rescue) beginInOutput(ctx context.Context, log *followedLog, reason Reason, cause error) error {
 	const mostTries = 100
+	if err := r.output.Restore(log.source.File); err != nil {
+		return errors.Join(cause, err)
+	}
 	name := filepath.Join(partitionDirOf(log.source.Place), filepath.Base(log.source.Place))
 	t, isFree := r.examine(ctx, log.source, r.output, name)
 	for try := 2; !isFree && try <= mostTries && ctx.Err() == nil; try++ {
@@ -145,14 +154,36 @@ func (r *rescue) beginInOutput(ctx context.Context, log *followedLog, reason Rea
 	return nil
 }
 
-// partitionDirOf returns the name of the partition directory in which a log was last. That may be one level up, as
-// with logrotate's olddir.
+// partitionDirOf returns the name of the partition directory in which a log was last. That may be one level up, as with
+// logrotate's olddir, or have a suffix such as .bak.
 func partitionDirOf(path string) string {
 	dir := filepath.Dir(path)
-	for _, name := range []string{filepath.Base(dir), filepath.Base(filepath.Dir(dir))} {
+	own := filepath.Base(dir)
+	for _, name := range []string{own, strings.TrimSuffix(own, filepath.Ext(own)), filepath.Base(filepath.Dir(dir))} {
 		if _, isPartition := logdir.ParsePartitionDir(name); isPartition {
 			return name
 		}
 	}
 	return UnknownPartition
+}
+
+// supersedesPlace reports whether the log's place has a file that the next broker must not load, because it has other
+// records than the source. An example is an earlier copy from before a follower's truncation. Such a file may be perfectly
+// valid, so no check would object to it. If it is merely longer, it may instead have what logrotate took from the source.
+func (r *rescue) supersedesPlace(ctx context.Context, log *followedLog) bool {
+	brokerHasMovedOn := log.Reason == BeingDeleted || log.wasPlaceInUse
+	if log.Reason == InPlace || log.logDir == nil || brokerHasMovedOn || log.source.lacksBeginning() {
+		return false
+	}
+	other, err := log.logDir.Open(log.nameInLogDir())
+	if err != nil {
+		return false
+	}
+	defer other.Close()
+	info, err := other.Stat()
+	if err != nil {
+		return false
+	}
+	agrees, err := log.source.equals(ctx, other, 0, min(info.Size(), log.Size), r.comparing)
+	return log.Reason == Diverged || err == nil && !agrees
 }

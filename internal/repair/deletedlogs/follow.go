@@ -31,6 +31,8 @@ type followedLog struct {
 	idleRounds int
 	// hasDiverged means that an earlier copy was given up, because the source didn't continue it.
 	hasDiverged bool
+	// wasPlaceInUse means that the broker has been seen to use another file in the log's place, which is then the newer one.
+	wasPlaceInUse bool
 	// isReported means that the operator knows of the current copy, and isDurable that it was synced since it was opened.
 	isReported, isDurable bool
 	// failure is the reason why the copy is incomplete, or nil.

@@ -30,7 +30,7 @@ type rescue struct {
 	broker              brokerlock.Process
 	// open is the last listing of the broker's files.
 	open *logdir.OpenLogs
-	// logDirs has the broker's log dirs by the paths that it sees. One that is gone is nil.
+	// logDirs has the broker's log dirs by the paths that it sees. One that can't be opened is nil.
 	logDirs map[string]*place.LiveDir
 	output  *place.LiveDir
 	room    *room
@@ -78,7 +78,10 @@ func (r *rescue) plan(ctx context.Context) (*Result, error) {
 	if err := r.openDeleted(); err != nil {
 		return nil, fmt.Errorf("%w. %s", err, keepRunning)
 	}
-	result := &Result{PID: r.broker.PID}
+	if len(r.logs) == 0 {
+		return r.withoutDeletedLogs(false /* applied */), nil
+	}
+	result := &Result{PID: r.broker.PID, Next: r.plannedStep()}
 	for _, log := range r.logs {
 		var t target
 		t, log.Reason = r.examinePlace(ctx, log)
@@ -91,9 +94,6 @@ func (r *rescue) plan(ctx context.Context) (*Result, error) {
 			}
 		}
 		result.Logs = append(result.Logs, log.Log)
-	}
-	if len(result.Logs) > 0 {
-		result.Next = r.plannedStep()
 	}
 	return result, ctx.Err()
 }
@@ -149,7 +149,6 @@ func (r *rescue) givenAs(path string) string {
 	return ""
 }
 
-// openLogDir doesn't create a log dir that is gone, because its disk may be too.
 func (r *rescue) openLogDir(path string) {
 	if _, isKnown := r.logDirs[path]; isKnown {
 		return

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -63,7 +64,7 @@ func TestWhereACopyGoes(t *testing.T) {
 		{"an earlier copy", func(s *scene) { s.write(newest, s.source(newest)[:5000]) }, InPlace, newest},
 		{"a complete copy", func(s *scene) { s.write(newest, s.source(newest)) }, InPlace, newest},
 		{"another file", func(s *scene) { s.write(newest, records(3, 9000)) }, PlaceTaken, inOutput},
-		{"a file that only differs at its start", func(s *scene) {
+		{"another file that only differs at its start", func(s *scene) {
 			s.write(newest, append([]byte{0}, s.source(newest)[1:]...))
 		}, PlaceTaken, inOutput},
 		{"copytruncate, and the copy moved back", func(s *scene) {
@@ -96,6 +97,7 @@ func TestWhereACopyGoes(t *testing.T) {
 		}, BeingDeleted, inOutput},
 		{"moved out with its directory", renameAndRemove("elsewhere/t-0/00000000000000000100.log"), NoPlace, inOutput},
 		{"moved into a subdirectory", renameAndRemove("data/t-0/old/00000000000000000100.log.1"), NoPlace, inOutput},
+		{"its directory renamed", renameAndRemove("data/t-0.bak/00000000000000000100.log"), NoPlace, inOutput},
 		{"moved out alone", renameAndRemove("a/b/00000000000000000100.log"), NoPlace, "out/unknown-partition/00000000000000000100.log"},
 		{"a disk that is nearly full", func(s *scene) {
 			s.remove(newest)
@@ -121,14 +123,16 @@ func TestWhereACopyGoes(t *testing.T) {
 			s.wantCopy(c.copy, newest)
 			s.wantSaid("copied "+string(c.reason), "stop")
 			wantOnlyAppends(t, before)
-			next := "kafsck status " + s.at("data")
-			if c.reason != InPlace {
-				next = "kafsck repair --from " + filepath.Dir(filepath.Dir(s.at(c.copy))) + " " + s.at("data")
-			} else if s.exists("out") {
-				t.Error("the unused output directory stays")
+			if result.Next.Line() != s.ready.Next.Line() || result.LeavesDamage() != (c.reason != InPlace) {
+				t.Errorf("the next step is %q, and then %q", s.ready.Next.Line(), result.Next.Line())
 			}
-			if s.ready.Next.Line() != next || result.Next.Line() != next || result.LeavesDamage() != (c.reason != InPlace) {
-				t.Errorf("the next step is %q, and then %q; want %q", s.ready.Next.Line(), result.Next.Line(), next)
+			switch contradicts := strings.HasPrefix(c.name, "another file"); {
+			case contradicts:
+				s.wantReplaced(result)
+			case c.reason == InPlace && (s.exists("out") || result.Next.Line() != "kafsck status "+s.at("data")):
+				t.Errorf("the unused output directory stays, or the next step is %q", result.Next.Line())
+			case c.reason != InPlace && result.Next.Line() != "kafsck repair --from "+s.at("out")+" "+s.at("data"):
+				t.Errorf("the next step is %q", result.Next.Line())
 			}
 			if mustMove := strings.Contains(c.copy, UnknownPartition); mustMove != (result.Next.Why != "") {
 				t.Errorf("the step says %q", result.Next.Why)
@@ -184,15 +188,42 @@ func TestALogWithoutItsNameIsKnownByItsBatches(t *testing.T) {
 	}
 }
 
-func TestADeletedLogDirIsNotCreatedAgain(t *testing.T) {
+func TestADeletedLogDirIsCreatedAgain(t *testing.T) {
 	s := newScene(t)
 	s.remove("data")
-	s.rescue()
-	s.wantCopy(inOutput, newest)
-	s.wantCopy("out/t-0/00000000000000000000.log", closed)
-	if s.exists("data") {
-		t.Error("the log dir is back")
+	plan, err := s.newRescue().plan(t.Context())
+	if err != nil || len(plan.Logs) != 2 || plan.Elsewhere() > 0 || s.exists("data") {
+		t.Errorf("the plan is %+v (%v)", plan, err)
 	}
+	s.rescue(func() { s.remove("data") })
+	s.wantCopy(newest, newest)
+	s.wantCopy(closed, closed)
+}
+
+func TestADeletedOutputDirectoryIsCreatedAgain(t *testing.T) {
+	s := newScene(t)
+	s.write(newest, records(3, 100))
+	s.rescue(func() { s.remove("out") })
+	s.wantCopy(inOutput, newest)
+}
+
+func TestAnInterruptAfterTheExitLosesNothing(t *testing.T) {
+	s := newScene(t)
+	s.remove(newest)
+	writes := 0
+	_, err := s.follow(func() {
+		s.failWrite = func(string) error {
+			if writes++; writes < 12 { // until some scans after the interrupt
+				return syscall.ENOSPC
+			}
+			return nil
+		}
+		s.produce(newest, records(5, 700))
+		s.exit()
+	})
+	check(t, err)
+	s.wantCopy(inOutput, newest)
+	s.wantSaid("copied ", "stop", "failed", "wait true", "wait true", "copied write-failed")
 }
 
 func TestTheBrokersOtherLogDirsAreRescuedToo(t *testing.T) {
@@ -307,7 +338,7 @@ func TestAFollowerTruncates(t *testing.T) {
 		s := newScene(t)
 		s.remove(newest)
 		first := s.source(newest)
-		s.rescue(func() {
+		result := s.rescue(func() {
 			s.truncate(newest, 8000)
 			if refetched > 0 {
 				s.produce(newest, records(7, refetched))
@@ -318,6 +349,7 @@ func TestAFollowerTruncates(t *testing.T) {
 		if !bytes.Equal(s.read(newest), first) || !s.ready.LeavesDamage() {
 			t.Error("the first copy was changed, or counts as complete")
 		}
+		s.wantReplaced(result)
 	}
 }
 
@@ -590,6 +622,13 @@ func TestRandomHistories(t *testing.T) {
 			}
 			if len(result.Logs) == 0 {
 				t.Error("no log was saved")
+			}
+			// Whatever remains in the place without a warning must agree with the broker's log, as far as both reach.
+			inPlace, source := s.read(newest), s.source(newest)
+			common := min(len(inPlace), len(source))
+			isWarnedOf := slices.ContainsFunc(result.Logs, func(log Log) bool { return log.Supersedes })
+			if !isWarnedOf && !bytes.Equal(inPlace[:common], source[:common]) {
+				t.Errorf("the place has other records, but the next step is %s", result.Next.Line())
 			}
 		})
 	}

@@ -19,6 +19,8 @@ type Log struct {
 	Cause  error
 	// Size is that of the copy. Present is how much of it was there already.
 	Size, Present int64
+	// Supersedes means that the file in the place has other records than the copy, which are out of date.
+	Supersedes bool
 	// LacksTopicID means that the log's partition has no partition.metadata, and that the rescue couldn't create it.
 	LacksTopicID bool
 }
@@ -52,6 +54,13 @@ func (r *Result) LeavesDamage() bool {
 	return r.Elsewhere() > 0 || slices.ContainsFunc(r.Logs, func(log Log) bool { return log.LacksTopicID })
 }
 
+// withoutDeletedLogs returns the result for a broker that has none open.
+func (r *rescue) withoutDeletedLogs(applied bool) *Result {
+	step := advice.Do("if a log is missing, it may only have been moved. Keep the broker running, and check its files",
+		advice.Kafsck("status").Paths(r.reachableLogDirs()...))
+	return &Result{PID: r.broker.PID, Applied: applied, Next: step}
+}
+
 // plannedStep returns the step that carries out a plan.
 func (r *rescue) plannedStep() advice.Step {
 	arguments := advice.Command{}
@@ -65,19 +74,37 @@ func (r *rescue) plannedStep() advice.Step {
 }
 
 // stepAfterExit returns what to do once the broker has exited. kafsck status doesn't know the output directory, and would
-// offer to give its records up, so the step names the repair that uses them.
+// offer to give its records up, so the step names the commands that use them.
 func (r *rescue) stepAfterExit(logs []Log) advice.Step {
+	var replacing advice.Step
+	var toRepair []Log
+	for _, log := range logs {
+		switch {
+		case log.Supersedes: // a repair would take a valid file in the place for the right one, or join the two
+			replacing = replacing.Then(advice.ReplaceFile(log.Place, log.Copy, log.Copy+".replaced"))
+		case log.Reason != InPlace:
+			toRepair = append(toRepair, log)
+		}
+	}
+	step := r.checkOrRepair(toRepair)
+	if len(replacing.Commands) > 0 {
+		step.Instruction = "replace each file that contradicts the broker's log with the copy, which keeps the old file. Then " + step.Instruction
+		step.Commands = slices.Concat(replacing.Commands, step.Commands)
+	}
+	return step
+}
+
+// checkOrRepair returns the repair that takes the records of some copies, or the check if there are none.
+func (r *rescue) checkOrRepair(logs []Log) advice.Step {
+	if len(logs) == 0 {
+		return advice.Do("check whether it is safe to start the broker", advice.Kafsck("status").Paths(r.reachableLogDirs()...))
+	}
 	var from []string
 	hasUnknownPartition := false
 	for _, log := range logs {
-		if log.Reason != InPlace {
-			partitionDir := filepath.Dir(log.Copy)
-			from = append(from, filepath.Dir(partitionDir))
-			hasUnknownPartition = hasUnknownPartition || filepath.Base(partitionDir) == UnknownPartition
-		}
-	}
-	if len(from) == 0 {
-		return advice.Do("check whether it is safe to start the broker", advice.Kafsck("status").Paths(r.reachableLogDirs()...))
+		partitionDir := filepath.Dir(log.Copy)
+		from = append(from, filepath.Dir(partitionDir))
+		hasUnknownPartition = hasUnknownPartition || filepath.Base(partitionDir) == UnknownPartition
 	}
 	slices.Sort(from)
 	command := advice.Kafsck("repair")

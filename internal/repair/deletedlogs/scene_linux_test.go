@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -170,6 +171,22 @@ func (s *scene) wantCopy(name, of string) {
 	s.t.Helper()
 	if got, want := s.read(name), s.source(of); !s.exists(name) || !bytes.Equal(got, want) {
 		s.t.Errorf("%s has %d bytes, which aren't the %d of the broker's log; the rescue said %q", name, len(got), len(want), s.said)
+	}
+}
+
+// wantReplaced carries out the commands before the check, which must put the newest log back and keep the other file.
+func (s *scene) wantReplaced(result *Result) {
+	s.t.Helper()
+	other := s.read(newest)
+	commands, endsWithCheck := strings.CutSuffix(result.Next.Line(), " && kafsck status "+s.at("data"))
+	if !endsWithCheck {
+		s.t.Fatalf("the next step is %s", commands)
+	}
+	check(s.t, exec.Command("/bin/sh", "-c", commands).Run())
+	s.wantCopy(newest, newest)
+	kept, err := os.ReadFile(filepath.Join(result.Logs[0].Copy+".replaced", filepath.Base(newest)))
+	if err != nil || !bytes.Equal(kept, other) {
+		s.t.Errorf("the other file isn't kept (%v)", err)
 	}
 }
 

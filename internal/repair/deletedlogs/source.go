@@ -121,3 +121,11 @@ func (s *source) equals(ctx context.Context, other io.ReaderAt, from, to int64, 
 	}
 	return true, nil
 }
+
+// lacksBeginning reports whether the log begins with zeros, as it does if the broker has gone on writing after
+// logrotate's copytruncate.
+func (s *source) lacksBeginning() bool {
+	var header, zeros [recordbatch.HeaderSize]byte
+	_, err := s.file.ReadAt(header[:], 0)
+	return err == nil && header == zeros
+}

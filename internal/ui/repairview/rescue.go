@@ -2,6 +2,7 @@ package repairview
 
 import (
 	"cmp"
+	"os"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -44,7 +45,7 @@ type rescueWaitJSON struct {
 var rescueReasons = map[deletedlogs.Reason]string{
 	deletedlogs.PlaceTaken:   "another file is in its place",
 	deletedlogs.BeingDeleted: "the broker seems to be deleting that segment",
-	deletedlogs.NoPlace:      "it wasn't in a partition of an existing log dir",
+	deletedlogs.NoPlace:      "it had been moved out of the broker's partitions",
 	deletedlogs.NoRoom:       "the broker's disk has too little room",
 	deletedlogs.WriteFailed:  "its place can't be written",
 	deletedlogs.Diverged:     "the copy in its place no longer matches, as after a follower's truncation",
@@ -136,8 +137,8 @@ func (p Rescue) MustWait(brokerHasExited bool) {
 		p.Object(rescueWaitJSON{Type: "rescue-wait", BrokerExited: brokerHasExited})
 	}
 	if brokerHasExited {
-		p.Warn("the broker has exited, so only this process still has the logs that aren't saved. Don't interrupt it. " +
-			"Remove the cause, for example by making room; kafsck keeps trying")
+		p.Warn("the broker has exited, so only this process still has the logs that aren't saved. Ending it loses them. "+
+			"Remove the cause, for example by making room; kafsck keeps trying. To use another disk, run a second rescue with --pid %d", os.Getpid())
 		return
 	}
 	p.Warn("don't stop the broker now. Remove the cause, for example by making room; kafsck keeps trying, and tells you when you can stop it")
@@ -153,22 +154,22 @@ func (p Rescue) Done(result *deletedlogs.Result) {
 	p.RaiseExitCode(ui.ExitIfDamaged(result.LeavesDamage()))
 	if !p.JSON() && len(result.Logs) > 0 {
 		p.Line("")
-		p.Fit("done: the broker has exited, and the copies have all that it wrote")
+		p.Fit("done: the broker has exited, and the copies above are complete")
 	}
 	p.summary(result)
 }
 
 func (p Rescue) summary(result *deletedlogs.Result) {
-	switch {
-	case p.JSON():
+	if p.JSON() {
 		summary := p.summaryJSON("rescue-summary", result)
 		summary.Exit = new(p.Code())
 		p.Object(summary)
-	case len(result.Logs) == 0:
-		p.Fit("the broker (process %d) has no deleted log open, so there is nothing to rescue", result.PID)
-	default:
-		p.Next(result.Next)
+		return
 	}
+	if len(result.Logs) == 0 {
+		p.Fit("the broker (process %d) has no deleted log open, so there is nothing to rescue", result.PID)
+	}
+	p.Next(result.Next)
 }
 
 func (p Rescue) summaryJSON(kind string, result *deletedlogs.Result) rescueSummaryJSON {
