@@ -196,7 +196,7 @@ func similarFlags(cmd *cobra.Command, name string) (near []string) {
 	}
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden {
+		if !f.Hidden && !negates(name, f.Name) {
 			names = append(names, f.Name)
 		}
 	})
@@ -219,7 +219,7 @@ func flagsForSettingIn(cmd *cobra.Command, guess string) (found []string) {
 // flagsNamedIn returns the flags whose name a guess contains, as --index-interval does. The longest name comes first.
 func flagsNamedIn(cmd *cobra.Command, guess string) (found []string) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if isListed(f) && containsName(guess, f.Name) {
+		if isListed(f) && containsName(guess, f.Name) && !negates(guess, f.Name) {
 			found = append(found, "--"+f.Name)
 		}
 	})
@@ -238,6 +238,12 @@ func containsName(guess, name string) bool {
 		return slices.Contains(wordsOf(guess), name)
 	}
 	return strings.Contains(strings.Join(wordsOf(guess), ""), strings.Join(wordsOf(name), ""))
+}
+
+// negates reports whether a guess asks for the opposite of a flag, as --no-apply and --read-uncommitted do.
+func negates(guess, name string) bool {
+	negations := []string{"no", "not", "non", "un", "dont", "exclude", "without", "skip", "disable"}
+	return slices.ContainsFunc(negations, func(negation string) bool { return containsName(guess, negation+"-"+name) })
 }
 
 func commandsWithFlag(root *cobra.Command, flag string) (names []string) {

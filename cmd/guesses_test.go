@@ -50,6 +50,10 @@ func TestHintsForAGuessThatContainsAFlag(t *testing.T) {
 		{"salvage", "log.segment.bytes", "; did you mean --segment-bytes?"},
 		{"sanity-check", "strict", "; did you mean --fail-on?"},
 		{"dump", "message_key", "; did you mean --key?"},
+		{"repair", "no-apply", "; see kafsck repair --help"},
+		{"rebuild-index", "not-in-place", "; see kafsck rebuild-index --help"},
+		{"dump", "read-uncommitted", "; see kafsck dump --help"},
+		{"sanity-check", "exclude-topic", "; see kafsck sanity-check --help"},
 		{"dump", "monkeywrench", "; see kafsck dump --help"},
 	} {
 		command, _, err := root.Find([]string{c.command})
