@@ -24,6 +24,9 @@ func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
 // been lost.
 func (r *run) reportLosses(p *logdir.Partition) {
 	wanted := r.wantedOffsets()
+	if hasNoLog := len(r.servedInDir) == 0; hasNoLog {
+		r.gaps = append(r.gaps, offsets.All)
+	}
 	gaps := offsets.Union(r.gaps...).Within(wanted)
 	r.gaps = nil
 	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.

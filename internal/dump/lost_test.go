@@ -23,7 +23,13 @@ func TestADumpNamesTheMissingPartitions(t *testing.T) {
 	const zooKeeper, kraft = "version=0\nbroker.id=1\n", "version=1\nnode.id=1\ncluster.id=sample\n"
 	oneCheckpoint := listing(30, kraft)
 	delete(oneCheckpoint, "../recovery-point-offset-checkpoint")
+	emptied := listing(30, zooKeeper)
+	emptied["../t-1/leader-epoch-checkpoint"] = []byte("0\n0\n")
+	unused := listing(0, zooKeeper)
+	unused["../t-1/leader-epoch-checkpoint"] = []byte("0\n0\n")
 	sampleCases{
+		{"a directory without logs", emptied, "..", "%o", counts{"30 offsets are lost": 1}},
+		{"a directory that never had records", unused, "..", "%o", counts{"lost": 0}},
 		{"a proven loss", listing(30, zooKeeper), "..", "%o", counts{"t-1": 1, "up to 30 offsets are lost": 1, "directory is missing": 1}},
 		{"later offsets", listing(30, zooKeeper), "..", "%o from=30", counts{"t-1": 0}},
 		{"without the metadata log", listing(30, kraft), "..", "%o", counts{"the output lacks t-1": 1, "lost": 0}},
