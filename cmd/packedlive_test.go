@@ -143,7 +143,7 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 			files[watermarksFile].Data = []byte("0\n0\n")
 		}), 0, "records-uncertain"},
 		{"a lost segment", time.Minute, remove(closed + ".log"), 3, "records-missing"},
-		{"a lost segment needs the rescue", time.Minute, remove(closed + ".log"), 3, "next: sh -c 'cd /proc/"},
+		{"a lost segment needs the rescue", time.Minute, remove(closed + ".log"), 3, "next: kafsck repair --rescue --apply --keep-in OUT LOGDIR"},
 		{"a directory that bsdtar didn't reach", time.Minute, emptied, 3, "bsdtar stops early"},
 		{"an empty directory needs no rescue yet", time.Minute, emptied, 3, checkOwnFiles},
 		{"a segment that was rolled and compacted", time.Minute, all(compacted, rolled, flip(closed+".index", 7)), 0, mayBeChanged},
