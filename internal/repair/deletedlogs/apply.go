@@ -275,6 +275,7 @@ func (r *rounds) instruct(hasNewCopies bool) (isOver bool, err error) {
 	failed := r.selectLogs(func(log *followedLog) bool { return log.failure != nil })
 	isBehind := slices.ContainsFunc(r.logs, func(log *followedLog) bool { return !log.isDurable })
 	switch hasFailed := len(failed) > 0 || r.scanFailure != nil; {
+	case !r.hasExited && r.broker.HasExited(): // it has exited during this round, so another one must follow
 	case hasFailed && r.hasExited:
 		r.tell(keepRescueRunning)
 	case hasFailed && r.told == nothingYet:
@@ -284,7 +285,7 @@ func (r *rounds) instruct(hasNewCopies bool) (isOver bool, err error) {
 		r.tell(keepBrokerRunning)
 	case r.hasExited:
 		return len(r.logs) == 0, nil
-	case isBehind || r.broker.HasExited(): // the next round goes on
+	case isBehind: // a copy has just been moved to the output directory
 	case hasNewCopies || r.told != stopBroker:
 		r.told = stopBroker
 		r.observer.MayStop(r.result())

@@ -423,6 +423,18 @@ func TestWriteErrors(t *testing.T) {
 		s.wantCopy(newest, newest)
 		s.wantSaid("failed", "copied ")
 	})
+	t.Run("everywhere, and the broker exits during the first copy", func(t *testing.T) {
+		s := newScene(t)
+		s.remove(newest)
+		s.failWrite = func(string) error {
+			s.exit()
+			return syscall.EIO
+		}
+		_, err := s.follow(func() { failBelow(s) }, func() {})
+		check(t, err)
+		s.wantCopy(inOutput, newest)
+		s.wantSaid("failed", "copied write-failed")
+	})
 	t.Run("everywhere, while the broker shuts down", func(t *testing.T) {
 		s := newScene(t)
 		s.remove(newest)
