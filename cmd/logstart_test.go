@@ -115,3 +115,17 @@ func TestNoSuggestedCommandRepeatsAnAppliedIgnoreLogStart(t *testing.T) {
 		t.Error(screen)
 	}
 }
+
+func TestRecoveryAdvisesARepairIfDeletedRecordsTruncateLiveOnes(t *testing.T) {
+	ctx := enterDamagedExample(t)
+	if err := os.RemoveAll("data/.kafka_cleanshutdown"); err != nil {
+		t.Fatal(err)
+	}
+	putFile(t, "data/recovery-point-offset-checkpoint", []byte("0\n0\n"))
+	putFile(t, "data/log-start-offset-checkpoint", []byte("0\n1\norders 1 100\n"))
+	putFile(t, "data/orders-1/leader-epoch-checkpoint", []byte("0\n1\n0 100\n"))
+	screen := stdoutOf(ctx, "recovery", "data/orders-1")
+	if !strings.Contains(screen, "ends before its log start offset") || !strings.Contains(screen, "next: kafsck repair --apply") {
+		t.Error(screen)
+	}
+}

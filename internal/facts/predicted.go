@@ -71,6 +71,10 @@ func (r *Replica) causeOfLoss(d *startup.Decision) *finding.Finding {
 		if cause := r.firstError(func(f *finding.Finding) bool { return isAt(f, truncation) }); cause != nil {
 			return cause
 		}
+		// A log that ends below its start offset after a truncation has that damage to blame, and not its checkpoint.
+		if truncation.Damage != "" {
+			return simulated(startup.Code(string(truncation.Damage)), truncation.File, message)
+		}
 	}
 	return simulated(startup.Code(d.Reason), d.File, message)
 }

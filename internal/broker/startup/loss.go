@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -34,6 +35,9 @@ type logDecision struct {
 // escalate sets the action, unless the previous one was more drastic. For example, a log that is truncated and then
 // deleted counts as deleted.
 func (p *logDecision) escalate(a Action, reason string) {
+	if a == Delete && (p.Action == Truncate || p.Action == Empty) {
+		p.Damage = finding.Code(p.Reason) // countLoss fills it in if it is still pending
+	}
 	if a.rank() >= p.Action.rank() {
 		p.Action = a
 		p.Reason = reason
@@ -159,12 +163,14 @@ func (l *load) countLoss(p *logDecision) error {
 	if sizeNow < size {
 		return fmt.Errorf("%s: %w", p.File, errShrunk)
 	}
-	c := lossCounter{lost: NoLoss(), from: p.kept, lostFrom: math.MinInt64, next: p.BaseOffset, deletedBelow: l.deletedBelow}
+	c := lossCounter{lost: NoLoss(), from: p.kept, truncatedAt: p.Position, lostFrom: math.MinInt64, next: p.BaseOffset, deletedBelow: l.deletedBelow}
+	c.servedFrom = math.MaxInt64
 	switch p.Action {
 	case Remove:
 		c.lostFrom = p.lostFrom
 	case Truncate:
 		c.next = p.next
+		c.truncatedAt = p.kept
 	}
 	lostPart := recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.cancellable(r), size, lostPart), size); err != nil {
@@ -190,6 +196,9 @@ func (l *load) countLoss(p *logDecision) error {
 		c.lost.offsets(max(p.next, l.deletedBelow), c.lost.LastOffset)
 	}
 	p.Lost = c.lost
+	if p.Action == Delete {
+		p.Damage = cmp.Or(p.Damage, c.firstDamage)
+	}
 	if p.Action == Truncate && p.Reason == "" {
 		reasonIfUndamaged := finding.BatchBadSize
 		if l.options.Version.Before(0, 11) {
@@ -217,15 +226,30 @@ type lossCounter struct {
 	from     int64 // the position at which the lost part begins
 	lostFrom int64 // batches that end below this offset aren't counted; math.MinInt64 counts all
 	next     int64 // the offset that the next batch should have
+	// truncatedAt is the position at which recovery stops. It is after from if the whole segment is then deleted.
+	truncatedAt int64
 	// deletedBelow is the log start offset. All bytes up to the position deletedTo are known to have earlier records.
 	deletedBelow, deletedTo int64
+	// servedFrom is the position from which fetches still read the log after startup, or math.MaxInt64 if it is removed.
+	servedFrom int64
 	// declaredEnd is the end offset in the header of the last batch if that is damaged, and otherwise 0.
 	declaredEnd int64
 	lost        Loss
-	firstDamage finding.Code // the kind of damage at the position from, if there is any
+	firstDamage finding.Code // the kind of damage at truncatedAt, if there is any
 	firstMagic  int8         // the format of the batch at that position, if it is intact
 	newestMagic int8         // the newest format of the intact lost batches, to detect a release that is too old
 	decoder     recordbatch.Decoder
+	previous    seenBatch
+}
+
+// seenBatch is what a lossCounter remembers of a batch, in case the next one shows that its base offset is wrong.
+type seenBatch struct {
+	// expected are the offsets that it has if it continues the batch before it. misplaced means that it declares others.
+	expected    offsets.Span
+	misplaced   bool
+	declaredEnd int64 // the offset after those that it declares
+	endPosition int64
+	lostBefore  Loss
 }
 
 func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int64) error {
@@ -241,10 +265,13 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 		switch {
 		case err != nil && !damaged:
 			return err
-		case damaged && damage.Position == c.from:
+		case damaged && damage.Position == c.truncatedAt:
 			c.firstDamage = finding.FromCorrupt(damage).Code
-		case !damaged && b.Position == c.from:
+		case !damaged && b.Position == c.truncatedAt:
 			c.firstMagic = b.Magic
+		}
+		if b != nil {
+			c.follow(b, !damaged)
 		}
 		switch {
 		case b == nil && errors.Is(err, recordbatch.ErrZeroTail):
@@ -271,6 +298,48 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 		c.lost.Bytes = size - c.from - zeroTail - c.lost.DeletedBytes
 	}
 	return nil
+}
+
+// follow notes the next batch before it is counted. No checksum covers a base offset, but the neighbours of a batch can
+// prove it wrong: between 40-49 and 60-69, a batch of ten offsets has 50-59, whatever it declares. If those are below the
+// log start offset, the batch is taken out of the loss again.
+func (c *lossCounter) follow(b *recordbatch.Batch, intact bool) {
+	previous := c.previous
+	first := previous.expected.Last + 1
+	switch fillsGap := b.Position == previous.endPosition && b.BaseOffset() == first; {
+	case previous.endPosition == 0:
+		first = c.next
+	case previous.misplaced && fillsGap:
+		c.discountDeleted(previous)
+	case previous.misplaced: // it may have followed a gap that compaction left
+		first = previous.declaredEnd
+	}
+	c.previous = seenBatch{
+		expected: offsets.Span{First: first, Last: first + b.LastOffset() - b.BaseOffset()}, declaredEnd: b.LastOffset() + 1,
+		misplaced: intact && !b.IsLegacy() && b.BaseOffset() != first, endPosition: b.EndPosition(), lostBefore: c.lost,
+	}
+}
+
+// discountDeleted corrects the loss for a batch that really has its expected offsets. One that a fetch can still meet
+// stays in it, because the broker serves it under the wrong offsets and in place of live records.
+func (c *lossCounter) discountDeleted(b seenBatch) {
+	if b.expected.First >= c.deletedBelow || b.endPosition > c.servedFrom {
+		return
+	}
+	c.next = b.expected.Last + 1
+	counted := c.lost.Records - b.lostBefore.Records
+	switch live := c.next - c.deletedBelow; {
+	case live <= 0:
+		c.lost = b.lostBefore
+		c.lost.DeletedBatches++
+		c.deletedTo = b.endPosition
+	case counted > 0:
+		c.lost.Records = b.lostBefore.Records + min(counted, live)
+		c.lost.IntactRecords = b.lostBefore.IntactRecords + min(counted, live)
+		c.lost.FirstOffset = b.lostBefore.FirstOffset
+		c.lost.LastOffset = b.lostBefore.LastOffset
+		c.lost.offsets(c.deletedBelow, b.expected.Last)
+	}
 }
 
 // isDeleted reports whether all records of a batch are below the log start offset. The header of a damaged batch is only
@@ -323,7 +392,8 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 			first = min(first, c.decoder.Record().Offset)
 		}
 	}
-	if 0 <= first && first < c.deletedBelow && c.deletedBelow <= b.LastOffset() {
+	hasLogStart := 0 <= first && first < c.deletedBelow && c.deletedBelow <= b.LastOffset()
+	if hasLogStart && b.LastOffset() >= c.next { // a batch whose offsets go backwards has later records than it declares
 		records = logcheck.RecordsFrom(b, c.deletedBelow, &c.decoder)
 		first = c.deletedBelow
 	}

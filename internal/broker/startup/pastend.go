@@ -29,6 +29,11 @@ func (l *load) findPastEnd() error {
 	defer closeFile()
 	// Scan the whole segment, and count the records whose offset is at least the log end offset.
 	c := lossCounter{lost: NoLoss(), lostFrom: l.prediction.LogEnd, next: s.base, deletedBelow: l.deletedBelow}
+	if l.deletedBelow > s.base {
+		if position, err := s.lookup(l.deletedBelow); err == nil { // without a usable index, assume that all is served
+			c.servedFrom = position
+		}
+	}
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
 	l.prediction.PastEnd = c.lost

@@ -123,6 +123,9 @@ type Decision struct {
 	// reasons. Text may give details.
 	Reason, Text string
 	Lost         Loss
+	// Damage is the fault at Position if the segment is truncated there and then deleted, and otherwise "". Reason then
+	// only says why it is deleted.
+	Damage finding.Code
 	// FormatTooNew means that the log is truncated at an intact batch, whose format the release doesn't know.
 	FormatTooNew bool
 	// BatchesRead counts the valid batches of a log that the broker recovers.
