@@ -15,6 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // Loss describes the records that no given replica of a partition has intact.
@@ -33,6 +34,12 @@ type Loss struct {
 	UnknownFrom *int64
 	// AtEnd means that a crash has taken them from the end of the log.
 	AtEnd bool
+}
+
+// UpToKnownEnd words a number of lost records if no file shows where their log began, nor where it ended. The number is
+// then only an upper bound for the offsets that are known to have existed.
+func UpToKnownEnd(records int64) string {
+	return "up to " + text.Count(records, "record") + " (not counting any past the last known offset)"
 }
 
 // Losses have one entry for each partition, the largest first.

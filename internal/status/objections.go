@@ -277,7 +277,7 @@ func missingAmount(p *repair.Remedy) string {
 	mayBeMore := p.Replica != nil && p.Replica.State.MayLackMore()
 	switch {
 	case mayBeFewer && mayBeMore && p.StartUnknown:
-		return "up to " + text.Count(p.Records, "record") + " (and any later ones)"
+		return UpToKnownEnd(p.Records)
 	case mayBeFewer && mayBeMore:
 		return "the records of at least " + text.Count(p.Records, "offset")
 	case mayBeFewer:
