@@ -24,6 +24,7 @@ type reporter struct {
 	// leftUnchecked means that a batch was left out because of kafsck's own limits, although it may be intact.
 	leftUnchecked bool
 	firstGap      *offsets.Span // nil if no offset is lost
+	end           int64         // the offset after the last batch that was copied
 
 	// These events aren't reported yet, because the next batch may extend them.
 	openSalvaged *Salvaged
@@ -51,7 +52,10 @@ func (r *reporter) salvaged(c *intact.Entry, written string, position int64) {
 	r.summary.Bytes += c.Batch.Size
 	if r.summary.FirstOffset < 0 {
 		r.summary.FirstOffset = Offset(c.First)
+	} else {
+		r.summary.DeletedOffsets += max(0, min(c.First, int64(r.summary.LogStartOffset))-r.end)
 	}
+	r.end = c.Last + 1
 	if n := r.openSalvaged; n != nil && n.continuesWith(c, written) && r.keepsDistance(c, position) {
 		n.EndPosition = c.ToPosition
 		n.LastOffset = Offset(c.Last)
@@ -96,9 +100,12 @@ func (r *reporter) supplied(path string, records int64) {
 // healed records a batch that was repaired and kept.
 func (r *reporter) healed(h *intact.Healed) {
 	r.summary.Healed++
-	if h.RecordsLost > 0 {
+	liveOffsets := int64(h.LastOffset + 1 - r.summary.LogStartOffset)
+	lost := max(0, min(h.RecordsLost, liveOffsets))
+	r.summary.DeletedOffsets += h.RecordsLost - lost
+	if lost > 0 {
 		r.summary.Gaps++
-		r.summary.LostOffsets += h.RecordsLost
+		r.summary.LostOffsets += lost
 	}
 	r.flushSalvaged()
 	r.say(&Healed{"healed", r.name, *h})
@@ -191,8 +198,12 @@ func (r *reporter) flushDecision() {
 	}
 }
 
-// gap records lost offsets.
+// gap records lost offsets, except those that were deleted.
 func (r *reporter) gap(first, last int64) {
+	first = max(first, int64(r.summary.LogStartOffset))
+	if first > last {
+		return
+	}
 	r.summary.Gaps++
 	r.summary.LostOffsets += last - first + 1
 	if r.firstGap == nil {

@@ -168,3 +168,22 @@ func TestALogStartPastTheEndHidesNoLostKey(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoReplicasCountDeletedRecordsApart(t *testing.T) {
+	log := []sizedBatch{{first: 0, last: 3, value: "v"}, {first: 4, last: 7, value: "v"}, {first: 8, last: 11, value: "v"}}
+	const shortEnd, end = 4, 12
+	for logStart := range int64(end + 2) {
+		long := filepath.Join(writeWithLogStart(t, log, logStart, 0), "t-0")
+		short := filepath.Join(writeWithLogStart(t, log[:1], 0, 0), "t-0")
+		want := max(0, logStart-shortEnd)
+		if logStart > end { // it excuses nothing
+			want = 0
+		}
+		for _, pair := range [][2]string{{long, short}, {short, long}} {
+			summary, ranges := compareDirs(t, pair[0], pair[1])
+			if got := ranges[1].DeletedRecords; got != want || summary.OnlyDeletedDiffer != (logStart == end) || summary.Equal {
+				t.Errorf("log start %d: %d deleted records, want %d; %+v", logStart, got, want, summary)
+			}
+		}
+	}
+}

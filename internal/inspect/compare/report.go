@@ -57,6 +57,8 @@ type Range struct {
 	Differing int64 `json:"differing"`
 	AloneInA  int64 `json:"aloneInA"`
 	AloneInB  int64 `json:"aloneInB"`
+	// DeletedRecords is how many records of an only-a or only-b range are below the log start offset.
+	DeletedRecords int64 `json:"deletedRecords,omitempty"`
 }
 
 // Replica is one of the two in the summary.
@@ -104,10 +106,13 @@ type Summary struct {
 	Divergence      *Divergence `json:"divergence"`
 	Equal           bool        `json:"equal"` // the same records on both sides
 	Exit            int         `json:"exit"`  // the exit code, set by the command
+	// OnlyDeletedDiffer means that the replicas differ, but only below the log start offset.
+	OnlyDeletedDiffer bool `json:"onlyDeletedDiffer,omitempty"`
 }
 
 // DifferentTopics reports whether the topic ids show that a and b aren't replicas of one partition.
-func (s *Summary) DifferentTopics() bool {
-	a, b := s.A.TopicID, s.B.TopicID
-	return a != nil && b != nil && *a != *b
+func (s *Summary) DifferentTopics() bool { return topicsDiffer(&s.A, &s.B) }
+
+func topicsDiffer(a, b *Replica) bool {
+	return a.TopicID != nil && b.TopicID != nil && *a.TopicID != *b.TopicID
 }

@@ -75,10 +75,10 @@ func (r *RangesView) rangeText(x *compare.Range) {
 	case compare.SameRecords:
 		r.Fit("%s: %s (the records are the same, but %s)", x.Kind, span, x.Message)
 	case compare.OnlyA:
-		r.Fit("%s: %s (%s), %s", x.Kind, span, text.Count(x.A.Records, "record"), compareReason(x.Reason, "b"))
+		r.Fit("%s: %s (%s), %s", x.Kind, span, liveRecords(x.A, x.DeletedRecords), compareReason(x.Reason, "b"))
 		r.rangeStart("a", x.A)
 	case compare.OnlyB:
-		r.Fit("%s: %s (%s), %s", x.Kind, span, text.Count(x.B.Records, "record"), compareReason(x.Reason, "a"))
+		r.Fit("%s: %s (%s), %s", x.Kind, span, liveRecords(x.B, x.DeletedRecords), compareReason(x.Reason, "a"))
 		r.rangeStart("b", x.B)
 	case compare.Different:
 		r.Fit("%s: %s (%s)", x.Kind, span, differingRecords(x))
@@ -91,6 +91,17 @@ func (r *RangesView) rangeText(x *compare.Range) {
 			r.Fit("  %s", x.Message)
 		}
 	}
+}
+
+// liveRecords counts the records that only one replica has, and keeps the deleted ones apart.
+func liveRecords(part *compare.Part, deleted int64) string {
+	switch deleted {
+	case 0:
+		return text.Count(part.Records, "record")
+	case part.Records:
+		return text.Count(deleted, "deleted record")
+	}
+	return text.Count(part.Records-deleted, "record") + ", and " + text.Count(deleted, "deleted record")
 }
 
 // differingRecords counts the records of a range by how they differ.
@@ -191,6 +202,9 @@ func (r *RangesView) nextStep(s *compare.Summary) advice.Step {
 	case !r.differsAfterStart && s.A.Damaged+s.B.Damaged == 0:
 		step.Why = "the replicas only differ in where they begin. That is normal, because each broker deletes old segments by itself"
 		step.Instruction = "to rule out that a first segment was lost instead, check both replicas"
+	case s.OnlyDeletedDiffer:
+		step.Why = "Kafka doesn't keep deleted records equal, and no consumer can fetch them"
+		step.Instruction = "to rule out other problems, check both replicas"
 	}
 	return step
 }
@@ -235,6 +249,8 @@ func (r *RangesView) verdict(s *compare.Summary) string {
 	case r.unfinishedMove(s) != "":
 		return "Replica " + r.unfinishedMove(s) + " is the unfinished copy of a move between log dirs, so this difference is normal. " +
 			"Nothing needs a repair. Keep both directories, so that the broker can finish the move."
+	case s.OnlyDeletedDiffer:
+		return "The replicas only differ in deleted records, which are below the log start offset."
 	case d != nil: // the leader epochs diverge, and d.Leader is the replica with the higher epoch
 		follower := "a"
 		if d.Leader == "a" {

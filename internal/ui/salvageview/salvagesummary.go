@@ -110,8 +110,11 @@ func (v *View) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 			v.Fit("  the topic is compacted, so there may be fewer missing records than offsets")
 		}
 	}
+	if s.DeletedOffsets > 0 && !v.Quiet {
+		v.Fit("  not counted as missing: %s below the log start offset", text.Count(s.DeletedOffsets, "offset"))
+	}
 	// LostOffsets only counts proven losses. Other offsets without a record may be due to compaction.
-	if unexplained := offsets - s.Records - s.LostOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
+	if unexplained := offsets - s.Records - s.LostOffsets - s.DeletedOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
 		v.Fit("  %s", emptyOffsets(s, unexplained))
 	}
 	switch {
