@@ -166,3 +166,29 @@ func TestAPurgedLogWhoseDirectoryIsGoneKeepsItsOffsets(t *testing.T) {
 	repairtest.Equal(t, "a segment at the log start", s.exists("0/t-0/00000000000000000003.log"), true)
 	s.plans()
 }
+
+func TestADeletedTransactionNeedsNoAnswer(t *testing.T) {
+	for start, needsAnswer := range map[int64]bool{2: true, 3: false} {
+		s := kraft(t, "aBC-dE+").purged(0, start).zero(0, 3).remove("0/t-0/*.txnindex").acceptLoss()
+		repairtest.Equal(t, "a question", transactionsIn(s.repair().Decisions) != nil, needsAnswer)
+		if !needsAnswer {
+			s.plans()
+		}
+	}
+}
+
+func TestAnAbortOfDeletedRecordsDoesNotStopARepair(t *testing.T) {
+	s := kraft(t, "A-bcD+").purged(0, 3).zero(0, 1, 2, 3).acceptLoss()
+	repairtest.Equal(t, "decisions", len(s.repair().Decisions), 0)
+	s.plans()
+}
+
+func TestTheEpochsOfAnEmptiedLogBeginWithItsSegment(t *testing.T) {
+	s := kraft(t, "abcd", "abcd").remove("*/t-0/*.log").acceptLoss()
+	for node := range 2 {
+		s.write(fmt.Sprint(node, leaderEpochs), "0\n1\n0 2\n")
+	}
+	s.repair()
+	repairtest.Equal(t, "decisions", len(s.repair().Decisions), 0)
+	s.plans()
+}

@@ -80,11 +80,11 @@ func (pl *planner) rangeAfterRepair() (start, end int64) {
 	}
 	start = r.Start()
 	if len(target.Pieces) > 0 {
-		// The new log may begin below the old one. But don't start below its first segment, because a later check would
-		// take an epoch that begins before that segment as proof that an earlier segment was lost.
-		start = max(min(start, target.Pieces[0].First), target.Start())
+		start = min(start, target.Pieces[0].First) // the new log may begin below the old one
 	}
-	return start, target.End
+	// Never start below the first segment, even if that is empty, because a later check would take an epoch that begins
+	// before that segment as proof that an earlier segment was lost.
+	return max(start, target.Start()), target.End
 }
 
 // giveUpRemote moves the log start to the first local offset, because the history doesn't reach further back.

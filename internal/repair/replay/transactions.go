@@ -35,6 +35,8 @@ type ledger struct {
 type transaction struct {
 	first, last int64   // the offsets of its records
 	outcome     Outcome // set when it is closed: Committed, Aborted or markerMayBeLost
+	// firstLive is the base offset of its first batch that isn't deleted, or 0 if first applies or there is none.
+	firstLive int64
 	// removedBy is an input in which compaction has removed the first batch, which proves that the
 	// transaction has ended.
 	removedBy *log
@@ -133,6 +135,9 @@ func (x *transactions) updateLedger(row *row, l *log, b *batch) {
 			t.removedBy = x.inputs[i]
 		}
 	}
+	if open && t.last < x.DeletedBelow && b.last >= x.DeletedBelow {
+		t.firstLive = b.first
+	}
 	t.last = b.last
 	l.ledger.open[b.ProducerID] = t
 }
@@ -228,12 +233,13 @@ func (x *transactions) checkIndexed(row *row, producer int64, t transaction) err
 
 // checkCommit refuses a commit marker if a .txnindex shows that the records were aborted by an
 // earlier marker that is lost. For example, the records at 10 were aborted at 12, but the plan gives up offset 12
-// as lost. The producer's next marker, a commit at 20, would then make them visible.
+// as lost. The producer's next marker, a commit at 20, would then make them visible, unless they are deleted.
 func (x *transactions) checkCommit(row *row, producer int64, t transaction) error {
-	if !x.planGivesUpAny(t.first, row.last) {
+	first := max(t.first, t.firstLive)
+	if t.last < x.DeletedBelow || !x.planGivesUpAny(first, row.last) {
 		return nil
 	}
-	if witness := x.indexedAbort(producer, t.first, row.last); witness != nil {
+	if witness := x.indexedAbort(producer, first, row.last); witness != nil {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: witness.Path}
 	}
 	return nil

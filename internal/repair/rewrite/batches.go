@@ -202,6 +202,7 @@ func (l *Log) FindMarkers(ctx context.Context, s *store.Store, choose func(salva
 	}
 	targetBatches, earlier := l.batchesAroundHoles(ctx, lost[0].First)
 	sources := salvage.Sources{Replicas: witnesses, Earlier: earlier, Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
+	sources.DeletedBelow = l.Partition.Verdict.LogStart
 	sources.IntactTo = make(map[string]int64)
 	for _, o := range l.Partition.Replicas {
 		maps.Copy(sources.IntactTo, o.IntactTo())
