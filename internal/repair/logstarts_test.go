@@ -133,9 +133,31 @@ func TestNoRepairMakesARestoredBackupLookPurged(t *testing.T) {
 }
 
 func TestAnotherReplicaConfirmsALogStart(t *testing.T) {
-	s := restoredBackup(t, "abcdef").purged(1, 6)
-	s.repair().is("write-log 0/t-0").leaves("0"+logStarts, entry(6))
-	s.plans()
+	restoredBackup(t, "abcdef").purged(1, 6).plans()
+}
+
+func TestADigestConfirmsALogStart(t *testing.T) {
+	restoredBackup(t, "abcdef").purged(1, 6).digest(1).repair().is("write-log 0/t-0").leaves("0"+logStarts, entry(6))
+}
+
+func TestOnlyLowerEpochsRecommendIgnoringALogStart(t *testing.T) {
+	recommendsFlag := func(s *scene) bool { return firstOf(t, s.plan().Decisions).RecommendsFirstChoice() }
+	repairtest.Equal(t, "lower epochs", recommendsFlag(restoredBackup(t)), true)
+	for name, s := range map[string]*scene{
+		"absent":  restoredBackup(t).remove("0" + leaderEpochs),
+		"empty":   restoredBackup(t).write("0"+leaderEpochs, ""),
+		"damaged": restoredBackup(t).write("0"+leaderEpochs, garbage),
+	} {
+		s.repair()
+		repairtest.Equal(t, name+" epochs after a repair", recommendsFlag(s), false)
+		s.options.IgnoreLogStart = []string{"t-0"}
+		s.acceptLoss().repair().leaves("0"+logStarts, "0\n0\n").leaves("0"+leaderEpochs, "0\n1\n0 0\n")
+	}
+}
+
+func TestRebuiltEpochsConfirmALogStartPastTheEnd(t *testing.T) {
+	s := restoredBackup(t, "abcdef").purged(1, 6).write("0"+leaderEpochs, garbage)
+	s.repair().leaves("0"+leaderEpochs, "0\n1\n0 6\n")
 }
 
 func TestAConfirmedLogStartIsOnlyLoweredOnRequest(t *testing.T) {

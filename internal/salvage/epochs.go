@@ -8,7 +8,8 @@ import (
 // checkpointFor returns the leader-epoch-checkpoint for a salvaged log with the offsets from start up to
 // end. There are two histories of leader epochs: sources comes from the source replicas, and batches from
 // the headers of the copied batches. The history of the sources is used, unless the batches contradict it.
-func checkpointFor(sources, batches leaderepoch.History, start, end int64) []statefile.EpochEntry {
+// deletedBelow is the log start offset, or at most 0 if no records were deleted.
+func checkpointFor(sources, batches leaderepoch.History, start, end, deletedBelow int64) []statefile.EpochEntry {
 	if !batchesAgree(sources, batches) {
 		sources = batches
 	}
@@ -19,6 +20,10 @@ func checkpointFor(sources, batches leaderepoch.History, start, end int64) []sta
 		if latest, known := epochs.Latest(); !known || e.Epoch > latest.Epoch {
 			epochs.Assign(e.Epoch, e.StartOffset)
 		}
+	}
+	if allDeleted := deletedBelow > 0 && end <= deletedBelow; allDeleted {
+		epochs.KeepOnlyStart(deletedBelow)
+		return epochs.Entries
 	}
 	epochs.TruncateFromEnd(end)
 	epochs.TruncateFromStart(start)

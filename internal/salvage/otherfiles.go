@@ -47,7 +47,11 @@ func (r *run) writeEpochsAndTopicID() error {
 		if remote := r.job.possibleRemoteRange(); remote.Tiered() && staysInTopic {
 			start = min(start, remote.LogStart)
 		}
-		entries := checkpointFor(sourceEpochs, copiedEpochs, start, r.writer.end)
+		deletedBelow := r.job.LogStart
+		if r.resetsEpochs() || r.options.makesFixture() { // no checkpoint will have that log start
+			deletedBelow = 0
+		}
+		entries := checkpointFor(sourceEpochs, copiedEpochs, start, r.writer.end, deletedBelow)
 		if err := r.writer.file(logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, entries)); err != nil {
 			return err
 		}

@@ -14,10 +14,10 @@ import (
 //	log      checkpoint  first epoch
 //	120-159  240         240          StartConfirmed: a power cut has taken the end of a purged log
 //	120-239  200         0, or none   StartBelieved
-//	0-119    240         0, or none   StartPastEnd: somebody has restored a backup
+//	0-119    240         0, or none   StartPastEnd: somebody has restored a backup, unless another replica confirms 240
 //	0-299    no line     135          StartBelieved at 0, and Likely is 135
 
-// LogStart is what the files of one replica show about its log start offset.
+// LogStart is what the files show about the log start offset of one replica.
 type LogStart struct {
 	// Value is the first offset that a consumer can fetch after startup: the checkpointed offset, or the first base
 	// offset if the checkpoint has no line or is StartPastEnd. It is 0 if no file shows it.
@@ -39,12 +39,13 @@ type Certainty uint8
 const (
 	// StartUnknown means that there is no usable checkpoint, and that records of the first segment may be deleted.
 	StartUnknown Certainty = iota
-	// StartBelieved means that the checkpoint is within the log, or that no record of the first segment was deleted.
+	// StartBelieved means that the checkpoint is within the log, that another given replica confirms or reaches it, or
+	// that no record of the first segment was deleted.
 	StartBelieved
 	// StartConfirmed means that the first leader epoch begins at or above the checkpoint, even if the log ends earlier.
 	StartConfirmed
-	// StartPastEnd means that the checkpoint is past the end of the log and isn't confirmed, so it may belong to other
-	// files. It excuses nothing, but it makes startup delete every segment.
+	// StartPastEnd means that the checkpoint is past the end of every given replica and isn't confirmed, so it may belong
+	// to other files. It excuses nothing, but it makes startup delete every segment.
 	StartPastEnd
 )
 
@@ -58,6 +59,9 @@ func LogStartOf(p *logdir.Partition) LogStart {
 	case s.HasLine():
 		s.Certainty = certaintyOfLine(p, s.checkpoint.Value)
 		s.Value = s.checkpoint.Value
+		if s.Certainty == StartPastEnd && s.Value <= SharedLogStartOf(append([]*logdir.Partition{p}, p.OtherReplicas()...)) {
+			s.Certainty = StartBelieved
+		}
 		if s.Certainty == StartPastEnd {
 			s.Value = first
 		}
@@ -79,7 +83,7 @@ func LogStartOf(p *logdir.Partition) LogStart {
 	return s
 }
 
-// BelievesLogStart reports whether a partition's files confirm or reach an offset from a damaged checkpoint.
+// BelievesLogStart reports whether a replica's own files confirm or reach an offset from a checkpoint.
 func BelievesLogStart(p *logdir.Partition, offset int64) bool {
 	return certaintyOfLine(p, offset) != StartPastEnd
 }
@@ -167,8 +171,8 @@ func SharedLogStartOf(replicas []*logdir.Partition) int64 {
 	copies := make([]StartOfCopy, len(replicas))
 	needsEnds := false
 	for i, p := range replicas {
-		start := LogStartOf(p)
-		copies[i] = StartOfCopy{Checkpointed: start.Checkpointed(), Believed: start.Certainty != StartPastEnd}
+		line := checkpointed(p, logdir.KindLogStarts)
+		copies[i] = StartOfCopy{Checkpointed: line.Value, Believed: line.Source != CheckpointLine || BelievesLogStart(p, line.Value)}
 		needsEnds = needsEnds || !copies[i].Believed
 	}
 	if needsEnds {

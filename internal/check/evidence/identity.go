@@ -122,12 +122,7 @@ func (f *startupCheck) reportMetaPropertiesConflict() {
 }
 
 // ClusterID returns the cluster.id of a log dir, "" if it is unknown.
-func ClusterID(d *logdir.Dir) string {
-	if id := d.Meta().Value.ClusterID; id != nil {
-		return *id
-	}
-	return ""
-}
+func ClusterID(d *logdir.Dir) string { return d.ClusterID() }
 
 // checkClusterID reports a node that has a different cluster id than most nodes of its cluster.
 func (f *startupCheck) checkClusterID() {

@@ -25,7 +25,10 @@ func (pl *planner) planEpochs() {
 	}
 	// If the file is missing, r.Epochs were collected from the batches. Without any, the log needs no such file.
 	gone := own.Absent() && len(r.Epochs) > 0
-	faulty := gone || r.Found(blamesFile)
+	// Without epochs, nothing shows whether a log start offset past the end of the log is right.
+	startIsUndecided := r.LogStart > p.Verdict.LogStart && len(r.Listing.ValidEpochs()) == 0
+	keepsRecords := startIsUndecided && pl.in.IgnoreLogStart && len(r.Epochs) > 0
+	faulty := gone || keepsRecords || r.Found(blamesFile)
 	if !faulty && !pl.in.Rewritten {
 		return
 	}
@@ -51,17 +54,29 @@ func (pl *planner) planEpochs() {
 		}
 	}
 	pl.out.Handled.Mark(r, blamesFile)
+	name := logdir.KindLeaderEpochCheckpoint.String()
+	// Epochs from the batches would begin below that offset, and so would make a purged log look like a restored backup.
+	if startIsUndecided && !pl.in.IgnoreLogStart && !pl.in.Rewritten {
+		if !own.Absent() {
+			pl.write(planned.Rebuild, name, statefile.AppendLeaderEpochs(nil, nil), "replace leader-epoch-checkpoint by one without entries")
+		}
+		return
+	}
 	epochs := leaderepoch.NewCache(history)
-	// Keep an epoch that begins exactly at the log end. It has no batches, but still shows where the others
-	// diverge.
-	epochs.TruncateFromEnd(end + 1)
-	// Drop the epochs before the first offset that is still readable, but never cut past the log end. The log start
+	// Drop the epochs before the first offset that is still readable. The log start
 	// chosen from all copies caps the replica's own, whose checkpoint may be wrong. For example, if all logs end at
 	// 200, this checkpoint says 900 and the others say 120, the epochs are kept from 120 on.
 	logStart := min(r.LogStart, p.Verdict.LogStart)
-	firstReadable := max(start, logStart)
-	epochs.TruncateFromStart(min(firstReadable, end))
-	name, content := logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, epochs.Entries)
+	if end < logStart {
+		epochs.KeepOnlyStart(logStart)
+	} else {
+		// Keep an epoch that begins exactly at the log end. It has no batches, but still shows where the others
+		// diverge.
+		epochs.TruncateFromEnd(end + 1)
+		firstReadable := max(start, logStart)
+		epochs.TruncateFromStart(min(firstReadable, end))
+	}
+	content := statefile.AppendLeaderEpochs(nil, epochs.Entries)
 	if faulty {
 		pl.write(planned.Rebuild, name, content, "rebuild leader-epoch-checkpoint")
 	} else if !slices.Equal(epochs.Entries, own.Value.Entries) {

@@ -35,8 +35,8 @@ func (g goal) needsRepair(r *survey.Replica) bool {
 	return lacksRecords || hasWrongRecords || g.endsBelowStartOfOthers(r) || forgetsStart(r)
 }
 
-// endsBelowStartOfOthers reports whether a replica's log ends below its checkpointed log start offset, which only other
-// copies confirm. By itself, the replica looks like a restored backup whose records startup would delete.
+// endsBelowStartOfOthers reports whether a replica's log ends below its checkpointed log start offset, which only a backup
+// or a digest confirms. By itself, the replica looks like a restored backup whose records startup would delete.
 func (g goal) endsBelowStartOfOthers(r *survey.Replica) bool {
 	isOnlyConfirmedByOthers := !r.LogStartBelieved && r.LogStart <= g.seen.Verdict.LogStart
 	return r.LogDir != nil && isOnlyConfirmedByOthers && r.PresentOffsets() != nil && r.IntactEnd() < r.LogStart
