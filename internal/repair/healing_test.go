@@ -157,7 +157,9 @@ func TestATornTailDoesNotHideGivenUpRecords(t *testing.T) {
 func TestAFollowerWithoutItsLastSegmentFetchesItAgain(t *testing.T) {
 	s := zooKeeper(t, "ab|cd").cleanShutdown(0).remove("0/t-0/*2.*").leaders(ledByOther)
 	s.plans("startup", "refetch 0")
-	s.write("0"+logStarts, entry(3)).plans("startup", "refetch 0")
+	// Startup would continue at a log start that nothing confirms, and never fetch the records before it.
+	s.write("0"+logStarts, entry(3)).plans("move-away 0/t-0", "refetch 0")
+	s.write("0"+leaderEpochs, "0\n1\n0 3\n").plans("startup", "refetch 0")
 }
 
 func TestNobodyFetchesFromAHistoryThatIsInQuestion(t *testing.T) {

@@ -61,7 +61,8 @@ func restoreLogStarts(d *facts.LogDir, path string, partitions []*planned.Partit
 		return o.Listing == nil || o.Listing.LogDir().Checkpoint(logdir.KindLogStarts).OK()
 	}
 	var entries []statefile.CheckpointEntry
-	unknown := 0 // partitions with records whose log start is in no readable line and no other copy
+	unknown := 0        // partitions with records whose log start is in no readable line and no other copy
+	var likely []string // those among them whose leader epochs suggest one
 	for _, r := range planned.ReplicasIn(partitions, d) {
 		p := r.Partition.Seen
 		if p.Name.IsMetadata() || p.Name.Marker != logdir.NoMarker {
@@ -76,6 +77,9 @@ func restoreLogStarts(d *facts.LogDir, path string, partitions []*planned.Partit
 			offset = max(offset, own)
 		} else if hasRecords := r.Seen.PresentOffsets() != nil; hasRecords && !slices.ContainsFunc(p.Replicas, knows) {
 			unknown++
+			if start := situation.LogStartOf(r.Seen.Listing).Likely; start > 0 {
+				likely = append(likely, fmt.Sprintf("%s at %d", p.Name, start))
+			}
 		}
 		if listed || offset > 0 {
 			entries = append(entries, statefile.CheckpointEntry{Topic: r.Seen.Topic, Partition: r.Seen.Partition, Offset: offset})
@@ -86,7 +90,21 @@ func restoreLogStarts(d *facts.LogDir, path string, partitions []*planned.Partit
 		Changes: []journal.Change{journal.Write(path, content)}}
 	if unknown > 0 {
 		step.Text += fmt.Sprintf(". The log start is unknown for %s, so records that DeleteRecords hid in the oldest segment come back", text.Count(unknown, "partition"))
-		step.Cost = fmt.Sprintf("may bring back records that DeleteRecords hid, in %s: their log starts are lost", text.Count(unknown, "partition"))
+		step.Cost = fmt.Sprintf("may bring back records that DeleteRecords hid, in %s: no checkpoint has their log starts", text.Count(unknown, "partition"))
+	}
+	if likely != nil {
+		step.Text += likelyLogStarts(likely)
 	}
 	return step
+}
+
+// likelyLogStarts tells the operator which deletions to repeat. The repair doesn't write these offsets itself, because
+// leader epochs that were once lost begin anew, and their first offset would then hide live records.
+func likelyLogStarts(starts []string) string {
+	const mostNamed = 5
+	if more := len(starts) - mostNamed; more > 0 {
+		starts = append(starts[:mostNamed:mostNamed], fmt.Sprintf("%d more", more))
+	}
+	return fmt.Sprintf(". The first entry of each leader-epoch-checkpoint suggests the log start (%s). "+
+		"If that is right, delete the earlier records again with kafka-delete-records.sh after startup", text.List(starts, "and"))
 }

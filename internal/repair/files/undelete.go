@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/facts/survey"
@@ -20,18 +22,39 @@ func HasDeletedRecords(r *survey.Replica) bool {
 	return present != nil && present[0].First < r.LogStart
 }
 
+// BackupHasDeletedRecords reports whether a replica's directory is gone, and a backup has records below its checkpointed
+// log start offset.
+func BackupHasDeletedRecords(p *survey.Partition) bool {
+	return slices.ContainsFunc(p.Local(), func(r *survey.Replica) bool { return r.DirectoryMissing() && firstInBackups(p) < r.LogStart })
+}
+
+// firstInBackups returns the lowest offset that any backup has, or math.MaxInt64.
+func firstInBackups(p *survey.Partition) int64 {
+	first := int64(math.MaxInt64)
+	for _, r := range p.Replicas {
+		if present := r.PresentOffsets(); r.Backup && present != nil {
+			first = min(first, present[0].First)
+		}
+	}
+	return first
+}
+
 // Undelete plans to move the log start offset of a replica back to its first segment, in the checkpoint and in the leader
-// epochs. It changes no log.
+// epochs. If its directory is gone, the backups take the place of that segment. It changes no log.
 func Undelete(ctx context.Context, l *rewrite.Log, isTiered bool) (Result, error) {
 	r := l.Replica
 	pl := &planner{p: l.Partition, r: r}
 	first := r.Listing.FirstBase()
-	if r.DirectoryMissing() || r.LogStart <= first {
+	if r.DirectoryMissing() {
+		first = firstInBackups(l.Partition)
+	}
+	if r.LogStart <= first {
 		return pl.out, nil
 	}
-	// Only a tiered log needs an entry, because it would otherwise start in remote segments that Kafka has deleted.
+	// A tiered log needs an entry, because it would otherwise start in remote segments that Kafka has deleted. So does a
+	// directory that is gone, because nothing else shows that it had no earlier records.
 	pl.out.LoweredLogStart = new(int64(0))
-	if isTiered {
+	if isTiered || r.DirectoryMissing() {
 		pl.out.LoweredLogStart = &first
 	}
 	description := fmt.Sprintf("lower the log start from %d to %d, so that consumers can read the deleted records again", r.LogStart, first)
