@@ -129,3 +129,20 @@ func TestRecoveryAdvisesARepairIfDeletedRecordsTruncateLiveOnes(t *testing.T) {
 		t.Error(screen)
 	}
 }
+
+func TestALossMentionsTheStartThatTheEpochsSuggest(t *testing.T) {
+	ctx := enterCapture(t, "deleterecords", "a/stopped")
+	logs, err := filepath.Glob("d1/trimmed-0/*.log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	putFile(t, "d1/log-start-offset-checkpoint", []byte("0\n0\n"))
+	putFile(t, "d1/trimmed-0/leader-epoch-checkpoint", []byte("0\n1\n0 450\n"))
+	newest := logs[len(logs)-1]
+	content := contentOf(t, newest)
+	putFile(t, newest, content[:len(content)/2+1])
+	screen := strings.Join(strings.Fields(stdoutOf(ctx, "status", "d1")), " ")
+	if !strings.Contains(screen, "the records before offset 450 were deleted on purpose") {
+		t.Error(screen)
+	}
+}

@@ -140,7 +140,7 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	if reason == "" {
 		return nil
 	}
-	countsRecords := p.Code == finding.RecordsMissing || p.Lost && p.TruncatedAtStartup
+	countsRecords := p.Code == finding.RecordsMissing || p.Lost
 	if countsRecords && 0 <= p.FirstOffset && p.FirstOffset < p.LikelyLogStart {
 		reason += fmt.Sprintf(". Its leader epochs suggest that the records before offset %d were deleted on purpose", p.LikelyLogStart)
 	}
