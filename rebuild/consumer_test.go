@@ -22,6 +22,7 @@ const (
 	blocked  = "stops consumers before the record"
 	byOffset = "makes a fetch miss the record"
 	byTime   = "makes a lookup by time miss the record"
+	deleted  = "makes startup delete the intact record"
 	// These only show once producers write again.
 	hidesNext     = "hides the next commit of the producer"
 	refusesWrites = "makes the broker refuse the write at"
@@ -138,6 +139,7 @@ type segment struct {
 	log        []stored
 	aborts     []abort
 	recovered  bool
+	failsCheck bool // its indexes make startup recover it, even after a clean shutdown
 }
 
 func (r *replica) segments() (all []segment) {
@@ -148,7 +150,8 @@ func (r *replica) segments() (all []segment) {
 			s.next = bases[i+1]
 		}
 		isCorrupt := slices.ContainsFunc(s.aborts, func(a abort) bool { return a.last < base })
-		needsRecovery := r.get(base, ".index") == nil || isCorrupt || base >= r.recoversFrom
+		s.failsCheck = r.get(base, ".index") == nil || isCorrupt
+		needsRecovery := s.failsCheck || base >= r.recoversFrom
 		s.recovered = needsRecovery && !r.isRemote
 		if s.recovered {
 			_, aborts, _ := r.replay(min(base, r.recoversFrom), s.next)
@@ -193,8 +196,29 @@ func (r *replica) harms() map[harm]bool {
 	}
 	if !r.isRemote {
 		r.writeAgain(harms, segments[len(segments)-1])
+		r.truncate(harms, segments)
 	}
 	return harms
+}
+
+// truncate finds the intact batches that a recovery removes. A segment that is recovered for its indexes only loses its own
+// end. If the recovery after a crash is the first to meet the damage, it deletes the later segments too.
+func (r *replica) truncate(harms map[harm]bool, segments []segment) {
+	followsCut := false
+	for _, s := range segments {
+		log := r.get(s.base, ".log")
+		isCut := followsCut
+		for _, b := range s.log {
+			batch := log[b.position : b.position+12+int32At(log, int(b.position)+8)]
+			if crc32.Checksum(batch[21:], crc32.MakeTable(crc32.Castagnoli)) != binary.BigEndian.Uint32(batch[17:]) {
+				isCut = isCut || s.recovered
+			} else if isCut {
+				harms[harm{deleted, b.offset}] = true
+			}
+		}
+		_, isTorn := r.readLog(s.base)
+		followsCut = followsCut || (isCut || isTorn) && s.recovered && !s.failsCheck
+	}
 }
 
 // writeAgain lets each producer append and commit a record after startup, and fetches it.

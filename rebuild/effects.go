@@ -23,8 +23,9 @@ import (
 // describeResult sets Plan.PreventsRecovery and Plan.Remaining. It reads nothing if the log is intact and all kinds of index
 // are rebuilt.
 func (run *partitionRun) describeResult(plan *Plan, s *scan) error {
-	// The recovery after a crash replaces the indexes, whatever they are.
-	if len(plan.Files) == 0 || run.options.skipsOldChecks() || crash.Recovers(run.partition, plan.Log) {
+	isRefused := len(plan.Files) == 0 && !plan.Spared
+	// The recovery after a crash replaces the indexes, whatever they are. What it does to the log is left to compareStartups.
+	if isRefused || run.options.skipsOldChecks() || crash.Recovers(run.partition, plan.Log) {
 		return nil
 	}
 	contents := run.newContents(plan)
@@ -155,18 +156,23 @@ func (run *partitionRun) restateWithoutRecovery(plan *Plan, s *scan) {
 // noteResult tells the harm that remains, and what avoids it.
 func (run *partitionRun) noteResult(plan *Plan) {
 	for _, f := range plan.Remaining {
-		state := "stays as it is"
-		switch x := plan.fileAt(f.File); {
-		case x != nil && run.options.WritesInPlace(x):
-			state = "is rebuilt, but can't match this log"
-		case !run.exists(plan.BaseOffset, f.File):
-			state = "is still missing"
-		}
-		plan.Notes = append(plan.Notes, fmt.Sprintf("the %s %s, with this effect: %s", filepath.Ext(f.File), state, f.Broker))
+		plan.Notes = append(plan.Notes, run.remainingNote(plan, &f))
 	}
 	if advice := run.betterThanRebuild(plan); advice != "" {
 		plan.Notes = append(plan.Notes, advice)
 	}
+}
+
+// remainingNote tells the harm of one of the files in Plan.Remaining.
+func (run *partitionRun) remainingNote(plan *Plan, f *finding.Finding) string {
+	state := "stays as it is"
+	switch x := plan.fileAt(f.File); {
+	case x != nil && run.options.WritesInPlace(x):
+		state = "is rebuilt, but can't match this log"
+	case !run.exists(plan.BaseOffset, f.File):
+		state = "is still missing"
+	}
+	return fmt.Sprintf("the %s %s, with this effect: %s", filepath.Ext(f.File), state, f.Broker)
 }
 
 // betterThanRebuild says what leaves less harm than this rebuild, or returns "".
@@ -202,8 +208,8 @@ func (plan *Plan) fileAt(path string) *Index {
 	return nil
 }
 
-// exists reports whether a segment had an index with a path before the rebuild.
+// exists reports whether a segment had a file with a path before the rebuild.
 func (run *partitionRun) exists(base int64, path string) bool {
 	i, found := run.partition.FindSegment(base)
-	return found && slices.ContainsFunc(run.partition.Segments[i].Indexes(), func(e *logdir.Entry) bool { return e.Path == path })
+	return found && slices.ContainsFunc(run.partition.Segments[i].Files(), func(e *logdir.Entry) bool { return e.Path == path })
 }

@@ -17,6 +17,9 @@ func (b broker) tearBefore(segment, batch int) {
 	b.write(b.file(segment, ".log"), log[:len(read(b, b.file(segment, ".log")))+30])
 }
 
+// addZeros makes a log look preallocated.
+func (b broker) addZeros(segment int) { b.appendTo(b.file(segment, ".log"), make([]byte, 100)) }
+
 // effectsOf lists what the plans say about the files that they leave.
 func effectsOf(plans []*rebuild.Plan) string {
 	var words []string
@@ -55,6 +58,14 @@ func TestARebuildTellsTheEffectOfTheFilesThatItLeaves(t *testing.T) {
 			"no recovery", "!plain start"},
 		{"the same without a .timeindex", "aaaa|a", func(b broker) { b.breakFirstChecksum(0); b.remove("*00.index", "*00.timeindex") }, rebuild.Options{Prefix: true, Kinds: onlyOffsets.Kinds},
 			"no recovery, .timeindex early-retention", "To avoid that effect, repair the log|!plain start"},
+		{"a torn log whose indexes are right", "a|aaaaa", func(b broker) { b.tearBefore(1, 2) }, rebuild.Options{OnlyDamaged: true},
+			".index wrong-log-end, .timeindex writes-refused", "left unchanged|the .index stays as it is"},
+		{"zeros after the newest log", "a|aa", func(b broker) { b.addZeros(1) }, rebuild.Options{OnlyDamaged: true},
+			".log startup-fails", "the .log stays as it is|!plain start"},
+		{"the same without an .index", "a|aa", func(b broker) { b.addZeros(1); b.remove("*01.index") }, prefix,
+			"no recovery, .log startup-fails", "would fail. A plain start without them does better|!aborted"},
+		{"an abort after the damage", "aA-", func(b broker) { b.breakFirstChecksum(0); b.remove("*index") }, prefix,
+			"no recovery, .timeindex early-retention, .txnindex aborted-visible", "aborted after the damage"},
 		{"an abort past a cut end", "A-aA-", func(b broker) { b.cutBefore(0, 3) }, rebuild.Options{OnlyDamaged: true},
 			".txnindex committed-hidden", "can miss committed records|to avoid that effect, repair the log"},
 		{"the same without an .index", "A-aA-", func(b broker) { b.cutBefore(0, 3); b.remove("*.index") }, rebuild.Options{OnlyDamaged: true},

@@ -24,8 +24,9 @@ import (
 )
 
 // The law has two halves. After any rebuild, every fetch and every lookup is at least as right as before, or the result has
-// named the risk. And a rebuild repairs every wrong file, as far as the log allows. A seed chooses a history, one entry from
-// each of the tables below, and the options. Some faults are in the same segment as the loss.
+// named the risk. Likewise, startup keeps every record that it would have kept, or the result says so. And a rebuild repairs
+// every wrong file, as far as the log allows. A seed chooses a history, one entry from each of the tables below, and the
+// options. Some faults are in the same segment as the loss.
 
 const plainLawSeeds = 100
 
@@ -43,6 +44,42 @@ func tryLaw(t *testing.T, from, to uint64) {
 	}
 	if repaired == 0 && !fixture.SeedsAreSet() {
 		t.Error("no rebuild has removed any harm")
+	}
+}
+
+// Few days of the law have damage, a missing index and a crash in one segment, so this test only draws such days. It also
+// checks that there is no false alarm, and that a refusal knows what Options.Prefix would do.
+func TestARebuildSaysWhenStartupDeletesMore(t *testing.T) {
+	const seeds = 30
+	damage := losses[len(losses)-2:]
+	crash := []event{{"a crash at any recovery point", func(d *day) {
+		all := d.files.bases(".log")
+		d.recoversFrom = all[d.dice.IntN(len(all))]
+		d.remove(d.end(), ".snapshot")
+	}}}
+	indexFaults := slices.DeleteFunc(slices.Clone(faults), func(e event) bool {
+		return !strings.Contains(e.name, "beside the loss") && e.name != "no indexes"
+	})
+	worse := 0
+	for seed := range uint64(seeds) {
+		d := newDayOf(seed, shapes, damage, crash, indexFaults)
+		path := d.place(d, t)
+		before := d.harmsNow()
+		refused := d.rebuild(t, path, rebuild.Options{OnlyDamaged: true})
+		indexed := d.rebuild(t, path, rebuild.Options{OnlyDamaged: true, Prefix: true})
+		deletesMore := false
+		for h := range d.harmsNow() {
+			deletesMore = deletesMore || h.kind == deleted && !before[h]
+		}
+		if indexed.worsensStartup != deletesMore || refused.prefixDoesHarm != deletesMore || refused.worsensStartup {
+			t.Errorf("%d %q: startup deletes more: %t, but the results are %+v and %+v", seed, d.events, deletesMore, refused, indexed)
+		}
+		if deletesMore {
+			worse++
+		}
+	}
+	if worse == 0 || worse == seeds {
+		t.Errorf("%d of %d days get worse, so only one outcome is tested", worse, seeds)
 	}
 }
 
@@ -186,13 +223,15 @@ var rebuilds = []rebuild.Options{
 	{Snapshots: true, OnlyDamaged: true},
 }
 
-func newDay(seed uint64) *day {
+func newDay(seed uint64) *day { return newDayOf(seed, shapes, losses, places, faults) }
+
+func newDayOf(seed uint64, tables ...[]event) *day {
 	d := &day{dice: rand.New(rand.NewPCG(seed, 113)), elsewhere: files{}, place: (*day).writeLogDir, swapped: -1, hit: -1, spoiled: true}
 	d.history = newHistory(d.dice)
 	d.files = d.history.files()
 	d.recoversFrom = neverEnds
 	d.policy = []evidence.Policy{evidence.PolicyUnknown, evidence.PolicyDelete}[d.dice.IntN(2)]
-	for _, table := range [][]event{shapes, losses, places, faults} {
+	for _, table := range tables {
 		e := table[d.dice.IntN(len(table))]
 		e.apply(d)
 		d.events = append(d.events, e.name)
@@ -350,6 +389,8 @@ type result struct {
 	remaining        []finding.Harm
 	namesTxnIndex    bool
 	preventsRecovery bool
+	worsensStartup   bool
+	prefixDoesHarm   bool
 }
 
 // rebuild runs in place, and takes over the new files. For remote segments, it installs them from an output directory.
@@ -373,6 +414,8 @@ func (d *day) rebuild(t *testing.T, path string, o rebuild.Options) (r result) {
 		r.refused = r.refused || plan.Err != nil
 		r.notes += strings.Join(plan.Notes, "\n")
 		r.preventsRecovery = r.preventsRecovery || plan.PreventsRecovery
+		r.worsensStartup = r.worsensStartup || plan.WorseStartup != nil
+		r.prefixDoesHarm = r.prefixDoesHarm || plan.PrefixDoesHarm
 		for _, f := range plan.Remaining {
 			r.remaining = append(r.remaining, f.Detail.Harms...)
 			r.namesTxnIndex = r.namesTxnIndex || filepath.Ext(f.File) == ".txnindex"
@@ -425,6 +468,8 @@ func (r *result) names(h harm, d *day) bool {
 		return slices.Contains(r.remaining, finding.WritesRefused)
 	case buriesWrites:
 		return r.preventsRecovery
+	case deleted:
+		return r.worsensStartup
 	}
 	return false
 }

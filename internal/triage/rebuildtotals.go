@@ -42,6 +42,7 @@ type SegmentTotals struct {
 
 	// Why segments were refused.
 	PrefixHelps      bool              // Options.Prefix would give a segment new indexes
+	PrefixDoesHarm   bool              // it would also make the startup of some partition worse
 	OutDirUsed       bool              // the output directory already has one of the files
 	SettingsTooSmall *rebuild.Settings // the settings with which an index didn't fit, or nil
 }
@@ -70,6 +71,7 @@ type FileTotals struct {
 	SameBytes   int      // the correct indexes that equal the rebuilt ones byte for byte
 	OnlyCorrect []string // the other correct indexes
 	Kept        []string // the files that differ from the rebuilt ones, and may know more
+	HarmfulKept int      // those of them that give clients wrong results all the same
 	SparseIn    []string // the partitions with an .index that is intact, but skips long parts of the log
 
 	Written          int
@@ -179,6 +181,7 @@ func (t *RebuildTotals) addSegment(plan *rebuild.Plan) {
 	switch {
 	case errors.Is(plan.Err, rebuild.ErrDamaged):
 		s.PrefixHelps = s.PrefixHelps || plan.Damage != nil // snapshots are refused without a Damage
+		s.PrefixDoesHarm = s.PrefixDoesHarm || plan.PrefixDoesHarm
 	case errors.Is(plan.Err, rebuild.ErrFull):
 		s.SettingsTooSmall = new(plan.Settings)
 	case errors.Is(plan.Err, fs.ErrExist) && t.options.OutDir != "":
@@ -275,6 +278,9 @@ func (t *RebuildTotals) addFile(plan *rebuild.Plan, x *rebuild.Index, partition 
 	}
 	if x.Kept {
 		files.Kept = append(files.Kept, x.File)
+		if slices.ContainsFunc(plan.Remaining, func(f finding.Finding) bool { return f.File == x.File }) {
+			files.HarmfulKept++
+		}
 	}
 	t.addWritten(x)
 }
