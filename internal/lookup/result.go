@@ -121,6 +121,12 @@ func (r *Result) HasError() bool {
 	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Severity == finding.Error })
 }
 
+// HasOnlyHarmlessErrors reports whether there are errors, and the check of their files has shown that none misleads a client.
+func (r *Result) HasOnlyHarmlessErrors() bool {
+	mayMislead := func(f finding.Finding) bool { return f.Severity == finding.Error && !f.Detail.MisleadsNobody }
+	return r.HasError() && !slices.ContainsFunc(r.Findings, mayMislead)
+}
+
 // MetWrongEntry reports whether the search in an index has ended at a wrong entry.
 func (s *Steps) MetWrongEntry() bool {
 	return slices.ContainsFunc(s.Walks, func(w Walk) bool {

@@ -31,6 +31,8 @@ func BrokerAnswer(r *lookup.Result) string {
 		return ""
 	case b.Rebuilds: // that is a recovery, which also verifies the batches that the lookup has skipped
 		return "rebuilds the index at startup, and then gives the same answer, unless it finds damage earlier in the log"
+	case b.MetWrongEntry() && r.HasOnlyHarmlessErrors():
+		return "gives the same answer, although it uses a wrong index entry. That index misleads no other lookup either"
 	case b.MetWrongEntry():
 		return "gives the same answer, although it uses a wrong index entry. Other lookups may go wrong"
 	case r.HasError():
