@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -12,19 +11,15 @@ var outputFlags = []string{"keep-in", "out-dir", "out", "html", "digest", "state
 
 // warnOfDiscardedOutput tells the printer about the container in which kafsck runs, and warns of each output that would
 // be deleted with it. It is called before the command writes anything.
-func (r *request) warnOfDiscardedOutput(fsys *logdir.FS, sources []string, p *ui.Printer) {
-	p.Container = place.FindContainer(fsys, sources)
+func (r *request) warnOfDiscardedOutput(s *store.Store, p *ui.Printer) {
+	sources := s.GivenPaths()
+	if len(sources) == 0 && s.Properties() != nil {
+		sources = s.Properties().Dirs()
+	}
+	p.Container = place.FindContainer(s.FS(), sources)
 	for _, name := range outputFlags {
 		if r.changed(name) {
 			p.WarnIfDiscarded(name, r.set.Lookup(name).Value.String())
 		}
 	}
-}
-
-// sourcesOf returns the PATHs, or the log dirs of --config if there are none.
-func sourcesOf(s *store.Store) []string {
-	if len(s.GivenPaths()) == 0 && s.Properties() != nil {
-		return s.Properties().Dirs()
-	}
-	return s.GivenPaths()
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/repair/deletedlogs"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -34,18 +35,30 @@ func (o *repairFlags) checkRescue(r *request) (err error) {
 	case !o.apply && o.keepIn != "":
 		return errors.New("--keep-in needs --apply")
 	}
-	// A log dir may be empty or gone, and listing a large one would take time. The store is only needed for --config.
-	r.withoutStore = len(r.paths) > 0
 	var defaultRules pathRules
-	return defaultRules.checkCount(r)
+	if err := defaultRules.checkCount(r); err != nil {
+		return err
+	}
+	// A log dir may be empty or gone, and listing a large one would take time. So the store only opens those of --config.
+	if len(r.paths) > 0 {
+		o.rescuedDirs = r.paths
+		r.paths = nil
+		r.Config = ""
+	}
+	return nil
 }
 
-// runRescue gets no store if the user has named the log dirs.
 func (o *repairFlags) runRescue(ctx context.Context, s *store.Store, p *ui.Printer) error {
-	options := deletedlogs.Options{LogDirs: p.Paths, PID: int(o.pid)}
-	if s != nil {
-		options.LogDirs = sourcesOf(s)
-		p.StopProgress()
+	p.StopProgress()
+	options := deletedlogs.Options{LogDirs: o.rescuedDirs, PID: int(o.pid)}
+	if o.rescuedDirs == nil {
+		options.LogDirs = s.Properties().Dirs()
+	} else {
+		p.Paths = o.rescuedDirs
+		p.Container = place.FindContainer(s.FS(), o.rescuedDirs)
+		if o.apply {
+			p.WarnIfDiscarded("keep-in", o.keepIn)
+		}
 	}
 	view := repairview.Rescue{Printer: p}
 	if !o.apply {

@@ -25,6 +25,7 @@ type Adviser struct {
 	Commands suggest.Commands
 	// Metadata is what the plan does about the metadata log.
 	Metadata planned.Work
+	Rescues  *Rescues
 }
 
 func (a Adviser) controllers() metadata.Adviser {
@@ -71,7 +72,7 @@ func (a Adviser) whileRunning(f *finding.Finding, dir *facts.LogDir) advice.Step
 		}
 		return advice.Do("check the broker's own files") // the fault may only be in the archive
 	}
-	if step := a.Cluster.ForDeletedLog(dir); !step.IsZero() {
+	if step := a.Rescues.For(dir); !step.IsZero() {
 		return step
 	}
 	if f.Code == finding.RecordsUncertain { // a broker that is still starting shouldn't be stopped for a mere suspicion
