@@ -261,7 +261,7 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		{"a moved log", func(e *runningExample) { e.rename(closed, "../"+filepath.Base(closed)) }, 3, 0, []string{"move the files back"}},
 		{"a renamed log", func(e *runningExample) { e.rename(closed, closed+".bak") }, 3, 0, []string{"move the files back"}},
 		{"a moved directory", func(e *runningExample) { e.rename("orders-1", "../orders-1") }, 3, 10 * time.Second, []string{"move the files back"}},
-		{"a deleted directory", func(e *runningExample) { e.remove("orders-1") }, 3, 10 * time.Second, []string{"This is urgent", rescue}},
+		{"a deleted directory", func(e *runningExample) { e.remove("orders-1") }, 3, 10 * time.Second, []string{"This is urgent", "keeps writing", rescue}},
 		{"a log that logrotate has compressed", func(e *runningExample) {
 			e.rename(newest, newest+".1")
 			e.remove(newest + ".1")

@@ -111,7 +111,8 @@ func rescueUnseenLogs(logDir advice.Word) advice.Step {
 }
 
 func rescue(danger string, logDir advice.Word) advice.Step {
-	return because(danger+". "+text.Capitalized(advice.RescueIsUrgent),
+	const noPlainCopy = "A plain cp isn't enough, because the broker keeps writing to a deleted file"
+	return because(danger+". "+noPlainCopy+". "+text.Capitalized(advice.RescueIsUrgent),
 		advice.Do("keep the broker running, and start the rescue, which tells you when to stop the broker", advice.RescueDeletedLogs(logDir)))
 }
 
