@@ -67,6 +67,9 @@ func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
 	created := false
 	info, err := r.Root.Stat(brokerlock.Name)
 	if errors.Is(err, fs.ErrNotExist) {
+		if err := r.errIfDeletedLockIsHeld(); err != nil {
+			return nil, r.withRescueFirst(err)
+		}
 		created = r.createLock()
 		info, err = r.Root.Stat(brokerlock.Name)
 	}
@@ -83,12 +86,8 @@ func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
 		}
 		return f, nil
 	})
-	if errors.Is(err, brokerlock.ErrHeld) && len(new(logdir.OpenLogsCache).Of(r.Name()).Deleted) > 0 {
-		return nil, fmt.Errorf("%s: %w, and has deleted logs open; don't stop the broker before you have saved them with kafsck repair --rescue",
-			r.Name(), brokerlock.ErrHeld)
-	}
 	if err != nil {
-		return nil, err
+		return nil, r.withRescueFirst(err)
 	}
 	if created {
 		path := filepath.Join(r.Name(), brokerlock.Name)
@@ -100,6 +99,29 @@ func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
 		})
 	}
 	return l, nil
+}
+
+// errIfDeletedLockIsHeld returns [brokerlock.ErrHeld] if a broker still runs on a log directory whose .lock somebody has
+// deleted. A new .lock would be another file, which that broker doesn't hold.
+func (r dirHandle) errIfDeletedLockIsHeld() error {
+	if _, isLogDir := r.findBrokerFile(); !isLogDir { // the search looks into other processes, which takes time
+		return nil
+	}
+	holder, err := brokerlock.Find(r.Name())
+	if err != nil || !holder.Held {
+		return err
+	}
+	return fmt.Errorf("%s: %w (process %d), although that file was deleted; stop the broker, and try again",
+		r.Name(), brokerlock.ErrHeld, holder.PID)
+}
+
+// withRescueFirst replaces an error that tells the user to stop the broker, if that would destroy deleted logs.
+func (r dirHandle) withRescueFirst(err error) error {
+	if !errors.Is(err, brokerlock.ErrHeld) || len(new(logdir.OpenLogsCache).Of(r.Name()).Deleted) == 0 {
+		return err
+	}
+	return fmt.Errorf("%s: %w, and has deleted logs open; don't stop the broker before you have saved them with kafsck repair --rescue",
+		r.Name(), brokerlock.ErrHeld)
 }
 
 // createLock creates .lock in a log directory, and reports whether it did. If kafsck is killed, the file stays, and

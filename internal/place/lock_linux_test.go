@@ -1,0 +1,63 @@
+package place_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// People delete .lock when a second broker complains about it. The first one keeps running.
+func TestNothingIsWrittenBesideABrokerWhoseLockWasDeleted(t *testing.T) {
+	writers := []struct {
+		name string
+		open func(logDir string) (release func() error, err error)
+	}{
+		{"log dir", func(logDir string) (func() error, error) {
+			locks, err := place.LockLogDirs(logDir)
+			return locks.Release, err
+		}},
+		{"partition", func(logDir string) (func() error, error) {
+			dir, err := place.OpenPartition(filepath.Join(logDir, "t-0"), place.Options{})
+			return dir.Close, err
+		}},
+		{"editor", func(logDir string) (func() error, error) {
+			editor, err := place.OpenEditor(logDir+".kept", []string{logDir}, place.EditorOptions{})
+			return editor.Close, err
+		}},
+	}
+	for _, writer := range writers {
+		t.Run(writer.name, func(t *testing.T) {
+			logDir := filepath.Join(t.TempDir(), "data")
+			lock := filepath.Join(logDir, brokerlock.Name)
+			log := filepath.Join(logDir, "t-0", "00000000000000000000.log")
+			write(t, filepath.Join(logDir, "meta.properties"), "version=1\n")
+			write(t, log, "records")
+			_, stopBroker := locktest.Hold(t, logDir, log)
+			wantRefusal := func(advice string) {
+				t.Helper()
+				if _, err := writer.open(logDir); !errors.Is(err, brokerlock.ErrHeld) || !strings.Contains(err.Error(), advice) {
+					t.Errorf("got %v, want a refusal that says %q", err, advice)
+				}
+				if exists(lock) {
+					t.Error("a new .lock hides the broker from the rescue")
+				}
+			}
+
+			must(t, os.Remove(lock))
+			wantRefusal("stop the broker, and try again")
+			must(t, os.Remove(log))
+			wantRefusal("repair --rescue")
+
+			stopBroker()
+			release, err := writer.open(logDir)
+			must(t, err)
+			must(t, release())
+		})
+	}
+}
