@@ -15,7 +15,7 @@ func TestOtherTotalsAreOnlyNamedIfTheyDiffer(t *testing.T) {
 		"2 warnings and 4 notes.": {Errors: 1, Warnings: 2, Infos: 4},
 	} {
 		shown := shownFindings{checked: combined, separate: separate}
-		if _, got, _ := strings.Cut(shown.otherTotals(), ": "); got != want {
+		if _, got, _ := strings.Cut(shown.otherTotals(), " count "); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
