@@ -20,7 +20,22 @@ func TestAnOffsetEntryBesideDamage(t *testing.T) {
 		{"misplaced batches prove nothing", fakeLog{valid, suspect, valid, damaged}, pairs{{29, 300}}, displaced, "?", ""},
 		{"they may explain any shift", fakeLog{valid, valid, suspect, damaged}, pairs{{19, 150}}, displaced, "?", ""},
 		{"nor does wrong content", fakeLog{valid, unreliable, valid, damaged}, pairs{{29, 300}}, displaced, "?", ""},
+		{"not even about an offset before them", fakeLog{valid, valid, suspect, damaged}, pairs{{15, 300}}, rolled, "?", ""},
+		{"just past a damaged end", badEnd, pairs{{19, 400}}, displaced, "position-out-of-range", ""},
+		{"the last offset before the damage, out of order", badEnd, pairs{{99, 350}, {29, 300}}, displaced, "? offset-mismatch", ""},
+		{"an append with a gap, before the damage", fakeLog{valid, valid, afterGap, damaged}, pairs{{25, 100}}, displaced, "?", ""},
+		{"an append that begins in damage that moves nothing", badMiddle, pairs{{39, 200}}, rolled, "?", ""},
+		{"such damage explains no shift", badMiddle, pairs{{19, 100}, {39, 307}}, rolled, "ok position-not-a-batch", ""},
 	})
+}
+
+func TestAnOffsetOfTheFirstBatchCannotBeInTheUnreadRestOfTheLog(t *testing.T) {
+	x := offsetsOf(t, pairs{{9, 300}}.offsets())
+	x.Batch(&Batch{End: 100, LastOffset: 9})
+	x.End(&End{Size: 500, LastOffset: 9, Damaged: true})
+	if got := statuses(x); got != "offset-mismatch" {
+		t.Error(got)
+	}
 }
 
 func TestATimeEntryBesideDamage(t *testing.T) {

@@ -24,6 +24,12 @@ func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
 		{"one that it gets to", validLog(5), pairs{{0, -1}}, rolled, "", "IllegalArgumentException|!misleads no lookup"},
 		{"the second entry is worse", validLog(5), pairs{{19, 150}, {21, 260}}, rolled, "", "offsets 21-49:"},
 		{"equally bad entries", validLog(5), pairs{{10, 150}, {30, 260}}, rolled, "", "offsets 10-29:"},
+		{"the second is worse by one offset", validLog(5), pairs{{19, 150}, {29, 260}, {40, 400}}, rolled, "", "offsets 29-39:|lookups of offsets 29 to 39 "},
+		{"the first of two equal ranges is named", validLog(5), pairs{{10, 150}, {30, 260}}, rolled, "", "lookups of offsets 10 to 29 "},
+		{"only the second misdirects, and one offset", validLog(5), pairs{{25, 100}, {29, 300}}, rolled, "", "offsets 29-29:"},
+		{"an unchecked entry adds no harm", fakeLog{valid, damaged, valid, valid}, pairs{{19, 100}, {39, 350}}, rolled, "", "lookups of offset 39 |!in all"},
+		{"position 0 of a log that begins with damage", fakeLog{damaged, valid, valid}, pairs{{19, 0}}, rolled, "", "misleads no lookup"},
+		{"no entry of a rolled index is stale", validLog(5), pairs{{19, 100}, {29, 250}, {}}, End{Growing: true}, "ok position-not-a-batch", ""},
 		{"harmless before a harmful one", validLog(5), pairs{{15, 100}, {29, 200}, {39, 350}}, rolled, "", "offsets 15-15:|!read more|!offsets 0 to 0"},
 		{"harmless after a harmful one", validLog(5), pairs{{19, 150}, {29, 200}, {35, 300}}, rolled, "", "offsets 35-35:"},
 		{"zeros that the broker searches", validLog(5), pairs{{19, 150}, {29, 200}, {}, {}, {}}, End{Growing: true}, "", "offset 19 "},
@@ -40,6 +46,7 @@ func TestOffsetOfFirstEntry(t *testing.T) {
 	}{
 		{"the first entry is the worst", pairs{{10, 150}, {45, 260}}, -1},
 		{"the second is the worst", pairs{{19, 150}, {21, 260}}, 19},
+		{"the only entry misdirects other offsets than its own", pairs{{19, 100}, {15, 250}}, -1},
 	} {
 		got := int64(-1)
 		if first := validLog(5).check(offsetsOf(t, c.entries.offsets()), rolled)[0].Detail.OffsetOfFirstEntry; first != nil {
@@ -55,11 +62,13 @@ func TestConsequenceOfAWrongTimeEntry(t *testing.T) {
 	runTimeRows(t, []indexRow{
 		{"too late", validLog(4), pairs{{1500, 29}, {4000, 39}}, rolled, "", "times up to 2000 can start too late, at offset 29|!retention"},
 		{"too late, but the .index gives an earlier position", validLog(4), pairs{{1500, 25}, {4000, 39}}, rolled, "", "misleads no lookup"},
+		{"the latest affected time is named", validLog(4), pairs{{1500, 29}, {2500, 39}, {4000, 39}}, rolled, "", "times up to 3000 can start too late, at offset 39"},
 		{"too early", validLog(4), pairs{{2500, 9}, {4000, 39}}, rolled, "", "misleads no lookup"},
 		{"harmless, but the last entry is gone", validLog(4), pairs{{2500, 9}, {3000, 29}}, rolled, "", "delete the segment early|!misleads no lookup"},
 		{"the right time at a wrong offset", validLog(4), pairs{{4000, 9}}, rolled, "", "!retention"},
 		{"the last time is too small", validLog(4), pairs{{0, 39}}, rolled, "", "delete the segment early"},
 		{"the last time is too large", validLog(4), pairs{{9000, 39}}, rolled, "", "don't reach later segments"},
+		{"the same in the newest segment", validLog(4), pairs{{9000, 39}}, closed, "", "largest timestamp finds nothing|!later segments"},
 		{"the last time is negative", validLog(4), pairs{{-1, 39}}, rolled, "", "modification time"},
 		{"the last offset is after the newest log", validLog(4), pairs{{4000, 300}}, closed, "", "refuses writes"},
 		{"the last offset is the next one", validLog(4), pairs{{4000, 40}}, closed, "", "!refuses writes"},
@@ -230,6 +239,8 @@ func TestOnlyAFaultyEndMakesABrokerReadTheLastSlotOfACopy(t *testing.T) {
 		{"cut", pairs{{1000, 9}}, true},
 		{"a wrong last entry", pairs{{1000, 9}, {9000, 29}}, true},
 		{"zeros in place of entries", pairs{{1000, 9}, {}}, true},
+		{"zeros in place of all entries", pairs{{}, {}}, true},
+		{"no entry yet", pairs{}, false},
 		{"a wrong entry before the last one", pairs{{1000, 255}, {3000, 29}, {}}, false},
 	} {
 		x := timesOf(t, c.entries.times())

@@ -228,3 +228,11 @@ func partitionWith(t *testing.T, files map[string][]byte) *logdir.Partition {
 	}
 	return p
 }
+
+// harmsOf returns the kinds of harm, in the order of the effects.
+func harmsOf(effects []finding.Effect) (harms []finding.Harm) {
+	for _, e := range effects {
+		harms = append(harms, e.Harm)
+	}
+	return harms
+}

@@ -229,3 +229,10 @@ func TestAHarmfulLastTimeHasBothTimestamps(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheNoteAboutALastTimePromisesThatTheBrokerAddsIt(t *testing.T) {
+	x := timesOf(t, pairs{{1000, 9}}.times())
+	validLog(2).feed(x, new(closed))
+	requireText(t, []finding.Finding{*x.LastTime(Active)}, "info", "the broker adds the entry")
+	requireText(t, []finding.Finding{*x.LastTime(Trusted)}, "error", "!the broker adds the entry")
+}

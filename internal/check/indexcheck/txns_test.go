@@ -101,6 +101,7 @@ func TestTxnEntryAtItsMarker(t *testing.T) {
 		{"the log has stable offset 0", aborts{{1, 0, 20, 21}}, fromZero, rolled, "mismatch", ""},
 		{"no record is left", aborts{{1, 15, 20, 18}}, withoutRecords, rolled, "ok", ""},
 		{"it begins at its marker", aborts{{1, 20, 20, 21}}, withoutRecords, rolled, "mismatch", ""},
+		{"only later records show its start", aborts{{1, 15, 20, 21}}, []Batch{abortAt(20, Abort{FirstOffset: -1, BeginsBelow: 13})}, rolled, "mismatch", "has records at 12"},
 		{"the stable offset is deleted", aborts{{1, 15, 20, 3}}, []Batch{abortAt(20, Abort{FirstOffset: 15, Stable: -1, Known: true})}, rolled, "ok", ""},
 	})
 }
@@ -121,6 +122,7 @@ func TestTxnEntryWithoutAMarker(t *testing.T) {
 		{"after the newest log", entry, nil, End{Newest: true}, "mismatch", ""},
 		{"in the next segment", entry, nil, End{Next: 10}, "mismatch", ""},
 		{"in the gap before it", entry, nil, End{Next: 30}, "?", ""},
+		{"an earlier segment has that offset", entry, nil, End{LastOffset: 10, Next: 30}, "mismatch", ""},
 		{"it begins before the producer's last marker", aborts{{1, 2, 10, 11}}, nil, End{Next: 30}, "mismatch", ""},
 		{"after a damaged end", entry, nil, End{Damaged: true}, "?", ""},
 		{"after a damaged end, and across a marker", aborts{{1, 2, 10, 11}}, nil, End{Damaged: true}, "mismatch", ""},
@@ -142,6 +144,7 @@ func TestTransactionThatLostItsMarker(t *testing.T) {
 			GapsBetweenSegments: []int64{12}, Compacted: compacted, Emptied: emptied,
 		})}
 	}
+	afterGapAndDamage := []Batch{incomplete(abortAt(20, Abort{FirstOffset: 10, After: -1, GapsBetweenSegments: []int64{12}, Compacted: true}))}
 	runTxnRows(t, []txnRow{
 		{"a gap", entry, []Batch{afterGap}, rolled, "marker-missing", "error|offsets 4-10|not its marker"},
 		{"an emptied marker", entry, []Batch{{FirstOffset: 10, LastOffset: 10, AllowsAnyOffset: true}}, rolled, "marker-missing", ""},
@@ -155,6 +158,7 @@ func TestTransactionThatLostItsMarker(t *testing.T) {
 		{"it skips records after that gap", aborts{{1, 16, 20, 21}}, afterSegmentGap(true, false), rolled, "mismatch", "has records at 15"},
 		{"the loss has its own finding", aborts{{1, 14, 20, 21}}, afterSegmentGap(false, false), rolled, "ok", ""},
 		{"no records have lost their marker", aborts{{1, 14, 20, 21}}, afterSegmentGap(true, true), rolled, "ok", ""},
+		{"damage may hide where it began", aborts{{1, 14, 20, 21}}, afterGapAndDamage, rolled, "ok", ""},
 		{"a gap after the first offset", aborts{{1, 14, 20, 21}}, interrupted, rolled, "mismatch", "begins at 10"},
 	})
 }
@@ -415,4 +419,33 @@ func TestOnlyRemainingRecordsCanBeHidden(t *testing.T) {
 		{"damage may hide them", entries, []Batch{first, abortAt(30, Abort{FirstOffset: -1, Emptied: true})}, damaged, "? ok", "warning"},
 		{"a leader's entry hides nothing", aborts{{1, 15, 20, 21}, {1, 18, 30, 31}}, []Batch{first, abortAt(30, Abort{FirstOffset: -1})}, damaged, "ok ok", "!warning"},
 	})
+}
+
+func TestAnEntryPastADamagedEndIsOnlyWrongIfItSpansAMarker(t *testing.T) {
+	const none = -1
+	for _, c := range []struct {
+		name           string
+		first          int64 // of an entry that ends at offset 10
+		previousMarker int64
+		want           string
+	}{
+		{"it begins with a marker at offset 0", 0, 0, "mismatch"},
+		{"the producer has no marker", none, none, "?"},
+		{"the marker is its own", 5, 10, "?"},
+	} {
+		x := txnsOf(t, 0, aborts{{1, c.first, 10, 11}}.encode())
+		x.OpenAt = func(_, _ int64) (Transaction, bool) { return Transaction{After: c.previousMarker}, false }
+		x.End(&End{Damaged: true})
+		if got := statuses(x); got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAnEntryPastADamagedEndStaysUncheckedWithoutOpenAt(t *testing.T) {
+	x := txnsOf(t, 0, aborts{{1, 0, 10, 11}}.encode())
+	x.End(&End{Damaged: true})
+	if got := statuses(x); got != "?" {
+		t.Error(got)
+	}
 }
