@@ -36,8 +36,8 @@ func (x *Offsets) displacementRule(end *End) func(*offsetEntry) bool {
 	}
 	isInPlace := map[int32]bool{0: true} // by the number of damaged ranges before the batches
 	for slot, s := range x.states {
-		if e := &x.entries[slot]; s == right && e.truePosition >= 0 {
-			isInPlace[e.damagesBefore] = true
+		if s == right {
+			isInPlace[x.entries[slot].damagesBefore] = true
 		}
 	}
 	return func(e *offsetEntry) bool { return !isInPlace[e.damagesBefore] }

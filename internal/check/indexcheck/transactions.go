@@ -65,7 +65,7 @@ func (list *transactions) read(ctx context.Context, s *Loaded) bool {
 		if b == nil {
 			return thrown == nil && err == nil
 		}
-		if b.IsLegacy() || !b.IsTransactional() || b.Count == 0 || b.LastOffset() < s.LogStart {
+		if !b.IsTransactional() || b.Count == 0 || b.LastOffset() < s.LogStart {
 			continue
 		}
 		i, isKnown := latest[b.ProducerID]
