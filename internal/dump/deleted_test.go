@@ -16,12 +16,15 @@ func startingAt(checkpoint, epoch int64) changes {
 }
 
 func TestDeletedRecordsCountOnlyIfTheyAreShown(t *testing.T) {
+	const copiedValue = "long enough for the short cut that copies values"
 	oneBatch := startingAt(6, 6)
 	oneBatch["4.log"] = logOf(batchtest.NewBatch(4, 40, batchtest.KV("a", "v"), batchtest.KV("b", "v"), batchtest.KV("c", "v"), batchtest.KV("d", "v")))
 	leftover := startingAt(5, 5)
 	leftover["0.log.deleted"] = logOf(batchAt(0))
 	damaged := startingAt(5, 5)
 	damaged["4.log"] = logOf(withWrongChecksum(batchAt(4)), batchAt(5), batchAt(6), batchAt(7))
+	copied := startingAt(5, 5)
+	copied["4.log"] = logOf(batchtest.NewBatch(4, 40, batchtest.KV("k", copiedValue), batchtest.KV("k", copiedValue)))
 	for _, c := range []struct {
 		name            string
 		changed         changes
@@ -32,6 +35,7 @@ func TestDeletedRecordsCountOnlyIfTheyAreShown(t *testing.T) {
 		{"batches", startingAt(5, 5), ".", "", Deleted{Below: 5}},
 		{"an overview", startingAt(5, 5), ".", "table", Deleted{Below: 5}},
 		{"only values", startingAt(5, 5), ".", `%s\n`, Deleted{Below: 5}},
+		{"only values, which could be copied", copied, "4.log", `%s\n`, Deleted{Below: 5}},
 		{"a named log", startingAt(5, 5), "4.log", "json data", Deleted{Below: 5}},
 		{"a later log", startingAt(4, 4), "4.log", "data", Deleted{}},
 		{"a short tail", startingAt(5, 5), ".", "tail=3", Deleted{}},
@@ -44,15 +48,38 @@ func TestDeletedRecordsCountOnlyIfTheyAreShown(t *testing.T) {
 		{"a damaged batch", damaged, "4.log", "data", Deleted{}},
 		{"committed records", startingAt(5, 5), ".", "committed", Deleted{}},
 		{"an outdated checkpoint", startingAt(1, 5), ".", "data", Deleted{Below: 1, LikelyBelow: 5}},
+		{"from the first epoch on", startingAt(1, 5), ".", "data from=5", Deleted{}},
 		{"committed records with it", startingAt(1, 5), ".", "committed", Deleted{LikelyBelow: 5}},
 		{"a restored backup", startingAt(90, 0), ".", "data", Deleted{}},
 	} {
 		var got Deleted
-		for _, p := range DeletedPartitions(dumpIn(t, sample(t, c.changed), c.paths, c.settings).summaries) {
+		partitions := DeletedPartitions(dumpIn(t, sample(t, c.changed), c.paths, c.settings).summaries)
+		for _, p := range partitions {
 			got.add(p.Deleted)
 		}
-		if got != c.want {
-			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
+		if got != c.want || (len(partitions) > 0) != c.want.Any() {
+			t.Errorf("%s: got %+v, want %+v", c.name, partitions, c.want)
+		}
+	}
+}
+
+func TestOnlyTheSegmentsOfATopicHaveDeletedRecords(t *testing.T) {
+	const metadata = "../__cluster_metadata-0/"
+	isSegment := map[string]bool{
+		"0.log.swap":              true,
+		"copy.log":                false,
+		"0-0000000000.checkpoint": false,
+		metadata + "0.log":        false,
+	}
+	changed := startingAt(5, 5)
+	changed[metadata+"leader-epoch-checkpoint"] = changed["leader-epoch-checkpoint"]
+	for name := range isSegment {
+		changed[name] = logOf(batchAt(0))
+	}
+	dir := sample(t, changed)
+	for name, want := range isSegment {
+		if got := dumpIn(t, dir, name, "").summaries[0].Deleted; got.Any() != want {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }
@@ -62,6 +89,7 @@ func TestCommittedSaysWhyNothingIsLeft(t *testing.T) {
 		{"a purged log", startingAt(8, 8), ".", "committed", counts{"no record matches; the records before offset 8 of": 1}},
 		{"a deleted range", startingAt(5, 5), ".", "committed to=1", counts{"are deleted": 1}},
 		{"a range past the end", startingAt(5, 5), ".", "committed from=50", counts{"no record matches": 1, "deleted": 0}},
+		{"a range from the log start", startingAt(5, 5), ".", "committed from=5 key=none", counts{"no record matches": 1, "deleted": 0}},
 		{"some are left", startingAt(5, 5), ".", "committed", counts{"deleted": 0}},
 	}.run(t)
 }

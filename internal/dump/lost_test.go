@@ -1,8 +1,12 @@
 package dump
 
 import (
+	"errors"
+	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -27,14 +31,35 @@ func TestADumpNamesTheMissingPartitions(t *testing.T) {
 	emptied["../t-1/leader-epoch-checkpoint"] = []byte("0\n0\n")
 	unused := listing(0, zooKeeper)
 	unused["../t-1/leader-epoch-checkpoint"] = []byte("0\n0\n")
+	trimmed := listing(30, zooKeeper)
+	trimmed[logStarts] = batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Partition: 1, Offset: 10})
 	sampleCases{
 		{"a directory without logs", emptied, "..", "%o", counts{"30 offsets are lost": 1}},
 		{"a directory that never had records", unused, "..", "%o", counts{"lost": 0}},
 		{"a proven loss", listing(30, zooKeeper), "..", "%o", counts{"t-1": 1, "up to 30 offsets are lost": 1, "directory is missing": 1}},
 		{"later offsets", listing(30, zooKeeper), "..", "%o from=30", counts{"t-1": 0}},
-		{"without the metadata log", listing(30, kraft), "..", "%o", counts{"the output lacks t-1": 1, "lost": 0}},
+		{"the last lost offset", listing(30, zooKeeper), "..", "%o from=29", counts{"t-1": 1}},
+		{"deleted offsets", trimmed, "..", "%o to=9", counts{"t-1": 0}},
+		{"the first lost offset", trimmed, "..", "%o to=10", counts{"t-1": 1}},
+		{"without the metadata log", listing(30, kraft), "..", "%o", counts{"the output lacks t-1,": 1, "lost": 0}},
 		{"an empty partition", listing(0, kraft), "..", "%o", counts{"t-1": 0}},
 		{"a deleted topic", oneCheckpoint, "..", "%o", counts{"t-1": 0}},
 		{"another partition", listing(30, zooKeeper), ".", "%o", counts{"t-1": 0}},
 	}.run(t)
+}
+
+func TestFurtherMissingPartitionsAreCounted(t *testing.T) {
+	all := []logdir.PartitionDir{{Topic: "t", Partition: 1}, {Topic: "t", Partition: 2}}
+	if got, want := namePartitions(all), "t-1 (and 1 more partition)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestADumpIntoAClosedPipeReportsNoMissingPartition(t *testing.T) {
+	logDir := filepath.Dir(sample(t, listing(30, "version=0\nbroker.id=1\n")))
+	out := &recorder{Writer: new(failing)}
+	_, err := Run(t.Context(), storetest.Open(t, logDir), out, optionsOf(t, "%o"))
+	if !errors.Is(err, errClosed) || len(out.messages) > 0 {
+		t.Errorf("got %v, with the messages:\n%s", err, out.messages)
+	}
 }

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -46,6 +47,19 @@ func TestSearchPrintsHeadingsOnlyForMatches(t *testing.T) {
 		{"an empty log in a format string", nil, "%s", counts{none: 0}},
 	}.run(t)
 	sampleCases{{"a file that wasn't searched", changes{"notes.txt": []byte("x")}, "notes.txt", "value=x", counts{"failed:": 1, none: 0}}}.run(t)
+}
+
+func TestASearchFindsValuesThatAreNotAmongTheLoadedBytes(t *testing.T) {
+	const largerThanLoaded = 2<<20 + 1
+	repetitive := strings.Repeat("ab", 100) // compression leaves only its beginning
+	batch := batchtest.NewBatch(0, 0, batchtest.KV("k", repetitive))
+	for name, entry := range map[string]batchtest.Entry{
+		"a compressed batch": batch.WithCodec(batchtest.Snappy, batchtest.Compression{}),
+		"a wrapper":          wrapperOf(batchtest.V1(0, 0, nil, []byte(repetitive))),
+		"a large batch":      batchtest.NewBatch(0, 0, batchtest.KV("k", repetitive), batchtest.Record{Key: make([]byte, largerThanLoaded)}),
+	} {
+		dumpLog(t, logOf(entry), "<%o> value=abababababababab").expect(t, name, counts{"<0>": 1})
+	}
 }
 
 // A search of values skips the records of a batch that lacks the pattern's literals. A pattern with an alternative

@@ -267,3 +267,16 @@ func TestALargeTimeIndexIsHardlyRead(t *testing.T) {
 		}
 	}
 }
+
+func TestABisectionEndsAtTheTime(t *testing.T) {
+	const time = 2 * smallTimeIndex
+	var content []byte
+	for n := range int64(2 * time) {
+		content = append(content, timeEntry(n+1, n)...)
+	}
+	// The entry directly before the time only confirms its predecessor.
+	index := indexfile.NewTimeReader(bytes.NewReader(content), int64(len(content)), 0)
+	if e := entryBefore(index, time); e.Timestamp != time-2 {
+		t.Errorf("got %+v, want the timestamp %d", e, time-2)
+	}
+}

@@ -1,9 +1,13 @@
 package dump
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dump/schemas"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -33,6 +37,7 @@ func TestUndecodedRecordsAreCountedIfTheOutputMayHideThem(t *testing.T) {
 		{"0.log", "%s key=b as-hex", 0, 0, ""},
 		{"0.log", "%s", 2, 1, "schema 2"},
 		{"0.log", "%s limit=1", 0, 0, ""},
+		{"0.log", "%s limit=2", 1, 1, "schema 2"},
 		{"0.log", "%s key=a", 0, 0, ""}, // the other values aren't decoded
 		{"0.log", "%s header=absent", 0, 0, ""},
 		{"0.log", "%s undecodable", 0, 0, ""},
@@ -62,6 +67,7 @@ func TestUnknownSchemasAreCountedWithoutASubject(t *testing.T) {
 		"%s":           {Undecoded: 1, FirstReason: "value" + reason, PrintsRawBytes: true},
 		"%s key=a":     {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, MayMissMatches: true, DoubtfulKeys: 1},
 		"data json":    {Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, DoubtfulKeys: 1},
+		"%k value=^b":  {SearchedValues: true, Undecoded: 2, FirstReason: "value" + reason, PrintsRawBytes: true, MayMissMatches: true, DoubtfulKeys: 1},
 		"%o":           {},
 	} {
 		want.HasContents = true
@@ -70,4 +76,60 @@ func TestUnknownSchemasAreCountedWithoutASubject(t *testing.T) {
 		}
 	}
 	dumpIn(t, dir, "0.log", "use-schemas data json").expect(t, "a doubt isn't printed", counts{"decoded": 0, "error": 0})
+}
+
+func TestNothingIsCountedIfNoDecoderIsNeeded(t *testing.T) {
+	dir := sample(t, changes{offsetsLog: offsetCommit(3)})
+	for path, settings := range map[string]string{"0.log": "value=v", offsetsLog: "auto data as-hex"} {
+		if got := dumpIn(t, dir, path, settings).summaries[0].Decoding; got != (Decoding{}) {
+			t.Errorf("%s: got %+v", settings, got)
+		}
+	}
+}
+
+func TestLaterRecordsResetNothing(t *testing.T) {
+	want := Decoding{SearchedValues: true, Undecoded: 2, FirstOffset: 7, MayMissMatches: true, PrintsRawBytes: true}
+	got := want
+	got.Add(new(Decoding))
+	if got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestWhichSideOfARecordIsCounted(t *testing.T) {
+	var (
+		plain   = schemas.Side{}
+		failed  = schemas.Side{Err: new(schemas.Error)}
+		doubt   = schemas.Side{Doubt: new(schemas.Error)}
+		deleted = schemas.Side{JSON: []byte("1"), Err: new(schemas.Error)}
+	)
+	for _, c := range []struct {
+		name         string
+		key, value   schemas.Side
+		want         side
+		doubtfulKeys int64
+	}{
+		{"a key that fails", failed, plain, keySide, 0},
+		{"a doubtful key", doubt, plain, keySide, 1},
+		{"the value comes first", doubt, failed, valueSide, 0},
+		{"a schema that was deleted permanently", plain, deleted, noSide, 0},
+	} {
+		w := renderer{recordWriter: recordWriter{logDump: &logDump{Options: optionsOf(t, "%k%s")}}, out: new(rendered)}
+		r := &recordbatch.Record{HasKey: true, HasValue: true}
+		d := decoded{schema: &schemas.Record{Key: c.key, Value: c.value}}
+		w.countDecoding(r, d, true)
+		if got := w.sidePrintedRaw(r, d); got != c.want || w.out.decoding.DoubtfulKeys != c.doubtfulKeys {
+			t.Errorf("%s: the side %q, with %+v", c.name, got, w.out.decoding)
+		}
+	}
+}
+
+func TestANullSideIsNeverUndecoded(t *testing.T) {
+	d := decoded{internal: &topics.Decoded{Err: errors.New("the record is cut short")}}
+	if d.isUndecoded(&recordbatch.Record{HasValue: true}, keySide) {
+		t.Error("a null key is undecoded")
+	}
+	if d.isUndecoded(&recordbatch.Record{HasKey: true}, valueSide) {
+		t.Error("a tombstone has an undecoded value")
+	}
 }
