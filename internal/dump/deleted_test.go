@@ -23,6 +23,8 @@ func TestDeletedRecordsCountOnlyIfTheyAreShown(t *testing.T) {
 	leftover["0.log.deleted"] = logOf(batchAt(0))
 	damaged := startingAt(5, 5)
 	damaged["4.log"] = logOf(withWrongChecksum(batchAt(4)), batchAt(5), batchAt(6), batchAt(7))
+	compacted := startingAt(6, 6)
+	compacted["4.log"] = logOf(batchtest.NewBatch(4, 40, batchtest.Record{OffsetDelta: 2, Value: []byte(copiedValue)}))
 	copied := startingAt(5, 5)
 	copied["4.log"] = logOf(batchtest.NewBatch(4, 40, batchtest.KV("k", copiedValue), batchtest.KV("k", copiedValue)))
 	for _, c := range []struct {
@@ -35,6 +37,7 @@ func TestDeletedRecordsCountOnlyIfTheyAreShown(t *testing.T) {
 		{"batches", startingAt(5, 5), ".", "", Deleted{Below: 5}},
 		{"an overview", startingAt(5, 5), ".", "table", Deleted{Below: 5}},
 		{"only values", startingAt(5, 5), ".", `%s\n`, Deleted{Below: 5}},
+		{"only values, after compaction", compacted, "4.log", `%s\n`, Deleted{}},
 		{"only values, which could be copied", copied, "4.log", `%s\n`, Deleted{Below: 5}},
 		{"a named log", startingAt(5, 5), "4.log", "json data", Deleted{Below: 5}},
 		{"a later log", startingAt(4, 4), "4.log", "data", Deleted{}},
