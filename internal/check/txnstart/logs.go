@@ -92,7 +92,7 @@ func (s *summary) read(ctx context.Context, log *logdir.Entry) (end int64, err e
 			return 0, err
 		}
 		end = b.LastOffset() + 1
-		if !b.IsLegacy() && b.IsTransactional() && b.Count > 0 {
+		if b.IsTransactional() && b.Count > 0 {
 			s.add(b, &decoder)
 		}
 	}
