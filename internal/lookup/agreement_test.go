@@ -278,7 +278,11 @@ func TestOnlyAStoppedBrokerRebuildsAnIndex(t *testing.T) {
 
 // listed returns the partition of twoSegments, for the tests of a lookup's single steps.
 func listed(t *testing.T, changed files) *Partition {
-	s := storetest.Open(t, twoSegments(t, changed))
+	return partitionIn(t, twoSegments(t, changed))
+}
+
+func partitionIn(t *testing.T, dir string) *Partition {
+	s := storetest.Open(t, dir)
 	listing := s.Targets()[0].Partition
 	return &Partition{Segments: listing.Segments, listing: listing, known: situation.Of(listing), store: s}
 }

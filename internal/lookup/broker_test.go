@@ -3,10 +3,14 @@ package lookup
 import (
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -35,6 +39,16 @@ func brokerAnswer(r *Result) string {
 	return fails
 }
 
+// zeroLength is a position at which a batch's length is read from the upper half of the next base offset.
+const zeroLength = batchBytes - 8
+
+// copied moves a partition out of its log dir.
+func copied(t *testing.T, dir string) string {
+	outside := filepath.Join(t.TempDir(), filepath.Base(dir))
+	must(t, os.Rename(dir, outside))
+	return outside
+}
+
 func entryAt(relativeOffset, position int64) []byte {
 	return batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: relativeOffset, Position: position})
 }
@@ -51,9 +65,10 @@ func threeRecords(base int64) batchtest.Batch {
 }
 
 func TestDifferentAnswerOfABroker(t *testing.T) {
-	const zeroLength = batchBytes - 8 // the length is read from the upper half of the next base offset
 	badChecksum := logOf(batchAt(0), batchAt(1), batchAt(2), batchAt(3))
 	badChecksum[batchBytes-2] ^= 1
+	zeroedBatch := logOf(batchAt(0), batchAt(1), batchAt(2), batchAt(3))
+	clear(zeroedBatch[batchBytes:][:batchBytes])
 	for _, c := range []struct {
 		name    string
 		changed files
@@ -81,6 +96,8 @@ func TestDifferentAnswerOfABroker(t *testing.T) {
 		{"a cut log", files{"4.log": logOf(batchAt(4), batchAt(5))}, Target{Offset: 5}, outOfRange, 0},
 		{"startup throws", files{"4.index": entryAt(3, zeroLength)}, Target{Offset: 4}, doesNotLoad, 0},
 		{"before the recovery point", crashed(files{"0.index": offsetEntries(1, 9)}), Target{Offset: 1}, "4", 3},
+		{"startup throws before it deletes the log", files{"4.index": entryAt(3, zeroLength), logStarts: startAt(90)}, Target{Offset: 4}, doesNotLoad, 0},
+		{"zeros in a closed log", files{"0.log": zeroedBatch, "0.index": {}}, Target{Offset: 2}, fails, 0},
 		{"a wrong checksum", files{"0.log": badChecksum}, Target{Offset: 0}, fails, 0},
 	} {
 		_, r := find(t, twoSegments(t, c.changed), c.target, Options{})
@@ -119,6 +136,53 @@ func TestSameAnswerOfABroker(t *testing.T) {
 		_, r := find(t, twoSegments(t, c.changed), c.target, Options{})
 		if brokerAnswer(r) != c.want || r.BrokerDiffers() || r.Broker.Rebuilds != c.rebuilds {
 			t.Errorf("%s: got %s from %+v with %q", c.name, brokerAnswer(r), r.Broker, codesOf(r))
+		}
+	}
+}
+
+func TestAWrongPositionFailsAFetchFromAnOpenLog(t *testing.T) {
+	preallocated := slices.Concat(entryAt(1, zeroLength), offsetEntries(2, 2, 3, 3), make([]byte, 80))
+	dir := copied(t, twoSegments(t, files{"4.index": preallocated}))
+	if _, r := find(t, dir, Target{Offset: 5}, Options{}); brokerAnswer(r) != fails {
+		t.Errorf("got %s with %q", brokerAnswer(r), codesOf(r))
+	}
+}
+
+func TestStartupFailsAtAFileThatTheLookupHasNotRead(t *testing.T) {
+	dir := twoSegments(t, files{"0.index": nil, "4.index": entryAt(3, zeroLength)})
+	_, r := find(t, dir, Target{Offset: 1}, Options{})
+	if brokerAnswer(r) != doesNotLoad || !r.BrokerDiffers() || r.Broker.FailsAt == "" {
+		t.Fatalf("got %s from %+v", brokerAnswer(r), r.Broker)
+	}
+	if r.Broker.Rebuilds {
+		t.Error("a partition that doesn't load is said to answer with a rebuilt index")
+	}
+}
+
+func TestWhenALookupSimulatesStartup(t *testing.T) {
+	warning := finding.Finding{Code: finding.IndexMissing, Severity: finding.Warning}
+	harmless := finding.Finding{Code: finding.IndexPreallocated, Severity: finding.Info}
+	unchecked := finding.Finding{Code: finding.IOError, Severity: finding.Error}
+	p := listed(t, files{"4.index": entryAt(3, zeroLength)})
+	for _, c := range []struct {
+		name      string
+		place     situation.Place
+		met       finding.Finding
+		searchErr error
+		want      bool
+	}{
+		{"a fault of a stopped broker", situation.CleanShutdown, warning, nil, true},
+		{"a running broker", situation.Running, warning, nil, false},
+		{"a copy", situation.Copy, warning, nil, false},
+		{"only information", situation.CleanShutdown, harmless, nil, false},
+		{"a file that couldn't be read", situation.CleanShutdown, unchecked, nil, false},
+		{"the search has found the failure", situation.CleanShutdown, warning, errDoesNotLoad, false},
+	} {
+		p.known.Place.Value = c.place
+		b := brokerSearch{lookup: p.newLookup(t.Context(), Target{}, Options{})}
+		b.report(c.met)
+		if got := b.otherFailureOfStartup(c.searchErr) != nil; got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}
 }

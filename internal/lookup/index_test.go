@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -175,5 +176,13 @@ func TestImpossibleEntryIsReportedEvenIfUnused(t *testing.T) {
 		if !r.HasError() || r.Found == nil || r.Found.Offset != 1 || r.BrokerDiffers() {
 			t.Errorf("%s: %+v", name, r)
 		}
+	}
+}
+
+func TestAnIncompleteEntryIsExplainedAsByACheck(t *testing.T) {
+	dir := twoSegments(t, crashed(files{"4.index": append(offsetEntries(1, 1, 2, 2, 3, 3), 0)}))
+	_, r := find(t, dir, Target{Offset: 5}, Options{})
+	if len(r.Findings) != 1 || !r.Findings[0].Does(finding.RecoveryAtStartup) {
+		t.Errorf("got %+v", r.Findings)
 	}
 }

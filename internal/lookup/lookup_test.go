@@ -33,6 +33,37 @@ func TestAFindingIsReportedOncePerPlace(t *testing.T) {
 	}
 }
 
+func TestWhenTheCheckOfASegmentExplainsAnEarlierFinding(t *testing.T) {
+	const noticed, checked = "what the search says", "what the check says"
+	harms := []finding.Harm{finding.RecordsSkipped}
+	for _, c := range []struct {
+		name                string
+		earlierHarms, harms []finding.Harm
+		position            int64
+		severity            finding.Severity
+		want                string
+	}{
+		{"the same fault", nil, nil, 8, finding.Error, checked},
+		{"another position", nil, nil, 16, finding.Error, noticed},
+		{"another severity", nil, nil, 8, finding.Warning, noticed},
+		{"the harms of another fault", nil, harms, 16, finding.Error, checked},
+		{"it has harms already", harms, nil, 8, finding.Error, noticed},
+	} {
+		earlier := finding.Finding{Code: finding.IndexOffsetMismatch, Position: 8, Severity: finding.Error, Broker: noticed}
+		earlier.Detail.Harms = c.earlierHarms
+		later := finding.Finding{Code: earlier.Code, Position: c.position, Severity: c.severity, Broker: checked}
+		later.Detail.Harms = c.harms
+		var l lookup
+		l.report(earlier)
+		l.reportChecked(later)
+		got := l.result.Findings[0]
+		keepsHarms := got.Does(finding.RecordsSkipped) == (c.earlierHarms != nil || c.harms != nil)
+		if got.Broker != c.want || !keepsHarms {
+			t.Errorf("%s: got %q with the harms %v", c.name, got.Broker, got.Detail.Harms)
+		}
+	}
+}
+
 func TestOnlyVerifyChecksIndexes(t *testing.T) {
 	for _, verify := range []bool{false, true} {
 		var options store.Options

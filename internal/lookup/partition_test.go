@@ -143,6 +143,30 @@ func TestLogStartAboutWhichTheFilesDisagree(t *testing.T) {
 	}
 }
 
+func TestWhenALikelyLogStartIsMentioned(t *testing.T) {
+	const likely = 5
+	for _, c := range []struct {
+		name        string
+		logStart    int64
+		metadataLog bool
+		result      Result
+		want        int64
+	}{
+		{"an earlier offset", 0, false, Result{Target: Target{Offset: 1}}, likely},
+		{"the log starts there anyway", likely, false, Result{Target: Target{Offset: 1}}, 0},
+		{"the metadata log", 0, true, Result{Target: Target{Offset: 1}}, 0},
+		{"a batch whose records are unreadable", 0, false, Result{Target: byTime(70), Found: new(Found)}, 0},
+	} {
+		p := Partition{LogStart: c.logStart}
+		p.known.LogStart.Likely = likely
+		p.known.MetadataLog = c.metadataLog
+		p.markDoubtfulStart(&c.result)
+		if got := c.result.LikelyLogStart; got != c.want {
+			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
 // Whether or not the leader epochs confirm a log start offset past the end, startup leaves an empty log there.
 func TestABrokerBelievesAnyLogStart(t *testing.T) {
 	for _, epoch := range []string{"0 0", "0 90"} {

@@ -126,6 +126,27 @@ func TestBrokerSendsDamagedBatch(t *testing.T) {
 	}
 }
 
+func TestHasOnlyHarmlessErrors(t *testing.T) {
+	warning := finding.Finding{Severity: finding.Warning}
+	misleading := finding.Finding{Severity: finding.Error}
+	harmless := misleading
+	harmless.Detail.MisleadsNobody = true
+	for _, c := range []struct {
+		name     string
+		findings []finding.Finding
+		want     bool
+	}{
+		{"no error", []finding.Finding{warning}, false},
+		{"a harmless error and a warning", []finding.Finding{harmless, warning}, true},
+		{"one of two errors may mislead", []finding.Finding{harmless, misleading}, false},
+	} {
+		r := Result{Findings: c.findings}
+		if got := r.HasOnlyHarmlessErrors(); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
 func TestMetWrongEntryInEitherIndex(t *testing.T) {
 	for state, want := range map[IndexState]bool{IndexUsed: false, IndexAtDamage: false, IndexLies: true, IndexMisleads: true} {
 		inOffsets := Steps{Walks: []Walk{{Offset: Search[indexfile.OffsetEntry]{State: state}}}}
