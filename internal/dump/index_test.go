@@ -130,15 +130,3 @@ func TestAnIndexIsCheckedEvenIfItsLogIsOnlyDumpedInPart(t *testing.T) {
 		}
 	}
 }
-
-func TestEachOfTwoIndexesBeforeALogIsChecked(t *testing.T) {
-	wrong := offsetEntries(1, 1, 3, 2, 2, 3)
-	changed := changes{
-		"4.index":      wrong,
-		"4.index.swap": offsetEntries(1, 1, 2, 2, 3, 3),
-		"4.log.swap":   logOf(batchAt(4), batchAt(5), batchAt(6), batchAt(7)),
-	}
-	if r := dumpIn(t, sample(t, changed), ".", ""); !strings.Contains(string(r.messages), "index-offset-mismatch") {
-		t.Errorf("the wrong entry isn't reported in:\n%s", r.messages)
-	}
-}

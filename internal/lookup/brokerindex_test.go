@@ -8,7 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -78,12 +77,14 @@ func TestWhenTheTimeIndexOfACopyIsCheckedInFull(t *testing.T) {
 	}
 }
 
-func TestACutTimeIndexOfACopyIsExplainedEvenIfTheAnswerIsRight(t *testing.T) {
-	cut := timeEntries(50, 1, 60, 2)[:indexfile.TimeEntrySize+1]
-	_, r := find(t, copied(t, twoSegments(t, files{"4.timeindex": cut})), byTime(50), Options{})
-	isExplained := slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Does(finding.WrongTimeLookups) })
-	if brokerAnswer(r) != "5" || !isExplained {
-		t.Errorf("the broker answers %s, with the findings %q", brokerAnswer(r), codesOf(r))
+func TestTheCheckOfACopyReportsWhatMisleadsABroker(t *testing.T) {
+	p := partitionIn(t, copied(t, twoSegments(t, files{"4.timeindex": timeEntries(50, 1)})))
+	b := brokerSearch{lookup: p.newLookup(t.Context(), byTime(70), Options{})}
+	defer b.close()
+	_, err := b.checkCopiedTimes(&Considered{Segment: &p.Segments[1], Timestamp: 70, lastSlotTimestamp: 50}, 70)
+	must(t, err)
+	if !slices.ContainsFunc(b.result.Findings, func(f finding.Finding) bool { return f.Does(finding.WrongTimeLookups) }) {
+		t.Errorf("got the findings %q", codesOf(&b.result))
 	}
 }
 
