@@ -3,8 +3,11 @@ package rebuild
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -40,6 +43,40 @@ func TestWhichAbsentOffsetsHideOpenTransactions(t *testing.T) {
 		run := partitionRun{partition: p, absentRanges: func() []offsets.Span { return []offsets.Span{c.gap} }}
 		if why := run.absentBefore(c.base); (why != "") != c.hidden {
 			t.Errorf("%s: the reason is %q", c.name, why)
+		}
+	}
+}
+
+func TestWhenARebuildSaysThatItKnowsNoEarlierTransactions(t *testing.T) {
+	onlyDamaged := Options{Version: kafkaversion.Latest, OnlyDamaged: true}
+	onlyOffsets := Options{Version: kafkaversion.Latest, Kinds: []indexfile.Kind{indexfile.Offset}}
+	inCopy := runIn(t, Options{}, copyFrom(10))
+	inLogDir := runIn(t, Options{}, logDirFrom(10))
+	inRemoteStorage := runIn(t, Options{}, copyFrom(10))
+	inRemoteStorage.partition.Remote = new(logdir.RemoteFolder)
+	withAbort := scan{hasAbortMarker: true}
+	withOldFile := scan{hasAbortMarker: true, segment: logdir.Segment{TxnIndex: pendingEntry(10, ".txnindex")}}
+	for _, c := range []struct {
+		name    string
+		run     *partitionRun
+		options Options
+		scan    scan
+		want    string // a part of the note, or "" for none
+	}{
+		{"a .txnindex may be missing in a copy", inCopy, onlyDamaged, withAbort, "copy 00000000000000000010.snapshot from the broker"},
+		{"the same in remote storage", inRemoteStorage, onlyDamaged, withAbort, "download the previous segment with its .snapshot"},
+		{"retention has deleted the earlier records", inLogDir, onlyDamaged, withAbort, ""},
+		{"the log has no abort", inCopy, onlyDamaged, scan{}, ""},
+		{"there is a valid file", inCopy, onlyDamaged, withOldFile, ""},
+		{"no .txnindex is asked for", inCopy, onlyOffsets, withAbort, ""},
+	} {
+		run := *c.run
+		run.options = &c.options
+		c.scan.unknownBelow = 10
+		var plan Plan
+		run.noteUnknownStart(&plan, &c.scan)
+		if got := strings.Join(plan.Notes, " "); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q", c.name, got)
 		}
 	}
 }

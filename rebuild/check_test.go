@@ -199,6 +199,15 @@ func TestLostRecordsAreReportedOnlyForAFaultyIndexOfAnUndamagedLog(t *testing.T)
 	}
 }
 
+func TestAnAbortPastTheLogIsEnoughToReportLostRecords(t *testing.T) {
+	b := draw(t, "A-A-|aa")
+	b.cutBefore(0, 2)
+	b.remove("*00.index", "*00.timeindex")
+	if lost := b.mustRebuild(rebuild.Options{OnlyDamaged: true})[0].Lost; len(lost) != 1 || lost[0].Offset != 2 {
+		t.Errorf("got %v", lost)
+	}
+}
+
 func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 	for _, c := range []struct {
 		name, segment string

@@ -53,6 +53,21 @@ func TestACopyWithoutASegmentGetsNoGuessedTxnIndex(t *testing.T) {
 	}
 }
 
+func TestDamageInACopyWithoutASegmentMayHideAnAbort(t *testing.T) {
+	for last, want := range map[string]error{
+		"AA+": rebuild.ErrUnknownTransactions,
+		"***": nil,
+	} {
+		b := draw(t, "A-|aa|"+last)
+		b.remove("*002.*", "*.snapshot")
+		b.breakChecksum(2)
+		plans := b.plans(rebuild.Options{Prefix: true}, b.copied())
+		if got := plans[len(plans)-1].Err; !errors.Is(got, want) {
+			t.Errorf("%s: %v, want %v", last, got, want)
+		}
+	}
+}
+
 func TestRemoteSegmentsNeedTheirStartOrASnapshot(t *testing.T) {
 	for _, c := range []struct {
 		name    string

@@ -58,6 +58,8 @@ func TestARebuildTellsTheEffectOfTheFilesThatItLeaves(t *testing.T) {
 			"no recovery", "!plain start"},
 		{"the same without a .timeindex", "aaaa|a", func(b broker) { b.breakFirstChecksum(0); b.remove("*00.index", "*00.timeindex") }, rebuild.Options{Prefix: true, Kinds: onlyOffsets.Kinds},
 			"no recovery, .timeindex early-retention", "To avoid that effect, repair the log|!plain start"},
+		{"damage before intact batches, after a crash", "aaaa", func(b broker) { b.breakFirstChecksum(0); b.remove("*.index"); b.crash() }, prefix,
+			"", "!plain start"},
 		{"a torn log whose indexes are right", "a|aaaaa", func(b broker) { b.tearBefore(1, 2) }, rebuild.Options{OnlyDamaged: true},
 			".index wrong-log-end, .timeindex writes-refused", "left unchanged|the .index stays as it is"},
 		{"zeros after the newest log", "a|aa", func(b broker) { b.addZeros(1) }, rebuild.Options{OnlyDamaged: true},
@@ -74,6 +76,8 @@ func TestARebuildTellsTheEffectOfTheFilesThatItLeaves(t *testing.T) {
 			"no recovery, .timeindex early-retention, .txnindex aborted-visible", "the .timeindex is still missing|the .txnindex is still missing|the other kinds"},
 		{"only the .index, beside right files", "A-|a", func(b broker) { b.remove("*00.index") }, onlyOffsets,
 			"no recovery", "!plain start"},
+		{"only the .timeindex, so that the recovery stays", "aa|a", func(b broker) { b.remove("*00.*index") }, rebuild.Options{Kinds: []indexfile.Kind{indexfile.Time}},
+			"", "!plain start"},
 		{"an intact log", "A-|a", func(b broker) { b.remove("*index") }, rebuild.Options{}, "", "!effect"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -94,6 +98,41 @@ func TestARebuildTellsTheEffectOfTheFilesThatItLeaves(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWhenARebuildTellsNoEffects(t *testing.T) {
+	b := draw(t, "a|aaaaa")
+	b.tearBefore(1, 2)
+	for name, o := range map[string]rebuild.Options{
+		"the segment is refused":       {},
+		"the old files aren't checked": {Prefix: true, SkipOldChecks: true, Kinds: []indexfile.Kind{indexfile.Offset}},
+	} {
+		if got := effectsOf(b.plans(o)); got != "" {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestAHarmfulIndexIsListedOnce(t *testing.T) {
+	for place, move := range map[string]func(broker) string{"a copy": broker.copied, "remote storage": broker.uploaded} {
+		b := draw(t, "aaaa|a")
+		b.breakChecksum(0)
+		index := read(t, b.file(0, ".index"))
+		index[7]++ // the position of the first entry
+		b.write(b.file(0, ".index"), append(index, 1))
+		plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}, move(b))
+		if got := plans[0].Remaining; len(got) != 1 || filepath.Ext(got[0].File) != ".index" {
+			t.Errorf("in %s: got %v", place, got)
+		}
+	}
+}
+
+func TestARemoteIndexWithAWrongSizeRemainsHarmful(t *testing.T) {
+	b := draw(t, "aaaa|a")
+	b.breakChecksum(0)
+	b.appendTo(b.file(0, ".index"), []byte{1})
+	plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}, b.uploaded())
+	requireNote(t, plans, "the .index stays as it is")
 }
 
 func TestStartupOnlyCutsOffAnEndIfTheRebuildLeavesItsRecovery(t *testing.T) {

@@ -262,6 +262,25 @@ func TestLock(t *testing.T) {
 	}
 }
 
+// A broker must not start between two partitions.
+func TestALogDirStaysLockedUntilTheRunEnds(t *testing.T) {
+	b := newBroker(t, true)
+	lastPartition := filepath.Join(b.root, "t-1")
+	var line string
+	for plan, err := range rebuild.Paths(t.Context(), []string{b.root}, rebuild.Options{InPlace: true, OnlyDamaged: true}) {
+		b.must(err)
+		if filepath.Dir(plan.Log) == lastPartition { // both partitions have released their own locks
+			var stop func()
+			_, line, stop = process(t, holdFile+"="+filepath.Join(b.root, brokerlock.Name))
+			stop()
+			break
+		}
+	}
+	if line != "refused\n" {
+		t.Errorf("a broker that starts meanwhile is %q", line)
+	}
+}
+
 // Two runs in one directory at the same time: the second one refuses.
 func TestAnotherRun(t *testing.T) {
 	dir := spoiled(t)

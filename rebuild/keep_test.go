@@ -9,7 +9,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/rebuild"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func areKept(x rebuild.Index) bool { return x.Kept }
@@ -111,6 +113,30 @@ func TestANewFileTakesOverWhatADamagedOneKnows(t *testing.T) {
 	})
 }
 
+// A broker doesn't start if an .index of its active segment is larger than segment.index.bytes.
+func TestOldEntriesAreOnlyTakenOverIfABrokerCanLoadThem(t *testing.T) {
+	const sixEntries = 6 * indexfile.OffsetEntrySize
+	for _, c := range []struct {
+		name, drawing string
+		kind          indexfile.Kind
+		maxIndexSize  int
+		want          int // entries
+	}{
+		{"they just fit", "aaaaaaa", indexfile.Offset, sixEntries, 6},
+		{"they don't fit", "aaaaaaa", indexfile.Offset, sixEntries - 1, 0},
+		{"the segment is closed", "aaaaaaa|a", indexfile.Offset, sixEntries - 1, 6},
+		{"a .txnindex has no limit", "aA-A-", indexfile.Txn, sixEntries, 2},
+	} {
+		b := draw(t, c.drawing)
+		b.breakFirstChecksum(0)
+		b.appendTo(b.file(0, c.kind.Suffix()), []byte{1})
+		plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{c.kind}, MaxIndexSize: c.maxIndexSize})
+		if got := plans[0].Files[0].Entries; got != c.want {
+			t.Errorf("%s: got %d entries, want %d", c.name, got, c.want)
+		}
+	}
+}
+
 func requireNote(t *testing.T, plans []*rebuild.Plan, part string) {
 	t.Helper()
 	if notes := notesOf(plans); !slices.ContainsFunc(notes, func(note string) bool { return strings.Contains(note, part) }) {
@@ -131,6 +157,48 @@ func TestAnEntryDoesNotReachAcrossAGapByAGuess(t *testing.T) {
 		t.Errorf("got %+v", unknown)
 	}
 	requireNote(t, plans, "producer 1 at offset 1.")
+}
+
+func TestAGapIsNoticedSeveralSegmentsBeforeTheMarker(t *testing.T) {
+	b := draw(t, "aA|+a|aa|A-")
+	b.remove("*02.*", "*.snapshot", "*.txnindex")
+	b.compactedTo(4)
+	want := batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{ProducerID: 1, FirstOffset: 3, LastOffset: 7, LastStableOffset: 8})
+	for name, path := range map[string]string{"the partition": b.root, "the last log": b.file(3, ".log")} {
+		plans := b.mustRebuild(rebuild.Options{Kinds: []indexfile.Kind{indexfile.Txn}, Content: true}, path)
+		if got := plans[len(plans)-1].Files[0].Content(); !bytes.Equal(got, want) {
+			t.Errorf("%s:\ngot  %x\nwant %x", name, got, want)
+		}
+	}
+}
+
+func TestASegmentWithoutProducersDoesNotHideTheGapBeforeIt(t *testing.T) {
+	b := draw(t, "aA|*'*'|+a|aa|A-")
+	b.remove("*04.*", "*.snapshot", "*.txnindex")
+	b.compactedTo(6)
+	b.mustRebuild(rebuild.Options{InPlace: true}, b.file(1, ".log"), b.file(3, ".log"), b.file(4, ".log"))
+	if got := abortsOf(t, b.file(4, ".txnindex")); got != "5-9" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestARemovedTxnIndexStillShowsWhereATransactionBegan(t *testing.T) {
+	acrossAGap := func() broker {
+		b := draw(t, "aA|aa|A-")
+		b.remove("*02.*", "*.snapshot")
+		b.compactedTo(4)
+		return b
+	}
+	original, err := logdir.Disk.Partition(filepath.Join(acrossAGap().root, "t-0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := acrossAGap()
+	b.remove("*.txnindex")
+	b.mustRebuild(rebuild.Options{InPlace: true, RemovedFrom: original})
+	if got := abortsOf(t, b.file(2, ".txnindex")); got != "1-5" {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestSeveralTransactionsMayBeInterruptedByOneGap(t *testing.T) {
@@ -157,6 +225,20 @@ func TestASnapshotHasNoTransactionThatMayHaveEndedInAGap(t *testing.T) {
 		t.Errorf("wrote %q, with the open transactions %v", got, openIn(read(t, b.newestSnapshot())))
 	}
 	requireNote(t, plans, "producer 1 at offset 1.")
+}
+
+func TestACorruptSnapshotAfterAGapIsReplacedWithoutALaterTransaction(t *testing.T) {
+	b := draw(t, "aA|+a|A-|a")
+	b.remove("*02.*", "*.snapshot", "*.txnindex")
+	b.spoil(b.file(2, ".snapshot"))
+	b.compactedTo(4)
+	plans := b.mustRebuild(rebuild.Options{InPlace: true, OnlyDamaged: true, Snapshots: true})
+	if got := filesThat(plans, areWritten); got != "4.snapshot 7.snapshot" {
+		t.Fatalf("wrote %q", got)
+	}
+	if open := openIn(read(t, b.file(2, ".snapshot"))); len(open) != 0 {
+		t.Errorf("the open transactions are %v", open)
+	}
 }
 
 func TestAWrongSnapshotDoesNotSpoilATxnIndex(t *testing.T) {

@@ -32,6 +32,53 @@ func TestWhichFilesAreWritten(t *testing.T) {
 	}
 }
 
+func TestWhichFilesAreNeeded(t *testing.T) {
+	missingSnapshot := Index{Snapshot: true}
+	for _, c := range []struct {
+		name    string
+		options Options
+		index   Index
+		want    bool
+	}{
+		{"a damaged index", Options{}, Index{Damaged: true}, true},
+		{"a missing index that no broker needs", Options{}, Index{}, false},
+		{"a valid snapshot", Options{}, Index{Snapshot: true, Before: new(Before)}, false},
+		{"a missing snapshot", Options{}, missingSnapshot, true},
+		{"the same with OnlyDamaged", Options{OnlyDamaged: true}, missingSnapshot, false},
+	} {
+		if got := c.options.Needs(&c.index); got != c.want {
+			t.Errorf("%s: got %t", c.name, got)
+		}
+	}
+}
+
+func TestOnlyADifferentFileInAnOutputDirectoryCountsAsNew(t *testing.T) {
+	o := Options{OutDir: "out"}
+	if kept, identical := o.mayWrite(&Index{Kept: true}), o.mayWrite(&Index{Identical: true}); !kept || identical {
+		t.Errorf("a kept file is new: %t; an identical one: %t", kept, identical)
+	}
+}
+
+func TestWhenAKindOfIndexIsLeftOut(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		version kafkaversion.Version
+		kinds   []indexfile.Kind
+		want    bool
+	}{
+		{"all are named", kafkaversion.Latest, []indexfile.Kind{indexfile.Offset, indexfile.Time, indexfile.Txn}, false},
+		{"no .index", kafkaversion.Latest, []indexfile.Kind{indexfile.Time, indexfile.Txn}, true},
+		{"no .timeindex", kafkaversion.Latest, []indexfile.Kind{indexfile.Offset, indexfile.Txn}, true},
+		{"no .txnindex", kafkaversion.Latest, []indexfile.Kind{indexfile.Offset, indexfile.Time}, true},
+		{"the release only has an .index", kafkaversion.Version{0, 10, 0}, nil, false},
+	} {
+		o := Options{Version: c.version, Kinds: c.kinds}
+		if got := o.leavesOutAKind(); got != c.want {
+			t.Errorf("%s: got %t", c.name, got)
+		}
+	}
+}
+
 // Kafka has had a time index since 0.10.1, and a transaction index since 0.11.
 func TestWhichKindsAreRebuilt(t *testing.T) {
 	all := []indexfile.Kind{indexfile.Offset, indexfile.Time, indexfile.Txn}

@@ -122,6 +122,32 @@ func TestWhichSnapshotsAreDamaged(t *testing.T) {
 	}
 }
 
+func TestACopyOnlyGetsTheSnapshotsThatNeedNoGuess(t *testing.T) {
+	const leftOut, unknownStart = "kafsck leaves out", "nothing here shows which transactions were open"
+	for _, c := range []struct {
+		name        string
+		removed     []string
+		onlyDamaged bool
+		want        string
+		notes       []string // how they begin
+	}{
+		{"it has its first snapshot", []string{"*04.snapshot", "*06.snapshot"}, false, "4.snapshot 6.snapshot", nil},
+		{"it has none", []string{"*.snapshot"}, false, "6.snapshot", []string{leftOut, unknownStart}},
+		{"the same with OnlyDamaged", []string{"*.snapshot"}, true, "6.snapshot", []string{unknownStart}},
+		{"it only lacks the first one", []string{"*02.snapshot"}, true, "", nil},
+	} {
+		b := draw(t, "aa|**|**")
+		b.remove("*00.*")
+		b.remove(c.removed...)
+		o := rebuild.Options{Snapshots: true, OnlyDamaged: c.onlyDamaged}
+		plans := b.mustRebuild(o, b.copied())
+		got := filesThat(plans, func(x rebuild.Index) bool { return o.WritesInPlace(&x) })
+		if notes := notesOf(plans); got != c.want || !slices.EqualFunc(notes, c.notes, strings.HasPrefix) {
+			t.Errorf("%s: got %q, with the notes %q", c.name, got, notes)
+		}
+	}
+}
+
 func (b broker) newestSnapshot() string {
 	return filepath.Join(b.root, "t-0", batchtest.FileName(b.partition.NextOffset(), ".snapshot"))
 }

@@ -68,6 +68,18 @@ func TestARebuildComparesStartupWithAPlainStart(t *testing.T) {
 	}
 }
 
+func TestOnlyARefusedSegmentWarnsAgainstPrefix(t *testing.T) {
+	b := draw(t, "aa|aaa")
+	b.addZeros(0)
+	b.remove("*00.index")
+	b.breakChecksum(1)
+	b.crash()
+	plans := b.plans(rebuild.Options{OnlyDamaged: true})
+	if refused, spared := plans[0], plans[1]; !refused.PrefixDoesHarm || !spared.Spared || spared.PrefixDoesHarm {
+		t.Errorf("got %+v and %+v", refused, spared)
+	}
+}
+
 func TestTheStartupOfACopyIsNotCompared(t *testing.T) {
 	b := draw(t, "aa|a")
 	b.addZeros(0)
