@@ -14,12 +14,11 @@ func copied(s *scene) {
 }
 
 func TestZerosAtTheEndOfACopyAreAnErrorIfTheyReplaceIndexedBatches(t *testing.T) {
-	zeroed := exchanged(2, make(batchtest.Raw, 70))
 	indexed := withFile("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 2, Position: 140}))
 	const proof = "shows that there were batches"
-	expect(t, "an entry points into them", "ppp", "error log-zero-tail|"+proof, zeroed, indexed, copied)
-	expect(t, "no .index", "ppp", "log-zero-tail|!"+proof, zeroed, lacking(".index"), copied)
-	expect(t, "a crashed broker", "ppp", "log-zero-tail|!"+proof, zeroed, indexed)
+	expect(t, "an entry points into them", "ppp", "error log-zero-tail|"+proof, zeroed(2), indexed, copied)
+	expect(t, "no .index", "ppp", "log-zero-tail|!"+proof, zeroed(2), lacking(".index"), copied)
+	expect(t, "a crashed broker", "ppp", "log-zero-tail|!"+proof, zeroed(2), indexed)
 	expect(t, "a torn batch", "ppp", "log-torn-tail|!"+proof, exchanged(2, batchtest.Raw(batchtest.OneRecord(2)[:30])), indexed, copied)
 }
 

@@ -6,7 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -89,11 +92,19 @@ func TestStartupComesBeforeAnyLookup(t *testing.T) {
 	expectHarms(t, "the entry of an open transaction throws", "pAp|p", "0.index: startup-fails", patched("0.index", entryPosition, insideBatch))
 	expectHarms(t, "the same without a transaction", "ppp|p", "0.index: fetches-fail wrong-time-lookups", patched("0.index", entryPosition, insideBatch))
 	expectHarms(t, "more zeros than fit", "ppp", "0.index: startup-fails", extended("0.index", make([]byte, 11<<20)))
+	throwsAtTransaction := patched("0.index", entryPosition, insideBatch)
+	expectHarms(t, "only that .index is named", "pAp|p", "0.index: startup-fails", throwsAtTransaction, naming("0.index"))
+	expectHarms(t, "no broker searches the end of a stray", "ppp", "0.index: consumers-hang wrong-time-lookups", lastPastLog, stray)
+	expect(t, "nor that of a remote segment", "ppp", "error index-|!the broker assumes", lastPastLog, uploaded)
+	zeroTail := extended("0.log", make([]byte, 70))
+	expectHarms(t, "the log fails by itself", "ppp", "0.index: ", zeroTail, extended("0.index", []byte{1}))
+	expectHarms(t, "the same with a faulty .timeindex", "ppp", "0.timeindex: ", zeroTail, extended("0.timeindex", []byte{1}))
 
 	expect(t, "without a log", "ppp", "without the log, kafsck can't tell", patched("0.index", 8+entryOffset, 1), lacking("0.log"), naming("0.index"))
 	expect(t, "the log end is named", "ppp", "ends at offset 0 instead of 3|reuses their offsets", cleanShutdown, lastPastLog)
 	expect(t, "below the log start", "ppp", "deletes all segments", cleanShutdown, lastPastLog, logStartAt(1))
 	expect(t, "another file fails first", "ppp", "ends at offset 0 instead of 3", cleanShutdown, lastPastLog, withFile("leader-epoch-checkpoint", []byte("x")))
+	expect(t, "the end of a damaged log is unknown", "pppp", "0.index|!the broker assumes", cleanShutdown, corrupted(0), patched("0.index", 16+entryPosition, pastLog), naming("0.index"))
 }
 
 func TestStartupDecidesForAllIndexesOfASegment(t *testing.T) {
@@ -106,6 +117,8 @@ func TestStartupDecidesForAllIndexesOfASegment(t *testing.T) {
 	expectHarms(t, "an .index that wasn't named", "p|ppp", "1.timeindex: startup-fails", cutTimes, patched("1.index", 8+entryPosition, insideBatch), naming("1.timeindex"))
 	expectHarms(t, "the cause wasn't named", "p|A-p", "1.timeindex: startup-fails", cutTimes, patched("1.txnindex", 0, -1), naming("1.timeindex"))
 	expectHarms(t, "a missing .timeindex", "ppp", "0.timeindex: early-retention wrong-time-lookups", lacking("0.timeindex"))
+	expect(t, "a stray isn't loaded", "p|A-p", "txnindex-version|!does not load", cleanShutdown, patched("1.txnindex", 0, -1), stray)
+	expect(t, "a quick check finds neither index", "p|p", "because the .index is missing", cleanShutdown, quickly, lacking("0.index", "0.timeindex"))
 }
 
 func TestTheLastTimeDecidesWhateverTheFault(t *testing.T) {
@@ -159,4 +172,45 @@ func TestTheHarmOfATxnIndexDependsOnTheTransactions(t *testing.T) {
 	} {
 		expectHarms(t, c.name, c.drawing, "0.txnindex: "+c.want, abortEntries("0.txnindex", c.entries...))
 	}
+}
+
+func TestWhyStartupRebuildsAnIndex(t *testing.T) {
+	const afterCrash, always = "was not shut down cleanly", "recovers its metadata log at every startup"
+	wrongEntry := patched("0.index", entryPosition, insideBatch)
+	expect(t, "after a crash", "ppp", afterCrash+"|!"+always, wrongEntry)
+	expect(t, "the metadata log", "ppp", always+"|!"+afterCrash, wrongEntry, metadataLog, cleanShutdown)
+	expect(t, "a copy of it", "ppp", "error index-|!"+always, wrongEntry, metadataLog, inCopy)
+	expect(t, "a .txnindex fails its check", "p|A-p", "CorruptIndexException", abortEntries("1.txnindex", [3]int64{0, 0, 0}), cleanShutdown)
+	expect(t, "a note isn't a fault", "ppp", "info index-preallocated|!"+afterCrash, extended("0.index", make([]byte, 8)))
+	expect(t, "a missing .index keeps the text for all releases", "ppp", "Kafka before 2.3 may use an empty index", lacking("0.index"), cleanShutdown)
+}
+
+func TestWhetherAFailedLoadDependsOnTheShutdown(t *testing.T) {
+	const ifClean = "after a clean shutdown, the partition does not load"
+	lastThrows := patched("0.index", 8+entryPosition, insideBatch)
+	cutTimes := shortened("0.timeindex", 13)
+	expect(t, "that of a copy is unknown", "ppp", ifClean, lastThrows, inCopy)
+	expect(t, "it is known to be clean", "ppp", "because of the segment's .index|!"+ifClean, lastThrows, cutTimes, cleanShutdown)
+	expect(t, "the .index itself is the cause", "ppp", doesNotLoad+"|!because of", lastThrows, cleanShutdown)
+	expect(t, "a .txnindex is always read", "A-p", "because of the segment's .txnindex|!"+ifClean, patched("0.txnindex", 0, -1), cutTimes, inCopy)
+}
+
+func TestOnlyTheNewestSegmentOfAStrayIsLeftOpen(t *testing.T) {
+	p := checkSetup{known: situation.Facts{Suffix: logdir.Stray}}.newCheck()
+	for nextBase, want := range map[int64]indexcheck.Use{-1: indexcheck.Copied, 5: indexcheck.Trusted} {
+		x := faultyIndexes{segmentCheck: &segmentCheck{partition: p, nextBase: nextBase}}
+		if got := x.use(); got != want {
+			t.Errorf("before the segment %d, the use is %v, want %v", nextBase, got, want)
+		}
+	}
+}
+
+func TestStartupDoesNotAffectARunningBroker(t *testing.T) {
+	live := newLockedLogDir(t)
+	wrongEntry := patched("0.index", entryPosition, insideBatch)
+	failsItsCheck := abortEntries("1.txnindex", [3]int64{0, 0, 0}, [3]int64{2, 3, 4})
+	live.expect("the entry of an open transaction", "pAp|p", "error index-|!does not load", idles, wrongEntry, recoveryPoint(3))
+	live.expect("the metadata log", "ppp", "error index-|!every startup", idles, wrongEntry, metadataLog)
+	live.expect("a .txnindex that fails its check", "p|pA-|p", "txnindex-mismatch|!next startup", idles, failsItsCheck)
+	live.expect("damage beside that file", "p|pA-|p", "delete 3 intact batches", idles, corrupted(1), failsItsCheck)
 }

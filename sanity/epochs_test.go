@@ -59,6 +59,8 @@ func TestEpochsAfterTheEnd(t *testing.T) {
 	expect(t, "damage explains it", "pp", "!"+code, corrupted(1), epochsFrom(0, 3), stray)
 	expect(t, "a follower awaits a batch after a gap", "pp", "info "+code, epochsFrom(0, 3), compactedTopic, stray)
 	expect(t, "but not after a clean shutdown", "pp", "warning "+code, epochsFrom(0, 3), compactedTopic, cleanShutdown, stray)
+	future := inDir("small-0.0123456789abcdef0123456789abcdef-future")
+	expect(t, "a move between log dirs awaits any batch", "pp", "info "+code, epochsFrom(0, 3), plainTopic, cleanShutdown, future)
 }
 
 func TestLogStartAfterTheEnd(t *testing.T) {

@@ -21,6 +21,7 @@ func TestMissingIndexes(t *testing.T) {
 	expect(t, "v2 before v1", "pp", "timeindex-missing", v1At(1), noTimes)
 	expect(t, "a new segment", "p", "info timeindex-missing", noTimes, unused)
 	expect(t, "entries after that of the first batch", "pp", "warning timeindex-missing", noTimes, withFile("0.index", append(make([]byte, 15), 1)))
+	expect(t, "one entry before the zeros", "pp", "warning timeindex-missing", noTimes, extended("0.index", make([]byte, 80)))
 	expect(t, "a closed one", "p", "error timeindex-missing", noTimes, unused, cleanShutdown)
 	expect(t, "only the log is named", "A-", noAlarm, onlyTheLog)
 	expect(t, "startup indexes a swap file", "p", "!index-missing", lacking("index"), renamed("0.log", "0.log.swap"))

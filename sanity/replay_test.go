@@ -295,3 +295,55 @@ func TestASnapshotIsOnlyComparedWithTheLogBeforeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestSinceWhenATransactionIsCertainlyOpen(t *testing.T) {
+	const never = -1
+	wrongCount := altered(1, func(b *batchtest.Batch) { b.Count = new(int32(2)) })
+	afterGarbage := func(s *scene) { exchanged(1, append(make(batchtest.Raw, 30), batchtest.OneRecord(1)...))(s) }
+	for _, c := range []struct {
+		name    string
+		drawing string
+		steps   []step
+		want    int64
+	}{
+		{"since its first batch", "AA", nil, 0},
+		{"it has ended", "A+", nil, never},
+		{"since the batch after a gap", "A.A", nil, 2},
+		{"a plain batch after a gap shows nothing", "A.*", nil, never},
+		{"damage may hide a marker", "Ap", []step{afterGarbage}, never},
+		{"the offsets of its batch are wrong", "pA", []step{movedTo(1, 0)}, never},
+		{"the content of its batch is wrong", "pA", []step{wrongCount}, never},
+	} {
+		p := newCheckOf(t, c.drawing, c.steps...)
+		p.segments()
+		ofProducer, ofAny := p.producers.certainlyOpenAt(p.producers.get(1)), p.producers.certainlyOpenSince()
+		if ofProducer != c.want || ofAny != c.want {
+			t.Errorf("%s: %d for the producer and %d for any, want %d", c.name, ofProducer, ofAny, c.want)
+		}
+	}
+}
+
+// A snapshot says that the transaction begins at offset 0, which has a plain record if its segment is present.
+func TestLookingBackIntoASegmentThatWasNotCopied(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		steps      []step
+		distrust   distrust
+		gaps       offsets.Spans
+		hasRecords bool
+	}{
+		{name: "no sign of compaction", steps: []step{expiredHead, copied}, hasRecords: true},
+		{name: "a compacted topic", steps: []step{expiredHead, copied, compactedTopic}},
+		{name: "a compacted batch", steps: []step{expiredHead, copied}, distrust: compacted},
+		{name: "a gap", steps: []step{expiredHead, copied}, gaps: offsets.Between(3, 4)},
+		{name: "it was copied", steps: []step{copied}},
+		{name: "a broker has deleted it", steps: []step{expiredHead}},
+	} {
+		p := newCheckOf(t, "pp|-", c.steps...)
+		p.distrust.partition = c.distrust
+		p.rangeOfGaps = c.gaps
+		if got := newSegmentCheck(p, "", 2, -1).lookBack(0, 1, 0)() == 0; got != c.hasRecords {
+			t.Errorf("%s: the records count as present: %v", c.name, got)
+		}
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -61,12 +63,15 @@ func TestSnapshotOfAnIncompleteLog(t *testing.T) {
 	empty := withFile("2.snapshot", batchtest.Snapshot())
 	expect(t, "damage", "**p", "!"+code, corrupted(1))
 	expect(t, "a gap that may be compaction", "**|p", "!"+code, dropped(1))
+	expect(t, "such a gap inside a segment", "**p", "!"+code, dropped(1))
+	expect(t, "a gap before it that can't be a lost segment", "**p", code+" 2.snapshot", snapshotWith(2, func(*batchtest.ProducerEntry) {}), dropped(1), plainTopic, stray)
 	expect(t, "a gap that can't be", "**pp", code, dropped(1), plainTopic, stray)
 	expect(t, "a gap where no cleaner has been", "**pp", code, dropped(1), withFile("../cleaner-offset-checkpoint", batchtest.OffsetCheckpoint()))
 	lacksSegment := lacking("1.log", "1.index", "1.timeindex", "1.snapshot", "3.snapshot")
 	expect(t, "inside a lost segment", "*|**|p", "!"+code, lacksSegment, withFile("../cleaner-offset-checkpoint", batchtest.OffsetCheckpoint()),
 		snapshotWith(2, func(*batchtest.ProducerEntry) {}))
 	expect(t, "it shows that an abort is of a later transaction", "A|+|-", "!txnindex", lacking("1.log", "1.index", "1.timeindex"), plainTopic)
+	expect(t, "without a lost segment it doesn't", "A|p.-", "txnindex-entry-missing", snapshotWith(1, openSince(-1)), lacking(".txnindex"), plainTopic)
 	expect(t, "only headers are read", "pA", "!"+code, empty, atDepth(Headers))
 	expect(t, "no gap", "*|p", code, snapshotWith(1, wrongSequence))
 	expect(t, "inside a batch", "*", "!"+code, altered(0, func(b *batchtest.Batch) { *b = gBatch(0, 2, zoo.At) }))
@@ -95,12 +100,20 @@ func TestWhatACompactedLogProvesAboutASnapshot(t *testing.T) {
 	expect(t, "a marker has ended it", "A.+p", code+"|has a marker at offset 2", compactedTopic, snapshotWith(4, openSince(0)))
 	expect(t, "the log has no such transaction", "p.*p", code+"|no open transaction in the log", compactedTopic, snapshotWith(4, openSince(3)))
 	expect(t, "its batches may have been in the gap", "*.pp", "!"+code, compactedTopic, snapshotWith(4, openSince(1)))
+	expect(t, "or in the gap before the snapshot", "*.|p", "!"+code, compactedTopic, snapshotWith(2, openSince(1)))
+	expect(t, "it begins at a plain batch after the gap", "p.*p", code, compactedTopic, snapshotWith(4, openSince(2)))
+	expect(t, "it begins at a marker", "A.+p", code+"|no open transaction in the log", compactedTopic, snapshotWith(4, openSince(2)))
+	expect(t, "it begins too early", "p.pA", code+"|open since offset 3 in the log", compactedTopic, snapshotWith(4, openSince(2)))
+	expect(t, "the first of two is named", "AA'", code+" 2.snapshot [0-0]", compactedTopic, emptyAt(2))
 }
 
 func TestSnapshotThatStartupTrusts(t *testing.T) {
 	forgets := snapshotWith(2, openSince(-1))
 	ghost := snapshotWith(2, openSince(0))
 	expect(t, "forgets a transaction", "Ap", "error snapshot-mismatch", forgets, cleanShutdown)
+	expect(t, "one of a compacted log", "Ap", "error snapshot-mismatch", forgets, cleanShutdown, compactedTopic)
+	expect(t, "one whose headers were read", "Ap", "error snapshot-mismatch", forgets, cleanShutdown, atDepth(Headers))
+	expect(t, "the first records of one", "AA", "error snapshot-mismatch", snapshotWith(2, openSince(1)), cleanShutdown)
 	expect(t, "one below the log start", "Ap", "warning snapshot-mismatch", forgets, cleanShutdown, logStartAt(1))
 	expect(t, "an older snapshot forgets it", "Ap|p", "warning snapshot-mismatch", forgets, cleanShutdown)
 	expect(t, "has another fault", "Ap", "warning snapshot-mismatch", snapshotWith(2, wrongSequence), cleanShutdown)
@@ -172,4 +185,26 @@ func TestSnapshotIsNotBlamedForAnUnverifiedHeader(t *testing.T) {
 	flipped := func(s *scene) { s.files[fullName("0.log")][attributesLowByte] ^= transactional }
 	producerExpired := withFile("3.snapshot", batchtest.Snapshot())
 	expect(t, "a flipped bit", "*pp", "transaction-open|!snapshot-mismatch", flipped, producerExpired, atDepth(Headers))
+}
+
+func TestALossExplainsADifferenceButNoProof(t *testing.T) {
+	difference, proof := &finding.Finding{Message: "difference"}, &finding.Finding{Message: "proof"}
+	before, after := logdir.Name{BaseOffset: 10}, logdir.Name{BaseOffset: 11}
+	for _, c := range []struct {
+		name     string
+		snapshot wrongSnapshot
+		want     string
+	}{
+		{"before the loss", wrongSnapshot{name: before, difference: difference, proof: proof}, "difference|!proof"},
+		{"after it", wrongSnapshot{name: after, difference: difference, proof: proof}, "proof|!difference"},
+		{"after it, without a proof", wrongSnapshot{name: after, difference: difference}, "!difference"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := checkSetup{}.newCheck()
+			p.partitionState.Missing = lossAt(10)
+			p.wrongSnapshots = []wrongSnapshot{c.snapshot}
+			p.reportWrongSnapshots()
+			requireParts(t, described(p), c.want)
+		})
+	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -71,6 +72,8 @@ func TestFailedLoad(t *testing.T) {
 	expect(t, "a note at that batch stays one", "A*", "info sequence-gap|"+fails, sequence(1, 5))
 	expect(t, "zeros after a clean shutdown", "p", "error log-zero-tail|CorruptRecordException", cleanShutdown, extended("0.log", make([]byte, 70)))
 	expect(t, "the index points into a batch", "pp", "position 15 of the log → the partition does not load", cleanShutdown, withFile("0.index", []byte{0, 0, 0, 1, 0, 0, 0, 15}))
+	expect(t, "zeros that exceed the size of an index", "pp", "error |does not load", cleanShutdown, extended("0.index", make([]byte, 2048)), withConfig("log.index.size.max.bytes=1024"))
+	expect(t, "a text file says itself what happens", "p", "the log directory goes offline", withFile("leader-epoch-checkpoint", []byte("x")))
 }
 
 func TestQuickCheckReportsWhatRecoveryDeletes(t *testing.T) {
@@ -126,4 +129,68 @@ func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 func TestAFullCheckDecodesALargeCoordinatorLog(t *testing.T) {
 	large := batchtest.NewBatch(0, zoo.At, batchtest.Record{Key: []byte("\x00\x01\x00\x09g"), Value: make([]byte, topiclog.QuickLimit)})
 	expect(t, "an incomplete key", "p", "record-undecodable", inDir("__consumer_offsets-0"), exchanged(0, large), fully)
+}
+
+func TestACutLogMakesStartupTakeAWrongEnd(t *testing.T) {
+	const wrongEnd = "assumes that the log ends at offset 0 instead of 1"
+	cut := shortened("0.log", 100) // inside the second batch
+	expect(t, "after a clean shutdown", "ppp", wrongEnd, cut, cleanShutdown)
+	expect(t, "no broker loads a stray", "ppp", "!assumes", cut, cleanShutdown, stray, fully)
+	expect(t, "a recovery finds the end", "ppp", "!assumes", corrupted(0))
+	expect(t, "a failed load finds none", "ppp", "!assumes", cut, cleanShutdown, withFile("leader-epoch-checkpoint", []byte("x")))
+}
+
+// The log ends at offset 5.
+func TestWhichDamageIsBlamedForAWrongEnd(t *testing.T) {
+	newest := &segmentCheck{nextBase: -1}
+	for _, c := range []struct {
+		name         string
+		taken        int64
+		segment      *segmentCheck
+		severity     finding.Severity
+		harmsOfIndex []finding.Harm
+		want         bool
+	}{
+		{"an error in the newest log", 4, newest, finding.Error, nil, true},
+		{"the end is right", 5, newest, finding.Error, nil, false},
+		{"the .index is to blame", 4, newest, finding.Error, []finding.Harm{finding.WrongLogEnd}, false},
+		{"a warning", 4, newest, finding.Warning, nil, false},
+		{"an older log", 4, &segmentCheck{nextBase: 3}, finding.Error, nil, false},
+		{"a log that is recovered", 4, &segmentCheck{nextBase: -1, isRecoveredForIndex: true}, finding.Error, nil, false},
+	} {
+		p := checkSetup{}.newCheck()
+		p.endOffset = 5
+		p.report.add(finding.Finding{Detail: finding.Detail{Harms: c.harmsOfIndex}})
+		damage := p.report.add(finding.Finding{Severity: c.severity})
+		p.truncations = []truncation{{finding: damage, segment: c.segment}}
+		p.blameLogForWrongEnd(c.taken)
+		if got := damage.Does(finding.WrongLogEnd); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestWhichErrorCausesAFailedLoad(t *testing.T) {
+	failure := &startup.Failure{File: "0.log", Position: 100}
+	garbageAt := func(position int64) *finding.Finding {
+		return &finding.Finding{Code: finding.LogGarbage, Severity: finding.Error, File: "0.log", Position: position}
+	}
+	first, earlier, exact, later := garbageAt(0), garbageAt(50), garbageAt(100), garbageAt(150)
+	loss := &finding.Finding{Code: finding.RecordsMissing, Severity: finding.Error, File: "0.log", Position: 200}
+	inOtherLog := &finding.Finding{Code: finding.LogGarbage, Severity: finding.Error, File: "5.log", Position: 100}
+	for _, c := range []struct {
+		name     string
+		findings []*finding.Finding
+		want     *finding.Finding
+	}{
+		{"none in another file", []*finding.Finding{inOtherLog}, nil},
+		{"the one at the failure", []*finding.Finding{earlier, exact}, exact},
+		{"the last one before it", []*finding.Finding{earlier, first, later}, earlier},
+		{"the first of two at one position", []*finding.Finding{exact, garbageAt(100)}, exact},
+		{"damage rather than the loss", []*finding.Finding{loss, earlier}, earlier},
+	} {
+		if got := causeOfFailure(c.findings, failure); got != c.want {
+			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
+		}
+	}
 }
