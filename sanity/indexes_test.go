@@ -75,6 +75,11 @@ func TestIndexesAtLoadBefore23(t *testing.T) {
 	expect(t, "a wrong size", "pp", "warning index-size|error batch-crc", old, corrupted(0), odd)
 	expect(t, "a note stays one", "pp", "info timeindex-last", old, odd, withFile("0.timeindex", nil))
 	expect(t, "a wrong entry passes", "pp", "error index-position", old, withFile("0.index", []byte{0, 0, 0, 1, 0, 0, 0, 1}))
+	noTimes := lacking("0.timeindex")
+	expect(t, "the recovery creates a missing .timeindex", "pp", "warning timeindex-missing|!retention", old, odd, cleanShutdown, noTimes)
+	expect(t, "but not in a stray", "pp|p", "error timeindex-missing", old, odd, cleanShutdown, noTimes, stray)
+	expect(t, "nor in remote storage", "pp|p", "error timeindex-missing", old, odd, noTimes, uploaded)
+	expect(t, "nor does it create a remote .index", "pp|p", "error index-missing", old, extended("0.timeindex", []byte{1}), lacking("0.index"), uploaded)
 	expect(t, "0.8.0 fails before recovery", "pp", "error index-size", asV1, readBy("0.8.0"), odd)
 	expect(t, "0.8.1 recovers first", "pp", "warning index-size", asV1, readBy("0.8.1"), odd)
 }

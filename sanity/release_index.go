@@ -56,7 +56,9 @@ func (r *release) afterFailedLoadCheck(s *segmentCheck, f *finding.Finding) {
 		harmless = !fails || !checkMatters // zeros only do harm if they make this index fail a check that matters
 	}
 	isMissing := f.Code == finding.IndexMissing || f.Code == finding.TimeIndexMissing
-	if harmless || isMissing {
+	// The recovery also creates a missing index, but no broker recovers a remote segment.
+	staysMissing := isMissing && (!checkMatters || s.partition.listing.Remote != nil)
+	if harmless || staysMissing {
 		return
 	}
 	// Releases before 0.9 don't rebuild a failing index. Before 0.8.1, an index of a wrong size stops the
