@@ -3,7 +3,7 @@ package logdir
 import "slices"
 
 // SetGivenLogDirs tells the FS how to find the log dirs that the user has given. Call it before the FS is shared.
-func (f *FS) SetGivenLogDirs(dirs func() []*Dir) { f.givenLogDirs = dirs }
+func (fsys *FS) SetGivenLogDirs(dirs func() []*Dir) { fsys.givenLogDirs = dirs }
 
 // OtherReplicas returns the replicas of a partition in the other given log dirs of its cluster. It lists them once, and
 // leaves out those that can't be listed or have another topic id.
