@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -23,43 +24,45 @@ import (
 // A batch that is written over the zeros of a preallocated log is read again,
 // also when a whole partition is checked.
 func TestBatchThatIsBeingWritten(t *testing.T) {
-	m := newMemory(t, "small-0", zoo.SmallV2().Build())
-	path := m.path("00000000000000000008.log")
-	whole := m.files[path]
-	last := int64(0)
-	for b := range recordbatch.Headers(bytes.NewReader(whole), int64(len(whole)), 0) {
-		last = b.Position
-	}
-	half := slices.Clone(whole)
-	clear(half[last+64:])
-	for _, c := range []struct {
-		live  bool
-		comes int // the opening that finds all of it
-		bad   int
-	}{{true, 2, 0}, {true, 4, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
-		opens := 0
-		open := func(name string) (File, int64, error) {
-			data := m.files[name]
-			if name == path {
-				if opens++; opens < c.comes {
-					data = half
+	synctest.Test(t, func(t *testing.T) {
+		m := newMemory(t, "small-0", zoo.SmallV2().Build())
+		path := m.path("00000000000000000008.log")
+		whole := m.files[path]
+		last := int64(0)
+		for b := range recordbatch.Headers(bytes.NewReader(whole), int64(len(whole)), 0) {
+			last = b.Position
+		}
+		half := slices.Clone(whole)
+		clear(half[last+64:])
+		for _, c := range []struct {
+			live  bool
+			comes int // the opening that finds all of it
+			bad   int
+		}{{true, 2, 0}, {true, 4, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
+			opens := 0
+			open := func(name string) (File, int64, error) {
+				data := m.files[name]
+				if name == path {
+					if opens++; opens < c.comes {
+						data = half
+					}
+				}
+				if name == path {
+					data = append(slices.Clone(data), make([]byte, 8192)...)
+				}
+				return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
+			}
+			bad := 0
+			for _, f := range m.through(c.live, open) {
+				if f.File == path && f.Severity == finding.Error {
+					bad++
 				}
 			}
-			if name == path {
-				data = append(slices.Clone(data), make([]byte, 8192)...)
-			}
-			return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
-		}
-		bad := 0
-		for _, f := range m.through(c.live, open) {
-			if f.File == path && f.Severity == finding.Error {
-				bad++
+			if bad != c.bad {
+				t.Errorf("%+v: %d errors", c, bad)
 			}
 		}
-		if bad != c.bad {
-			t.Errorf("%+v: %d errors", c, bad)
-		}
-	}
+	})
 }
 
 // With a running broker, a fault of a single file must be found twice: for a

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
@@ -52,78 +53,82 @@ func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
 // moment later. The check looks for the entry again before it reports it as
 // missing.
 func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
-	m := newMemory(t, "small-0", zoo.SmallV2().Build())
-	const index = "00000000000000000000.txnindex"
-	whole := m.files[m.path(index)]
-	if len(whole) != indexfile.TxnEntrySize {
-		t.Fatalf("%d bytes", len(whole))
-	}
-	check := func(live bool, comes int) int {
-		opens := 0
-		open := func(path string) (File, int64, error) {
-			data := m.files[path]
-			if path == m.path(index) {
-				if opens++; opens < comes {
-					data = nil
+	synctest.Test(t, func(t *testing.T) {
+		m := newMemory(t, "small-0", zoo.SmallV2().Build())
+		const index = "00000000000000000000.txnindex"
+		whole := m.files[m.path(index)]
+		if len(whole) != indexfile.TxnEntrySize {
+			t.Fatalf("%d bytes", len(whole))
+		}
+		check := func(live bool, comes int) int {
+			opens := 0
+			open := func(path string) (File, int64, error) {
+				data := m.files[path]
+				if path == m.path(index) {
+					if opens++; opens < comes {
+						data = nil
+					}
+				}
+				return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
+			}
+			missing := 0
+			for _, f := range m.through(live, open) {
+				if f.Code == finding.TxnIndexEntryMissing {
+					missing++
 				}
 			}
-			return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
+			return missing
 		}
-		missing := 0
-		for _, f := range m.through(live, open) {
-			if f.Code == finding.TxnIndexEntryMissing {
-				missing++
+		for _, c := range []struct {
+			live    bool
+			comes   int // the first opening that finds the entry
+			missing int
+		}{{true, 1, 0}, {true, 2, 0}, {true, 4, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
+			if got := check(c.live, c.comes); got != c.missing {
+				t.Errorf("%+v: %d missing", c, got)
 			}
 		}
-		return missing
-	}
-	for _, c := range []struct {
-		live    bool
-		comes   int // the first opening that finds the entry
-		missing int
-	}{{true, 1, 0}, {true, 2, 0}, {true, 4, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
-		if got := check(c.live, c.comes); got != c.missing {
-			t.Errorf("%+v: %d missing", c, got)
-		}
-	}
+	})
 }
 
 // A snapshot is written in place: an empty one is read again before it is
 // reported.
 func TestSnapshotThatIsBeingWritten(t *testing.T) {
-	m := newMemory(t, "small-0", zoo.SmallV2().Build())
-	const name = "00000000000000000008.snapshot"
-	check := func(live bool, comes int) int {
-		opens := 0
-		open := func(path string) (File, int64, error) {
-			data := m.files[path]
-			if path == m.path(name) {
-				if opens++; opens < comes {
-					data = data[:len(data)/2]
+	synctest.Test(t, func(t *testing.T) {
+		m := newMemory(t, "small-0", zoo.SmallV2().Build())
+		const name = "00000000000000000008.snapshot"
+		check := func(live bool, comes int) int {
+			opens := 0
+			open := func(path string) (File, int64, error) {
+				data := m.files[path]
+				if path == m.path(name) {
+					if opens++; opens < comes {
+						data = data[:len(data)/2]
+					}
+				}
+				return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
+			}
+			bad := 0
+			for _, f := range m.through(live, open) {
+				if f.File == m.path(name) && f.Severity > finding.Info {
+					bad++
 				}
 			}
-			return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
+			if whole := live && comes == 1; whole && opens != 1 {
+				t.Errorf("what is checked and what is compared come from %d readings", opens)
+			}
+			return bad
 		}
-		bad := 0
-		for _, f := range m.through(live, open) {
-			if f.File == m.path(name) && f.Severity > finding.Info {
-				bad++
+		for _, c := range []struct {
+			live  bool
+			comes int // the first opening that finds all of it
+			bad   int
+		}{{true, 1, 0}, {true, 3, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
+			if got := check(c.live, c.comes); got != c.bad {
+				t.Errorf("%+v: %d findings", c, got)
 			}
 		}
-		if whole := live && comes == 1; whole && opens != 1 {
-			t.Errorf("what is checked and what is compared come from %d readings", opens)
-		}
-		return bad
-	}
-	for _, c := range []struct {
-		live  bool
-		comes int // the first opening that finds all of it
-		bad   int
-	}{{true, 1, 0}, {true, 3, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
-		if got := check(c.live, c.comes); got != c.bad {
-			t.Errorf("%+v: %d findings", c, got)
-		}
-	}
+	})
 }
 
 // A listing may have a log whose index is being created or was renamed, or an

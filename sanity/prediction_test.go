@@ -2,6 +2,7 @@ package sanity
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
@@ -101,11 +102,13 @@ func TestOnlyTruncationsThatLoseSomethingAreReported(t *testing.T) {
 }
 
 func TestARunningBrokerDoesNotExplainDamageInAnOldSegment(t *testing.T) {
-	p := newCheckOf(t, "p|p", corrupted(0), running)
-	f := finding.At(finding.BatchCRCMismatch, p.listing.Segments[0].Log.Path)
-	f.Position, f.EndPosition = 0, 70
-	p.addOnce(f)
-	requireParts(t, described(p), "error batch-crc-mismatch")
+	synctest.Test(t, func(t *testing.T) {
+		p := newCheckOf(t, "p|p", corrupted(0), running)
+		f := finding.At(finding.BatchCRCMismatch, p.listing.Segments[0].Log.Path)
+		f.Position, f.EndPosition = 0, 70
+		p.addOnce(f)
+		requireParts(t, described(p), "error batch-crc-mismatch")
+	})
 }
 
 func TestAGroupRecordAtTheLogStartIsLoaded(t *testing.T) {

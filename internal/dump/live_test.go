@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -37,31 +38,33 @@ func TestFileThatGoes(t *testing.T) {
 // A preallocated segment is rolled, and so trimmed, while it is dumped. No damage
 // is reported: its zeros were read, but by then there is a newer segment.
 func TestSegmentThatIsRolled(t *testing.T) {
-	log := batchtest.OneRecord(0)
-	const first, second = "00000000000000000000.log", "00000000000000000001.log"
-	for _, c := range []struct{ live, trimmed bool }{{true, true}, {true, false}, {false, false}} {
-		path := locktest.Partition(t, c.live, map[string][]byte{first: append(bytes.Clone(log), make([]byte, 1<<16)...)})
-		o := DefaultOptions()
-		reading := func(r io.ReaderAt) io.ReaderAt {
-			return afterwards{r, func() {
-				if c.trimmed {
-					if err := os.Truncate(filepath.Join(path, first), int64(len(log))); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		log := batchtest.OneRecord(0)
+		const first, second = "00000000000000000000.log", "00000000000000000001.log"
+		for _, c := range []struct{ live, trimmed bool }{{true, true}, {true, false}, {false, false}} {
+			path := locktest.Partition(t, c.live, map[string][]byte{first: append(bytes.Clone(log), make([]byte, 1<<16)...)})
+			o := DefaultOptions()
+			reading := func(r io.ReaderAt) io.ReaderAt {
+				return afterwards{r, func() {
+					if c.trimmed {
+						if err := os.Truncate(filepath.Join(path, first), int64(len(log))); err != nil {
+							t.Error(err)
+						}
+					}
+					if err := os.WriteFile(filepath.Join(path, second), nil, 0o644); err != nil {
 						t.Error(err)
 					}
-				}
-				if err := os.WriteFile(filepath.Join(path, second), nil, 0o644); err != nil {
-					t.Error(err)
-				}
-			}}
+				}}
+			}
+			r := dumpOf(t, &o, reading, filepath.Join(path, first))
+			if err := r.failure; err != nil {
+				t.Errorf("%+v: %v", c, err)
+			}
+			if excused := r.summaries[0].Findings == 0; excused != (c.live && c.trimmed) {
+				t.Errorf("%+v: %+v\n%s", c, r.summaries[0], r.messages)
+			}
 		}
-		r := dumpOf(t, &o, reading, filepath.Join(path, first))
-		if err := r.failure; err != nil {
-			t.Errorf("%+v: %v", c, err)
-		}
-		if excused := r.summaries[0].Findings == 0; excused != (c.live && c.trimmed) {
-			t.Errorf("%+v: %+v\n%s", c, r.summaries[0], r.messages)
-		}
-	}
+	})
 }
 
 // afterwards calls a function after each read.
@@ -78,29 +81,31 @@ func (a afterwards) ReadAt(p []byte, position int64) (int, error) {
 
 // A snapshot that a broker is writing is dumped once it is complete.
 func TestSnapshotThatIsWritten(t *testing.T) {
-	whole := statefile.AppendProducerSnapshot(nil, []statefile.ProducerEntry{{ProducerID: 7, LastOffset: 3, CurrentTxnFirstOffset: -1}})
-	const name = "00000000000000000004.snapshot"
-	for _, c := range []struct {
-		live, comes bool
-		findings    int64
-	}{{true, true, 0}, {true, false, 1}, {false, true, 1}} {
-		path := filepath.Join(locktest.Partition(t, c.live, map[string][]byte{name: whole[:12]}), name)
-		o := DefaultOptions()
-		reading := func(r io.ReaderAt) io.ReaderAt {
-			return afterwards{r, func() {
-				if c.comes {
-					if err := os.WriteFile(path, whole, 0o644); err != nil {
-						t.Error(err)
+	synctest.Test(t, func(t *testing.T) {
+		whole := statefile.AppendProducerSnapshot(nil, []statefile.ProducerEntry{{ProducerID: 7, LastOffset: 3, CurrentTxnFirstOffset: -1}})
+		const name = "00000000000000000004.snapshot"
+		for _, c := range []struct {
+			live, comes bool
+			findings    int64
+		}{{true, true, 0}, {true, false, 1}, {false, true, 1}} {
+			path := filepath.Join(locktest.Partition(t, c.live, map[string][]byte{name: whole[:12]}), name)
+			o := DefaultOptions()
+			reading := func(r io.ReaderAt) io.ReaderAt {
+				return afterwards{r, func() {
+					if c.comes {
+						if err := os.WriteFile(path, whole, 0o644); err != nil {
+							t.Error(err)
+						}
 					}
-				}
-			}}
+				}}
+			}
+			r := dumpOf(t, &o, reading, path)
+			if err := r.failure; err != nil {
+				t.Errorf("%+v: %v", c, err)
+			}
+			if r.summaries[0].Findings != c.findings || strings.Contains(r.String(), "producerId: 7") != (c.findings == 0) {
+				t.Errorf("%+v: %d findings\n%s%s", c, r.summaries[0].Findings, r.String(), r.messages)
+			}
 		}
-		r := dumpOf(t, &o, reading, path)
-		if err := r.failure; err != nil {
-			t.Errorf("%+v: %v", c, err)
-		}
-		if r.summaries[0].Findings != c.findings || strings.Contains(r.String(), "producerId: 7") != (c.findings == 0) {
-			t.Errorf("%+v: %d findings\n%s%s", c, r.summaries[0].Findings, r.String(), r.messages)
-		}
-	}
+	})
 }

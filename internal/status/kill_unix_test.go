@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/facts"
@@ -43,6 +44,11 @@ func (s *scene) costOfKill() *status.KillObject {
 	return s.status(facts.Options{}).Screen(status.Verbatim, status.WithCommands).IfKilled
 }
 
+// runWithoutPauses is t.Run with a fake clock, because a check waits a second for a running broker to finish a damaged batch.
+func runWithoutPauses(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+}
+
 func wrongChecksum(batch []byte) { batch[17] ^= 1 }
 
 func TestTheCostOfAKillIsExactOrHasNoFigure(t *testing.T) {
@@ -55,7 +61,7 @@ func TestTheCostOfAKillIsExactOrHasNoFigure(t *testing.T) {
 		"zeros":      {func(batch []byte) { clear(batch[:61]) }, false},
 	} {
 		for batch := range activeBatches - 1 {
-			t.Run(fmt.Sprint(name, " in batch ", batch), func(t *testing.T) {
+			runWithoutPauses(t, fmt.Sprint(name, " in batch ", batch), func(t *testing.T) {
 				s := newScene(t)
 				s.spoil("data"+activeLog, batch*s.withFlushedFirstSegment(), c.harm)
 				want := int64(2 * (activeBatches - batch))
@@ -82,7 +88,7 @@ func TestAKillCostsNothingIfRecoveryKeepsTheDamage(t *testing.T) {
 			s.spoil("other"+activeLog, 0, wrongChecksum)
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runWithoutPauses(t, name, func(t *testing.T) {
 			s := newScene(t)
 			s.withFlushedFirstSegment()
 			change(s)

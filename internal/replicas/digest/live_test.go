@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
@@ -34,17 +35,19 @@ func TestRunningCleaner(t *testing.T) {
 // A partition isn't absent if it could not be opened, or was created after the listing
 // of the log dir.
 func TestAbsent(t *testing.T) {
-	path := filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1")
-	s := storetest.Open(t, path)
-	if err := os.RemoveAll(filepath.Join(path, "txn-0")); err != nil {
-		t.Fatal(err)
-	}
-	for _, live := range []bool{false, true} {
-		if live {
-			locktest.Hold(t, path)
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1")
+		s := storetest.Open(t, path)
+		if err := os.RemoveAll(filepath.Join(path, "txn-0")); err != nil {
+			t.Fatal(err)
 		}
-		if list := Absent(t.Context(), s, s.Dirs()[0], nil); len(list) != 1 || list[0].String() != "txn-0" {
-			t.Errorf("running %v: %v", live, list)
+		for _, live := range []bool{false, true} {
+			if live {
+				locktest.Hold(t, path)
+			}
+			if list := Absent(t.Context(), s, s.Dirs()[0], nil); len(list) != 1 || list[0].String() != "txn-0" {
+				t.Errorf("running %v: %v", live, list)
+			}
 		}
-	}
+	})
 }
