@@ -121,16 +121,43 @@ func Find(logDir string) (Holder, error) {
 	return holder, nil
 }
 
-// SeesAt reports whether a path of the process leads to the same file as a path of this program. If the file is gone,
-// only the two paths can be compared.
+// SeesAt reports whether a path from OpenFile leads to the same file as a path of this program, or did so before the file
+// was deleted.
 func (p Process) SeesAt(theirs, ours string) bool {
-	ourFile, err := os.Stat(ours)
-	if err != nil {
-		absolute, err := filepath.Abs(ours)
-		return err == nil && absolute == theirs
+	const mostLinks = 40 // as many as Linux follows
+	return p.seesAt(theirs, ours, mostLinks)
+}
+
+func (p Process) seesAt(theirs, ours string, linksLeft int) bool {
+	ourFile, errOfOurs := os.Stat(ours)
+	if errOfOurs == nil {
+		theirFile, err := os.Stat(p.Reach(theirs))
+		return err == nil && os.SameFile(theirFile, ourFile)
 	}
-	theirFile, err := os.Stat(p.Reach(theirs))
-	return err == nil && os.SameFile(theirFile, ourFile)
+	ours, err := filepath.Abs(ours)
+	switch {
+	case err != nil:
+		return false
+	case ours == theirs:
+		return true
+	case !errors.Is(errOfOurs, fs.ErrNotExist):
+		return false
+	}
+	// Linux names the file by its real path, whereas ours may be a symbolic link to it, or lead through one.
+	if target, isLink := linkTarget(ours); isLink {
+		return linksLeft > 0 && p.seesAt(theirs, target, linksLeft-1)
+	}
+	return filepath.Base(theirs) == filepath.Base(ours) && p.seesAt(filepath.Dir(theirs), filepath.Dir(ours), linksLeft)
+}
+
+// linkTarget returns the path to which a symbolic link points, which needn't exist.
+func linkTarget(link string) (target string, isLink bool) {
+	target, err := os.Readlink(link)
+	if err != nil || filepath.IsAbs(target) {
+		return target, err == nil
+	}
+	dir, err := filepath.EvalSymlinks(filepath.Dir(link))
+	return filepath.Join(dir, target), err == nil
 }
 
 // lockingProcesses returns the processes that hold a lock of the kind that a broker takes. A line of /proc/locks looks

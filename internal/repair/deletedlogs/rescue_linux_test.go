@@ -582,10 +582,21 @@ func TestFindingTheBroker(t *testing.T) {
 			t.Errorf("%d, %q: %v, want %q", c.pid, c.logDirs, err, c.want)
 		}
 	}
-	s.remove("data/.lock")
-	wantFound(data)
-	s.remove("data")
-	wantFound(data)
+	check(t, os.Symlink(data, s.at("absolute")))
+	check(t, os.Symlink("../data", s.at("stopped/relative")))
+	check(t, os.Symlink(s.root, s.at("above")))
+	for _, deleted := range []string{"data/.lock", "data"} {
+		s.remove(deleted)
+		for _, path := range []string{"data", "absolute", "stopped/relative", "above/data", "above/absolute"} {
+			wantFound(s.at(path))
+		}
+	}
+	check(t, os.Symlink("gone/../loop", s.at("loop")))
+	for _, path := range []string{"loop", "above/gone", "stopped/data"} {
+		if plan, err := find(0, s.at(path)); err == nil {
+			t.Errorf("%s is taken for the deleted log dir: %+v", path, plan)
+		}
+	}
 }
 
 // Whatever happens to a log and its copies, the rescue only ever appends, and its last copy has all that the broker wrote.
