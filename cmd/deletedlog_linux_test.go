@@ -137,6 +137,48 @@ func TestNoCommandStopsABrokerThatHasALastCopy(t *testing.T) {
 	}
 }
 
+// The broker's open files decide, whatever is left of its log dir, and however the user names that.
+func TestEveryWayToNameALogDirLeadsToTheRescue(t *testing.T) {
+	const log = "orders-1/00000000000000000132.log"
+	for _, c := range []struct {
+		name       string
+		deleted    []string
+		hasNewLock bool
+	}{
+		{name: "a log", deleted: []string{log}},
+		{name: "a log and the lock", deleted: []string{log, ".lock"}},
+		{name: "a log and a lock that is created again", deleted: []string{log, ".lock"}, hasNewLock: true},
+		{name: "all but the lock", deleted: []string{"[^.]*", ".kafka_cleanshutdown"}},
+		{name: "the log dir", deleted: []string{"."}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			top := t.TempDir()
+			logDir := filepath.Join(top, "data")
+			link := filepath.Join(top, "link")
+			config := filepath.Join(top, "server.properties")
+			must(t, fixture.CopyTree(logDir, filepath.Join(fixture.Root(), "example")))
+			must(t, os.Symlink(logDir, link))
+			must(t, os.WriteFile(config, []byte("process.roles=broker,controller\nnode.id=1\nlog.dirs="+logDir+"\n"), 0o644))
+			holdWithLogs(t, logDir)
+			removeMatches(t, logDir, c.deleted)
+			if c.hasNewLock {
+				must(t, os.WriteFile(filepath.Join(logDir, ".lock"), nil, 0o644))
+			}
+			for _, naming := range [][]string{{logDir}, {link}, {"--config", config}} {
+				for _, command := range [][]string{{"status"}, {"sanity-check"}, {"repair", "--rescue"}} {
+					var out bytes.Buffer
+					line := slices.Concat(command, naming)
+					cmd.Run(besideIdleBroker(t, logDir), line, cmd.Streams{Out: &out, Err: &out})
+					if !strings.Contains(out.String(), rescueIsNext) {
+						t.Errorf("%q:\n%s", line, &out)
+					}
+				}
+			}
+		})
+	}
+}
+
 func removeMatches(t *testing.T, logDir string, patterns []string) {
 	for _, pattern := range patterns {
 		paths, err := filepath.Glob(filepath.Join(logDir, pattern))

@@ -45,6 +45,7 @@ func (o *repairFlags) checkRescue(r *request) (err error) {
 		r.paths = nil
 		r.Config = ""
 	}
+	r.ConfigDirs = true // without it, such a log dir would be an error
 	return nil
 }
 

@@ -64,12 +64,12 @@ func withDir(path string, do func(dirHandle) error) error {
 func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
 	lockFiles.Lock()
 	defer lockFiles.Unlock()
+	if err := r.errIfDeletedLockIsHeld(); err != nil {
+		return nil, r.withRescueFirst(err)
+	}
 	created := false
 	info, err := r.Root.Stat(brokerlock.Name)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := r.errIfDeletedLockIsHeld(); err != nil {
-			return nil, r.withRescueFirst(err)
-		}
 		created = r.createLock()
 		info, err = r.Root.Stat(brokerlock.Name)
 	}
@@ -107,9 +107,9 @@ func (r dirHandle) errIfDeletedLockIsHeld() error {
 	if _, isLogDir := r.findBrokerFile(); !isLogDir { // the search looks into other processes, which takes time
 		return nil
 	}
-	holder, err := brokerlock.Find(r.Name())
-	if err != nil || !holder.Held {
-		return err
+	holder := brokerlock.OfDeleted(r.Name())
+	if !holder.Held {
+		return nil
 	}
 	return fmt.Errorf("%s: %w (process %d), although that file was deleted; stop the broker, and try again",
 		r.Name(), brokerlock.ErrHeld, holder.PID)

@@ -44,12 +44,14 @@ func TestNothingIsWrittenBesideABrokerWhoseLockWasDeleted(t *testing.T) {
 				if _, err := writer.open(logDir); !errors.Is(err, brokerlock.ErrHeld) || !strings.Contains(err.Error(), advice) {
 					t.Errorf("got %v, want a refusal that says %q", err, advice)
 				}
-				if exists(lock) {
-					t.Error("a new .lock hides the broker from the rescue")
-				}
 			}
 
 			must(t, os.Remove(lock))
+			wantRefusal("stop the broker, and try again")
+			if exists(lock) {
+				t.Error("a new .lock is left over")
+			}
+			write(t, lock, "")
 			wantRefusal("stop the broker, and try again")
 			must(t, os.Remove(log))
 			wantRefusal("repair --rescue")

@@ -55,11 +55,7 @@ func lastCopies(s *store.Store, logDir *logdir.Dir, findings []*finding.Finding)
 	if logDir == nil || s.FS().InArchive(logDir.Path) {
 		return nil
 	}
-	// If its .lock was deleted too, a running broker looks like one that has crashed. Searching for it takes time.
-	mayHaveLostLock := !logDir.Clean() && slices.ContainsFunc(findings, isAboutLoss)
-	if !logDir.Locked() && !mayHaveLostLock {
-		return nil
-	}
+	// Don't ask whether the log dir is locked. If its .lock was deleted too, a running broker looks like a stopped one.
 	deleted := logDir.OpenLogs().Deleted
 	lacksCopy := func(log logdir.DeletedLog) bool { return !log.MayHaveCopy() }
 	mayLeadToStop := func(f *finding.Finding) bool { return f.Severity != finding.Info && !f.Detail.Baseline }

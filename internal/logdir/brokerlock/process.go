@@ -101,24 +101,30 @@ func (f OpenFile) Position() (position int64) {
 	return position
 }
 
-// Find is Of, but also finds a broker whose .lock somebody has deleted, if this user may look into its process.
+// Find is Of, or else OfDeleted.
 func Find(logDir string) (Holder, error) {
 	holder, err := Of(logDir)
 	if err != nil || holder.Held {
 		return holder, err
 	}
-	if _, err := os.Lstat(filepath.Join(logDir, Name)); !errors.Is(err, fs.ErrNotExist) {
-		return holder, nil
+	return OfDeleted(logDir), nil
+}
+
+// OfDeleted returns the broker that still holds a .lock which somebody has deleted, whether or not there is a new one. It
+// only finds a broker whose process this user may look into.
+func OfDeleted(logDir string) Holder {
+	if lock, err := os.Stat(filepath.Join(logDir, Name)); err == nil && isOwn(lock) {
+		return Holder{} // this program searched before it took the lock
 	}
 	for _, process := range lockingProcesses() {
 		files, _ := process.OpenFiles() // most of them belong to other users
 		for _, file := range files {
 			if file.IsDeleted && file.IsLock() && process.SeesAt(filepath.Dir(file.Path), logDir) {
-				return Holder{Held: true, PID: process.PID}, nil
+				return Holder{Held: true, PID: process.PID}
 			}
 		}
 	}
-	return holder, nil
+	return Holder{}
 }
 
 // SeesAt reports whether a path from OpenFile leads to the same file as a path of this program, or did so before the file

@@ -101,10 +101,18 @@ func logDirOf(path string) string {
 	if logdir.ParseName(filepath.Base(dir)).HasOffset {
 		dir = logdir.Parent(dir)
 	}
-	_, isNamedLikePartition := logdir.ParsePartitionDir(filepath.Base(dir))
-	hasLock := func(dir string) bool { return len(existing([]string{filepath.Join(dir, brokerlock.Name)})) > 0 }
+	absolute, err := filepath.Abs(dir) // it has the name of "."
+	if err != nil {
+		return dir
+	}
+	_, isNamedLikePartition := logdir.ParsePartitionDir(filepath.Base(absolute))
 	if isNamedLikePartition && !hasLock(dir) && hasLock(logdir.Parent(dir)) { // a log dir may be called kafka-1
 		return logdir.Parent(dir)
 	}
 	return dir
+}
+
+func hasLock(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, brokerlock.Name))
+	return err == nil || brokerlock.OfDeleted(dir).Held
 }

@@ -567,6 +567,10 @@ func TestFindingTheBroker(t *testing.T) {
 	wantFound(s.at("data/t-0"))
 	wantFound(s.at(newest))
 	wantFound(s.at("stopped"), data)
+	t.Chdir(s.at("data/t-0"))
+	wantFound(".")
+	wantFound("..")
+	t.Chdir(s.root)
 	for _, c := range []struct {
 		pid     int
 		logDirs []string
@@ -587,7 +591,7 @@ func TestFindingTheBroker(t *testing.T) {
 	check(t, os.Symlink(s.root, s.at("above")))
 	for _, deleted := range []string{"data/.lock", "data"} {
 		s.remove(deleted)
-		for _, path := range []string{"data", "absolute", "stopped/relative", "above/data", "above/absolute"} {
+		for _, path := range []string{"data", "data/t-0", "absolute", "stopped/relative", "above/data", "above/absolute"} {
 			wantFound(s.at(path))
 		}
 	}
