@@ -56,7 +56,9 @@ type scene struct {
 }
 
 func newScene(t *testing.T) *scene {
-	s := &scene{t: t, root: t.TempDir(), files: make(map[string]*os.File), free: 1 << 40, freeOutside: 1 << 40}
+	root, err := filepath.EvalSymlinks(t.TempDir()) // Linux names open files by their real paths
+	check(t, err)
+	s := &scene{t: t, root: root, files: make(map[string]*os.File), free: 1 << 40, freeOutside: 1 << 40}
 	s.open("data/.lock", nil)
 	s.open(closed, records(1, 3000))
 	s.open(newest, records(2, 9000))

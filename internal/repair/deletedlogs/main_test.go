@@ -1,9 +1,0 @@
-package deletedlogs
-
-import (
-	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-)
-
-func TestMain(m *testing.M) { fixture.RunOnDisk(m) }
