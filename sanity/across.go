@@ -69,7 +69,7 @@ func (a *crossCheck) topic(r *unitResult) {
 		return
 	}
 	// Without a cluster id, only the disks of one broker are known to be in one cluster.
-	k := topicKey{cmp.Or(evidence.ClusterID(p.listing.LogDir()), brokerOf(p)), p.listing.ParsedName.Topic}
+	k := topicKey{cmp.Or(p.listing.LogDir().ClusterID(), brokerOf(p)), p.listing.ParsedName.Topic}
 	own := seenTopic{p.topicID, p.listing.Metadata.Path}
 	if state := p.partitionState; state != nil && state.Topic != nil && state.Topic.Name == k.topic {
 		// The cluster's metadata has this id, so it is the right one. Make it the id with which later partitions

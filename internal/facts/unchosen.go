@@ -96,4 +96,4 @@ func (s *Report) knownPartitions(cluster string) [][]*Replica {
 	return sortedPartitions(all)
 }
 
-func (d *LogDir) clusterID() string { return evidence.ClusterID(d.Evidence.Listing) }
+func (d *LogDir) clusterID() string { return d.Evidence.Listing.ClusterID() }

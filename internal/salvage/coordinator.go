@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
@@ -33,7 +32,7 @@ func coordinatorsOf(s *store.Store, cluster string, replicas []witness) coordina
 		var dirs []*logdir.Dir
 		for _, r := range replicas {
 			dir := r.LogDir()
-			cluster = cmp.Or(cluster, evidence.ClusterID(dir))
+			cluster = cmp.Or(cluster, dir.ClusterID())
 			diverged := r.divergence != leaderepoch.NoLimit
 			if dir != nil && !diverged {
 				dirs = append(dirs, dir)

@@ -85,7 +85,7 @@ func (from remoteSources) factsOf(p *logdir.Partition) remoteFacts {
 // RemoteLogMetadata returns the replicas of __remote_log_metadata in a log dir, and in the other log dirs of its
 // cluster. d may be nil.
 func (s *Store) RemoteLogMetadata(d *logdir.Dir) *remotelog.Library {
-	id := evidence.ClusterID(d)
+	id := d.ClusterID()
 	isAlone := d == nil || id == "" || !slices.Contains(s.Dirs(), d)
 	key := libraryKey{clusterID: id}
 	if isAlone {
@@ -96,7 +96,7 @@ func (s *Store) RemoteLogMetadata(d *logdir.Dir) *remotelog.Library {
 		var dirs []*logdir.Dir
 		switch {
 		case !isAlone:
-			dirs = slices.DeleteFunc(s.Dirs(), func(o *logdir.Dir) bool { return evidence.ClusterID(o) != id })
+			dirs = slices.DeleteFunc(s.Dirs(), func(o *logdir.Dir) bool { return o.ClusterID() != id })
 		case d != nil:
 			dirs = append(dirs, d)
 		}

@@ -261,7 +261,7 @@ func TestMetadataLogDirAloneLacksNothing(t *testing.T) {
 		t.Error("the registered log dir was emptied, and lacks nothing")
 	}
 	own := storetest.Open(t, dir).Dirs()[0]
-	write(t, filepath.Join(dir, "meta.properties"), batchtest.MetaProperties(int(own.Node()), evidence.ClusterID(own), [16]byte{7, 7, 7}))
+	write(t, filepath.Join(dir, "meta.properties"), batchtest.MetaProperties(int(own.Node()), own.ClusterID(), [16]byte{7, 7, 7}))
 	if n := lacks(); n != 0 {
 		t.Errorf("a directory that never had a partition lacks %d", n)
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	files "github.com/kafsck/kafsck/internal/place" // this package has its own type of that name
@@ -141,7 +140,7 @@ func disksOfOtherNamedBrokers(s *store.Store, d *logdir.Dir) (all []*logdir.Dir)
 		disks := s.DisksOf(below[0])
 		isOfAnother := func(other *logdir.Dir) bool { return !slices.Contains(disks, other) }
 		isOtherNode := below[0].Node() != d.Node()
-		isSameCluster := evidence.ClusterID(d) != "" && evidence.ClusterID(below[0]) == evidence.ClusterID(d)
+		isSameCluster := d.ClusterID() != "" && below[0].ClusterID() == d.ClusterID()
 		if isOtherNode && isSameCluster && !slices.ContainsFunc(below, isOfAnother) {
 			all = append(all, below...)
 		}

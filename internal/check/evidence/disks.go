@@ -70,7 +70,7 @@ func AreComplementary(a, b *logdir.Dir) bool {
 		// A Marker is a suffix such as -delete or -future. Such a directory can exist beside the real one.
 		return name.Marker == logdir.NoMarker && a.Has(name.Topic, name.Partition)
 	}
-	return haveOneNodeID(a, b) && ClusterID(a) == ClusterID(b) && !slices.ContainsFunc(b.Partitions, inBoth)
+	return haveOneNodeID(a, b) && a.ClusterID() == b.ClusterID() && !slices.ContainsFunc(b.Partitions, inBoth)
 }
 
 // clustersFor returns the copies of the metadata log that may describe a log dir. It leaves out the copy in another

@@ -237,5 +237,5 @@ func (a *stateBuilder) allCleanersSeen() bool {
 
 // logDirsOfCluster returns the available log dirs of the same cluster, including this one.
 func (d *Dir) logDirsOfCluster() []*logdir.Dir {
-	return slices.DeleteFunc(slices.Clone(d.setup.Dirs), func(o *logdir.Dir) bool { return ClusterID(o) != ClusterID(d.Listing) })
+	return slices.DeleteFunc(slices.Clone(d.setup.Dirs), func(o *logdir.Dir) bool { return o.ClusterID() != d.Listing.ClusterID() })
 }

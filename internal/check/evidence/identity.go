@@ -121,14 +121,11 @@ func (f *startupCheck) reportMetaPropertiesConflict() {
 	}
 }
 
-// ClusterID returns the cluster.id of a log dir, "" if it is unknown.
-func ClusterID(d *logdir.Dir) string { return d.ClusterID() }
-
 // checkClusterID reports a node that has a different cluster id than most nodes of its cluster.
 func (f *startupCheck) checkClusterID() {
-	own := ClusterID(f.Listing)
+	own := f.Listing.ClusterID()
 	for _, o := range f.setup.Dirs {
-		other := ClusterID(o)
+		other := o.ClusterID()
 		// If a given log dir of the other cluster has this node id too, that cluster isn't missing this node.
 		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.NodeID()) || !f.setup.isMoreCommon(other, own) {
 			continue
@@ -146,7 +143,7 @@ func (f *startupCheck) checkClusterID() {
 
 // hasNode reports whether a log dir of this node and cluster was given.
 func (s *Setup) hasNode(clusterID string, node int32) bool {
-	return slices.ContainsFunc(s.Dirs, func(d *logdir.Dir) bool { return ClusterID(d) == clusterID && d.Node() == node })
+	return slices.ContainsFunc(s.Dirs, func(d *logdir.Dir) bool { return d.ClusterID() == clusterID && d.Node() == node })
 }
 
 // expects reports whether the metadata of a cluster lists this node, although no given log dir has both that
@@ -167,7 +164,7 @@ func (s *Setup) isMoreCommon(a, b string) bool {
 	nodes := map[string]map[int32]bool{a: {}, b: {}}
 	first := ""
 	for _, d := range slices.Backward(s.Dirs) {
-		if id := ClusterID(d); nodes[id] != nil {
+		if id := d.ClusterID(); nodes[id] != nil {
 			nodes[id][d.Node()] = true
 			first = id
 		}

@@ -48,7 +48,7 @@ func (a *stateBuilder) retirement() finding.Severity {
 func (d *Dir) brokersCopy() *Cluster {
 	for _, c := range d.setup.Clusters {
 		sameNode := c.NodeID != nil && *c.NodeID == d.NodeID()
-		sameCluster := c.ClusterID != nil && *c.ClusterID == ClusterID(d.Listing)
+		sameCluster := c.ClusterID != nil && *c.ClusterID == d.Listing.ClusterID()
 		if sameNode && sameCluster {
 			return c
 		}

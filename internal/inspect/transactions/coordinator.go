@@ -3,7 +3,6 @@ package transactions
 import (
 	"context"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
@@ -24,7 +23,7 @@ type coordinators map[string]txnstate.Producers
 
 // coordinatorOf returns nil if the given log dirs don't show the producer.
 func (s *source) coordinatorOf(ctx context.Context, t *Transaction) *Coordinator {
-	cluster := evidence.ClusterID(s.partition.LogDir())
+	cluster := s.partition.LogDir().ClusterID()
 	if s.coordinators[cluster] == nil {
 		s.coordinators[cluster] = txnstate.ReadProducers(ctx, s.store.Dirs(), cluster)
 	}

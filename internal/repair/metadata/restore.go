@@ -142,7 +142,7 @@ func unknownPartition(image *evidence.Cluster, cluster *survey.Cluster, clusterI
 	for _, d := range cluster.Report.Dirs {
 		for _, ref := range d.Evidence.Listing.Partitions {
 			name := ref.ParsedName
-			if name.Marker != logdir.NoMarker || name.IsMetadata() || evidence.ClusterID(d.Evidence.Listing) != clusterID {
+			if name.Marker != logdir.NoMarker || name.IsMetadata() || d.Evidence.Listing.ClusterID() != clusterID {
 				continue
 			}
 			listing, _ := ref.Open()
