@@ -39,13 +39,14 @@ func (o *repairFlags) checkRescue(r *request) (err error) {
 	if err := defaultRules.checkCount(r); err != nil {
 		return err
 	}
-	// A log dir may be empty or gone, and listing a large one would take time. So the store only opens those of --config.
+	// A log dir may be empty or gone, and listing a large one would take time. So the store opens no PATH, but only the
+	// log dirs that --config lists.
 	if len(r.paths) > 0 {
 		o.rescuedDirs = r.paths
 		r.paths = nil
 		r.Config = ""
 	}
-	r.ConfigDirs = true // without it, such a log dir would be an error
+	r.ConfigDirs = true // without it, an empty or missing log dir would be an error
 	return nil
 }
 

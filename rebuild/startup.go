@@ -61,8 +61,10 @@ func (run *partitionRun) addToComparison(plan *Plan, s *scan) {
 		c.written = map[string][]byte{}
 		c.withPrefix = map[string][]byte{}
 	}
+	logIsFaulty := plan.Damage != nil || plan.Spared || plan.hasFaultyLog()
+	hasFault := logIsFaulty || plan.Remaining != nil
 	// The end that a crash has taken is cut off with any indexes, and no segment follows it.
-	isFaulty := (plan.Damage != nil || plan.Spared || plan.hasFaultyLog() || plan.Remaining != nil) && !plan.LostEnd
+	isFaulty := hasFault && !plan.LostEnd
 	if isFaulty {
 		c.faulty = append(c.faulty, plan)
 	}

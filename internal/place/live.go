@@ -14,7 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
-// This file has the only writes that don't take the broker's lock, which are those of a rescue. In exchange, nothing
+// This file has the writes of a rescue, which are the only ones that don't take the broker's lock. In exchange, nothing
 // here can overwrite, shorten or rename a file. It needs Linux.
 
 // LiveDir is an open directory below which files are only created and appended to. Names are relative paths, which

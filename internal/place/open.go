@@ -48,7 +48,7 @@ type Options struct {
 	// Now, if not nil, returns the time for the names of backups.
 	Now func() time.Time
 
-	// access is that of a new directory. If it is nil, the directory gets the access of the sources.
+	// access is what a new directory gets. If it is nil, the directory gets the access of the sources.
 	access *Access
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// A record's value may itself hold batches, which a broker then follows like those of the log.
+// A record's value may itself hold batches, which a broker then follows as if they were the log's own.
 func TestAFetchFromBytesThatLookLikeBatches(t *testing.T) {
 	high := batchtest.EmptyBatch(10, 9, 1000).Encode() // offsets 10 to 19
 	low := batchtest.EmptyBatch(0, 9, 1000).Encode()

@@ -214,7 +214,9 @@ func (r *rounds) completeNewCopies(ctx context.Context) bool {
 // releaseClosed finishes the logs that the broker no longer writes.
 func (r *rounds) releaseClosed(ctx context.Context) {
 	isFinished := func(log *followedLog) bool {
-		return log.failure == nil && log.isDurable && (r.hasExited || log.idleRounds >= roundsUntilRelease)
+		isSaved := log.failure == nil && log.isDurable
+		hasStoppedGrowing := r.hasExited || log.idleRounds >= roundsUntilRelease
+		return isSaved && hasStoppedGrowing
 	}
 	r.sync(ctx, r.selectLogs(isFinished))
 	for _, log := range r.selectLogs(isFinished) {
@@ -237,7 +239,7 @@ func (r *rounds) selectLogs(wanted func(*followedLog) bool) (logs []*followedLog
 	return logs
 }
 
-// sync makes copies durable. Some file systems only report a full disk now, so an error counts as that of a write.
+// sync makes copies durable. Some file systems only report a full disk now, so an error counts as a failed write.
 func (r *rounds) sync(ctx context.Context, logs []*followedLog) {
 	const atOnce = 16 // a file system commits the syncs that wait together
 	failures := make([]error, len(logs))

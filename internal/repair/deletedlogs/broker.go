@@ -95,7 +95,7 @@ func existing(paths []string) []string {
 	})
 }
 
-// logDirOf returns the log dir for a path, which may also be that of a partition or a log, even a deleted one.
+// logDirOf returns the log dir for a path, which may also name a partition or a log, even a deleted one.
 func logDirOf(path string) string {
 	dir := filepath.Clean(path)
 	if logdir.ParseName(filepath.Base(dir)).HasOffset {

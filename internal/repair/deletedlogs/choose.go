@@ -93,7 +93,7 @@ func (r *rescue) examinePlace(ctx context.Context, log *followedLog) (target, Re
 	return t, InPlace
 }
 
-// examine reports whether a name is absent, or is that of a prefix of the source. A file that can't be read is neither.
+// examine reports whether a file is absent, or is a prefix of the source. A file that can't be read is neither.
 func (r *rescue) examine(ctx context.Context, s *source, dir *place.LiveDir, name string) (t target, isFree bool) {
 	t = target{dir: dir, name: name}
 	existing, err := dir.Open(name)
