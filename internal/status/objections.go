@@ -311,5 +311,5 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 	case p.Planned && p.Tiered: // the step says what remote storage has
 		return fmt.Sprintf("%s lacks %s on this disk; %s", name, records, p.Why)
 	}
-	return fmt.Sprintf("%s has lost %s; restore them from a backup, or accept the loss", name, records)
+	return fmt.Sprintf("%s has lost %s", name, records) + restoreOrAccept
 }
