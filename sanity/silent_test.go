@@ -16,7 +16,6 @@ import (
 
 // silent explains why a change of one byte may go unnoticed. It gets the file,
 // the position in the file, and the old and new content of the entry or batch.
-// docs/limits.md describes the cases.
 type silent struct {
 	file   string // suffix
 	reason string

@@ -113,8 +113,7 @@ func overwrite(n int) func(*rand.Rand, []byte) []byte {
 	}
 }
 
-// TestDamaged damages batches at random. The table in docs/salvage.md was made
-// with:
+// TestDamaged damages batches at random. For a larger sample, run:
 //
 //	KAFSCK_SEEDS=1000 go test -run TestDamaged -v ./internal/check/heal
 func TestDamaged(t *testing.T) {
