@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -177,6 +178,58 @@ func TestEveryWayToNameALogDirLeadsToTheRescue(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A second broker would find no lock, and recover the logs that the first one is writing.
+func TestADeletedLockChangesNoAnswer(t *testing.T) {
+	e := exampleWithOpenLogs(t)
+	log := e.read(newestOfOrders + ".log")
+	e.write(newestOfOrders+".log", log+log[:10]) // an unfinished write
+	check := func(when string) {
+		for _, c := range []struct {
+			line           []string
+			exit           int
+			want, unwanted string
+		}{
+			{[]string{"status", "-f", "json"}, 0, `"live":true`, `"start":"yes"`},
+			{[]string{"sanity-check"}, 0, "0 errors, 0 warnings", "unclean"},
+			{[]string{"rebuild-index", "--in-place", "--all"}, 1, "a broker holds", ".bak"},
+		} {
+			var out bytes.Buffer
+			exit := cmd.Run(e.Context(t.Context(), t), append(c.line, e.logDir), cmd.Streams{Out: &out, Err: &out})
+			if said := out.String(); exit != c.exit || !strings.Contains(said, c.want) || strings.Contains(said, c.unwanted) {
+				t.Errorf("%s, %q exits with %d:\n%s", when, c.line, exit, said)
+			}
+		}
+	}
+	check("with .lock")
+	const onNFS = ".nfs00000000000a41c700000001"
+	e.rename(".lock", onNFS)
+	check("on NFS")
+	e.remove(onNFS)
+	check("without .lock")
+	e.write(".lock", "")
+	check("with a new .lock")
+}
+
+func TestAdviceForAHardLinkedCopyLeavesTheBrokersFilesAlone(t *testing.T) {
+	e := exampleWithOpenLogs(t)
+	linked := filepath.Join(t.TempDir(), "copy")
+	must(t, exec.Command("cp", "-al", e.logDir, linked).Run())
+	must(t, os.Remove(filepath.Join(linked, "orders-1", "00000000000000000132.log")))
+	wantAdvice := func(want string) {
+		t.Helper()
+		var out bytes.Buffer
+		cmd.Run(e.Context(t.Context(), t), []string{"status", linked}, cmd.Streams{Out: &out, Err: &out})
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("want %q:\n%s", want, &out)
+		}
+	}
+	wantAdvice("next: keep the broker running, and make a new copy")
+	e.remove(newestOfOrders + ".log")
+	own, err := filepath.EvalSymlinks(e.logDir)
+	must(t, err)
+	wantAdvice(rescueIsNext + own)
 }
 
 func removeMatches(t *testing.T, logDir string, patterns []string) {

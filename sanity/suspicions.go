@@ -53,7 +53,7 @@ func (c *checker) suspicionsOf(ctx context.Context, r *unitResult) (all []*suspi
 		all = append(all, p.suspectEnd(ctx))
 	}
 	if newest := p.listing.Newest(); newest != nil && !p.known.Suffix.IsDeleteOrStray() {
-		if open := c.openLogs.Of(p.listing.LogDir().Path); open.IsReplaced(newest.Log.Path) {
+		if open := c.openLogs.Of(c.store.FS(), p.listing.LogDir().Path); open.IsReplaced(newest.Log.Path) {
 			all = append(all, p.suspectReplacement(newest.Log.Path, open))
 		}
 	}

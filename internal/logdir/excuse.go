@@ -66,7 +66,7 @@ func (w *liveWriteFilter) excuse(f *finding.Finding) {
 		return
 	}
 	switch {
-	case w.fs.InArchive(f.File) || !w.fs.locked(Parent(dir)): // the file is in an archive, or the broker is stopped
+	case w.fs.InArchive(f.File) || !w.fs.Locked(Parent(dir)): // the file is in an archive, or the broker is stopped
 		w.noBrokerIn = dir
 	case f.Code.IsTail() && w.isNewest(f.File):
 		f.Severity = finding.Info

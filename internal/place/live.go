@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
@@ -241,6 +242,11 @@ func (d *LiveDir) CreateWhole(name string, content []byte, like fs.FileInfo) err
 		err = d.root.Link(temp, name)
 	}
 	return errors.Join(err, d.root.Remove(temp))
+}
+
+// BackUp gives a file the second name NAME.bak-TIME, which takes no room, and which a broker ignores.
+func (d *LiveDir) BackUp(name string, now time.Time) error {
+	return d.root.Link(name, logdir.BackupName(name, now))
 }
 
 // RemoveIndex removes an offset index, which a broker rebuilds from its log. It refuses any other file.

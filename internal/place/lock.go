@@ -59,14 +59,25 @@ func withDir(path string, do func(dirHandle) error) error {
 	return errors.Join(do(dirHandle{root}), root.Close())
 }
 
-// holdLock takes the lock of a log directory. A clean shutdown removes .lock, so holdLock creates
-// the file if it is missing. The result is nil if the file can't be created.
+// holdLock is takeLock after a new search for a broker, because the lock alone doesn't show one whose .lock was deleted.
 func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
-	lockFiles.Lock()
-	defer lockFiles.Unlock()
-	if err := r.errIfDeletedLockIsHeld(); err != nil {
+	lockFiles.Lock() // otherwise the lock that another goroutine is just taking would look like a broker's
+	holder, err := brokerlock.Of(r.Name())
+	lockFiles.Unlock()
+	if err == nil {
+		err = holder.Err(filepath.Join(r.Name(), brokerlock.Name))
+	}
+	if err != nil {
 		return nil, r.withRescueFirst(err)
 	}
+	return r.takeLock()
+}
+
+// takeLock takes the lock of a log directory. A clean shutdown removes .lock, so takeLock creates
+// the file if it is missing. The result is nil if the file can't be created.
+func (r dirHandle) takeLock() (*brokerlock.Lock, error) {
+	lockFiles.Lock()
+	defer lockFiles.Unlock()
 	created := false
 	info, err := r.Root.Stat(brokerlock.Name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -101,23 +112,9 @@ func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
 	return l, nil
 }
 
-// errIfDeletedLockIsHeld returns [brokerlock.ErrHeld] if a broker still runs on a log directory whose .lock somebody has
-// deleted. A new .lock would be another file, which that broker doesn't hold.
-func (r dirHandle) errIfDeletedLockIsHeld() error {
-	if _, isLogDir := r.findBrokerFile(); !isLogDir { // the search looks into other processes, which takes time
-		return nil
-	}
-	holder := brokerlock.OfDeleted(r.Name())
-	if !holder.Held {
-		return nil
-	}
-	return fmt.Errorf("%s: %w (process %d), although that file was deleted; stop the broker, and try again",
-		r.Name(), brokerlock.ErrHeld, holder.PID)
-}
-
 // withRescueFirst replaces an error that tells the user to stop the broker, if that would destroy deleted logs.
 func (r dirHandle) withRescueFirst(err error) error {
-	if !errors.Is(err, brokerlock.ErrHeld) || len(new(logdir.OpenLogsCache).Of(r.Name()).Deleted) == 0 {
+	if !errors.Is(err, brokerlock.ErrHeld) || len(logdir.Disk.OpenLogs(r.Name()).Deleted) == 0 {
 		return err
 	}
 	return fmt.Errorf("%s: %w, and has deleted logs open; don't stop the broker before you have saved them with kafsck repair --rescue",

@@ -128,6 +128,9 @@ func Open(path string, o Options) (*Dir, error) {
 	return d, nil
 }
 
+// ErrBusy means that a directory is refused because another run has it open.
+var ErrBusy = errors.New("another kafsck is writing there")
+
 // newDir locks an open directory for this run.
 func newDir(path string, root dirHandle, o Options) (_ *Dir, err error) {
 	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, amongOthers: o.AmongOthers, now: clock.System}
@@ -141,7 +144,8 @@ func newDir(path string, root dirHandle, o Options) (_ *Dir, err error) {
 		return nil, errors.Join(err, d.Close())
 	}
 	if busy, err := lockOutOtherRuns(d.runLock); err != nil || busy {
-		return nil, errors.Join(err, refuse(path, "another kafsck is writing there; wait until it ends, or name another directory"), d.Close())
+		refusal := fmt.Errorf("%s: %w: %w; wait until it ends, or name another directory", path, ErrRefused, ErrBusy)
+		return nil, errors.Join(err, refusal, d.Close())
 	}
 	return d, nil
 }

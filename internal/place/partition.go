@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
 // This file replaces single files, such as rebuilt indexes, in a broker's partition directory.
@@ -27,7 +28,7 @@ func OpenPartition(path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	if d.parentLogDirs, err = logDirsOf(root, path); err == nil {
-		err = d.lockOutBrokers()
+		err = d.lockOutBrokers(dirHandle.holdLock)
 	}
 	if err == nil {
 		err = d.removeUnfinished() // the temporary files of a run that was killed
@@ -66,9 +67,9 @@ func logDirsOf(partition dirHandle, path string) (dirs []dirHandle, err error) {
 
 // lockOutBrokers locks the .lock file of each log directory, unless it is missing and can't be created. A broker may
 // create such a file later, so this is called again before the new files get their final names.
-func (d *Dir) lockOutBrokers() error {
+func (d *Dir) lockOutBrokers(lock func(dirHandle) (*brokerlock.Lock, error)) error {
 	for _, dir := range d.parentLogDirs {
-		l, err := dir.holdLock()
+		l, err := lock(dir)
 		if err != nil {
 			return err
 		}

@@ -256,7 +256,7 @@ func (s *Set) commit(finalCheck func() error) error {
 		}
 	}
 	// If the output is inside a log dir, hold Kafka's .lock file, so that no broker runs during the renames.
-	if err := s.dir.lockOutBrokers(); err != nil {
+	if err := s.dir.lockOutBrokers(dirHandle.takeLock); err != nil {
 		return err
 	}
 	// A file that is to be replaced must not have changed meanwhile. If the caller wants to keep it, it gets a hard

@@ -10,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
@@ -22,7 +21,7 @@ import (
 func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Finding) (step advice.Step) {
 	for _, logDir := range logDirs {
 		if deleted := lastCopies(s, logDir, findings); len(deleted) > 0 {
-			return rescueOpenLogs(logDir.Path, deleted, !slices.ContainsFunc(findings, isAboutLoss))
+			return rescueOpenLogs(pathForRescue(logDir), deleted, logDir.OpenLogs().OnlyOldestAreDeleted())
 		}
 	}
 	if step := forWipedLogDir(s); !step.IsZero() {
@@ -42,7 +41,10 @@ func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Fi
 			return rescueUnseenLogs(advice.Placeholder("LOGDIR"))
 		case !logDir.OpenLogs().Known || len(logDir.OpenLogs().Deleted) > 0:
 			return rescueUnseenLogs(advice.Path(logDir.Path))
-		case step.IsZero():
+		case !step.IsZero():
+		case logDir.OpenLogs().IsLinkedCopy(logDir.Path):
+			step = forLinkedCopy(logDir)
+		default:
 			step = moveBack(s, f, p, logDir)
 		}
 	}
@@ -55,18 +57,34 @@ func lastCopies(s *store.Store, logDir *logdir.Dir, findings []*finding.Finding)
 	if logDir == nil || s.FS().InArchive(logDir.Path) {
 		return nil
 	}
-	// Don't ask whether the log dir is locked. If its .lock was deleted too, a running broker looks like a stopped one.
-	deleted := logDir.OpenLogs().Deleted
-	lacksCopy := func(log logdir.DeletedLog) bool { return !log.MayHaveCopy() }
 	mayLeadToStop := func(f *finding.Finding) bool { return f.Severity != finding.Info && !f.Detail.Baseline }
+	hasFault := slices.ContainsFunc(findings, mayLeadToStop)
+	// Somebody who only reads one intact partition isn't told about the others, and so needn't wait for the broker's files.
+	if !hasFault && !s.IsTarget(logDir) {
+		return nil
+	}
 	// A complete copy of a closed log is as good as the original. But if the broker is to be stopped for a fault anyway, the
 	// rescue also proves that the copy is one.
-	// Somebody who only reads one intact partition isn't told about the others.
-	hasLastCopy := s.IsTarget(logDir) && slices.ContainsFunc(deleted, lacksCopy)
-	if hasLastCopy || slices.ContainsFunc(findings, mayLeadToStop) {
+	deleted := logDir.OpenLogs().Deleted
+	lacksCopy := func(log logdir.DeletedLog) bool { return !log.MayHaveCopy() }
+	if hasFault || slices.ContainsFunc(deleted, lacksCopy) {
 		return deleted
 	}
 	return nil
+}
+
+// pathForRescue returns the path of a log dir that the broker itself uses.
+func pathForRescue(logDir *logdir.Dir) string {
+	if open := logDir.OpenLogs(); open.IsLinkedCopy(logDir.Path) {
+		return open.LogDirs[0]
+	}
+	return logDir.Path
+}
+
+// forLinkedCopy returns the step for a hard-linked copy that lacks a log. The broker's own log is where it belongs.
+func forLinkedCopy(logDir *logdir.Dir) advice.Step {
+	return because("the broker doesn't use "+logDir.Path+", which only shares files with its log dir, as after cp -al",
+		advice.Do("keep the broker running, and make a new copy without hard links"))
 }
 
 // forWipedLogDir returns the step for a PATH that is empty or gone although its broker runs, as after rm -r data/*.
@@ -81,15 +99,15 @@ func forWipedLogDir(s *store.Store) advice.Step {
 		if len(open.Deleted) > 0 {
 			return rescueOpenLogs(failed.Path, open.Deleted, false /* mayBeIntended */)
 		}
-		if holder, _ := brokerlock.Of(failed.Path); holder.Held && !open.Known {
+		if s.FS().Locked(failed.Path) && !open.Known {
 			return rescueUnseenLogs(advice.Path(failed.Path))
 		}
 	}
 	return advice.Step{}
 }
 
-// rescueOpenLogs returns the step for deleted logs that the broker is known to have open. mayBeIntended means that no
-// records seem to be missing, as when an operator has deleted the oldest segments to make room.
+// rescueOpenLogs returns the step for deleted logs that the broker is known to have open. mayBeIntended means that an
+// operator may have deleted them to make room.
 func rescueOpenLogs(logDir string, deleted []logdir.DeletedLog, mayBeIntended bool) advice.Step {
 	step := rescue("the broker has the last copy of "+text.Count(len(deleted), "deleted log")+", which stopping it would destroy",
 		advice.Path(logDir))

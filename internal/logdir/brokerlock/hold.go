@@ -79,15 +79,25 @@ func (l *Lock) errIfHeldByBroker() error {
 		return nil
 	}
 	holder, err := queryHolder(l.file)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case holder.Held && holder.PID != 0:
-		return fmt.Errorf("%s: %w (process %d); stop the broker, and try again", l.file.Name(), ErrHeld, holder.PID)
-	case holder.Held:
-		return fmt.Errorf("%s: %w; stop the broker, and try again", l.file.Name(), ErrHeld)
 	}
-	return nil
+	return holder.Err(l.file.Name())
+}
+
+// Err returns ErrHeld, with the path of the .lock and what to do, if the lock is held.
+func (h Holder) Err(lock string) error {
+	if !h.Held {
+		return nil
+	}
+	var details string
+	if h.PID != 0 {
+		details = fmt.Sprintf(" (process %d)", h.PID)
+	}
+	if h.IsDisplaced {
+		details += ", although that file was deleted or renamed"
+	}
+	return fmt.Errorf("%s: %w%s; stop the broker, and try again", lock, ErrHeld, details)
 }
 
 // RemoveOnRelease sets the function that removes the file after its last user. It

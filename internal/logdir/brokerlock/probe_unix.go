@@ -12,17 +12,10 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// probe returns the holder of the lock of a file, unless this process holds it.
-func probe(path string) (Holder, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return Holder{}, err
-	}
+// probe returns the holder of the lock of a file, which must not be this process.
+func probe(path string, info fs.FileInfo) (Holder, error) {
 	if info.Mode()&fs.ModeNamedPipe != 0 {
 		return Holder{}, nil // brokers never lock a pipe, and opening it would wait for a writer
-	}
-	if isOwn(info) {
-		return Holder{}, nil // except on Linux, opening and closing the file would drop this process's lock
 	}
 	f, err := readonly.OpenUnpolled(path)
 	if err != nil {

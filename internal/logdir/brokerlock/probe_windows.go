@@ -9,7 +9,7 @@ import (
 )
 
 // probe returns the holder of the lock of a file.
-func probe(path string) (Holder, error) {
+func probe(path string, _ fs.FileInfo) (Holder, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return Holder{}, err

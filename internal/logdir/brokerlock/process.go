@@ -3,11 +3,13 @@ package brokerlock
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // Linux shows each open file of a process as a link /proc/PID/fd/N. If the file was deleted, the link names its last
@@ -53,23 +55,38 @@ type OpenFile struct {
 
 // OpenFiles lists the files that the process has open. It fails on other systems than Linux, and for a process of another
 // user.
-func (p Process) OpenFiles() ([]OpenFile, error) {
-	descriptors, err := os.ReadDir(p.path("fd"))
+func (p Process) OpenFiles() (files []OpenFile, err error) {
+	err = p.visitOpenFiles(func(file OpenFile) bool {
+		files = append(files, file)
+		return true
+	})
+	return files, err
+}
+
+// visitOpenFiles visits the open files in the order of their descriptors, and lists no more of them than it must.
+func (p Process) visitOpenFiles(visit func(OpenFile) (goOn bool)) error {
+	descriptors, err := os.Open(p.path("fd"))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var files []OpenFile
-	for _, entry := range descriptors {
-		file, err := p.OpenFile(entry.Name())
-		switch {
+	defer descriptors.Close()
+	for {
+		numbers, err := descriptors.Readdirnames(1)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		switch file, err := p.OpenFile(numbers[0]); {
 		case errors.Is(err, fs.ErrNotExist): // the process has closed it since
 		case err != nil:
-			return nil, err
-		case strings.HasPrefix(file.Path, "/"): // not a socket or a pipe
-			files = append(files, file)
+			return err
+		case !strings.HasPrefix(file.Path, "/"): // a socket or a pipe
+		case !visit(file):
+			return nil
 		}
 	}
-	return files, nil
 }
 
 // OpenFile describes the file with one descriptor number.
@@ -86,45 +103,34 @@ func (p Process) OpenFile(number string) (OpenFile, error) {
 	return file, nil
 }
 
-// IsLock reports whether the file is the lock of a log dir.
-func (f OpenFile) IsLock() bool { return filepath.Base(f.Path) == Name }
+// IsLock reports whether the file is the lock of a log dir. Under any other name than .lock, it must be locked to count.
+func (f OpenFile) IsLock() bool {
+	return filepath.Base(f.Path) == Name || f.hasNameOfLock() && len(f.locks()) > 0
+}
+
+// hasNameOfLock reports whether the file is a .lock, or has a name that NFS or a person gives to one, such as .lock.old.
+func (f OpenFile) hasNameOfLock() bool {
+	name := filepath.Base(f.Path)
+	if suffix, ok := strings.CutPrefix(name, Name); ok {
+		return suffix == "" || !unicode.IsLetter(rune(suffix[0]))
+	}
+	return strings.HasPrefix(name, nfsPrefix)
+}
+
+func (f OpenFile) number() string { return filepath.Base(f.Descriptor) }
+
+// details returns what Linux says about the descriptor, or "" if that was closed.
+func (f OpenFile) details() string {
+	info, _ := os.ReadFile(f.Process.path("fdinfo", f.number()))
+	return string(info)
+}
 
 // Position returns the position at which the process writes next, or 0 if that is unknown.
 func (f OpenFile) Position() (position int64) {
-	info, err := os.ReadFile(f.Process.path("fdinfo", filepath.Base(f.Descriptor)))
-	if err != nil {
-		return 0
-	}
-	if _, err := fmt.Sscanf(string(info), "pos: %d", &position); err != nil {
+	if _, err := fmt.Sscanf(f.details(), "pos: %d", &position); err != nil {
 		return 0
 	}
 	return position
-}
-
-// Find is Of, or else OfDeleted.
-func Find(logDir string) (Holder, error) {
-	holder, err := Of(logDir)
-	if err != nil || holder.Held {
-		return holder, err
-	}
-	return OfDeleted(logDir), nil
-}
-
-// OfDeleted returns the broker that still holds a .lock which somebody has deleted, whether or not there is a new one. It
-// only finds a broker whose process this user may look into.
-func OfDeleted(logDir string) Holder {
-	if lock, err := os.Stat(filepath.Join(logDir, Name)); err == nil && isOwn(lock) {
-		return Holder{} // this program searched before it took the lock
-	}
-	for _, process := range lockingProcesses() {
-		files, _ := process.OpenFiles() // most of them belong to other users
-		for _, file := range files {
-			if file.IsDeleted && file.IsLock() && process.SeesAt(filepath.Dir(file.Path), logDir) {
-				return Holder{Held: true, PID: process.PID}
-			}
-		}
-	}
-	return Holder{}
 }
 
 // SeesAt reports whether a path from OpenFile leads to the same file as a path of this program, or did so before the file
@@ -164,23 +170,4 @@ func linkTarget(link string) (target string, isLink bool) {
 	}
 	dir, err := filepath.EvalSymlinks(filepath.Dir(link))
 	return filepath.Join(dir, target), err == nil
-}
-
-// lockingProcesses returns the processes that hold a lock of the kind that a broker takes. A line of /proc/locks looks
-// like "1: POSIX  ADVISORY  WRITE 4711 fd:01:1234 0 EOF".
-func lockingProcesses() (processes []Process) {
-	table, err := os.ReadFile("/proc/locks")
-	if err != nil {
-		return nil
-	}
-	seen := make(map[Process]bool)
-	for line := range strings.Lines(string(table)) {
-		var number int
-		var process Process
-		if _, err := fmt.Sscanf(line, "%d: POSIX ADVISORY WRITE %d", &number, &process.PID); err == nil && !seen[process] {
-			seen[process] = true
-			processes = append(processes, process)
-		}
-	}
-	return processes
 }

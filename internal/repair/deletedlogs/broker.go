@@ -57,7 +57,7 @@ func findBroker(logDirs []string, pid int) (brokerlock.Process, *logdir.OpenLogs
 func holderOf(logDirs []string) (broker brokerlock.Process, err error) {
 	isHeld := false
 	for _, dir := range logDirs {
-		holder, err := brokerlock.Find(dir)
+		holder, err := brokerlock.Of(dir)
 		if err != nil {
 			return broker, fmt.Errorf("%w. %s, and run this command again as the broker's user", err, keepRunning)
 		}
@@ -113,6 +113,9 @@ func logDirOf(path string) string {
 }
 
 func hasLock(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, brokerlock.Name))
-	return err == nil || brokerlock.OfDeleted(dir).Held
+	if _, err := os.Stat(filepath.Join(dir, brokerlock.Name)); err == nil {
+		return true
+	}
+	holder, _ := brokerlock.Of(dir) // holderOf reports the error
+	return holder.Held
 }

@@ -1,0 +1,82 @@
+package brokerlock
+
+import (
+	"path/filepath"
+	"slices"
+	"sync"
+)
+
+// This file finds displaced locks. Linux lists each lock with its process and inode, but only the process's open files
+// show its path. A host may have hundreds of thousands of those, so the search reads as few as it can.
+
+// lockingProcess is a process with locks of the kind that a broker takes.
+type lockingProcess struct {
+	Process
+	locks []listedLock
+	// lockFiles is findLockFiles, which it only calls once.
+	lockFiles func() []OpenFile
+}
+
+func lockingProcesses() (processes []*lockingProcess) {
+	byPID := make(map[int]*lockingProcess)
+	for _, lock := range locksOfSystem(recordLock) {
+		process := byPID[lock.pid]
+		if process == nil {
+			process = &lockingProcess{Process: Process{PID: lock.pid}}
+			process.lockFiles = sync.OnceValue(process.findLockFiles)
+			byPID[lock.pid] = process
+			processes = append(processes, process)
+		}
+		process.locks = append(process.locks, lock)
+	}
+	return processes
+}
+
+// mayHaveLockOn reports whether one of the locks is on a disk, or whether that disk is unknown.
+func (p *lockingProcess) mayHaveLockOn(disk device) bool {
+	return disk == device{} || slices.ContainsFunc(p.locks, func(lock listedLock) bool { return lock.device == disk })
+}
+
+// findLockFiles returns the open files that may be the lock of a log dir. It stops once it has seen every lock of the
+// process. That is soon, because a server takes its locks before it opens its data and accepts connections.
+func (p *lockingProcess) findLockFiles() (files []OpenFile) {
+	unseen := make(map[listedLock]bool)
+	for _, lock := range p.locks {
+		unseen[lock] = true
+	}
+	// An error means that the process has exited, or belongs to another user.
+	_ = p.visitOpenFiles(func(file OpenFile) (goOn bool) {
+		if filepath.Ext(file.Path) == ".jar" { // a JVM opens hundreds before anything else
+			return true
+		}
+		if file.hasNameOfLock() {
+			files = append(files, file)
+		}
+		for _, lock := range file.locks() {
+			delete(unseen, lock)
+		}
+		return len(unseen) > 0
+	})
+	return files
+}
+
+// holdsDisplacedLock reports whether the process holds a displaced lock of a log dir at this moment.
+func (p *lockingProcess) holdsDisplacedLock(logDir string) bool {
+	return slices.ContainsFunc(p.lockFiles(), func(earlier OpenFile) bool {
+		file, err := p.OpenFile(earlier.number())
+		if err != nil || !file.hasNameOfLock() {
+			return false
+		}
+		isDisplaced := file.IsDeleted || filepath.Base(file.Path) != Name
+		return isDisplaced && p.SeesAt(filepath.Dir(file.Path), logDir) && p.hasLocked(file)
+	})
+}
+
+// hasLocked tells the holder of a lock from a process that merely has the file open, such as a backup.
+func (p *lockingProcess) hasLocked(file OpenFile) bool {
+	if len(file.locks()) > 0 {
+		return true
+	}
+	inode := inodeOf(file.Descriptor) // before version 4.1, Linux doesn't show the locks of a descriptor
+	return slices.ContainsFunc(p.locks, func(lock listedLock) bool { return lock.inode == inode })
+}
