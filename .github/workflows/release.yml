@@ -4,13 +4,50 @@ on:
     tags: ["v*"]
   release:
     types: [published]
+  workflow_dispatch: # a rehearsal, which publishes nothing
 
 permissions:
   contents: read
 
 jobs:
+  test:
+    if: github.event_name != 'release'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache: false # a cache would also bring the results of earlier tests
+      - run: sudo .ci/run --install test
+      - run: .ci/run test # go test ./...
+
+  # Builds what draft builds, but has no permission to publish or sign it.
+  rehearsal:
+    if: github.event_name == 'workflow_dispatch'
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: 0 # goreleaser looks at the tags
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache: false
+      - run: .ci/run vulnerabilities
+      - run: go tool -modfile=.ci/tools/goreleaser.mod goreleaser release --clean --snapshot
+
   draft:
     if: github.event_name == 'push'
+    needs: test
     permissions:
       contents: write
       id-token: write # says to Sigstore which workflow signs
@@ -24,16 +61,18 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
+          go-version: "1.26"
           check-latest: true
           cache: false # what is published comes from nobody's cache
       - run: .ci/run vulnerabilities
       - run: go tool -modfile=.ci/tools/goreleaser.mod goreleaser release --clean
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+          GORELEASER_CURRENT_TAG: ${{ github.ref_name }} # the commit may have other tags too
       # Signs each file's checksum, with the commit and the workflow that made it:
       #   gh attestation verify FILE --repo kafsck/kafsck
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: ${{ !github.event.repository.private }} # that would need GitHub's Enterprise plan
         with:
           subject-checksums: dist/checksums.txt
 
@@ -69,27 +108,10 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: |
-          curl -fsSL "https://github.com/kafsck/kafsck/archive/refs/tags/$GITHUB_REF_NAME.tar.gz" -o source.tar.gz
-          .ci/packages "${GITHUB_REF_NAME#v}" "$(sha256sum source.tar.gz | cut -d ' ' -f 1)" "$RUNNER_TEMP/packages"
-      - run: |
-          # The keys that GitHub and the Arch User Repository publish on their sites.
-          cat >"$RUNNER_TEMP/hosts" <<'END'
-          github.com ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl
-          aur.archlinux.org ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEuBKrPzbawxA/k2g6NcyV5jmqwJ2s+zpgZGZ7tpLIcN
-          END
-          push() { # directory, repository, deploy key
-            (umask 077 && echo "$3" >"$RUNNER_TEMP/key")
-            export GIT_SSH_COMMAND="ssh -i $RUNNER_TEMP/key -o UserKnownHostsFile=$RUNNER_TEMP/hosts"
-            git clone "$2" "$RUNNER_TEMP/$1.git"
-            cp -R "$RUNNER_TEMP/packages/$1/." "$RUNNER_TEMP/$1.git"
-            cd "$RUNNER_TEMP/$1.git"
-            git add -A
-            git -c user.name=kafsck -c user.email=kafsck@users.noreply.github.com commit -m "kafsck ${GITHUB_REF_NAME#v}"
-            git push origin HEAD
-          }
-          (push tap git@github.com:kafsck/homebrew-tap.git "$TAP_KEY")
-          (push aur ssh://aur@aur.archlinux.org/kafsck.git "$AUR_KEY")
+      # Without its key, each of these steps only prints a notice.
+      - run: .ci/push-package tap git@github.com:kafsck/homebrew-tap.git "$GITHUB_REF_NAME"
         env:
-          TAP_KEY: ${{ secrets.TAP_KEY }}
-          AUR_KEY: ${{ secrets.AUR_KEY }}
+          DEPLOY_KEY: ${{ secrets.TAP_KEY }}
+      - run: .ci/push-package aur ssh://aur@aur.archlinux.org/kafsck.git "$GITHUB_REF_NAME"
+        env:
+          DEPLOY_KEY: ${{ secrets.AUR_KEY }}
