@@ -13,6 +13,10 @@ import (
 // PowerShell runs each pasted line even if the one before has failed, and so it does with a script on standard input.
 func TestPastedPowerShellOnlyRemovesWhatItHasChecked(t *testing.T) {
 	if _, err := exec.LookPath("pwsh"); err != nil {
+		// Debian has no package that .ci/run could install, so only GitHub's runners are sure to run this test.
+		if os.Getenv("GITHUB_ACTIONS") == "true" {
+			t.Fatal("the runner's image no longer has pwsh; install it in the workflow")
+		}
 		t.Skip("pwsh isn't installed")
 	}
 	defer func(before bool) { forPowerShell = before }(forPowerShell)
