@@ -54,29 +54,33 @@ func (l *load) failureOnDisk(err error, name string, position int64) error {
 		return err
 	}
 	failure := &Failure{KafkaError: thrown, File: l.dir.path, Position: position}
+	var size int64
 	if f := l.dir.files[name]; f != nil && f.origin != "" {
 		failure.File = l.dir.abs(f.origin)
 		failure.origin = f.origin
+		size = f.size
 		if position >= 0 {
 			failure.Position += f.from // after a split, f begins at position f.from of the original file
 		}
 	}
-	failure.Reason = reasonOf(thrown, failure.origin)
+	failure.Reason = reasonOf(thrown, failure.origin, size)
 	return failure
 }
 
 // reasonOf returns the code of the finding that matches an exception about a
-// file.
-func reasonOf(thrown *indexfile.KafkaError, name string) string {
+// file of this name and size.
+func reasonOf(thrown *indexfile.KafkaError, name string, size int64) string {
 	// A NumberFormatException is about the file's name, except for leader-epoch-checkpoint (epochsName) and
 	// partition.metadata (metadataName), where it is about the content.
 	badNumberInName := thrown.Class == classNumberFormat && name != epochsName && name != metadataName
+	// A broker checks the size when it opens a log, so it can find no other fault in one that is too large.
+	isOversizedLog := strings.HasSuffix(name, extLog) && size > maxSegment
 	switch {
 	case thrown.Class == classOffsetOverflow:
 		return string(finding.OffsetOverflow)
 	case badNumberInName, thrown.Class == classStringIndex: // Kafka throws the latter for a name without a dot
 		return string(finding.FileName)
-	case thrown.Class == classKafka && strings.HasSuffix(name, extLog) && strings.HasPrefix(thrown.Message, "The size of segment"):
+	case thrown.Class == classKafka && isOversizedLog:
 		return string(finding.LogTooLarge)
 	case name == epochsName:
 		return string(finding.CheckpointMalformed)
