@@ -81,7 +81,7 @@ func (d *Dir) lockOutBrokers(lock func(dirHandle) (*brokerlock.Lock, error)) err
 }
 
 // Replace begins a file that replaces an existing one. The old file is kept as NAME.bak-TIME, and
-// the new one gets its owner and permissions. If there is no old file, these come from the files
+// the new one gets its access. If there is no old file, the access comes from the files
 // that were passed to [Dir.Begin]. Replace refuses anything but a regular file whose name
 // Options.Own accepts. A symbolic link is followed to a file in the same directory, unless the name of
 // that file has an offset, because then a broker uses it too.
@@ -92,9 +92,7 @@ func (s *Set) Replace(name string) (*File, error) {
 	}
 	old, err := dirFS.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		access := s.access
-		access.exact = true // best-effort permissions are not enough, because the broker must use the file
-		return s.create(&File{in: s.topFolder(), name: name}, access)
+		return s.createMissing(name)
 	}
 	if err == nil && old.Mode()&fs.ModeSymlink != 0 {
 		to, readErr := dirFS.Readlink(name)
@@ -114,6 +112,18 @@ func (s *Set) Replace(name string) (*File, error) {
 		return nil, refuse(s.Path(name), "it is not a regular file; move it away first")
 	}
 	return s.createLike(&File{in: s.topFolder(), name: name, old: old, keep: true}, name, old)
+}
+
+// createMissing creates a broker's file that replaces none. Unlike a copy, it gets all extended attributes of the first
+// source. Its mode is that of a copy, so that the broker can write an index even if the log is read-only.
+func (s *Set) createMissing(name string) (_ *File, err error) {
+	model := s.access.file
+	if len(s.sources) > 0 {
+		if model.Attributes, err = attributesOf(s.sources[0]); err != nil {
+			return nil, err
+		}
+	}
+	return s.create(&File{in: s.topFolder(), name: name}, exactAccess(model))
 }
 
 // createLike creates a file with the access of an existing one.

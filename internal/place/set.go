@@ -21,8 +21,9 @@ import (
 // They are written under temporary names, or into a new directory with a temporary name. Commit
 // syncs and renames them. Each step records how to undo it, so that a failure can be rolled back.
 type Set struct {
-	dir      *Dir   // the output directory
-	access   Access // the owner, mode and extended attributes of the new files
+	dir      *Dir     // the output directory
+	access   Access   // the owner, mode and extended attributes of the new files
+	sources  []string // the paths from which access is derived
 	files    []*File
 	folders  []*folder // the folder of dir comes first
 	steps    []step
@@ -50,7 +51,9 @@ type step struct {
 // permissions than those sources, and get the owner of the first source.
 func (d *Dir) Begin(sources ...string) (*Set, error) {
 	access, err := AccessOf(sources...)
-	return d.begin(access), err
+	s := d.begin(access)
+	s.sources = sources
+	return s, err
 }
 
 func (d *Dir) begin(access Access) *Set {
