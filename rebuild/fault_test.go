@@ -50,8 +50,11 @@ func TestRunFailsAtEveryOperation(t *testing.T) {
 			}
 			return
 		}
-		// A leftover that can't be checked is ignored.
-		if !errors.Is(err, syscall.ENOSPC) {
+		var wantErr error = syscall.ENOSPC
+		if faults.Failed() == "link" {
+			wantErr = nil // the backup is copied instead
+		}
+		if !errors.Is(err, wantErr) {
 			t.Errorf("operation %d: the error is %v", k, err)
 		}
 		oldOrNew(t, fmt.Sprintf("operation %d", k), dir, keep, want, false)

@@ -151,7 +151,7 @@ func TestCommit(t *testing.T) {
 }
 
 // If any operation fails, the run returns an error and leaves everything as it was,
-// unless the failure is in restoring it.
+// unless the failure is in restoring it. Only a failed link is no error, because a copy takes its place.
 func TestCommitFailsAtEveryOperation(t *testing.T) {
 	for _, noLinks := range []bool{false, true} {
 		for k := 0; ; k++ {
@@ -163,6 +163,12 @@ func TestCommitFailsAtEveryOperation(t *testing.T) {
 					t.Errorf("only %d operations", k)
 				}
 				break
+			}
+			if m.linkFailed {
+				if wrong := judge(m.now(), false); err != nil || wrong != nil || !files[offsetIndex].Placed() {
+					t.Errorf("the link in operation %d failed: %v, %v", k, err, wrong)
+				}
+				continue
 			}
 			if !errors.Is(err, errInjected) {
 				t.Errorf("operation %d: the error is %v", k, err)

@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"math"
-	"syscall"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -154,7 +153,7 @@ func (f *File) backUpOld() error {
 	// If the backup name is taken, try the name for the next second.
 	for at := d.now(); errors.Is(err, fs.ErrExist); at = at.Add(time.Second) {
 		f.backup = logdir.BackupName(f.name, at)
-		if err = d.fs.Link(f.name, f.backup); linksUnsupported(err) {
+		if err = d.fs.Link(f.name, f.backup); mustDoWithoutLink(err) {
 			err = f.copyOld()
 		}
 	}
@@ -173,20 +172,19 @@ func (f *File) backUpOld() error {
 	return nil
 }
 
-// linksUnsupported reports whether the file system doesn't support hard links.
-func linksUnsupported(err error) bool {
-	return errors.Is(err, syscall.EPERM) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EMLINK)
-}
+// mustDoWithoutLink reports whether a hard link has failed although its name may be free. File systems without links
+// don't agree on an error: exFAT, for example, returns EPERM on Linux and ERROR_INVALID_FUNCTION on Windows.
+func mustDoWithoutLink(err error) bool { return err != nil && !errors.Is(err, fs.ErrExist) }
 
 // maxCopied is the size of the largest old file to copy as a backup. That is enough for any index, because a
 // broker can't map a larger one into memory.
 const maxCopied = math.MaxInt32
 
-// copyOld copies the old file, for file systems without links.
+// copyOld makes the backup by copying the old file.
 func (f *File) copyOld() error {
 	size := f.old.Size()
 	if size > maxCopied {
-		return fmt.Errorf("the file system has no hard links, and the file is too large to copy (%d bytes, the limit is %d)", size, maxCopied)
+		return fmt.Errorf("a hard link has failed, and the file is too large to copy (%d bytes, the limit is %d)", size, maxCopied)
 	}
 	old, err := f.in.fs.Open(f.name)
 	if err != nil {

@@ -147,7 +147,7 @@ func (r dirHandle) createLock() bool {
 	}
 	defer func() { _ = r.Remove(temp) }()
 	err := r.Link(temp, brokerlock.Name)
-	if linksUnsupported(err) {
+	if mustDoWithoutLink(err) {
 		err = create(brokerlock.Name)
 	}
 	return err == nil

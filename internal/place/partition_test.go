@@ -3,7 +3,6 @@
 package place_test
 
 import (
-	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -98,15 +97,19 @@ func through(paths place.PathFS) place.Options {
 	return place.Options{System: func(dir place.System) place.System { return place.Through(paths, dir) }}
 }
 
-func TestBackupIsCopiedOnlyIfLinksAreUnavailable(t *testing.T) {
-	for linkError, want := range map[error]error{syscall.EPERM: nil, syscall.EMLINK: nil, syscall.EIO: syscall.EIO} {
-		set := beginIndexes(t, through(failingLinks{place.Disk, linkError}), "0.index")
+func TestBackupIsCopiedAfterAnyErrorOfTheLink(t *testing.T) {
+	for _, linkError := range []error{syscall.EPERM, syscall.EMLINK, syscall.EACCES, syscall.EIO, errors.New("incorrect function")} {
+		now := time.Unix(1_700_000_000, 0)
+		earlier := logdir.BackupName("0.index", now)
+		o := through(failingLinks{place.Disk, linkError})
+		o.Now = func() time.Time { return now }
+		set := beginIndexes(t, o, "0.index", earlier)
 		f := replace(t, set, "0.index")
-		if err := set.Commit(nil); !errors.Is(err, want) {
-			t.Errorf("%v: got %v", linkError, err)
-		}
-		if old := contentOf(t, set.Path(cmp.Or(f.Backup(), "0.index"))); old != "0.index" {
-			t.Errorf("%v: the old file has %q", linkError, old)
+		must(t, set.Commit(nil))
+		for name, want := range map[string]string{"0.index": "new", f.Backup(): "0.index", earlier: earlier} {
+			if got := contentOf(t, set.Path(name)); got != want {
+				t.Errorf("%v: %s has %q", linkError, name, got)
+			}
 		}
 	}
 }

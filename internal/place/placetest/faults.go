@@ -27,6 +27,7 @@ type Faults struct {
 
 	mutex      sync.Mutex
 	operations int
+	failed     string
 }
 
 // Operations returns the number of operations so far.
@@ -34,6 +35,13 @@ func (f *Faults) Operations() int {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	return f.operations
+}
+
+// Failed returns the name of the last operation that was made to fail, such as "link", or "".
+func (f *Faults) Failed() string {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	return f.failed
 }
 
 // System returns the wrapper for place.Options.
@@ -47,6 +55,9 @@ func (f *Faults) do(operation, name string, work func() error) error {
 	f.mutex.Lock()
 	f.operations++
 	fails := f.operations == f.At || f.Gone && f.At > 0 && f.operations > f.At
+	if fails {
+		f.failed = operation
+	}
 	f.mutex.Unlock()
 	if fails {
 		return ErrInjected
