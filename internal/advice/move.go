@@ -58,9 +58,34 @@ func SetAside(path, keep string) Step {
 	return Change("move it away", Run("mkdir").Paths(keep), Run("mv").Paths(path, keep))
 }
 
-// RenameFile gives a file a name that isn't in use. ln says so if it is, whereas mv -n may do nothing and still succeed.
-func RenameFile(from, to string) Step {
-	return Change("rename the file", Run("ln").Paths(from, to), Run("rm").Paths(from))
+// Rename is the present path of a file, and the one that it should get.
+type Rename struct{ From, To string }
+
+// RenameFile is RenameFiles for one file.
+func RenameFile(from, to string) Step { return RenameFiles(Rename{From: from, To: to}) }
+
+// testAbsent is the beginning of a command that fails if a path exists.
+var testAbsent = Run("test").With(Word{syntax: "!"}).Args("-e")
+
+// RenameFiles gives files new names, and renames none of them if one of those is in use.
+//
+// mv -n never overwrites, but it may do nothing and still succeed, so a check comes first. That can't be failIfExists,
+// because an interruption would leave a directory with the name of a segment's file.
+func RenameFiles(renames ...Rename) Step {
+	if len(renames) == 0 {
+		return Change("rename the file")
+	}
+	var check Command
+	var moves []Command
+	for i, rename := range renames {
+		if i > 0 {
+			check = check.With(and)
+		}
+		check = check.With(testAbsent...).Paths(rename.To)
+		moves = append(moves, Run("mv", "-n").Paths(rename.From, rename.To))
+	}
+	check = check.With(orRefuse("the new name is in use"))
+	return Change("rename the file", append([]Command{check}, moves...)...)
 }
 
 // RenameDir gives a directory a name that isn't in use.

@@ -69,7 +69,7 @@ func IfUnchanged(refusal, log string, size int64, files ...TextFile) Command {
 	for _, f := range files {
 		check = check.With(and, Literal("test"), outputOf(Run("cat").Paths(f.Path)), Word{syntax: "="}, outputOf(f.print()))
 	}
-	return check.With(Word{syntax: "|| { " + Run("echo", refusal).Line() + " >&2; false; }"}, and)
+	return check.With(orRefuse(refusal), and)
 }
 
 // ScriptLines returns the lines of a script that run a removal if a check from IfUnchanged passes. The check may be empty.

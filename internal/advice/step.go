@@ -66,6 +66,11 @@ var redirectTo = Word{syntax: ">"}
 // and runs the program that follows within a Command, if the one before succeeded.
 var and = Word{syntax: "&&"}
 
+// orRefuse follows a check within a Command. If the check fails, the command prints the refusal and fails too.
+func orRefuse(refusal string) Word {
+	return Word{syntax: "|| { " + Run("echo", refusal).Line() + " >&2; false; }"}
+}
+
 // Literal returns a word that reaches the program as it is.
 func Literal(s string) Word { return Word{text: s} }
 
@@ -212,7 +217,7 @@ func (s Step) OnlyInspects() bool {
 // the files that the next command would overwrite. Such commands are never printed for the operator to run one by one.
 func (s Step) MustBeChained() bool {
 	guardsTheRest := func(c Command) bool {
-		return c.beginsWith(Run("mkdir")) || c.beginsWith(Run("ln")) || c.beginsWith(Run("ssh"))
+		return c.beginsWith(Run("mkdir")) || c.beginsWith(testAbsent) || c.beginsWith(Run("ssh"))
 	}
 	return slices.ContainsFunc(s.Commands, guardsTheRest)
 }

@@ -64,7 +64,7 @@ func TestTheShorterOfTwoDirectoriesIsMovedAway(t *testing.T) {
 }
 
 func TestALogWithAShortNameIsRenamed(t *testing.T) {
-	zooKeeper(t, "ab|c").rename(segmentFile(0, 2, ".log"), "0/t-0/2.log").plans("file-name? 0/t-0").offers("ln, rm")
+	zooKeeper(t, "ab|c").rename(segmentFile(0, 2, ".log"), "0/t-0/2.log").plans("file-name? 0/t-0").offers("test, mv")
 }
 
 func TestTheRecommendationForAFindingWithoutAStep(t *testing.T) {

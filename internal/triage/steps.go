@@ -139,17 +139,17 @@ func saveDeleted(f *fault) advice.Step {
 // .gz.
 func renameSegments(f *fault) advice.Step {
 	p := f.partition
-	step := advice.Change("rename the segment, so that the broker loads it")
+	var renames []advice.Rename
 	for _, segment := range p.Segments {
 		for _, e := range append(segment.Indexes(), segment.Log) {
 			if e == nil || e.ParsedName.Canonical || e.ParsedName.Suffix != logdir.NoSuffix || f.store.FS().InArchive(e.Path) {
 				continue
 			}
 			right := filepath.Join(p.Path, logdir.FileName(segment.BaseOffset, e.ParsedName.Kind))
-			step = step.Then(advice.RenameFile(e.Path, right))
+			renames = append(renames, advice.Rename{From: e.Path, To: right})
 		}
 	}
-	return step
+	return advice.RenameFiles(renames...).WithInstruction("rename the segment, so that the broker loads it")
 }
 
 // ignoredByGit is the usual reason why test fixtures lack their logs.

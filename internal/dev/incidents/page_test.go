@@ -40,7 +40,7 @@ type page struct {
 }
 
 // recommended matches a command at the end of a line that kafsck prints.
-var recommended = regexp.MustCompile(`(?m)^[^(\n]*?(?:  |: )((?:kafsck|kafka-[a-z-]+\.sh|mkdir|ln|chown) .*)$`)
+var recommended = regexp.MustCompile(`(?m)^[^(\n]*?(?:  |: )((?:kafsck|kafka-[a-z-]+\.sh|mkdir|test !|chown) .*)$`)
 
 // procedures returns the command blocks of each section of the guides that has any.
 func procedures(t *testing.T) map[string][]string {

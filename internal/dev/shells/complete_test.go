@@ -18,7 +18,7 @@ import (
 // These tests make sure that the table kinds has every printed command that writes.
 
 // readingForms are the forms that write nothing. Any other form counts as one that writes.
-var readingForms = []string{"cat", "df -h", "echo", "find -name -size", "icacls", "ls -ldn", "printf", "tar -xzOf", "test -eq", "wc -c"}
+var readingForms = []string{"cat", "df -h", "echo", "find -name -size", "icacls", "ls -ldn", "printf", "tar -xzOf", "test -e", "test -eq", "wc -c"}
 
 // writes reports whether some words begin with a program that may change a file. kafsck and Kafka's tools protect the
 // files themselves.

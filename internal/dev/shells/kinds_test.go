@@ -35,6 +35,8 @@ type kind struct {
 	inPlace string
 	// canContinue is set if the operator is told to continue from a command that has failed.
 	canContinue bool
+	// isAtomic is set if a failure leaves nothing behind, so that the whole command works when it is repeated.
+	isAtomic bool
 }
 
 const (
@@ -124,7 +126,20 @@ var kinds = []kind{
 		build:    func(at func(string) string) []advice.Command { return advice.RenameFile(at(log0), at(log5)).Commands },
 		before:   []string{log0},
 		after:    map[string]string{log5: log0},
-		inTheWay: []string{log5},
+		inTheWay: []string{log5, log5 + "/file"},
+		isAtomic: true,
+	},
+	{
+		name: "RenameFiles",
+		build: func(at func(string) string) []advice.Command {
+			return advice.RenameFiles(
+				advice.Rename{From: at("data/t-0/0.index"), To: at("data/t-0/5.index")},
+				advice.Rename{From: at(log0), To: at(log5)},
+			).Commands
+		},
+		before:   []string{"data/t-0/0.index", log0},
+		after:    map[string]string{"data/t-0/5.index": "data/t-0/0.index", log5: log0},
+		inTheWay: []string{"data/t-0/5.index", log5},
 	},
 	{
 		name: "RenameDir",
@@ -288,10 +303,11 @@ var kinds = []kind{
 	},
 	{
 		name:     manual.Graylog,
-		pattern:  `ln .*\n *rm .*`,
+		pattern:  `test ! -e .*\n *mv .*`,
 		before:   []string{"data/graylog2-committed-read-offset"},
 		after:    map[string]string{"data/read-offset.old": "data/graylog2-committed-read-offset"},
 		inTheWay: []string{"data/read-offset.old"},
+		isAtomic: true,
 	},
 	{
 		name:     manual.Docker + " moves the data into the volume",

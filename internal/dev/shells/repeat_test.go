@@ -44,6 +44,19 @@ func TestWritingCommandsAreSafeToRepeat(t *testing.T) {
 	}
 }
 
+// Otherwise the index of one log could end up beside another log.
+func TestNoFileIsRenamedIfOneNameIsInUse(t *testing.T) {
+	Each(t, func(t *testing.T, sh Shell) {
+		dir := newFiles(t)
+		at := func(name string) string { return filepath.Join(dir, "d", name) }
+		free := advice.Rename{From: at("0.index"), To: at("c")}
+		inUse := advice.Rename{From: at("0.log"), To: at("b")}
+		for _, step := range []advice.Step{advice.RenameFiles(free, inUse), advice.RenameFiles(inUse, free)} {
+			mustSucceed(t, sh, dir, "a refusal", "! ("+printed(step.Commands)+") && test -f d/0.index && test -f d/0.log")
+		}
+	})
+}
+
 // shellsToRepeatIn gets more shells with the tag long.
 var shellsToRepeatIn = map[string]func(*testing.T) Shell{"system": func(*testing.T) Shell { return System() }}
 
@@ -81,7 +94,8 @@ func runOnto(m *machine, path string) {
 	}
 }
 
-// retryAfterFailure repeats a whole command after one of its programs has failed. The retry may refuse.
+// retryAfterFailure repeats a whole command after one of its programs has failed. The retry may refuse, unless
+// the command is atomic.
 func retryAfterFailure(m *machine, failing int) {
 	what := fmt.Sprint("the run in which program ", failing, " fails")
 	if m.run(what, m.script, failure{program: failing, movesToOtherDisk: true}).succeeded {
@@ -91,6 +105,8 @@ func retryAfterFailure(m *machine, failing int) {
 	switch r := m.run(what, m.script, failure{}); {
 	case r.succeeded:
 		m.mustHaveResult(what)
+	case m.kind.isAtomic:
+		m.t.Errorf("%s fails: %s", what, r.said)
 	case r.said == "":
 		m.t.Errorf("%s fails without a message", what)
 	}
@@ -205,7 +221,7 @@ step() {
 	return 1
 }
 fill_disk() (trap '' XFSZ; ulimit -f 1; command "$@")
-for program in mkdir rmdir cp mv ln rm dd sed tar chown chmod; do
+for program in mkdir rmdir cp mv rm dd sed tar chown chmod; do
 	eval "$program() { step $program \"\$@\"; }"
 done
 for program in kafsck kafka_tool ssh inside; do
