@@ -10,9 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
-// This file prints the report of kafsck usage as text. On a terminal, the largest topics and the totals must stay in view.
-// So the table drops columns and the smallest topics. If the legend doesn't fit below it, it drops the obvious reasons, or
-// else goes above it.
+// This file prints the report of kafsck usage as text. On a terminal, the largest topics, the legend and the totals must
+// stay in view, so the table drops columns and the smallest topics.
 
 var textColumns = []ui.Column{
 	{Name: "topic"},
@@ -20,59 +19,48 @@ var textColumns = []ui.Column{
 	{Name: "partitions", Dropped: 3},
 	{Name: "segments", Dropped: 2},
 	{Name: "oldest record", Dropped: 4},
-	{Name: "daily growth", Dropped: 5},
+	{Name: growthColumn, Dropped: 5},
 	{Name: codecsColumn, Dropped: 1},
 	{Name: "why the data is kept"},
 }
 
 const (
+	growthColumn = "daily growth"
 	codecsColumn = "codecs"
 	// fewestTopics are shown even if long notes leave no room for them.
-	fewestTopics = 5
+	fewestTopics = 3
 )
 
 func usageText(p *ui.Printer, u Usage) {
-	header, rows, isNarrowed := topicTable(u.Topics, p.Width())
 	totals := fitted(p, totalSentences(p, u)...)
-	belowTable := func(shown int) []string {
-		return fitted(p, tableRemarks(u.Topics, shown, isNarrowed, slices.Contains(header, codecsColumn))...)
-	}
 	room := p.Room() - p.Rows(totals) - rowsOfNotes(p, u)
-	fits := func(shown int, legend []string) bool {
-		const headerAndGap = 2
-		return p.Room() == 0 || headerAndGap+shown+len(belowTable(shown))+len(legend) <= room
-	}
-	shown := len(rows)
+	shown := len(u.Topics)
 	if p.Room() > 0 {
 		shown = min(shown, max(room, fewestTopics))
-	}
-	for shown > fewestTopics && !fits(shown, nil) {
-		shown--
-	}
-	if shown > 0 {
-		table := func() {
-			p.Columns("", header, rows[:shown])
-			p.Lines(append(belowTable(shown), "")...)
-		}
-		reasons := usageReasons(u.Topics[:shown])
-		legend := append(fitted(p, "The reasons in the last column mean:"), u.legend(p, reasons)...)
-		if !fits(shown, legend) {
-			legend = u.legend(p, slices.DeleteFunc(slices.Clone(reasons), isCommonKnowledge))
-		}
-		if fits(shown, legend) {
-			table()
-			p.Lines(legend...)
-		} else {
-			p.Fit("The reasons in the last column of the table below mean:")
-			p.Lines(u.legend(p, reasons)...)
-			table()
+		for shown > fewestTopics && p.Rows(u.topicLines(p, shown)) > room {
+			shown--
 		}
 	}
-	p.Lines(totals...)
+	p.Lines(slices.Concat(u.topicLines(p, shown), totals)...)
 }
 
-// topicTable returns a row for each topic. For a width above 0, it may leave out columns and the smaller reasons.
-func topicTable(topics []*usage.Topic, width int) (header []string, rows [][]string, isNarrowed bool) {
+// topicLines returns the table of the largest topics, and its legend.
+func (u Usage) topicLines(p *ui.Printer, shown int) []string {
+	if shown == 0 {
+		return nil
+	}
+	header, rows := topicTable(u.Topics[:shown], p.Width())
+	table := p.Collect(func() { p.Columns("", header, rows) })
+	remarks := fitted(p, tableRemarks(u.Topics, shown, slices.Contains(header, codecsColumn))...)
+	reasons := usageReasons(u.Topics[:shown])
+	if p.Room() > 0 {
+		reasons = slices.DeleteFunc(reasons, isCommonKnowledge)
+	}
+	return slices.Concat(table, remarks, []string{""}, u.legend(p, reasons))
+}
+
+// topicTable returns the rows for some topics. For a width above 0, it may leave out columns.
+func topicTable(topics []*usage.Topic, width int) (header []string, rows [][]string) {
 	for _, t := range topics {
 		growth := "-"
 		if t.BytesADay >= 0 {
@@ -85,37 +73,59 @@ func topicTable(topics []*usage.Topic, width int) (header []string, rows [][]str
 	const noColumn = 0
 	header, _ = ui.WithoutColumns(textColumns, nil, noColumn)
 	if _, total := ui.ColumnWidths(header, rows); width == 0 || total <= width {
-		return header, rows, false
+		return header, rows
 	}
-	for i, t := range topics {
-		rows[i][len(header)-1] = largestShares(t.Why, width/2)
+	// The reasons may claim half of the width before other columns are dropped, and then get all that is left.
+	for _, row := range rows {
+		row[len(row)-1] = text.Cut(row[len(row)-1], width/2)
 	}
-	header, rows = ui.NarrowTable(textColumns, rows, width)
-	return header, rows, true
+	header, rows = ui.NarrowTable(columnsFor(topics), rows, width)
+	widths, total := ui.ColumnWidths(header, rows)
+	return header, withWrappedReasons(rows, topics, width-total+widths[len(widths)-1])
 }
 
-// largestShares is usageShares for a limited width. It always names the first reason, which is the largest.
-func largestShares(why []usage.Share, width int) string {
-	cell := usageShares(why)
-	for kept := len(why) - 1; kept > 0 && text.Width(cell) > width; kept-- {
-		cell = usageShares(why[:kept]) + ", ..."
+// columnsFor gives up the daily growth first if no topic has one.
+func columnsFor(topics []*usage.Topic) []ui.Column {
+	columns := slices.Clone(textColumns)
+	if !slices.ContainsFunc(topics, func(t *usage.Topic) bool { return t.BytesADay >= 0 }) {
+		growth := slices.IndexFunc(columns, func(c ui.Column) bool { return c.Name == growthColumn })
+		columns[growth].Dropped = 1
 	}
-	return cell
+	return columns
+}
+
+// withWrappedReasons fills the last column, and adds rows for the reasons that don't fit its width.
+func withWrappedReasons(rows [][]string, topics []*usage.Topic, width int) (wrapped [][]string) {
+	for i, row := range rows {
+		last := len(row) - 1
+		row[last] = ""
+		for _, share := range topics[i].Why {
+			switch reason := usageShare(share); {
+			case row[last] == "":
+				row[last] = reason
+			case text.Width(row[last]+", "+reason) <= width:
+				row[last] += ", " + reason
+			default:
+				wrapped = append(wrapped, row)
+				row = make([]string, len(row))
+				row[last] = reason
+			}
+		}
+		wrapped = append(wrapped, row)
+	}
+	return wrapped
 }
 
 // tableRemarks says what is missing from a table with the first few topics.
-func tableRemarks(topics []*usage.Topic, shown int, isNarrowed, hasCodecs bool) (sentences []string) {
+func tableRemarks(topics []*usage.Topic, shown int, hasCodecs bool) (sentences []string) {
 	if hasCodecs && slices.ContainsFunc(topics[:shown], func(t *usage.Topic) bool { return t.CodecsSampled }) {
 		sentences = append(sentences,
 			`"..." means that there may be more codecs, because kafsck only read the start of each segment.`,
 			"To list all codecs, run kafsck dump --format table on the partition.")
 	}
-	switch hidden := topics[shown:]; {
-	case len(hidden) > 0:
+	if hidden := topics[shown:]; len(hidden) > 0 {
 		sentences = append(sentences, fmt.Sprintf("  and %s with %s; --format table lists everything",
 			text.Count(len(hidden), "smaller topic"), text.Size(bytesOf(hidden))))
-	case isNarrowed:
-		sentences = append(sentences, "A wider terminal or --format table shows all columns and reasons.")
 	}
 	return sentences
 }
@@ -162,7 +172,7 @@ func totalSentences(p *ui.Printer, u Usage) []string {
 		sentences = append(sentences, usageDisk(&u.Disks[i]))
 	}
 	if len(u.Topics) > 0 && missingSettings(u) == "" {
-		sentences = append(sentences, "If you need more space, add --free with the amount, as in --free 50GB, to see what is safe to delete.")
+		sentences = append(sentences, "To see what is safe to delete, add --free with an amount, as in --free 50GB.")
 	}
 	for _, note := range u.timeUnitNotes() { // they explain the dates of the report
 		sentences = append(sentences, text.Quote(text.Capitalized(note)+"."))
