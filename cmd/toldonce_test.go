@@ -274,8 +274,8 @@ func TestAnEndThatStartupCutsOffIsToldOnce(t *testing.T) {
 			t.Errorf("%s:\n%s", partition, screen)
 		}
 	}
-	// The "lost" line can't count the records of this batch, because its header is damaged too.
-	if !strings.Contains(screen, "about 4 records") {
+	// Only the header of the damaged batch has the number of its records.
+	if !strings.Contains(screen, "up to 4 + unknown") {
 		t.Error(screen)
 	}
 }

@@ -17,19 +17,20 @@ import (
 func TestOffsetsAtStake(t *testing.T) {
 	const unknown = -1
 	type d = damagedRecords
+	count := func(records int64) facts.RecordCount { return facts.RecordCount{Records: records} }
 	repairtest.Rows[d, int64]{
 		"another replica has all":            {d{reported: 9, hasHolder: true}, 0},
-		"the running leader has all":         {d{reported: 9, lostEverywhere: 2, hasHolder: true, leaderRuns: true}, 0},
-		"another replica has some":           {d{reported: 9, lostEverywhere: 2, hasHolder: true}, 2},
+		"the running leader has all":         {d{reported: 9, lostEverywhere: count(2), hasHolder: true, leaderRuns: true}, 0},
+		"another replica has some":           {d{reported: 9, lostEverywhere: count(2), hasHolder: true}, 2},
 		"nothing is known to be lost":        {d{reported: 9}, unknown},
-		"all is lost":                        {d{reported: 9, lostEverywhere: 9}, unknown},
-		"startup truncates the only replica": {d{reported: 9, lostEverywhere: 2, startupLoses: true, assigned: 1, copies: 1}, unknown},
-		"startup keeps the only replica":     {d{reported: 9, lostEverywhere: 2, assigned: 1, copies: 1}, 2},
-		"another broker has a replica":       {d{reported: 9, lostEverywhere: 2, startupLoses: true, assigned: 2, copies: 1}, 2},
-		"there is a backup":                  {d{reported: 9, lostEverywhere: 2, startupLoses: true, assigned: 1, copies: 2}, 2},
-		"the end is lost too":                {d{reported: 9, lostEverywhere: 2, endUnknown: true}, unknown},
-		"a quick check":                      {d{reported: 9, lostEverywhere: 2, partlyRead: true}, unknown},
-	}.Check(t, func(in d) int64 { return *cmp.Or(in.atStake(), new(int64(unknown))) })
+		"all is lost":                        {d{reported: 9, lostEverywhere: count(9)}, 9},
+		"startup truncates the only replica": {d{reported: 9, lostEverywhere: count(2), startupLoses: true, assigned: 1, copies: 1}, unknown},
+		"startup keeps the only replica":     {d{reported: 9, lostEverywhere: count(2), assigned: 1, copies: 1}, 2},
+		"another broker has a replica":       {d{reported: 9, lostEverywhere: count(2), startupLoses: true, assigned: 2, copies: 1}, 2},
+		"there is a backup":                  {d{reported: 9, lostEverywhere: count(2), startupLoses: true, assigned: 1, copies: 2}, 2},
+		"the end is lost too":                {d{reported: 9, lostEverywhere: count(2), startupLoses: true, copies: 2, endUnknown: true}, unknown},
+		"a quick check":                      {d{reported: 9, lostEverywhere: count(2), startupLoses: true, copies: 2, partlyRead: true}, unknown},
+	}.Check(t, func(in d) int64 { return cmp.Or(in.atStake(), new(count(unknown))).Records })
 }
 
 func TestCostsNameOrCountThePartitions(t *testing.T) {
@@ -98,7 +99,7 @@ func TestCostsSayThatReplicasCatchUpAfterAPowerCut(t *testing.T) {
 
 func TestNothingIsAtStakeIfAnotherMachineHasTheRecords(t *testing.T) {
 	remedy := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).digest(1).plans("fetch? 0/t-0").remedy()
-	repairtest.Equal(t, "at stake", *remedy.AtStake, 0)
+	repairtest.Equal(t, "at stake", remedy.AtStake.Records, 0)
 }
 
 func TestCostsDoNotPromiseUnusedOffsetsWithoutAPlaceholder(t *testing.T) {
@@ -118,7 +119,7 @@ func TestLostOffsetsAreOnlyAtStakeInAProblemOfTheLog(t *testing.T) {
 		"a damaged batch":   {In: finding.BatchCRCMismatch, Want: true},
 		"a stray partition": {In: finding.PartitionStray, Want: false},
 	}.Check(t, func(code finding.Code) bool {
-		return atStake(p, p.Replicas[0], NoRemedy(&facts.Problem{Code: code, Records: 4})) != nil
+		return atStake(p, p.Replicas[0], NoRemedy(&facts.Problem{Code: code, Records: 4}), facts.RecordCount{Records: 1}) != nil
 	})
 }
 
@@ -128,7 +129,7 @@ func TestNothingIsAtStakeBesideAnIntactCopyEvenIfTheAdviceHasNoSource(t *testing
 		"it is damaged elsewhere":  {In: kraft(t, "abc|d", "abc|d").zero(0, 1).zero(1, 2), Want: false},
 	}.Check(t, func(s *scene) bool {
 		r := s.plan().replica(0)
-		count := atStake(r.Partition.Seen, r.Seen, NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Records: 3}))
-		return count != nil && *count == 0
+		count := atStake(r.Partition.Seen, r.Seen, NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Records: 3}), facts.RecordCount{})
+		return count != nil && count.Records == 0
 	})
 }

@@ -53,7 +53,7 @@ func TestBrokerZeroCanBeTheRunningLeader(t *testing.T) {
 	const row = "Topic: t Partition: 0 Leader: 0 Replicas: 0,1 Isr: 0 Elr: LastKnownElr:\n"
 	s := zooKeeper(t, "", "ab|c").zero(1, 0).only("1")
 	o := s.leaders(row).plans("move-away 1/t-0", "refetch 1").advises(advice.ToRestore, 0, repairOne)
-	repairtest.Equal(t, "at stake", *o.remedy().AtStake, 0)
+	repairtest.Equal(t, "at stake", o.remedy().AtStake.Records, 0)
 	s.leaders(unclean+row).acceptLoss().plans("unseen-replica? 1/t-0").offers(copyHere, "configs, "+askAgain)
 }
 

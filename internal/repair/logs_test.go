@@ -32,7 +32,7 @@ func TestAHoleIsFilledFromAnotherReplica(t *testing.T) {
 	o.lists("costs", o.Costs().Sentences(), nil)
 	o.runs(o.Next(), "repair")
 	repairtest.Equal(t, "restored", step.Restored, 2)
-	repairtest.Equal(t, "at stake", *o.remedy().AtStake, 0)
+	repairtest.Equal(t, "at stake", o.remedy().AtStake.Records, 0)
 	repairtest.Equal(t, "planned", o.remedy().Planned, true)
 	repairtest.Mentions(t, step.Text, "from broker 1", true)
 	repairtest.Mentions(t, step.Text, "marker", false)

@@ -89,7 +89,7 @@ func TestSurplusThatStartupRemovesIsOnlyNamed(t *testing.T) {
 	repairtest.Mentions(t, strings.Join(s.plan().Costs().Sentences(), ". "), "2 intact records", true)
 	o := s.cleanShutdown(0).plans(asksAboutSurplus)
 	repairtest.Mentions(t, o.decision().Recommended.Instruction, "loss of offset 0", true)
-	repairtest.Equal(t, "at stake", *o.remedy().AtStake, 3)
+	repairtest.Equal(t, "at stake", o.remedy().AtStake.Records, 3)
 }
 
 func TestOtherDecisionsCoverTheSurplus(t *testing.T) {

@@ -40,7 +40,7 @@ type Advice struct {
 	GivesUp Losses
 	// Saves counts the records that startup would lose beyond those. It is 0 for a repair without a loss, because the
 	// reason not to start then has that number.
-	Saves int64
+	Saves facts.RecordCount
 	// LeavesMissing are the missing records that the advised repair doesn't deal with.
 	LeavesMissing Losses
 }
@@ -83,11 +83,18 @@ func (a Advice) isPlainRepair() bool {
 	return a.Question == nil && a.Step.Repairs() && !slices.ContainsFunc(a.Step.Commands, answers)
 }
 
-func savedRecords(atStartup, afterRepair Losses) int64 {
+// savedRecords only takes its bounds from the partitions in which the repair saves something.
+func savedRecords(atStartup, afterRepair Losses) (saved facts.RecordCount) {
 	if len(afterRepair) == 0 {
-		return 0
+		return saved
 	}
-	return max(0, atStartup.Records()-afterRepair.Records())
+	givenUp := afterRepair.byPartition()
+	for _, l := range atStartup {
+		if records := l.Records - givenUp[l.Partition].Records; records > 0 {
+			saved = saved.Plus(facts.RecordCount{Records: records, Bounds: facts.Bounds{MayBeFewer: l.MayBeFewer}})
+		}
+	}
+	return saved
 }
 
 // toDoAbout says what the advice does about a problem. A problem's own remedy is the smallest one, so it may be to

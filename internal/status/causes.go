@@ -4,16 +4,15 @@ package status
 // another. This file finds that other fault, so that status and repair blame the same one for a loss.
 
 import (
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
 )
 
 // problemObjects describes a problem, followed by the fault that causes the loss of its partition if that is another one.
-func (s *Report) problemObjects(names Names, p *repair.Remedy, loss Loss, commands Commands) []ProblemObject {
+func (s *Report) problemObjects(names Names, p *repair.Remedy, loss survey.Loss, commands Commands) []ProblemObject {
 	own := s.problemObject(names, p, commands)
-	isUncounted := loss.UnknownFrom != nil && loss.Records == 0
-	costsOnlyDamagedBatches := p.Code.Class() == finding.BrokenBytes && !p.Lost
-	own.IsEstimate = isUncounted && costsOnlyDamagedBatches
 	cause := otherCause(p, loss)
 	if cause == nil {
 		return []ProblemObject{own}
@@ -21,10 +20,19 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss Loss, comman
 	// The plan's remedy is for the whole replica, and what it says about lost records belongs to the cause.
 	ofCause := *p
 	ofCause.Problem = *p.Replica.NewProblem(cause)
+	ofCause.Records = loss.Records
+	ofCause.Bounds = loss.Bounds
+	ofCause.AtStake = nil
 	second := s.problemObject(names, &ofCause, commands)
 	second.IsNamed = own.IsNamed
 	second.CausesLoss = true
 	own.AtStake = nil
+	own.Bounds = p.Bounds
+	if !p.CountsStartupLoss() {
+		own.Records = number(names, p.Finding.Records())
+		own.FirstOffset = number(names, p.Finding.Offset)
+		own.LastOffset = number(names, p.Finding.LastOffset)
+	}
 	if own.ToDo != "" {
 		own.ToDo = "repair it, which loses no records here"
 	}
@@ -33,7 +41,7 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss Loss, comman
 
 // otherCause returns the fault at the lost offsets, if the problem's own faults are known to be elsewhere. Otherwise it
 // returns nil.
-func otherCause(p *repair.Remedy, loss Loss) (cause *finding.Finding) {
+func otherCause(p *repair.Remedy, loss survey.Loss) (cause *finding.Finding) {
 	if p.Replica == nil || !p.Code.Class().HarmsLog() {
 		return nil
 	}
@@ -41,12 +49,12 @@ func otherCause(p *repair.Remedy, loss Loss) (cause *finding.Finding) {
 	for _, f := range p.Replica.Findings {
 		switch {
 		case f.Severity == finding.Info || !f.Code.Class().HarmsLog():
-		case f.Code == p.Code && (f.Offset < 0 || loss.touches(f)):
+		case f.Code == p.Code && (f.Offset < 0 || isAtLoss(f, loss)):
 			return nil
 		case f.Code == p.Code:
 			isElsewhere = true
 		// Missing records only name the effect, so a damaged batch at the same offsets is the better cause.
-		case loss.touches(f) && (cause == nil || cause.Code == finding.RecordsMissing):
+		case isAtLoss(f, loss) && (cause == nil || cause.Code == finding.RecordsMissing):
 			cause = f
 		}
 	}
@@ -54,4 +62,14 @@ func otherCause(p *repair.Remedy, loss Loss) (cause *finding.Finding) {
 		return nil
 	}
 	return cause
+}
+
+// isAtLoss reports whether a finding is known to be about some of the lost offsets.
+func isAtLoss(f *finding.Finding, l survey.Loss) bool {
+	if f.Offset < 0 {
+		return false
+	}
+	span := offsets.Span{First: f.Offset, Last: max(f.Offset, f.LastOffset)}
+	reachesUnknownEnd := l.UnknownFrom != nil && span.Last >= *l.UnknownFrom
+	return l.Offsets.Touches(span) || reachesUnknownEnd
 }

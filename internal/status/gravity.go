@@ -6,6 +6,7 @@ import (
 	"cmp"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -34,6 +35,13 @@ func (x *ProblemObject) RecordsAtStake() int64 {
 	}
 	// Records also counts the intact records that startup would truncate after the damage, so AtStake is the better measure.
 	return max(0, *cmp.Or(x.AtStake, new(int64(x.Records))))
+}
+
+// Stake returns the RecordsAtStake with their bounds.
+func (x *ProblemObject) Stake() facts.RecordCount {
+	count := facts.RecordCount{Records: x.RecordsAtStake(), Bounds: x.Bounds}
+	count.MayBeFewer = count.MayBeFewer || x.StartUnknown // older bundles only have the latter
+	return count
 }
 
 // IsOnlyInIndex reports whether the problem is a damaged index that makes startup remove no bytes of the log. Its offsets

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 // KillObject is what recovery would delete if a running broker crashed or was killed now.
@@ -14,19 +15,20 @@ type KillObject struct {
 	Partitions int `json:"partitions"`
 	// Records is null if the damage keeps some of them from being counted.
 	Records *int64 `json:"records"`
+	facts.Bounds
 }
 
 // costOfKill returns nil if recovery would truncate no log at its damage. A running broker has no clean-shutdown marker,
 // so the simulated startup of its replicas is the one after a kill.
 func (s *Report) costOfKill() *KillObject {
 	var cost KillObject
-	var records int64
+	var total facts.RecordCount
 	isCounted := true
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
 			if d.Evidence.BrokerRunning && isTruncatedAtDamage(r) {
 				cost.Partitions++
-				records += r.Prediction.Lost.Records
+				total = total.Plus(truncatedRecords(r))
 				isCounted = isCounted && hasCountedAll(r)
 			}
 		}
@@ -35,9 +37,17 @@ func (s *Report) costOfKill() *KillObject {
 		return nil
 	}
 	if isCounted {
-		cost.Records = &records
+		cost.Records = &total.Records
+		cost.Bounds = total.Bounds
 	}
 	return &cost
+}
+
+func truncatedRecords(r *facts.Replica) facts.RecordCount {
+	lost := &r.Prediction.Lost
+	count := facts.RecordCount{Records: lost.Records}
+	count.MayBeFewer, _ = r.ShowsTransactions(offsets.Between(lost.FirstOffset, lost.LastOffset+1))
+	return count
 }
 
 // isTruncatedAtDamage needs a finding besides the simulation, which may have read a batch that the broker was still writing.

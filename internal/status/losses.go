@@ -10,100 +10,84 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Loss describes the records that no given replica of a partition has intact.
-type Loss struct {
-	Partition string
-	// Records counts the known ones. MayBeMore means that there may be others.
-	Records   int64
-	MayBeMore bool
-	// MayBeFewer means that Records counts offsets, some of which compaction may have emptied before.
-	MayBeFewer bool
-	// StartUnknown means that retention may have deleted any number of them long ago.
-	StartUnknown bool
-	// Offsets are those of the known records, or nil if there is only a count.
-	Offsets offsets.Spans
-	// UnknownFrom is the offset from which an unknown number of records is lost, or nil.
-	UnknownFrom *int64
-	// AtEnd means that a crash has taken them from the end of the log.
-	AtEnd bool
-}
-
-// UpToKnownEnd words a number of lost records if no file shows where their log began, nor where it ended. The number is
-// then only an upper bound for the offsets that are known to have existed.
-func UpToKnownEnd(records int64) string {
-	return "up to " + text.Count(records, "record") + " (not counting any past the last known offset)"
-}
-
 // Losses have one entry for each partition, the largest first.
-type Losses []Loss
+type Losses []survey.Loss
 
-func sortedLosses(byPartition map[string]Loss) Losses {
-	return slices.SortedFunc(maps.Values(byPartition), func(a, b Loss) int {
+func sortedLosses(byPartition map[string]survey.Loss) Losses {
+	return slices.SortedFunc(maps.Values(byPartition), func(a, b survey.Loss) int {
 		return cmp.Or(cmp.Compare(b.Records, a.Records), cmp.Compare(a.Partition, b.Partition))
 	})
 }
 
-// with returns the loss with more offsets. A span whose Last is negative has no known end.
-func (l Loss) with(spans ...offsets.Span) Loss {
-	if i := slices.IndexFunc(spans, func(s offsets.Span) bool { return s.Last < 0 }); i >= 0 {
-		l.MayBeMore = true
-		l.UnknownFrom = new(spans[i].First)
-	}
-	l.Offsets = offsets.Union(slices.Concat(l.Offsets, spans)...)
-	l.Records = l.Offsets.Count()
-	return l
+// lostOffsets collects the lost offsets of partitions, by their names.
+type lostOffsets map[string]offsetsOfPartition
+
+type offsetsOfPartition struct {
+	seen  *survey.Partition // nil if only the journal of an interrupted repair has the offsets
+	spans offsets.Spans
 }
 
-// touches reports whether a finding is known to be about some of the lost offsets.
-func (l Loss) touches(f *finding.Finding) bool {
-	if f.Offset < 0 {
-		return false
+func (lost lostOffsets) add(name string, seen *survey.Partition, spans ...offsets.Span) {
+	lost[name] = offsetsOfPartition{cmp.Or(lost[name].seen, seen), append(lost[name].spans, spans...)}
+}
+
+func (lost lostOffsets) count() Losses {
+	byPartition := make(map[string]survey.Loss)
+	for name, p := range lost {
+		if p.seen == nil {
+			byPartition[name] = survey.LossOfOffsets(name, p.spans)
+		} else {
+			byPartition[name] = p.seen.LossOf(p.spans)
+		}
 	}
-	span := offsets.Span{First: f.Offset, Last: max(f.Offset, f.LastOffset)}
-	reachesUnknownEnd := l.UnknownFrom != nil && span.Last >= *l.UnknownFrom
-	return l.Offsets.Intersect(offsets.Spans{span}) != nil || reachesUnknownEnd
+	return sortedLosses(byPartition)
 }
 
 // LossesOf sums up what a repair gives up.
 func LossesOf(givenUp []*planned.Loss) Losses {
-	spans := make(map[string]offsets.Spans)
-	byPartition := make(map[string]Loss)
+	lost := make(lostOffsets)
 	for _, l := range givenUp {
-		if spans[l.Partition] == nil {
-			isAtEnd := l.Of != nil && l.Of.Seen.LostInCrash(l.First)
-			startUnknown := l.Of != nil && l.Of.Seen.StartUnknown()
-			isCompacted := l.Of != nil && l.Of.Seen.Compacted()
-			byPartition[l.Partition] = Loss{Partition: l.Partition, AtEnd: isAtEnd, MayBeFewer: isCompacted && !isAtEnd, StartUnknown: startUnknown}
+		var seen *survey.Partition
+		if l.Of != nil {
+			seen = l.Of.Seen
 		}
-		spans[l.Partition] = append(spans[l.Partition], l.Span)
+		lost.add(l.Partition, seen, l.Span)
 	}
-	for partition, loss := range byPartition {
-		byPartition[partition] = loss.with(spans[partition]...)
-	}
-	return sortedLosses(byPartition)
+	return lost.count()
 }
 
-// MissingIn sums up the records that some decisions are about.
-func MissingIn(decisions []*decision.Decision) Losses {
-	byPartition := make(map[string]Loss)
+// MissingIn sums up the records that some decisions are about. A repair may give up some of them before it asks about the
+// others, and those only count as lost.
+func MissingIn(decisions []*decision.Decision, lost Losses) Losses {
+	givenUp := lost.byPartition()
+	missing := make(lostOffsets)
 	for _, d := range decisions {
-		if d.Missing != nil {
-			partition := filepath.Base(d.Path)
-			loss := byPartition[partition]
-			loss.Partition = partition
-			loss.StartUnknown = loss.StartUnknown || d.StartUnknown
-			byPartition[partition] = loss.with(d.Missing...)
+		name := filepath.Base(d.Path)
+		if rest := outside(givenUp[name], d.Missing); len(rest) > 0 {
+			missing.add(name, d.MissingFrom, rest...)
 		}
 	}
-	return sortedLosses(byPartition)
+	return missing.count()
+}
+
+// outside returns the parts of some spans that a loss doesn't have.
+func outside(loss survey.Loss, spans offsets.Spans) offsets.Spans {
+	rest := offsets.Union(spans...).Minus(loss.Offsets)
+	for _, span := range spans {
+		if hasNoEnd := span.Last < 0; hasNoEnd && loss.UnknownFrom == nil {
+			rest = append(rest, span)
+		}
+	}
+	return rest
 }
 
 // Losses returns the records that the advised repair gives up without asking, and those that are only missing so far,
@@ -119,7 +103,7 @@ func (s *Report) Losses() (lost, missing Losses) {
 	for _, partition := range acceptedLosses(advised...) {
 		isAccepted[partition] = true
 	}
-	byPartition := make(map[string]Loss)
+	byPartition := make(map[string]survey.Loss)
 	for _, p := range s.Problems {
 		loss, found := lossOfReplica(p, isAccepted[p.Partition])
 		// The replicas of a partition lack the same records, which count once.
@@ -127,14 +111,10 @@ func (s *Report) Losses() (lost, missing Losses) {
 			byPartition[p.Partition] = loss
 		}
 	}
-	for _, l := range MissingIn(s.openDecisions) {
-		if _, isKnown := byPartition[l.Partition]; !isKnown {
-			byPartition[l.Partition] = l
-		}
-	}
 	for _, l := range lost {
 		delete(byPartition, l.Partition)
 	}
+	maps.Copy(byPartition, MissingIn(s.openDecisions, lost).byPartition())
 	return lost, sortedLosses(byPartition)
 }
 
@@ -148,7 +128,7 @@ func (s *Report) LossesAtStartup() Losses {
 		// p.Records doesn't count a batch that can't be read to its end, so it may lack the records that are given up.
 		records := max(p.Records, intactAfterDamage(p)+givenUp[p.Partition].Records)
 		if p.Planned && losesForGood && records > byPartition[p.Partition].Records {
-			byPartition[p.Partition] = Loss{Partition: p.Partition, Records: records}
+			byPartition[p.Partition] = survey.Loss{Partition: p.Partition, RecordCount: facts.RecordCount{Records: records, Bounds: p.Bounds}}
 		}
 	}
 	return sortedLosses(byPartition)
@@ -162,16 +142,16 @@ func intactAfterDamage(p *repair.Remedy) int64 {
 	return p.Replica.Prediction.Lost.IntactRecords
 }
 
-// Records counts the records that are known to be lost.
-func (losses Losses) Records() (records int64) {
+// Total adds up the losses.
+func (losses Losses) Total() (total facts.RecordCount) {
 	for _, l := range losses {
-		records += l.Records
+		total = total.Plus(l.RecordCount)
 	}
-	return records
+	return total
 }
 
-func (losses Losses) byPartition() map[string]Loss {
-	all := make(map[string]Loss)
+func (losses Losses) byPartition() map[string]survey.Loss {
+	all := make(map[string]survey.Loss)
 	for _, l := range losses {
 		all[l.Partition] = l
 	}
@@ -189,34 +169,32 @@ func (losses Losses) Partitions() map[string]bool {
 
 // LossObject is the JSON form of a Loss.
 type LossObject struct {
-	Partition string `json:"partition"`
-	Records   int64  `json:"records"`
-	MayBeMore bool   `json:"mayBeMore"`
+	Partition  string `json:"partition"`
+	Records    int64  `json:"records"`
+	MayBeMore  bool   `json:"mayBeMore"`
+	MayBeFewer bool   `json:"mayBeFewer,omitempty"`
 }
 
-func (losses Losses) objects(names Names) (all []LossObject) {
+// Objects returns the JSON form.
+func (losses Losses) Objects(names Names) (all []LossObject) {
 	for _, l := range losses {
-		all = append(all, LossObject{names.Partition(l.Partition), names.Number(l.Records), l.MayBeMore})
+		all = append(all, LossObject{names.Partition(l.Partition), names.Number(l.Records), l.MayBeMore, l.MayBeFewer})
 	}
 	return all
 }
 
-// lossOfReplica returns what a replica lacks, if a crash has taken it or if its loss is to be accepted.
-func lossOfReplica(p *repair.Remedy, isAccepted bool) (loss Loss, found bool) {
-	loss = Loss{Partition: p.Partition, AtEnd: p.IsLostEnd(), StartUnknown: p.StartUnknown}
-	atStake := *cmp.Or(p.AtStake, &p.Records)
+// lossOfReplica returns what a replica lacks, if a crash has taken it, or if a loss of unknown size is to be accepted.
+func lossOfReplica(p *repair.Remedy, isAccepted bool) (loss survey.Loss, found bool) {
+	loss = survey.Loss{Partition: p.Partition, AtEnd: p.IsLostEnd()}
 	switch d := p.WaitsFor; {
-	case isAccepted && d != nil && d.Missing != nil:
-		return loss.with(d.Missing...), true
 	case isAccepted && d != nil && d.RecordsAtStake < 0:
 		loss.MayBeMore = true
 		return loss, true
-	case loss.AtEnd && p.Action != advice.ToStart && atStake > 0:
-		loss.Records = atStake
-		loss.MayBeMore = true
+	case loss.AtEnd && p.Action != advice.ToStart && p.Stake().Records > 0:
+		loss.RecordCount = p.Stake()
 		return loss, true
 	}
-	return Loss{}, false
+	return survey.Loss{}, false
 }
 
 // acceptedLosses returns the partitions in which the commands of some steps give up records with a flag.

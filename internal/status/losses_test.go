@@ -17,6 +17,14 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
 )
 
+func exactly(records int64) facts.RecordCount { return facts.RecordCount{Records: records} }
+
+func upTo(records int64) facts.RecordCount {
+	return facts.RecordCount{Records: records, Bounds: facts.Bounds{MayBeFewer: true}}
+}
+
+var unknownCount = facts.RecordCount{Bounds: facts.Bounds{MayBeMore: true}}
+
 func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 	crashed := func(partition string, records int64, action advice.Action) *repair.Remedy {
 		return lostEnd(func(p *repair.Remedy) {
@@ -25,9 +33,8 @@ func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 			p.Action = action
 		})
 	}
-	hole := offsets.Spans{{First: 10, Last: 12}}
 	damaged := func(partition string) *repair.Remedy {
-		p := &repair.Remedy{WaitsFor: &decision.Decision{Missing: hole}}
+		p := &repair.Remedy{WaitsFor: &decision.Decision{RecordsAtStake: decision.UnknownCount}}
 		p.Partition = partition
 		p.Records = 5000 // startup would truncate the intact ones too
 		return p
@@ -46,10 +53,10 @@ func TestLossesCoverWhatACommandGivesUpAndCountEachRecordOnce(t *testing.T) {
 	}
 	r.Question = &advice.Question{OnlyBroker: advice.Do("accept", advice.Kafsck("repair").Flag("--accept-loss", "-accepted-0"))}
 	lost, missing := r.Losses()
-	wantLost := Losses{{Partition: "given-up-0", Records: 4, MayBeMore: true, Offsets: offsets.Spans{{First: 6, Last: 9}}, UnknownFrom: new(int64(10))}}
+	wantLost := Losses{{Partition: "given-up-0", RecordCount: upTo(4).Plus(unknownCount), Offsets: offsets.Spans{{First: 6, Last: 9}}, UnknownFrom: new(int64(10))}}
 	wantMissing := Losses{
-		{Partition: "two-replicas-0", Records: 30, MayBeMore: true, AtEnd: true},
-		{Partition: "-accepted-0", Records: 3, Offsets: hole},
+		{Partition: "two-replicas-0", RecordCount: exactly(30), AtEnd: true},
+		{Partition: "-accepted-0", RecordCount: unknownCount},
 	}
 	if diff := cmp.Diff([]Losses{wantLost, wantMissing}, []Losses{lost, missing}); diff != "" {
 		t.Error(diff)
@@ -94,7 +101,7 @@ func TestWhichRecordsOfAPartitionCountAsMissing(t *testing.T) {
 	hole := offsets.Spans{{First: 10, Last: 12}}
 	unknown := waitsFor(decision.Decision{RecordsAtStake: -1})
 	atEnd := func(records int64) Losses {
-		return Losses{{Partition: partition, Records: records, MayBeMore: true, AtEnd: true}}
+		return Losses{{Partition: partition, RecordCount: exactly(records), AtEnd: true}}
 	}
 	for name, c := range map[string]struct {
 		problems remedies
@@ -111,15 +118,15 @@ func TestWhichRecordsOfAPartitionCountAsMissing(t *testing.T) {
 			want:     atEnd(1),
 		},
 		"a lost end without records": {problems: remedies{lostEnd(counts(0))}},
-		"a lost end comes before a decision": {
+		"a decision has the number of the plan": {
 			problems: remedies{lostEnd()},
 			open:     []*decision.Decision{{Path: partition, Missing: hole}},
-			want:     atEnd(5),
+			want:     Losses{{Partition: partition, RecordCount: upTo(3), Offsets: hole}},
 		},
 		"an accepted loss of unknown size": {
 			problems: remedies{problemWith(finding.LogGarbage, unknown)},
 			accepted: true,
-			want:     Losses{{Partition: partition, MayBeMore: true}},
+			want:     Losses{{Partition: partition, RecordCount: unknownCount}},
 		},
 		"such a loss that isn't accepted": {problems: remedies{problemWith(finding.LogGarbage, unknown)}},
 		"an accepted decision with nothing at stake": {
@@ -145,12 +152,12 @@ func TestWhichRecordsOfAPartitionCountAsMissing(t *testing.T) {
 func TestStartupAlsoLosesWhatOnlyTheRepairWouldKeep(t *testing.T) {
 	const partition = "orders-0"
 	span := offsets.Span{First: 10, Last: 12}
-	givenUp := Loss{Partition: partition, Records: 3, Offsets: offsets.Spans{span}}
+	givenUp := survey.Loss{Partition: partition, RecordCount: upTo(3), Offsets: offsets.Spans{span}}
 	for name, c := range map[string]struct {
 		change func(*repair.Remedy)
-		want   Loss
+		want   survey.Loss
 	}{
-		"startup truncates one more record": {counts(4), Loss{Partition: partition, Records: 4}},
+		"startup truncates one more record": {counts(4), survey.Loss{Partition: partition, RecordCount: exactly(4)}},
 		"as many as the repair gives up":    {counts(3), givenUp},
 		"fewer":                             {counts(2), givenUp},
 		"another replica has them":          {held, givenUp},
@@ -167,22 +174,22 @@ func TestStartupAlsoLosesWhatOnlyTheRepairWouldKeep(t *testing.T) {
 }
 
 func TestOnlyASpanWithoutAnEndMakesALossOpenEnded(t *testing.T) {
-	if first := (Loss{}).with(offsets.Span{First: 0, Last: 0}); first.MayBeMore || first.Records != 1 {
+	if first := survey.LossOfOffsets("", offsets.Spans{{First: 0, Last: 0}}); first.MayBeMore || first.Records != 1 {
 		t.Errorf("offset 0: got %+v", first)
 	}
-	open := (Loss{}).with(offsets.Span{First: 7, Last: -1})
-	if diff := cmp.Diff(Loss{MayBeMore: true, UnknownFrom: new(int64(7))}, open); diff != "" {
+	open := survey.LossOfOffsets("", offsets.Spans{{First: 7, Last: -1}})
+	if diff := cmp.Diff(survey.Loss{RecordCount: unknownCount, UnknownFrom: new(int64(7))}, open); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestLossesAreComparedIfTheRepairSavesRecords(t *testing.T) {
-	few := Losses{{Partition: "a-0", Records: 4, MayBeMore: true}}
-	many := Losses{{Partition: "a-0", Records: 100}, {Partition: "b-0", Records: 86}}
-	if got := savedRecords(many, few); got != 182 {
-		t.Errorf("got %d", got)
+	few := Losses{{Partition: "a-0", RecordCount: upTo(4).Plus(unknownCount)}}
+	many := Losses{{Partition: "a-0", RecordCount: exactly(100)}, {Partition: "b-0", RecordCount: exactly(86)}}
+	if got := savedRecords(many, few); got != exactly(182) {
+		t.Errorf("got %+v", got)
 	}
-	if got := savedRecords(few, few) + savedRecords(few, many) + savedRecords(many, nil); got != 0 {
-		t.Errorf("got %d", got)
+	if got := savedRecords(few, few).Plus(savedRecords(few, many)).Plus(savedRecords(many, nil)); got.Records != 0 {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -170,13 +170,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	name := cmp.Or(p.Partition, p.Path)
 	records := "records"
 	if p.Records >= 0 { // the number of records at stake is known
-		records = text.Count(p.Records, "record")
-	}
-	if p.Records > 0 && p.Code == finding.RecordsMissing {
-		records = missingAmount(p)
-	}
-	if hasUncountedRecords(p) {
-		records = "at least " + records
+		records = p.Affected().Text()
 	}
 	about, _ := finding.Explain(p.Code)
 	noIntactCopy := p.Holder < 0
@@ -249,13 +243,6 @@ func aboutStray(p *repair.Remedy, name, records string) string {
 		"so startup would set its %s aside as -stray, or delete them in Kafka 3.3 to 3.6", name, records)
 }
 
-// hasUncountedRecords reports whether startup truncates more offsets of a damaged log than it has readable records. The
-// records in a batch whose header is destroyed can't be counted.
-func hasUncountedRecords(p *repair.Remedy) bool {
-	isCounted := p.TruncatedAtStartup && p.Code.Class() == finding.BrokenBytes && p.Records > 0 && p.FirstOffset >= 0
-	return isCounted && !p.Compacted && p.LastOffset-p.FirstOffset+1 > p.Records
-}
-
 // intactPart counts the intact records among those that startup truncates, as sanity-check does. It returns "" if all
 // or none of them are intact.
 func intactPart(p *repair.Remedy) string {
@@ -267,25 +254,10 @@ func intactPart(p *repair.Remedy) string {
 	if lost.Records != p.Records || !isPartlyIntact {
 		return ""
 	}
-	return ", " + text.Number(lost.IntactRecords) + " of them intact"
-}
-
-// missingAmount says how many records are missing, without being more exact than the files are. p.Records counts
-// offsets, and compaction or retention may have removed the records of some.
-func missingAmount(p *repair.Remedy) string {
-	mayBeFewer := (p.Compacted || p.StartUnknown) && p.Records > 1
-	mayBeMore := p.Replica != nil && p.Replica.State.MayLackMore()
-	switch {
-	case mayBeFewer && mayBeMore && p.StartUnknown:
-		return UpToKnownEnd(p.Records)
-	case mayBeFewer && mayBeMore:
-		return "the records of at least " + text.Count(p.Records, "offset")
-	case mayBeFewer:
-		return "up to " + text.Count(p.Records, "record")
-	case mayBeMore:
-		return "at least " + text.Count(p.Records, "record")
+	if p.Bounds.MayBeFewer {
+		return ", up to " + text.Number(lost.IntactRecords) + " of them intact"
 	}
-	return text.Count(p.Records, "record")
+	return ", " + text.Number(lost.IntactRecords) + " of them intact"
 }
 
 // missingRecords calls records lost only if no replica is left that may have them.

@@ -40,7 +40,7 @@ func TestAReasonClaimsNoMoreThanIsKnown(t *testing.T) {
 		"a loss of the log dir":             {problem: problemWith(finding.LogGarbage, lost, ofLogDir), ends: "at startup"},
 		"an unread log and an error":        {problem: unreadBeside(finding.Finding{Code: finding.IndexSize, Severity: finding.Error}), ends: "is damaged"},
 		"an unread log and a warning":       {problem: unreadBeside(finding.Finding{Code: finding.IndexSize, Severity: finding.Warning}), ends: "0.log in orders-0"},
-		"one offset of a compacted log":     {problem: problemWith(missing, compacted, held, counts(1)), ends: "lacks 1 record that broker 0 has"},
+		"one offset of a compacted log":     {problem: problemWith(missing, compacted, held, counts(1)), ends: "lacks up to 1 record that broker 0 has"},
 		"an unknown number of records":      {problem: problemWith(missing, held, endUnknown, uncounted), ends: "lacks records that broker 0 has"},
 		"a directory that was empty":        {problem: problemWith(missing, held, absent, endUnknown, counts(0)), ends: "lacks 0 records that broker 0 has"},
 		"a misnamed log":                    {problem: awaits(decision.Decision{MisnamedLog: "old.log"}), ends: "may be in old.log"},
@@ -91,7 +91,6 @@ func TestACountIsALowerBoundIfMoreOffsetsAreTruncated(t *testing.T) {
 	}{
 		"six offsets for five records": {func(*repair.Remedy) {}, true},
 		"as many as records":           {func(p *repair.Remedy) { p.LastOffset = 4 }, false},
-		"compaction explains the gap":  {compacted, false},
 		"startup keeps them":           {func(p *repair.Remedy) { p.TruncatedAtStartup = false }, false},
 		"no bytes are damaged":         {func(p *repair.Remedy) { p.Code = finding.RecordsMissing }, false},
 		"no record is counted":         {func(p *repair.Remedy) { p.Records = 0 }, false},
@@ -101,7 +100,7 @@ func TestACountIsALowerBoundIfMoreOffsetsAreTruncated(t *testing.T) {
 			p.TruncatedAtStartup = true
 			p.LastOffset = 5
 		}
-		if hasUncountedRecords(problemWith(finding.BatchCRCMismatch, truncated, c.change)) != c.want {
+		if repair.NoRemedy(&problemWith(finding.BatchCRCMismatch, truncated, c.change).Problem).Bounds.MayBeMore != c.want {
 			t.Errorf("%s: want %v", name, c.want)
 		}
 	}
@@ -120,12 +119,6 @@ func TestSeveralDeletionsShareAReason(t *testing.T) {
 		if got := (&Report{Problems: problems}).objections(nil)[0].Reason; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
-	}
-}
-
-func TestAGapWithoutAReplicaHasItsOwnCount(t *testing.T) {
-	if got := missingAmount(problemWith(finding.RecordsMissing, ofLogDir)); got != "5 records" {
-		t.Errorf("got %q", got)
 	}
 }
 

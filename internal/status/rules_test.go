@@ -38,7 +38,7 @@ func held(p *repair.Remedy)         { p.Holder = 0 }
 func absent(p *repair.Remedy)       { p.Replica.Partition = nil }
 func uncounted(p *repair.Remedy)    { p.Records = -1 }
 func allSeen(p *repair.Remedy)      { p.AllSeen = true }
-func compacted(p *repair.Remedy)    { p.Compacted = true }
+func compacted(p *repair.Remedy)    { p.Bounds.MayBeFewer = true }
 func tiered(p *repair.Remedy)       { p.Tiered = true }
 func onlyAWarning(p *repair.Remedy) { p.Severity = finding.Warning }
 func ofLogDir(p *repair.Remedy)     { p.Replica, p.Partition = nil, "" }
@@ -53,7 +53,7 @@ func waitsFor(d decision.Decision) func(*repair.Remedy) {
 }
 
 func endUnknown(p *repair.Remedy) {
-	p.Replica.State = &evidence.PartitionState{Missing: []evidence.Missing{{}, {MayBeMore: true}}}
+	p.Bounds.MayBeMore = true
 }
 
 // The answer is "no" only if startup fails, or loses records that no available copy has.
@@ -89,9 +89,9 @@ func TestWhatAProblemMeansForStartup(t *testing.T) {
 		"a gap in every replica":             {problemWith(finding.RecordsMissing, allSeen), "has lost 5 records", false},
 		"a gap in a compacted log":           {problemWith(finding.RecordsMissing, compacted), "up to 5 records", false},
 		"a gap whose end is unknown":         {problemWith(finding.RecordsMissing, endUnknown), "at least 5 records", false},
-		"such a gap in a compacted log":      {problemWith(finding.RecordsMissing, endUnknown, compacted), "records of at least 5 offsets", false},
+		"such a gap in a compacted log":      {problemWith(finding.RecordsMissing, endUnknown, compacted), "up to 5 records (plus an unknown number)", false},
 		"a gap that a given copy fills":      {problemWith(finding.RecordsMissing, allSeen, held), "orders-0 lacks 5 records that broker 0 has", false},
-		"startup truncates the only copy":    {problemWith(damage, lost, compacted), "would lose 5 records", true},
+		"startup truncates the only copy":    {problemWith(damage, lost), "would lose 5 records", true},
 		"startup truncates one of two":       {problemWith(damage, lost, held), "in orders-0, ", false},
 		"an empty end that is lost":          {problemWith(damage, cutsNoRecord, lost), "reuse its last offsets", true},
 		"an empty end that isn't":            {problemWith(damage, cutsNoRecord), "in orders-0, ", false},

@@ -49,7 +49,7 @@ func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
 
 func TestAProblemObjectHasItsPartitionAndStake(t *testing.T) {
 	r := status.Unplanned(facts.Stored())
-	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Partition: "orders-0", Finding: new(finding.Finding)}, AtStake: new(int64(7))}}
+	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Partition: "orders-0", Finding: new(finding.Finding)}, AtStake: &facts.RecordCount{Records: 7}}}
 	got := jsonOf(t, r.Screen(status.Verbatim, status.WithoutCommands).Each)
 	if !strings.Contains(got, `"partition":"orders-0"`) || !strings.Contains(got, `"atStake":7`) || strings.Contains(got, `"loose"`) {
 		t.Error(got)

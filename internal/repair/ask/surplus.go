@@ -21,6 +21,7 @@ func (q Partition) RepeatedOffsets(r *survey.Replica, lost offsets.Spans) *decis
 			"The usual cause is a failed append, whose producer got an error", surplus.Offsets),
 		ShortAdvice: "keep one record for each offset",
 		Missing:     lost,
+		MissingFrom: q.Seen,
 		Look: advice.Do("to see the batches",
 			advice.Kafsck("dump").Flag("--from-offset", text.Int(surplus.Offsets[0].First)).Paths(r.Path)),
 	}

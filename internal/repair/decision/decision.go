@@ -55,6 +55,8 @@ type Decision struct {
 	SharedSituation string
 	// Missing are the offsets that the Situation names, if the operator can give them up with --accept-loss.
 	Missing offsets.Spans
+	// MissingFrom is their partition.
+	MissingFrom *survey.Partition
 	// Copies are those of the partition, if the decision is about its records.
 	Copies []CopyState
 	// Choices are the ways to decide, the safest first.
@@ -93,8 +95,6 @@ type Decision struct {
 	// SurplusCaution is a sentence, with the full stop before it, about the intact records that AnswerFlags or IfOnlyBroker
 	// remove, or "". A command that combines several answers must repeat it.
 	SurplusCaution string
-	// StartUnknown means that retention may have deleted some of the Missing offsets long ago.
-	StartUnknown bool
 	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
 	StartupLosesNoMore bool
 	// QuorumOf is the log dir whose metadata log the running controllers may replace, or nil.

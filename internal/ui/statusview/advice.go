@@ -77,8 +77,8 @@ func (v statusView) costLines() []string {
 		sentences = append(sentences, subject+predicate+".")
 		subject = "It "
 	}
-	if v.next.Saves > 0 {
-		add("saves " + text.Count(v.next.Saves, "record") + " that startup would delete")
+	if v.next.Saves.Records > 0 {
+		add("saves " + v.next.Saves.Text() + " that startup would delete")
 	}
 	others := v.next.Costs.Others
 	switch {

@@ -8,6 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/status"
@@ -67,9 +69,9 @@ func TestTheTableBeginsWithTheNamedProblemAndThenTheLosses(t *testing.T) {
 }
 
 func TestLossesAreSummedUpHoweverFewAreNamed(t *testing.T) {
-	hole := status.Loss{Partition: "a-0", Records: 3, Offsets: offsets.Spans{{First: 4, Last: 6}}}
-	end := func(partition string) status.Loss {
-		return status.Loss{Partition: partition, Records: 10, MayBeMore: true, AtEnd: true}
+	hole := survey.Loss{Partition: "a-0", RecordCount: facts.RecordCount{Records: 3}, Offsets: offsets.Spans{{First: 4, Last: 6}}}
+	end := func(partition string) survey.Loss {
+		return survey.Loss{Partition: partition, RecordCount: facts.RecordCount{Records: 10, Bounds: facts.Bounds{MayBeMore: true}}, AtEnd: true}
 	}
 	for _, c := range []struct {
 		losses status.Losses
@@ -80,8 +82,8 @@ func TestLossesAreSummedUpHoweverFewAreNamed(t *testing.T) {
 		{status.Losses{end("b-0"), hole}, 2, "at least 13 records of b-0 and a-0"},
 		{status.Losses{end("b-0"), end("b-1"), end("b-2")}, 1, "at least 30 records at the ends of b-0 and 2 more partitions"},
 		{status.Losses{end("b-0"), end("b-1")}, 0, "at least 20 records at the ends of 2 partitions"},
-		{status.Losses{hole, {Partition: "c-0", MayBeMore: true}}, 2, "3 records of a-0 (offsets 4-6), and records of c-0"},
-		{status.Losses{{Partition: "c-0", MayBeMore: true}}, 1, "an unknown number of records of c-0"},
+		{status.Losses{hole, {Partition: "c-0", RecordCount: facts.RecordCount{Bounds: facts.Bounds{MayBeMore: true}}}}, 2, "3 records of a-0 (offsets 4-6), and records of c-0"},
+		{status.Losses{{Partition: "c-0", RecordCount: facts.RecordCount{Bounds: facts.Bounds{MayBeMore: true}}}}, 1, "an unknown number of records of c-0"},
 	} {
 		if got := LossText(c.losses, c.named); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
@@ -90,11 +92,11 @@ func TestLossesAreSummedUpHoweverFewAreNamed(t *testing.T) {
 }
 
 func TestWithAllOffsetsAgreesWithTheText(t *testing.T) {
-	hole := func(partition string) status.Loss {
-		return status.Loss{Partition: partition, Records: 3, Offsets: offsets.Spans{{First: 40, Last: 42}}}
+	hole := func(partition string) survey.Loss {
+		return survey.Loss{Partition: partition, RecordCount: facts.RecordCount{Records: 3}, Offsets: offsets.Spans{{First: 40, Last: 42}}}
 	}
-	end := func(partition string) status.Loss {
-		return status.Loss{Partition: partition, MayBeMore: true, UnknownFrom: new(int64(77))}
+	end := func(partition string) survey.Loss {
+		return survey.Loss{Partition: partition, RecordCount: facts.RecordCount{Bounds: facts.Bounds{MayBeMore: true}}, UnknownFrom: new(int64(77))}
 	}
 	both := hole("a-0")
 	both.UnknownFrom = new(int64(77))
@@ -115,13 +117,13 @@ func TestWithAllOffsetsAgreesWithTheText(t *testing.T) {
 
 func TestOnlyHolesInInternalTopicsGetAWarning(t *testing.T) {
 	for _, c := range []struct {
-		loss status.Loss
+		loss survey.Loss
 		want string
 	}{
-		{status.Loss{Partition: "__consumer_offsets-7"}, "kafsck groups"},
-		{status.Loss{Partition: "__transaction_state-0"}, "kafsck transactions"},
-		{status.Loss{Partition: "__consumer_offsets-7", AtEnd: true}, ""},
-		{status.Loss{Partition: "__consumer_offsets-copy-0"}, ""},
+		{survey.Loss{Partition: "__consumer_offsets-7"}, "kafsck groups"},
+		{survey.Loss{Partition: "__transaction_state-0"}, "kafsck transactions"},
+		{survey.Loss{Partition: "__consumer_offsets-7", AtEnd: true}, ""},
+		{survey.Loss{Partition: "__consumer_offsets-copy-0"}, ""},
 	} {
 		got := strings.Join(InternalLossTexts(status.Losses{c.loss}), "\n")
 		if !strings.HasSuffix(got, c.want) || (got == "") != (c.want == "") {

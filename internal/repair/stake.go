@@ -1,0 +1,194 @@
+package repair
+
+// A problem comes from one finding, but stands for its whole replica. This file gives it the number of all records that are
+// at stake there, which is the number that the plan has for the same loss.
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
+)
+
+// Affected returns the problem's Records with their bounds.
+func (problem *Remedy) Affected() facts.RecordCount {
+	return facts.RecordCount{Records: problem.Records, Bounds: problem.Bounds}
+}
+
+// Stake returns the best measure of what the problem may cost.
+func (problem *Remedy) Stake() facts.RecordCount {
+	if problem.AtStake != nil {
+		return *problem.AtStake
+	}
+	return problem.Affected()
+}
+
+// CountsStartupLoss reports whether Records is what startup would remove, and not what is already damaged or gone.
+func (problem *Remedy) CountsStartupLoss() bool {
+	return problem.Lost && problem.Code != finding.RecordsMissing && problem.Code != finding.PartitionStray
+}
+
+// boundsWithoutPlan returns what the replica's own check shows about the Records of a problem.
+func boundsWithoutPlan(p *facts.Problem) facts.Bounds {
+	if p.Code == finding.RecordsMissing {
+		return facts.Bounds{MayBeMore: p.Replica != nil && p.Replica.State.MayLackMore()}
+	}
+	// Startup may truncate more offsets than it has readable records, because those after a destroyed header can't be counted.
+	isCounted := p.TruncatedAtStartup && p.Code.Class() == finding.BrokenBytes && p.Records > 0 && p.FirstOffset >= 0
+	return facts.Bounds{MayBeMore: isCounted && p.LastOffset-p.FirstOffset+1 > p.Records}
+}
+
+// lostOffsets returns the offsets of each partition that the plan gives up or asks about, or else those that no copy has.
+func (plan *Plan) lostOffsets() map[*planned.Partition]offsets.Spans {
+	lost := make(map[*planned.Partition]offsets.Spans)
+	for _, l := range plan.workWithAnswers().Losses {
+		lost[l.Of] = append(lost[l.Of], l.Span)
+	}
+	asked := make(map[*survey.Partition]offsets.Spans)
+	for _, d := range plan.OpenDecisions() {
+		asked[d.MissingFrom] = append(asked[d.MissingFrom], d.Missing...)
+	}
+	for _, p := range plan.partitions {
+		lost[p] = append(lost[p], asked[p.Seen]...)
+		switch v := p.Seen.Verdict; {
+		case lost[p] != nil, v == nil:
+		case v.TailLost:
+			lost[p] = append(slices.Clone(v.Lost), offsets.Span{First: v.End, Last: -1})
+		default:
+			lost[p] = v.Lost
+		}
+	}
+	return lost
+}
+
+// count sets the numbers of a problem that has its advice. lost are the offsets of its partition that no copy has.
+func (problem *Remedy) count(p *survey.Partition, r *survey.Replica, lost offsets.Spans) {
+	isMissing := problem.Code == finding.RecordsMissing
+	everywhere := p.LossOf(problem.withoutSnapshot(p, lost))
+	isOnlyAboutThisDisk := problem.Holder >= 0 || problem.Planned && problem.Tiered
+	switch {
+	case problem.CountsStartupLoss():
+		if p.MayLoseMarkers {
+			problem.makeUpperBound()
+		}
+	case problem.Harmless, !problem.Code.Class().HarmsLog():
+	case isMissing && problem.Records < 0: // its offsets are unknown, so any number would be too low
+	case isMissing && everywhere.Records > 0 && !isOnlyAboutThisDisk:
+		problem.setLoss(everywhere)
+	case !p.Name.IsMetadata():
+		problem.coverAll(p.LossIn(r))
+	}
+	problem.AtStake = atStake(p, r, problem, everywhere.RecordCount)
+	if problem.AtStake != nil && problem.AtStake.Records > 0 && problem.AtStake.Records == problem.Records {
+		problem.Bounds = problem.AtStake.Bounds
+		problem.AtStake = nil
+	}
+}
+
+// withoutSnapshot leaves out the missing offsets of a metadata log that its newest snapshot covers. The problem begins
+// after those.
+func (problem *Remedy) withoutSnapshot(p *survey.Partition, lost offsets.Spans) offsets.Spans {
+	if problem.Code == finding.RecordsMissing && p.Name.IsMetadata() {
+		return lost.Intersect(verdict.Onward(problem.FirstOffset))
+	}
+	return lost
+}
+
+// makeUpperBound is for a count that includes markers. If it also lacks some records, only the offsets are a true bound.
+func (problem *Remedy) makeUpperBound() {
+	if problem.Bounds.MayBeMore {
+		problem.Records = problem.LastOffset - problem.FirstOffset + 1
+	}
+	problem.Bounds = facts.Bounds{MayBeFewer: true}
+}
+
+// coverAll extends a problem to all that its replica lacks. Its own count may be higher, if the replica still has the
+// records in batches that are misplaced or can be corrected.
+func (problem *Remedy) coverAll(lacked survey.Loss) {
+	problem.Bounds = lacked.Bounds
+	if lacked.Records > max(0, problem.Records) {
+		problem.setLoss(lacked)
+	}
+}
+
+func (problem *Remedy) setLoss(loss survey.Loss) {
+	if loss.Records > problem.Records && loss.Offsets != nil {
+		problem.FirstOffset = loss.Offsets[0].First
+		problem.LastOffset = loss.Offsets.End() - 1
+	}
+	problem.Records = loss.Records
+	problem.Bounds = loss.Bounds
+}
+
+// atStake returns how many offsets of a damaged log no available copy has intact. problem.Records is often far
+// higher, because startup truncates everything after the damage, whereas the repair keeps those records or the
+// leader has them. For example, one damaged batch of 10 records that is followed by 5000 intact ones gives a
+// Records of 5010, but only 10 are at stake. It returns nil if problem.Records should be shown instead.
+func atStake(p *survey.Partition, r *survey.Replica, problem *Remedy, lost facts.RecordCount) *facts.RecordCount {
+	if d := problem.WaitsFor; d != nil && d.Kind == decision.Repeated {
+		return &facts.RecordCount{Records: d.RecordsAtStake, Bounds: lost.Bounds}
+	}
+	if p.Verdict == nil || !problem.Code.Class().HarmsLog() {
+		return nil
+	}
+	hasAllIntact := func(other *survey.Replica) bool {
+		isIntact := !other.Damaged() && other.Missing == nil && !other.Distrusted() && other.Diverged() == nil
+		return other != r && isIntact && p.Verdict.Holes(&other.Copy) == nil && other.IntactEnd() >= r.HighestKnownEnd()
+	}
+	isRestoredByPlan := problem.Action == advice.ToRestore && problem.Planned && problem.WaitsFor == nil
+	return damagedRecords{
+		hasIntactCopy:  isRestoredByPlan || slices.ContainsFunc(p.Replicas, hasAllIntact),
+		reported:       problem.Records,
+		lostEverywhere: lost,
+		hasHolder:      problem.Holder >= 0,
+		leaderRuns:     p.RunningLeader >= 0,
+		startupLoses:   problem.CountsStartupLoss(),
+		assigned:       len(p.Assigned),
+		copies:         len(p.Replicas),
+		endUnknown:     p.Verdict.TailLost,
+		partlyRead:     !p.InFull(),
+	}.atStake()
+}
+
+// damagedRecords is what is known about the extent of the damage in one replica.
+type damagedRecords struct {
+	// reported is the replica's own count. lostEverywhere counts the offsets that no copy has.
+	reported       int64
+	lostEverywhere facts.RecordCount
+	// hasHolder means that the advice takes the records from another broker, and leaderRuns that a running
+	// broker leads the partition or is in sync.
+	hasHolder, leaderRuns bool
+	// hasIntactCopy means that the plan restores the records from a backup, or that another copy has the whole log.
+	hasIntactCopy bool
+	// startupLoses means that the next startup removes intact records.
+	startupLoses bool
+	// assigned counts the partition's brokers, 0 if unknown. copies counts the compared copies.
+	assigned, copies int
+	// endUnknown means that an unknown number of records may be lost at the end of the log. partlyRead means
+	// that the check skipped some logs.
+	endUnknown, partlyRead bool
+}
+
+func (d damagedRecords) atStake() *facts.RecordCount {
+	lost := d.lostEverywhere.Records
+	onlyReplica := d.assigned <= 1 && d.copies == 1
+	isComplete := !d.endUnknown && !d.partlyRead
+	switch {
+	// Another copy has all records, so nothing is at stake.
+	case d.hasHolder && (lost == 0 || d.leaderRuns), d.hasIntactCopy && lost == 0 && isComplete:
+		return new(facts.RecordCount)
+	case lost == 0:
+		return nil
+	// Keep the replica's own count if startup really loses that much and no other replica has it, or if the
+	// comparison gives no smaller number that can be trusted.
+	case d.startupLoses && (onlyReplica || lost >= d.reported || !isComplete):
+		return nil
+	}
+	return &d.lostEverywhere
+}
