@@ -39,6 +39,15 @@ type Step struct {
 	IsReminder bool
 	// Later are the steps for other problems, which remain to be done after this one. The output numbers them.
 	Later []Step
+	// Purpose identifies a step that has no commands. It is the zero value if the step isn't for a problem or a decision.
+	Purpose Purpose
+}
+
+// Purpose is the same for two steps that deal with one kind of fault in one way, whatever their words and paths are.
+type Purpose struct {
+	Action Action
+	// Decision is the kind of the operator's decision, and Fault the code of the finding. Either may be "".
+	Decision, Fault string
 }
 
 // Command is a program and its arguments.

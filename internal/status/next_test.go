@@ -317,7 +317,7 @@ func TestAReleaseThatIsTooOldComesBeforeAnyRepair(t *testing.T) {
 	refused := problemWith(finding.ReleaseMismatch)
 	a.report.Problems = remedies{problemWith(finding.LogGarbage, inPlan), refused}
 	a.advise()
-	if a.report.Next.Repairs() || !isSameAction(refused.Step, a.report.Next) {
+	if a.report.Next.Repairs() || refused.Step.IsZero() || refused.Step.Instruction != a.report.Next.Instruction {
 		t.Errorf("next: %+v, for the log dir: %+v", a.report.Next, refused.Step)
 	}
 }

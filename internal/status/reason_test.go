@@ -15,6 +15,8 @@ import (
 func TestTheNextStepGetsAReasonIfTheHeadlineIsAboutSomethingElse(t *testing.T) {
 	a := adviserOn(scenes.New(t), facts.Options{})
 	quorum := &advice.Question{Quorum: new(advice.QuorumQuestion)}
+	reworded := a.NextFor(problemWith(finding.LogGarbage, withStep(advice.Do("be patient"))))
+	forAnotherFault := a.NextFor(problemWith(finding.DiskFull, withStep(advice.Do("wait"))))
 	asksQuorum := waitsFor(decision.Decision{QuorumOf: new(facts.LogDir)})
 	for name, c := range map[string]struct {
 		other    func(*repair.Remedy) // makes the problem that the headline doesn't name
@@ -26,7 +28,8 @@ func TestTheNextStepGetsAReasonIfTheHeadlineIsAboutSomethingElse(t *testing.T) {
 		"it resolves both":              {other: withStep(run("main")), reason: "other", next: run("main")},
 		"it resolves the other":         {other: withStep(run("fix")), reason: "other", next: run("fix"), want: "other"},
 		"both have one reason":          {other: withStep(run("fix")), reason: "main", next: run("fix")},
-		"it is the other's instruction": {other: withStep(advice.Do("wait")), reason: "other", next: advice.Do("wait"), want: "other"},
+		"it is the other's instruction": {other: withStep(advice.Do("wait")), reason: "other", next: reworded, want: "other"},
+		"only the words are the same":   {other: withStep(advice.Do("wait")), reason: "other", next: forAnotherFault},
 		"there is no next step":         {other: asksQuorum, reason: "other", question: quorum},
 		"it resolves neither":           {other: withStep(advice.Do("wait")), reason: "other", next: advice.Do("think")},
 		"the other has no step":         {other: withStep(advice.Step{}), reason: "other", next: advice.Do("", advice.Run("fix"))},
