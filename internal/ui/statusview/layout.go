@@ -54,8 +54,8 @@ type layout struct {
 	isDense            bool // no empty lines separate the sections
 
 	// What only --all shows, however much room there is.
-	omitsDetails, omitsProblems bool
-	omittedChoices              string
+	omitsUnchecked, omitsProblems bool
+	omittedChoices                string
 }
 
 // fit gives the rows that the required parts leave to the others, in the order of their importance. A room of 0 is
@@ -120,8 +120,8 @@ func (l *layout) omissions() string {
 	if l.omittedChoices != "" {
 		omitted = append(omitted, l.omittedChoices)
 	}
-	if l.omitsDetails && omitted == nil {
-		omitted = append(omitted, "what was checked")
+	if l.omitsUnchecked && omitted == nil {
+		omitted = append(omitted, "what wasn't checked")
 	}
 	if omitted == nil {
 		return ""
