@@ -32,6 +32,8 @@ type flagValue struct {
 	min, max int64    // of a number or a size
 	given    []string // as typed
 	notes    []string // from parse, and about values that a repeated flag replaced
+	// parsedTime is the variable of a flag that takes a time, and otherwise nil.
+	parsedTime *int64
 }
 
 // errEmptyValue refuses an empty value, which usually comes from an unset shell variable, as in --topic "$TOPIC".

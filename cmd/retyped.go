@@ -7,34 +7,59 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
-// retyped returns flags with their values as the user typed them, so that a suggested command can repeat them. It
-// looks only at the flags with these names, and skips any that the user didn't give.
-func (f *flagSet) retyped(names ...string) (words advice.Command) {
+// retyped returns those of the user's flags that isWanted accepts, so that a suggested command can repeat them.
+func (f *flagSet) retyped(isWanted func(name string) bool) (words advice.Command) {
 	f.set.Visit(func(flag *pflag.Flag) {
-		v, ok := flag.Value.(*flagValue)
-		if !ok || !slices.Contains(names, flag.Name) {
-			return
-		}
-		for _, value := range v.given {
-			if path, err := expandHome(value); v.kind == "path" && err == nil {
-				words = words.Args("--" + flag.Name).Paths(path)
-			} else {
-				words = words.Flag("--"+flag.Name, value)
+		switch v, takesValue := flag.Value.(*flagValue); {
+		case !isWanted(flag.Name):
+		case takesValue:
+			for _, value := range v.given {
+				words = words.With(v.wordsFor(value)...)
 			}
+		case flag.Value.String() == "true":
+			words = words.Args("--" + flag.Name)
 		}
 	})
 	return words
 }
 
+func onlyFlags(names ...string) func(string) bool {
+	return func(name string) bool { return slices.Contains(names, name) }
+}
+
+func allFlagsBut(names ...string) func(string) bool {
+	return func(name string) bool { return !slices.Contains(names, name) }
+}
+
+// wordsFor returns the flag with a typed value, in a form that still means the same when the user runs the command.
+// For example, --modified-since 2h would select fewer segments by then.
+func (v *flagValue) wordsFor(value string) advice.Command {
+	name := "--" + v.flag.Name
+	if path, err := expandHome(value); v.kind == "path" && err == nil {
+		return advice.Run(name).Paths(path)
+	}
+	if v.parsedTime != nil {
+		value = text.Time(*v.parsedTime)
+	}
+	return advice.Command{}.Flag(name, value)
+}
+
+// selection returns the user's flags that select partitions and segments.
+func (f *flagSet) selection() store.SelectionFlags {
+	return store.SelectionFlags{
+		Partitions: f.retyped(onlyFlags("topic", "partition")),
+		Segments:   f.retyped(onlyFlags("newest", "modified-since")),
+	}
+}
+
 // forPlan records the user's flags that the suggested commands of a repair plan must repeat. They are kept in groups,
 // because kafsck status accepts the SelectionFlags and ReadingFlags, but not all DecisionFlags.
 func (f *flagSet) forPlan(o *repair.Options) {
-	o.SelectionFlags = f.retyped("topic", "partition")
-	o.ReadingFlags = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")
-	o.DecisionFlags = f.retyped("from", "accept-loss", "ignore-log-start", "prefer", "catch-up", "fill", "abort", "commit")
-	if f.changed("allow-newer") { // retyped skips boolean flags, which have no flagValue
-		o.DecisionFlags = o.DecisionFlags.Args("--allow-newer")
-	}
+	o.SelectionFlags = f.selection().Partitions
+	o.ReadingFlags = f.retyped(onlyFlags("user", "rate-limit", "leaders", "quorum", "assume-complete"))
+	o.DecisionFlags = f.retyped(onlyFlags("from", "accept-loss", "ignore-log-start", "prefer", "catch-up", "fill", "abort", "commit", "allow-newer"))
 }

@@ -48,7 +48,7 @@ func fixWriter(*fault) advice.Step {
 
 func checkForMissingRecords(f *fault) advice.Step {
 	paths := f.store.GivenPaths()
-	step := advice.Do("check whether the other files show that records are missing", f.kafsck("sanity-check").Paths(paths...))
+	step := advice.Do("check whether the other files show that records are missing", WithinSelection(f.store, f.kafsck("sanity-check"), paths...))
 	if slices.Contains(paths, "-") { // standard input can't be read again, and has no other files
 		step = advice.Do("do nothing if that is where the log comes from")
 	}

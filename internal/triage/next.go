@@ -116,7 +116,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		needsLog := lacksLog && t.Fails
 		switch {
 		case t.Reading == store.IndexAbsent && p != nil && p.Remote != nil:
-			return FitToPlace(s, RebuildRemoteIndexes(p.Path))
+			return FitToPlace(s, RebuildRemoteIndexes(s, p.Path))
 		case t.Reading == store.IndexAbsent && p != nil:
 			step := RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of " + filepath.Base(p.Path))
 			return FitToPlace(s, NoteIfStartupRebuilds(s, step, []string{t.First}))

@@ -1,7 +1,6 @@
 package triage
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -33,7 +32,7 @@ func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
 		return advice.Step{}
 	}
 	step := advice.RebuildSparseIndex()
-	step.Commands[0] = step.Commands[0].With(s.SettingFlags()...).Paths(paths...)
+	step.Commands[0] = WithinSelection(s, step.Commands[0].With(s.SettingFlags()...), paths...)
 	return step
 }
 
@@ -78,40 +77,18 @@ func compareReplicas(f *fault) advice.Step {
 			advice.Kafsck("compare").Paths(f.partition.Path).With(advice.Placeholder("OTHER-DIR"))))
 }
 
-// rebuildIndexes returns the step for all partitions with a faulty index. If there are many in one log dir, the command
-// names that log dir instead.
+// rebuildIndexes returns the step for all partitions with a faulty index.
 func rebuildIndexes(f *fault) advice.Step {
 	s := f.store
 	p := f.partition
 	findings := slices.Concat(f.peers, f.otherIndexWarnings())
-	paths := partitionsOf(findings, f.Finding)
-	const few = 3 // the most partitions whose logs the command lists one by one
-	d := p.LogDir()
-	var named []string
-	for _, path := range paths {
-		if len(paths) > few {
-			named = append(named, path)
-		} else {
-			named = append(named, pathsFor(s, path, findings)...)
-		}
-	}
-	step := RebuildIndex(s, named...)
+	partitions := partitionsOf(findings, f.Finding)
+	step := RebuildIndex(s, f.pathsToRebuild(partitions, findings)...)
 	if inPlace := step.StopBrokerFirst; inPlace && allMissing(findings) {
 		step.Instruction = "create the missing indexes"
 	}
-	// A command for the whole log dir would miss this partition, or use the wrong settings for it.
-	needsOwnCommand := func(path string) bool {
-		return logdir.Parent(path) != logdir.Parent(p.Path) || settingsFromElsewhere(s, path) != nil
-	}
-	switch _, fromIntactIndexes := s.SuggestedInterval(p); {
-	case len(paths) == 1 && fromIntactIndexes:
-		step.Instruction += " (with the same index.interval.bytes as the intact indexes)"
-	case len(paths) == 1:
-		interval := s.Config(p).IndexInterval
-		step.Instruction += fmt.Sprintf(" (with index.interval.bytes=%d, from %s)", interval.Value, interval.Source.Phrase())
-	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, needsOwnCommand):
-		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
-		step.Instruction += " (--all looks for them in every partition)"
+	if _, fromIntactIndexes := s.SuggestedInterval(p); fromIntactIndexes && len(partitions) == 1 {
+		step.Instruction += " with the interval of the intact ones"
 	}
 	if mayHideLogStart(p, findings) {
 		step.More = append(step.More, advice.Do("if records were deleted with DeleteRecords, the .txnindex may be right. "+
@@ -122,6 +99,27 @@ func rebuildIndexes(f *fault) advice.Step {
 		files = append(files, index.File)
 	}
 	return NoteIfStartupRebuilds(s, step, files, findings...)
+}
+
+// pathsToRebuild names the affected logs of a few partitions. For more, it names their log dir if the user has, and
+// otherwise the partitions.
+func (f *fault) pathsToRebuild(partitions []string, findings []*finding.Finding) (paths []string) {
+	const few = 3
+	s := f.store
+	if len(partitions) <= few {
+		for _, path := range partitions {
+			paths = append(paths, pathsFor(s, path, findings)...)
+		}
+		return paths
+	}
+	for _, path := range partitions {
+		p, d := partitionAndLogDir(s, path)
+		isCoveredByLogDir := d == f.logDir && isChosenInLogDir(s, p) && settingsFromElsewhere(s, path) == nil
+		if !isCoveredByLogDir {
+			return partitions
+		}
+	}
+	return []string{f.logDir.Path}
 }
 
 // otherIndexWarnings returns the warnings about missing or slow indexes that the rebuild for an error can fix too.
@@ -215,17 +213,23 @@ func renamedLog(s *store.Store, index string) string {
 func RebuildIndex(s *store.Store, paths ...string) advice.Step {
 	step := rebuildIn(s, paths...)
 	command := step.Commands[0].With(s.SettingFlags()...)
-	commands := []advice.Command{}
-	var last advice.Command
-	for i, path := range paths {
-		// Neighbouring paths that need the same flags share one command.
-		if flags := settingsFromElsewhere(s, path); i == 0 || !slices.Equal(flags, last) {
-			commands = append(commands, command.With(flags...))
-			last = flags
-		}
-		commands[len(commands)-1] = commands[len(commands)-1].Paths(path)
+	type group struct {
+		flags advice.Command
+		paths []string
 	}
-	step.Commands = commands
+	var groups []*group // neighbouring paths that need the same flags share one command
+	var last *group
+	for _, path := range paths {
+		if flags := settingsFromElsewhere(s, path); last == nil || !slices.Equal(flags, last.flags) {
+			last = &group{flags: flags}
+			groups = append(groups, last)
+		}
+		last.paths = append(last.paths, path)
+	}
+	step.Commands = nil
+	for _, g := range groups {
+		step.Commands = append(step.Commands, WithinSelection(s, command.With(g.flags...), g.paths...))
+	}
 	return step
 }
 

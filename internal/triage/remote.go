@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // downloadAgain returns the step for a fault in a folder of remote segments. kafsck changes nothing there, because the
@@ -21,13 +22,13 @@ func rebuildInRemoteFolders(f *fault) advice.Step {
 		p, _ := partitionAndLogDir(f.store, path)
 		return p == nil || p.Remote == nil
 	}
-	return RebuildRemoteIndexes(slices.DeleteFunc(partitionsOf(f.peers, f.Finding), isLocal)...)
+	return RebuildRemoteIndexes(f.store, slices.DeleteFunc(partitionsOf(f.peers, f.Finding), isLocal)...)
 }
 
 // RebuildRemoteIndexes returns the step that writes new indexes for folders of remote segments.
-func RebuildRemoteIndexes(folders ...string) advice.Step {
+func RebuildRemoteIndexes(s *store.Store, folders ...string) advice.Step {
 	return advice.Do("write new indexes, which you can then upload",
-		advice.Kafsck("rebuild-index", "--only-damaged", "--out-dir").With(advice.Out).Paths(folders...))
+		WithinSelection(s, advice.Kafsck("rebuild-index", "--only-damaged", "--out-dir").With(advice.Out), folders...))
 }
 
 // UploadIndexes returns the step after new indexes for remote segments were written.

@@ -102,12 +102,23 @@ func seeRepairPlan(f *fault) advice.Step {
 		owner = "Graylog"
 	}
 	plan := "the repair plan"
-	checkedWholeLogDir := slices.ContainsFunc(f.store.Targets(), func(t *logdir.Target) bool { return t.LogDir == f.logDir })
-	if !checkedWholeLogDir {
+	repair := f.kafsck("repair")
+	switch {
+	case f.store.SelectsAllOf(f.logDir):
+	case onlyInChosenPartitions(f):
+		plan += " for the selected partitions"
+		repair = repair.With(f.store.SelectionFlags().Partitions...)
+	default:
 		plan += " for the whole log dir"
 	}
-	return advice.Do("before you start "+owner+", look at "+plan+" (this changes nothing)",
-		f.kafsck("repair").Paths(logDirsWith(f.store, f.logDir)...))
+	return advice.Do("before you start "+owner+", look at "+plan+" (this changes nothing)", repair.Paths(logDirsWith(f.store, f.logDir)...))
+}
+
+func onlyInChosenPartitions(f *fault) bool {
+	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool {
+		p, _ := partitionAndLogDir(f.store, o.File)
+		return !isChosenInLogDir(f.store, p)
+	})
 }
 
 func addLogsOrSeeRepairPlan(f *fault) advice.Step {
