@@ -18,8 +18,8 @@ import (
 // A dump reports damage where it meets it, so the report has usually scrolled away by the end. This file repeats it.
 
 // ConcludeDump is Conclude for kafsck dump. It only suggests how to check the files that were left out if they are the
-// reason why the run fails. That is so if it fails although no error was printed.
-func (p *Printer) ConcludeDump(s *store.Store) {
+// reason why the run fails. That is so if it fails although no error was printed. ifUndamaged may be the zero Step.
+func (p *Printer) ConcludeDump(s *store.Store, ifUndamaged advice.Step) {
 	if p.sharesTerminal() && !p.Quiet {
 		p.repeatWorstFault()
 	}
@@ -27,7 +27,11 @@ func (p *Printer) ConcludeDump(s *store.Store) {
 		if p.HasFailed() && !p.printedError {
 			return NextAfterCheck(s, p.faults, s.Coverage())
 		}
-		return p.namingDamage(triage.Next(s, p.faults))
+		step := triage.Next(s, p.faults)
+		if step.IsZero() && !p.HasFailed() {
+			return ifUndamaged
+		}
+		return p.namingDamage(step)
 	})
 }
 

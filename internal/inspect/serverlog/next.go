@@ -67,7 +67,7 @@ func showRecord(p *Place) advice.Step {
 	if p.Offset != nil {
 		offset = advice.Literal(text.Int(*p.Offset))
 	}
-	dump := advice.Kafsck("dump", "--print-data-log", "--from-offset").With(offset).Args("--to-offset").With(offset)
+	dump := advice.Kafsck("dump", "--offset").With(offset)
 	return advice.Do("show the record at which the consumer fails", dump.With(p.replica()))
 }
 

@@ -133,8 +133,8 @@ func TestCommandsUseWhatTheMessageNames(t *testing.T) {
 	for message, want := range map[string]string{
 		"Shutdown broker because all log dirs in /disk1/kafka, /my disk/kafka data have failed":                   "kafsck status --full /disk1/kafka '/my disk/kafka data'",
 		"Shutdown broker because none of the specified log dirs from /a,/b can be created or validated":           "kafsck status --full /a /b",
-		"Error deserializing VALUE for partition a.b-c-12 at offset 1234. If needed, please seek past the record": "kafsck dump --print-data-log --from-offset 1234 --to-offset 1234 LOGDIR/a.b-c-12",
-		"Exception caught during Deserialization, taskId: 0_1, topic: t, partition: 1, offset: 5":                 "kafsck dump --print-data-log --from-offset 5 --to-offset 5 LOGDIR/t-1",
+		"Error deserializing VALUE for partition a.b-c-12 at offset 1234. If needed, please seek past the record": "kafsck dump --offset 1234 LOGDIR/a.b-c-12",
+		"Exception caught during Deserialization, taskId: 0_1, topic: t, partition: 1, offset: 5":                 "kafsck dump --offset 5 LOGDIR/t-1",
 		"Found invalid messages during fetch for partition t-0 offset 5 error Message is corrupt":                 "kafsck status --full LEADER-LOGDIR",
 		"Got error produce response on topic-partition t-0. Error: KAFKA_STORAGE_ERROR":                           "kafsck status --full LEADER-LOGDIR",
 		"The log dir /data is already offline due to a previous IO exception.":                                    "kafsck status --full /data",
