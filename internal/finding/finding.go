@@ -39,6 +39,8 @@ type Detail struct {
 	AtStartup string `json:"atStartup,omitempty"`
 	Baseline  bool   `json:"baseline,omitempty"` // an earlier run had it (--baseline), so it is tolerated
 	Bytes     *int64 `json:"bytes,omitempty"`    // size of a file
+	// AfterTruncation means that a recovery wouldn't reach the damage, because it truncates the log at an earlier one.
+	AfterTruncation bool `json:"-"`
 	// BatchPosition is where a batch begins in the segment's log, if the files don't show whether that batch or an index
 	// entry has the wrong offset.
 	BatchPosition *int64 `json:"batchPosition,omitempty"`

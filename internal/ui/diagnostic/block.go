@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
@@ -46,29 +44,6 @@ type heading struct {
 	effect   effectKind
 }
 
-// effectKind tells apart the findings of one code whose effects differ in more than their numbers. A block may only describe
-// its first finding, so that effect must hold for the others too.
-type effectKind struct {
-	worstHarm finding.Harm
-	// wording is the effect without its numbers. It is only set without a harm, because that kind of effect has no type.
-	wording        string
-	beforeLogStart bool
-}
-
-// variableParts matches what differs between two statements of the same effect: a word with a digit, such as a count or
-// the name of a segment, the unit of a size, and the ending of a plural.
-var variableParts = regexp.MustCompile(`\S*\d\S*( [kMGT]?B\b)?|(e|s|es)\b`)
-
-func effectKindOf(f *finding.Finding) effectKind {
-	kind := effectKind{beforeLogStart: f.Detail.BeforeLogStart}
-	if len(f.Detail.Harms) > 0 {
-		kind.worstHarm = f.Detail.Harms[0]
-	} else {
-		kind.wording = variableParts.ReplaceAllString(f.Broker, "")
-	}
-	return kind
-}
-
 // Blocks returns the lines of each block, the block with the worst finding first. The problems that a baseline has
 // come after the new ones.
 func (l Layout) Blocks(findings []*finding.Finding) [][]string {
@@ -98,6 +73,7 @@ func newAndWorstFirst(a, b *finding.Finding) int {
 		order.TrueFirst(isNewProblem(a), isNewProblem(b)),
 		cmp.Compare(b.Severity, a.Severity),
 		order.TrueFirst(affectsLiveRecords(a), affectsLiveRecords(b)),
+		order.TrueFirst(!a.Detail.MisleadsNobody, !b.Detail.MisleadsNobody),
 		triage.WorstFirst(a, b),
 	)
 }
@@ -206,7 +182,7 @@ func Resumption(f *finding.Finding) string {
 		return ""
 	}
 	intact := "the intact batches continue at offset " + text.Int(*next)
-	dir, _ := logdir.ParsePartitionDir(filepath.Base(filepath.Dir(f.File)))
+	dir := partitionOf(f)
 	switch {
 	case dir.IsMetadata(), dir.Topic == topics.ConsumerOffsets.String(), dir.Topic == topics.TransactionState.String(): // only Kafka reads them
 		return intact

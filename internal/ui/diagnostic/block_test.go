@@ -64,13 +64,20 @@ func TestNoPlaceIsListedUnderAnEffectOfAnotherKind(t *testing.T) {
 
 // A block may only describe its first place, so all of its places must have that effect, apart from the numbers.
 func TestABlockHasOneEffect(t *testing.T) {
-	effects := []func(n int64) string{
-		func(int64) string { return "no consumer reads this directory" },
-		func(int64) string { return "consumers stop here" },
-		func(n int64) string {
-			return "recovery deletes " + text.Count(n, "batch") + " with " + text.Count(n, "byte")
+	effects := []func(f *finding.Finding, n int64){
+		func(f *finding.Finding, _ int64) { f.Broker = "Kafka 3 stops here" },
+		func(f *finding.Finding, _ int64) { f.Broker = "Kafka 4 stops here" },
+		func(f *finding.Finding, n int64) {
+			f.Broker = "recovery deletes " + text.Count(n, "batch")
+			f.Detail.LostBatches = &n
 		},
-		func(n int64) string { return fmt.Sprintf("a fetch from %020d.log scans %s", n, text.Size(n*n*n)) },
+		func(f *finding.Finding, n int64) {
+			f.Broker = fmt.Sprintf("recovery has stopped in %020d.log", n)
+			f.Detail.AfterTruncation = true
+		},
+		func(f *finding.Finding, n int64) {
+			f.SetEffects(finding.Effect{Harm: finding.SlowFetches, Text: "a fetch scans " + text.Size(n*n*n)})
+		},
 	}
 	random := rand.New(rand.NewPCG(1, 21))
 	for range 100 {
@@ -80,7 +87,7 @@ func TestABlockHasOneEffect(t *testing.T) {
 			effect, isDeleted := random.IntN(len(effects)), random.IntN(2) == 0
 			kind := fmt.Sprintf("kind%d%v", effect, isDeleted)
 			f := badBatch(kind+"-0/0.log", 0, 1+random.Int64N(9))
-			f.Broker = effects[effect]([]int64{1, 2, 30, 4000}[random.IntN(4)])
+			effects[effect](f, []int64{1, 2, 30, 4000}[random.IntN(4)])
 			f.Detail.BeforeLogStart = isDeleted
 			findings = append(findings, f)
 			kinds[kind] = true
@@ -106,6 +113,16 @@ func TestDamageThatNobodyReadsComesLast(t *testing.T) {
 		if !strings.Contains(blocks[0][1], first) {
 			t.Errorf("if a recovery deletes %d records: %q", lost, blocks)
 		}
+	}
+}
+
+func TestAHarmlessIndexComesLast(t *testing.T) {
+	harmless := finding.At(finding.TimeIndexOffsetOutOfRange, "harmless-0/0.timeindex")
+	harmless.Offset = 7
+	harmless.SetAllClear("none")
+	harmful := finding.At(finding.IndexOffsetOutOfRange, "harmful-0/0.index")
+	if blocks := (Layout{}).Blocks([]*finding.Finding{&harmless, &harmful}); !strings.Contains(blocks[0][1], "harmful-0") {
+		t.Errorf("got %q", blocks)
 	}
 }
 
