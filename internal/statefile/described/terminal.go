@@ -27,6 +27,8 @@ type line struct {
 // redirectAdvice is the advice for output that a terminal or a person has changed.
 const redirectAdvice = "redirect the whole output to a file instead of copying it from a terminal"
 
+var errBareCR = errors.New("it ends with CR alone; convert the line ends to LF or CRLF")
+
 var colour = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
 // isLogged reports whether text is a message of a client's log: one of its words is a log level.
@@ -120,4 +122,10 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
 
-func (l line) withLineNumber(err error) error { return fmt.Errorf("line %d: %w", l.number, err) }
+// withLineNumber returns the refusal of a line. If that is really several lines, err only follows from joining them.
+func (l line) withLineNumber(err error) error {
+	if strings.Contains(strings.TrimSpace(l.text), "\r") {
+		err = errBareCR
+	}
+	return fmt.Errorf("line %d: %w", l.number, err)
+}
