@@ -57,8 +57,8 @@ func expectOutput(t *testing.T, wantCode int, pattern string, args ...string) {
 
 func TestARemoteFolderIsAPartition(t *testing.T) {
 	for _, folder := range []string{downloadedBucket(t, "lz4"), storedLedger(t)} {
-		expectOutput(t, 0, "healthy: 0 errors, 0 warnings", "sanity-check", folder)
-		expectOutput(t, 0, "healthy: 0 errors, 0 warnings", append([]string{"sanity-check"}, matching(t, filepath.Join(folder, "*"))...)...)
+		expectOutput(t, 0, "healthy: 0 errors", "sanity-check", folder)
+		expectOutput(t, 0, "healthy: 0 errors", append([]string{"sanity-check"}, matching(t, filepath.Join(folder, "*"))...)...)
 		expectOutput(t, 0, "the record at offset 300", "lookup", "--offset", "300", folder)
 		expectOutput(t, 0, `healthy: examined \d+ indexes`, "index", folder)
 		expectOutput(t, 0, "^(lz4|ledger) 0 300\n$", "dump", "-f", `%t %p %o\n`, "--from-offset", "300", "--to-offset", "300", folder)
@@ -71,7 +71,7 @@ func TestARemoteFolderIsAPartition(t *testing.T) {
 
 func TestCompressedObjectsAreRead(t *testing.T) {
 	folder := downloadedBucket(t, "hole")
-	expectOutput(t, 3, `(?s)records-missing.*offsets 120–239.*1 error, 0 warnings.* 480 records`, "sanity-check", folder)
+	expectOutput(t, 3, `(?s)records-missing.*offsets 120–239.*1 error(;|, \d+ note).* 480 records`, "sanity-check", folder)
 	expectOutput(t, 0, "120 records", "sanity-check", objectOf(t, folder, 240, ".log"))
 	if _, said := withInput(t, nil, "salvage", folder, "--out-dir", filepath.Join(t.TempDir(), "out")); !strings.Contains(said, "with 480 records") {
 		t.Error(said)
@@ -96,7 +96,7 @@ func TestAMissingOrShortObjectIsFound(t *testing.T) {
 			if isInner := i > 0 && i < len(logs)-1; isInner {
 				without := download()
 				removeAll(t, matching(t, filepath.Join(without, strings.TrimSuffix(filepath.Base(log), "log")+"*"))...)
-				expectOutput(t, 3, `(?s)records-missing.*damaged: 1 error, 0 warnings`, "sanity-check", without)
+				expectOutput(t, 3, `(?s)records-missing.*damaged: 1 error(;|, \d+ note)`, "sanity-check", without)
 			}
 		}
 	}

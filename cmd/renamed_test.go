@@ -61,7 +61,7 @@ func TestRenamedFilesMeetOnlyTheirOwn(t *testing.T) {
 	}
 	damaged := contentOf(t, log)
 	damaged[100]++
-	if code, said := withInput(t, nil, "sanity-check", saved(t, dir+"/copy.log", damaged)); code != exitDamage || !strings.Contains(said, "1 error, 0 warnings, 0 notes") {
+	if code, said := withInput(t, nil, "sanity-check", saved(t, dir+"/copy.log", damaged)); code != exitDamage || !strings.Contains(said, "1 error; ") {
 		t.Errorf("a damaged first batch: exit %d\n%s", code, said)
 	}
 }

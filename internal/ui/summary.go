@@ -20,6 +20,20 @@ func Labelled(label, sentence string, width int) []string {
 	return text.Wrap(PaddedLabel(label), PaddedLabel(""), text.Quote(sentence), width)
 }
 
+// Clauses lays out a verdict that has further clauses after semicolons. If it is too long for a line of the terminal,
+// each of those gets its own line below the verdict.
+func (p *Printer) Clauses(verdict string) (lines []string) {
+	if p.width == 0 || text.Width(verdict) <= p.width {
+		return []string{verdict}
+	}
+	indent := ""
+	for clause := range strings.SplitSeq(verdict, "; ") {
+		lines = append(lines, text.Wrap(indent, "    ", clause, p.width)...)
+		indent = "  "
+	}
+	return lines
+}
+
 // PaddedLabel indents a label, and pads it to the width of all labels.
 func PaddedLabel(label string) string {
 	const width = 8

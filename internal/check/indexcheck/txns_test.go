@@ -176,8 +176,8 @@ func TestAbortWithoutAnEntry(t *testing.T) {
 	second := abortAt(30, Abort{FirstOffset: 25})
 	lookBack := func() int64 { return 5 }
 	runTxnRows(t, []txnRow{
-		{"no file", nil, []Batch{first, second}, rolled, "", "offsets 15-30|missing or empty|(late)"},
-		{"before another entry", aborts{{1, 25, 30, 31}}, []Batch{first, second}, rolled, "ok", "offsets 15-20|!missing or empty|!(late)"},
+		{"no file", nil, []Batch{first, second}, rolled, "", "offsets 15-30|the file is missing:|(late)"},
+		{"before another entry", aborts{{1, 25, 30, 31}}, []Batch{first, second}, rolled, "ok", "offsets 15-20|!the file is missing:|!(late)"},
 		{"from offset 0", nil, []Batch{abortAt(20, Abort{LookBack: lookBack})}, rolled, "", "offsets 0-20"},
 		{"from an earlier segment", nil, []Batch{abortAt(20, Abort{FirstOffset: -1, LookBack: lookBack})}, rolled, "", "offsets 5-20"},
 		{"without records", nil, []Batch{abortAt(20, Abort{FirstOffset: -1})}, rolled, "", "!txnindex"},

@@ -46,6 +46,7 @@ func (o *overview) show(p *ui.Printer, sentences []string) {
 	if o.target == "" {
 		return
 	}
+	p.EndBlocks()
 	p.Line("%s", o.target)
 	p.Columns("", []string{"path", "offset", "result"}, o.rows)
 	for _, sentence := range sentences {
