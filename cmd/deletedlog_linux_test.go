@@ -192,7 +192,7 @@ func TestADeletedLockChangesNoAnswer(t *testing.T) {
 			want, unwanted string
 		}{
 			{[]string{"status", "-f", "json"}, 0, `"live":true`, `"start":"yes"`},
-			{[]string{"sanity-check"}, 0, "0 errors, 0 warnings", "unclean"},
+			{[]string{"sanity-check"}, 0, "healthy: 0 errors", "unclean"},
 			{[]string{"rebuild-index", "--in-place", "--all"}, 1, "a broker holds", ".bak"},
 		} {
 			var out bytes.Buffer

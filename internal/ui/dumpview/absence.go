@@ -8,6 +8,8 @@ import (
 // NoteAbsent says that dump --offset has printed no record.
 func NoteAbsent(p *ui.Printer, absence dump.Absence, offset int64) {
 	switch {
+	case absence == dump.NoLog:
+		p.Note("to find the record at offset %d, name a .log or a partition directory", offset)
 	case absence == dump.ControlRecord:
 		p.Note("offset %d has a control record, such as a transaction marker, which consumers skip", offset)
 	case absence == dump.NoMatch:

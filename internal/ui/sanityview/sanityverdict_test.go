@@ -1,21 +1,23 @@
 package sanityview
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/sanity"
 )
 
-func TestOtherTotalsAreOnlyNamedIfTheyDiffer(t *testing.T) {
-	combined := sanity.Summary{Errors: 1, Warnings: 1, Infos: 1}
-	for want, separate := range map[string]sanity.Summary{
-		"":                        combined,
-		"3 errors.":               {Errors: 3, Warnings: 1, Infos: 1},
-		"2 warnings and 4 notes.": {Errors: 1, Warnings: 2, Infos: 4},
+func TestCountsSayWhatNotesWouldList(t *testing.T) {
+	for want, shown := range map[string]shownFindings{
+		"0 errors":            {},
+		"1 error, 2 warnings": {checked: sanity.Summary{Errors: 1, Warnings: 2}},
+		"0 errors, 1 note (--notes lists it)": {
+			checked: sanity.Summary{Infos: 1}, separate: sanity.Summary{Infos: 1}, offersNotes: true,
+		},
+		"1 error, 1 note (--notes lists all 4 findings)": {
+			checked: sanity.Summary{Errors: 1, Infos: 1}, separate: sanity.Summary{Errors: 3, Infos: 1}, offersNotes: true,
+		},
 	} {
-		shown := shownFindings{checked: combined, separate: separate}
-		if _, got, _ := strings.Cut(shown.otherTotals(), " count "); got != want {
+		if got := shown.counts(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
