@@ -123,6 +123,6 @@ func (r *release) partitionMetadata(report *report, path string, m *statefile.Pa
 	}
 	f := finding.At(finding.PartitionMetadataMalformed, path)
 	f.Message = fmt.Sprintf("%s doesn't accept version %d (%s and later do)", r.name(), m.Version, metadataVersions.From.Name())
-	f.Broker = loadFails + ": the log directory goes offline"
+	f.Broker = partitionDoesNotLoad + ": the log directory goes offline"
 	report.add(f)
 }

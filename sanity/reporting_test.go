@@ -148,7 +148,7 @@ func TestAUnitOnlyHasOffsetsIfItIsAPartitionWithRecords(t *testing.T) {
 
 func TestAMalformedFileWithoutACauseStillHasAMessage(t *testing.T) {
 	var r report
-	r.stateFault(finding.CheckpointMalformed, "checkpoint", &statefile.Error{Kind: statefile.ErrMalformed, Position: -1}, "")
+	r.stateFault(finding.CheckpointMalformed, "checkpoint", &statefile.Error{Kind: statefile.ErrMalformed, Position: -1}, stateEffect{})
 	if f := r.findings[0]; f.Message == "" {
 		t.Errorf("the finding is %+v", f)
 	}
