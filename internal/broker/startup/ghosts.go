@@ -7,6 +7,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -34,7 +36,14 @@ func (p *Prediction) Ghosts(ctx context.Context, v *logdir.View, maxBytes int64)
 	if len(p.Open) == 0 || len(v.Logs()) == 0 {
 		return nil, false, nil
 	}
-	search := ghostSearch{open: p.Open, logBegin: v.Logs()[0].ParsedName.BaseOffset, snapshotOffset: p.TrustedSnapshot.Offset, maxBytes: maxBytes}
+	search := ghostSearch{open: p.Open, snapshotOffset: p.TrustedSnapshot.Offset, maxBytes: maxBytes}
+	for _, log := range v.Logs() {
+		search.bases = append(search.bases, log.ParsedName.BaseOffset)
+	}
+	// No cleaner enters the newest segment, so a higher offset wasn't written for these files.
+	if cleanedTo := situation.CleanedToOf(v.Partition).Value; cleanedTo <= v.NewestBase() {
+		search.cleanedTo = cleanedTo
+	}
 	return search.find(func(from int64) iter.Seq2[logcheck.Step, error] {
 		return logcheck.Scan(ctx, v, logdir.ScanOptions{From: from, Headers: true}, nil)
 	})
@@ -43,18 +52,25 @@ func (p *Prediction) Ghosts(ctx context.Context, v *logdir.View, maxBytes int64)
 // ghostSearch compares open transactions with the log before the snapshot that they come from.
 type ghostSearch struct {
 	open           []statefile.ProducerEntry // the oldest transaction first
-	logBegin       int64                     // the base offset of the first segment
+	bases          []int64                   // the base offsets of the logs
+	cleanedTo      int64                     // the offset in cleaner-offset-checkpoint, or 0
 	snapshotOffset int64
 	maxBytes       int64
 }
 
 // find returns the transactions that have a marker before the snapshot, or have no batch left there.
 // It finds none if that part of the log has damage or a misplaced batch, because either may hide their batches.
+//
+// If a transaction began in a gap between two segments, its batches may have been in a lost segment, and it may still be open:
+//
+//	3  4  | [lost: 5, its first batch] |  6  7
+//
+// It has only ended if the log was compacted past its first offset, because the cleaner never passes an open transaction.
 func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, error]) (ghosts []Ghost, hitLimit bool, err error) {
 	// The log can't contradict a transaction that began before it, and the broker has seen the
 	// beginning of one that began after the snapshot.
 	suspects := slices.DeleteFunc(slices.Clone(s.open), func(e statefile.ProducerEntry) bool {
-		return e.CurrentTxnFirstOffset < s.logBegin || e.CurrentTxnFirstOffset >= s.snapshotOffset
+		return e.CurrentTxnFirstOffset < s.bases[0] || e.CurrentTxnFirstOffset >= s.snapshotOffset
 	})
 	if len(suspects) == 0 {
 		return nil, false, nil
@@ -65,11 +81,13 @@ func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, 
 	}
 	complete := true
 	var read int64
+	gaps := unexplainedGaps{bases: s.bases, cleanedTo: s.cleanedTo, next: suspects[0].CurrentTxnFirstOffset}
 	for step, err := range stepsFrom(suspects[0].CurrentTxnFirstOffset) {
 		if err != nil || !step.InPlace() {
 			return nil, false, err
 		}
 		b := step.Batch
+		gaps.addBatch(b)
 		if t := traces[b.ProducerID]; t != nil && b.BaseOffset() < s.snapshotOffset {
 			t.addBatch(b)
 		}
@@ -85,12 +103,46 @@ func (s ghostSearch) find(stepsFrom func(offset int64) iter.Seq2[logcheck.Step, 
 	for _, e := range suspects {
 		t := traces[e.ProducerID]
 		// Only a search that has reached the snapshot's offset proves that no batch is left.
-		compactedAway := complete && !t.hasBatch
+		compactedAway := complete && !t.hasBatch && !gaps.has(t.firstOffset)
 		if t.hasMarker || compactedAway {
 			ghosts = append(ghosts, Ghost{ProducerEntry: e, WrongSnapshot: t.hasMarker})
 		}
 	}
 	return ghosts, !complete && len(ghosts) < len(suspects), nil
+}
+
+// unexplainedGaps collects the gaps at the ends of segments that neither compaction nor a repair accounts for.
+type unexplainedGaps struct {
+	bases     []int64
+	cleanedTo int64 // the cleaner has passed the offsets below it
+	next      int64 // the offset after the batches so far
+	between   offsets.Spans
+}
+
+// addBatch takes the next batch of the log.
+func (g *unexplainedGaps) addBatch(b *recordbatch.Batch) {
+	if !logcheck.SubstitutesLostData(b) {
+		base := g.segmentOf(b.LastOffset())
+		if g.next < base {
+			g.between = append(g.between, offsets.Span{First: g.next, Last: base - 1})
+		}
+		followsGapInSegment := !b.IsLegacy() && b.BaseOffset() > max(g.next, base)
+		if followsGapInSegment || logcheck.Compacted(b) {
+			g.cleanedTo = max(g.cleanedTo, b.BaseOffset())
+		}
+	}
+	g.next = max(g.next, b.LastOffset()+1)
+}
+
+// segmentOf returns the base offset of the segment with an offset.
+func (g *unexplainedGaps) segmentOf(offset int64) int64 {
+	following, _ := slices.BinarySearch(g.bases, offset+1)
+	return g.bases[max(0, following-1)]
+}
+
+// has reports whether an offset is in such a gap, which may be the one after the last batch.
+func (g *unexplainedGaps) has(offset int64) bool {
+	return offset >= g.cleanedTo && (offset >= g.next || g.between.Touches(offsets.Span{First: offset, Last: offset}))
 }
 
 // transactionTrace is what the log has of one transaction.

@@ -63,13 +63,24 @@ func TestWhichOpenTransactionsAreGhosts(t *testing.T) {
 		{"the batch is of a later transaction", "B' B' . B' . A", ghostSearch{snapshotOffset: 5}, true},
 		{"the batch isn't transactional", "B' B' * B' B'", ghostSearch{snapshotOffset: 5}, true},
 		{"damage may hide its batches", "B' B' ? B' B'", ghostSearch{snapshotOffset: 5}, false},
-		{"it began before the log", ". . .", ghostSearch{snapshotOffset: 5, logBegin: 3}, false},
-		{"it began with the log", ". . . B' B'", ghostSearch{snapshotOffset: 5, logBegin: 2}, true},
+		{"it began before the log", ". . .", ghostSearch{snapshotOffset: 5, bases: []int64{3}}, false},
+		{"it began with the log", ". . . B' B'", ghostSearch{snapshotOffset: 5, bases: []int64{2}}, true},
+		{"it may have begun in a lost segment", "B' B' . B' B'", ghostSearch{snapshotOffset: 5, bases: []int64{0, 3}}, false},
+		{"it may have begun in an emptied log", "B' B' . B' B'", ghostSearch{snapshotOffset: 5, bases: []int64{0, 2, 3}}, false},
+		{"the cleaner has stopped at that gap", "(B)' B' . B' B'", ghostSearch{snapshotOffset: 5, bases: []int64{0, 3}, cleanedTo: 2}, false},
+		{"the cleaner has passed that gap", "B' B' . B' B'", ghostSearch{snapshotOffset: 5, bases: []int64{0, 3}, cleanedTo: 3}, true},
+		{"a batch after that gap is compacted", "B' B' . B' (B)'", ghostSearch{snapshotOffset: 5, bases: []int64{0, 3}}, true},
+		{"the segment after that gap lacks a batch", "B' B' . B' . B'", ghostSearch{snapshotOffset: 6, bases: []int64{0, 3}}, true},
+		{"its marker follows that gap", "B' B' . B' +", ghostSearch{snapshotOffset: 5, bases: []int64{0, 3}}, true},
+		{"another batch has its offset", "B' B' B' . B'", ghostSearch{snapshotOffset: 5, bases: []int64{0, 4}}, true},
 		{"the broker replays its beginning", "", ghostSearch{snapshotOffset: 2}, false},
 		{"the limit comes before its next batch", "B' B' . B'", ghostSearch{snapshotOffset: 5, maxBytes: 3 * batchSize}, false},
 		{"the limit comes after its marker", "B' B' A +", ghostSearch{snapshotOffset: 5, maxBytes: 4 * batchSize}, true},
 	} {
 		c.search.open = open
+		if c.search.bases == nil {
+			c.search.bases = []int64{0}
+		}
 		c.search.maxBytes = cmp.Or(c.search.maxBytes, math.MaxInt64)
 		atEnd := func() error {
 			t.Errorf("%s: the search reads more than is drawn", c.name)
@@ -82,7 +93,7 @@ func TestWhichOpenTransactionsAreGhosts(t *testing.T) {
 		}
 	}
 	unreadable := drawnLog("B' B'", func() error { return io.ErrUnexpectedEOF })
-	if _, _, err := (ghostSearch{open: open, snapshotOffset: 5, maxBytes: math.MaxInt64}).find(unreadable); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, _, err := (ghostSearch{open: open, bases: []int64{0}, snapshotOffset: 5, maxBytes: math.MaxInt64}).find(unreadable); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a read error gives %v", err)
 	}
 }
@@ -98,7 +109,7 @@ func TestWhenTheLimitMayHideAGhost(t *testing.T) {
 		{"A B' B'", 3, false},
 		{"A + B'", 2, false},
 	} {
-		search := ghostSearch{open: []statefile.ProducerEntry{{ProducerID: 1}}, snapshotOffset: 3, maxBytes: c.batches * batchSize}
+		search := ghostSearch{open: []statefile.ProducerEntry{{ProducerID: 1}}, bases: []int64{0}, snapshotOffset: 3, maxBytes: c.batches * batchSize}
 		if _, got, err := search.find(drawnLog(c.log, func() error { return nil })); got != c.want || err != nil {
 			t.Errorf("%+v: got %t, %v", c, got, err)
 		}
