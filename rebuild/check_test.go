@@ -160,7 +160,7 @@ func TestOldIndexThatShowsLostRecordsIsNoted(t *testing.T) {
 		damaged   bool
 		wantNotes int
 	}{
-		{"the log ends between two batches", false, 1},
+		{"the log ends between two batches, so that its offsets get reused too", false, 2},
 		{"the log also has damage, which has its own report", true, 0},
 	} {
 		b := draw(t, "aaaaaa")

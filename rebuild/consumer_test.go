@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"maps"
+	"math"
 	"slices"
 )
 
@@ -27,6 +28,7 @@ const (
 	hidesNext     = "hides the next commit of the producer"
 	refusesWrites = "makes the broker refuse the write at"
 	buriesWrites  = "leaves a torn batch before the write at"
+	reusesOffsets = "makes the broker reuse the offset"
 )
 
 func int64At(b []byte, at int) int64 { return int64(binary.BigEndian.Uint64(b[at:])) }
@@ -59,6 +61,8 @@ type replica struct {
 	// recoversFrom is the offset from which on the segments are recovered after a crash, or neverEnds.
 	recoversFrom int64
 	isRemote     bool // no broker recovers the segments
+	// hit is the base offset of the segment whose log is cut or damaged, or −1. The date of that file is after all records.
+	hit int64
 }
 
 // log returns the complete batches of a segment.
@@ -191,8 +195,9 @@ func (r *replica) harms() map[harm]bool {
 			fetch(harms, readable[j:], segments[i:])
 		}
 		if !s.recovered {
-			r.lookUp(harms, s, segments[i+1:])
+			r.lookUp(harms, s)
 		}
+		r.lookUpLater(harms, s, segments[i+1:])
 	}
 	if !r.isRemote {
 		r.writeAgain(harms, segments[len(segments)-1])
@@ -233,16 +238,16 @@ func (r *replica) writeAgain(harms map[harm]bool, newest segment) {
 			harms[harm{hidesNext, producer}] = true
 		}
 	}
-	if newest.recovered {
-		return
-	}
-	if _, isTorn := r.readLog(newest.base); isTorn {
+	if _, isTorn := r.readLog(newest.base); isTorn && !newest.recovered {
 		harms[harm{buriesWrites, end}] = true
 	}
 	// The new record has a later time than any other, and TimeIndex.maybeAppend refuses its entry after a higher offset.
 	times := r.get(newest.base, ".timeindex")
-	if last := len(times) - len(times)%12 - 12; last >= 0 && newest.base+int32At(times, last+8) > end {
+	switch last := len(times) - len(times)%12 - 12; {
+	case !newest.recovered && last >= 0 && newest.base+int32At(times, last+8) > end:
 		harms[harm{refusesWrites, end}] = true
+	case end < r.end(): // a group that had read to the old end skips the new record
+		harms[harm{reusesOffsets, end}] = true
 	}
 }
 
@@ -279,8 +284,8 @@ collect:
 	}
 }
 
-// lookUp searches each batch of a segment by its offset and by its time. later are the segments after it.
-func (r *replica) lookUp(harms map[harm]bool, s segment, later []segment) {
+// lookUp searches each batch of a segment by its offset and by its time.
+func (r *replica) lookUp(harms map[harm]bool, s segment) {
 	index := r.get(s.base, ".index")
 	scanFrom := func(offset int64) (position int64) {
 		for e := range slices.Chunk(index[:len(index)-len(index)%8], 8) {
@@ -313,13 +318,27 @@ func (r *replica) lookUp(harms map[harm]bool, s segment, later []segment) {
 			harms[harm{byTime, b.offset}] = true
 		}
 	}
-	if len(times) == 0 {
-		return
+}
+
+// lookUpLater finds the records of later segments whose lookups by time end in s. The broker searches only the first segment
+// that reaches the time, according to its last time entry or else the date of its log.
+func (r *replica) lookUpLater(harms map[harm]bool, s segment, later []segment) {
+	newest := int64(-1)
+	for _, b := range s.log {
+		newest = max(newest, b.timestamp)
 	}
-	// The broker searches only the first segment whose last entry reaches the time.
+	times := r.get(s.base, ".timeindex")
+	reaches := newest
+	switch last := len(times) - len(times)%12 - 12; {
+	case s.recovered && len(s.log) > 0:
+	case !s.recovered && last >= 0:
+		reaches = int64At(times, last)
+	case s.base == r.hit:
+		reaches = math.MaxInt64
+	}
 	for _, next := range later {
 		for _, b := range next.log {
-			if newest < b.timestamp && b.timestamp <= int64At(times, len(times)-12) {
+			if newest < b.timestamp && b.timestamp <= reaches {
 				harms[harm{byTime, b.offset}] = true
 			}
 		}

@@ -9,5 +9,9 @@ import (
 )
 
 func TestARebuildDoesNoHarmInManyHistories(t *testing.T) {
-	tryLaw(t, plainLawSeeds, plainLawSeeds+fixture.Seeds(t, 1500))
+	tryLaw(t, losses, plainLawSeeds, plainLawSeeds+fixture.Seeds(t, 1500))
+}
+
+func TestARebuildDoesNoHarmBesideManyEmptiedLogs(t *testing.T) {
+	tryLaw(t, emptiedLogs, plainEmptiedSeeds, plainEmptiedSeeds+fixture.Seeds(t, 560))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
@@ -28,19 +29,46 @@ import (
 // every wrong file, as far as the log allows. A seed chooses a history, one entry from each of the tables below, and the
 // options. Some faults are in the same segment as the loss.
 
-const plainLawSeeds = 100
+const (
+	plainLawSeeds     = 100
+	plainEmptiedSeeds = 40
+)
 
-func TestARebuildDoesNoHarm(t *testing.T) { tryLaw(t, 0, plainLawSeeds) }
+func TestARebuildDoesNoHarm(t *testing.T) { tryLaw(t, losses, 0, plainLawSeeds) }
 
-func tryLaw(t *testing.T, from, to uint64) {
+func TestARebuildDoesNoHarmBesideAnEmptiedLog(t *testing.T) {
+	tryLaw(t, emptiedLogs, 0, plainEmptiedSeeds)
+}
+
+// These days are too rare for the plain seeds. If you change a table, find them again.
+func TestARebuildDoesNoHarmOnRareDays(t *testing.T) {
+	for name, d := range map[string]*day{
+		"an open transaction began in a lost segment":  newDayOf(696, shapes, losses, places, faults),
+		"a transaction ended in the emptied first log": newDayOf(71, shapes, emptiedLogs, places, faults),
+		"the emptied newest log had aborts":            newDayOf(46, shapes, emptiedLogs, places, faults),
+		"the only proof of an emptied log is damaged":  newDayOf(3913, shapes, emptiedLogs, places, faults),
+	} {
+		t.Run(name, func(t *testing.T) { d.try(t) })
+	}
+}
+
+// tryLaw checks the law for a range of seeds. With -v, it says how many of them need each exemption.
+func tryLaw(t *testing.T, losses []event, from, to uint64) {
 	repaired := 0
+	exempted := map[string][]uint64{}
 	for seed := from; seed < to; seed++ {
-		d := newDay(seed)
+		d := newDayOf(seed, shapes, losses, places, faults)
 		t.Run(fmt.Sprintf("%d %s", seed, strings.Join(d.events, ", ")), func(t *testing.T) {
 			if d.try(t) {
 				repaired++
 			}
 		})
+		for name := range d.exemptions {
+			exempted[name] = append(exempted[name], seed)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(exempted)) {
+		t.Logf("%d seeds need the exemption %q, such as %d", len(exempted[name]), name, exempted[name][0])
 	}
 	if repaired == 0 && !fixture.SeedsAreSet() {
 		t.Error("no rebuild has removed any harm")
@@ -94,15 +122,21 @@ type day struct {
 	elsewhere files
 	place     func(*day, *testing.T) (path string)
 	swapped   int64 // the base offset of a segment whose files end in .swap, or −1
-	// hit is the base offset of the segment whose log is cut or damaged, or −1, and hitAt the first offset that this affects.
-	hit, hitAt int64
+	hitAt     int64 // the first offset that is lost or damaged in the segment hit
 
 	lacksRecords bool // some are lost or damaged
 	lacksStart   bool // nothing shows which transactions are open where the first segment begins
 	spoiled      bool // an index or a snapshot was changed
-	// lostOpenTransaction means that a transaction which never ends began in a lost segment. If the gap passes for
-	// compaction, that looks like a finished one.
-	lostOpenTransaction bool
+
+	exemptions map[string]bool // those without which the day would break the law
+}
+
+// exempts records an exemption from the law if it applies. Call it only for a violation.
+func (d *day) exempts(name string, applies bool) bool {
+	if applies {
+		d.exemptions[name] = true
+	}
+	return applies
 }
 
 type event struct {
@@ -147,6 +181,12 @@ var losses = []event{
 			d.get(base, ".log")[b.position+17] ^= 1
 		}
 	}},
+}
+
+var emptiedLogs = []event{
+	{"an emptied first log", func(d *day) { d.emptyLog(0) }},
+	{"an emptied log in the middle", func(d *day) { d.emptyLog(1 + d.dice.IntN(len(d.files.bases(".log"))-2)) }},
+	{"an emptied newest log", func(d *day) { d.emptyLog(len(d.files.bases(".log")) - 1) }},
 }
 
 var faults = []event{
@@ -223,10 +263,10 @@ var rebuilds = []rebuild.Options{
 	{Snapshots: true, OnlyDamaged: true},
 }
 
-func newDay(seed uint64) *day { return newDayOf(seed, shapes, losses, places, faults) }
-
 func newDayOf(seed uint64, tables ...[]event) *day {
-	d := &day{dice: rand.New(rand.NewPCG(seed, 113)), elsewhere: files{}, place: (*day).writeLogDir, swapped: -1, hit: -1, spoiled: true}
+	d := &day{dice: rand.New(rand.NewPCG(seed, 113)), elsewhere: files{}, place: (*day).writeLogDir, swapped: -1, spoiled: true}
+	d.hit = -1
+	d.exemptions = map[string]bool{}
 	d.history = newHistory(d.dice)
 	d.files = d.history.files()
 	d.recoversFrom = neverEnds
@@ -247,12 +287,21 @@ func newDayOf(seed uint64, tables ...[]event) *day {
 func (d *day) loseSegment() (next int64) {
 	all := d.files.bases(".log")
 	i := 1 + d.dice.IntN(len(all)-2)
-	isOpen := func(b stored) bool { return b.producer >= 0 && b.endsAt == neverEnds }
-	d.lostOpenTransaction = d.policy != evidence.PolicyDelete && slices.ContainsFunc(d.log(all[i]), isOpen)
 	d.remove(all[i], segmentSuffixes...)
 	d.remove(all[i], ".snapshot")
 	d.lacksRecords = true
 	return all[i+1]
+}
+
+// emptyLog cuts the log of the nth segment to 0 bytes, unless compaction has left nothing in it.
+func (d *day) emptyLog(n int) {
+	base := d.files.bases(".log")[n]
+	if len(d.log(base)) > 0 {
+		d.set(base, ".log", []byte{})
+		d.lacksRecords = true
+		d.hit = base
+		d.hitAt = base
+	}
 }
 
 // someBatch chooses a batch to lose. It prefers the newest segment, where a loss affects later writes too.
@@ -384,10 +433,10 @@ type result struct {
 	written []string
 	unknown []rebuild.UnknownOutcome
 	notes   string
-	refused bool
+	refused []int64 // the base offsets of the segments that have got no .txnindex
 
 	remaining        []finding.Harm
-	namesTxnIndex    bool
+	namedTxnIndexes  []int64 // the base offsets of those that are said to do harm
 	preventsRecovery bool
 	worsensStartup   bool
 	prefixDoesHarm   bool
@@ -403,6 +452,7 @@ func (d *day) rebuild(t *testing.T, path string, o rebuild.Options) (r result) {
 	o.Verify = true
 	s := d.open(t, path)
 	o.Version = s.Version()
+	isOfSnapshots := o.Snapshots // their plan comes first, and names the newest log
 	for plan, err := range rebuild.Store(t.Context(), s, o) {
 		if err != nil {
 			t.Fatal(err)
@@ -411,14 +461,19 @@ func (d *day) rebuild(t *testing.T, path string, o rebuild.Options) (r result) {
 		if plan.Err != nil && (!isRefusal || !d.lacksRecords && !d.lacksStart) {
 			t.Errorf("%s: %v", describe(o), plan.Err)
 		}
-		r.refused = r.refused || plan.Err != nil
+		if plan.Err != nil && !isOfSnapshots {
+			r.refused = append(r.refused, plan.BaseOffset)
+		}
+		isOfSnapshots = false
 		r.notes += strings.Join(plan.Notes, "\n")
 		r.preventsRecovery = r.preventsRecovery || plan.PreventsRecovery
 		r.worsensStartup = r.worsensStartup || plan.WorseStartup != nil
 		r.prefixDoesHarm = r.prefixDoesHarm || plan.PrefixDoesHarm
 		for _, f := range plan.Remaining {
 			r.remaining = append(r.remaining, f.Detail.Harms...)
-			r.namesTxnIndex = r.namesTxnIndex || filepath.Ext(f.File) == ".txnindex"
+			if filepath.Ext(f.File) == ".txnindex" {
+				r.namedTxnIndexes = append(r.namedTxnIndexes, plan.BaseOffset)
+			}
 		}
 		for _, x := range plan.Files {
 			if x.Written == "" || x.Kept || x.Identical {
@@ -457,15 +512,21 @@ func (r *result) names(h harm, d *day) bool {
 		})
 		first := d.files.bases(".log")[0]
 		// A transaction that began elsewhere and is still open has held back the later records too.
-		dependsOnElsewhere := h.offset < first || d.stable(d.logEnd()) < first
-		isElsewhere := dependsOnElsewhere && strings.Contains(r.notes, "which transactions were open")
-		return isUnknown || isElsewhere || isAfterDamage || slices.Contains(r.remaining, finding.AbortedVisible)
+		dependsOnElsewhere := d.stable(d.logEnd()) < first
+		notesStart := strings.Contains(r.notes, "which transactions were open")
+		isElsewhere := h.offset < first && notesStart
+		isNamed := isUnknown || isElsewhere || isAfterDamage || slices.Contains(r.remaining, finding.AbortedVisible)
+		return isNamed || d.exempts("an open transaction began elsewhere", dependsOnElsewhere && notesStart)
 	case byTime:
-		return isAfterDamage || slices.Contains(r.remaining, finding.WrongTimeLookups)
+		mayBeCompaction := d.spoiled && d.policy != evidence.PolicyDelete && strings.Contains(r.notes, "the date of the file")
+		isNamed := isAfterDamage || slices.Contains(r.remaining, finding.WrongTimeLookups)
+		return isNamed || d.exempts("no file proves that the empty log had records", mayBeCompaction)
 	case hidesNext:
 		return slices.Contains(r.remaining, finding.CommittedHidden)
 	case refusesWrites:
 		return slices.Contains(r.remaining, finding.WritesRefused)
+	case reusesOffsets:
+		return len(d.get(d.hit, ".log")) > 0 && strings.Contains(r.notes, "reuse the lost offsets")
 	case buriesWrites:
 		return r.preventsRecovery
 	case deleted:
@@ -484,11 +545,11 @@ func (d *day) mustNotRemain(h harm, o rebuild.Options) bool {
 }
 
 // blamed returns the faults that a check finds in the files with these suffixes.
-func (d *day) blamed(t *testing.T, path string, suffixes ...string) (faults []string) {
+func (d *day) blamed(t *testing.T, path string, suffixes ...string) (faults []finding.Finding) {
 	_, err := sanity.CheckStore(t.Context(), d.open(t, path), sanity.Options{}, func(f *finding.Finding) error {
 		isFault := f.Severity > finding.Info && (f.Code.Area() == finding.AreaIndex || f.Code == finding.SnapshotMismatch)
 		if isFault && slices.Contains(suffixes, filepath.Ext(f.File)) {
-			faults = append(faults, fmt.Sprintf("%s: %s: %s", filepath.Base(f.File), f.Code, f.Message))
+			faults = append(faults, *f)
 		}
 		return nil
 	})
@@ -501,8 +562,11 @@ func (d *day) blamed(t *testing.T, path string, suffixes ...string) (faults []st
 // try checks the law, and reports whether the rebuilds have removed any harm.
 func (d *day) try(t *testing.T) (helped bool) {
 	path := d.place(d, t)
-	if faults := d.blamed(t, path, ".txnindex", ".snapshot"); !d.spoiled && faults != nil {
-		t.Errorf("correct files are blamed: %q", faults)
+	for _, f := range d.blamed(t, path, ".txnindex", ".snapshot") {
+		hidesNextCommit := d.isCutEnd(baseOf(&f)) && f.Does(finding.CommittedHidden)
+		if !d.spoiled && !d.exempts(abortsPastTheEnd, hidesNextCommit) {
+			t.Errorf("the correct file %s is blamed: %s", filepath.Base(f.File), f.Message)
+		}
 	}
 	first := d.harmsNow()
 	original := maps.Clone(d.files)
@@ -519,26 +583,48 @@ func (d *day) try(t *testing.T) (helped bool) {
 		}
 		before = after
 	}
-	if mayHaveGhost := d.recoversFrom != neverEnds && d.cleanedTo > 0 || d.lostOpenTransaction; !d.spoiled && !mayHaveGhost {
-		for name, content := range original {
-			if suffix := filepath.Ext(name); (suffix == ".txnindex" || suffix == ".snapshot") && !bytes.Equal(content, d.files[name]) {
-				t.Errorf("the correct file %s was replaced", name)
-			}
-		}
+	if !d.spoiled {
+		d.checkThatCorrectFilesStay(t, original)
 	}
-	if !d.lacksRecords && !d.lacksStart && len(before) > 0 {
+	if len(before) > 0 && !d.exempts("harm remains after a loss", d.lacksRecords) && !d.exempts("harm remains without the start", d.lacksStart) {
 		t.Errorf("this harm remains: %v", before)
 	}
-	// A repair needs the aborts past the end of a cut log. The result must name them, unless startup removes them.
-	segments := d.segments()
-	newest := segments[len(segments)-1]
-	keepsAbortsPastTheEnd := d.hit == newest.base && (newest.recovered || last.namesTxnIndex)
-	if faults := d.blamed(t, path, ".txnindex"); faults != nil && !last.refused && !keepsAbortsPastTheEnd {
-		t.Errorf("a check still asks for a rebuild: %q", faults)
+	for _, f := range d.blamed(t, path, ".txnindex") {
+		if !d.mayKeepWrongTxnIndex(baseOf(&f), &last) {
+			t.Errorf("a check still asks for a rebuild of %s: %s: %s", filepath.Base(f.File), f.Code, f.Message)
+		}
 	}
 	// After a loss or compaction, a new snapshot can show that another file is wrong.
-	if isComplete := !d.lacksRecords && d.cleanedTo == 0; isComplete && last.written != nil {
+	if last.written != nil && !d.exempts("a new snapshot shows another fault", d.lacksRecords || d.cleanedTo > 0) {
 		t.Errorf("a repeated rebuild writes %q", last.written)
 	}
 	return len(before) < len(first)
 }
+
+func (d *day) checkThatCorrectFilesStay(t *testing.T, original files) {
+	for name, content := range original {
+		suffix := filepath.Ext(name)
+		if (suffix == ".txnindex" || suffix == ".snapshot") && !bytes.Equal(content, d.files[name]) {
+			t.Errorf("the correct file %s was replaced", name)
+		}
+	}
+}
+
+// mayKeepWrongTxnIndex reports whether a check may still blame the .txnindex of a segment after the last rebuild.
+func (d *day) mayKeepWrongTxnIndex(base int64, last *result) bool {
+	// A repair needs the aborts past the end of a cut log. The result must name them, unless startup removes them.
+	segments := d.segments()
+	newest := segments[len(segments)-1]
+	keepsAbortsPastTheEnd := d.isCutEnd(base) && (newest.recovered || slices.Contains(last.namedTxnIndexes, base))
+	return d.exempts("the segment is refused", slices.Contains(last.refused, base)) ||
+		d.exempts(abortsPastTheEnd, keepsAbortsPastTheEnd)
+}
+
+const abortsPastTheEnd = "the newest log keeps aborts past its end"
+
+// isCutEnd reports whether a segment is the newest, and has lost its last batches.
+func (d *day) isCutEnd(base int64) bool {
+	return base == slices.Max(d.files.bases(".log")) && d.logEnd() < d.end()
+}
+
+func baseOf(f *finding.Finding) int64 { return logdir.ParseName(filepath.Base(f.File)).BaseOffset }

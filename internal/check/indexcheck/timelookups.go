@@ -190,7 +190,7 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 	case !x.lastIsWrong(): // damage of the log may hide the record with that time
 		return nil
 	}
-	lookups := "lookups by time don't reach later segments, and find nothing"
+	lookups := fmt.Sprintf("lookups by time don't reach later segments for times up to %d, and find nothing", last)
 	if s.End.Newest {
 		lookups = "a lookup of the largest timestamp finds nothing"
 	}
