@@ -19,13 +19,15 @@ type Vote struct {
 	End  int64
 	// NoProducers means that the file is a producer snapshot without entries.
 	NoProducers bool
-	epoch       int32 // the leader epoch that begins at End
+	epoch       int32  // the leader epoch that begins at End
+	formerDisk  string // the log dir of File, if the partition is now in another one
 }
 
 // Votes are what several files say about the end of one log.
 type Votes []Vote
 
-// VotesOf returns the votes of some kinds of file: producer snapshots, leader epochs, or a checkpoint of the log dir.
+// VotesOf returns the votes of some kinds of file: producer snapshots, leader epochs, or a checkpoint of the log dir. The
+// checkpoints of a disk from which the partition was moved count too, unless they may be stale.
 func VotesOf(p *logdir.Partition, kinds ...logdir.Kind) (votes Votes) {
 	for _, kind := range kinds {
 		switch kind {
@@ -40,12 +42,33 @@ func VotesOf(p *logdir.Partition, kinds ...logdir.Kind) (votes Votes) {
 				votes = append(votes, Vote{Kind: kind, File: p.LeaderEpochs.Path, End: entry.StartOffset, epoch: entry.Epoch})
 			}
 		default:
-			if end, listed := p.Checkpointed(kind); listed {
+			current, _ := FormerVotes(p, kind)
+			isSuperseded := current != nil && p.WasMovedHere()
+			if end, listed := p.Checkpointed(kind); listed && !isSuperseded {
 				votes = append(votes, Vote{Kind: kind, File: p.LogDir().Checkpoint(kind).Path, End: end})
 			}
+			votes = append(votes, current...)
 		}
 	}
 	return votes
+}
+
+// FormerVotes returns the votes of one kind of checkpoint on the disks from which a partition was moved. A running broker
+// has none, because it moves and recreates partitions by itself, and its disks aren't read at the same moment.
+func FormerVotes(p *logdir.Partition, kind logdir.Kind) (current, mayBeStale Votes) {
+	lines := p.FormerLines(kind)
+	if lines == nil || situation.IsRunning(p) {
+		return nil, nil
+	}
+	for _, line := range lines {
+		vote := Vote{Kind: kind, File: line.LogDir.Checkpoint(kind).Path, End: line.Offset, formerDisk: line.LogDir.Path}
+		if line.MayBeStale {
+			mayBeStale = append(mayBeStale, vote)
+		} else {
+			current = append(current, vote)
+		}
+	}
+	return current, mayBeStale
 }
 
 // Reach returns the highest end among the votes, or −1.
@@ -61,10 +84,17 @@ func (votes Votes) Reach() int64 {
 func (votes Votes) ClaimsPast(end int64) (claims []finding.Claim) {
 	for _, vote := range votes {
 		if vote.End > end {
-			claims = append(claims, finding.Claim{File: vote.File, Says: vote.says(), LastOffset: vote.End - 1})
+			claims = append(claims, finding.Claim{File: vote.File, Says: vote.says() + vote.where(), LastOffset: vote.End - 1})
 		}
 	}
 	return claims
+}
+
+func (v Vote) where() string {
+	if v.formerDisk == "" {
+		return ""
+	}
+	return " while the partition was in " + v.formerDisk
 }
 
 func (v Vote) says() string {

@@ -243,6 +243,6 @@ func (p *Partition) IsOlderSnapshot(file string) bool {
 // Cleaned reports whether the log cleaner has compacted the partition: its checkpoint says so, or
 // it has left files.
 func (p *Partition) Cleaned() bool {
-	_, listed := p.Checkpointed(KindCleanerOffsets)
+	_, listed := p.CleanerOffset()
 	return listed || slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.ParsedName.Suffix == Swap || e.ParsedName.Suffix == Cleaned })
 }

@@ -218,8 +218,9 @@ func TestAPatternGivesUpNothingThatMayBeRemote(t *testing.T) {
 	}
 	for brokerName, broker := range brokers {
 		for faultName, fault := range faults {
-			t.Run(brokerName+", and "+faultName, func(t *testing.T) {
+			t.Run(brokerName+" and "+faultName, func(t *testing.T) {
 				s := fault.damage(broker.prepare(zooKeeper(t, "abc|def|ghi")))
+				s.opening.Version = kafkaversion.LastWithZooKeeper
 				givesUp := func(pattern string) bool {
 					s.options.AcceptLoss = []string{pattern}
 					return len(s.plan().Losses) > 0

@@ -52,7 +52,9 @@ func TestStartingIsAChoiceIfItTruncatesTheDamage(t *testing.T) {
 }
 
 func TestAMissingDirectoryCannotBeMovedAway(t *testing.T) {
-	zooKeeper(t, "abc").remove("0/t-0").plans(unseenReplica).offers(whoLeads, makeDigest, byHand, giveUp)
+	s := zooKeeper(t, "abc")
+	s.AddNeighbor(0)
+	s.remove("0/t-0").plans(unseenReplica).offers(whoLeads, makeDigest, byHand, giveUp)
 }
 
 func TestSeveralZooKeeperBrokersAreProbablyAll(t *testing.T) {

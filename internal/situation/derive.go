@@ -139,7 +139,11 @@ func newestClosed(place Fact[Place], p *logdir.Partition) Fact[bool] {
 
 // CleanedToOf returns only the CleanedTo of a partition.
 func CleanedToOf(p *logdir.Partition) Fact[int64] {
-	return checkpointed(p, logdir.KindCleanerOffsets)
+	own := checkpointed(p, logdir.KindCleanerOffsets)
+	if offset, isListed := p.CleanerOffset(); isListed && own.Source == NoCheckpointLine { // it is on a former disk
+		return Fact[int64]{offset, CheckpointLine}
+	}
+	return own
 }
 
 // RecoveryPointOf returns the recovery point that the next startup uses. That is 0 if the checkpoint is damaged.

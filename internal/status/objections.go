@@ -62,7 +62,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	}
 	for i := range s.Unverified { // faults that the given files can neither confirm nor rule out
 		f := &s.Unverified[i]
-		o := leavesOpen(f.Code.Claim(), f.Message)
+		o := leavesOpen(facts.PreconditionOf(f), f.Message)
 		o.unverified = f
 		all = append(all, o)
 	}

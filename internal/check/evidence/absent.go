@@ -21,7 +21,7 @@ import (
 
 // Absent returns the state of each partition that belongs in this log dir, but that the broker
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
-// had records, its state lists them as missing.
+// had records, its state lists them as missing, unless the absence is Unproven.
 func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	if d.BrokerRunning {
 		return d.absentWhileRunning(filter)
@@ -53,7 +53,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 			a.findLostEnd(noOpenGap, noLogEnd)
 			a.reportForgottenStart()
 		}
-		absent = append(absent, &known)
+		absent = append(absent, d.excusedIfPossible(a))
 	}
 	allDisks := d.seesAllDisks()
 	for topic, n := range d.Assigned() {
@@ -129,7 +129,7 @@ func (d *Dir) absentWhileRunning(filter logdir.Filter) (absent []*PartitionState
 // MayLack reports whether a partition that Absent doesn't return may still be lost, because no metadata shows where it
 // belongs. One checkpoint alone may name a partition that was deleted, so both must list it.
 func (d *Dir) MayLack(name logdir.PartitionDir) bool {
-	hasDirectory := func(o *logdir.Dir) bool { return len(directoriesOf(o, name)) > 0 }
+	hasDirectory := func(o *logdir.Dir) bool { return len(o.DirectoriesOf(name)) > 0 }
 	_, hasRecoveryPoint := d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value.Lookup(name.Topic, name.Partition)
 	isListed := hasRecoveryPoint && d.Offsets(name.Topic, name.Partition).HighWatermark >= 0
 	return d.Cluster == nil && !d.BrokerRunning && isListed && !slices.ContainsFunc(d.Broker.Dirs, hasDirectory)

@@ -59,18 +59,7 @@ func (s *Setup) wouldStartTogether(a, b *logdir.Dir) bool {
 	// A directory without partitions is of no use as a fixture or a backup, so it is a new disk.
 	oneIsNew := len(a.Partitions) == 0 || len(b.Partitions) == 0
 	hasSeveralDisks := len(s.otherRegisteredDisks(a)) > 0 || len(s.otherRegisteredDisks(b)) > 0
-	return oneIsNew || hasSeveralDisks || AreComplementary(a, b)
-}
-
-// AreComplementary reports whether two log dirs have the same node id and cluster id, and no partition in common, like
-// the disks of a healthy broker.
-func AreComplementary(a, b *logdir.Dir) bool {
-	inBoth := func(ref logdir.PartitionRef) bool {
-		name := ref.ParsedName
-		// A Marker is a suffix such as -delete or -future. Such a directory can exist beside the real one.
-		return name.Marker == logdir.NoMarker && a.Has(name.Topic, name.Partition)
-	}
-	return haveOneNodeID(a, b) && a.ClusterID() == b.ClusterID() && !slices.ContainsFunc(b.Partitions, inBoth)
+	return oneIsNew || hasSeveralDisks || logdir.AreComplementary(a, b)
 }
 
 // clustersFor returns the copies of the metadata log that may describe a log dir. It leaves out the copy in another

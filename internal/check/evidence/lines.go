@@ -30,9 +30,11 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 		return nil, ""
 	}
 	flushed := logcheck.VotesOf(a.partition, logdir.KindRecoveryPoints)
-	// If neither checkpoint lists the partition, fall back on cleaner-offset-checkpoint, which only suggests a loss.
+	// If neither checkpoint lists the partition, fall back on the lines of unknown age, which only suggest a loss.
 	if flushed == nil && committed == nil {
-		return logcheck.VotesOf(a.partition, logdir.KindCleanerOffsets).ClaimsPast(end), namesakesLine
+		_, onEmptiedDisks := logcheck.FormerVotes(a.partition, logdir.KindHighWatermarks)
+		cleaned := logcheck.VotesOf(a.partition, logdir.KindCleanerOffsets)
+		return slices.Concat(onEmptiedDisks, cleaned).ClaimsPast(end), namesakesLine
 	}
 	evidence = slices.Concat(flushed, committed).ClaimsPast(end)
 	switch {
@@ -124,6 +126,5 @@ func (a *stateBuilder) mayHaveHadNamesake(flushed logcheck.Votes) bool {
 
 // hasWatermark reports whether replication-offset-checkpoint lists the partition.
 func (a *stateBuilder) hasWatermark() bool {
-	_, listed := a.partition.Checkpointed(logdir.KindHighWatermarks)
-	return listed
+	return logcheck.VotesOf(a.partition, logdir.KindHighWatermarks) != nil
 }

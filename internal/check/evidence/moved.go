@@ -44,3 +44,11 @@ func (a *stateBuilder) reportLogStartLeftBehind() {
 		return
 	}
 }
+
+// mayComeFromUnseenDisk reports whether a partition may have left its checkpoint lines in a log dir that wasn't given.
+func (a *stateBuilder) mayComeFromUnseenDisk() bool {
+	d := a.logDir
+	metadataIsElsewhere := d.Broker.Mode == KRaft && d.Cluster == nil && !d.Broker.HasAllDirsFromConfig
+	hasUnseenDisks := metadataIsElsewhere || d.DisksToAskFor() > 0
+	return hasUnseenDisks && wasUsedByBroker(d.Listing) && !a.hasWatermark()
+}

@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -89,7 +88,7 @@ func (d *Dir) SuspectedAbsent(filter logdir.Filter) (names []logdir.PartitionDir
 		// A broker that deletes a partition renames its directory, and drops its recovery point at once. But a new
 		// partition has no recovery point either, for up to a minute.
 		_, hasRecoveryPoint := recoveryPoints.Lookup(e.Topic, e.Partition)
-		wasRenamed := len(directoriesOf(d.Listing, name)) > 0
+		wasRenamed := len(d.Listing.DirectoriesOf(name)) > 0
 		if hasRecoveryPoint || hostsPartitions && !wasRenamed {
 			names = append(names, name)
 		}
@@ -105,22 +104,9 @@ func LacksListed(d *logdir.Dir, name logdir.PartitionDir) bool {
 
 // hosts reports whether a log dir has the directory of a partition, or the -future one to which it is moving.
 func hosts(d *logdir.Dir, name logdir.PartitionDir) bool {
-	return slices.ContainsFunc(directoriesOf(d, name), func(ref logdir.PartitionRef) bool {
+	return slices.ContainsFunc(d.DirectoriesOf(name), func(ref logdir.PartitionRef) bool {
 		return !ref.ParsedName.Marker.IsDeleteOrStray()
 	})
-}
-
-// directoriesOf returns the directories of a partition in a log dir, with any suffix.
-func directoriesOf(d *logdir.Dir, name logdir.PartitionDir) []logdir.PartitionRef {
-	compare := func(ref logdir.PartitionRef, name logdir.PartitionDir) int {
-		return cmp.Or(cmp.Compare(ref.ParsedName.Topic, name.Topic), cmp.Compare(ref.ParsedName.Partition, name.Partition))
-	}
-	first, _ := slices.BinarySearchFunc(d.Partitions, name, compare)
-	end := first
-	for end < len(d.Partitions) && compare(d.Partitions[end], name) == 0 {
-		end++
-	}
-	return d.Partitions[first:end]
 }
 
 // ConfirmedAbsent returns the state of a partition that a running broker still serves, although its directory is gone.

@@ -98,6 +98,14 @@ func (c *Cluster) Remove(node int, pattern string) {
 	}
 }
 
+// AddNeighbor gives a broker an empty second partition. Without one, the checkpoint lines of a missing t-0 could be
+// those that Kafka before 2.7 leaves on an emptied disk.
+func (c *Cluster) AddNeighbor(node int) {
+	neighbor := &batchtest.Partition{Topic: "neighbor", TopicID: [16]byte{8}, Segments: []*batchtest.Segment{batchtest.NewSegment(0)}}
+	_, err := neighbor.Write(c.Dirs[node])
+	c.Must(err)
+}
+
 // Edit changes the bytes of the batch at an offset.
 func (c *Cluster) Edit(node int, offset int64, change func([]byte)) {
 	for _, name := range c.Files(node, "*.log") {

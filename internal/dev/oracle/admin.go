@@ -208,6 +208,21 @@ func (cl *Cluster) DeleteRecords(logStarts map[string]int64) {
 	})
 }
 
+// MoveToDisk asks a single broker to move partition 0 of a topic to another of its log dirs. It doesn't wait for the move.
+func (cl *Cluster) MoveToDisk(topic, logDir string) {
+	cl.tb.Helper()
+	r := kmsg.NewPtrAlterReplicaLogDirsRequest()
+	topics := []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: topic, Partitions: []int32{0}}}
+	r.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{Dir: logDir, Topics: topics}}
+	cl.administer(func(ctx context.Context, client *kgo.Client) error {
+		answer, err := r.RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(answer.Topics[0].Partitions[0].ErrorCode)
+	})
+}
+
 // administer repeats a request until it succeeds.
 func (cl *Cluster) administer(request func(context.Context, *kgo.Client) error) {
 	cl.tb.Helper()

@@ -172,12 +172,16 @@ var Starts = []struct {
 	{"ZooKeeper", facts.Yes, "", (*Scene).OfZooKeeper},
 	{"ZooKeeper without meta.properties", facts.Yes, "", func(s *Scene) { s.OfZooKeeper(); s.Remove("data/meta.properties"); s.Configure(ZooKeeper, "data") }},
 	{"ZooKeeper with a blank disk", facts.Later, finding.LogDirMissing, func(s *Scene) { s.OfZooKeeper(); s.Configure(ZooKeeper, "data", "new") }},
-	{"ZooKeeper without a partition", facts.Later, finding.RecordsMissing, func(s *Scene) { s.OfZooKeeper(); s.Remove("data/orders-0") }},
+	{"ZooKeeper without a partition", facts.Later, finding.RecordsMissing, func(s *Scene) {
+		s.OfZooKeeper()
+		s.Remove("data/orders-0")
+		s.Version = kafkaversion.Version{2, 8}
+	}},
 	{"ZooKeeper under KRaft", facts.No, finding.ModeMismatch, func(s *Scene) { s.OfZooKeeper(); s.Configure(Combined, "data") }},
 	{"ZooKeeper under 4.0", facts.No, finding.ModeMismatch, func(s *Scene) { s.OfZooKeeper(); s.Version = kafkaversion.Version{4} }},
 	{"KRaft under ZooKeeper", facts.No, finding.ModeMismatch, func(s *Scene) { s.Configure(ZooKeeper, "data") }},
-	{"migrated, with a new disk", facts.Yes, "", func(s *Scene) { s.NewDisk(); s.migrated(); s.Configure(Combined, "data", "new") }},
-	{"migrated, with a stray", facts.No, finding.PartitionStray, func(s *Scene) { s.migrated(); s.WriteMetadata(21); s.Configure(Combined, "data") }},
+	{"migrated with a new disk", facts.Yes, "", func(s *Scene) { s.NewDisk(); s.migrated(); s.Configure(Combined, "data", "new") }},
+	{"migrated with a stray", facts.No, finding.PartitionStray, func(s *Scene) { s.migrated(); s.WriteMetadata(21); s.Configure(Combined, "data") }},
 	{"reverted", facts.Yes, "", func(s *Scene) { s.migrated(); s.WriteMetadata(21); s.Configure(ZooKeeper, "data") }},
 	{"migrated or reverted", facts.Later, finding.PartitionStray, func(s *Scene) { s.migrated(); s.WriteMetadata(21) }},
 

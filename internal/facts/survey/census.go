@@ -360,7 +360,12 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	// one, the operator could never give it, and checkNewDisk checks its partitions instead. If the configuration lists
 	// all log dirs, any other one has already been reported as missing.
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
-	if unseen := d.Evidence.OnUnseenDisks; unseen != nil && !mayReplace && !d.Evidence.Broker.HasAllDirsFromConfig {
+	switch unseen := d.Evidence.OnUnseenDisks; {
+	case mayReplace, d.Evidence.Broker.HasAllDirsFromConfig:
+	case unseen != nil:
 		c.Report.MarkUnverified(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
+	// A disk without partitions of its own may still have a duplicate, or the checkpoints of one that was moved away.
+	case d.Evidence.DisksToAskFor() > 0:
+		c.Report.MarkUnverified(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s that you didn't give", node, text.Count(d.Evidence.DisksToAskFor(), "log dir")))
 	}
 }

@@ -40,7 +40,19 @@ func (q Partition) acceptFlags() advice.Command {
 // acceptLoss returns the choice that repeats this repair with --accept-loss. Every such choice comes from here, so
 // that each says what happens to records in remote storage.
 func (q Partition) acceptLoss(reason string) advice.Step {
-	return q.Commands.Apply(reason+q.surplusCaution()+q.remoteCaution(), q.acceptFlags()...)
+	return q.Commands.Apply(reason+q.surplusCaution()+q.remoteCaution()+q.diskCaution(), q.acceptFlags()...)
+}
+
+// diskCaution returns a sentence, with the full stop before it, if a missing directory may be on a disk that no file
+// mentions. Otherwise it returns "".
+func (q Partition) diskCaution() string {
+	mayHaveBeenMoved := func(r *survey.Replica) bool {
+		return r.DirectoryMissing() && r.LogDir.Evidence.HasHistory() && r.LogDir.Evidence.MayHaveUnknownDisks()
+	}
+	if !slices.ContainsFunc(q.Seen.Local(), mayHaveBeenMoved) {
+		return ""
+	}
+	return ". If the broker has more log dirs, first check again with all of them"
 }
 
 // recommendLoss adds --accept-loss as the last choice of a decision, and recommends it. reason is the text of

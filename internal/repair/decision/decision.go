@@ -95,6 +95,8 @@ type Decision struct {
 	// SurplusCaution is a sentence, with the full stop before it, about the intact records that AnswerFlags or IfOnlyBroker
 	// remove, or "". A command that combines several answers must repeat it.
 	SurplusCaution string
+	// DiskCaution is such a sentence about log dirs that weren't given. It is the same for all decisions that have one.
+	DiskCaution string
 	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
 	StartupLosesNoMore bool
 	// QuorumOf is the log dir whose metadata log the running controllers may replace, or nil.

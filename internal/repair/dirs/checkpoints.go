@@ -24,7 +24,9 @@ func CheckpointChanges(dirs []*facts.LogDir, partitions []*planned.Partition) (c
 		for _, kind := range logdir.Checkpoints {
 			old := d.Evidence.Listing.Checkpoint(kind)
 			usable := old.OK() || old.Absent()
-			if content, changed := editCheckpoint(d, kind, replicas); changed && usable {
+			edits := slices.Concat(ownEdits(kind, replicas), formerEdits(d, kind, partitions))
+			if len(edits) > 0 && usable {
+				content := editCheckpoint(old.Value.Sorted(), edits)
 				changes = append(changes, journal.Write(filepath.Join(d.Path, kind.String()), content))
 			}
 		}
@@ -32,21 +34,45 @@ func CheckpointChanges(dirs []*facts.LogDir, partitions []*planned.Partition) (c
 	return changes
 }
 
-// editCheckpoint returns a checkpoint of a log dir with the entries after the repair.
-func editCheckpoint(d *facts.LogDir, kind logdir.Kind, replicas []*planned.Replica) (content []byte, changed bool) {
-	entries := d.Evidence.Listing.Checkpoint(kind).Value.Sorted()
+// ownEdits returns the entries that the repair changes for the replicas in a log dir.
+func ownEdits(kind logdir.Kind, replicas []*planned.Replica) (edits []statefile.CheckpointEntry) {
 	for _, r := range replicas {
 		if offset := r.CheckpointAfter(kind); offset != r.Seen.Checkpointed(kind) {
-			entries = slices.DeleteFunc(entries, func(e statefile.CheckpointEntry) bool {
-				return e.Topic == r.Seen.Topic && e.Partition == r.Seen.Partition
-			})
-			changed = true
-			if offset > 0 {
-				entries = append(entries, statefile.CheckpointEntry{Topic: r.Seen.Topic, Partition: r.Seen.Partition, Offset: offset})
+			edits = append(edits, statefile.CheckpointEntry{Topic: r.Seen.Topic, Partition: r.Seen.Partition, Offset: offset})
+		}
+	}
+	return edits
+}
+
+// formerEdits returns the entries that the repair lowers for the replicas that were moved from a log dir to another
+// disk. The next check would otherwise take them for proof of a loss.
+func formerEdits(d *facts.LogDir, kind logdir.Kind, partitions []*planned.Partition) (edits []statefile.CheckpointEntry) {
+	for _, p := range partitions {
+		for _, r := range p.Given {
+			if !r.GetsOtherLog() || kind == logdir.KindLogStarts {
+				continue
+			}
+			for _, line := range r.Seen.Listing.FormerLines(kind) {
+				if offset := r.EntryAfter(kind, line.Offset); line.LogDir == d.Evidence.Listing && offset < line.Offset {
+					edits = append(edits, statefile.CheckpointEntry{Topic: r.Seen.Topic, Partition: r.Seen.Partition, Offset: offset})
+				}
 			}
 		}
 	}
-	return statefile.AppendOffsetCheckpoint(nil, entries), changed
+	return edits
+}
+
+// editCheckpoint returns the content of a checkpoint after some edits. An edit with the offset 0 removes the entry.
+func editCheckpoint(entries, edits []statefile.CheckpointEntry) []byte {
+	for _, edit := range edits {
+		entries = slices.DeleteFunc(entries, func(e statefile.CheckpointEntry) bool {
+			return e.Topic == edit.Topic && e.Partition == edit.Partition
+		})
+		if edit.Offset > 0 {
+			entries = append(entries, edit)
+		}
+	}
+	return statefile.AppendOffsetCheckpoint(nil, entries)
 }
 
 // restoreLogStarts returns the step for a damaged log-start-offset-checkpoint.

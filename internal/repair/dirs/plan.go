@@ -74,7 +74,7 @@ func Faults(report *facts.Report, d *facts.LogDir) (faults []*finding.Finding) {
 		}
 	}
 	for i := range report.Unverified {
-		if f := &report.Unverified[i]; f.File == d.Path || logdir.Parent(f.File) == filepath.Clean(d.Path) {
+		if f := &report.Unverified[i]; f.File == d.Path || logdir.Parent(finding.ShownPath(f)) == filepath.Clean(d.Path) {
 			faults = append(faults, f)
 		}
 	}
@@ -86,7 +86,7 @@ func Subject(d *facts.LogDir, f *finding.Finding) string {
 	if f.Code == finding.MetadataLogMissing {
 		return filepath.Join(d.Path, evidence.MetadataDir)
 	}
-	return f.File
+	return finding.ShownPath(f)
 }
 
 // fillsFor reports whether the operator has declared a new disk (--fill) that takes over the partitions which are

@@ -89,12 +89,14 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 	// Apart from giving up the lost offsets, the rewrite may restore records, or remove diverged or damaged ones.
 	fixesMore := slices.ContainsFunc(changed, func(l *rewrite.Log) bool { return l.NeedsRecords() || l.Replica.Damaged() })
 	// The records may still be in a compressed or renamed segment, in a spare directory on another machine, in a
-	// replica that wasn't given, or in remote storage.
+	// replica or a log dir that wasn't given, or in remote storage.
 	switch d := cmp.Or(pl.ask.MisnamedLogs(changed, lost), pl.ask.SpareElsewhere(lost)); {
 	case d != nil:
 		return d
 	case !pl.seen.AllSeen():
 		return pl.ask.UnseenReplica(first, lost, pl.in.Elections)
+	case leftNoBytes && first.Replica.LogDir != nil && first.Replica.LogDir.Evidence.DisksToAskFor() > 0:
+		return pl.ask.UnseenDisk(first, lost)
 	case pl.terms.Remote.AtStake() != nil:
 		return pl.ask.RemoteStorage(first.Replica, lost)
 	// A plain restart gives up the end that a crash has taken too, and no backup has those last seconds. Without leader epochs,

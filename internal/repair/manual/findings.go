@@ -114,6 +114,10 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		if d.Warning && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
 			a.askNewDisk(d, dir)
 		}
+	case finding.RecordsUncertain:
+		if f.Detail.DirectoryMissing {
+			a.askAboutAbsence(d, dir)
+		}
 	case finding.QuorumMismatch:
 		if d.Warning && survey.LacksVote(dir, *f) {
 			a.controllers().OfferRejoining(d, dir)
@@ -177,7 +181,8 @@ func offerToResetReadOffset(d *decision.Decision, f *finding.Finding) {
 // another controller or, if there is none, rebuilt metadata.
 func (a Adviser) askMissingLog(d *decision.Decision, dir *facts.LogDir) {
 	d.Choices = nil
-	mayBeFine := metadata.MayBeOnAnotherDisk(dir) && len(dir.Replicas) > 0
+	wasUsed := len(dir.Replicas) > 0 || dir.Evidence.HasHistory()
+	mayBeFine := metadata.MayBeOnAnotherDisk(dir) && wasUsed
 	askedCluster := a.Cluster.Leaders != nil || a.Cluster.Quorum != nil
 	switch {
 	case mayBeFine && !askedCluster: // most likely, this is one disk of several

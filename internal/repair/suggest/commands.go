@@ -103,6 +103,9 @@ func (c Commands) StatusWithConfig(reason string) advice.Step {
 
 // WithAllLogDirs returns the step that checks the disks of a broker that weren't given.
 func (c Commands) WithAllLogDirs() advice.Step {
+	if c.Store.ConfigPath() != "" { // the paths that the operator gave stand in for those in it
+		return advice.Do("check again with all log dirs of the broker. If a disk is gone for good, first take it out of log.dirs in " + c.Store.ConfigPath())
+	}
 	return advice.Do("check again with the broker's configuration, which lists all its log dirs",
 		c.WithTypedFlags(advice.Kafsck("status", "--config", "server.properties")))
 }

@@ -1,0 +1,211 @@
+//go:build unix
+
+package disks
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/topics/message"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestMain(m *testing.M) { os.Exit(fixture.Run(m)) }
+
+const (
+	perSegment = 2
+	futureName = ".0123456789abcdef0123456789abcdef-future"
+)
+
+// broker is a single KRaft node under construction. The first disk has the metadata log.
+type broker struct {
+	*scenes.Scene
+	random *rand.Rand
+	disks  []*disk
+	topics []*topic
+}
+
+type disk struct {
+	path string
+	id   cluster.UUID
+	// loaded are the lines of the logs that the broker last had here. The stale ones only stay if there are none.
+	loaded, stale, cleaned []batchtest.TopicPartitionOffset
+}
+
+// topic has one partition, which the broker last used on its home disk.
+type topic struct {
+	name        string
+	id          cluster.UUID
+	home, other *disk
+	isCompacted bool
+	// acknowledged is the end of the log as producers know it. survivors are the live offsets in its best directory.
+	acknowledged int64
+	survivors    []int64
+}
+
+type history struct {
+	name  string
+	write func(*broker, *topic)
+}
+
+var healthyHistories = []history{
+	{"stayed", func(b *broker, t *topic) { t.survivors = b.writeLog(t.home, t, 0, t.acknowledged) }},
+	{"moved while stopped", func(b *broker, t *topic) { t.survivors = b.writeLog(t.other, t, 0, t.acknowledged) }},
+	{"being moved by Kafka", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.home, t, 0, t.acknowledged)
+		b.writeLog(t.other, t, 0, perSegment)
+		b.Rename(t.dirOn(t.other), t.dirOn(t.other)+futureName)
+		t.other.loaded = append(t.other.loaded, t.line(perSegment))
+	}},
+	{"created again on another disk", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.home, t, 0, t.acknowledged)
+		t.other.stale = append(t.other.stale, t.line(t.acknowledged+100))
+	}},
+	{"compacted and moved while stopped", func(b *broker, t *topic) {
+		t.isCompacted = true
+		t.survivors = slices.Delete(b.writeLog(t.other, t, 0, t.acknowledged), perSegment, 2*perSegment)
+		for _, file := range b.Glob(t.dirOn(t.other) + "/" + batchtest.FileName(perSegment, ".*")) {
+			b.Remove(file)
+		}
+		t.home.cleaned = append(t.home.cleaned, t.line(t.acknowledged-perSegment))
+	}},
+}
+
+var accidents = []history{
+	{"moved while written", func(b *broker, t *topic) { t.survivors = b.writeLog(t.other, t, 0, t.acknowledged-perSegment) }},
+	{"deleted", func(*broker, *topic) {}},
+	{"moved while written and given up", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
+		b.writeLog(t.home, t, t.acknowledged, t.acknowledged)
+	}},
+	{"given up and then continued", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
+		b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged)
+	}},
+	{"moved in part", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.other, t, 0, t.acknowledged)
+		b.writeLog(t.home, t, 0, perSegment)
+	}},
+	{"copied in part", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.home, t, 0, t.acknowledged)
+		b.writeLog(t.other, t, 0, perSegment)
+	}},
+	{"copied before retention", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.home, t, t.acknowledged-2*perSegment, t.acknowledged)
+		b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
+	}},
+}
+
+// generate writes a broker whose first topic has the given history, and whose others are healthy.
+func generate(t *testing.T, seed uint64, first history) *broker {
+	b := &broker{Scene: scenes.New(t), random: rand.New(rand.NewPCG(seed, uint64(len(first.name))))}
+	b.Remove("data")
+	for i, path := range []string{"data", "second", "third"}[:2+seed%2] {
+		b.disks = append(b.disks, &disk{path: path, id: cluster.UUID{9, byte(i)}})
+	}
+	b.addTopic(first)
+	for range b.random.IntN(4) {
+		b.addTopic(healthyHistories[b.random.IntN(len(healthyHistories))])
+	}
+	isClean := b.random.IntN(2) == 0
+	for _, d := range b.disks {
+		b.writeDisk(d, isClean)
+	}
+	b.writeMetadata()
+	b.Configure(scenes.Combined, b.paths()...)
+	t.Chdir(b.Root)
+	return b
+}
+
+func (b *broker) addTopic(h history) {
+	order := b.random.Perm(len(b.disks))
+	t := &topic{
+		name:         fmt.Sprint("t", len(b.topics)),
+		id:           cluster.UUID{1, byte(len(b.topics))},
+		home:         b.disks[order[0]],
+		other:        b.disks[order[1]],
+		acknowledged: perSegment * (4 + b.random.Int64N(3)),
+	}
+	t.home.loaded = append(t.home.loaded, t.line(t.acknowledged))
+	b.topics = append(b.topics, t)
+	b.Logf("%s: %s, with the disks %s and %s", t.name, h.name, t.home.path, t.other.path)
+	h.write(b, t)
+}
+
+// writeLog writes a directory with a range of offsets, and returns those.
+func (b *broker) writeLog(d *disk, t *topic, start, end int64) (written []int64) {
+	p := &batchtest.Partition{Topic: t.name, TopicID: t.id}
+	for base := start; base < end; base += perSegment {
+		batch := batchtest.NewBatch(base, scenes.Written.UnixMilli(), batchtest.KV("a", "1"), batchtest.KV("b", "2"))
+		batch.ProducerID = 7
+		batch.ProducerEpoch = 0
+		batch.BaseSequence = int32(base)
+		p.Segments = append(p.Segments, batchtest.NewSegment(base, batch))
+		written = append(written, base, base+1)
+	}
+	if start == end {
+		p.Segments = append(p.Segments, batchtest.NewSegment(start))
+		p.Files = map[string][]byte{"leader-epoch-checkpoint": fmt.Appendf(nil, "0\n1\n0 %d\n", start)}
+	}
+	_, err := p.Write(b.At(d.path))
+	b.Must(err)
+	return written
+}
+
+func (b *broker) writeDisk(d *disk, isClean bool) {
+	watermarks := d.loaded
+	if watermarks == nil {
+		watermarks = d.stale
+	}
+	dir := batchtest.LogDir{NodeID: 1, ClusterID: scenes.OtherID, DirectoryID: d.id, Clean: isClean, Files: map[string][]byte{
+		"recovery-point-offset-checkpoint": batchtest.OffsetCheckpoint(d.loaded...),
+		"replication-offset-checkpoint":    batchtest.OffsetCheckpoint(watermarks...),
+		"cleaner-offset-checkpoint":        batchtest.OffsetCheckpoint(d.cleaned...),
+	}}
+	b.Must(dir.Write(b.At(d.path)))
+}
+
+func (b *broker) writeMetadata() {
+	var ids [][16]byte
+	for _, d := range b.disks {
+		ids = append(ids, d.id)
+	}
+	registration := message.Named(message.Metadata(), "RegisterBrokerRecord").New(3)
+	registration.Get("brokerId").Int = 1
+	registration.Get("brokerEpoch").Int = 7
+	registration.Get("incarnationId").Bytes = ids[0][:]
+	message.SetUUIDs(registration.Get("logDirs"), ids)
+	records := []cluster.Record{registration}
+	for _, t := range b.topics {
+		state := &cluster.Partition{Replicas: []int32{1}, ISR: []int32{1}, Leader: 1, Directories: []cluster.UUID{t.home.id}}
+		records = append(records, cluster.TopicRecord(t.name, t.id), cluster.PartitionRecord(t.id, 0, state))
+		if t.isCompacted {
+			records = append(records, cluster.TopicConfigRecord(t.name, "cleanup.policy", "compact"))
+		}
+	}
+	b.WriteMetadata(21, records...)
+}
+
+func (b *broker) paths() []string { return b.subset(1<<len(b.disks) - 1) }
+
+// subset returns the paths of the disks whose bits are set.
+func (b *broker) subset(bits int) (paths []string) {
+	for i, d := range b.disks {
+		if bits&(1<<i) != 0 {
+			paths = append(paths, d.path)
+		}
+	}
+	return paths
+}
+
+func (t *topic) dirOn(d *disk) string { return d.path + "/" + t.name + "-0" }
+
+func (t *topic) line(offset int64) batchtest.TopicPartitionOffset {
+	return batchtest.TopicPartitionOffset{Topic: t.name, Offset: offset}
+}

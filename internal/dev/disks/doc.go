@@ -1,0 +1,5 @@
+// Package disks tests the advice for a broker with several log dirs, between which partitions were moved.
+//
+// Each generated partition has a *history*, such as a move by hand or by Kafka. An operator gives kafsck status any subset
+// of the log dirs, and follows its advice. With the tag kafka, a real broker writes and loads such files.
+package disks

@@ -1,0 +1,71 @@
+//go:build kafka && unix
+
+package disks
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/oracle"
+	"github.com/kafsck/kafsck/internal/dev/raw"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
+)
+
+func TestMovesBetweenTheDisksOfARealBroker(t *testing.T) {
+	s := &scenes.Scene{T: t, Root: t.TempDir()}
+	o := operator{t, t.Context}
+	first := s.At("first")
+	second := s.At("second")
+	topics := []oracle.Topic{{Name: "metrics", Partitions: 1}}
+	records := func(count int) oracle.Produce { return oracle.Produce{Topic: "metrics", Count: count} }
+	broker := oracle.Open(t).ClusterUp(oracle.BrokerOpts{Format: true, Create: topics, Properties: map[string]string{
+		"log.segment.delete.delay.ms":                   "100",
+		"log.initial.task.delay.ms":                     "0",
+		"log.flush.offset.checkpoint.interval.ms":       "200",
+		"replica.high.watermark.checkpoint.interval.ms": "200",
+	}}, first+","+second)
+	s.Write("server.properties", string(raw.Read(broker.Config(0))))
+	t.Chdir(s.Root)
+	awaitWatermark := func(disk string, offset int64) {
+		oracle.Wait(t, "the checkpoint", func() bool {
+			return raw.Noted(filepath.Join(disk, "metrics-0"), "replication-offset-checkpoint") == offset
+		})
+	}
+	moveByKafka := func(disk string) {
+		broker.MoveToDisk("metrics", disk)
+		oracle.Wait(t, "the end of the move", func() bool {
+			if output, exit := o.kafsck("status", first, second); exit == exitDamage {
+				t.Errorf("during a move:\n%s", output)
+			}
+			return raw.Exists(filepath.Join(disk, "metrics-0")) && len(s.Glob("*/metrics-0*")) == 1
+		})
+	}
+
+	// The second disk keeps a high watermark of 500, although the topic was created again with fewer records.
+	broker.Produce(records(500))
+	moveByKafka(second)
+	awaitWatermark(second, 500)
+	moveByKafka(first)
+	broker.Delete("metrics")
+	oracle.Wait(t, "the deletion", func() bool { return len(s.Glob("*/metrics-0*")) == 0 })
+	broker.Create(topics, records(120))
+	moveByKafka(first)
+	broker.StopNode(0)
+	for _, given := range [][]string{{first}, {second}, {first, second}} {
+		o.expectNoAlarm(given...)
+	}
+
+	// Between disks, mv copies and deletes, so the broker appends to a deleted file.
+	broker.StartNode(0)
+	s.Must(os.CopyFS(s.At("second/metrics-0"), os.DirFS(s.At("first/metrics-0"))))
+	s.Remove("first/metrics-0")
+	broker.Produce(records(20))
+	awaitWatermark(first, 140)
+	broker.KillNode(0)
+	o.followAdvice(first)
+	broker.StartNode(0)
+	if got := broker.Read("metrics")["metrics-0"]; got.Records != 120 || got.EndOffset != 140 {
+		t.Errorf("want the 120 copied records, and no reused offset: %+v", got)
+	}
+}

@@ -1,0 +1,99 @@
+//go:build unix
+
+package disks
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/raw"
+	"github.com/kafsck/kafsck/internal/dev/scenes"
+)
+
+func (b *broker) operator() operator { return operator{b.T, b.Context} }
+
+func forEachBroker(t *testing.T, histories []history, test func(*broker)) {
+	for _, h := range histories {
+		for seed := range fixture.Seeds(t, 4) {
+			t.Run(fmt.Sprint(h.name, "/", seed), func(t *testing.T) { test(generate(t, seed, h)) })
+		}
+	}
+}
+
+func TestNoSubsetOfAHealthyBrokerIsDamaged(t *testing.T) {
+	forEachBroker(t, healthyHistories, func(b *broker) {
+		fixture.RequireUnchanged(b.T, b.Root)
+		for bits := 1; bits < 1<<len(b.disks); bits++ {
+			b.operator().expectNoAlarm(b.subset(bits)...)
+			b.operator().followAdvice(b.subset(bits)...)
+		}
+	})
+}
+
+func TestOnlyTheWholeBrokerMayStartOrAcceptALoss(t *testing.T) {
+	forEachBroker(t, accidents, func(b *broker) {
+		for bits := 1; bits < 1<<len(b.disks)-1; bits++ {
+			given := b.subset(bits)
+			a := b.operator().status(given...)
+			if givesUp := strings.Contains(a.Command, "--accept-loss"); a.Start == "yes" || givesUp {
+				b.Errorf("%v: %+v", given, a)
+			}
+		}
+		if output, exit := b.operator().kafsck("sanity-check", b.paths()...); exit != exitDamage {
+			b.Errorf("exit %d:\n%s", exit, output)
+		}
+	})
+}
+
+// A plain start serves at most the survivors.
+func TestAdviceKeepsAllSurvivorsAndReusesNoOffset(t *testing.T) {
+	forEachBroker(t, accidents, func(b *broker) {
+		bits := 1 + b.random.IntN(1<<len(b.disks)-1)
+		given := b.subset(bits)
+		// Without the metadata log, status may ask about other brokers. The operator answers with the node's configuration.
+		if lacksMetadata := bits&1 == 0; lacksMetadata && b.operator().status(given...).Command == "" {
+			given = []string{"--config", b.Config}
+		}
+		b.operator().followAdvice(given...)
+		b.operator().expectNoAlarm(b.paths()...)
+		for _, topic := range b.topics {
+			dirs := b.Glob("*/" + topic.name + "-0")
+			if len(dirs) != 1 {
+				b.Fatalf("%s has the directories %v", topic.name, dirs)
+			}
+			if got, end := recordsIn(dirs[0]); !slices.Equal(got, topic.survivors) || end < topic.acknowledged {
+				b.Errorf("%s has %v and ends at %d, want %v and %d", dirs[0], got, end, topic.survivors, topic.acknowledged)
+			}
+		}
+	})
+}
+
+func TestAMovedDirectoryCannotBeGivenUp(t *testing.T) {
+	s := scenes.New(t)
+	s.Incident("jbod", "d1", "d2")
+	s.Rename("d1/solo-1", "d2/solo-1")
+	output, exit := operator{t, s.Context}.kafsck("repair --apply --accept-loss solo-1 --keep-in", s.At("out"), s.At("d1"))
+	if exit != 1 || !strings.Contains(output, "that you didn't give") || raw.Exists(s.At("d1/solo-1")) {
+		t.Errorf("exit %d: %s", exit, output)
+	}
+}
+
+// recordsIn returns the offsets of the records in a directory, and the end of its log, without kafsck's decoder.
+func recordsIn(dir string) (offsets []int64, end int64) {
+	const length, lastOffsetDelta, recordCount = 8, 23, 57 // positions in a batch
+	for _, log := range raw.Files(dir, ".log") {
+		end = raw.BaseOf(log)
+		for batch := raw.Read(log); len(batch) > 0; batch = batch[12+binary.BigEndian.Uint32(batch[length:]):] {
+			base := int64(binary.BigEndian.Uint64(batch))
+			for i := range int64(binary.BigEndian.Uint32(batch[recordCount:])) {
+				offsets = append(offsets, base+i)
+			}
+			end = base + int64(binary.BigEndian.Uint32(batch[lastOffsetDelta:])) + 1
+		}
+	}
+	return offsets, end
+}

@@ -1,0 +1,79 @@
+//go:build unix
+
+package disks
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/pasted"
+)
+
+const exitDamage = 3
+
+// operator runs kafsck in a directory that has the broker's server.properties.
+type operator struct {
+	*testing.T
+	context func() context.Context
+}
+
+type answer struct {
+	Start, State, Command, Reason string
+}
+
+func (o operator) kafsck(command string, args ...string) (output string, exit int) {
+	var stdout, stderr bytes.Buffer
+	exit = cmd.Run(o.context(), append(strings.Fields(command), args...), cmd.Streams{Out: &stdout, Err: &stderr})
+	return stderr.String() + stdout.String(), exit
+}
+
+func (o operator) status(args ...string) (a answer) {
+	o.Helper()
+	output, _ := o.kafsck("status -f json", args...)
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &a); err != nil {
+		o.Fatal(err, output)
+	}
+	return a
+}
+
+// expectNoAlarm requires that the commands which read whole log dirs find no damage.
+func (o operator) expectNoAlarm(args ...string) {
+	o.Helper()
+	for _, command := range []string{"status --quick", "status --full", "sanity-check", "dump -f table"} {
+		if output, exit := o.kafsck(command, args...); exit != 0 {
+			o.Errorf("%s %v exits with %d:\n%s", command, args, exit, output)
+		}
+	}
+}
+
+// followAdvice runs each advised command until status allows the startup.
+func (o operator) followAdvice(args ...string) {
+	o.Helper()
+	for range 8 {
+		a := o.status(args...)
+		o.Logf("status %v: %+v", args, a)
+		command := strings.ReplaceAll(a.Command, "OUT", "'"+filepath.Join(o.TempDir(), "out")+"'")
+		switch words := pasted.Words(command); {
+		case a.Start == "yes":
+			return
+		case len(words) == 0:
+			o.Fatal("the advice has no command")
+		case words[0] != "kafsck":
+			if output, err := exec.CommandContext(o.context(), "sh", "-c", command).CombinedOutput(); err != nil {
+				o.Fatalf("%v: %s", err, output)
+			}
+		case words[1] == "status":
+			args = words[2:]
+		default:
+			o.Log(o.kafsck(words[1], words[2:]...))
+		}
+	}
+	o.Fatal("the advice doesn't end")
+}
