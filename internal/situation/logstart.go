@@ -108,15 +108,21 @@ func certaintyOfLine(p *logdir.Partition, offset int64) Certainty {
 	return StartPastEnd
 }
 
-// isFirstEpochOfLog reports whether the log explains by itself why its epochs begin at an offset. Either the earlier messages have
-// the format v0 or v1, which has no epochs, or there are none, as in a follower that has fetched a compacted log.
+// isFirstEpochOfLog reports whether the log explains by itself why its epochs begin at an offset. Either the earlier batches have
+// no epoch, or there are none, as in a follower that has fetched a compacted log.
 func isFirstEpochOfLog(p *logdir.Partition, offset int64) bool {
 	earlier := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset >= offset })
 	if earlier == 0 {
 		return false
 	}
 	first := p.Segments[earlier-1].Log.FirstHeader()
-	return first != nil && (first.IsLegacy() || earlier == 1 && first.BaseOffset() >= offset)
+	if first == nil {
+		return false
+	}
+	// The log cleaner of Kafka 4 converts v0 and v1 messages to v2 batches with the epoch −1.
+	hasNoEpoch := first.IsLegacy() || first.PartitionLeaderEpoch < 0
+	hasNoEarlierBatch := earlier == 1 && first.BaseOffset() >= offset
+	return hasNoEpoch || hasNoEarlierBatch
 }
 
 // Known reports whether any file shows the offset, if only the leader epochs.
