@@ -88,3 +88,10 @@ func TestARemoteFormerLeaderIsNotExpectedToDropRecords(t *testing.T) {
 	r := afterLostElection(t).digest(1).acceptLoss().plan().replica(1)
 	repairtest.Equal(t, "it drops records", r.Log.Terms.RecordsInAcceptedHoles(r.Seen) != nil, false)
 }
+
+func TestThePlanNamesATailThatThePreferredCopyLacks(t *testing.T) {
+	s := zooKeeper(t, "abc", "axcde").prefer(0)
+	repairtest.Mentions(t, firstOf(t, s.plan().Steps).Text, "keep its own offsets 3 to 4", true)
+	s.repair().logs("abc", "abcde")
+	repairtest.Mentions(t, firstOf(t, zooKeeper(t, "abc", "axc").prefer(0).plan().Steps).Text, "keep", false)
+}

@@ -175,6 +175,9 @@ func (l *Log) Text(from []string) string {
 	case base != l.Replica:
 		does = append(does, "copy the log of "+base.Title())
 	}
+	if tail := l.keptPastPreferred(); tail != nil {
+		does = append(does, fmt.Sprintf("keep its own %s after the end of the preferred copy", tail))
+	}
 	switch {
 	case repaired.Restored != nil && len(from) > 0:
 		does = append(does, fmt.Sprintf("restore %s from %s", repaired.Restored, text.List(from, "and")))
@@ -212,6 +215,22 @@ func (l *Log) Text(from []string) string {
 		does = append(does, "correct the segments without a timestamp")
 	}
 	return cmp.Or(strings.Join(does, ", "), "remove bytes that are no part of the log, such as garbage or repeated batches")
+}
+
+// keptPastPreferred returns the offsets after the end of the preferred copy at which the replica keeps its own batches.
+// --prefer only decides where the copies differ, so the new log can be longer than that copy.
+func (l *Log) keptPastPreferred() offsets.Spans {
+	preferred := l.Partition.Preferred
+	if preferred == nil || l.Target.BaseCopy == &l.Replica.Copy {
+		return nil
+	}
+	var kept []offsets.Span
+	for _, piece := range l.Target.Between(preferred.IntactEnd(), l.Target.End) {
+		if piece.Source == &l.Replica.Copy {
+			kept = append(kept, piece.Span)
+		}
+	}
+	return offsets.Union(kept...)
 }
 
 // SurplusText describes the surplus records that a new log lacks.
