@@ -122,6 +122,8 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 			return FitToPlace(s, NoteIfStartupRebuilds(s, step, []string{t.First}))
 		case needsLog && p != nil && p.Unread() != nil: // the log may be among the files that could not be read
 			return advice.MakeReadable()
+		case needsLog && t.Reading == store.NoLog && situation.IsInUse(d):
+			return because(t.First+" has no .log", checkStartup(&fault{store: s, logDir: d}))
 		case situation.IsInUse(d): // a log may be missing there because the broker has deleted it
 		case needsLog, t.Reading == store.IndexAlone: // IndexAlone is an index without its log that fails no run
 			return addMissingLogs()
