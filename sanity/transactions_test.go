@@ -3,6 +3,7 @@ package sanity
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -118,5 +119,18 @@ func TestALateEntryMustBeForItsMarker(t *testing.T) {
 	c, index := newIndexCheck(t.Context(), s, p, situation.Of(p), Options{}), p.Segments[0].TxnIndex.Path
 	if !c.txnIndexHas(index, 1) || c.txnIndexHas(index, 3) {
 		t.Error("only the marker at offset 1 has an entry")
+	}
+}
+
+func TestASurveyAsksTheModelAboutAPurgedOpenTransaction(t *testing.T) {
+	for logStart, skipsModel := range map[int64]bool{0: true, 1: false} {
+		p := newCheckOf(t, "Ap", logStartAt(logStart))
+		p.checker.surveying = true
+		p.endOffset = 2
+		p.partitionState = new(evidence.PartitionState)
+		p.producers.begin(p.producers.add(1), &batchSummary{base: 0}, "")
+		if got := p.recoversUnchanged(p.startupOptions()); got != skipsModel {
+			t.Errorf("with the log start %d, the model is skipped: %t", logStart, got)
+		}
 	}
 }

@@ -91,7 +91,7 @@ func TestARemoteFormerLeaderIsNotExpectedToDropRecords(t *testing.T) {
 
 func TestThePlanNamesATailThatThePreferredCopyLacks(t *testing.T) {
 	s := zooKeeper(t, "abc", "axcde").prefer(0)
-	repairtest.Mentions(t, firstOf(t, s.plan().Steps).Text, "keep its own offsets 3 to 4", true)
+	repairtest.Mentions(t, firstOf(t, s.plan().Steps).Text, "keep its own offsets 3-4", true)
 	s.repair().logs("abc", "abcde")
 	repairtest.Mentions(t, firstOf(t, zooKeeper(t, "abc", "axc").prefer(0).plan().Steps).Text, "keep", false)
 }
