@@ -93,12 +93,15 @@ func RenameDir(from, to string) Step {
 	return Change("rename the directory", append(failIfExists(to), Run("mv").Paths(from, to))...)
 }
 
+// InstallationID is in the temporary name that ReplaceDir gives its copy, where a broker would put a random id.
+const InstallationID = "00000000000000000000000000000000"
+
 // ReplaceDir replaces the partition directory dir by a copy of source. It moves the old directory into keep, which it
 // creates. keep is "" if there is no old one.
 //
 // The copy's temporary name ends in -delete, so if copying is interrupted, the broker removes the incomplete directory.
 func ReplaceDir(dir, source, keep string) Step {
-	temporary := dir + ".00000000000000000000000000000000-delete"
+	temporary := dir + "." + InstallationID + "-delete"
 	// With "/.", cp fills the existing directory, so the operator can repeat a cp that has failed.
 	contents := Path(source)
 	contents.syntax = "/."

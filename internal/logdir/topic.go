@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
 )
 
 // Marker is the suffix of a partition directory's name, as in orders-0.ID-delete. It says why the directory is not in
@@ -44,6 +46,11 @@ func (p PartitionDir) String() string {
 // IsMetadata reports whether this is the metadata log, which has other rules:
 // KRaft snapshots replace its oldest records.
 func (p PartitionDir) IsMetadata() bool { return p.Topic == MetadataTopic && p.Marker == NoMarker }
+
+// IsBeingInstalled reports whether this is the temporary name from advice.ReplaceDir, which only looks like a deletion.
+func (p PartitionDir) IsBeingInstalled() bool {
+	return p.Marker == Delete && p.UniqueID == advice.InstallationID
+}
 
 // MaybeTruncated reports whether the topic may have been shortened.
 func (p PartitionDir) MaybeTruncated() bool {

@@ -26,7 +26,7 @@ func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
 }
 
 func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {
-	o := zooKeeper(t, "ab|c").write(segmentFile(0, 9, ".log.gz"), garbage).plan()
+	o := zooKeeper(t, "ab|cd").zero(0, 3).write(segmentFile(0, 9, ".log.gz"), garbage).plan()
 	changed := []*rewrite.Log{o.replica(0).Log}
 	repairtest.Rows[offsets.Span, bool]{
 		"the end is lost":            {offsets.Span{First: 3, Last: -1}, true},

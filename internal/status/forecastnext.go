@@ -89,7 +89,7 @@ func (f *Forecast) beforeStart() advice.Step {
 			". To repair that, first turn off automatic restarts, and then shut the broker down cleanly"
 	case ofPartition && rebuildsMissingIndex(cause):
 		step.Why = f.Reason + ". Kafka 2.3 or newer rebuilds it at startup, but an older broker may use an empty index, so it is safer to rebuild it first"
-	case ofPartition && cause.Code == finding.PartitionDelete: // this is usually intended
+	case ofPartition && cause.Code == finding.PartitionDelete && isDeletion(cause): // this is usually intended
 		step.Why = "startup would finish deleting each directory that ends in -delete. Don't start the broker until you know that this is intended"
 	case ofPartition && cause.FailsStartup && cause.Code == finding.LoadFails: // the title of this code gives no reason
 		step.Why = notYet + "startup would fail at " + cause.Partition + " with the exception shown above"

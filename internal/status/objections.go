@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -43,6 +44,9 @@ func (o *objection) isAboutDeletion() bool {
 
 // isDeletion reports whether a problem is a -delete directory, or .deleted segments.
 func isDeletion(p *repair.Remedy) bool {
+	if evidence.IsUnfinishedInstallation(p.Finding) {
+		return false
+	}
 	return p.Code == finding.PartitionDelete || p.Code == finding.SegmentsTruncated
 }
 
@@ -95,7 +99,7 @@ func hiddenBehind(objections []*objection) (hidden []*objection) {
 // explainDeletions gives the objections about several -delete directories one reason, which counts them.
 func explainDeletions(objections []*objection) {
 	isOther := func(o *objection) bool {
-		return o.problem == nil || o.problem.Code != finding.PartitionDelete || o.Refutes
+		return !o.isAboutDeletion() || o.problem.Code != finding.PartitionDelete || o.Refutes
 	}
 	deletions := slices.DeleteFunc(slices.Clone(objections), isOther)
 	if len(deletions) < 2 {
@@ -215,6 +219,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return p.Replica.RetentionGuess.Qualify(fmt.Sprintf("a damaged index makes records look expired, so %s would lose %s at startup", name, records)), true
 	case p.Lost && noIntactCopy:
 		return fmt.Sprintf("%s would lose %s at startup%s", name, records, intactPart(p)), true
+	case evidence.IsUnfinishedInstallation(p.Finding):
+		return p.Finding.Message + ", so startup would delete the copy", true
 	case p.Code == finding.PartitionDelete:
 		dir, _ := logdir.ParsePartitionDir(name)
 		return aboutDeleted(fmt.Sprintf("the deleted partition %s-%d", dir.Topic, dir.Partition)), false

@@ -11,6 +11,9 @@
 //	compare  decide whether each offset is held, lost or unknown (packages align and verdict)
 //	report   add findings with the codes replica-incomplete, replica-diverged and replica-behind
 //
+// A spare is a copy in a given log dir that no broker uses: a directory such as orders-0.bak, or loose logs such as
+// the NAME.log.1 of logrotate.
+//
 // A segment that wasn't read counts as intact, and a gap in it as the result of compaction. So a quick
 // check may miss a loss, but it never reports a false one.
 package survey

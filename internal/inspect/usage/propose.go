@@ -49,7 +49,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		}
 		u.free = append(u.free, c)
 	}
-	if p.ParsedName.Marker == logdir.Delete && !running {
+	if p.ParsedName.Marker == logdir.Delete && !p.ParsedName.IsBeingInstalled() && !running {
 		add(rankUnused, Deleting, paths(p.Files()), l.segments...)
 		u.free[0].wholeDir = true
 		return

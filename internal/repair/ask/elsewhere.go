@@ -94,7 +94,7 @@ func (q Partition) SpareElsewhere(lost offsets.Spans) *decision.Decision {
 	for _, r := range q.Seen.Replicas {
 		if has := r.Spare.Intersect(offsets.Union(lost...)); has != nil {
 			d := q.RepairElsewhere(r, has)
-			d.Situation = fmt.Sprintf("only another directory on %s has %s of %s", r.Title(), has, q.Seen.Name)
+			d.Situation = fmt.Sprintf("only an unused copy on %s has %s of %s", r.Title(), has, q.Seen.Name)
 			d.Choices = append(d.Choices, q.acceptLoss("accept their loss"))
 			return d
 		}

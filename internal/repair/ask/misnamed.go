@@ -2,8 +2,8 @@ package ask
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts/survey"
@@ -25,14 +25,12 @@ import (
 //	450.log      it has the right name, but is still compressed
 //	451.log      its batches begin at offset 450, below the base offset in its name
 type misnamedLog struct {
-	name string
-	// compression is a format such as "gzip", or "" for a plain file.
-	compression string
+	survey.PossibleCopy
 	// rightName is only set if the base offset in the name is wrong.
 	rightName string
 }
 
-// MisnamedLogs searches the replicas that the repair would change for a misnamed file that may have the lost offsets.
+// MisnamedLogs searches the possible copies, and the replicas that the repair would change, for a file with the lost offsets.
 // It returns the decision to restore that file before any records are given up, or nil if there is none.
 func (q Partition) MisnamedLogs(changed []*rewrite.Log, lost offsets.Spans) *decision.Decision {
 	sought := slices.Clone(lost)
@@ -43,7 +41,7 @@ func (q Partition) MisnamedLogs(changed []*rewrite.Log, lost offsets.Spans) *dec
 	}
 	for _, l := range changed {
 		r := l.Replica
-		if logs := slices.Concat(ignoredLogs(r, sought), misreadLogs(r, sought)); len(logs) > 0 {
+		if logs := slices.Concat(q.possibleCopies(sought), misreadLogs(r, sought)); len(logs) > 0 {
 			return q.restoreFirst(r, logs, lost)
 		}
 	}
@@ -52,20 +50,15 @@ func (q Partition) MisnamedLogs(changed []*rewrite.Log, lost offsets.Spans) *dec
 
 // restoreFirst returns the decision that recommends restoring the first of the logs.
 func (q Partition) restoreFirst(r *survey.Replica, logs []misnamedLog, lost offsets.Spans) *decision.Decision {
-	brief, instruction := logs[0].remedy(r.Path)
-	if len(logs) > 1 {
-		instruction += ". The directory has " + text.Count(len(logs)-1, "more such file")
-	}
-	restore := advice.Change(instruction)
-	restore.More = []advice.Step{advice.Do("afterwards, repeat this check")}
+	brief, restore := q.remedyForFirst(logs)
 	giveUp := q.acceptLoss("only if neither that file nor a backup has the records, accept their loss")
 	return &decision.Decision{
 		Kind:           decision.Lost,
 		Path:           r.Path,
 		RecordsAtStake: countOf(lost),
 		Copies:         decision.CopyStates(q.Seen),
-		MisnamedLog:    logs[0].name,
-		Situation:      fmt.Sprintf("no replica has %s, but they may be in %s, which a broker can't use as it is", lost, logs[0].name),
+		MisnamedLog:    logs[0].Name,
+		Situation:      fmt.Sprintf("no replica has %s, but they may be in %s, which a broker can't use as it is", lost, logs[0].Name),
 		Choices:        []advice.Step{restore, q.fromBackup(), giveUp},
 		Advice:         brief + " first",
 		ShortAdvice:    brief,
@@ -73,28 +66,73 @@ func (q Partition) restoreFirst(r *survey.Replica, logs []misnamedLog, lost offs
 	}
 }
 
-// remedy says what to do with the file, in a few words and in full.
-func (m misnamedLog) remedy(dir string) (brief, instruction string) {
-	const segmentName = "just the 20-digit base offset and .log"
-	path := filepath.Join(dir, m.name)
-	switch {
-	case m.compression != "":
-		return "decompress the segment", fmt.Sprintf("decompress the %s file %s. The name of the result must be %s", m.compression, path, segmentName)
-	case m.rightName != "":
-		return "rename the segment", fmt.Sprintf("rename %s to %s, and also rename any indexes that have the same wrong number", path, m.rightName)
+// RecommendPossibleCopy replaces the recommendation of a decision about a loss, if a file may still have the records.
+func (q Partition) RecommendPossibleCopy(d *decision.Decision) {
+	logs := q.possibleCopies(offsets.Spans{offsets.All})
+	if logs == nil {
+		return
 	}
-	return "rename the segment", fmt.Sprintf("rename %s, so that its name is %s", path, segmentName)
+	brief, restore := q.remedyForFirst(logs)
+	d.Recommend(advice.ToRestore, restore)
+	d.MisnamedLog = logs[0].Name
+	d.Advice = brief + " first"
+	d.ShortAdvice = brief
+	d.AdviceIsLastChoice = false
+	d.AnswerFlags = nil
 }
 
-// ignoredLogs returns the files that a broker doesn't load, for the first range of lost offsets that has any.
-func ignoredLogs(r *survey.Replica, lost offsets.Spans) (found []misnamedLog) {
-	for _, span := range lost {
-		for _, name := range r.Listing.IgnoredLogs(span.First, span.Last) {
-			compression := packed.Compression(r.Listing.FS(), filepath.Join(r.Path, name))
-			found = append(found, misnamedLog{name: name, compression: compression})
-		}
-		if found != nil {
-			break
+// remedyForFirst says what to do with the first of the files, in a few words and as a step.
+func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice.Step) {
+	first := logs[0]
+	replica := q.Seen.Local()[0]
+	mayBeUnrelated := first.Kind == survey.UnidentifiedLog || first.Kind == survey.Archive
+	needsBackup := first.Kind == survey.Archive || mayBeUnrelated && replica.DirectoryMissing()
+	brief, instruction := first.remedy(replica.Path)
+	if needsBackup {
+		instruction = fmt.Sprintf("only if %s has records of %s, put its logs into BACKUP/%[2]s, uncompressed and under their original names, and restore them",
+			first.Path, q.Seen.Name)
+	}
+	if len(logs) > 1 {
+		instruction += ". kafsck has found " + text.Count(len(logs)-1, "more such file")
+	}
+	step = advice.Change(instruction)
+	if needsBackup {
+		step = q.Commands.Apply(instruction, advice.Run("--from").With(advice.Placeholder("BACKUP"))...)
+	}
+	if mayBeUnrelated {
+		step.More = append(step.More, advice.Do("if the file doesn't have the missing records, move it out of the log dir"))
+	}
+	step.More = append(step.More, advice.Do("afterwards, repeat this check"))
+	return brief, step
+}
+
+// remedy says what to do with the file, in a few words and in full. dir is the directory of a replica.
+func (m misnamedLog) remedy(dir string) (brief, instruction string) {
+	const segmentName = "just the 20-digit base offset and .log"
+	switch {
+	case m.Kind == survey.UnidentifiedLog, m.Kind == survey.Archive:
+		return "identify the file", fmt.Sprintf("only if you know that %s comes from %s, move it there under an unused name such as %s.copy1",
+			m.Path, dir, logdir.FileName(m.ParsedName.BaseOffset, logdir.KindLog))
+	case m.Kind == survey.UnreadableSpare:
+		return "make the copy readable", "make " + m.Path + " readable"
+	case m.Kind == survey.CompressedSpare:
+		// gunzip would turn NAME.log.gz into NAME.log.
+		name := strings.TrimSuffix(m.Name, ".gz") + ".copy"
+		return "decompress the copy", fmt.Sprintf("decompress the %s file %s to a new file beside it, such as %s, and move the compressed file out of the log dir. "+
+			"Don't overwrite the .log, which may have other records", m.Compression, m.Path, name)
+	case m.Compression != "":
+		return "decompress the segment", fmt.Sprintf("decompress the %s file %s. The name of the result must be %s", m.Compression, m.Path, segmentName)
+	case m.rightName != "":
+		return "rename the segment", fmt.Sprintf("rename %s to %s, and also rename any indexes that have the same wrong number", m.Path, m.rightName)
+	}
+	return "rename the segment", fmt.Sprintf("rename %s, so that its name is %s", m.Path, segmentName)
+}
+
+// possibleCopies returns the files that a broker doesn't load, and that may have some of the lost offsets.
+func (q Partition) possibleCopies(lost offsets.Spans) (found []misnamedLog) {
+	for _, c := range q.Seen.PossibleCopies {
+		if slices.ContainsFunc(lost, c.Offsets.Touches) {
+			found = append(found, misnamedLog{PossibleCopy: c})
 		}
 	}
 	return found
@@ -108,9 +146,9 @@ func misreadLogs(r *survey.Replica, lost offsets.Spans) (found []misnamedLog) {
 			continue
 		}
 		if compression := packed.Compression(log.FS(), log.Path); compression != "" {
-			found = append(found, misnamedLog{name: log.Name, compression: compression})
+			found = append(found, misnamedLog{PossibleCopy: survey.PossibleCopy{Entry: log, Kind: survey.RenamedSegment, Compression: compression}})
 		} else if name := rightNameOf(r, &log, lost); name != "" {
-			found = append(found, misnamedLog{name: log.Name, rightName: name})
+			found = append(found, misnamedLog{PossibleCopy: survey.PossibleCopy{Entry: log, Kind: survey.RenamedSegment}, rightName: name})
 		}
 	}
 	return found

@@ -163,12 +163,12 @@ func Preferable(p *survey.Partition) []*survey.Replica {
 	return copies
 }
 
-// BackupPaths returns the directories of the partition's backups. A suggested command that doesn't get them would lose
+// BackupPaths returns the paths of the partition's backups. A suggested command that doesn't get them would lose
 // the records that only they have.
 func BackupPaths(p *survey.Partition) (paths []string) {
 	for _, r := range p.Replicas {
 		if r.Backup && r.Listing != nil {
-			paths = append(paths, r.Path)
+			paths = append(paths, r.Paths()...)
 		}
 	}
 	return paths

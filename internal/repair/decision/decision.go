@@ -74,7 +74,7 @@ type Decision struct {
 	Look advice.Step
 	// Fetch are the segments that the operator must copy here from other machines.
 	Fetch []RemoteSegment
-	// MisnamedLog is the name of a compressed or renamed segment in Path that may have the records, or "".
+	// MisnamedLog is the name of a compressed, renamed or misplaced file that may have the records, or "".
 	MisnamedLog string
 	// RemoteGap means that the missing records are between remote segments, where no repair can restore or give them up.
 	RemoteGap bool

@@ -143,10 +143,10 @@ func isForeign(d *facts.LogDir, path string) bool {
 	return isUnknown && d.Evidence.LookInto(path).Harmless()
 }
 
-// isNeededSpare reports whether a directory is a spare copy, such as orders-0.bak, of a partition that
+// isNeededSpare reports whether a directory is or holds a spare copy, such as orders-0.bak, of a partition that
 // waits for a decision.
 func isNeededSpare(partitions []*planned.Partition, path string) bool {
-	return slices.ContainsFunc(partitions, func(p *planned.Partition) bool { return p.Pending != nil && slices.Contains(p.Seen.Spares, path) })
+	return slices.ContainsFunc(partitions, func(p *planned.Partition) bool { return p.Pending != nil && p.Seen.HasSpareIn(path) })
 }
 
 // decisionFor returns the decision about a finding of a log dir that no step can fix.
@@ -159,6 +159,9 @@ func decisionFor(dir *facts.LogDir, f *finding.Finding, partitions []*planned.Pa
 			Instruction: "leave this directory in place until you have decided about its records",
 			More:        []advice.Step{adviser.Commands.SeePlan()},
 		})
+	case slices.ContainsFunc(partitions, func(p *planned.Partition) bool { return p.Seen.HasSpareIn(f.File) }):
+		d.Choices = nil
+		d.Recommend(advice.Unclassified, adviser.Commands.Apply("move this directory out of the log dir only after the repair has restored the records from it"))
 	case f.Code == finding.FileName && !dir.Evidence.BrokerRunning: // a directory that isn't named like a partition
 		d.Recommend(advice.Unclassified, moveForeign(dir, f.File))
 	case f.Code == finding.LogDirsWrong && f.File != dir.Path: // a log dir within this log dir

@@ -70,8 +70,9 @@ func newPlanner(seen *survey.Partition, in Inputs) *planner {
 	// A running leader has the records, so --accept-loss is ignored unless the operator has also given a copy.
 	leaderHasRecords := seen.RunningLeader >= 0 && !ask.HasBackup(seen)
 	terms.Remote = tiered.Of(in.Cluster.Store, seen)
-	// Whoever gives a pattern may not have seen the caution about this partition's remote records.
-	meantForIt := in.Answers.AcceptLossByName || !terms.Remote.NeedsConsent()
+	// Whoever gives a pattern may not have seen the caution about this partition's remote records, or its possible copies.
+	needsName := terms.Remote.NeedsConsent() || len(seen.PossibleCopies) > 0
+	meantForIt := in.Answers.AcceptLossByName || !needsName
 	terms.LossAccepted = in.Answers.AcceptLoss && meantForIt && !leaderHasRecords
 	return &planner{
 		in: in, seen: seen, terms: terms, partition: partition,

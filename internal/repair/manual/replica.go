@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -98,6 +99,8 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 	f := d.Cause
 	q := ask.Partition{Seen: p, Cluster: a.Cluster, Commands: a.Commands}
 	switch interval, overfull := files.Overfull(r, f); {
+	case r.Found(evidence.IsUnfinishedInstallation):
+		finishInstallation(d, r.Path)
 	case setAsideFailsToLoad(p, r):
 		requireMove(d)
 	case f.Code == finding.SegmentsTruncated:

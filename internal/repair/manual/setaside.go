@@ -21,11 +21,12 @@ func (a Adviser) adviseStray(d *decision.Decision, dir *facts.LogDir) {
 	notRenamedYet := d.Code == finding.PartitionStray
 	noTopics := dir.Evidence.Cluster == nil || len(dir.Evidence.Cluster.Topics) == 0
 	aboutMetadata := slices.IndexFunc(a.Metadata.Decisions, func(other *decision.Decision) bool { return other.Kind == decision.Metadata })
+	mayHaveCopy := notRenamedYet && aboutMetadata >= 0 && a.Metadata.Decisions[aboutMetadata].MisnamedLog != ""
 	switch {
 	case notRenamedYet && a.Metadata.RepairsMetadata():
 		awaitMetadata(d, advice.ToRepair, a.Commands.Apply("apply the plan, which repairs the metadata log, and then checks this partition again"))
 		d.Choices = []advice.Step{d.Recommended}
-	case noTopics: // the metadata is lost altogether, so every partition looks stray
+	case noTopics && !mayHaveCopy: // the metadata is lost altogether, so every partition looks stray
 		step := a.controllers().Rebuild()
 		if a.Cluster.VotersUnseen(dir) { // a controller whose files weren't given may still have the metadata
 			step.Instruction = "restore the metadata, if no other controller has it"
@@ -143,7 +144,7 @@ func requireMove(d *decision.Decision) {
 // MovesDeleted reports whether the recommended choice moves a -delete directory away. Of the two steps that offerToSave
 // can recommend, only the move requires a stopped broker.
 func MovesDeleted(d *decision.Decision) bool {
-	return d.Code == finding.PartitionDelete && d.Recommended.StopBrokerFirst
+	return d.Code == finding.PartitionDelete && d.Action == advice.ToSave && d.Recommended.StopBrokerFirst
 }
 
 // MoveDeleted returns one step that moves all -delete directories for which a move is recommended. like is the

@@ -47,6 +47,7 @@ func Plan(ctx context.Context, seen *survey.Partition, in Inputs) (Result, error
 	pl := &planner{in: in, seen: seen, partition: planned.Unchanged(seen), voters: seen.Local()[0].LogDir.Evidence.Broker.Voters}
 	pl.partition.Terms().Scratch = in.Scratch
 	isrMayChange, err := pl.plan(ctx)
+	pl.askAboutPossibleCopies()
 	return Result{Partition: pl.partition, Work: pl.work, ISRMayChange: isrMayChange}, err
 }
 
@@ -110,6 +111,23 @@ func (pl *planner) plan(ctx context.Context) (isrMayChange bool, err error) {
 		isrMayChange = isrMayChange || outcome.mayChangeISR()
 	}
 	return isrMayChange, nil
+}
+
+// askAboutPossibleCopies lets a renamed or compressed segment come before any rebuild of the metadata. A controller's log
+// can even look intact without its last segment.
+func (pl *planner) askAboutPossibleCopies() {
+	for _, r := range pl.partition.Local() {
+		isOwnSegment := func(c survey.PossibleCopy) bool {
+			return c.Kind == survey.RenamedSegment && logdir.Same(logdir.Parent(c.Path), r.Seen.Path)
+		}
+		staysAsItIs := pl.partition.Pending == nil && len(r.Steps) == 0
+		if staysAsItIs && r.Seen.MayVote() && slices.ContainsFunc(pl.seen.PossibleCopies, isOwnSegment) {
+			pl.work.Await(pl.partition, metadataDecision(r.Seen, "a segment of the metadata log was renamed or compressed, so Kafka doesn't load it"))
+		}
+	}
+	if d := pl.partition.Pending; d != nil && d.Kind == decision.Metadata {
+		ask.Partition{Seen: pl.seen, Cluster: pl.in.Cluster, Commands: pl.in.Commands}.RecommendPossibleCopy(d)
+	}
 }
 
 // assess gathers the facts about a damaged copy.

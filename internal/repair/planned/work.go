@@ -52,7 +52,7 @@ func (w *Work) Await(p *Partition, d *decision.Decision) {
 // Withdraw takes out all steps of a partition, including those that would move away a spare copy such as orders-0.bak.
 func (w *Work) Withdraw(p *Partition) {
 	w.Steps = slices.DeleteFunc(w.Steps, func(s *Step) bool {
-		movesSpare := s.Of == nil && slices.Contains(p.Seen.Spares, s.Path)
+		movesSpare := s.Of == nil && s.Kind == MoveAway && p.Seen.HasSpareIn(s.Path)
 		return s.Of == p || movesSpare
 	})
 	w.Losses = slices.DeleteFunc(w.Losses, func(l *Loss) bool { return l.Of == p })

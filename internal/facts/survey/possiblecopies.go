@@ -1,0 +1,126 @@
+package survey
+
+import (
+	"context"
+	"regexp"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// PossibleCopy is a file in a log dir that may have lost records, but that the operator has to deal with first.
+type PossibleCopy struct {
+	logdir.Entry
+	Kind CopyKind
+	// Offsets are those that it may have.
+	Offsets offsets.Spans
+	// Compression is a format such as "gzip", or "".
+	Compression string
+}
+
+// CopyKind says why a repair doesn't read a PossibleCopy.
+type CopyKind int
+
+// The kinds of possible copy.
+const (
+	// RenamedSegment is the only version of a replica's segment, so it just needs its name back. It may be compressed.
+	RenamedSegment CopyKind = iota
+	// CompressedSpare becomes a spare once it is decompressed. It must not get the name of its segment.
+	CompressedSpare
+	// UnidentifiedLog may belong to another partition.
+	UnidentifiedLog
+	// UnreadableSpare can't be opened.
+	UnreadableSpare
+	// Archive is a tar or zip file, whose content is unknown.
+	Archive
+)
+
+var archiveName = regexp.MustCompile(`(?i)\.(tar|tgz|zip)\b`)
+
+// findPossibleCopies returns the files that may have offsets which are lost even with the spares.
+func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) (found []PossibleCopy) {
+	lost := p.mayBeLost()
+	if lost == nil {
+		return nil
+	}
+	var unidentified []logdir.Entry
+	for _, dir := range places.own {
+		for _, log := range p.looseLogsIn(dir) {
+			switch {
+			case slices.Contains(p.Spares, log.Path):
+			case p.onlyNeedsItsName(log, places):
+				found = append(found, p.possibleCopy(log, RenamedSegment))
+			case isCompressed(log):
+				found = append(found, p.possibleCopy(log, CompressedSpare))
+			case !canOpen(log):
+				found = append(found, p.possibleCopy(log, UnreadableSpare))
+			}
+		}
+		unidentified = append(unidentified, dir.UnnumberedLogs()...)
+	}
+	for _, dir := range places.unknown {
+		if p.comparedAt(dir.Path) == nil { // --from may name it
+			unidentified = slices.Concat(unidentified, dir.Logs(), dir.FormerLogs(), dir.UnnumberedLogs())
+		}
+	}
+	for _, log := range unidentified {
+		c := p.possibleCopy(log, UnidentifiedLog)
+		if c.Offsets.Intersect(lost) == nil || p.namesAnother(log.Name) {
+			continue
+		}
+		if c.Compression == "" {
+			if spare := p.spareOf(log); p.readSpare(ctx, spare) == nil {
+				c.Offsets = spare.PresentOffsets()
+			}
+		}
+		found = append(found, c)
+	}
+	found = append(found, p.archivesIn(places)...)
+	return slices.DeleteFunc(found, func(c PossibleCopy) bool { return c.Offsets.Intersect(lost) == nil })
+}
+
+// possibleCopy describes a log by its name, which shows that it may reach up to the replica's next segment.
+func (p *Partition) possibleCopy(log logdir.Entry, kind CopyKind) PossibleCopy {
+	return PossibleCopy{
+		Entry:       log,
+		Kind:        kind,
+		Offsets:     offsets.Spans{store.OffsetsOf(p.originalOf(log).Listing, log.ParsedName.BaseOffset)},
+		Compression: packed.Compression(log.FS(), log.Path),
+	}
+}
+
+// archivesIn returns the archives that may contain the partition, unless --from names them.
+func (p *Partition) archivesIn(places sparePlaces) (found []PossibleCopy) {
+	for _, dir := range slices.Concat(places.own, places.unknown) {
+		for _, e := range dir.OtherFiles {
+			isArchive := archiveName.MatchString(e.Name) && !logdir.IsNumberedName(e.Name) && packed.Is(e.FS(), e.Path)
+			isThis := func(path string) bool { return logdir.Same(path, e.Path) }
+			if isArchive && !p.namesAnother(e.Name) && !slices.ContainsFunc(p.cluster.From, isThis) {
+				found = append(found, PossibleCopy{Entry: e, Kind: Archive, Offsets: offsets.Spans{offsets.All}})
+			}
+		}
+	}
+	return found
+}
+
+// onlyNeedsItsName reports whether a former log is a RenamedSegment.
+func (p *Partition) onlyNeedsItsName(log logdir.Entry, places sparePlaces) bool {
+	r := p.comparedAt(logdir.Parent(log.Path))
+	if r == nil || r.Backup {
+		return false
+	}
+	base := log.ParsedName.BaseOffset
+	// Compaction may have merged the segment into an earlier one since.
+	overlapsLog := r.PresentOffsets().Touches(store.OffsetsOf(r.Listing, base))
+	return !overlapsLog && sizeOfLog(r.Listing, base) == 0 && places.isOnlyVersion(log)
+}
+
+func isCompressed(log logdir.Entry) bool { return packed.Compression(log.FS(), log.Path) != "" }
+
+func canOpen(log logdir.Entry) bool {
+	f, _, err := log.Open()
+	return err == nil && f.Close() == nil
+}
