@@ -208,7 +208,7 @@ func sumOfCounts(counts []facts.RecordCount) (total facts.RecordCount) {
 }
 
 func (l *lossyLog) checkCounts() {
-	screen := l.run("status")
+	screen := l.run("status", "--all")
 	plan := l.run("repair")
 	l.Log(screen, plan)
 	problems, counts := l.objects("status")

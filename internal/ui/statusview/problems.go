@@ -15,8 +15,11 @@ import (
 // addTable adds the table of problems.
 func (v statusView) addTable(l *layout) {
 	problems := v.Problems
-	if v.isBrief() {
+	switch {
+	case v.isBrief():
 		problems = v.problemsInBrief()
+	case !v.All && v.isOneLossWithAdvice():
+		problems = nil
 	}
 	table := newProblemTable(problems, v.p.Width(), v.Options)
 	if v.All {
@@ -28,6 +31,12 @@ func (v statusView) addTable(l *layout) {
 	l.table = table.part(mostRows)
 	l.namedRows = table.namedRows()
 	l.omitsProblems = len(table.rows) > mostRows || len(v.Problems) > max(1, len(problems))
+}
+
+// isOneLossWithAdvice reports whether the table would only repeat the "missing" line and the choices below it.
+func (v statusView) isOneLossWithAdvice() bool {
+	isOneLoss := len(v.Problems) == 1 && v.Problems[0].Code == finding.RecordsMissing && len(v.missing) == 1
+	return isOneLoss && v.next.Question == nil && v.next.Step.Repairs()
 }
 
 // problemsInBrief returns the worst problem of each partition, so that the table counts partitions, as the lines above
