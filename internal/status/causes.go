@@ -4,6 +4,8 @@ package status
 // another. This file finds that other fault, so that status and repair blame the same one for a loss.
 
 import (
+	"cmp"
+
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -20,7 +22,7 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss survey.Loss,
 	// The plan's remedy is for the whole replica, and what it says about lost records belongs to the cause.
 	ofCause := *p
 	ofCause.Problem = *p.Replica.NewProblem(cause)
-	ofCause.Records = loss.Records
+	ofCause.Records = cmp.Or(loss.Records, -1)
 	ofCause.Bounds = loss.Bounds
 	ofCause.AtStake = nil
 	second := s.problemObject(names, &ofCause, commands)

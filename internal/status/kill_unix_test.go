@@ -98,3 +98,18 @@ func TestAKillCostsNothingIfRecoveryKeepsTheDamage(t *testing.T) {
 		})
 	}
 }
+
+func TestAllEmptiedLogsOfARunningBrokerAreCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t)
+		s.Remove("data/.kafka_cleanshutdown")
+		s.Write("data/orders-0"+scenes.FirstLog, "")
+		s.Write("data"+activeLog, "")
+		s.Write("data/orders-0/00000000000000000004.log", string(batchtest.NewBatch(4, scenes.Written.UnixMilli(), batchtest.KV("a", "1")).Encode()))
+		_, release := locktest.Hold(t, s.At("data"))
+		defer release()
+		if got := s.status(facts.Options{}).Problems[0].Stake(); got != (facts.RecordCount{Records: 4}) {
+			t.Errorf("got %s", got.Text())
+		}
+	})
+}

@@ -95,6 +95,7 @@ func (p *Partition) StartUnknownIn(r *Replica) bool {
 }
 
 func (p *Partition) mayHaveOffsetsWithoutRecords(loss Loss) bool {
+	// Compacted leaves out the replicas of a running broker.
 	isCompacted := p.Compacted() || slices.ContainsFunc(p.InGivenLogDirs, (*Replica).mayBeCompacted)
 	// The cleaner hasn't reached the last seconds before a crash.
 	return p.MayLoseMarkers || isCompacted && !loss.AtEnd
@@ -105,8 +106,13 @@ func (p *Partition) mayHaveOffsetsWithoutRecords(loss Loss) bool {
 func (p *Partition) noteLostMarkers() {
 	var affected offsets.Spans
 	for _, r := range p.InGivenLogDirs {
-		if problem := r.CheckResult.Problem(); problem != nil {
-			affected = affected.Plus(p.lackedBy(r)).Plus(offsets.Between(max(0, problem.FirstOffset), problem.LastOffset+1))
+		problem := r.CheckResult.Problem()
+		if problem == nil {
+			continue
+		}
+		affected = affected.Plus(p.lackedBy(r))
+		if problem.TruncatedAtStartup || problem.Code.Class().HarmsLog() {
+			affected = affected.Plus(offsets.Between(max(0, problem.FirstOffset), problem.LastOffset+1))
 		}
 	}
 	isKnown := false
