@@ -1,8 +1,10 @@
 package brokerlock
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 )
 
@@ -38,14 +40,14 @@ func (p *lockingProcess) mayHaveLockOn(disk device) bool {
 }
 
 // findLockFiles returns the open files that may be the lock of a log dir. It stops once it has seen every lock of the
-// process. That is soon, because a server takes its locks before it opens its data and accepts connections.
+// process. That is usually soon, because a server takes its locks before it opens its data and accepts connections,
+// and any other lock tends to be recent.
 func (p *lockingProcess) findLockFiles() (files []OpenFile) {
 	unseen := make(map[listedLock]bool)
 	for _, lock := range p.locks {
 		unseen[lock] = true
 	}
-	// An error means that the process has exited, or belongs to another user.
-	_ = p.visitOpenFiles(func(file OpenFile) (goOn bool) {
+	visit := func(file OpenFile) (goOn bool) {
 		if filepath.Ext(file.Path) == ".jar" { // a JVM opens hundreds before anything else
 			return true
 		}
@@ -56,7 +58,29 @@ func (p *lockingProcess) findLockFiles() (files []OpenFile) {
 			delete(unseen, lock)
 		}
 		return len(unseen) > 0
-	})
+	}
+	for _, file := range p.newestFiles() {
+		if !visit(file) {
+			return files
+		}
+	}
+	_ = p.visitOpenFiles(visit) // an error means that the process has exited, or belongs to another user
+	return files
+}
+
+// newestFiles guesses which files the process has opened last. A new file gets the lowest free descriptor, and since
+// version 6.2, Linux reports the number of descriptors as the size of their directory.
+func (p Process) newestFiles() (files []OpenFile) {
+	const guesses = 4
+	descriptors, err := os.Stat(p.path("fd"))
+	if err != nil {
+		return nil
+	}
+	for number := max(0, descriptors.Size()-guesses); number < descriptors.Size(); number++ {
+		if file, err := p.OpenFile(strconv.FormatInt(number, 10)); err == nil && filepath.IsAbs(file.Path) {
+			files = append(files, file)
+		}
+	}
 	return files
 }
 

@@ -23,27 +23,37 @@ func TestOnlyLocksLikeABrokersAreListed(t *testing.T) {
 	}
 }
 
-// This process has three files named .lock open, and locks the second.
-func TestTheSearchEndsAtTheLastLockOfAProcess(t *testing.T) {
-	var files []*os.File
-	for range 3 {
-		f, err := os.Create(filepath.Join(t.TempDir(), Name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { f.Close() })
-		files = append(files, f)
-	}
-	if err := syscall.FcntlFlock(files[1].Fd(), syscall.F_SETLK, wholeFile()); err != nil {
-		t.Fatal(err)
-	}
-	processes := lockingProcesses()
-	i := slices.IndexFunc(processes, func(p *lockingProcess) bool { return p.PID == os.Getpid() })
-	if i < 0 {
-		t.Fatal("the lock isn't listed")
-	}
-	found := processes[i].lockFiles()
-	if len(found) != 2 || processes[i].hasLocked(found[0]) || !processes[i].hasLocked(found[1]) {
-		t.Errorf("the search has seen %+v, and only the second should be locked", found)
+// This process opens many files named .lock, so that the result shows how many of them the search has read.
+func TestTheSearchEndsOnceItHasSeenTheLocksOfAProcess(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		locked, mostRead int
+	}{{"first", 0, 10}, {"middle", 50, 60}, {"last", 99, 10}} {
+		t.Run(c.name, func(t *testing.T) {
+			if descriptors, err := os.Stat(Self.path("fd")); err != nil || descriptors.Size() == 0 {
+				t.Skip("this kernel doesn't report the number of descriptors")
+			}
+			var files []*os.File
+			for range 100 {
+				f, err := os.Create(filepath.Join(t.TempDir(), Name))
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { f.Close() })
+				files = append(files, f)
+			}
+			if err := syscall.FcntlFlock(files[c.locked].Fd(), syscall.F_SETLK, wholeFile()); err != nil {
+				t.Fatal(err)
+			}
+			processes := lockingProcesses()
+			i := slices.IndexFunc(processes, func(p *lockingProcess) bool { return p.PID == os.Getpid() })
+			if i < 0 {
+				t.Fatal("the lock isn't listed")
+			}
+			read := processes[i].lockFiles()
+			if locked := slices.IndexFunc(read, processes[i].hasLocked); locked < 0 || len(read) > c.mostRead {
+				t.Errorf("the search has read %d files, and the lock is number %d", len(read), locked)
+			}
+		})
 	}
 }
