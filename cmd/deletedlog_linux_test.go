@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"io/fs"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -232,6 +234,32 @@ func TestAdviceForAHardLinkedCopyLeavesTheBrokersFilesAlone(t *testing.T) {
 	wantAdvice(rescueIsNext + own)
 }
 
+// A random log is deleted, together with any other files. No checkpoint is awaited, because the rescue is urgent.
+func TestALogDirWithADeletedOpenLogIsDamaged(t *testing.T) {
+	for seed := range uint64(30) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		e := exampleWithOpenLogs(t)
+		logs, err := fs.Glob(os.DirFS(e.logDir), "*/*.log")
+		must(t, err)
+		log := logs[random.IntN(len(logs))]
+		withLog := []string{log, strings.TrimSuffix(log, "log") + "*", filepath.Dir(log) + "/*", filepath.Dir(log), "*-[0-9]"}
+		deleted := []string{withLog[random.IntN(len(withLog))]}
+		for _, other := range []string{".lock", "meta.properties", "recovery-point-*", "replication-*", "*/*.snapshot"} {
+			if random.IntN(2) == 0 {
+				deleted = append(deleted, other)
+			}
+		}
+		removeMatches(t, e.logDir, deleted)
+		for _, command := range []string{"status", "sanity-check"} {
+			var out bytes.Buffer
+			exit := cmd.Run(e.Context(t.Context(), t), []string{command, e.logDir}, cmd.Streams{Out: &out, Err: &out})
+			if exit != ui.ExitDamage || e.Slept > 0 || !strings.Contains(out.String(), rescueIsNext) {
+				t.Errorf("without %q, %s exits with %d after %v:\n%s", deleted, command, exit, e.Slept, &out)
+			}
+		}
+	}
+}
+
 func removeMatches(t *testing.T, logDir string, patterns []string) {
 	for _, pattern := range patterns {
 		paths, err := filepath.Glob(filepath.Join(logDir, pattern))
@@ -256,7 +284,7 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 		{name: "a directory without a high watermark", deleted: []string{"orders-1", "replication-*"}, want: "last copy of 3 deleted logs"},
 		{name: "a directory that the broker has renamed", deleted: []string{"recovery-point-*"}, renamed: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
 		{name: "the metadata log", deleted: []string{"__cluster_metadata-0/*"}, want: "metadata-log-missing"},
-		{name: "a log whose offsets no file names", want: "orders-1 file-orphan",
+		{name: "a log whose offsets no file names", want: "orders-1 records-missing",
 			deleted: []string{newest + ".log", newest + ".timeindex", "orders-1/*300.snapshot", "re*-checkpoint"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -356,12 +384,14 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		{"a moved log", func(e *runningExample) { e.rename(closed, "../"+filepath.Base(closed)) }, 3, 0, []string{"move the files back"}},
 		{"a renamed log", func(e *runningExample) { e.rename(closed, closed+".bak") }, 3, 0, []string{"move the files back"}},
 		{"a moved directory", func(e *runningExample) { e.rename("orders-1", "../orders-1") }, 3, 10 * time.Second, []string{"move the files back"}},
-		{"a deleted directory", func(e *runningExample) { e.remove("orders-1") }, 3, 10 * time.Second, []string{"This is urgent", "keeps writing", rescue}},
+		{"a deleted directory", func(e *runningExample) { e.remove("orders-1") }, 3, 0, []string{"This is urgent", "keeps writing", rescue}},
 		{"a log that logrotate has compressed", func(e *runningExample) {
 			e.rename(newest, newest+".1")
 			e.remove(newest + ".1")
 			e.write(newest, "")
-		}, 3, 10 * time.Second, []string{rescue}},
+		}, 3, 0, []string{rescue}},
+		{"the oldest segment", func(e *runningExample) { removeMatches(e.t, e.logDir, []string{"orders-1/00000000000000000000.*"}) }, 3, 0,
+			[]string{"orders-1 records-missing", rescue, "on purpose"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

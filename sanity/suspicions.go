@@ -49,17 +49,31 @@ func (c *checker) suspicionsOf(ctx context.Context, r *unitResult) (all []*suspi
 	if p == nil || p.singleFile || p.known.Place.Value != situation.Running {
 		return all
 	}
-	if p.mayHaveLostEnd() {
-		all = append(all, p.suspectEnd(ctx))
-	}
-	if newest := p.listing.Newest(); newest != nil && !p.known.Suffix.IsDeleteOrStray() {
-		if open := c.openLogs.Of(c.store.FS(), p.listing.LogDir().Path); open.IsReplaced(newest.Log.Path) {
-			all = append(all, p.suspectReplacement(newest.Log.Path, open))
-		}
-	}
+	all = append(all, p.suspectLosses(ctx)...)
 	for _, f := range r.report.findings {
 		if f.Code == finding.TxnIndexEntryMissing && f.Severity == finding.Error {
 			all = append(all, p.suspectMissingAbort(f))
+		}
+	}
+	return all
+}
+
+// suspectLosses returns the suspicions that a running broker's partition has lost records.
+func (p *partitionCheck) suspectLosses(ctx context.Context) (all []*suspicion) {
+	if p.mayHaveLostEnd() {
+		all = append(all, p.suspectEnd(ctx))
+	}
+	if p.known.Suffix.IsDeleteOrStray() {
+		return all
+	}
+	open := p.checker.openLogs.Of(p.listing.FS(), p.listing.LogDir().Path)
+	if newest := p.listing.Newest(); newest != nil && open.IsReplaced(newest.Log.Path) {
+		all = append(all, p.suspectReplacement(newest.Log.Path, open))
+	}
+	if lastCopies := open.LastCopiesIn(p.listing.Path); len(lastCopies) > 0 {
+		all = append(all, p.suspectDeletion(lastCopies))
+		for _, s := range all {
+			s.IsProved = true
 		}
 	}
 	return all
@@ -80,24 +94,26 @@ func (p *partitionCheck) mayHaveLostEnd() bool {
 // deleted or moved the partition since its last checkpoint.
 func (c *checker) suspectAbsence(r *unitResult, name logdir.PartitionDir) *suspicion {
 	path := r.dir.Absent(name).Path
-	forgetWarning := func() {
-		r.absent = slices.DeleteFunc(r.absent, func(state *evidence.PartitionState) bool { return state.Path == path })
-		r.report.drop(func(f *finding.Finding) bool {
-			return f.Code == finding.RecordsUncertain && logdir.Parent(f.File) == path
-		})
-	}
 	s := newSuspicion(r.dir, name, confirm.Fault{Path: path, Offset: -1}, func(now *logdir.Dir) bool {
 		return evidence.LacksListed(now, name)
 	})
 	s.ifConfirmed = func() {
-		forgetWarning()
+		r.forgetUncertainAbsence(path)
 		r.addAbsent(c.store.DirEvidence(r.dir).ConfirmedAbsent(name, s.now))
 	}
 	s.ifGone = func() bool {
-		forgetWarning()
+		r.forgetUncertainAbsence(path)
 		return false
 	}
 	return s
+}
+
+// forgetUncertainAbsence removes the warning that the directory of a partition may be lost.
+func (r *unitResult) forgetUncertainAbsence(path string) {
+	r.absent = slices.DeleteFunc(r.absent, func(state *evidence.PartitionState) bool { return state.Path == path })
+	r.report.drop(func(f *finding.Finding) bool {
+		return f.Code == finding.RecordsUncertain && logdir.Parent(f.File) == path
+	})
 }
 
 // suspectEnd is the suspicion that a log has lost its end. The high watermark may instead be that of a deleted topic,

@@ -39,6 +39,8 @@ type Suspicion struct {
 	// Shows reads again what the suspicion rests on, and reports whether it finds the same fault. now is a recent listing
 	// of the log dir, whose checkpoints were read before the call.
 	Shows func(now *logdir.Dir) bool
+	// IsProved means that other evidence rules out the timing, so the fault is confirmed if it shows once.
+	IsProved bool
 
 	outcome Outcome
 	// first and last are the log dir's counts of checkpoints when the suspicion was added, and at the last call of Shows.
@@ -69,7 +71,7 @@ func (w *Watch) Add(s *Suspicion) {
 	switch {
 	case !s.Shows(dir.now):
 		s.outcome = Gone
-	case w.confirmed[s.Fault]: // a deeper check has found it again
+	case s.IsProved, w.confirmed[s.Fault]: // a deeper check may find a fault again
 		s.outcome = Confirmed
 	case w.hasWaited, !dir.mayWriteCheckpoint():
 		s.outcome = Unconfirmed
