@@ -41,6 +41,9 @@ var (
 		{topic: "preallocated", config: map[string]string{"preallocate": "true", "segment.bytes": "8388608"}, script: `rm $log`},
 		{topic: "compressed", script: `mv $log $log.1 && : >$log && rm $log.1`},
 		{topic: "earlier", script: `head -c 1000 $log >copy && mv copy $log`},
+		// An older backup is unpacked. If its indexes stay, the next broker's retention deletes the partition.
+		{topic: "restored", config: map[string]string{"retention.ms": "86400000", "index.interval.bytes": "1"},
+			script: `for file in $log ${log%log}index ${log%log}timeindex; do head -c 24 $file >copy && mv copy $file; done`},
 	}
 )
 
@@ -55,6 +58,7 @@ type rescueScene struct {
 // newRescueScene starts a broker on each log dir, with a topic for each accident.
 func newRescueScene(p *page, opts oracle.BrokerOpts, accidents []accident, logDirs ...string) *rescueScene {
 	opts.Format = true
+	opts.Properties = map[string]string{"log.initial.task.delay.ms": "0", "log.retention.check.interval.ms": "50"}
 	for _, a := range accidents {
 		opts.Create = append(opts.Create, oracle.Topic{Name: a.topic, Partitions: 1, Replicas: len(logDirs), Config: a.config})
 	}
@@ -163,8 +167,18 @@ func (s *rescueScene) wantNoDamage() {
 	}
 }
 
-// TestRescueOfDeletedLogs follows the page on a host. It then runs the advised rescue in a container, whose next broker
-// starts without a check, and at last stops the broker without the advice.
+// deleteLock removes .lock, after which kafsck must still know that the broker runs.
+func (s *rescueScene) deleteLock() {
+	s.t.Helper()
+	for _, script := range []string{"rm .lock", "touch .lock"} {
+		s.shell("cd " + s.logDir + " && " + script)
+		s.find(s.shell("kafsck status "+s.logDir), `(start\? no: a broker is running)`)
+		s.find(s.shell("! kafsck rebuild-index --in-place --all "+s.logDir+" 2>&1"), `(a broker holds the \.lock)`)
+	}
+}
+
+// TestRescueOfDeletedLogs follows the page on a host, where .lock was deleted too. It then runs the advised rescue in a
+// container, whose next broker starts without a check, and at last stops the broker without the advice.
 func TestRescueOfDeletedLogs(t *testing.T) {
 	p := &page{t: t, dir: t.TempDir(), blocks: procedures(t)[deletedLogPage]}
 	inContainer := false
@@ -176,6 +190,7 @@ func TestRescueOfDeletedLogs(t *testing.T) {
 	}}
 	all := append(slices.Clone(deletions), copyTruncate)
 	s := newRescueScene(p, opts, all, filepath.Join(p.dir, "data"))
+	s.deleteLock()
 
 	lost := s.lostAfter(all, func(producer *busyProducer) {
 		if len(p.blocks) != 1 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -59,6 +60,8 @@ func (r *rescue) apply(ctx context.Context, output string, observer Observer) (*
 		r.output, err = place.OpenLiveOutput(output, existing(r.given), r.logs[0].source.File)
 	}
 	switch {
+	case errors.Is(err, place.ErrBusy):
+		return nil, errOfBusyOutput(output)
 	case err != nil:
 		return nil, fmt.Errorf("%w. Nothing was saved yet. %s", r.withLimitHint(err), keepRunning)
 	case len(r.logs) == 0:
@@ -81,6 +84,19 @@ func (r *rescue) apply(ctx context.Context, output string, observer Observer) (*
 	}
 }
 
+// errOfBusyOutput says what to do if another run uses the output directory, as the same command does after its terminal was
+// lost. Whether that rescue has caught up was only on its screen, so a second one has to tell.
+func errOfBusyOutput(output string) error {
+	who := "another kafsck, perhaps an earlier rescue, is using " + output
+	for _, holder := range brokerlock.FlockHolders(output) {
+		if open, err := logdir.ListOpenLogs(holder); err == nil && len(open.Deleted) > 0 {
+			who = fmt.Sprintf("an earlier rescue (process %d) is still running with %s, and only ends when the broker exits", holder.PID, output)
+		}
+	}
+	return fmt.Errorf("%s. Leave it running. If you no longer see its output, keep the broker running too, and repeat this command with "+
+		"another --keep-in directory. That is safe, and tells you when to stop the broker", who)
+}
+
 func (r *rescue) withLimitHint(err error) error {
 	const filesPerLog, otherFiles = 2, 100
 	if errors.Is(err, syscall.EMFILE) {
@@ -95,6 +111,9 @@ func (r *rescue) result() *Result {
 		if log.failure == nil && log.Copy != "" {
 			result.Logs = append(result.Logs, log.Log)
 		}
+	}
+	if r.hasKeptIndexes {
+		result.KeptIndexes = filepath.Join(r.output.Path, removedIndexes)
 	}
 	result.Next = r.stepAfterExit(result.Logs)
 	return result
@@ -133,8 +152,17 @@ func (r *rounds) round(ctx context.Context, number int) (isOver bool, err error)
 	if isThorough && number > 0 && !r.hasExited {
 		r.scan()
 	}
+	var closed []*followedLog
 	for _, log := range r.logs {
-		r.follow(ctx, log, isThorough)
+		switch hasCaughtUp := r.follow(ctx, log, isThorough); {
+		case hasCaughtUp && log.idleRounds > 0:
+			closed = append(closed, log)
+		case hasCaughtUp:
+			log.failure = nil
+		}
+	}
+	for _, log := range closed { // the last records of all logs come first
+		r.setFailure(log, r.removeIndex(ctx, log))
 	}
 	if ctx.Err() != nil {
 		return false, nil // the pause that follows handles the interrupt
@@ -162,8 +190,8 @@ func (r *rounds) scan() {
 	r.scanFailure = err
 }
 
-// follow brings one copy up to date.
-func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) {
+// follow brings one copy up to date, if that is due.
+func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) (hasCaughtUp bool) {
 	if log.idleRounds > 0 || !log.source.IsOpen() {
 		log.idleRounds++
 	}
@@ -171,23 +199,24 @@ func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) 
 	mayHaveChanged := isJustClosed || log.hasNews()
 	isDue := isThorough || mayHaveChanged && log.failure == nil
 	if !isDue || ctx.Err() != nil {
-		return
+		return false
 	}
 	err := r.catchUp(ctx, log)
 	if ctx.Err() != nil {
-		return
+		return false
 	}
 	if r.open.Uses(log.source.Place) {
 		log.wasPlaceInUse = true
 	}
-	if err == nil && log.idleRounds > 0 {
-		err = log.dropIndexBesideZeros()
+	if err != nil {
+		r.setFailure(log, err)
+		return false
 	}
-	r.setFailure(log, err)
-	if err == nil && !log.isReported {
+	if !log.isReported {
 		log.isReported = true
 		r.observer.Copied(log.Log)
 	}
+	return true
 }
 
 func (r *rounds) setFailure(log *followedLog, err error) {

@@ -128,23 +128,10 @@ func (r *rescue) beginCopy(ctx context.Context, log *followedLog) error {
 	return nil
 }
 
-// beginInOutput opens the copy of a log in the output directory. If the log's name there is taken, it tries the
-// subdirectories 2, 3 and so on, each of which has partition directories again. cause is the error that the place gave.
+// beginInOutput opens the copy of a log in the output directory. cause is the error that the place gave.
 func (r *rescue) beginInOutput(ctx context.Context, log *followedLog, reason Reason, cause error) error {
-	const mostTries = 100
-	if err := r.output.Restore(log.source.File); err != nil {
-		return errors.Join(cause, err)
-	}
 	name := filepath.Join(partitionDirOf(log.source.Place), filepath.Base(log.source.Place))
-	t, isFree := r.examine(ctx, log.source, r.output, name)
-	for try := 2; !isFree && try <= mostTries && ctx.Err() == nil; try++ {
-		t, isFree = r.examine(ctx, log.source, r.output, filepath.Join(strconv.Itoa(try), name))
-	}
-	if !isFree {
-		taken := &fs.PathError{Op: "create", Path: filepath.Join(r.output.Path, name), Err: fs.ErrExist}
-		return errors.Join(cause, taken)
-	}
-	err := r.room.checkCopy(t.dir, t.missingBytes(log.source))
+	t, err := r.targetInOutput(ctx, log.source, name)
 	if err == nil {
 		err = log.useCopy(t, reason, cause)
 	}
@@ -152,6 +139,23 @@ func (r *rescue) beginInOutput(ctx context.Context, log *followedLog, reason Rea
 		return errors.Join(cause, err)
 	}
 	return nil
+}
+
+// targetInOutput returns a file in the output directory that has room for a copy. If the name is taken, it tries the same
+// name in the subdirectories 2, 3 and so on.
+func (r *rescue) targetInOutput(ctx context.Context, s *source, name string) (target, error) {
+	const mostTries = 100
+	if err := r.output.Restore(s.File); err != nil {
+		return target{}, err
+	}
+	t, isFree := r.examine(ctx, s, r.output, name)
+	for try := 2; !isFree && try <= mostTries && ctx.Err() == nil; try++ {
+		t, isFree = r.examine(ctx, s, r.output, filepath.Join(strconv.Itoa(try), name))
+	}
+	if !isFree {
+		return t, &fs.PathError{Op: "create", Path: filepath.Join(r.output.Path, name), Err: fs.ErrExist}
+	}
+	return t, r.room.checkCopy(t.dir, t.missingBytes(s))
 }
 
 // partitionDirOf returns the name of the partition directory in which a log was last. That may be one level up, as with

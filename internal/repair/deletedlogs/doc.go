@@ -7,7 +7,7 @@
 // broker has exited. It never sends a signal.
 //
 // It is the only write that doesn't take the broker's lock, so it only creates files and appends to them. The one
-// exception is an .index that must go so that startup rebuilds the segment's indexes; see dropIndexBesideZeros.
+// exception is an .index that must go so that startup rebuilds the segment's indexes; see indexes.go.
 //
 // # Terms
 //

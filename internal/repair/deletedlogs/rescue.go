@@ -41,6 +41,8 @@ type rescue struct {
 	byDescriptor map[string]*followedLog
 	// finished are the logs that the broker closed some time ago, and whose files are no longer open.
 	finished []Log
+	// hasKeptIndexes means that the output directory has indexes that were removed.
+	hasKeptIndexes bool
 
 	copying, comparing []byte // buffers
 }

@@ -460,40 +460,74 @@ func TestWriteErrors(t *testing.T) {
 	})
 }
 
-func TestTheIndexBesideARecreatedTimeIndexIsRemoved(t *testing.T) {
-	const segment = "data/t-0/00000000000000000100"
-	for _, c := range []struct {
-		name      string
-		timeIndex []byte
-		isTaken   bool
-		isRemoved bool
+// The other indexes may be stale without looking so, so their content doesn't matter.
+func TestNoIndexStaysBesideARescuedLog(t *testing.T) {
+	const (
+		index = "t-0/00000000000000000100.index"
+		kept  = "out/removed-indexes/" + index
+		stays = "data/" + index
+	)
+	for seed, c := range []struct {
+		name    string
+		prepare func(*scene)
+		wantAt  string // a pattern
 	}{
-		{name: "zeros", timeIndex: make([]byte, 24), isRemoved: true},
-		{name: "entries", timeIndex: records(1, 24)},
-		{name: "no entries", timeIndex: []byte{}},
-		{name: "no file"},
-		{name: "zeros beside another log", timeIndex: make([]byte, 24), isTaken: true},
+		{"a deleted log", func(*scene) {}, kept},
+		{"an older copy", func(s *scene) { s.write(newest, s.source(newest)[:500]) }, kept},
+		{"a complete copy", func(s *scene) { s.write(newest, s.source(newest)) }, kept},
+		{"an earlier rescue", func(s *scene) { s.write(kept, []byte("other")) }, "out/2/removed-indexes/" + index},
+		{"a full output directory", func(s *scene) { s.freeOutside = 0 }, stays + ".bak-*"},
+		{"another log", func(s *scene) { s.write(newest, records(3, 100)) }, stays},
+		{"a log that startup would truncate", func(s *scene) {
+			check(t, s.files[newest].Truncate(0))
+			s.produce(newest, records(3, 100))
+		}, stays},
 	} {
-		s := newScene(t)
-		s.remove(newest)
-		if c.isTaken {
-			s.write(newest, records(3, 100))
-		}
-		s.write(segment+".index", make([]byte, 8))
-		if c.timeIndex != nil {
-			s.write(segment+".timeindex", c.timeIndex)
-		}
-		s.rescue(func() {
-			if !s.exists(segment + ".index") {
-				t.Errorf("%s: the index of an open log is removed", c.name)
+		t.Run(c.name, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(uint64(seed), 0))
+			entries := func(size int) []byte {
+				return append(records(1, size*(1+random.IntN(5))), make([]byte, size*random.IntN(3))...)
 			}
-			s.closeLog(newest)
-		}, func() { // a rescue in a container doesn't live to see the exit
-			if s.exists(segment+".index") == c.isRemoved {
-				t.Errorf("%s: want removed = %t", c.name, c.isRemoved)
-			}
+			s := newScene(t)
+			s.remove(newest)
+			c.prepare(s)
+			content := entries(8)
+			s.write(stays, content)
+			s.write("data/t-0/00000000000000000100.timeindex", entries(12))
+			s.rescue(func() {
+				if !s.exists(stays) {
+					t.Error("the index of an open log is removed")
+				}
+				s.closeLog(newest)
+			}, func() { // a rescue in a container doesn't live to see the exit
+				found, _ := fs.Glob(os.DirFS(s.root), c.wantAt)
+				if len(found) != 1 || !bytes.Equal(s.read(found[0]), content) {
+					t.Errorf("the index isn't at %s", c.wantAt)
+				}
+				if s.exists(stays) && c.wantAt != stays {
+					t.Error("the index is still beside the log")
+				}
+			})
 		})
 	}
+}
+
+func TestARepeatedRescueNamesTheFirst(t *testing.T) {
+	s := newScene(t)
+	s.remove(newest)
+	s.rescue(func() {
+		_, err := s.newRescue().apply(t.Context(), s.at("out"), s)
+		first := fmt.Sprintf("rescue (process %d) is still running", os.Getpid())
+		if said := fmt.Sprint(err); !strings.Contains(said, first) || !strings.Contains(said, "another --keep-in") {
+			t.Errorf("the same command says: %s", said)
+		}
+		_, err = s.newRescue().apply(t.Context(), s.at("other"), stopper{func() {
+			s.produce(newest, records(4, 300))
+			s.exit()
+		}})
+		check(t, err)
+	})
+	s.wantCopy(newest, newest)
 }
 
 func TestADeletedDirectoryGetsItsTopicID(t *testing.T) {

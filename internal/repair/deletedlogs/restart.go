@@ -3,7 +3,6 @@ package deletedlogs
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -15,8 +14,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// A supervisor may start the next broker before anybody has checked the files. This file removes the two known ways in
-// which that broker would discard a log that is back in its place.
+// A supervisor may start the next broker before anybody has checked the files. This file and indexes.go remove the two
+// known ways in which that broker would discard a log that is back in its place.
 
 // isAtPlace reports whether the copy has the log's proper name now.
 func (log *followedLog) isAtPlace() bool {
@@ -26,29 +25,6 @@ func (log *followedLog) isAtPlace() bool {
 	copied, errOfCopy := log.copy.Stat()
 	named, errOfName := log.logDir.Lstat(log.copy.Name)
 	return errOfCopy == nil && errOfName == nil && os.SameFile(copied, named)
-}
-
-// dropIndexBesideZeros is for a log that the broker has closed. If its .timeindex was deleted too, the broker has just
-// created that again, filled with zeros. They date the segment to 1970, so retention would delete it after the next
-// startup. Without its .index, startup rebuilds all indexes of the segment.
-func (log *followedLog) dropIndexBesideZeros() error {
-	if !log.isAtPlace() {
-		return nil
-	}
-	timeIndex, err := log.logDir.Open(logdir.SiblingPath(log.copy.Name, logdir.KindTimeIndex))
-	if err != nil {
-		return nil // startup copes with an absent file
-	}
-	defer timeIndex.Close()
-	var firstEntry, zeros [12]byte
-	if _, err := io.ReadFull(timeIndex, firstEntry[:]); err != nil || firstEntry != zeros {
-		return nil
-	}
-	err = log.logDir.RemoveIndex(logdir.SiblingPath(log.copy.Name, logdir.KindOffsetIndex))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
 }
 
 // lacksTopicID reports whether the copy is in a partition without a partition.metadata. The broker doesn't keep that file

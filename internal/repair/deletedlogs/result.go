@@ -30,6 +30,8 @@ type Result struct {
 	// PID is the broker's process id.
 	PID  int
 	Logs []Log
+	// KeptIndexes is the directory with the .index files that were removed from beside the copies, or "".
+	KeptIndexes string
 	// Applied is false for a plan.
 	Applied bool
 	// Next is the command that carries out a plan, or else what to do once the broker has exited.

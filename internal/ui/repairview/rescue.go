@@ -124,6 +124,8 @@ func (p Rescue) MayStop(sofar *deletedlogs.Result) {
 	stop := "Leave this running, and now stop the broker (process " + text.Int(sofar.PID) + ") as you usually do."
 	if sofar.LeavesDamage() {
 		stop += " Make sure that nothing restarts it, because its log dirs are still incomplete."
+	} else {
+		stop += " If you can, keep it from restarting until you have done step 2."
 	}
 	p.Step("1. ", advice.Do(stop))
 	after := sofar.Next
@@ -155,6 +157,9 @@ func (p Rescue) Done(result *deletedlogs.Result) {
 	if !p.JSON() && len(result.Logs) > 0 {
 		p.Line("")
 		p.Fit("done: the broker has exited, and the copies above are complete")
+		if result.KeptIndexes != "" {
+			p.Fit("Their .index files were moved to %s, so that the broker rebuilds their indexes at startup.", text.Quote(result.KeptIndexes))
+		}
 	}
 	p.summary(result)
 }
