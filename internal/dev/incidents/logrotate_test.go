@@ -27,7 +27,7 @@ func TestRepairAfterCopyTruncate(t *testing.T) {
 		producer.awaitEach(20)
 		s.up.StopNode(0)
 
-		repair := s.find(s.shell("kafsck status "+s.logDir), `next: (kafsck repair .*)`)
+		repair := s.find(s.shell("kafsck status "+s.logDir), `next: (kafsck repair --apply --keep-in OUT \S+)`)
 		s.shell(strings.Replace(repair, "OUT", "kept", 1))
 		s.find(s.shell("kafsck status "+s.logDir), `start\? +(yes)`)
 	})
