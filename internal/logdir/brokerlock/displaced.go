@@ -59,8 +59,9 @@ func (p *lockingProcess) findLockFiles() (files []OpenFile) {
 		}
 		return len(unseen) > 0
 	}
-	for _, file := range p.newestFiles() {
-		if !visit(file) {
+	for _, number := range p.oldestAndNewestDescriptors() { // even the first part of a listing costs more than these
+		file, err := p.OpenFile(strconv.Itoa(number))
+		if err == nil && filepath.IsAbs(file.Path) && !visit(file) {
 			return files
 		}
 	}
@@ -68,20 +69,22 @@ func (p *lockingProcess) findLockFiles() (files []OpenFile) {
 	return files
 }
 
-// newestFiles guesses which files the process has opened last. A new file gets the lowest free descriptor, and since
-// version 6.2, Linux reports the number of descriptors as the size of their directory.
-func (p Process) newestFiles() (files []OpenFile) {
-	const guesses = 4
+// oldestAndNewestDescriptors guesses which files the process has opened first and last. A new file gets the lowest free
+// descriptor, and since version 6.2, Linux reports the number of descriptors as the size of their directory.
+func (p Process) oldestAndNewestDescriptors() (numbers []int) {
+	const oldest, newest = 16, 4
+	for number := range oldest {
+		numbers = append(numbers, number)
+	}
 	descriptors, err := os.Stat(p.path("fd"))
 	if err != nil {
-		return nil
+		return numbers
 	}
-	for number := max(0, descriptors.Size()-guesses); number < descriptors.Size(); number++ {
-		if file, err := p.OpenFile(strconv.FormatInt(number, 10)); err == nil && filepath.IsAbs(file.Path) {
-			files = append(files, file)
-		}
+	count := int(descriptors.Size())
+	for number := max(oldest, count-newest); number < count; number++ {
+		numbers = append(numbers, number)
 	}
-	return files
+	return numbers
 }
 
 // holdsDisplacedLock reports whether the process holds a displaced lock of a log dir at this moment.

@@ -28,7 +28,7 @@ func TestTheSearchEndsOnceItHasSeenTheLocksOfAProcess(t *testing.T) {
 	for _, c := range []struct {
 		name             string
 		locked, mostRead int
-	}{{"first", 0, 10}, {"middle", 50, 60}, {"last", 99, 10}} {
+	}{{"first", 0, 20}, {"middle", 50, 75}, {"last", 99, 20}} {
 		t.Run(c.name, func(t *testing.T) {
 			if descriptors, err := os.Stat(Self.path("fd")); err != nil || descriptors.Size() == 0 {
 				t.Skip("this kernel doesn't report the number of descriptors")
