@@ -114,7 +114,7 @@ func (r dirHandle) takeLock() (*brokerlock.Lock, error) {
 
 // withRescueFirst replaces an error that tells the user to stop the broker, if that would destroy deleted logs.
 func (r dirHandle) withRescueFirst(err error) error {
-	if !errors.Is(err, brokerlock.ErrHeld) || len(logdir.Disk.OpenLogs(r.Name()).Deleted) == 0 {
+	if !errors.Is(err, brokerlock.ErrHeld) || len(logdir.OpenLogsNow(r.Name()).Deleted) == 0 {
 		return err
 	}
 	return fmt.Errorf("%s: %w, and has deleted logs open; don't stop the broker before you have saved them with kafsck repair --rescue",
