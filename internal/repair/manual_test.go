@@ -167,9 +167,7 @@ func TestMovingADuplicateGivesUpNoIntactRecords(t *testing.T) {
 	}
 	// The longer copy must stay, so its repair needs the other one.
 	s := zooKeeper(t, "abc|de", "abc|d").zero(0, 1)
-	step := asOneBroker(s)
-	repairtest.Mentions(t, step.Line(), s.Replica(1), true)
-	repairtest.Mentions(t, firstOf(t, step.More).Line(), "--from OUT", true)
+	repairtest.Mentions(t, asOneBroker(s).Line(), s.Replica(1)+".duplicate", true)
 }
 
 func TestOnlyACleanedLogIsTakenBack(t *testing.T) {

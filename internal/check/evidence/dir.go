@@ -65,11 +65,14 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	if b.Mode != Graylog && !configuredForZooKeeper {
 		d.Cluster = s.clustersFor(listing).Of(listing, d.MetaProperties)
 		// The metadata doesn't know a new disk yet, so try the broker's other log dirs. ofOneBroker verifies that both
-		// log dirs have the same node id, and don't contradict each other.
+		// log dirs have the same node id, and don't contradict each other. Without the configuration, the topic id of a
+		// partition that was moved to the new disk must confirm the cluster.
 		for _, o := range b.Dirs {
-			anotherOfItsDirs := b.HasAllDirsFromConfig && o != listing
-			if d.Cluster == nil && anotherOfItsDirs && s.ofOneBroker(listing, o) {
-				d.Cluster = s.Clusters.Of(o, new(o.Meta().Value))
+			if d.Cluster != nil || o == listing || !s.ofOneBroker(listing, o) {
+				continue
+			}
+			if c := s.Clusters.Of(o, new(o.Meta().Value)); c != nil && (b.HasAllDirsFromConfig || c.hasTopicOf(listing)) {
+				d.Cluster = c
 			}
 		}
 		// A freshly formatted disk may replace the broker's only one. Prefer metadata which shows that the

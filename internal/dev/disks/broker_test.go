@@ -40,11 +40,12 @@ type disk struct {
 
 // topic has one partition, which the broker last used on its home disk.
 type topic struct {
-	name        string
-	id          cluster.UUID
-	home, other *disk
-	isCompacted bool
-	// acknowledged is the end of the log as producers know it. survivors are the live offsets in its best directory.
+	name         string
+	id           cluster.UUID
+	home, other  *disk
+	isCompacted  bool
+	hasSizeLimit bool
+	// acknowledged is the end of the log as producers know it. survivors are the live offsets in its directories.
 	acknowledged int64
 	survivors    []int64
 }
@@ -68,12 +69,8 @@ var healthyHistories = []history{
 		t.other.stale = append(t.other.stale, t.line(t.acknowledged+100))
 	}},
 	{"compacted and moved while stopped", func(b *broker, t *topic) {
-		t.isCompacted = true
-		t.survivors = slices.Delete(b.writeLog(t.other, t, 0, t.acknowledged), perSegment, 2*perSegment)
-		for _, file := range b.Glob(t.dirOn(t.other) + "/" + batchtest.FileName(perSegment, ".*")) {
-			b.Remove(file)
-		}
-		t.home.cleaned = append(t.home.cleaned, t.line(t.acknowledged-perSegment))
+		t.markCompacted()
+		t.survivors = b.writeLogWithGap(t.other, t)
 	}},
 }
 
@@ -85,8 +82,32 @@ var accidents = []history{
 		b.writeLog(t.home, t, t.acknowledged, t.acknowledged)
 	}},
 	{"given up and then continued", func(b *broker, t *topic) {
-		t.survivors = b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
-		b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged)
+		older := b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
+		t.survivors = slices.Concat(older, b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged))
+	}},
+	{"split between two disks", func(b *broker, t *topic) {
+		t.survivors = slices.Concat(b.writeLogWithGap(t.home, t), b.writeLog(t.other, t, perSegment, 2*perSegment))
+		slices.Sort(t.survivors)
+	}},
+	{"continued after a loss", func(b *broker, t *topic) {
+		older := b.writeLog(t.other, t, 0, 2*perSegment)
+		t.survivors = slices.Concat(older, b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged))
+	}},
+	{"compacted and moved in part", func(b *broker, t *topic) {
+		t.markCompacted()
+		t.survivors = b.writeLog(t.other, t, 0, t.acknowledged)
+		b.writeLogWithGap(t.home, t)
+	}},
+	{"compacted and damaged after a copy", func(b *broker, t *topic) {
+		t.markCompacted()
+		t.survivors = b.writeLogWithGap(t.other, t)
+		b.writeLogWithGap(t.home, t)
+		b.Write(t.dirOn(t.home)+"/"+batchtest.FileName(2*perSegment, ".log"), "overwritten")
+	}},
+	{"copied long before retention by size", func(b *broker, t *topic) {
+		t.hasSizeLimit = true
+		t.survivors = b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged)
+		b.writeLog(t.other, t, 0, 2*perSegment)
 	}},
 	{"moved in part", func(b *broker, t *topic) {
 		t.survivors = b.writeLog(t.other, t, 0, t.acknowledged)
@@ -158,6 +179,15 @@ func (b *broker) writeLog(d *disk, t *topic, start, end int64) (written []int64)
 	return written
 }
 
+// writeLogWithGap writes the whole log except for its second segment.
+func (b *broker) writeLogWithGap(d *disk, t *topic) (written []int64) {
+	written = b.writeLog(d, t, 0, t.acknowledged)
+	for _, file := range b.Glob(t.dirOn(d) + "/" + batchtest.FileName(perSegment, ".*")) {
+		b.Remove(file)
+	}
+	return slices.Delete(written, perSegment, 2*perSegment)
+}
+
 func (b *broker) writeDisk(d *disk, isClean bool) {
 	watermarks := d.loaded
 	if watermarks == nil {
@@ -188,6 +218,9 @@ func (b *broker) writeMetadata() {
 		if t.isCompacted {
 			records = append(records, cluster.TopicConfigRecord(t.name, "cleanup.policy", "compact"))
 		}
+		if t.hasSizeLimit {
+			records = append(records, cluster.TopicConfigRecord(t.name, "retention.bytes", "50"))
+		}
 	}
 	b.WriteMetadata(21, records...)
 }
@@ -202,6 +235,11 @@ func (b *broker) subset(bits int) (paths []string) {
 		}
 	}
 	return paths
+}
+
+func (t *topic) markCompacted() {
+	t.isCompacted = true
+	t.home.cleaned = append(t.home.cleaned, t.line(t.acknowledged-perSegment))
 }
 
 func (t *topic) dirOn(d *disk) string { return d.path + "/" + t.name + "-0" }

@@ -12,6 +12,8 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func (b *broker) operator() operator { return operator{b.T, b.Context} }
@@ -79,6 +81,44 @@ func TestAMovedDirectoryCannotBeGivenUp(t *testing.T) {
 	output, exit := operator{t, s.Context}.kafsck("repair --apply --accept-loss solo-1 --keep-in", s.At("out"), s.At("d1"))
 	if exit != 1 || !strings.Contains(output, "that you didn't give") || raw.Exists(s.At("d1/solo-1")) {
 		t.Errorf("exit %d: %s", exit, output)
+	}
+}
+
+func TestAPurgedPartitionReturnsToItsLogStart(t *testing.T) {
+	s := scenes.New(t)
+	s.Incident("jbod", "d1", "d2")
+	s.Rename("d2/erased-0", "d1/erased-0")
+	operator{t, s.Context}.followAdvice(s.At("d1"), s.At("d2"))
+	if !raw.Exists(s.At("d2/erased-0/partition.metadata")) {
+		t.Error("erased-0 wasn't moved back")
+	}
+}
+
+// Only the metadata shows that no other broker has the records.
+func TestTheMetadataCoversADiskThatIsNotRegisteredYet(t *testing.T) {
+	added := &disk{path: "added", id: cluster.UUID{8}}
+	b := generate(t, 0, history{"moved to a new disk while written", func(b *broker, t *topic) {
+		b.writeLog(added, t, 0, t.acknowledged-perSegment)
+		b.writeDisk(added, false)
+	}})
+	if a := b.operator().status(append(b.paths(), added.path)...); !strings.Contains(a.Command, "--accept-loss t0-0") {
+		t.Errorf("%+v", a)
+	}
+}
+
+func TestDuplicatesWithDifferentRecordsAreNotCalledCopies(t *testing.T) {
+	for epoch := range int32(2) {
+		b := generate(t, 0, history{"created twice", func(b *broker, t *topic) {
+			b.writeLog(t.other, t, 0, t.acknowledged)
+			batch := batchtest.NewBatch(0, scenes.Written.UnixMilli(), batchtest.KV("a", "1")).WithEpoch(epoch)
+			again := &batchtest.Partition{Topic: t.name, TopicID: t.id}
+			again.Segments = append(again.Segments, batchtest.NewSegment(0, batch))
+			_, err := again.Write(b.At(t.home.path))
+			b.Must(err)
+		}})
+		if output, _ := b.operator().kafsck("status", b.paths()...); strings.Contains(output, "created twice") != (epoch > 0) {
+			t.Errorf("epoch %d:\n%s", epoch, output)
+		}
 	}
 }
 

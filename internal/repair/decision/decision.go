@@ -97,6 +97,8 @@ type Decision struct {
 	SurplusCaution string
 	// DiskCaution is such a sentence about log dirs that weren't given. It is the same for all decisions that have one.
 	DiskCaution string
+	// IsDeferred means that nothing can be done about this problem until another decision has been made.
+	IsDeferred bool
 	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
 	StartupLosesNoMore bool
 	// QuorumOf is the log dir whose metadata log the running controllers may replace, or nil.

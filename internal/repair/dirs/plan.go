@@ -154,6 +154,7 @@ func decisionFor(dir *facts.LogDir, f *finding.Finding, partitions []*planned.Pa
 	d := adviser.Decision(f, dir, Subject(dir, f))
 	switch {
 	case isNeededSpare(partitions, f.File):
+		d.IsDeferred = true
 		d.Choices = nil
 		d.Recommend(advice.Unclassified, advice.Step{
 			Instruction: "leave this directory in place until you have decided about its records",

@@ -151,6 +151,8 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 		}
 	case f.Code == finding.PartitionDuplicate:
 		d.Recommend(advice.ToRestore, a.moveDuplicate(r))
+	case f.Code == finding.LogStartLeftBehind:
+		recommendMovingBack(d, r)
 	case f.Code.Area() == finding.AreaIndex && !r.CanBeRepairedInPlace():
 		d.Recommend(advice.ToRebuildIndex, triage.RebuildIndex(a.Cluster.Store, r.Path))
 	case f.Code.Area() == finding.AreaLog && p.Name.Marker == logdir.NoMarker: // not -delete, -stray or -future
@@ -168,6 +170,20 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 			return
 		}
 	}
+}
+
+// recommendMovingBack returns a partition to the disk that has its log start offset.
+func recommendMovingBack(d *decision.Decision, r *survey.Replica) {
+	lines := r.Listing.FormerLines(logdir.KindLogStarts)
+	if len(lines) != 1 {
+		return
+	}
+	disk := lines[0].LogDir.Path
+	step := advice.RenameDir(r.Path, filepath.Join(disk, r.Listing.ParsedName.String())).WithInstruction("move " + r.Path + " back to " + disk)
+	step.Why = "consumers could read deleted records again, because only " + disk + " has the log start offset"
+	step.More = []advice.Step{advice.Do("once the broker runs, you can move the partition with kafka-reassign-partitions.sh")}
+	d.Choices = nil
+	d.Recommend(advice.ToRestore, step)
 }
 
 // hasShortOffset reports whether a log has a name such as 450.log.
