@@ -34,10 +34,11 @@ func (run *partitionRun) isEmptied(plan *Plan) bool {
 // saves an intact partition the search for losses, which reads the end of every log.
 func (run *partitionRun) shouldHaveOffset(base, offset int64) bool {
 	p := run.partition
-	if run.isActive(base) {
+	next := p.NextBaseOffset(base)
+	if next < 0 {
 		return offset < logcheck.VotesOf(p, logdir.KindProducerSnapshot, logdir.KindRecoveryPoints).Reach()
 	}
-	return offset < p.NextBaseOffset(base) && !run.store.Compaction(p).Possible()
+	return offset < next && !run.store.Compaction(p).Possible()
 }
 
 // keepIndexesOfEmptiedLog takes all new indexes out of a plan. Options.Prefix changes nothing, because no part of the log is left.

@@ -96,6 +96,8 @@ type End struct {
 	Growing   bool // the indexes may still be preallocated: a broker is writing, or a recovery will trim them
 	// Copied means that this is the newest segment of a copy, so that only its files show whether it is Growing.
 	Copied bool
+	// Remote means that this is a remote segment. No broker appends to it, even if it is the Newest in its folder.
+	Remote bool
 	// OffsetIndex is the layout of the .index, for the check of the .timeindex. It is nil if there is none.
 	OffsetIndex *indexfile.Layout
 	// Displaced means that bytes of the log are damaged or out of order. This
@@ -109,6 +111,9 @@ type End struct {
 	// NewLeaderFollows reports whether the batch after the segment may be from a NewLeader. It may be nil.
 	NewLeaderFollows func() bool
 }
+
+// isActive reports whether a broker is going to append the offsets after LastOffset to this segment.
+func (e *End) isActive() bool { return e.Newest && !e.Remote }
 
 // describeOffsetPast returns the message for an entry whose offset is past the end of the log.
 func (e *End) describeOffsetPast(offset int64) string {

@@ -228,7 +228,7 @@ func (s *Loaded) upperBound(ctx context.Context, t *transaction) int64 {
 // coversACommit reports whether a wrong entry makes some consumer drop committed records, now or after further writes.
 func (s *Loaded) coversACommit(ctx context.Context, e *txnEntry) bool {
 	// The broker is going to use these offsets for new records, and sends the entry with each fetch of them.
-	if s.End.Newest && e.LastOffset > s.End.LastOffset {
+	if s.End.isActive() && e.LastOffset > s.End.LastOffset {
 		return true
 	}
 	for _, t := range s.listTransactions(ctx).all {

@@ -201,7 +201,7 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 // .timeindex, and TimeIndex.maybeAppend throws if a new entry has a lower offset than the last one.
 func (x *Times) refusesWrites() bool {
 	end := &x.logEnd
-	isContinued := end.Newest && (!end.Growing || end.Copied) && !x.Layout.Preallocated()
+	isContinued := end.isActive() && (!end.Growing || end.Copied) && !x.Layout.Preallocated()
 	last := len(x.states) - 1
 	if !isContinued || last < 0 {
 		return false
