@@ -106,10 +106,16 @@ func (f *Finder) Of(producer, first, at int64) (Start, error) {
 }
 
 func (f *Finder) transaction(b begun) *transaction {
-	if f.transactions[b] == nil {
-		f.transactions[b] = &transaction{begun: b, nextLog: max(0, f.logs.find(b.first)), marker: marker{offset: noMarker}}
+	if t := f.transactions[b]; t != nil {
+		return t
 	}
-	return f.transactions[b]
+	t := &transaction{begun: b, nextLog: max(0, f.logs.find(b.first)), marker: marker{offset: noMarker}}
+	// Consumers may still get the records before the first log, from remote storage or from the original of a copy.
+	if firstBase := f.logs.base(0); b.first < firstBase {
+		t.parts = []part{{records: offsets.Span{First: b.first, Last: firstBase - 1}}}
+	}
+	f.transactions[b] = t
+	return t
 }
 
 // noMarker is the offset of a marker that hasn't been found.

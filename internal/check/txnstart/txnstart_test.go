@@ -90,6 +90,8 @@ func TestWhereATransactionBegins(t *testing.T) {
 		{"an empty log after the gap", "AA|+a|", second, 4, "", "3 without 0-1"},
 		{"a record outside the transaction", "A*|+a|A-", second, 5, "", "3 without 0-0 resumes at 4"},
 		{"records in two segments before the gap", "AA|Aa|+a|A-", []int64{4}, 7, "", "5 without 0-2 resumes at 6"},
+		{"records before the first log too", "AA|Aa|+a|A-", []int64{0, 4}, 7, "", "5 without 0-2 resumes at 6"},
+		{"records only before the first log", "AA|aa|+a|A-", []int64{0, 4}, 7, "", "5 without 0-1 resumes at 6"},
 		{"only the next marker counts", "AA|+a|A-|A+", second, 5, "", "3 without 0-1 resumes at 4"},
 
 		{"a snapshot confirms the replay", "AA|aa|A-", second, 5, ".snapshot", "0 witnessed"},
