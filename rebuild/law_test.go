@@ -44,6 +44,10 @@ func TestARebuildDoesNoHarmBesideAnEmptiedLog(t *testing.T) {
 func TestARebuildDoesNoHarmOnRareDays(t *testing.T) {
 	for name, d := range map[string]*day{
 		"an open transaction began in a lost segment":  newDayOf(696, shapes, losses, places, faults),
+		"the last remote segment has lost a marker":    newDayOf(2245, shapes, losses, places, faults),
+		"compaction has removed a copy's first marker": newDayOf(2937, shapes, losses, places, faults),
+		"a recovery would have guessed an abort":       newDayOf(3967, shapes, losses, places, faults),
+		"a transaction in doubt began before the copy": newDayOf(4033, shapes, losses, places, faults),
 		"a transaction ended in the emptied first log": newDayOf(71, shapes, emptiedLogs, places, faults),
 		"the emptied newest log had aborts":            newDayOf(46, shapes, emptiedLogs, places, faults),
 		"the only proof of an emptied log is damaged":  newDayOf(3913, shapes, emptiedLogs, places, faults),
