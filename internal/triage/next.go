@@ -44,7 +44,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	if step := ForFailingDisk(s); !step.IsZero() {
 		return step
 	}
-	peers := needingAction(s, all)
+	peers := needingAction(s, slices.Concat(all, lossesBesideNamedIndexes(s, all)))
 	if len(peers) == 0 {
 		return FitToPlace(s, forNotes(s, all))
 	}
@@ -61,6 +61,30 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		}
 	}
 	return advice.Step{}
+}
+
+// lossesBesideNamedIndexes returns the losses that explain why the indexes which the user has named point past their logs. The
+// check of a single index doesn't report them, but no rebuild brings those records back.
+func lossesBesideNamedIndexes(s *store.Store, all []*finding.Finding) (losses []*finding.Finding) {
+	pointsPastLog := map[string]bool{}
+	for _, f := range all {
+		if f.Code == finding.RecordsMissing { // the run has looked for losses itself
+			return nil
+		}
+		if finding.SuggestsLongerLog(*f) && f.Severity == finding.Error && !f.Detail.Baseline {
+			pointsPastLog[f.File] = true
+		}
+	}
+	for _, t := range s.Targets() {
+		if t.File == nil || !pointsPastLog[t.File.Path] || t.File.Segment().Log == nil {
+			continue
+		}
+		p := t.File.Partition()
+		for _, loss := range s.LostRecords(p, store.OffsetsOf(p, t.File.ParsedName.BaseOffset)) {
+			losses = append(losses, &loss)
+		}
+	}
+	return losses
 }
 
 // remainingErrors returns a step for an error of a copy that is outside any partition, such as in a checkpoint. The

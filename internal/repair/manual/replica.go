@@ -26,7 +26,7 @@ func (a Adviser) ForReplica(p *survey.Partition, r *survey.Replica, handled plan
 	handled = maps.Clone(handled)
 	if !r.CanBeRepairedInPlace() {
 		hasDamagedIndex := handled.Mark(r, harmsIndex)
-		if hasDamagedIndex && !r.Found(harmsLog) { // an index can't be rebuilt from a damaged log
+		if hasDamagedIndex && rebuildHelps(r) {
 			decisions = append(decisions, a.outsideLogDir(r))
 		}
 	}
@@ -70,6 +70,21 @@ func harmsIndex(f *finding.Finding) bool {
 
 func harmsLog(f *finding.Finding) bool {
 	return survey.NeedsAction(f) && f.Code.Area() == finding.AreaLog
+}
+
+// rebuildHelps reports whether new indexes would fix a fault of a replica. An index can't be rebuilt from a damaged log, and
+// isn't at fault if it only has entries for records that its log has lost.
+func rebuildHelps(r *survey.Replica) bool {
+	hasLoss := map[string]bool{} // by the path of a log
+	for _, f := range r.Findings {
+		if f.Code == finding.RecordsMissing {
+			hasLoss[f.File] = true
+		}
+	}
+	return !r.Found(harmsLog) && r.Found(func(f *finding.Finding) bool {
+		showsLoss := finding.SuggestsLongerLog(*f) && hasLoss[logdir.SiblingPath(f.File, logdir.KindLog)]
+		return harmsIndex(f) && !showsLoss
+	})
 }
 
 // outsideLogDir returns the decision about the damaged indexes of a partition directory that isn't inside a log dir,
