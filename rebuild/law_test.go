@@ -48,6 +48,7 @@ func TestARebuildDoesNoHarmOnRareDays(t *testing.T) {
 		"compaction has removed a copy's first marker": newDayOf(2937, shapes, losses, places, faults),
 		"a recovery would have guessed an abort":       newDayOf(3967, shapes, losses, places, faults),
 		"a transaction in doubt began before the copy": newDayOf(4033, shapes, losses, places, faults),
+		"an abort began before a missing snapshot":     newDayOf(5220, shapes, losses, places, faults),
 		"a transaction ended in the emptied first log": newDayOf(71, shapes, emptiedLogs, places, faults),
 		"the emptied newest log had aborts":            newDayOf(46, shapes, emptiedLogs, places, faults),
 		"the only proof of an emptied log is damaged":  newDayOf(3913, shapes, emptiedLogs, places, faults),
