@@ -124,7 +124,7 @@ func (o *storedForecast) problems() (list []string) {
 		list = append(list, fmt.Sprintf("startup would lose %s (%s)", text.Count(o.Lost.Records, "record"), text.Size(o.Lost.Bytes)))
 	}
 	if n := o.AlreadyLost.Records; n > 0 {
-		list = append(list, missingText(n))
+		list = append(list, missingText(n, false))
 	}
 	if n := o.PastLogEnd.Records; n > 0 {
 		list = append(list, "after the log end: "+text.Count(n, "record"))
