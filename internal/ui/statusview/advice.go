@@ -33,7 +33,7 @@ func (v statusView) addAdvice(l *layout) {
 	l.explanation = optional(v.p.Paragraph("", question.Unknown))
 	question.Unknown = ""
 	if v.isBrief() && len(v.next.LastResorts) > 0 {
-		l.omittedChoices = "the last resorts"
+		l.omittedChoices = "riskier choices"
 	}
 	if v.shortensQuestion {
 		brief, omitsCases := v.p.BriefQuestion(*question, "--all")
@@ -58,7 +58,7 @@ func LastResortLines(p *ui.Printer, groups []decision.Group) []string {
 				subject = group[0].Path + " and " + text.Count(len(group)-1, "more partition") + ". Check the condition of a choice for each partition."
 			}
 			p.Line("")
-			p.Wrap("", "  ", "Last resorts for "+subject+" Only change files while the broker is stopped:")
+			p.Wrap("", "  ", "If that doesn't help, there are riskier choices for "+subject+" Only change files while the broker is stopped:")
 			for _, choice := range group.Combined().ChoicesBesideQuestion() {
 				choice.StopBrokerFirst = false // the heading says so
 				p.Step("  - ", choice)
