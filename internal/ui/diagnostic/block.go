@@ -27,6 +27,8 @@ type Layout struct {
 	InFull bool
 	// MostPlaces limits the number of those other places; 0 means no limit.
 	MostPlaces int
+	// InFullFlag is the flag that sets InFull. A block that leaves out places names it.
+	InFullFlag string
 	// RowsOfFirstBlock makes the first block leave out further places until it has no more lines than this. It always
 	// describes its worst finding. With 0 or InFull, there is no limit.
 	RowsOfFirstBlock int
@@ -112,7 +114,7 @@ func (l Layout) block(h heading, findings []*finding.Finding, described, places 
 		lines = append(lines, l.place("also", f)...)
 	}
 	if more := len(findings) - described - places; more > 0 {
-		lines = append(lines, l.sentence("also", text.Count(more, "more place")+"; add --notes to see all of them")...)
+		lines = append(lines, l.sentence("also", text.Count(more, "more place")+"; add "+l.InFullFlag+" to see all of them")...)
 	}
 	return lines
 }

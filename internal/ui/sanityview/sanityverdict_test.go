@@ -11,10 +11,10 @@ func TestCountsSayWhatNotesWouldList(t *testing.T) {
 		"0 errors":            {},
 		"1 error, 2 warnings": {checked: sanity.Summary{Errors: 1, Warnings: 2}},
 		"0 errors, 1 note (--notes lists it)": {
-			checked: sanity.Summary{Infos: 1}, separate: sanity.Summary{Infos: 1}, offersNotes: true,
+			checked: sanity.Summary{Infos: 1}, separate: sanity.Summary{Infos: 1}, offeredFlag: "--notes",
 		},
 		"1 error, 1 note (--notes lists all 4 findings)": {
-			checked: sanity.Summary{Errors: 1, Infos: 1}, separate: sanity.Summary{Errors: 3, Infos: 1}, offersNotes: true,
+			checked: sanity.Summary{Errors: 1, Infos: 1}, separate: sanity.Summary{Errors: 3, Infos: 1}, offeredFlag: "--notes",
 		},
 	} {
 		if got := shown.counts(); got != want {
