@@ -47,7 +47,7 @@ func TestLogStart(t *testing.T) {
 		"a purged copy":             {files{epochs: from(170)}, answers{StartUnknown, 0, 170, 0, 0, 170}},
 		"a damaged checkpoint":      {files{starts: "x", epochs: from(170)}, answers{StartUnknown, 0, 170, 0, 0, 170}},
 		"messages without an epoch": {files{starts: noLines, epochs: from(170), log: legacy}, answers{StartBelieved, 100, 0, 0, 0, 0}},
-		"converted messages": {files{starts: noLines, epochs: from(170), log: converted}, answers{StartBelieved, 100, 0, 0, 0, 0}},
+		"converted messages":        {files{starts: noLines, epochs: from(170), log: converted}, answers{StartBelieved, 100, 0, 0, 0, 0}},
 		"a compacted beginning": {
 			files{starts: noLines, epochs: from(170), log: string(batchtest.OneRecord(170))}, answers{StartBelieved, 100, 0, 0, 0, 0},
 		},
