@@ -202,6 +202,9 @@ func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) 
 		return false
 	}
 	err := r.catchUp(ctx, log)
+	if err == nil {
+		err = log.verify(ctx)
+	}
 	if ctx.Err() != nil {
 		return false
 	}

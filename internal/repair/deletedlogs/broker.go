@@ -47,7 +47,8 @@ func findBroker(logDirs []string, pid int) (brokerlock.Process, *logdir.OpenLogs
 	case !open.Known:
 		err = fmt.Errorf("process %d has no log open, so it doesn't seem to be the broker. %s. %s", broker.PID, keepRunning, nameProcess)
 	case usesOtherLogDirs(broker, open, logDirs):
-		err = fmt.Errorf("process %d uses the log dir %s instead of %s. %s. %s", broker.PID, open.LogDirs[0], logDirs[0], keepRunning, nameProcess)
+		err = fmt.Errorf("process %d uses the log dir %s instead of %s. %s. If somebody has moved its .lock there, move that back. %s",
+			broker.PID, open.LogDirs[0], logDirs[0], keepRunning, nameProcess)
 	}
 	return broker, open, err
 }

@@ -25,7 +25,8 @@ type followedLog struct {
 	// logDir has the log's place. It is nil if there is none.
 	logDir *place.LiveDir
 	// copy is nil until a file for it has been opened.
-	copy *place.GrowingFile
+	copy     *place.GrowingFile
+	verified verification
 
 	// idleRounds counts the rounds since the broker has closed the log. It is 0 until then.
 	idleRounds int
@@ -58,6 +59,8 @@ func (log *followedLog) useCopy(t target, reason Reason, cause error) error {
 	if t.prefix != nil {
 		log.Present = t.prefix.Size()
 	}
+	log.IsDamaged = false
+	log.verified = verification{}
 	log.isReported = false
 	log.isDurable = false
 	return nil

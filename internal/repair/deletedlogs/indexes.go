@@ -21,8 +21,7 @@ const removedIndexes = "removed-indexes"
 // removeIndex moves the .index beside a copy to the output directory. The broker must have closed the log, because it
 // would otherwise create the file again.
 func (r *rescue) removeIndex(ctx context.Context, log *followedLog) error {
-	// A rebuild at startup would also truncate a log that begins with zeros.
-	if !log.isAtPlace() || log.source.lacksBeginning() {
+	if !log.isAtPlace() || log.IsDamaged { // see verify.go
 		return nil
 	}
 	name := logdir.SiblingPath(log.copy.Name, logdir.KindOffsetIndex)

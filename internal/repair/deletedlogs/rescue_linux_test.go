@@ -480,7 +480,7 @@ func TestNoIndexStaysBesideARescuedLog(t *testing.T) {
 		{"another log", func(s *scene) { s.write(newest, records(3, 100)) }, stays},
 		{"a log that startup would truncate", func(s *scene) {
 			check(t, s.files[newest].Truncate(0))
-			s.produce(newest, records(3, 100))
+			s.produce(newest, batchtest.OneRecord(200))
 		}, stays},
 	} {
 		t.Run(c.name, func(t *testing.T) {

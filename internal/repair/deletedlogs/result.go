@@ -23,6 +23,8 @@ type Log struct {
 	Supersedes bool
 	// LacksTopicID means that the log's partition has no partition.metadata, and that the rescue couldn't create it.
 	LacksTopicID bool
+	// IsDamaged means that the copy is in the place, but has damage from the source, at which startup may truncate it.
+	IsDamaged bool
 }
 
 // Result describes a plan, or a rescue so far.
@@ -48,12 +50,12 @@ func (r *Result) Elsewhere() (count int) {
 	return count
 }
 
-// LeavesDamage reports whether the log dirs still lack something afterwards.
+// LeavesDamage reports whether the log dirs still need a repair afterwards.
 func (r *Result) LeavesDamage() bool {
 	if !r.Applied {
 		return len(r.Logs) > 0
 	}
-	return r.Elsewhere() > 0 || slices.ContainsFunc(r.Logs, func(log Log) bool { return log.LacksTopicID })
+	return r.Elsewhere() > 0 || slices.ContainsFunc(r.Logs, func(log Log) bool { return log.LacksTopicID || log.IsDamaged })
 }
 
 // withoutDeletedLogs returns the result for a broker that has none open.

@@ -121,9 +121,10 @@ func (p Rescue) MayStop(sofar *deletedlogs.Result) {
 	}
 	p.Line("")
 	p.Fit("kafsck has saved %s, and keeps adding what the broker writes.", text.Count(len(sofar.Logs), "deleted log"))
+	p.damagedLogs(sofar)
 	stop := "Leave this running, and now stop the broker (process " + text.Int(sofar.PID) + ") as you usually do."
 	if sofar.LeavesDamage() {
-		stop += " Make sure that nothing restarts it, because its log dirs are still incomplete."
+		stop += " Make sure that nothing restarts it, because its log dirs still need a repair."
 	} else {
 		stop += " If you can, keep it from restarting until you have done step 2."
 	}
@@ -158,10 +159,19 @@ func (p Rescue) Done(result *deletedlogs.Result) {
 		p.Line("")
 		p.Fit("done: the broker has exited, and the copies above are complete")
 		if result.KeptIndexes != "" {
-			p.Fit("Their .index files were moved to %s, so that the broker rebuilds their indexes at startup.", text.Quote(result.KeptIndexes))
+			p.Fit("The .index files of the intact logs were moved to %s, so that the broker rebuilds their indexes at startup.", text.Quote(result.KeptIndexes))
 		}
+		p.damagedLogs(result)
 	}
 	p.summary(result)
+}
+
+func (p Rescue) damagedLogs(result *deletedlogs.Result) {
+	for _, log := range result.Logs {
+		if log.IsDamaged {
+			p.Fit("%s was already damaged, so starting the broker before a repair may lose its intact records too.", text.Quote(log.Place))
+		}
+	}
 }
 
 func (p Rescue) summary(result *deletedlogs.Result) {
