@@ -260,6 +260,21 @@ func TestALogDirWithADeletedOpenLogIsDamaged(t *testing.T) {
 	}
 }
 
+func TestADeletedTargetOfAMoveIsDamage(t *testing.T) {
+	const future = "orders-1.6d49ddf612364f4f83b8b57166637647-future"
+	e := exampleWithOpenLogs(t)
+	e.rename("orders-1", future)
+	must(t, fixture.CopyTree(filepath.Join(e.logDir, "orders-1"), filepath.Join(e.logDir, future)))
+	e.remove(future)
+	for _, command := range []string{"status", "sanity-check"} {
+		var out bytes.Buffer
+		exit := cmd.Run(e.Context(t.Context(), t), []string{command, e.logDir}, cmd.Streams{Out: &out, Err: &out})
+		if exit != ui.ExitDamage || !strings.Contains(out.String(), future) || !strings.Contains(out.String(), rescueIsNext) {
+			t.Errorf("%s exits with %d:\n%s", command, exit, &out)
+		}
+	}
+}
+
 func removeMatches(t *testing.T, logDir string, patterns []string) {
 	for _, pattern := range patterns {
 		paths, err := filepath.Glob(filepath.Join(logDir, pattern))

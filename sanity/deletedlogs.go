@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/confirm"
@@ -22,18 +23,20 @@ func (c *checker) reportDeletedDirectories(r *unitResult) {
 	for _, ref := range r.dir.Partitions {
 		isListed[ref.ParsedName] = true
 	}
-	for _, name := range open.PartitionsWithDeleted() {
-		isTargetOfMove := name.Marker == logdir.Future // the original still has its records
-		if isListed[name] || isTargetOfMove || !c.store.Filter().Match(name) {
+	for _, dirName := range open.PartitionsWithDeleted() {
+		name, _ := logdir.ParsePartitionDir(dirName)
+		if isListed[name] || !c.store.Filter().Match(name) {
 			continue
 		}
-		path := r.dir.Absent(name).Path
+		path := filepath.Join(r.dir.Path, dirName)
 		switch logs := open.LastCopiesIn(path); {
 		case len(logs) == 0:
 		case name.IsMetadata():
 			if !slices.ContainsFunc(r.report.findings, isLossOfMetadata) {
 				r.report.add(evidence.DeletedMetadataFinding(path, logs))
 			}
+		case name.Marker == logdir.Future: // no replica is absent, because the original still has its records
+			r.report.add(evidence.DeletedDirectoryFinding(path, logs))
 		default:
 			r.suspectedAbsent = slices.DeleteFunc(r.suspectedAbsent, func(other logdir.PartitionDir) bool { return other == name })
 			r.forgetUncertainAbsence(path)

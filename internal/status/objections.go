@@ -178,6 +178,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	}
 	about, _ := finding.Explain(p.Code)
 	noIntactCopy := p.Holder < 0
+	lacksDirectory := p.Absent() || p.Finding.Detail.DirectoryMissing // a deleted -future directory is no replica
 	switch {
 	// The message about Graylog's read offset only has two offsets, so add their effect (Finding.Broker).
 	case p.Code == finding.JournalReadOffset && !p.Harmless:
@@ -203,7 +204,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("kafsck can't read %s in %s, and another file there is damaged", p.Finding.Detail.UnreadLog, name), false
 	case p.Finding.Detail.UnreadLog != "":
 		return fmt.Sprintf("kafsck can't read %s in %s", p.Finding.Detail.UnreadLog, name), false
-	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // the directory and its offsets are gone
+	case p.Code == finding.RecordsMissing && lacksDirectory && p.Records < 0: // the directory and its offsets are gone
 		return p.Finding.Message, p.Lost
 	case p.Code == finding.RecordsMissing && p.Records < 0 && p.Replica != nil && p.Replica.LogDir.Evidence.BrokerRunning:
 		return "in " + name + ", " + p.Finding.Message, false // its log was replaced, so no offsets are known

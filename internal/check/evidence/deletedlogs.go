@@ -14,6 +14,14 @@ func LastCopiesFinding(partitionDir string, logs []logdir.DeletedLog) finding.Fi
 	return lastCopiesAt(finding.RecordsMissing, filepath.Join(partitionDir, filepath.Base(logs[0].Place)), logs)
 }
 
+// DeletedDirectoryFinding is LastCopiesFinding for a partition whose directory is missing.
+func DeletedDirectoryFinding(dir string, logs []logdir.DeletedLog) finding.Finding {
+	f := LastCopiesFinding(dir, logs)
+	f.Detail.DirectoryMissing = true
+	f.Message = "the directory of " + filepath.Base(dir) + " is missing, but " + f.Message
+	return f
+}
+
 // DeletedMetadataFinding is LastCopiesFinding for a metadata log whose directory is missing.
 func DeletedMetadataFinding(dir string, logs []logdir.DeletedLog) finding.Finding {
 	f := lastCopiesAt(finding.MetadataLogMissing, dir, logs)
@@ -34,10 +42,7 @@ func lastCopiesAt(code finding.Code, path string, logs []logdir.DeletedLog) find
 func (d *Dir) AbsentWithLastCopies(name logdir.PartitionDir, logs []logdir.DeletedLog) *PartitionState {
 	state := d.ConfirmedAbsent(name, d.Listing)
 	if len(state.Missing) == 0 {
-		f := LastCopiesFinding(state.Path, logs)
-		f.Detail.DirectoryMissing = true
-		f.Message = "the directory of " + name.String() + " is missing, but " + f.Message
-		state.Findings = []finding.Finding{f}
+		state.Findings = []finding.Finding{DeletedDirectoryFinding(state.Path, logs)}
 	}
 	return state
 }
