@@ -275,6 +275,16 @@ func TestADeletedTargetOfAMoveIsDamage(t *testing.T) {
 	}
 }
 
+func TestRecoveryAdvisesNoShutdownBeforeTheRescue(t *testing.T) {
+	e := exampleWithOpenLogs(t)
+	e.remove("orders-1/00000000000000000132.log")
+	var out bytes.Buffer
+	cmd.Run(e.Context(t.Context(), t), []string{"recovery", e.logDir}, cmd.Streams{Out: &out, Err: &out})
+	if !strings.Contains(out.String(), rescueIsNext) || strings.Contains(out.String(), "shut the broker down") {
+		t.Errorf("the advice doesn't save the log:\n%s", &out)
+	}
+}
+
 func removeMatches(t *testing.T, logDir string, patterns []string) {
 	for _, pattern := range patterns {
 		paths, err := filepath.Glob(filepath.Join(logDir, pattern))

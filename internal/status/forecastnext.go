@@ -85,8 +85,10 @@ func (f *Forecast) beforeStart() advice.Step {
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
 	case cause != nil && cause.Action == advice.ToWait:
-		step.Why = "the broker is running now, but its next startup wouldn't be safe: " + f.Reason +
-			". To repair that, first turn off automatic restarts, and then shut the broker down cleanly"
+		step.Why = "the broker is running now, but its next startup wouldn't be safe: " + f.Reason
+		if !f.savesDeletedLog { // a shutdown would destroy that log
+			step.Why += ". To repair that, first turn off automatic restarts, and then shut the broker down cleanly"
+		}
 	case ofPartition && rebuildsMissingIndex(cause):
 		step.Why = f.Reason + ". Kafka 2.3 or newer rebuilds it at startup, but an older broker may use an empty index, so it is safer to rebuild it first"
 	case ofPartition && cause.Code == finding.PartitionDelete && isDeletion(cause): // this is usually intended
