@@ -278,6 +278,7 @@ release:
     name: kafsck
   # A person looks at it before the world does.
   draft: true
+  prerelease: auto # for a tag such as v1.0.0-rc.1
 
 changelog:
   # CHANGELOG.md is written by hand, for users.

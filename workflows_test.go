@@ -116,6 +116,7 @@ func TestPackagesArePushedOnceAndOnlyWithAKey(t *testing.T) {
 		for range 2 {
 			r.mustRun("DEPLOY_KEY=key " + push)
 		}
+		r.mustRun("DEPLOY_KEY=key " + push + "-rc.1") // a pre-release adds no commit
 		if _, commits, _ := r.run("git -C remote log --format=%s master"); commits != "kafsck 1.2.3\n" {
 			t.Errorf("%s has the commits %q", name, commits)
 		}

@@ -92,11 +92,13 @@ jobs:
       - run: docker build -f Containerfile -t kafsck . && docker run --rm kafsck version
       - run: |
           echo "$TOKEN" | docker login ghcr.io -u "$GITHUB_ACTOR" --password-stdin
+          tags=(-t "ghcr.io/kafsck/kafsck:${GITHUB_REF_NAME#v}")
+          [[ $GITHUB_REF_NAME == *-* ]] || tags+=(-t ghcr.io/kafsck/kafsck:latest) # not for a pre-release
           docker buildx create --use
           docker buildx build -f Containerfile --platform linux/amd64,linux/arm64 --push \
             --build-arg VERSION="${GITHUB_REF_NAME#v}" --build-arg COMMIT="$GITHUB_SHA" \
             --build-arg DATE="$(TZ=UTC0 git show -s --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)" \
-            -t "ghcr.io/kafsck/kafsck:${GITHUB_REF_NAME#v}" -t ghcr.io/kafsck/kafsck:latest .
+            "${tags[@]}" .
         env:
           TOKEN: ${{ secrets.GITHUB_TOKEN }}
 
