@@ -200,3 +200,62 @@ func TestARenamedMetadataLogComesBeforeARebuild(t *testing.T) {
 		repairtest.Mentions(t, d.Recommended.Instruction, "rename "+s.at(metadataSegment(0)), true)
 	}
 }
+
+func TestASegmentThatABackupLacksIsNotTakenForCompaction(t *testing.T) {
+	const picture = "1.2|3.4|5.6|7.8|9"
+	for _, lacked := range []int64{3, 6} {
+		for _, partial := range []string{"backup/t-0", "0/t-0.bak"} {
+			t.Run(fmt.Sprint(partial, " without ", lacked), func(t *testing.T) {
+				s := kraft(t, picture).setting("cleanup.policy", "compact")
+				log := segmentFile(0, lacked, ".log")
+				whole := s.content(log)
+				s.copyDir("0/t-0", partial).copyDir("0/t-0", "complete").remove(partial + "/" + batchtest.FileName(lacked, ".*"))
+				s.leaveOut(s.at("complete"))
+				if strings.HasPrefix(partial, "backup") {
+					s.from("backup")
+				}
+				s.write(log, string(make([]byte, len(whole)))).zero(0, 9)
+				repairtest.Equal(t, "the first lost offset", firstOf(t, s.plan().replica(0).Partition.Seen.Verdict.Lost).First, lacked)
+				s.rename("complete", "0/t-0.old").repair().logs(strings.ReplaceAll(picture, "|", ""))
+			})
+		}
+	}
+}
+
+func TestOnlyALogThatKafkaCannotHaveDeletedIsAskedAbout(t *testing.T) {
+	for name, c := range map[string]struct {
+		base       int64
+		extensions []string
+		isNamed    bool
+	}{
+		"only a log in the middle":  {2, []string{".log"}, true},
+		"together with its indexes": {2, []string{".log", ".index", ".timeindex"}, false},
+		"the oldest log":            {0, []string{".log"}, false},
+		"the newest log":            {4, []string{".log"}, false},
+	} {
+		s := kraft(t, "ab|cd|ef")
+		for _, extension := range c.extensions {
+			s.rename(segmentFile(0, c.base, extension), segmentFile(0, c.base, extension+".deleted"))
+		}
+		namesLog := func(d *decision.Decision) bool { return d.MisnamedLog == batchtest.FileName(c.base, ".log.deleted") }
+		repairtest.Equal(t, name, slices.ContainsFunc(s.plan().Decisions, namesLog), c.isNamed)
+	}
+}
+
+func TestAPartialBackupDoesNotReplaceSegmentsThatWereMergedSince(t *testing.T) {
+	s := kraft(t, "1.23.4|5.6|7.8|9").setting("cleanup.policy", "compact").write("0/cleaner-offset-checkpoint", entry(12))
+	earlier := kraft(t, "1.2|3.4|5.6|7.8|9")
+	for _, base := range []int64{0, 6, 9, 12} {
+		s.write("backup/t-0/"+batchtest.FileName(base, ".log"), earlier.content(segmentFile(0, base, ".log")))
+	}
+	o := s.from("backup").zero(0, 8, 9).plan()
+	repairtest.Mentions(t, o.decision().Recommended.Line(), "--prefer", true)
+	s.prefer(0).repair()
+	repairtest.Equal(t, "the log", strings.ReplaceAll(s.Picture(0), "_", "."), "1.23.45.67.89")
+}
+
+func TestNoEmptyLogTakesThePlaceOfAnUnfinishedInstallation(t *testing.T) {
+	s := kraft(t, "abc").write("0/log-start-offset-checkpoint", entry(1))
+	s.rename("0/t-0", "0/t-0."+advice.InstallationID+"-delete").repair()
+	repairtest.Equal(t, "t-0 exists", s.exists("0/t-0"), false)
+}

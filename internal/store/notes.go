@@ -110,6 +110,10 @@ func (s *Store) strayNotes() (notes []string) {
 	if !s.options.Scope.readsSegments() {
 		left = s.straysByName()
 	}
+	fate := "were skipped"
+	if s.options.ConfigDirs { // a repair may still take records from them
+		fate = "a broker doesn't load"
+	}
 	for _, root := range s.searched {
 		var segments, others []string
 		for _, file := range left {
@@ -123,7 +127,7 @@ func (s *Store) strayNotes() (notes []string) {
 			}
 		}
 		if len(segments) > 0 {
-			notes = append(notes, fmt.Sprintf("%s has segment files outside any partition directory, which were skipped: %s", root, firstFew(segments)))
+			notes = append(notes, fmt.Sprintf("%s has segment files outside any partition directory, which %s: %s", root, fate, firstFew(segments)))
 		}
 		// Only suggest giving the path of an archive if this command can read archives.
 		if len(others) > 0 && s.options.Archives {

@@ -85,6 +85,15 @@ var accidents = []history{
 		older := b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
 		t.survivors = slices.Concat(older, b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged))
 	}},
+	{"continued past the checkpoints", func(b *broker, t *topic) {
+		older := b.writeLog(t.home, t, 0, t.acknowledged)
+		t.survivors = slices.Concat(older, b.writeLog(t.other, t, t.acknowledged, t.acknowledged+perSegment))
+	}},
+	{"damaged beside its own -future copy", func(b *broker, t *topic) {
+		t.survivors = b.writeLog(t.home, t, 0, t.acknowledged)
+		b.Rename(t.dirOn(t.home), t.dirOn(t.home)+futureName)
+		b.writeLogWithGap(t.home, t)
+	}},
 	{"split between two disks", func(b *broker, t *topic) {
 		t.survivors = slices.Concat(b.writeLogWithGap(t.home, t), b.writeLog(t.other, t, perSegment, 2*perSegment))
 		slices.Sort(t.survivors)

@@ -59,6 +59,11 @@ func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) 
 				found = append(found, p.possibleCopy(log, UnreadableSpare))
 			}
 		}
+		for _, log := range dir.LogsDeletedByHand() {
+			if p.onlyNeedsItsName(log, places) {
+				found = append(found, p.possibleCopy(log, RenamedSegment))
+			}
+		}
 		unidentified = append(unidentified, dir.UnnumberedLogs()...)
 	}
 	for _, dir := range places.unknown {

@@ -122,6 +122,8 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 		// The holder's damage might hide replacements, but nothing shows that the gap was ever compacted. If it
 		// didn't count as a loss, a repair would copy the gap and drop the holder's intact values.
 		return likelyLost
+	case mayBeReplaced && v.withDamage.has(holder) && v.survivedLaterCleaning(holder, at):
+		return likelyLost
 	case mayBeReplaced || v.catchesUp(replica):
 		return mayBeDeleted
 	// The remaining keys must have been deleted, but there are too few vacant offsets for their tombstones.
@@ -155,6 +157,14 @@ func (v *seamCauses) removedEarly(at *seam, count *needCount) int64 {
 func (v *seamCauses) pastOwnCleaner(at *seam) bool {
 	cleanedTo := v.partition.Replicas[at.id.replica].Compaction.Reach()
 	return at.id.kind == gapBetweenFiles && at.First >= cleanedTo && v.cleanerKnown(at)
+}
+
+// survivedLaterCleaning reports whether a seam is between two files of a copy without a cleaner offset, such as a backup, and
+// the holder is compacted further than that copy can be. Any replacement would then have removed the holder's records too.
+func (v *seamCauses) survivedLaterCleaning(holder int, at *seam) bool {
+	r := &v.partition.Replicas[at.id.replica]
+	isCompactedFurther := v.partition.Replicas[holder].Compaction.CleanedTo >= r.newestBase()
+	return at.id.kind == gapBetweenFiles && !r.Compaction.Checkpointed && isCompactedFurther
 }
 
 // cleanerKnown reports whether a seam can only have been compacted by the replica's own cleaner,

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/order"
@@ -155,6 +156,8 @@ func Title(f *finding.Finding) string {
 	switch {
 	case f.Detail.TooNew:
 		return "intact, but too new for this Kafka release"
+	case evidence.IsUnfinishedInstallation(f):
+		return "the installation of a partition is unfinished"
 	case f.Detail.UnreadLog != "":
 		return "records are in a log that can't be read"
 	case f.Code == finding.RecordsMissing && f.Detail.DirectoryMissing:
