@@ -259,3 +259,10 @@ func TestNoEmptyLogTakesThePlaceOfAnUnfinishedInstallation(t *testing.T) {
 	s.rename("0/t-0", "0/t-0."+advice.InstallationID+"-delete").repair()
 	repairtest.Equal(t, "t-0 exists", s.exists("0/t-0"), false)
 }
+
+func TestARenamedLogComesBeforeTheChoiceOfACompactedCopy(t *testing.T) {
+	s := kraft(t, "1.2|3.4|5.6|7.8|9").setting("cleanup.policy", "compact").write("0/cleaner-offset-checkpoint", entry(12))
+	s.copyDir("0/t-0", "backup/t-0").remove("backup/t-0/"+batchtest.FileName(3, ".*"), "backup/t-0/"+batchtest.FileName(6, ".*"))
+	s.from("backup").zero(0, 9).rename(segmentFile(0, 3, ".log"), segmentFile(0, 3, ".log.1"))
+	repairtest.Equal(t, "the file", s.plan().decision().MisnamedLog, batchtest.FileName(3, ".log.1"))
+}

@@ -65,6 +65,12 @@ func (pl *planner) onlyInOtherCompactedParts(ctx context.Context, l *rewrite.Log
 	if pl.goal.onlyUnproved(l.Replica) {
 		return pl.ask.ProbablyLost(l.Replica), nil
 	}
+	// Accepting a loss would also give up the offsets that no copy has, which may only be in a renamed file.
+	if lost := l.Target.Lost; lost != nil {
+		if d := pl.ask.MisnamedLogs([]*rewrite.Log{l}, lost); d != nil && !pl.terms.LossAccepted {
+			return d, nil
+		}
+	}
 	// A replica that wasn't given may be complete, which would avoid the mix.
 	if !pl.seen.AllSeen() && pl.seen.Assigned != nil {
 		return pl.ask.UnseenReplica(l, l.Target.OnlyInOtherCompactedParts, pl.in.Elections), nil
