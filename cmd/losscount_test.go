@@ -192,7 +192,7 @@ func (l *lossyLog) checkStartupLoss(c facts.RecordCount, from int64) {
 // checkSays fails if a screen has another count after some words.
 func (l *lossyLog) checkSays(screen, words string, allowed ...facts.RecordCount) {
 	l.Helper()
-	for _, found := range regexp.MustCompile(words+` +([a-z ]*\d+ records?(?: \(plus an unknown number\))?)`).FindAllStringSubmatch(screen, -1) {
+	for _, found := range regexp.MustCompile(words+` +([a-z ]*\d+ records?(?: \(and perhaps later ones\))?)`).FindAllStringSubmatch(screen, -1) {
 		if !slices.ContainsFunc(allowed, func(c facts.RecordCount) bool { return c.Text() == found[1] }) {
 			l.Errorf("%q should have one of %+v", found[0], allowed)
 		}
