@@ -457,3 +457,14 @@ func holdWithLogs(t *testing.T, logDir string) (stop func()) {
 	_, stop = locktest.Hold(t, logDir, logs...)
 	return stop
 }
+
+func TestSalvageAdvisesNoShutdownBeforeTheRescue(t *testing.T) {
+	e := exampleWithOpenLogs(t)
+	e.remove("orders-1/00000000000000000132.log")
+	var out bytes.Buffer
+	args := []string{"salvage", e.logDir + "/orders-1", "--for", e.logDir, "--out-dir", t.TempDir()}
+	cmd.Run(e.Context(t.Context(), t), args, cmd.Streams{Out: &out, Err: &out})
+	if !strings.Contains(out.String(), rescueIsNext) || strings.Contains(out.String(), "Stop all brokers") {
+		t.Errorf("the advice doesn't save the log:\n%s", &out)
+	}
+}

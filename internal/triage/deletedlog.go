@@ -51,6 +51,16 @@ func ForDeletedLog(s *store.Store, logDirs []*logdir.Dir, findings []*finding.Fi
 	return step
 }
 
+// BeforeStoppingBroker is ForDeletedLog for a command without findings whose result only a stopped broker can use.
+func BeforeStoppingBroker(s *store.Store) advice.Step {
+	for _, logDir := range s.Dirs() {
+		if open := logDir.OpenLogs(); len(open.Deleted) > 0 {
+			return rescueOpenLogs(pathForRescue(logDir), open.Deleted, open.OnlyOldestAreDeleted())
+		}
+	}
+	return advice.Step{}
+}
+
 // lastCopies returns the deleted logs that the broker of a log dir has open, if they call for a rescue. No finding needs
 // to show them. For example, the loss of the oldest segments looks like retention.
 func lastCopies(s *store.Store, logDir *logdir.Dir, findings []*finding.Finding) []logdir.DeletedLog {
