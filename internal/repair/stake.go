@@ -51,7 +51,7 @@ func (plan *Plan) lostOffsets() map[*planned.Partition]offsets.Spans {
 		lost[l.Of] = append(lost[l.Of], l.Span)
 	}
 	asked := make(map[*survey.Partition]offsets.Spans)
-	for _, d := range plan.OpenDecisions() {
+	for _, d := range decision.OnePerLoss(plan.OpenDecisions()) {
 		asked[d.MissingFrom] = append(asked[d.MissingFrom], d.Missing...)
 	}
 	for _, p := range plan.partitions {

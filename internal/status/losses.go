@@ -70,7 +70,7 @@ func LossesOf(givenUp []*planned.Loss) Losses {
 func MissingIn(decisions []*decision.Decision, lost Losses) Losses {
 	givenUp := lost.byPartition()
 	missing := make(lostOffsets)
-	for _, d := range decisions {
+	for _, d := range decision.OnePerLoss(decisions) {
 		name := filepath.Base(d.Path)
 		if rest := outside(givenUp[name], d.Missing); len(rest) > 0 {
 			missing.add(name, d.MissingFrom, rest...)

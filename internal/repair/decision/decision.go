@@ -141,6 +141,21 @@ func (d *Decision) DescribeMissing(missing offsets.Spans, situation func(offsets
 	d.SharedSituation = situation(OffsetsBelow)
 }
 
+// OnePerLoss keeps only the first decision about the transactions of each log. There may be thousands, which all have
+// the same Missing offsets.
+func OnePerLoss(decisions []*Decision) (kept []*Decision) {
+	hasTransaction := make(map[string]bool)
+	for _, d := range decisions {
+		if d.Transaction == nil || !hasTransaction[d.Path] {
+			kept = append(kept, d)
+		}
+		if d.Transaction != nil && d.Missing != nil {
+			hasTransaction[d.Path] = true
+		}
+	}
+	return kept
+}
+
 // AddToSituation appends a clause, with the punctuation before it, to both forms of the situation.
 func (d *Decision) AddToSituation(clause string) {
 	d.Situation += clause
