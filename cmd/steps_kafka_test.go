@@ -105,6 +105,7 @@ var triedByOthers = []string{
 var looks = []string{
 	"kafsck dump ", "kafsck index ", "kafsck lookup ", "kafsck compare ", "kafsck recovery ", "kafsck transactions ", "kafsck cluster ", "kafsck version",
 	"kafsck groups ", "kafsck status ", "kafsck sanity-check ", "kafsck rebuild-index DIR", "kafka-transactions.sh --bootstrap-server HOST:9092 find-hanging ",
+	"kafsck rebuild-index --only-damaged DIR",
 }
 
 // Every step that an explanation recommends is carried out here and works, or is in a list above.
