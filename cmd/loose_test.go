@@ -74,7 +74,7 @@ func TestOtherCommandsNameWhatTheyLeaveOut(t *testing.T) {
 	for _, command := range []string{"status", "recovery", "transactions"} {
 		var out, notes bytes.Buffer
 		Run(t.Context(), []string{command, "fixtures"}, Streams{Out: &out, Err: &notes})
-		if !strings.Contains(notes.String(), "were skipped: 00000000000000000000.log") || !strings.Contains(notes.String(), "case.tgz") {
+		if !strings.Contains(notes.String(), "weren't checked: 00000000000000000000.log") || !strings.Contains(notes.String(), "case.tgz") {
 			t.Errorf("%s: %s", command, &notes)
 		}
 	}

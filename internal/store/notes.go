@@ -110,10 +110,6 @@ func (s *Store) strayNotes() (notes []string) {
 	if !s.options.Scope.readsSegments() {
 		left = s.straysByName()
 	}
-	fate := "were skipped"
-	if s.options.ConfigDirs { // a repair may still take records from them
-		fate = "a broker doesn't load"
-	}
 	for _, root := range s.searched {
 		var segments, others []string
 		for _, file := range left {
@@ -127,7 +123,7 @@ func (s *Store) strayNotes() (notes []string) {
 			}
 		}
 		if len(segments) > 0 {
-			notes = append(notes, fmt.Sprintf("%s has segment files outside any partition directory, which %s: %s", root, fate, firstFew(segments)))
+			notes = append(notes, fmt.Sprintf("%s has segment files outside any partition directory, which weren't checked: %s", root, firstFew(segments)))
 		}
 		// Only suggest giving the path of an archive if this command can read archives.
 		if len(others) > 0 && s.options.Archives {
