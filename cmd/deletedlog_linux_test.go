@@ -147,10 +147,13 @@ func TestEveryWayToNameALogDirLeadsToTheRescue(t *testing.T) {
 		name       string
 		deleted    []string
 		hasNewLock bool
+		lockGoesTo string
 	}{
 		{name: "a log", deleted: []string{log}},
 		{name: "a log and the lock", deleted: []string{log, ".lock"}},
 		{name: "a log and a lock that is created again", deleted: []string{log, ".lock"}, hasNewLock: true},
+		{name: "a log and a renamed lock", deleted: []string{log}, lockGoesTo: "data/lock.bak"},
+		{name: "a log and a lock that is moved away", deleted: []string{log}, lockGoesTo: ".lock"},
 		{name: "all but the lock", deleted: []string{"[^.]*", ".kafka_cleanshutdown"}},
 		{name: "the log dir", deleted: []string{"."}},
 	} {
@@ -165,6 +168,9 @@ func TestEveryWayToNameALogDirLeadsToTheRescue(t *testing.T) {
 			must(t, os.WriteFile(config, []byte("process.roles=broker,controller\nnode.id=1\nlog.dirs="+logDir+"\n"), 0o644))
 			holdWithLogs(t, logDir)
 			removeMatches(t, logDir, c.deleted)
+			if c.lockGoesTo != "" {
+				must(t, os.Rename(filepath.Join(logDir, ".lock"), filepath.Join(top, c.lockGoesTo)))
+			}
 			if c.hasNewLock {
 				must(t, os.WriteFile(filepath.Join(logDir, ".lock"), nil, 0o644))
 			}
@@ -206,7 +212,9 @@ func TestADeletedLockChangesNoAnswer(t *testing.T) {
 	}
 	check("with .lock")
 	const onNFS = ".nfs00000000000a41c700000001"
-	e.rename(".lock", onNFS)
+	e.rename(".lock", "../.lock")
+	check("with .lock moved away")
+	e.rename("../.lock", onNFS)
 	check("on NFS")
 	e.remove(onNFS)
 	check("without .lock")
@@ -450,11 +458,13 @@ func exampleWithOpenLogs(t *testing.T) *runningExample {
 	return e
 }
 
-// holdWithLogs locks a log dir by a process that has all its logs open, as a broker does.
+// holdWithLogs locks a log dir by a process that has all its logs open and its indexes mapped, as a broker does.
 func holdWithLogs(t *testing.T, logDir string) (stop func()) {
 	logs, err := filepath.Glob(filepath.Join(logDir, "*", "*.log"))
 	must(t, err)
-	_, stop = locktest.Hold(t, logDir, logs...)
+	indexes, err := filepath.Glob(filepath.Join(logDir, "*", "*.index"))
+	must(t, err)
+	_, stop = locktest.Hold(t, logDir, slices.Concat(logs, indexes)...)
 	return stop
 }
 

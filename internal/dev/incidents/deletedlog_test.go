@@ -167,10 +167,10 @@ func (s *rescueScene) wantNoDamage() {
 	}
 }
 
-// deleteLock removes .lock, after which kafsck must still know that the broker runs.
+// deleteLock moves and then removes .lock, after which kafsck must still know that the broker runs.
 func (s *rescueScene) deleteLock() {
 	s.t.Helper()
-	for _, script := range []string{"rm .lock", "touch .lock"} {
+	for _, script := range []string{"mv .lock lock.bak", "mv lock.bak ../.lock", "rm ../.lock", "touch .lock"} {
 		s.shell("cd " + s.logDir + " && " + script)
 		s.find(s.shell("kafsck status "+s.logDir), `(start\? no: a broker is running)`)
 		s.find(s.shell("! kafsck rebuild-index --in-place --all "+s.logDir+" 2>&1"), `(a broker holds the \.lock)`)

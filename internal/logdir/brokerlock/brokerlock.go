@@ -3,9 +3,9 @@
 // Asking takes no lock and changes nothing, except on Windows, where the only way to find out is to
 // try.
 //
-// A lock is "displaced" if somebody has deleted or renamed its file while the broker runs. A new .lock is then another
-// file, so nothing keeps a second broker out. Only Linux shows a displaced lock, and only to those who may look into the
-// broker's process.
+// A lock is "displaced" if somebody has deleted, renamed or moved its file while the broker runs. A new .lock is then
+// another file, so nothing keeps a second broker out. Only Linux shows a displaced lock, and only to those who may look into
+// the broker's process.
 package brokerlock
 
 import (

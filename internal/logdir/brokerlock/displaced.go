@@ -17,6 +17,7 @@ type lockingProcess struct {
 	locks []listedLock
 	// lockFiles is findLockFiles, which it only calls once.
 	lockFiles func() []OpenFile
+	finder    logDirFinder
 }
 
 func lockingProcesses() (processes []*lockingProcess) {
@@ -26,6 +27,7 @@ func lockingProcesses() (processes []*lockingProcess) {
 		if process == nil {
 			process = &lockingProcess{Process: Process{PID: lock.pid}}
 			process.lockFiles = sync.OnceValue(process.findLockFiles)
+			process.finder = newLogDirFinder(process.Process)
 			byPID[lock.pid] = process
 			processes = append(processes, process)
 		}
@@ -47,14 +49,21 @@ func (p *lockingProcess) findLockFiles() (files []OpenFile) {
 	for _, lock := range p.locks {
 		unseen[lock] = true
 	}
+	// One lock with another name is enough, because they all lead to the same log dirs. A search engine has thousands.
+	hasRenamedLock := false
 	visit := func(file OpenFile) (goOn bool) {
 		if filepath.Ext(file.Path) == ".jar" { // a JVM opens hundreds before anything else
 			return true
 		}
-		if file.hasNameOfLock() {
+		locks := file.locks()
+		switch {
+		case file.hasNameOfLock():
 			files = append(files, file)
+		case len(locks) > 0 && !hasRenamedLock && file.mayBeRenamedLock():
+			files = append(files, file)
+			hasRenamedLock = true
 		}
-		for _, lock := range file.locks() {
+		for _, lock := range locks {
 			delete(unseen, lock)
 		}
 		return len(unseen) > 0
@@ -91,11 +100,14 @@ func (p Process) oldestAndNewestDescriptors() (numbers []int) {
 func (p *lockingProcess) holdsDisplacedLock(logDir string) bool {
 	return slices.ContainsFunc(p.lockFiles(), func(earlier OpenFile) bool {
 		file, err := p.OpenFile(earlier.number())
-		if err != nil || !file.hasNameOfLock() {
+		if err != nil {
 			return false
 		}
-		isDisplaced := file.IsDeleted || filepath.Base(file.Path) != Name
-		return isDisplaced && p.SeesAt(filepath.Dir(file.Path), logDir) && p.hasLocked(file)
+		isDisplacedFromLogDir := func(theirs string) bool {
+			isDisplaced := file.isDeletedOrRenamed() || filepath.Dir(file.Path) != theirs
+			return isDisplaced && p.SeesAt(theirs, logDir)
+		}
+		return slices.ContainsFunc(p.finder.logDirsOf(file), isDisplacedFromLogDir) && p.hasLocked(file)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
@@ -18,16 +19,56 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// Whatever happens to .lock, the broker runs until it exits. Another broker, which merely has that file open, never
-// counts, and a search from before the changes gives the same answers as a new one.
+// realTempDir has no symbolic link in its path, because Linux names open files by their real paths.
+func realTempDir(t *testing.T) string {
+	t.Helper()
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	must(t, err)
+	return dir
+}
+
+// newPartition creates a partition directory in dir, and returns its index.
+func newPartition(t *testing.T, dir string) (index string) {
+	t.Helper()
+	index = filepath.Join(dir, "t-0", "00000000000000000000.index")
+	must(t, os.MkdirAll(filepath.Dir(index), 0o755))
+	must(t, os.WriteFile(index, make([]byte, 8), 0o600))
+	return index
+}
+
+func newLogDir(t *testing.T) (logDir, index string) {
+	t.Helper()
+	logDir = filepath.Join(realTempDir(t), "my data")
+	index = newPartition(t, logDir)
+	must(t, os.WriteFile(filepath.Join(logDir, "meta.properties"), []byte("version=1\n"), 0o600))
+	return logDir, index
+}
+
+// displace deletes a lock, or moves it to a random name in one of the directories. It returns the new path, or "".
+func displace(t *testing.T, random *rand.Rand, lock string, dirs ...string) (moved string) {
+	t.Helper()
+	names := []string{".lock", ".lock.bak", ".lock~", "lock.bak", "old", fmt.Sprintf(".nfs%024x", random.Uint64())}
+	moved = filepath.Join(dirs[random.IntN(len(dirs))], names[random.IntN(len(names))])
+	if mayStayInPlace := moved == filepath.Join(dirs[0], brokerlock.Name); mayStayInPlace || random.IntN(4) == 0 {
+		must(t, os.Remove(lock))
+		return ""
+	}
+	must(t, os.Rename(lock, moved))
+	return moved
+}
+
+// Whatever happens to .lock, the broker runs until it exits, and has the same log dirs. Another broker, which merely has
+// that file open, never counts, and a search from before the changes gives the same answers as a new one.
 func TestABrokerRunsWhateverHappensToItsLock(t *testing.T) {
-	for seed := range uint64(16) {
+	for seed := range uint64(32) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		logDir := t.TempDir()
-		unused := t.TempDir()
+		logDir, index := newLogDir(t)
+		stopped, _ := newLogDir(t)
+		other, indexOfOther := newLogDir(t)
+		indexBehindLink := newPartition(t, realTempDir(t))
 		lock := filepath.Join(logDir, brokerlock.Name)
-		pid, stop := locktest.Hold(t, logDir)
-		_, stopOther := locktest.Hold(t, t.TempDir(), lock)
+		pid, stop := locktest.Hold(t, logDir, index, indexBehindLink)
+		_, stopOther := locktest.Hold(t, other, lock, indexOfOther)
 		var earlier brokerlock.Search
 		want := func(dir string, holder brokerlock.Holder) {
 			t.Helper()
@@ -37,24 +78,59 @@ func TestABrokerRunsWhateverHappensToItsLock(t *testing.T) {
 				}
 			}
 		}
-		want(unused, brokerlock.Holder{})
+		want(stopped, brokerlock.Holder{})
 		want(logDir, brokerlock.Holder{Held: true, PID: pid})
 
 		displaced := brokerlock.Holder{Held: true, PID: pid, IsDisplaced: true}
 		for range 3 {
-			names := []string{"", ".lock.bak", ".lock~", fmt.Sprintf(".nfs%024x", random.Uint64())}
-			if name := names[random.IntN(len(names))]; name == "" {
-				must(t, os.Remove(lock))
-			} else {
-				must(t, os.Rename(lock, filepath.Join(logDir, name)))
+			lock = displace(t, random, lock, logDir, filepath.Dir(logDir), filepath.Dir(index), realTempDir(t))
+			want(logDir, displaced)
+			want(stopped, brokerlock.Holder{})
+			wantLogDirs(t, pid, logDir)
+			must(t, os.WriteFile(filepath.Join(logDir, brokerlock.Name), nil, 0o600))
+			want(logDir, displaced)
+			if lock == "" {
+				break
 			}
-			want(logDir, displaced)
-			must(t, os.WriteFile(lock, nil, 0o600))
-			want(logDir, displaced)
-			want(unused, brokerlock.Holder{})
 		}
 		stop()
 		want(logDir, brokerlock.Holder{})
 		stopOther()
+	}
+}
+
+func wantLogDirs(t *testing.T, pid int, want ...string) {
+	t.Helper()
+	broker := brokerlock.Process{PID: pid}
+	files, err := broker.OpenFiles()
+	must(t, err)
+	if got := broker.LogDirs(files); !slices.Equal(got, want) {
+		t.Fatalf("the log dirs are %q, want %q", got, want)
+	}
+}
+
+// Without an index in use, only the lock's name shows that its directory is a log dir.
+func TestOnlyTheNameOfALockCountsWithoutIndexes(t *testing.T) {
+	for name, isBroker := range map[string]bool{".lock.bak": true, ".nfs0001": true, ".lockfile": false, "backup.lock": false} {
+		logDir, _ := newLogDir(t)
+		_, stop := locktest.Hold(t, logDir)
+		must(t, os.Rename(filepath.Join(logDir, brokerlock.Name), filepath.Join(logDir, name)))
+		if holder, err := brokerlock.Of(logDir); holder.Held != isBroker || err != nil {
+			t.Errorf("%s: got %+v (%v)", name, holder, err)
+		}
+		stop()
+	}
+}
+
+// A broker's lock is empty, so a program that locks its database and edits an index isn't taken for one.
+func TestALockedFileWithContentIsNoMovedLock(t *testing.T) {
+	logDir, index := newLogDir(t)
+	home := t.TempDir()
+	locktest.Hold(t, home, index)
+	database := filepath.Join(home, "database")
+	must(t, os.Rename(filepath.Join(home, brokerlock.Name), database))
+	must(t, os.WriteFile(database, []byte("rows"), 0o600))
+	if holder, err := brokerlock.Of(logDir); holder.Held || err != nil {
+		t.Errorf("got %+v (%v)", holder, err)
 	}
 }

@@ -95,7 +95,7 @@ func (h Holder) Err(lock string) error {
 		details = fmt.Sprintf(" (process %d)", h.PID)
 	}
 	if h.IsDisplaced {
-		details += ", although that file was deleted or renamed"
+		details += ", although that file was deleted or moved"
 	}
 	return fmt.Errorf("%s: %w%s; stop the broker, and try again", lock, ErrHeld, details)
 }

@@ -103,10 +103,25 @@ func (p Process) OpenFile(number string) (OpenFile, error) {
 	return file, nil
 }
 
-// IsLock reports whether the file is the lock of a log dir. Under any other name than .lock, it must be locked to count.
-func (f OpenFile) IsLock() bool {
-	return filepath.Base(f.Path) == Name || f.hasNameOfLock() && len(f.locks()) > 0
+// isLock reports whether the file may be the lock of a log dir. Under any other name than .lock, it must be locked to count.
+func (f OpenFile) isLock() bool {
+	if filepath.Base(f.Path) == Name {
+		return true
+	}
+	return (f.hasNameOfLock() || f.mayBeRenamedLock()) && len(f.locks()) > 0
 }
+
+// mayBeRenamedLock reports whether the file is empty, as a broker's lock always is. It doesn't ask that about each log.
+func (f OpenFile) mayBeRenamedLock() bool {
+	if filepath.Ext(f.Path) == ".log" {
+		return false
+	}
+	info, err := os.Stat(f.Descriptor)
+	return err == nil && info.Mode().IsRegular() && info.Size() == 0
+}
+
+// isDeletedOrRenamed reports whether a lock is no longer the .lock of its directory.
+func (f OpenFile) isDeletedOrRenamed() bool { return f.IsDeleted || filepath.Base(f.Path) != Name }
 
 // hasNameOfLock reports whether the file is a .lock, or has a name that NFS or a person gives to one, such as .lock.old.
 func (f OpenFile) hasNameOfLock() bool {

@@ -37,8 +37,8 @@ func init() {
 	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &lock); err != nil {
 		panic(err)
 	}
-	for _, log := range os.Args[1:] {
-		if _, err := syscall.Open(log, syscall.O_RDONLY, 0); err != nil {
+	for _, file := range os.Args[1:] {
+		if err := useAsBroker(file); err != nil {
 			panic(err)
 		}
 	}
@@ -47,13 +47,27 @@ func init() {
 	os.Exit(0)
 }
 
+// useAsBroker maps an .index into memory, and keeps any other file open.
+func useAsBroker(path string) error {
+	if filepath.Ext(path) != ".index" {
+		_, err := syscall.Open(path, syscall.O_RDONLY, 0)
+		return err
+	}
+	index, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	_, err = syscall.Mmap(int(index.Fd()), 0, 1, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	return errors.Join(err, index.Close())
+}
+
 // Hold starts a process that holds the .lock of a log directory until release is
-// called or the test ends. It creates the file if there is none. The process also keeps the given logs open.
-func Hold(t testing.TB, logDir string, logs ...string) (pid int, release func()) {
+// called or the test ends. It creates the file if there is none. The process also uses the given logs and indexes.
+func Hold(t testing.TB, logDir string, files ...string) (pid int, release func()) {
 	t.Helper()
 	holder := exec.Command(os.Args[0])
 	holder.Env = append(os.Environ(), fileToHold+"="+filepath.Join(logDir, brokerlock.Name))
-	holder.Args = append(holder.Args, logs...)
+	holder.Args = append(holder.Args, files...)
 	stop, err := holder.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
