@@ -3,6 +3,7 @@
 # These arguments build the same binary as the release, with its version:
 #   --build-arg VERSION=1.2.3 --build-arg COMMIT="$(git rev-parse HEAD)"
 #   --build-arg DATE="$(TZ=UTC0 git show -s --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)"
+#   --build-arg GO=go1.26.N    (as "kafsck version" prints it; the default is the Go of the image below)
 #
 # Only BuildKit and Podman set BUILDPLATFORM. Without a default, Docker's classic builder rejects this line.
 FROM --platform=${BUILDPLATFORM:-linux} docker.io/library/golang:1.26.11@sha256:957952ae74dc010608717144399a59a2c6e82ea03d63be1c7ff6577c5a135f93 AS build
@@ -10,8 +11,8 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-ARG VERSION=devel COMMIT=unknown DATE=unknown TARGETARCH
-RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -buildvcs=false -ldflags "-s -w \
+ARG VERSION=devel COMMIT=unknown DATE=unknown GO=local TARGETARCH
+RUN GOTOOLCHAIN=$GO CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -buildvcs=false -ldflags "-s -w \
       -X github.com/kafsck/kafsck/cmd.buildVersion=${VERSION} \
       -X github.com/kafsck/kafsck/cmd.buildCommit=${COMMIT} \
       -X github.com/kafsck/kafsck/cmd.buildDate=${DATE}" -o /image/usr/bin/kafsck .

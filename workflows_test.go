@@ -46,7 +46,7 @@ func jobsOf(t *testing.T, workflow string) map[string]string {
 // installs exactly the oldest Go that users may have. Without check-latest, it takes the patch release of the runner's image.
 func TestWorkflowsHaveAGoThatBuildsEveryTool(t *testing.T) {
 	var (
-		usesGo      = regexp.MustCompile(`setup-go@|\.ci/run |run: go `)
+		usesGo      = regexp.MustCompile(`setup-go@|\.ci/run |run: go |Containerfile`)
 		newestPatch = regexp.MustCompile(`go-version: "(1\.\d+)".*\n +check-latest: true`)
 		goDirective = regexp.MustCompile(`(?m)^go (\S+)`)
 	)
@@ -68,6 +68,28 @@ func TestWorkflowsHaveAGoThatBuildsEveryTool(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// The Containerfile pins one patch release of Go, which goes out of date without a commit.
+func TestImagesAreBuiltWithTheGoOfTheirJob(t *testing.T) {
+	if !regexp.MustCompile(`(?m)^RUN GOTOOLCHAIN=\$GO .* go build `).MatchString(manual.Read(t, "Containerfile")) {
+		t.Error("the Containerfile ignores the argument GO")
+	}
+	builds := 0
+	for _, workflow := range filesMatching(t, ".github/workflows/*") {
+		for command := range strings.Lines(strings.ReplaceAll(manual.Read(t, workflow), "\\\n", "")) {
+			if !strings.Contains(command, "-f Containerfile") {
+				continue
+			}
+			builds++
+			if !strings.Contains(command, `--build-arg GO="$(go env GOVERSION)"`) {
+				t.Errorf("%s builds with the Containerfile's Go: %s", workflow, command)
+			}
+		}
+	}
+	if builds == 0 {
+		t.Error("no workflow builds the image")
 	}
 }
 

@@ -89,14 +89,19 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: docker build -f Containerfile -t kafsck . && docker run --rm kafsck version
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26" # the image is built with this Go, because the Containerfile's may lack security fixes
+          check-latest: true
+          cache: false
+      - run: docker build -f Containerfile --build-arg GO="$(go env GOVERSION)" -t kafsck . && docker run --rm kafsck version
       - run: |
           echo "$TOKEN" | docker login ghcr.io -u "$GITHUB_ACTOR" --password-stdin
           tags=(-t "ghcr.io/kafsck/kafsck:${GITHUB_REF_NAME#v}")
           [[ $GITHUB_REF_NAME == *-* ]] || tags+=(-t ghcr.io/kafsck/kafsck:latest) # not for a pre-release
           docker buildx create --use
           docker buildx build -f Containerfile --platform linux/amd64,linux/arm64 --push \
-            --build-arg VERSION="${GITHUB_REF_NAME#v}" --build-arg COMMIT="$GITHUB_SHA" \
+            --build-arg VERSION="${GITHUB_REF_NAME#v}" --build-arg COMMIT="$GITHUB_SHA" --build-arg GO="$(go env GOVERSION)" \
             --build-arg DATE="$(TZ=UTC0 git show -s --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)" \
             "${tags[@]}" .
         env:
