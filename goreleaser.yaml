@@ -279,6 +279,12 @@ release:
   # A person looks at it before the world does.
   draft: true
   prerelease: auto # for a tag such as v1.0.0-rc.1
+  # If the job is run again, it completes its draft instead of adding a second one. A published release is never changed.
+  use_existing_draft: true
+  replace_existing_artifacts: true
+  header: |
+    The [changelog](https://github.com/kafsck/kafsck/blob/{{ .Tag }}/CHANGELOG.md) says what is new in this release.
+    If you have used an earlier build, follow [Upgrading](https://github.com/kafsck/kafsck/blob/{{ .Tag }}/docs/upgrading.md).
 
 changelog:
   # CHANGELOG.md is written by hand, for users.
