@@ -27,7 +27,7 @@ func lockingProcesses() (processes []*lockingProcess) {
 		if process == nil {
 			process = &lockingProcess{Process: Process{PID: lock.pid}}
 			process.lockFiles = sync.OnceValue(process.findLockFiles)
-			process.finder = newLogDirFinder(process.Process)
+			process.finder.process = process.Process
 			byPID[lock.pid] = process
 			processes = append(processes, process)
 		}

@@ -99,6 +99,18 @@ func TestABrokerRunsWhateverHappensToItsLock(t *testing.T) {
 	}
 }
 
+// The lock then looks as if it were in its place, in a log dir that the broker doesn't use.
+func TestABrokerRunsAfterItsLockWasMovedIntoABackup(t *testing.T) {
+	logDir, index := newLogDir(t)
+	backup, _ := newLogDir(t)
+	pid, _ := locktest.Hold(t, logDir, index)
+	must(t, os.Rename(filepath.Join(logDir, brokerlock.Name), filepath.Join(backup, brokerlock.Name)))
+	want := brokerlock.Holder{Held: true, PID: pid, IsDisplaced: true}
+	if got, err := brokerlock.Of(logDir); got != want || err != nil {
+		t.Errorf("got %+v (%v), want %+v", got, err, want)
+	}
+}
+
 func wantLogDirs(t *testing.T, pid int, want ...string) {
 	t.Helper()
 	broker := brokerlock.Process{PID: pid}

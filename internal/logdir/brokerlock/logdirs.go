@@ -2,6 +2,7 @@ package brokerlock
 
 import (
 	"bufio"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,7 +15,7 @@ import (
 
 // LogDirs returns the log dirs whose locks are among the open files of the process, in order and by the paths that it sees.
 func (p Process) LogDirs(files []OpenFile) (logDirs []string) {
-	finder := newLogDirFinder(p)
+	finder := &logDirFinder{process: p}
 	for _, file := range files {
 		if file.isLock() {
 			logDirs = append(logDirs, finder.logDirsOf(file)...)
@@ -24,58 +25,79 @@ func (p Process) LogDirs(files []OpenFile) (logDirs []string) {
 	return slices.Compact(logDirs)
 }
 
-// logDirFinder finds the log dirs of one process.
+// logDirFinder finds the log dirs of one process. Several goroutines may use it.
 type logDirFinder struct {
 	process Process
-	// dirsInUse is Process.dirsWithMappedIndexes, which it calls at most once, because a broker may map 100,000 files.
-	dirsInUse func() []string
+
+	mutex sync.Mutex
+	// inUse are the dirs in which indexes were seen so far, and isComplete means that there are no others.
+	inUse      []string
+	isComplete bool
 }
 
-func newLogDirFinder(p Process) logDirFinder {
-	return logDirFinder{process: p, dirsInUse: sync.OnceValue(p.dirsWithMappedIndexes)}
-}
-
-// logDirsOf returns the log dirs to which a lock may belong. A lock that was moved may be that of any log dir in use.
-func (f logDirFinder) logDirsOf(lock OpenFile) (logDirs []string) {
+// logDirsOf returns the log dirs to which a lock may belong. If it isn't the .lock of a dir in use, it may have been moved
+// from any of those.
+func (f *logDirFinder) logDirsOf(lock OpenFile) (logDirs []string) {
 	dir := filepath.Dir(lock.Path)
-	if !lock.isDeletedOrRenamed() && f.isFormatted(dir) {
+	if !lock.isDeletedOrRenamed() && slices.Contains(f.dirsInUseUpTo(dir), dir) {
 		return []string{dir}
 	}
-	for _, inUse := range f.dirsInUse() {
+	dirsInUse := f.dirsInUseUpTo("")
+	for _, inUse := range dirsInUse {
 		if f.isFormatted(inUse) { // the others only have partitions to which a log dir links
 			logDirs = append(logDirs, inUse)
 		}
 	}
 	// A log dir needn't be formatted: "rm -r data/*" leaves only the lock.
-	mayBeLogDir := f.isFormatted(dir) || len(f.dirsInUse()) == 0 || slices.Contains(f.dirsInUse(), dir)
+	mayBeLogDir := f.isFormatted(dir) || len(dirsInUse) == 0 || slices.Contains(dirsInUse, dir)
 	if lock.hasNameOfLock() && mayBeLogDir {
 		logDirs = append(logDirs, dir)
 	}
 	return logDirs
 }
 
-func (f logDirFinder) isFormatted(dir string) bool {
+func (f *logDirFinder) isFormatted(dir string) bool {
 	_, err := os.Stat(f.process.Reach(filepath.Join(dir, "meta.properties")))
 	return err == nil
 }
 
-// dirsWithMappedIndexes returns the parents of the directories in which the process has mapped an .index for writing.
-func (p Process) dirsWithMappedIndexes() (dirs []string) {
-	mappings, err := os.Open(p.path("maps"))
-	if err != nil {
-		return nil // the process has exited, or belongs to another user
+// dirsInUseUpTo returns the dirs in whose partitions the process has mapped an index. It stops reading once it has seen
+// the wanted dir, because a broker may map 100,000 files.
+func (f *logDirFinder) dirsInUseUpTo(wanted string) []string {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if f.isComplete || slices.Contains(f.inUse, wanted) {
+		return f.inUse
 	}
-	defer mappings.Close()
-	// For example: 7f5c3e000000-7f5c3ea00000 rw-s 00000000 fd:01 1234    /data/orders-0/00000000000000000000.index
-	for lines := bufio.NewScanner(mappings); lines.Scan(); {
-		_, afterPermissions, isWritten := strings.Cut(lines.Text(), " rw-s ")
-		_, path, _ := strings.Cut(afterPermissions, "/")
-		if !isWritten || filepath.Ext(strings.TrimSuffix(path, deletedMark)) != ".index" {
-			continue
+	for index := range f.process.mappedIndexes() {
+		dir := filepath.Dir(filepath.Dir(index))
+		if !slices.Contains(f.inUse, dir) {
+			f.inUse = append(f.inUse, dir)
 		}
-		if dir := filepath.Dir(filepath.Dir("/" + path)); !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
+		if dir == wanted {
+			return f.inUse
 		}
 	}
-	return dirs
+	f.isComplete = true
+	return f.inUse
+}
+
+// mappedIndexes yields the path of each .index that the process has mapped for writing, even if that was deleted.
+func (p Process) mappedIndexes() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		mappings, err := os.Open(p.path("maps"))
+		if err != nil {
+			return // the process has exited, or belongs to another user
+		}
+		defer mappings.Close()
+		// For example: 7f5c3e000000-7f5c3ea00000 rw-s 00000000 fd:01 1234    /data/orders-0/00000000000000000000.index
+		for lines := bufio.NewScanner(mappings); lines.Scan(); {
+			_, afterPermissions, isWritable := strings.Cut(lines.Text(), " rw-s ")
+			_, belowRoot, _ := strings.Cut(afterPermissions, "/")
+			path := "/" + strings.TrimSuffix(belowRoot, deletedMark)
+			if isWritable && filepath.Ext(path) == ".index" && !yield(path) {
+				return
+			}
+		}
+	}
 }

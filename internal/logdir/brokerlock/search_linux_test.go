@@ -57,3 +57,38 @@ func TestTheSearchEndsOnceItHasSeenTheLocksOfAProcess(t *testing.T) {
 		})
 	}
 }
+
+func TestMappingsAreOnlyReadUntilALockIsSeenToBeInPlace(t *testing.T) {
+	logDir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	mapIndex(t, filepath.Join(logDir, "t-0", "00000000000000000000.index"))
+	finder := &logDirFinder{process: Self}
+	for _, c := range []struct {
+		lock     string
+		readsAll bool
+	}{{Name, false}, {Name + ".bak", true}} {
+		got := finder.logDirsOf(OpenFile{Process: Self, Path: filepath.Join(logDir, c.lock)})
+		if !slices.Equal(got, []string{logDir}) || finder.isComplete != c.readsAll {
+			t.Errorf("%s: got %q, and has read all mappings: %t", c.lock, got, finder.isComplete)
+		}
+	}
+}
+
+func mapIndex(t *testing.T, path string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	index, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer index.Close()
+	mapped, err := syscall.Mmap(int(index.Fd()), 0, 1, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = syscall.Munmap(mapped) })
+}
