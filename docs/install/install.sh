@@ -15,6 +15,19 @@ set -eu
 
 fail() { echo "install kafsck: $*" >&2; exit 1; }
 
+verify() {
+	if command -v sha256sum >/dev/null; then
+		sha256sum -c "$1"
+	else
+		shasum -a 256 -c "$1"
+	fi
+}
+
+# put_into DIR PROGRAM never leaves half a program. Any user may run it, because the broker has its own.
+put_into() {
+	mkdir -p "$1" && cp "$2" "$1/.kafsck.new" && chmod 755 "$1/.kafsck.new" && mv "$1/.kafsck.new" "$1/kafsck"
+}
+
 # All of it is a function, so that half a download does nothing.
 main() {
 	releases=${KAFSCK_RELEASES:-https://github.com/kafsck/kafsck/releases}
@@ -30,9 +43,11 @@ main() {
 	esac
 	version=${KAFSCK_VERSION:-}
 	if [ -z "$version" ]; then # the latest release redirects to its tag
-		version=$(curl -fsSL -o /dev/null -w '%{url_effective}' "$releases/latest")
-		version=${version##*/v}
+		version=$(curl -fsSL -o /dev/null -w '%{url_effective}' "$releases/latest") ||
+			fail "$releases doesn't say which release is the latest; set KAFSCK_VERSION"
+		version=${version##*/}
 	fi
+	version=${version#v}
 	case $version in
 	[0-9]*) ;;
 	*) fail "no release, or no version such as 1.2.3: $version" ;;
@@ -46,16 +61,10 @@ main() {
 	for file in "$name.tar.gz" checksums.txt; do
 		curl -fsSL -o "$work/$file" "$releases/download/v$version/$file" || fail "no $file in release $version"
 	done
-	cd "$work"
-	grep " $name.tar.gz\$" checksums.txt >expected || fail "checksums.txt doesn't list $name.tar.gz"
-	if command -v sha256sum >/dev/null; then
-		sha256sum -c expected >/dev/null 2>&1
-	else
-		shasum -a 256 -c expected >/dev/null 2>&1
-	fi || fail "$name.tar.gz has a wrong checksum"
-	tar -xzf "$name.tar.gz"
-	mkdir -p "$dir"
-	cp "$name/kafsck" "$dir/.kafsck.new" && mv "$dir/.kafsck.new" "$dir/kafsck"
+	grep " $name.tar.gz\$" "$work/checksums.txt" >"$work/expected" || fail "checksums.txt doesn't list $name.tar.gz"
+	(cd "$work" && verify expected >/dev/null 2>&1) || fail "$name.tar.gz has a wrong checksum"
+	tar -xzf "$work/$name.tar.gz" -C "$work"
+	put_into "$dir" "$work/$name/kafsck" || fail "can't write to $dir; set KAFSCK_DIR to another directory, or use sudo"
 	echo "kafsck $version is in $dir"
 	case :$PATH: in
 	*":$dir:"*) ;;

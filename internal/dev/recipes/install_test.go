@@ -37,45 +37,66 @@ func TestInstallScript(t *testing.T) {
 	w.Close()
 	z.Close()
 	sum := sha256.Sum256(archive.Bytes())
-	served := archive.Bytes()
 	mux := http.NewServeMux()
 	mux.Handle("/latest", http.RedirectHandler("/tag/v1.2.3", http.StatusFound))
 	mux.HandleFunc("/tag/v1.2.3", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("/download/v1.2.3/checksums.txt", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, "%x  other.tar.gz\n%x  %s.tar.gz\n", sha256.Sum256(nil), sum, name)
 	})
-	mux.HandleFunc("/download/v1.2.3/"+name+".tar.gz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(served) })
+	mux.HandleFunc("/download/v1.2.3/"+name+".tar.gz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(archive.Bytes()) })
+	mux.Handle("/none/latest", http.RedirectHandler("/none", http.StatusFound))
+	mux.HandleFunc("/none", func(http.ResponseWriter, *http.Request) {})
+	mux.HandleFunc("/damaged/download/v1.2.3/", func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, ".tar.gz") {
+			_, _ = w.Write(archive.Bytes()[1:])
+			return
+		}
+		http.Redirect(w, r, "/download/v1.2.3/checksums.txt", http.StatusFound)
+	})
 	server := httptest.NewServer(mux)
 	defer server.Close()
 
-	to := filepath.Join(t.TempDir(), "bin")
-	script := func() ([]byte, error) {
-		c := exec.Command("sh", install("install.sh"))
-		c.Env = append(os.Environ(), "KAFSCK_RELEASES="+server.URL, "KAFSCK_DIR="+to)
-		return c.CombinedOutput()
-	}
-	if out, err := script(); err != nil || !strings.HasPrefix(string(out), "kafsck 1.2.3 is in "+to) {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	if out := run(t, to, "./kafsck"); out != "it runs\n" {
-		t.Errorf("installed: %s", out)
-	}
-	if err := os.RemoveAll(to); err != nil {
+	script, err := filepath.Abs(install("install.sh"))
+	if err != nil {
 		t.Fatal(err)
 	}
-	mux.Handle("/none/latest", http.RedirectHandler("/none", http.StatusFound))
-	mux.HandleFunc("/none", func(http.ResponseWriter, *http.Request) {})
-	server.URL += "/none"
-	if out, err := script(); err == nil || !strings.Contains(string(out), "install kafsck: no release") {
-		t.Errorf("without a release: %v\n%s", err, out)
-	}
-	server.URL = strings.TrimSuffix(server.URL, "/none")
-	served = append(served, 0)
-	if out, err := script(); err == nil || !strings.Contains(string(out), "has a wrong checksum") {
-		t.Errorf("another archive: %v\n%s", err, out)
-	}
-	if _, err := os.Stat(to); err == nil {
-		t.Error("another archive was installed")
+	for _, c := range []struct {
+		name string
+		// before runs in the same shell, where KAFSCK_DIR is the absolute path of bin.
+		before string
+		// failure is what the script says if it installs nothing.
+		failure string
+	}{
+		{name: "the latest release"},
+		{name: "a version", before: "KAFSCK_VERSION=1.2.3"},
+		{name: "a tag", before: "KAFSCK_VERSION=v1.2.3"},
+		{name: "a relative directory", before: "KAFSCK_DIR=bin"},
+		{name: "a strict umask", before: "umask 077"},
+		{name: "no release", before: "KAFSCK_RELEASES=$KAFSCK_RELEASES/none", failure: "no release"},
+		{name: "a static mirror", before: "KAFSCK_RELEASES=$KAFSCK_RELEASES/damaged", failure: "set KAFSCK_VERSION"},
+		{name: "a damaged download", before: "KAFSCK_RELEASES=$KAFSCK_RELEASES/damaged KAFSCK_VERSION=1.2.3", failure: "has a wrong checksum"},
+		{name: "a copy that fails", before: "mkdir bin && ln -s gone/file bin/.kafsck.new", failure: "can't write to"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			home := t.TempDir()
+			shell := exec.Command("sh", "-c", c.before+"\n"+`sh "$0"`, script)
+			shell.Dir = home
+			shell.Env = append(os.Environ(), "KAFSCK_RELEASES="+server.URL, "KAFSCK_DIR="+filepath.Join(home, "bin"), "KAFSCK_VERSION=")
+			out, err := shell.CombinedOutput()
+			installed, errOfStat := os.Stat(filepath.Join(home, "bin", "kafsck"))
+			if c.failure != "" {
+				if err == nil || errOfStat == nil || !strings.Contains(string(out), c.failure) {
+					t.Errorf("want a failure that says %q, but got %v\n%s", c.failure, err, out)
+				}
+				return
+			}
+			if err != nil || errOfStat != nil || !strings.HasPrefix(string(out), "kafsck 1.2.3 is in ") {
+				t.Fatalf("%v, %v\n%s", err, errOfStat, out)
+			}
+			if out := output(t, home, "bin/kafsck"); out != "it runs\n" || installed.Mode().Perm() != 0o755 {
+				t.Errorf("the program has the mode %v, and prints %q", installed.Mode(), out)
+			}
+		})
 	}
 }
 
