@@ -94,13 +94,14 @@ sboms:
       - -modfile=../.ci/tools/cyclonedx-gomod.mod # runs in dist/
       - -trimpath
       - -buildvcs=false
+      - -exec=env GOOS={{ .Os }} GOARCH={{ .Arch }} # otherwise the list names this machine's platform
       - github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
       - bin
       - -json
       - -std
       - -noserial
       - -notimestamp
-      - -version={{ .Version }}
+      - -version=v{{ .Version }}
       - -output=$document
       - $artifact
     documents:
@@ -259,6 +260,7 @@ nfpms:
         dst: /usr/share/doc/kafsck/LICENSE
         type: symlink
         file_info: &link
+          mode: 0777
           mtime: "{{ .CommitDate }}"
         packager: deb
       - src: ../../licenses/kafsck/LICENSE
