@@ -66,31 +66,40 @@ func TestInstallScript(t *testing.T) {
 		before string
 		// failure is what the script says if it installs nothing.
 		failure string
+		// isRelative means that KAFSCK_DIR is "bin" instead, and binExists that before creates that directory.
+		isRelative, binExists bool
 	}{
 		{name: "the latest release"},
 		{name: "a version", before: "KAFSCK_VERSION=1.2.3"},
 		{name: "a tag", before: "KAFSCK_VERSION=v1.2.3"},
-		{name: "a relative directory", before: "KAFSCK_DIR=bin"},
+		{name: "a relative directory", isRelative: true},
 		{name: "a strict umask", before: "umask 077"},
-		{name: "no release", before: "KAFSCK_RELEASES=$KAFSCK_RELEASES/none", failure: "no release"},
+		{name: "no release", before: "KAFSCK_RELEASES=$KAFSCK_RELEASES/none", failure: "install kafsck: no release"},
 		{name: "a static mirror", before: "KAFSCK_RELEASES=$KAFSCK_RELEASES/damaged", failure: "set KAFSCK_VERSION"},
 		{name: "a damaged download", before: "KAFSCK_RELEASES=$KAFSCK_RELEASES/damaged KAFSCK_VERSION=1.2.3", failure: "has a wrong checksum"},
-		{name: "a copy that fails", before: "mkdir bin && ln -s gone/file bin/.kafsck.new", failure: "can't write to"},
+		{name: "a copy that fails", before: "mkdir bin && ln -s gone/file bin/.kafsck.new", binExists: true, failure: "can't write to"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			home := t.TempDir()
+			to := filepath.Join(home, "bin")
+			if c.isRelative {
+				to = "bin"
+			}
 			shell := exec.Command("sh", "-c", c.before+"\n"+`sh "$0"`, script)
 			shell.Dir = home
-			shell.Env = append(os.Environ(), "KAFSCK_RELEASES="+server.URL, "KAFSCK_DIR="+filepath.Join(home, "bin"), "KAFSCK_VERSION=")
+			shell.Env = append(os.Environ(), "KAFSCK_RELEASES="+server.URL, "KAFSCK_DIR="+to, "KAFSCK_VERSION=")
 			out, err := shell.CombinedOutput()
 			installed, errOfStat := os.Stat(filepath.Join(home, "bin", "kafsck"))
 			if c.failure != "" {
 				if err == nil || errOfStat == nil || !strings.Contains(string(out), c.failure) {
 					t.Errorf("want a failure that says %q, but got %v\n%s", c.failure, err, out)
 				}
+				if _, err := os.Stat(to); err == nil && !c.binExists {
+					t.Error("the directory was created")
+				}
 				return
 			}
-			if err != nil || errOfStat != nil || !strings.HasPrefix(string(out), "kafsck 1.2.3 is in ") {
+			if err != nil || errOfStat != nil || !strings.HasPrefix(string(out), "kafsck 1.2.3 is in "+to) {
 				t.Fatalf("%v, %v\n%s", err, errOfStat, out)
 			}
 			if out := output(t, home, "bin/kafsck"); out != "it runs\n" || installed.Mode().Perm() != 0o755 {

@@ -90,7 +90,7 @@ func TestABrokerRunsWhateverHappensToItsLock(t *testing.T) {
 			must(t, os.WriteFile(filepath.Join(logDir, brokerlock.Name), nil, 0o600))
 			want(logDir, displaced)
 			if lock == "" {
-				break
+				lock = filepath.Join(logDir, brokerlock.Name) // the new one is displaced next
 			}
 		}
 		stop()
@@ -111,6 +111,22 @@ func TestABrokerRunsAfterItsLockWasMovedIntoABackup(t *testing.T) {
 	}
 }
 
+func TestADiskWithoutPartitionsIsALogDir(t *testing.T) {
+	emptyDisk, unused := newLogDir(t)
+	must(t, os.RemoveAll(filepath.Dir(unused)))
+	otherDisk, index := newLogDir(t)
+	pid, _ := locktest.Hold(t, emptyDisk, index)
+	wantLogDirs(t, pid, emptyDisk, otherDisk)
+}
+
+// The broker still has its indexes mapped, also one behind a link, so the lock's name alone isn't enough.
+func TestAWipedLogDirIsStillTheBrokers(t *testing.T) {
+	logDir, index := newLogDir(t)
+	pid, _ := locktest.Hold(t, logDir, index, newPartition(t, realTempDir(t)))
+	must(t, os.RemoveAll(logDir))
+	wantLogDirs(t, pid, logDir)
+}
+
 func wantLogDirs(t *testing.T, pid int, want ...string) {
 	t.Helper()
 	broker := brokerlock.Process{PID: pid}
@@ -124,13 +140,15 @@ func wantLogDirs(t *testing.T, pid int, want ...string) {
 // Without an index in use, only the lock's name shows that its directory is a log dir.
 func TestOnlyTheNameOfALockCountsWithoutIndexes(t *testing.T) {
 	for name, isBroker := range map[string]bool{".lock.bak": true, ".nfs0001": true, ".lockfile": false, "backup.lock": false} {
-		logDir, _ := newLogDir(t)
-		_, stop := locktest.Hold(t, logDir)
-		must(t, os.Rename(filepath.Join(logDir, brokerlock.Name), filepath.Join(logDir, name)))
-		if holder, err := brokerlock.Of(logDir); holder.Held != isBroker || err != nil {
-			t.Errorf("%s: got %+v (%v)", name, holder, err)
+		formatted, _ := newLogDir(t)
+		for _, logDir := range []string{formatted, t.TempDir()} {
+			_, stop := locktest.Hold(t, logDir)
+			must(t, os.Rename(filepath.Join(logDir, brokerlock.Name), filepath.Join(logDir, name)))
+			if holder, err := brokerlock.Of(logDir); holder.Held != isBroker || err != nil {
+				t.Errorf("%s in %s: got %+v (%v)", name, logDir, holder, err)
+			}
+			stop()
 		}
-		stop()
 	}
 }
 

@@ -45,13 +45,9 @@ func TestTheSearchEndsOnceItHasSeenTheLocksOfAProcess(t *testing.T) {
 			if err := syscall.FcntlFlock(files[c.locked].Fd(), syscall.F_SETLK, wholeFile()); err != nil {
 				t.Fatal(err)
 			}
-			processes := lockingProcesses()
-			i := slices.IndexFunc(processes, func(p *lockingProcess) bool { return p.PID == os.Getpid() })
-			if i < 0 {
-				t.Fatal("the lock isn't listed")
-			}
-			read := processes[i].lockFiles()
-			if locked := slices.IndexFunc(read, processes[i].hasLocked); locked < 0 || len(read) > c.mostRead {
+			self := lockingSelf(t)
+			read := self.lockFiles()
+			if locked := slices.IndexFunc(read, self.hasLocked); locked < 0 || len(read) > c.mostRead {
 				t.Errorf("the search has read %d files, and the lock is number %d", len(read), locked)
 			}
 		})
@@ -63,7 +59,8 @@ func TestMappingsAreOnlyReadUntilALockIsSeenToBeInPlace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mapIndex(t, filepath.Join(logDir, "t-0", "00000000000000000000.index"))
+	mapFile(t, filepath.Join(logDir, "t-0", "00000000000000000000.index"))
+	mapFile(t, filepath.Join(t.TempDir(), "cache", "table.db"))
 	finder := &logDirFinder{process: Self}
 	for _, c := range []struct {
 		lock     string
@@ -74,19 +71,51 @@ func TestMappingsAreOnlyReadUntilALockIsSeenToBeInPlace(t *testing.T) {
 			t.Errorf("%s: got %q, and has read all mappings: %t", c.lock, got, finder.isComplete)
 		}
 	}
+	if !slices.Equal(finder.inUse, []string{logDir}) {
+		t.Errorf("the dirs in use are %q", finder.inUse)
+	}
 }
 
-func mapIndex(t *testing.T, path string) {
+func TestALockInPlaceIsNotDisplacedAndOneOtherLockIsKept(t *testing.T) {
+	logDir := t.TempDir()
+	for _, name := range []string{Name, "shard-1", "shard-2"} {
+		f, err := os.Create(filepath.Join(logDir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { f.Close() })
+		if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, wholeFile()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	self := lockingSelf(t)
+	if files := self.lockFiles(); len(files) != 2 || self.holdsDisplacedLock(logDir) {
+		t.Errorf("the search has kept %+v, or takes one of them for displaced", files)
+	}
+}
+
+// lockingSelf returns this process as a new search sees it.
+func lockingSelf(t *testing.T) *lockingProcess {
+	t.Helper()
+	processes := lockingProcesses()
+	i := slices.IndexFunc(processes, func(p *lockingProcess) bool { return p.PID == os.Getpid() })
+	if i < 0 {
+		t.Fatal("the lock isn't listed")
+	}
+	return processes[i]
+}
+
+func mapFile(t *testing.T, path string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	index, err := os.Create(path)
+	f, err := os.Create(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer index.Close()
-	mapped, err := syscall.Mmap(int(index.Fd()), 0, 1, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	defer f.Close()
+	mapped, err := syscall.Mmap(int(f.Fd()), 0, 1, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 	if err != nil {
 		t.Fatal(err)
 	}
