@@ -107,13 +107,13 @@ func TestOnlyRecordsThatNoCopyHasAreCalledLost(t *testing.T) {
 	for base, lost := range map[int64]int64{2: 1, 3: 3, 6: 2} {
 		const picture = "ab|c|def|gh"
 		o := kraft(t, picture, picture).inSync(0).remove("0/t-0", segmentFile(1, base, ".log")).plan()
-		remedies, objections := o.Remedies()
+		remedies, _ := o.Remedies()
 		repairtest.Equal(t, "remedies", len(remedies), 2)
 		for _, remedy := range remedies {
 			repairtest.Equal(t, "the lost records", remedy.Records, lost)
 			repairtest.Equal(t, "the broker that has them", remedy.Holder, nobody)
 			repairtest.Equal(t, "the decision", remedy.WaitsFor, o.decision())
 		}
-		repairtest.Equal(t, "startup loses more", firstOf(t, objections).Refutes, true)
+		repairtest.Equal(t, "startup loses more", o.remedyOf(0).Refutation != "", true)
 	}
 }

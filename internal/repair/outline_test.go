@@ -175,7 +175,12 @@ const nobody = -1
 func (o outline) objects(want ...finding.Precondition) outline {
 	o.s.Helper()
 	var got []finding.Precondition
-	_, objections := o.Remedies()
+	remedies, objections := o.Remedies()
+	for _, remedy := range remedies {
+		if remedy.Refutation != "" {
+			got = append(got, finding.NeedsCompleteLogs)
+		}
+	}
 	for _, objection := range objections {
 		got = append(got, objection.Precondition)
 	}

@@ -141,7 +141,7 @@ func atStake(p *survey.Partition, r *survey.Replica, problem *Remedy, lost facts
 		isIntact := !other.Damaged() && other.Missing == nil && !other.Distrusted() && other.Diverged() == nil
 		return other != r && isIntact && p.Verdict.Holes(&other.Copy) == nil && other.IntactEnd() >= r.HighestKnownEnd()
 	}
-	isRestoredByPlan := problem.Action == advice.ToRestore && problem.Planned && problem.WaitsFor == nil
+	isRestoredByPlan := problem.Action == advice.ToRestore && problem.IsFixedByPlan()
 	return damagedRecords{
 		hasIntactCopy:  isRestoredByPlan || slices.ContainsFunc(p.Replicas, hasAllIntact),
 		reported:       problem.Records,

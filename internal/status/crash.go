@@ -17,7 +17,7 @@ func (s *Report) explainLostEnds(objections []*objection) {
 	var gone, elsewhere, unknown []*objection
 	for _, o := range objections {
 		switch p := o.problem; {
-		case p == nil || !p.IsLostEnd() || p.Tiered:
+		case p == nil || !p.IsLostEnd() || p.Tiered || p.Refutation != "":
 		case p.Holder >= 0:
 			elsewhere = append(elsewhere, o)
 		case p.WaitsFor != nil && p.WaitsFor.OnlyNeedsLeader:

@@ -123,7 +123,7 @@ func (s *Report) Losses() (lost, missing Losses) {
 func (s *Report) LossesAtStartup() Losses {
 	givenUp := LossesOf(s.Costs.Losses).byPartition()
 	byPartition := maps.Clone(givenUp)
-	for _, p := range s.problemsOfFiles() {
+	for _, p := range s.Problems {
 		losesForGood := p.Lost && p.TruncatedAtStartup && p.Holder < 0
 		// p.Records doesn't count a batch that can't be read to its end, so it may lack the records that are given up.
 		records := max(p.Records, intactAfterDamage(p)+givenUp[p.Partition].Records)

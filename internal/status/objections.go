@@ -53,7 +53,7 @@ func isDeletion(p *repair.Remedy) bool {
 // objections returns all objections, the most important first. ofPlan are those that planning the repair has
 // found.
 func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
-	for _, p := range s.problemsOfFiles() {
+	for _, p := range s.Problems {
 		all = append(all, objectionsOf(p)...)
 	}
 	s.explainLostEnds(all)
@@ -77,23 +77,6 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()}})
 	}
 	return all
-}
-
-// hiddenBehind returns an objection for the damaged log of each replica whose problem is about something else. That
-// problem already stands in the way of startup, but it may belong to another precondition.
-func hiddenBehind(objections []*objection) (hidden []*objection) {
-	for _, o := range objections {
-		if o.problem == nil {
-			continue
-		}
-		if f := hiddenDamageOf(o.problem); f != nil {
-			about, _ := finding.Explain(f.Code)
-			behind := leavesOpen(f.Code.Claim(), "in "+o.problem.Partition+", "+about.Title)
-			behind.problem = o.problem
-			hidden = append(hidden, behind)
-		}
-	}
-	return hidden
 }
 
 // explainDeletions gives the objections about several -delete directories one reason, which counts them.
@@ -157,6 +140,9 @@ func objectionsOf(p *repair.Remedy) []*objection {
 		precondition = finding.NeedsLoadableFiles
 	}
 	all := []*objection{{Objection: facts.Objection{Precondition: precondition, Refutes: refutes, Reason: reason}, problem: p}}
+	if p.Refutation != "" && precondition != finding.NeedsCompleteLogs {
+		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsCompleteLogs, Refutes: true, Reason: reason}, problem: p})
+	}
 	// A replica lacks records if startup truncates its log or the log is damaged, so it must not become the leader.
 	// That is a second precondition, which the same problem leaves open.
 	isShort := p.TruncatedAtStartup || p.Code.Class().HarmsLog()
@@ -199,6 +185,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
 	case p.Harmless, p.Action == advice.ToStart: // startup repairs the damage, or never reads it
 		return "", false
+	case p.Refutation != "":
+		return p.Refutation, true
 	// The replica's worst finding is about an unreadable log, so provesDamage looks at its other findings.
 	case p.Finding.Detail.UnreadLog != "" && provesDamage(p):
 		return fmt.Sprintf("kafsck can't read %s in %s, and another file there is damaged", p.Finding.Detail.UnreadLog, name), false

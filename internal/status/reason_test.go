@@ -69,27 +69,6 @@ func TestTheAdviceFixesTheReasonOnlyIfItRepairsItWithoutADecision(t *testing.T) 
 	}
 }
 
-func TestOnlyErrorsInALogAreHiddenDamage(t *testing.T) {
-	beside := func(code finding.Code, severity finding.Severity) func(*repair.Remedy) {
-		return func(p *repair.Remedy) { p.Replica.Findings = []*finding.Finding{{Code: code, Severity: severity}} }
-	}
-	const worst = finding.PartitionMetadataMalformed
-	for name, c := range map[string]struct {
-		problem *repair.Remedy
-		want    int
-	}{
-		"a bad batch":             {problemWith(worst, beside(finding.BatchCRCMismatch, finding.Error)), 1},
-		"a warning":               {problemWith(worst, beside(finding.LogTornTail, finding.Warning)), 0},
-		"an index":                {problemWith(worst, beside(finding.IndexSize, finding.Error)), 0},
-		"the problem is in a log": {problemWith(finding.LogGarbage, beside(finding.BatchCRCMismatch, finding.Error)), 0},
-		"a log dir":               {problemWith(finding.MetaPropertiesMalformed, ofLogDir), 0},
-	} {
-		if got := (&Report{Problems: remedies{c.problem}}).HiddenDamage(); len(got) != c.want {
-			t.Errorf("%s: got %+v", name, got)
-		}
-	}
-}
-
 func TestOnlyAReasonAboutOneProblemNamesAPath(t *testing.T) {
 	at := func(path string) func(*repair.Remedy) { return func(p *repair.Remedy) { p.Path = path } }
 	first := &objection{problem: problemWith(finding.LogGarbage, at("first"))}

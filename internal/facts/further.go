@@ -1,0 +1,70 @@
+package facts
+
+// A replica's worst problem is the one that a repair must deal with first. This file keeps it from hiding the others that
+// matter. The rest aren't listed, because most of them are symptoms, such as an index that points into a lost end.
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// ProblemsThatMatter returns the replica's worst problem, followed by the worst of each of these kinds that it hides:
+//
+//   - A loss at startup. For example, a torn batch in an old segment outranks a wrong .index of the newest one, but only the
+//     latter makes the broker reuse offsets.
+//   - Damage in the log, such as a bad batch beside a malformed checkpoint.
+//   - A fault for which needsWork is true, such as a wrong index of a follower that fetches its lost end by itself.
+func (r *Replica) ProblemsThatMatter(needsWork func(*Problem) bool) []*Problem {
+	worst := r.worstProblem
+	if worst == nil {
+		return nil
+	}
+	losesRecords := func(p *Problem) bool { return p.losesPresentRecords() && !worst.FailsStartup }
+	listed := []*Problem{worst}
+	for _, isOfKind := range []func(*Problem) bool{losesRecords, (*Problem).damagesLog, needsWork} {
+		hidden := r.worstOfKind(isOfKind)
+		hasSameFinding := func(p *Problem) bool { return p.Finding == hidden.Finding }
+		if hidden != nil && !slices.ContainsFunc(listed, isOfKind) && !slices.ContainsFunc(listed, hasSameFinding) {
+			listed = append(listed, hidden)
+		}
+	}
+	return listed
+}
+
+func (r *Replica) worstOfKind(isOfKind func(*Problem) bool) (worst *Problem) {
+	for i := range r.reported {
+		if p := &r.reported[i]; isOfKind(p) && (worst == nil || p.outranks(worst)) {
+			worst = p
+		}
+	}
+	return worst
+}
+
+func (p *Problem) losesPresentRecords() bool { return p.Lost && p.Code != finding.RecordsMissing }
+
+func (p *Problem) damagesLog() bool {
+	return p.Severity == finding.Error && !p.Harmless && p.Code.Class().HarmsLog()
+}
+
+// WorstHarm returns the worst kind of harm among the replica's problems, or "" if they do none. known is false if the harm
+// of any of them wasn't worked out, as for most faults outside the indexes.
+func (r *Replica) WorstHarm() (harm finding.Harm, known bool) {
+	var worst *finding.Finding
+	for _, f := range r.Findings {
+		switch {
+		case !IsProblem(f) || r.NeverReachesConsumers(f):
+		case f.Detail.MisleadsNobody:
+			known = true
+		case len(f.Detail.Harms) == 0 && !r.StartupRemovesDamage(f):
+			return "", false
+		case len(f.Detail.Harms) == 0:
+		case worst == nil || finding.MostHarmfulFirst(f, worst) < 0:
+			worst = f
+		}
+	}
+	if worst == nil {
+		return "", known
+	}
+	return worst.Detail.Harms[0], true
+}
