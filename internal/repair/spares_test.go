@@ -19,6 +19,7 @@ import (
 // copyNames are paths for a copy of a log. NAME stands for its base offset, and # for the number of the rotation.
 var copyNames = []string{
 	"0/t-0/NAME.log.#", "0/t-0/NAME.log-2024010#", "0/t-0/NAME.log.~#~", "0/t-0/copy#-of-NAME.log.orig", "0/t-0/NAME.log.#.tmp",
+	"0/t-0/NAME-2024010#.log",
 	"0/t-0/old/NAME.log.#", "0/t-0/saved/#/NAME.log", "0/old/NAME.log.#", "0/NAME.log.#", "0/backup#/t-0/NAME.log",
 }
 

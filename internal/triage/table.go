@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -250,5 +251,7 @@ func isInEpochCheckpoint(f *fault) bool {
 
 func isSegmentWithoutOffset(f *fault) bool {
 	name := logdir.ParseName(filepath.Base(f.File))
-	return f.Code == finding.FileName && name.Kind.IsSegment() && !name.HasOffset && isWritable(f)
+	hasUnusableName := f.Code == finding.FileName && name.Kind.IsSegment() && !name.HasOffset
+	// A file with batches may be a renamed segment.
+	return hasUnusableName && isWritable(f) && f.store.FS().Head(f.File).Content != sniff.Batches
 }

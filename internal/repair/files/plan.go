@@ -21,6 +21,8 @@ type Input struct {
 	// Log is the log as it should be, and Rewritten means that the plan writes it.
 	Log       *rewrite.Log
 	Rewritten bool
+	// Undecided means that the partition's logs wait for a decision.
+	Undecided bool
 	// IgnoreLogStart means that the operator keeps the records even below a checkpointed log start offset.
 	IgnoreLogStart bool
 }
@@ -82,19 +84,23 @@ func (pl *planner) moveOut(e logdir.Entry, why string) {
 	pl.setFile(e.Name, nil, planned.MoveFileStep(e.Name, why))
 }
 
-// planUnusableNames moves away the unrecognised files that cause a problem, unless their name has an offset as a
-// segment's does.
+// planUnusableNames moves away the files whose names a broker can't use, unless their records may still be needed.
 func (pl *planner) planUnusableNames() {
-	for _, e := range pl.r.Listing.OtherFiles {
-		if e.ParsedName.HasOffset || !pl.r.FoundIn(e.Path, survey.NeedsAction) {
-			continue
+	for _, e := range pl.r.UnusableNames() {
+		mayHaveLostRecords := pl.p.HasSpareIn(e.Path) || e.ParsedName.Kind == logdir.KindKRaftCheckpoint
+		isGivenUp := mayHaveLostRecords && pl.in.Log.Terms.LossAccepted
+		switch {
+		case mayHaveLostRecords && pl.in.Undecided: // the decision about those records covers the file
+		case pl.r.SoleCopyAt(e.Path) != nil && !isGivenUp:
+			continue // package manual asks about it
+		default:
+			pl.moveOut(e, "a broker can't use its name")
 		}
 		for _, f := range pl.r.About(e.Path) {
 			if survey.NeedsAction(f) {
 				pl.out.Handled.Add(f)
 			}
 		}
-		pl.moveOut(e, "a broker can't use its name")
 	}
 }
 

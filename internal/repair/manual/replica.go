@@ -141,6 +141,8 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 		q.OfferRemoteEpochs(d)
 	case f.Code == finding.FileName && logdir.ParseName(filepath.Base(f.File)).Kind.IsIndex():
 		d.Recommend(advice.ToRepair, advice.MoveFilesAway(f.File))
+	case f.Code == finding.FileName && r.SoleCopyAt(f.File) != nil:
+		askAboutSoleCopy(d, r.SoleCopyAt(f.File))
 	case f.Code == finding.FileName && hasShortOffset(f.File):
 		name := logdir.FileName(logdir.ParseName(filepath.Base(f.File)).BaseOffset, logdir.KindLog)
 		d.Choices = nil
