@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"sync"
 )
 
 // ErrInnerLogDir means that a directory in a log directory is named like a partition, but is a log directory itself.
@@ -83,9 +82,6 @@ type Dir struct {
 
 	shared   *sharedState // the file system, and a cache of the parsed checkpoints and meta.properties
 	ofBroker bool         // it has a file that only brokers write
-
-	otherDisksOnce  sync.Once
-	otherDisksFound []*Dir
 }
 
 func newDir(path string, l listing) *Dir {

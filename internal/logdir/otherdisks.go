@@ -22,28 +22,11 @@ func AreComplementary(a, b *Dir) bool {
 
 // otherDisks returns the other given log dirs of the same broker. A copy of d isn't among them. d may be nil.
 func (d *Dir) otherDisks() []*Dir {
-	if !d.OfBroker() || len(d.givenLogDirs()) < 2 {
+	if !d.OfBroker() || d.FS() == nil || d.FS().given == nil {
 		return nil
 	}
-	d.otherDisksOnce.Do(func() {
-		for _, other := range d.givenLogDirs() {
-			if other.Path != d.Path && areDisksOfOneBroker(d, other) {
-				d.otherDisksFound = append(d.otherDisksFound, other)
-			}
-		}
-	})
-	return d.otherDisksFound
-}
-
-// areDisksOfOneBroker tells a disk from a copy by its directory id. Before Kafka 3.7 there is none, so the partitions decide.
-func areDisksOfOneBroker(a, b *Dir) bool {
-	metaA := a.Meta().Value
-	metaB := b.Meta().Value
-	if metaA.DirectoryID == nil || metaB.DirectoryID == nil {
-		return AreComplementary(a, b)
-	}
-	areWholeNodes := a.Has(MetadataTopic, 0) && b.Has(MetadataTopic, 0)
-	return a.Node() == b.Node() && metaA.Conflict(&metaB) == "" && !areWholeNodes
+	isSelf := func(other *Dir) bool { return other.Path == d.Path }
+	return slices.DeleteFunc(slices.Clone(d.FS().given.DisksOf(d)), isSelf)
 }
 
 // DirectoriesOf returns the directories of a partition in a log dir, with any suffix.
@@ -89,8 +72,8 @@ func (d *Dir) MayKeepStaleRecoveryPoints() bool {
 }
 
 func (d *Dir) givenLogDirs() []*Dir {
-	if fsys := d.FS(); fsys != nil && fsys.givenLogDirs != nil {
-		return fsys.givenLogDirs()
+	if fsys := d.FS(); fsys != nil && fsys.given != nil {
+		return fsys.given.Dirs()
 	}
 	return nil
 }
@@ -116,7 +99,8 @@ type FormerLine struct {
 // FormerLines returns the lines that a partition has left in one kind of checkpoint on other disks.
 func (p *Partition) FormerLines(kind Kind) (lines []FormerLine) {
 	name := p.ParsedName
-	if !p.HasName || name.Marker != NoMarker {
+	// The metadata log has no lines. It is also read to find out which disks belong together, so it can't ask that.
+	if !p.HasName || name.Marker != NoMarker || name.IsMetadata() {
 		return nil
 	}
 	for _, disk := range p.LogDir().otherDisks() {

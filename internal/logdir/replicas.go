@@ -2,8 +2,16 @@ package logdir
 
 import "slices"
 
+// GivenLogDirs are the log dirs that the user has given.
+type GivenLogDirs interface {
+	// Dirs returns all of them.
+	Dirs() []*Dir
+	// DisksOf returns those that belong to the broker of d, including d.
+	DisksOf(d *Dir) []*Dir
+}
+
 // SetGivenLogDirs tells the FS how to find the log dirs that the user has given. Call it before the FS is shared.
-func (fsys *FS) SetGivenLogDirs(dirs func() []*Dir) { fsys.givenLogDirs = dirs }
+func (fsys *FS) SetGivenLogDirs(given GivenLogDirs) { fsys.given = given }
 
 // OtherReplicas returns the replicas of a partition in the other given log dirs of its cluster. It lists them once, and
 // leaves out those that can't be listed or have another topic id.
@@ -15,12 +23,11 @@ func (p *Partition) OtherReplicas() []*Partition {
 
 func (p *Partition) listOtherReplicas() (others []*Partition) {
 	own := p.LogDir()
-	fsys := p.FS()
-	if own == nil || fsys == nil || fsys.givenLogDirs == nil {
+	if own == nil {
 		return nil
 	}
 	hasSameName := func(ref PartitionRef) bool { return ref.ParsedName == p.ParsedName }
-	for _, d := range fsys.givenLogDirs() {
+	for _, d := range own.givenLogDirs() {
 		if d == own || d.ClusterID() != own.ClusterID() {
 			continue
 		}

@@ -58,7 +58,7 @@ func TestStraysWithoutAnyTopicMeanLostMetadata(t *testing.T) {
 func TestTheShorterOfTwoDirectoriesIsMovedAway(t *testing.T) {
 	for shorter, pictures := range [][]string{{"ab", "abc", "a"}, {"abc", "ab", "a"}} {
 		s := zooKeeper(t, pictures...)
-		o := s.write("1/meta.properties", s.content("0/meta.properties")).plan().recommends(moveOut)
+		o := s.asOneBroker().plan().recommends(moveOut)
 		repairtest.Mentions(t, o.decision().Recommended.Line(), s.Replica(shorter), true)
 	}
 }
@@ -151,23 +151,27 @@ func TestTheMetadataLogOfARevertedMigrationIsIgnored(t *testing.T) {
 	kraft(t, "a").zeroMetadata(0).write("0/meta.properties", "version=0\nbroker.id=0\n").config("zookeeper.connect=a:1", "broker.id=0").plans()
 }
 
+// asOneBroker turns the first two log dirs into disks of broker 0. Without directory ids, they would look like a disk and its backup.
+func (s *scene) asOneBroker() *scene {
+	meta := s.content("0/meta.properties") + "\ndirectory.id="
+	return s.write("0/meta.properties", meta+"Zmlyc3QtZGlzay0wMDAwMQ\n").write("1/meta.properties", meta+"c2Vjb25kLWRpc2stMDAwMQ\n")
+}
+
 func TestADuplicateIsOnlyComparedWithItsOwnPartition(t *testing.T) {
 	s := zooKeeper(t, "ab", "abc").withTopicU()
-	o := s.write("1/meta.properties", s.content("0/meta.properties")).plan()
+	o := s.asOneBroker().plan()
 	repairtest.Mentions(t, o.decision().Recommended.Line(), s.Replica(0), true)
 }
 
 func TestMovingADuplicateGivesUpNoIntactRecords(t *testing.T) {
-	asOneBroker := func(s *scene) advice.Step {
-		return s.write("1/meta.properties", s.content("0/meta.properties")).plan().decision().Recommended
-	}
+	recommended := func(s *scene) advice.Step { return s.asOneBroker().plan().decision().Recommended }
 	for damaged := range 2 {
 		s := zooKeeper(t, "abc|d", "abc|d").zero(damaged, 1)
-		repairtest.Mentions(t, asOneBroker(s).Line(), s.Replica(damaged), true)
+		repairtest.Mentions(t, recommended(s).Line(), s.Replica(damaged), true)
 	}
 	// The longer copy must stay, so its repair needs the other one.
 	s := zooKeeper(t, "abc|de", "abc|d").zero(0, 1)
-	repairtest.Mentions(t, asOneBroker(s).Line(), s.Replica(1)+".duplicate", true)
+	repairtest.Mentions(t, recommended(s).Line(), s.Replica(1)+".duplicate", true)
 }
 
 func TestOnlyACleanedLogIsTakenBack(t *testing.T) {

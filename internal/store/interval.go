@@ -69,7 +69,7 @@ func (s *Store) intervalOfTopic(p *logdir.Partition, guess int64) int64 {
 	}
 	k := s.cache.Load()
 	return loadOrStore(k, k.topicIntervals, topic, sync.OnceValue(func() int64 {
-		otherDisks := slices.DeleteFunc(s.DisksOf(topic.logDir), func(d *logdir.Dir) bool { return d == topic.logDir })
+		otherDisks := slices.DeleteFunc(slices.Clone(s.DisksOf(topic.logDir)), func(d *logdir.Dir) bool { return d == topic.logDir })
 		for _, d := range append([]*logdir.Dir{topic.logDir}, otherDisks...) {
 			for _, ref := range d.Partitions {
 				if interval, isShown := topic.intervalIn(ref, guess); isShown {

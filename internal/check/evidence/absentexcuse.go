@@ -68,6 +68,9 @@ func (d *Dir) DisksToAskFor() int {
 	if b.HasAllDirsFromConfig {
 		return 0
 	}
+	if d.setup.Grouping.isIncomplete(d.Listing) { // one of them only counts once it is given without its twin
+		return max(1, d.Unseen())
+	}
 	if b.Config != nil && b.Config.Dirs() != nil && d.NodeID() >= 0 { // the disks are mounted at other paths
 		configured := b.Config.LogDirs
 		if b.Has(logdir.MetadataTopic, 0) { // one of the given directories may be a separate metadata.log.dir

@@ -44,6 +44,9 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 		isEarlierListing := func(o *logdir.Dir) bool { return o.Path == listing.Path }
 		s.Dirs = append(slices.DeleteFunc(slices.Clone(s.Dirs), isEarlierListing), listing)
 	}
+	if s.Grouping == nil || !slices.Equal(s.Grouping.dirs, s.Dirs) {
+		s.Grouping = GroupByBroker(s.Dirs, s.Config, func() Clusters { return s.Clusters })
+	}
 	place := situation.PlaceOfDir(listing).Value
 	d := &Dir{
 		Listing:       listing,
@@ -64,11 +67,10 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	configuredForZooKeeper := b.Config != nil && b.Config.UsesZooKeeper()
 	if b.Mode != Graylog && !configuredForZooKeeper {
 		d.Cluster = s.clustersFor(listing).Of(listing, d.MetaProperties)
-		// The metadata doesn't know a new disk yet, so try the broker's other log dirs. ofOneBroker verifies that both
-		// log dirs have the same node id, and don't contradict each other. Without the configuration, the topic id of a
-		// partition that was moved to the new disk must confirm the cluster.
+		// The metadata doesn't know a new disk yet, so try the broker's other log dirs, unless their ids contradict this
+		// one's. Without the configuration, the topic id of a partition that was moved to the new disk must confirm the cluster.
 		for _, o := range b.Dirs {
-			if d.Cluster != nil || o == listing || !s.ofOneBroker(listing, o) {
+			if d.Cluster != nil || o == listing || !haveOneNodeID(listing, o) || conflict(listing, o) != "" {
 				continue
 			}
 			if c := s.Clusters.Of(o, new(o.Meta().Value)); c != nil && (b.HasAllDirsFromConfig || c.hasTopicOf(listing)) {

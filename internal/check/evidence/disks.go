@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -8,12 +9,92 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file decides whether two log dirs are disks of one broker. Being given together doesn't show that: they may be
+// This file decides which log dirs are disks of one broker. Being given together doesn't show that: they may be
 // two fixtures, a disk and its backup, or the old and the new volume of a container whose ids are fixed.
 
-// ofOneBroker reports whether the files of two log dirs show that they belong to one broker.
-func (s *Setup) ofOneBroker(a, b *logdir.Dir) bool {
-	return haveOneNodeID(a, b) && conflict(a, b) == "" && !s.areWholeNodes(a, b)
+// Grouping divides the given log dirs into brokers. Two log dirs *fit* if one broker could use both. They are in one
+// group if they also fit the same other log dirs, so that kafsck never chooses between a disk and its backup:
+//
+//	given                              groups
+//	d1 d2 d3                           {d1 d2 d3}
+//	d1 d2 d3 d3.bak                    {d1 d2} {d3} {d3.bak}
+//	d1 d2 d3 d3.bak, with log.dirs     {d1 d2 d3} {d3.bak}
+//
+// It knows log dirs by their paths, so it also answers for a later listing.
+type Grouping struct {
+	dirs       []*logdir.Dir
+	configured []*logdir.Dir
+	clusters   func() Clusters
+	fitting    map[string][]*logdir.Dir // the log dirs that fit each one, including itself
+	groups     map[string][]*logdir.Dir
+}
+
+// GroupByBroker groups log dirs. config may be nil. clusters is only called if a node id comes with two metadata logs.
+func GroupByBroker(dirs []*logdir.Dir, config *statefile.ServerProperties, clusters func() Clusters) *Grouping {
+	g := &Grouping{dirs: dirs, clusters: clusters, fitting: map[string][]*logdir.Dir{}, groups: map[string][]*logdir.Dir{}}
+	g.configured = logDirsWhere(dirs, func(d *logdir.Dir) bool { return isListedIn(config, d) })
+	for _, d := range dirs {
+		g.fitting[d.Path] = logDirsWhere(dirs, func(o *logdir.Dir) bool { return g.fit(d, o) })
+	}
+	for _, d := range dirs {
+		own := g.fitting[d.Path]
+		g.groups[d.Path] = logDirsWhere(own, func(o *logdir.Dir) bool { return slices.Equal(g.fitting[o.Path], own) })
+	}
+	return g
+}
+
+func logDirsWhere(dirs []*logdir.Dir, is func(*logdir.Dir) bool) (found []*logdir.Dir) {
+	for _, d := range dirs {
+		if is(d) {
+			found = append(found, d)
+		}
+	}
+	return slices.Clip(found)
+}
+
+// DisksOf returns the group of d in the given order, or only d if that wasn't given. The caller must not change the result.
+func (g *Grouping) DisksOf(d *logdir.Dir) []*logdir.Dir {
+	if group := g.groups[d.Path]; group != nil {
+		return group
+	}
+	return []*logdir.Dir{d}
+}
+
+// isIncomplete reports whether the broker of d may have a given log dir that isn't in its group.
+func (g *Grouping) isIncomplete(d *logdir.Dir) bool {
+	return len(g.fitting[d.Path]) > len(g.groups[d.Path])
+}
+
+// fit reports whether one broker could use two log dirs. The configured ones are used together whatever their files say, so
+// another log dir must fit all of them.
+func (g *Grouping) fit(a, b *logdir.Dir) (shareNodeID bool) {
+	withA := g.usedWith(a)
+	if slices.Contains(withA, b) {
+		return true
+	}
+	for _, x := range withA {
+		for _, y := range g.usedWith(b) {
+			if !haveOneNodeID(x, y) {
+				continue
+			}
+			if conflict(x, y) != "" || areTwins(x, y) || g.areWholeNodes(x, y) {
+				return false
+			}
+			shareNodeID = true
+		}
+	}
+	return shareNodeID
+}
+
+func (g *Grouping) usedWith(d *logdir.Dir) []*logdir.Dir {
+	if slices.Contains(g.configured, d) {
+		return g.configured
+	}
+	return []*logdir.Dir{d}
+}
+
+func (g *Grouping) areConfiguredTogether(a, b *logdir.Dir) bool {
+	return slices.Contains(g.configured, a) && slices.Contains(g.configured, b)
 }
 
 func haveOneNodeID(a, b *logdir.Dir) bool { return a.Node() >= 0 && a.Node() == b.Node() }
@@ -21,25 +102,80 @@ func haveOneNodeID(a, b *logdir.Dir) bool { return a.Node() >= 0 && a.Node() == 
 // conflict returns why the meta.properties of two log dirs keep a broker from using both, or "".
 func conflict(a, b *logdir.Dir) string { return new(a.Meta().Value).Conflict(new(b.Meta().Value)) }
 
+// areTwins reports whether two log dirs look like a disk and its backup.
+func areTwins(a, b *logdir.Dir) bool {
+	if !haveOneNodeID(a, b) || a.ClusterID() != b.ClusterID() {
+		return false
+	}
+	idA := a.Meta().Value.DirectoryID
+	idB := b.Meta().Value.DirectoryID
+	if idA != nil && idB != nil {
+		return *idA == *idB
+	}
+	// Before Kafka 3.7 there is no directory id, so the partitions decide. A duplicate that was made by hand has no line in
+	// the checkpoints beside it. A broker that has run without one of two disks has created about half of its partitions twice.
+	var loadedFromBoth int
+	loadedFromA := loadedPartitions(a)
+	loadedFromB := loadedPartitions(b)
+	for name := range loadedFromA {
+		if loadedFromB[name] {
+			loadedFromBoth++
+		}
+	}
+	const shareOfACopy = 2.0 / 3
+	return float64(loadedFromBoth) > shareOfACopy*float64(max(len(loadedFromA), len(loadedFromB)))
+}
+
+// loadedPartitions returns the names of the directories in d that a broker has used there.
+func loadedPartitions(d *logdir.Dir) map[string]bool {
+	names := map[string]bool{}
+	for _, ref := range d.Partitions {
+		if name := ref.ParsedName; name.Marker == logdir.NoMarker && d.Lists(logdir.KindRecoveryPoints, name) {
+			names[name.String()] = true
+		}
+	}
+	return names
+}
+
+// Twins returns the other given log dirs that may be a backup of d, or its original.
+func (d *Dir) Twins() []*logdir.Dir { return logDirsWhere(d.setup.Dirs, d.isTwinOf) }
+
+// IsBrokerUnclear reports whether the operator must first say which of the given log dirs the broker uses together with d.
+func (d *Dir) IsBrokerUnclear() bool {
+	return !d.Broker.HasAllDirsFromConfig && (d.setup.Grouping.isIncomplete(d.Listing) || d.Twins() != nil)
+}
+
+func (d *Dir) isTwinOf(o *logdir.Dir) bool {
+	return o != d.Listing && areTwins(d.Listing, o) && !d.setup.Grouping.areConfiguredTogether(d.Listing, o)
+}
+
+// describeTwins says why two log dirs look like a disk and its backup.
+func describeTwins(a, b *logdir.Dir) string {
+	sign := "the same partitions in their checkpoints"
+	if a.Meta().Value.DirectoryID != nil && b.Meta().Value.DirectoryID != nil {
+		sign = "the same directory.id"
+	}
+	return fmt.Sprintf("%s and %s have %s, so one is probably a copy of the other", a.Path, b.Path, sign)
+}
+
 // areWholeNodes reports whether each of two log dirs has the files of a KRaft node of its own. A node has only one
 // metadata log, so two logs mean two nodes, unless the configuration or a registration lists both log dirs.
-func (s *Setup) areWholeNodes(a, b *logdir.Dir) bool {
+func (g *Grouping) areWholeNodes(a, b *logdir.Dir) bool {
 	if !a.Has(logdir.MetadataTopic, 0) || !b.Has(logdir.MetadataTopic, 0) {
 		return false
 	}
 	id := b.Meta().Value.DirectoryID
-	registeredTogether := id != nil && slices.Contains(s.otherRegisteredDisks(a), *id)
-	configuredTogether := s.isConfigured(a) && s.isConfigured(b)
-	return !registeredTogether && !configuredTogether
+	registeredTogether := id != nil && slices.Contains(g.clusters().otherRegisteredDisks(a), *id)
+	return !registeredTogether && !g.areConfiguredTogether(a, b)
 }
 
 // otherRegisteredDisks returns the directory ids that a broker has registered together with the id of a log dir.
-func (s *Setup) otherRegisteredDisks(d *logdir.Dir) (ids []statefile.UUID) {
+func (all Clusters) otherRegisteredDisks(d *logdir.Dir) (ids []statefile.UUID) {
 	own := d.Meta().Value.DirectoryID
 	if own == nil {
 		return nil
 	}
-	for _, c := range s.Clusters {
+	for _, c := range all {
 		if b := c.Brokers[d.Node()]; b != nil && slices.Contains(b.LogDirs, *own) {
 			ids = append(ids, b.LogDirs...)
 		}
@@ -51,14 +187,16 @@ func (s *Setup) otherRegisteredDisks(d *logdir.Dir) (ids []statefile.UUID) {
 // conflict. Only then is the conflict a fault.
 func (s *Setup) wouldStartTogether(a, b *logdir.Dir) bool {
 	switch {
-	case s.isConfigured(a) && s.isConfigured(b):
+	case s.Grouping.areConfiguredTogether(a, b):
 		return true
-	case s.Found, s.areWholeNodes(a, b):
+	case s.Found, s.Grouping.areWholeNodes(a, b):
 		return false
+	case areTwins(a, b): // a backup has the partitions of its original, and a new disk with a copied meta.properties doesn't
+		return logdir.AreComplementary(a, b)
 	}
 	// A directory without partitions is of no use as a fixture or a backup, so it is a new disk.
 	oneIsNew := len(a.Partitions) == 0 || len(b.Partitions) == 0
-	hasSeveralDisks := len(s.otherRegisteredDisks(a)) > 0 || len(s.otherRegisteredDisks(b)) > 0
+	hasSeveralDisks := len(s.Clusters.otherRegisteredDisks(a)) > 0 || len(s.Clusters.otherRegisteredDisks(b)) > 0
 	return oneIsNew || hasSeveralDisks || logdir.AreComplementary(a, b)
 }
 
@@ -68,7 +206,7 @@ func (s *Setup) clustersFor(d *logdir.Dir) Clusters {
 	return slices.DeleteFunc(slices.Clone(s.Clusters), func(c *Cluster) bool {
 		return !c.Named && slices.ContainsFunc(s.Dirs, func(o *logdir.Dir) bool {
 			holdsCopy := o != d && c.Path == filepath.Join(o.Path, MetadataDir)
-			return holdsCopy && haveOneNodeID(d, o) && s.areWholeNodes(d, o)
+			return holdsCopy && haveOneNodeID(d, o) && s.Grouping.areWholeNodes(d, o)
 		})
 	})
 }

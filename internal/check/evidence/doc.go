@@ -34,7 +34,8 @@
 //
 // # Terms
 //
-// The "given" log dirs are those that the user passed to kafsck, which may not be all that the broker has. An
+// The "given" log dirs are those that the user passed to kafsck, which may not be all that the broker has. Two of them
+// are "twins" if they look like a disk and its backup, and so a broker uses at most one. An
 // unverified finding is a warning that the files can neither confirm nor rule out, and that keeps kafsck status from
 // calling startup safe.
 package evidence

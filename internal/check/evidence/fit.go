@@ -63,7 +63,7 @@ func (d *Dir) Fit() Fit {
 		f.reportMisplacedMetadataLog()
 		f.reportUnknownMetadataRecords()
 	}
-	if f.modeMatches() && !d.BrokerRunning { // the log dir and the broker agree on ZooKeeper or KRaft
+	if f.modeMatches() && !d.BrokerRunning && !d.IsBrokerUnclear() { // the log dir and the broker agree on ZooKeeper or KRaft
 		f.reportMissingMetadataLog()
 	}
 	if d.Listing.Locked() {

@@ -99,7 +99,12 @@ func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 
 // reportMetaPropertiesConflict checks meta.properties for conflicts with the log dirs that were given before this one.
 func (f *startupCheck) reportMetaPropertiesConflict() {
+	const notWithBoth = "a broker with both directories does not start"
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
+		if f.isTwinOf(o) && !f.setup.wouldStartTogether(f.Listing, o) {
+			f.reportUnverified(finding.MetaPropertiesConflict, f.metaPath(), notWithBoth, "%s", describeTwins(o, f.Listing))
+			return
+		}
 		why := conflict(f.Listing, o)
 		otherNodeID := f.MetaProperties != nil && min(o.Node(), f.NodeID()) >= 0 && o.Node() != f.NodeID()
 		// Two log dirs of one broker must also have the same node id. If the configuration has a node id, that is
@@ -108,13 +113,13 @@ func (f *startupCheck) reportMetaPropertiesConflict() {
 		if why == "" && otherNodeID && slices.Contains(f.Broker.Dirs, o) && f.Broker.Config.NodeID < 0 {
 			why = f.MetaProperties.String()
 		}
-		if haveOneNodeID(f.Listing, o) && f.setup.areWholeNodes(f.Listing, o) {
-			f.reportUnverified(finding.MetaPropertiesConflict, f.metaPath(), "a broker with both directories does not start",
+		if haveOneNodeID(f.Listing, o) && f.setup.Grouping.areWholeNodes(f.Listing, o) {
+			f.reportUnverified(finding.MetaPropertiesConflict, f.metaPath(), notWithBoth,
 				"%s and %s each have a metadata log, so they aren't disks of one broker: check one at a time", o.Path, f.Path)
 			return
 		}
 		if why != "" {
-			f.report(f.setup.wouldStartTogether(f.Listing, o), finding.MetaPropertiesConflict, f.metaPath(), "a broker with both directories does not start",
+			f.report(f.setup.wouldStartTogether(f.Listing, o), finding.MetaPropertiesConflict, f.metaPath(), notWithBoth,
 				"one broker can't use both %s (%s) and %s (%s)", f.Path, why, o.Path, new(o.Meta().Value))
 			return
 		}

@@ -106,6 +106,8 @@ type Decision struct {
 	// NewDisk is a log dir that may replace a failed disk, or nil. No file shows what belongs in it, so the plan
 	// asks the running cluster.
 	NewDisk *facts.LogDir
+	// Twins are the log dirs that look like a backup of this one, or like its original, if the question is which is in use.
+	Twins []string
 	// ShortAdvice is the advice in a few words, for the table of status.
 	ShortAdvice string
 	Recommended advice.Step    // the choice that status prints, or the zero Step

@@ -99,6 +99,8 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		} else {
 			offerToEditMeta(d, f)
 		}
+	case finding.MetaPropertiesConflict:
+		a.askAboutTwins(d, dir)
 	case finding.LogDirUnformatted:
 		if dir.HasRecords() { // most of the explanation is about formatting a new disk
 			d.ShortAdvice = "restore meta.properties, or write it by hand"
