@@ -23,6 +23,7 @@ func TestAnswerSaysNoMoreThanTheMessageShows(t *testing.T) {
 		{"joptsimple.UnrecognizedOptionException: colour is not a recognized option", "--help", "--zookeeper"},
 		{"joptsimple.UnrecognizedOptionException: zookeeper is not a recognized option", "--bootstrap-server", "-daemon"},
 		{"ERROR Exiting Kafka due to fatal exception\njoptsimple.UnrecognizedOptionException: d is not a recognized option", "-daemon before", "--zookeeper"},
+		{"java.lang.IllegalArgumentException: Invalid max size -2147483648 for log read from segment FileRecords(size=6749)", "client's fetch size", "index"},
 		{"java.lang.OutOfMemoryError: Metaspace", "MaxMetaspaceSize", "-Xmx"},
 		{"KeeperErrorCode = NodeExists for /admin/reassign_partitions", "path exists", "same id"},
 		{"KeeperErrorCode = NodeExists for /brokers/ids/4", "same id", "harmless"},

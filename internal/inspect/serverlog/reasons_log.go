@@ -140,8 +140,17 @@ var logReasons = []Reason{
 			{Text: "Invalid size: … in read from"},
 			{Text: "Unexpected EOF while attempting to read the next batch"},
 			{Text: "should contain target timestamp"},
-			{Text: "Invalid max size … for log read"},
 		},
+	},
+	{
+		Kind:  CauseInLogDirs,
+		Title: "a client asked to fetch a negative number of bytes",
+		Why:   "The size in the message is the fetch size that the client sent, so the broker also logs this for intact files.",
+		PossibleCauses: []Possibility{
+			{Text: "The client's fetch size has overflowed. For example, old releases of Sarama double it whenever a response has no complete batch. Limit the client's fetch size, or upgrade the client."},
+			{finding.BatchBadSize, "The batch at the request's fetchOffset has a damaged size, so the client kept raising its fetch size to get all of it."},
+		},
+		recognisedBy: anyText("Invalid max size … for log read"),
 	},
 	{
 		Kind:         CauseOutsideLogDirs,
