@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -96,7 +95,7 @@ const compactedEarlier = "the topic was compacted earlier"
 // gaps after the policy was changed, or the checkpoint may have been deleted.
 func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat string) {
 	evidence = []finding.Claim{g.evidence(", and cleanup.policy=delete leaves no gaps")}
-	traces := a.cleanersTraces(g, 0)
+	traces := a.tracesAround(g, 0)
 	if traces.compacted {
 		return evidence, compactedEarlier
 	}
@@ -115,7 +114,7 @@ func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat
 func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []finding.Claim, caveat string) {
 	// The cleaner writes its checkpoint only after it has replaced the segments. So the gap counts as normal if
 	// the cleaner may be at work, was interrupted, or has visibly got further than the checkpoint says.
-	if a.logDir.BrokerRunning || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
+	if a.logDir.BrokerRunning || a.passUnfinished(cleanedTo) || a.visiblyCleaned(g, cleanedTo) {
 		return nil, ""
 	}
 	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
@@ -147,49 +146,6 @@ func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 		ofThePass := replaced || e.ParsedName.Suffix == logdir.Cleaned
 		return e.ParsedName.Kind == logdir.KindLog && ofThePass
 	})
-}
-
-// traces are the signs of compaction in a segment.
-type traces struct {
-	compacted bool // a batch has fewer records than offsets
-	gapped    bool // whole batches are gone from a segment, which damage may have done too
-	emptied   bool // the segment before the gap has no batch, which damage may have done too
-}
-
-func (t traces) any() bool { return t.compacted || t.gapped || t.emptied }
-
-// cleanersTraces looks for signs of compaction in the segments on both sides of a gap, from an offset on.
-func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
-	t.emptied = g.before.Log.Size == 0 && g.before.BaseOffset >= from
-	for _, s := range []*logdir.Segment{g.before, g.after} {
-		if a.SegmentEnds[s.BaseOffset].NextOffset > from && !t.compacted {
-			log := a.wholeMap(s)
-			t.compacted = log.CompactedAt >= from
-			t.gapped = t.gapped || log.HasGapFrom(from)
-		}
-	}
-	return t
-}
-
-// wholeMap returns the map of all batches of a log. Unless the caller has read them, it reads their headers.
-func (a *stateBuilder) wholeMap(s *logdir.Segment) logcheck.Map {
-	if log, isKnown := a.known.Maps[s.Log.Path]; isKnown {
-		return log
-	}
-	return readHeaders(s.Log)
-}
-
-// readHeaders returns the map of a log as far as it can be read. Whoever checks the log reports the errors.
-func readHeaders(log *logdir.Entry) logcheck.Map {
-	base := log.ParsedName.BaseOffset
-	f, size, err := log.Open()
-	if err != nil {
-		return logcheck.NewMap(base)
-	}
-	defer f.Close()
-	walk := logcheck.NewWalk(context.Background(), logcheck.Log{Segment: logcheck.Segment{Base: base, Next: -1}, Reader: f, Size: size})
-	m, _ := walk.Finish(walk.Headers())
-	return m
 }
 
 // producerEvidence returns the proof that this very replica once had a batch in the gap: the
