@@ -4,7 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
@@ -62,4 +64,41 @@ func TestNothingIsWrittenBesideABrokerWhoseLockWasDeleted(t *testing.T) {
 			must(t, release())
 		})
 	}
+}
+
+// That is the state after "mv data data.old; cp -a data.old data", once the broker has rolled a segment.
+func TestNothingIsWrittenWhereABrokerUsesIndexes(t *testing.T) {
+	partition := filepath.Join(t.TempDir(), "data", "t-0")
+	index := filepath.Join(partition, "00000000000000000000.index")
+	write(t, index, "12345678")
+	old := t.TempDir()
+	oldIndex := filepath.Join(old, "t-0", "00000000000000000000.index")
+	write(t, oldIndex, "12345678")
+	locktest.Hold(t, old, oldIndex, index)
+	_, err := place.OpenPartition(partition, place.Options{})
+	if !errors.Is(err, brokerlock.ErrHeld) || !strings.Contains(err.Error(), "has indexes of this directory in use") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// A child that is being started has copies of all descriptors, and a busy machine may keep it waiting for long.
+func TestAClosedDirectoryIsFreeDespiteACopyOfItsDescriptor(t *testing.T) {
+	path := t.TempDir()
+	dir, err := place.Open(path, place.Options{})
+	must(t, err)
+	files, err := brokerlock.Self.OpenFiles()
+	must(t, err)
+	for _, file := range files {
+		if brokerlock.Self.SeesAt(file.Path, path) {
+			descriptor, err := strconv.Atoi(filepath.Base(file.Descriptor))
+			must(t, err)
+			inherited, err := syscall.Dup(descriptor)
+			must(t, err)
+			defer syscall.Close(inherited)
+		}
+	}
+	must(t, dir.Close())
+	dir, err = place.Open(path, place.Options{})
+	must(t, err)
+	must(t, dir.Close())
 }

@@ -252,6 +252,7 @@ func (d *Dir) removeFolder(name string) error {
 func (d *Dir) Close() error {
 	err := d.fs.Close()
 	if d.runLock != nil {
+		letOtherRunsIn(d.runLock)
 		err = errors.Join(err, d.runLock.Close())
 	}
 	for _, dir := range d.parentLogDirs {

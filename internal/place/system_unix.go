@@ -39,6 +39,12 @@ func lockOutOtherRuns(dir *os.File) (busy bool, err error) {
 	return errors.Is(err, syscall.EWOULDBLOCK), nil
 }
 
+// letOtherRunsIn releases that lock at once. Closing dir doesn't, for as long as a child that the program is just starting has
+// a copy of its descriptor.
+func letOtherRunsIn(dir *os.File) {
+	_ = syscall.Flock(int(dir.Fd()), syscall.LOCK_UN) // dir is closed next
+}
+
 // fileStat describes what a name refers to.
 type fileStat = unix.Stat_t
 

@@ -21,6 +21,8 @@ func (a Access) grant(*os.File) error { return nil }
 // Windows can't lock directories, but files that another run has open can't be removed there.
 func lockOutOtherRuns(*os.File) (busy bool, err error) { return false, nil }
 
+func letOtherRunsIn(*os.File) {}
+
 // fileStat describes what a name refers to.
 type fileStat = fs.FileInfo
 

@@ -130,7 +130,7 @@ func rescueOpenLogs(logDir string, deleted []logdir.DeletedLog, mayBeIntended bo
 // rescueUnseenLogs returns the step for a broker whose open files kafsck can't see.
 func rescueUnseenLogs(logDir advice.Word) advice.Step {
 	step := rescue("if somebody has deleted a .log, the broker has the last copy, which stopping it would destroy", logDir)
-	step.Instruction += ". Run this as the broker's user, on its machine or in its container"
+	step.Instruction += ". Run this with the broker's user and group, on its machine or in its container"
 	return step
 }
 

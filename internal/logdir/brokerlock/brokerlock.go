@@ -5,10 +5,13 @@
 //
 // A lock is "displaced" if somebody has deleted, renamed or moved its file while the broker runs. A new .lock is then
 // another file, so nothing keeps a second broker out. Only Linux shows a displaced lock, and only to those who may look into
-// the broker's process.
+// the broker's process. That takes the broker's user and group, or the capability CAP_SYS_PTRACE.
+//
+// Readers ask a [Search], which must be cheap. Writers call [Of], which looks further, because they must never miss a broker.
 package brokerlock
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -29,24 +32,48 @@ type Holder struct {
 	PID int
 	// IsDisplaced means that the locked file is no longer the log directory's .lock.
 	IsDisplaced bool
+	// HasOtherLock means that the process has locked another log directory, but has indexes of this one mapped. Only the
+	// function Of finds such a process.
+	HasOtherLock bool
 }
 
-// Of returns the holder of the lock of a log directory, after a new search. After an error the state is unknown: a caller
-// that wants to write must refuse.
-func Of(logDir string) (Holder, error) { return new(Search).Of(logDir) }
+// Of returns the broker that uses a log directory, after a new and thorough search. After an error the state is unknown: a
+// caller that wants to write must refuse.
+func Of(logDir string) (Holder, error) {
+	return holderOf(logDir, func() Holder {
+		for locks := range allLocks(recordLock) {
+			processes := processesWith(locks)
+			if holder := cmp.Or(processes.holderOfDisplaced(logDir), processes.userOfIndexes(logDir)); holder.Held {
+				return holder
+			}
+		}
+		return Holder{}
+	})
+}
 
 // Search answers many questions with at most one look into each process. It only remembers where the locks were, so it
-// still notices that a broker starts, stops or loses its .lock. It only misses a broker that starts after the search and then
-// loses its .lock.
+// still notices that a broker starts, stops or loses its .lock. It misses a displaced lock if its broker starts after the
+// search, and in the rare case that listedLocks describes.
 //
 // The zero value is ready to use, by several goroutines.
 type Search struct {
 	once      sync.Once
-	processes []*lockingProcess
+	processes lockingProcesses
 }
 
-// Of is like the function Of.
+// Of returns the holder of the lock of a log directory. After an error the state is unknown.
 func (s *Search) Of(logDir string) (Holder, error) {
+	return holderOf(logDir, func() Holder {
+		s.once.Do(func() {
+			locks, _ := listedLocks(recordLock)
+			s.processes = processesWith(locks)
+		})
+		return s.processes.holderOfDisplaced(logDir)
+	})
+}
+
+// holderOf asks the .lock of a log directory, and only searches the processes if that isn't locked.
+func holderOf(logDir string, search func() Holder) (Holder, error) {
 	path := filepath.Join(logDir, Name)
 	file, err := os.Stat(path)
 	if err == nil && isOwn(file) {
@@ -57,24 +84,10 @@ func (s *Search) Of(logDir string) (Holder, error) {
 		holder, err = probe(path, file)
 	}
 	if !holder.Held {
-		holder = s.ofDisplaced(logDir)
+		holder = search()
 	}
 	if holder.Held || err == nil || errors.Is(err, fs.ErrNotExist) {
 		return holder, nil
 	}
 	return holder, fmt.Errorf("check whether a broker is running: %w", err)
-}
-
-func (s *Search) ofDisplaced(logDir string) Holder {
-	s.once.Do(func() { s.processes = lockingProcesses() })
-	if len(s.processes) == 0 {
-		return Holder{}
-	}
-	disk := blockDeviceOf(logDir)
-	for _, process := range s.processes {
-		if process.mayHaveLockOn(disk) && process.holdsDisplacedLock(logDir) {
-			return Holder{Held: true, PID: process.PID, IsDisplaced: true}
-		}
-	}
-	return Holder{}
 }

@@ -3,11 +3,11 @@
 package brokerlock_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
@@ -55,17 +55,26 @@ func TestNamedPipe(t *testing.T) {
 	if err := syscall.Mkfifo(filepath.Join(dir, brokerlock.Name), 0o600); err != nil {
 		t.Skip(err) // the file system has none
 	}
-	done := make(chan brokerlock.Holder, 1)
-	go func() {
-		h, _ := brokerlock.Of(dir)
-		done <- h
-	}()
-	select {
-	case h := <-done:
-		if h.Held {
-			t.Error("held")
-		}
-	case <-time.After(5 * time.Second):
-		t.Fatal("waits for a writer")
+	if h, err := brokerlock.Of(dir); h.Held || err != nil {
+		t.Errorf("%+v %v", h, err)
+	}
+}
+
+// A child that is being started has copies of all descriptors, and a busy machine may keep it waiting for long.
+func TestAReleasedLockIsFreeDespiteACopyOfItsDescriptor(t *testing.T) {
+	dir := t.TempDir()
+	f, err := os.Create(filepath.Join(dir, brokerlock.Name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	info, errOfStat := f.Stat()
+	inherited, errOfDup := syscall.Dup(int(f.Fd()))
+	lock, errOfHold := brokerlock.Hold(info, func() (*os.File, error) { return f, nil })
+	if err := errors.Join(errOfStat, errOfDup, errOfHold); err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Close(inherited)
+	if err := lock.Release(); err != nil || !locktest.Free(dir) {
+		t.Errorf("a broker can't start (%v)", err)
 	}
 }

@@ -20,9 +20,11 @@ type lockingProcess struct {
 	finder    logDirFinder
 }
 
-func lockingProcesses() (processes []*lockingProcess) {
+type lockingProcesses []*lockingProcess
+
+func processesWith(locks []listedLock) (processes lockingProcesses) {
 	byPID := make(map[int]*lockingProcess)
-	for _, lock := range locksOfSystem(recordLock) {
+	for _, lock := range locks {
 		process := byPID[lock.pid]
 		if process == nil {
 			process = &lockingProcess{Process: Process{PID: lock.pid}}
@@ -34,6 +36,32 @@ func lockingProcesses() (processes []*lockingProcess) {
 		process.locks = append(process.locks, lock)
 	}
 	return processes
+}
+
+func (processes lockingProcesses) holderOfDisplaced(logDir string) Holder {
+	if len(processes) == 0 {
+		return Holder{}
+	}
+	disk := blockDeviceOf(logDir)
+	for _, process := range processes {
+		if process.mayHaveLockOn(disk) && process.holdsDisplacedLock(logDir) {
+			return Holder{Held: true, PID: process.PID, IsDisplaced: true}
+		}
+	}
+	return Holder{}
+}
+
+// userOfIndexes finds a broker that uses a log dir without having locked it. Kafka opens its files by their paths, so after
+// "mv data data.old; cp -a data.old data", its lock is in data.old, and its next segment goes into data.
+func (processes lockingProcesses) userOfIndexes(logDir string) Holder {
+	for _, process := range processes {
+		isLogDir := func(theirs string) bool { return process.SeesAt(theirs, logDir) }
+		mayBeBroker := slices.ContainsFunc(process.lockFiles(), process.hasLocked)
+		if mayBeBroker && slices.ContainsFunc(process.finder.dirsInUse(), isLogDir) {
+			return Holder{Held: true, PID: process.PID, HasOtherLock: true}
+		}
+	}
+	return Holder{}
 }
 
 // mayHaveLockOn reports whether one of the locks is on a disk, or whether that disk is unknown.

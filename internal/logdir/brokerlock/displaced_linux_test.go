@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
@@ -68,11 +69,12 @@ func TestABrokerRunsWhateverHappensToItsLock(t *testing.T) {
 		indexBehindLink := newPartition(t, realTempDir(t))
 		lock := filepath.Join(logDir, brokerlock.Name)
 		pid, stop := locktest.Hold(t, logDir, index, indexBehindLink)
-		_, stopOther := locktest.Hold(t, other, lock, indexOfOther)
+		otherPID, stopOther := locktest.Hold(t, other, lock, indexOfOther)
+		brokerlock.CompleteLockTable(t, brokerlock.Process{PID: pid}, brokerlock.Process{PID: otherPID})
 		var earlier brokerlock.Search
 		want := func(dir string, holder brokerlock.Holder) {
 			t.Helper()
-			for _, of := range []func(string) (brokerlock.Holder, error){brokerlock.Of, earlier.Of} {
+			for _, of := range []func(string) (brokerlock.Holder, error){brokerlock.Of, new(brokerlock.Search).Of, earlier.Of} {
 				if got, err := of(dir); got != holder || err != nil {
 					t.Fatalf("seed %d: got %+v (%v), want %+v", seed, got, err, holder)
 				}
@@ -99,16 +101,61 @@ func TestABrokerRunsWhateverHappensToItsLock(t *testing.T) {
 	}
 }
 
+func TestAWriterFindsALockThatTheTableSkips(t *testing.T) {
+	logDir, _ := newLogDir(t)
+	pid, _ := locktest.Hold(t, logDir)
+	must(t, os.Remove(filepath.Join(logDir, brokerlock.Name)))
+	brokerlock.HideLockTable(t)
+	wantHolder(t, logDir, brokerlock.Holder{Held: true, PID: pid, IsDisplaced: true})
+	if holder, err := new(brokerlock.Search).Of(logDir); holder.Held || err != nil {
+		t.Errorf("a reader has looked into every process, and got %+v (%v)", holder, err)
+	}
+}
+
+// The broker goes by the paths of its files, so it also uses a copy that has taken the place of its log dir.
+func TestAWriterFindsABrokerByItsIndexes(t *testing.T) {
+	for _, isTableHidden := range []bool{false, true} {
+		locked, oldIndex := newLogDir(t)
+		replacement, newIndex := newLogDir(t)
+		unused, _ := newLogDir(t)
+		pid, stop := locktest.Hold(t, locked, oldIndex, newIndex)
+		if isTableHidden {
+			brokerlock.HideLockTable(t)
+		}
+		wantHolder(t, locked, brokerlock.Holder{Held: true, PID: pid})
+		wantHolder(t, replacement, brokerlock.Holder{Held: true, PID: pid, HasOtherLock: true})
+		wantHolder(t, unused, brokerlock.Holder{})
+		stop()
+		wantHolder(t, replacement, brokerlock.Holder{})
+	}
+}
+
+func TestTheHoldersOfAFlockAreFoundWithoutTheTable(t *testing.T) {
+	locked, err := os.Open(t.TempDir())
+	must(t, err)
+	defer locked.Close()
+	must(t, syscall.Flock(int(locked.Fd()), syscall.LOCK_EX))
+	brokerlock.HideLockTable(t)
+	self := brokerlock.Process{PID: os.Getpid()}
+	if !slices.Contains(brokerlock.FlockHolders(locked.Name()), self) || slices.Contains(brokerlock.FlockHolders(t.TempDir()), self) {
+		t.Error("this process doesn't hold the lock, or holds that of another directory")
+	}
+}
+
+func wantHolder(t *testing.T, logDir string, want brokerlock.Holder) {
+	t.Helper()
+	if got, err := brokerlock.Of(logDir); got != want || err != nil {
+		t.Errorf("got %+v (%v), want %+v", got, err, want)
+	}
+}
+
 // The lock then looks as if it were in its place, in a log dir that the broker doesn't use.
 func TestABrokerRunsAfterItsLockWasMovedIntoABackup(t *testing.T) {
 	logDir, index := newLogDir(t)
 	backup, _ := newLogDir(t)
 	pid, _ := locktest.Hold(t, logDir, index)
 	must(t, os.Rename(filepath.Join(logDir, brokerlock.Name), filepath.Join(backup, brokerlock.Name)))
-	want := brokerlock.Holder{Held: true, PID: pid, IsDisplaced: true}
-	if got, err := brokerlock.Of(logDir); got != want || err != nil {
-		t.Errorf("got %+v (%v), want %+v", got, err, want)
-	}
+	wantHolder(t, logDir, brokerlock.Holder{Held: true, PID: pid, IsDisplaced: true})
 }
 
 func TestADiskWithoutPartitionsIsALogDir(t *testing.T) {
@@ -156,11 +203,11 @@ func TestOnlyTheNameOfALockCountsWithoutIndexes(t *testing.T) {
 func TestALockedFileWithContentIsNoMovedLock(t *testing.T) {
 	logDir, index := newLogDir(t)
 	home := t.TempDir()
-	locktest.Hold(t, home, index)
+	backedUp := filepath.Join(t.TempDir(), brokerlock.Name) // a .lock that it only has open doesn't count either
+	must(t, os.WriteFile(backedUp, nil, 0o600))
+	locktest.Hold(t, home, index, backedUp)
 	database := filepath.Join(home, "database")
 	must(t, os.Rename(filepath.Join(home, brokerlock.Name), database))
 	must(t, os.WriteFile(database, []byte("rows"), 0o600))
-	if holder, err := brokerlock.Of(logDir); holder.Held || err != nil {
-		t.Errorf("got %+v (%v)", holder, err)
-	}
+	wantHolder(t, logDir, brokerlock.Holder{})
 }

@@ -94,8 +94,11 @@ func (h Holder) Err(lock string) error {
 	if h.PID != 0 {
 		details = fmt.Sprintf(" (process %d)", h.PID)
 	}
-	if h.IsDisplaced {
+	switch {
+	case h.IsDisplaced:
 		details += ", although that file was deleted or moved"
+	case h.HasOtherLock:
+		details += " under another path, and has indexes of this directory in use"
 	}
 	return fmt.Errorf("%s: %w%s; stop the broker, and try again", lock, ErrHeld, details)
 }
@@ -119,6 +122,9 @@ func (l *Lock) Release() error {
 	var err error
 	if l.remove != nil && l.errIfHeldByBroker() == nil {
 		err = l.remove()
+	}
+	if l.taken {
+		unlock(l.file)
 	}
 	return errors.Join(err, l.file.Close())
 }

@@ -42,7 +42,7 @@ func (f *logDirFinder) logDirsOf(lock OpenFile) (logDirs []string) {
 	if !lock.isDeletedOrRenamed() && slices.Contains(f.dirsInUseUpTo(dir), dir) {
 		return []string{dir}
 	}
-	dirsInUse := f.dirsInUseUpTo("")
+	dirsInUse := f.dirsInUse()
 	for _, inUse := range dirsInUse {
 		if f.isFormatted(inUse) { // the others only have partitions to which a log dir links
 			logDirs = append(logDirs, inUse)
@@ -61,8 +61,10 @@ func (f *logDirFinder) isFormatted(dir string) bool {
 	return err == nil
 }
 
-// dirsInUseUpTo returns the dirs in whose partitions the process has mapped an index. It stops reading once it has seen
-// the wanted dir, because a broker may map 100,000 files.
+// dirsInUse returns the dirs in whose partitions the process has mapped an index.
+func (f *logDirFinder) dirsInUse() []string { return f.dirsInUseUpTo("") }
+
+// dirsInUseUpTo is like dirsInUse, but stops reading once it has seen the wanted dir, because a broker may map 100,000 files.
 func (f *logDirFinder) dirsInUseUpTo(wanted string) []string {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()

@@ -56,3 +56,11 @@ func take(f *os.File) (taken bool, err error) {
 	}
 	return err == nil, nil
 }
+
+// unlock releases the lock at once. Closing the file doesn't, for as long as a child that the program is just starting has
+// a copy of its descriptor.
+func unlock(f *os.File) {
+	lock := wholeFile()
+	lock.Type = syscall.F_UNLCK
+	_ = syscall.FcntlFlock(f.Fd(), setLock, lock) // the file is closed next
+}

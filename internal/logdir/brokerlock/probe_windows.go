@@ -39,3 +39,5 @@ func queryHolder(f *os.File) (Holder, error) {
 // take would lock a log dir's .lock file, so that no broker can start while kafsck writes. On Windows it does
 // nothing: kafsck only detects a broker that is already running.
 func take(*os.File) (taken bool, err error) { return false, nil }
+
+func unlock(*os.File) {}

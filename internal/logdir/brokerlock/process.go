@@ -53,8 +53,8 @@ type OpenFile struct {
 	IsDeleted bool
 }
 
-// OpenFiles lists the files that the process has open. It fails on other systems than Linux, and for a process of another
-// user.
+// OpenFiles lists the files that the process has open. It fails on other systems than Linux, and without the permission to
+// look into the process.
 func (p Process) OpenFiles() (files []OpenFile, err error) {
 	err = p.visitOpenFiles(func(file OpenFile) bool {
 		files = append(files, file)

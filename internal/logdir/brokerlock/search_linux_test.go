@@ -94,15 +94,14 @@ func TestALockInPlaceIsNotDisplacedAndOneOtherLockIsKept(t *testing.T) {
 	}
 }
 
-// lockingSelf returns this process as a new search sees it.
+// lockingSelf returns this process with its locks.
 func lockingSelf(t *testing.T) *lockingProcess {
 	t.Helper()
-	processes := lockingProcesses()
-	i := slices.IndexFunc(processes, func(p *lockingProcess) bool { return p.PID == os.Getpid() })
-	if i < 0 {
-		t.Fatal("the lock isn't listed")
+	processes := processesWith(Self.locksOfOpenFiles(recordLock))
+	if len(processes) != 1 {
+		t.Fatalf("the locks of this process belong to %d processes", len(processes))
 	}
-	return processes[i]
+	return processes[0]
 }
 
 func mapFile(t *testing.T, path string) {

@@ -24,3 +24,10 @@ func inodeOf(path string) uint64 {
 	}
 	return stat.Ino
 }
+
+// Owner returns the user and the group with which the process runs.
+func (p Process) Owner() (uid, gid uint32, isKnown bool) {
+	var stat unix.Stat_t
+	err := unix.Stat(p.path(), &stat)
+	return stat.Uid, stat.Gid, err == nil
+}

@@ -39,7 +39,7 @@ func findBroker(logDirs []string, pid int) (brokerlock.Process, *logdir.OpenLogs
 	open, err := logdir.ListOpenLogs(broker)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		err = fmt.Errorf("this user may not look into process %d. %s, and run this command again as the broker's user", broker.PID, keepRunning)
+		err = errOfForeignProcess(broker)
 	case errors.Is(err, fs.ErrNotExist):
 		err = fmt.Errorf("process %d isn't visible here. %s. %s", broker.PID, keepRunning, nameProcess)
 	case err != nil:
@@ -51,6 +51,16 @@ func findBroker(logDirs []string, pid int) (brokerlock.Process, *logdir.OpenLogs
 			broker.PID, open.LogDirs[0], logDirs[0], keepRunning, nameProcess)
 	}
 	return broker, open, err
+}
+
+// errOfForeignProcess says who may look into a process. Neither the broker's user alone nor root in a container may.
+func errOfForeignProcess(broker brokerlock.Process) error {
+	var ids string
+	if uid, gid, isKnown := broker.Owner(); isKnown {
+		ids = fmt.Sprintf(" (%d:%d)", uid, gid)
+	}
+	return fmt.Errorf("kafsck may not look into process %d. %s. Run this command again with both the broker's user and its group%s, "+
+		"or as root. In a container, root also needs the capability SYS_PTRACE", broker.PID, keepRunning, ids)
 }
 
 // holderOf returns the process that has locked the log dirs. One lock is enough, because a broker releases the lock of a
