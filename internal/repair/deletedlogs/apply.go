@@ -203,7 +203,7 @@ func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) 
 	}
 	err := r.catchUp(ctx, log)
 	if err == nil {
-		err = log.verify(ctx)
+		err = r.verify(ctx, log)
 	}
 	if ctx.Err() != nil {
 		return false

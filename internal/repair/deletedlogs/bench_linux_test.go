@@ -22,6 +22,10 @@ func (stopper) MustWait(bool)     {}
 
 // BenchmarkRescue compares the rescue of 1,000 logs of 100 kB, up to its end, with cp -r and a sync of the same logs.
 func BenchmarkRescue(b *testing.B) {
+	var content []byte
+	for offset := range int64(100) {
+		content = append(content, batch(offset, 1000)...)
+	}
 	var ofCopy, ofRescue time.Duration
 	for b.Loop() {
 		root := b.TempDir()
@@ -31,7 +35,7 @@ func BenchmarkRescue(b *testing.B) {
 			dir := filepath.Join(logDir, fmt.Sprint("t-", i))
 			logs = append(logs, filepath.Join(dir, "00000000000000000000.log"))
 			check(b, os.MkdirAll(dir, 0o755))
-			check(b, os.WriteFile(logs[i], records(1, 100_000), 0o644))
+			check(b, os.WriteFile(logs[i], content, 0o644))
 		}
 		_, stop := locktest.Hold(b, logDir, logs...)
 		syscall.Sync()

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -65,7 +66,7 @@ func TestWhereACopyGoes(t *testing.T) {
 		{"a complete copy", func(s *scene) { s.write(newest, s.source(newest)) }, InPlace, newest},
 		{"another file", func(s *scene) { s.write(newest, records(3, 9000)) }, PlaceTaken, inOutput},
 		{"another file that only differs at its start", func(s *scene) {
-			s.write(newest, append([]byte{0}, s.source(newest)[1:]...))
+			s.write(newest, append([]byte{1}, s.source(newest)[1:]...))
 		}, PlaceTaken, inOutput},
 		{"copytruncate, and the copy moved back", func(s *scene) {
 			s.write(newest, s.source(newest))
@@ -119,7 +120,7 @@ func TestWhereACopyGoes(t *testing.T) {
 				t.Error("the plan has created a file")
 			}
 
-			result := s.rescue(func() { s.produce(newest, records(5, 700)) })
+			result := s.rescue(func() { s.produce(newest, batch(105, 700)) })
 			s.wantCopy(c.copy, newest)
 			s.wantSaid("copied "+string(c.reason), "stop")
 			wantOnlyAppends(t, before)
@@ -149,16 +150,20 @@ func TestWhatNeedsNoRescue(t *testing.T) {
 		}
 	}
 	for name, event := range map[string]func(*scene){
-		"nothing":       func(*scene) {},
-		"only renamed":  func(s *scene) { s.rename(newest, newest+".1") },
-		".deleted":      discarded(newest + ".deleted"),
-		".cleaned":      discarded(newest + ".cleaned"),
-		".swap":         discarded(newest + ".swap"),
-		"-delete":       discarded("data/t-0.6d49ddf612364f4f83b8b57166637647-delete/00000000000000000100.log"),
-		"-stray":        discarded("data/t-0.6d49ddf612364f4f83b8b57166637647-stray/00000000000000000100.log"),
-		"a server.log":  discarded("logs/server.log"),
-		"a .txnindex":   discarded("data/t-0/00000000000000000100.txnindex"),
-		"another's own": discarded("data/t-0/notes"),
+		"nothing":      func(*scene) {},
+		"only renamed": func(s *scene) { s.rename(newest, newest+".1") },
+		".deleted":     discarded(newest + ".deleted"),
+		".cleaned":     discarded(newest + ".cleaned"),
+		".swap":        discarded(newest + ".swap"),
+		"-delete":      discarded("data/t-0.6d49ddf612364f4f83b8b57166637647-delete/00000000000000000100.log"),
+		"-stray":       discarded("data/t-0.6d49ddf612364f4f83b8b57166637647-stray/00000000000000000100.log"),
+		"a server.log": discarded("logs/server.log"),
+		"a .txnindex":  discarded("data/t-0/00000000000000000100.txnindex"),
+		"another's own": func(s *scene) {
+			s.truncate(newest, 0)
+			s.produce(newest, records(3, 9000))
+			discarded("data/t-0/notes")(s)
+		},
 		"put back from a hard link": func(s *scene) {
 			check(s.t, os.Link(s.at(newest), s.at("link")))
 			s.remove(newest)
@@ -218,7 +223,7 @@ func TestAnInterruptAfterTheExitLosesNothing(t *testing.T) {
 			}
 			return nil
 		}
-		s.produce(newest, records(5, 700))
+		s.produce(newest, batch(105, 700))
 		s.exit()
 	})
 	check(t, err)
@@ -241,7 +246,7 @@ func TestTheBrokersOtherLogDirsAreRescuedToo(t *testing.T) {
 
 func TestPreallocatedLog(t *testing.T) {
 	const size = 1 << 20
-	endsWithZeros := append(records(5, 100), make([]byte, 200)...)
+	endsWithZeros := batchWithValue(105, append(records(5, 100), make([]byte, 200)...))
 	for _, showsPosition := range []bool{true, false} {
 		s := newScene(t)
 		check(t, s.files[newest].Truncate(size))
@@ -261,7 +266,7 @@ func TestPreallocatedLog(t *testing.T) {
 			if got := int64(len(s.read(newest))); got > written || showsPosition && got != written {
 				t.Errorf("the copy has %d bytes of %d", got, written)
 			}
-			produce(records(7, 5000))
+			produce(batch(107, 5000))
 		})
 		s.wantCopy(newest, newest)
 		s.wantSaid("copied ", "stop")
@@ -353,13 +358,47 @@ func TestAFollowerTruncates(t *testing.T) {
 	}
 }
 
+// A follower that begins a new segment of the same name has moved on, so the new file must stay, although it has other records.
+func TestALogThatTheBrokerHasBegunAgainIsNotReplaced(t *testing.T) {
+	s := newScene(t)
+	s.files["old"] = s.files[newest]
+	s.names[len(s.names)-1] = "old"
+	s.open(newest, batch(101, 500))
+	result := s.rescue(func() { s.closeLog(newest) }) // as at the shutdown
+	s.wantCopy(inOutput, "old")
+	if s.ready.Logs[0].Supersedes || result.Logs[0].Supersedes {
+		t.Errorf("the next step is %s, and then %s", s.ready.Next.Line(), result.Next.Line())
+	}
+}
+
+// A copy in the output directory has nowhere else to go, so it keeps its reason, and is continued once that is possible.
+func TestAWriteErrorInTheOutputDirectoryIsReported(t *testing.T) {
+	s := newScene(t)
+	s.write(newest, records(3, 100))
+	writes := 0
+	result := s.rescue(func() {
+		s.failWrite = func(string) error {
+			if writes++; writes == 1 {
+				return syscall.EIO
+			}
+			return nil
+		}
+		s.produce(newest, batch(105, 700))
+	})
+	s.wantCopy(inOutput, newest)
+	s.wantSaid("copied place-taken", "stop", "failed", "wait false", "stop")
+	if log := result.Logs[0]; log.Reason != PlaceTaken || log.Cause != nil {
+		t.Errorf("the result is %+v", log)
+	}
+}
+
 func TestTheDiskFillsUpDuringTheRescue(t *testing.T) {
 	s := newScene(t)
 	s.remove(newest)
 	s.rescue(func() {
 		s.free = leastFree + 1000 // below the reserve for new copies
-		s.produce(newest, records(5, 1000))
-	}, func() { s.produce(newest, records(5, 1001)) })
+		s.produce(newest, batch(105, 1000))
+	}, func() { s.produce(newest, batch(106, 1001)) })
 	s.wantCopy(inOutput, newest)
 	s.wantSaid("copied ", "stop", "copied no-room", "stop")
 	if got := len(s.read(newest)); got != 10000 {
@@ -440,7 +479,7 @@ func TestWriteErrors(t *testing.T) {
 		s.remove(newest)
 		_, err := s.follow(func() {
 			failBelow(s, "data", "out")
-			s.produce(newest, records(5, 700))
+			s.produce(newest, batch(105, 700))
 		}, s.exit, func() { failBelow(s) })
 		check(t, err)
 		s.wantCopy(inOutput, newest)
@@ -449,10 +488,12 @@ func TestWriteErrors(t *testing.T) {
 	t.Run("no room anywhere, for a while", func(t *testing.T) {
 		s := newScene(t)
 		s.remove(newest)
+		offset := int64(100)
 		fill := func() {
 			s.free = leastFree
 			s.freeOutside = 0
-			s.produce(newest, records(5, 700))
+			offset++
+			s.produce(newest, batch(offset, 700))
 		}
 		s.rescue(fill, func() { s.free = 1 << 30 }, fill)
 		s.wantCopy(newest, newest) // once the broker has exited, it needs no reserve
@@ -522,7 +563,7 @@ func TestARepeatedRescueNamesTheFirst(t *testing.T) {
 			t.Errorf("the same command says: %s", said)
 		}
 		_, err = s.newRescue().apply(t.Context(), s.at("other"), stopper{func() {
-			s.produce(newest, records(4, 300))
+			s.produce(newest, batch(104, 300))
 			s.exit()
 		}})
 		check(t, err)
@@ -637,11 +678,21 @@ func TestFindingTheBroker(t *testing.T) {
 	}
 }
 
+func TestAForeignProcessIsNamedWithItsUserAndGroup(t *testing.T) {
+	said := errOfForeignProcess(brokerlock.Process{PID: os.Getpid()}).Error()
+	if ids := fmt.Sprintf("its group (%d:%d)", os.Geteuid(), os.Getegid()); !strings.Contains(said, ids) || !strings.Contains(said, "SYS_PTRACE") {
+		t.Error(said)
+	}
+	if said := errOfForeignProcess(brokerlock.Process{PID: 1 << 30}).Error(); strings.Contains(said, "(") {
+		t.Error(said)
+	}
+}
+
 // Whatever happens to a log and its copies, the rescue only ever appends, and its last copy has all that the broker wrote.
 func TestRandomHistories(t *testing.T) {
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			// These don't run in parallel, because a process that another test starts would briefly inherit the lock on out.
+			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 120))
 			s := newScene(t)
 			someRecords := func() []byte {

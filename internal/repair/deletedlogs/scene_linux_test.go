@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 const (
@@ -60,13 +61,26 @@ func newScene(t *testing.T) *scene {
 	check(t, err)
 	s := &scene{t: t, root: root, files: make(map[string]*os.File), free: 1 << 40, freeOutside: 1 << 40}
 	s.open("data/.lock", nil)
-	s.open(closed, records(1, 3000))
-	s.open(newest, records(2, 9000))
+	s.open(closed, batch(0, 3000))
+	s.open(newest, batch(100, 9000))
 	s.write("data/t-0/partition.metadata", []byte("version: 0\ntopic_id: Ey_LPHEER5u9B0sy1PcW8Q\n"))
 	return s
 }
 
-// records returns bytes that end with a zero, as batches do.
+// batch returns an intact batch of a size, whose content depends on its offset.
+func batch(offset int64, size int) []byte { return batchWithValue(offset, records(byte(offset), size)) }
+
+// batchWithValue returns a batch that is as large as a value, of which it has the end.
+func batchWithValue(offset int64, value []byte) []byte {
+	for skipped := range value {
+		if encoded := batchtest.NewBatch(offset, 1, batchtest.KV("k", string(value[skipped:]))).Encode(); len(encoded) <= len(value) {
+			return encoded
+		}
+	}
+	panic("no batch is that small")
+}
+
+// records returns bytes that aren't a batch, but end with a zero as batches do.
 func records(seed byte, size int) []byte {
 	content := make([]byte, size)
 	for i := range size - 1 {
