@@ -17,7 +17,7 @@ func TestAnswerOfALookupStaysInView(t *testing.T) {
 	t.Chdir(filepath.Join(fixture.Root(), "example"))
 	var out bytes.Buffer
 	screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-	Run(t.Context(), strings.Fields("lookup --timestamp 2026-12-25T00:56:24.284Z orders-1"), Streams{Out: screen, Err: screen})
+	Run(t.Context(), strings.Fields("lookup --progress never --timestamp 2026-12-25T00:56:24.284Z orders-1"), Streams{Out: screen, Err: screen})
 	_, below, found := strings.Cut(out.String(), "the record at offset 200")
 	if !found || strings.Count(below, "\n") >= screenRows {
 		t.Errorf("the answer is not in view:\n%s", &out)
@@ -79,7 +79,7 @@ func TestDamagedLogHasAnEffectOnTheTerminal(t *testing.T) {
 	for _, command := range []string{"dump", "index", "lookup --offset 0"} {
 		var out bytes.Buffer
 		screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-		Run(t.Context(), append(strings.Fields(command), log), Streams{Out: screen, Err: screen})
+		Run(t.Context(), append(strings.Fields(command+" --progress never"), log), Streams{Out: screen, Err: screen})
 		if !regexp.MustCompile(`(?s)error batch-crc-mismatch: .*\n  effect: `).Match(out.Bytes()) {
 			t.Errorf("%s:\n%s", command, &out)
 		}
@@ -96,7 +96,7 @@ func TestEndsThatACrashLeftHaveAnEffectOnTheTerminal(t *testing.T) {
 	putFile(t, log, append(contentOf(t, log), make([]byte, 4096)...))
 	var out bytes.Buffer
 	screen := ui.Screen{Writer: &out, Columns: screenColumns, Rows: screenRows}
-	Run(t.Context(), []string{"index", log}, Streams{Out: screen, Err: screen})
+	Run(t.Context(), []string{"index", "--progress", "never", log}, Streams{Out: screen, Err: screen})
 	if !regexp.MustCompile(`(?s)warning log-zero-tail: .*effect: startup cuts off the zeros`).Match(out.Bytes()) {
 		t.Error(&out)
 	}

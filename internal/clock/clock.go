@@ -69,3 +69,28 @@ func Start() Stopwatch { return Stopwatch{time.Now()} }
 
 // Elapsed returns the time since Start.
 func (s Stopwatch) Elapsed() time.Duration { return time.Since(s.started) }
+
+// Wait measures how long a run has waited for something, including the work between its pauses. If a test has replaced
+// Sleep, only the pauses count, so that a busy machine doesn't end the wait early.
+type Wait struct {
+	ctx       context.Context
+	stopwatch Stopwatch
+	paused    time.Duration
+}
+
+// BeginWait begins a wait of the run that ctx belongs to.
+func BeginWait(ctx context.Context) *Wait { return &Wait{ctx: ctx, stopwatch: Start()} }
+
+// Sleep is like the function Sleep.
+func (w *Wait) Sleep(d time.Duration) error {
+	w.paused += d
+	return Sleep(w.ctx, d)
+}
+
+// Elapsed returns the time since BeginWait.
+func (w *Wait) Elapsed() time.Duration {
+	if isSleepReplaced := w.ctx.Value(sleepKey{}) != nil; isSleepReplaced {
+		return w.paused
+	}
+	return w.stopwatch.Elapsed()
+}

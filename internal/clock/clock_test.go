@@ -55,3 +55,15 @@ func TestSleep(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyARealWaitCountsTheWorkBetweenItsPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for ctx, want := range map[context.Context]time.Duration{t.Context(): time.Minute + time.Second, WithoutSleep(t.Context()): time.Second} {
+			wait := BeginWait(ctx)
+			time.Sleep(time.Minute)
+			if err := wait.Sleep(time.Second); err != nil || wait.Elapsed() != want {
+				t.Errorf("%v after %v, want %v", err, wait.Elapsed(), want)
+			}
+		}
+	})
+}

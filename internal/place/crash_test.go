@@ -119,6 +119,7 @@ func TestCommit(t *testing.T) {
 	for _, noLinks := range []bool{false, true} {
 		m := newMemory(before)
 		m.noLinks = noLinks
+		began := time.Now()
 		files, err := putAll(t, m)
 		if err != nil {
 			t.Fatal(err)
@@ -141,7 +142,7 @@ func TestCommit(t *testing.T) {
 		}
 		backup, timed := strings.CutPrefix(files[offsetIndex].Backup(), offsetIndex+".bak-")
 		at, err := time.Parse("20060102T150405.000000000Z", backup)
-		if since := time.Since(at); !timed || err != nil || since < 0 || since > time.Minute {
+		if !timed || err != nil || at.Before(began) || at.After(time.Now()) {
 			t.Errorf("the backup is %q", files[offsetIndex].Backup())
 		}
 		if !files[offsetIndex].Placed() || !files["u-0/a"].Placed() || files[txnIndex].Backup() != "" {

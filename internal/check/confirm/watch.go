@@ -143,11 +143,8 @@ func (w *Watch) Wait(ctx context.Context, observer progress.Observer, polled fun
 	if ctx.Err() == nil {
 		observer.BeginWait(Subjects(w.pending), Patience)
 	}
-	// The pauses count too, because a test's clock lets them pass in no time.
-	stopwatch := clock.Start()
-	var paused time.Duration
-	for len(w.pending) > 0 && max(paused, stopwatch.Elapsed()) < Patience && clock.Sleep(ctx, pause) == nil {
-		paused += pause
+	wait := clock.BeginWait(ctx)
+	for len(w.pending) > 0 && wait.Elapsed() < Patience && wait.Sleep(pause) == nil {
 		w.Poll()
 		polled()
 	}
