@@ -101,9 +101,22 @@ func TestRenamedFileIsACopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := logdir.NewFS(t.Context(), logdir.FSOptions{}).ListLogDir(root).Absent(logdir.PartitionDir{Topic: "orders"})
-	for name, want := range map[string]Place{firstLog: CleanShutdown, firstLog + ".deleted": CleanShutdown, "capture.log": Copy} {
-		if got := OfFile(&logdir.Entry{ParsedName: logdir.ParseName(name)}, p).Place.Value; got != want {
-			t.Errorf("%s: place %d, want %d", name, got, want)
+	renamed := logdir.ParseName(firstLog) // as for a file that the user gave, whose offset comes from its content
+	renamed.Renamed = true
+	for _, c := range []struct {
+		name     logdir.Name
+		want     Place
+		isClosed bool
+	}{
+		{logdir.ParseName(firstLog), CleanShutdown, true},
+		{logdir.ParseName(firstLog + ".deleted"), CleanShutdown, true},
+		{logdir.ParseName("leader-epoch-checkpoint"), CleanShutdown, true},
+		{logdir.ParseName("capture.log"), Copy, false},
+		{renamed, Copy, false},
+		{logdir.ParseName("00000000000000000100-3D5kdb0cQlOLVzmVvQ9zMw.log"), Copy, true},
+	} {
+		if got := OfFile(&logdir.Entry{ParsedName: c.name}, p); got.Place.Value != c.want || got.Closed() != c.isClosed {
+			t.Errorf("%+v: got %+v", c.name, got)
 		}
 	}
 }

@@ -139,3 +139,16 @@ func TestIsNot(t *testing.T) {
 		}
 	}
 }
+
+// A lost line break, or a lost line, joins parts of two rows.
+func TestOnlyTheRowOfAPartitionMayHaveAnISR(t *testing.T) {
+	for _, joined := range []string{
+		"Topic: a Leader: 1 Replicas: 1 Isr: 1",
+		"Topic: a PartitionCount: 1 ReplicationFactor: 1 Replicas: 1 Isr: 1",
+		"Topic: a PartitionCount: 1 ReplicationFactor: 1 Partition: 0 Leader: 1 Replicas: 1 Isr: 1",
+	} {
+		if _, err := Read(strings.NewReader(current + joined + "\n")); !errors.Is(err, errCutShort) {
+			t.Errorf("%s: got %v", joined, err)
+		}
+	}
+}

@@ -1,6 +1,9 @@
 package described
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestIsLogged(t *testing.T) {
 	for line, want := range map[string]bool{
@@ -13,6 +16,15 @@ func TestIsLogged(t *testing.T) {
 	} {
 		if got := isLogged(line); got != want {
 			t.Errorf("isLogged(%q) = %v, want %v", line, got, want)
+		}
+	}
+}
+
+func TestWordsHaveOnlyLettersDigitsAndUnderscores(t *testing.T) {
+	const inWords = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+	for c := range rune(256) {
+		if isSeparator := !strings.ContainsRune(inWords, c); isLogged("INFO"+string(c)) != isSeparator {
+			t.Errorf("%q separates words: want %t", c, isSeparator)
 		}
 	}
 }

@@ -45,3 +45,23 @@ func TestQuorumRefusesWhatItCannotTrust(t *testing.T) {
 		}
 	}
 }
+
+// docker compose puts the name of a container before each line, and the rows may come from another one than the header.
+func TestQuorumWithAnotherPrefixOnItsRows(t *testing.T) {
+	const leader = "2 90 0 60000 60000 Leader\n"
+	for _, c := range []struct {
+		output   string
+		isIntact bool
+	}{
+		{"kafka-a | " + quorumHeader + "kafka-b | " + leader, true},
+		{"kafka-a | " + quorumHeader + "kafka-b | " + leader + "kafka-b | this line is longer than a row, and has no status\n", true},
+		{"kafka-a | " + quorumHeader + "kafka-b | " + leader + "kafka-a | 3 89 1 59900 59400 Follower and more\n", false},
+		{"kafka-a | " + quorumHeader + "kafka-b | " + leader + "kafka-a | 59400 Follower\n", false},
+		{quorumHeader + "7 " + leader, false},
+	} {
+		q, err := described.ReadQuorum(strings.NewReader(c.output))
+		if (err == nil) != c.isIntact || c.isIntact && q.Leader.Node != 2 {
+			t.Errorf("%q: got %+v (%v)", c.output, q, err)
+		}
+	}
+}
