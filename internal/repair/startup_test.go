@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func TestStartupCutsATornEndOfAnyReplica(t *testing.T) {
@@ -110,4 +111,32 @@ func TestOneChoiceOnlyCoversALossThatItsLastChoiceSettles(t *testing.T) {
 		change(o.decision())
 		return !o.RestoreOrAccept().IsZero()
 	})
+}
+
+func TestALogIsOnlyLeftToStartupIfItsIndexesCanBeContinued(t *testing.T) {
+	// The follower's active log had the offsets 2 and 3, and is empty.
+	emptied := func() *scene {
+		return kraft(t, "ab|cd", "ab|cd").only("0").write("0"+watermarks, entry(4)).remove("0/t-0/*2.*index").
+			write(segmentFile(0, 2, ".log"), "").write(segmentFile(0, 2, ".index"), "").write(segmentFile(0, 2, ".timeindex"), "")
+	}
+	fetchesTheEnd := []string{"startup", "refetch 0"}
+	emptied().cleanShutdown(0).leaders(ledByOther).plans(fetchesTheEnd...)
+	for extension, index := range map[string][]byte{
+		".index":     batchtest.AppendIndex(nil, 2, batchtest.IndexEntry{Offset: 3, Position: 570}),
+		".timeindex": batchtest.AppendTimeIndex(nil, 2, batchtest.TimeEntry{Timestamp: 1<<42 + 3000, Offset: 3}),
+		".txnindex":  batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{ProducerID: 5, FirstOffset: 2, LastOffset: 3, LastStableOffset: 4}),
+	} {
+		t.Log(extension)
+		withIndex := func() *scene { return emptied().write(segmentFile(0, 2, extension), string(index)).leaders(ledByOther) }
+		withIndex().cleanShutdown(0).plans("move-away 0/t-0", "refetch 0")
+		withIndex().plans(fetchesTheEnd...) // the recovery after a crash rebuilds it
+	}
+}
+
+func TestALogIsNotLeftToStartupWithAFaultThatCanOnlyBeFixedWithIt(t *testing.T) {
+	lostEnd := func() *scene {
+		return kraft(t, "aB|C", "aB|C+d").only("0").write("0"+watermarks, entry(5)).cleanShutdown(0).leaders(ledByOther)
+	}
+	lostEnd().plans("startup", "refetch 0")
+	lostEnd().remove("0/t-0/*.snapshot").plans("move-away 0/t-0", "refetch 0") // the broker would forget the transaction
 }

@@ -17,8 +17,8 @@ import (
 
 // planDerived rebuilds every faulty derived file if the log is rewritten. Otherwise it leaves those that the next
 // startup rebuilds to the broker. A file that can't be rebuilt because the log is damaged stays as it is, and its
-// finding still counts as handled.
-func (pl *planner) planDerived() {
+// finding still counts as handled. keepsFault reports whether such a file has a fault that matters.
+func (pl *planner) planDerived() (keepsFault bool) {
 	r := pl.r
 	var names []string
 	startupFixesError := false
@@ -38,11 +38,13 @@ func (pl *planner) planDerived() {
 			startupFixesError = startupFixesError || f.Severity == finding.Error
 		case damage.AllowsRebuild(r, logdir.ParseName(name)):
 			names = append(names, name)
+		case survey.NeedsAction(f):
+			keepsFault = true
 		}
 	}
 	if names == nil {
 		pl.out.StartupFixesError = startupFixesError
-		return
+		return keepsFault
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
@@ -52,6 +54,15 @@ func (pl *planner) planDerived() {
 	}
 	pl.out.FilesToRebuild = names
 	pl.out.Steps = append(pl.out.Steps, &planned.Step{Kind: planned.Rebuild, Files: names, Text: "rebuild " + what})
+	return keepsFault
+}
+
+// KeepsFault reports whether a derived file would keep a fault if the log stayed as it is, because neither startup nor
+// a step can replace that file beside the damage.
+func KeepsFault(l *rewrite.Log) bool {
+	pl := &planner{in: Input{Log: l}, p: l.Partition, r: l.Replica}
+	pl.planClosingEndedTxns()
+	return pl.planDerived()
 }
 
 // Derived says which derived file of a replica is to blame for a finding.

@@ -20,6 +20,7 @@ func TestWhenStartupKeepsAllRecords(t *testing.T) {
 		"startup truncates intact records":    {f{harmful: true}, false},
 		"the log doesn't load":                {f{fails: true}, false},
 		"the broker would append after zeros": {f{keepsZeros: true}, false},
+		"an index stays wrong":                {f{keepsFaultyFile: true}, false},
 		"its records are disputed":            {f{wrongRecords: true}, false},
 	}.Check(t, f.keepsAll)
 }
@@ -32,6 +33,7 @@ func TestWhenStartupTruncatesAllDamage(t *testing.T) {
 		"the hole is in a segment that isn't recovered": {f{holes: hole, end: 6}, false},
 		"damaged bytes stay":                            {f{damageStays: true}, false},
 		"the log doesn't load":                          {f{fails: true}, false},
+		"an index stays wrong":                          {f{keepsFaultyFile: true}, false},
 		"the hole may have had a tombstone":             {f{compacted: true, holes: hole, end: 5, hasRecords: true}, false},
 		"the leader still has that tombstone":           {f{compacted: true, holes: hole, end: 5, hasRecords: true, lossIsRecent: true}, true},
 		"a compacted log keeps no value":                {f{compacted: true, holes: hole}, true},

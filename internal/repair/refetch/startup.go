@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/files"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
@@ -42,19 +43,20 @@ func forecastFor(l *rewrite.Log) logForecast {
 	// Startup can't correct damaged batches as kafsck can, so those count as holes too.
 	holes := p.Verdict.Holes(&r.Copy).Plus(r.Healed())
 	return logForecast{
-		fails:        !loads(r),
-		keepsZeros:   keepsZeros(r),
-		wrongRecords: wrongRecords,
-		harmful:      !allLogProblems(r, isHarmless),
-		damageStays:  !allLogProblems(r, isRemoved),
-		holes:        holes,
-		end:          endAfterStart(r),
-		reached:      r.HighestKnownEnd(),
-		requiredEnd:  p.Verdict.RequiredEnd(&r.Copy),
-		inSync:       r.Role == verdict.InSync,
-		compacted:    p.Compacted(),
-		hasRecords:   r.PresentOffsets() != nil,
-		lossIsRecent: lossIsRecent(r),
+		fails:           !loads(r),
+		keepsZeros:      keepsZeros(r),
+		keepsFaultyFile: keepsEntriesPastEnd(r) || files.KeepsFault(l),
+		wrongRecords:    wrongRecords,
+		harmful:         !allLogProblems(r, isHarmless),
+		damageStays:     !allLogProblems(r, isRemoved),
+		holes:           holes,
+		end:             endAfterStart(r),
+		reached:         r.HighestKnownEnd(),
+		requiredEnd:     p.Verdict.RequiredEnd(&r.Copy),
+		inSync:          r.Role == verdict.InSync,
+		compacted:       p.Compacted(),
+		hasRecords:      r.PresentOffsets() != nil,
+		lossIsRecent:    lossIsRecent(r),
 	}
 }
 
@@ -70,6 +72,9 @@ type logForecast struct {
 	// fails means that the log doesn't load. keepsZeros means that zeros stay at its end, so that consumers
 	// can't reach the records that the broker appends after them.
 	fails, keepsZeros bool
+	// keepsFaultyFile means that an index or a producer snapshot would refuse appends or mislead clients, and can only be
+	// replaced together with the damaged log.
+	keepsFaultyFile bool
 	// wrongRecords means that it has intact records that the operator rejects, or committed records that startup
 	// would truncate because the last leader lacks them.
 	wrongRecords bool
@@ -91,7 +96,7 @@ type logForecast struct {
 
 // usable reports whether the broker can go on with the log that startup leaves.
 func (f logForecast) usable() bool {
-	return !f.fails && !f.keepsZeros && !f.wrongRecords
+	return !f.fails && !f.keepsZeros && !f.keepsFaultyFile && !f.wrongRecords
 }
 
 // keepsAll reports whether startup removes the damage, and keeps every record that the replica
