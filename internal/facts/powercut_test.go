@@ -261,6 +261,8 @@ func TestWhichTransactionsMayBeIncomplete(t *testing.T) {
 	ifOnlyBroker, repaired := found, found
 	ifOnlyBroker.IfOnlyBroker = true
 	repaired.Repaired = true
+	substitute := batchtest.Marker(0, writtenAt, producerID, 1, true, 0)
+	substitute.BaseTimestamp-- // as a repair dates its markers
 	type change = func(*producerScene)
 	log := func(number int, batches ...[]byte) change {
 		return func(s *producerScene) { s.logs[number] = slices.Concat(batches...) }
@@ -293,6 +295,7 @@ func TestWhichTransactionsMayBeIncomplete(t *testing.T) {
 		"a full disk":                        {func(s *producerScene) { s.logs[2], s.logs[3] = tornBatch, tornBatch }, nil},
 		"it was repaired":                    {log(0, cut, logcheck.EmptyPlaceholder(8, 0, writtenAt+500)), &repaired},
 		"a killed broker":                    {func(s *producerScene) { s.logs = s.logs[:2] }, nil},
+		"a repair has ended a purged one":    {log(0, substitute.Encode()), &repaired},
 		"a follower":                         {func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }, nil},
 		"all replicas were cut":              {func(s *producerScene) { s.brokers = 2 }, &found},
 		"no metadata lists the replicas":     {func(s *producerScene) { s.withoutMetadata = true }, &ifOnlyBroker},

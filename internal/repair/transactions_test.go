@@ -190,3 +190,67 @@ func TestTheOnlyBrokerWithZooKeeperGetsRoomForItsMarkersToo(t *testing.T) {
 		})
 	}
 }
+
+func TestTheCheckAcceptsWhatRulesOutALostMarker(t *testing.T) {
+	for name, c := range map[string]struct {
+		picture string
+		damage  func(batch []byte) // of offset 2
+	}{
+		"the header of a damaged last batch": {"aBC", func(batch []byte) { clear(batch[len(batch)-30:]) }},
+		"the abort of another producer":      {"A'B-'c", func(batch []byte) { clear(batch) }},
+	} {
+		for brokers := 1; brokers <= 2; brokers++ {
+			s := kraft(t, slices.Repeat([]string{c.picture}, brokers)...).remove("?/t-0/*.snapshot")
+			for node := range brokers {
+				s.losesPower(node, 3).Edit(node, 2, c.damage)
+			}
+			for _, d := range s.repair().Decisions {
+				t.Errorf("%s, %d brokers: %s", name, brokers, d.Situation)
+			}
+			s.plans()
+		}
+	}
+}
+
+// purged returns a crashed broker that has deleted the segment with the offsets 0 and 1, and lost the offsets from one on.
+func purged(t *testing.T, picture string, lostFrom int64) *scene {
+	s := kraft(t, picture)
+	end := int64(len(strings.ReplaceAll(picture, "|", "")))
+	s.remove("0/t-0/*0.*", segmentFile(0, end, ".snapshot")).losesPower(0, end)
+	for offset := end - 1; offset >= lostFrom; offset-- {
+		s.Zero(0, offset)
+	}
+	return s.write("0"+leaderEpochs, "0\n1\n0 2\n")
+}
+
+func TestARepairEndsAPurgedTransaction(t *testing.T) {
+	for _, c := range []struct {
+		picture  string
+		lostFrom int64
+		want     string
+	}{
+		{"aB|+c", 2, "..-_"},
+		{"aB|c+d", 3, "..c-_"},
+		{"aB|c|d+e", 4, "..cd-_"},
+		{"aB|+cd", 4, "..+c_"}, // its marker has survived
+	} {
+		s := purged(t, c.picture, c.lostFrom)
+		s.repair()
+		repairtest.Equal(t, c.picture, s.Picture(0), c.want)
+		after := s.plans().partitions[1].Seen.Local()[0]
+		repairtest.Equal(t, "open transaction", after.CheckResult.HasOpenTransaction(), false)
+	}
+}
+
+func TestAPurgedTransactionNeedsNoMarkerIfItsProducerGoesOn(t *testing.T) {
+	s := purged(t, "aB|+C+", 5).zero(0, 2).acceptLoss()
+	s.repair()
+	repairtest.Equal(t, "log", s.Picture(0), ".._C+")
+}
+
+func TestRecordsThatAnotherReplicaStillHasAreNotPurged(t *testing.T) {
+	s := kraft(t, "aB|+c", "aB|+c").remove("0/t-0/*0.*", "?/t-0/*4.snapshot").write("0"+leaderEpochs, "0\n1\n0 2\n")
+	o := s.zero(0, 3, 2).zero(1, 3, 2).losesPower(0, 4).losesPower(1, 4).plan()
+	repairtest.Equal(t, "the first replica asks", o.decision().Path, s.Replica(0))
+	repairtest.Equal(t, "decision", o.decision().Kind, decision.Transaction)
+}

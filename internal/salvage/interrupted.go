@@ -50,6 +50,7 @@ type interrupted struct {
 	stretches    []stretch
 	outcome      Outcome // of its marker; "" if it has none
 	markerOffset int64
+	isPurged     bool // only a producer snapshot shows it
 
 	current   stretch // the batches since the last hole
 	holesSeen int     // how many of the log's holes come before the transaction's last batch
@@ -77,7 +78,15 @@ func newInterruptions(earlier Earlier) *interruptions {
 	return n
 }
 
-// remoteStretch returns the part of a producer's open transaction that is in remote storage. A snapshot only has the last
+// addPurged adds open transactions whose batches were all deleted. Such a transaction only needs a marker if the log has no
+// later batch of its producer, because otherwise it ends together with that one.
+func (n *interruptions) addPurged(producers []statefile.ProducerEntry) {
+	for _, p := range producers {
+		n.open[p.ProducerID] = &interrupted{current: remoteStretch(&p), isPurged: true}
+	}
+}
+
+// remoteStretch returns the part of a producer's open transaction that comes before the log. A snapshot only has the last
 // batch of it, so the records of the other batches aren't counted.
 func remoteStretch(p *statefile.ProducerEntry) stretch {
 	return stretch{
@@ -104,6 +113,10 @@ func (n *interruptions) add(entry *intact.Entry) {
 		return
 	}
 	t := n.open[b.ProducerID]
+	if t != nil && t.isPurged {
+		delete(n.open, b.ProducerID)
+		t = nil
+	}
 	if !b.IsControl() {
 		if t == nil {
 			t = &interrupted{holesSeen: len(n.holes)}

@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -153,8 +154,9 @@ func (r *Replica) IntactTo() map[string]int64 {
 }
 
 // OpenAtEnd yields enough of the replica's last batches to describe the transactions that are open after them. kept are
-// the offsets of the replica that the caller uses. It returns nil if only reading them all can show these transactions.
-func (r *Replica) OpenAtEnd(ctx context.Context, kept offsets.Span) Batches {
+// the offsets of the replica that the caller uses, and openBefore the transactions that it takes to be open unless it gets a
+// batch of their producer. The result is nil if only reading all batches can show the open transactions.
+func (r *Replica) OpenAtEnd(ctx context.Context, kept offsets.Span, openBefore []statefile.ProducerEntry) Batches {
 	o := r.outline
 	if o == nil || o.last.log == "" || o.last.Last != kept.Last || len(r.Listing.Swapped()) > 0 {
 		return nil
@@ -168,6 +170,11 @@ func (r *Replica) OpenAtEnd(ctx context.Context, kept offsets.Span) Batches {
 	from := o.last
 	for _, producer := range o.producers {
 		if producer.inTransaction && producer.since.First < from.First {
+			from = producer.since
+		}
+	}
+	for _, p := range openBefore {
+		if producer, hasBatch := o.producers[p.ProducerID]; hasBatch && producer.since.First < from.First {
 			from = producer.since
 		}
 	}

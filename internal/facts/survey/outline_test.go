@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 // spoilNewestLog changes the newest log as a power cut does, or flips a bit in it.
@@ -64,9 +65,9 @@ func TestOutlinesGiveTheSameInventoryAsTheBatches(t *testing.T) {
 }
 
 func TestWhichBatchesShowTheOpenTransactions(t *testing.T) {
-	within := func(first, last int64) func(*Cluster) string {
+	within := func(first, last int64, openBefore ...statefile.ProducerEntry) func(*Cluster) string {
 		return func(c *Cluster) (read string) {
-			batches := drawnPartition(c).Replicas[0].OpenAtEnd(t.Context(), offsets.Span{First: first, Last: last})
+			batches := drawnPartition(c).Replicas[0].OpenAtEnd(t.Context(), offsets.Span{First: first, Last: last}, openBefore)
 			if batches == nil {
 				return "all"
 			}
@@ -89,4 +90,5 @@ func TestWhichBatchesShowTheOpenTransactions(t *testing.T) {
 		{"the caller drops a marker", "abcAd+", nil, "all"},
 	})
 	checkExamples(t, within(2, 4), []example{{"the caller drops the first batch", "aAAbc", nil, "all"}})
+	checkExamples(t, within(0, 4, statefile.ProducerEntry{ProducerID: 5}), []example{{"the caller needs an earlier marker", "aA+bc", nil, "234"}})
 }

@@ -39,7 +39,7 @@ func (t *checker) checkBatches(ctx context.Context, open map[int64]transaction) 
 	if part := t.result.part; part.endsEarly() {
 		return t.checkStillOpenAt(part.Last + 1)
 	}
-	return transactions.finish()
+	return transactions.finish(ctx)
 }
 
 // noteRecordsAndGaps updates two figures for later checks: t.recordCount, and t.lastGap, which is the highest offset

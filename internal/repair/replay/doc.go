@@ -19,7 +19,7 @@
 //
 //   - history.go: the result has no records that a later leader has replaced;
 //   - batches.go: it has each batch of each input, unless a cleaner has removed that;
-//   - transactions.go: each transaction has the same outcome as before;
+//   - transactions.go: each transaction has the same outcome as before, and none stays open that may have ended;
 //   - keys.go: in a compacted log, each key has its latest value, or stays deleted.
 //
 // It first tries to apply them only where the files have changed (window.go).

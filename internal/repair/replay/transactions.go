@@ -3,12 +3,9 @@ package replay
 import (
 	"context"
 	"maps"
-	"math"
 	"slices"
 	"sort"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -265,14 +262,14 @@ func (x *transactions) indexedAbort(producer, first, last int64) *log {
 }
 
 // finish refuses a transaction that the result leaves open, if it has ended or may have.
-func (x *transactions) finish() error {
+func (x *transactions) finish(ctx context.Context) error {
 	open := x.result.ledger.open
 	for _, producer := range slices.Sorted(maps.Keys(open)) {
 		t := open[producer]
 		if t.last < x.LogStart {
 			continue
 		}
-		if witness := x.endedIn(producer, t); witness != nil {
+		if witness := x.endedIn(ctx, producer, t); witness != nil {
 			return &Refusal{Kind: Hanging, Offset: t.first, Producer: producer, Witness: witness.Path}
 		}
 	}
@@ -281,19 +278,18 @@ func (x *transactions) finish() error {
 
 // endedIn returns an input which shows that t, a transaction that is open in the result, has ended
 // or may have. It returns nil if t may stay open.
-func (x *transactions) endedIn(producer int64, t transaction) *log {
+func (x *transactions) endedIn(ctx context.Context, producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
 	// If an input continues past x.fetchesFrom without diverging, the broker has batches left to fetch from the leader,
 	// and the marker may be among them.
 	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.endOrDivergence() > x.fetchesFrom })
-	laterOffsetsGivenUp := x.planGivesUpAny(t.last+1, math.MaxInt64) // the marker may have been among them
 	switch {
 	// The plan leaves it open on purpose, or the broker may still fetch the marker. An undecided transaction has
 	// the zero Outcome, which is not Open.
 	case decided == Open || mayFetchMarker:
 		return nil
 	// The plan should have ended it. No input proves that, so the replica itself is named as the witness.
-	case isDecided || laterOffsetsGivenUp && !x.openAfterLosses(producer, t):
+	case isDecided || x.mayHaveLostMarker(ctx, producer, t):
 		return x.beforeRepair
 	}
 	// A marker that no copy has any more can only have been at an offset without a record, and x.lastGap is the
@@ -310,30 +306,4 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 		return nil
 	}
 	return t.removedBy // nil unless compaction proves that the transaction has ended
-}
-
-// openAfterLosses reports whether a producer snapshot shows that t was still open after all offsets that the plan gives
-// up, so that none of them had its marker.
-func (x *transactions) openAfterLosses(producer int64, t transaction) bool {
-	var knownEnd int64
-	for _, input := range x.inputs {
-		knownEnd = max(knownEnd, input.end, input.Missing.End())
-	}
-	lossesEnd := min(x.GivenUp.End(), knownEnd) // an undecided end of the log is given up without a limit
-	listsOpen := func(e statefile.ProducerEntry) bool {
-		return e.ProducerID == producer && 0 <= e.CurrentTxnFirstOffset && e.CurrentTxnFirstOffset <= t.last
-	}
-	for _, input := range x.inputs {
-		for i := range input.Snapshots {
-			file := &input.Snapshots[i]
-			if offset := file.ParsedName.BaseOffset; offset < lossesEnd || offset > input.divergedFrom {
-				continue
-			}
-			snapshot := logdir.Parse(file, statefile.ReadProducerSnapshot)
-			if snapshot.OK() && slices.ContainsFunc(snapshot.Value.Entries, listsOpen) {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -200,9 +200,11 @@ func (l *Log) FindMarkers(ctx context.Context, s *store.Store, choose func(salva
 			witnesses = append(witnesses, files)
 		}
 	}
-	targetBatches, earlier := l.batchesAroundHoles(ctx, lost[0].First)
-	sources := salvage.Sources{Replicas: witnesses, Earlier: earlier, Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
-	sources.DeletedBelow = l.Partition.Verdict.LogStart
+	sources := salvage.Sources{Replicas: witnesses, Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
+	sources.Purged = l.purgedTransactions(witnesses, lost[0].First)
+	sources.DeletedBelow = l.deletedBelow()
+	targetBatches, earlier := l.batchesAroundHoles(ctx, lost[0].First, sources.Purged)
+	sources.Earlier = earlier
 	sources.IntactTo = make(map[string]int64)
 	for _, o := range l.Partition.Replicas {
 		maps.Copy(sources.IntactTo, o.IntactTo())
