@@ -74,6 +74,9 @@ func TestAReleasedLockIsFreeDespiteACopyOfItsDescriptor(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer syscall.Close(inherited)
+	if h, err := brokerlock.Of(dir); h.Held || err != nil || locktest.Free(dir) {
+		t.Errorf("this program's own lock counts as a broker's, or keeps none out: %+v %v", h, err)
+	}
 	if err := lock.Release(); err != nil || !locktest.Free(dir) {
 		t.Errorf("a broker can't start (%v)", err)
 	}

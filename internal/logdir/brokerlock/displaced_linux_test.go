@@ -158,6 +158,15 @@ func TestABrokerRunsAfterItsLockWasMovedIntoABackup(t *testing.T) {
 	wantHolder(t, logDir, brokerlock.Holder{Held: true, PID: pid, IsDisplaced: true})
 }
 
+func TestABrokerIsFoundAlthoughTheNewLockIsUnreadable(t *testing.T) {
+	logDir, _ := newLogDir(t)
+	lock := filepath.Join(logDir, brokerlock.Name)
+	pid, _ := locktest.Hold(t, logDir)
+	must(t, os.Remove(lock))
+	must(t, os.Symlink(brokerlock.Name, lock))
+	wantHolder(t, logDir, brokerlock.Holder{Held: true, PID: pid, IsDisplaced: true})
+}
+
 func TestADiskWithoutPartitionsIsALogDir(t *testing.T) {
 	emptyDisk, unused := newLogDir(t)
 	must(t, os.RemoveAll(filepath.Dir(unused)))

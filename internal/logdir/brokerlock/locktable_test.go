@@ -36,14 +36,14 @@ func TestOnlyAShortTableInOnePieceIsCertain(t *testing.T) {
 }
 
 // Each look is written as the digits of the processes that it lists. An exclamation mark means that it came in one piece.
-func TestALongTableIsReadUntilItIsTheSameTwice(t *testing.T) {
+func TestALongTableIsReadUntilItStaysTheSame(t *testing.T) {
 	for _, c := range []struct {
 		looks, want string
 		isComplete  bool
 	}{
 		{"12!", "12", true},
-		{"12 12", "12", false},
-		{"1 12 2 2", "12", false},
+		{"12 12 12", "12", false},
+		{"1 1 12 2 2 2", "12", false},
 		{"13 12!", "12", true},
 		{"1 2 1 2 1 2 1 3", "123", false},
 	} {

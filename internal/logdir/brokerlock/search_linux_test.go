@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"syscall"
 	"testing"
 )
@@ -78,19 +79,51 @@ func TestMappingsAreOnlyReadUntilALockIsSeenToBeInPlace(t *testing.T) {
 
 func TestALockInPlaceIsNotDisplacedAndOneOtherLockIsKept(t *testing.T) {
 	logDir := t.TempDir()
-	for _, name := range []string{Name, "shard-1", "shard-2"} {
+	for _, name := range []string{"unlocked", Name, "shard-1", "shard-2"} {
 		f, err := os.Create(filepath.Join(logDir, name))
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { f.Close() })
+		if name == "unlocked" {
+			continue
+		}
 		if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, wholeFile()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	self := lockingSelf(t)
-	if files := self.lockFiles(); len(files) != 2 || self.holdsDisplacedLock(logDir) {
+	files := self.lockFiles()
+	isUnlocked := func(file OpenFile) bool { return !self.hasLocked(file) }
+	if len(files) != 2 || slices.ContainsFunc(files, isUnlocked) || self.holdsDisplacedLock(logDir) {
 		t.Errorf("the search has kept %+v, or takes one of them for displaced", files)
+	}
+}
+
+func TestOnlyProcessesWithALockOnTheDiskAreSearched(t *testing.T) {
+	process := processesWith([]listedLock{{pid: 1, device: device{8, 1}}, {pid: 1, device: device{8, 2}}})[0]
+	for disk, want := range map[device]bool{{8, 2}: true, {8, 3}: false, {}: true} {
+		if got := process.mayHaveLockOn(disk); got != want {
+			t.Errorf("disk %v: got %t", disk, got)
+		}
+	}
+}
+
+// Old kernels don't show the locks of a descriptor, and the table may have skipped a lock.
+func TestEitherTheTableOrTheDescriptorShowsALock(t *testing.T) {
+	f, err := os.Create(filepath.Join(t.TempDir(), Name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	file, err := Self.OpenFile(strconv.Itoa(int(f.Fd())))
+	listed := &lockingProcess{locks: []listedLock{{inode: inodeOf(f.Name())}}}
+	unlisted := &lockingProcess{locks: []listedLock{{inode: inodeOf(f.Name()) + 1}}}
+	if err != nil || !listed.hasLocked(file) || unlisted.hasLocked(file) {
+		t.Errorf("the table doesn't decide (%v)", err)
+	}
+	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, wholeFile()); err != nil || !unlisted.hasLocked(file) {
+		t.Errorf("the descriptor doesn't show its lock (%v)", err)
 	}
 }
 
