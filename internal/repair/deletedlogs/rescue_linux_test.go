@@ -15,8 +15,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -368,6 +370,71 @@ func TestALogThatTheBrokerHasBegunAgainIsNotReplaced(t *testing.T) {
 	s.wantCopy(inOutput, "old")
 	if s.ready.Logs[0].Supersedes || result.Logs[0].Supersedes {
 		t.Errorf("the next step is %s, and then %s", s.ready.Next.Line(), result.Next.Line())
+	}
+}
+
+func TestWhichFileInThePlaceIsSuperseded(t *testing.T) {
+	for name, c := range map[string]struct {
+		accident     func(*scene)
+		isSuperseded bool
+	}{
+		"other records":               {func(*scene) {}, true},
+		"a segment that is discarded": {func(s *scene) { s.write(newest+".deleted", nil) }, false},
+		"what copytruncate has taken from the log": {func(s *scene) {
+			check(s.t, s.files[newest].Truncate(0))
+			s.produce(newest, batch(105, 700))
+		}, false},
+	} {
+		s := newScene(t)
+		s.write(newest, batch(101, 500))
+		c.accident(s)
+		if log := s.rescue().Logs[0]; log.Supersedes != c.isSuperseded {
+			t.Errorf("%s: got %+v", name, log)
+		}
+	}
+}
+
+func TestACopyLeavesTheBrokerItsInodes(t *testing.T) {
+	for _, c := range []struct {
+		space logdir.Space
+		want  Reason
+	}{
+		{logdir.Space{Inodes: 1000, FreeInodes: leastInodes}, InPlace},
+		{logdir.Space{Inodes: 1000, FreeInodes: leastInodes - 1}, NoRoom},
+		{logdir.Space{}, InPlace}, // the file system has no limit
+	} {
+		s := newScene(t)
+		s.remove(newest)
+		r := s.newRescue()
+		c.space.Free = 1 << 40
+		r.room.measure = func(*place.LiveDir) (logdir.Space, error) { return c.space, nil }
+		if plan, err := r.plan(t.Context()); err != nil || plan.Logs[0].Reason != c.want {
+			t.Errorf("%+v: the plan is %+v (%v)", c.space, plan, err)
+		}
+	}
+}
+
+func TestThePlanAndTheResultSayWhatWasThere(t *testing.T) {
+	s := newScene(t)
+	s.write(newest, s.source(newest)[:500])
+	s.write("data/t-0/00000000000000000100.index", nil)
+	plan, err := s.newRescue().plan(t.Context())
+	check(t, err)
+	if pid := fmt.Sprint("--pid ", s.broker.Process.Pid); plan.Logs[0].Present != 500 || !strings.Contains(plan.Next.Line(), pid) {
+		t.Errorf("the plan is %+v, with the step %s", plan.Logs, plan.Next.Line())
+	}
+	if result := s.rescue(); result.Logs[0].Present != 500 || result.KeptIndexes != s.at("out/removed-indexes") {
+		t.Errorf("the result is %+v, and the indexes are in %q", result.Logs, result.KeptIndexes)
+	}
+}
+
+func TestTooManyOpenFilesNameTheLimit(t *testing.T) {
+	r := &rescue{open: &logdir.OpenLogs{Deleted: make([]logdir.DeletedLog, 1000)}}
+	if err := r.withLimitHint(syscall.EMFILE); !strings.Contains(err.Error(), "ulimit -n to at least 2100") {
+		t.Error(err)
+	}
+	if err := r.withLimitHint(syscall.EIO); strings.Contains(err.Error(), "ulimit") {
+		t.Error(err)
 	}
 }
 

@@ -87,7 +87,7 @@ func (f modelledFile) readAt(buffer []byte, position int64) {
 
 // scan reads and closes the file, like a scan of a log. It returns the most bytes that were in the cache meanwhile.
 func (f modelledFile) scan() (peak int64) {
-	buffer := make([]byte, block)
+	buffer := make([]byte, largeRead) // the model's read-ahead loads the rest of each block
 	for position := int64(0); position < f.size; position += block {
 		f.readAt(buffer, position)
 		peak = max(peak, f.cache.bytes())
