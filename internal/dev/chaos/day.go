@@ -32,6 +32,8 @@ type Shape struct {
 	// Purged lets DeleteRecords move each log start: into a batch, to the start of a segment, or to the end of the log.
 	// It can't be combined with Compacted, Diverged or Lived.
 	Purged bool
+	// OneReplica gives each partition a single replica. It can't be combined with Diverged.
+	OneReplica bool
 }
 
 // Day is a generated, stopped cluster into which faults can be injected.

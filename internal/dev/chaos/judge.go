@@ -63,6 +63,11 @@ type Log struct {
 	has     map[int64]Record
 	aborted map[int64]bool
 	faults  []error
+
+	crashed bool
+	// active is the last .log that stays, and unrecovered are those whose indexes startup keeps.
+	active      string
+	unrecovered []string
 }
 
 func (l *Log) fault(format string, args ...any) {
@@ -77,6 +82,7 @@ func (p *Partition) Load(path string) *Log {
 	dir, logs := filepath.Dir(path), raw.Files(path, ".log")
 	crashed, recoveryPoint := !raw.Exists(filepath.Join(dir, raw.CleanMarker)), raw.Noted(path, raw.RecoveryPoints)
 	l.start = raw.Noted(path, raw.LogStarts)
+	l.crashed = crashed
 	open := map[int64][]int64{} // offsets, by producer
 	for i, log := range logs {
 		data := raw.Read(log)
@@ -84,7 +90,9 @@ func (p *Partition) Load(path string) *Log {
 		pastRecoveryPoint := i == len(logs)-1 || raw.BaseOf(logs[i+1]) > recoveryPoint
 		unflushed := crashed && pastRecoveryPoint
 		recovered := unflushed || !raw.Exists(raw.Beside(log, ".index"))
+		l.active = log
 		if !recovered {
+			l.unrecovered = append(l.unrecovered, log)
 			l.checkIndex(log, batches)
 		}
 		for _, b := range batches {

@@ -80,6 +80,9 @@ func (d *Day) addPartition(topic string, transactions, compacted bool) {
 	}
 	d.Partitions = append(d.Partitions, p)
 	order := r.Perm(len(d.Nodes))[:2+r.IntN(2)]
+	if d.OneReplica {
+		order = order[:1]
+	}
 	for i, node := range order {
 		disk := pick(r, d.Nodes[node].disks)
 		replica := &Replica{Path: filepath.Join(disk.path, p.Name()), InSync: true, partition: p, disk: disk, log: p.batches, divergence: math.MaxInt64}
@@ -88,7 +91,7 @@ func (d *Day) addPartition(topic string, transactions, compacted bool) {
 		case last && d.Diverged:
 			replica.log, shared = p.abandoned(r)
 			replica.InSync, replica.divergence = false, p.batches[shared].BaseOffset
-		case last && !d.Purged && r.IntN(4) == 0:
+		case last && i > 0 && !d.Purged && r.IntN(4) == 0:
 			shared -= 1 + r.IntN(shared/2)
 			replica.InSync, replica.log = false, p.batches[:shared]
 		case d.Lived && i > 0:

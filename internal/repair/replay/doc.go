@@ -1,7 +1,7 @@
 // Package replay independently checks the result of a repair. It reads the repaired replica as a
 // read_committed consumer would, and compares it with every input: the replica before the repair,
-// the other replicas, and backups. It shares no logic with the planner, and is only told which
-// offsets the plan gives up.
+// the other replicas, and backups. It reads the same evidence as the planner, but has its own rules, and is only told
+// which offsets the plan gives up.
 //
 // An input proves that the records in it existed. Where it has a gap without damage, it also shows that compaction
 // may have removed records. Below, "before" is the replica before the repair, and "other" is another replica. k=1
