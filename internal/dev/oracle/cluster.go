@@ -160,6 +160,16 @@ func (cl *Cluster) logWarnings() {
 	}
 }
 
+// Warnings returns what a broker has logged at WARN or above since its last startup.
+func (cl *Cluster) Warnings(i int) []string {
+	cl.tb.Helper()
+	lines, err := warnings(cl.nodes[i].log, cl.nodes[i].root)
+	if err != nil {
+		cl.tb.Fatal(err)
+	}
+	return lines
+}
+
 // Address returns the address for clients.
 func (cl *Cluster) Address() string { return cl.nodes[0].address }
 
