@@ -79,6 +79,11 @@ func (holes Holes) Dispute(offset int64) bool {
 	})
 }
 
+// GoBack reports whether a batch begins below the end of an earlier one.
+func (holes Holes) GoBack() bool {
+	return slices.ContainsFunc(holes, func(h Hole) bool { return h.Fault == GoesBack })
+}
+
 // Gap is offsets that a log skips before a batch that is in place, without a hole.
 type Gap struct {
 	offsets.Span

@@ -43,3 +43,34 @@ func TestAFollowerKeepsTheSeriesThatItFetchedAgain(t *testing.T) {
 		})
 	}
 }
+
+// As in KAFKA-3919, a large batch begins below the end of the log, and no leader epoch shows which side is right.
+func TestARepairKeepsTheBatchThatTheLogContinuesFrom(t *testing.T) {
+	const keepsLater, keepsEarlier = "keep the later batches", "keep the earlier batches"
+	beginning := fetchedSeries(0, 0, 2, 2)
+	small := func(batches int) string { return fetchedSeries(0, 4, slices.Repeat([]int{2}, batches)...) }
+	for name, c := range map[string]struct {
+		earlier, later, choice string
+		atStake                int64
+		losesOffsets           bool
+	}{
+		"a short overlap":             {earlier: small(3), later: fetchedSeries(0, 4, 20, 5), choice: keepsLater, atStake: 6},
+		"longer than the window":      {earlier: small(700), later: fetchedSeries(0, 4, 1500, 5), choice: keepsLater, atStake: 1400},
+		"it begins inside a batch":    {earlier: small(3), later: fetchedSeries(0, 5, 20, 5), choice: keepsLater, atStake: 6, losesOffsets: true},
+		"that batch has more records": {earlier: fetchedSeries(0, 4, 30), later: fetchedSeries(0, 32, 4, 5), choice: keepsEarlier, atStake: 4, losesOffsets: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := segmentFile(0, 0, ".log")
+			s := kraft(t, "abcd").write(log, beginning+c.earlier+c.later)
+			d := s.write("0"+recoveryPoints, entry(0)).cleanShutdown(0).plans(asksAboutSurplus).decision()
+			repairtest.Equal(t, "at stake", d.RecordsAtStake, c.atStake)
+			repairtest.Mentions(t, d.Recommended.Instruction, c.choice, true)
+			repairtest.Equal(t, "offsets are lost", d.Missing != nil, c.losesOffsets)
+
+			s.acceptLoss().repair()
+			repairtest.Equal(t, "the later series is kept", strings.Contains(s.content(log), c.later), c.choice == keepsLater)
+			repairtest.Equal(t, "the earlier series is kept", strings.Contains(s.content(log), c.earlier), c.choice == keepsEarlier)
+			s.plans()
+		})
+	}
+}

@@ -11,7 +11,7 @@
 //	    optional, and repairs a batch in memory only, for example by undoing a flipped bit.
 //	 2. This batch is out of place: a longer series of batches contradicts it. One bit of its
 //	    offset has flipped, and healing puts it back at 20.
-//	 3. A duplicate is left out. Of different batches with one base offset, the one that the log continues from is kept.
+//	 3. A duplicate is left out. Of different batches that overlap, those that the log continues from are kept.
 //	 4. No batch follows the last one, so other files must confirm it. A producer snapshot or a checkpoint
 //	    shows that the log ended at offset 35, so this batch of five offsets begins at 30. See TrueOffset.
 //
@@ -20,7 +20,7 @@
 //
 // Read yields the usable batches. A Reader does the same for callers who hold several batches at
 // once. Neither decodes records, except to find the first offset of a compressed message of v0 or
-// v1. Memory depends only on the size of batches.
+// v1. Memory depends on the size of batches, and not on that of the log.
 //
 // # Terms
 //

@@ -26,6 +26,10 @@ type Log struct {
 	// parts are the ranges of files that a carved log consists of. If there are two, they
 	// hold one batch.
 	parts []Range
+
+	// overlaps are the result of FindOverlaps, in the order of the file.
+	overlaps                          []overlap
+	hasLookedAhead, hasSoughtOverlaps bool
 }
 
 // Range is a range of a file.

@@ -23,6 +23,8 @@ type Options struct {
 	MayBeCompacted bool
 	// MayBePreallocated means that zeros after the newest log are no loss, unless that log is known to be closed.
 	MayBePreallocated bool
+	// LookAhead reads the headers of each log before its batches, to find overlaps that are longer than the window.
+	LookAhead bool
 	// From lets the Reader skip the batches before this offset. It may still return some of them.
 	From int64
 	// FromPosition makes the Reader begin at a known batch. It is for reading a single log.

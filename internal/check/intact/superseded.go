@@ -24,18 +24,12 @@ func (r *Reader) isSuperseded() bool {
 	if n == 1 || identify(&first.Batch) == identify(&last.Batch) {
 		return false
 	}
-	continuesAt := func(offset int64) bool {
-		if n < len(r.window) {
-			return r.window[n].First == offset
-		}
-		return offset == last.Log.NextBaseOffset || logcheck.BatchEndsAt(last.Log.partition, offset)
-	}
-	isContinued := func(e *Entry) bool { return continuesAt(e.Last + 1) }
+	isContinued := func(e *Entry) bool { return r.continuesAt(n, e.Last+1) }
 	// Damage may give a batch the base offset of its predecessor, but hardly does that twice in a row.
 	followsAttempt := r.before.End > 0 && r.before.First == first.First
 	isPair := n == 2 && !followsAttempt
 	switch {
-	case isPair && continuesAt(first.Last+1+last.Count()): // the log has room for both
+	case isPair && r.hasRoomForSecond():
 		return false
 	case slices.ContainsFunc(r.window[1:n], isContinued):
 		return true
@@ -44,6 +38,29 @@ func (r *Reader) isSuperseded() bool {
 	}
 	mayBeFlipped := r.mayBeCompacted() || r.summaries[1].IsOneBitFrom(first.Last+1)
 	return !isPair || !mayBeFlipped
+}
+
+// continuesAt reports whether the log goes on with an offset after the first n batches in the window.
+func (r *Reader) continuesAt(n int, offset int64) bool {
+	if n < len(r.window) {
+		return r.window[n].First == offset
+	}
+	log := r.window[n-1].Log
+	return offset == log.NextBaseOffset || logcheck.BatchEndsAt(log.partition, offset)
+}
+
+// hasRoomForSecond reports whether the second batch in the window, with those that continue it, fits exactly between
+// the first batch and the rest of the log.
+func (r *Reader) hasRoomForSecond() bool {
+	end := r.window[0].Last + 1
+	for n := 1; n < len(r.window); n++ {
+		end += r.window[n].Count()
+		if n+1 < len(r.window) && r.window[n+1].First != r.window[n].Last+1 {
+			return r.window[n+1].First == end
+		}
+	}
+	seesWholeSeries := r.ended || len(r.window) == 2
+	return seesWholeSeries && r.continuesAt(len(r.window), end)
 }
 
 // sharesBaseWith reports whether a later batch may be another attempt to append at the base offset of e. The broker may

@@ -16,6 +16,15 @@ type Surplus struct {
 	Offsets offsets.Spans
 	// OutlastsStartup means that a plain restart would keep some of them.
 	OutlastsStartup bool
+	// HasEarlier means that some of them are stored before the batches that keep their offsets, and HasLater that some
+	// are stored after those.
+	HasEarlier, HasLater bool
+}
+
+// CountWith returns the number of records that a repair removes if it also gives up some offsets. Those may belong to a
+// surplus batch, which only goes as a whole.
+func (s Surplus) CountWith(lost offsets.Spans) int64 {
+	return s.Records + offsets.Union(lost...).Minus(s.Offsets).Count()
 }
 
 // misfit is a batch with a right checksum that isn't usable because of its offsets.
@@ -26,6 +35,7 @@ type misfit struct {
 	crc               uint32
 	compacted         bool
 	afterDamage       bool
+	goesBack          bool // it begins before the end of the usable batch before it
 }
 
 // misfits collects the batches that may be surplus while the logs of a replica are read.
@@ -64,6 +74,7 @@ func (m *misfits) enclose(previous offsets.Span, next int64) {
 	for _, b := range m.pending {
 		isAttempt := b.First == previous.First || b.First == next
 		if lacksRoom || isAttempt && !fillsRoom {
+			b.goesBack = b.First <= previous.Last
 			m.withoutRoom = append(m.withoutRoom, b)
 		}
 	}
@@ -103,6 +114,8 @@ func (r *Replica) countSurplus(ctx context.Context, candidates []misfit) (surplu
 		for _, b := range batches {
 			spans = append(spans, b.Span)
 			surplus.Records += b.records
+			surplus.HasEarlier = surplus.HasEarlier || !b.goesBack
+			surplus.HasLater = surplus.HasLater || b.goesBack
 			surplus.OutlastsStartup = surplus.OutlastsStartup || !r.startupRemoves(b)
 		}
 	}

@@ -16,21 +16,32 @@ import (
 func (q Partition) RepeatedOffsets(r *survey.Replica, lost offsets.Spans) *decision.Decision {
 	surplus := r.Surplus
 	d := &decision.Decision{
-		Kind: decision.Repeated, Path: r.Path, RecordsAtStake: surplus.Records + max(0, countOf(lost)),
+		Kind: decision.Repeated, Path: r.Path, RecordsAtStake: surplus.CountWith(lost),
 		Situation: fmt.Sprintf("several intact batches have %s, but a log can only keep one record for each offset. "+
-			"The usual cause is a failed append, whose producer got an error", surplus.Offsets),
+			"The usual causes are a failed append, and a follower that wasn't truncated far enough after an election", surplus.Offsets),
 		ShortAdvice: "keep one record for each offset",
 		Missing:     lost,
 		MissingFrom: q.Seen,
 		Look: advice.Do("to see the batches",
 			advice.Kafsck("dump").Flag("--from-offset", text.Int(surplus.Offsets[0].First)).Paths(r.Path)),
 	}
-	choice := "keep the batches that the log continues from"
+	choice := keptSide(surplus)
 	if lost != nil {
 		choice += ", and accept the loss of " + lost.String()
 	}
 	q.recommendLoss(d, choice)
 	return d
+}
+
+// keptSide says which of the overlapping batches a repair keeps.
+func keptSide(surplus survey.Surplus) string {
+	switch {
+	case !surplus.HasLater:
+		return "keep the later batches, which the log continues from"
+	case !surplus.HasEarlier:
+		return "keep the earlier batches, and drop those that go back to their offsets"
+	}
+	return "keep the earlier batches in some places, and the later ones in others"
 }
 
 // surplusCaution returns a sentence, with the full stop before it, about the intact records that --accept-loss lets a
