@@ -8,7 +8,7 @@ type Advice string
 const (
 	Balanced    Advice = "balanced"
 	TooSparse   Advice = "too-sparse"    // a lookup scans more than a megabyte on average
-	NoEntries   Advice = "no-entries"    // no batch begins beyond the interval, so every lookup scans from its start
+	NoEntries   Advice = "no-entries"    // no batch begins beyond the interval, which is normal for a small or new segment
 	EveryBatch  Advice = "every-batch"   // nearly every batch has an entry: more entries would make no lookup faster
 	IndexTooBig Advice = "index-too-big" // reaches segment.index.bytes: the broker rolls before the segment is full
 )
@@ -16,6 +16,10 @@ const (
 // sparseScan is the mean scan in bytes above which an interval is too sparse:
 // reading that much takes as long as a seek of a disk.
 const sparseScan = 1 << 20
+
+// IsSparseForLongLogs reports whether the interval would be too sparse once a log has grown. A lookup then scans half
+// an interval on average.
+func (r Rule) IsSparseForLongLogs() bool { return r.Interval/2 > sparseScan }
 
 func (s *Simulator) advice() Advice {
 	r := &s.result

@@ -21,7 +21,10 @@ func simulationAdvice(r *simulate.Simulation) string {
 	case simulate.TooSparse:
 		return fmt.Sprintf("too sparse: a lookup scans %s of the log on average", text.Size(int64(r.ScanBytesMean)))
 	case simulate.NoEntries:
-		return "too large: the index stays empty, so every lookup scans the segment from its start"
+		if r.IsSparseForLongLogs() {
+			return fmt.Sprintf("no entry yet; in a long log, this would be too sparse: a lookup would scan %s on average", text.Size(r.Interval/2))
+		}
+		return "no entry yet, which is normal for a small or new segment"
 	case simulate.EveryBatch:
 		return "nearly every batch has an entry, so a smaller interval gains nothing"
 	case simulate.IndexTooBig:
