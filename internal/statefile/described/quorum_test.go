@@ -54,7 +54,7 @@ func TestQuorumWithAnotherPrefixOnItsRows(t *testing.T) {
 		isIntact bool
 	}{
 		{"kafka-a | " + quorumHeader + "kafka-b | " + leader, true},
-		{"kafka-a | " + quorumHeader + "kafka-b | " + leader + "kafka-b | this line is longer than a row, and has no status\n", true},
+		{"kafka-a | " + quorumHeader + "kafka-b | " + leader + "kafka-b | only 1 of these lines is complete\n", true},
 		{"kafka-a | " + quorumHeader + "kafka-b | " + leader + "kafka-a | 3 89 1 59900 59400 Follower and more\n", false},
 		{"kafka-a | " + quorumHeader + "kafka-b | " + leader + "kafka-a | 59400 Follower\n", false},
 		{quorumHeader + "7 " + leader, false},
