@@ -65,3 +65,32 @@ func (d *Dir) PastMetadata() *Cluster {
 	}
 	return nil
 }
+
+// HasBlankMetadataLog reports whether a possible controller has a metadata log without any record, as kafka-storage.sh
+// format leaves it, although another copy shows that the cluster has topics. That is no better than a missing log.
+func (d *Dir) HasBlankMetadataLog() bool {
+	own := d.ownMetadataLog()
+	isBlank := own != nil && own.Current() && !own.HasRun()
+	return isBlank && d.Broker.Role != RoleBroker && d.Cluster.hasTopics() && !d.BootstrapsTopics()
+}
+
+// hasTopics reports whether the metadata has a topic. c may be nil.
+func (c *Cluster) hasTopics() bool { return c != nil && len(c.Topics) > 0 }
+
+// AnswersForMissingDisks reports whether this is the log dir for which the disks are reported that the broker's
+// configuration lacks. That is the first new disk, which presumably replaces them, or else the one with the metadata log.
+func (d *Dir) AnswersForMissingDisks() bool {
+	b := &d.Broker
+	if !b.HasAllDirsFromConfig {
+		return false
+	}
+	for _, path := range b.Config.LogDirs {
+		disk := d.setup.dirAt(d.Listing, path)
+		id := disk.Meta().Value.DirectoryID
+		isNew := id != nil && !wasUsedByBroker(disk) && d.Cluster.ownerOf(id) < 0
+		if isNew && slices.Contains(d.setup.Dirs, disk) {
+			return disk == d.Listing
+		}
+	}
+	return isAt(d.Listing, b.Config.MetadataLogDir)
+}

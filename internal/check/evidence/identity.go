@@ -254,9 +254,8 @@ func (d *Dir) Unseen() int {
 // reportMissingDisk reports partitions on a disk that isn't in log.dirs. The broker creates them again
 // in another log dir (Partition.createLogInAssignedDirectoryId).
 func (f *startupCheck) reportMissingDisk() {
-	// Without the broker's server.properties, the user may just have left a log dir out. Report a missing disk once,
-	// for the log dir with the metadata log.
-	if !f.Broker.HasAllDirsFromConfig || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
+	// Without the broker's server.properties, the user may just have left a log dir out. Report a missing disk once.
+	if !f.AnswersForMissingDisks() {
 		return
 	}
 	if lost := f.OnUnseenDisks; lost != nil {

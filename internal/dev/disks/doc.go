@@ -2,4 +2,6 @@
 //
 // Each generated partition has a *history*, such as a move by hand or by Kafka. An operator gives kafsck status any subset
 // of the log dirs, and follows its advice. With the tag kafka, a real broker writes and loads such files.
+//
+// Other tests replace the disks of one of three nodes, and give kafsck each subset of the evidence about that node.
 package disks

@@ -122,6 +122,8 @@ func (c *Cluster) disksOf(d *facts.LogDir) []*facts.LogDir {
 
 // unusedDisk is what is known about a new disk, as isNewDisk defines it.
 type unusedDisk struct {
+	// isNew means that no file shows an earlier run on it.
+	isNew bool
 	// onlyMetadata means that the log dir is only for the KRaft metadata log. usedSibling means that the
 	// broker has run on another of its log dirs.
 	onlyMetadata, usedSibling bool
@@ -141,6 +143,9 @@ type unusedDisk struct {
 // census returns the source that shows which partitions belong in the log dir.
 func (u unusedDisk) census() facts.Census {
 	switch {
+	// The running cluster also shows that nothing waits for the old disk, so no other source may hide it.
+	case u.isNew && u.leadersSuffice:
+		return facts.ByLeaders
 	case u.onlyMetadata && u.usedSibling: // the partitions belong in the other log dirs, which have checkpoints
 		return facts.ByCheckpoints
 	case u.partitionsElsewhere, u.metadataSuffices: // checkBrokerPartitions asks for the other disks
@@ -159,6 +164,7 @@ func (c census) checkNewDisk(d *facts.LogDir) {
 	d.New = !d.Evidence.HasOwnPast() // neither a registration nor its metadata log shows an earlier run
 	againstLeaders := c.leadersOutput(d).shortcoming()
 	d.Census = unusedDisk{
+		isNew:               d.New,
 		onlyMetadata:        c.IsMetadataLogDir(d.Evidence.Listing) || d.Evidence.OnlyController(),
 		usedSibling:         slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Evidence.HasHistory() }),
 		partitionsElsewhere: !d.New && d.Evidence.OnUnseenDisks != nil,
@@ -169,7 +175,7 @@ func (c census) checkNewDisk(d *facts.LogDir) {
 	switch {
 	case d.Census == facts.ByLeaders:
 		c.acceptReplacement(d)
-	case d.Census != facts.Uncounted, c.lacksKnownDisk(d), c.isAtWrongLevel(d):
+	case d.Census != facts.Uncounted, c.lacksKnownDisk(d) && !d.New, c.isAtWrongLevel(d):
 		// Either the partitions are known, or a more specific problem has already been reported.
 	case d.Evidence.OnlyController():
 		// AgainstRefetch says why the --quorum file doesn't suffice, if there is a more specific reason.
@@ -308,11 +314,16 @@ func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 // The empty metadata log of a newly formatted disk is harmless too. The controllers have removed this broker
 // from the ISRs, so a majority without it has committed more metadata than this broker ever had.
 func (c *Cluster) acceptReplacement(d *facts.LogDir) {
-	c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
+	if takesPartitions := !c.IsMetadataLogDir(d.Evidence.Listing); takesPartitions {
+		c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
+	}
 	// Findings that the files could neither confirm nor rule out (unverified) are in a separate list, from which
 	// Withdraw removes them.
-	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && lacksMetadataLog(d, f) })
+	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && LacksMetadataLog(d, f) })
 }
+
+// IsAcceptedReplacement reports whether the running cluster has shown that a node may start on a new disk.
+func IsAcceptedReplacement(d *facts.LogDir) bool { return d.New && d.Census == facts.ByLeaders }
 
 // saysEmpty reports whether an unverified finding says that a log dir is empty, as a new disk is with
 // ZooKeeper.

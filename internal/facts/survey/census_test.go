@@ -22,6 +22,8 @@ func TestCensusOfAnUnusedDisk(t *testing.T) {
 		"a controller beside a running majority":   {unusedDisk{onlyMetadata: true, quorumSuffices: true}, facts.ByQuorum},
 		"a controller alone":                       {unusedDisk{onlyMetadata: true}, facts.Uncounted},
 		"the quorum says nothing about partitions": {unusedDisk{quorumSuffices: true}, facts.Uncounted},
+		"the metadata hides no current output":     {unusedDisk{isNew: true, metadataSuffices: true, leadersSuffice: true}, facts.ByLeaders},
+		"a used metadata.log.dir replaces nothing": {unusedDisk{onlyMetadata: true, usedSibling: true, leadersSuffice: true}, facts.ByCheckpoints},
 		"the running cluster lists them":           {unusedDisk{leadersSuffice: true}, facts.ByLeaders},
 	} {
 		if got := c.census(); got != c.want {

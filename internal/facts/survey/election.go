@@ -54,11 +54,12 @@ func (c *Cluster) hasIntactMetadataOf(p *Partition, node int32) bool {
 	return slices.ContainsFunc(copies, func(copied *evidence.Cluster) bool { return isCurrentCopyOf(copied, p.ClusterID, node) })
 }
 
-// isCurrentCopyOf reports whether a copy of the metadata log belongs to a node, and has lost nothing.
+// isCurrentCopyOf reports whether a copy of the metadata log belongs to a node, and has lost nothing. A log that
+// has only been formatted may replace a lost one.
 func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) bool {
 	ofCluster := copied.ClusterID != nil && *copied.ClusterID == clusterID
 	ofNode := copied.NodeID != nil && *copied.NodeID == node
-	return node >= 0 && ofCluster && ofNode && copied.Current()
+	return node >= 0 && ofCluster && ofNode && copied.Current() && copied.HasRun()
 }
 
 // LeadsOnlyByEpoch reports whether another broker leads, and a replica can only be elected next because its

@@ -74,7 +74,8 @@ func Faults(report *facts.Report, d *facts.LogDir) (faults []*finding.Finding) {
 		}
 	}
 	for i := range report.Unverified {
-		if f := &report.Unverified[i]; f.File == d.Path || logdir.Parent(finding.ShownPath(f)) == filepath.Clean(d.Path) {
+		f := &report.Unverified[i]
+		if f.File == d.Path || logdir.Parent(finding.ShownPath(f)) == filepath.Clean(d.Path) || survey.LacksMetadataLog(d, *f) {
 			faults = append(faults, f)
 		}
 	}
@@ -90,14 +91,12 @@ func Subject(d *facts.LogDir, f *finding.Finding) string {
 }
 
 // fillsFor reports whether the operator has declared a new disk (--fill) that takes over the partitions which are
-// missing from d. Normally only d itself can do that. But the partitions of a disk that was removed from log.dirs are
-// reported as missing from the log dir with the metadata log, so in that case any log dir of the broker can take them.
+// missing from d. Normally only d itself can do that. But the partitions of a disk that has left log.dirs are
+// reported as missing from one of the broker's present log dirs, so in that case any of those can take them.
 // The exception is a separate metadata.log.dir, because the broker ignores partitions there.
 func fillsFor(cluster *survey.Cluster, d *facts.LogDir) bool {
-	b := &d.Evidence.Broker
-	holdsMetadataLog := b.HasAllDirsFromConfig && logdir.Same(d.Path, b.Config.MetadataLogDir)
-	return slices.ContainsFunc(b.Dirs, func(o *logdir.Dir) bool {
-		mayTakeOver := holdsMetadataLog || o == d.Evidence.Listing
+	return slices.ContainsFunc(d.Evidence.Broker.Dirs, func(o *logdir.Dir) bool {
+		mayTakeOver := d.Evidence.AnswersForMissingDisks() || o == d.Evidence.Listing
 		return cluster.Fills(o.Path) && !cluster.IsMetadataLogDir(o) && mayTakeOver
 	})
 }

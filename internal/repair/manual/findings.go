@@ -113,7 +113,7 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		d.Choices[0].Commands = []advice.Command{a.Commands.FreeSpace(dir.Path)}
 		d.ShortAdvice, d.Recommended = "free some space", d.Choices[0]
 	case finding.LogDirMissing:
-		if d.Warning && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
+		if (d.Warning || dir.New) && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
 			a.askNewDisk(d, dir)
 		}
 	case finding.RecordsUncertain:
@@ -192,6 +192,10 @@ func (a Adviser) askMissingLog(d *decision.Decision, dir *facts.LogDir) {
 		d.Choices = []advice.Step{advice.Do("if the metadata log is lost and other nodes are running, give --leaders and --quorum: see kafsck status --help")}
 		d.Recommend(advice.Unclassified, advice.Do("check again with the node's configuration, which lists all its log dirs and shows whether it needs a metadata log",
 			a.Commands.WithTypedFlags(advice.Kafsck("status", "--config", "server.properties"))))
+		return
+	// Without the configuration, nothing ties a new disk to the cluster, or shows that the log belongs in it.
+	case !dir.Evidence.Broker.HasAllDirsFromConfig && a.Cluster.OtherVoterHasMetadata(dir) && !a.Cluster.VotersUnseen(dir):
+		d.Recommend(advice.Unclassified, a.Commands.StatusWithConfig("give the node's configuration, so that kafsck can restore its metadata log from another controller"))
 		return
 	case a.Cluster.VotersUnseen(dir): // a controller whose files weren't given may have the log
 		a.controllers().OfferQuorum(d, dir)

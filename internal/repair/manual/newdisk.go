@@ -97,6 +97,9 @@ func (a Adviser) besideLeaders(dir *facts.LogDir) []advice.Step {
 	if len(dir.Replicas) > 1 || dir.HasRecords() { // more than the metadata log that formatting creates
 		first = advice.Do("if this disk doesn't replace another one, start the broker")
 	}
+	if dir.Evidence.Broker.HasAllDirsFromConfig && dir.Evidence.OnUnseenDisks != nil { // the broker has run, and has lost a disk
+		first = advice.Do("if the old disk still works, mount it, and list it in log.dirs")
+	}
 	stopped := advice.Do("if all brokers are stopped, start the other brokers first, and then run this check again")
 	if dir.Evidence.PastMetadata() != nil && !dir.Evidence.Broker.HasAllDirsFromConfig {
 		stopped = a.Commands.StatusWithConfig("if all brokers are stopped, give the log dirs of all brokers, and this broker's configuration")

@@ -44,7 +44,7 @@ type Result struct {
 // leaves no hole. Otherwise a broker fetches its log again, and a controller gets the newest intact copy. After an
 // error, the result has what was planned until then.
 func Plan(ctx context.Context, seen *survey.Partition, in Inputs) (Result, error) {
-	pl := &planner{in: in, seen: seen, partition: planned.Unchanged(seen), voters: seen.Local()[0].LogDir.Evidence.Broker.Voters}
+	pl := &planner{in: in, seen: seen, partition: planned.Unchanged(seen), voters: in.Cluster.VotersOf(seen.Local()[0].LogDir)}
 	pl.partition.Terms().Scratch = in.Scratch
 	isrMayChange, err := pl.plan(ctx)
 	pl.askAboutPossibleCopies()
@@ -77,7 +77,7 @@ func (pl *planner) plan(ctx context.Context) (isrMayChange bool, err error) {
 	brokers := slices.DeleteFunc(pl.partition.Local(), func(r *planned.Replica) bool { return r.Seen.MayVote() })
 	restored := false // a controller's log is replaced by another node's copy
 	for _, r := range slices.Concat(controllers, brokers) {
-		if !r.Seen.DirectoryMissing() && !r.LogMustChange() && !r.Seen.Found(survey.DamagesMetadata) {
+		if !r.Seen.HasNoMetadata() && !r.LogMustChange() && !r.Seen.Found(survey.DamagesMetadata) {
 			continue
 		}
 		damaged, err := pl.assess(ctx, r)
@@ -137,11 +137,13 @@ func (pl *planner) assess(ctx context.Context, r *planned.Replica) (damagedMetad
 	repairable, err := isRepairable(ctx, r.Log, pl.in.Cluster)
 	// A damaged copy can have no problem, because the incomplete last batch that a crash leaves doesn't count as one.
 	problem := r.Seen.CheckResult.Problem()
+	// The --leaders file that lets a node start on a new disk also shows that the quorum works without it.
+	isReplaced := r.Seen.HasNoMetadata() && survey.IsAcceptedReplacement(r.Seen.LogDir)
 	return damagedMetadata{
 		mayVote:         r.Seen.MayVote(),
 		votersSeen:      votersSeen,
-		majorityRuns:    r.Seen.MayVote() && !votersSeen && pl.in.Cluster.MayRefetch(r.Seen.LogDir),
-		absent:          r.Seen.DirectoryMissing(),
+		majorityRuns:    r.Seen.MayVote() && !votersSeen && (isReplaced || pl.in.Cluster.MayRefetch(r.Seen.LogDir)),
+		absent:          r.Seen.HasNoMetadata(),
 		repairable:      repairable,
 		needsFetch:      ask.Fetch(r.Log) != nil,
 		harmless:        problem == nil || problem.Harmless,
@@ -191,8 +193,11 @@ func metadataDecision(r *survey.Replica, situation string) *decision.Decision {
 }
 
 func damagedOrMissing(r *survey.Replica) string {
-	if r.DirectoryMissing() {
+	switch {
+	case r.DirectoryMissing():
 		return "missing"
+	case r.HasNoMetadata():
+		return "empty"
 	}
 	return "damaged"
 }

@@ -31,7 +31,7 @@ type damagedMetadata struct {
 	// votersSeen means that the copies of all controllers are available, and majorityRuns that
 	// the saved output of kafka-metadata-quorum.sh shows a majority that has caught up without this node.
 	votersSeen, majorityRuns bool
-	absent                   bool // the node's metadata log directory doesn't exist
+	absent                   bool // the node's metadata log doesn't exist, or has only been formatted
 	// repairable means that a repair loses no record. It may need segments from other machines.
 	repairable, needsFetch bool
 	// harmless means that startup removes the damage, as it does a torn tail.
@@ -86,7 +86,7 @@ func (m damagedMetadata) remedyWithoutVoters() metadataRemedy {
 func isRepairable(ctx context.Context, l *rewrite.Log, cluster *survey.Cluster) (bool, error) {
 	r, changes := l.Replica, l.Target.Changes()
 	emptied := changes && r.PresentOffsets() == nil
-	if r.DirectoryMissing() || emptied {
+	if r.HasNoMetadata() || emptied {
 		return false, nil
 	}
 	if l.Holes() != nil || rewrite.Losses(l) != nil {
