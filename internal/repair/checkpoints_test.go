@@ -3,8 +3,6 @@ package repair
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/repair/dirs"
-	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
@@ -53,8 +51,4 @@ func TestADeletedPartitionHasNoLogStart(t *testing.T) {
 
 func TestARefilledLogReachesItsLogStart(t *testing.T) {
 	zooKeeper(t, "ab|cd", "ab|cd").remove("0/t-0/*2.*").write("0"+logStarts, entry(3)).plans("write-log 0/t-0")
-}
-
-func (o outline) checkpointChanges() []journal.Change {
-	return dirs.CheckpointChanges(o.cluster.Report.Dirs, o.partitions)
 }

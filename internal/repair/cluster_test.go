@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/repair/decision"
-	"github.com/kafsck/kafsck/internal/repair/journal"
 )
 
 // testCluster is a drawn cluster that can be repaired.
@@ -20,8 +19,7 @@ func newCluster(t *testing.T, pictures ...string) *testCluster {
 
 func (c *testCluster) apply(o Options) *Applied {
 	c.Helper()
-	applied, err := Apply(c.Context(), c.Open(), o, c.TempDir(), journal.Options{})
-	c.Must(err)
+	applied := applyAsPreviewed(c.Context(), c.T, c.Open, o)
 	c.Must(errors.Join(applied.Unread...))
 	return applied
 }

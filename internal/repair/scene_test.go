@@ -17,7 +17,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/statefile/described"
@@ -393,8 +392,7 @@ func (s *scene) plans(want ...string) outline {
 // repair applies the plan, and returns what was done.
 func (s *scene) repair() outline {
 	s.Helper()
-	applied, err := Apply(s.Context(), s.open(), s.options, s.TempDir(), journal.Options{})
-	s.Must(err)
+	applied := applyAsPreviewed(s.Context(), s.T, s.open, s.options)
 	s.Must(errors.Join(applied.Unread...))
 	repairtest.Equal(s.T, "steps in vain", len(applied.InVain), 0)
 	return outline{applied.Plan, s}

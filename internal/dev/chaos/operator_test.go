@@ -81,7 +81,12 @@ func (o *operator) run(args ...string) (stdout []byte, exit int) {
 func (o *operator) apply(args ...string) (left []decision) {
 	o.Helper()
 	keep := filepath.Join(o.work, fmt.Sprint("kept", len(o.kept)))
+	var preview []byte
+	if isFirstRepair := o.kept == nil; isFirstRepair {
+		preview, _ = o.run(slices.Concat([]string{"repair"}, o.decided, args)...)
+	}
 	out, _ := o.run(slices.Concat([]string{"repair", "--apply", "--keep-in", keep}, o.decided, args)...)
+	o.requireSteps(preview, out)
 	o.kept = append(o.kept, keep)
 	before := len(o.decided)
 	for _, summary := range lines[struct{ CatchUpCommand string }](o, out, "repair-summary") {
@@ -102,6 +107,29 @@ func (o *operator) apply(args ...string) (left []decision) {
 	}
 	o.asked = append(o.asked, left...)
 	return left
+}
+
+// requireSteps requires that a repair has taken the steps of its preview, unless the check of its new files has refused
+// them. A later round may add more.
+func (o *operator) requireSteps(preview, applied []byte) {
+	o.Helper()
+	type step struct {
+		Kind, Path string
+		Files      []string
+	}
+	isRefusal := func(d decision) bool { return d.Kind == "check-failed" }
+	if slices.ContainsFunc(lines[decision](o, applied, "repair-decision"), isRefusal) {
+		return
+	}
+	taken := lines[step](o, applied, "repair-step")
+	for _, want := range lines[step](o, preview, "repair-step") {
+		isSame := func(got step) bool {
+			return got.Kind == want.Kind && got.Path == want.Path && slices.Equal(got.Files, want.Files)
+		}
+		if !slices.ContainsFunc(taken, isSame) {
+			o.Errorf("the preview has the step %v, but the repair only %v", want, taken)
+		}
+	}
 }
 
 var (

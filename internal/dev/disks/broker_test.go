@@ -68,13 +68,22 @@ var healthyHistories = []history{
 		t.survivors = b.writeLog(t.home, t, 0, t.acknowledged)
 		t.other.stale = append(t.other.stale, t.line(t.acknowledged+100))
 	}},
-	{"compacted and moved while stopped", func(b *broker, t *topic) {
-		t.markCompacted()
+	{"compacted and moved with its cleaner offset", func(b *broker, t *topic) {
+		t.markCompactedOn(t.other)
 		t.survivors = b.writeLogWithGap(t.other, t)
 	}},
 }
 
 var accidents = []history{
+	{"compacted and moved while stopped", func(b *broker, t *topic) {
+		t.markCompacted()
+		t.survivors = b.writeLogWithGap(t.other, t)
+	}},
+	{"compacted on both disks", func(b *broker, t *topic) {
+		t.markCompacted()
+		t.markCompactedOn(t.other)
+		t.survivors = b.writeLogWithGap(t.other, t)
+	}},
 	{"moved while written", func(b *broker, t *topic) { t.survivors = b.writeLog(t.other, t, 0, t.acknowledged-perSegment) }},
 	{"deleted", func(*broker, *topic) {}},
 	{"moved while written and given up", func(b *broker, t *topic) {
@@ -246,9 +255,11 @@ func (b *broker) subset(bits int) (paths []string) {
 	return paths
 }
 
-func (t *topic) markCompacted() {
+func (t *topic) markCompacted() { t.markCompactedOn(t.home) }
+
+func (t *topic) markCompactedOn(d *disk) {
 	t.isCompacted = true
-	t.home.cleaned = append(t.home.cleaned, t.line(t.acknowledged-perSegment))
+	d.cleaned = append(d.cleaned, t.line(t.acknowledged-perSegment))
 }
 
 func (t *topic) dirOn(d *disk) string { return d.path + "/" + t.name + "-0" }

@@ -70,6 +70,12 @@ func TestAdviceKeepsAllSurvivorsAndReusesNoOffset(t *testing.T) {
 			if got, end := recordsIn(dirs[0]); !slices.Equal(got, topic.survivors) || end < topic.acknowledged {
 				b.Errorf("%s has %v and ends at %d, want %v and %d", dirs[0], got, end, topic.survivors, topic.acknowledged)
 			}
+			for _, disk := range b.paths() {
+				there := disk + "/" + topic.name + "-0"
+				if !raw.Exists(there) && raw.Noted(there, "cleaner-offset-checkpoint") > 0 {
+					b.Errorf("%s has a cleaner offset for %s", disk, dirs[0])
+				}
+			}
 		}
 	})
 }

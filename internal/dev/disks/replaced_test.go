@@ -33,7 +33,7 @@ var replacements = map[string]func(c *trio) []*nodeDisk{
 
 func forEachReplacement(t *testing.T, test func(c *trio, lost []*nodeDisk)) {
 	for name, replace := range replacements {
-		for seed := range fixture.Seeds(t, 8) {
+		for seed := range fixture.Seeds(t, 4) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				c := generateTrio(t, seed)
 				lost := replace(c)

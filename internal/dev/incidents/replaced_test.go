@@ -26,8 +26,7 @@ type threeNodes struct {
 	topics []string
 }
 
-// TestReplacedDisks replaces a data disk while the other nodes run, and then the metadata disk of the quorum's leader
-// while all are down. Each time, the node must serve all records as their leader afterwards.
+// TestReplacedDisks follows the advice for a new disk. The node must serve all records as their leader afterwards.
 func TestReplacedDisks(t *testing.T) {
 	k := oracle.Open(t)
 	c := &threeNodes{page: &page{t: t, dir: t.TempDir()}, topics: []string{"t0", "t1", "t2", "t3"}}
@@ -42,7 +41,21 @@ func TestReplacedDisks(t *testing.T) {
 	}
 	c.up = k.ClusterUp(opts, roots...)
 	t.Setenv("PATH", k.Tools()+string(os.PathListSeparator)+os.Getenv("PATH"))
+	for _, replacement := range []struct {
+		name  string
+		carry func()
+	}{{"data disk", c.replaceDataDisk}, {"metadata disk", c.replaceMetadataDisk}} {
+		if !t.Run(replacement.name, func(t *testing.T) {
+			c.t = t
+			replacement.carry()
+		}) {
+			t.FailNow() // the next one needs the cluster
+		}
+	}
+}
 
+// replaceDataDisk does so while the other nodes run.
+func (c *threeNodes) replaceDataDisk() {
 	want := c.up.Read(c.topics...)
 	c.up.StopNode(2)
 	c.replaceDisk(3, "d2")
@@ -50,17 +63,20 @@ func TestReplacedDisks(t *testing.T) {
 	c.find(c.shell(strings.Replace(ask, "HOST:PORT", c.up.Address(), 1)), `(start\? yes)`)
 	c.up.StartNode(2)
 	c.servesAsLeader(3, want)
+}
 
-	want = c.up.Read(c.topics...)
+// replaceMetadataDisk does so for the quorum's leader, while all nodes are down.
+func (c *threeNodes) replaceMetadataDisk() {
+	want := c.up.Read(c.topics...)
 	c.up.Kill()
 	leader, err := strconv.Atoi(c.find(c.shell("cat b2/d1/__cluster_metadata-0/quorum-state"), `"leaderId":(\d)`))
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
 	c.replaceDisk(leader, "d1")
 	c.find(c.shell("kafsck status b?/d?"), `next: (kafsck status --config)`)
 	repair := c.line(c.shell("kafsck status --config server.properties b?/d?"), `next: (kafsck repair --apply .*)`)
-	c.shell(strings.Replace(repair, "OUT", filepath.Join(t.TempDir(), "out"), 1))
+	c.shell(strings.Replace(repair, "OUT", filepath.Join(c.t.TempDir(), "out"), 1))
 	c.mayStart("--config server.properties b?/d?")
 	c.up.LaunchNode(0)
 	c.up.LaunchNode(1)

@@ -120,6 +120,14 @@ var Starts = []struct {
 		s.Incident("jbod", "d1", "d2")
 		s.Rename("d2/erased-0", "d1/erased-0")
 	}},
+	{"moved without its cleaner offset", facts.Later, finding.CleanerOffsetLeftBehind, func(s *Scene) {
+		s.WriteMetadata(21, append(ordersOn(1), cluster.TopicConfigRecord("orders", "cleanup.policy", "compact"))...)
+		s.NewDisk()
+		s.Given = append(s.Given, "new")
+		s.Write("new/recovery-point-offset-checkpoint", "0\n0\n")
+		s.Write("data/cleaner-offset-checkpoint", "0\n1\norders 0 2\n")
+		s.Rename("data/orders-0", "new/orders-0")
+	}},
 
 	{"one voter more", facts.Yes, "", func(s *Scene) { s.voters("1@h:1,2@h:2") }},
 	{"one voter more in 3.7", facts.No, finding.QuorumMismatch, func(s *Scene) {

@@ -31,7 +31,7 @@ func TestAMovedFollowerGetsItsLogStartFromTheLeader(t *testing.T) {
 		{"one of them lacks it", "ab ab ab", after(kraft(1, 1, 2), moved, withOthers, deletedBy(1)), harmful},
 		{"it is in sync", "ab ab ab", after(kraft(1, 0, 1, 2), moved, withOthers, deletedBy(1), deletedBy(2)), harmful},
 		{
-			"it has another fault", "ab",
+			"it has another fault", "ab|c",
 			after(kraft(0, 0), moved, alone, leaders(1, 1), write("0/t-0/00000000000000000000.timeindex", "short")),
 			"timeindex-size",
 		},

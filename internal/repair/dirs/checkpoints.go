@@ -16,16 +16,21 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// CheckpointChanges returns the writes that update the checkpoint files for the new logs. It leaves out the files that
-// are damaged or unreadable, because it needs their other entries.
-func CheckpointChanges(dirs []*facts.LogDir, partitions []*planned.Partition) (changes []journal.Change) {
+// CheckpointChanges returns the writes that update the checkpoint files for the steps of a plan. It leaves out the files
+// that are damaged or unreadable, because it needs their other entries.
+func CheckpointChanges(dirs []*facts.LogDir, partitions []*planned.Partition, work planned.Work) (changes []journal.Change) {
 	for _, d := range dirs {
 		replicas := planned.ReplicasIn(partitions, d)
 		for _, kind := range logdir.Checkpoints {
 			old := d.Evidence.Listing.Checkpoint(kind)
 			usable := old.OK() || old.Absent()
-			edits := slices.Concat(ownEdits(kind, replicas), formerEdits(d, kind, partitions))
-			if len(edits) > 0 && usable {
+			var edits []statefile.CheckpointEntry
+			if kind == logdir.KindCleanerOffsets {
+				edits = slices.Concat(movedCleanerLines(d, dirs, work), cleanerLinesOfNewLogs(d, partitions))
+			} else {
+				edits = slices.Concat(ownEdits(kind, replicas), formerEdits(d, kind, partitions))
+			}
+			if usable && changesAnEntry(old.Value, edits) {
 				content := editCheckpoint(old.Value.Sorted(), edits)
 				changes = append(changes, journal.Write(filepath.Join(d.Path, kind.String()), content))
 			}
@@ -60,6 +65,20 @@ func formerEdits(d *facts.LogDir, kind logdir.Kind, partitions []*planned.Partit
 		}
 	}
 	return edits
+}
+
+func entryOf(name logdir.PartitionDir, offset int64) statefile.CheckpointEntry {
+	return statefile.CheckpointEntry{Topic: name.Topic, Partition: name.Partition, Offset: offset}
+}
+
+func changesAnEntry(old logdir.Offsets, edits []statefile.CheckpointEntry) bool {
+	return slices.ContainsFunc(edits, func(edit statefile.CheckpointEntry) bool {
+		offset, isListed := old.Lookup(edit.Topic, edit.Partition)
+		if !isListed {
+			return edit.Offset > 0
+		}
+		return offset != edit.Offset || edit.Offset == 0
+	})
 }
 
 // editCheckpoint returns the content of a checkpoint after some edits. An edit with the offset 0 removes the entry.

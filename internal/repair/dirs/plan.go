@@ -109,6 +109,8 @@ func StepFor(d *facts.LogDir, f *finding.Finding, partitions []*planned.Partitio
 	hasMetadata := d.Evidence.Cluster != nil && d.Evidence.Cluster.LastOffset >= 0
 	switch kind := logdir.ParseName(filepath.Base(f.File)).Kind; {
 	case d.Evidence.BrokerRunning: // nothing may change while the broker runs
+	case f.Code == finding.CleanerOffsetLeftBehind:
+		return moveCleanerLines(d, f.File)
 	case f.Code.Class() == finding.BadCheckpoint && kind == logdir.KindLogStarts:
 		// Rewrite it from its readable lines and the other replicas. If it were moved away, records that
 		// DeleteRecords has hidden could come back.
