@@ -2,10 +2,13 @@ package sanity
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -54,6 +57,34 @@ func BenchmarkCheck(b *testing.B) {
 				})
 				if err != nil || summary.Batches != log.Len() {
 					b.Fatalf("%d batches of %d, %v", summary.Batches, log.Len(), err)
+				}
+			}
+		})
+	}
+}
+
+// BenchmarkCheckOffsetCommits checks 32 MiB of commits in batches of ten, on one core. Only the name of the topic
+// decides whether their keys and values are decoded.
+func BenchmarkCheckOffsetCommits(b *testing.B) {
+	const key = "\x00\x01" + "\x00\x0fbilling-service" + "\x00\x06orders" + "\x00\x00\x00\x07"
+	value := append([]byte{0, 3}, make([]byte, 22)...) // version 3: offset, leader epoch, empty metadata, timestamp
+	commits := slices.Repeat([]batchtest.Record{{Key: []byte(key), Value: value}}, 10)
+	var log []byte
+	for offset := int64(0); len(log) < 32<<20; offset += int64(len(commits)) {
+		log = batchtest.NewBatch(offset, zoo.At, commits...).Append(log)
+	}
+	for _, topic := range []string{"ordinary", "__consumer_offsets"} {
+		file := filepath.Join(b.TempDir(), topic+"-0", logFile)
+		if err := errors.Join(os.Mkdir(filepath.Dir(file), 0o755), os.WriteFile(file, log, 0o644)); err != nil {
+			b.Fatal(err)
+		}
+		b.Run(topic, func(b *testing.B) {
+			targets := resolve(b, file)
+			b.SetBytes(int64(len(log)))
+			b.ReportAllocs()
+			for b.Loop() {
+				if summary, err := Check(b.Context(), targets, Options{}, nil); err != nil || summary.Errors > 0 {
+					b.Fatalf("%d errors, %v", summary.Errors, err)
 				}
 			}
 		})

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -102,6 +104,9 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	prober := p.checker.takeProber(e.Path) // it decodes a batch's records, and lists their faults
 	defer p.checker.returnProber(prober)
 	prober.Decoder.Within(p.ctx)
+	if p.singleFile { // otherwise checkMetadataReplay decodes the snapshot that the node loads
+		prober.Internal.Topic, prober.Internal.From = topics.ClusterMetadata, 0
+	}
 	k := kraftWalk{awaitsHeader: true}
 	scanner := recordbatch.NewScanner(f, size, recordbatch.Options{File: e.Path})
 	for b, err := range scanner.Batches() {
@@ -124,6 +129,9 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 		for i := range out.Faults {
 			bad(b.Position, "%s: %s", out.Faults[i].Code, out.Faults[i].Message)
 			k.damaged = true
+		}
+		if out.Undecodable != nil {
+			combiner.once(asUndecodable(*out.Undecodable, topics.ClusterMetadata))
 		}
 		// If the user named a Kafka release, report control records that it doesn't know.
 		if what := p.checker.release.kraftUnknown(b, &out); what != "" {
@@ -194,8 +202,15 @@ func (p *partitionCheck) checkMetadataReplay() {
 		p.known.Running() || p.checker.options.Depth != Records {
 		return
 	}
-	own, _ := p.checker.store.OwnMetadata(p.listing.LogDir()) // the check of the files reports the same errors
-	if own == nil || len(own.Damage) == 0 {
+	own := p.replayedMetadata()
+	if own == nil {
+		return
+	}
+	// A survey gets this warning with the log dir's unverified conditions for startup.
+	if unknown := own.UnknownRecords(); unknown != nil && !p.checker.surveying {
+		p.report.add(*unknown)
+	}
+	if len(own.Damage) == 0 {
 		return
 	}
 	f := own.Damage[0]
@@ -203,10 +218,18 @@ func (p *partitionCheck) checkMetadataReplay() {
 	case slices.ContainsFunc(p.report.findings, func(o *finding.Finding) bool { return o.File == f.File && o.Severity == finding.Error }):
 		// The file already has an error, which explains the failure.
 	case f.Code == finding.RecordMalformed:
-		f.Recode(finding.RecordUndecodable)
-		p.report.add(f)
+		p.report.add(asUndecodable(f, topics.ClusterMetadata))
 	// A full check finds a gap when it reads the log, but a quick check doesn't read all of it.
 	case f.Code == finding.MetadataReference, f.Code == finding.MetadataGap && p.checker.survey.Quick:
 		p.report.add(f)
 	}
+}
+
+// replayedMetadata returns the result of replaying this metadata log, or nil. The check of the files reports the errors.
+func (p *partitionCheck) replayedMetadata() *evidence.Cluster {
+	replayed, _ := p.checker.store.OwnMetadata(p.listing.LogDir())
+	if replayed == nil { // the log is a copy outside any log dir
+		replayed, _ = evidence.Replay(p.ctx, p.listing)
+	}
+	return replayed
 }

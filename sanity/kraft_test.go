@@ -68,9 +68,9 @@ func TestReplayOfTheMetadataLog(t *testing.T) {
 	}
 	expect(t, "an incomplete record", "p", code, metadataLog, incomplete, extended("0.index", []byte{1}))
 	expect(t, "beside a warning", "pp", code, metadataLog, incomplete, leaderEpochs(0, 5))
-	expect(t, "beside damage", "pp", "!"+code, metadataLog, incomplete, corrupted(1))
+	expect(t, "beside damage", "pp", code, metadataLog, incomplete, corrupted(1))
 	expect(t, "records aren't decoded", "p", "!"+code, metadataLog, incomplete, atDepth(Checksums))
-	expect(t, "a running node", "p", "!"+code, metadataLog, incomplete, running)
+	expect(t, "a running node", "p", code, metadataLog, incomplete, running)
 	expect(t, "a gap", "p.pp", "metadata-gap", metadataLog, feature(0), feature(2), feature(3), onlyTheLog)
 	expect(t, "a gap in a quick check", "p.pp", "metadata-gap", metadataLog, feature(0), feature(2), feature(3), quickly)
 

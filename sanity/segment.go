@@ -41,7 +41,8 @@ type segmentCheck struct {
 	isHolding bool
 	faulty    bool // held has a fault
 
-	indexes indexes // compares the index entries with the batches
+	indexes      indexes       // compares the index entries with the batches
+	groupRecords *groupDecoder // nil until loadBatch needs it
 
 	// These are only used if the user has named a Kafka release that is going to read the log.
 	refused        map[*batchRule]refusal // the batches that break each rule of that release
@@ -120,6 +121,9 @@ func (s *segmentCheck) item(item, following *recordbatch.Item, decoded *batchche
 		if decoded.Faults[i].Code == finding.ControlMalformed {
 			s.partition.distrust.partition |= damaged // it may have ended a transaction
 		}
+	}
+	if decoded.Undecodable != nil || decoded.HasGroupRecord {
+		s.loadBatch(&item.Batch, decoded)
 	}
 	if release := s.partition.checker.release; release != nil {
 		release.checkBatch(s, &item.Batch, decoded)

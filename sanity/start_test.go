@@ -90,10 +90,12 @@ func TestCoordinatorLoad(t *testing.T) {
 	incomplete := record(0, "\x00\x01\x00\x09g", nil)
 	expect(t, "an incomplete key", "p", undecodable+"|!record-malformed", offsets, incomplete, quickly)
 	expect(t, "two of them", "pp", undecodable+" 0.log [0-1] ×2", offsets, incomplete, record(1, "\x00\x01\x00\x09h", nil), fully)
-	expect(t, "sanity-check doesn't decode keys", "p", "!"+undecodable, offsets, incomplete)
+	expect(t, "sanity-check", "p", undecodable, offsets, incomplete)
+	expect(t, "only the checksums", "p", "!"+undecodable, offsets, incomplete, atDepth(Checksums))
 	expect(t, "below the log start", "p", "!"+undecodable, offsets, incomplete, fully, logStartAt(1))
 	expect(t, "in a stray", "p", "!"+undecodable, inDir("__consumer_offsets-0"+strayEnding), incomplete, fully)
-	expect(t, "a running broker", "p", "!"+undecodable, offsets, incomplete, fully, running)
+	expect(t, "a running broker", "p", undecodable, offsets, incomplete, fully, running)
+	expect(t, "a quick check of a running broker", "p", "!"+undecodable, offsets, incomplete, quickly, running)
 	expect(t, "a quick check reads all checksums", "pppp|p", "batch-crc-mismatch", offsets, corrupted(1), quickly, cleanShutdown)
 
 	// A group is deleted before its target assignment.
@@ -104,6 +106,11 @@ func TestCoordinatorLoad(t *testing.T) {
 		record(2, "\x00\x03\x00\x01g", nil)(s)
 	}
 	expect(t, "an early tombstone", "ppp", fails+"|!"+undecodable, offsets, early, fully, extended("0.index", []byte{1}), extended("0.log", []byte{1}))
+	expect(t, "in a quick check", "ppp", fails, offsets, early, quickly)
+	expect(t, "sanity-check takes each record alone", "ppp", "!"+fails, offsets, early)
+	expect(t, "a single log may lack the other records", "ppp", "!"+fails, offsets, early, fully, naming("0.log"))
+	expect(t, "so may the newest segments", "ppp", "!"+fails, offsets, early, fully, func(s *scene) { s.options.Filter.Newest = 1 })
+	expect(t, "a running broker may be compacting them", "ppp", "!"+fails, offsets, early, fully, running)
 	expect(t, "Kafka 3.9 accepts it", "ppp", "!"+fails, offsets, early, fully, readBy("3.9"))
 	expect(t, "it is below the log start", "ppp", "!"+fails, offsets, early, fully, logStartAt(3))
 	expect(t, "damage may explain it", "pppp", "mayNotLoad=true|!"+fails, offsets, early, corrupted(3), fully)

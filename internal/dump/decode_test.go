@@ -54,6 +54,18 @@ func TestUndecodableRecordIsDamageOnlyInKafkasOwnTopic(t *testing.T) {
 	}.run(t)
 }
 
+func TestOnlyDamagedFindsUndecodableRecords(t *testing.T) {
+	cut := changes{offsetsLog: offsetCommit(3), "0.log": offsetCommit(3)}
+	const findings, batches = `"type":"finding"`, `"type":"batch"`
+	sampleCases{
+		{"headers", cut, offsetsLog, "json only-damaged", counts{findings: 1, batches: 1}},
+		{"raw records", cut, offsetsLog, "json only-damaged data", counts{findings: 1, batches: 1}},
+		{"decoded records", cut, offsetsLog, "json only-damaged data auto", counts{findings: 1, batches: 1}},
+		{"a valid record", changes{offsetsLog: offsetCommit(0)}, offsetsLog, "json only-damaged", counts{findings: 0, batches: 0}},
+		{"another topic", cut, "0.log", "json only-damaged", counts{findings: 0, batches: 0}},
+	}.run(t)
+}
+
 // stringSchema is the Avro schema "string" with the id 1, for the values of the topic t.
 const stringSchema = `{"subject":"t-value","version":1,"id":1,"schema":"\"string\""}`
 

@@ -74,9 +74,9 @@ type Decoder struct {
 func (dec *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
 	d := &dec.decoded
 	*d = Decoded{Topic: t, Offset: offset, TypeID: -1, Type: "UNKNOWN", Version: -1, RawKey: key, RawValue: value, buffers: &dec.buffers}
-	switch t {
-	case None:
-	case ClusterMetadata, RemoteLogMetadata: // these have no keys: a header in the value gives type and version
+	switch {
+	case t == None:
+	case t.isFramed():
 		d.decodeFramed()
 	default:
 		d.decodeKeyed()

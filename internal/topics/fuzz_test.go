@@ -35,6 +35,10 @@ func FuzzDecode(f *testing.F) {
 			key = nil
 		}
 		d := topic.Decode(7, key, value)
+		record := recordbatch.Record{Key: key, HasKey: key != nil, Value: value, HasValue: value != nil}
+		if found := new(topics.Decoder).FindDamage(topic, &record); (found != nil) != d.Damaged() {
+			t.Fatalf("FindDamage disagrees with the decoder's error %v", d.Err)
+		}
 		text := d.AppendJSON(nil)
 		var object struct {
 			Type                       *string

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -30,8 +31,14 @@ func present(has bool, b []byte) []byte {
 }
 
 // Damaged reports whether the topic's coordinator couldn't read the record either.
-// A record of a newer type or version is not damaged.
+// A record of a newer type or version is not damaged, and neither is one that only exceeds a limit of kafsck.
 func (d *Decoded) Damaged() bool {
+	if d.Err == nil {
+		return false
+	}
+	if cause, ok := errors.AsType[*message.Error](d.Err); ok && cause.TooLarge {
+		return false
+	}
 	_, damaged := errors.AsType[*Error](d.Err)
 	return damaged || errors.Is(d.Err, ErrNoKey)
 }
@@ -42,5 +49,6 @@ func (d *Decoded) Finding(file string, b *recordbatch.Batch) finding.Finding {
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = d.Offset, d.Offset
 	f.Message = fmt.Sprintf("not a record of %v: %v", d.Topic, d.Err)
+	f.Broker = d.Topic.EffectOfDamage()
 	return f
 }

@@ -33,6 +33,17 @@ var names = [...]string{
 // String returns the topic's name in Kafka, "" for None.
 func (t Topic) String() string { return names[t] }
 
+// isFramed reports whether the topic's records have no keys, so that a header in the value gives the type and the version.
+func (t Topic) isFramed() bool { return t == ClusterMetadata || t == RemoteLogMetadata }
+
+// EffectOfDamage says what a broker does at a record that it can't decode.
+func (t Topic) EffectOfDamage() string {
+	if t == ClusterMetadata {
+		return "the node does not start"
+	}
+	return "the coordinator can't load the partition: its groups or transactions don't work"
+}
+
 // IsInternal reports whether a topic is one of Kafka's own. Other names may begin
 // with "__" too.
 func IsInternal(topic string) bool { return slices.Contains(names[ConsumerOffsets:], topic) }

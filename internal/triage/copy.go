@@ -92,7 +92,10 @@ func explainChoices(f *fault) advice.Step {
 // SalvageFlags returns --decode if a finding is about the content of a batch, because kafsck salvage would otherwise
 // copy that batch as it is.
 func SalvageFlags(findings []*finding.Finding) advice.Command {
-	if slices.ContainsFunc(findings, (*finding.Finding).SpoilsContent) {
+	isInBatch := func(f *finding.Finding) bool {
+		return f.SpoilsContent() || f.Code == finding.RecordUndecodable && f.Severity == finding.Error
+	}
+	if slices.ContainsFunc(findings, isInBatch) {
 		return advice.Run("--decode")
 	}
 	return nil

@@ -100,7 +100,7 @@ var nextSteps = []rule{
 	// Errors. In a log dir, only the repair plan knows enough.
 	{errorFault, inLogDir, logDirHasNoLogs, addLogsOrSeeRepairPlan},
 	{checkedFault, inLogDir, always, seeRepairPlan},
-	{errorFault, inCopy, hasCode(finding.MetadataGap), restoreMetadataOnBroker},
+	{errorFault, inCopy, stopsMetadataReplay, restoreMetadataOnBroker},
 	{errorFault, inCopy, isInLooseLog, salvageLooseLog},
 	{errorFault, inCopy, isInSalvageableLog, salvageCopies},
 	{errorFault, inCopy, lostAllLogs, addLogsOrMerge},
@@ -126,6 +126,13 @@ func needsNewerRelease(f *fault) bool { return slices.ContainsFunc(f.peers, find
 
 // isWritable reports whether the fault is in a partition whose files can be changed.
 func isWritable(f *fault) bool { return f.partition != nil && !f.store.FS().ReadOnly(f.partition.Path) }
+
+// stopsMetadataReplay reports whether a node can't replay its metadata, and would lack records in a salvaged copy too.
+func stopsMetadataReplay(f *fault) bool {
+	isInMetadataLog := f.partition != nil && f.partition.ParsedName.IsMetadata()
+	isRefused := f.Code == finding.RecordUndecodable || f.Code == finding.MetadataReference
+	return f.Code == finding.MetadataGap || isInMetadataLog && isRefused
+}
 
 func isNestedLogDir(f *fault) bool {
 	return f.Code == finding.IOError && isLogDir(f.store, f.File) && isLogDir(f.store, logdir.Parent(f.File))

@@ -1,6 +1,9 @@
 package batchcheck
 
-import "github.com/kafsck/kafsck/recordbatch"
+import (
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/recordbatch"
+)
 
 // Checker decodes and checks batches whose checksum is right. Only one goroutine may use it at a time.
 type Checker struct {
@@ -8,6 +11,7 @@ type Checker struct {
 	// HeadersOnly means that only control batches are decoded.
 	HeadersOnly bool
 	Decoder     recordbatch.Decoder
+	Internal    InternalTopic
 }
 
 // Check checks a batch. It overwrites out, which saves copying a result for each batch.
@@ -19,6 +23,9 @@ func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
 	}
 	if r := c.singleRecord(b); r != nil {
 		out.resetToOneRecord(r.Offset)
+		if c.isInternal() {
+			c.Internal.Record(c.File, b, r, out)
+		}
 		return
 	}
 	var check Check
@@ -36,12 +43,16 @@ func (c *Checker) Check(b *recordbatch.Batch, out *Result) {
 	for d.Next() {
 		r := d.Record()
 		check.Record(r)
-		if !b.IsControl() && r.HeaderCount == 0 {
+		if c.isInternal() {
+			c.Internal.Record(c.File, b, r, out)
+		} else if !b.IsControl() && r.HeaderCount == 0 {
 			check.skimmed(d.Skim())
 		}
 	}
 	check.End(d.Err())
 }
+
+func (c *Checker) isInternal() bool { return c.Internal.Topic != topics.None }
 
 // HasPlainHeader reports whether b is a v2 data batch whose header has no fault. If its records aren't decoded, that is
 // all there is to check, so this is a fast path.

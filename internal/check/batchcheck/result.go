@@ -1,6 +1,8 @@
 package batchcheck
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -11,12 +13,17 @@ type Result struct {
 	First, Last int64 // the offsets of the first and the last record; −1 if none was decoded
 
 	Faults []finding.Finding // one for each code
+	// Undecodable stands for the records of an InternalTopic that Kafka can't decode, or is nil. It isn't among the
+	// Faults, because the batch itself is valid.
+	Undecodable *finding.Finding
 
 	Marker           recordbatch.ControlType // how the transaction ended, if HasMarker
 	CoordinatorEpoch int32                   // if HasMarker
 	HasMarker        bool
 	// HasKRaftRecord means that the batch has a KRAFT_VERSION or KRAFT_VOTERS record, on which Kafka 3.5 to 3.7 fail.
 	HasKRaftRecord bool
+	// HasGroupRecord means that a batch of __consumer_offsets has more than committed offsets.
+	HasGroupRecord bool
 	// LastDisproved means that the header's last offset is below its base offset, or below the offset of a record.
 	LastDisproved bool
 }
@@ -29,6 +36,14 @@ func (r *Result) Unreliable() bool {
 		}
 	}
 	return false
+}
+
+// AllFaults returns the Faults and Undecodable.
+func (r *Result) AllFaults() []finding.Finding {
+	if r.Undecodable == nil {
+		return r.Faults
+	}
+	return append(slices.Clip(r.Faults), *r.Undecodable)
 }
 
 // resetToOneRecord makes r the result for one record without a fault. offset is −1 if the record wasn't decoded.

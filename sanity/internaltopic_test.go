@@ -1,0 +1,123 @@
+package sanity
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/zoo"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/internal/topics/message"
+	"github.com/kafsck/kafsck/internal/topics/message/messagetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// asFixture takes away the log dir around the partition.
+var asFixture = lacking("meta.properties")
+
+// randomRecord returns a valid record of a topic, of any type and version. In __consumer_offsets, it is a commit or a
+// classic group, because random records of other groups would contradict each other.
+func randomRecord(random *rand.Rand, topic topics.Topic) batchtest.Record {
+	g := messagetest.Generator{Rand: random}
+	anyVersion := func(s *message.Schema) int16 { return int16(s.Valid.Begin + random.Int32N(s.Valid.End-s.Valid.Begin)) }
+	if topic == topics.ClusterMetadata {
+		s := message.Named(message.Metadata(), "NoOpRecord")
+		return batchtest.Record{Value: g.Message([]byte{1, byte(s.APIKey), 0}, s, 0)}
+	}
+	table, name := message.Transactions(), "TransactionLog"
+	if topic == topics.ConsumerOffsets {
+		table, name = message.Offsets(), []string{"LegacyOffsetCommit", "OffsetCommit", "GroupMetadata"}[random.IntN(3)]
+	}
+	key, value := message.Named(table, name+"Key"), message.Named(table, name+"Value")
+	version := anyVersion(value)
+	return batchtest.Record{
+		Key:   g.Message(binary.BigEndian.AppendUint16(nil, uint16(key.APIKey)), key, 0),
+		Value: g.Message(binary.BigEndian.AppendUint16(nil, uint16(version)), value, version),
+	}
+}
+
+// However a partition is checked, a value that ends too early is reported at its offset, and valid records are not.
+func TestEveryCheckFindsTheSameUndecodableRecord(t *testing.T) {
+	const drawing, batches = "p..p..|p..p..", 4
+	ways := map[string][]step{
+		"a log dir": nil, "fixtures": {asFixture}, "the logs": {naming("0.log", "6.log")}, "a full survey": {fully}, "a quick survey": {quickly},
+	}
+	for seed := range fixture.Seeds(t, 12) {
+		random := rand.New(rand.NewPCG(seed, 7))
+		topic := []topics.Topic{topics.ConsumerOffsets, topics.TransactionState, topics.ClusterMetadata}[seed%3]
+		cutAt := random.Int64N(3 * batches)
+		intact, cut := []step{inDir(topic.String() + "-0")}, []step{inDir(topic.String() + "-0")}
+		for base := int64(0); base < 3*batches; base += 3 {
+			records := []batchtest.Record{randomRecord(random, topic), randomRecord(random, topic), randomRecord(random, topic)}
+			intact = append(intact, exchanged(base, batchtest.Raw(batchtest.NewBatch(base, zoo.At, records...).Encode())))
+			if i := cutAt - base; 0 <= i && i < 3 {
+				records[i].Value = records[i].Value[:random.IntN(len(records[i].Value))]
+			}
+			cut = append(cut, exchanged(base, batchtest.Raw(batchtest.NewBatch(base, zoo.At, records...).Encode())))
+		}
+		for name, way := range ways {
+			t.Run(fmt.Sprintf("%s/%d/%s", topic, seed, name), func(t *testing.T) {
+				check := func(log []step) string {
+					s := newScene(t, drawing, log...)
+					for _, change := range way {
+						change(s)
+					}
+					return s.check()
+				}
+				requireParts(t, check(intact), "!record-undecodable|!record-malformed|!coordinator-fails")
+				got := check(cut)
+				requireParts(t, got, fmt.Sprintf("error record-undecodable %d.log [%d-%[2]d] ×1|%s", cutAt/6*6, cutAt, topic.EffectOfDamage()))
+				if n := strings.Count(got, "record-undecodable"); n != 1 {
+					t.Errorf("%d findings in\n%s", n, got)
+				}
+			})
+		}
+	}
+}
+
+func TestASurveyOfWindowsLoadsTheWholeLog(t *testing.T) {
+	noKey := exchanged(0, batchtest.NewBatch(0, zoo.At, batchtest.Record{Value: []byte{0}}))
+	onlyTheEnd := surveyed(Survey{Within: func(*logdir.Partition) offsets.Spans { return nil }})
+	expect(t, "the first segment", "p|p|p|p|p", "record-undecodable 0.log [0-0] ×1|record-undecodable 4.log [4-4] ×1",
+		inDir("__transaction_state-0"), noKey, cleanShutdown, onlyTheEnd)
+}
+
+func TestUnknownRecordsAreNoDamage(t *testing.T) {
+	at := func(offset int64, key, value []byte) step {
+		return exchanged(offset, batchtest.NewBatch(offset, zoo.At, batchtest.Record{Key: key, Value: value}))
+	}
+	groups := inDir("__consumer_offsets-0")
+	expect(t, "a type of a coordinator", "p", noAlarm, groups, at(0, []byte("\x00\x63key"), []byte{0}))
+	expect(t, "a version of a coordinator", "p", noAlarm, groups, at(0, []byte("\x00\x02\x00\x01g"), []byte{0, 99}))
+
+	feature := func(name string, level int16) step {
+		data, _ := cluster.AppendRecords(nil, 0, 0, zoo.At, []cluster.Record{cluster.FeatureRecord(name, level)})
+		return exchanged(0, batchtest.Raw(data))
+	}
+	const warning = "warning record-undecodable"
+	unknown, apache := at(1, nil, []byte{1, 99, 0, 0}), feature("metadata.version", 21)
+	expect(t, "a type of Apache Kafka's metadata", "pp", warning+"|!error record-", metadataLog, apache, unknown)
+	expect(t, "in fixtures", "pp", warning, metadataLog, apache, unknown, asFixture)
+	expect(t, "a survey has it among its doubts", "pp", "!record-undecodable", metadataLog, apache, unknown, fully)
+	expect(t, "of a vendor", "pp", "!record-undecodable", metadataLog, feature("confluent.metadata.version", 21), unknown)
+	expect(t, "of a newer release", "pp", "!record-undecodable", metadataLog, feature("metadata.version", 999), unknown)
+}
+
+func TestANodeDecodesOnlyWhatItsSnapshotLacks(t *testing.T) {
+	incomplete := exchanged(0, batchtest.NewBatch(0, zoo.At, batchtest.Record{Value: []byte{1, 2, 0, 9}}))
+	snapshot := withFile("00000000000000000001-0000000000.checkpoint", cluster.AppendCheckpoint(nil, 0, zoo.At, nil))
+	expect(t, "before the snapshot", "p", "!record-undecodable", metadataLog, incomplete, snapshot, naming("0.log"))
+}
+
+func TestANamedSnapshotIsDecoded(t *testing.T) {
+	header := batchtest.ControlBatch(0, zoo.At, batchtest.ControlRecord(batchtest.ControlSnapshotHeader, batchtest.SnapshotHeader(zoo.At)))
+	incomplete := batchtest.NewBatch(1, zoo.At, batchtest.Record{Value: []byte{1, 2, 0, 9}})
+	expect(t, "an incomplete record", "", "error record-undecodable", metadataLog,
+		withFile(firstCheckpoint, incomplete.Append(header.Encode())), naming(firstCheckpoint))
+}
