@@ -83,7 +83,7 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	predictsLoad := o.At == typed.Newest && !hasSingleFiles
 	im := newImage()
 	im.historyOf = o.History
-	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, topiclog.Visitor{
+	visitor := topiclog.Visitor{
 		End:  im.endLog,
 		File: func(e logdir.Entry) { im.coordinator.path = filepath.Dir(e.Path) },
 		Finding: func(f finding.Finding) {
@@ -105,7 +105,11 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 				im.endTransaction(b, c)
 			}
 		},
-	})
+	}
+	if o.At == typed.Newest && o.History == "" {
+		visitor = withoutReplaced(visitor)
+	}
+	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, visitor)
 	if errors.Is(readErr, topiclog.ErrManyPartitions) {
 		return nil, readErr
 	}

@@ -29,6 +29,8 @@ type Visitor struct {
 	Control func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control)
 	Finding func(f finding.Finding)
 	End     func() // called at the end of each partition's log; only by Replay
+	// Undecoded sees each record before it is decoded. If it returns true, it has taken the record, and Record isn't called.
+	Undecoded func(t topics.Topic, b *recordbatch.Batch, r *recordbatch.Record) (taken bool)
 }
 
 // All is the value of Last to read everything.
@@ -138,6 +140,9 @@ func (r *Reader) records(file string, b *recordbatch.Batch) {
 }
 
 func (r *Reader) data(file string, b *recordbatch.Batch, record *recordbatch.Record) {
+	if r.Undecoded != nil && r.Undecoded(r.Topic, b, record) {
+		return
+	}
 	d := r.contents.Decode(r.Topic, record)
 	if d.Damaged() {
 		r.finding(d.Finding(file, b))

@@ -55,6 +55,12 @@ func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed,
 				v.Record(r)
 			}
 		}
+		if v.Undecoded != nil {
+			reader.Undecoded = func(t topics.Topic, b *recordbatch.Batch, r *recordbatch.Record) bool {
+				done.LastOffset = r.Offset
+				return v.Undecoded(t, b, r)
+			}
+		}
 		reader.Control = func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control) {
 			done.LastOffset = r.Offset
 			if v.Control != nil {
