@@ -21,3 +21,14 @@ func (c *Cluster) UnknownRecords() *finding.Finding {
 	message := fmt.Sprintf("%s has %s that Apache Kafka can't read", c.Path, text.Count(c.Skipped, "record"))
 	return new(newMismatch(finding.Warning, finding.RecordUndecodable, c.Path, brokerDoesNotStart, message))
 }
+
+// reportUnknownMetadataRecords adds that warning for the metadata log in this log dir.
+func (f *startupCheck) reportUnknownMetadataRecords() {
+	own := f.ownMetadataLog()
+	if own == nil {
+		return
+	}
+	if unknown := own.UnknownRecords(); unknown != nil {
+		f.Unverified = append(f.Unverified, *unknown)
+	}
+}
