@@ -12,7 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/salvage/rescue"
+	"github.com/kafsck/kafsck/internal/salvage/standalone"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -60,8 +60,8 @@ func (r *run) writeEpochsAndTopicID() error {
 		return nil // with ZooKeeper, the partition that the result replaces may have no id
 	}
 	name, _ := logdir.ParsePartitionDir(r.job.Name)
-	// rescue.TopicID derives an id from the topic's name, so that all its partitions get the same one.
-	metadata := statefile.PartitionMetadata{TopicID: cmp.Or(id, rescue.TopicID(name.Topic))}
+	// standalone.TopicID derives an id from the topic's name, so that all its partitions get the same one.
+	metadata := statefile.PartitionMetadata{TopicID: cmp.Or(id, standalone.TopicID(name.Topic))}
 	return r.writer.file(logdir.KindPartitionMetadata.String(), statefile.AppendPartitionMetadata(nil, metadata))
 }
 

@@ -1,4 +1,4 @@
-// Package rescue turns a directory of salvaged partitions into a log dir on which
+// Package standalone turns a directory of salvaged partitions into a log dir on which
 // an unmodified Kafka starts. It is a separate node, broker and controller in one,
 // that listens on the loopback address and deletes nothing. Any client can read the
 // records there, and Kafka's own tools can copy them into another cluster.
@@ -12,4 +12,4 @@
 //     needn't do it again
 //   - log-start-offset-checkpoint: what DeleteRecords has deleted stays hidden
 //   - server.properties, mirror.properties, README.txt
-package rescue
+package standalone
