@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/hex"
 	"errors"
 	"os"
@@ -14,50 +13,12 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/standin"
 	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/ui"
 )
 
-// asOnTerminal is an environment variable with which the kafsck of these tests lays out its output for a terminal.
-const asOnTerminal = "KAFSCK_TEST_TERMINAL"
-
-// clockShift is an environment variable with the duration by which the clock of that kafsck is ahead of the system's.
-const clockShift = "KAFSCK_TEST_CLOCK_SHIFT"
-
-func TestMain(m *testing.M) {
-	testscript.Main(withFixtures{m}, map[string]func(){
-		"kafsck": func() {
-			args := os.Args[1:]
-			streams := cmd.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}
-			if os.Getenv(asOnTerminal) != "" {
-				args = append(args, "--progress=never") // the bar depends on timing
-				streams.Out = ui.Screen{Writer: os.Stdout, Columns: 80, Rows: 24}
-				streams.Err = ui.Screen{Writer: os.Stderr, Columns: 80, Rows: 24}
-			}
-			shift, err := time.ParseDuration(os.Getenv(clockShift))
-			if err != nil {
-				panic(err)
-			}
-			os.Exit(cmd.Run(clock.WithoutSleep(clock.Shifted(context.Background(), shift)), args, streams))
-		},
-	})
-}
-
-// withFixtures runs the tests through fixture.Run. That also turns off Go's test cache, which can't know which files the
-// kafsck of a script has read.
-type withFixtures struct{ *testing.M }
-
-// Run also sets the clock of kafsck to the day of the example.
-func (m withFixtures) Run() int {
-	now, err := fixture.TimeAfterCapture("testdata/example")
-	if err = errors.Join(err, os.Setenv(clockShift, time.Until(now).String())); err != nil {
-		panic(err)
-	}
-	return fixture.Run(m.M)
-}
+func TestMain(m *testing.M) { standin.Main(m) }
 
 // TestScripts runs testdata/script/*.txtar, the specification of the command
 // line.
@@ -91,7 +52,7 @@ func TestScripts(t *testing.T) {
 
 // setUpScript passes the clock on to a script, which begins with an empty environment.
 func setUpScript(env *testscript.Env) error {
-	env.Setenv(clockShift, os.Getenv(clockShift))
+	env.Setenv(standin.ClockShift, os.Getenv(standin.ClockShift))
 	env.Setenv("GOGC", "400") // most commands then end before their first garbage collection
 	return nil
 }
@@ -150,7 +111,7 @@ func incidentCmd(ts *testscript.TestScript, neg bool, args []string) {
 func setClockAfter(ts *testscript.TestScript, capture string) {
 	now, err := fixture.TimeAfterCapture(ts.MkAbs(capture))
 	ts.Check(err)
-	ts.Setenv(clockShift, time.Until(now).String())
+	ts.Setenv(standin.ClockShift, time.Until(now).String())
 }
 
 // later DAYS advances the clock of kafsck, for example so that retention is due.
@@ -160,10 +121,10 @@ func later(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	days, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	shift, err := time.ParseDuration(ts.Getenv(clockShift))
+	shift, err := time.ParseDuration(ts.Getenv(standin.ClockShift))
 	ts.Check(err)
 	shift += time.Duration(days) * 24 * time.Hour
-	ts.Setenv(clockShift, shift.String())
+	ts.Setenv(standin.ClockShift, shift.String())
 }
 
 // backdate DIR moves the times of all files of a capture by the same amount, so that the newest is a day old. The files

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package pages
 
 import (
 	"flag"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/manual"
+	"github.com/kafsck/kafsck/internal/dev/standin"
 )
 
 var writePages = flag.Bool("write-pages", false, "put the real output into the console blocks of the pages")
@@ -80,7 +81,7 @@ func TestWalkThroughs(t *testing.T) {
 				t.Fatal(err)
 			}
 		} else if diff := cmp.Diff(shown, printed.String()); diff != "" {
-			t.Errorf("%s (-shown +printed); run go test . -run WalkThroughs -write-pages:\n%s", page, diff)
+			t.Errorf("%s (-shown +printed); run go test ./internal/dev/pages -run WalkThroughs -write-pages:\n%s", page, diff)
 		}
 	}
 }
@@ -255,7 +256,7 @@ func transcript(t *testing.T, dir, block string, onTerminal bool) string {
 		shell := exec.CommandContext(t.Context(), "sh", "-c", strings.ReplaceAll(command, shownBackupTime, ".bak-*Z"))
 		shell.Dir = dir
 		if piped := strings.Contains(command, " | "); onTerminal && !piped {
-			shell.Env = append(os.Environ(), asOnTerminal+"=1", "NO_COLOR=1")
+			shell.Env = append(os.Environ(), standin.AsOnTerminal+"=1", "NO_COLOR=1")
 		}
 		out, err := shell.CombinedOutput()
 		if err != nil && shell.ProcessState.ExitCode() != 3 {

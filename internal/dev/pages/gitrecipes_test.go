@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package pages
 
 import (
 	"os/exec"
@@ -28,7 +28,7 @@ func TestGitDiffShowsBatchesWithBothRecipes(t *testing.T) {
 		}
 	}
 	lines = append(lines, "printf XXXX | dd of=testdata/segments/orders.log bs=1 seek=17 conv=notrunc", "git diff")
-	out, err := shellIn(t, repository, strings.Join(lines, "\n"))
+	out, err := manual.RunStep(t, repository, strings.Join(lines, "\n"))
 	if err != nil || !strings.Contains(out, "\n+baseOffset: 900 ") {
 		t.Errorf("git diff doesn't show the batch whose checksum has changed: %v\n%s", err, out)
 	}
