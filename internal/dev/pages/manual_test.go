@@ -122,6 +122,18 @@ func TestContentsListEveryPage(t *testing.T) {
 	}
 }
 
+func TestEveryInstallationIsStatic(t *testing.T) {
+	builds := regexp.MustCompile(`((?:\w+=\w+ )*)go (?:install|build) \S+`).FindAllStringSubmatch(manual.Read(t, "docs/install.md"), -1)
+	if len(builds) == 0 {
+		t.Error("the page builds nothing")
+	}
+	for _, build := range builds {
+		if !strings.Contains(build[1], "CGO_ENABLED=0") {
+			t.Errorf("%s may link the C library", build[0])
+		}
+	}
+}
+
 // linkToDesignNote matches a link to a page for maintainers.
 var linkToDesignNote = regexp.MustCompile(`\]\([^)]*\bdev/[^)]*\)`)
 
