@@ -16,8 +16,8 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// garbageOnce matches the headline of log-garbage if it has only one place.
-var garbageOnce = regexp.MustCompile(`(?m)^error log-garbage: [^(\n]*$`)
+// garbageOnce matches the entry of log-garbage, or the headline of its block if that has only one place.
+var garbageOnce = regexp.MustCompile(`(?m)^error (log-garbage: [^(\n]*|.*  log-garbage)$`)
 
 // fixturesTree makes sound partitions and log dirs in random places below top, and returns
 // all directories.
@@ -56,10 +56,10 @@ func TestNothingBelowAPathIsPassedOver(t *testing.T) {
 		}
 		var out bytes.Buffer
 		code := Run(t.Context(), []string{"sanity-check", "--quiet", "--fail-on", "warning", top}, Streams{Out: &out, Err: &out})
-		if code == 0 || !regexp.MustCompile(regexp.QuoteMeta(file)+"[,\n]").MatchString(out.String()) || strings.Contains(out.String(), "healthy") {
+		if code == 0 || !regexp.MustCompile(regexp.QuoteMeta(file)+"(,|\n|  )").MatchString(out.String()) || strings.Contains(out.String(), "healthy") {
 			t.Errorf("seed %d, %s: exit %d:\n%s", seed, file, code, &out)
 		}
-		if seed%5 == 0 && !garbageOnce.MatchString(out.String()) {
+		if seed%5 == 0 && len(garbageOnce.FindAllString(out.String(), -1)) != 1 {
 			t.Errorf("seed %d: %s isn't checked once:\n%s", seed, file, &out)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui/diagnostic"
 )
 
@@ -49,12 +50,12 @@ func (p *Printer) countRows(written []byte) {
 // that of an index, which may only follow from it.
 func (p *Printer) repeatWorstFault() {
 	const rowsOfAdvice = 8
-	faults := slices.DeleteFunc(slices.Clone(p.faults), func(f *finding.Finding) bool { return f.Severity == finding.Info })
-	if len(faults) == 0 || p.rowsSinceFault+rowsOfAdvice < p.height {
+	problems := slices.DeleteFunc(slices.Clone(p.faults), func(f *finding.Finding) bool { return f.Severity == finding.Info })
+	if len(problems) == 0 || p.rowsSinceFault+rowsOfAdvice < p.height {
 		return
 	}
-	worst := slices.MinFunc(faults, func(a, b *finding.Finding) int {
-		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(!IsIndexFault(a), !IsIndexFault(b)))
+	worst := slices.MinFunc(problems, func(a, b *finding.Finding) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(!faults.OfIndex(a), !faults.OfIndex(b)))
 	})
 	if p.Format == Table { // a whole block would push the table off the screen
 		place := finding.ShownPath(worst)
@@ -65,13 +66,13 @@ func (p *Printer) repeatWorstFault() {
 		return
 	}
 	var repeated []finding.Finding
-	for _, f := range faults {
-		if f == worst || IsIndexFault(worst) && f.File == worst.File { // the faults of an index share one block
+	for _, f := range problems {
+		if f == worst || faults.OfIndex(worst) && f.File == worst.File { // the faults of an index share one block
 			repeated = append(repeated, *f)
 		}
 	}
 	p.showBlocks(repeated)
-	if len(faults) > len(repeated) {
+	if len(problems) > len(repeated) {
 		p.Note("there are more problems above; kafsck sanity-check lists all of them")
 	}
 }

@@ -3,7 +3,6 @@ package diagnostic
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
@@ -28,11 +27,8 @@ type Layout struct {
 	InFull bool
 	// MostPlaces limits the number of those other places; 0 means no limit.
 	MostPlaces int
-	// InFullFlag is the flag that sets InFull. A block that leaves out places names it.
+	// InFullFlag is the flag or the command that lists everything. It is named where places or entries are left out.
 	InFullFlag string
-	// RowsOfFirstBlock makes the first block leave out further places until it has no more lines than this. It always
-	// describes its worst finding. With 0 or InFull, there is no limit.
-	RowsOfFirstBlock int
 }
 
 // mostInFull is the number of findings up to which a block describes all of them.
@@ -61,48 +57,26 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	}
 	blocks := make([][]string, len(headings))
 	for i, h := range headings {
-		mostRows := math.MaxInt
-		if i == 0 && l.RowsOfFirstBlock > 0 && !l.InFull {
-			mostRows = l.RowsOfFirstBlock
-		}
-		blocks[i] = l.fittedBlock(h, members[h], mostRows)
+		blocks[i] = l.fittedBlock(h, members[h])
 	}
 	return blocks
 }
 
 func newAndWorstFirst(a, b *finding.Finding) int {
 	isNewProblem := func(f *finding.Finding) bool { return f.Severity > finding.Info && !f.Detail.Baseline }
-	return cmp.Or(
-		order.TrueFirst(isNewProblem(a), isNewProblem(b)),
-		cmp.Compare(b.Severity, a.Severity),
-		order.TrueFirst(affectsLiveRecords(a), affectsLiveRecords(b)),
-		order.TrueFirst(!a.Detail.MisleadsNobody, !b.Detail.MisleadsNobody),
-		triage.WorstFirst(a, b),
-	)
+	return cmp.Or(order.TrueFirst(isNewProblem(a), isNewProblem(b)), faults.MostHarmfulFirst(a, b))
 }
 
-// affectsLiveRecords is false for damage before the log start offset, unless it makes a recovery remove intact records.
-func affectsLiveRecords(f *finding.Finding) bool {
-	return !f.Detail.BeforeLogStart || f.Detail.LostRecords != nil && *f.Detail.LostRecords > 0
-}
-
-// fittedBlock returns the fullest form of a block that has at most mostRows lines, or else the shortest.
-func (l Layout) fittedBlock(h heading, findings []*finding.Finding, mostRows int) []string {
+// fittedBlock describes all findings if they are few, and otherwise only the first.
+func (l Layout) fittedBlock(h heading, findings []*finding.Finding) []string {
 	if len(findings) <= mostInFull || l.InFull {
-		if lines := l.block(h, findings, len(findings), 0); len(lines) <= mostRows {
-			return lines
-		}
+		return l.block(h, findings, len(findings), 0)
 	}
 	places := len(findings) - 1
 	if l.MostPlaces > 0 && places > l.MostPlaces+1 { // a count in place of a single line would save nothing
 		places = l.MostPlaces
 	}
-	lines := l.block(h, findings, 1, places)
-	for places > 0 && len(lines) > mostRows {
-		places--
-		lines = l.block(h, findings, 1, places)
-	}
-	return lines
+	return l.block(h, findings, 1, places)
 }
 
 // block describes some findings, gives only the places of the next ones, and counts the rest.
@@ -169,11 +143,13 @@ func Title(f *finding.Finding) string {
 	return explanation.Title
 }
 
+// messageOf leaves out the path or the name with which the errors of the operating system begin, because the place has it.
+func messageOf(f *finding.Finding) string {
+	return strings.TrimPrefix(strings.TrimPrefix(f.Message, f.File+": "), filepath.Base(f.File)+": ")
+}
+
 func (l Layout) description(f *finding.Finding) []string {
-	// The errors of the operating system begin with the path or the name, which the place already has.
-	found := strings.TrimPrefix(f.Message, f.File+": ")
-	found = strings.TrimPrefix(found, filepath.Base(f.File)+": ")
-	lines := slices.Concat(l.place("place", f), l.sentence("found", found), l.sentence("effect", f.Broker))
+	lines := slices.Concat(l.place("place", f), l.sentence("found", messageOf(f)), l.sentence("effect", f.Broker))
 	if resume := Resumption(f); resume != "" {
 		lines = append(lines, l.sentence("resume", resume)...)
 	}

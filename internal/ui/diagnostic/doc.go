@@ -9,5 +9,11 @@
 //
 // A block is such a headline with the lines below it. Findings with the same headline and the same kind of effect share
 // a block. A block gives no advice, because the right step depends on all findings together, and package triage chooses it.
+// If there are several faults, each gets a shorter entry instead:
+//
+//	error   orders-0/00000000000000000450.log                     batch-crc-mismatch
+//	        a batch's checksum is wrong (offsets 477–481)
+//	        effect: …
+//
 // A picture is one line that shows the segments of a partition to scale, and where they are damaged.
 package diagnostic

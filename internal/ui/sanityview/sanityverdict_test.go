@@ -3,20 +3,34 @@ package sanityview
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/sanity"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 )
 
-func TestCountsSayWhatNotesWouldList(t *testing.T) {
-	for want, shown := range map[string]shownFindings{
-		"0 errors":            {},
-		"1 error, 2 warnings": {checked: sanity.Summary{Errors: 1, Warnings: 2}},
-		"0 errors, 1 note (--notes lists it)": {
-			checked: sanity.Summary{Infos: 1}, separate: sanity.Summary{Infos: 1}, offeredFlag: "--notes",
-		},
-		"1 error, 1 note (--notes lists all 4 findings)": {
-			checked: sanity.Summary{Errors: 1, Infos: 1}, separate: sanity.Summary{Errors: 3, Infos: 1}, offeredFlag: "--notes",
-		},
+func TestCountsAddUpToTheFindings(t *testing.T) {
+	const e, w, n = finding.Error, finding.Warning, finding.Info
+	of := func(severities ...finding.Severity) (fault faults.Fault) {
+		for _, severity := range severities {
+			fault = append(fault, &finding.Finding{Code: finding.IndexSize, Severity: severity})
+		}
+		return fault
+	}
+	known := func(fault faults.Fault) faults.Fault {
+		fault.Lead().Detail.Baseline = true
+		return fault
+	}
+	for want, list := range map[string][]faults.Fault{
+		"0 errors":                             nil,
+		"1 error, 2 warnings":                  {of(e), of(w), of(w)},
+		"1 error with 3 findings, 1 note":      {of(e, e, w), of(n)},
+		"0 errors, 2 warnings with 3 findings": {of(w, w), of(w)},
+		"0 new errors, 1 known error":          {known(of(e, e))},
+		"1 new error, 1 new warning, 1 known error, 1 known warning": {of(e), of(w), known(of(e)), known(of(w))},
 	} {
+		var shown shownFindings
+		for _, fault := range list {
+			shown.add(fault)
+		}
 		if got := shown.counts(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -1,0 +1,100 @@
+package diagnostic
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/ui/paint"
+)
+
+func TestAnEntryIsShortenedBeforeItIsLeftOut(t *testing.T) {
+	crc := badBatch("a-0/0.log", 0, 5)
+	crc.Detail.LostRecords = new(int64(70))
+	crc.Detail.ContinueOffset = new(int64(15))
+	torn, missing := badBatch("b-0/0.log", 200, 2), badBatch("b-0/0.log", 200, 3)
+	torn.Code, missing.Code = finding.LogTornTail, finding.RecordsMissing
+	findings := []*finding.Finding{missing, torn, crc}
+	for _, file := range []string{"c-0/0.index", "d-0/0.index"} {
+		f := finding.At(finding.IndexEntriesMissing, file)
+		f.SetEffects(finding.Effect{Harm: finding.SlowFetches, Text: "each fetch scans the log"})
+		findings = append(findings, &f)
+	}
+	want := []string{
+		"error   a-0/0.log                                             batch-crc-mismatch",
+		"        a batch's checksum is wrong (offsets 10–14)",
+		"        effect: consumers stop here",
+		"        resume: a consumer can continue at offset 15",
+		"error   b-0/0.log                                 records-missing, log-torn-tail",
+		"        the log ends inside a batch and records are missing (offsets 10–12)",
+		"warning c-0/0.index                                        index-entries-missing",
+		"warning d-0/0.index                                        index-entries-missing",
+		"        an .index has lost entries; effect: slow fetches",
+	}
+	if diff := cmp.Diff(want, Layout{Width: 80}.Entries(faults.Group(findings), len(want))); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestEveryFaultHasAnEntryOrIsCounted(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 35))
+	countedAsMore := regexp.MustCompile(`(\d+) more`)
+	for range 60 {
+		var findings []*finding.Finding
+		for i := range 2 + random.IntN(1+random.IntN(99)) {
+			path := filepath.Join("data", fmt.Sprintf("p-%d", i), "00000000000000000000.log")
+			f := finding.At(finding.Codes[random.IntN(len(finding.Codes))], path)
+			f.Offset = random.Int64N(3) - 1
+			f.LastOffset = f.Offset * random.Int64N(1000)
+			f.Message = "a message \x1b[2J"
+			findings = append(findings, &f)
+		}
+		list := faults.Group(findings)
+		mostRows := 15 + random.IntN(30)
+		layout := Layout{Width: 80, InFullFlag: "--notes"}
+		lines := layout.Entries(list, mostRows)
+		screen := strings.Join(lines, "\n")
+		shown := strings.Count(screen, "0.log")
+		for _, fault := range list[:shown] {
+			if partition := filepath.Base(filepath.Dir(fault.Lead().File)); !strings.Contains(screen, partition+string(filepath.Separator)) {
+				t.Fatalf("%s is left out for a more harmless fault:\n%s", partition, screen)
+			}
+		}
+		counted := 0
+		for _, match := range countedAsMore.FindAllStringSubmatch(strings.Join(strings.Fields(screen), " "), -1) {
+			n, _ := strconv.Atoi(match[1])
+			counted += n
+		}
+		if shown+counted != len(list) || len(lines) > mostRows {
+			t.Fatalf("%d faults in %d rows:\n%s", len(list), mostRows, screen)
+		}
+		layout.Palette = paint.Palette{Colours: true}
+		for i, coloured := range layout.Entries(list, mostRows) {
+			if text.Width(lines[i]) > 80 || strings.Contains(lines[i], "\x1b") || colourSequence.ReplaceAllString(coloured, "") != lines[i] {
+				t.Fatalf("%q, in colours %q", lines[i], coloured)
+			}
+		}
+		if inPipe := strings.Join(Layout{}.Entries(list, 0), "\n"); strings.Count(inPipe, "0.log") != len(list) {
+			t.Fatalf("a pipe doesn't get all %d faults:\n%s", len(list), inPipe)
+		}
+	}
+}
+
+func TestOnlyTheSharedDirectoryOfLongPathsIsLeftOut(t *testing.T) {
+	root := filepath.Join("var", "lib", strings.Repeat("kafka", 10))
+	first, second := filepath.Join("d1", "t-0", "0.log"), filepath.Join("d2", "t-0", "0.log")
+	list := faults.Group([]*finding.Finding{badBatch(filepath.Join(root, first), 0, 1), badBatch(filepath.Join(root, second), 0, 1)})
+	screen := strings.Join(Layout{Width: 80}.Entries(list, 20), "\n")
+	if !strings.Contains(screen, filepath.Join("…", first)) || !strings.Contains(screen, filepath.Join("…", second)) {
+		t.Errorf("got\n%s", screen)
+	}
+}

@@ -1,0 +1,191 @@
+package diagnostic
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/ui/paint"
+)
+
+// entryIndent is as wide as "warning" and a space.
+const entryIndent = "        "
+
+// entryLines lays out the faults, of which the first ones are described with their whole effect. Faults with the same
+// description follow each other, and share it.
+func (l Layout) entryLines(list []faults.Fault, withEffect int) (lines []string) {
+	var descriptions []string
+	headlines := map[string][]string{}
+	omitted := l.omittedDirectory(list)
+	for i, fault := range list {
+		sentences := []string{inBrief(fault)}
+		if i < withEffect {
+			sentences = withWholeEffect(fault)
+		}
+		description := l.indented(sentences)
+		if headlines[description] == nil {
+			descriptions = append(descriptions, description)
+		}
+		headlines[description] = append(headlines[description], l.entryHeadline(fault, omitted)...)
+	}
+	for _, description := range descriptions {
+		lines = append(lines, headlines[description]...)
+		lines = append(lines, strings.Split(description, "\n")...)
+	}
+	return lines
+}
+
+func (l Layout) indented(sentences []string) string {
+	var lines []string
+	for _, sentence := range sentences {
+		lines = append(lines, text.Wrap(entryIndent, entryIndent+"  ", text.Quote(sentence), l.Width)...)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// omittedDirectory returns the directory above the partitions that all paths begin with, if a headline is too wide with
+// it. Otherwise it returns "".
+func (l Layout) omittedDirectory(list []faults.Fault) string {
+	isTooWide := func(f faults.Fault) bool { return len(l.entryHeadline(f, "")) > 1 }
+	if !slices.ContainsFunc(list, isTooWide) {
+		return ""
+	}
+	dir := filepath.Dir(filepath.Dir(list[0].Lead().File))
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		prefix := dir + string(filepath.Separator)
+		if !slices.ContainsFunc(list, func(f faults.Fault) bool { return !strings.HasPrefix(f.Lead().File, prefix) }) {
+			return dir
+		}
+	}
+	return ""
+}
+
+// entryHeadline returns the severity, the path and the codes of a fault. On a terminal, the codes are at the right edge. If
+// there is no room for them, only the first one is shown, if necessary on a line of its own.
+func (l Layout) entryHeadline(fault faults.Fault, omitted string) []string {
+	const gap = 2
+	lead := fault.Lead()
+	word, style := SeverityWord(lead.Code, fault.Severity())
+	path := finding.ShownPath(lead)
+	if omitted != "" {
+		path = "…" + strings.TrimPrefix(path, omitted)
+	}
+	path = strings.Repeat(" ", max(1, len(entryIndent)-len(word))) + text.Quote(path)
+	start := l.Palette.Paint(style, word) + path
+	codes := strings.Join(distinct(fault, func(f *finding.Finding) string { return string(f.Code) }), ", ")
+	if l.Width == 0 {
+		return []string{start + strings.Repeat(" ", gap) + l.Palette.Paint(paint.Bold, codes)}
+	}
+	free := l.Width - text.Width(word+path)
+	if len(codes)+gap > free {
+		codes = string(lead.Code)
+	}
+	rightAligned := func(columns int) string {
+		return strings.Repeat(" ", max(0, columns-len(codes))) + l.Palette.Paint(paint.Bold, codes)
+	}
+	if len(codes)+gap > free {
+		return []string{start, rightAligned(l.Width)}
+	}
+	return []string{start + rightAligned(free)}
+}
+
+func distinct(findings []*finding.Finding, describe func(*finding.Finding) string) (words []string) {
+	for _, f := range findings {
+		if word := describe(f); !slices.Contains(words, word) {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// described returns the findings that an entry describes. For a log, it leaves out the indexes, and puts missing records last,
+// because they follow from the damage. For an index, one finding stands for all.
+func described(fault faults.Fault) []*finding.Finding {
+	inLog := slices.DeleteFunc(slices.Clone(fault), func(f *finding.Finding) bool { return !f.Code.Class().HarmsLog() })
+	if len(inLog) == 0 {
+		return fault[:1]
+	}
+	slices.SortStableFunc(inLog, func(a, b *finding.Finding) int {
+		return cmp.Or(order.TrueFirst(a.Code != finding.RecordsMissing, b.Code != finding.RecordsMissing), cmp.Compare(a.Position, b.Position))
+	})
+	return inLog
+}
+
+// whatIsWrong returns words such as "the log ends inside a batch and records are missing (offsets 11–15)".
+func whatIsWrong(fault faults.Fault) string {
+	findings := described(fault)
+	titles := text.List(distinct(findings, Title), "and")
+	if place := placeIn(findings); place != "" {
+		return titles + " (" + place + ")"
+	}
+	return titles
+}
+
+// placeIn returns the offsets that some findings of one file cover, or else where the first one begins in a log.
+func placeIn(findings []*finding.Finding) string {
+	if faults.OfIndex(findings[0]) { // the effect names the offsets
+		return ""
+	}
+	withOffsets := slices.DeleteFunc(slices.Clone(findings), func(f *finding.Finding) bool { return f.Offset < 0 })
+	switch {
+	case len(withOffsets) > 0:
+	case findings[0].Code.Area() == finding.AreaLog:
+		return entriesOrPosition(findings[0])
+	default:
+		return ""
+	}
+	whole := *withOffsets[0]
+	for _, f := range withOffsets {
+		whole.Offset = min(whole.Offset, f.Offset)
+		whole.LastOffset = max(whole.LastOffset, f.Offset, f.LastOffset)
+	}
+	return affectedOffsets(&whole)
+}
+
+// inBrief describes a fault in one sentence, which only has the worst part of its effect.
+func inBrief(fault faults.Fault) string {
+	lead := fault.Lead()
+	switch deleted := faults.RecoveryDeletes(lead); {
+	case deleted > 0:
+		return whatIsWrong(fault) + "; recovery would delete " + text.Count(deleted, "intact record") + " too"
+	case len(lead.Detail.Harms) > 0:
+		return whatIsWrong(fault) + "; effect: " + lead.Detail.Harms[0].Label()
+	case lead.Detail.BeforeLogStart:
+		return whatIsWrong(fault) + ", before the log start offset"
+	case lead.Detail.LostBatches != nil:
+		return whatIsWrong(fault) + "; recovery cuts it off"
+	case faults.IsAboutOtherFile(lead) && lead.Broker != "":
+		return whatIsWrong(fault) + "; effect: " + lead.Broker
+	}
+	return whatIsWrong(fault)
+}
+
+// withWholeEffect describes a fault in several sentences. The message about a log or an index is left out, because it only
+// has details such as a checksum. For any other file, it says what is wrong there.
+func withWholeEffect(fault faults.Fault) []string {
+	lead := fault.Lead()
+	sentences := []string{whatIsWrong(fault)}
+	if area := lead.Code.Area(); area != finding.AreaLog && area != finding.AreaIndex && lead.Message != "" {
+		sentences[0] += ": " + messageOf(lead)
+	}
+	for _, effect := range distinct(described(fault), func(f *finding.Finding) string { return f.Broker }) {
+		if effect != "" {
+			sentences = append(sentences, "effect: "+effect)
+		}
+	}
+	last := lead // only the last damaged bytes are followed by intact batches
+	for _, f := range described(fault) {
+		if f.EndPosition > last.EndPosition {
+			last = f
+		}
+	}
+	if resume := Resumption(last); resume != "" {
+		sentences = append(sentences, "resume: "+resume)
+	}
+	return sentences
+}
