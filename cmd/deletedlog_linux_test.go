@@ -311,13 +311,13 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 		renamed string   // the new name of orders-1, whose files are then deleted
 		want    string   // "" if nothing is wrong with orders-1
 	}{
-		{name: "all files", deleted: []string{"orders-1/*"}, want: "orders-1 records-missing"},
-		{name: "the directory", deleted: []string{"orders-1"}, want: "orders-1 records-missing"},
-		{name: "a directory without a recovery point", deleted: []string{"orders-1", "recovery-point-*"}, want: "orders-1 records-missing"},
+		{name: "all files", deleted: []string{"orders-1/*"}, want: "orders-1 missing data"},
+		{name: "the directory", deleted: []string{"orders-1"}, want: "orders-1 missing data"},
+		{name: "a directory without a recovery point", deleted: []string{"orders-1", "recovery-point-*"}, want: "orders-1 missing data"},
 		{name: "a directory without a high watermark", deleted: []string{"orders-1", "replication-*"}, want: "last copy of 3 deleted logs"},
 		{name: "a directory that the broker has renamed", deleted: []string{"recovery-point-*"}, renamed: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
 		{name: "the metadata log", deleted: []string{"__cluster_metadata-0/*"}, want: "metadata-log-missing"},
-		{name: "a log whose offsets no file names", want: "orders-1 records-missing",
+		{name: "a log whose offsets no file names", want: "orders-1 missing data",
 			deleted: []string{newest + ".log", newest + ".timeindex", "orders-1/*300.snapshot", "re*-checkpoint"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -387,7 +387,7 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		want    []string
 	}{
 		{"a full copy of the newest log", func(e *runningExample) { replace(e, newest) }, 3, 10 * time.Second,
-			[]string{"orders-1 records-missing", "the newest log was replaced", rescue}},
+			[]string{"orders-1 missing data", "the newest log was replaced", rescue}},
 		{"a full copy beside a broker that hangs", func(e *runningExample) {
 			replace(e, newest)
 			e.Limit = 1
@@ -424,7 +424,7 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 			e.write(newest, "")
 		}, 3, 0, []string{rescue}},
 		{"the oldest segment", func(e *runningExample) { removeMatches(e.t, e.logDir, []string{"orders-1/00000000000000000000.*"}) }, 3, 0,
-			[]string{"orders-1 records-missing", rescue, "on purpose"}},
+			[]string{"orders-1 missing data", rescue, "on purpose"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -55,7 +55,7 @@ func TestInterruptedCheckPrintsWhatItFound(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "00000000000000000000.index"), bytes.Repeat([]byte{0x9b}, 43), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	allClear, found := regexp.MustCompile(`healthy|no damage|nothing to repair|start\? +yes`), regexp.MustCompile(`damaged; the check was interrupted(?s:.*)many-0 +index-`)
+	allClear, found := regexp.MustCompile(`healthy|no damage|nothing to repair|start\? +yes`), regexp.MustCompile(`damaged; the check was interrupted(?s:.*)many-0 +wrong \.index`)
 	for name, c := range map[string]struct {
 		construct func(*globalOptions) *cobra.Command
 		flags     []string

@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -152,22 +153,14 @@ func (l *lossyLog) run(args ...string) string {
 	return out.String()
 }
 
-// objects returns the problems of a command's JSON, and the counts of the lost and missing records in its summary.
-func (l *lossyLog) objects(args ...string) (problems []status.ProblemObject, losses []facts.RecordCount) {
+// losses returns the counts of the lost and missing records in the summary of a command's JSON.
+func (l *lossyLog) losses(args ...string) (losses []facts.RecordCount) {
 	for line := range strings.Lines(l.run(append(args, "--format=json")...)) {
-		var o struct {
-			Type                        string
-			LostRecords, MissingRecords []facts.RecordCount
-		}
+		var o struct{ LostRecords, MissingRecords []facts.RecordCount }
 		l.Must(json.Unmarshal([]byte(line), &o))
 		losses = slices.Concat(losses, o.LostRecords, o.MissingRecords)
-		if o.Type == "problem" {
-			var p status.ProblemObject
-			l.Must(json.Unmarshal([]byte(line), &p))
-			problems = append(problems, p)
-		}
 	}
-	return problems, losses
+	return losses
 }
 
 func (l *lossyLog) checkTrue(c facts.RecordCount, truth int) {
@@ -181,12 +174,10 @@ func (l *lossyLog) checkTrue(c facts.RecordCount, truth int) {
 	}
 }
 
-// checkStartupLoss allows for a count with or without the damaged records that startup removes along with the intact ones.
-func (l *lossyLog) checkStartupLoss(c facts.RecordCount, from int64) {
-	removed := slices.DeleteFunc(slices.Clone(l.live), func(offset int64) bool { return offset < from })
-	all := len(removed)
-	intact := len(slices.DeleteFunc(removed, func(offset int64) bool { return slices.Contains(l.destroyed, offset) }))
-	l.checkTrue(c, min(max(int(c.Records), intact), all))
+// lostAtStartup counts the records that consumers don't get after a startup which truncates the log at an offset.
+func (l *lossyLog) lostAtStartup(logEnd int64) int {
+	survives := func(offset int64) bool { return offset < logEnd && !slices.Contains(l.destroyed, offset) }
+	return len(slices.DeleteFunc(slices.Clone(l.live), survives))
 }
 
 // checkSays fails if a screen has another count after some words.
@@ -209,46 +200,33 @@ func sumOfCounts(counts []facts.RecordCount) (total facts.RecordCount) {
 
 func (l *lossyLog) checkCounts() {
 	screen := l.run("status", "--all")
-	plan := l.run("repair")
-	l.Log(screen, plan)
-	problems, counts := l.objects("status")
-	if _, ofPlan := l.objects("repair"); !slices.Equal(counts, ofPlan) {
+	l.Log(screen, l.run("repair"))
+	counts := l.losses("status")
+	if ofPlan := l.losses("repair"); !slices.Equal(counts, ofPlan) {
 		l.Errorf("status has %+v, and the plan %+v", counts, ofPlan)
-	}
-	for _, c := range counts {
-		if !strings.Contains(screen, " "+c.Text()) || !strings.Contains(plan, " "+c.Text()) {
-			l.Errorf("a screen lacks %s", c.Text())
-		}
 	}
 	total := sumOfCounts(counts)
 	l.checkTrue(total, len(l.destroyed))
 	l.checkSays(screen, "(?:has lost|lacks)", total)
-	l.checkSays(screen+plan, "  (?:lost|missing)", counts...)
-	for _, p := range problems {
-		if p.RecordsAtStake() > 0 {
-			l.checkRow(screen, &p, total)
-		}
+	tables := agreedTables(l.T, l.run)
+	if row := tables.damage.ByPlace()["orders-0"]; row != nil {
+		l.checkRow(screen, row, total, tables.logEnds["orders-0"])
+	} else if total.Records > 0 {
+		l.Error("the table lacks the loss")
 	}
-	if _, applied := l.objects("repair", "--apply", "--accept-loss=orders-0", "--keep-in", l.At("old")); sumOfCounts(applied) != total {
+	if applied := l.losses("repair", "--apply", "--accept-loss=orders-0", "--keep-in", l.At("old")); sumOfCounts(applied) != total {
 		l.Errorf("the plan has %+v, and its result %+v", counts, applied)
 	}
 }
 
-func (l *lossyLog) checkRow(screen string, p *status.ProblemObject, total facts.RecordCount) {
-	stake := p.Stake()
-	if !strings.Contains(screen, "  "+stake.Cell()+"  ") {
-		l.Errorf("the table lacks %s", stake.Cell())
+func (l *lossyLog) checkRow(screen string, row *status.DamageRow, total facts.RecordCount, logEnd int64) {
+	if after := row.AfterRepair.Count(); after != total && row.AfterRepair.Outcome != impact.CutsEnd {
+		l.Errorf("the table has %s, but the loss is %s", after.Text(), total.Text())
 	}
-	switch {
-	case p.Bytes > 0 && strings.Contains(screen, "orders-0 would lose"):
-		l.checkStartupLoss(stake, int64(p.FirstOffset))
-		l.checkSays(screen, "would lose", stake)
-	case stake == total:
-	case int64(p.LastOffset) < l.logStart: // the damage only costs what a later recovery would remove
-		l.checkStartupLoss(stake, l.logStart)
-	default:
-		l.Errorf("the table has %s, but the loss is %s", stake.Text(), total.Text())
+	if row.IfStarted.CostsRecords() {
+		l.checkTrue(row.IfStarted.Count(), l.lostAtStartup(logEnd))
 	}
+	l.checkSays(screen, "would lose", row.IfStarted.Count())
 }
 
 // The answer, the table, the plan, the result of the repair and their JSON have one count, which is exact or a true bound.

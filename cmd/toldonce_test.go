@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -170,7 +171,7 @@ func checkStatusNamesTheFindings(ctx context.Context, t *testing.T, partition st
 		if problem.Code == finding.RecordsMissing {
 			continue
 		}
-		if !slices.ContainsFunc(findings, isSame) || !strings.Contains(screen, " "+string(problem.Code)+":") {
+		if !slices.ContainsFunc(findings, isSame) || !regexp.MustCompile(" "+string(problem.Code)+"[:,\n]").MatchString(screen) {
 			t.Errorf("status names %s in %s, but sanity-check says:\n%s", problem.Code, problem.File, screen)
 		}
 	}
@@ -275,7 +276,7 @@ func TestAnEndThatStartupCutsOffIsToldOnce(t *testing.T) {
 		}
 	}
 	// Only the header of the damaged batch has the number of its records.
-	if !strings.Contains(screen, "up to 4 + unknown") {
+	if !strings.Contains(screen, "loses offsets 313-316*") {
 		t.Error(screen)
 	}
 }
@@ -372,7 +373,7 @@ func TestOnlyTheNewestSnapshotIsSaidToBeRepairedByStartup(t *testing.T) {
 			{"status", "startup repairs it"},
 			{"status", "fixes the listed problems"},
 			{"sanity-check", "normally repairs this"},
-			{"repair", "Kafka repairs txn-0"},
+			{"repair", "startup fixes it"},
 		} {
 			if screen := runOnScreen(ctx, promise.command, []string{"d1"}).all(); strings.Contains(screen, promise.text) != isNewest {
 				t.Errorf("snapshot %d, %q:\n%s", offset, promise.text, screen)

@@ -4,9 +4,11 @@ package facts
 // matter. The rest aren't listed, because most of them are symptoms, such as an index that points into a lost end.
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/order"
 )
 
 // ProblemsThatMatter returns the replica's worst problem, followed by the worst of each of these kinds that it hides:
@@ -67,4 +69,30 @@ func (r *Replica) WorstHarm() (harm finding.Harm, known bool) {
 		return "", known
 	}
 	return worst.Detail.Harms[0], true
+}
+
+// LastingFindings returns the findings of the problems that startup doesn't remove without a loss.
+func (r *Replica) LastingFindings() (findings []*finding.Finding) {
+	isListed := make(map[*finding.Finding]bool)
+	for i := range r.reported {
+		if p := &r.reported[i]; !p.Harmless && !isListed[p.Finding] {
+			isListed[p.Finding] = true
+			findings = append(findings, p.Finding)
+		}
+	}
+	return findings
+}
+
+// FaultLeftToStartup returns the code of the most important fault that startup removes. That needn't be a problem, because
+// a torn end is only a warning after a crash.
+func (r *Replica) FaultLeftToStartup() finding.Code {
+	if len(r.Findings) == 0 {
+		return ""
+	}
+	return slices.MinFunc(r.Findings, func(a, b *finding.Finding) int {
+		return cmp.Or(
+			order.TrueFirst(r.StartupRemovesDamage(a), r.StartupRemovesDamage(b)),
+			order.TrueFirst(a.Code.Class().HarmsLog(), b.Code.Class().HarmsLog()),
+			cmp.Compare(b.Severity, a.Severity))
+	}).Code
 }

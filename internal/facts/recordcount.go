@@ -39,11 +39,3 @@ func (c RecordCount) Text() string {
 	}
 	return records
 }
-
-// Cell words the count for a narrow column.
-func (c RecordCount) Cell() string {
-	if c.MayBeFewer && c.MayBeMore {
-		return "up to " + text.Number(c.Records) + " + unknown"
-	}
-	return c.Text()
-}

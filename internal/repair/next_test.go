@@ -36,8 +36,8 @@ func TestStatusSaysWhatTheRepairDoesForTheWorstProblem(t *testing.T) {
 		want  string
 	}{
 		"a step fixes it":               {plan: ofMetadata, worst: Remedy{Planned: true}, want: "fix the files"},
-		"it has a step and a decision":  {plan: ofIndex, worst: Remedy{Planned: true, WaitsFor: waiting}, want: "also has minor faults"},
-		"it has only a decision":        {plan: ofIndex, worst: stray, want: "first repair the other damage"},
+		"it has a step and a decision":  {plan: ofIndex, worst: Remedy{Planned: true, WaitsFor: waiting}, want: "first repair the damage that needs no decision"},
+		"it has only a decision":        {plan: ofIndex, worst: stray, want: "first repair the damage that needs no decision"},
 		"damaged metadata may cause it": {plan: ofMetadata, worst: stray, want: "repair the metadata log"},
 	} {
 		t.Run(name, func(t *testing.T) { repairtest.Mentions(t, c.plan.ApplyFor(&c.worst).Instruction, c.want, true) })

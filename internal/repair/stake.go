@@ -44,12 +44,18 @@ func boundsWithoutPlan(p *facts.Problem) facts.Bounds {
 	return facts.Bounds{MayBeMore: isCounted && p.LastOffset-p.FirstOffset+1 > p.Records}
 }
 
+// givenUpOffsets returns the offsets of each partition that the advised repair gives up.
+func (plan *Plan) givenUpOffsets() map[*planned.Partition]offsets.Spans {
+	givenUp := make(map[*planned.Partition]offsets.Spans)
+	for _, l := range plan.workWithAnswers().Losses {
+		givenUp[l.Of] = append(givenUp[l.Of], l.Span)
+	}
+	return givenUp
+}
+
 // lostOffsets returns the offsets of each partition that the plan gives up or asks about, or else those that no copy has.
 func (plan *Plan) lostOffsets() map[*planned.Partition]offsets.Spans {
-	lost := make(map[*planned.Partition]offsets.Spans)
-	for _, l := range plan.workWithAnswers().Losses {
-		lost[l.Of] = append(lost[l.Of], l.Span)
-	}
+	lost := plan.givenUpOffsets()
 	asked := make(map[*survey.Partition]offsets.Spans)
 	for _, d := range decision.OnePerLoss(plan.OpenDecisions()) {
 		asked[d.MissingFrom] = append(asked[d.MissingFrom], d.Missing...)
@@ -141,7 +147,9 @@ func atStake(p *survey.Partition, r *survey.Replica, problem *Remedy, lost facts
 		isIntact := !other.Damaged() && other.Missing == nil && !other.Distrusted() && other.Diverged() == nil
 		return other != r && isIntact && p.Verdict.Holes(&other.Copy) == nil && other.IntactEnd() >= r.HighestKnownEnd()
 	}
-	isRestoredByPlan := problem.Action == advice.ToRestore && problem.IsFixedByPlan()
+	// A batch that the plan corrects is as good as a copy, unless startup would delete records before that.
+	isCorrected := problem.Action == advice.ToSave && !problem.CountsStartupLoss()
+	isRestoredByPlan := problem.IsFixedByPlan() && (problem.Action == advice.ToRestore || isCorrected)
 	return damagedRecords{
 		hasIntactCopy:  isRestoredByPlan || slices.ContainsFunc(p.Replicas, hasAllIntact),
 		reported:       problem.Records,
@@ -164,7 +172,7 @@ type damagedRecords struct {
 	// hasHolder means that the advice takes the records from another broker, and leaderRuns that a running
 	// broker leads the partition or is in sync.
 	hasHolder, leaderRuns bool
-	// hasIntactCopy means that the plan restores the records from a backup, or that another copy has the whole log.
+	// hasIntactCopy means that the plan restores the records from a backup or corrects them, or that another copy has the whole log.
 	hasIntactCopy bool
 	// startupLoses means that the next startup removes intact records.
 	startupLoses bool

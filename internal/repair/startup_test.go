@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -18,16 +19,16 @@ func TestStartupCutsATornEndOfAnyReplica(t *testing.T) {
 	log := segmentFile(0, 0, ".log")
 	for name, c := range map[string]struct {
 		scene *scene
-		want  []bool
+		want  []impact.Outcome
 	}{
 		"an intact log":   {kraft(t, "ab"), nil},
-		"the only copy":   {kraft(t, "ab").tear(log), []bool{true}},
-		"another replica": {kraft(t, "ab", "ab").tear(log), []bool{true}},
-		"only an index":   {kraft(t, "ab").badIndex(0, 0), []bool{false}},
+		"the only copy":   {kraft(t, "ab").tear(log), []impact.Outcome{impact.CutsEnd}},
+		"another replica": {kraft(t, "ab", "ab").tear(log), []impact.Outcome{impact.CutsEnd}},
+		"only an index":   {kraft(t, "ab").badIndex(0, 0), []impact.Outcome{impact.Fixed}},
 	} {
-		var got []bool
+		var got []impact.Outcome
 		for _, r := range c.scene.plan().StartupRepairs() {
-			got = append(got, r.CutsEnd)
+			got = append(got, r.Impact.Outcome)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v", name, got)
@@ -89,7 +90,7 @@ func TestThePlanAndTheRemedyAgreeThatStartupCutsAnEnd(t *testing.T) {
 	}.Check(t, func(change func(*planned.Replica)) bool {
 		o := s.plan()
 		change(o.replica(0))
-		cutsEnd := firstOf(t, o.StartupRepairs()).CutsEnd
+		cutsEnd := firstOf(t, o.StartupRepairs()).Impact.Outcome == impact.CutsEnd
 		remedy := NoRemedy(&facts.Problem{Code: finding.BatchCRCMismatch, Finding: new(finding.Finding), Harmless: true})
 		o.adviser().adviseReplica(remedy, o.replica(0))
 		repairtest.Equal(t, "the remedy names the cut", remedy.Why == logcheck.CutAtStartup("end"), cutsEnd)

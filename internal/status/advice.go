@@ -28,19 +28,14 @@ type Advice struct {
 	Question    *advice.Question
 	LastResorts []decision.Group
 
-	// Reason is what makes the advice necessary. It is "" if the reason not to start already says so.
+	// Reason is what makes the advice necessary. It is "" if the reason not to start or the table already says so.
 	Reason string
-	// ReasonHasRow means that Reason describes one of the screen's problems.
-	ReasonHasRow bool
 	// FixesAnswer means that the advice also fixes the problem that is given as the reason not to start.
 	FixesAnswer bool
 
 	// Costs are the side effects of the advised repair, and GivesUp are its losses.
 	Costs   repair.Costs
 	GivesUp Losses
-	// Saves counts the records that startup would lose beyond those. It is 0 for a repair without a loss, because the
-	// reason not to start then has that number.
-	Saves facts.RecordCount
 	// LeavesMissing are the missing records that the advised repair doesn't deal with.
 	LeavesMissing Losses
 }
@@ -55,15 +50,13 @@ func (s *Report) Advice(commands Commands) Advice {
 	}
 	lost, missing := s.Losses()
 	a := Advice{
-		Step:         s.NextStep(),
-		Question:     s.Question,
-		LastResorts:  s.LastResorts,
-		Reason:       s.NextReason(),
-		ReasonHasRow: len(s.nextObjection.namedProblems()) > 0,
-		FixesAnswer:  s.AdviceFixesReason(),
-		Costs:        s.Costs,
-		GivesUp:      lost,
-		Saves:        savedRecords(s.LossesAtStartup(), lost),
+		Step:        s.NextStep(),
+		Question:    s.Question,
+		LastResorts: s.LastResorts,
+		Reason:      s.reasonBesideTable(),
+		FixesAnswer: s.AdviceFixesReason(),
+		Costs:       s.Costs,
+		GivesUp:     lost,
 	}
 	if a.isPlainRepair() {
 		a.LeavesMissing = missing
@@ -81,20 +74,6 @@ func (a Advice) isPlainRepair() bool {
 		return slices.Concat(c.ValuesOf("--accept-loss"), c.ValuesOf("--from")) != nil
 	}
 	return a.Question == nil && a.Step.Repairs() && !slices.ContainsFunc(a.Step.Commands, answers)
-}
-
-// savedRecords only takes its bounds from the partitions in which the repair saves something.
-func savedRecords(atStartup, afterRepair Losses) (saved facts.RecordCount) {
-	if len(afterRepair) == 0 {
-		return saved
-	}
-	givenUp := afterRepair.byPartition()
-	for _, l := range atStartup {
-		if records := l.Records - givenUp[l.Partition].Records; records > 0 {
-			saved = saved.Plus(facts.RecordCount{Records: records, Bounds: facts.Bounds{MayBeFewer: l.MayBeFewer}})
-		}
-	}
-	return saved
 }
 
 // toDoAbout says what the advice does about a problem. A problem's own remedy is the smallest one, so it may be to

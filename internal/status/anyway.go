@@ -59,7 +59,7 @@ func outcomeOf(p *repair.Remedy) Outcome {
 	if !isSimulated || isDeletion(p) { // the reason for a deletion says what startup does
 		return UnknownOutcome
 	}
-	harm, _ := worstHarm(p)
+	harm, _ := p.WorstHarm()
 	switch class := p.Code.Class(); {
 	case p.Finding.Detail.BeforeLogStart && !slices.ContainsFunc(p.Replica.Findings, mayReachConsumers):
 		if slices.ContainsFunc(p.Replica.Findings, refusesWrites) {
@@ -76,17 +76,6 @@ func outcomeOf(p *repair.Remedy) Outcome {
 		return ProblemsRemain
 	}
 	return UnknownOutcome
-}
-
-// worstHarm returns what the damaged indexes of a problem's replica do at worst, or "" if they do no harm.
-func worstHarm(p *repair.Remedy) (harm finding.Harm, known bool) {
-	switch {
-	case p.Replica == nil || p.Code.Area() != finding.AreaIndex:
-		return "", false
-	case p.FailsStartup:
-		return finding.StartupFails, true
-	}
-	return p.Replica.WorstHarm()
 }
 
 func mayReachConsumers(f *finding.Finding) bool {

@@ -1,7 +1,7 @@
 package status
 
 // A replica's problem is its worst fault, but the repair may correct that one completely, and give up the records of
-// another. This file finds that other fault, so that status and repair blame the same one for a loss.
+// another. This file finds that other fault, so that the list of problems blames the right one for a loss.
 
 import (
 	"cmp"
@@ -26,8 +26,6 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss survey.Loss,
 	ofCause.Bounds = loss.Bounds
 	ofCause.AtStake = nil
 	second := s.problemObject(names, &ofCause, commands)
-	second.IsNamed = own.IsNamed
-	second.CausesLoss = true
 	own.AtStake = nil
 	own.Bounds = p.Bounds
 	if !p.CountsStartupLoss() {

@@ -81,6 +81,9 @@ func (f *Forecast) beforeStart() advice.Step {
 	}
 	step := f.Next
 	step.Why = notYet + f.Reason
+	if f.mainObjection != nil && f.isSummedUp(f.mainObjection) {
+		step.Why = notYet + f.ShortReason()
+	}
 	cause := f.Cause()
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {

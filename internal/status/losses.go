@@ -12,7 +12,6 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
@@ -118,30 +117,6 @@ func (s *Report) Losses() (lost, missing Losses) {
 	return lost, sortedLosses(byPartition)
 }
 
-// LossesAtStartup returns what is lost without the advised repair: the records that it gives up, and those that it
-// keeps although startup would truncate them and no other replica has them.
-func (s *Report) LossesAtStartup() Losses {
-	givenUp := LossesOf(s.Costs.Losses).byPartition()
-	byPartition := maps.Clone(givenUp)
-	for _, p := range s.Problems {
-		losesForGood := p.Lost && p.TruncatedAtStartup && p.Holder < 0
-		// p.Records doesn't count a batch that can't be read to its end, so it may lack the records that are given up.
-		records := max(p.Records, intactAfterDamage(p)+givenUp[p.Partition].Records)
-		if p.Planned && losesForGood && records > byPartition[p.Partition].Records {
-			byPartition[p.Partition] = survey.Loss{Partition: p.Partition, RecordCount: facts.RecordCount{Records: records, Bounds: p.Bounds}}
-		}
-	}
-	return sortedLosses(byPartition)
-}
-
-// intactAfterDamage counts the intact records that startup truncates along with damaged bytes. A repair keeps them.
-func intactAfterDamage(p *repair.Remedy) int64 {
-	if p.Replica == nil || p.Replica.Prediction == nil || p.Code.Class() != finding.BrokenBytes {
-		return 0
-	}
-	return p.Replica.Prediction.Lost.IntactRecords
-}
-
 // Total adds up the losses.
 func (losses Losses) Total() (total facts.RecordCount) {
 	for _, l := range losses {
@@ -156,15 +131,6 @@ func (losses Losses) byPartition() map[string]survey.Loss {
 		all[l.Partition] = l
 	}
 	return all
-}
-
-// Partitions returns the set of partitions that have a loss.
-func (losses Losses) Partitions() map[string]bool {
-	partitions := make(map[string]bool)
-	for _, l := range losses {
-		partitions[l.Partition] = true
-	}
-	return partitions
 }
 
 // LossObject is the JSON form of a Loss.

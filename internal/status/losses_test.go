@@ -149,30 +149,6 @@ func TestWhichRecordsOfAPartitionCountAsMissing(t *testing.T) {
 	}
 }
 
-func TestStartupAlsoLosesWhatOnlyTheRepairWouldKeep(t *testing.T) {
-	const partition = "orders-0"
-	span := offsets.Span{First: 10, Last: 12}
-	givenUp := survey.Loss{Partition: partition, RecordCount: upTo(3), Offsets: offsets.Spans{span}}
-	for name, c := range map[string]struct {
-		change func(*repair.Remedy)
-		want   survey.Loss
-	}{
-		"startup truncates one more record": {counts(4), survey.Loss{Partition: partition, RecordCount: exactly(4)}},
-		"as many as the repair gives up":    {counts(3), givenUp},
-		"fewer":                             {counts(2), givenUp},
-		"another replica has them":          {held, givenUp},
-		"they aren't lost":                  {func(p *repair.Remedy) { p.Lost = false }, givenUp},
-		"startup doesn't truncate them":     {func(p *repair.Remedy) { p.TruncatedAtStartup = false }, givenUp},
-		"the repair doesn't keep them":      {func(p *repair.Remedy) { p.Planned = false }, givenUp},
-	} {
-		r := &Report{Problems: remedies{problemWith(finding.LogGarbage, inPlan, lost, cutAtStartup, c.change)}}
-		r.Costs.Losses = []*planned.Loss{{Partition: partition, Span: span}}
-		if diff := cmp.Diff(Losses{c.want}, r.LossesAtStartup()); diff != "" {
-			t.Errorf("%s: %s", name, diff)
-		}
-	}
-}
-
 func TestOnlyASpanWithoutAnEndMakesALossOpenEnded(t *testing.T) {
 	if first := survey.LossOfOffsets("", offsets.Spans{{First: 0, Last: 0}}); first.MayBeMore || first.Records != 1 {
 		t.Errorf("offset 0: got %+v", first)
@@ -180,16 +156,5 @@ func TestOnlyASpanWithoutAnEndMakesALossOpenEnded(t *testing.T) {
 	open := survey.LossOfOffsets("", offsets.Spans{{First: 7, Last: -1}})
 	if diff := cmp.Diff(survey.Loss{RecordCount: unknownCount, UnknownFrom: new(int64(7))}, open); diff != "" {
 		t.Error(diff)
-	}
-}
-
-func TestLossesAreComparedIfTheRepairSavesRecords(t *testing.T) {
-	few := Losses{{Partition: "a-0", RecordCount: upTo(4).Plus(unknownCount)}}
-	many := Losses{{Partition: "a-0", RecordCount: exactly(100)}, {Partition: "b-0", RecordCount: exactly(86)}}
-	if got := savedRecords(many, few); got != exactly(182) {
-		t.Errorf("got %+v", got)
-	}
-	if got := savedRecords(few, few).Plus(savedRecords(few, many)).Plus(savedRecords(many, nil)); got.Records != 0 {
-		t.Errorf("got %+v", got)
 	}
 }

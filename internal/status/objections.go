@@ -127,8 +127,7 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	if reason == "" {
 		return nil
 	}
-	countsRecords := p.Code == finding.RecordsMissing || p.Lost
-	if countsRecords && 0 <= p.FirstOffset && p.FirstOffset < p.LikelyLogStart {
+	if mayBeDeletedOnPurpose(p) {
 		reason += fmt.Sprintf(". Its leader epochs suggest that the records before offset %d were deleted on purpose", p.LikelyLogStart)
 	}
 	precondition := p.Code.Claim()
@@ -152,6 +151,11 @@ func objectionsOf(p *repair.Remedy) []*objection {
 		all = append(all, mayLead)
 	}
 	return all
+}
+
+func mayBeDeletedOnPurpose(p *repair.Remedy) bool {
+	countsRecords := p.Code == finding.RecordsMissing || p.Lost
+	return countsRecords && 0 <= p.FirstOffset && p.FirstOffset < p.LikelyLogStart
 }
 
 // reasonOf says why a problem speaks against startup, or returns "" if it doesn't. refutes means that

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -65,31 +64,6 @@ func TestTheAdviceFixesTheReasonOnlyIfItRepairsItWithoutADecision(t *testing.T) 
 		r := &Report{mainObjection: c.main, First: repair.First{Next: c.next}}
 		if r.AdviceFixesReason() != c.want {
 			t.Errorf("%s: want %v", name, c.want)
-		}
-	}
-}
-
-func TestOnlyAReasonAboutOneProblemNamesAPath(t *testing.T) {
-	at := func(path string) func(*repair.Remedy) { return func(p *repair.Remedy) { p.Path = path } }
-	first := &objection{problem: problemWith(finding.LogGarbage, at("first"))}
-	second := &objection{problem: problemWith(finding.LogGarbage, at("second"))}
-	for name, c := range map[string]struct {
-		main *objection
-		next *objection
-		want []string
-	}{
-		"two problems":     {main: first, next: second, want: []string{"first", "second"}},
-		"only one reason":  {main: first, want: []string{"first"}},
-		"missing evidence": {main: new(objection), next: second, want: []string{"second"}},
-		"a lost end":       {main: &objection{problem: lostEnd(at("end"))}, next: second, want: []string{"second"}},
-	} {
-		r := &Report{mainObjection: c.main, nextObjection: c.next}
-		var got []string
-		for _, p := range slices.Concat(r.mainObjection.namedProblems(), r.nextObjection.namedProblems()) {
-			got = append(got, p.Path)
-		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

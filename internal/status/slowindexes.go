@@ -15,14 +15,29 @@ import (
 func (s *Report) slowIndexes() (warnings []*finding.Finding) {
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
-			for _, f := range r.Findings {
-				if finding.OnlySlowsFetches(f) && !r.StartupRemovesDamage(f) {
-					warnings = append(warnings, f)
-				}
-			}
+			warnings = append(warnings, slowIndexesOf(r)...)
 		}
 	}
 	return warnings
+}
+
+func slowIndexesOf(r *facts.Replica) (warnings []*finding.Finding) {
+	for _, f := range r.Findings {
+		if finding.OnlySlowsFetches(f) && !r.StartupRemovesDamage(f) {
+			warnings = append(warnings, f)
+		}
+	}
+	return warnings
+}
+
+// withSlowIndexes extends the paths of a rebuild that is needed anyway, so that it fixes every index that the screen names.
+func (a adviser) withSlowIndexes(paths []string) []string {
+	for _, path := range a.IndexRebuilds(func(r *facts.Replica) bool { return slowIndexesOf(r) != nil }) {
+		if !slices.Contains(paths, path) && !a.store.FS().ReadOnly(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // offerFasterFetches advises rebuilding the slow indexes of a broker that may start, because that is only possible while

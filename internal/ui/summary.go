@@ -6,10 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/ui/diagnostic"
 )
 
 // Labelled wraps a sentence after a label. An empty sentence has no lines.
@@ -40,49 +38,10 @@ func PaddedLabel(label string) string {
 	return "  " + label + strings.Repeat(" ", width-len(label))
 }
 
-// Fault is a kind of problem in one place.
-type Fault struct {
-	Place string // the name of a partition's directory, or a path
-	Title string
-}
-
-// FaultOf describes a finding as the heading of its block in sanity-check does.
-func FaultOf(place string, f *finding.Finding) Fault { return Fault{place, diagnostic.Title(f)} }
-
-// LostEndIn describes a log whose end a crash has taken, whatever the codes of its findings are.
-func LostEndIn(place string) Fault {
-	return Fault{place, "a power cut or a crash has cut off the end of the log"}
-}
-
-// SumUp returns a sentence for each of the first kinds of fault, and one that counts the other kinds.
-func SumUp(faults []Fault, mostKinds int) (sentences []string) {
-	const mostPlaces = 2
-	var titles []string
-	placesOf := make(map[string][]string)
-	isListed := make(map[Fault]bool)
-	for _, f := range faults {
-		if placesOf[f.Title] == nil {
-			titles = append(titles, f.Title)
-		}
-		if !isListed[f] {
-			isListed[f] = true
-			placesOf[f.Title] = append(placesOf[f.Title], ShortDirName(f.Place))
-		}
-	}
-	for i, title := range titles {
-		if others := len(titles) - i; i == mostKinds && others > 1 {
-			return append(sentences, text.Number(others)+" more kinds of problem")
-		}
-		sentences = append(sentences, firstNames(placesOf[title], mostPlaces)+": "+title)
-	}
-	return sentences
-}
-
-// FirstFew lists up to four names. Of more, it lists three and counts the others.
-func FirstFew(names []string) string { return firstNames(names, 3) }
-
-// firstNames lists some names, and counts the others. A single other one is named too, because that takes no more room.
-func firstNames(names []string, most int) string {
+// FirstFew lists up to four names. Of more, it lists three and counts the others. A single other one is named too, because
+// that takes no more room.
+func FirstFew(names []string) string {
+	const most = 3
 	if others := len(names) - most; others > 1 {
 		names = append(slices.Clone(names[:most]), text.Number(others)+" more")
 	}

@@ -2,35 +2,10 @@ package ui
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 )
-
-func TestFaultsAreSummedUpByKind(t *testing.T) {
-	// faults reads pairs such as "a-0:x", which is the fault x in the partition a-0.
-	faults := func(pairs string) (all []Fault) {
-		for pair := range strings.FieldsSeq(pairs) {
-			place, title, _ := strings.Cut(pair, ":")
-			all = append(all, Fault{place, title})
-		}
-		return all
-	}
-	for pairs, want := range map[string][]string{
-		"":                        nil,
-		"a-0:x a-0:x":             {"a-0: x"},
-		"a-0:x b-0:y c-0:x":       {"a-0 and c-0: x", "b-0: y"},
-		"a-0:x b-0:x c-0:x":       {"a-0, b-0 and c-0: x"},
-		"a-0:x b-0:x c-0:x d-0:x": {"a-0, b-0 and 2 more: x"},
-		"a-0:x a-0:y a-0:z":       {"a-0: x", "a-0: y", "a-0: z"},
-		"a-0:w a-0:x a-0:y a-0:z": {"a-0: w", "a-0: x", "2 more kinds of problem"},
-	} {
-		if diff := cmp.Diff(want, SumUp(faults(pairs), 2)); diff != "" {
-			t.Errorf("%s: %s", pairs, diff)
-		}
-	}
-}
 
 func TestOnlyKafkasRandomIDsAreShortened(t *testing.T) {
 	for name, want := range map[string]string{

@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -15,11 +16,9 @@ import (
 
 // This file prints the details of a plan: its steps, its decisions, and what it leaves to the brokers.
 
-func (v planView) details() {
+func (v planView) details(steps []*planned.Step) {
 	p := v.p
-	stepTable(p, v.Plan)
-	v.lostOffsets()
-	v.startupRepairs()
+	stepTable(p, v.Plan, steps)
 	v.decisions()
 	for _, step := range v.Together() {
 		if !p.FromArchive {
@@ -45,28 +44,6 @@ func (v planView) details() {
 	repairRemainder(p, v.Plan) // the Refetches: partitions that the broker fetches from their leaders after startup
 	p.Line("")
 	repairRemarks(p, v.Plan, v.result.Question)
-}
-
-// startupRepairs names the replicas that need no step.
-func (v planView) startupRepairs() {
-	var ignored, others []string
-	for _, r := range v.StartupRepairs() {
-		switch {
-		case r.IgnoresFile:
-			ignored = append(ignored, placeOf(v.Plan, r.Path))
-		case !r.CutsEnd:
-			others = append(others, placeOf(v.Plan, r.Path))
-		}
-	}
-	if cut := v.cutEnds(); cut != "" && len(v.result.Lost) == 0 { // otherwise the summary has them
-		v.p.Wrap("", "  ", ui.AsSentence(cut, "."))
-	}
-	if others != nil {
-		v.p.Wrap("", "  ", "Kafka repairs "+ui.FirstFew(others)+" by itself at the next startup.")
-	}
-	if ignored != nil {
-		v.p.Wrap("", "  ", "No repair is needed for "+ui.FirstFew(ignored)+", because the broker deletes a damaged snapshot if it ever needs it.")
-	}
 }
 
 // decisions prints the decisions. It skips the ones about fetching files and about expiring records, which

@@ -3,15 +3,17 @@ package repairview
 // This file sums up a plan in a few lines, which stay in view however long its tables are.
 
 import (
-	"cmp"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/ui/damageview"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 	"github.com/kafsck/kafsck/internal/ui/statusview"
 )
@@ -76,42 +78,59 @@ func (v planView) stepsSummary() string {
 	return summary
 }
 
-// summary returns the lines below the headline: the problems, what is lost, and the risks for applications.
-func (v planView) summary() (lines []string) {
+// table returns the table of damage. details may be nil.
+func (v planView) table(details func(*status.DamageRow) []string) damageview.Table {
+	return damageview.New(v.result.Damage, damageview.Options{Width: v.p.Width(), IsRepaired: v.stage == applied, Details: details, InFull: "kafsck status --full --all"})
+}
+
+// isListedWithRow reports whether the table has a step below a row. That of a finished repair lacks the rows that it has fixed.
+func (v planView) isListedWithRow(s *planned.Step) bool {
+	row := v.rowOf[placeOfStep(s)]
+	return row != nil && !row.IsHarmless() && v.stage == previewed && v.p.Format != ui.Table
+}
+
+func placeOfStep(s *planned.Step) string {
+	if s.Of == nil {
+		return s.Path
+	}
+	return s.Of.Seen.Name.String()
+}
+
+func (v planView) stepsWithoutRow() []*planned.Step {
+	return slices.DeleteFunc(slices.Clone(v.Steps), v.isListedWithRow)
+}
+
+// changes returns what the repair changes in each replica of a row.
+func (v planView) changes() func(*status.DamageRow) []string {
+	changesAt := make(map[string][]string)
+	for _, c := range changesByPath(slices.DeleteFunc(slices.Clone(v.Steps), func(s *planned.Step) bool { return !v.isListedWithRow(s) })) {
+		label := "change: "
+		if len(v.Facts().Dirs) > 1 && c.first.Of != nil {
+			label = "change in " + filepath.Dir(c.first.Path) + ": "
+		}
+		changesAt[placeOfStep(c.first)] = append(changesAt[placeOfStep(c.first)], label+c.text)
+	}
+	return func(row *status.DamageRow) []string { return changesAt[row.Place()] }
+}
+
+// remarks returns the lines below the table: how to avoid a loss, and the risks for applications.
+func (v planView) remarks() (lines []string) {
 	add := func(label string, sentences ...string) {
 		for _, sentence := range sentences {
 			lines = append(lines, ui.Labelled(label, sentence, v.p.Width())...)
 		}
 	}
-	const mostKinds = 3
-	hasWork := len(v.Steps) > 0 || v.result.EndsTransactions
-	if v.stage == previewed {
-		add("fixes", ui.SumUp(faultsOf(v.result.Fixed), mostKinds)...)
-	}
-	if hasWork {
-		add("leaves", ui.SumUp(faultsOf(v.result.Left), mostKinds)...)
-	} else {
-		add("problem", ui.SumUp(faultsOf(v.result.Left), mostKinds)...)
-	}
 	lost := v.result.Lost
 	switch {
-	case len(lost) == 0:
+	case len(lost) == 0, v.result.MakesDecisions: // one of those choices is a backup
 	case v.stage == applied:
-		add("lost", briefLossText(lost))
-		add("", "If a backup or another broker has them, undo the repair, and run it again with --from DIR")
+		add("note", "if a backup or another broker has the lost records, undo the repair, and run it again with --from DIR")
 	default:
-		add("lost", briefLossText(lost))
-		add("", "The repair gives them up. To use a backup instead, add --from DIR")
-		add("cause", ui.SumUp(faultsOf(v.result.Causes), mostKinds)...)
+		add("note", "if a backup has the lost records, add --from DIR")
 	}
-	if len(v.result.Missing) > 0 {
-		add("missing", briefLossText(v.result.Missing))
-		if hasWork && !v.result.MakesDecisions {
-			add("", "The repair leaves these for you to decide in a later run")
-		}
-	}
-	if len(lost) > 0 { // the losses would look complete without these ends
-		add("also", v.cutEnds())
+	hasWork := len(v.Steps) > 0 || v.result.EndsTransactions
+	if missing := len(v.result.Missing); missing > 0 && hasWork && !v.result.MakesDecisions && v.result.Question == nil {
+		add("note", "the repair leaves the missing records of "+text.Count(missing, "partition")+" for you to decide in a later run")
 	}
 	add("risk", statusview.InternalLossTexts(lost)...)
 	add("risk", v.GroupCaution())
@@ -127,15 +146,4 @@ func (v planView) summary() (lines []string) {
 
 func incompleteOf(plan *repair.Plan) *status.IncompleteObject {
 	return status.IncompleteObjectOf(plan.Facts().Incomplete, status.Verbatim)
-}
-
-func faultsOf(problems []*repair.Remedy) (faults []ui.Fault) {
-	for _, r := range problems {
-		if r.IsLostEnd() {
-			faults = append(faults, ui.LostEndIn(r.Partition))
-		} else {
-			faults = append(faults, ui.FaultOf(cmp.Or(r.Partition, r.Path), r.Finding))
-		}
-	}
-	return faults
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -63,32 +64,45 @@ func offsetsCell(spans offsets.Spans) string {
 }
 
 // stepTable prints a row for each replica or file that changes. With --format table, each step has its own row.
-func stepTable(p *ui.Printer, plan *repair.Plan) {
-	if len(plan.Steps) == 0 {
+func stepTable(p *ui.Printer, plan *repair.Plan, steps []*planned.Step) {
+	if len(steps) == 0 {
 		return
 	}
 	var rows [][]string
 	if p.Format == ui.Table {
-		for _, s := range plan.Steps {
+		for _, s := range steps {
 			rows = append(rows, []string{string(s.Kind), s.Path, s.Text})
 		}
 		p.Table([]string{"step", "path", "what"}, rows)
 		return
 	}
 	header := []string{"partition", "change"}
-	rowOf := make(map[string][]string)
-	for _, s := range plan.Steps {
-		if s.Of == nil {
+	for _, c := range changesByPath(steps) {
+		if c.first.Of == nil {
 			header[0] = "where"
 		}
-		if row := rowOf[s.Path]; row != nil {
-			row[1] += "; " + s.Text
-			continue
-		}
-		rowOf[s.Path] = []string{placeOf(plan, s.Path), s.Text}
-		rows = append(rows, rowOf[s.Path])
+		rows = append(rows, []string{placeOf(plan, c.first.Path), c.text})
 	}
 	printTable(p, "", header, rows)
+}
+
+// change describes all steps at one path.
+type change struct {
+	first *planned.Step
+	text  string
+}
+
+func changesByPath(steps []*planned.Step) (all []*change) {
+	changeAt := make(map[string]*change)
+	for _, s := range steps {
+		if c := changeAt[s.Path]; c != nil {
+			c.text += "; " + s.Text
+			continue
+		}
+		changeAt[s.Path] = &change{s, s.Text}
+		all = append(all, changeAt[s.Path])
+	}
+	return all
 }
 
 // memberTable lists the places of some decisions that have the same situation, with their missing offsets if there are any.

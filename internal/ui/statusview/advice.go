@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -19,10 +20,10 @@ func (v statusView) addAdvice(l *layout) {
 		l.cause = required(ui.Labelled("problem", v.next.Reason, v.p.Width()))
 	case !v.next.FixesAnswer:
 		costs = v.p.Paragraph("", "Begin with a different problem: "+v.next.Reason+".")
-	case v.repeatsReason || !v.next.ReasonHasRow:
+	default:
 		costs = v.p.Paragraph("", "The repair below also deals with another problem: "+v.next.Reason+".")
 	}
-	l.costs = required(append(costs, v.costLines()...))
+	l.costs = required(append(costs, CostLines(v.p, v.next)...))
 	if v.next.Question == nil {
 		l.explanation = required(nil)
 		l.choices = v.p.LayOutStep(v.next.Step)
@@ -35,12 +36,9 @@ func (v statusView) addAdvice(l *layout) {
 	if v.isBrief() && len(v.next.LastResorts) > 0 {
 		l.omittedChoices = "riskier choices"
 	}
-	if v.shortensQuestion {
-		brief, omitsCases := v.p.BriefQuestion(*question, "--all")
-		if omitsCases {
-			l.omittedChoices = ui.OmittedCases(question)
-		}
-		question = brief
+	question, omitsCases := v.p.BriefQuestion(*question, v.questionForm, "--all")
+	if omitsCases {
+		l.omittedChoices = ui.OmittedCases(question)
 	}
 	l.choices = v.p.LayOutQuestion(question)
 	l.hint = v.hintAboutAborts(question.OnlyBroker)
@@ -68,29 +66,21 @@ func LastResortLines(p *ui.Printer, groups []decision.Group) []string {
 	})
 }
 
-// costLines says in one paragraph what the suggested repair saves, gives up and leaves open, and then its other side effects.
-// It names the partitions, because the words "lost" and "missing" alone are easy to confuse.
-func (v statusView) costLines() []string {
+// CostLines says what the suggested repair means beyond the table.
+func CostLines(p *ui.Printer, next status.Advice) []string {
 	var sentences []string
-	subject := "The repair below "
-	add := func(predicate string) {
-		sentences = append(sentences, subject+predicate+".")
-		subject = "It "
+	if len(next.GivesUp) > 0 {
+		sentences = append(sentences, "If a backup has the lost records, add --from DIR to the repair below.")
 	}
-	if v.next.Saves.Records > 0 {
-		add("saves " + v.next.Saves.Text() + " that startup would delete")
+	if len(next.LeavesMissing) > 0 {
+		var partitions []string
+		for _, l := range next.LeavesMissing {
+			partitions = append(partitions, l.Partition)
+		}
+		sentences = append(sentences, "The repair leaves the missing records of "+ui.FirstFew(partitions)+
+			" to a later step, so check again before you start the broker.")
 	}
-	others := v.next.Costs.Others
-	switch {
-	case v.All:
-		others = v.next.Costs.Sentences()
-	case len(v.next.GivesUp) > 0:
-		add("gives up the lost records of " + somePartitions(v.next.GivesUp) + ". To use a backup, add --from DIR")
-	}
-	if len(v.next.LeavesMissing) > 0 {
-		add("doesn't deal with what is missing from " + somePartitions(v.next.LeavesMissing) + ", so check again before you start the broker")
-	}
-	return append(v.p.Paragraph("", strings.Join(sentences, " ")), v.p.CostLines(others)...)
+	return append(p.Paragraph("", strings.Join(sentences, " ")), p.CostLines(next.Costs.BesideLosses())...)
 }
 
 // hintAboutAborts is AboutAborts, and also says what an abort means if there is room.

@@ -4,11 +4,9 @@ package statusview
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -29,9 +27,9 @@ func (v statusView) start() []string {
 	case v.OnlyRunning: // the only reason is that the broker is already running, which is no cause for alarm
 		return v.answer(paint.Bold, "no: "+reason)
 	case v.Start == facts.No:
-		return v.answer(paint.Red, "no: "+reason+v.problemTotal(), v.PlainRestart)
+		return v.answer(paint.Red, "no: "+reason, v.PlainRestart)
 	default:
-		return v.answer(paint.Yellow, "not yet: "+reason+v.problemTotal(), v.PlainRestart)
+		return v.answer(paint.Yellow, "not yet: "+reason, v.PlainRestart)
 	}
 }
 
@@ -74,15 +72,4 @@ func (v statusView) limitsOfYes() (limits []string) {
 		limits = append(limits, "This assumes that no other replica has more records of "+text.Count(len(v.Assumed), "partition"))
 	}
 	return limits
-}
-
-// problemTotal returns a clause for the answer if there are many problems, because the answer names only one.
-func (v statusView) problemTotal() string {
-	const few = 3 // so many are easy to see in the table
-	problems := v.problemsBesideCutEnds()
-	separate := slices.DeleteFunc(slices.Clone(problems), func(x status.ProblemObject) bool { return x.LostEnd })
-	if len(separate) <= few {
-		return ""
-	}
-	return " (" + text.Count(len(problems), "problem") + " in all)"
 }

@@ -3,6 +3,7 @@ package statusview
 // This file has the fixed layout of status, and decides how much of each part fits the terminal.
 
 import (
+	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/text"
@@ -40,12 +41,13 @@ type layout struct {
 	title, ids    *part
 	state, answer *part
 	ifStarted     *part
-	losses        []*part
-	also, cause   *part
+	cause         *part
 	risks         []*part
-	graveRisks    int // so many of the first risks matter more than the table
-	table         *part
-	namedRows     int // so many of its first rows have the problems that the answer and the advice name
+	graveRisks    int   // so many of the first risks matter more than the rows without a loss
+	table         *part // its first form has one row, and each further form one more
+	lossRows      int   // so many of its first rows have a loss
+	reuse         *part
+	unchecked     *part
 	notes         *part
 	// The advice is what the commands do, an optional explanation, the choices, and an optional hint.
 	costs, explanation *part
@@ -54,8 +56,8 @@ type layout struct {
 	isDense            bool // no empty lines separate the sections
 
 	// What only --all shows, however much room there is.
-	omitsUnchecked, omitsProblems bool
-	omittedChoices                string
+	omitsRows, omitsDetails bool
+	omittedChoices          string
 }
 
 // fit gives the rows that the required parts leave to the others, in the order of their importance. A room of 0 is
@@ -73,35 +75,44 @@ func (l *layout) fit(room int) {
 		}
 	}
 	const firstRows = 3
-	complete := len(l.table.forms) + mostLossRows
+	const complete = math.MaxInt
+	grow(complete, l.largestRisk()...)
+	grow(l.lossRows-1, l.table)
 	grow(complete, l.risks[:l.graveRisks]...)
-	grow(complete, l.also)
 	grow(1, l.hint)
-	grow(complete, l.ifStarted)
-	grow(l.namedRows, l.table)
-	grow(firstRows, l.table)
+	grow(firstRows-1, l.table)
+	grow(complete, l.ifStarted, l.table, l.reuse)
 	grow(complete, l.risks...)
-	grow(complete, l.cause, l.hint, l.explanation, l.notes)
-	grow(complete, l.losses...)
-	grow(complete, l.table, l.ids)
+	grow(complete, l.cause, l.hint, l.explanation, l.notes, l.ids)
 }
 
-// leavesRoomForProblems reports whether a fitted layout shows at least the first row of its table, and all that is
-// more important.
-func (l *layout) leavesRoomForProblems(room int) bool {
-	hasTable := l.table.shown > 0 || l.table.isComplete()
+// largestRisk returns the first risk that could be left out, or none.
+func (l *layout) largestRisk() []*part {
+	if i := slices.IndexFunc(l.risks, func(p *part) bool { return len(p.forms) > 1 }); i >= 0 {
+		return l.risks[i : i+1]
+	}
+	return nil
+}
+
+// showsLosses reports whether a fitted layout has every row with a loss, and all that is more important.
+func (l *layout) showsLosses(room int) bool {
 	isCutShort := func(p *part) bool { return !p.isComplete() }
-	important := slices.Concat(l.risks[:l.graveRisks], []*part{l.ifStarted, l.also, l.cause})
-	hasHint := l.hint.shown > 0 || l.hint.isComplete()
-	return l.p.Rows(l.lines()) <= room && hasTable && hasHint && !slices.ContainsFunc(important, isCutShort)
+	hasLossRows := l.table.shown+1 >= l.lossRows || l.table.isComplete() && !l.omitsRows
+	return l.p.Rows(l.lines()) <= room && hasLossRows && !slices.ContainsFunc(l.largestRisk(), isCutShort)
 }
 
-func (l *layout) showsNamedRows() bool { return l.table.shown >= l.namedRows || l.table.isComplete() }
+// showsDamage reports whether a fitted layout also has room for the other rows, and for what explains them.
+func (l *layout) showsDamage(room int) bool {
+	isCutShort := func(p *part) bool { return !p.isComplete() }
+	important := slices.Concat(l.risks[:l.graveRisks], []*part{l.ifStarted, l.table, l.cause})
+	hasHint := l.hint.shown > 0 || l.hint.isComplete()
+	return l.showsLosses(room) && hasHint && !slices.ContainsFunc(important, isCutShort)
+}
 
 func (l *layout) lines() []string {
-	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer, l.ifStarted}, l.losses, []*part{l.also, l.cause}, l.risks)...)
+	lines := linesOf(slices.Concat([]*part{l.title, l.ids, l.state, l.answer, l.ifStarted, l.cause}, l.risks)...)
 	advice := slices.Concat(linesOf(l.costs, l.explanation), l.choices.Lines(), linesOf(l.hint))
-	lines = ui.Sections(lines, linesOf(l.table), linesOf(l.notes), advice)
+	lines = ui.Sections(lines, linesOf(l.table, l.reuse, l.unchecked), linesOf(l.notes), advice)
 	if l.isDense {
 		lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 	}
@@ -111,17 +122,17 @@ func (l *layout) lines() []string {
 // omissions says what --all would add, or returns "".
 func (l *layout) omissions() string {
 	var omitted []string
-	if l.omitsProblems || !l.table.isComplete() || !l.also.isComplete() {
-		omitted = append(omitted, "every problem")
+	switch {
+	case l.omitsRows || !l.table.isComplete():
+		omitted = append(omitted, "every row")
+	case l.omitsDetails:
+		omitted = append(omitted, "details")
 	}
 	if risks := slices.DeleteFunc(slices.Clone(l.risks), (*part).isComplete); len(risks) > 0 {
 		omitted = append(omitted, text.Count(len(risks), "more risk"))
 	}
 	if l.omittedChoices != "" {
 		omitted = append(omitted, l.omittedChoices)
-	}
-	if l.omitsUnchecked && omitted == nil {
-		omitted = append(omitted, "what wasn't checked")
 	}
 	if omitted == nil {
 		return ""

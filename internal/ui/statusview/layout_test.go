@@ -9,37 +9,49 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
-func TestTheNamedRowsOutrankTheEmptyLines(t *testing.T) {
-	named := badIndexIn("orders-0")
-	named.IsNamed = true
-	seen := make(map[string]bool)
-	// The advice grows line by line, until it leaves no room for the table.
-	for lines := 1; lines < 24; lines++ {
-		terminal := ui.Screen{Writer: io.Discard, Columns: 80, Rows: 24}
-		v := statusView{
-			p:      ui.New(terminal, terminal, ui.Options{}),
-			Screen: &status.Screen{Problems: []status.ProblemObject{named}, Object: status.Object{State: status.Damaged, Start: facts.Later}},
-			next:   status.Advice{Step: advice.Do(strings.Repeat("word ", 15*lines), advice.Kafsck("repair"))},
-		}
-		screen := v.fittedLayout(v.p.Room()).lines()
-		hasRow := strings.Contains(strings.Join(screen, "\n"), string(named.Code))
-		switch {
-		case hasRow && v.p.Rows(screen) > v.p.Room():
-			t.Errorf("it doesn't fit:\n%s", strings.Join(screen, "\n"))
-		case hasRow && slices.Contains(screen, ""):
-			seen["spacious"] = true
-		case hasRow:
-			seen["dense"] = true
-		case !slices.Contains(screen, ""):
-			t.Errorf("it is dense for nothing:\n%s", strings.Join(screen, "\n"))
-		}
+func screenWithLosses(partitions int, next status.Advice) string {
+	screen := &status.Screen{Object: status.Object{State: status.Damaged, Start: facts.Later, Full: true, LastWrite: -1, Unseen: []int32{2}}}
+	screen.Expiring.Partitions = 3
+	for i := range partitions {
+		loss := impact.Impact{Outcome: impact.Loses, Records: int64(100 - i)}
+		screen.Damage = append(screen.Damage, &status.DamageRow{
+			Partition: new("orders-" + text.Int(i)), Code: finding.LogGarbage, IfStarted: loss, AfterRepair: loss,
+		})
 	}
-	if !seen["spacious"] || !seen["dense"] {
-		t.Errorf("the layouts with the row: %v", seen)
+	terminal := ui.Screen{Writer: io.Discard, Columns: 80, Rows: 24}
+	v := statusView{p: ui.New(terminal, terminal, ui.Options{}), Screen: screen, next: next}
+	return strings.Join(v.fittedLayout(v.p.Room()).lines(), "\n")
+}
+
+func TestTheAdviceAndTheEmptyLinesGoBeforeARowWithALoss(t *testing.T) {
+	const explanation, rareCase = "Nobody knows who leads.", "rare case"
+	ask := advice.Do("save the leaders", advice.Run("ask"))
+	question := &advice.Question{
+		Unknown: explanation, If: "brokers run", Ask: ask, Then: advice.Repair([]string{"data"}),
+		Otherwise: []advice.Step{advice.Do("in a "+rareCase, advice.Run("other"))},
+	}
+	hasDroppedCase := false
+	for partitions := 2; partitions < 30; partitions++ {
+		screen := screenWithLosses(partitions, status.Advice{Step: ask, Question: question})
+		hasAllRows := strings.Contains(screen, "orders-"+text.Int(partitions-1)+" ")
+		isRoomy := strings.Contains(screen, explanation) || strings.Contains(screen, rareCase) || strings.Contains(screen, "\n\n")
+		keepsEssentials := strings.Contains(screen, "  total ") && strings.Contains(screen, "retention") && strings.Contains(screen, "Not checked")
+		if strings.Count(screen, "\n") >= 23 || !hasAllRows && isRoomy || !keepsEssentials {
+			t.Errorf("%d partitions:\n%s", partitions, screen)
+		}
+		if partitions == 2 && !strings.Contains(screen, rareCase) {
+			t.Errorf("the advice is shortened for nothing:\n%s", screen)
+		}
+		hasDroppedCase = hasDroppedCase || hasAllRows && !strings.Contains(screen, rareCase)
+	}
+	if !hasDroppedCase {
+		t.Error("the shorter advice has never made room for a row")
 	}
 }
 

@@ -1,0 +1,310 @@
+package status
+
+// This file makes the table that status, repair and recovery share. It has one row for each damaged partition.
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/impact"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/triage/faults"
+)
+
+// Damage has a row for each damaged partition, and for each damaged path outside the partitions. The worst comes first.
+type Damage []*DamageRow
+
+// DamageRow says what the faults in all given replicas of a partition cost. It is also the JSON form.
+type DamageRow struct {
+	// Partition is nil for a log dir, or a file in one.
+	Partition *string `json:"partition"`
+	// Path and Code belong to the worst fault.
+	Path string       `json:"path"`
+	Code finding.Code `json:"code"`
+	// LostEnd means that a power cut or a crash explains that fault.
+	LostEnd bool `json:"lostEnd,omitempty"`
+	// FurtherFaults counts the others that startup doesn't remove.
+	FurtherFaults int           `json:"furtherFaults,omitempty"`
+	IfStarted     impact.Impact `json:"ifStarted"`
+	AfterRepair   impact.Impact `json:"afterRepair"`
+	// LeftToStartup means that no fault needs a repair.
+	LeftToStartup bool `json:"leftToStartup,omitempty"`
+	// Cut is present if startup truncates a log.
+	Cut *CutObject `json:"startupCuts,omitempty"`
+
+	replicas []*facts.Replica
+}
+
+// CutObject is the place at which startup truncates a log.
+type CutObject struct {
+	File       string `json:"file"`
+	BaseOffset int64  `json:"baseOffset"`
+	Position   int64  `json:"position"`
+}
+
+// Place returns the partition, or else the path.
+func (row *DamageRow) Place() string { return *cmp.Or(row.Partition, &row.Path) }
+
+// CostsRecords reports whether records are lost, or may be, with or without the repair.
+func (row *DamageRow) CostsRecords() bool {
+	return row.IfStarted.CostsRecords() || row.AfterRepair.CostsRecords()
+}
+
+// IsHarmless reports whether the broker deals with the damage by itself, and loses nothing.
+func (row *DamageRow) IsHarmless() bool { return row.LeftToStartup && row.IfStarted.IsHarmless() }
+
+// PreventsReuse reports whether new records only avoid the offsets of lost ones because of the repair.
+func (row *DamageRow) PreventsReuse() bool {
+	after := row.AfterRepair
+	marksLostEnd := after.Outcome == impact.Loses && !after.ReusesOffsets && after.Count() == row.IfStarted.Count()
+	return row.IfStarted.ReusesOffsets && marksLostEnd
+}
+
+// CompareRows puts the worse row first.
+func CompareRows(a, b *DamageRow) int {
+	return cmp.Or(
+		order.TrueFirst(!a.IsHarmless(), !b.IsHarmless()),
+		order.TrueFirst(a.CostsRecords(), b.CostsRecords()),
+		impact.Compare(a.worst(), b.worst()),
+		impact.Compare(a.AfterRepair, b.AfterRepair))
+}
+
+// worst only looks beyond startup for a loss, because a pending decision says nothing about the extent of the damage.
+func (row *DamageRow) worst() impact.Impact {
+	if row.AfterRepair.CostsRecords() {
+		return impact.Worse(row.IfStarted, row.AfterRepair)
+	}
+	return row.IfStarted
+}
+
+// Where returns the rows that satisfy a condition.
+func (d Damage) Where(is func(*DamageRow) bool) Damage {
+	return slices.DeleteFunc(slices.Clone(d), func(row *DamageRow) bool { return !is(row) })
+}
+
+// ByPlace indexes the rows by their partition or path.
+func (d Damage) ByPlace() map[string]*DamageRow {
+	rowOf := make(map[string]*DamageRow)
+	for _, row := range d {
+		rowOf[row.Place()] = row
+	}
+	return rowOf
+}
+
+// NeedingRepair returns the rows that aren't left to startup.
+func (d Damage) NeedingRepair() Damage {
+	return d.Where(func(row *DamageRow) bool { return !row.LeftToStartup })
+}
+
+// Total adds up one column of the table. Lost are the records that are certainly lost, and AtRisk those that may be too.
+type Total struct{ Lost, AtRisk facts.RecordCount }
+
+func (t *Total) add(i impact.Impact) {
+	count := i.Count()
+	count.MayBeMore = count.MayBeMore || count.Records == 0
+	switch {
+	case i.Outcome == impact.Loses:
+		t.Lost = t.Lost.Plus(count)
+	case i.CostsRecords():
+		t.AtRisk = t.AtRisk.Plus(count)
+	}
+}
+
+// Totals adds up the losses if the broker starts now, and after the repair.
+func (d Damage) Totals() (ifStarted, afterRepair Total) {
+	for _, row := range d {
+		ifStarted.add(row.IfStarted)
+		afterRepair.add(row.AfterRepair)
+	}
+	return ifStarted, afterRepair
+}
+
+// Saved counts the records that the repair keeps, in the rows for which startup has a certain outcome.
+func (d Damage) Saved(ifStarted impact.Outcome) (saved facts.RecordCount) {
+	for _, row := range d {
+		now, after := row.IfStarted, row.AfterRepair
+		isPlanned := after.Outcome == impact.Loses || after.Outcome == impact.KeepsAll
+		if now.Outcome == ifStarted && isPlanned && now.Records > after.Records {
+			bounds := facts.Bounds{MayBeFewer: now.MayBeFewer, MayBeMore: now.MayBeMore && !after.MayBeMore}
+			saved = saved.Plus(facts.RecordCount{Records: now.Records - after.Records, Bounds: bounds})
+		}
+	}
+	return saved
+}
+
+// damageBuilder merges all that is known about one place into its row.
+type damageBuilder struct {
+	rows  Damage
+	rowAt map[string]*DamageRow
+}
+
+// damageOf makes the table. givenUp are the losses of the repair, which may have read more than the check of the problems.
+func damageOf(problems []*repair.Remedy, leftToStartup []repair.StartupRepair, givenUp []*planned.Loss) Damage {
+	b := damageBuilder{rowAt: make(map[string]*DamageRow)}
+	for _, p := range problems {
+		b.add(p.Replica, DamageRow{
+			Partition: jsonvalue.OrNull(p.Partition), Path: p.Path, Code: causeOfLoss(p), LostEnd: p.IsLostEnd(),
+			IfStarted: p.IfStarted, AfterRepair: p.AfterRepair, LeftToStartup: p.Action == advice.ToStart,
+		})
+	}
+	for _, r := range leftToStartup {
+		b.add(r.Replica, DamageRow{
+			Partition: new(r.Partition), Path: r.Path, Code: r.Replica.FaultLeftToStartup(), LostEnd: r.Replica.LostEnd,
+			IfStarted: r.Impact, AfterRepair: r.Impact, LeftToStartup: true,
+		})
+	}
+	b.addLosses(givenUp)
+	for _, row := range b.rows {
+		row.FurtherFaults = max(0, row.countFaults()-1)
+	}
+	slices.SortStableFunc(b.rows, CompareRows)
+	return b.rows
+}
+
+// causeOfLoss returns the code of a problem, unless that fault can be corrected, and another one costs all the records.
+func causeOfLoss(p *repair.Remedy) finding.Code {
+	gone := p.AfterRepair
+	if gone.Outcome != impact.Loses || gone.FirstOffset == nil || p.IfStarted.Records > gone.Records {
+		return p.Code
+	}
+	lost := survey.Loss{Offsets: offsets.Spans{{First: *gone.FirstOffset, Last: *cmp.Or(gone.LastOffset, gone.FirstOffset)}}}
+	return cmp.Or(otherCause(p, lost), p.Finding).Code
+}
+
+func (b *damageBuilder) add(r *facts.Replica, more DamageRow) {
+	more.Cut = cutOf(r)
+	row := b.rowAt[more.Place()]
+	switch {
+	case row == nil:
+		row = &more
+		b.rowAt[more.Place()] = row
+		b.rows = append(b.rows, row)
+	case more.happensFirst(row):
+		if !more.onlyWidensLossOf(row) {
+			row.Path, row.Code, row.LostEnd = more.Path, more.Code, more.LostEnd
+		}
+		row.IfStarted = more.IfStarted
+		row.Cut = cmp.Or(more.Cut, row.Cut)
+	}
+	row.AfterRepair = impact.Worse(row.AfterRepair, more.AfterRepair)
+	row.LeftToStartup = row.LeftToStartup && more.LeftToStartup
+	if r != nil && !slices.Contains(row.replicas, r) {
+		row.replicas = append(row.replicas, r)
+	}
+}
+
+// happensFirst reports whether a fault describes a startup better than another of its partition. That is the worse one,
+// except that a failure prevents whatever else startup would do.
+func (row *DamageRow) happensFirst(other *DamageRow) bool {
+	fails := func(row *DamageRow) bool { return row.IfStarted.Outcome == impact.StartupFails }
+	return cmp.Or(order.TrueFirst(fails(row), fails(other)), impact.Compare(row.IfStarted, other.IfStarted)) < 0
+}
+
+// onlyWidensLossOf reports whether a fault makes startup add to the loss that another has caused. For example, the .index of a
+// log that was cut short hides its intact records too. The row then still names the cut.
+func (row *DamageRow) onlyWidensLossOf(other *DamageRow) bool {
+	return row.IfStarted.CostsRecords() && row.Code.Area() == finding.AreaIndex && other.Code.Class().HarmsLog()
+}
+
+// addLosses makes sure that the table has every loss of the repair, also one for which no problem is listed.
+func (b *damageBuilder) addLosses(givenUp []*planned.Loss) {
+	var firsts []*planned.Loss
+	lostIn := make(map[string]offsets.Spans)
+	for _, l := range givenUp {
+		if lostIn[l.Partition] == nil {
+			firsts = append(firsts, l)
+		}
+		lostIn[l.Partition] = append(lostIn[l.Partition], l.Span)
+	}
+	for _, l := range firsts {
+		gone := repair.ImpactOfLoss(l.Of, lostIn[l.Partition])
+		more := DamageRow{Partition: new(l.Partition), Path: l.Partition, Code: finding.RecordsMissing, IfStarted: gone, AfterRepair: gone}
+		if row := b.rowAt[l.Partition]; row != nil && !row.LeftToStartup {
+			more.IfStarted = row.IfStarted
+		}
+		b.add(nil, more)
+	}
+}
+
+func (row *DamageRow) countFaults() (count int) {
+	for _, r := range row.replicas {
+		count += len(faults.Group(r.LastingFindings()))
+	}
+	return count
+}
+
+// cutOf returns where startup first removes data from a replica, or nil.
+func cutOf(r *facts.Replica) *CutObject {
+	if r == nil || r.Prediction == nil || !r.Prediction.Loads || !r.Prediction.Lost.Any() {
+		return nil
+	}
+	for i := range r.Prediction.Decisions {
+		if d := &r.Prediction.Decisions[i]; d.Action == startup.Truncate || d.Lost.Any() {
+			return &CutObject{File: filepath.Clean(d.File), BaseOffset: d.BaseOffset, Position: max(0, d.Position)}
+		}
+	}
+	return nil
+}
+
+// Objects returns the JSON form.
+func (d Damage) Objects(names Names) (all Damage) {
+	for _, row := range d {
+		all = append(all, row.object(names))
+	}
+	return all
+}
+
+func (row *DamageRow) object(names Names) *DamageRow {
+	o := *row
+	o.replicas = nil
+	o.Path = names.Path(row.Path)
+	if row.Partition != nil {
+		o.Partition = new(names.Partition(*row.Partition))
+	}
+	if row.Cut != nil {
+		o.Cut = &CutObject{names.Path(row.Cut.File), row.Cut.BaseOffset, row.Cut.Position}
+	}
+	o.IfStarted = impactObject(names, row.IfStarted)
+	o.AfterRepair = impactObject(names, row.AfterRepair)
+	return &o
+}
+
+func impactObject(names Names, i impact.Impact) impact.Impact {
+	i.Records = max(0, names.Number(i.Records))
+	for _, offset := range []**int64{&i.FirstOffset, &i.LastOffset} {
+		if *offset != nil {
+			*offset = new(names.Number(**offset))
+		}
+	}
+	return i
+}
+
+// DamageOfStored makes the table for a bundle of an earlier release, which only has the problems.
+func DamageOfStored(problems []ProblemObject) Damage {
+	b := damageBuilder{rowAt: make(map[string]*DamageRow)}
+	for _, p := range problems {
+		row := DamageRow{Partition: p.Partition, Path: p.Path, Code: p.Code, LostEnd: p.LostEnd, LeftToStartup: p.Action == advice.ToStart}
+		row.AfterRepair.Outcome = impact.Unknown
+		switch {
+		case row.LeftToStartup && !p.Code.Class().HarmsLog():
+			row.IfStarted.Outcome = impact.Fixed
+		case p.RecordsAtStake() > 0:
+			row.IfStarted = impact.Of(impact.MayLose, p.Stake(), nil)
+		default:
+			row.IfStarted.Outcome = impact.Unknown
+		}
+		b.add(nil, row)
+	}
+	slices.SortStableFunc(b.rows, CompareRows)
+	return b.rows
+}
