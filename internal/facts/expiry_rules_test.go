@@ -43,7 +43,7 @@ func TestAnInternalTopicOnlyExpiresByItsOwnSettings(t *testing.T) {
 		config := s.report.store.Config(s.Partition)
 		config.Topic = s.State.Topic
 		s.Partition.ParsedName.Topic = "__remote_log_metadata"
-		return s.report.deletesByRetention(s.Partition, config)
+		return s.report.store.DeletesByRetention(s.Partition, config)
 	})
 	expect("the broker's defaults", false)
 	expect("its own settings", true, knownTopic)

@@ -191,13 +191,19 @@ func (s *Setup) wouldStartTogether(a, b *logdir.Dir) bool {
 		return true
 	case s.Found, s.Grouping.areWholeNodes(a, b):
 		return false
-	case areTwins(a, b): // a backup has the partitions of its original, and a new disk with a copied meta.properties doesn't
-		return logdir.AreComplementary(a, b)
+	case areTwins(a, b):
+		return !mayHaveSameContent(a, b)
 	}
 	// A directory without partitions is of no use as a fixture or a backup, so it is a new disk.
 	oneIsNew := len(a.Partitions) == 0 || len(b.Partitions) == 0
 	hasSeveralDisks := len(s.Clusters.otherRegisteredDisks(a)) > 0 || len(s.Clusters.otherRegisteredDisks(b)) > 0
 	return oneIsNew || hasSeveralDisks || logdir.AreComplementary(a, b)
+}
+
+// mayHaveSameContent tells a backup from another disk to which somebody has only copied meta.properties.
+func mayHaveSameContent(a, b *logdir.Dir) bool {
+	isInB := func(ref logdir.PartitionRef) bool { return len(b.DirectoriesOf(ref.ParsedName)) > 0 }
+	return len(a.Partitions)+len(b.Partitions) == 0 || slices.ContainsFunc(a.Partitions, isInB)
 }
 
 // clustersFor returns the copies of the metadata log that may describe a log dir. It leaves out the copy in another

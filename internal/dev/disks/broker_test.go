@@ -48,6 +48,8 @@ type topic struct {
 	// acknowledged is the end of the log as producers know it. survivors are the live offsets in its directories.
 	acknowledged int64
 	survivors    []int64
+	// rewritten are the acknowledged batches at whose offsets a copy has other records.
+	rewritten [][]byte
 }
 
 type history struct {
@@ -93,6 +95,15 @@ var accidents = []history{
 	{"given up and then continued", func(b *broker, t *topic) {
 		older := b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
 		t.survivors = slices.Concat(older, b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged))
+	}},
+	{"given up early and then continued", func(b *broker, t *topic) {
+		older := b.writeLog(t.other, t, 0, perSegment)
+		t.survivors = slices.Concat(older, b.writeLog(t.home, t, perSegment, t.acknowledged))
+	}},
+	{"truncated after a copy", (*broker).writeDiverged},
+	{"truncated after a copy and then damaged", func(b *broker, t *topic) {
+		b.writeDiverged(t)
+		b.Remove(t.dirOn(t.home) + "/" + batchtest.FileName(perSegment, ".log"))
 	}},
 	{"continued past the checkpoints", func(b *broker, t *topic) {
 		older := b.writeLog(t.home, t, 0, t.acknowledged)
@@ -181,11 +192,7 @@ func (b *broker) addTopic(h history) {
 func (b *broker) writeLog(d *disk, t *topic, start, end int64) (written []int64) {
 	p := &batchtest.Partition{Topic: t.name, TopicID: t.id}
 	for base := start; base < end; base += perSegment {
-		batch := batchtest.NewBatch(base, scenes.Written.UnixMilli(), batchtest.KV("a", "1"), batchtest.KV("b", "2"))
-		batch.ProducerID = 7
-		batch.ProducerEpoch = 0
-		batch.BaseSequence = int32(base)
-		p.Segments = append(p.Segments, batchtest.NewSegment(base, batch))
+		p.Segments = append(p.Segments, batchtest.NewSegment(base, batchAt(base, "1")))
 		written = append(written, base, base+1)
 	}
 	if start == end {
@@ -195,6 +202,14 @@ func (b *broker) writeLog(d *disk, t *topic, start, end int64) (written []int64)
 	_, err := p.Write(b.At(d.path))
 	b.Must(err)
 	return written
+}
+
+func batchAt(base int64, value string) batchtest.Batch {
+	batch := batchtest.NewBatch(base, scenes.Written.UnixMilli(), batchtest.KV("a", value), batchtest.KV("b", "2"))
+	batch.ProducerID = 7
+	batch.ProducerEpoch = 0
+	batch.BaseSequence = int32(base)
+	return batch
 }
 
 // writeLogWithGap writes the whole log except for its second segment.

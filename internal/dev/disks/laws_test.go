@@ -3,6 +3,7 @@
 package disks
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -61,23 +62,35 @@ func TestAdviceKeepsAllSurvivorsAndReusesNoOffset(t *testing.T) {
 			given = []string{"--config", b.Config}
 		}
 		b.operator().followAdvice(given...)
-		b.operator().expectNoAlarm(b.paths()...)
-		for _, topic := range b.topics {
-			dirs := b.Glob("*/" + topic.name + "-0")
-			if len(dirs) != 1 {
-				b.Fatalf("%s has the directories %v", topic.name, dirs)
-			}
-			if got, end := recordsIn(dirs[0]); !slices.Equal(got, topic.survivors) || end < topic.acknowledged {
-				b.Errorf("%s has %v and ends at %d, want %v and %d", dirs[0], got, end, topic.survivors, topic.acknowledged)
-			}
-			for _, disk := range b.paths() {
-				there := disk + "/" + topic.name + "-0"
-				if !raw.Exists(there) && raw.Noted(there, "cleaner-offset-checkpoint") > 0 {
-					b.Errorf("%s has a cleaner offset for %s", disk, dirs[0])
-				}
+		b.expectSurvivors()
+	})
+}
+
+// expectSurvivors requires a healthy broker that has every acknowledged record which was left in some file.
+func (b *broker) expectSurvivors() {
+	b.operator().expectNoAlarm(b.paths()...)
+	for _, topic := range b.topics {
+		dirs := b.Glob("*/" + topic.name + "-0")
+		if len(dirs) != 1 {
+			b.Fatalf("%s has the directories %v", topic.name, dirs)
+		}
+		if got, end := recordsIn(dirs[0]); !slices.Equal(got, topic.survivors) || end < topic.acknowledged {
+			b.Errorf("%s has %v and ends at %d, want %v and %d", dirs[0], got, end, topic.survivors, topic.acknowledged)
+		}
+		for _, disk := range b.paths() {
+			there := disk + "/" + topic.name + "-0"
+			if !raw.Exists(there) && raw.Noted(there, "cleaner-offset-checkpoint") > 0 {
+				b.Errorf("%s has a cleaner offset for %s", disk, dirs[0])
 			}
 		}
-	})
+		var content []byte
+		for _, log := range raw.Files(dirs[0], ".log") {
+			content = append(content, raw.Read(log)...)
+		}
+		if slices.ContainsFunc(topic.rewritten, func(batch []byte) bool { return !bytes.Contains(content, batch) }) {
+			b.Errorf("%s has the records of an outdated copy", dirs[0])
+		}
+	}
 }
 
 func TestAMovedDirectoryCannotBeGivenUp(t *testing.T) {

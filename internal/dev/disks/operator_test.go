@@ -6,8 +6,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -53,10 +55,25 @@ func (o operator) expectNoAlarm(args ...string) {
 	}
 }
 
+var renameInstruction = regexp.MustCompile(`rename (\S+)-old\.log, so that its name is just the 20-digit base offset`)
+
+// renameByHand follows the only advice that may come without a command.
+func (o operator) renameByHand(args []string) {
+	o.Helper()
+	screen, _ := o.kafsck("status", args...)
+	found := renameInstruction.FindStringSubmatch(screen)
+	if found == nil {
+		o.Fatalf("the advice has no command:\n%s", screen)
+	}
+	if err := os.Rename(found[1]+"-old.log", found[1]+".log"); err != nil {
+		o.Fatal(err)
+	}
+}
+
 // followAdvice runs each advised command until status allows the startup.
 func (o operator) followAdvice(args ...string) {
 	o.Helper()
-	for range 8 {
+	for range 10 {
 		a := o.status(args...)
 		o.Logf("status %v: %+v", args, a)
 		command := strings.ReplaceAll(a.Command, "OUT", "'"+filepath.Join(o.TempDir(), "out")+"'")
@@ -64,7 +81,7 @@ func (o operator) followAdvice(args ...string) {
 		case a.Start == "yes":
 			return
 		case len(words) == 0:
-			o.Fatal("the advice has no command")
+			o.renameByHand(args)
 		case words[0] != "kafsck":
 			if output, err := exec.CommandContext(o.context(), "sh", "-c", command).CombinedOutput(); err != nil {
 				o.Fatalf("%v: %s", err, output)

@@ -372,7 +372,7 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	// all log dirs, any other one has already been reported as missing.
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
 	switch unseen := d.Evidence.OnUnseenDisks; {
-	case mayReplace, d.Evidence.Broker.HasAllDirsFromConfig:
+	case mayReplace, d.Evidence.Broker.HasAllDirsFromConfig, d.Evidence.IsBrokerUnclear():
 	case unseen != nil:
 		c.Report.MarkUnverified(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
 	// A disk without partitions of its own may still have a duplicate, or the checkpoints of one that was moved away.

@@ -50,9 +50,10 @@ func (a Adviser) statusWithBackups() advice.Step {
 		return advice.Step{}
 	}
 	status := advice.Kafsck("status")
-	for _, dir := range slices.Concat(a.Cluster.From, backups) {
+	isUseless := func(backup string) bool { return !a.Cluster.HasCopyIn(backup, disks) } // --from would refuse it
+	for _, dir := range slices.Concat(a.Cluster.From, slices.DeleteFunc(slices.Clone(backups), isUseless)) {
 		status = status.Args("--from").Paths(dir)
 	}
 	status = a.Commands.WithTypedFlags(status.Paths(slices.Concat(disks, a.Commands.Typed.Digests)...))
-	return advice.Do("the broker doesn't use "+text.List(backups, "or")+", so check again, and give each backup with --from", status)
+	return advice.Do("the broker doesn't use "+text.List(backups, "or")+", so check again with only its own log dirs as PATHs", status)
 }
