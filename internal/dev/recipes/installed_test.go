@@ -92,6 +92,9 @@ func TestInstalledFromSnapshot(t *testing.T) {
 	// With these settings the generator of the man pages shares the build of the program.
 	flags := "GOFLAGS=-trimpath " + os.Getenv("GOFLAGS")
 	output(t, source, "env", "CGO_ENABLED=0", flags, goreleaser, "release", "--snapshot", "--skip=sbom,archive")
+	if fields := output(t, source, "sh", "-ec", "dpkg-deb --field dist/kafsck_*.deb"); strings.Contains(fields, "Architecture-Variant") {
+		t.Errorf("apt may reinstall this package endlessly:\n%s", fields)
+	}
 	output(t, source, "sh", "-ec", `dpkg-deb --extract dist/kafsck_*.deb "$0"`, root)
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
