@@ -62,7 +62,7 @@ func TestAdviceKeepsAllSurvivorsBesideBackupsAndRenamedLogs(t *testing.T) {
 	forEachBroker(t, slices.Concat(healthyHistories[:1], accidents), func(b *broker) {
 		mistakes := 1 + b.random.IntN(renamed|backedUp)
 		given := b.paths()
-		if hasOneDirectory := len(b.Glob("*/t0-0*")) == 1; mistakes&renamed != 0 && hasOneDirectory {
+		if mistakes&renamed != 0 {
 			b.renameLog(b.topics[0])
 		}
 		if mistakes&backedUp != 0 {
