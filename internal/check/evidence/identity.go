@@ -221,6 +221,11 @@ func (d *Dir) findUnseenDisks() {
 	}
 }
 
+// HadOnUnseenDisk reports whether the metadata puts the broker's replica of a partition on a disk that isn't available.
+func (d *Dir) HadOnUnseenDisk(name logdir.PartitionDir) bool {
+	return slices.Contains(d.OnUnseenDisks, name.String())
+}
+
 // hasDisk reports whether one of the broker's available log dirs has a directory id.
 func (b *Broker) hasDisk(id statefile.UUID) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.Dir) bool {

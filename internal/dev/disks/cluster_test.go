@@ -52,8 +52,10 @@ type nodeDisk struct {
 
 // replicatedTopic has one partition.
 type replicatedTopic struct {
-	name string
-	id   cluster.UUID
+	// lagsOnFailedNode means that node 1 had left the ISR before it stopped.
+	lagsOnFailedNode bool
+	name             string
+	id               cluster.UUID
 	// disks have its replicas, which are all in sync. The first is of node 1.
 	disks []*nodeDisk
 }
@@ -69,7 +71,7 @@ func generateTrio(t *testing.T, seed uint64) *trio {
 	}
 	c.configured = c.disksOf(failedNode)
 	for i := range 3 + c.random.IntN(2) {
-		topic := &replicatedTopic{name: fmt.Sprint("t", i), id: cluster.UUID{1, byte(i)}}
+		topic := &replicatedTopic{name: fmt.Sprint("t", i), id: cluster.UUID{1, byte(i)}, lagsOnFailedNode: i >= 2}
 		for node := range 2 + c.random.Int32N(2) {
 			dataDisks := slices.DeleteFunc(c.disksOf(node+1), func(d *nodeDisk) bool { return d.onlyMetadata })
 			topic.disks = append(topic.disks, dataDisks[i%len(dataDisks)])
@@ -149,6 +151,10 @@ func (c *trio) metadataRecords() []cluster.Record {
 	}
 	for _, t := range c.topics {
 		state := &cluster.Partition{Replicas: t.nodes(), ISR: t.nodes(), Leader: failedNode}
+		if t.lagsOnFailedNode {
+			state.ISR = slices.DeleteFunc(state.ISR, func(node int32) bool { return node == failedNode })
+			state.Leader = state.ISR[0]
+		}
 		for _, d := range t.disks {
 			state.Directories = append(state.Directories, d.id)
 		}

@@ -61,6 +61,8 @@ func (g goal) overruled(r *survey.Replica) bool {
 func (g goal) mustCatchUp(r *survey.Replica) bool {
 	v, c := g.seen.Verdict, &r.Copy
 	switch {
+	case g.replacesLostDirectory(r):
+		return true
 	case !r.MayLead(): // it can't be elected, so it can safely fetch them after startup
 		return false
 	// It may once have had records past its present end, for example because it was the leader that wrote them.
@@ -75,6 +77,13 @@ func (g goal) mustCatchUp(r *survey.Replica) bool {
 		return v.CommittedPastEnd(c) != nil
 	}
 	return v.InSyncButLacksCommitted(c)
+}
+
+// replacesLostDirectory reports whether a replica was on a disk that is gone, and all other replicas are there to copy from.
+// It is then filled even if it was out of sync, because nothing would account for it on the new disk afterwards.
+func (g goal) replacesLostDirectory(r *survey.Replica) bool {
+	hasAllCopies := g.seen.AllSeen() && g.seen.RunningLeader < 0
+	return hasAllCopies && r.LogDir != nil && r.DirectoryMissing() && r.LogDir.Evidence.HadOnUnseenDisk(g.seen.Name)
 }
 
 // wantsAll reports whether the operator has asked for the records up to the highest log end:
@@ -100,9 +109,10 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 		Begin:      g.terms.Remote.Begin,
 		OpenEnd:    g.terms.EndUndecided,
 
-		MayBeginLater:    g.mayBeginLater(),
-		MayBeTiered:      g.mayBeTiered(),
-		PlaceholdersFrom: placeholdersFrom,
+		ReplacesLostDirectory: g.replacesLostDirectory(r),
+		MayBeginLater:         g.mayBeginLater(),
+		MayBeTiered:           g.mayBeTiered(),
+		PlaceholdersFrom:      placeholdersFrom,
 	})
 }
 
