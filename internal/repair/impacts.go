@@ -219,6 +219,9 @@ func (problem *Remedy) lossIfStarted(r *planned.Replica, gone impact.Impact) imp
 	default:
 		i = lossImpact(impact.Loses, lacked)
 	}
+	if i.Outcome == impact.MayLose && problem.Absent() { // a checkpoint may be older than the last records
+		i.MayBeMore = true
+	}
 	i.BlocksConsumers = problem.Code.Class() == finding.BrokenBytes && !shortensLog
 	i.ReusesOffsets = shortensLog && !problem.CausesEarlyExpiry() && problem.leavesLogTooShort(lacked)
 	return i
@@ -240,8 +243,11 @@ func (problem *Remedy) leavesLogTooShort(lacked survey.Loss) bool {
 
 // mayGetRecordsElsewhere reports whether the loss of this replica needn't be one of the partition, or may not happen.
 func (problem *Remedy) mayGetRecordsElsewhere(r *planned.Replica) bool {
-	if problem.CausesEarlyExpiry() {
+	switch {
+	case problem.CausesEarlyExpiry():
 		return problem.Replica.RetentionGuess != ""
+	case r.Seen.Future(): // the broker still serves the directory from which it is moving
+		return true
 	}
 	isOnOtherBroker := func(other *survey.Replica) bool { return !other.Backup && other.Node != r.Seen.Node }
 	hasOtherReplica := len(problem.Unseen) > 0 || slices.ContainsFunc(r.Partition.Seen.Replicas, isOnOtherBroker)

@@ -31,3 +31,10 @@ func (x *ProblemObject) Stake() facts.RecordCount {
 func (x *ProblemObject) IsOnlyInIndex() bool {
 	return x.Code.Area() == finding.AreaIndex && x.Bytes < 0
 }
+
+// NamesAffectedOffsets reports whether the problem's offsets belong to damage of the log. A gap may only be the first of several,
+// which aren't all counted if remote storage has some of them.
+func (x *ProblemObject) NamesAffectedOffsets() bool {
+	isCountedGap := x.Records == x.LastOffset-x.FirstOffset+1
+	return x.Code.Class().HarmsLog() && (x.Code != finding.RecordsMissing || isCountedGap)
+}

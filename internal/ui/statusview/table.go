@@ -49,7 +49,7 @@ func (v statusView) problemTexts() func(*status.DamageRow) []string {
 		if x.Partition != nil && len(v.LogDirs) > 1 {
 			detail += " in " + x.Path
 		}
-		if x.Code.Class().HarmsLog() {
+		if x.NamesAffectedOffsets() {
 			detail += ui.LossOffsets(int64(x.FirstOffset), int64(x.LastOffset))
 		}
 		switch toDo := cmp.Or(x.ToDo, x.Why); {
