@@ -123,6 +123,8 @@ func (p *Partition) onlyNeedsItsName(log logdir.Entry, places sparePlaces) bool 
 	return !overlapsLog && sizeOfLog(r.Listing, base) == 0 && places.isOnlyVersion(log)
 }
 
+func isUnusable(log logdir.Entry) bool { return isCompressed(log) || !canOpen(log) }
+
 func isCompressed(log logdir.Entry) bool { return packed.Compression(log.FS(), log.Path) != "" }
 
 func canOpen(log logdir.Entry) bool {

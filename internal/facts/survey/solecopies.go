@@ -78,8 +78,7 @@ func (p *Partition) compareWithCopies(ctx context.Context, e logdir.Entry, r *Re
 	c := SoleCopy{Entry: e}
 	var cursors []*Cursor
 	var extent offsets.Spans
-	const noNextSegment = -1
-	for batch, err := range newLog(e, noNextSegment, nil /* no other file confirms its offsets */, p.Compacted()).Batches(ctx) {
+	for batch, err := range p.batchesOf(ctx, e) {
 		if err != nil {
 			return c, err
 		}
@@ -106,6 +105,12 @@ func (p *Partition) compareWithCopies(ctx context.Context, e logdir.Entry, r *Re
 		c.findPlace(r, extent[0])
 	}
 	return c, nil
+}
+
+// batchesOf yields the intact batches of a log that is no part of a copy.
+func (p *Partition) batchesOf(ctx context.Context, e logdir.Entry) Batches {
+	const noNextSegment = -1
+	return newLog(e, noNextSegment, nil /* no other file confirms its offsets */, p.Compacted()).Batches(ctx)
 }
 
 // reaches advances to the offset of a batch, and reports whether the same batch is there.

@@ -124,7 +124,9 @@ func StepFor(d *facts.LogDir, f *finding.Finding, partitions []*planned.Partitio
 	case f.Code.Class() == finding.BadMetadataLog && kind == logdir.KindBootstrapCheckpoint && hasMetadata:
 		return away("only a new cluster needs it")
 	case f.Code.Class() == finding.Foreign && isForeign(d, f.File) && !isNeededSpare(partitions, f.File):
-		return away("it isn't a partition, and makes startup fail")
+		if folders := soleFoldersIn(partitions, f.File); folders.needed() == nil {
+			return folders.noteCost(away("it isn't a partition, and makes startup fail"))
+		}
 	}
 	return nil
 }
@@ -153,7 +155,7 @@ func isNeededSpare(partitions []*planned.Partition, path string) bool {
 // decisionFor returns the decision about a finding of a log dir that no step can fix.
 func decisionFor(dir *facts.LogDir, f *finding.Finding, partitions []*planned.Partition, adviser manual.Adviser) *decision.Decision {
 	d := adviser.Decision(f, dir, Subject(dir, f))
-	switch {
+	switch sole := soleFoldersIn(partitions, f.File).needed(); {
 	case isNeededSpare(partitions, f.File):
 		d.IsDeferred = true
 		d.Choices = nil
@@ -161,6 +163,8 @@ func decisionFor(dir *facts.LogDir, f *finding.Finding, partitions []*planned.Pa
 			Instruction: "leave this directory in place until you have decided about its records",
 			More:        []advice.Step{adviser.Commands.SeePlan()},
 		})
+	case sole != nil:
+		askAboutSoleFolder(d, dir, sole)
 	case slices.ContainsFunc(partitions, func(p *planned.Partition) bool { return p.Seen.HasSpareIn(f.File) }):
 		d.Choices = nil
 		d.Recommend(advice.Unclassified, adviser.Commands.Apply("move this directory out of the log dir only after the repair has restored the records from it"))
