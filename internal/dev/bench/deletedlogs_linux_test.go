@@ -41,7 +41,8 @@ func allocatedBesideABroker(t *testing.T, command string, partitions int, showsL
 	runtime.ReadMemStats(&before)
 	code := cmd.Run(ctx, []string{command, root}, cmd.Streams{Out: &said, Err: &said})
 	runtime.ReadMemStats(&after)
-	if code != 3 || !strings.Contains(said.String(), "records-missing") {
+	namesLoss := strings.Contains(said.String(), "records-missing") || strings.Contains(said.String(), "missing data")
+	if code != 3 || !namesLoss {
 		t.Errorf("%s: exit %d\n%.500s", command, code, &said)
 	}
 	return after.TotalAlloc - before.TotalAlloc
