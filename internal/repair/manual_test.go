@@ -187,17 +187,19 @@ func TestLostMetadataMayBeOnAnUnseenController(t *testing.T) {
 	repairtest.Mentions(t, d.Recommended.Instruction, "other controller", true)
 }
 
-func TestOnlyAWarningIsResolvedByAskingTheCluster(t *testing.T) {
+func TestOnlyAWarningOrANewDiskIsResolvedByAskingTheCluster(t *testing.T) {
 	o := kraft(t, "a").newDisk(0).plan()
 	dir, meta := o.cluster.Report.Dirs[0], o.s.at("0/meta.properties")
 	recommended := func(f *finding.Finding) string { return o.gist(o.manual().Decision(f, dir, f.File).Recommended) }
 	repairtest.Rows[*finding.Finding, string]{
-		"a disk is known to be missing":                 {repairtest.Finding(finding.LogDirMissing, finding.Error, dir.Path), "explain"},
+		"a new disk may replace a missing one":          {repairtest.Finding(finding.LogDirMissing, finding.Error, dir.Path), "topics, status --leaders"},
 		"the quorum doesn't know the directory id":      {repairtest.Finding(finding.QuorumMismatch, finding.Warning, meta), "metadata-quorum, status --quorum"},
 		"the quorum can't work without this node":       {repairtest.Finding(finding.QuorumMismatch, finding.Error, meta), "explain"},
 		"the configuration has other voters":            {repairtest.Finding(finding.QuorumMismatch, finding.Warning, "config"), "explain"},
 		"a node without partitions has no metadata log": {repairtest.Finding(finding.MetadataLogMissing, finding.Warning, dir.Path), ""},
 	}.Check(t, recommended)
+	dir.New = false
+	repairtest.Equal(t, "no disk replaces it", recommended(repairtest.Finding(finding.LogDirMissing, finding.Error, dir.Path)), "explain")
 	dir.Census = facts.ByLeaders
 	repairtest.Equal(t, "its partitions are known", recommended(repairtest.Finding(finding.LogDirMissing, finding.Warning, dir.Path)), "explain")
 }
