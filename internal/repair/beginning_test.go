@@ -42,6 +42,14 @@ func TestALostBeginning(t *testing.T) {
 	})
 }
 
+func TestAnAssumedRetentionDoesNotExcuseARenamedFirstSegment(t *testing.T) {
+	s := zooKeeper(t, "ab|cd|ef").config("log.retention.bytes=1") // the topic may override it
+	log := s.content(segmentFile(0, 0, ".log"))
+	repairtest.Equal(t, "a deleted segment is damage", s.remove(segmentFile(0, 0, ".*")).plan().LeavesDamage(), false)
+	s.write(segmentFile(0, 0, ".log.bak"), log)
+	repairtest.Equal(t, "the file", s.plan().decision().MisnamedLog, batchtest.FileName(0, ".log.bak"))
+}
+
 // The lost segment had the commit marker. The abort after it is that of another transaction.
 func TestAMarkerInALostCompactedSegment(t *testing.T) {
 	c := newCluster(t, "1A|+B|-.2|3")

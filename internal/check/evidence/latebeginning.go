@@ -30,6 +30,8 @@ type lateBeginning struct {
 	// ageUnknown means that retention deletes by age, and that no snapshot dates those offsets while the first
 	// log is empty. A damaged first log is no such excuse, because its damage may be what hides them.
 	ageUnknown bool
+	// renamed means that a file such as NAME.log.bak may have those offsets. Retention leaves no such name.
+	renamed bool
 	// deletedElsewhere means that another replica's broker has deleted the same offsets.
 	deletedElsewhere bool
 	// mayBeSplit is the result of firstSegments.mayBeSplit.
@@ -48,7 +50,8 @@ func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 	// log-start-offset-checkpoint. Such an entry only suggests tiering if the metadata doesn't show the topic's
 	// settings.
 	mayBeTiered := !b.topicKnown && b.logStartListed
-	overLimit := b.overSize || b.overAge
+	// The guess that retention was due doesn't excuse a segment that somebody has renamed.
+	overLimit := (b.overSize || b.overAge) && !b.renamed
 	switch {
 	case !b.inLogDir:
 		return "kafsck can't tell without the log dir: this may be a partial copy of a partition, or a tiered one", finding.Info
@@ -64,7 +67,7 @@ func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 		return mayBeDue, finding.Info
 	case overLimit:
 		return mayBeDue, finding.Warning
-	case b.ageUnknown:
+	case b.ageUnknown && !b.renamed:
 		return "retention may have been due to delete them: no remaining batch shows how old they were", finding.Warning
 	case mayBeTiered && b.tieringPossible:
 		return "the topic may be tiered", finding.Warning
