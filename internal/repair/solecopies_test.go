@@ -92,7 +92,7 @@ func TestNoRepairMovesTheOnlyCopyOfASegmentAway(t *testing.T) {
 	names := []string{"NAME-old.log", "NAME-20240101.log", "NAME (1).log", "old-NAME.log", "old.log"}
 	for seed := range fixture.Seeds(t, 40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			random := rand.New(rand.NewPCG(uint64(seed), 0))
+			random := rand.New(rand.NewPCG(seed, 0))
 			s := []func(*testing.T, ...string) *scene{kraft, zooKeeper}[random.IntN(2)](t, pictures[random.IntN(len(pictures))])
 			logs := s.Files(0, "*.log")
 			stem := strings.TrimSuffix(filepath.Base(logs[random.IntN(len(logs))]), ".log")

@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -63,8 +65,9 @@ func TestSkippingReplacedRecordsChangesNothing(t *testing.T) {
 		}
 		everyRecord := All
 		everyRecord.At.Time = 1000
-		if got, want := load(All), load(everyRecord); !reflect.DeepEqual(got, want) {
-			t.Fatalf("seed %d:\n%+v, want\n%+v", seed, got, want)
+		allFields := cmp.Exporter(func(reflect.Type) bool { return true })
+		if diff := cmp.Diff(load(everyRecord), load(All), allFields); diff != "" {
+			t.Fatalf("seed %d: %s", seed, diff)
 		}
 	}
 }

@@ -66,21 +66,8 @@ func (t Table) Lines(shown int) (lines []string) {
 	if t.Len() == 0 {
 		return nil
 	}
-	columns := t.columns()
-	grid := make([][]string, shown+1)
-	for _, c := range columns {
-		grid[0] = append(grid[0], c.header)
-		for i, row := range t.rows[:shown] {
-			grid[i+1] = append(grid[i+1], text.Quote(c.cell(row)))
-		}
-	}
 	hasTotal := t.LossRows() > 1 || t.LossRows() > shown
-	if hasTotal {
-		grid = append(grid, nil)
-		for _, c := range columns {
-			grid[shown+1] = append(grid[shown+1], c.total)
-		}
-	}
+	grid := t.cells(shown, hasTotal)
 	laidOut := ui.FlowedTable(grid, t.Width)
 	lines = laidOut[0]
 	for i, row := range t.rows[:shown] {
@@ -95,6 +82,24 @@ func (t Table) Lines(shown int) (lines []string) {
 		lines = append(lines, laidOut[shown+1]...)
 	}
 	return slices.Concat(lines, t.sentence(legend(grid, t.rows[:shown])), t.sentence(harmless))
+}
+
+// cells returns the header, the first rows, and perhaps the totals.
+func (t Table) cells(shown int, hasTotal bool) [][]string {
+	var header, totals []string
+	rows := make([][]string, shown)
+	for _, c := range t.columns() {
+		header = append(header, c.header)
+		totals = append(totals, c.total)
+		for i, row := range t.rows[:shown] {
+			rows[i] = append(rows[i], text.Quote(c.cell(row)))
+		}
+	}
+	grid := slices.Concat([][]string{header}, rows)
+	if hasTotal {
+		grid = append(grid, totals)
+	}
+	return grid
 }
 
 type column struct {
