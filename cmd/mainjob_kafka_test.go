@@ -42,7 +42,7 @@ func TestBadPageOfALargeBroker(t *testing.T) {
 
 	said, _, code := run(t, root)
 	next := regexp.MustCompile(`(?m)^next: kafsck (rebuild-index .*)$`).FindSubmatch(said)
-	if code != ui.ExitDamage || next == nil || !regexp.MustCompile(`fine-0 +index-`).Match(said) || bytes.Contains(said, []byte("read: all")) {
+	if code != ui.ExitDamage || next == nil || !regexp.MustCompile(`fine-0 +wrong \.index`).Match(said) || bytes.Contains(said, []byte("read: all")) {
 		t.Fatalf("exit %d\n%s", code, said)
 	}
 	readOthers := watchReads(t, filepath.Join(root, "bulk-0"))

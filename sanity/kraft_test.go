@@ -39,13 +39,13 @@ func TestStructureOfAKRaftSnapshot(t *testing.T) {
 		}
 	}
 	hole := batchtest.Raw(make([]byte, 70))
-	expect(t, "intact", "", noAlarm, snapshot(header, zoo.KV(1), footer(2)))
+	expect(t, "intact", "", noAlarm, snapshot(header, zoo.MetadataBatch(1), footer(2)))
 	expect(t, "bootstrap.checkpoint has no epoch", "", noAlarm, withFile("../bootstrap.checkpoint", footer(1).Append(header.Encode())))
 	expect(t, "a gap", "", "should be 1", snapshot(header, footer(2)))
 	expect(t, "another epoch", "", "the epoch is 1", snapshot(header, footer(1).WithEpoch(1)))
 	expect(t, "data comes first", "", "SNAPSHOT_HEADER", snapshot(zoo.KV(0), footer(1)))
 	expect(t, "the footer comes first", "", "SNAPSHOT_HEADER", snapshot(footer(0)))
-	expect(t, "damage before data", "", "×1: log-zero-hole", snapshot(hole, zoo.KV(1), footer(2)))
+	expect(t, "damage before data", "", "×1: log-zero-hole", snapshot(hole, zoo.MetadataBatch(1), footer(2)))
 	expect(t, "damage before the footer", "", "×1: log-zero-hole", snapshot(hole, footer(1)))
 	expect(t, "a quick check reads it", "", "kraft-checkpoint-malformed", metadataLog, withFile(firstCheckpoint, nil), quickly)
 	expect(t, "bootstrap.checkpoint", "", "kraft-checkpoint-malformed", withFile("../bootstrap.checkpoint", nil))
@@ -62,10 +62,7 @@ func TestNamesOfKRaftSnapshots(t *testing.T) {
 func TestReplayOfTheMetadataLog(t *testing.T) {
 	const code = "record-undecodable"
 	incomplete := exchanged(0, batchtest.NewBatch(0, zoo.At, batchtest.Record{Value: []byte{1, 2, 0, 9}}))
-	feature := func(offset int64) step {
-		data, _ := cluster.AppendRecords(nil, offset, 0, zoo.At, []cluster.Record{cluster.FeatureRecord("metadata.version", 21)})
-		return exchanged(offset, batchtest.Raw(data))
-	}
+	feature := func(offset int64) step { return exchanged(offset, zoo.MetadataBatch(offset)) }
 	expect(t, "an incomplete record", "p", code, metadataLog, incomplete, extended("0.index", []byte{1}))
 	expect(t, "beside a warning", "pp", code, metadataLog, incomplete, leaderEpochs(0, 5))
 	expect(t, "beside damage", "pp", code, metadataLog, incomplete, corrupted(1))

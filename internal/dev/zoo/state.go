@@ -5,9 +5,16 @@ import (
 	"math"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
+
+// MetadataBatch is a batch with one record that a controller can replay.
+func MetadataBatch(offset int64) batchtest.Raw {
+	data, _ := cluster.AppendRecords(nil, offset, 0, At, []cluster.Record{cluster.FeatureRecord("metadata.version", 21)})
+	return data
+}
 
 func stateExhibits() []Exhibit {
 	checkpoint := func(name string, offset int64) Exhibit {
@@ -78,7 +85,7 @@ func stateExhibits() []Exhibit {
 	metadata := func(name string, position int64, files Tree) Exhibit {
 		log := "__cluster_metadata-0/00000000000000000007.log"
 		x := Exhibit{Code: finding.MetadataGap, Name: name, Targets: []string{"__cluster_metadata-0"}, File: log, Position: position, Slot: -1, Severity: finding.Error, Quiet: true, Tree: Tree{}}
-		x.Tree[log] = batchtest.NewSegment(7, KV(7), KV(8)).Data
+		x.Tree[log] = batchtest.NewSegment(7, MetadataBatch(7), MetadataBatch(8)).Data
 		x.Tree[log[:len(log)-3]+"index"], x.Tree[log[:len(log)-3]+"timeindex"] = nil, nil
 		for path, data := range files {
 			x.Tree["__cluster_metadata-0/"+path] = data
@@ -89,9 +96,9 @@ func stateExhibits() []Exhibit {
 		metadata("no checkpoint", 0, nil),
 		metadata("a checkpoint that ends before the log", 0, Tree{"00000000000000000006-0000000002.checkpoint": joined(batchtest.KRaftCheckpoint(2, At))}),
 		metadata("a checkpoint that is being deleted", 0, Tree{"00000000000000000007-0000000002.checkpoint.deleted": joined(batchtest.KRaftCheckpoint(2, At))}),
-		metadata("inside of the log", int64(len(KV(7).Encode())), Tree{
+		metadata("inside of the log", int64(len(MetadataBatch(7))), Tree{
 			"00000000000000000007-0000000002.checkpoint": joined(batchtest.KRaftCheckpoint(2, At)),
-			"00000000000000000007.log":                   batchtest.NewSegment(7, KV(7), KV(9)).Data,
+			"00000000000000000007.log":                   batchtest.NewSegment(7, MetadataBatch(7), MetadataBatch(9)).Data,
 		}),
 		checkpoint("log start", 12),
 		checkpoint("log start, far away", 1000),
