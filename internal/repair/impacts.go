@@ -109,7 +109,13 @@ func (problem *Remedy) awaitsOtherBrokers() bool {
 	if d == nil {
 		return false
 	}
-	return d.AsksLeaders || d.AsksQuorum() || d.Kind == decision.Unseen || d.Kind == decision.Elsewhere
+	needsTheirReplicas := d.Kind == decision.Unseen || d.Kind == decision.Elsewhere || d.EmptiesOtherReplicas
+	return d.AsksLeaders || d.AsksQuorum() || needsTheirReplicas
+}
+
+// EmptiesOtherReplicas reports whether startup would cost the records of other brokers too.
+func (problem *Remedy) EmptiesOtherReplicas() bool {
+	return problem.WaitsFor != nil && problem.WaitsFor.EmptiesOtherReplicas
 }
 
 // lossIsSettled reports whether only a backup can change which records the partition loses. The other decisions choose
@@ -212,6 +218,9 @@ func (problem *Remedy) lossIfStarted(r *planned.Replica, gone impact.Impact) imp
 	switch isGone := gone.Outcome == impact.Loses; {
 	case isGone && (lacked.Records <= gone.Records || !shortensLog):
 		i = gone
+	case problem.EmptiesOtherReplicas():
+		i = lossImpact(impact.Loses, lacked)
+		i.MayBeMore = true
 	case !shortensLog && problem.onlyHidesRecords(r):
 		i = lossImpact(impact.Unreadable, lacked)
 	case !shortensLog, problem.mayGetRecordsElsewhere(r):

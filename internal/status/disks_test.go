@@ -18,6 +18,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/status"
@@ -139,6 +140,31 @@ func TestOnlyReplicasThatOthersLeadAreOfferedForRoom(t *testing.T) {
 		if _, plan := d.advice(o); slices.ContainsFunc(plan.Decisions[0].Choices, moves) != (i == 0) {
 			t.Errorf("case %d: %+v", i, plan.Decisions[0].Choices)
 		}
+	}
+}
+
+// Broker 1 still has partition 0, so only a start loses its records. Nobody else has partition 1.
+func TestAnEmptyLeaderIsNoLossWhileAnotherReplicaExists(t *testing.T) {
+	c := drawn.New(t, "abc|d")
+	c.Must(os.RemoveAll(c.Replica(0)))
+	checkpoints, err := filepath.Glob(filepath.Join(c.Dirs[0], "*-checkpoint"))
+	c.Must(err)
+	for _, checkpoint := range checkpoints {
+		c.Must(os.Remove(checkpoint))
+	}
+	var o repair.Options
+	o.Leaders, err = described.Read(strings.NewReader(terminal.WithSummaries(
+		"Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: 0\nTopic: t Partition: 1 Leader: none Replicas: 0 Isr: 0\n")))
+	c.Must(err)
+	report, _ := (&oddDisk{Cluster: c, size: 1 << 40}).advice(o)
+	rowOf := report.Table.ByPlace()
+	for partition, afterRepair := range map[string]impact.Outcome{"t-0": impact.AwaitsOthers, "t-1": impact.Loses} {
+		if row := rowOf[partition]; row == nil || row.IfStarted.Outcome != impact.Loses || row.AfterRepair.Outcome != afterRepair {
+			t.Errorf("%s: got %+v", partition, row)
+		}
+	}
+	if reason := report.ShortReason(); !strings.Contains(reason, "would be emptied") {
+		t.Errorf("the screen doesn't warn about the other replica: %s", reason)
 	}
 }
 

@@ -101,6 +101,8 @@ type Decision struct {
 	IsDeferred bool
 	// StartupLosesNoMore means that records are gone, and that the broker would keep and serve all others without a repair.
 	StartupLosesNoMore bool
+	// EmptiesOtherReplicas means that the broker would lead without the records, so the others would delete theirs.
+	EmptiesOtherReplicas bool
 	// QuorumOf is the log dir whose metadata log the running controllers may replace, or nil.
 	QuorumOf *facts.LogDir
 	// NewDisk is a log dir that may replace a failed disk, or nil. No file shows what belongs in it, so the plan
