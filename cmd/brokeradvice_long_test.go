@@ -74,9 +74,9 @@ var adviceTrials = map[finding.Code]adviceTrial{
 	finding.LogStartLeftBehind: {situation: named("moved without its log start"), step: "move the directory back", byHand: func(s *brokerScene) {
 		s.Rename("d1/erased-0", "d2/erased-0")
 	}},
-	finding.CleanerOffsetLeftBehind: {situation: named("moved without its cleaner offset"), step: "or, while the broker is stopped, delete the line", byHand: func(s *brokerScene) {
-		s.Write("data/cleaner-offset-checkpoint", "0\n0\n")
-	}},
+	finding.CleanerOffsetLeftBehind: {
+		situation: named("moved without its cleaner offset"), step: "kafsck repair LOGDIR OTHER-LOGDIR", shows: `(?s)cleaner-offset-checkpoint.*--apply`,
+	},
 	finding.LogStartOutdated: {situation: (*brokerScene).withAnOldLogStart, step: "while the broker is stopped, write the offset", byHand: func(s *brokerScene) {
 		s.changeLogStart("erased 0 0\n", "erased 0 50\n")
 	}},

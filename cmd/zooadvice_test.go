@@ -175,7 +175,7 @@ func shows(call *finding.Call, f *sanity.Finding, exit int, said string) bool {
 	case call.Subcommand == "rebuild-index", call.Subcommand == "index" && f.Severity == sanity.Warning:
 		return strings.Contains(said, filepath.Base(f.File))
 	case call.Subcommand == "repair" && f.Severity == sanity.Warning:
-		return exit == 3 || strings.Contains(said, "by itself")
+		return exit == 3 || strings.Contains(said, "startup fixes it")
 	case call.Subcommand == "version", f.Code == finding.PartitionDuplicate: // the copies may be equal
 		return said != ""
 	}
