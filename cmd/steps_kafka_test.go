@@ -49,7 +49,7 @@ var trials = []struct {
 	{"strange directory", strangeDirTrial, []string{"while the broker is stopped, move the file or directory out", "if the directory's id belongs to a topic with another name"}},
 	{"topic id", partitionMetadataTrial, []string{"while the broker is stopped, copy the file from another"}},
 	{"cluster id", metaPropertiesTrial, []string{"while the broker is stopped, copy the values from"}},
-	{"twice", duplicateTrial, []string{"while the broker is stopped, move the directory with fewer records"}},
+	{"twice", duplicateTrial, []string{"while the broker is stopped, move the directory that kafsck status names"}},
 	{"checkpoint", checkpointTrial, []string{"for log-start-offset-checkpoint: while the broker is stopped, correct"}},
 	{"checkpoints away", checkpointsAwayTrial, []string{"for recovery-point-, replication- and cleaner-offset-checkpoint"}},
 	{"fetched anew", refetchTrial, []string{
