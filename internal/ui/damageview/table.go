@@ -75,7 +75,7 @@ func (t Table) Lines(shown int) (lines []string) {
 	}
 	harmless := harmlessText(t.harmless)
 	if shown < t.Len() {
-		lines = append(lines, t.sentence(restText(slices.Concat(t.rows[shown:], t.harmless))+t.hintAboutRest())...)
+		lines = append(lines, t.sentence(t.aboutRest(slices.Concat(t.rows[shown:], t.harmless)))...)
 		harmless = ""
 	}
 	if hasTotal {
@@ -174,6 +174,27 @@ func (t Table) hintAboutRest() string {
 		return ""
 	}
 	return " (" + t.InFull + ")"
+}
+
+// aboutRest counts the rows that were cut, and fills the terminal's line with the names of those that have a loss.
+func (t Table) aboutRest(rest status.Damage) string {
+	const indent = 2
+	words := restText(rest) + t.hintAboutRest()
+	losing := rest.Where((*status.DamageRow).CostsRecords)
+	var names []string
+	for _, row := range losing {
+		names = append(names, row.Place())
+		longer := restText(rest) + ": " + strings.Join(names, ", ")
+		if len(names) < len(losing) {
+			longer += ", ..."
+		}
+		longer += t.hintAboutRest()
+		if indent+text.Width(text.Quote(longer)) > t.Width {
+			break
+		}
+		words = longer
+	}
+	return words
 }
 
 // restText counts the rows that were cut.

@@ -117,11 +117,26 @@ func TestCutRowsAreCountedAndStayInTheTotal(t *testing.T) {
 	want = `  partition  damage             if you start now   after the repair
   a-0        wrong checksum +1  loses 182 records  nothing is lost
   b-0        torn end           loses 4 records    the same
-  and 3 more, 1 of them with a loss
+  and 3 more, 1 of them with a loss: c-0
   total                         190 records        8 records
   (+N: further faults)`
 	lines, shown := table.Fitted(6)
 	if diff := cmp.Diff(want, strings.Join(lines, "\n")); diff != "" || shown != 2 {
 		t.Errorf("%d rows: %s", shown, diff)
+	}
+}
+
+func TestCutRowsWithALossAreNamedAsFarAsTheLineAllows(t *testing.T) {
+	loses, fixed := records(impact.Loses, 5, facts.Bounds{}), only(impact.Fixed)
+	rest := status.Damage{
+		rowOf("orders-0", finding.RecordsMissing, loses, loses),
+		rowOf("payments-11", finding.RecordsMissing, loses, loses),
+		rowOf("harmless-0", finding.RecordsMissing, fixed, fixed),
+	}
+	const counts = "and 3 more, 2 of them with a loss"
+	for width, want := range map[int]string{0: counts, 40: counts, 50: counts + ": orders-0, ...", 80: counts + ": orders-0, payments-11"} {
+		if got := New(rest, Options{Width: width}).aboutRest(rest); got != want {
+			t.Errorf("at %d columns, got %q, want %q", width, got, want)
+		}
 	}
 }
