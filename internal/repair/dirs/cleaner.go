@@ -3,7 +3,6 @@ package dirs
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -51,7 +50,7 @@ func cleanerLinesOfNewLogs(d *facts.LogDir, partitions []*planned.Partition) (ed
 		for _, r := range p.Given {
 			// The line belongs to the log that is in use, and not to the target of a move, or to a deleted log.
 			isInUse := r.Seen.Listing.ParsedName.Marker == logdir.NoMarker
-			if !r.GetsOtherLog() || !isInUse || !slices.Contains(d.Evidence.Broker.Dirs, r.Seen.LogDir.Evidence.Listing) {
+			if !r.GetsOtherLog() || !isInUse || !d.Evidence.Broker.Uses(r.Seen.LogDir.Evidence.Listing) {
 				continue
 			}
 			var offset int64

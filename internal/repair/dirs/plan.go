@@ -95,8 +95,9 @@ func Subject(d *facts.LogDir, f *finding.Finding) string {
 // reported as missing from one of the broker's present log dirs, so in that case any of those can take them.
 // The exception is a separate metadata.log.dir, because the broker ignores partitions there.
 func fillsFor(cluster *survey.Cluster, d *facts.LogDir) bool {
+	answersForMissingDisks := d.Evidence.AnswersForMissingDisks()
 	return slices.ContainsFunc(d.Evidence.Broker.Dirs, func(o *logdir.Dir) bool {
-		mayTakeOver := d.Evidence.AnswersForMissingDisks() || o == d.Evidence.Listing
+		mayTakeOver := answersForMissingDisks || o == d.Evidence.Listing
 		return cluster.Fills(o.Path) && !cluster.IsMetadataLogDir(o) && mayTakeOver
 	})
 }

@@ -179,12 +179,13 @@ func (t Table) hintAboutRest() string {
 // aboutRest counts the rows that were cut, and fills the terminal's line with the names of those that have a loss.
 func (t Table) aboutRest(rest status.Damage) string {
 	const indent = 2
-	words := restText(rest) + t.hintAboutRest()
+	counts := restText(rest)
+	words := counts + t.hintAboutRest()
 	losing := rest.Where((*status.DamageRow).CostsRecords)
 	var names []string
 	for _, row := range losing {
 		names = append(names, row.Place())
-		longer := restText(rest) + ": " + strings.Join(names, ", ")
+		longer := counts + ": " + strings.Join(names, ", ")
 		if len(names) < len(losing) {
 			longer += ", ..."
 		}
