@@ -272,7 +272,8 @@ func (problem *Remedy) lackedAfterStartup(r *planned.Replica) survey.Loss {
 		return own
 	}
 	before := r.Partition.Seen.LossIn(r.Seen)
-	removesRecords := problem.CountsStartupLoss() || problem.TruncatedAtStartup && problem.Code != finding.RecordsMissing
+	truncatesDamage := problem.TruncatedAtStartup && problem.Code != finding.RecordsMissing
+	removesRecords := problem.CountsStartupLoss() || truncatesDamage
 	switch {
 	case !removesRecords && before.Records > 0:
 		return before

@@ -67,7 +67,8 @@ func (p *Printer) repeatWorstFault() {
 	}
 	var repeated []finding.Finding
 	for _, f := range problems {
-		if f == worst || faults.OfIndex(worst) && f.File == worst.File { // the faults of an index share one block
+		sharesBlock := faults.OfIndex(worst) && f.File == worst.File // the faults of an index share one block
+		if f == worst || sharesBlock {
 			repeated = append(repeated, *f)
 		}
 	}

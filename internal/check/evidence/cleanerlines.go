@@ -42,7 +42,11 @@ func (d *Dir) SurplusCleanerLines() (lines []SurplusCleanerLine) {
 			continue
 		}
 		line := SurplusCleanerLine{Partition: name, Offset: entry.Offset, Owner: d.ownerOfCleanerLine(name)}
-		if line.Owner != d.Listing && (line.IsRepeated() || d.mayBeCompactedIn(line.Owner, name)) && !d.mayBeMoving(line) {
+		if line.Owner == d.Listing {
+			continue
+		}
+		ownerMayListIt := line.IsRepeated() || d.mayBeCompactedIn(line.Owner, name)
+		if ownerMayListIt && !d.mayBeMoving(line) {
 			lines = append(lines, line)
 		}
 	}

@@ -142,7 +142,10 @@ func (d *Dir) Twins() []*logdir.Dir { return logDirsWhere(d.setup.Dirs, d.isTwin
 
 // IsBrokerUnclear reports whether the operator must first say which of the given log dirs the broker uses together with d.
 func (d *Dir) IsBrokerUnclear() bool {
-	return !d.Broker.HasAllDirsFromConfig && (d.setup.Grouping.isIncomplete(d.Listing) || d.Twins() != nil)
+	if d.Broker.HasAllDirsFromConfig {
+		return false
+	}
+	return d.setup.Grouping.isIncomplete(d.Listing) || d.Twins() != nil
 }
 
 func (d *Dir) isTwinOf(o *logdir.Dir) bool {

@@ -319,7 +319,10 @@ func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 	}
 	// Findings that the files could neither confirm nor rule out (unverified) are in a separate list, from which
 	// Withdraw removes them.
-	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && LacksMetadataLog(d, f) })
+	c.Report.Withdraw(func(f finding.Finding) bool {
+		hasNoMetadataYet := d.New && LacksMetadataLog(d, f)
+		return saysEmpty(d, f) || hasNoMetadataYet
+	})
 }
 
 // IsAcceptedReplacement reports whether the running cluster has shown that a node may start on a new disk.

@@ -113,7 +113,8 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		d.Choices[0].Commands = []advice.Command{a.Commands.FreeSpace(dir.Path)}
 		d.ShortAdvice, d.Recommended = "free some space", d.Choices[0]
 	case finding.LogDirMissing:
-		if (d.Warning || dir.New) && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
+		mayBeNewDisk := d.Warning || dir.New
+		if mayBeNewDisk && dir.Census == facts.Uncounted { // nothing shows which partitions belong in the log dir
 			a.askNewDisk(d, dir)
 		}
 	case finding.RecordsUncertain:

@@ -139,10 +139,11 @@ func (pl *planner) assess(ctx context.Context, r *planned.Replica) (damagedMetad
 	problem := r.Seen.CheckResult.Problem()
 	// The --leaders file that lets a node start on a new disk also shows that the quorum works without it.
 	isReplaced := r.Seen.HasNoMetadata() && survey.IsAcceptedReplacement(r.Seen.LogDir)
+	needsUnseenVoters := r.Seen.MayVote() && !votersSeen
 	return damagedMetadata{
 		mayVote:         r.Seen.MayVote(),
 		votersSeen:      votersSeen,
-		majorityRuns:    r.Seen.MayVote() && !votersSeen && (isReplaced || pl.in.Cluster.MayRefetch(r.Seen.LogDir)),
+		majorityRuns:    needsUnseenVoters && (isReplaced || pl.in.Cluster.MayRefetch(r.Seen.LogDir)),
 		absent:          r.Seen.HasNoMetadata(),
 		repairable:      repairable,
 		needsFetch:      ask.Fetch(r.Log) != nil,

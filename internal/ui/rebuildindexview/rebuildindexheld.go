@@ -51,7 +51,8 @@ func (v *rebuildView) reportFailure(err error) {
 }
 
 func (v *rebuildView) printOrHold(plan *rebuild.Plan) {
-	hasProblem := plan.Err != nil || plan.Spared || plan.Damage != nil && !plan.LostEnd || len(v.logFindings(plan)) > 0
+	hasDamagedLog := plan.Damage != nil && !plan.LostEnd
+	hasProblem := plan.Err != nil || plan.Spared || hasDamagedLog || len(v.logFindings(plan)) > 0
 	if hasProblem {
 		v.held.segments = append(v.held.segments, plan)
 	} else {
