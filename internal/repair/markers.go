@@ -7,7 +7,7 @@ import (
 )
 
 // EndsTransaction reports whether the plan writes the marker of a producer's transaction into the replica at a path, or
-// will once the operator has chosen its outcome. lastOffset is that of the transaction's last batch.
+// will once the operator has chosen its outcome. The transaction's last batch ends at lastOffset.
 func (plan *Plan) EndsTransaction(path string, producer, lastOffset int64) bool {
 	isIt := func(t salvage.Transaction) bool { return t.ProducerID == producer && t.LastOffset >= lastOffset }
 	hasMarker := func(m salvage.Marker) bool { return isIt(m.Transaction) }

@@ -33,7 +33,7 @@ const brokerDoesNotStart = "the broker does not start"
 // Fit repeats the checks that a broker makes at startup before it loads the logs
 // (KafkaRaftServer.initializeLogDirs, KafkaServer.startup), and when it registers with the
 // controllers. A running broker has passed them all, but may still be moved to another release.
-// So for a running broker it skips most checks, but not those of the release, the metadata log and the log cleaner.
+// So for a running broker it skips most checks, but still checks the release, the metadata log and the log cleaner.
 func (d *Dir) Fit() Fit {
 	f := &startupCheck{Dir: d}
 	if d.Broker.Mode == Graylog { // Graylog's journal is in Kafka's format, but has no ids and no cluster

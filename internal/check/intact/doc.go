@@ -20,7 +20,7 @@
 //
 // Read yields the usable batches. A Reader does the same for callers who hold several batches at
 // once. Neither decodes records, except to find the first offset of a compressed message of v0 or
-// v1. Memory depends on the size of batches, and not on that of the log.
+// v1. Memory depends on the size of the batches, and doesn't grow with the log.
 //
 // # Terms
 //

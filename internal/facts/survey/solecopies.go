@@ -13,7 +13,7 @@ import (
 
 // A broker doesn't start if a partition has a .log whose name it can't parse, such as 450-old.log, so such a file can't stay.
 // It may be a renamed segment even if no record seems to be lost: compaction excuses a gap, and after a crash, nothing may show
-// where the log ended. So its batches are always compared with those of the partition's copies.
+// where the log ended. So its batches are always compared with the partition's copies.
 
 // SoleCopy is such a file with intact records that no copy of the partition has, or whose records can't be read.
 type SoleCopy struct {

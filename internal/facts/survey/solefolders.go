@@ -95,7 +95,7 @@ func (c *Cluster) examineFolder(ctx context.Context, folder logdir.Folder, owner
 	return nil
 }
 
-// possibleOwners returns the partitions that a directory's topic id or name points to, or else those of its parent.
+// possibleOwners returns the partitions that a directory's topic id or name points to, or else its parent's possible owners.
 func (c *Cluster) possibleOwners(folder logdir.Folder, ofParent []*Partition) (owners []*Partition) {
 	name, id := filepath.Base(folder.Path), folder.TopicID().Value
 	for _, p := range c.Partitions {

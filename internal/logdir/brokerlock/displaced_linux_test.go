@@ -138,7 +138,7 @@ func TestTheHoldersOfAFlockAreFoundWithoutTheTable(t *testing.T) {
 	brokerlock.HideLockTable(t)
 	self := brokerlock.Process{PID: os.Getpid()}
 	if !slices.Contains(brokerlock.FlockHolders(locked.Name()), self) || slices.Contains(brokerlock.FlockHolders(t.TempDir()), self) {
-		t.Error("this process doesn't hold the lock, or holds that of another directory")
+		t.Error("this process doesn't hold the lock, or holds another directory's lock")
 	}
 }
 

@@ -48,7 +48,7 @@ type Impact struct {
 	// Records is 0 if the outcome affects none, or if their number is unknown.
 	Records int64 `json:"records,omitempty"`
 	facts.Bounds
-	// FirstOffset is that of the first affected record. LastOffset is only set if all offsets in between are affected too.
+	// FirstOffset is the first affected offset. LastOffset is only set if all offsets in between are affected too.
 	FirstOffset *int64       `json:"firstOffset,omitempty"`
 	LastOffset  *int64       `json:"lastOffset,omitempty"`
 	Harm        finding.Harm `json:"harm,omitempty"`
