@@ -107,10 +107,9 @@ func (p *partitionCheck) finishLoad(v *logdir.View) {
 		p.readForLoad(v)
 	}
 	p.load.groups = nil // frees memory
-	hidesRecords := func(f *finding.Finding) bool { return f.Severity == finding.Error && f.Code.Area() == finding.AreaLog }
 	switch {
 	case p.load.failure == nil:
-	case slices.ContainsFunc(p.report.findings, hidesRecords):
+	case slices.ContainsFunc(p.report.findings, (*finding.Finding).DamagesLog):
 		p.mayNotLoad = true
 	default:
 		p.report.add(*p.load.failure)

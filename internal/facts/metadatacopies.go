@@ -25,7 +25,7 @@ func (s *Report) findDivergedMetadataLogs(ctx context.Context) {
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
 			isMetadataLog := r.Name.IsMetadata() && r.loadedAsPartition() && d.Evidence.Cluster != nil
-			if isMetadataLog && !slices.ContainsFunc(r.Findings, damagesLog) {
+			if isMetadataLog && !slices.ContainsFunc(r.Findings, (*finding.Finding).DamagesLog) {
 				clusters[d.Evidence.Cluster] = append(clusters[d.Evidence.Cluster], r)
 			}
 		}
@@ -46,11 +46,6 @@ func (s *Report) findDivergedMetadataLogs(ctx context.Context) {
 func (r *Replica) loadedAsPartition() bool {
 	wasRead := r.Partition != nil && r.State != nil
 	return wasRead && r.Name.Marker == logdir.NoMarker && r.State.StartupAction == evidence.Stays
-}
-
-// damagesLog reports whether a finding is an error in a log's batches.
-func damagesLog(f *finding.Finding) bool {
-	return f.Severity == finding.Error && f.Code.Area() == finding.AreaLog
 }
 
 // likelierLeader is positive if a is more likely the leader's copy than b. It prefers a controller, and then the copy

@@ -184,6 +184,9 @@ func At(code Code, file string) Finding {
 // Count returns how many faults the finding represents.
 func (f *Finding) Count() int64 { return max(1, f.Detail.Count) }
 
+// DamagesLog reports whether the finding is an error in a log's batches.
+func (f *Finding) DamagesLog() bool { return f.Severity == Error && f.Code.Area() == AreaLog }
+
 // Others returns the end of the message of a finding that represents several faults, else "".
 func Others(f *Finding) string {
 	more := f.Count() - 1

@@ -24,10 +24,11 @@ type broker struct {
 	cleanedTo   int64             // if positive, the topic is compacted, and this is the cleaner's offset
 	leaderEpoch int32
 	killed      bool
-	noOps       int // records of an idle controller, which writes two a second
+	withIdle    bool // there is also a topic without records, so that groups have something to consume
+	noOps       int  // records of an idle controller, which writes two a second
 }
 
-var topicID, otherTopicID, clusterID = [16]byte{16, 1}, [16]byte{16, 4}, [16]byte{16, 3}
+var topicID, otherTopicID, idleTopicID, clusterID = [16]byte{16, 1}, [16]byte{16, 4}, [16]byte{16, 5}, [16]byte{16, 3}
 
 func (b broker) write(root string) error {
 	b.topic, b.partitions = cmp.Or(b.topic, "t"), max(1, b.partitions)
@@ -35,6 +36,9 @@ func (b broker) write(root string) error {
 	d := batchtest.LogDir{NodeID: b.node, ClusterID: batchtest.UUID(clusterID), DirectoryID: [16]byte{16, 2, byte(b.node)}, Clean: !b.killed}
 	for n := range b.partitions {
 		d.Partitions = append(d.Partitions, &batchtest.Partition{Topic: b.topic, Number: n, TopicID: topicID, Segments: b.segments, Files: b.files})
+	}
+	if b.withIdle {
+		d.Partitions = append(d.Partitions, &batchtest.Partition{Topic: "idle", TopicID: idleTopicID, Segments: []*batchtest.Segment{batchtest.NewSegment(0)}})
 	}
 	if b.cleanedTo > 0 {
 		var lines []batchtest.TopicPartitionOffset
@@ -113,6 +117,10 @@ func (b broker) records() [][]byte {
 	if add(topicID, b.partitions, nodes...); b.elsewhere > 0 {
 		records = append(records, metadataRecord(topicRecord, 0, compact("other"), otherTopicID))
 		add(otherTopicID, b.elsewhere, 97, 98, 99)
+	}
+	if b.withIdle {
+		records = append(records, metadataRecord(topicRecord, 0, compact("idle"), idleTopicID))
+		add(idleTopicID, 1, nodes...)
 	}
 	return records
 }

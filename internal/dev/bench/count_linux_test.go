@@ -110,7 +110,7 @@ func TestOnlyWhatIsNeededIsReadOnce(t *testing.T) {
 			"salvage --records 200000-200099 PART --out-dir OUT": little, "salvage --records 200000-200099 LOG --out-dir OUT": little,
 		},
 		{"transactions", 5000}: {"transactions -f json DIR": once, "rebuild-index --all DIR": once},
-		{"commits", 20_000}:    {"groups DIR": once},
+		{"commits", 20_000}:    {"groups DIR": once, "status --full DIR": once},
 		{"metadata", 50_000}:   {"status PART": little, "sanity-check PART": little, "rebuild-index PART": little},
 	} {
 		count, root := counter(t, in)

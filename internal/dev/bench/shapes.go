@@ -37,7 +37,7 @@ var shapes = map[string]shape{
 	},
 	"metadata": func(root string, n int) error { return broker{segments: small(), noOps: n}.write(root) },
 	"commits": func(root string, n int) error {
-		return broker{topic: "__consumer_offsets", segments: rolled(n/10, n, commits)}.write(root)
+		return broker{topic: "__consumer_offsets", segments: rolled(n/10, n, commits), withIdle: true}.write(root)
 	},
 	"flipped": func(root string, n int) error {
 		segments := rolled(n, n, single(8))

@@ -22,8 +22,7 @@ type image struct {
 	groups map[string]*state
 	// offsets are the committed offsets of all groups. A map for each group would
 	// take several times the memory.
-	offsets map[offsetKey]*slot
-	last    *slot // the slot that was set most recently; see setOffset
+	offsets map[offsetKey]*Offset
 	// pending are the offset commits of open transactions in the partition that is being replayed, by producer id.
 	pending map[int64][]pendingOffset
 	// unfinished are the offset commits whose transactions were still open at the end of their partition.
@@ -72,36 +71,21 @@ type offsetKey struct {
 	partition
 }
 
-// slot holds the committed offset of a partition.
-type slot struct {
-	group *state // nil once the offset is deleted
-	next  *slot  // the slot that was set after this one the last time
-	Offset
-}
-
-// setOffset sets a committed offset. Consumers usually commit their partitions in the same order each time, so it first
-// tries the slot that followed the previous slot last time. That saves most map lookups.
+// setOffset sets a committed offset.
 func (im *image) setOffset(group string, o *Offset) {
-	to := im.last.next
-	guessedRight := to != nil && to.group != nil && to.Partition == o.Partition && to.Topic == o.Topic && to.group.Name == group
-	if !guessedRight {
-		key := offsetKey{im.ensureGroup(group, anyKind), partition{o.Topic, o.Partition}}
-		to = im.offsets[key]
-		if to == nil {
-			to = &slot{group: key.group}
-			im.offsets[key] = to
-			key.group.offsets++
-		}
-		im.last.next = to
+	key := offsetKey{im.ensureGroup(group, anyKind), partition{o.Topic, o.Partition}}
+	to := im.offsets[key]
+	if to == nil {
+		to = new(Offset)
+		im.offsets[key] = to
+		key.group.offsets++
 	}
-	to.Offset = *o
-	im.last = to
+	*to = *o
 }
 
 func (im *image) deleteOffset(s *state, p partition) {
-	if old := im.offsets[offsetKey{s, p}]; old != nil {
-		*old = slot{}
-		delete(im.offsets, offsetKey{s, p})
+	if key := (offsetKey{s, p}); im.offsets[key] != nil {
+		delete(im.offsets, key)
 		s.offsets--
 	}
 }
@@ -114,8 +98,8 @@ type sharePartition struct {
 // newImage returns an empty image.
 func newImage() *image {
 	return &image{
-		groups: map[string]*state{}, offsets: map[offsetKey]*slot{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},
-		laterCommits: map[string]map[partition]bool{}, last: new(slot), coordinator: new(coordinator),
+		groups: map[string]*state{}, offsets: map[offsetKey]*Offset{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},
+		laterCommits: map[string]map[partition]bool{}, coordinator: new(coordinator),
 	}
 }
 
@@ -204,6 +188,26 @@ func (im *image) endLog() {
 	im.coordinator = new(coordinator)
 }
 
+// sharesGroupWith reports whether two images have a group in common, as they can after partitions were added to
+// __consumer_offsets.
+func (im *image) sharesGroupWith(other *image) bool {
+	for name := range other.groups {
+		if im.groups[name] != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// merge adds the image of another partition, whose log has ended, and which has other groups.
+func (im *image) merge(other *image) {
+	maps.Copy(im.groups, other.groups)
+	maps.Copy(im.offsets, other.offsets)
+	maps.Copy(im.topicNames, other.topicNames)
+	im.unfinished = append(im.unfinished, other.unfinished...)
+	im.skipped += other.skipped
+}
+
 // apply applies a record.
 func (im *image) apply(r *topiclog.Record) {
 	switch {
@@ -258,7 +262,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 		if committed[key.group] == nil {
 			committed[key.group] = make([]Offset, 0, key.group.offsets)
 		}
-		committed[key.group] = append(committed[key.group], o.Offset)
+		committed[key.group] = append(committed[key.group], *o)
 	}
 	groups := make([]Group, 0, len(im.groups))
 	for _, name := range slices.Sorted(maps.Keys(im.groups)) {

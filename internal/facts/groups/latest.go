@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -19,6 +20,7 @@ type latestRecords struct {
 	visit func(*topiclog.Record)
 
 	byKey   map[string]*heldRecord
+	last    *heldRecord   // the one that was held most recently, or nil
 	waiting []*heldRecord // those that visit hasn't seen
 	decoder topics.Decoder
 }
@@ -26,6 +28,7 @@ type latestRecords struct {
 type heldRecord struct {
 	recordbatch.Record
 	isWaiting bool
+	next      *heldRecord // the one that was held after this one the last time
 }
 
 // outsideTransactions is the batch of all held records.
@@ -37,7 +40,7 @@ func (l *latestRecords) hold(topic topics.Topic, b *recordbatch.Batch, r *record
 	if topic != topics.ConsumerOffsets || b.ProducerID >= 0 || !isReplaceable || !r.HasValue || !topic.HasPlainlyValidValue(r) {
 		return false
 	}
-	held := l.byKey[string(r.Key)]
+	held := l.find(r.Key)
 	if held == nil {
 		if !topic.HasPlainlyValidKey(r) {
 			return false
@@ -45,6 +48,10 @@ func (l *latestRecords) hold(topic topics.Topic, b *recordbatch.Batch, r *record
 		held = &heldRecord{Record: recordbatch.Record{Key: slices.Clone(r.Key), HasKey: true, HasValue: true}}
 		l.byKey[string(r.Key)] = held
 	}
+	if l.last != nil {
+		l.last.next = held
+	}
+	l.last = held
 	held.Offset, held.Timestamp = r.Offset, r.Timestamp
 	held.Value = append(held.Value[:0], r.Value...)
 	if !held.isWaiting {
@@ -55,6 +62,15 @@ func (l *latestRecords) hold(topic topics.Topic, b *recordbatch.Batch, r *record
 		l.end()
 	}
 	return true
+}
+
+// find returns the record with a key, or nil. Consumers usually commit their partitions in the same order each time, so it
+// first tries the one that came next last time. That saves most map lookups.
+func (l *latestRecords) find(key []byte) *heldRecord {
+	if l.last != nil && l.last.next != nil && bytes.Equal(l.last.next.Key, key) {
+		return l.last.next
+	}
+	return l.byKey[string(key)]
 }
 
 // mostHeld limits the memory for the records that are held in a log with very many keys.
@@ -75,6 +91,7 @@ func (l *latestRecords) flush() {
 func (l *latestRecords) end() {
 	l.flush()
 	clear(l.byKey)
+	l.last = nil
 }
 
 // withoutReplaced returns a visitor that leaves v in the same state at the end of each log, but skips replaced records.

@@ -15,10 +15,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// randomGroupBatch returns a batch with a commit or the metadata of one of two groups, or a transaction's marker.
-func randomGroupBatch(random *rand.Rand, offset int64) batchtest.Batch {
+// randomGroupBatch returns a batch with a commit or the metadata of one of the groups, or a transaction's marker.
+// The name of a group is one letter.
+func randomGroupBatch(random *rand.Rand, offset int64, groups []string) batchtest.Batch {
 	const producer = 7
-	group := []string{"\x00\x01a", "\x00\x01b"}[random.IntN(2)]
+	group := "\x00\x01" + groups[random.IntN(len(groups))]
 	r := batchtest.Record{Key: append([]byte("\x00\x01"+group+"\x00\x01t\x00\x00\x00"), byte(random.IntN(2))), Value: make([]byte, 20)}
 	r.Value[9] = byte(offset) // the committed offset
 	isCommit := random.IntN(4) > 0
@@ -47,7 +48,7 @@ func TestSkippingReplacedRecordsChangesNothing(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		var log []byte
 		for offset := range 1 + random.Int64N(40) {
-			log = randomGroupBatch(random, offset).Append(log)
+			log = randomGroupBatch(random, offset, []string{"a", "b"}).Append(log)
 		}
 		dir := filepath.Join(t.TempDir(), "__consumer_offsets-0")
 		if err := os.Mkdir(dir, 0o700); err != nil {

@@ -49,6 +49,9 @@ type Options struct {
 	History string
 	// WholeLogDirs reads the groups of a log dir even if the user only named a partition in it.
 	WholeLogDirs bool
+	// Tapped, if not nil, has partitions that needn't be read. Result.Partitions leaves them out. It only fits a replay
+	// of all records, without History.
+	Tapped *Tapped
 }
 
 // choosingFlag returns the flag with which the user named a group.
@@ -80,34 +83,11 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	targets := o.targets(s)
 	logs, err := topiclog.Logs(ctx, targets, topics.ConsumerOffsets, topics.ShareGroupState)
 	hasSingleFiles := slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.File != nil })
-	predictsLoad := o.At == typed.Newest && !hasSingleFiles
 	im := newImage()
 	im.historyOf = o.History
-	visitor := topiclog.Visitor{
-		End:  im.endLog,
-		File: func(e logdir.Entry) { im.coordinator.path = filepath.Dir(e.Path) },
-		Finding: func(f finding.Finding) {
-			im.coordinator.noteDamage(&f)
-			report(f)
-		},
-		Record: func(r *topiclog.Record) {
-			if predictsLoad {
-				im.coordinator.replay(r)
-			}
-			if r.Timestamp <= o.At.Time {
-				im.apply(r)
-			} else {
-				im.noteLaterCommit(r)
-			}
-		},
-		Control: func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control) {
-			if r.Timestamp <= o.At.Time {
-				im.endTransaction(b, c)
-			}
-		},
-	}
-	if o.At == typed.Newest && o.History == "" {
-		visitor = withoutReplaced(visitor)
+	visitor := im.visitor(o.At, o.At == typed.Newest && !hasSingleFiles, report)
+	if o.Tapped != nil {
+		visitor.Has = func(log *topiclog.Log) bool { return o.Tapped.moveInto(im, log) }
 	}
 	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, visitor)
 	if errors.Is(readErr, topiclog.ErrManyPartitions) {
@@ -132,6 +112,38 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 		}
 	}
 	return result, errors.Join(err, readErr)
+}
+
+// visitor returns what applies records to the image, up to a moment. predictsLoad means that it gets the whole logs, and
+// so can tell whether a coordinator fails to load them.
+func (im *image) visitor(at typed.Moment, predictsLoad bool, report func(finding.Finding)) topiclog.Visitor {
+	visitor := topiclog.Visitor{
+		End:  im.endLog,
+		File: func(e logdir.Entry) { im.coordinator.path = filepath.Dir(e.Path) },
+		Finding: func(f finding.Finding) {
+			im.coordinator.noteDamage(&f)
+			report(f)
+		},
+		Record: func(r *topiclog.Record) {
+			if predictsLoad {
+				im.coordinator.replay(r)
+			}
+			if r.Timestamp <= at.Time {
+				im.apply(r)
+			} else {
+				im.noteLaterCommit(r)
+			}
+		},
+		Control: func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control) {
+			if r.Timestamp <= at.Time {
+				im.endTransaction(b, c)
+			}
+		},
+	}
+	if at == typed.Newest && im.historyOf == "" {
+		return withoutReplaced(visitor)
+	}
+	return visitor
 }
 
 // choose keeps the groups that the options ask for. A name is only used as a pattern if no group has it.

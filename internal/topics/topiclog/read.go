@@ -29,6 +29,8 @@ type Visitor struct {
 	Control func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control)
 	Finding func(f finding.Finding)
 	End     func() // called at the end of each partition's log; only by Replay
+	// Has is asked before each partition's log; only by Replay. If it returns true, the log is left out.
+	Has func(log *Log) bool
 	// Undecoded sees each record before it is decoded. If it returns true, it has taken the record, and Record isn't called.
 	Undecoded func(t topics.Topic, b *recordbatch.Batch, r *recordbatch.Record) (taken bool)
 }
@@ -101,6 +103,17 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 		r.records(file, b)
 	}
 	return errors.Join(errs...)
+}
+
+// Take passes on the records of the intact batches in a chunk that the caller has read from a file. It doesn't check
+// their offsets.
+func (r *Reader) Take(ctx context.Context, file string, chunk *recordbatch.Chunk) {
+	r.decoder.Within(ctx)
+	for i := range chunk.Items {
+		if item := &chunk.Items[i]; item.Err == nil {
+			r.records(file, &item.Batch)
+		}
+	}
 }
 
 // misplaced reads the records of a batch with wrong offsets, as Kafka does. They get the offsets at which the batch

@@ -41,6 +41,9 @@ func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed,
 	var errs []error
 	for i := range logs {
 		log := &logs[i]
+		if v.Has != nil && v.Has(log) {
+			continue
+		}
 		done := Replayed{log.Source.Name, -1, -1}
 		reader := Reader{Topic: log.Topic, Last: last, Visitor: v}
 		reader.Batch = func(b *recordbatch.Batch) {
