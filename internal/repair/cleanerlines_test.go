@@ -59,6 +59,15 @@ func TestANewLogTakesItsCleanerLineAlong(t *testing.T) {
 	}
 }
 
+func TestANewLogGetsNoCleanerLineIfAnUnseenDiskMayHaveOne(t *testing.T) {
+	s := kraftWithCompaction(t, ".12|3", ".12|3").zero(0, 1).movedToOtherDisk()
+	s.leaveOut(s.at("0"))
+	s.write("config", "node.id=0\nlog.dirs=/disk1/elsewhere,/disk2/elsewhere\n")
+	s.opening.Config = s.at("config")
+	s.repair().leaves("0"+cleanerOffsets, entry(3))
+	repairtest.Equal(t, "the new disk has a cleaner offset", s.exists("other"+cleanerOffsets) && s.content("other"+cleanerOffsets) != noEntry, false)
+}
+
 func TestAMovedReplicaThatIsFetchedAgainLeavesNoLines(t *testing.T) {
 	s := kraftWithCompaction(t, ".12|3").zero(0, 1).movedToOtherDisk().leaders(ledByOther)
 	s.repair().leaves("0"+cleanerOffsets, noEntry).leaves("0"+watermarks, noEntry)

@@ -120,7 +120,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
 	held, wasHeld := a.producerEvidence(g)
 	switch {
-	case a.mayComeFromUnseenDisk():
+	case a.logDir.MayComeFromUnseenDisk(a.partition):
 		return []finding.Claim{g.evidence("")}, "the partition may have been compacted in a log dir that wasn't given"
 	case wasHeld: // this replica once had a batch in the gap
 		return []finding.Claim{unreached, held}, ""

@@ -125,6 +125,6 @@ func (a *stateBuilder) mayHaveHadNamesake(flushed logcheck.Votes) bool {
 }
 
 // hasWatermark reports whether replication-offset-checkpoint lists the partition.
-func (a *stateBuilder) hasWatermark() bool {
-	return logcheck.VotesOf(a.partition, logdir.KindHighWatermarks) != nil
+func hasWatermark(p *logdir.Partition) bool {
+	return logcheck.VotesOf(p, logdir.KindHighWatermarks) != nil
 }

@@ -215,7 +215,7 @@ func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	// This needs a crash and a topic that may be compacted. Damage at the end of the log would confirm a loss. The
 	// caller has found no high watermark past the end, which only shows something if the checkpoint lists the
 	// partition.
-	crashedWithoutSignOfLoss := !a.logDir.CleanShutdown && !a.endsInDamage() && a.hasWatermark()
+	crashedWithoutSignOfLoss := !a.logDir.CleanShutdown && !a.endsInDamage() && hasWatermark(a.partition)
 	return crashedWithoutSignOfLoss && a.partition.Newest() != nil && a.logDir.setup.Compaction(a.partition).Policy != PolicyDelete
 }
 

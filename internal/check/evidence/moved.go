@@ -45,10 +45,9 @@ func (a *stateBuilder) reportLogStartLeftBehind() {
 	}
 }
 
-// mayComeFromUnseenDisk reports whether a partition may have left its checkpoint lines in a log dir that wasn't given.
-func (a *stateBuilder) mayComeFromUnseenDisk() bool {
-	d := a.logDir
+// MayComeFromUnseenDisk reports whether a partition may have left its checkpoint lines in a log dir that wasn't given.
+func (d *Dir) MayComeFromUnseenDisk(p *logdir.Partition) bool {
 	metadataIsElsewhere := d.Broker.Mode == KRaft && d.Cluster == nil && !d.Broker.HasAllDirsFromConfig
 	hasUnseenDisks := metadataIsElsewhere || d.DisksToAskFor() > 0
-	return hasUnseenDisks && wasUsedByBroker(d.Listing) && !a.hasWatermark()
+	return hasUnseenDisks && wasUsedByBroker(d.Listing) && !hasWatermark(p)
 }

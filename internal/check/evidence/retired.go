@@ -36,7 +36,7 @@ func (a *stateBuilder) retirement() finding.Severity {
 		return finding.Info // the broker had the replica when it stopped, so it was retired since
 	case own != nil:
 		return finding.Error // the broker's own metadata doesn't assign the replica to it either
-	case !a.hasWatermark():
+	case !hasWatermark(a.partition):
 		return finding.Error // the high watermark checkpoint has no entry for it, so the broker has never served it
 	case a.Topic != nil:
 		return finding.Info // the metadata still has the topic, so other brokers have the partition

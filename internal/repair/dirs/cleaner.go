@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -54,11 +56,20 @@ func cleanerLinesOfNewLogs(d *facts.LogDir, partitions []*planned.Partition) (ed
 				continue
 			}
 			var offset int64
-			if r.Seen.LogDir == d {
+			if r.Seen.LogDir == d && !mayHaveUnseenCleanerLine(r.Seen) {
 				offset = r.CheckpointAfter(logdir.KindCleanerOffsets)
 			}
 			edits = append(edits, entryOf(p.Seen.Name, offset))
 		}
 	}
 	return edits
+}
+
+// mayHaveUnseenCleanerLine reports whether a new line could be the second one. Without a line, the cleaner only begins again
+// at the log start.
+func mayHaveUnseenCleanerLine(r *survey.Replica) bool {
+	if r.DirectoryMissing() {
+		return false
+	}
+	return situation.CleanedToOf(r.Listing).Value <= 0 && r.LogDir.Evidence.MayComeFromUnseenDisk(r.Listing)
 }
