@@ -2,6 +2,7 @@ package statusview
 
 import (
 	"cmp"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -46,7 +47,10 @@ func (v statusView) problemTexts() func(*status.DamageRow) []string {
 	textsAt := make(map[string][]string)
 	for _, x := range v.Problems {
 		detail := string(x.Code)
-		if x.Partition != nil && len(v.LogDirs) > 1 {
+		switch {
+		case x.Partition == nil: // the advice says "it"
+			detail += " at " + filepath.Base(x.Path)
+		case len(v.LogDirs) > 1:
 			detail += " in " + x.Path
 		}
 		if x.NamesAffectedOffsets() {
