@@ -22,7 +22,7 @@ func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
 	repairtest.Mentions(t, d.Recommended.Instruction, "more such", false)
 	d = s.rename(segmentFile(0, 4, ".log"), segmentFile(0, 4, ".log.gz")).plan().decision()
 	repairtest.Equal(t, "the file", d.MisnamedLog, batchtest.FileName(2, ".log.gz"))
-	repairtest.Mentions(t, d.Recommended.Instruction, "1 more", true)
+	repairtest.Mentions(t, d.Recommended.Instruction, "04.log.gz", true)
 }
 
 func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {

@@ -243,6 +243,18 @@ func TestOnlyALogThatKafkaCannotHaveDeletedIsAskedAbout(t *testing.T) {
 	}
 }
 
+func TestTheCleanersOldLogsAreAskedAboutIfItsResultIsEmpty(t *testing.T) {
+	earlier := kraft(t, "ab|cd|ef|g")
+	s := kraft(t, "abcd|ef|g").write(segmentFile(0, 0, ".log"), "")
+	for _, base := range []int64{0, 2, 4} {
+		s.write(segmentFile(0, base, ".log.deleted"), earlier.content(segmentFile(0, base, ".log")))
+	}
+	d := s.plan().decision()
+	for base, isNamed := range map[int64]bool{0: true, 2: true, 4: false} {
+		repairtest.Mentions(t, d.Recommended.Instruction, batchtest.FileName(base, ".log.deleted"), isNamed)
+	}
+}
+
 func TestAPartialBackupDoesNotReplaceSegmentsThatWereMergedSince(t *testing.T) {
 	s := kraft(t, "1.23.4|5.6|7.8|9").setting("cleanup.policy", "compact").write("0/cleaner-offset-checkpoint", entry(12))
 	earlier := kraft(t, "1.2|3.4|5.6|7.8|9")

@@ -5,6 +5,7 @@ package text
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -65,6 +66,16 @@ func List(items []string, conjunction string) string {
 	}
 	last := len(items) - 1
 	return strings.Join(items[:last], ", ") + " " + conjunction + " " + items[last]
+}
+
+// FirstFew lists up to four names. Of more, it lists three and counts the others. A single other one is named too, because
+// that takes no more room.
+func FirstFew(names []string) string {
+	const most = 3
+	if others := len(names) - most; others > 1 {
+		names = append(slices.Clone(names[:most]), Number(others)+" more")
+	}
+	return List(names, "and")
 }
 
 // Size returns a number of bytes in powers of 1000, as disks are sold.

@@ -22,6 +22,7 @@ func TestForms(t *testing.T) {
 		{Count(2, "copy"), "2 copies"}, {Count(2, "key"), "2 keys"}, {Count(-1, "record"), "records"},
 		{Size(999), "999 B"}, {Size(9949), "9.9 kB"}, {Size(9950), "10 kB"}, {Size(999_500), "1.0 MB"},
 		{Period(36 * time.Hour), "1d12h"}, {Period(0), "0s"}, {Timestamp(1), "1 (1970-01-01T00:00:00.001Z)"},
+		{FirstFew(strings.Fields("a b c d")), "a, b, c and d"}, {FirstFew(strings.Fields("a b c d e")), "a, b, c and 2 more"},
 		{List([]string{"a", "b", "c"}, "or"), "a, b or c"}, {List([]string{"a"}, "or"), "a"},
 		{Quote("é\n\x1b[0m\u202e\xff"), `é\n\x1b[0m\u202e\xff`},
 		{Cut("one two three", 10), "one two …"}, {Shorten("abcdefghij", 5), "ab…ij"},

@@ -3,7 +3,6 @@ package ui
 // This file has the lines with which status, repair and sanity-check sum up their results.
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -36,16 +35,6 @@ func (p *Printer) Clauses(verdict string) (lines []string) {
 func PaddedLabel(label string) string {
 	const width = 8
 	return "  " + label + strings.Repeat(" ", width-len(label))
-}
-
-// FirstFew lists up to four names. Of more, it lists three and counts the others. A single other one is named too, because
-// that takes no more room.
-func FirstFew(names []string) string {
-	const most = 3
-	if others := len(names) - most; others > 1 {
-		names = append(slices.Clone(names[:most]), text.Number(others)+" more")
-	}
-	return text.List(names, "and")
 }
 
 // ShortDirName abbreviates the random id in the name of a -delete, -stray or -future directory, as in

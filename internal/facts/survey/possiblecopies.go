@@ -59,7 +59,7 @@ func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) 
 				found = append(found, p.possibleCopy(log, UnreadableSpare))
 			}
 		}
-		for _, log := range dir.LogsDeletedByHand() {
+		for _, log := range slices.Concat(dir.LogsDeletedByHand(), dir.LogsReplacedByEmptyOnes()) {
 			if p.onlyNeedsItsName(log, places) {
 				found = append(found, p.possibleCopy(log, RenamedSegment))
 			}

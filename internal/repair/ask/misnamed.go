@@ -92,9 +92,7 @@ func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice
 		instruction = fmt.Sprintf("only if %s has records of %s, put its logs into BACKUP/%[2]s, uncompressed and under their original names, and restore them",
 			first.Path, q.Seen.Name)
 	}
-	if len(logs) > 1 {
-		instruction += ". kafsck has found " + text.Count(len(logs)-1, "more such file")
-	}
+	instruction += aboutOthers(logs)
 	step = advice.Change(instruction)
 	if needsBackup {
 		step = q.Commands.Apply(instruction, advice.Run("--from").With(advice.Placeholder("BACKUP"))...)
@@ -104,6 +102,25 @@ func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice
 	}
 	step.More = append(step.More, advice.Do("afterwards, repeat this check"))
 	return brief, step
+}
+
+// aboutOthers returns the sentence about all files but the first, or "". Renamed segments must all get their names back at
+// once: in a compacted log, the rest of a gap looks like compaction as soon as the segment before it is there.
+func aboutOthers(logs []misnamedLog) string {
+	others := logs[1:]
+	if len(others) == 0 {
+		return ""
+	}
+	var names []string
+	for _, log := range others {
+		if log.Kind == survey.RenamedSegment && logs[0].Kind == survey.RenamedSegment {
+			names = append(names, log.Name)
+		}
+	}
+	if names == nil {
+		return ". kafsck has found " + text.Count(len(others), "more such file")
+	}
+	return ". Before you check again, do the same for " + text.FirstFew(names)
 }
 
 // remedy says what to do with the file, in a few words and in full. dir is the directory of a replica.

@@ -262,7 +262,7 @@ func (t Table) ReuseNote() []string {
 		if t.Len() == 1 {
 			return "this partition"
 		}
-		return ui.FirstFew(places(rows))
+		return text.FirstFew(places(rows))
 	}
 	switch {
 	case len(prevented) > 0 && len(remaining) > 0:

@@ -7,7 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
-	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // This file says what became of the flags that neither the findings nor the verdict show.
@@ -54,5 +53,5 @@ func goneRemark(gone []triage.KnownFinding) string {
 		files = append(files, fmt.Sprintf("%s (%s)", known.File, known.Code))
 	}
 	return fmt.Sprintf("the baseline's findings about %s are gone: %s. If that damage was intended, restore it; otherwise, save a new baseline",
-		text.Count(len(gone), "file"), ui.FirstFew(files))
+		text.Count(len(gone), "file"), text.FirstFew(files))
 }
