@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/damageview"
@@ -48,9 +49,9 @@ func (v statusView) problemTexts() func(*status.DamageRow) []string {
 	for _, x := range v.Problems {
 		detail := string(x.Code)
 		switch {
-		case x.Partition == nil: // the advice says "it"
-			detail += " at " + filepath.Base(x.Path)
-		case len(v.LogDirs) > 1:
+		case x.Partition == nil && x.Code == finding.FileName: // the name is the fault, and the table may shorten it
+			detail += " " + filepath.Base(x.Path)
+		case x.Partition != nil && len(v.LogDirs) > 1:
 			detail += " in " + x.Path
 		}
 		if x.NamesAffectedOffsets() {
