@@ -183,10 +183,19 @@ func (p *Partition) WasBeingRemoved(base int64) bool {
 		case n.Kind != KindLog, !n.HasOffset, n.BaseOffset > base:
 			return false
 		case n.BaseOffset == base:
-			return n.Suffix == Deleted || n.Suffix == Swap
+			return n.Suffix == Swap || n.Suffix == Deleted && !p.hasDeletedPredecessor(base)
 		}
 		// A .swap file only replaces the segments that begin before its end.
 		return n.Suffix == Swap && base < endOffset(&e)
+	})
+}
+
+// hasDeletedPredecessor reports whether the .deleted files with a base offset are those of an earlier segment, which the
+// cleaner has replaced. An interrupted deletion leaves the index under one name only, but here it has both.
+func (p *Partition) hasDeletedPredecessor(base int64) bool {
+	i, found := p.FindSegment(base)
+	return found && p.Segments[i].Index != nil && slices.ContainsFunc(p.Leftovers, func(e Entry) bool {
+		return e.ParsedName.Suffix == Deleted && e.ParsedName.Kind == KindOffsetIndex && e.ParsedName.BaseOffset == base
 	})
 }
 

@@ -2,6 +2,7 @@ package repair
 
 import (
 	"archive/zip"
+	"bytes"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -22,7 +23,14 @@ func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
 	repairtest.Mentions(t, d.Recommended.Instruction, "more such", false)
 	d = s.rename(segmentFile(0, 4, ".log"), segmentFile(0, 4, ".log.gz")).plan().decision()
 	repairtest.Equal(t, "the file", d.MisnamedLog, batchtest.FileName(2, ".log.gz"))
-	repairtest.Mentions(t, d.Recommended.Instruction, "04.log.gz", true)
+	repairtest.Mentions(t, d.Recommended.Instruction, "the same for 00000000000000000004.log.gz", true)
+
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	_, err := io.WriteString(w, s.content(segmentFile(0, 4, ".log.gz")))
+	s.Must(errors.Join(err, w.Close()))
+	d = s.write(segmentFile(0, 4, ".log.gz"), compressed.String()).plan().decision()
+	repairtest.Mentions(t, d.Recommended.Instruction, "04.log.gz: decompress a file if it is compressed", true)
 }
 
 func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {

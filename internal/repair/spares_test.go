@@ -253,6 +253,26 @@ func TestTheCleanersOldLogsAreAskedAboutIfItsResultIsEmpty(t *testing.T) {
 	for base, isNamed := range map[int64]bool{0: true, 2: true, 4: false} {
 		repairtest.Mentions(t, d.Recommended.Instruction, batchtest.FileName(base, ".log.deleted"), isNamed)
 	}
+	repairtest.Mentions(t, d.Recommended.Instruction, "deleted keys may come back", true)
+}
+
+func TestAnotherBrokerComesBeforeTheCleanersOldLogs(t *testing.T) {
+	s := kraft(t, "ab|c", "ab|c").only("0")
+	s.rename(segmentFile(0, 0, ".log"), segmentFile(0, 0, ".log.deleted")).write(segmentFile(0, 0, ".log"), "")
+	repairtest.Equal(t, "the file to restore", s.plans(unseenReplica).decision().MisnamedLog, "")
+}
+
+func TestTheCleanersOldFilesDoNotExcuseAMissingLog(t *testing.T) {
+	for _, base := range []int64{0, 2} {
+		s := kraftWithCompaction(t, "ab|cd|ef").write("0"+cleanerOffsets, entry(4))
+		for _, extension := range []string{".log", ".index", ".timeindex"} {
+			s.write(segmentFile(0, base, extension+".deleted"), s.content(segmentFile(0, base, extension)))
+		}
+		s.rename(segmentFile(0, base, ".log"), segmentFile(0, base, ".log.1"))
+		repairtest.Equal(t, "the file to restore", s.plan().decision().MisnamedLog, batchtest.FileName(base, ".log.1"))
+		s.remove(segmentFile(0, base, ".log.1"))
+		repairtest.Equal(t, "the last resort", s.plan().decision().MisnamedLog, batchtest.FileName(base, ".log.deleted"))
+	}
 }
 
 func TestAPartialBackupDoesNotReplaceSegmentsThatWereMergedSince(t *testing.T) {

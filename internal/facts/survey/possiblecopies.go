@@ -34,9 +34,15 @@ const (
 	UnidentifiedLog
 	// UnreadableSpare can't be opened.
 	UnreadableSpare
+	// ReplacedLog is a .log.deleted file that the cleaner has replaced with a log that is now empty or missing. It may have
+	// values whose tombstones the cleaner has dropped since.
+	ReplacedLog
 	// Archive is a tar or zip file, whose content is unknown.
 	Archive
 )
+
+// IsWholeSegment reports whether such a file can take the place of a segment.
+func (k CopyKind) IsWholeSegment() bool { return k == RenamedSegment || k == ReplacedLog }
 
 var archiveName = regexp.MustCompile(`(?i)\.(tar|tgz|zip)\b`)
 
@@ -59,7 +65,7 @@ func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) 
 				found = append(found, p.possibleCopy(log, UnreadableSpare))
 			}
 		}
-		for _, log := range slices.Concat(dir.LogsDeletedByHand(), dir.LogsReplacedByEmptyOnes()) {
+		for _, log := range dir.LogsDeletedByHand() {
 			if p.onlyNeedsItsName(log, places) {
 				found = append(found, p.possibleCopy(log, RenamedSegment))
 			}
@@ -83,7 +89,7 @@ func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) 
 		}
 		found = append(found, c)
 	}
-	found = append(found, p.archivesIn(places)...)
+	found = slices.Concat(found, p.archivesIn(places), p.replacedLogs(places))
 	return slices.DeleteFunc(found, func(c PossibleCopy) bool { return c.Offsets.Intersect(lost) == nil })
 }
 
@@ -95,6 +101,22 @@ func (p *Partition) possibleCopy(log logdir.Entry, kind CopyKind) PossibleCopy {
 		Offsets:     offsets.Spans{store.OffsetsOf(p.originalOf(log).Listing, log.ParsedName.BaseOffset)},
 		Compression: packed.Compression(log.FS(), log.Path),
 	}
+}
+
+// replacedLogs returns the files of the kind ReplacedLog, unless another broker is known to have a replica, which is the
+// better source.
+func (p *Partition) replacedLogs(places sparePlaces) (found []PossibleCopy) {
+	if !p.AllSeen() && p.Assigned != nil {
+		return nil
+	}
+	for _, dir := range places.own {
+		for _, log := range dir.LogsReplacedByLostOnes() {
+			if p.onlyNeedsItsName(log, places) {
+				found = append(found, p.possibleCopy(log, ReplacedLog))
+			}
+		}
+	}
+	return found
 }
 
 // archivesIn returns the archives that may contain the partition, unless --from names them.

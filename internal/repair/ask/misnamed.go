@@ -92,7 +92,7 @@ func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice
 		instruction = fmt.Sprintf("only if %s has records of %s, put its logs into BACKUP/%[2]s, uncompressed and under their original names, and restore them",
 			first.Path, q.Seen.Name)
 	}
-	instruction += aboutOthers(logs)
+	instruction += aboutOthers(first, logs[1:])
 	step = advice.Change(instruction)
 	if needsBackup {
 		step = q.Commands.Apply(instruction, advice.Run("--from").With(advice.Placeholder("BACKUP"))...)
@@ -104,23 +104,27 @@ func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice
 	return brief, step
 }
 
-// aboutOthers returns the sentence about all files but the first, or "". Renamed segments must all get their names back at
-// once: in a compacted log, the rest of a gap looks like compaction as soon as the segment before it is there.
-func aboutOthers(logs []misnamedLog) string {
-	others := logs[1:]
+// aboutOthers returns the sentence about all files but the first, or "". Segments must all get their names back at once: in
+// a compacted log, the rest of a gap looks like compaction as soon as the segment before it is there.
+func aboutOthers(first misnamedLog, others []misnamedLog) string {
 	if len(others) == 0 {
 		return ""
 	}
 	var names []string
+	needSameRemedy := true
 	for _, log := range others {
-		if log.Kind == survey.RenamedSegment && logs[0].Kind == survey.RenamedSegment {
+		if log.Kind == first.Kind && first.Kind.IsWholeSegment() {
 			names = append(names, log.Name)
+			needSameRemedy = needSameRemedy && (log.Compression == "") == (first.Compression == "")
 		}
 	}
-	if names == nil {
+	switch {
+	case names == nil:
 		return ". kafsck has found " + text.Count(len(others), "more such file")
+	case needSameRemedy:
+		return ". Before you check again, do the same for " + text.FirstFew(names)
 	}
-	return ". Before you check again, do the same for " + text.FirstFew(names)
+	return ". Before you check again, also restore " + text.FirstFew(names) + ": decompress a file if it is compressed, and otherwise rename it"
 }
 
 // remedy says what to do with the file, in a few words and in full. dir is the directory of a replica.
@@ -130,6 +134,9 @@ func (m misnamedLog) remedy(dir string) (brief, instruction string) {
 	case m.Kind == survey.UnidentifiedLog, m.Kind == survey.Archive:
 		return "identify the file", fmt.Sprintf("only if you know that %s comes from %s, move it there under an unused name such as %s.copy1",
 			m.Path, dir, logdir.FileName(m.ParsedName.BaseOffset, logdir.KindLog))
+	case m.Kind == survey.ReplacedLog:
+		return "restore the log from before its compaction", fmt.Sprintf("only if no other broker or backup has the records, remove .deleted "+
+			"from the name of %s. This log is from before a compaction, so deleted keys may come back", m.Path)
 	case m.Kind == survey.UnreadableSpare:
 		return "make the copy readable", "make " + m.Path + " readable"
 	case m.Kind == survey.CompressedSpare:
@@ -137,6 +144,8 @@ func (m misnamedLog) remedy(dir string) (brief, instruction string) {
 		name := strings.TrimSuffix(m.Name, ".gz") + ".copy"
 		return "decompress the copy", fmt.Sprintf("decompress the %s file %s to a new file beside it, such as %s, and move the compressed file out of the log dir. "+
 			"Don't overwrite the .log, which may have other records", m.Compression, m.Path, name)
+	case m.Compression != "" && m.Name == logdir.FileName(m.ParsedName.BaseOffset, logdir.KindLog):
+		return "decompress the segment", fmt.Sprintf("decompress the %s file %s, but give it another name first, because the result needs this one", m.Compression, m.Path)
 	case m.Compression != "":
 		return "decompress the segment", fmt.Sprintf("decompress the %s file %s. The name of the result must be %s", m.Compression, m.Path, segmentName)
 	case m.rightName != "":
