@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 )
 
@@ -95,20 +96,40 @@ func nodeID(root string) string {
 	return "1"
 }
 
-// FreePorts returns loopback ports on which nothing listens. They are below the
-// range from which systems take those of clients: until the broker listens, no
-// connection can take its port.
+// FreePorts returns loopback ports on which nothing listens, and which no other test gets while this process runs. They
+// are below the range from which systems take those of clients: until the broker listens, no connection can take its port.
 func FreePorts(n int) (ports []int, err error) {
 	for len(ports) < n {
 		port := 10_000 + rand.IntN(20_000)
-		l, err := net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port))
-		if errors.Is(err, syscall.EADDRINUSE) {
-			continue
-		} else if err != nil {
+		if err := reservePort(port); err == nil {
+			ports = append(ports, port)
+		} else if !errors.Is(err, syscall.EADDRINUSE) {
 			return nil, err
 		}
-		defer l.Close() // kept open until all are found, so that they differ
-		ports = append(ports, port)
 	}
 	return ports, nil
+}
+
+// reservations keeps the sockets of reservePort open.
+var reservations struct {
+	sync.Mutex
+	sockets []net.PacketConn
+}
+
+// reservePort binds the UDP port with the number of a free TCP port. Kafka only uses TCP, so that marks the port as taken
+// for other tests and processes, also while its broker is stopped.
+func reservePort(port int) error {
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	socket, err := net.ListenPacket("udp4", address)
+	if err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp4", address)
+	if err != nil {
+		return errors.Join(err, socket.Close())
+	}
+	reservations.Lock()
+	defer reservations.Unlock()
+	reservations.sockets = append(reservations.sockets, socket)
+	return l.Close()
 }
