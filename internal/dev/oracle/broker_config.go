@@ -96,8 +96,8 @@ func nodeID(root string) string {
 	return "1"
 }
 
-// FreePorts returns loopback ports on which nothing listens, and which no other test gets while this process runs. They
-// are below the range from which systems take those of clients: until the broker listens, no connection can take its port.
+// FreePorts returns unused loopback ports, and reserves them against other tests until this process ends. The ports are
+// below the ephemeral range, so that no client connection can take one before the broker listens on it.
 func FreePorts(n int) (ports []int, err error) {
 	for len(ports) < n {
 		port := 10_000 + rand.IntN(20_000)
