@@ -13,6 +13,7 @@ var consequences = map[Code]string{
 	RecordsUncertain:  "the broker doesn't notice; compare with another replica to see whether the records exist",
 	ExpiredEarly:      "the next startup removes those files",
 	SegmentsTruncated: "the next startup removes those files, which may be the last copy",
+	SegmentRenamed:    "the broker doesn't notice, and consumers skip the gap",
 	RetentionDue:      "the broker deletes all its segments about 30 seconds after startup",
 	PartitionDelete:   "the broker deletes the directory about a minute after the next startup",
 	StrayRecords:      "the broker keeps the directory, but consumers can't read its records",

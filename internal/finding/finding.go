@@ -109,7 +109,7 @@ type Detail struct {
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
 	// ResumeOffset is the first offset after a fault that a broker can find, if that is later than ContinueOffset.
 	ResumeOffset *int64 `json:"resumeOffset,omitempty"`
-	// StoredRecords is the number of records in the directory that the finding is about, if they were counted.
+	// StoredRecords is the number of records in the directory or files that the finding is about, if they were counted.
 	StoredRecords *int64 `json:"-"`
 	// TooNew means that the data is intact, but that the Kafka release given by the user can't read it.
 	TooNew bool   `json:"-"`

@@ -190,13 +190,21 @@ func (p *Partition) WasBeingRemoved(base int64) bool {
 	})
 }
 
-// hasDeletedPredecessor reports whether the .deleted files with a base offset are those of an earlier segment, which the
-// cleaner has replaced. An interrupted deletion leaves the index under one name only, but here it has both.
+// hasDeletedPredecessor reports whether the cleaner has just replaced a segment with a new one of the same base offset. There
+// is then both an .index and an .index.deleted, whereas an interrupted deletion leaves only one of them.
 func (p *Partition) hasDeletedPredecessor(base int64) bool {
 	i, found := p.FindSegment(base)
-	return found && p.Segments[i].Index != nil && slices.ContainsFunc(p.Leftovers, func(e Entry) bool {
-		return e.ParsedName.Suffix == Deleted && e.ParsedName.Kind == KindOffsetIndex && e.ParsedName.BaseOffset == base
-	})
+	return found && p.Segments[i].Index != nil && p.hasDeleted(base, KindOffsetIndex)
+}
+
+// hasDeleted reports whether there is a .deleted file with this base offset and kind.
+func (p *Partition) hasDeleted(base int64, kind Kind) bool {
+	for i := range p.Leftovers {
+		if name := &p.Leftovers[i].ParsedName; name.BaseOffset == base && name.Kind == kind && name.Suffix == Deleted {
+			return true
+		}
+	}
+	return false
 }
 
 // Logs returns the logs of all segments as they are on disk now, by base offset. It ignores .swap files, although the
@@ -217,6 +225,17 @@ func Logs(segments []Segment) []Entry {
 // FindSegment returns where the segment with a base offset is, or belongs.
 func (p *Partition) FindSegment(base int64) (int, bool) {
 	return slices.BinarySearchFunc(p.Segments, base, func(s Segment, base int64) int { return cmp.Compare(s.BaseOffset, base) })
+}
+
+// SegmentFor returns the last segment with a log whose base offset isn't above an offset, or nil.
+func (p *Partition) SegmentFor(offset int64) *Segment {
+	after := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > offset })
+	for i := after - 1; i >= 0; i-- {
+		if p.Segments[i].Log != nil {
+			return &p.Segments[i]
+		}
+	}
+	return nil
 }
 
 // NextBaseOffset returns the base offset of the first segment with a log after base, −1 if

@@ -55,7 +55,8 @@ func (problem *Remedy) discardsFiles() bool {
 // concernsRecords reports whether the replica lacks records that consumers should get, now or after startup.
 func (problem *Remedy) concernsRecords() bool {
 	lacksBatches := problem.Code.Class().NeedsBatches() && !problem.Finding.Detail.BeforeLogStart
-	return lacksBatches || problem.Code == finding.RecordsUncertain || problem.Lost || problem.TruncatedAtStartup
+	mayLackBatches := problem.Code == finding.RecordsUncertain || problem.Code == finding.SegmentRenamed
+	return lacksBatches || mayLackBatches || problem.Lost || problem.TruncatedAtStartup
 }
 
 func (problem *Remedy) offsets() offsets.Spans {

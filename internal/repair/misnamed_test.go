@@ -67,6 +67,7 @@ func TestACompressedSegmentIsDecompressedWhateverItsName(t *testing.T) {
 					o := s.plan().offers(byHand, fromBackup, giveUp).recommends(byHand)
 					repairtest.Equal(t, "losses", len(o.Losses), 0)
 					repairtest.Mentions(t, o.decision().Recommended.Instruction, "decompress the "+format, true)
+					repairtest.Mentions(t, o.decision().Recommended.Instruction, "give it another name first", extension == ".log")
 				})
 			}
 		}
@@ -90,4 +91,10 @@ func TestADamagedBaseOffsetIsNoReasonToRenameASegment(t *testing.T) {
 	s := kraft(t, "abcd|efgh|ijkl").remove(segmentFile(0, 4, ".*"))
 	s.Edit(0, 8, func(batch []byte) { batch[7] = 5 }) // the offset now lies in the deleted segment
 	repairtest.Equal(t, "the file", s.plan().decision().MisnamedLog, "")
+}
+
+func TestFurtherFilesThatNeedALookAreCounted(t *testing.T) {
+	s := kraft(t, "abc")
+	o := s.write("0/t-0/saved.bin", s.Log(0)).write("0/t-0/other.bin", s.Log(0)).zero(0, 1).plan()
+	repairtest.Mentions(t, o.decision().Recommended.Instruction, "kafsck has found 1 more such file", true)
 }

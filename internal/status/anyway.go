@@ -66,7 +66,7 @@ func outcomeOf(p *repair.Remedy) Outcome {
 			return WritesRefused
 		}
 		return ProblemsRemain
-	case class.HarmsLog(), class == finding.BadContent:
+	case class.HarmsLog(), class == finding.BadContent, p.Code == finding.SegmentRenamed:
 		return RecordsAtRisk
 	case class == finding.Lagging:
 		return ShortLeader

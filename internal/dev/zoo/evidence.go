@@ -112,6 +112,15 @@ func evidenceExhibits() []Exhibit {
 			}
 		})))
 	}
+	renamed := func(name, extension string, change func(Tree)) Exhibit {
+		file := Dir0 + batchtest.FileName(2, extension)
+		partition := Built(Two([]batchtest.Entry{KV(0)}, []batchtest.Entry{KV(5)}, 5), func(t Tree) {
+			t[file] = batchtest.NewBatch(2, At, batchtest.KV("another key", "v")).Encode()
+			change(t)
+		})
+		cleaned := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "small", Offset: 5})
+		return whole(finding.SegmentRenamed, name, "data/"+file, finding.Warning, LogDir("data", partition, Tree{"cleaner-offset-checkpoint": cleaned}))
+	}
 	asOnlyReplica := func(t Tree) Tree { return known(t, 1, small0) }
 	epochMissing := func(name string, listed ...batchtest.EpochStart) Exhibit {
 		const file = Dir0 + "leader-epoch-checkpoint"
@@ -124,6 +133,9 @@ func evidenceExhibits() []Exhibit {
 		truncated("one segment", finding.Warning, asOnlyReplica, 20),
 		truncated("two segments", finding.Warning, asOnlyReplica, 20, 21),
 		truncated("perhaps a follower", finding.Info, func(t Tree) Tree { return LogDir("data", t, nil) }, 20),
+		renamed("rotated", ".log.1", func(Tree) {}),
+		renamed("before an old copy", ".log.old", func(t Tree) { t[Dir0+batchtest.FileName(3, ".log.old")] = KV(3).Encode() }),
+		renamed("partly restored", ".log.deleted", func(t Tree) { t[Seg0+".index.deleted"] = nil }),
 		epochMissing("the newest", batchtest.EpochStart{}),
 		epochMissing("in the middle", batchtest.EpochStart{}, batchtest.EpochStart{Epoch: 4, Offset: 3}),
 		epochMissing("after one without batches", batchtest.EpochStart{}, batchtest.EpochStart{Epoch: 1, Offset: 1}),

@@ -16,9 +16,7 @@ func (p *Partition) excuseMovedFollowers() {
 		if i < 0 || r.MayLead() || !p.leaderHasDeleted(r.Findings[i].LastOffset) {
 			continue
 		}
-		r.CheckResult.MarkHarmless(r.Findings[i])
-		r.Findings = slices.Delete(r.Findings, i, i+1) // a repair has nothing to do about it
-		r.findingsByFile = nil
+		r.withdraw(i)
 	}
 }
 

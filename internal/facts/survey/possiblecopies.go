@@ -106,11 +106,11 @@ func (p *Partition) possibleCopy(log logdir.Entry, kind CopyKind) PossibleCopy {
 // replacedLogs returns the files of the kind ReplacedLog, unless another broker is known to have a replica, which is the
 // better source.
 func (p *Partition) replacedLogs(places sparePlaces) (found []PossibleCopy) {
-	if !p.AllSeen() && p.Assigned != nil {
+	if p.HasUnseenReplica() {
 		return nil
 	}
 	for _, dir := range places.own {
-		for _, log := range dir.LogsReplacedByLostOnes() {
+		for _, log := range slices.Concat(dir.LogsLeftToRestore(), dir.LogsReplacedByLostOnes()) {
 			if p.onlyNeedsItsName(log, places) {
 				found = append(found, p.possibleCopy(log, ReplacedLog))
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/internal/offsets"
@@ -31,10 +32,11 @@ type SoleCopy struct {
 
 // UnusableNames returns the files whose names lack an offset, and which must leave the replica because of that.
 func (r *Replica) UnusableNames() (files []logdir.Entry) {
+	isAboutName := func(f *finding.Finding) bool { return f.Code == finding.FileName && NeedsAction(f) }
 	for _, e := range r.Listing.OtherFiles {
 		// Only the first of these is reported as an error, because startup never gets to the others.
 		failsStartup := e.ParsedName.Kind.IsSegment() || e.ParsedName.Kind == logdir.KindProducerSnapshot
-		if !e.ParsedName.HasOffset && (failsStartup || r.FoundIn(e.Path, NeedsAction)) {
+		if !e.ParsedName.HasOffset && (failsStartup || r.FoundIn(e.Path, isAboutName)) {
 			files = append(files, e)
 		}
 	}

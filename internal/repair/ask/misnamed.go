@@ -81,6 +81,28 @@ func (q Partition) RecommendPossibleCopy(d *decision.Decision) {
 	d.AnswerFlags = nil
 }
 
+// RecommendRenaming sets the advice of a decision about the finding segment-renamed. It has no command, because only the
+// operator knows whether the files are old copies.
+func (q Partition) RecommendRenaming(d *decision.Decision, r *survey.Replica) {
+	var logs []misnamedLog
+	for _, c := range r.RenamedSegments(d.Cause) {
+		logs = append(logs, misnamedLog{PossibleCopy: c})
+	}
+	first := logs[0]
+	brief, instruction := first.remedy(r.Path)
+	moveOut := advice.Do("to do without its records, move the file out of the log dir instead")
+	if first.Kind == survey.RenamedSegment {
+		instruction = "unless the file is an old copy, " + instruction
+		moveOut = advice.Do("if it is an old copy, move it out of the log dir instead, because it may have keys that were deleted since")
+	}
+	step := advice.Change(instruction + aboutOthers(first, logs[1:]))
+	step.More = []advice.Step{moveOut, advice.Do("afterwards, repeat this check")}
+	d.Choices = []advice.Step{moveOut}
+	d.Recommend(advice.ToRestore, step)
+	d.MisnamedLog = first.Name
+	d.ShortAdvice = brief
+}
+
 // remedyForFirst says what to do with the first of the files, in a few words and as a step.
 func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice.Step) {
 	first := logs[0]
@@ -104,8 +126,8 @@ func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice
 	return brief, step
 }
 
-// aboutOthers returns the sentence about all files but the first, or "". Segments must all get their names back at once: in
-// a compacted log, the rest of a gap looks like compaction as soon as the segment before it is there.
+// aboutOthers returns the sentence about all files but the first, or "". It only saves some rounds, because the next check
+// reports each file that is still left.
 func aboutOthers(first misnamedLog, others []misnamedLog) string {
 	if len(others) == 0 {
 		return ""

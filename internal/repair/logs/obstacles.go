@@ -72,7 +72,7 @@ func (pl *planner) onlyInOtherCompactedParts(ctx context.Context, l *rewrite.Log
 		}
 	}
 	// A replica that wasn't given may be complete, which would avoid the mix.
-	if !pl.seen.AllSeen() && pl.seen.Assigned != nil {
+	if pl.seen.HasUnseenReplica() {
 		return pl.ask.UnseenReplica(l, l.Target.OnlyInOtherCompactedParts, pl.in.Elections), nil
 	}
 	best, refused, err := firstToPass(ctx, pl.seen, pl.ask.RankedBases(), pl.in)

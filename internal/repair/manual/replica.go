@@ -166,6 +166,8 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 		if isBetweenRemoteSegments(f, r) {
 			adviseRemoteGap(d, f)
 		}
+	case f.Code == finding.SegmentRenamed:
+		q.RecommendRenaming(d, r)
 	case f.Code == finding.PartitionDuplicate:
 		d.Recommend(advice.ToRestore, a.moveDuplicate(r))
 	case f.Code == finding.LogStartLeftBehind:

@@ -1,0 +1,185 @@
+package repair
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// keyedLog is the picture of each segment of a log, with only digits and dots.
+type keyedLog []string
+
+func randomKeyedLog(random *rand.Rand) (log keyedLog) {
+	keys := 2 + random.IntN(8)
+	for range 3 + random.IntN(7) {
+		var segment strings.Builder
+		for range 1 + random.IntN(3) {
+			fmt.Fprint(&segment, random.IntN(keys))
+		}
+		log = append(log, segment.String())
+	}
+	return log
+}
+
+func (l keyedLog) base(segment int) int64 { return int64(len(strings.Join(l[:segment], ""))) }
+
+// scene returns a broker whose cleaner has reached the newest segment.
+func (l keyedLog) scene(t *testing.T) *scene {
+	return kraftWithCompaction(t, strings.Join(l, "|")).write("0"+cleanerOffsets, entry(l.base(len(l)-1)))
+}
+
+// onlyLatest returns the picture of a log without the records whose key occurs again.
+func onlyLatest(picture string) string {
+	latest := []byte(picture)
+	for i, key := range latest {
+		if key != '|' && strings.IndexByte(picture[i+1:], key) >= 0 {
+			latest[i] = '.'
+		}
+	}
+	return string(latest)
+}
+
+// renamings are the ways in which a log gets another name. base is its path without the extension.
+var renamings = []func(s *scene, base string){
+	func(s *scene, base string) { s.rename(base+".log", base+".log.1") },
+	func(s *scene, base string) { s.rename(base+".log", base+".log.1").remove(base + ".*index") }, // startup has followed
+	func(s *scene, base string) {
+		s.rename(base+".log", base+".log.old").remove(base+".*index", base+".snapshot")
+	},
+	func(s *scene, base string) { // logrotate has created a new log, and a recovery has emptied the indexes
+		s.rename(base+".log", base+".log.1").write(base+".log", "").write(base+".index", "").write(base+".timeindex", "")
+	},
+}
+
+// restoreAllThatIsAdvised repairs the log and renames one file at a time, until no decision is left.
+func (s *scene) restoreAllThatIsAdvised() {
+	s.Helper()
+	for range len(s.Files(0, "*")) {
+		o := s.repair()
+		repairtest.Equal(s.T, "losses", len(o.Losses), 0)
+		if len(o.Decisions) == 0 {
+			return
+		}
+		name := o.decision().MisnamedLog
+		if name == "" {
+			s.Fatalf("the advice names no file: %s", o.decision().Situation)
+		}
+		base, _, _ := strings.Cut(name, ".")
+		s.rename("0/t-0/"+name, "0/t-0/"+base+".log")
+	}
+	s.Fatal("the advice doesn't end")
+}
+
+func TestTheAdviceRestoresTheLatestValuesOfRenamedSegments(t *testing.T) {
+	for seed := range fixture.Seeds(t, 30) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			log := randomKeyedLog(random)
+			s := log.scene(t)
+			if random.IntN(2) == 0 {
+				s.cleanShutdown(0)
+			}
+			for segment := range len(log) - 1 {
+				base := segmentFile(0, log.base(segment), "")
+				switch random.IntN(4) {
+				case 0:
+				case 1: // another fault, which the repair deals with
+					s.remove(base + ".index")
+				default:
+					renamings[random.IntN(len(renamings))](s, base)
+				}
+			}
+			s.restoreAllThatIsAdvised()
+			repairtest.Equal(t, "the latest values", onlyLatest(s.Picture(0)), onlyLatest(strings.Join(log, "")))
+		})
+	}
+}
+
+func TestOldCopiesOfCompactedSegmentsAreNoFault(t *testing.T) {
+	for seed := range fixture.Seeds(t, 20) {
+		log := randomKeyedLog(rand.New(rand.NewPCG(seed, 0)))
+		earlier := log.scene(t)
+		compacted := keyedLog(strings.Split(onlyLatest(strings.Join(log, "|")), "|"))
+		compacted[len(log)-1] = log[len(log)-1]
+		s := compacted.scene(t)
+		for segment := range len(log) - 1 {
+			base := log.base(segment)
+			if wasMerged := segment > 0 && strings.Trim(compacted[segment], ".") == ""; wasMerged {
+				s.remove(segmentFile(0, base, ".*"))
+			}
+			s.write(segmentFile(0, base, ".log.bak"), earlier.content(segmentFile(0, base, ".log")))
+		}
+		s.plans()
+	}
+}
+
+func TestEachOfTheCleanersOldLogsIsRestored(t *testing.T) {
+	log := keyedLog{"1", "2", "3", "4", "5", "6", "7", "8"}
+	earlier := log.scene(t)
+	s := keyedLog{"1234567", "8"}.scene(t).write(segmentFile(0, 0, ".log"), "")
+	for _, path := range earlier.Files(0, "*[0-6].*") {
+		if name := filepath.Base(path); logdir.ParseName(name).Kind.IsSegment() {
+			s.write("0/t-0/"+name+".deleted", string(earlier.Read(path)))
+		}
+	}
+	s.restoreAllThatIsAdvised()
+	s.plan().logs("12345678")
+}
+
+func TestARenamedSegmentIsOnlyAskedAbout(t *testing.T) {
+	s := keyedLog{"1", "23", "45", "3"}.scene(t).remove(segmentFile(0, 1, ".*index"), segmentFile(0, 3, ".*index"))
+	s.rename(segmentFile(0, 1, ".log"), segmentFile(0, 1, ".log.1")).rename(segmentFile(0, 3, ".log"), segmentFile(0, 3, ".log.1"))
+	d := s.plans("segment-renamed? 0/t-0").decision()
+	repairtest.Equal(t, "the records at stake", d.RecordsAtStake, 3)
+	repairtest.Equal(t, "commands", len(d.Recommended.Commands), 0)
+	repairtest.Mentions(t, d.Recommended.Instruction, "the same for "+batchtest.FileName(3, ".log.1"), true)
+
+	s.write(segmentFile(0, 1, ".log.1"), compress(s, "gzip", s.content(segmentFile(0, 1, ".log.1"))))
+	repairtest.Mentions(t, s.plans("segment-renamed? 0/t-0").decision().Recommended.Instruction, "decompress the gzip file", true)
+	s.remove("0/t-0/*.log.1").plans()
+}
+
+func TestARenamedSegmentCountsWhateverItsKeysUnlessTheTopicIsCompacted(t *testing.T) {
+	s := zooKeeper(t, "a|b|c").rename(segmentFile(0, 1, ".log"), segmentFile(0, 1, ".log.1")).remove(segmentFile(0, 1, ".*index"))
+	s.remove("0/t-0/*.snapshot")
+	repairtest.Equal(t, "the file", s.plan().decision().MisnamedLog, batchtest.FileName(1, ".log.1"))
+}
+
+func TestAnotherReplicaSuppliesARenamedSegment(t *testing.T) {
+	s := kraftWithCompaction(t, "1|2|3", "1|2|3").write("0"+cleanerOffsets, entry(2)).write("1"+cleanerOffsets, entry(2))
+	s.rename(segmentFile(0, 1, ".log"), segmentFile(0, 1, ".log.1")).remove(segmentFile(0, 1, ".*index"))
+	isAboutRenaming := func(d *decision.Decision) bool { return d.Code == finding.SegmentRenamed }
+	repairtest.Equal(t, "asks about the file", slices.ContainsFunc(s.plan().Decisions, isAboutRenaming), false)
+	repairtest.Equal(t, "the problems", problemCodes(s), "replica-incomplete")
+}
+
+func TestAnAcceptedLossEndsTheQuestionAboutARenamedSegment(t *testing.T) {
+	s := keyedLog{"1", "23", "4"}.scene(t).rename(segmentFile(0, 1, ".log"), segmentFile(0, 1, ".log.1"))
+	s.acceptLoss().repair()
+	s.plans()
+}
+
+func TestAWorseFaultDoesNotHideARenamedSegment(t *testing.T) {
+	s := keyedLog{"12", "3", "4"}.scene(t).cleanShutdown(0).badIndex(0, 0)
+	s.rename(segmentFile(0, 2, ".log"), segmentFile(0, 2, ".log.1")).remove(segmentFile(0, 2, ".*index"))
+	repairtest.Mentions(t, problemCodes(s), " segment-renamed", true)
+}
+
+func problemCodes(s *scene) string {
+	remedies, _ := s.plan().Remedies()
+	var codes []string
+	for _, remedy := range remedies {
+		codes = append(codes, string(remedy.Code))
+	}
+	return strings.Join(codes, " ")
+}
