@@ -24,7 +24,8 @@ func (p *partitionCheck) reportRenamedSegments() {
 	needed := p.countNeededRecords(logs)
 	logs = slices.DeleteFunc(logs, func(log evidence.LogInGap) bool {
 		n, isCounted := needed[log.Path]
-		return isCounted && n == 0
+		// The cleaner leaves .deleted files in every gap, so only their records make them suspicious.
+		return n == 0 && (isCounted || log.IsMarkedDeleted())
 	})
 	if len(logs) == 0 || p.ctx.Err() != nil {
 		return
@@ -71,15 +72,16 @@ func (p *partitionCheck) countNeededRecords(inGaps []evidence.LogInGap) map[stri
 	if candidates == nil {
 		return nil
 	}
-	all := slices.Concat(candidates, intact.Logs(p.listing.Logs(), p.listing))
+	loaded := p.listing.AfterSwaps()
+	all := slices.Concat(candidates, intact.Logs(loaded.Logs(), loaded))
 	slices.SortStableFunc(all, func(a, b *intact.Log) int { return cmp.Compare(a.BaseOffset, b.BaseOffset) })
 	counts, err := latest.Needed(p.ctx, all, candidates)
 	if err != nil {
 		return nil // the files are reported without a count
 	}
 	byPath := make(map[string]int64)
-	for _, log := range candidates {
-		byPath[log.Path] = counts[log]
+	for log, n := range counts {
+		byPath[log.Path] = n
 	}
 	return byPath
 }

@@ -194,17 +194,17 @@ func (p *Partition) WasBeingRemoved(base int64) bool {
 // is then both an .index and an .index.deleted, whereas an interrupted deletion leaves only one of them.
 func (p *Partition) hasDeletedPredecessor(base int64) bool {
 	i, found := p.FindSegment(base)
-	return found && p.Segments[i].Index != nil && p.hasDeleted(base, KindOffsetIndex)
+	return found && p.Segments[i].Index != nil && p.deletedFile(base, KindOffsetIndex) != nil
 }
 
-// hasDeleted reports whether there is a .deleted file with this base offset and kind.
-func (p *Partition) hasDeleted(base int64, kind Kind) bool {
+// deletedFile returns the .deleted file with this base offset and kind, or nil.
+func (p *Partition) deletedFile(base int64, kind Kind) *Entry {
 	for i := range p.Leftovers {
 		if name := &p.Leftovers[i].ParsedName; name.BaseOffset == base && name.Kind == kind && name.Suffix == Deleted {
-			return true
+			return &p.Leftovers[i]
 		}
 	}
-	return false
+	return nil
 }
 
 // Logs returns the logs of all segments as they are on disk now, by base offset. It ignores .swap files, although the

@@ -56,6 +56,7 @@ var renamings = []func(s *scene, base string){
 	func(s *scene, base string) {
 		s.rename(base+".log", base+".log.old").remove(base+".*index", base+".snapshot")
 	},
+	func(s *scene, base string) { s.rename(base+".log", base+".bak").remove(base + ".*index") },
 	func(s *scene, base string) { // logrotate has created a new log, and a recovery has emptied the indexes
 		s.rename(base+".log", base+".log.1").write(base+".log", "").write(base+".index", "").write(base+".timeindex", "")
 	},
@@ -123,17 +124,93 @@ func TestOldCopiesOfCompactedSegmentsAreNoFault(t *testing.T) {
 	}
 }
 
-func TestEachOfTheCleanersOldLogsIsRestored(t *testing.T) {
-	log := keyedLog{"1", "2", "3", "4", "5", "6", "7", "8"}
-	earlier := log.scene(t)
-	s := keyedLog{"1234567", "8"}.scene(t).write(segmentFile(0, 0, ".log"), "")
-	for _, path := range earlier.Files(0, "*[0-6].*") {
-		if name := filepath.Base(path); logdir.ParseName(name).Kind.IsSegment() {
-			s.write("0/t-0/"+name+".deleted", string(earlier.Read(path)))
+// justCompacted returns a broker whose cleaner has merged all closed segments, and has left the old files.
+func (l keyedLog) justCompacted(t *testing.T) *scene {
+	earlier := l.scene(t)
+	newest := l[len(l)-1]
+	picture := onlyLatest(strings.Join(l[:len(l)-1], ""))
+	s := keyedLog{picture, newest}.scene(t)
+	for _, path := range earlier.Files(0, "*") {
+		name := logdir.ParseName(filepath.Base(path))
+		if name.Kind.IsSegment() && name.BaseOffset < int64(len(picture)) {
+			s.write("0/t-0/"+filepath.Base(path)+".deleted", string(earlier.Read(path)))
 		}
 	}
-	s.restoreAllThatIsAdvised()
-	s.plan().logs("12345678")
+	return s
+}
+
+func TestEachOfTheCleanersOldLogsIsRestored(t *testing.T) {
+	first := segmentFile(0, 0, "")
+	for name, begin := range map[string]func(*scene){
+		"as advised": func(*scene) {},
+		"by a copy":  func(s *scene) { s.write(first+".log", s.content(first+".log.deleted")) },
+		"with its indexes": func(s *scene) {
+			for _, extension := range []string{".log", ".index", ".timeindex"} {
+				s.rename(first+extension+".deleted", first+extension)
+			}
+		},
+	} {
+		for seed := range fixture.Seeds(t, 4) {
+			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
+				log := randomKeyedLog(rand.New(rand.NewPCG(seed, 0)))
+				s := log.justCompacted(t)
+				s.plans()
+				begin(s.write(first+".log", ""))
+				s.restoreAllThatIsAdvised()
+				repairtest.Equal(t, "the latest values", onlyLatest(s.Picture(0)), onlyLatest(strings.Join(log, "")))
+			})
+		}
+	}
+}
+
+// withRenamedSegment returns a broker whose second segment is named .log.1, and has no indexes.
+func withRenamedSegment(t *testing.T) (s *scene, file string) {
+	file = segmentFile(0, 1, ".log.1")
+	s = keyedLog{"1", "23", "4", "5"}.scene(t).rename(segmentFile(0, 1, ".log"), file).remove(segmentFile(0, 1, ".*index"))
+	return s, file
+}
+
+func TestOnlyOneVersionOfASegmentGetsItsName(t *testing.T) {
+	for _, extension := range []string{".log.0", ".log.bak"} { // listed before and after the complete one
+		s, file := withRenamedSegment(t)
+		s.write(segmentFile(0, 1, extension), s.content(file)[:len(s.content(file))/2])
+		d := s.plan().decision()
+		repairtest.Equal(t, "the file to restore", d.MisnamedLog, filepath.Base(file))
+		repairtest.Mentions(t, d.Recommended.Instruction, extension, false)
+	}
+	s, file := withRenamedSegment(t)
+	d := s.write(file+".gz", compress(s, "gzip", s.content(file))).plan().decision()
+	repairtest.Mentions(t, d.Recommended.Instruction, "are versions of one segment", true)
+
+	s.rename(segmentFile(0, 0, ".log"), segmentFile(0, 0, ".log.1")).write(segmentFile(0, 0, ".log"), "")
+	d = s.write(segmentFile(0, 0, ".index"), "").write(segmentFile(0, 0, ".timeindex"), "").plan().decision()
+	repairtest.Mentions(t, d.Recommended.Instruction, filepath.Base(file), false)
+}
+
+func TestARenamedSegmentThatIsDamagedMayBeNeeded(t *testing.T) {
+	s, file := withRenamedSegment(t)
+	s.write(file, garbage).plans("segment-renamed? 0/t-0")
+}
+
+func TestAnInterruptedCleanerDoesNotHideARenamedSegment(t *testing.T) {
+	s, _ := withRenamedSegment(t)
+	s.write(segmentFile(0, 3, ".log.swap"), s.content(segmentFile(0, 3, ".log")))
+	repairtest.Mentions(t, problemCodes(s), "segment-renamed", true)
+}
+
+func TestRenamedSegmentsComeBeforeTheChoiceOfACompactedCopy(t *testing.T) {
+	// With a gap in both replicas, an expired tombstone may explain the missing keys, so their loss is unproved.
+	for _, picture := range []string{"1|2|3|4|5", "1|2|3|..4|5"} {
+		s := kraftWithCompaction(t, picture, picture)
+		for node := range 2 {
+			base := segmentFile(node, int64(1+node), "")
+			s.write(fmt.Sprint(node, cleanerOffsets), entry(int64(len(picture)-5))).rename(base+".log", base+".log.1").remove(base + ".*index")
+		}
+		for _, d := range s.plans("compaction? 0/t-0", "segment-renamed? 0/t-0", "segment-renamed? 1/t-0").Decisions {
+			repairtest.Mentions(t, d.Recommended.Instruction, "rename ", true)
+			repairtest.Equal(t, "the flags that answer it", len(d.AnswerFlags), 0)
+		}
+	}
 }
 
 func TestARenamedSegmentIsOnlyAskedAbout(t *testing.T) {

@@ -16,7 +16,7 @@ type LogInGap struct {
 	logdir.Entry
 	// Offsets are those that it may have.
 	Offsets offsets.Span
-	// MayBeOldCopy means that the replica's own cleaner explains the gap, so that only the file's keys can show a loss.
+	// MayBeOldCopy means that the replica's own cleaner may have made the gap, so that only the file's keys can show a loss.
 	MayBeOldCopy bool
 }
 
@@ -26,12 +26,13 @@ func (l *LogInGap) IsMarkedDeleted() bool { return logdir.ParseName(l.Name).Suff
 // findLogsInGaps needs the results of findMissingOffsets.
 func (a *stateBuilder) findLogsInGaps() {
 	p := a.partition
-	isChanging := a.logDir.BrokerRunning || len(a.swaps) > 0
-	if isChanging || p.ParsedName.Marker != logdir.NoMarker || p.ParsedName.IsMetadata() || p.Remote != nil {
+	if a.logDir.BrokerRunning || p.ParsedName.Marker != logdir.NoMarker || p.ParsedName.IsMetadata() || p.Remote != nil {
 		return
 	}
 	logs := slices.Concat(p.FormerLogs(), p.LogsLeftToRestore())
-	slices.SortStableFunc(logs, func(a, b logdir.Entry) int { return cmp.Compare(a.ParsedName.BaseOffset, b.ParsedName.BaseOffset) })
+	slices.SortStableFunc(logs, func(a, b logdir.Entry) int {
+		return cmp.Or(cmp.Compare(a.ParsedName.BaseOffset, b.ParsedName.BaseOffset), cmp.Compare(a.Size, b.Size))
+	})
 	missing, uncertain := a.Missing.Offsets(), a.Uncertain.Offsets()
 	for i, log := range logs {
 		base := log.ParsedName.BaseOffset
@@ -46,8 +47,10 @@ func (a *stateBuilder) findLogsInGaps() {
 		if span.Last < a.logStart() || missing.Touches(span) || a.wasGivenUp(g) {
 			continue
 		}
-		isCompacted := a.logDir.setup.Compaction(p).Policy == PolicyCompact
-		a.LogsInGaps = append(a.LogsInGaps, LogInGap{Entry: log, Offsets: span, MayBeOldCopy: isCompacted && !uncertain.Touches(span)})
+		found := LogInGap{Entry: log, Offsets: span}
+		cleanerExplainsGap := a.logDir.setup.Compaction(p).Policy == PolicyCompact && !uncertain.Touches(span)
+		found.MayBeOldCopy = cleanerExplainsGap || found.IsMarkedDeleted()
+		a.LogsInGaps = append(a.LogsInGaps, found)
 	}
 }
 

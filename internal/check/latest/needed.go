@@ -15,13 +15,15 @@ var mostKeys = MostKeys
 // latest committed record in it, which is either a value, or a tombstone for a value that the log still has. Compaction only
 // removes such a value together with an expired tombstone, and never such a tombstone.
 //
-// logs are the segments and the candidates, sorted by base offset. The counts are unknown after an error, for example because
+// logs are the segments and the candidates, sorted by base offset. If candidates share a record, it counts for the last of them.
+// A candidate has no count if only its damaged bytes may be needed. All counts are unknown after an error, for example because
 // there are too many keys for the memory.
 func Needed(ctx context.Context, logs, candidates []*intact.Log) (map[*intact.Log]int64, error) {
 	s := search{
 		// The tracker asks for the note of a record that replaces another, which stays as it is.
-		keys:       NewTracker(func(_, later Write[origin]) origin { return later.Note }),
-		candidates: candidates,
+		keys:         NewTracker(func(_, later Write[origin]) origin { return later.Note }),
+		candidates:   candidates,
+		isPartlyRead: make(map[*intact.Log]bool),
 	}
 	s.decoder.Within(ctx)
 	for _, log := range logs {
@@ -43,6 +45,8 @@ type search struct {
 	candidates []*intact.Log
 	keys       *Tracker[origin]
 	decoder    recordbatch.Decoder
+	// isPartlyRead has the logs with bytes that were left out.
+	isPartlyRead map[*intact.Log]bool
 }
 
 func (s *search) follow(ctx context.Context, log *intact.Log) error {
@@ -62,6 +66,11 @@ func (s *search) follow(ctx context.Context, log *intact.Log) error {
 // count reads the segments a second time if some of the latest records are tombstones, to find the values that they delete.
 func (s *search) count(ctx context.Context, logs []*intact.Log) (map[*intact.Log]int64, error) {
 	counts := make(map[*intact.Log]int64)
+	for _, log := range s.candidates {
+		if !s.isPartlyRead[log] {
+			counts[log] = 0
+		}
+	}
 	tombstones := make(map[Key]Write[origin])
 	for k, w := range s.keys.Latest() {
 		if w.Note.isTombstone {
@@ -89,7 +98,9 @@ func (s *search) count(ctx context.Context, logs []*intact.Log) (map[*intact.Log
 
 // eachRecord visits the intact records that have a key, and passes the markers to the tracker.
 func (s *search) eachRecord(ctx context.Context, log *intact.Log, visit func(*recordbatch.Batch, *recordbatch.Record)) error {
-	for e, err := range intact.Read(ctx, []*intact.Log{log}, intact.Options{Heal: true, MayBeCompacted: true}) {
+	options := intact.Options{Heal: true, MayBeCompacted: true}
+	options.OnLeft = func(*intact.Left) { s.isPartlyRead[log] = true }
+	for e, err := range intact.Read(ctx, []*intact.Log{log}, options) {
 		if err != nil {
 			return err
 		}

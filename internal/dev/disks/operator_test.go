@@ -55,7 +55,7 @@ func (o operator) expectNoAlarm(args ...string) {
 	}
 }
 
-var renameInstruction = regexp.MustCompile(`rename (\S+)-old\.log, so that its name is just the 20-digit base offset`)
+var renameInstruction = regexp.MustCompile(`rename (\S+)-old\.log to \d{20}\.log`)
 
 // renameByHand follows the only advice that may come without a command.
 func (o operator) renameByHand(args []string) {

@@ -135,7 +135,7 @@ func evidenceExhibits() []Exhibit {
 		truncated("perhaps a follower", finding.Info, func(t Tree) Tree { return LogDir("data", t, nil) }, 20),
 		renamed("rotated", ".log.1", func(Tree) {}),
 		renamed("before an old copy", ".log.old", func(t Tree) { t[Dir0+batchtest.FileName(3, ".log.old")] = KV(3).Encode() }),
-		renamed("partly restored", ".log.deleted", func(t Tree) { t[Seg0+".index.deleted"] = nil }),
+		renamed("marked as deleted", ".log.deleted", func(Tree) {}),
 		epochMissing("the newest", batchtest.EpochStart{}),
 		epochMissing("in the middle", batchtest.EpochStart{}, batchtest.EpochStart{Epoch: 4, Offset: 3}),
 		epochMissing("after one without batches", batchtest.EpochStart{}, batchtest.EpochStart{Epoch: 1, Offset: 1}),

@@ -16,7 +16,7 @@ func (p *Partition) excuseMovedFollowers() {
 		if i < 0 || r.MayLead() || !p.leaderHasDeleted(r.Findings[i].LastOffset) {
 			continue
 		}
-		r.withdraw(i)
+		r.withdraw(r.Findings[i])
 	}
 }
 

@@ -10,8 +10,12 @@ import (
 
 // This file is about the finding segment-renamed, which the check of one replica reports for a loss that it can't prove.
 
-// RenamedSegments returns the files that such a finding of the replica is about.
-func (r *Replica) RenamedSegments(f *finding.Finding) (found []PossibleCopy) {
+// RenamedSegments returns the files that the replica's Renaming is about.
+func (r *Replica) RenamedSegments() (found []PossibleCopy) {
+	f := r.Renaming()
+	if f == nil {
+		return nil
+	}
 	for _, log := range r.State.LogsInGaps {
 		if !slices.ContainsFunc(f.Detail.Evidence, func(c finding.Claim) bool { return c.File == log.Path }) {
 			continue
@@ -26,19 +30,25 @@ func (r *Replica) RenamedSegments(f *finding.Finding) (found []PossibleCopy) {
 	return found
 }
 
-// withdrawProvedRenamings drops the finding where the comparison has proved that each of its files fills a hole. The
-// replica then gets a problem about those holes, so the same loss would be listed twice.
+// Renaming returns the replica's finding segment-renamed, or nil.
+func (r *Replica) Renaming() *finding.Finding {
+	if i := slices.IndexFunc(r.Findings, func(f *finding.Finding) bool { return f.Code == finding.SegmentRenamed }); i >= 0 {
+		return r.Findings[i]
+	}
+	return nil
+}
+
+// withdrawProvedRenamings drops the finding if another copy is complete, and proves that each of the files fills a hole. The
+// replica then gets a problem about those holes, which a repair fixes without the files.
 func (p *Partition) withdrawProvedRenamings() {
-	isRenaming := func(f *finding.Finding) bool { return f.Code == finding.SegmentRenamed }
+	isComplete := func(r *Replica) bool {
+		return r.Renaming() == nil && !p.Verdict.Damaged(&r.Copy) && r.PresentOffsets() != nil
+	}
 	for _, r := range p.Local() {
-		i := slices.IndexFunc(r.Findings, isRenaming)
-		if i < 0 {
-			continue
-		}
-		holes := p.Verdict.Holes(&r.Copy)
-		isUnproved := func(c PossibleCopy) bool { return c.Offsets.Intersect(holes) == nil }
-		if !slices.ContainsFunc(r.RenamedSegments(r.Findings[i]), isUnproved) {
-			r.withdraw(i)
+		f := r.Renaming()
+		isUnproved := func(c PossibleCopy) bool { return c.Offsets.Intersect(p.Verdict.Holes(&r.Copy)) == nil }
+		if f != nil && slices.ContainsFunc(p.Replicas, isComplete) && !slices.ContainsFunc(r.RenamedSegments(), isUnproved) {
+			r.withdraw(f)
 		}
 	}
 }

@@ -95,6 +95,7 @@ func (q Partition) ProbablyLost(r *survey.Replica) *decision.Decision {
 		}
 	}
 	d.Choices = append(d.Choices, q.acceptLoss("leave these keys out, as this replica does now"))
+	q.recommendRenamingFirst(d)
 	return d
 }
 

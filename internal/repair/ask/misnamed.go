@@ -81,28 +81,6 @@ func (q Partition) RecommendPossibleCopy(d *decision.Decision) {
 	d.AnswerFlags = nil
 }
 
-// RecommendRenaming sets the advice of a decision about the finding segment-renamed. It has no command, because only the
-// operator knows whether the files are old copies.
-func (q Partition) RecommendRenaming(d *decision.Decision, r *survey.Replica) {
-	var logs []misnamedLog
-	for _, c := range r.RenamedSegments(d.Cause) {
-		logs = append(logs, misnamedLog{PossibleCopy: c})
-	}
-	first := logs[0]
-	brief, instruction := first.remedy(r.Path)
-	moveOut := advice.Do("to do without its records, move the file out of the log dir instead")
-	if first.Kind == survey.RenamedSegment {
-		instruction = "unless the file is an old copy, " + instruction
-		moveOut = advice.Do("if it is an old copy, move it out of the log dir instead, because it may have keys that were deleted since")
-	}
-	step := advice.Change(instruction + aboutOthers(first, logs[1:]))
-	step.More = []advice.Step{moveOut, advice.Do("afterwards, repeat this check")}
-	d.Choices = []advice.Step{moveOut}
-	d.Recommend(advice.ToRestore, step)
-	d.MisnamedLog = first.Name
-	d.ShortAdvice = brief
-}
-
 // remedyForFirst says what to do with the first of the files, in a few words and as a step.
 func (q Partition) remedyForFirst(logs []misnamedLog) (brief string, step advice.Step) {
 	first := logs[0]
@@ -135,7 +113,9 @@ func aboutOthers(first misnamedLog, others []misnamedLog) string {
 	var names []string
 	needSameRemedy := true
 	for _, log := range others {
-		if log.Kind == first.Kind && first.Kind.IsWholeSegment() {
+		// Two versions of one segment would overwrite each other.
+		isOnlyVersion := len(versionsOf(log, others)) == 1 && log.ParsedName.BaseOffset != first.ParsedName.BaseOffset
+		if log.Kind == first.Kind && first.Kind.IsWholeSegment() && isOnlyVersion {
 			names = append(names, log.Name)
 			needSameRemedy = needSameRemedy && (log.Compression == "") == (first.Compression == "")
 		}
@@ -149,13 +129,23 @@ func aboutOthers(first misnamedLog, others []misnamedLog) string {
 	return ". Before you check again, also restore " + text.FirstFew(names) + ": decompress a file if it is compressed, and otherwise rename it"
 }
 
+// versionsOf returns the names of the logs that are named after the same segment as one of them.
+func versionsOf(log misnamedLog, all []misnamedLog) (names []string) {
+	for _, other := range all {
+		if other.ParsedName.BaseOffset == log.ParsedName.BaseOffset {
+			names = append(names, other.Name)
+		}
+	}
+	return names
+}
+
 // remedy says what to do with the file, in a few words and in full. dir is the directory of a replica.
 func (m misnamedLog) remedy(dir string) (brief, instruction string) {
-	const segmentName = "just the 20-digit base offset and .log"
+	segmentName := logdir.FileName(m.ParsedName.BaseOffset, logdir.KindLog)
 	switch {
 	case m.Kind == survey.UnidentifiedLog, m.Kind == survey.Archive:
 		return "identify the file", fmt.Sprintf("only if you know that %s comes from %s, move it there under an unused name such as %s.copy1",
-			m.Path, dir, logdir.FileName(m.ParsedName.BaseOffset, logdir.KindLog))
+			m.Path, dir, segmentName)
 	case m.Kind == survey.ReplacedLog:
 		return "restore the log from before its compaction", fmt.Sprintf("only if no other broker or backup has the records, remove .deleted "+
 			"from the name of %s. This log is from before a compaction, so deleted keys may come back", m.Path)
@@ -166,14 +156,14 @@ func (m misnamedLog) remedy(dir string) (brief, instruction string) {
 		name := strings.TrimSuffix(m.Name, ".gz") + ".copy"
 		return "decompress the copy", fmt.Sprintf("decompress the %s file %s to a new file beside it, such as %s, and move the compressed file out of the log dir. "+
 			"Don't overwrite the .log, which may have other records", m.Compression, m.Path, name)
-	case m.Compression != "" && m.Name == logdir.FileName(m.ParsedName.BaseOffset, logdir.KindLog):
+	case m.Compression != "" && m.Name == segmentName:
 		return "decompress the segment", fmt.Sprintf("decompress the %s file %s, but give it another name first, because the result needs this one", m.Compression, m.Path)
 	case m.Compression != "":
 		return "decompress the segment", fmt.Sprintf("decompress the %s file %s. The name of the result must be %s", m.Compression, m.Path, segmentName)
 	case m.rightName != "":
 		return "rename the segment", fmt.Sprintf("rename %s to %s, and also rename any indexes that have the same wrong number", m.Path, m.rightName)
 	}
-	return "rename the segment", fmt.Sprintf("rename %s, so that its name is %s", m.Path, segmentName)
+	return "rename the segment", fmt.Sprintf("rename %s to %s in the same directory", m.Path, segmentName)
 }
 
 // possibleCopies returns the files that a broker doesn't load, and that may have some of the lost offsets.

@@ -167,7 +167,7 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 			adviseRemoteGap(d, f)
 		}
 	case f.Code == finding.SegmentRenamed:
-		q.RecommendRenaming(d, r)
+		ask.RecommendRenaming(d, r)
 	case f.Code == finding.PartitionDuplicate:
 		d.Recommend(advice.ToRestore, a.moveDuplicate(r))
 	case f.Code == finding.LogStartLeftBehind:
