@@ -36,6 +36,7 @@ var trials = []struct {
 	{"decoded", decodeTrial, []string{"kafsck salvage DIR --decode --out-dir OUT"}},
 	{"expired", expiredTrial, []string{"if you need the records, give the .log.deleted files"}},
 	{"truncated", truncatedTrial, []string{"if you need the records, move the .log.deleted files"}},
+	{"renamed", renamedTrial, []string{"if the segment was renamed, give it its name back"}},
 	{"index", indexTrial, []string{"kafsck rebuild-index --only-damaged --in-place DIR"}},
 	{"sparse index", sparseIndexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
@@ -214,6 +215,40 @@ func truncatedTrial(t *testing.T, k *oracle.Client, logDir string) {
 		records += len(b.Records)
 	}
 	same(t, "saved records", recordsInLast, records)
+}
+
+// The broker loads a compacted log without its renamed segment, and doesn't notice. With the name, it has the records again.
+func renamedTrial(t *testing.T, k *oracle.Client, _ string) {
+	var segments []*batchtest.Segment
+	for offset, key := range []string{"a", "b", "c"} {
+		segments = append(segments, batchtest.NewSegment(int64(offset), batchtest.NewBatch(int64(offset), 1000, batchtest.KV(key, "value"))))
+	}
+	logDir := t.TempDir()
+	files := batchtest.LogDir{
+		Partitions: []*batchtest.Partition{{Topic: "t", Segments: segments}},
+		Files:      map[string][]byte{"cleaner-offset-checkpoint": batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: 2})},
+	}
+	dir := filepath.Join(logDir, "t-0")
+	middle := filepath.Join(dir, "00000000000000000001")
+	// The indexes are gone, as after a startup without their log.
+	if err := errors.Join(files.Write(logDir), os.Remove(middle+".index"), os.Remove(middle+".timeindex")); err != nil {
+		t.Fatal(err)
+	}
+	expect := func(state string, isReported bool, wantEnds ...int64) {
+		stdout, _, _ := run(t, "sanity-check", logDir)
+		same(t, state+": reported", isReported, bytes.Contains(stdout, []byte(finding.SegmentRenamed)))
+		var ends []int64
+		for _, segment := range k.Load(dir, oracle.LoadOpts{LogOpts: small, Clean: true}).Segments {
+			ends = append(ends, segment.NextOffset)
+		}
+		same(t, state+": the ends of the segments", wantEnds, ends)
+	}
+	move(t, middle+".log", middle+".log.1")
+	expect("renamed", true, 1, 3)
+	move(t, middle+".log.1", middle+".log")
+	expect("with its name", false, 1, 2, 3)
+	move(t, middle+".log", filepath.Join(t.TempDir(), "kept"))
+	expect("moved out", false, 1, 3)
 }
 
 // The broker removes a .log.deleted at startup. Salvage saves its records in a log that the broker loads.
