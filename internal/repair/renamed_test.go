@@ -240,6 +240,35 @@ func TestAnotherReplicaSuppliesARenamedSegment(t *testing.T) {
 	repairtest.Equal(t, "the problems", problemCodes(s), "replica-incomplete")
 }
 
+func TestARenamedSegmentStaysInQuestionUnlessACompleteCopyHasItsRecords(t *testing.T) {
+	const picture = "1|2|3|45|6"
+	rename := func(s *scene, node int, base int64) *scene {
+		return s.rename(segmentFile(node, base, ".log"), segmentFile(node, base, ".log.1")).remove(segmentFile(node, base, ".*index"))
+	}
+	for name, s := range map[string]*scene{
+		"the other copy is damaged":             kraftWithCompaction(t, picture, picture).zero(1, 4),
+		"the only undamaged copy is empty":      kraftWithCompaction(t, picture, picture, "").zero(1, 4),
+		"the other copy has the same gap":       kraftWithCompaction(t, picture, picture).remove(segmentFile(1, 1, ".*")),
+		"the other copy has a renamed file too": rename(kraftWithCompaction(t, picture, picture).remove(segmentFile(0, 2, ".*")), 1, 2),
+	} {
+		s.write("0"+cleanerOffsets, entry(5)).write("1"+cleanerOffsets, entry(5))
+		if rename(s, 0, 1).plan().ask().Seen.OnBroker(0).Renaming() == nil {
+			t.Errorf("%s: the finding was withdrawn", name)
+		}
+	}
+}
+
+func TestTheAdviceTellsADeletedLogFromABackup(t *testing.T) {
+	s, file := withRenamedSegment(t)
+	d := s.plan().decision()
+	repairtest.Mentions(t, d.Recommended.Instruction, "unless the file is a backup", true)
+	repairtest.Mentions(t, d.Choices[1].Instruction, "if a file is such a backup", true)
+
+	d = s.rename(file, segmentFile(0, 1, ".log.deleted")).plans("segment-renamed? 0/t-0").decision()
+	repairtest.Mentions(t, d.Recommended.Instruction, "remove .deleted from the name", true)
+	repairtest.Mentions(t, d.Choices[1].Instruction, "to do without these records", true)
+}
+
 func TestAnAcceptedLossEndsTheQuestionAboutARenamedSegment(t *testing.T) {
 	s := keyedLog{"1", "23", "4"}.scene(t).rename(segmentFile(0, 1, ".log"), segmentFile(0, 1, ".log.1"))
 	s.acceptLoss().repair()
