@@ -33,10 +33,14 @@ const (
 
 // placeOf returns the place of a finding in the partition p and the log dir d, either of which may be nil.
 func placeOf(s *store.Store, f *finding.Finding, p *logdir.Partition, d *logdir.Dir) place {
-	inArchive := s.FS().InArchive(f.File)
-	copied := isCopy(s, f.File)
+	path := f.File
+	if f.Code == finding.SegmentRenamed { // the fault is a gap in the partition, even if the file is now compressed
+		path = logdir.Parent(path)
+	}
+	inArchive := s.FS().InArchive(path)
+	copied := isCopy(s, path)
 	switch {
-	case isPasted(s, f.File):
+	case isPasted(s, path):
 		return pasted
 	case inArchive && copied:
 		return archivedCopy

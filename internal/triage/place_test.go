@@ -1,10 +1,14 @@
 package triage
 
 import (
+	"bytes"
+	"compress/gzip"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -28,5 +32,27 @@ func TestAdviceGrowsInProportionToTheFindings(t *testing.T) {
 	}
 	if few, many := allocations(20), allocations(80); many > 5*few {
 		t.Errorf("%.0f allocations for 20 segments, but %.0f for 80", few, many)
+	}
+}
+
+// A check unpacks such a file, but the user is working on the broker's own files.
+func TestACompressedSegmentInAGapIsNotMistakenForAnArchive(t *testing.T) {
+	c := drawn.New(t, "a|b|c")
+	log := filepath.Join(c.Replica(0), batchtest.FileName(1, ".log"))
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	_, err := w.Write(c.Read(log))
+	c.Must(err)
+	c.Must(w.Close())
+	c.Must(os.Remove(log))
+	c.Must(os.WriteFile(log+".gz", compressed.Bytes(), 0o600))
+	s := c.Open()
+	_, err = s.Unpack(log + ".gz")
+	c.Must(err)
+
+	f := finding.At(finding.SegmentRenamed, log+".gz")
+	f.Detail.RecordsAtRisk = true
+	if step := Next(s, []*finding.Finding{&f}); !strings.HasPrefix(step.Line(), "kafsck status") {
+		t.Errorf("got %q", step.Instruction)
 	}
 }
