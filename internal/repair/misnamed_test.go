@@ -2,11 +2,7 @@ package repair
 
 import (
 	"archive/zip"
-	"bytes"
-	"compress/gzip"
-	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -25,11 +21,8 @@ func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
 	repairtest.Equal(t, "the file", d.MisnamedLog, batchtest.FileName(2, ".log.gz"))
 	repairtest.Mentions(t, d.Recommended.Instruction, "the same for 00000000000000000004.log.gz", true)
 
-	var compressed bytes.Buffer
-	w := gzip.NewWriter(&compressed)
-	_, err := io.WriteString(w, s.content(segmentFile(0, 4, ".log.gz")))
-	s.Must(errors.Join(err, w.Close()))
-	d = s.write(segmentFile(0, 4, ".log.gz"), compressed.String()).plan().decision()
+	compressed := compress(s, "gzip", s.content(segmentFile(0, 4, ".log.gz")))
+	d = s.write(segmentFile(0, 4, ".log.gz"), compressed).plan().decision()
 	repairtest.Mentions(t, d.Recommended.Instruction, "04.log.gz: decompress a file if it is compressed", true)
 }
 
@@ -43,17 +36,14 @@ func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {
 }
 
 func compress(s *scene, format, content string) string {
-	var out strings.Builder
 	if format == "zip" {
+		var out strings.Builder
 		archive := zip.NewWriter(&out)
 		s.Must(archive.AddFS(fstest.MapFS{"segment.log": {Data: []byte(content)}}))
 		s.Must(archive.Close())
 		return out.String()
 	}
-	w := gzip.NewWriter(&out)
-	_, err := io.WriteString(w, content)
-	s.Must(errors.Join(err, w.Close()))
-	return out.String()
+	return string(batchtest.Compression{}.Append(nil, batchtest.Gzip, []byte(content)))
 }
 
 func TestACompressedSegmentIsDecompressedWhateverItsName(t *testing.T) {

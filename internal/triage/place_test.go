@@ -1,8 +1,6 @@
 package triage
 
 import (
-	"bytes"
-	"compress/gzip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,20 +37,22 @@ func TestAdviceGrowsInProportionToTheFindings(t *testing.T) {
 func TestACompressedSegmentInAGapIsNotMistakenForAnArchive(t *testing.T) {
 	c := drawn.New(t, "a|b|c")
 	log := filepath.Join(c.Replica(0), batchtest.FileName(1, ".log"))
-	var compressed bytes.Buffer
-	w := gzip.NewWriter(&compressed)
-	_, err := w.Write(c.Read(log))
-	c.Must(err)
-	c.Must(w.Close())
+	compressed := batchtest.Compression{}.Append(nil, batchtest.Gzip, c.Read(log))
 	c.Must(os.Remove(log))
-	c.Must(os.WriteFile(log+".gz", compressed.Bytes(), 0o600))
+	c.Must(os.WriteFile(log+".gz", compressed, 0o600))
 	s := c.Open()
-	_, err = s.Unpack(log + ".gz")
+	_, err := s.Unpack(log + ".gz")
 	c.Must(err)
 
 	f := finding.At(finding.SegmentRenamed, log+".gz")
 	f.Detail.RecordsAtRisk = true
 	if step := Next(s, []*finding.Finding{&f}); !strings.HasPrefix(step.Line(), "kafsck status") {
 		t.Errorf("got %q", step.Instruction)
+	}
+
+	// Damage inside the file is another matter, because no command can change it there.
+	damage := finding.At(finding.BatchCRCMismatch, log+".gz")
+	if got := placeOf(s, &damage, nil, nil); got&archived == 0 {
+		t.Errorf("damage in the file has the place %b, want one of %b", got, archived)
 	}
 }
