@@ -6,15 +6,18 @@ import (
 	"strings"
 )
 
-// transientName matches the names under which NFS, FUSE and SMB keep a deleted file while a program has it open, and
-// the name of a file that rsync is still receiving, such as .00000000000000000450.log.Ab3xYz. openrsync appends ten
-// characters instead of six. A name that begins with ._ is from macOS.
-var transientName = regexp.MustCompile(`^\.(nfs[[:xdigit:].]+|fuse_hidden[[:xdigit:]]+|smbdelete.+|[^_].*\.[[:alnum:]]{6,})$`)
+// deletedOpenName matches the names under which NFS, FUSE and SMB keep a deleted file while a program has it open. The
+// file stays if that program's machine dies.
+var deletedOpenName = regexp.MustCompile(`^\.(nfs[[:xdigit:].]+|fuse_hidden[[:xdigit:]]+|smbdelete.+)$`)
 
-// IsTransient reports whether a file system or rsync has named a file. Such a file may contain batches, but they are
+// rsyncName matches the name of a file that rsync is still receiving, such as .00000000000000000450.log.Ab3xYz. openrsync
+// appends ten characters instead of six. A name that begins with ._ is from macOS.
+var rsyncName = regexp.MustCompile(`^\.[^_].*\.[[:alnum:]]{6,}$`)
+
+// IsTransient reports whether a file system or rsync has named a file. Such a file may contain batches, but they are usually
 // outdated or incomplete. So, like a .deleted file, it is only read if the user names it.
 func IsTransient(name string) bool {
-	return strings.HasPrefix(name, ".") && transientName.MatchString(name)
+	return strings.HasPrefix(name, ".") && (deletedOpenName.MatchString(name) || rsyncName.MatchString(name))
 }
 
 var fileManagerNames = []string{".DS_Store", "Thumbs.db", "desktop.ini"}

@@ -179,6 +179,26 @@ func TestAFileWithoutAnOffsetInItsNameIsAskedAbout(t *testing.T) {
 	}
 }
 
+func TestALogThatAShareHasKeptComesBeforeAcceptingItsLoss(t *testing.T) {
+	for _, name := range []string{".nfs00000000000203a80000001a", ".nfs000000000123456700000001", ".fuse_hidden0000002a00000001"} {
+		t.Run(name, func(t *testing.T) {
+			log := segmentFile(0, 2, ".log")
+			s := rotatedScene{scene: kraft(t, "ab|cd|ef"), plain: make(map[string]string)}
+			s.write("0/t-0/"+name, s.content(log))
+			s.plain[s.at("0/t-0/"+name)] = s.content(log)
+			repairtest.Equal(t, "decisions beside the intact log", len(s.plan().Decisions), 0)
+
+			o := s.remove(log).plan()
+			repairtest.Equal(t, "the file", o.decision().MisnamedLog, name)
+			s.follow(o, o.decision()) // the operator says where the file belongs
+			if o = s.plan(); len(o.Decisions) > 0 {
+				s.follow(o, o.decision())
+			}
+			s.repair().logs("abcdef")
+		})
+	}
+}
+
 func TestARotatedMetadataLogIsRestored(t *testing.T) {
 	s := kraft(t, "abc").controllers(0)
 	whole := s.content(metadataSegment(0))
