@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/merge"
 	"github.com/kafsck/kafsck/internal/repair/replay"
@@ -213,6 +214,9 @@ func (l *Log) Text(from []string) string {
 	}
 	if l.Replica.Found(survey.LacksTimestamp) {
 		does = append(does, "correct the segments without a timestamp")
+	}
+	if len(does) == 0 && l.Replica.Found(func(f *finding.Finding) bool { return f.Detail.BeforeLogStart }) {
+		return "remove the damaged bytes before the log start offset, whose records are already deleted"
 	}
 	return cmp.Or(strings.Join(does, ", "), "remove bytes that are no part of the log, such as garbage or repeated batches")
 }
