@@ -59,6 +59,9 @@ type Detail struct {
 	EntryTimestamp *int64 `json:"entryTimestamp,omitempty"` //
 	// DirectoryMissing means that the whole directory of the partition is gone. File is the log with which it would begin.
 	DirectoryMissing bool `json:"directoryMissing,omitempty"`
+	// EscapesRecovery means that the next startup leaves damaged bytes in the log, for example after a clean shutdown.
+	// LostBatches and LostRecords are then about a later recovery.
+	EscapesRecovery bool `json:"-"`
 	// Evidence proves that records existed that are missing now.
 	Evidence  []Claim `json:"evidence,omitempty"`
 	Exception string  `json:"exception,omitempty"` // the class that a broker throws

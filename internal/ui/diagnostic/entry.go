@@ -150,6 +150,9 @@ func placeIn(findings []*finding.Finding) string {
 // inBrief describes a fault in one sentence, which only has the worst part of its effect.
 func inBrief(fault faults.Fault) string {
 	lead := fault.Lead()
+	if now := effectWithoutRecovery(fault); now != "" {
+		return whatIsWrong(fault) + "; " + now
+	}
 	switch deleted := faults.RecoveryDeletes(lead); {
 	case deleted > 0:
 		return whatIsWrong(fault) + "; recovery would delete " + text.Count(deleted, "intact record") + " too"
@@ -163,6 +166,27 @@ func inBrief(fault faults.Fault) string {
 		return whatIsWrong(fault) + "; effect: " + lead.Broker
 	}
 	return whatIsWrong(fault)
+}
+
+// effectWithoutRecovery says what damaged bytes do if the next startup leaves them in the log, and only then what a later
+// recovery would cost. It returns "" for any other fault.
+func effectWithoutRecovery(fault faults.Fault) string {
+	i := slices.IndexFunc(fault, func(f *finding.Finding) bool { return f.Detail.EscapesRecovery })
+	if i < 0 {
+		return ""
+	}
+	f := fault[i]
+	now, link := "consumers stop here", ", and "
+	if f.Detail.BeforeLogStart || partitionOf(f).Marker.IsDeleteOrStray() {
+		now, link = "no consumer reads this", ", but "
+	}
+	switch deleted := faults.RecoveryDeletes(f); {
+	case len(f.Detail.Harms) > 0:
+		return "effect: " + f.Detail.Harms[0].Label()
+	case deleted > 0:
+		return now + link + "a later recovery would delete " + text.Count(deleted, "intact record")
+	}
+	return now
 }
 
 // withWholeEffect describes a fault in several sentences. The message about a log or an index is left out, because it only
