@@ -75,6 +75,22 @@ type manyFaults struct {
 	destroyed map[string][]int64
 }
 
+// newManyFaults changes to the broker's directory. With an odd seed, the broker has crashed.
+func newManyFaults(t *testing.T, seed uint64, partitions int) *manyFaults {
+	m := &manyFaults{Scene: singleBrokerWith(t, partitions), random: rand.New(rand.NewPCG(seed, 2)), destroyed: make(map[string][]int64)}
+	t.Chdir(m.Root)
+	for i := range partitions {
+		for _, segment := range m.random.Perm(2)[:1+m.random.IntN(2)] {
+			m.damage(fmt.Sprint("orders-", i), 4*int64(segment))
+		}
+	}
+	if seed%2 == 1 {
+		m.Remove("data/.kafka_cleanshutdown")
+		m.Write("data/recovery-point-offset-checkpoint", "0\n0\n")
+	}
+	return m
+}
+
 func (m *manyFaults) damage(partition string, base int64) {
 	segment := fmt.Sprintf("data/%s/%020d", partition, base)
 	log := []byte(m.Read(segment + ".log"))
@@ -176,17 +192,7 @@ func TestTheThreeCommandsShareOneTrueTable(t *testing.T) {
 	for seed := range fixture.Seeds(t, 2*uint64(len(sizes))) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			partitions := sizes[int(seed/2)%len(sizes)]
-			m := &manyFaults{Scene: singleBrokerWith(t, partitions), random: rand.New(rand.NewPCG(seed, 2)), destroyed: make(map[string][]int64)}
-			t.Chdir(m.Root)
-			for i := range partitions {
-				for _, segment := range m.random.Perm(2)[:1+m.random.IntN(2)] {
-					m.damage(fmt.Sprint("orders-", i), 4*int64(segment))
-				}
-			}
-			if seed%2 == 1 {
-				m.Remove("data/.kafka_cleanshutdown")
-				m.Write("data/recovery-point-offset-checkpoint", "0\n0\n")
-			}
+			m := newManyFaults(t, seed, partitions)
 			table := agreedTables(t, m.run).damage
 			for _, command := range []string{"status", "repair", "recovery"} {
 				if slices.ContainsFunc(table, (*status.DamageRow).CostsRecords) {

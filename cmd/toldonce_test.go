@@ -309,7 +309,7 @@ func TestCountsOfADamagedBatchAreNoMoreExactThanTheFiles(t *testing.T) {
 	ctx := capturedBroker(t, "a/killed", false)
 	const inLastOffsetDelta = 3000
 	editAt(t, "d1/idem-0/00000000000000000000.log", inLastOffsetDelta)
-	if screen := stdoutOf(ctx, "recovery", "d1"); !strings.Contains(screen, "offsets 20 to 310;") {
+	if screen := stdoutOf(ctx, "recovery", "--all", "d1"); !strings.Contains(screen, "offsets 20 to 310;") {
 		t.Error(screen)
 	}
 	// This batch has 9 offsets, but compaction has left only 2 records.
@@ -331,6 +331,9 @@ func TestDamageBeforeTheLogStartStopsNoConsumer(t *testing.T) {
 		if strings.Contains(screen, "can continue at") || strings.Contains(screen, "get stuck") {
 			t.Errorf("%s:\n%s", command, screen)
 		}
+	}
+	if plan := stdoutOf(ctx, "repair", "d1"); !strings.Contains(plan, "damaged bytes before the log start offset") {
+		t.Error(plan)
 	}
 	// Recovery truncates the log there, and then deletes it because it ends before its start.
 	putFile(t, "d1/recovery-point-offset-checkpoint", []byte("0\n0\n"))

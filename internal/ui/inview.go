@@ -45,10 +45,28 @@ func (p *Printer) Collect(write func()) []string {
 	write()
 	p.Flush()
 	p.out = stdout
-	if collected.Len() == 0 {
+	return splitLines(collected.String())
+}
+
+// Rehearse counts the rows that write takes on a terminal that shows both streams. It gives write a copy of the printer, so
+// nothing is printed, and the exit code stays as it is.
+func (p *Printer) Rehearse(write func(*Printer)) (rows int) {
+	trial := *p
+	trial.bar = nil
+	trial.faults = slices.Clip(p.faults)
+	trial.explained = slices.Clip(p.explained)
+	var output strings.Builder
+	trial.out, trial.stderr = bufio.NewWriter(&output), &output
+	write(&trial)
+	trial.Flush()
+	return p.Rows(splitLines(output.String()))
+}
+
+func splitLines(output string) []string {
+	if output == "" {
 		return nil
 	}
-	return strings.Split(strings.TrimSuffix(collected.String(), "\n"), "\n")
+	return strings.Split(strings.TrimSuffix(output, "\n"), "\n")
 }
 
 // Sections joins the parts of a screen, with exactly one empty line between those that have text.

@@ -14,7 +14,7 @@ import (
 )
 
 // This file orders the text of a run: first the files that were rebuilt, and then together the segments that were refused
-// or have a faulty log. On a terminal, both lists are shortened if they would scroll.
+// or have a faulty log. If that would scroll on a terminal, the files get a row each, and the logs are only counted.
 
 // heldOutput is the part of the text that waits for the end of the run.
 type heldOutput struct {
@@ -65,68 +65,90 @@ func (v *rebuildView) printOrHold(plan *rebuild.Plan) {
 	}
 }
 
-func (v *rebuildView) printHeld() {
-	const rowsOfSummaryAndAdvice, rowsOfProblem = 12, 4
+// printHeld prints what has waited, and then calls conclude.
+func (v *rebuildView) printHeld(conclude func(*rebuildView)) {
 	h := &v.held
-	room := v.Room() - rowsOfSummaryAndAdvice
-	wouldScroll := v.Room() > 0 && v.NotesOnTerminal() && v.Rows(h.details)+rowsOfProblem*len(h.segments) > room
-	if wouldScroll && len(h.files)+len(h.segments) > 1 {
-		v.printInShort(room)
-	} else {
+	inFull := func(v *rebuildView) {
 		v.Lines(h.details...)
 		for _, plan := range h.segments {
 			v.printNotes(plan)
 			v.printProblems(plan)
 		}
+		v.reportFailures()
+		conclude(v)
 	}
-	for _, err := range h.failures {
+	canShorten := v.Room() > 0 && v.NotesOnTerminal() && len(h.files)+len(h.segments) > 1
+	if canShorten && v.rehearse(inFull) > v.Room() {
+		v.printInShort(conclude)
+	} else {
+		inFull(v)
+	}
+}
+
+// rehearse counts the rows that write would print.
+func (v *rebuildView) rehearse(write func(*rebuildView)) int {
+	return v.Rehearse(func(p *ui.Printer) {
+		trial := *v
+		trial.Printer = p
+		write(&trial)
+	})
+}
+
+func (v *rebuildView) reportFailures() {
+	for _, err := range v.held.failures {
 		v.ReportIfError(err)
 	}
 }
 
-// printInShort gives the files one row each, and the faulty logs an entry. The logs may take two thirds of the room.
-func (v *rebuildView) printInShort(room int) {
-	const rowsOfEntry = 2
-	h := &v.held
-	h.shortened = true
+// printInShort keeps the list of files on the screen. The messages that can't be summed up come before it, so that they are
+// what scrolls away if there are many.
+func (v *rebuildView) printInShort(conclude func(*rebuildView)) {
+	const mostRowsKeptAbove = 6
+	v.held.shortened = true
 	v.settingsPrinted = false
-	forLogs := min(rowsOfEntry*len(h.segments)+1, room*2/3)
-	files := v.fileRows(room - forLogs)
-	v.Lines(files...)
+	above := min(v.rehearse((*rebuildView).printUnusualProblems), mostRowsKeptAbove)
+	v.printUnusualProblems()
+	below := func(v *rebuildView) {
+		if len(v.held.files) > 0 {
+			v.Line("")
+		}
+		v.countFaultyLogs()
+		conclude(v)
+	}
+	v.Lines(v.fileRows(v.Room() - above - v.rehearse(below))...)
+	below(v)
+}
+
+func (v *rebuildView) printUnusualProblems() {
+	for _, plan := range v.held.segments {
+		if !v.isOnlyDamaged(plan) {
+			v.printNotes(plan)
+			v.printLogProblem(plan)
+		}
+	}
+	v.reportFailures()
+}
+
+// countFaultyLogs prints one line for the logs whose damage prevents a rebuild, and one for those with other faults.
+func (v *rebuildView) countFaultyLogs() {
+	const hint = "; see kafsck sanity-check"
 	var refused, others []finding.Finding
 	fails := false
-	for _, plan := range h.segments {
+	for _, plan := range v.held.segments {
 		if v.isOnlyDamaged(plan) {
 			refused = append(refused, *plan.DamagedBytes)
 			fails = fails || plan.Err != nil
-			continue
 		}
-		v.printNotes(plan)
-		v.printLogProblem(plan)
 		others = append(others, v.logFindings(plan)...)
 	}
-	if len(refused)+len(others) == 0 {
-		return
-	}
-	if len(files) > 0 {
-		files = append(files, "")
-		v.Line("")
-	}
-	heading := "can't rebuild the indexes of " + text.Count(len(refused), "damaged log") + ":"
-	switch {
+	switch refusal := "can't index " + ui.CountLogs(refused, "damaged log") + hint; {
 	case fails:
-		v.ReportIfError(errors.New(heading))
+		v.ReportIfError(errors.New(refusal))
 	case len(refused) > 0:
-		v.Warn("%s", heading)
+		v.Warn("%s", refusal)
 	}
-	// The two lists share the remaining rows by their lengths.
-	rowsEach := func(list []finding.Finding) int {
-		return (room - v.Rows(files) - 1) * len(list) / (len(refused) + len(others))
-	}
-	v.ShowEntries(refused, rowsEach(refused))
 	if len(others) > 0 {
-		v.Warn("a rebuild doesn't fix these faults of the logs:")
-		v.ShowEntries(others, rowsEach(others))
+		v.Warn("a rebuild doesn't fix the faults of %s%s", ui.CountLogs(others, "log"), hint)
 	}
 }
 

@@ -45,8 +45,8 @@ func (s *forecastSection) decisions(f forecastView, all bool) {
 	for len(listed) > 0 {
 		d := listed[0]
 		files := 1
-		for ; files < len(listed) && sameStep(&listed[0], &listed[files], all); files++ {
-			d.Lost.Add(listed[files].Lost)
+		for files < len(listed) && sameStep(&d, &listed[files]) {
+			files++
 		}
 		listed = listed[files:]
 		switch d.Action {
@@ -91,12 +91,10 @@ func isRoutine(d *startup.Decision) bool {
 	return untouched || d.Action == startup.Recover
 }
 
-// sameStep reports whether the next decision needs no line of its own. With all, every loss has its own line.
-func sameStep(d, next *startup.Decision, all bool) bool {
+// sameStep reports whether the next decision needs no line of its own, as every loss does.
+func sameStep(d, next *startup.Decision) bool {
 	alike := next.Action == d.Action && next.Reason == d.Reason && d.Position < 0 && next.Position < 0
-	loses := d.Lost.Any() || next.Lost.Any()
-	listsLoss := all && loses
-	return alike && !listsLoss
+	return alike && !d.Lost.Any() && !next.Lost.Any()
 }
 
 // hasFindingAsReason reports whether the reason of a decision is shown as the title and code of a finding. These
