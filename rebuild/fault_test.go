@@ -139,6 +139,7 @@ func TestMain(m *testing.M) {
 		if err != nil {
 			panic(err)
 		}
+		defer f.Close() // otherwise a garbage collection would close it, and release the lock
 		lock := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
 		if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &lock); err != nil {
 			os.Stdout.WriteString("refused\n")

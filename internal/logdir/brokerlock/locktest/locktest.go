@@ -29,12 +29,13 @@ func init() {
 	if path == "" {
 		return
 	}
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	// An os.File would be closed by the first garbage collection after its last use, which releases the lock.
+	descriptor, err := syscall.Open(path, syscall.O_RDWR|syscall.O_CREAT, 0o600)
 	if err != nil {
 		panic(err)
 	}
 	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
-	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &lock); err != nil {
+	if err := syscall.FcntlFlock(uintptr(descriptor), syscall.F_SETLK, &lock); err != nil {
 		panic(err)
 	}
 	for _, file := range os.Args[1:] {
