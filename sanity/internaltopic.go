@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
@@ -20,7 +21,7 @@ type topicLoad struct {
 	topic topics.Topic
 	from  int64 // the first offset that Kafka reads
 	// groups replays the records like the group coordinator of Kafka 4.0 and later. It is nil if that doesn't apply, and
-	// after the first record that fails.
+	// after the first record at which every release fails.
 	groups  *groupload.Loader
 	failure *finding.Finding // about that record
 }
@@ -36,7 +37,7 @@ func (p *partitionCheck) beginLoad() {
 	case p.load.topic == topics.ClusterMetadata && len(snapshots) > 0:
 		p.load.from = snapshots[len(snapshots)-1].ParsedName.BaseOffset
 	case p.load.topic == topics.ConsumerOffsets && p.replaysGroups():
-		p.load.groups = new(groupload.Loader)
+		p.load.groups = &groupload.Loader{Release: p.checker.store.Version()}
 	}
 }
 
@@ -92,11 +93,19 @@ func (l *topicLoad) replay(file string, r *topiclog.Record) {
 	if l.groups == nil || r.Offset < l.from {
 		return
 	}
-	if err := l.groups.Replay(r); err != nil {
-		f := finding.At(finding.CoordinatorFails, file)
-		f.Position, f.Offset, f.LastOffset = r.Batch.Position, r.Offset, r.Offset
-		f.Message = err.Error()
-		l.groups, l.failure = nil, &f
+	err := l.groups.Replay(r)
+	bug, isBug := errors.AsType[*groupload.BugError](err)
+	if err == nil || isBug && l.failure != nil {
+		return
+	}
+	f := finding.At(finding.CoordinatorFails, file)
+	f.Position, f.Offset, f.LastOffset = r.Batch.Position, r.Offset, r.Offset
+	f.Message = err.Error()
+	l.failure = &f
+	if isBug { // the replay goes on, because a later failure would mean that an upgrade doesn't help
+		f.Detail.LoadsSince = bug.FixedIn.String()
+	} else {
+		l.groups = nil
 	}
 }
 

@@ -109,6 +109,30 @@ func TestUnknownRecordsAreNoDamage(t *testing.T) {
 	expect(t, "of a newer release", "pp", "!record-undecodable", metadataLog, feature("metadata.version", 999), unknown)
 }
 
+// Real brokers of 4.0.1 and 4.1.1 failed at such a takeover, whereas 4.0.2 and 4.4.0 loaded it.
+func TestOnlySomeReleasesFailIfALaterEpochTakesAPartition(t *testing.T) {
+	owns := func(offset int64, member string, epoch byte) step {
+		key := "\x00\x08\x00\x01g\x00\x01" + member
+		onePartition := "\x02" + "topic id 16 long" + "\x02\x00\x00\x00\x07\x00"
+		value := "\x00\x00" + "\x00\x00\x00" + string(epoch) + "\x00\x00\x00\x00\x00" + onePartition + "\x01\x00"
+		return exchanged(offset, batchtest.NewBatch(offset, zoo.At, batchtest.KV(key, value)))
+	}
+	for release, fixedIn := range map[string]string{
+		"3.9": "", "4.0": "4.0.2", "4.0.1": "4.0.2", "4.0.2": "", "4.1": "4.1.2", "4.1.1": "4.1.2", "4.1.2": "", "4.2": "", "4.4": "",
+	} {
+		want := "!coordinator-fails"
+		if fixedIn != "" {
+			want = "coordinator-fails 0.log [1-1]|" + fixedIn + " fixes (KAFKA-19862)"
+		}
+		for name, depth := range map[string]step{"full": fully, "quick": quickly} {
+			expect(t, release+" "+name, "ppp", want, inDir("__consumer_offsets-0"), owns(0, "a", 1), owns(1, "b", 2), owns(2, "c", 3), readBy(release), depth)
+		}
+	}
+	takeover := []step{inDir("__consumer_offsets-0"), owns(0, "a", 1), owns(1, "b", 2), fully}
+	expect(t, "no release is named", "ppp", "!coordinator-fails", append(takeover, owns(2, "c", 3))...)
+	expect(t, "every release fails later", "ppp", "coordinator-fails 0.log [2-2]|!KAFKA-19862", append(takeover, owns(2, "c", 2), readBy("4.1.1"))...)
+}
+
 func TestANodeDecodesOnlyWhatItsSnapshotLacks(t *testing.T) {
 	incomplete := exchanged(0, batchtest.NewBatch(0, zoo.At, batchtest.Record{Value: []byte{1, 2, 0, 9}}))
 	snapshot := withFile("00000000000000000001-0000000000.checkpoint", cluster.AppendCheckpoint(nil, 0, zoo.At, nil))

@@ -76,6 +76,7 @@ type Detail struct {
 	KeepsLaterSegments bool   `json:"keepsLaterSegments,omitempty"`
 	LastSlot           int64  `json:"lastSlot,omitempty"`     // of the last index entry concerned, where there are several
 	Line               int    `json:"line,omitempty"`         // of a text file, from 1
+	LoadsSince         string `json:"loadsSince,omitempty"`   // the release from which on the group coordinator loads the replica
 	LogStart           *int64 `json:"logStart,omitempty"`     // offset at which a metadata log begins
 	LogTimestamp       *int64 `json:"logTimestamp,omitempty"` // the largest one of a segment
 	LostBatches        *int64 `json:"lostBatches,omitempty"`  // intact ones that a recovery would cut off

@@ -44,6 +44,13 @@ func TestOffsetsAreSavedIfNoReplicaLoads(t *testing.T) {
 	repairtest.Mentions(t, (&Unloadable{Paths: []string{"t-0"}}).Message(), "more", false)
 }
 
+func TestAnUpgradeIsAdvisedIfItLoadsEveryReplica(t *testing.T) {
+	hitsBug := func(r *survey.Replica) { r.Findings[len(r.Findings)-1].Detail.LoadsSince = "4.1.2" }
+	s := kraft(t, "ab", "ab").unloadable(0).unloadable(1).assume(1, hitsBug)
+	repairtest.Mentions(t, s.plans().Unloadable().Remedy.Instruction, "upgrade", false)
+	repairtest.Mentions(t, s.assume(0, hitsBug).plans().Unloadable().Remedy.Instruction, "upgrade the broker to Kafka 4.1.2", true)
+}
+
 func TestWhichCopyReplacesAnUnloadableOne(t *testing.T) {
 	beside := func(picture string) *scene { return zooKeeper(t, ".12|3", picture).unloadable(0) }
 	beside(".12|").plan().fixesUnloadable(prefer1)

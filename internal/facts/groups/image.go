@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/message"
@@ -95,11 +96,11 @@ type sharePartition struct {
 	number  int32
 }
 
-// newImage returns an empty image.
-func newImage() *image {
+// newImage returns an empty image. release is that of the coordinators, or zero for the newest.
+func newImage(release kafkaversion.Version) *image {
 	return &image{
 		groups: map[string]*state{}, offsets: map[offsetKey]*Offset{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},
-		laterCommits: map[string]map[partition]bool{}, coordinator: new(coordinator),
+		laterCommits: map[string]map[partition]bool{}, coordinator: newCoordinator(release),
 	}
 }
 
@@ -185,7 +186,7 @@ func (im *image) endLog() {
 		im.unfinished = append(im.unfinished, im.pending[id]...)
 	}
 	clear(im.pending)
-	im.coordinator = new(coordinator)
+	im.coordinator = newCoordinator(im.coordinator.loader.Release)
 }
 
 // sharesGroupWith reports whether two images have a group in common, as they can after partitions were added to

@@ -83,7 +83,7 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	targets := o.targets(s)
 	logs, err := topiclog.Logs(ctx, targets, topics.ConsumerOffsets, topics.ShareGroupState)
 	hasSingleFiles := slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.File != nil })
-	im := newImage()
+	im := newImage(s.Version())
 	im.historyOf = o.History
 	visitor := im.visitor(o.At, o.At == typed.Newest && !hasSingleFiles, report)
 	if o.Tapped != nil {

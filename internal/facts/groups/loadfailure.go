@@ -2,6 +2,7 @@ package groups
 
 import (
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/groupload"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
@@ -21,6 +22,10 @@ type coordinator struct {
 	// incomplete means that records are missing from the replay, so that a contradiction proves nothing.
 	incomplete bool
 	failure    *LoadFailure
+}
+
+func newCoordinator(release kafkaversion.Version) *coordinator {
+	return &coordinator{loader: groupload.Loader{Release: release}}
 }
 
 func (c *coordinator) replay(r *topiclog.Record) {

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/typed"
@@ -18,7 +19,8 @@ import (
 // Each partition gets its own image, because the check reads several at a time.
 type Tapped struct {
 	// wanted returns the replicas that Load is going to use, one for each partition.
-	wanted func() []topiclog.Log
+	wanted  func() []topiclog.Log
+	release kafkaversion.Version
 
 	mutex  sync.Mutex
 	byPath map[string]*tappedReplica
@@ -38,7 +40,7 @@ func NewTapped(ctx context.Context, s *store.Store) *Tapped {
 		logs, _ := topiclog.Logs(ctx, s.Targets(), topics.ConsumerOffsets) // Load gets the same error
 		return logs
 	}
-	return &Tapped{wanted: sync.OnceValue(wanted), byPath: make(map[string]*tappedReplica)}
+	return &Tapped{wanted: sync.OnceValue(wanted), release: s.Version(), byPath: make(map[string]*tappedReplica)}
 }
 
 // Begin returns the function that needs the chunks of a replica's logs, or nil if Load has no use for that replica.
@@ -48,7 +50,7 @@ func (t *Tapped) Begin(ctx context.Context, p *logdir.Partition) func(log string
 	if p.ParsedName.Topic != topics.ConsumerOffsets.String() || !slices.ContainsFunc(t.wanted(), isThisReplica) {
 		return nil
 	}
-	r := &tappedReplica{image: newImage()}
+	r := &tappedReplica{image: newImage(t.release)}
 	r.image.coordinator.path = p.Path
 	const predictsLoad = true
 	visitor := r.image.visitor(typed.Newest, predictsLoad, func(finding.Finding) {})

@@ -21,6 +21,8 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 		return &recoveringMetadata
 	case r.recheckInContext == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // kafka-dump-log.sh uses the coordinator's decoder, and so prints the same errors
+	case r.mayBeAboutOpenFile() && retiresDirectory(e):
+		return &directoryStuck
 	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):
 		return &openAtStart // Windows refused to replace an open file, and did so during startup
 	case r.Kind != CauseInLogDirs: // the remaining corrections are for reasons that blame the log dirs
@@ -40,6 +42,19 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 		return &otherDiskFull
 	}
 	return foreignFile
+}
+
+func (r *Reason) mayBeAboutOpenFile() bool {
+	return r.recheckInContext == openOnWindows || r.recheckInContext == accessRefused
+}
+
+// renameToRetired matches a rename whose target is a -delete or -stray directory itself, and not a file in one.
+var renameToRetired = regexp.MustCompile(` -> .*\.[0-9a-f]{32}-(?:delete|stray)(?:[:\s]|$)`)
+
+// retiresDirectory reports whether an entry is about the directory of a partition that the broker no longer has. A move to
+// another disk ends with the same rename, but there the broker still needs the partition.
+func retiresDirectory(e *entry) bool {
+	return renameToRetired.Match(e.text) && !hasAny(e.text, "ReplaceCurrentWithFuture", "replaceCurrentWithFuture", "ReplicaAlterLogDirs")
 }
 
 // foreignFileReason returns the reason for a failure with a file that isn't in a log dir, or nil.
@@ -130,6 +145,22 @@ var openAtStart = Reason{
 		"The records are intact. If the file is an .index or a .timeindex, " +
 		"move both indexes of that segment away while the broker is stopped, and startup rebuilds them. To fix it permanently, " +
 		"run the broker on Linux, in WSL or in a container, with its log dirs on a Linux file system.",
+}
+
+var directoryStuck = Reason{
+	Kind:  CauseInLogDirs,
+	Title: "the broker can't rename the directory of a partition that it no longer has",
+	Why: "The topic was deleted, or the partition was reassigned. Every startup tries the rename again, and fails. " +
+		"While the broker is stopped, move the directories of all such partitions out of the log dir, including the empty ones. " +
+		"For a deleted topic, these are all directories of that topic. " +
+		"Don't delete them, because a broker also gives up its partitions if the cluster's metadata was lost.",
+	PossibleCauses: []Possibility{
+		{Text: "The log dir is on Windows or on an SMB share, such as Azure Files, which can't rename a directory while Kafka has its files open. " +
+			"To fix it permanently, run the broker on Linux, with a block device."},
+		{finding.OwnerMismatch, "The broker's user isn't allowed to write the log dir. Correct that instead, and the broker renames the directory itself."},
+	},
+	nextCommand: onLogDirs("with KRaft, list the directories to move; this leaves out the empty ones",
+		"sanity-check", "--depth", "headers", "--notes", "--only", string(finding.PartitionStray)),
 }
 
 var fileOutsideLogDirs = Reason{

@@ -65,13 +65,14 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 	in := borrowReader(r)
 	defer returnReader(in)
 	var e entry
+	var service wrapper
 	skip := false // whether the next read returns the rest of a line that was too long
 	for ctx.Err() == nil {
 		raw, err := in.ReadSlice('\n')
 		if !skip && len(raw) > 0 {
 			lines++
 			// One raw line can contain several, if it is JSON or has lost its line breaks.
-			for line := range bytes.Lines(restoreLineBreaks(textOfJSONLine(raw))) {
+			for line := range bytes.Lines(restoreLineBreaks(textOfJSONLine(service.unwrap(raw)))) {
 				// Replace typographic characters, and translate the operating system's error messages.
 				line = inEnglish(plainCharacters(line))
 				if l, _ := levelOf(line); l != levelNone || !e.continuesWith(line) {

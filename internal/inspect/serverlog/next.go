@@ -77,6 +77,12 @@ func findLargeSnapshots(p *Place) advice.Step {
 	return advice.Do("after you have raised -Xmx, look for partitions with more than about 20,000 producers", find)
 }
 
+// checkForRelease is for a failure that only some releases have.
+func checkForRelease(p *Place) advice.Step {
+	status := advice.Kafsck("status", "--full", "--kafka-version").With(advice.Placeholder("VERSION"))
+	return advice.Do("check the files of the stopped broker; VERSION is its exact release, such as 4.1.1", status.With(p.logDirWords()...))
+}
+
 func checkOwners(p *Place) advice.Step {
 	status := advice.Kafsck("status", "--user").With(advice.Placeholder("USER"))
 	return advice.Do("find all files that USER, the broker's user, can't use", status.With(p.logDirWords()...))

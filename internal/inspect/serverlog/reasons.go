@@ -58,6 +58,7 @@ const (
 	_ subject = iota
 	diskFull
 	openOnWindows
+	accessRefused // to a file, perhaps because it is open
 	coordinatorFails
 	operationFailed // on any file of a log dir
 	writeFailed     // of a checkpoint
@@ -132,7 +133,7 @@ func allReasons() []*Reason {
 		all = append(all, &others[i])
 	}
 	return append(all, &sentCorrupt, &fetchedCorrupt, &remoteCorrupt, &streamsState, &zooKeeperFiles, &dumpFailed,
-		&openAtStart, &checkpointOnWindows, &recovering, &exitMessage, &sequenceWrapped, &epochWrapped)
+		&openAtStart, &directoryStuck, &checkpointOnWindows, &recovering, &exitMessage, &sequenceWrapped, &epochWrapped)
 }
 
 var unknown = Reason{

@@ -84,7 +84,7 @@ var fileReasons = []Reason{
 	{
 		Kind:             CauseOutsideLogDirs,
 		Title:            "Windows can't rename or delete an open file",
-		recheckInContext: openOnWindows, // another reason applies if the broker was loading its logs
+		recheckInContext: openOnWindows, // another reason applies to a directory, and while the broker loads its logs
 		Why: "Kafka itself has the file open or mapped while retention, compaction or the deletion of a topic renames it. Less often, " +
 			"a virus scanner or a second broker has it open. The records are intact. Run the broker on Linux, " +
 			"in WSL or in a container, with its log dirs on a Linux file system. Until then, " +
@@ -99,9 +99,10 @@ var fileReasons = []Reason{
 		},
 	},
 	{
-		Kind:  CauseInLogDirs,
-		Title: "the broker isn't allowed to rename or resize one of its files",
-		Why:   "The broker has opened the file or its log dir before, so the owner is seldom the cause.",
+		Kind:             CauseInLogDirs,
+		Title:            "the broker isn't allowed to rename or resize one of its files",
+		recheckInContext: accessRefused,
+		Why:              "The broker has opened the file or its log dir before, so the owner is seldom the cause.",
 		PossibleCauses: []Possibility{
 			{Text: "The log dir is on a Windows disk or share, such as Azure Files or a folder of Docker Desktop, which refuses that while a file is open. Use a block device or a Docker volume."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory."},
@@ -133,9 +134,10 @@ var fileReasons = []Reason{
 		recognisedBy: anyText("model.AccessDeniedException"),
 	},
 	{
-		Kind:  CauseOutsideLogDirs,
-		Title: "Windows refuses access to a file",
-		Why:   "Windows gives this error for several reasons.",
+		Kind:             CauseOutsideLogDirs,
+		Title:            "Windows refuses access to a file",
+		recheckInContext: accessRefused,
+		Why:              "Windows gives this error for several reasons.",
 		PossibleCauses: []Possibility{
 			{Text: "The file is open or mapped, in the broker itself or in a virus scanner. Resource Monitor shows who has it."},
 			{Text: "The broker's user isn't allowed to write it, or it is read-only. icacls and attrib show that."},
@@ -150,6 +152,7 @@ var fileReasons = []Reason{
 	{
 		Kind:               CauseOutsideLogDirs,
 		Title:              "Windows refuses an operation on a file",
+		recheckInContext:   accessRefused,
 		Why:                "The reason in the message is in the language of the system. Most often the file is open or mapped: Windows can't rename or delete it then, and Kafka does both. Run the broker on Linux, in WSL or in a container.",
 		causeIsInException: true, // the message is general, so a more specific reason for the entry wins
 		recognisedBy:       anyText(`FileSystemException: … :\`, `FileSystemException: \`),
@@ -205,9 +208,10 @@ var fileReasons = []Reason{
 		),
 	},
 	{
-		Kind:  CauseOutsideLogDirs,
-		Title: "a file or a directory is busy",
-		Why:   "The system refuses to rename or delete it.",
+		Kind:             CauseOutsideLogDirs,
+		Title:            "a file or a directory is busy",
+		recheckInContext: accessRefused,
+		Why:              "The system refuses to rename or delete it.",
 		PossibleCauses: []Possibility{
 			{Text: "It is a mount point, such as a single file that a container mounts. Mount its directory instead."},
 			{Text: "It is on NFS or another share, and still open. Restart the broker, and put the log dir on a block device."},

@@ -146,6 +146,21 @@ var stateReasons = []Reason{
 		),
 	},
 	{
+		Kind:  CauseInLogDirs,
+		Title: "the group coordinator finds two owners of one partition",
+		Why: "None of the groups in that partition of __consumer_offsets works until a coordinator has loaded it. " +
+			"Kafka 4.0.0, 4.0.1, 4.1.0 and 4.1.1 fail like this on healthy files (KAFKA-19862), so upgrade those to 4.0.2, 4.1.2 or later.",
+		PossibleCauses: []Possibility{
+			{Text: "The log was compacted while the coordinator loaded it. If the check of the files finds nothing, restart the broker, or let another replica lead."},
+			{finding.CoordinatorFails, "This replica has missed records that compaction removed on its leader, so it fails at every load. Let another replica lead."},
+		},
+		nextCommand: checkForRelease,
+		recognisedBy: anyText(
+			"because the partition is still owned at epoch",
+			"because the partition is still owned at a different epoch",
+		),
+	},
+	{
 		Kind:  CauseOutsideLogDirs,
 		Title: "the producer state doesn't fit into the heap",
 		Why: "A client creates a new idempotent producer for each message, and the broker remembers them all. Raise -Xmx to start, " +

@@ -51,6 +51,8 @@ func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
 		"kubectl":  func(l string) string { return "[pod/kafka-0/kafka] 2026-01-05T03:12:45.120Z " + l },
 		"cri":      func(l string) string { return "2026-01-05T03:12:45.120Z stdout F " + l },
 		"journald": func(l string) string { return "Jan 05 03:12:45 broker-1 kafka-server-start.sh[812]: " + l },
+		"tanuki":   func(l string) string { return "INFO   | jvm 1    | 2026/01/05 03:12:45 | " + l },
+		"yajsw":    func(l string) string { return "INFO|4120/0|Service kafka|26-01-05 03:12:45|" + l },
 		"docker":   func(l string) string { return fmt.Sprintf(`{"log":%s,"stream":"stdout"}`, asJSON(l+"\n")) },
 		"journal":  func(l string) string { return fmt.Sprintf(`{"PRIORITY":"6","MESSAGE":%s}`, asJSON(l)) },
 	}

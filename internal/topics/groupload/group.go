@@ -71,9 +71,13 @@ func (g *group) assignmentIn(value *message.Message) assignment {
 	return a
 }
 
+// errTakenOver means that a later epoch has taken a partition from another member. The assignment was still applied,
+// because only some releases fail at that.
+var errTakenOver = errors.New("a member gets a partition before its previous owner has released it")
+
 // assign replaces a member's assignment. Only a later epoch may take a partition from
 // another member (ConsumerGroup.addPartitionEpochs).
-func (g *group) assign(id string, a assignment) error {
+func (g *group) assign(id string, a assignment) (err error) {
 	old := g.members[id]
 	for _, p := range old.partitions {
 		if g.owned[p] == old.epoch {
@@ -81,13 +85,16 @@ func (g *group) assign(id string, a assignment) error {
 		}
 	}
 	for _, p := range a.partitions {
-		if epoch, taken := g.owned[p]; taken && epoch >= a.epoch {
+		switch epoch, taken := g.owned[p]; {
+		case taken && epoch >= a.epoch:
 			return errors.New("a member gets a partition that another one still owns")
+		case taken:
+			err = errTakenOver
 		}
 		g.owned[p] = a.epoch
 	}
 	g.members[id] = a
-	return nil
+	return err
 }
 
 // remove applies a tombstone for the part p of the group. It returns an error if an earlier tombstone is missing. The

@@ -8,8 +8,10 @@
 package groupload
 
 import (
+	"errors"
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
@@ -49,9 +51,37 @@ var recordTypes = map[int16]struct {
 	21: {streams, memberTarget}, 22: {streams, memberAssignment}, 23: {streams, other},
 }
 
-// Loader replays the records of one partition. Its zero value is ready.
+// strictReleases let no member take a partition from another, not even with a later epoch (KAFKA-19862). That happens in
+// the log of a follower that has fetched a range after its leader had compacted it.
+var strictReleases = []kafkaversion.Range{
+	{From: kafkaversion.Version{4, 0}, Until: kafkaversion.Version{4, 0, 2}},
+	{From: kafkaversion.Version{4, 1}, Until: kafkaversion.Version{4, 1, 2}},
+}
+
+// BugError is a failure that later releases don't have. The replay can go on after it, to find out whether they load the rest.
+type BugError struct {
+	Release, FixedIn kafkaversion.Version
+}
+
+func (e *BugError) Error() string {
+	return fmt.Sprintf("%v, which Kafka %v refuses because of a bug that %v fixes (KAFKA-19862)", errTakenOver, e.Release, e.FixedIn)
+}
+
+// Loader replays the records of one partition. Its zero value is ready, and follows the newest release.
 type Loader struct {
+	Release kafkaversion.Version
+
 	groups map[string]*group
+}
+
+// atTakeover returns the error of the release if a member takes a partition from another, or nil.
+func (l *Loader) atTakeover() error {
+	for _, strict := range strictReleases {
+		if strict.Has(l.Release) {
+			return &BugError{Release: l.Release, FixedIn: strict.Until}
+		}
+	}
+	return nil
 }
 
 // Replay applies a record, and returns an error if the coordinator fails at it. It ignores a record that could not be
@@ -91,6 +121,9 @@ func (l *Loader) Replay(r *topiclog.Record) error {
 		err = g.remove(t.part, id)
 	} else {
 		err = g.set(t.part, id, r.Value)
+	}
+	if errors.Is(err, errTakenOver) {
+		err = l.atTakeover()
 	}
 	if err != nil {
 		return fmt.Errorf("group %q: %w", name, err)
