@@ -24,7 +24,7 @@ func (run *partitionRun) describeMissing(plan *Plan, segment *logdir.Segment) {
 	for i := range plan.Files {
 		x := &plan.Files[i]
 		if x.Damaged && *segment.File(indexKinds[x.Kind]) == nil && x.Kind != indexfile.Txn && plan.Fault(x) == nil {
-			x.Missing = new(indexcheck.Missing(x.Kind, x.File, use))
+			x.Missing = new(indexcheck.Missing(x.Kind, x.File, use, run.store.NeverExpires(run.partition)))
 			x.Missing.Message = "the segment has no " + x.Kind.Suffix()
 			if x.Kind == indexfile.Time {
 				x.Missing.Severity = indexcheck.MissingTimesSeverity(use, segment.Index != nil)

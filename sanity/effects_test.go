@@ -214,3 +214,18 @@ func TestStartupDoesNotAffectARunningBroker(t *testing.T) {
 	live.expect("a .txnindex that fails its check", "p|pA-|p", "txnindex-mismatch|!next startup", idles, failsItsCheck)
 	live.expect("damage beside that file", "p|pA-|p", "delete 3 intact batches", idles, corrupted(1), failsItsCheck)
 }
+
+func TestNothingExpiresInATopicThatIsOnlyCompacted(t *testing.T) {
+	faults := map[string]step{
+		"missing":         lacking("0.timeindex"),
+		"empty":           shortened("0.timeindex", 0),
+		"ends in zeros":   extended("0.timeindex", make([]byte, 24)),
+		"too late a time": patched("0.timeindex", 0, 1<<20),
+	}
+	for name, fault := range faults {
+		expect(t, name+" with retention", "p|p", "retention", cleanShutdown, fault)
+		expect(t, name+" with an unknown override", "p|p", "retention", cleanShutdown, fault, withConfig("log.cleanup.policy=compact"))
+		expect(t, name+" with compaction", "p|p", "lookups|!retention", cleanShutdown, fault, compactedTopic)
+		expect(t, name+" in an internal topic", "p|p", "lookups|!retention", inDir("__transaction_state-0"), cleanShutdown, fault, atDepth(Checksums))
+	}
+}

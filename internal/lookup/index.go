@@ -120,7 +120,8 @@ func (l *lookup) reportMissing(kind indexfile.Kind) {
 	if l.open.segment.Log.ParsedName.Suffix == logdir.Swap {
 		return // the log cleaner renames the files of a segment one by one, so the index may still have its old name
 	}
-	f := indexcheck.Missing(kind, l.open.segment.Log.Path, l.partition.useOf(l.open.segment))
+	neverExpires := kind == indexfile.Time && l.partition.store.NeverExpires(l.partition.listing)
+	f := indexcheck.Missing(kind, l.open.segment.Log.Path, l.partition.useOf(l.open.segment), neverExpires)
 	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead", kind.Suffix())
 	if kind == indexfile.Offset { // a missing .timeindex can change a broker's answer
 		f.Message += ", which is only slower"

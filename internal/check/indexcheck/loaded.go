@@ -30,6 +30,8 @@ type Loaded struct {
 	Use      Use // any but Rebuilt
 	LogStart int64
 	Release  kafkaversion.Version // of the broker
+	// NeverExpires means that the topic is only compacted, so that retention doesn't look at the segment's time.
+	NeverExpires bool
 
 	// These are the finished checks. If one is nil, its file is read as far as the effects of the others depend on it.
 	Offsets *Offsets
@@ -52,6 +54,8 @@ func (s *Loaded) Explain(kind indexfile.Kind, faults []*finding.Finding, effects
 			f.SetAllClear(s.ignoredBytes(kind))
 		case kind == indexfile.Txn && f.Severity == finding.Error:
 			f.SetAllClear("this index still hides exactly the aborted records from consumers")
+		case kind == indexfile.Time && s.NeverExpires && f.Code == codes[kind].preallocated:
+			f.SetAllClear("the broker misdates the segment, but no retention applies to a topic that is only compacted")
 		case f.Detail.EntryOffset == nil: // it isn't about an entry
 		case kind == indexfile.Time:
 			f.SetAllClear("this index misleads no lookup by time")

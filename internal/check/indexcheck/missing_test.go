@@ -22,7 +22,7 @@ func TestHarmOfAMissingIndex(t *testing.T) {
 		{"a .timeindex that recovery rebuilds", indexfile.Time, Rebuilt, finding.TimeIndexMissing, recovery},
 		{"a .timeindex that is replaced by an empty one", indexfile.Time, Trusted, finding.TimeIndexMissing, undated},
 	} {
-		if f := Missing(c.kind, "file", c.use); f.Code != c.code || !slices.Equal(f.Detail.Harms, c.harms) {
+		if f := Missing(c.kind, "file", c.use, false); f.Code != c.code || !slices.Equal(f.Detail.Harms, c.harms) {
 			t.Errorf("%s: %s with %v, want %s with %v", c.name, f.Code, f.Detail.Harms, c.code, c.harms)
 		}
 	}

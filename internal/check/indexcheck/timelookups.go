@@ -140,6 +140,9 @@ func (s *Loaded) timeEffectsOfOffsets(ctx context.Context) (effects []finding.Ef
 // timeEffects returns the harm that the .timeindex does.
 func (s *Loaded) timeEffects(ctx context.Context) []finding.Effect {
 	effects := s.effectsOfLastTime()
+	if s.NeverExpires {
+		effects = finding.WithoutRetention(effects)
+	}
 	if s.Times.refusesWrites() {
 		effects = append(effects, finding.Effect{
 			Harm: finding.WritesRefused,
