@@ -24,6 +24,8 @@ type topicLoad struct {
 	// after the first record at which every release fails.
 	groups  *groupload.Loader
 	failure *finding.Finding // about that record
+	// hasUnknownVersion means that a record was reported at which the coordinator fails because of its version.
+	hasUnknownVersion bool
 }
 
 // beginLoad makes the check decode the keys and values of the logs that it reads, if the topic is one of Kafka's own.
@@ -61,6 +63,9 @@ func (s *segmentCheck) loadBatch(b *recordbatch.Batch, checked *batchcheck.Resul
 	if checked.Undecodable != nil {
 		s.combiner.once(asUndecodable(*checked.Undecodable, load.topic))
 	}
+	if checked.UnknownVersion != nil {
+		s.partition.reportUnknownVersion(*checked.UnknownVersion)
+	}
 	if !checked.HasGroupRecord || load.groups == nil {
 		return
 	}
@@ -73,6 +78,14 @@ func (s *segmentCheck) loadBatch(b *recordbatch.Batch, checked *batchcheck.Resul
 			load.replay(s.file, &topiclog.Record{Decoded: s.groupRecords.record.Decode(load.topic, r), Batch: b})
 		}
 	}
+}
+
+// reportUnknownVersion only reports the first such record, at which the load ends. A newer release may know the version.
+func (p *partitionCheck) reportUnknownVersion(f finding.Finding) {
+	if !p.load.hasUnknownVersion && !p.checker.store.Version().IsNewerThanLatest() {
+		p.report.add(f)
+	}
+	p.load.hasUnknownVersion = true
 }
 
 // groupDecoder decodes the records of groups, which the workers can't replay because their order matters.
@@ -140,8 +153,12 @@ func (p *partitionCheck) readForLoad(v *logdir.View) {
 			}
 		},
 		Record: func(r *topiclog.Record) {
-			if r.Damaged() && r.Offset >= p.load.from {
+			switch {
+			case r.Offset < p.load.from:
+			case r.Damaged():
 				ofFile.once(asUndecodable(r.Finding(file, r.Batch), p.load.topic))
+			case r.FailsAsUnknown():
+				p.reportUnknownVersion(r.Finding(file, r.Batch))
 			}
 			p.load.replay(file, r)
 		},

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,18 +37,57 @@ func randomRecord(random *rand.Rand, topic topics.Topic) batchtest.Record {
 	}
 	key, value := message.Named(table, name+"Key"), message.Named(table, name+"Value")
 	version := anyVersion(value)
-	return batchtest.Record{
+	r := batchtest.Record{
 		Key:   g.Message(binary.BigEndian.AppendUint16(nil, uint16(key.APIKey)), key, 0),
 		Value: g.Message(binary.BigEndian.AppendUint16(nil, uint16(version)), value, version),
+	}
+	if topic == topics.TransactionState {
+		r.Value[statePosition] %= byte(len(topics.TransactionStates))
+	}
+	return r
+}
+
+// statePosition is where a value of __transaction_state has the transaction's state.
+const statePosition = 16
+
+var waysToCheck = map[string][]step{
+	"a log dir": nil, "fixtures": {asFixture}, "the logs": {naming("0.log", "6.log")}, "a full survey": {fully}, "a quick survey": {quickly},
+}
+
+func TestEveryCheckFollowsTheCoordinatorAtAnOddValue(t *testing.T) {
+	const none = "!record-undecodable|!record-malformed"
+	random := rand.New(rand.NewPCG(1, 7))
+	unknownVersion := func(value []byte) { value[1] = 99 }
+	for name, c := range map[string]struct {
+		topic   topics.Topic
+		change  func(value []byte)
+		release string
+		want    string
+	}{
+		"an unknown version of a group":       {topics.ConsumerOffsets, unknownVersion, "4.4.1", "warning record-undecodable 6.log [6-6]|its groups don't work"},
+		"a release that may know the version": {topics.ConsumerOffsets, unknownVersion, "9.0", "!warning record-undecodable"},
+		"an unknown version of a transaction": {topics.TransactionState, unknownVersion, "4.4", none},
+		"the last state":                      {topics.TransactionState, func(v []byte) { v[statePosition] = 7 }, "4.4", none},
+		"a state after the last":              {topics.TransactionState, func(v []byte) { v[statePosition] = 8 }, "4.4", "error record-undecodable 6.log [6-6]|no state 8|the earlier ones"},
+		"a negative state":                    {topics.TransactionState, func(v []byte) { v[statePosition] = 255 }, "4.4", "error record-undecodable 6.log [6-6]|no state -1"},
+	} {
+		log := []step{inDir(c.topic.String() + "-0"), readBy(c.release)}
+		for offset := range int64(7) {
+			r := randomRecord(random, c.topic)
+			if offset == 6 {
+				c.change(r.Value)
+			}
+			log = append(log, exchanged(offset, batchtest.Raw(batchtest.NewBatch(offset, zoo.At, r).Encode())))
+		}
+		for way, steps := range waysToCheck {
+			expect(t, name+" in "+way, "pppppp|p", c.want, slices.Concat(log, steps)...)
+		}
 	}
 }
 
 // However a partition is checked, a value that ends too early is reported at its offset, and valid records are not.
 func TestEveryCheckFindsTheSameUndecodableRecord(t *testing.T) {
 	const drawing, batches = "p..p..|p..p..", 4
-	ways := map[string][]step{
-		"a log dir": nil, "fixtures": {asFixture}, "the logs": {naming("0.log", "6.log")}, "a full survey": {fully}, "a quick survey": {quickly},
-	}
 	for seed := range fixture.Seeds(t, 12) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		topic := []topics.Topic{topics.ConsumerOffsets, topics.TransactionState, topics.ClusterMetadata}[seed%3]
@@ -61,7 +101,7 @@ func TestEveryCheckFindsTheSameUndecodableRecord(t *testing.T) {
 			}
 			cut = append(cut, exchanged(base, batchtest.Raw(batchtest.NewBatch(base, zoo.At, records...).Encode())))
 		}
-		for name, way := range ways {
+		for name, way := range waysToCheck {
 			t.Run(fmt.Sprintf("%s/%d/%s", topic, seed, name), func(t *testing.T) {
 				check := func(log []step) string {
 					s := newScene(t, drawing, log...)
@@ -94,7 +134,7 @@ func TestUnknownRecordsAreNoDamage(t *testing.T) {
 	}
 	groups := inDir("__consumer_offsets-0")
 	expect(t, "a type of a coordinator", "p", noAlarm, groups, at(0, []byte("\x00\x63key"), []byte{0}))
-	expect(t, "a version of a coordinator", "p", noAlarm, groups, at(0, []byte("\x00\x02\x00\x01g"), []byte{0, 99}))
+	expect(t, "a version of a coordinator", "p", "warning record-undecodable|!error", groups, at(0, []byte("\x00\x02\x00\x01g"), []byte{0, 99}))
 
 	feature := func(name string, level int16) step {
 		data, _ := cluster.AppendRecords(nil, 0, 0, zoo.At, []cluster.Record{cluster.FeatureRecord(name, level)})

@@ -122,7 +122,7 @@ func (s *segmentCheck) item(item, following *recordbatch.Item, decoded *batchche
 			s.partition.distrust.partition |= damaged // it may have ended a transaction
 		}
 	}
-	if decoded.Undecodable != nil || decoded.HasGroupRecord {
+	if decoded.Undecodable != nil || decoded.UnknownVersion != nil || decoded.HasGroupRecord {
 		s.loadBatch(&item.Batch, decoded)
 	}
 	if release := s.partition.checker.release; release != nil {

@@ -50,6 +50,9 @@ func (v Version) Before(numbers ...int) bool {
 	return false
 }
 
+// IsNewerThanLatest reports whether v may have formats that kafsck doesn't know. A patch release of Latest has none.
+func (v Version) IsNewerThanLatest() bool { return !v.Before(Latest[0], Latest[1]+1) }
+
 // ReadsTxnEntry reports whether v accepts this version in a .txnindex entry. The only valid one is 0, but releases up
 // to 4.3 read just the first of its two bytes, and accept it unless it is positive (AbortedTxn.version).
 func (v Version) ReadsTxnEntry(version int16) bool {

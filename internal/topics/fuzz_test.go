@@ -36,7 +36,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		d := topic.Decode(7, key, value)
 		record := recordbatch.Record{Key: key, HasKey: key != nil, Value: value, HasValue: value != nil}
-		if found := new(topics.Decoder).FindDamage(topic, &record); (found != nil) != d.Damaged() {
+		if found := new(topics.Decoder).FindDamage(topic, &record); (found != nil) != (d.Damaged() || d.FailsAsUnknown()) {
 			t.Fatalf("FindDamage disagrees with the decoder's error %v", d.Err)
 		}
 		text := d.AppendJSON(nil)

@@ -38,10 +38,15 @@ func (t Topic) isFramed() bool { return t == ClusterMetadata || t == RemoteLogMe
 
 // EffectOfDamage says what a broker does at a record that it can't decode.
 func (t Topic) EffectOfDamage() string {
-	if t == ClusterMetadata {
+	switch t {
+	case ClusterMetadata:
 		return "the node does not start"
+	case TransactionState: // TransactionStateManager.loadTransactionMetadata only logs the exception
+		return "at every load, the coordinator stops at this record and goes on with the earlier ones, so producers may be fenced, and transactions may hang"
+	case RemoteLogMetadata:
+		return "the broker can't load the partition, which describes remote segments"
 	}
-	return "the coordinator can't load the partition: its groups or transactions don't work"
+	return "the coordinator can't load the partition, so its groups don't work"
 }
 
 // IsInternal reports whether a topic is one of Kafka's own. Other names may begin

@@ -23,6 +23,8 @@ var TransactionStates = [...]string{
 	"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence",
 }
 
+func isTransactionState(n int64) bool { return 0 <= n && n < int64(len(TransactionStates)) }
+
 // appendTransaction writes the name of the state instead of its number.
 func (d *Decoded) appendTransaction(dst []byte) []byte {
 	return d.Value.AppendJSONFunc(dst, func(dst []byte, f *message.Field, v *message.Value) ([]byte, bool) {
@@ -30,7 +32,7 @@ func (d *Decoded) appendTransaction(dst []byte) []byte {
 			return dst, false
 		}
 		dst = append(dst, '"')
-		if v.Int >= 0 && v.Int < int64(len(TransactionStates)) {
+		if isTransactionState(v.Int) {
 			dst = append(dst, TransactionStates[v.Int]...)
 		} else {
 			dst = strconv.AppendInt(dst, v.Int, 10)

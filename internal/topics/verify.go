@@ -10,12 +10,13 @@ import (
 // This file checks records without building their values. Only a record that fails this check is decoded, so the decoder
 // alone decides what is damage.
 
-// FindDamage returns the decoded record if it is Damaged, and otherwise nil. The result is only valid until the next call.
+// FindDamage returns the decoded record if it is Damaged or FailsAsUnknown, and otherwise nil. The result is only valid
+// until the next call.
 func (dec *Decoder) FindDamage(t Topic, r *recordbatch.Record) *Decoded {
 	if t.isPlainlyValid(r) {
 		return nil
 	}
-	if d := dec.Decode(t, r); d.Damaged() {
+	if d := dec.Decode(t, r); d.Damaged() || d.FailsAsUnknown() {
 		return d
 	}
 	return nil
@@ -110,6 +111,10 @@ func (t Topic) HasPlainlyValidValue(r *recordbatch.Record) bool {
 		return false
 	}
 	_, fits := l.valueSize(int(version), value)
+	if fits && t == TransactionState {
+		const statePosition = 8 + 2 + 4 // after the producer's id and epoch, and the timeout
+		return isTransactionState(int64(value[statePosition]))
+	}
 	return fits
 }
 

@@ -25,6 +25,10 @@ func (t *InternalTopic) Record(file string, b *recordbatch.Batch, r *recordbatch
 	damaged := t.decoder.FindDamage(t.Topic, r)
 	switch {
 	case damaged == nil:
+	case damaged.FailsAsUnknown():
+		if out.UnknownVersion == nil {
+			out.UnknownVersion = new(damaged.Finding(file, b))
+		}
 	case out.Undecodable == nil:
 		out.Undecodable = new(damaged.Finding(file, b))
 	default:

@@ -16,6 +16,8 @@ type Result struct {
 	// Undecodable stands for the records of an InternalTopic that Kafka can't decode, or is nil. It isn't among the
 	// Faults, because the batch itself is valid.
 	Undecodable *finding.Finding
+	// UnknownVersion is a warning about the first record that is no damage, but at which a coordinator fails, or nil.
+	UnknownVersion *finding.Finding
 
 	Marker           recordbatch.ControlType // how the transaction ended, if HasMarker
 	CoordinatorEpoch int32                   // if HasMarker

@@ -176,6 +176,11 @@ var Starts = []struct {
 		s.OfZooKeeper()
 		s.Write("data/__consumer_offsets-0"+FirstLog, string(batchtest.NewSegment(0, batchtest.NewBatch(0, 1, batchtest.KV("\x00\x01\x00\x09g", ""))).Data))
 	}},
+	{"commit of an unknown version", facts.Later, finding.RecordUndecodable, func(s *Scene) {
+		s.OfZooKeeper()
+		commit := batchtest.KV("\x00\x01\x00\x01g\x00\x01t\x00\x00\x00\x00", "\x00\x09")
+		s.Write("data/__consumer_offsets-0"+FirstLog, string(batchtest.NewSegment(0, batchtest.NewBatch(0, 1, commit)).Data))
+	}},
 
 	{"ZooKeeper", facts.Yes, "", (*Scene).OfZooKeeper},
 	{"ZooKeeper without meta.properties", facts.Yes, "", func(s *Scene) { s.OfZooKeeper(); s.Remove("data/meta.properties"); s.Configure(ZooKeeper, "data") }},

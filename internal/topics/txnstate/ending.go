@@ -28,11 +28,11 @@ func ReadEndings(ctx context.Context, targets []*logdir.Target) Endings {
 	logs, _ := topiclog.Logs(ctx, targets, topics.TransactionState)
 	all, ongoing := Endings{}, map[int64]int16{}
 	_, _ = topiclog.Replay(ctx, logs, topiclog.All, topiclog.Visitor{Record: func(r *topiclog.Record) {
-		if r.Err != nil || r.Value == nil {
+		if r.Value == nil || r.Damaged() {
 			return
 		}
 		producer, epoch := r.Value.Get("producerId").Int, int16(r.Value.Get("producerEpoch").Int)
-		switch state := stateName(r.Value.Get("transactionStatus").Int); state {
+		switch state := topics.TransactionStates[r.Value.Get("transactionStatus").Int]; state {
 		case "Ongoing":
 			delete(ongoing, producer)
 			if r.Value.Get("clientTransactionVersion").Int >= 2 {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -22,7 +21,7 @@ import (
 type State struct {
 	ID string `json:"transactionalId"`
 	// State is Kafka's name: Empty, Ongoing, PrepareCommit, PrepareAbort,
-	// CompleteCommit, CompleteAbort, Dead or PrepareEpochFence, or a number.
+	// CompleteCommit, CompleteAbort, Dead or PrepareEpochFence.
 	State         string `json:"state"`
 	ProducerID    int64  `json:"producerId"`
 	ProducerEpoch int16  `json:"producerEpoch"`
@@ -73,11 +72,16 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 	result := &Result{}
 	states := map[string]State{} // of one partition
 	logIndex := 0
+	hasStopped := false // a coordinator ignores the rest of a partition after a record that it can't decode
 	done, readErr := topiclog.Replay(ctx, logs, at.Offset, topiclog.Visitor{
 		Finding: finding,
 		Record: func(r *topiclog.Record) {
 			switch {
 			case r.Timestamp > at.Time: // after the requested time
+			case hasStopped:
+			case r.Damaged():
+				result.Skipped++
+				hasStopped = true
 			case r.Err != nil:
 				result.Skipped++
 			case r.Value == nil: // a tombstone
@@ -95,6 +99,7 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 		End: func() { // called after each of the logs, in order
 			result.States = slices.AppendSeq(result.States, maps.Values(states))
 			clear(states)
+			hasStopped = false
 			logIndex++
 		},
 	})
@@ -109,7 +114,7 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 func stateOf(r *topiclog.Record) State {
 	v := r.Value
 	s := State{
-		ID: r.Key.Get("transactionalId").Text(), State: stateName(v.Get("transactionStatus").Int),
+		ID: r.Key.Get("transactionalId").Text(), State: topics.TransactionStates[v.Get("transactionStatus").Int],
 		ProducerID: v.Get("producerId").Int, ProducerEpoch: int16(v.Get("producerEpoch").Int),
 		PreviousProducerID: v.Get("previousProducerId").Int, NextProducerID: v.Get("nextProducerId").Int,
 		NextProducerEpoch: int16(v.Get("nextProducerEpoch").Int), TimeoutMs: int32(v.Get("transactionTimeoutMs").Int),
@@ -118,13 +123,6 @@ func stateOf(r *topiclog.Record) State {
 		RecordOffset: r.Offset,
 	}
 	return s
-}
-
-func stateName(n int64) string {
-	if n >= 0 && n < int64(len(topics.TransactionStates)) {
-		return topics.TransactionStates[n]
-	}
-	return strconv.FormatInt(n, 10)
 }
 
 func partitionsOf(v *message.Value) []TopicPartitions {

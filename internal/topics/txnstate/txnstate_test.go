@@ -100,3 +100,33 @@ func TestPending(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestALoadEndsAtADamagedRecord(t *testing.T) {
+	unknownVersion := record("odd", 1, 1)
+	unknownVersion.Value[1] = 9
+	for name, c := range map[string]struct {
+		odd  batchtest.Record
+		want []string
+	}{
+		"an invalid state":   {record("odd", 8, 1), []string{"before"}},
+		"a short value":      {batchtest.KV("\x00\x00\x00\x03odd", "\x00\x00"), []string{"before"}},
+		"an unknown version": {unknownVersion, []string{"before", "later"}},
+	} {
+		dir := filepath.Join(t.TempDir(), "__transaction_state-3")
+		if err := os.Mkdir(dir, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		log := batchtest.NewBatch(0, 200, record("before", 1, 1), c.odd, record("later", 1, 1)).Encode()
+		if err := os.WriteFile(filepath.Join(dir, "00000000000000000000.log"), log, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		result, err := txnstate.Load(t.Context(), storetest.Open(t, dir).Targets(), typed.Newest, func(finding.Finding) {})
+		var got []string
+		for _, s := range result.States {
+			got = append(got, s.ID)
+		}
+		if err != nil || result.Skipped != 1 || !cmp.Equal(got, c.want) {
+			t.Errorf("%s: got %q, %d skipped, %v", name, got, result.Skipped, err)
+		}
+	}
+}
