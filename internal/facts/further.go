@@ -15,7 +15,8 @@ import (
 //
 //   - A loss at startup. For example, a torn batch in an old segment outranks a wrong .index of the newest one, but only the
 //     latter makes the broker reuse offsets.
-//   - Damage in the log, such as a bad batch beside a malformed checkpoint.
+//   - Damage that consumers meet, such as a deleted segment beside a bad batch before the log start offset.
+//   - Any damage in the log, such as a bad batch beside a malformed checkpoint.
 //   - A renamed segment, which no repair of the other faults restores.
 //   - A fault for which needsWork is true, such as a wrong index of a follower that fetches its lost end by itself.
 func (r *Replica) ProblemsThatMatter(needsWork func(*Problem) bool) []*Problem {
@@ -25,7 +26,8 @@ func (r *Replica) ProblemsThatMatter(needsWork func(*Problem) bool) []*Problem {
 	}
 	losesRecords := func(p *Problem) bool { return p.losesPresentRecords() && !worst.FailsStartup }
 	listed := []*Problem{worst}
-	for _, isOfKind := range []func(*Problem) bool{losesRecords, (*Problem).damagesLog, (*Problem).isRenamedSegment, needsWork} {
+	kinds := []func(*Problem) bool{losesRecords, (*Problem).damagesLiveRecords, (*Problem).damagesLog, (*Problem).isRenamedSegment, needsWork}
+	for _, isOfKind := range kinds {
 		hidden := r.worstOfKind(isOfKind)
 		hasSameFinding := func(p *Problem) bool { return p.Finding == hidden.Finding }
 		if hidden != nil && !slices.ContainsFunc(listed, isOfKind) && !slices.ContainsFunc(listed, hasSameFinding) {
@@ -48,6 +50,10 @@ func (p *Problem) losesPresentRecords() bool { return p.Lost && p.Code != findin
 
 func (p *Problem) damagesLog() bool {
 	return p.Severity == finding.Error && !p.Harmless && p.Code.Class().HarmsLog()
+}
+
+func (p *Problem) damagesLiveRecords() bool {
+	return p.damagesLog() && !p.Finding.Detail.BeforeLogStart
 }
 
 func (p *Problem) isRenamedSegment() bool { return p.Code == finding.SegmentRenamed && !p.Harmless }

@@ -23,15 +23,20 @@ const (
 	unwrittenData
 )
 
-// classifyEnd sets LostEnd and the remnant.
+// classifyEnd sets LostEnd, EndIsTorn and the remnant.
 func (s *Report) classifyEnd(r *Replica) {
 	r.LostEnd = r.LostEnd || r.lacksOnlyItsEnd()
-	if !r.LostEnd {
-		return
-	}
 	for _, f := range r.Findings {
-		if crash.MayBeLostEnd(f) {
-			r.remnant = max(r.remnant, s.remnantOf(r, f))
+		isOfLostEnd := r.LostEnd && crash.MayBeLostEnd(f)
+		if !isOfLostEnd && !crash.IsLostEnd(r.Partition, f) {
+			continue
+		}
+		remnant := s.remnantOf(r, f)
+		if isOfLostEnd {
+			r.remnant = max(r.remnant, remnant)
+		}
+		if remnant != noRemnant && !f.Detail.BeforeLogStart {
+			r.EndIsTorn = true
 		}
 	}
 }

@@ -1,7 +1,7 @@
 package repair
 
-// A problem comes from one finding, but stands for its whole replica. This file gives it the number of all records that are
-// at stake there, which is the number that the plan has for the same loss.
+// A problem comes from one finding, but stands for its whole replica. Package survey has three counts for that replica: what it
+// lacks now, what startup removes, and what no copy has. This file chooses the one that the problem is about.
 
 import (
 	"slices"
@@ -47,18 +47,12 @@ func boundsWithoutPlan(p *facts.Problem) facts.Bounds {
 	return facts.Bounds{MayBeMore: isCounted && p.LastOffset-p.FirstOffset+1 > p.Records}
 }
 
-// givenUpOffsets returns the offsets of each partition that the advised repair gives up.
-func (plan *Plan) givenUpOffsets() map[*planned.Partition]offsets.Spans {
-	givenUp := make(map[*planned.Partition]offsets.Spans)
-	for _, l := range plan.workWithAnswers().Losses {
-		givenUp[l.Of] = append(givenUp[l.Of], l.Span)
-	}
-	return givenUp
-}
-
 // lostOffsets returns the offsets of each partition that the plan gives up or asks about, or else those that no copy has.
 func (plan *Plan) lostOffsets() map[*planned.Partition]offsets.Spans {
-	lost := plan.givenUpOffsets()
+	lost := make(map[*planned.Partition]offsets.Spans)
+	for _, l := range plan.workWithAnswers().Losses {
+		lost[l.Of] = append(lost[l.Of], l.Span)
+	}
 	asked := make(map[*survey.Partition]offsets.Spans)
 	for _, d := range decision.OnePerLoss(plan.OpenDecisions()) {
 		asked[d.MissingFrom] = append(asked[d.MissingFrom], d.Missing...)
@@ -76,22 +70,21 @@ func (plan *Plan) lostOffsets() map[*planned.Partition]offsets.Spans {
 	return lost
 }
 
-// count sets the numbers of a problem that has its advice. lost are the offsets of its partition that no copy has.
-func (problem *Remedy) count(p *survey.Partition, r *survey.Replica, lost offsets.Spans) {
+// count sets the numbers of a problem that has its advice.
+func (problem *Remedy) count() {
+	p, r := problem.replica.Partition.Seen, problem.replica.Seen
 	isMissing := problem.Code == finding.RecordsMissing
-	everywhere := p.LossOf(problem.withoutSnapshot(p, lost))
+	everywhere := p.LossOf(problem.inNoCopy)
 	isOnlyAboutThisDisk := problem.Holder >= 0 || problem.Planned && problem.Tiered
 	switch {
-	case problem.CountsStartupLoss():
-		if p.MayLoseMarkers {
-			problem.makeUpperBound()
-		}
-	case problem.Harmless, !problem.Code.Class().HarmsLog():
-	case isMissing && problem.Records < 0: // its offsets are unknown, so any number would be too low
+	case problem.Harmless, problem.discardsFiles(), problem.hasUnknownOffsets():
 	case isMissing && everywhere.Records > 0 && !isOnlyAboutThisDisk:
 		problem.setLoss(everywhere)
-	case !p.Name.IsMetadata():
-		problem.coverAll(p.LossIn(r))
+	case problem.keepsOwnCount():
+	case problem.shortensLog() && !isMissing:
+		problem.setLoss(p.LossAfterStartup(r, everywhere).Removed)
+	case problem.Code.Class().HarmsLog() && problem.concernsRecords():
+		problem.setLoss(p.LossIn(r))
 	}
 	problem.AtStake = atStake(p, r, problem, everywhere.RecordCount)
 	if problem.AtStake != nil && problem.AtStake.Records > 0 && problem.AtStake.Records == problem.Records {
@@ -109,36 +102,55 @@ func (problem *Remedy) withoutSnapshot(p *survey.Partition, lost offsets.Spans) 
 	return lost
 }
 
-// makeUpperBound is for a count that includes markers. If it also lacks some records, only the offsets are a true bound.
-func (problem *Remedy) makeUpperBound() {
-	if problem.Bounds.MayBeMore {
-		problem.Records = problem.LastOffset - problem.FirstOffset + 1
-	}
-	problem.Bounds = facts.Bounds{MayBeFewer: true}
+// hasUnknownOffsets reports whether records are missing of which nothing is known, so that any number would be too low.
+func (problem *Remedy) hasUnknownOffsets() bool {
+	return problem.Code == finding.RecordsMissing && problem.Records < 0
 }
 
-// coverAll extends a problem to all that its replica lacks. Its own count may be higher, if the replica still has the
-// records in batches that are misplaced or can be corrected.
-func (problem *Remedy) coverAll(lacked survey.Loss) {
-	problem.Bounds = lacked.Bounds
-	if lacked.Records > max(0, problem.Records) {
-		problem.setLoss(lacked)
-	}
-}
+// keepsOwnCount is true for a metadata log. It needs none of the records that its snapshot covers, and only the problem leaves
+// those out.
+func (problem *Remedy) keepsOwnCount() bool { return problem.replica.Partition.Seen.Name.IsMetadata() }
 
+// setLoss replaces the count of the problem's finding, unless the replica's offsets don't show the loss.
 func (problem *Remedy) setLoss(loss survey.Loss) {
-	if loss.Records > problem.Records && loss.Offsets != nil {
-		problem.FirstOffset = loss.Offsets[0].First
-		problem.LastOffset = loss.Offsets.End() - 1
+	problem.Bounds = loss.Bounds
+	extent := loss.Extent()
+	if extent == nil {
+		return
+	}
+	// If other copies have a part of a gap, the offsets still show where this replica's log is interrupted.
+	if isPartOfGap := problem.Code == finding.RecordsMissing && loss.Records <= problem.Records; !isPartOfGap {
+		problem.FirstOffset = extent[0].First
+		problem.LastOffset = extent.End() - 1
 	}
 	problem.Records = loss.Records
-	problem.Bounds = loss.Bounds
+}
+
+// lackedAfterStartup returns what consumers can't get from the problem's replica after startup. gone are the records that no repair
+// brings back.
+func (problem *Remedy) lackedAfterStartup(gone survey.Loss) survey.StartupLoss {
+	p, r := problem.replica.Partition.Seen, problem.replica.Seen
+	if gone.Extent() == nil {
+		gone = p.LossOf(problem.inNoCopy)
+	}
+	lacked := p.LossAfterStartup(r, gone)
+	// The offsets of a replica show all damaged bytes, but not that it lags behind, or has diverged.
+	isShownByOffsets := lacked.Records > 0 || problem.Code.Class() == finding.BrokenBytes
+	switch {
+	case problem.keepsOwnCount() && problem.Records < gone.Records:
+		lacked = survey.StartupLoss{Loss: gone}
+	case problem.keepsOwnCount(), !isShownByOffsets:
+		lacked.Loss = survey.Loss{RecordCount: problem.Affected(), Offsets: offsets.Union(problem.offsets()...)}
+	case problem.isUnprovenLoss() && problem.offsets().Minus(lacked.Offsets) != nil:
+		lacked.MayBeMore = true
+	}
+	return lacked
 }
 
 // atStake returns how many offsets of a damaged log no available copy has intact. problem.Records is often far
 // higher, because startup truncates everything after the damage, whereas the repair keeps those records or the
-// leader has them. For example, one damaged batch of 10 records that is followed by 5000 intact ones gives a
-// Records of 5010, but only 10 are at stake. It returns nil if problem.Records should be shown instead.
+// leader has them. For example, a truncation at one damaged batch of 10 records that is followed by 5000 intact ones
+// gives a Records of 5010, but only 10 are at stake. It returns nil if problem.Records should be shown instead.
 func atStake(p *survey.Partition, r *survey.Replica, problem *Remedy, lost facts.RecordCount) *facts.RecordCount {
 	if d := problem.WaitsFor; d != nil && d.Kind == decision.Repeated {
 		return &facts.RecordCount{Records: d.RecordsAtStake, Bounds: lost.Bounds}

@@ -16,7 +16,6 @@ import (
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/impact"
-	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/triage/faults"
 )
@@ -42,7 +41,8 @@ type DamageRow struct {
 	// Cut is present if startup truncates a log.
 	Cut *CutObject `json:"startupCuts,omitempty"`
 
-	replicas []*facts.Replica
+	replicas  []*facts.Replica
+	avoidable facts.RecordCount // see repair.Figures
 }
 
 // CutObject is the place at which startup truncates a log.
@@ -106,56 +106,23 @@ func (d Damage) NeedingRepair() Damage {
 	return d.Where(func(row *DamageRow) bool { return !row.LeftToStartup })
 }
 
-// Total adds up one column of the table. Lost are the records that are certainly lost, and AtRisk those that may be too.
-type Total struct{ Lost, AtRisk facts.RecordCount }
-
-func (t *Total) add(i impact.Impact) {
-	count := i.Count()
-	count.MayBeMore = count.MayBeMore || count.Records == 0
-	switch {
-	case i.Outcome == impact.Loses:
-		t.Lost = t.Lost.Plus(count)
-	case i.CostsRecords():
-		t.AtRisk = t.AtRisk.Plus(count)
-	}
-}
-
-// Totals adds up the losses if the broker starts now, and after the repair.
-func (d Damage) Totals() (ifStarted, afterRepair Total) {
-	for _, row := range d {
-		ifStarted.add(row.IfStarted)
-		afterRepair.add(row.AfterRepair)
-	}
-	return ifStarted, afterRepair
-}
-
-// Saved counts the records that the repair keeps, in the rows for which startup has a certain outcome.
-func (d Damage) Saved(ifStarted impact.Outcome) (saved facts.RecordCount) {
-	for _, row := range d {
-		now, after := row.IfStarted, row.AfterRepair
-		isPlanned := after.Outcome == impact.Loses || after.Outcome == impact.KeepsAll
-		if now.Outcome == ifStarted && isPlanned && now.Records > after.Records {
-			bounds := facts.Bounds{MayBeFewer: now.MayBeFewer, MayBeMore: now.MayBeMore && !after.MayBeMore}
-			saved = saved.Plus(facts.RecordCount{Records: now.Records - after.Records, Bounds: bounds})
-		}
-	}
-	return saved
-}
-
 // damageBuilder merges all that is known about one place into its row.
 type damageBuilder struct {
 	rows  Damage
 	rowAt map[string]*DamageRow
 }
 
-// damageOf makes the table. givenUp are the losses of the repair, which may have read more than the check of the problems.
-func damageOf(problems []*repair.Remedy, leftToStartup []repair.StartupRepair, givenUp []*planned.Loss) Damage {
+// damageOf makes the table. A row has the worst impacts of its problems, and the figures of its partition.
+func damageOf(problems []*repair.Remedy, leftToStartup []repair.StartupRepair, figures []repair.Figures) Damage {
 	b := damageBuilder{rowAt: make(map[string]*DamageRow)}
 	for _, p := range problems {
 		b.add(p.Replica, DamageRow{
-			Partition: jsonvalue.OrNull(p.Partition), Path: p.Path, Code: causeOfLoss(p), LostEnd: p.IsLostEnd(),
+			Partition: jsonvalue.OrNull(p.Partition), Path: p.Path, Code: p.Code, LostEnd: p.IsLostEnd(),
 			IfStarted: p.IfStarted, AfterRepair: p.AfterRepair, LeftToStartup: p.Action == advice.ToStart,
 		})
+	}
+	for _, f := range figures {
+		b.addFigures(f)
 	}
 	for _, r := range leftToStartup {
 		b.add(r.Replica, DamageRow{
@@ -163,7 +130,6 @@ func damageOf(problems []*repair.Remedy, leftToStartup []repair.StartupRepair, g
 			IfStarted: r.Impact, AfterRepair: r.Impact, LeftToStartup: true,
 		})
 	}
-	b.addLosses(givenUp)
 	for _, row := range b.rows {
 		row.FurtherFaults = max(0, row.countFaults()-1)
 	}
@@ -171,31 +137,50 @@ func damageOf(problems []*repair.Remedy, leftToStartup []repair.StartupRepair, g
 	return b.rows
 }
 
-// causeOfLoss returns the code of a problem, unless that fault can be corrected, and another one costs all the records.
-func causeOfLoss(p *repair.Remedy) finding.Code {
-	gone := p.AfterRepair
-	if gone.Outcome != impact.Loses || gone.FirstOffset == nil || p.IfStarted.Records > gone.Records {
-		return p.Code
+// addFigures also makes a row for a loss of the repair for which no problem is listed.
+func (b *damageBuilder) addFigures(f repair.Figures) {
+	more := DamageRow{Partition: &f.Partition, Path: f.Partition, Code: finding.RecordsMissing, IfStarted: f.IfStarted, AfterRepair: f.AfterRepair}
+	var r *facts.Replica
+	switch listed := b.rowAt[f.Partition]; {
+	case f.Cause != nil:
+		r = f.Cause.Replica
+		more.Path, more.Code, more.LostEnd = f.Cause.Path, causeOfLoss(f), f.Cause.IsLostEnd()
+	case listed != nil && !listed.LeftToStartup:
+		more.Path, more.Code, more.LostEnd = listed.Path, listed.Code, listed.LostEnd
+	}
+	b.add(r, more)
+	row := b.rowAt[f.Partition]
+	row.avoidable = f.Avoidable
+	if row.IfStarted.Outcome == impact.StartupFails {
+		row.IfStarted = f.IfStarted.WithFailedStartup()
+	}
+}
+
+// causeOfLoss returns the code of the Cause, unless that fault can be corrected, and another one costs records for good.
+func causeOfLoss(f repair.Figures) finding.Code {
+	gone := f.AfterRepair
+	if gone.Outcome != impact.Loses || gone.FirstOffset == nil || f.Avoidable.Records > 0 {
+		return f.Cause.Code
 	}
 	lost := survey.Loss{Offsets: offsets.Spans{{First: *gone.FirstOffset, Last: *cmp.Or(gone.LastOffset, gone.FirstOffset)}}}
-	return cmp.Or(otherCause(p, lost), p.Finding).Code
+	return cmp.Or(otherCause(f.Cause, lost), f.Cause.Finding).Code
 }
 
 func (b *damageBuilder) add(r *facts.Replica, more DamageRow) {
 	more.Cut = cutOf(r)
 	row := b.rowAt[more.Place()]
-	switch {
-	case row == nil:
+	if row == nil {
 		row = &more
 		b.rowAt[more.Place()] = row
 		b.rows = append(b.rows, row)
-	case more.happensFirst(row):
-		if !more.onlyWidensLossOf(row) {
-			row.Path, row.Code, row.LostEnd = more.Path, more.Code, more.LostEnd
-		}
+	}
+	harm := cmp.Or(row.IfStarted.Harm, more.IfStarted.Harm)
+	if more.happensFirst(row) {
+		row.Path, row.Code, row.LostEnd = more.Path, more.Code, more.LostEnd
 		row.IfStarted = more.IfStarted
 		row.Cut = cmp.Or(more.Cut, row.Cut)
 	}
+	row.IfStarted.Harm = cmp.Or(row.IfStarted.Harm, harm) // an index misleads beside a loss too
 	row.AfterRepair = impact.Worse(row.AfterRepair, more.AfterRepair)
 	row.LeftToStartup = row.LeftToStartup && more.LeftToStartup
 	if r != nil && !slices.Contains(row.replicas, r) {
@@ -208,32 +193,6 @@ func (b *damageBuilder) add(r *facts.Replica, more DamageRow) {
 func (row *DamageRow) happensFirst(other *DamageRow) bool {
 	fails := func(row *DamageRow) bool { return row.IfStarted.Outcome == impact.StartupFails }
 	return cmp.Or(order.TrueFirst(fails(row), fails(other)), impact.Compare(row.IfStarted, other.IfStarted)) < 0
-}
-
-// onlyWidensLossOf reports whether a fault makes startup add to the loss that another has caused. For example, the .index of a
-// log that was cut short hides its intact records too. The row then still names the cut.
-func (row *DamageRow) onlyWidensLossOf(other *DamageRow) bool {
-	return row.IfStarted.CostsRecords() && row.Code.Area() == finding.AreaIndex && other.Code.Class().HarmsLog()
-}
-
-// addLosses makes sure that the table has every loss of the repair, also one for which no problem is listed.
-func (b *damageBuilder) addLosses(givenUp []*planned.Loss) {
-	var firsts []*planned.Loss
-	lostIn := make(map[string]offsets.Spans)
-	for _, l := range givenUp {
-		if lostIn[l.Partition] == nil {
-			firsts = append(firsts, l)
-		}
-		lostIn[l.Partition] = append(lostIn[l.Partition], l.Span)
-	}
-	for _, l := range firsts {
-		gone := repair.ImpactOfLoss(l.Of, lostIn[l.Partition])
-		more := DamageRow{Partition: new(l.Partition), Path: l.Partition, Code: finding.RecordsMissing, IfStarted: gone, AfterRepair: gone}
-		if row := b.rowAt[l.Partition]; row != nil && !row.LeftToStartup {
-			more.IfStarted = row.IfStarted
-		}
-		b.add(nil, more)
-	}
 }
 
 func (row *DamageRow) countFaults() (count int) {
@@ -267,6 +226,7 @@ func (d Damage) Objects(names Names) (all Damage) {
 func (row *DamageRow) object(names Names) *DamageRow {
 	o := *row
 	o.replicas = nil
+	o.avoidable = facts.RecordCount{}
 	o.Path = names.Path(row.Path)
 	if row.Partition != nil {
 		o.Partition = new(names.Partition(*row.Partition))

@@ -5,12 +5,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/impact"
-	"github.com/kafsck/kafsck/internal/repair/planned"
 )
 
 func impactOf(outcome impact.Outcome, records int64) impact.Impact {
@@ -52,20 +49,19 @@ func TestRowsWithALossComeFirstAndHarmlessOnesLast(t *testing.T) {
 func TestAPartitionHasOneRowWithTheWorstOfEachColumn(t *testing.T) {
 	loses := func(records int64) impact.Impact { return impactOf(impact.Loses, records) }
 	fails, fixed := impactOf(impact.StartupFails, 0), impactOf(impact.Fixed, 0)
-	givenUp := []*planned.Loss{{Partition: "a-0", Span: offsets.Span{First: 10, Last: 12}}}
+	givenUp := []repair.Figures{{Partition: "a-0", IfStarted: loses(3), AfterRepair: loses(3)}}
 	for name, c := range map[string]struct {
 		problems         remedies
-		givenUp          []*planned.Loss
+		figures          []repair.Figures
 		outcome          impact.Outcome
 		ifStarted, after int64
 	}{
-		"two losses":                {remedies{costing("a-0", loses(4), loses(4)), costing("a-0", loses(19), fixed)}, nil, impact.Loses, 19, 4},
-		"a failure precedes a loss": {remedies{costing("a-0", loses(4), loses(4)), costing("a-0", fails, fixed)}, nil, impact.StartupFails, 0, 4},
-		"the repair finds a loss":   {remedies{costing("a-0", fails, fixed)}, givenUp, impact.StartupFails, 0, 3},
-		"a loss without a problem":  {nil, givenUp, impact.Loses, 3, 3},
-		"a loss beside no harm":     {remedies{costing("a-0", fixed, fixed)}, givenUp, impact.Loses, 3, 3},
+		"two losses":               {remedies{costing("a-0", loses(4), loses(4)), costing("a-0", loses(19), fixed)}, nil, impact.Loses, 19, 4},
+		"a loss beside a failure":  {remedies{costing("a-0", fails, fixed)}, givenUp, impact.StartupFails, 3, 3},
+		"a loss without a problem": {nil, givenUp, impact.Loses, 3, 3},
+		"a loss beside no harm":    {remedies{costing("a-0", fixed, fixed)}, givenUp, impact.Loses, 3, 3},
 	} {
-		table := damageOf(c.problems, nil, c.givenUp)
+		table := damageOf(c.problems, nil, c.figures)
 		row := table[0]
 		if len(table) != 1 || row.IfStarted.Outcome != c.outcome || row.IfStarted.Records != c.ifStarted || row.AfterRepair.Records != c.after || row.LeftToStartup {
 			t.Errorf("%s: got %d rows, beginning with %+v", name, len(table), row)
@@ -73,19 +69,11 @@ func TestAPartitionHasOneRowWithTheWorstOfEachColumn(t *testing.T) {
 	}
 }
 
-func TestOnlyACertainLossCountsAsSaved(t *testing.T) {
-	table := damageOf(remedies{
-		costing("a-0", impactOf(impact.Loses, 100), impactOf(impact.Loses, 4)),
-		costing("b-0", impactOf(impact.Loses, 86), impactOf(impact.KeepsAll, 0)),
-		costing("c-0", impactOf(impact.Loses, 7), impactOf(impact.Loses, 7)),
-		costing("d-0", impactOf(impact.MayLose, 1000), impactOf(impact.KeepsAll, 0)),
-		costing("e-0", impactOf(impact.Loses, 2000), impactOf(impact.AwaitsDecision, 0)),
-	}, nil, nil)
-	if got := table.Saved(impact.Loses); got != (facts.RecordCount{Records: 182}) {
-		t.Errorf("got %+v", got)
-	}
-	ifStarted, afterRepair := table.Totals()
-	if ifStarted.Lost.Records != 2193 || ifStarted.AtRisk.Records != 1000 || afterRepair != (Total{Lost: facts.RecordCount{Records: 11}}) {
-		t.Errorf("got %+v and %+v", ifStarted, afterRepair)
+func TestAnIndexMisleadsBesideALoss(t *testing.T) {
+	skips := impact.Impact{Outcome: impact.Misleads, Harm: finding.RecordsSkipped}
+	loses := impactOf(impact.Loses, 3)
+	row := damageOf(remedies{costing("a-0", skips, impactOf(impact.Fixed, 0))}, nil, []repair.Figures{{Partition: "a-0", IfStarted: loses, AfterRepair: loses}})[0]
+	if ifStarted, _ := row.Figures(); ifStarted.Records != 3 || row.Effect() != (Effect{Kind: IndexMisleads, Harm: finding.RecordsSkipped}) {
+		t.Errorf("got %+v", row)
 	}
 }

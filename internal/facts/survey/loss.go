@@ -25,6 +25,24 @@ type Loss struct {
 	AtEnd bool
 }
 
+// Extent returns the Offsets. If none is known, it returns those that the header of a damaged batch declares.
+func (l Loss) Extent() offsets.Spans {
+	if l.Offsets == nil && l.UnknownFrom != nil {
+		return offsets.Between(*l.UnknownFrom, *l.UnknownFrom+l.Records)
+	}
+	return l.Offsets
+}
+
+// StartupLoss describes the records that a replica had, and that consumers can't get from it after a startup with its files as
+// they are. The records after a damaged batch only count if startup removes them.
+type StartupLoss struct {
+	Loss
+	// Removed are those in the parts of the log that startup removes.
+	Removed Loss
+	// Avoidable counts the Removed records that are intact, or can be corrected.
+	Avoidable facts.RecordCount
+}
+
 // LossOfOffsets counts offsets of which nothing else is known. A span whose Last is negative has no known end.
 func LossOfOffsets(partition string, lost offsets.Spans) Loss {
 	loss := Loss{Partition: partition, Offsets: offsets.Union(lost...)}
@@ -50,9 +68,8 @@ func (p *Partition) LossOf(lost offsets.Spans) Loss {
 		return loss
 	}
 	loss.MayBeFewer = p.mayHaveOffsetsWithoutRecords(loss) || p.StartUnknown()
-	if p.Verdict != nil && p.Verdict.TailLost && loss.Offsets.End() >= p.Verdict.End {
-		loss.MayBeMore = true
-	}
+	reachesLostTail := p.Verdict != nil && p.Verdict.TailLost && loss.Offsets.End() >= p.Verdict.End
+	loss.MayBeMore = loss.MayBeMore || reachesLostTail || p.EndIsTorn()
 	var unproven offsets.Spans
 	for _, r := range p.Local() {
 		unproven = unproven.Plus(r.restOfGaps(loss.Offsets))
@@ -63,14 +80,61 @@ func (p *Partition) LossOf(lost offsets.Spans) Loss {
 	return loss.withUnproven(unproven)
 }
 
-// LossIn counts all records that a replica in the given log dirs lacks, whether or not another copy has them.
+// LossIn counts all records that a replica in the given log dirs lacks, whether or not a repair brings them back.
 func (p *Partition) LossIn(r *Replica) Loss {
 	loss := LossOfOffsets(p.Name.String(), p.lackedBy(r))
 	loss.AtEnd = r.LostEnd()
 	loss.MayBeFewer = p.mayHaveOffsetsWithoutRecords(loss) || p.StartUnknownIn(r)
-	hasUncountedTail := r.TailDamaged && r.IntactEnd() == r.HighestKnownEnd()
-	loss.MayBeMore = r.EndUnknown || hasUncountedTail || r.mayLackMoreAtEnd()
+	hasUncountedTail := (r.TailDamaged || r.CheckResult.EndIsTorn) && r.IntactEnd() == r.HighestKnownEnd()
+	loss.MayBeMore = r.EndUnknown || hasUncountedTail || r.mayLackMoreAtEnd() || !p.isCompared(r) && r.hasUnboundedDamage()
 	return loss.withUnproven(r.restOfGaps(loss.Offsets))
+}
+
+// LossAfterStartup adds what startup removes from a replica to what it lacks already, and to the records that no copy has.
+//
+// Each damaged or missing offset counts as one record, whereas intact records are counted by their batches. For example, a
+// deleted segment had the offsets 10 to 18, and startup truncates the offsets 40 to 99, of which compaction has left 12
+// records. That makes up to 21 records.
+func (p *Partition) LossAfterStartup(r *Replica, inNoCopy Loss) StartupLoss {
+	lacked := p.LossIn(r)
+	lacked.Offsets = lacked.Offsets.Plus(inNoCopy.Extent())
+	lacked.UnknownFrom = inNoCopy.UnknownFrom
+	lacked.MayBeFewer = lacked.MayBeFewer || inNoCopy.MayBeFewer
+	lacked.MayBeMore = lacked.MayBeMore || inNoCopy.MayBeMore
+
+	removal := r.CheckResult.RemovedByStartup()
+	cut := removal.Offsets.Intersect(p.existedIn(r).Plus(inNoCopy.Extent()))
+	uncounted := lacked.Offsets.Plus(removal.Expired)
+	intact := cut.Minus(uncounted)
+	count := func(spans offsets.Spans) Loss {
+		loss := lacked
+		loss.Offsets = spans.Plus(intact)
+		loss.Records = spans.Count() + min(intact.Count(), removal.IntactRecords)
+		// The headers of the damaged batches that startup removes may confirm that each of their offsets had a record.
+		isConfirmed := spans.Minus(cut) == nil && spans.Count() <= removal.DamagedRecords
+		loss.MayBeFewer = p.MayLoseMarkers || lacked.MayBeFewer && !isConfirmed
+		return loss
+	}
+	loss := StartupLoss{Loss: count(uncounted), Removed: count(uncounted.Intersect(cut).Plus(removal.Expired))}
+	loss.Removed.MayBeMore = lacked.MayBeMore && loss.Removed.Offsets.End() >= loss.Offsets.End()
+	loss.Avoidable = count(r.Healed().Intersect(cut).Plus(removal.Expired.Minus(lacked.Offsets))).RecordCount
+	loss.Avoidable.MayBeMore = false
+	return loss
+}
+
+func (p *Partition) isCompared(r *Replica) bool {
+	return p.Verdict != nil && slices.Contains(p.Replicas, r)
+}
+
+// existedIn returns the offsets from the log start to the highest end that a replica is known to have had.
+func (p *Partition) existedIn(r *Replica) offsets.Spans {
+	switch {
+	case p.isCompared(r):
+		return offsets.Between(p.Verdict.LogStart, r.HighestKnownEnd())
+	case r.State == nil:
+		return nil
+	}
+	return offsets.Between(situation.LogStartOf(r.Listing).DeletedBelow(), r.State.EndOffset)
 }
 
 // withUnproven accounts for offsets that the log lacks too, although no file proves that they had records. For example, a
@@ -106,13 +170,9 @@ func (p *Partition) mayHaveOffsetsWithoutRecords(loss Loss) bool {
 func (p *Partition) noteLostMarkers() {
 	var affected offsets.Spans
 	for _, r := range p.InGivenLogDirs {
-		problem := r.CheckResult.Problem()
-		if problem == nil {
-			continue
-		}
-		affected = affected.Plus(p.lackedBy(r))
-		if problem.TruncatedAtStartup || problem.Code.Class().HarmsLog() {
-			affected = affected.Plus(offsets.Between(max(0, problem.FirstOffset), problem.LastOffset+1))
+		if r.CheckResult.Problem() != nil {
+			removal := r.CheckResult.RemovedByStartup()
+			affected = affected.Plus(p.lackedBy(r)).Plus(removal.Offsets).Plus(removal.Expired)
 		}
 	}
 	isKnown := false
@@ -128,20 +188,42 @@ func (p *Partition) noteLostMarkers() {
 	p.MayLoseMarkers = p.MayLoseMarkers || !isKnown
 }
 
-// lackedBy returns the offsets from the log start on that a replica had, and that are damaged or gone.
+// lackedBy returns the offsets from the log start on that a replica had, and that are damaged or gone. That includes the
+// batches that a repair can correct.
 func (p *Partition) lackedBy(r *Replica) offsets.Spans {
-	if p.Verdict != nil && slices.Contains(p.Replicas, r) {
-		return r.Missing.Intersect(verdict.Onward(p.Verdict.LogStart))
+	if p.isCompared(r) {
+		return r.Missing.Plus(r.Healed()).Plus(p.lackedInComparison(r)).Intersect(verdict.Onward(p.Verdict.LogStart))
 	}
-	// It wasn't compared, for example because its broker is running.
+	// Without a comparison, as for a running broker, only the findings show them.
 	var lacked []offsets.Span
 	for _, f := range r.CheckResult.Findings {
-		costsRecords := f.Code == finding.RecordsMissing || f.Code.Class() == finding.BrokenBytes
-		if costsRecords && f.Severity == finding.Error && f.Offset >= 0 {
-			lacked = append(lacked, offsets.Span{First: f.Offset, Last: f.LastOffset})
+		if span, isKnown := offsetsOf(f); costsRecords(f) && isKnown {
+			lacked = append(lacked, span)
 		}
 	}
 	return offsets.Union(lacked...).Intersect(verdict.Onward(situation.LogStartOf(r.Listing).DeletedBelow()))
+}
+
+// hasUnboundedDamage reports whether a finding leaves open which offsets it costs.
+func (r *Replica) hasUnboundedDamage() bool {
+	return slices.ContainsFunc(r.CheckResult.Findings, func(f *finding.Finding) bool {
+		_, isKnown := offsetsOf(f)
+		return costsRecords(f) && !isKnown
+	})
+}
+
+func costsRecords(f *finding.Finding) bool {
+	lacksBatches := f.Code == finding.RecordsMissing || f.Code.Class() == finding.BrokenBytes
+	return lacksBatches && f.Severity == finding.Error && !f.Detail.BeforeLogStart
+}
+
+// offsetsOf returns the offsets of a fault. If its bytes don't show the last one, the next intact batch does.
+func offsetsOf(f *finding.Finding) (span offsets.Span, isKnown bool) {
+	span = offsets.Span{First: f.Offset, Last: f.LastOffset}
+	if next := f.Detail.ContinueOffset; span.Last < 0 && next != nil {
+		span.Last = *next - 1
+	}
+	return span, span.First >= 0 && span.Last >= 0
 }
 
 // declaredAt returns the number of records in the header of a damaged batch at an offset, or 0.

@@ -75,6 +75,23 @@ func (i Impact) Count() facts.RecordCount {
 	return facts.RecordCount{Records: i.Records, Bounds: i.Bounds}
 }
 
+// WithFailedStartup returns the impact for a broker that doesn't come up. The records are missing all the same.
+func (i Impact) WithFailedStartup() Impact {
+	i.Outcome = StartupFails
+	i.BlocksConsumers = false
+	i.ReusesOffsets = false
+	return i
+}
+
+// IsOpen reports whether no repair is planned yet, so that its result is unknown.
+func (i Impact) IsOpen() bool {
+	switch i.Outcome {
+	case AwaitsOthers, AwaitsShutdown, AwaitsDecision, AwaitsOperator, AwaitsRelease, Unknown:
+		return true
+	}
+	return false
+}
+
 // CostsRecords reports whether records are lost, or may be.
 func (i Impact) CostsRecords() bool {
 	return i.Outcome == Loses || i.Outcome == MayLose || i.Outcome == CutsEnd

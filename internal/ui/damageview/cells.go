@@ -171,7 +171,8 @@ func countText(c facts.RecordCount) string {
 }
 
 // totalCell adds up the losses of a column. isOpen means that some of its rows have no answer yet.
-func totalCell(t status.Total, isOpen bool) string {
+func totalCell(total status.Total, isOpen bool) string {
+	t := struct{ Lost, AtRisk facts.RecordCount }{total.Certain.RecordCount, total.Possible.RecordCount}
 	var none facts.RecordCount
 	switch {
 	case t.Lost == none && t.AtRisk == none && isOpen:

@@ -65,7 +65,7 @@ func TestEveryCodeHasAShortName(t *testing.T) {
 }
 
 func TestATotalSeparatesCertainLossesFromPossibleOnes(t *testing.T) {
-	three, unknown := facts.RecordCount{Records: 3}, facts.RecordCount{Bounds: atLeast}
+	three, unknown := status.Figure{RecordCount: facts.RecordCount{Records: 3}}, status.Figure{RecordCount: facts.RecordCount{Bounds: atLeast}}
 	for _, c := range []struct {
 		total  status.Total
 		isOpen bool
@@ -73,13 +73,13 @@ func TestATotalSeparatesCertainLossesFromPossibleOnes(t *testing.T) {
 	}{
 		{status.Total{}, false, "nothing is lost"},
 		{status.Total{}, true, "not known yet"},
-		{status.Total{Lost: three}, false, "3 records"},
-		{status.Total{Lost: three}, true, "3 records*"},
-		{status.Total{Lost: three, AtRisk: unknown}, false, "3 records*"},
-		{status.Total{AtRisk: three}, false, "3 records at risk"},
-		{status.Total{Lost: unknown, AtRisk: three}, false, "3 records* at risk"},
-		{status.Total{Lost: three, AtRisk: three}, false, "3 records, and 3 records at risk"},
-		{status.Total{AtRisk: unknown}, false, "an unknown number"},
+		{status.Total{Certain: three}, false, "3 records"},
+		{status.Total{Certain: three}, true, "3 records*"},
+		{status.Total{Certain: three, Possible: unknown}, false, "3 records*"},
+		{status.Total{Possible: three}, false, "3 records at risk"},
+		{status.Total{Certain: unknown, Possible: three}, false, "3 records* at risk"},
+		{status.Total{Certain: three, Possible: three}, false, "3 records, and 3 records at risk"},
+		{status.Total{Possible: unknown}, false, "an unknown number"},
 	} {
 		if got := totalCell(c.total, c.isOpen); got != c.want {
 			t.Errorf("%+v, open: %t: got %q, want %q", c.total, c.isOpen, got, c.want)

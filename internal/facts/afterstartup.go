@@ -1,0 +1,70 @@
+package facts
+
+// This file says what consumers find in a replica after a startup with its files as they are.
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// Removal is the part of a log that startup truncates, deletes, or leaves past the log end.
+type Removal struct {
+	// Offsets have no upper limit if the end of the log is removed.
+	Offsets offsets.Spans
+	// IntactRecords counts the records in the batches whose checksum is right. After compaction, there are far fewer of them
+	// than offsets. DamagedRecords is what the headers of the other batches declare.
+	IntactRecords, DamagedRecords int64
+	// Expired are the further offsets that the first retention pass deletes too early. Their records weren't counted.
+	Expired offsets.Spans
+}
+
+// RemovedByStartup returns what the next startup takes from the replica. A startup that fails may have truncated logs by then.
+func (r *Replica) RemovedByStartup() (removal Removal) {
+	if e := r.ExpiresEarly; e != nil {
+		removal.Expired = offsets.Between(e.FirstOffset, e.LastOffset+1)
+	}
+	prediction := r.Prediction
+	if prediction == nil {
+		return removal
+	}
+	var spans []offsets.Span
+	for i := range prediction.Decisions {
+		if d := &prediction.Decisions[i]; d.Lost.FirstOffset >= 0 {
+			spans = append(spans, r.restOfSegment(d.BaseOffset, d.Lost.FirstOffset))
+		}
+	}
+	if prediction.PastEnd.Any() {
+		spans = append(spans, offsets.Span{First: prediction.LogEnd, Last: offsets.All.Last})
+	}
+	lost := prediction.Lost
+	lost.Add(prediction.PastEnd)
+	removal.Offsets = offsets.Union(spans...)
+	removal.IntactRecords = lost.IntactRecords
+	removal.DamagedRecords = lost.Records - lost.IntactRecords
+	return removal
+}
+
+// restOfSegment returns the offsets of a segment from one on. It goes by the names of the files, because a damaged header can
+// declare any offset.
+func (r *Replica) restOfSegment(baseOffset, from int64) offsets.Span {
+	span := offsets.Span{First: max(baseOffset, from), Last: offsets.All.Last}
+	if next := r.Partition.NextBaseOffset(baseOffset); next >= 0 {
+		span.Last = next - 1
+	}
+	return span
+}
+
+// StopsConsumers reports whether damaged bytes stay in the part of the log that the broker serves after startup.
+func (r *Replica) StopsConsumers() bool {
+	return slices.ContainsFunc(r.Findings, func(f *finding.Finding) bool {
+		staysInLog := f.Code.Class() == finding.BrokenBytes && r.logDamageOutlastsStartup(f)
+		return staysInLog && !f.Detail.BeforeLogStart && !r.isPastLogEnd(f)
+	})
+}
+
+// isPastLogEnd reports whether no fetch reaches a fault, because the log ends before it after startup.
+func (r *Replica) isPastLogEnd(f *finding.Finding) bool {
+	return r.Prediction != nil && r.isInNewestLog(f) && (f.Offset < 0 || f.Offset >= r.Prediction.LogEnd)
+}

@@ -1,0 +1,242 @@
+package repair
+
+// This file works out the two figures of each partition. Package survey counts the records. What is decided here is which of them
+// the repair gives up, and whether a loss is certain.
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/internal/repair/impact"
+	"github.com/kafsck/kafsck/internal/repair/planned"
+)
+
+// Figures count the records of a partition that existed above its log start offset, and that consumers can't get.
+type Figures struct {
+	Partition string
+	// IfStarted is about a startup with the files as they are. It includes whatever is lost AfterRepair, whose outcome is
+	// KeepsAll if nothing is known to be.
+	IfStarted, AfterRepair impact.Impact
+	// Avoidable counts the records that startup removes although they are intact, or can be corrected.
+	Avoidable facts.RecordCount
+	// Cause is the problem that explains IfStarted best. It is nil if only the repair has found the loss.
+	Cause *Remedy
+}
+
+// FiguresOf returns the figures of the partitions in which some problems concern records. givenUp are the losses of the repair,
+// which may have read more than the check of those problems.
+func FiguresOf(problems []*Remedy, givenUp []*planned.Loss) []Figures {
+	var ledgers []*ledger
+	byName := make(map[string]*ledger)
+	ledgerOf := func(name string) *ledger {
+		if byName[name] == nil {
+			byName[name] = &ledger{name: name}
+			ledgers = append(ledgers, byName[name])
+		}
+		return byName[name]
+	}
+	for _, problem := range problems {
+		if problem.countsInFigures() {
+			ledgerOf(problem.Partition).addProblem(problem)
+		}
+	}
+	for _, loss := range givenUp {
+		ledgerOf(loss.Partition).addGivenUp(loss)
+	}
+	all := make([]Figures, len(ledgers))
+	for i, l := range ledgers {
+		all[i] = l.figures()
+	}
+	return all
+}
+
+// countsInFigures is false if the broker fetches the records by itself, and for files that it discards as a whole.
+func (problem *Remedy) countsInFigures() bool {
+	return problem.replica != nil && problem.concernsRecords() && problem.Action != advice.ToStart && !problem.discardsFiles()
+}
+
+// ledger collects what is known about the losses of one partition.
+type ledger struct {
+	name      string
+	partition *planned.Partition // nil if only the journal of an interrupted repair has the offsets
+	problems  []*Remedy
+	// gone are the offsets that no repair brings back. hasUnknownOffsets means that no file shows all of them.
+	gone              offsets.Spans
+	hasUnknownOffsets bool
+	// isOpen means that a decision or another broker can still change what is gone.
+	isOpen bool
+}
+
+func (l *ledger) addProblem(problem *Remedy) {
+	l.partition = problem.replica.Partition
+	l.problems = append(l.problems, problem)
+	switch {
+	case !problem.lossIsSettled():
+		l.isOpen = true
+	case problem.WaitsFor != nil: // the plan only gives them up once the operator has accepted that
+		l.gone = append(l.gone, problem.inNoCopy...)
+		l.hasUnknownOffsets = l.hasUnknownOffsets || problem.hasUnknownOffsets()
+	}
+}
+
+func (l *ledger) addGivenUp(loss *planned.Loss) {
+	l.partition = cmp.Or(loss.Of, l.partition)
+	l.gone = append(l.gone, loss.Span)
+}
+
+func (l *ledger) figures() Figures {
+	gone := l.countGone()
+	f := Figures{Partition: l.name, AfterRepair: l.afterRepair(gone)}
+	f.IfStarted = f.AfterRepair
+	for _, problem := range l.problems {
+		if problem.Finding.Detail.UnreadLog == "" {
+			f.include(problem, problem.lackedAfterStartup(gone))
+		}
+	}
+	f.IfStarted.MayBeMore = f.IfStarted.MayBeMore || f.AfterRepair.MayBeMore
+	if f.IfStarted.Records == f.AfterRepair.Records { // they are the same records
+		f.IfStarted.MayBeFewer = f.IfStarted.MayBeFewer || f.AfterRepair.MayBeFewer
+	}
+	return f
+}
+
+// include takes account of one more problem. Any replica may become the leader, so the one that lacks most counts.
+func (f *Figures) include(problem *Remedy, lacked survey.StartupLoss) {
+	ifStarted := problem.impactOfStartup(lacked, f.AfterRepair)
+	switch {
+	case f.Cause == nil, ifStarted.Records > f.IfStarted.Records:
+		f.IfStarted = ifStarted
+		f.Avoidable = lacked.Avoidable
+		f.Cause = problem
+	case ifStarted.Records == f.IfStarted.Records:
+		reusesOffsets := f.IfStarted.ReusesOffsets || ifStarted.ReusesOffsets
+		f.IfStarted = impact.Worse(f.IfStarted, ifStarted)
+		f.IfStarted.ReusesOffsets = reusesOffsets
+		if compareCauses(problem, f.Cause) < 0 {
+			f.Cause = problem
+		}
+	}
+}
+
+// compareCauses puts the problem first that explains a loss better. That is one at which startup removes records, unless it is an
+// index. For example, the .index of a log that was cut short hides its intact records too, but the cut is to blame.
+func compareCauses(a, b *Remedy) int {
+	return cmp.Or(
+		order.TrueFirst(a.Code.Area() != finding.AreaIndex, b.Code.Area() != finding.AreaIndex),
+		order.TrueFirst(a.CountsStartupLoss(), b.CountsStartupLoss()))
+}
+
+func (l *ledger) countGone() survey.Loss {
+	if l.partition == nil {
+		return survey.LossOfOffsets(l.name, l.gone)
+	}
+	gone := l.partition.Seen.LossOf(l.gone)
+	gone.MayBeMore = gone.MayBeMore || l.hasUnknownOffsets
+	return gone
+}
+
+func (l *ledger) afterRepair(gone survey.Loss) impact.Impact {
+	p := l.partition
+	switch {
+	case l.gone != nil || l.hasUnknownOffsets:
+		i := lossImpact(impact.Loses, gone)
+		i.ReusesOffsets = p != nil && isAtEnd(p.Seen, gone) && !marksLostEnd(p, gone.Offsets)
+		return i
+	case p.Seen.EndIsTorn() && !l.isOpen:
+		return impactOfTornEnd(p.Seen.IntactEnd())
+	}
+	return impact.Impact{Outcome: impact.KeepsAll}
+}
+
+// impactOfStartup says how certain it is that consumers miss what the problem's replica lacks after startup.
+func (problem *Remedy) impactOfStartup(lacked survey.StartupLoss, afterRepair impact.Impact) impact.Impact {
+	checked := problem.Replica
+	i := lossImpact(problem.outcomeOfStartup(lacked, afterRepair), lacked.Loss)
+	switch {
+	case problem.startupFails() && problem.mayGetRecordsElsewhere() && problem.lossIsSettled():
+		return afterRepair // consumers get their records from another replica
+	case problem.EmptiesOtherReplicas():
+		i.MayBeMore = true
+	case i.Outcome == impact.MayLose && problem.Absent(): // a checkpoint may be older than the last records
+		i.MayBeMore = true
+	}
+	i.BlocksConsumers = checked.StopsConsumers()
+	endsEarly := checked.Prediction == nil || lacked.Offsets == nil || lacked.Offsets.End() > checked.Prediction.LogEnd
+	i.ReusesOffsets = problem.shortensLog() && endsEarly
+	return i
+}
+
+func (problem *Remedy) outcomeOfStartup(lacked survey.StartupLoss, afterRepair impact.Impact) impact.Outcome {
+	hasCertainLoss := afterRepair.Outcome == impact.Loses
+	switch {
+	case hasCertainLoss && lacked.Records <= afterRepair.Records, problem.EmptiesOtherReplicas():
+		return impact.Loses
+	case problem.shortensLog() && problem.mayGetRecordsElsewhere():
+		return impact.MayLose
+	case problem.shortensLog():
+		return impact.Loses
+	case !problem.onlyHidesRecords():
+		return impact.MayLose
+	case hasCertainLoss:
+		return impact.Loses
+	}
+	return impact.Unreadable
+}
+
+func (problem *Remedy) startupFails() bool { return problem.Replica.Problem().FailsStartup }
+
+// onlyHidesRecords reports whether a repair is known to bring back what consumers can't get until then. A gap in one of several
+// replicas doesn't count, because consumers never see it if another one leads, and it can spread to the others if not.
+func (problem *Remedy) onlyHidesRecords() bool {
+	class := problem.Code.Class()
+	mayBecomeLoss := class != finding.BrokenBytes && problem.mayGetRecordsElsewhere()
+	return class.HarmsLog() && problem.lossIsSettled() && !problem.Tiered && !mayBecomeLoss
+}
+
+// mayGetRecordsElsewhere reports whether the loss of this replica needn't be one of the partition, or may not happen.
+func (problem *Remedy) mayGetRecordsElsewhere() bool {
+	r := problem.replica
+	switch {
+	case problem.CausesEarlyExpiry():
+		return problem.Replica.RetentionGuess != ""
+	case r.Seen.Future(): // the broker still serves the directory from which it is moving
+		return true
+	}
+	isOnOtherBroker := func(other *survey.Replica) bool { return !other.Backup && other.Node != r.Seen.Node }
+	hasOtherReplica := len(problem.Unseen) > 0 || slices.ContainsFunc(r.Partition.Seen.Replicas, isOnOtherBroker)
+	return hasOtherReplica || problem.awaitsOtherBrokers()
+}
+
+// impactOfTornEnd describes the unreadable bytes from an offset on. No file proves that a producer got an acknowledgement for them.
+func impactOfTornEnd(from int64) impact.Impact {
+	torn := survey.Loss{UnknownFrom: &from}
+	torn.MayBeMore = true
+	i := lossImpact(impact.CutsEnd, torn)
+	i.ReusesOffsets = true
+	return i
+}
+
+func lossImpact(outcome impact.Outcome, loss survey.Loss) impact.Impact {
+	at := loss.Extent()
+	if at == nil && loss.UnknownFrom != nil {
+		at = offsets.Spans{{First: *loss.UnknownFrom, Last: -1}}
+	}
+	return impact.Of(outcome, loss.RecordCount, at)
+}
+
+func isAtEnd(p *survey.Partition, loss survey.Loss) bool {
+	return loss.UnknownFrom != nil || loss.Offsets.End() > p.IntactEnd()
+}
+
+// marksLostEnd reports whether the repaired log continues after some offsets that are lost at its end, so that new records
+// don't get them. The old message formats have no empty batch that could mark them.
+func marksLostEnd(p *planned.Partition, lost offsets.Spans) bool {
+	wasCompared := len(p.Replicas) > 0 && p.Replicas[0].Log != nil
+	return wasCompared && len(p.Terms().Epochs) > 0 && lost.End() > p.Seen.IntactEnd()
+}

@@ -1,0 +1,60 @@
+package status
+
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/impact"
+)
+
+// Effect is the worst that the faults of a row do until they are repaired, apart from the records that its Figures count. The
+// zero value means that they do nothing else.
+type Effect struct {
+	Kind EffectKind
+	// Harm says how an index misleads. It is "" if that is unknown, and for the other kinds.
+	Harm finding.Harm
+}
+
+// EffectKind is a kind of Effect.
+type EffectKind uint8
+
+// The kinds.
+const (
+	NoEffect       EffectKind = iota
+	StartupFails              // the broker, its log dir or the partition doesn't come up
+	ConsumersStop             // at damaged bytes that stay in the log
+	FilesDiscarded            // the broker deletes them or sets them aside, which may be intended
+	IndexMisleads
+	RetriesMayDuplicate // because the broker has forgotten its producers
+	GroupsMayStop       // because their coordinator can't load the log
+	FaultStays          // and nothing more is known about it
+	RecordsFetched      // the broker gets them from the leader by itself
+	FixedAtStartup
+)
+
+// effectsOfCodes say what some faults do that cost no records.
+var effectsOfCodes = map[finding.Code]EffectKind{
+	finding.SnapshotMissing:  RetriesMayDuplicate,
+	finding.CoordinatorFails: GroupsMayStop,
+}
+
+// Effect returns what happens if the broker starts with the files as they are.
+func (row *DamageRow) Effect() Effect {
+	switch i := row.IfStarted; {
+	case i.Outcome == impact.StartupFails:
+		return Effect{Kind: StartupFails}
+	case i.BlocksConsumers:
+		return Effect{Kind: ConsumersStop}
+	case i.Outcome == impact.Discards:
+		return Effect{Kind: FilesDiscarded}
+	case i.Outcome == impact.Misleads, i.Harm != "":
+		return Effect{Kind: IndexMisleads, Harm: i.Harm}
+	case i.Outcome == impact.Stays && effectsOfCodes[row.Code] != NoEffect:
+		return Effect{Kind: effectsOfCodes[row.Code]}
+	case i.Outcome == impact.Stays:
+		return Effect{Kind: FaultStays}
+	case i.Outcome == impact.Fetches:
+		return Effect{Kind: RecordsFetched}
+	case i.Outcome == impact.Fixed:
+		return Effect{Kind: FixedAtStartup}
+	}
+	return Effect{}
+}
