@@ -46,6 +46,7 @@ func (o *repairFlags) checkRescue(r *request) (err error) {
 		r.paths = nil
 		r.Config = ""
 	}
+	r.NeverWaits = true // it is urgent, and needs a broker on this machine
 	r.ConfigDirs = true // without it, an empty or missing log dir would be an error
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/mounttable"
 )
 
 // A container's own files are in a layer that is deleted with the container, which docker run --rm does as soon as
@@ -18,7 +19,7 @@ type Container struct {
 	InPod bool
 
 	fs     *logdir.FS
-	mounts mountTable
+	mounts mounttable.Table
 	// sources are the resolved paths of the sources that are on a volume.
 	sources []string
 }
@@ -28,13 +29,13 @@ func FindContainer(fsys *logdir.FS, sources []string) Container {
 	if !inContainer() {
 		return Container{}
 	}
-	return newContainer(fsys, sources, readMountTable())
+	return newContainer(fsys, sources, mounttable.Read())
 }
 
-func newContainer(fsys *logdir.FS, sources []string, mounts mountTable) Container {
+func newContainer(fsys *logdir.FS, sources []string, mounts mounttable.Table) Container {
 	c := Container{fs: fsys, mounts: mounts, InPod: os.Getenv("KUBERNETES_SERVICE_HOST") != ""}
 	for _, source := range sources {
-		if path := nearestExisting(source); mounts.at(path).isVolume() {
+		if path := nearestExisting(source); mounts.At(path).IsVolume() {
 			c.sources = append(c.sources, path)
 		}
 	}
@@ -44,9 +45,9 @@ func newContainer(fsys *logdir.FS, sources []string, mounts mountTable) Containe
 // Discards reports whether what kafsck writes to a path, which needn't exist yet, is deleted with the container while
 // the sources stay. Results on the same mount as all sources last as long as those do, as in the workspace of a CI job.
 func (c Container) Discards(path string) bool {
-	target := c.mounts.at(nearestExisting(path))
-	isElsewhere := func(source string) bool { return c.mounts.at(source) != target }
-	return !target.lasts() && slices.ContainsFunc(c.sources, isElsewhere)
+	target := c.mounts.At(nearestExisting(path))
+	isElsewhere := func(source string) bool { return c.mounts.At(source) != target }
+	return !target.Lasts() && slices.ContainsFunc(c.sources, isElsewhere)
 }
 
 // NeedsMountFor reports whether a directory is no place for results that must outlive the container. It is either

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/mounttable"
 )
 
 func TestContainerDiscardsWhatIsOnNoMount(t *testing.T) {
@@ -27,7 +28,7 @@ func TestContainerDiscardsWhatIsOnNoMount(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	mounts := mountTable{{point: at("volume")}, {point: at("work")}}
+	mounts := mounttable.Table{{Point: at("volume")}, {Point: at("work")}}
 	onVolume := newContainer(logdir.Disk, []string{at("layer/data"), at("volume/data")}, mounts)
 	inLayer := newContainer(logdir.Disk, []string{at("layer/data")}, mounts)
 	var host Container
@@ -59,7 +60,7 @@ func TestScratchNamesTheVariableForItsDirectory(t *testing.T) {
 }
 
 func TestOnlySomeMountsOutliveAContainer(t *testing.T) {
-	mounts := parseMountTable(`1 0 0:50 / / rw - overlay overlay rw
+	mounts := mounttable.Parse(`1 0 0:50 / / rw - overlay overlay rw
 2 1 7:1 / /data rw shared:1 - ext4 /dev/sdb rw
 3 1 0:51 / /var/tmp rw - tmpfs tmpfs rw
 4 2 0:52 / /data/in\040memory rw - tmpfs tmpfs rw
@@ -81,7 +82,7 @@ cut off
 		"/host/OUT":           {true, true},
 		"/covered/OUT":        {false, true},
 	} {
-		if m := mounts.at(path); m.lasts() != want.lasts || m.isVolume() != want.isVolume {
+		if m := mounts.At(path); m.Lasts() != want.lasts || m.IsVolume() != want.isVolume {
 			t.Errorf("%s is on %+v, want %+v", path, m, want)
 		}
 	}
@@ -90,7 +91,7 @@ cut off
 func TestResultsBesideTheirSourcesLastAsLong(t *testing.T) {
 	workspace := nearestExisting(t.TempDir())
 	claim := nearestExisting(t.TempDir())
-	mounts := mountTable{{point: workspace, root: "/", kind: "tmpfs"}, {point: claim}}
+	mounts := mounttable.Table{{Point: workspace, Root: "/", Kind: "tmpfs"}, {Point: claim}}
 	if newContainer(logdir.Disk, []string{workspace}, mounts).Discards(workspace) {
 		t.Error("a warning although the source is deleted too")
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
@@ -15,6 +16,8 @@ import (
 type EditorOptions struct {
 	// Own reports whether a name in the editor's own directory is one that the caller writes, such as its journal.
 	Own func(name string) bool
+	// FS is that of the run, which finds a broker whose lock the mount hides.
+	FS *logdir.FS
 	// Fault, if not nil, is called before each write and instead of each sync. If it returns an
 	// error, the operation fails with that error. It is for tests.
 	Fault func(operation, path string) error
@@ -26,6 +29,7 @@ type EditorOptions struct {
 type Editor struct {
 	ownDir  *Dir
 	logDirs []string
+	fsys    *logdir.FS
 	fault   func(operation, path string) error
 	// createdLocks has an entry for each log directory that had no .lock file. The value is the lock on the file that
 	// the editor created, or nil if it couldn't create one, for example because no inode was free.
@@ -35,7 +39,7 @@ type Editor struct {
 // OpenEditor locks the log directories, and opens or creates the editor's own
 // directory. If errors.Is(err, ErrRefused) is true, nothing was changed.
 func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) {
-	e := &Editor{logDirs: logDirs, fault: o.Fault, createdLocks: make(map[string]Locks)}
+	e := &Editor{logDirs: logDirs, fsys: o.FS, fault: o.Fault, createdLocks: make(map[string]Locks)}
 	var withLockFile []string
 	for _, logDir := range logDirs {
 		if _, err := os.Stat(filepath.Join(logDir, brokerlock.Name)); errors.Is(err, fs.ErrNotExist) {
@@ -44,7 +48,7 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 			withLockFile = append(withLockFile, logDir)
 		}
 	}
-	locks, err := LockLogDirs(withLockFile...)
+	locks, err := LockLogDirs(e.fsys, withLockFile...)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +72,7 @@ func (e *Editor) Close() error { return errors.Join(e.ownDir.Close(), e.releaseC
 func (e *Editor) LockRest() (err error) {
 	for logDir, locks := range e.createdLocks {
 		if locks == nil && err == nil {
-			e.createdLocks[logDir], err = LockLogDirs(logDir)
+			e.createdLocks[logDir], err = LockLogDirs(e.fsys, logDir)
 		}
 	}
 	return err

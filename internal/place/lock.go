@@ -22,12 +22,18 @@ var lockFiles sync.Mutex
 
 // LockLogDirs takes the lock of each log directory as a broker does. If a broker is
 // running, the error is [brokerlock.ErrHeld]. A path is skipped if it isn't a log directory, or if its missing
-// .lock can't be created.
-func LockLogDirs(paths ...string) (Locks, error) {
+// .lock can't be created. fsys is that of the run, which finds a broker whose lock the mount hides.
+func LockLogDirs(fsys *logdir.FS, paths ...string) (Locks, error) {
+	lockFiles.Lock()
+	err := fsys.AwaitSignsOfLife(paths...) // one wait for all
+	lockFiles.Unlock()
+	if err != nil {
+		return nil, err
+	}
 	var locks Locks
 	for _, path := range paths {
 		err := withDir(path, func(dir dirHandle) error {
-			l, err := dir.holdLock()
+			l, err := dir.holdLock(fsys)
 			if l != nil {
 				locks = append(locks, l)
 			}
@@ -59,10 +65,11 @@ func withDir(path string, do func(dirHandle) error) error {
 	return errors.Join(do(dirHandle{root}), root.Close())
 }
 
-// holdLock is takeLock after a new search for a broker, because the lock alone doesn't show one whose .lock was deleted.
-func (r dirHandle) holdLock() (*brokerlock.Lock, error) {
+// holdLock is takeLock after a new search for a broker, because the lock alone doesn't show one whose .lock was deleted,
+// or whose lock is hidden.
+func (r dirHandle) holdLock(fsys *logdir.FS) (*brokerlock.Lock, error) {
 	lockFiles.Lock() // otherwise the lock that another goroutine is just taking would look like a broker's
-	holder, err := brokerlock.Of(r.Name())
+	holder, err := fsys.HolderForWriter(r.Name())
 	lockFiles.Unlock()
 	if err == nil {
 		err = holder.Err(filepath.Join(r.Name(), brokerlock.Name))
@@ -79,24 +86,14 @@ func (r dirHandle) takeLock() (*brokerlock.Lock, error) {
 	lockFiles.Lock()
 	defer lockFiles.Unlock()
 	created := false
-	info, err := r.Root.Stat(brokerlock.Name)
+	l, info, err := r.lockExisting()
 	if errors.Is(err, fs.ErrNotExist) {
 		created = r.createLock()
-		info, err = r.Root.Stat(brokerlock.Name)
+		l, info, err = r.lockExisting()
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	l, err := brokerlock.Hold(info, func() (*os.File, error) {
-		f, err := r.OpenFile(brokerlock.Name, os.O_RDWR, 0)
-		if err != nil {
-			return r.Root.Open(brokerlock.Name) // checking the lock needs fewer permissions
-		}
-		return f, nil
-	})
 	if err != nil {
 		return nil, r.withRescueFirst(err)
 	}
@@ -110,6 +107,23 @@ func (r dirHandle) takeLock() (*brokerlock.Lock, error) {
 		})
 	}
 	return l, nil
+}
+
+// lockExisting takes the lock if there is a .lock. Only opening the file proves that, because the client of a share goes on
+// describing it for some time after a broker on another machine has removed it.
+func (r dirHandle) lockExisting() (*brokerlock.Lock, fs.FileInfo, error) {
+	info, err := r.Root.Stat(brokerlock.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	l, err := brokerlock.Hold(info, func() (*os.File, error) {
+		f, err := r.OpenFile(brokerlock.Name, os.O_RDWR, 0)
+		if err != nil {
+			return r.Root.Open(brokerlock.Name) // checking the lock needs fewer permissions
+		}
+		return f, nil
+	})
+	return l, info, err
 }
 
 // withRescueFirst replaces an error that tells the user to stop the broker, if that would destroy deleted logs.

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/place"
@@ -21,7 +22,7 @@ func TestNothingIsWrittenBesideABrokerWhoseLockWasDeleted(t *testing.T) {
 		open func(logDir string) (release func() error, err error)
 	}{
 		{"log dir", func(logDir string) (func() error, error) {
-			locks, err := place.LockLogDirs(logDir)
+			locks, err := place.LockLogDirs(logdir.Disk, logDir)
 			return locks.Release, err
 		}},
 		{"partition", func(logDir string) (func() error, error) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/place"
 )
@@ -26,7 +27,7 @@ func TestLockAfterCleanStop(t *testing.T) {
 		broker = 4321
 	}
 
-	locks, err := place.LockLogDirs(dir)
+	locks, err := place.LockLogDirs(logdir.Disk, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +60,7 @@ func TestLockLeavesOtherFiles(t *testing.T) {
 	crashed, plain := t.TempDir(), t.TempDir()
 	write(t, filepath.Join(crashed, ".lock"), "")
 	fixture.RequireUnchanged(t, crashed)
-	locks, err := place.LockLogDirs(crashed, plain)
+	locks, err := place.LockLogDirs(logdir.Disk, crashed, plain)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func TestLockIsCreatedOnlyInALogDir(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		lay(t, dir, entry)
-		locks, err := place.LockLogDirs(dir)
+		locks, err := place.LockLogDirs(logdir.Disk, dir)
 		must(t, err)
 		if got := exists(filepath.Join(dir, ".lock")); got != want {
 			t.Errorf("beside %s: got %t", entry, got)
@@ -92,7 +93,7 @@ func TestLockIsCreatedOnlyInALogDir(t *testing.T) {
 func TestReleaseKeepsALockFileThatReplacedItsOwn(t *testing.T) {
 	dir := newLogDir(t)
 	path := filepath.Join(dir, ".lock")
-	locks, err := place.LockLogDirs(dir)
+	locks, err := place.LockLogDirs(logdir.Disk, dir)
 	must(t, err)
 	must(t, os.Remove(path))
 	write(t, path, "")
@@ -105,7 +106,7 @@ func TestReleaseKeepsALockFileThatReplacedItsOwn(t *testing.T) {
 func TestLockIsWritableBesideAReadOnlyCheckpoint(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "recovery-point-offset-checkpoint"), nil, 0o400))
-	locks, err := place.LockLogDirs(dir)
+	locks, err := place.LockLogDirs(logdir.Disk, dir)
 	must(t, err)
 	info, err := os.Stat(filepath.Join(dir, ".lock"))
 	must(t, err)

@@ -42,6 +42,8 @@ type Options struct {
 	AmongOthers bool
 	// RemoveIfUnused makes Close remove the directories that Open has created, if they are still empty.
 	RemoveIfUnused bool
+	// FS is that of the run. OpenPartition needs it to find a broker whose lock the mount hides.
+	FS *logdir.FS
 	// System, if not nil, wraps each directory that this package opens. It is for
 	// tests.
 	System func(System) System

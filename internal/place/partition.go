@@ -28,7 +28,7 @@ func OpenPartition(path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	if d.parentLogDirs, err = logDirsOf(root, path); err == nil {
-		err = d.lockOutBrokers(dirHandle.holdLock)
+		err = d.lockOutBrokers(func(logDir dirHandle) (*brokerlock.Lock, error) { return logDir.holdLock(o.FS) })
 	}
 	if err == nil {
 		err = d.removeUnfinished() // the temporary files of a run that was killed

@@ -3,20 +3,12 @@ package confirm
 import (
 	"context"
 	"slices"
-	"time"
 
-	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/progress"
 )
 
-const (
-	// Patience is how long a run waits in total. A broker that hangs or is still starting writes no checkpoints.
-	Patience = 15 * time.Second
-
-	pause              = 100 * time.Millisecond
-	checkpointsToAwait = 2
-)
+const checkpointsToAwait = 2
 
 // Outcome is what has become of a suspicion.
 type Outcome uint8
@@ -134,20 +126,20 @@ func (w *Watch) giveUp(s *Suspicion) Outcome {
 	return Unconfirmed
 }
 
-// Wait returns when no suspicion is pending. It gives up after the Patience, or when ctx ends. It calls polled
+// Wait returns when no suspicion is pending. It gives up after logdir.Patience, or when ctx ends. It calls polled
 // whenever outcomes may have changed, and polled may add further suspicions. A run only waits once.
 func (w *Watch) Wait(ctx context.Context, observer progress.Observer, polled func()) {
 	if len(w.pending) == 0 {
 		return
 	}
 	if ctx.Err() == nil {
-		observer.BeginWait(Subjects(w.pending), Patience)
+		observer.BeginWait(Subjects(w.pending), logdir.Patience)
 	}
-	wait := clock.BeginWait(ctx)
-	for len(w.pending) > 0 && wait.Elapsed() < Patience && wait.Sleep(pause) == nil {
+	logdir.PollUntil(ctx, func() bool {
 		w.Poll()
 		polled()
-	}
+		return len(w.pending) == 0
+	})
 	for _, s := range w.pending {
 		s.outcome = Unconfirmed
 		if ctx.Err() == nil {

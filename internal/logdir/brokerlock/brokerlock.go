@@ -35,6 +35,8 @@ type Holder struct {
 	// HasOtherLock means that the process has locked another log directory, but has indexes of this one mapped. Only the
 	// function Of finds such a process.
 	HasOtherLock bool
+	// SignOfLife is a file whose change has shown the broker, if the mount hides its lock. Only package logdir finds such a broker.
+	SignOfLife string
 }
 
 // Of returns the broker that uses a log directory, after a new and thorough search. After an error the state is unknown: a
@@ -70,6 +72,17 @@ func (s *Search) Of(logDir string) (Holder, error) {
 		})
 		return s.processes.holderOfDisplaced(logDir)
 	})
+}
+
+// SeemsFree reports whether a log directory has a .lock that no process visibly holds, not even this one.
+func SeemsFree(logDir string) bool {
+	path := filepath.Join(logDir, Name)
+	file, err := os.Stat(path)
+	if err != nil || isOwn(file) {
+		return false
+	}
+	holder, err := probe(path, file)
+	return !holder.Held && !errors.Is(err, fs.ErrNotExist) // a share may have answered os.Stat from its cache
 }
 
 // holderOf asks the .lock of a log directory, and only searches the processes if that isn't locked.

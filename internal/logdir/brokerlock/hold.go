@@ -97,6 +97,8 @@ func (h Holder) Err(lock string) error {
 	switch {
 	case h.IsDisplaced:
 		details += ", although that file was deleted or moved"
+	case h.SignOfLife != "":
+		details += " on another machine, where it has just written " + h.SignOfLife
 	case h.HasOtherLock:
 		details += " under another path, and has indexes of this directory in use"
 	}

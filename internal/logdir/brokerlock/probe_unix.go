@@ -41,6 +41,9 @@ func queryHolder(f *os.File) (Holder, error) {
 	if lock.Type == syscall.F_UNLCK {
 		return Holder{}, nil
 	}
+	if int(lock.Pid) == os.Getpid() { // SMB doesn't know who holds a lock on another machine, and names the one who asks
+		return Holder{Held: true}, nil
+	}
 	return Holder{Held: true, PID: max(0, int(lock.Pid))}, nil
 }
 

@@ -55,7 +55,7 @@ func (r *rescue) restoreTopicIDs(ctx context.Context, logs []*followedLog) {
 		return
 	}
 	// The metadata log may itself have been deleted, so it is only read now that the copies are there.
-	s, err := store.Open(ctx, r.reachableLogDirs(), store.Options{Workers: 1})
+	s, err := store.Open(ctx, r.reachableLogDirs(), store.Options{Workers: 1, NeverWaits: true})
 	if err != nil {
 		return
 	}

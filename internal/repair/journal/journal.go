@@ -28,6 +28,8 @@ var ErrUsed = errors.New("the --keep-in directory belongs to an earlier repair, 
 
 // Options configure a Journal. All fields are optional.
 type Options struct {
+	// FS is that of the run, which finds a broker whose lock the mount hides.
+	FS *logdir.FS
 	// Progress is called with the bytes of a round that are prepared so far.
 	Progress func(done, total int64)
 	// Fault lets tests make a file operation fail.
@@ -79,7 +81,7 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 		belongsToJournal := name == fileName || name == oldName || name == stagedName
 		return name == "lost+found" || hasJournal && belongsToJournal
 	}
-	j.editor, err = place.OpenEditor(j.dir, logDirs, place.EditorOptions{Fault: o.Fault, Own: mayExistInDir})
+	j.editor, err = place.OpenEditor(j.dir, logDirs, place.EditorOptions{FS: o.FS, Fault: o.Fault, Own: mayExistInDir})
 	if err != nil {
 		return nil, err
 	}

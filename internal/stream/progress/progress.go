@@ -16,6 +16,15 @@ type Phase struct {
 	Bytes int64
 }
 
+// HiddenLock describes a log dir whose mount doesn't show the locks of other machines.
+type HiddenLock struct {
+	LogDir string
+	// MountOption is the cause, such as "nobrl".
+	MountOption string
+	// SignOfLife is a file that the log dir's broker has changed during the watch, or "".
+	SignOfLife string
+}
+
 // Observer follows a run. Several goroutines may call it.
 type Observer interface {
 	// BeginPhase ends the previous phase. The zero Phase stands for work without a name.
@@ -28,6 +37,10 @@ type Observer interface {
 	BeginWait(partitions []string, limit time.Duration)
 	// Unconfirmed names the partitions whose loss of records the broker has neither confirmed nor refuted.
 	Unconfirmed(partitions []string)
+	// BeginWatch announces that the run watches log dirs for signs of a running broker.
+	BeginWatch(locks []HiddenLock, limit time.Duration)
+	// EndWatch says what the watch has found. It isn't called after an interrupt.
+	EndWatch(locks []HiddenLock)
 }
 
 // Nobody is the Observer of a run that shows no progress.
@@ -47,6 +60,12 @@ func (Nobody) BeginWait([]string, time.Duration) {}
 
 // Unconfirmed does nothing.
 func (Nobody) Unconfirmed([]string) {}
+
+// BeginWatch does nothing.
+func (Nobody) BeginWatch([]HiddenLock, time.Duration) {}
+
+// EndWatch does nothing.
+func (Nobody) EndWatch([]HiddenLock) {}
 
 // Over yields the partitions of a phase with their numbers, and counts each one when the loop is done with it.
 func Over[P any](o Observer, doing string, partitions []P) iter.Seq2[int, P] {
