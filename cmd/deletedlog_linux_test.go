@@ -317,7 +317,7 @@ func TestWhatIsDeletedBesideARunningBroker(t *testing.T) {
 		{name: "a directory without a high watermark", deleted: []string{"orders-1", "replication-*"}, want: "last copy of 3 deleted logs"},
 		{name: "a directory that the broker has renamed", deleted: []string{"recovery-point-*"}, renamed: "orders-1.6d49ddf612364f4f83b8b57166637647-delete"},
 		{name: "the metadata log", deleted: []string{"__cluster_metadata-0/*"}, want: "metadata-log-missing"},
-		{name: "a log whose offsets no file names", want: "orders-1 missing data",
+		{name: "a log whose offsets no file names", want: "orders-1 2 faults maybe some",
 			deleted: []string{newest + ".log", newest + ".timeindex", "orders-1/*300.snapshot", "re*-checkpoint"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -391,11 +391,11 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		{"a full copy beside a broker that hangs", func(e *runningExample) {
 			replace(e, newest)
 			e.Limit = 1
-		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain may lose", rescue}},
+		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain maybe", rescue}},
 		{"an emptied log beside a broker that hangs", func(e *runningExample) {
 			e.write(newest, "")
 			e.Limit = 1
-		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain may lose", "once the broker responds"}},
+		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain maybe", "once the broker responds"}},
 		{"a full copy of a closed log", func(e *runningExample) { replace(e, closed) }, 0, 0, []string{healthy}},
 		{"a log that was put back from a hard link", func(e *runningExample) {
 			must(e.t, os.Link(filepath.Join(e.logDir, newest), filepath.Join(e.logDir, "link")))

@@ -124,7 +124,7 @@ func TestRecoveryAdvisesARepairIfDeletedRecordsTruncateLiveOnes(t *testing.T) {
 	putFile(t, "data/recovery-point-offset-checkpoint", []byte("0\n0\n"))
 	putFile(t, "data/log-start-offset-checkpoint", []byte("0\n1\norders 1 100\n"))
 	putFile(t, "data/orders-1/leader-epoch-checkpoint", []byte("0\n1\n0 100\n"))
-	screen := stdoutOf(ctx, "recovery", "data/orders-1")
+	screen := stdoutOf(ctx, "recovery", "--all", "data/orders-1")
 	if !strings.Contains(screen, "ends before its log start offset") || !strings.Contains(screen, "next: kafsck repair --apply") {
 		t.Error(screen)
 	}

@@ -190,7 +190,7 @@ func TestStatusNamesTheOffsetsThatAnArchiveCannotVouchFor(t *testing.T) {
 	delete(files, "data/orders-1/00000000000000000000.log")
 	said, exit := runOnArchive(t, "status", tarOfFiles(t, files))
 	said = strings.Join(strings.Fields(said), " ")
-	for _, want := range []string{"orders-1 records uncertain may lose 132 records", checkOwnFiles} {
+	for _, want := range []string{"orders-1 records uncertain maybe 132", checkOwnFiles} {
 		if exit != 0 || !strings.Contains(said, want) || strings.Contains(said, "healthy") {
 			t.Errorf("exit %d, want 0 and %q: %s", exit, want, said)
 		}

@@ -276,7 +276,7 @@ func TestAnEndThatStartupCutsOffIsToldOnce(t *testing.T) {
 		}
 	}
 	// Only the header of the damaged batch has the number of its records.
-	if !strings.Contains(screen, "loses offsets 313-316*") {
+	if !regexp.MustCompile(`(?m)^  idem-1 .* about 4$`).MatchString(screen) {
 		t.Error(screen)
 	}
 }
@@ -314,7 +314,7 @@ func TestCountsOfADamagedBatchAreNoMoreExactThanTheFiles(t *testing.T) {
 	}
 	// This batch has 9 offsets, but compaction has left only 2 records.
 	editAt(t, "d1/compacted-0/00000000000000000000.log", 1000)
-	if screen := stdoutOf(ctx, "status", "--topic", "compacted", "d1"); !strings.Contains(screen, "up to 9 records") {
+	if screen := stdoutOf(ctx, "status", "--topic", "compacted", "d1"); !strings.Contains(screen, "  up to 9\n") {
 		t.Error(screen)
 	}
 }

@@ -169,8 +169,8 @@ func TestAdviceIsWholeOnTheTerminal(t *testing.T) {
 	example := filepath.Join(fixture.Root(), "example")
 	for columns := uint16(60); columns <= 80; columns += 10 {
 		screen := onTerminal(t, columns, "status", example)
-		_, row, _ := strings.Cut(screen, "after the repair")
-		if words := strings.Join(strings.Fields(row), " "); !strings.Contains(words, " fixed ") || !strings.Contains(words, "Rebuild the damaged indexes") {
+		_, row, _ := strings.Cut(screen, "until repaired")
+		if words := strings.Join(strings.Fields(row), " "); !strings.Contains(words, " data may be skipped ") || !strings.Contains(words, "Rebuild the damaged indexes") {
 			t.Errorf("%d columns:\n%s", columns, screen)
 		}
 	}

@@ -1,6 +1,7 @@
 package text
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -64,6 +65,42 @@ func Shorten(name string, width int) string {
 	}
 	tail := (width - 1) / 2
 	return string(letters[:width-1-tail]) + "…" + string(letters[len(letters)-tail:])
+}
+
+// ShortenAll is Shorten for names that must not be confused. If a name differs from another only in its middle, the gap moves
+// to one side until the difference shows. A name for which no place works stays whole.
+func ShortenAll(names []string, width int) []string {
+	short := slices.Clone(names)
+	tooLong := make(map[string][]rune)
+	for _, name := range names {
+		if width > 0 && Width(name) > width {
+			tooLong[name] = []rune(name)
+		}
+	}
+	const shortestEnd = 5 // it has the number of a partition
+	heads := []int{width / 2}
+	for distance := 1; distance < width/2-shortestEnd; distance++ {
+		heads = append(heads, width/2+distance, width/2-distance)
+	}
+	for _, head := range heads {
+		cut := func(letters []rune) string {
+			return string(letters[:head]) + "…" + string(letters[len(letters)-(width-1-head):])
+		}
+		isWhole := func(name string) bool { return tooLong[name] != nil }
+		if !slices.ContainsFunc(short, isWhole) {
+			break
+		}
+		uses := make(map[string]int)
+		for _, letters := range tooLong {
+			uses[cut(letters)]++
+		}
+		for i, name := range short {
+			if isWhole(name) && uses[cut(tooLong[name])] == 1 {
+				short[i] = cut(tooLong[name])
+			}
+		}
+	}
+	return short
 }
 
 // ShortenPath leaves out the beginning of a path that has more than width columns, up to a separator if it can.

@@ -37,6 +37,22 @@ func PaddedLabel(label string) string {
 	return "  " + label + strings.Repeat(" ", width-len(label))
 }
 
+// ShortNames makes the names of partitions, or paths, fit a width. No two of them look alike afterwards.
+func ShortNames(names []string, width int) []string {
+	abbreviated := make([]string, len(names))
+	uses := make(map[string]int)
+	for i, name := range names {
+		abbreviated[i] = ShortDirName(name)
+		uses[abbreviated[i]]++
+	}
+	for i, name := range abbreviated {
+		if uses[name] > 1 {
+			abbreviated[i] = names[i]
+		}
+	}
+	return text.ShortenAll(abbreviated, width)
+}
+
 // ShortDirName abbreviates the random id in the name of a -delete, -stray or -future directory, as in
 // "orders-0.5c98…-delete". It returns other names as they are.
 func ShortDirName(name string) string {

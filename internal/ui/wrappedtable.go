@@ -44,8 +44,13 @@ const (
 
 func wrappedRows(header []string, rows [][]string, widths []int, width int, place sentencePlace) (lines [][]string) {
 	last := len(header) - 1
+	names := []string{header[0]}
+	for _, row := range rows {
+		names = append(names, row[0])
+	}
+	names = text.ShortenAll(names, widths[0])
 	for i, row := range append([][]string{header}, rows...) {
-		firstColumns := fmt.Sprintf("  %-*s  ", widths[0], text.Shorten(row[0], widths[0]))
+		firstColumns := fmt.Sprintf("  %-*s  ", widths[0], names[i])
 		for column := 1; column < last; column++ {
 			firstColumns += fmt.Sprintf("%-*s  ", widths[column], row[column])
 		}

@@ -6,15 +6,11 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
 )
-
-// unknownEnd marks a figure that may leave out later records.
-const unknownEnd = "*"
 
 var damageNames = map[finding.Code]string{
 	finding.LogTornTail:                "torn end",
@@ -60,133 +56,93 @@ func damageName(row *status.DamageRow) string {
 	return strings.ReplaceAll(code, "-", " ")
 }
 
-// hasFurtherFaults doesn't count what only an old release takes for faults.
-func hasFurtherFaults(row *status.DamageRow) bool {
-	return row.FurtherFaults > 0 && row.AfterRepair.Outcome != impact.AwaitsRelease
-}
-
 func damageCell(row *status.DamageRow) string {
-	if hasFurtherFaults(row) {
-		return damageName(row) + " +" + text.Number(row.FurtherFaults)
+	if faults := row.Faults(); faults > 1 {
+		return text.Count(faults, "fault")
 	}
 	return damageName(row)
 }
 
-var outcomeTexts = map[impact.Outcome]string{
-	impact.StartupFails:   "startup fails",
-	impact.Stays:          "the fault stays",
-	impact.AwaitsOthers:   "not known yet",
-	impact.AwaitsShutdown: "unknown until shutdown",
-	impact.AwaitsDecision: "needs your decision",
-	impact.AwaitsOperator: "needs a fix by hand",
-	impact.AwaitsRelease:  "needs a newer Kafka",
-	impact.MisleadsNobody: "no harm found",
-	impact.Fetches:        "fetched from the leader",
-	impact.KeepsAll:       "nothing is lost",
-	impact.Fixed:          "fixed",
+func cutCell(row *status.DamageRow) string {
+	if row.Cut == nil {
+		return ""
+	}
+	return text.Int(row.Cut.BaseOffset) + ":" + text.Int(row.Cut.Position)
 }
 
-// lastingEffects say what some faults do that lose no records.
-var lastingEffects = map[finding.Code]string{
-	finding.SnapshotMissing:  "retries may duplicate",
-	finding.CoordinatorFails: "groups may stop",
+const notKnownYet = "not known yet"
+
+func figureText(f status.Figure) string {
+	number := text.Number(f.Records)
+	switch {
+	case f.IsUnknown:
+		return notKnownYet
+	case f.Records == 0 && f.MayBeMore:
+		number = "some"
+	case f.MayBeMore && f.MayBeFewer && !f.IsPossible:
+		return "about " + number
+	case f.MayBeMore:
+		number += "+"
+	case f.MayBeFewer && !f.IsPossible: // "maybe" includes that
+		return "up to " + number
+	}
+	if f.IsPossible {
+		return "maybe " + number
+	}
+	return number
 }
 
 func ifStartedCell(row *status.DamageRow) string {
-	i := row.IfStarted
+	ifStarted, _ := row.Figures()
+	return figureText(ifStarted)
+}
+
+func ifRepairedCell(row *status.DamageRow) string {
+	if row.AfterRepair.Outcome == impact.AwaitsDecision {
+		return "you decide"
+	}
+	_, afterRepair := row.Figures()
+	return figureText(afterRepair)
+}
+
+// totalCells returns the sum of a column. If it has both certain and possible losses, plus has the latter.
+func totalCells(t status.Total) (total, plus string) {
+	t.Certain.MayBeMore = t.Certain.MayBeMore || t.IsOpen && !t.Certain.IsZero()
 	switch {
-	case i.Outcome == impact.Fixed:
-		return "startup fixes it"
-	case i.Outcome == impact.Stays && lastingEffects[row.Code] != "":
-		return lastingEffects[row.Code]
-	case i.BlocksConsumers && i.Outcome == impact.Loses:
-		return impactText(i) + ", blocks consumers"
+	case t.Certain.IsZero() && t.IsOpen:
+		return notKnownYet, ""
+	case t.Certain.IsZero():
+		return figureText(t.Possible), ""
+	case t.Possible.IsZero(), t.Possible.Records == 0 && t.Certain.MayBeMore: // "412+" includes "maybe some"
+		return figureText(t.Certain), ""
 	}
-	return impactText(i)
+	return figureText(t.Certain), figureText(t.Possible)
 }
 
-func afterRepairCell(row *status.DamageRow) string {
-	now, after := row.IfStarted, row.AfterRepair
-	switch {
-	case row.IsHarmless():
-		return "no repair needed"
-	case after.CostsRecords() && !now.BlocksConsumers && impactText(now) == impactText(after):
-		return "the same"
-	}
-	return impactText(after)
+var effectTexts = map[status.EffectKind]string{
+	status.StartupFails:        "startup fails",
+	status.ConsumersStop:       "consumers stop",
+	status.FilesDiscarded:      "files are discarded",
+	status.IndexMisleads:       "lookups may fail",
+	status.RetriesMayDuplicate: "retries may duplicate",
+	status.GroupsMayStop:       "groups may stop",
+	status.FaultStays:          "the fault stays",
+	status.RecordsFetched:      "the leader refills it",
+	status.FixedAtStartup:      "startup fixes it",
 }
 
-func impactText(i impact.Impact) string {
-	switch i.Outcome {
-	case impact.Loses:
-		return "loses " + amount(i)
-	case impact.MayLose, impact.CutsEnd:
-		return "may lose " + amount(i)
-	case impact.Discards:
-		return "discards " + amount(i)
-	case impact.Misleads:
-		return cmp.Or(i.Harm.Label(), "lookups may fail")
-	case impact.Unreadable:
-		return unreadableText(i)
+func effectCell(row *status.DamageRow) string {
+	effect := row.Effect()
+	if effect.Kind == status.NoEffect && row.IfStarted.Outcome == impact.MisleadsNobody {
+		return "no harm found"
 	}
-	return cmp.Or(outcomeTexts[i.Outcome], string(i.Outcome))
+	return cmp.Or(effect.Harm.Label(), effectTexts[effect.Kind])
 }
 
-func unreadableText(i impact.Impact) string {
-	switch {
-	case i.BlocksConsumers && i.FirstOffset != nil:
-		return "consumers stop at " + text.Int(*i.FirstOffset)
-	case i.BlocksConsumers:
-		return "blocks consumers"
-	}
-	return "consumers miss " + amount(i)
+// needsTexts name the remedies that no repair includes.
+var needsTexts = map[impact.Outcome]string{
+	impact.AwaitsOperator: "a fix by hand",
+	impact.AwaitsRelease:  "a newer Kafka",
 }
 
-// amount words the extent of an impact.
-func amount(i impact.Impact) string {
-	switch {
-	case i.Records == 0 && i.FirstOffset != nil:
-		return "offsets " + text.Int(*i.FirstOffset) + "+"
-	case hasNoBound(i.Count()) && i.LastOffset != nil && *i.FirstOffset == *i.LastOffset:
-		return "offset " + text.Int(*i.FirstOffset) + unknownEnd
-	case hasNoBound(i.Count()) && i.LastOffset != nil:
-		return "offsets " + text.Int(*i.FirstOffset) + "-" + text.Int(*i.LastOffset) + unknownEnd
-	}
-	return countText(i.Count())
-}
-
-// hasNoBound reports whether the true number may be lower, because of markers or compaction, and also higher.
-func hasNoBound(c facts.RecordCount) bool { return c.Records > 0 && c.MayBeFewer && c.MayBeMore }
-
-func countText(c facts.RecordCount) string {
-	switch {
-	case c.Records == 0:
-		return "records"
-	case hasNoBound(c):
-		return "~" + text.Count(c.Records, "record") + unknownEnd
-	case c.MayBeMore:
-		return text.Count(c.Records, "record") + unknownEnd
-	}
-	return c.Text()
-}
-
-// totalCell adds up the losses of a column. isOpen means that some of its rows have no answer yet.
-func totalCell(total status.Total, isOpen bool) string {
-	t := struct{ Lost, AtRisk facts.RecordCount }{total.Certain.RecordCount, total.Possible.RecordCount}
-	var none facts.RecordCount
-	switch {
-	case t.Lost == none && t.AtRisk == none && isOpen:
-		return outcomeTexts[impact.AwaitsOthers]
-	case t.Lost == none && t.AtRisk == none:
-		return outcomeTexts[impact.KeepsAll]
-	case t.Lost.Records == 0 && t.AtRisk.Records == 0:
-		return "an unknown number"
-	case t.Lost.Records == 0:
-		t.AtRisk.MayBeMore = t.AtRisk.MayBeMore || t.Lost != none
-		return countText(t.AtRisk) + " at risk"
-	case t.AtRisk.Records > 0:
-		return countText(t.Lost) + ", and " + countText(t.AtRisk) + " at risk"
-	}
-	t.Lost.MayBeMore = t.Lost.MayBeMore || t.AtRisk != none || isOpen
-	return countText(t.Lost)
-}
+func needsCell(row *status.DamageRow) string { return needsTexts[row.AfterRepair.Outcome] }

@@ -35,6 +35,7 @@ type Table struct {
 	Options
 	// rows get their own lines if there is room. The harmless ones share a sentence.
 	rows, harmless status.Damage
+	names          []string // of the rows
 }
 
 // New returns the table for some damage.
@@ -42,6 +43,12 @@ func New(damage status.Damage, o Options) Table {
 	t := Table{Options: o, rows: damage}
 	if first := slices.IndexFunc(damage, (*status.DamageRow).IsHarmless); first > 0 && !o.All {
 		t.rows, t.harmless = damage[:first], damage[first:]
+	}
+	for _, row := range t.rows {
+		t.names = append(t.names, text.Quote(row.Place()))
+	}
+	if o.Width > 0 && !o.All {
+		t.names = ui.ShortNames(t.names, o.Width-gap)
 	}
 	return t
 }
@@ -66,86 +73,92 @@ func (t Table) Lines(shown int) (lines []string) {
 	if t.Len() == 0 {
 		return nil
 	}
-	hasTotal := t.LossRows() > 1 || t.LossRows() > shown
-	grid := t.cells(shown, hasTotal)
-	laidOut := ui.FlowedTable(grid, t.Width)
-	lines = laidOut[0]
+	g := t.grid(shown)
+	lines = g.header()
 	for i, row := range t.rows[:shown] {
-		lines = slices.Concat(lines, laidOut[i+1], t.details(row))
+		lines = slices.Concat(lines, g.row(i), t.details(row))
 	}
 	harmless := harmlessText(t.harmless)
 	if shown < t.Len() {
 		lines = append(lines, t.sentence(t.aboutRest(slices.Concat(t.rows[shown:], t.harmless)))...)
 		harmless = ""
 	}
-	if hasTotal {
-		lines = append(lines, laidOut[shown+1]...)
+	for i := shown; i < len(g.names.cells); i++ {
+		lines = append(lines, g.row(i)...)
 	}
-	return slices.Concat(lines, t.sentence(legend(grid, t.rows[:shown])), t.sentence(harmless))
+	return append(lines, t.sentence(harmless)...)
 }
 
-// cells returns the header, the first rows, and perhaps the totals.
-func (t Table) cells(shown int, hasTotal bool) [][]string {
-	var header, totals []string
-	rows := make([][]string, shown)
-	for _, c := range t.columns() {
-		header = append(header, c.header)
-		totals = append(totals, c.total)
-		for i, row := range t.rows[:shown] {
-			rows[i] = append(rows[i], text.Quote(c.cell(row)))
+// grid has the first rows, and then the lines of the total.
+func (t Table) grid(shown int) grid {
+	cells := func(cellOf func(*status.DamageRow) string) (cells []string) {
+		for _, row := range t.rows[:shown] {
+			cells = append(cells, text.Quote(cellOf(row)))
+		}
+		return cells
+	}
+	names := column{header: "partition", cells: slices.Clone(t.names[:shown])}
+	if slices.ContainsFunc(t.rows, func(row *status.DamageRow) bool { return row.Partition == nil }) {
+		names.header = "where"
+	}
+	figures := t.figures()
+	columns := []column{{header: "damage", cells: cells(damageCell), isExpendable: figures != nil}}
+	if t.ShowsCuts {
+		columns = append(columns, column{above: "cut at", header: "segment:byte", cells: cells(cutCell), isExpendable: true})
+	}
+	var hasPlus bool
+	for _, f := range figures {
+		total, plus := totalCells(f.total)
+		hasPlus = hasPlus || plus != ""
+		columns = append(columns, column{above: f.above, header: f.header, cells: append(cells(f.cellOf), total, plus), isFigure: true})
+	}
+	if !t.IsRepaired {
+		columns = append(columns, column{header: "until repaired", cells: cells(effectCell)})
+	}
+	columns = append(columns, column{header: "needs", cells: cells(needsCell)})
+	if t.needsTotal(shown) {
+		names.cells = append(names.cells, "total")
+		if hasPlus {
+			names.cells = append(names.cells, "plus")
 		}
 	}
-	grid := slices.Concat([][]string{header}, rows)
-	if hasTotal {
-		grid = append(grid, totals)
+	for i, c := range columns { // only the figures have cells in the lines of the total
+		columns[i].cells = append(c.cells, "", "")[:len(names.cells)]
 	}
-	return grid
+	return newGrid(names, columns, t.Width)
 }
 
-type column struct {
-	header, total string
-	cell          func(*status.DamageRow) string
+// figure describes a column of numbers.
+type figure struct {
+	above, header string
+	cellOf        func(*status.DamageRow) string
+	total         status.Total
 }
 
-func (t Table) columns() []column {
+// figures returns nil if all numbers are 0.
+func (t Table) figures() []figure {
+	const missing = "records missing"
 	ifStarted, afterRepair := t.rows.Totals()
-	isOutsidePartitions := func(row *status.DamageRow) bool { return row.Partition == nil }
-	columns := []column{{"partition", "total", t.placeCell}, {"damage", "", damageCell}}
-	if slices.ContainsFunc(t.rows, isOutsidePartitions) {
-		columns[0].header = "where"
-	}
-	if t.ShowsCuts && slices.ContainsFunc(t.rows, func(row *status.DamageRow) bool { return row.Cut != nil }) {
-		columns = append(columns, column{"cut at", "", cutCell})
-	}
-	isOpen := func(row *status.DamageRow) bool { return row.CostsRecords() && isUndecided(row.AfterRepair) }
-	after := column{"after the repair", totalCell(afterRepair, slices.ContainsFunc(t.rows, isOpen)), afterRepairCell}
-	if t.IsRepaired {
-		after.cell = func(row *status.DamageRow) string { return impactText(row.AfterRepair) }
-		return append(columns, after)
-	}
-	columns = append(columns, column{"if you start now", totalCell(ifStarted, false), ifStartedCell})
 	isPlanned := func(row *status.DamageRow) bool { return row.AfterRepair.Outcome != impact.Unknown }
-	if slices.ContainsFunc(t.rows.NeedingRepair(), isPlanned) {
-		columns = append(columns, after)
+	switch {
+	case afterRepair == status.Total{} && (t.IsRepaired || ifStarted == status.Total{}):
+		return nil
+	case t.IsRepaired:
+		return []figure{{"", missing, ifRepairedCell, afterRepair}}
+	case !slices.ContainsFunc(t.rows.NeedingRepair(), isPlanned):
+		return []figure{{missing, "if started", ifStartedCell, ifStarted}}
 	}
-	return columns
+	return []figure{{missing, "if started", ifStartedCell, ifStarted}, {missing, "if repaired", ifRepairedCell, afterRepair}}
 }
 
-func isUndecided(after impact.Impact) bool { return !after.CostsRecords() && !after.IsHarmless() }
-
-func (t Table) placeCell(row *status.DamageRow) string {
-	const longestName = 30
-	if t.Width == 0 || t.All {
-		return row.Place()
+// needsTotal reports whether a total would say more than the rows that are shown.
+func (t Table) needsTotal(shown int) bool {
+	hasCount := func(row *status.DamageRow) bool {
+		ifStarted, afterRepair := row.Figures()
+		isCount := func(f status.Figure) bool { return !f.IsZero() && !f.IsUnknown }
+		return isCount(afterRepair) || isCount(ifStarted) && !t.IsRepaired
 	}
-	return text.Shorten(ui.ShortDirName(row.Place()), min(longestName, t.Width/3))
-}
-
-func cutCell(row *status.DamageRow) string {
-	if row.Cut == nil {
-		return "-"
-	}
-	return text.Int(row.Cut.BaseOffset) + ":" + text.Int(row.Cut.Position)
+	return len(t.rows.Where(hasCount)) > 1 || slices.ContainsFunc(t.rows[shown:], hasCount)
 }
 
 func (t Table) details(row *status.DamageRow) (lines []string) {
@@ -209,28 +222,6 @@ func restText(rest status.Damage) string {
 	default:
 		return more + ", " + text.Number(losing) + " of them with a loss"
 	}
-}
-
-// legend explains the marks that some rows have.
-func legend(grid [][]string, shown status.Damage) string {
-	var parts []string
-	if slices.Contains(grid[0], "cut at") {
-		parts = append(parts, "cut at: segment and byte")
-	}
-	isMarked := func(cell string) bool { return strings.Contains(cell, unknownEnd) }
-	if slices.ContainsFunc(grid, func(cells []string) bool { return slices.ContainsFunc(cells[1:], isMarked) }) {
-		parts = append(parts, unknownEnd+" perhaps more")
-	}
-	if slices.ContainsFunc(shown, hasFurtherFaults) {
-		parts = append(parts, "+N: further faults")
-	}
-	if slices.ContainsFunc(shown, func(row *status.DamageRow) bool { return row.AfterRepair.Outcome == impact.AwaitsOthers }) {
-		parts = append(parts, outcomeTexts[impact.AwaitsOthers]+": depends on other brokers")
-	}
-	if parts == nil {
-		return ""
-	}
-	return "(" + strings.Join(parts, "; ") + ")"
 }
 
 func harmlessText(harmless status.Damage) string {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/status"
 )
@@ -19,8 +18,8 @@ var (
 	about   = facts.Bounds{MayBeFewer: true, MayBeMore: true}
 )
 
-func records(outcome impact.Outcome, count int64, bounds facts.Bounds, at ...offsets.Span) impact.Impact {
-	return impact.Of(outcome, facts.RecordCount{Records: count, Bounds: bounds}, at)
+func records(outcome impact.Outcome, count int64, bounds facts.Bounds) impact.Impact {
+	return impact.Of(outcome, facts.RecordCount{Records: count, Bounds: bounds}, nil)
 }
 
 func only(outcome impact.Outcome) impact.Impact { return impact.Impact{Outcome: outcome} }
@@ -30,26 +29,33 @@ func rowOf(partition string, code finding.Code, ifStarted, afterRepair impact.Im
 }
 
 func TestEachFigureShowsItsBounds(t *testing.T) {
-	hole, end := offsets.Span{First: 4, Last: 6}, offsets.Span{First: 9, Last: -1}
-	blocking := records(impact.Unreadable, 3, facts.Bounds{}, hole)
-	blocking.BlocksConsumers = true
-	for want, i := range map[string]impact.Impact{
-		"loses 3 records":         records(impact.Loses, 3, facts.Bounds{}, hole),
-		"loses up to 3 records":   records(impact.Loses, 3, upTo, hole),
-		"loses 3 records*":        records(impact.Loses, 3, atLeast, hole),
-		"loses offsets 4-6*":      records(impact.Loses, 3, about, hole),
-		"loses offset 4*":         records(impact.Loses, 1, about, offsets.Span{First: 4, Last: 4}),
-		"may lose ~3 records*":    records(impact.MayLose, 3, about, hole, end),
-		"may lose offsets 9+":     records(impact.CutsEnd, 0, atLeast, end),
-		"loses records":           records(impact.Loses, 0, atLeast),
-		"discards 3 records":      records(impact.Discards, 3, facts.Bounds{}),
-		"consumers miss 1 record": records(impact.Unreadable, 1, facts.Bounds{}),
-		"consumers stop at 4":     blocking,
-		"lookups may fail":        only(impact.Misleads),
-		"of-a-later-release":      only("of-a-later-release"),
+	for _, c := range []struct {
+		ifStarted impact.Impact
+		want      string
+	}{
+		{only(impact.Fixed), "0"},
+		{records(impact.Loses, 1412, facts.Bounds{}), "1,412"},
+		{records(impact.Unreadable, 412, facts.Bounds{}), "412"},
+		{records(impact.Loses, 412, upTo), "up to 412"},
+		{records(impact.Loses, 412, atLeast), "412+"},
+		{records(impact.Loses, 412, about), "about 412"},
+		{records(impact.Loses, 0, atLeast), "some"},
+		{records(impact.MayLose, 412, facts.Bounds{}), "maybe 412"},
+		{records(impact.MayLose, 412, upTo), "maybe 412"},
+		{records(impact.MayLose, 412, about), "maybe 412+"},
+		{records(impact.CutsEnd, 0, atLeast), "maybe some"},
+		{only(impact.Unknown), "not known yet"},
 	} {
-		if got := impactText(i); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := ifStartedCell(rowOf("a-0", finding.LogTornTail, c.ifStarted, only(impact.Fixed))); got != c.want {
+			t.Errorf("%+v: got %q, want %q", c.ifStarted, got, c.want)
+		}
+	}
+}
+
+func TestEveryEffectHasWords(t *testing.T) {
+	for kind := status.NoEffect + 1; kind <= status.FixedAtStartup; kind++ {
+		if effectTexts[kind] == "" {
+			t.Errorf("the effect %d has no words", kind)
 		}
 	}
 }
@@ -65,24 +71,25 @@ func TestEveryCodeHasAShortName(t *testing.T) {
 }
 
 func TestATotalSeparatesCertainLossesFromPossibleOnes(t *testing.T) {
-	three, unknown := status.Figure{RecordCount: facts.RecordCount{Records: 3}}, status.Figure{RecordCount: facts.RecordCount{Bounds: atLeast}}
+	three := status.Figure{RecordCount: facts.RecordCount{Records: 3}}
+	maybeSome := status.Figure{RecordCount: facts.RecordCount{Bounds: atLeast}, IsPossible: true}
+	maybeFive := status.Figure{RecordCount: facts.RecordCount{Records: 5}, IsPossible: true}
 	for _, c := range []struct {
-		total  status.Total
-		isOpen bool
-		want   string
+		column      status.Total
+		total, plus string
 	}{
-		{status.Total{}, false, "nothing is lost"},
-		{status.Total{}, true, "not known yet"},
-		{status.Total{Certain: three}, false, "3 records"},
-		{status.Total{Certain: three}, true, "3 records*"},
-		{status.Total{Certain: three, Possible: unknown}, false, "3 records*"},
-		{status.Total{Possible: three}, false, "3 records at risk"},
-		{status.Total{Certain: unknown, Possible: three}, false, "3 records* at risk"},
-		{status.Total{Certain: three, Possible: three}, false, "3 records, and 3 records at risk"},
-		{status.Total{Possible: unknown}, false, "an unknown number"},
+		{status.Total{}, "0", ""},
+		{status.Total{IsOpen: true}, "not known yet", ""},
+		{status.Total{Possible: maybeFive, IsOpen: true}, "not known yet", ""},
+		{status.Total{Certain: three}, "3", ""},
+		{status.Total{Certain: three, IsOpen: true}, "3+", ""},
+		{status.Total{Possible: maybeFive}, "maybe 5", ""},
+		{status.Total{Certain: three, Possible: maybeFive}, "3", "maybe 5"},
+		{status.Total{Certain: three, Possible: maybeSome}, "3", "maybe some"},
+		{status.Total{Certain: three, Possible: maybeSome, IsOpen: true}, "3+", ""},
 	} {
-		if got := totalCell(c.total, c.isOpen); got != c.want {
-			t.Errorf("%+v, open: %t: got %q, want %q", c.total, c.isOpen, got, c.want)
+		if total, plus := totalCells(c.column); total != c.total || plus != c.plus {
+			t.Errorf("%+v: got %q plus %q, want %q plus %q", c.column, total, plus, c.total, c.plus)
 		}
 	}
 }
@@ -102,24 +109,24 @@ func TestCutRowsAreCountedAndStayInTheTotal(t *testing.T) {
 	}
 	damage[0].FurtherFaults = 1
 	table := New(damage, Options{Width: 80})
-	want := `  partition  damage             if you start now     after the repair
-  a-0        wrong checksum +1  loses 182 records    nothing is lost
-  b-0        torn end           loses 4 records      the same
-  c-0        torn end           loses 4 records      the same
-  d-0        wrong .index       data may be skipped  fixed
-  total                         190 records          8 records
-  (+N: further faults)
+	want := `                               records missing
+  partition  damage        if started  if repaired  until repaired
+  a-0        2 faults             182            0
+  b-0        torn end               4            4
+  c-0        torn end               4            4
+  d-0        wrong .index           0            0  data may be skipped
+  total                           190            8
   The broker deals with e-0 by itself, without a loss.
   The repair prevents the reuse of lost offsets in b-0, but not in c-0.`
 	if diff := cmp.Diff(want, strings.Join(append(table.Lines(table.Len()), table.ReuseNote()...), "\n")); diff != "" {
 		t.Error(diff)
 	}
-	want = `  partition  damage             if you start now   after the repair
-  a-0        wrong checksum +1  loses 182 records  nothing is lost
-  b-0        torn end           loses 4 records    the same
+	want = `                           records missing
+  partition  damage    if started  if repaired
+  a-0        2 faults         182            0
+  b-0        torn end           4            4
   and 3 more, 1 of them with a loss: c-0
-  total                         190 records        8 records
-  (+N: further faults)`
+  total                       190            8`
 	lines, shown := table.Fitted(6)
 	if diff := cmp.Diff(want, strings.Join(lines, "\n")); diff != "" || shown != 2 {
 		t.Errorf("%d rows: %s", shown, diff)
