@@ -43,12 +43,16 @@ const (
 	ownerMayWrite fs.FileMode = 0o200
 )
 
-// userOtherThan names the users who have a permission that the user with this id lacks. It returns "" for the owner
-// and for root, whom another user wouldn't help.
+// userOtherThan names the users who have a permission that the user with this id lacks. It returns "" for the owner,
+// whom another user wouldn't help.
 func (a Access) userOtherThan(uid int, ownerPermission fs.FileMode) string {
 	switch {
-	case !a.Known || uid == 0 || int(a.UID) == uid:
+	case !a.Known || int(a.UID) == uid:
 		return ""
+	case uid == 0 && a.Mode&ownerPermission == 0:
+		return ""
+	case uid == 0: // NFS usually gives root the permissions of nobody
+		return fmt.Sprintf("user %d, who owns it, because root may have no privileges on a share", a.UID)
 	case a.UID == 0 || a.Mode&ownerPermission == 0:
 		return "root"
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
@@ -109,7 +110,11 @@ func (e *Editor) changeDir(dir string, change func(dirHandle) error) error {
 		return refuse(dir, "it is in none of the locked log directories")
 	}
 	return withDir(dir, func(r dirHandle) error {
-		if err := change(r); err != nil {
+		err := change(r)
+		if errors.Is(err, syscall.EACCES) && !errors.Is(err, ErrRefused) {
+			return e.fsys.WithUserToWriteAs(dir, err)
+		}
+		if err != nil {
 			return err
 		}
 		return e.sync(dir, r.Sync)

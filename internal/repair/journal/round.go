@@ -52,6 +52,10 @@ func (j *Journal) lacksTemp(s step) bool {
 	if s.OnlyOwnersOrModes || len(s.newTree()) == 0 {
 		return false
 	}
+	// After a kill during the rename, the client of an SMB share may still have the temporary name in its cache.
+	if isLink := s.newTree()[0].Target != ""; !isLink && !logdir.VersionOf(j.tempPath(s)).Exists() {
+		return true
+	}
 	temp, err := j.scan(s.tempLocation())
 	return err != nil || !sameFiles(temp, s.After)
 }
