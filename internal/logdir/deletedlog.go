@@ -15,19 +15,20 @@ import (
 // and the file system frees it when the broker closes it.
 type DeletedLog struct {
 	brokerlock.OpenFile
-	// File identifies the file, and has its size at the time of the listing.
+	// File identifies the file, and has its size at the time of the listing. It is nil if the share no longer describes it.
 	File fs.FileInfo
 	// Place is the path at which the broker would load the log: its last directory, and the name that it had before
 	// anybody renamed it. For example, logrotate calls a log NAME.log.1 before it compresses and deletes it.
 	Place string
-
-	baseOffset int64
+	// BaseOffset is the offset in the name of the Place.
+	BaseOffset int64
 }
 
 // asDeletedLog reports whether a deleted file is a log that the broker still needs.
 func asDeletedLog(file brokerlock.OpenFile) (log DeletedLog, ok bool) {
 	info, err := os.Stat(file.Descriptor)
-	if err != nil || !info.Mode().IsRegular() || IsDiscardedByBroker(file.Path) {
+	mayBeLog := err == nil && info.Mode().IsRegular() || err != nil && hasSamePath(file)
+	if !mayBeLog || IsDiscardedByBroker(file.Path) {
 		return log, false
 	}
 	baseOffset, ok := baseOffsetInName(filepath.Base(file.Path))
@@ -35,7 +36,7 @@ func asDeletedLog(file brokerlock.OpenFile) (log DeletedLog, ok bool) {
 		baseOffset, ok = baseOffsetInContent(file)
 	}
 	place := filepath.Join(filepath.Dir(file.Path), FileName(baseOffset, KindLog))
-	return DeletedLog{OpenFile: file, File: info, Place: place, baseOffset: baseOffset}, ok
+	return DeletedLog{OpenFile: file, File: info, Place: place, BaseOffset: baseOffset}, ok
 }
 
 // IsDiscardedByBroker reports whether a path shows that the broker doesn't serve a log. A broker gives the log or its
@@ -76,20 +77,31 @@ func baseOffsetInContent(file brokerlock.OpenFile) (baseOffset int64, ok bool) {
 	return head.FirstOffset()
 }
 
+// hasSamePath reports whether a descriptor is still open, and shows the same path. It doesn't ask the file system.
+func hasSamePath(file brokerlock.OpenFile) bool {
+	now, err := file.Again()
+	return err == nil && now.Path == file.Path
+}
+
 // IsOpen reports whether the broker still has the log open.
 func (l DeletedLog) IsOpen() bool {
-	now, err := os.Stat(l.Descriptor)
-	return err == nil && os.SameFile(now, l.File)
+	if now, err := os.Stat(l.Descriptor); err == nil && l.File != nil {
+		return os.SameFile(now, l.File)
+	}
+	return hasSamePath(l.OpenFile)
 }
+
+// isSameAs reports whether two descriptors are known to have the same file.
+func (l DeletedLog) isSameAs(other DeletedLog) bool { return os.SameFile(l.File, other.File) }
 
 // isBackInPlace reports whether the file itself was put back from a hard link. Linux still shows it as deleted.
 func (l DeletedLog) isBackInPlace() bool {
-	inPlace, err := os.Stat(l.Process.Reach(l.Place))
+	inPlace, err := statByOpening(l.Process.Reach(l.Place))
 	return err == nil && os.SameFile(inPlace, l.File)
 }
 
 // MayHaveCopy reports whether a file of the same size is in the log's place.
 func (l DeletedLog) MayHaveCopy() bool {
-	inPlace, err := os.Stat(l.Process.Reach(l.Place))
-	return err == nil && inPlace.Size() == l.File.Size()
+	inPlace, err := statByOpening(l.Process.Reach(l.Place))
+	return err == nil && l.File != nil && inPlace.Size() == l.File.Size()
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/clock"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // This file has what a run needs to watch a broker replace or append to its files.
@@ -51,7 +52,7 @@ func statByOpening(path string) (fs.FileInfo, error) {
 	if err != nil || !info.Mode().IsRegular() && !info.IsDir() { // opening a pipe would wait for a writer
 		return info, err
 	}
-	f, err := os.Open(path)
+	f, err := readonly.OpenUnpolled(path)
 	if os.IsPermission(err) {
 		return info, nil
 	}

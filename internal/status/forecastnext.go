@@ -73,7 +73,7 @@ func (f *Forecast) beforeStart() advice.Step {
 	if f.needsNewerRelease || f.diskFails { // the release in --kafka-version or the disk can't read the logs, and Next already says so
 		return f.Next
 	}
-	if f.waitsForUnread() {
+	if f.waitsForUnread() && !f.savesDeletedLog {
 		return advice.Step{
 			Why:         notYet + "kafsck couldn't read all files, so it is unknown whether startup would lose records",
 			Instruction: "fix the errors shown above, and run this command again",

@@ -127,7 +127,7 @@ func (p Process) oldestAndNewestDescriptors() (numbers []int) {
 // holdsDisplacedLock reports whether the process holds a displaced lock of a log dir at this moment.
 func (p *lockingProcess) holdsDisplacedLock(logDir string) bool {
 	return slices.ContainsFunc(p.lockFiles(), func(earlier OpenFile) bool {
-		file, err := p.OpenFile(earlier.number())
+		file, err := earlier.Again()
 		if err != nil {
 			return false
 		}

@@ -37,6 +37,12 @@ func (p Process) path(names ...string) string {
 // Reach returns the path by which this program reaches a file that the process sees at another, as in a container.
 func (p Process) Reach(path string) string { return p.path("root", path) }
 
+// IsChrooted reports whether the paths of the process's open files begin above its root, so that Reach doesn't work for them.
+func (p Process) IsChrooted() bool {
+	root, err := os.Readlink(p.path("root"))
+	return err == nil && root != "/"
+}
+
 // HasExited reports whether a process whose files were visible has ended, even if its parent hasn't noticed yet.
 func (p Process) HasExited() bool {
 	_, err := os.Readlink(p.path("root"))
@@ -102,6 +108,9 @@ func (p Process) OpenFile(number string) (OpenFile, error) {
 	}
 	return file, nil
 }
+
+// Again describes the file that has the same descriptor now.
+func (f OpenFile) Again() (OpenFile, error) { return f.Process.OpenFile(f.number()) }
 
 // isLock reports whether the file may be the lock of a log dir. Under any other name than .lock, it must be locked to count.
 func (f OpenFile) isLock() bool {

@@ -39,6 +39,8 @@ type Observer interface {
 	// MayStop means that all copies are up to date, so that the operator should stop the broker now. It is called again if
 	// there are new copies, and after a failure has been overcome.
 	MayStop(*Result)
+	// NeedsConsumer takes the place of MayStop, and revokes it, if some logs are unreadable.
+	NeedsConsumer(*Result)
 	// MustWait revokes MayStop after a failure. If the broker has exited, only this program still has the logs.
 	MustWait(brokerHasExited bool)
 }
@@ -63,9 +65,9 @@ func (r *rescue) apply(ctx context.Context, output string, observer Observer) (*
 	case errors.Is(err, place.ErrBusy):
 		return nil, errOfBusyOutput(output)
 	case err != nil:
-		return nil, fmt.Errorf("%w. Nothing was saved yet. %s", r.withLimitHint(err), keepRunning)
+		return nil, fmt.Errorf("%w. Nothing was saved yet. %s. %s", r.withLimitHint(err), keepRunning, useConsumer)
 	case len(r.logs) == 0:
-		return r.withoutDeletedLogs(true /* applied */), nil
+		return r.withoutDeletedLogs(true /* applied */), errOfUnreadable(r.unreadable)
 	}
 	run := &rounds{rescue: r, observer: observer}
 	for number := 0; ; number++ {
@@ -106,7 +108,7 @@ func (r *rescue) withLimitHint(err error) error {
 }
 
 func (r *rescue) result() *Result {
-	result := &Result{PID: r.broker.PID, Applied: true, Logs: slices.Clone(r.finished)}
+	result := &Result{PID: r.broker.PID, Applied: true, Logs: slices.Clone(r.finished), Unreadable: slices.Clone(r.unreadable)}
 	for _, log := range r.logs {
 		if log.failure == nil && log.Copy != "" {
 			result.Logs = append(result.Logs, log.Log)
@@ -125,6 +127,7 @@ type instruction int
 const (
 	nothingYet instruction = iota
 	stopBroker
+	copyWithConsumer
 	keepBrokerRunning
 	keepRescueRunning
 )
@@ -135,6 +138,8 @@ type rounds struct {
 	observer  Observer
 	told      instruction
 	hasExited bool
+	// toldUnreadable is how many of the unreadable logs the operator knows.
+	toldUnreadable int
 	// scanFailure is the reason why the last listing may have missed deleted logs, or nil.
 	scanFailure error
 }
@@ -153,7 +158,7 @@ func (r *rounds) round(ctx context.Context, number int) (isOver bool, err error)
 		r.scan()
 	}
 	var closed []*followedLog
-	for _, log := range r.logs {
+	for _, log := range slices.Clone(r.logs) { // follow may drop a log
 		switch hasCaughtUp := r.follow(ctx, log, isThorough); {
 		case hasCaughtUp && log.idleRounds > 0:
 			closed = append(closed, log)
@@ -176,7 +181,7 @@ func (r *rounds) round(ctx context.Context, number int) (isOver bool, err error)
 
 // scan finds the logs that were deleted since the last listing.
 func (r *rounds) scan() {
-	open, err := logdir.ListOpenLogs(r.broker)
+	open, err := r.open.Relist()
 	if err == nil {
 		r.open = open
 		err = r.openDeleted()
@@ -212,7 +217,9 @@ func (r *rounds) follow(ctx context.Context, log *followedLog, isThorough bool) 
 		log.wasPlaceInUse = true
 	}
 	if err != nil {
-		r.setFailure(log, err)
+		if !r.dropIfGone(log) {
+			r.setFailure(log, err)
+		}
 		return false
 	}
 	if !log.isReported {
@@ -313,13 +320,21 @@ func (r *rounds) instruct(hasNewCopies bool) (isOver bool, err error) {
 	case hasFailed && r.hasExited:
 		r.tell(keepRescueRunning)
 	case hasFailed && r.told == nothingYet:
-		return true, fmt.Errorf("%s couldn't be saved. Don't stop the broker. Remove the cause or name another disk with --keep-in, and run this command again",
-			text.Count(len(failed), "deleted log"))
+		return true, fmt.Errorf("%s couldn't be saved. Don't stop the broker. Remove the cause or name another disk with --keep-in, and run this command again. %s",
+			text.Count(len(failed), "deleted log"), useConsumer)
 	case hasFailed: // the broker may be shutting down already, so the other logs must still be followed
 		r.tell(keepBrokerRunning)
 	case r.hasExited:
 		return len(r.logs) == 0, nil
 	case isBehind: // a copy has just been moved to the output directory
+	case len(r.unreadable) > 0 && len(r.logs)+len(r.finished) == 0:
+		return true, errOfUnreadable(r.unreadable)
+	case len(r.unreadable) > 0:
+		if r.told != copyWithConsumer || r.toldUnreadable < len(r.unreadable) {
+			r.told = copyWithConsumer
+			r.toldUnreadable = len(r.unreadable)
+			r.observer.NeedsConsumer(r.result())
+		}
 	case hasNewCopies || r.told != stopBroker:
 		r.told = stopBroker
 		r.observer.MayStop(r.result())

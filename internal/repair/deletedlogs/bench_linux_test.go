@@ -15,10 +15,11 @@ import (
 // stopper stops the broker as soon as the rescue allows it.
 type stopper struct{ stop func() }
 
-func (stopper) Copied(Log)        {}
-func (stopper) Failed(Log, error) {}
-func (s stopper) MayStop(*Result) { s.stop() }
-func (stopper) MustWait(bool)     {}
+func (stopper) Copied(Log)            {}
+func (stopper) Failed(Log, error)     {}
+func (s stopper) MayStop(*Result)     { s.stop() }
+func (stopper) NeedsConsumer(*Result) {}
+func (stopper) MustWait(bool)         {}
 
 // BenchmarkRescue compares the rescue of 1,000 logs of 100 kB, up to its end, with cp -r and a sync of the same logs.
 func BenchmarkRescue(b *testing.B) {

@@ -18,6 +18,7 @@ import (
 
 const (
 	keepRunning = "Keep the broker running, because it may have the last copy of deleted logs"
+	useConsumer = "If the rescue can't succeed, copy the records to another place with a consumer"
 	nameProcess = "Run kafsck where it can see the broker's process, for example in the same container, and name that process with --pid"
 )
 
@@ -87,7 +88,8 @@ func holderOf(logDirs []string) (broker brokerlock.Process, err error) {
 	case isHeld:
 		return broker, fmt.Errorf("a broker is using %s, but its process is in another container or on another machine. %s. %s", logDirs[0], keepRunning, nameProcess)
 	}
-	return broker, fmt.Errorf("no broker seems to use %s. If the broker is running, don't stop it, because its .lock may have been deleted too. %s. "+
+	return broker, fmt.Errorf("no broker seems to use %s. If the broker is running, don't stop it, because its .lock may have been deleted too, "+
+		"or may only show on its own machine. %s. "+
 		"If the broker has stopped, there is nothing to rescue from it, so run kafsck status", logDirs[0], nameProcess)
 }
 

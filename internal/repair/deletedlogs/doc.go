@@ -9,6 +9,9 @@
 // It is the only write that doesn't take the broker's lock, so it only creates files and appends to them. The one
 // exception is an .index that must go so that startup rebuilds the segment's indexes; see indexes.go.
 //
+// On a share, a deleted log may be unreadable. The rescue then fails, and never tells the operator to stop the broker
+// before a consumer has copied those records; see unreadable.go.
+//
 // # Terms
 //
 // The source is the deleted file that the broker has open.

@@ -30,6 +30,8 @@ type followedLog struct {
 
 	// idleRounds counts the rounds since the broker has closed the log. It is 0 until then.
 	idleRounds int
+	// wasNewest means that the log was the newest of its partition when the rescue found it, so that it may grow.
+	wasNewest bool
 	// hasDiverged means that an earlier copy was given up, because the source didn't continue it.
 	hasDiverged bool
 	// wasPlaceInUse means that the broker has been seen to use another file in the log's place, which is then the newer one.
@@ -40,8 +42,10 @@ type followedLog struct {
 	failure error
 }
 
-func (log *followedLog) nameInLogDir() string {
-	return filepath.Join(filepath.Base(filepath.Dir(log.source.Place)), filepath.Base(log.source.Place))
+func (log *followedLog) nameInLogDir() string { return nameInLogDir(log.source.Place) }
+
+func nameInLogDir(logPlace string) string {
+	return filepath.Join(filepath.Base(filepath.Dir(logPlace)), filepath.Base(logPlace))
 }
 
 // useCopy makes a file the copy. An earlier copy stays on its disk as it is.
@@ -100,6 +104,8 @@ func (r *rescue) catchUp(ctx context.Context, log *followedLog) (err error) {
 		err = r.extend(ctx, log)
 		switch {
 		case err == nil || ctx.Err() != nil:
+			return err
+		case logdir.IsGone(log.source.errorAt(log.Size)): // another place for the copy wouldn't help
 			return err
 		case errors.Is(err, errDiverged):
 			log.hasDiverged = true

@@ -2,9 +2,7 @@ package deletedlogs
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -41,6 +39,9 @@ type rescue struct {
 	byDescriptor map[string]*followedLog
 	// finished are the logs that the broker closed some time ago, and whose files are no longer open.
 	finished []Log
+	// unreadable are the logs that only a consumer can save. outOfReach also has those that were saved in time.
+	unreadable []UnreadableLog
+	outOfReach map[openLog]bool
 	// hasKeptIndexes means that the output directory has indexes that were removed.
 	hasKeptIndexes bool
 
@@ -55,6 +56,7 @@ func newRescue(o Options) (*rescue, error) {
 		room:         newRoom(),
 		write:        (*place.GrowingFile).AppendAt,
 		byDescriptor: make(map[string]*followedLog),
+		outOfReach:   make(map[openLog]bool),
 		copying:      make([]byte, bufferSize),
 		comparing:    make([]byte, bufferSize),
 	}
@@ -78,12 +80,12 @@ func Plan(ctx context.Context, o Options) (*Result, error) {
 func (r *rescue) plan(ctx context.Context) (*Result, error) {
 	defer r.close()
 	if err := r.openDeleted(); err != nil {
-		return nil, fmt.Errorf("%w. %s", err, keepRunning)
+		return nil, fmt.Errorf("%w. %s. %s", err, keepRunning, useConsumer)
 	}
 	if len(r.logs) == 0 {
-		return r.withoutDeletedLogs(false /* applied */), nil
+		return r.withoutDeletedLogs(false /* applied */), errOfUnreadable(r.unreadable)
 	}
-	result := &Result{PID: r.broker.PID, Next: r.plannedStep()}
+	result := &Result{PID: r.broker.PID, Unreadable: r.unreadable, Next: r.plannedStep()}
 	for _, log := range r.logs {
 		var t target
 		t, log.Reason = r.examinePlace(ctx, log)
@@ -107,23 +109,26 @@ func (r *rescue) openDeleted() error {
 		r.openLogDir(path)
 	}
 	for _, deleted := range r.open.Deleted {
-		if known := r.byDescriptor[deleted.Descriptor]; known != nil && os.SameFile(known.source.File, deleted.File) {
+		known := r.byDescriptor[deleted.Descriptor]
+		isFollowed := known != nil && (deleted.File == nil || os.SameFile(known.source.File, deleted.File))
+		if isFollowed || r.outOfReach[keyOf(deleted)] {
 			continue
 		}
-		s, err := openSource(deleted)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
+		logDir := r.logDirFor(deleted.Place)
+		givenPlace := deleted.Place
+		if logDir != nil {
+			givenPlace = filepath.Join(logDir.Path, nameInLogDir(deleted.Place))
 		}
-		if err != nil {
+		switch s, err := openSource(deleted); {
+		case err == nil:
+			log := &followedLog{Log: Log{Place: givenPlace}, source: s, logDir: logDir, wasNewest: r.open.NextBaseOffset(deleted) < 0}
+			r.logs = append(r.logs, log)
+			r.byDescriptor[deleted.Descriptor] = log
+		case !logdir.IsGone(err):
 			return fmt.Errorf("the deleted log %s can't be opened: %w", deleted.Place, err)
+		case deleted.IsOpen():
+			r.addUnreadable(deleted, givenPlace, err)
 		}
-		log := &followedLog{source: s, logDir: r.logDirFor(deleted.Place)}
-		log.Place = deleted.Place
-		if log.logDir != nil {
-			log.Place = filepath.Join(log.logDir.Path, log.nameInLogDir())
-		}
-		r.logs = append(r.logs, log)
-		r.byDescriptor[deleted.Descriptor] = log
 	}
 	return nil
 }

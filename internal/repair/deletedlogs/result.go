@@ -32,6 +32,8 @@ type Result struct {
 	// PID is the broker's process id.
 	PID  int
 	Logs []Log
+	// Unreadable are further logs, which the rescue can't save.
+	Unreadable []UnreadableLog
 	// KeptIndexes is the directory with the .index files that were removed from beside the copies, or "".
 	KeptIndexes string
 	// Applied is false for a plan.
@@ -50,8 +52,14 @@ func (r *Result) Elsewhere() (count int) {
 	return count
 }
 
+// ErrOfUnreadable returns an error that says how to save the Unreadable logs, or nil if there are none.
+func (r *Result) ErrOfUnreadable() error { return errOfUnreadable(r.Unreadable) }
+
 // LeavesDamage reports whether the log dirs still need a repair afterwards.
 func (r *Result) LeavesDamage() bool {
+	if len(r.Unreadable) > 0 {
+		return true
+	}
 	if !r.Applied {
 		return len(r.Logs) > 0
 	}

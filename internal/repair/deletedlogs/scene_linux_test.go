@@ -269,6 +269,10 @@ func (s *scene) MayStop(r *Result) {
 	s.ready = r
 }
 
+func (s *scene) NeedsConsumer(r *Result) {
+	s.said = append(s.said, fmt.Sprint("consumer ", len(r.Unreadable)))
+}
+
 func (s *scene) MustWait(brokerHasExited bool) {
 	s.said = append(s.said, fmt.Sprint("wait ", brokerHasExited))
 }

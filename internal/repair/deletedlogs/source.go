@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"syscall"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -21,12 +23,21 @@ const (
 // source reads a deleted log while the broker writes it. Its own descriptor keeps the file alive if the broker exits.
 type source struct {
 	logdir.DeletedLog
-	file *os.File
+	file sourceFile
 }
 
-// openSource returns fs.ErrNotExist if the broker has closed the log since it was listed.
+// sourceFile is an os.File, unless a test makes it fail.
+type sourceFile interface {
+	io.ReaderAt
+	io.Seeker
+	io.Closer
+	Stat() (fs.FileInfo, error)
+}
+
+// openSource returns an error for which logdir.IsGone is true if the broker has closed the log since it was listed, or if
+// the share refuses it.
 func openSource(log logdir.DeletedLog) (*source, error) {
-	file, err := os.Open(log.Descriptor)
+	file, err := readonly.OpenUnpolled(log.Descriptor)
 	if err != nil {
 		return nil, err
 	}
@@ -34,6 +45,18 @@ func openSource(log logdir.DeletedLog) (*source, error) {
 		return nil, errors.Join(os.ErrNotExist, file.Close())
 	}
 	return &source{DeletedLog: log, file: file}, nil
+}
+
+// errorAt returns the error, if any, from looking at the file and reading at a position.
+func (s *source) errorAt(position int64) error {
+	_, err := s.file.Stat()
+	if err == nil {
+		_, err = s.file.ReadAt(make([]byte, 1), position)
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
 }
 
 // nextData returns the first position from which the file isn't a hole, or limit if that comes first.

@@ -2,6 +2,7 @@ package repairview
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"strings"
 
@@ -65,6 +66,7 @@ func (p Rescue) Plan(plan *deletedlogs.Result) {
 	for _, log := range plan.Logs {
 		p.log(log, "copy", "append")
 	}
+	p.ReportIfError(plan.ErrOfUnreadable())
 	p.summary(plan)
 }
 
@@ -134,6 +136,16 @@ func (p Rescue) MayStop(sofar *deletedlogs.Result) {
 	p.Step("2. ", after)
 }
 
+// NeedsConsumer implements deletedlogs.Observer.
+func (p Rescue) NeedsConsumer(sofar *deletedlogs.Result) {
+	if p.JSON() {
+		p.Object(rescueWaitJSON{Type: "rescue-wait"})
+	}
+	p.Flush()
+	p.Warn("%v. Leave this running, because it keeps the other copies up to date. Only shut the broker down once the consumer has finished",
+		sofar.ErrOfUnreadable())
+}
+
 // MustWait implements deletedlogs.Observer.
 func (p Rescue) MustWait(brokerHasExited bool) {
 	if p.JSON() {
@@ -163,6 +175,9 @@ func (p Rescue) Done(result *deletedlogs.Result) {
 		}
 		p.damagedLogs(result)
 	}
+	for _, log := range result.Unreadable {
+		p.ReportIfError(fmt.Errorf("%s wasn't saved, because kafsck couldn't read it (%w)", log.Place, log.Cause))
+	}
 	p.summary(result)
 }
 
@@ -181,7 +196,7 @@ func (p Rescue) summary(result *deletedlogs.Result) {
 		p.Object(summary)
 		return
 	}
-	if len(result.Logs) == 0 {
+	if len(result.Logs)+len(result.Unreadable) == 0 {
 		p.Fit("the broker (process %d) has no deleted log open, so there is nothing to rescue", result.PID)
 	}
 	p.Next(result.Next)
