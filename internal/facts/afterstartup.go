@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/topics"
 )
 
 // Removal is the part of a log that startup truncates, deletes, or leaves past the log end.
@@ -56,8 +57,12 @@ func (r *Replica) restOfSegment(baseOffset, from int64) offsets.Span {
 	return span
 }
 
-// StopsConsumers reports whether damaged bytes stay in the part of the log that the broker serves after startup.
+// StopsConsumers reports whether damaged bytes stay in the part of the log that the broker serves after startup. It is
+// false for the topics that only Kafka itself loads; see Load.
 func (r *Replica) StopsConsumers() bool {
+	if r.Name.IsMetadata() || topics.ForDirectory(r.Name.String()).HasCoordinator() {
+		return false
+	}
 	return slices.ContainsFunc(r.Findings, func(f *finding.Finding) bool {
 		staysInLog := f.Code.Class() == finding.BrokenBytes && r.logDamageOutlastsStartup(f)
 		return staysInLog && !f.Detail.BeforeLogStart && !r.isPastLogEnd(f)

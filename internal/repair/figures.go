@@ -15,6 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/repair/planned"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // Figures count the records of a partition that existed above its log start offset, and that consumers can't get.
@@ -27,6 +28,8 @@ type Figures struct {
 	Avoidable facts.RecordCount
 	// Cause is the problem that explains IfStarted best. It is nil if only the repair has found the loss.
 	Cause *Remedy
+	// Reach says up to which offset records may be missing.
+	Reach Reach
 }
 
 // FiguresOf returns the figures of the partitions in which some problems concern records. givenUp are the losses of the repair,
@@ -94,9 +97,12 @@ func (l *ledger) figures() Figures {
 	gone := l.countGone()
 	f := Figures{Partition: l.name, AfterRepair: l.afterRepair(gone)}
 	f.IfStarted = f.AfterRepair
+	f.Reach = l.reachOfGone(gone, f.AfterRepair)
 	for _, problem := range l.problems {
 		if problem.Finding.Detail.UnreadLog == "" {
-			f.include(problem, problem.lackedAfterStartup(gone))
+			lacked := problem.lackedAfterStartup(gone)
+			f.include(problem, lacked)
+			f.Reach.IfStarted = max(f.Reach.IfStarted, problem.reachOfStartup(lacked.Loss))
 		}
 	}
 	f.IfStarted.MayBeMore = f.IfStarted.MayBeMore || f.AfterRepair.MayBeMore
@@ -185,6 +191,8 @@ func (problem *Remedy) outcomeOfStartup(lacked survey.StartupLoss, afterRepair i
 		return impact.MayLose
 	case hasCertainLoss:
 		return impact.Loses
+	case problem.Replica.Load == topiclog.LoadsDamaged: // the coordinator gets the records, but perhaps with wrong values
+		return impact.MayLose
 	}
 	return impact.Unreadable
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/internal/triage/faults"
 )
 
@@ -40,9 +41,14 @@ type DamageRow struct {
 	LeftToStartup bool `json:"leftToStartup,omitempty"`
 	// Cut is present if startup truncates a log.
 	Cut *CutObject `json:"startupCuts,omitempty"`
+	// Coordinator says whether the coordinator of an internal topic loads the worst replica, if the broker starts now.
+	Coordinator topiclog.Load `json:"coordinator,omitempty"`
+	// Groups is present if a partition of __consumer_offsets may lack records.
+	Groups *GroupsAtRisk `json:"groupsAtRisk,omitempty"`
 
 	replicas  []*facts.Replica
 	avoidable facts.RecordCount // see repair.Figures
+	reach     *repair.Reach     // nil without such figures
 }
 
 // CutObject is the place at which startup truncates a log.
@@ -132,6 +138,7 @@ func damageOf(problems []*repair.Remedy, leftToStartup []repair.StartupRepair, f
 	}
 	for _, row := range b.rows {
 		row.FurtherFaults = max(0, row.countFaults()-1)
+		row.Coordinator = row.worstLoad()
 	}
 	slices.SortStableFunc(b.rows, CompareRows)
 	return b.rows
@@ -151,6 +158,7 @@ func (b *damageBuilder) addFigures(f repair.Figures) {
 	b.add(r, more)
 	row := b.rowAt[f.Partition]
 	row.avoidable = f.Avoidable
+	row.reach = &f.Reach
 	if row.IfStarted.Outcome == impact.StartupFails {
 		row.IfStarted = f.IfStarted.WithFailedStartup()
 	}
@@ -227,6 +235,10 @@ func (row *DamageRow) object(names Names) *DamageRow {
 	o := *row
 	o.replicas = nil
 	o.avoidable = facts.RecordCount{}
+	o.reach = nil
+	if names != Verbatim {
+		o.Groups = row.Groups.withoutNames()
+	}
 	o.Path = names.Path(row.Path)
 	if row.Partition != nil {
 		o.Partition = new(names.Partition(*row.Partition))

@@ -24,7 +24,12 @@ const (
 	FilesDiscarded            // the broker deletes them or sets them aside, which may be intended
 	IndexMisleads
 	RetriesMayDuplicate // because the broker has forgotten its producers
-	GroupsMayStop       // because their coordinator can't load the log
+	GroupsStop          // because their coordinator can't load the log
+	GroupsMayStop       // because it may fail, or only fails on some replicas
+	CommitsSkipped      // the group coordinator loads the log, but not the rest of a damaged segment
+	ProducersMayFail    // because the transaction coordinator may only load a part of the log
+	DamageIsLoaded      // a coordinator takes damaged records for valid
+	RestIsLoaded        // a coordinator loads the records that are left
 	FaultStays          // and nothing more is known about it
 	RecordsFetched      // the broker gets them from the leader by itself
 	FixedAtStartup
@@ -41,6 +46,8 @@ func (row *DamageRow) Effect() Effect {
 	switch i := row.IfStarted; {
 	case i.Outcome == impact.StartupFails:
 		return Effect{Kind: StartupFails}
+	case row.effectOnCoordinator() != NoEffect:
+		return Effect{Kind: row.effectOnCoordinator()}
 	case i.BlocksConsumers:
 		return Effect{Kind: ConsumersStop}
 	case i.Outcome == impact.Discards:

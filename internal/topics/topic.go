@@ -36,6 +36,11 @@ func (t Topic) String() string { return names[t] }
 // isFramed reports whether the topic's records have no keys, so that a header in the value gives the type and the version.
 func (t Topic) isFramed() bool { return t == ClusterMetadata || t == RemoteLogMetadata }
 
+// HasCoordinator reports whether a coordinator loads the topic from the broker's own log, and no consumer needs to read it.
+func (t Topic) HasCoordinator() bool {
+	return t == ConsumerOffsets || t == TransactionState || t == ShareGroupState
+}
+
 // EffectOfDamage says what a broker does at a record that it can't decode.
 func (t Topic) EffectOfDamage() string {
 	switch t {

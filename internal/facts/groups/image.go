@@ -28,6 +28,8 @@ type image struct {
 	pending map[int64][]pendingOffset
 	// unfinished are the offset commits whose transactions were still open at the end of their partition.
 	unfinished []pendingOffset
+	// aborted has the partitions with a commit in an aborted transaction. It is nil unless the caller needs them.
+	aborted map[groupPartition]bool
 	// topicNames are the names of topic ids, as far as the records contain them.
 	topicNames map[statefile.UUID]string
 	// historyOf is the group whose commits are collected in history, or "" for none.
@@ -52,6 +54,11 @@ type pendingOffset struct {
 type partition struct {
 	topic  string
 	number int32
+}
+
+type groupPartition struct {
+	group string
+	partition
 }
 
 // state is a group during the replay. The embedded Group is the result for the caller, whose lists of members and
@@ -176,7 +183,11 @@ func (im *image) noteLaterCommit(r *topiclog.Record) {
 	if im.laterCommits[name] == nil {
 		im.laterCommits[name] = map[partition]bool{}
 	}
-	im.laterCommits[name][partition{r.Key.Get("topic").Text(), int32(r.Key.Get("partition").Int)}] = true
+	im.laterCommits[name][committedPartition(r.Decoded)] = true
+}
+
+func committedPartition(commit *topics.Decoded) partition {
+	return partition{commit.Key.Get("topic").Text(), int32(commit.Key.Get("partition").Int)}
 }
 
 // endLog ends the records of one partition: markers in other partitions don't
@@ -230,6 +241,7 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 	pending := im.pending[b.ProducerID]
 	delete(im.pending, b.ProducerID)
 	if c.Type != recordbatch.ControlCommit {
+		im.noteAborted(pending)
 		return
 	}
 	for _, p := range pending {
@@ -239,6 +251,15 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 		if old := im.offsets[offsetKey{s, key}]; old == nil || p.RecordOffset > old.RecordOffset {
 			im.setOffset(p.group, &p.Offset)
 		}
+	}
+}
+
+func (im *image) noteAborted(commits []pendingOffset) {
+	if im.aborted == nil {
+		return
+	}
+	for _, p := range commits {
+		im.aborted[groupPartition{p.group, partition{p.Topic, p.Partition}}] = true
 	}
 }
 

@@ -95,7 +95,7 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	}
 	// consumed looks up the topics that the groups read, in the log dirs and the cluster's metadata.
 	consumed := newConsumedTopics(s)
-	result := &Result{Partitions: partitions, Skipped: im.skipped, Total: consumed.offsetsPartitions()}
+	result := &Result{Partitions: partitions, Skipped: im.skipped, Total: consumed.partitionsInMetadata(topics.ConsumerOffsets.String())}
 	for i := range logs {
 		if logs[i].Topic == topics.ConsumerOffsets {
 			result.Seen++

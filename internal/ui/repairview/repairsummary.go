@@ -132,7 +132,7 @@ func (v planView) remarks() (lines []string) {
 	if missing := len(v.result.Missing); missing > 0 && hasWork && !v.result.MakesDecisions && v.result.Question == nil {
 		add("note", "the repair leaves the missing records of "+text.Count(missing, "partition")+" for you to decide in a later run")
 	}
-	add("risk", statusview.InternalLossTexts(lost)...)
+	add("risk", statusview.LostCommitsText(v.result.Damage, v.stage == applied), statusview.LostStatesText(lost))
 	add("risk", v.GroupCaution())
 	incomplete := incompleteOf(v.Plan)
 	if v.stage == applied {

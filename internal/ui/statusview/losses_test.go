@@ -5,22 +5,50 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/status"
 )
 
-func TestOnlyHolesInInternalTopicsGetAWarning(t *testing.T) {
+func TestOnlyAHoleInTheStatesOfTransactionsGetsAWarning(t *testing.T) {
 	for _, c := range []struct {
-		loss survey.Loss
-		want string
+		loss  survey.Loss
+		warns bool
 	}{
-		{survey.Loss{Partition: "__consumer_offsets-7"}, "kafsck groups"},
-		{survey.Loss{Partition: "__transaction_state-0"}, "kafsck transactions"},
-		{survey.Loss{Partition: "__consumer_offsets-7", AtEnd: true}, ""},
-		{survey.Loss{Partition: "__consumer_offsets-copy-0"}, ""},
+		{survey.Loss{Partition: "__transaction_state-0"}, true},
+		{survey.Loss{Partition: "__transaction_state-0", AtEnd: true}, false},
+		{survey.Loss{Partition: "__transaction_state-copy-0"}, false},
 	} {
-		got := strings.Join(InternalLossTexts(status.Losses{c.loss}), "\n")
-		if !strings.HasSuffix(got, c.want) || (got == "") != (c.want == "") {
+		if got := LostStatesText(status.Losses{c.loss}); strings.HasSuffix(got, "kafsck transactions") != c.warns {
 			t.Errorf("%+v: got %q", c.loss, got)
+		}
+	}
+}
+
+func TestTheWarningOfLostCommits(t *testing.T) {
+	row := func(afterRepair impact.Outcome, now, after []string) *status.DamageRow {
+		return &status.DamageRow{AfterRepair: impact.Impact{Outcome: afterRepair}, Groups: &status.GroupsAtRisk{IfStarted: now, AfterRepair: after}}
+	}
+	none, five := []string{}, strings.Fields("a b c d e")
+	restored, unread := row(impact.KeepsAll, five[:1], none), row(impact.Loses, nil, nil)
+	for name, c := range map[string]struct {
+		rows       status.Damage
+		isRepaired bool
+		want       string // with … for any text
+	}{
+		"no such row":       {rows: status.Damage{{}}},
+		"the first few":     {rows: status.Damage{row(impact.Loses, five, five)}, want: `groups "a", "b", "c" and 2 more (see --format json) may go back…without a trace`},
+		"a repair helps":    {rows: status.Damage{restored}, want: `if the broker starts now, group "a" may go back…trace`},
+		"it has helped":     {rows: status.Damage{restored}, isRepaired: true},
+		"it helps some":     {rows: status.Damage{restored, row(impact.CutsEnd, five, five[4:])}, want: `group "e" may go back…trace`},
+		"later commits":     {rows: status.Damage{row(impact.Loses, none, none)}, want: "a group may lose all its offsets…goes back"},
+		"a quick check":     {rows: status.Damage{unread}, want: "groups may go back…--full names the others"},
+		"some weren't read": {rows: status.Damage{unread, row(impact.Loses, five, five[:1])}, want: `group "a" may go back…--full names more`},
+		"a bundle":          {rows: status.Damage{row(impact.Loses, none, []string{"", ""})}, want: "2 groups may go back…trace"},
+	} {
+		got := LostCommitsText(c.rows, c.isRepaired)
+		begin, end, _ := strings.Cut(c.want, "…")
+		if !strings.HasPrefix(got, begin) || !strings.HasSuffix(got, end) || c.want == "" && got != "" {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }
