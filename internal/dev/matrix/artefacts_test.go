@@ -36,6 +36,8 @@ type artefact struct {
 	marker bool
 	// salvaged means that salvage writes the partition, and not repair.
 	salvaged bool
+	// givenUpEarlier means that the damage looks like the work of an earlier repair, so no loss is reported.
+	givenUpEarlier bool
 }
 
 func isMarker(b *recordbatch.Batch) bool { return b.IsControl() && logcheck.SubstitutesLostData(b) }
@@ -46,7 +48,7 @@ var artefacts = []artefact{
 	{name: "placeholder inside a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[0][1]) }},
 	{name: "placeholder alone in a segment", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[1]...) }},
 	{name: "hole at the beginning", is: logcheck.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[0]...) }},
-	{name: "placeholder of an earlier version", is: logcheck.IsPlaceholder, damage: (*partition).endFirstSegmentWithEmptyPlaceholder},
+	{name: "placeholder of an earlier version", is: logcheck.IsPlaceholder, givenUpEarlier: true, damage: (*partition).endFirstSegmentWithEmptyPlaceholder},
 	{name: "commit marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[0]) }},
 	{name: "abort marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[1]) }},
 	{name: "indexes, snapshots, epochs and topic id", damage: (*partition).garbleSmallFiles},

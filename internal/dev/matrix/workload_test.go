@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -25,6 +27,28 @@ type workload struct {
 	names *int
 	// plainID is the topic id that the newest versions of the commit requests need.
 	plainID [16]byte
+	// groups has those that have committed in each partition of __consumer_offsets.
+	groups map[int][]*group
+}
+
+// group commits another partition of the plain topic each time, so that it can lose some offsets and keep others.
+type group struct {
+	name    string
+	commits int32
+}
+
+func (w *workload) newGroup(partition int) *group {
+	g := &group{name: w.nameFor(partition)}
+	w.groups[partition] = append(w.groups[partition], g)
+	return g
+}
+
+// busyGroup returns the newest group of a partition, until that has committed three times.
+func (w *workload) busyGroup(partition int) *group {
+	if all := w.groups[partition]; len(all) > 0 && all[len(all)-1].commits < 3 {
+		return all[len(all)-1]
+	}
+	return w.newGroup(partition)
 }
 
 func (w *workload) connect(options ...kgo.Opt) *kgo.Client {
@@ -74,23 +98,45 @@ func (w *workload) produce(client *kgo.Client, partition int) {
 func (w *workload) write(partition int) {
 	w.t.Helper()
 	w.produce(w.client, partition)
-	group, id := w.nameFor(partition), w.nameFor(partition)
-	w.must(fmt.Sprint("a group commits in partition ", partition), func() error { return w.commitOffset(group) })
+	g, id := w.busyGroup(partition), w.nameFor(partition)
+	w.must(fmt.Sprint("a group commits in partition ", partition), func() error { return w.commitOffset(g) })
+	g.commits++
 	w.must(fmt.Sprint("a producer gets its id in partition ", partition), func() error { return w.initProducer(id) })
 }
 
-func (w *workload) commitOffset(group string) error {
+func (w *workload) commitOffset(g *group) error {
 	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group = group
+	request.Group = g.name
 	request.Topics = []kmsg.OffsetCommitRequestTopic{{
 		Topic: plainTopic, TopicID: w.plainID,
-		Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: committed, LeaderEpoch: -1}},
+		Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: g.commits, Offset: committed, LeaderEpoch: -1}},
 	}}
 	response, err := request.RequestWith(w.ctx, w.client)
 	if err != nil {
 		return err
 	}
 	return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+}
+
+// committedPartitions asks the broker for how many partitions each group has an offset.
+func (w *workload) committedPartitions(groups map[int][]*group) map[string]int {
+	counts := map[string]int{}
+	for _, g := range slices.Concat(slices.Collect(maps.Values(groups))...) {
+		w.must("the offsets of group "+g.name+" are fetched", func() error {
+			request := kmsg.NewPtrOffsetFetchRequest()
+			request.Group = g.name
+			response, err := request.RequestWith(w.ctx, w.client)
+			if err != nil {
+				return err
+			}
+			counts[g.name] = 0
+			for _, topic := range response.Topics {
+				counts[g.name] += len(topic.Partitions)
+			}
+			return kerr.ErrorForCode(response.ErrorCode)
+		})
+	}
+	return counts
 }
 
 func (w *workload) initProducer(id string) error {
@@ -113,8 +159,9 @@ func (w *workload) transact(partition int, endings ...kgo.TransactionEndTry) {
 	for _, ending := range endings {
 		w.must("a transaction begins", producer.BeginTransaction)
 		w.produce(producer, partition)
-		group := w.nameFor(partition)
-		w.must("a transaction commits an offset", func() error { return w.commitOffsetIn(producer, id, group) })
+		g := w.newGroup(partition)
+		w.must("a transaction commits an offset", func() error { return w.commitOffsetIn(producer, id, g.name) })
+		g.commits++
 		check(w.t, producer.EndTransaction(w.ctx, ending))
 	}
 }

@@ -3,8 +3,10 @@
 package matrix
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -54,6 +56,7 @@ func TestBrokersWorkWithWhatKafsckWrites(t *testing.T) {
 			s.repair()
 			s.salvage()
 			s.start("after the repair", func(w *workload) {
+				s.requireSetbacksWereNamed(w)
 				s.requireWorking(w)
 				s.awaitCleaner(w)
 			})
@@ -74,6 +77,10 @@ type story struct {
 	partitions []*partition
 	names      int
 	plainID    [16]byte
+	// groups are those of the first startup, with the number of offsets that each had then. status has named those atRisk.
+	groups       map[int][]*group
+	offsetCounts map[string]int
+	atRisk       []string
 }
 
 // start starts the broker, lets clients use it, and shuts it down.
@@ -83,7 +90,7 @@ func (s *story) start(when string, use func(*workload)) {
 	outcome := s.jvm.run(s.T, s.home, func(ctx context.Context, address string) {
 		ctx, cancel := context.WithTimeout(ctx, oracle.Patience)
 		defer cancel()
-		w := &workload{t: s.T, ctx: ctx, address: address, names: &s.names, plainID: s.plainID}
+		w := &workload{t: s.T, ctx: ctx, address: address, names: &s.names, plainID: s.plainID, groups: map[int][]*group{}}
 		w.client = w.connect()
 		defer w.client.Close()
 		defer func() {
@@ -134,6 +141,8 @@ func (s *story) fill(w *workload) {
 		p.records = records
 		p.end++
 	}
+	s.groups = w.groups
+	s.offsetCounts = w.committedPartitions(s.groups)
 }
 
 // repair damages the log dir, and lets one run of repair write its artefacts.
@@ -148,6 +157,7 @@ func (s *story) repair() {
 	check(s.T, err)
 	check(s.T, os.WriteFile(logStarts, append(content, "garbage\n"...), 0o644))
 
+	s.noteGroupsAtRisk()
 	if decisions := s.jvm.repair(s.T, s.home); decisions != nil {
 		s.Fatalf("repair leaves the decisions %v", decisions)
 	}
@@ -156,6 +166,45 @@ func (s *story) repair() {
 	}
 	// Only a cluster gets the step leave-elr, which does this.
 	check(s.T, os.Truncate(s.home+"/data/.kafka_cleanshutdown", 0))
+}
+
+// noteGroupsAtRisk asks status which groups may go back after the repair.
+func (s *story) noteGroupsAtRisk() {
+	stdout, _ := kafsck(s.T, append([]string{"status", "-f", "json", "--full"}, s.jvm.flags(s.home)...)...)
+	for line := range bytes.Lines(stdout) {
+		var object struct {
+			Damage []struct {
+				GroupsAtRisk struct{ AfterRepair []string }
+			}
+		}
+		check(s.T, json.Unmarshal(line, &object))
+		for _, row := range object.Damage {
+			s.atRisk = append(s.atRisk, row.GroupsAtRisk.AfterRepair...)
+		}
+	}
+}
+
+// requireSetbacksWereNamed checks the groups for which the broker has fewer offsets than before the damage. Only a group
+// that has lost all its records may be left out, and a lost marker takes none of them.
+func (s *story) requireSetbacksWereNamed(w *workload) {
+	now := w.committedPartitions(s.groups)
+	confirmed := 0
+	for number, a := range artefacts {
+		for _, g := range s.groups[number] {
+			hasRecords := now[g.name] > 0 || a.marker
+			if a.salvaged || a.givenUpEarlier || !hasRecords || now[g.name] == s.offsetCounts[g.name] {
+				continue
+			}
+			confirmed++
+			if !slices.Contains(s.atRisk, g.name) {
+				s.Errorf("with the %s, group %s has %d of its %d offsets, but status hasn't named it", a.name, g.name, now[g.name], s.offsetCounts[g.name])
+			}
+		}
+	}
+	if confirmed == 0 {
+		s.Error("no group has gone back")
+	}
+	s.Logf("%d groups with records have gone back, and status has named %d of all %d", confirmed, len(s.atRisk), len(now))
 }
 
 // salvage damages the remaining partitions, and replaces them by what salvage makes of them.
@@ -258,7 +307,7 @@ func (s *story) requireHangAtEmptyPlaceholder() {
 			w.must("a producer gets its id", func() error { return w.initProducer(id) })
 			return
 		}
-		w.must("a group commits", func() error { return w.commitOffset(w.nameFor(p.number)) })
+		w.must("a group commits", func() error { return w.commitOffset(w.newGroup(p.number)) })
 		// Counting the broker's answers, unlike seconds, gives it more time on a busy machine.
 		const enoughRefusals = 25
 		w.client = w.connect(kgo.RequestRetries(0))
