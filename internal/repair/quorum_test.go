@@ -69,7 +69,7 @@ func TestTheConfigurationShowsThatAMetadataLogIsLost(t *testing.T) {
 	s := oneOfThreeVoters(t).remove("0"+metadataLog).config("process.roles=broker,controller", "node.id=0", voters)
 	s.plan().offers(askBoth+"status --config --leaders --quorum", makeDigest+" --config")
 	s.badIndex(0, 0).plan().offers(askBoth+"repair --config --leaders --quorum", makeDigest+" --config")
-	s.config("process.roles=broker,controller", "node.id=0", "controller.quorum.voters=0@a:1").plan().offers("rebuild-metadata")
+	s.config("process.roles=broker,controller", "node.id=0", "controller.quorum.voters=0@a:1").plan().offers("rebuild-metadata --config")
 }
 
 func TestAPipeIsReplacedByAFileInCommands(t *testing.T) {

@@ -223,7 +223,7 @@ func TestShareCommand(t *testing.T) {
 		{remedy(advice.ToRebuildIndex, finding.IndexMissing, advice.RebuildIndex("a")), remedy(advice.ToRebuildIndex, finding.TimeIndexMissing, advice.RebuildIndex("b"))},
 		{remedy(advice.ToRebuildIndex, finding.SnapshotMissing, advice.RebuildSnapshots("a")), remedy(advice.ToRebuildIndex, finding.SnapshotMissing, advice.RebuildSnapshots("b"))},
 		{remedy(advice.ToSave, finding.PartitionDelete, advice.MoveAway("a")), remedy(advice.ToSave, finding.PartitionDelete, advice.MoveAway("b"))},
-		{remedy(advice.ToRebuildMetadata, finding.PartitionStray, advice.RebuildMetadata("d")), remedy(advice.ToRebuildMetadata, finding.RecordsMissing, advice.RebuildMetadata("d"))},
+		{remedy(advice.ToRebuildMetadata, finding.PartitionStray, advice.RebuildMetadata([]string{"d"})), remedy(advice.ToRebuildMetadata, finding.RecordsMissing, advice.RebuildMetadata([]string{"d"}))},
 		{remedy(advice.ToSave, finding.PartitionDelete, advice.Salvage([]string{"of-a-running-broker"}))},
 		{remedy(advice.ToRestore, finding.PartitionDuplicate, advice.MoveAway("a"))},
 		{remedy(advice.ToRestore, finding.PartitionDuplicate, advice.MoveAway("b"))},

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -118,8 +119,7 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	c := &Cluster{Undamaged: true, topicsByName: make(map[string]*cluster.Topic)}
 	var err error
 	c.Result, err = cluster.Newest(ctx, p, func(f finding.Finding) {
-		// quorum-state has no metadata records, so its damage doesn't make the replayed content incomplete.
-		if f.Severity >= finding.Error && f.Code != finding.QuorumStateMalformed {
+		if harmsRecords(f) {
 			c.Undamaged = false
 		}
 		if len(c.Damage) < mostDamage {
@@ -134,20 +134,40 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
-	c.lostEnd = hasLostEnd(p, c.LastOffset)
+	_, c.lostEnd = LostEndOfMetadata(p, c.LastOffset)
 	for _, t := range c.Topics {
 		c.topicsByName[t.Name] = t
 	}
 	return c, err
 }
 
-// hasLostEnd reports whether other files of a metadata log, such as the leader epochs, prove that it had offsets
-// after lastOffset. It reuses the search for missing offsets in ordinary partitions.
-func hasLostEnd(p *logdir.Partition, lastOffset int64) bool {
+// LostEndOfMetadata returns the loss if other files of a metadata log, such as the leader epochs, prove that it had
+// offsets after lastOffset. It reuses the search for missing offsets in ordinary partitions. ok is false without a loss.
+func LostEndOfMetadata(p *logdir.Partition, lastOffset int64) (loss finding.Finding, ok bool) {
 	state := &PartitionState{EndOffset: lastOffset + 1, Epochs: p.ValidEpochs()}
 	builder := &stateBuilder{PartitionState: state, logDir: &Dir{Listing: p.LogDir(), BrokerRunning: situation.IsRunning(p)}, partition: p}
 	builder.findMissingOffsets()
-	return len(state.Missing) > 0
+	i := slices.IndexFunc(state.Findings, func(f finding.Finding) bool { return f.Code == finding.RecordsMissing })
+	if i < 0 {
+		return finding.Finding{}, false
+	}
+	return state.Findings[i], true
+}
+
+// isOnlyDamagedAtEnd reports whether nothing is wrong with the records of the copy, except for unreadable bytes after the
+// last one. Those may be several findings, such as a batch that ends in zeros, and the zeros after it.
+func (c *Cluster) isOnlyDamagedAtEnd() bool {
+	isElsewhere := func(f finding.Finding) bool {
+		isAtEnd := filepath.Ext(f.File) == logdir.KindLog.String() && logcheck.StopsRecovery(&f)
+		return harmsRecords(f) && !isAtEnd
+	}
+	noRecordAfterDamage := c.IntactOffset == c.LastOffset
+	return !c.Unreadable && noRecordAfterDamage && !slices.ContainsFunc(c.Damage, isElsewhere)
+}
+
+// harmsRecords reports whether a finding makes the replayed content incomplete. quorum-state has no metadata records.
+func harmsRecords(f finding.Finding) bool {
+	return f.Severity >= finding.Error && f.Code != finding.QuorumStateMalformed
 }
 
 // Current reports whether the copy has no damage, and no other file shows that it was

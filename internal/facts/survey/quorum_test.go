@@ -148,3 +148,19 @@ func TestOnlyANodesOwnTopicsNeedConfirming(t *testing.T) {
 		{"it only has a stray", func(p *Partition, _ *Replica) { p.Name.Marker = logdir.Stray }, true},
 	})
 }
+
+func TestALeaderElsewhereSettlesALostQuorumState(t *testing.T) {
+	for _, c := range []row[refetch, bool]{
+		{"two of three run without it", nil, true},
+		{"saved while it ran", func(r *refetch) { r.quorum = quorumOf(running(1), running(2), running(3)) }, false},
+		{"another voter is down", func(r *refetch) { r.quorum = quorumOf(running(2), down(3), down(1)) }, false},
+	} {
+		r := refetch{node: 1, own: ownLog(outputTime, 99), voters: nodes(1, 2, 3), stopped: oneOf(1), quorum: quorumOf(running(2), running(3), down(1))}
+		if c.change != nil {
+			c.change(&r)
+		}
+		if why := r.againstMajority(); (why == "") != c.want {
+			t.Errorf("%s: got %q", c.name, why)
+		}
+	}
+}

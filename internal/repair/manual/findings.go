@@ -125,6 +125,10 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		if d.Warning && survey.LacksVote(dir, *f) {
 			a.controllers().OfferRejoining(d, dir)
 		}
+	case finding.QuorumStateMalformed:
+		if survey.LacksQuorumState(dir, *f) {
+			a.controllers().AskForLeader(d, dir)
+		}
 	case finding.MetadataLogMissing:
 		a.askMissingLog(d, dir)
 	}
