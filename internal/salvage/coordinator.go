@@ -2,7 +2,6 @@ package salvage
 
 import (
 	"cmp"
-	"slices"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
@@ -18,13 +17,10 @@ import (
 // The lookup needs transaction version 2 (KIP-890), in which every commit or abort raises the producer epoch, so that
 // the epoch identifies the transaction.
 
-// coordinatorLookup returns the outcome that a transaction coordinator has recorded for a stretch, or "".
-type coordinatorLookup func(*stretch) Outcome
-
 // coordinatorsOf returns a lookup in the log dirs that the user gave, and in those of the replicas that haven't
 // diverged from the salvaged log. Producer ids are only unique within a cluster, so only one cluster counts. If cluster
 // is "", that is the first one that a replica's log dir names. The logs are read at the first lookup.
-func coordinatorsOf(s *store.Store, cluster string, replicas []witness) coordinatorLookup {
+func coordinatorsOf(s *store.Store, cluster string, replicas []witness) outcomeLookup {
 	read := sync.OnceValue(func() txnstate.Endings {
 		if len(replicas) == 0 && cluster == "" {
 			return nil // batches from a disk image may belong to any cluster
@@ -48,33 +44,5 @@ func coordinatorsOf(s *store.Store, cluster string, replicas []witness) coordina
 			return Commit
 		}
 		return Abort
-	}
-}
-
-// consultCoordinators looks up the outcome of each stretch of the transactions in found. If that proves a marker to be
-// lost, it reserves an unused offset in the stretch's holes, at which e later places the replacement marker. The
-// stretches whose holes end first choose first, so that none takes the only offset that another one can use.
-func (e *endings) consultCoordinators(found []*interrupted, lookup coordinatorLookup) {
-	var ended []*stretch
-	for _, t := range found {
-		for i := range t.stretches {
-			s := &t.stretches[i]
-			// If a .txnindex lists the transaction as aborted, the outcome and the marker's offset are already known.
-			if _, indexed := e.indexedAbort(s); indexed {
-				continue
-			}
-			s.coordinatorOutcome = lookup(s)
-			// If the producer's next batch continues the same transaction, its marker wasn't in these holes.
-			if s.coordinatorOutcome != "" && !s.epochContinues {
-				ended = append(ended, s)
-			}
-		}
-	}
-	slices.SortStableFunc(ended, func(a, b *stretch) int { return cmp.Compare(a.nextBatchOffset, b.nextBatchOffset) })
-	for _, s := range ended {
-		if offset, free := e.freeOffset(s, e.taken); free {
-			e.taken[offset] = true
-			s.reservedOffset = &offset
-		}
 	}
 }

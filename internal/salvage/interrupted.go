@@ -37,8 +37,8 @@ type stretch struct {
 	// transaction was either committed there or continues afterwards.
 	abortsKnown bool
 
-	// coordinatorOutcome is the outcome in the coordinator's log, or "". It is only known with transaction version 2.
-	coordinatorOutcome Outcome
+	// knownOutcome is the outcome that the coordinator's log or the log cleaner shows, or "".
+	knownOutcome Outcome
 	// epochContinues means that the producer's next batch belongs to the same transaction, if the producer uses
 	// transaction version 2. All data batches of a transaction then have one epoch, and its marker has the next.
 	epochContinues bool

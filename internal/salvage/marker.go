@@ -33,7 +33,7 @@ type Marker struct {
 	Transaction
 	Offset  int64   `json:"offset"`
 	Outcome Outcome `json:"outcome"`
-	// Proved means that a transaction index or the coordinator's log shows the outcome.
+	// Proved means that a transaction index, the coordinator's log or the log cleaner shows the outcome.
 	Proved bool `json:"proved"`
 	// Batch is the encoded marker, with the leader epoch of the transaction's last batch.
 	Batch []byte `json:"-"`
