@@ -44,6 +44,7 @@ var adviceTrials = map[finding.Code]adviceTrial{
 	finding.RecordsUncertain:     {situation: (*brokerScene).withALateCleanerOffset, step: "kafsck status --full LOGDIR OTHER-LOGDIR", shows: `start\?\s+yes`},
 	finding.BatchDecompressLimit: {situation: (*brokerScene).withAHugeRecord, step: "kafsck dump --hex FILE", shows: `(?s)batch at 0,.*codec zstd`},
 	finding.FileUnread:           {situation: (*brokerScene).withBackupOfALog, step: "kafsck sanity-check FILE", shows: "batch-crc-mismatch"},
+	finding.TransactionAbandoned: {situation: (*brokerScene).withAForgottenTransaction, step: "kafsck status LOGDIR", shows: "--abort out-0:58"},
 
 	finding.LogDirUnformatted: {situation: named("no meta.properties"), step: "if the log dir has partitions, restore meta.properties", byHand: func(s *brokerScene) {
 		s.Write("data/meta.properties", "version=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qk\n")
@@ -90,6 +91,13 @@ var adviceTrials = map[finding.Code]adviceTrial{
 	finding.IOError: {situation: (*brokerScene).withoutPermission, step: "if permissions are missing", byHand: func(s *brokerScene) {
 		s.Must(os.Chmod(s.At("data/orders-0"+scenes.FirstLog), 0o644)) // as for the broker's user
 	}},
+}
+
+func (s *brokerScene) withAForgottenTransaction() {
+	s.Incident("internal/stopped", "data")
+	const log = "data/__transaction_state-0/00000000000000000095.log"
+	s.Write(log, s.Read(log)[:1000])
+	s.kafsck("repair", "--apply", "--keep-in", filepath.Join(s.TempDir(), "out"), "--accept-loss", "__transaction_state-0", s.At("data"))
 }
 
 // The advice of kafsck explain works for the codes that need whole log dirs. A command must show the fault, and a step

@@ -270,14 +270,10 @@ func TestALookupDoesNotVouchForABrokerThatFailsToStart(t *testing.T) {
 func TestAnEndThatStartupCutsOffIsToldOnce(t *testing.T) {
 	ctx := capturedBroker(t, "a-torn/torn", false)
 	screen := runOnScreen(ctx, "status", []string{"d1"}).all()
-	for _, partition := range []string{"idem-0", "zs-0"} { // only the second is an error
+	for _, partition := range []string{"idem-0", "idem-1", "zs-0"} { // only the first is no error
 		if strings.Count(screen, partition) != 1 {
 			t.Errorf("%s:\n%s", partition, screen)
 		}
-	}
-	// Only the header of the damaged batch has the number of its records.
-	if !regexp.MustCompile(`(?m)^  idem-1 .* about 4$`).MatchString(screen) {
-		t.Error(screen)
 	}
 }
 

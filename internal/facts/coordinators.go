@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/crash"
+	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -35,6 +36,8 @@ type coordinatorLog struct {
 	mayBeRestored bool
 	// isReplayed means that no fault hides a state.
 	isReplayed bool
+	// lostEnd is nil until hasLostEnd is asked.
+	lostEnd *bool
 }
 
 // storedState is the state of a producer, with the log that has it.
@@ -90,12 +93,49 @@ func (c *coordinators) states(ctx context.Context) map[int64]storedState {
 	return c.byProducer
 }
 
+// hasLostEnd reports whether the coordinator is going to start without its last states. A loss that a backup or a correction
+// may still undo only counts once a repair has given it up, because a transaction that was ended can't be reopened.
+func (log *coordinatorLog) hasLostEnd(ctx context.Context) bool {
+	if log.lostEnd == nil {
+		isCut := log.HasProvedLostEnd() || log.remnant != noRemnant || slices.ContainsFunc(log.Findings, log.isLeftToStartup)
+		// The cleaner keeps the name of the first segment, so this log is what a repair leaves of a lost directory.
+		beginsAnew := log.State.StartOffset > 0 && log.State.StartOffset == log.State.EndOffset
+		log.lostEnd = new(isCut || beginsAnew || log.endWasGivenUp(ctx))
+	}
+	return *log.lostEnd
+}
+
+// isLeftToStartup reports whether a finding is about unreadable bytes that startup cuts off the end of the log, which needs no
+// repair. That may also be what a disk had stored there earlier, unlike a crash.IsLostEnd.
+func (log *coordinatorLog) isLeftToStartup(f *finding.Finding) bool {
+	prediction := log.Prediction
+	if prediction == nil || log.mayBeRestored || f.Severity != finding.Error || !f.Code.IsUnreadable() {
+		return false
+	}
+	return prediction.Lost.IntactBatches == 0 && log.StartupTruncates(f)
+}
+
+// hasCorrectableEnd reports whether a repair gets a batch back from the damage at the end of the log. For example, a flipped
+// bit in the length of the last batch makes it look torn.
+func (log *coordinatorLog) hasCorrectableEnd(ctx context.Context) bool {
+	damage := log.trailingDamage()
+	if damage == nil {
+		return false
+	}
+	newest := intact.Logs([]logdir.Entry{*log.Partition.Newest().Log}, log.Partition)
+	for range intact.Read(ctx, newest, intact.Options{Heal: true, MayBeCompacted: true, FromPosition: damage[0].Finding.Position}) {
+		return true // or the log can't be read, which may hide a state too
+	}
+	return false
+}
+
 // replay returns nothing if the log has any other fault than a lost end, because that could hide a later state.
 func (log *coordinatorLog) replay(ctx context.Context) []txnstate.State {
 	hidesRecords := func(f *finding.Finding) bool {
-		return f.Severity == finding.Error && f.Code.Area() != finding.AreaIndex && !crash.IsLostEnd(log.Partition, f)
+		isAtEnd := crash.IsLostEnd(log.Partition, f) || log.isLeftToStartup(f)
+		return f.Severity == finding.Error && f.Code.Area() != finding.AreaIndex && !isAtEnd
 	}
-	damaged := slices.ContainsFunc(log.Findings, hidesRecords)
+	damaged := slices.ContainsFunc(log.Findings, hidesRecords) || log.hasCorrectableEnd(ctx)
 	// Beside a running broker, the coordinator's log must be seen later than all other partitions.
 	now, err := log.Partition.Relist()
 	if err != nil || damaged {
@@ -116,13 +156,13 @@ func (c *coordinators) all(meets func(*coordinatorLog) bool) bool {
 	return len(c.logs) > 0 && len(c.logs) == c.partitions && !slices.ContainsFunc(c.logs, fails)
 }
 
-// afterPowerCut returns the state of a producer, or nil, and whether its coordinator is going to start with just that.
-func (c *coordinators) afterPowerCut(ctx context.Context, producerID int64) (state *txnstate.State, isLatest bool) {
+// atStartup returns the state of a producer, or the zero value, and whether its coordinator is going to start with just that.
+func (c *coordinators) atStartup(ctx context.Context, producerID int64) (state storedState, isLatest bool) {
 	isFinal := func(log *coordinatorLog) bool {
 		return log.lostPowerAlone || log.allReplicasGiven && !log.LogDir.Evidence.BrokerRunning
 	}
 	if stored, known := c.states(ctx)[producerID]; known {
-		return stored.State, isFinal(stored.log)
+		return stored, isFinal(stored.log)
 	}
-	return nil, c.all(isFinal)
+	return storedState{}, c.all(isFinal)
 }

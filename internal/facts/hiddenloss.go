@@ -12,7 +12,6 @@ import (
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // The checkpoints are some seconds old at a power cut, so they often don't show that a log has lost its end. This file
@@ -45,7 +44,7 @@ func (s *Report) allReplicasLackMarker(ctx context.Context, r *Replica) bool {
 
 // lostMarkers returns the completed transactions whose markers were at the end of a log, unless another loss covers them.
 func (s *Report) lostMarkers(ctx context.Context, r *Replica) []*Unfinished {
-	if s.BrokerRunning || r.State.Missing != nil {
+	if s.BrokerRunning || r.hasProvedLoss() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(s.Unfinished(ctx, r)), func(t *Unfinished) bool { return !t.hadMarkerInLostEnd() })
@@ -101,9 +100,13 @@ func (s *Report) findEndsThatApplicationsNeed(ctx context.Context) {
 	for _, d := range s.Dirs {
 		crashedAt := d.lastBrokerTimestamp()
 		for _, r := range d.Replicas {
-			if s.lostPowerAlone(r) && !r.hasOtherDamage() && r.Partition.Newest() != nil {
+			switch {
+			case !r.loadedAsPartition() || !s.isOnlyReplica(r) || r.hasOtherDamage() || r.Partition.Newest() == nil:
+			case s.lostPowerAlone(r):
 				s.reportConsumedEnd(r, crashedAt)
-				s.reportAbandoned(ctx, r)
+				s.reportAbandonedByPowerCut(ctx, r)
+			default:
+				s.reportAbandonedByCoordinator(ctx, r)
 			}
 		}
 	}
@@ -134,65 +137,13 @@ func (s *Report) reportConsumedEnd(r *Replica, crashedAt int64) {
 		}
 	}
 	r.Consumed = offsets.Between(logEnd, consumedTo)
-	if r.Consumed != nil && r.State.Missing == nil {
+	if r.Consumed != nil && !r.hasProvedLoss() {
 		s.reportHiddenLoss(r, finding.Claim{
 			File:       topics.ConsumerOffsets.String(),
 			Says:       fmt.Sprintf("a group has committed offset %d", consumedTo),
 			LastOffset: max(consumedTo-1, r.State.EndOffset),
 		})
 	}
-}
-
-// reportAbandoned takes one offset for each transaction that only a repair can end correctly. Otherwise the next commit
-// of the restarted application would commit these records too.
-func (s *Report) reportAbandoned(ctx context.Context, r *Replica) {
-	if r.State.Missing != nil { // the repair of that loss ends all transactions
-		return
-	}
-	var abandoned int64
-	for _, t := range s.Unfinished(ctx, r) {
-		state, isLatest := s.coordinatorsOf(r).afterPowerCut(ctx, t.ProducerID)
-		if !isLatest || t.getsMarkerFrom(state) && t.hasOutcomeOf(state) {
-			continue
-		}
-		abandoned++
-		isOldest := r.Hanging == nil || t.FirstOffset < r.Hanging.FirstOffset
-		if !t.getsMarkerFrom(state) && r.Copies.Known && isOldest {
-			r.Hanging = &Hanging{r, t.ProducerID, t.FirstOffset}
-		}
-	}
-	if abandoned == 0 {
-		return
-	}
-	claim := finding.Claim{
-		File:       transactionTopic,
-		Says:       "no coordinator will correctly end " + text.Count(abandoned, "open transaction"),
-		LastOffset: r.State.EndOffset + abandoned - 1,
-	}
-	for _, f := range s.reportHiddenLoss(r, claim) {
-		f.Message = "the power cut may have taken the end of this log, and " + claim.Says
-	}
-}
-
-// getsMarkerFrom reports whether a coordinator that starts with a state, which may be nil, ends the transaction.
-func (t *Unfinished) getsMarkerFrom(state *txnstate.State) bool {
-	seen := txnstate.Seen{ProducerID: t.ProducerID, Epoch: t.part.epoch, InTransaction: true}
-	return state != nil && state.WillEnd(t.lookup.Topic, t.lookup.Partition, seen)
-}
-
-// hasOutcomeOf reports whether that marker is the right one, as far as the logs show.
-func (t *Unfinished) hasOutcomeOf(state *txnstate.State) bool {
-	commits := state.State == "PrepareCommit"
-	switch {
-	case t.IsDecided():
-		return commits == t.Completion.Committed
-	case t.Witness != nil:
-		return commits
-	}
-	// A coordinator that has lost its last records repeats the commit of an earlier transaction.
-	previous := t.lookup.PreviousMarker
-	isEarlier := t.lookup.OnCoordinatorClock && previous != txnstate.UnknownTime && state.LastUpdate <= previous
-	return !commits || !isEarlier
 }
 
 // reportHiddenLoss gives a replica a lost end, and returns the findings about that.

@@ -3,6 +3,8 @@ package facts
 import (
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -51,7 +53,7 @@ func (s *Report) remnantOf(r *Replica, f *finding.Finding) remnant {
 	switch zeros := s.store.ZerosAtEnd(r.Partition); {
 	case zeros == store.UnwrittenZeros:
 		return unwrittenData
-	case f.Code == finding.BatchCRCMismatch: // in a preallocated log, zeros follow the part that was written
+	case f.Code != finding.LogZeroTail: // in a preallocated log, zeros follow the part that was written
 		return tornBatch
 	case zeros == store.UnclearZeros:
 		return unclearZeros
@@ -60,7 +62,32 @@ func (s *Report) remnantOf(r *Replica, f *finding.Finding) remnant {
 }
 
 // HasProvedLostEnd reports whether a LostEnd has offsets that a repair must give up, unless another copy has them.
-func (r *Replica) HasProvedLostEnd() bool { return r.LostEnd && r.State.Missing != nil }
+func (r *Replica) HasProvedLostEnd() bool { return r.LostEnd && r.hasProvedLoss() }
+
+// hasProvedLoss reports whether some file shows that the log had offsets which it no longer has, or can't read at its end.
+func (r *Replica) hasProvedLoss() bool {
+	if r.State.Missing != nil {
+		return true
+	}
+	// State counts a batch as present if the file has room for all its bytes, even if they are zeros.
+	damage := r.trailingDamage()
+	isCounted := damage != nil && 0 <= damage[0].Finding.Offset && damage[0].Finding.Offset < r.State.EndOffset
+	return isCounted && r.checkpointedEnd() > damage[0].Finding.Offset
+}
+
+// checkpointedEnd returns the highest log end offset that a checkpoint or a producer snapshot has recorded, or −1.
+func (r *Replica) checkpointedEnd() int64 {
+	return logcheck.VotesOf(r.Partition, logdir.KindHighWatermarks, logdir.KindRecoveryPoints, logdir.KindProducerSnapshot).Reach()
+}
+
+// trailingDamage returns the holes after the last intact batch of the newest segment, or nil.
+func (r *Replica) trailingDamage() logcheck.Holes {
+	newest := r.State.SegmentEnds[r.Partition.NewestBase()]
+	if holes := newest.Trailing(); len(holes) > 0 {
+		return holes
+	}
+	return nil
+}
 
 // endsIncomplete is false for a LostEnd that only has zeros which preallocation can explain.
 func (r *Replica) endsIncomplete() bool { return r.HasProvedLostEnd() || r.remnant >= tornBatch }

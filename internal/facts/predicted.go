@@ -169,7 +169,8 @@ func (r *Replica) firstLoss() *startup.Decision {
 		return nil
 	}
 	lost := &r.Prediction.Lost
-	onlyIncompleteEnd := lost.Records == 0 || startup.Code(r.Prediction.Decisions[i].Reason).IsTail()
+	mayNotBeAcknowledged := r.LostEnd && !r.hasProvedLoss()
+	onlyIncompleteEnd := mayNotBeAcknowledged || lost.Records == 0 || startup.Code(r.Prediction.Decisions[i].Reason).IsTail()
 	if lost.IntactBatches == 0 && onlyIncompleteEnd {
 		return nil
 	}

@@ -55,7 +55,7 @@ func TestWhichCoordinatorsProveThatATransactionHangs(t *testing.T) {
 
 func TestWhichCoordinatorHasTheLatestState(t *testing.T) {
 	expect := rule(t, func(s *scene) bool {
-		_, isLatest := s.report.coordinatorsOf(s.Replica).afterPowerCut(t.Context(), 1)
+		_, isLatest := s.report.coordinatorsOf(s.Replica).atStartup(t.Context(), 1)
 		return isLatest
 	})
 	expect("all its replicas are given", true, coordinator())
@@ -92,7 +92,7 @@ func TestATransactionIsDatedByItsFirstBatch(t *testing.T) {
 func TestWhichReplicaGetsRoomForMarkers(t *testing.T) {
 	cut := all(lostEnd, provedLoss)
 	expect := rule(t, func(s *scene) int64 {
-		s.report.reserveRoomForMarkers()
+		s.report.reserveRoomForMarkers(t.Context())
 		return s.RoomForMarkers.Count()
 	}, drawn("A B'"))
 	expect("a lost end", 2, cut)
@@ -102,7 +102,7 @@ func TestWhichReplicaGetsRoomForMarkers(t *testing.T) {
 	expect("a copy", 0, cut, copied)
 	expect("a replica is unseen", 0, cut, otherReplicas(1))
 	expect("one is ahead", 0, cut, peer(1, drawn("A B' +")))
-	expect("one is damaged", 0, cut, peer(1, needsRepair))
+	expect("one has other damage", 2, cut, peer(1, needsRepair))
 	expect("that one is deleted", 2, cut, peer(1, needsRepair, beingDeleted))
 	expect("one is missing", 2, cut, peer(1, absent))
 	expect("one has no segments", 2, cut, peer(1, withSegments()))

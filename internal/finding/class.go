@@ -12,6 +12,7 @@ const (
 	LacksBatches         // a log lacks batches that it had, or that another copy has
 	Misplaced            // a batch's offsets are out of order, or outside its segment's range
 	Lagging              // the log is intact, but another replica has later records
+	LacksMarker          // the log has all its records, but a transaction needs a marker that no coordinator will send
 	BadContent           // a malformed batch has a valid checksum, so a repair only replaces it with --prefer
 	BadMetadataLog       // a fault that only the metadata log can have
 	Derived              // an index or producer snapshot is faulty, and can be rebuilt from the log

@@ -51,6 +51,7 @@ var consequences = map[Code]string{
 	SequenceGap:            "consumers don't notice; unless the topic is compacted, records may be missing between the two batches",
 	SequenceRepeated:       "if the records are the same, consumers get them twice",
 	TransactionOpen:        "read_committed consumers can't read past this offset until the transaction ends",
+	TransactionAbandoned:   "read_committed consumers stop there, and the producer's next transaction decides the outcome of these records too",
 	TransactionGhost:       "the next startup loads the snapshot and finds no marker for the transaction; compaction stops too",
 
 	// Internal topics.

@@ -37,7 +37,8 @@ func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 func mayAskAboutTransaction(r *planned.Replica) bool {
 	asksIfOnlyBroker := r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
 	mayGiveUpEnd := r.Rewritten || asksIfOnlyBroker
-	return mayGiveUpEnd && r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
+	isOpenAtLostEnd := r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
+	return mayGiveUpEnd && (isOpenAtLostEnd || r.Seen.Abandoned() != nil)
 }
 
 // hasUnreadQuestion reports whether a closer look at the partition may lead to a question about a transaction.

@@ -20,7 +20,7 @@ type EffectKind uint8
 const (
 	NoEffect       EffectKind = iota
 	StartupFails              // the broker, its log dir or the partition doesn't come up
-	ConsumersStop             // at damaged bytes that stay in the log
+	ConsumersStop             // at damaged bytes that stay in the log, or at a transaction that stays open
 	FilesDiscarded            // the broker deletes them or sets them aside, which may be intended
 	IndexMisleads
 	RetriesMayDuplicate // because the broker has forgotten its producers
@@ -37,8 +37,9 @@ const (
 
 // effectsOfCodes say what some faults do that cost no records.
 var effectsOfCodes = map[finding.Code]EffectKind{
-	finding.SnapshotMissing:  RetriesMayDuplicate,
-	finding.CoordinatorFails: GroupsMayStop,
+	finding.SnapshotMissing:      RetriesMayDuplicate,
+	finding.CoordinatorFails:     GroupsMayStop,
+	finding.TransactionAbandoned: ConsumersStop,
 }
 
 // Effect returns what happens if the broker starts with the files as they are.

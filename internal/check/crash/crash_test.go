@@ -3,12 +3,15 @@ package crash
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // trial is a crashed broker with the segments 0 and 2, which has flushed its log up to offset 3.
@@ -86,6 +89,36 @@ func TestOnlyUnflushedSegmentsAreRecovered(t *testing.T) {
 	} {
 		if got := Recovers(x.partition(), file); got != want {
 			t.Errorf("%s: got %v", file, got)
+		}
+	}
+}
+
+func TestZerosMayBeginAtAnyByteOfABatch(t *testing.T) {
+	batch := batchtest.NewBatch(4, 1000, batchtest.KV("key", strings.Repeat("v", 100))).Encode()
+	isLostEnd := func(code finding.Code, damaged []byte) bool {
+		x := newTrial(t, code)
+		x.write("t-0/"+filepath.Base(x.File), string(damaged)+strings.Repeat("\x00", 200))
+		x.Position, x.EndPosition = 0, int64(len(batch))
+		if code == finding.BatchBadSize {
+			x.EndPosition += 200
+		}
+		return IsLostEnd(x.partition(), &x.Finding)
+	}
+	for _, intact := range []int{8, 11, 12, 17, 61, len(batch) - 16, len(batch) - 5, len(batch) - 3} {
+		code := finding.BatchCRCMismatch
+		if intact < endOfLengthField {
+			code = finding.BatchBadSize
+		}
+		if !isLostEnd(code, append(slices.Clone(batch[:intact]), make([]byte, len(batch)-intact)...)) {
+			t.Errorf("zeros from position %d on aren't a lost end", intact)
+		}
+	}
+	// Preallocated zeros follow these.
+	for position, code := range map[int]finding.Code{8: finding.BatchBadSize, 100: finding.BatchCRCMismatch} {
+		flipped := slices.Clone(batch)
+		flipped[position] ^= 0x80
+		if isLostEnd(code, flipped) {
+			t.Errorf("a flipped bit at position %d is a lost end", position)
 		}
 	}
 }

@@ -2,7 +2,7 @@
 // as one event.
 //
 // A broker doesn't flush its newest segments. If its machine stops, nearly every log loses its last seconds. Such a
-// "lost end" is missing altogether, or is a torn batch or zeros:
+// "lost end" is missing altogether, or is a torn batch, zeros, or a batch that ends in zeros:
 //
 //	aaaa|aaaaaaa???
 //	    ^ recovery point

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -183,6 +184,12 @@ func forgetStates(p *page, logDir string, producers []forgottenProducer) {
 					kept = append(kept, batch)
 				}
 			}
+		}
+		if len(kept) > 0 { // zeros begin inside the next batch
+			torn := slices.Clone(kept[0])
+			binary.BigEndian.PutUint64(torn, uint64(len(kept)))
+			clear(torn[70:])
+			kept = append(kept, torn, make([]byte, 300))
 		}
 		write(p.t, path, bytes.Join(kept, nil))
 	}

@@ -257,7 +257,7 @@ type OpenTransaction struct {
 	Producer string
 	// Evidence names where the outcome can be seen, if CommittedElsewhere or AbortedByCoordinator is set.
 	Evidence string
-	// AtLostEnd means that a crash has taken all that followed. An abort is then the same as if the crash had taken this
+	// AtLostEnd means that all that followed is lost, here or in its coordinator's log. An abort is then the same as losing this
 	// transaction too, whereas a commit may show only a part of it. So kafsck recommends the abort if nobody knows better.
 	AtLostEnd bool
 	// CommittedElsewhere means that its coordinator or another partition shows a commit, so kafsck recommends the commit instead.

@@ -32,7 +32,7 @@ func (g goal) needsRepair(r *survey.Replica) bool {
 	}
 	lacksRecords := g.seen.Verdict.Damaged(&r.Copy) || g.seen.MayLeadEmpty(r) || g.mustCatchUp(r)
 	hasWrongRecords := g.seen.Disputed(r) || g.overruled(r) || g.terms.RecordsInAcceptedHoles(r) != nil
-	return lacksRecords || hasWrongRecords || g.endsBelowStartOfOthers(r) || forgetsStart(r)
+	return lacksRecords || hasWrongRecords || g.endsBelowStartOfOthers(r) || forgetsStart(r) || r.Abandoned() != nil
 }
 
 // endsBelowStartOfOthers reports whether a replica's log ends below its checkpointed log start offset, which only a backup
@@ -100,6 +100,10 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 	if epochs := g.terms.Epochs; len(epochs) > 0 {
 		placeholdersFrom = epochs[0].StartOffset
 	}
+	var roomUpTo int64
+	if abandoned := r.Abandoned(); abandoned != nil {
+		roomUpTo = abandoned.Room.End()
+	}
 	return merge.Repair(g.seen.Verdict, &r.Copy, merge.Options{
 		AcceptLoss: g.terms.LossAccepted,
 		OwnGivenUp: g.terms.RecordsInAcceptedHoles(r),
@@ -108,6 +112,7 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 		Overwrite:  g.overruled(r),
 		Begin:      g.terms.Remote.Begin,
 		OpenEnd:    g.terms.EndUndecided,
+		RoomUpTo:   roomUpTo,
 
 		ReplacesLostDirectory: g.replacesLostDirectory(r),
 		MayBeginLater:         g.mayBeginLater(),

@@ -156,7 +156,8 @@ func (pl *planner) chooseRemedies() (moving []*planned.Replica) {
 	for _, r := range toRepair {
 		// If startup removes the damage and keeps all needed records, as with a torn last batch, leave it to
 		// startup.
-		if r.Seen.LogDir != nil && pl.seen.Verdict.Damaged(&r.Seen.Copy) && refetch.StartupKeepsAll(r.Log) && !pl.goal.mustCatchUp(r.Seen) {
+		needsMore := pl.goal.mustCatchUp(r.Seen) || r.Seen.Abandoned() != nil
+		if r.Seen.LogDir != nil && pl.seen.Verdict.Damaged(&r.Seen.Copy) && refetch.StartupKeepsAll(r.Log) && !needsMore {
 			refetch.LeaveToStartup(r)
 		}
 	}

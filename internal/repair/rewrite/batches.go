@@ -202,6 +202,7 @@ func (l *Log) FindMarkers(ctx context.Context, s *store.Store, choose func(salva
 	}
 	sources := salvage.Sources{Replicas: witnesses, Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
 	sources.Purged = l.purgedTransactions(witnesses, lost[0].First)
+	sources.StaysOpen = l.Replica.Abandoned().IsPending
 	sources.DeletedBelow = l.deletedBelow()
 	targetBatches, earlier := l.batchesAroundHoles(ctx, lost[0].First, sources.Purged)
 	sources.Earlier = earlier

@@ -27,6 +27,7 @@ var damageNames = map[finding.Code]string{
 	finding.PartitionStray:             "not in the metadata",
 	finding.PartitionDuplicate:         "two directories",
 	finding.ReplicaIncomplete:          "missing data",
+	finding.TransactionAbandoned:       "open transaction",
 	finding.OwnerMismatch:              "wrong owner",
 	finding.PartitionMetadataMalformed: "bad topic id",
 	finding.QuorumStateMalformed:       "bad quorum-state",

@@ -161,6 +161,9 @@ func (v planView) transactionTable(decisions []*decision.Decision) {
 	p.Line("")
 	decide := p.Paint(paint.Yellow, asChoice.label) + " how " + text.Count(len(rows), "transaction") + " ended"
 	markers := "whose " + text.Plural(len(rows), "marker") + " may be among the lost records"
+	if !slices.ContainsFunc(decisions, func(d *decision.Decision) bool { return d.Transaction.Lost != nil }) {
+		markers = "which the coordinator has forgotten"
+	}
 	isUnanswered := func(d *decision.Decision) bool { return !d.IsAtLostEnd() }
 	switch {
 	case v.result.EndsTransactions && !slices.ContainsFunc(decisions, isUnanswered):
