@@ -1,0 +1,6 @@
+// Package singlenode tests the advice for a single KRaft node after accidents in its three internal logs:
+// __consumer_offsets, __transaction_state and the metadata log. No other replica can make up for a loss there.
+//
+// The tests damage the log dirs in testdata/incidents/internal.tar.zst, and run the commands that kafsck status suggests, as a
+// user without a backup would. The undamaged logs show how each transaction has really ended.
+package singlenode

@@ -1,0 +1,157 @@
+//go:build unix
+
+package singlenode
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// These accidents have each shown a fault. The tests with the tag kafka start a broker on their results.
+
+// loseMarkerAfterCompactedPart deletes the commit marker of the last transaction that the cleaner has seen, at the moment
+// stopped. Compaction has removed the group's earlier commits.
+func (n *node) loseMarkerAfterCompactedPart() { n.remove(n.newest(offsetsLog(48))) }
+
+// forgetOpenTransaction takes the beginning of the transaction that tx-eos-0-6 has open at offset 58 of out-0.
+func (n *node) forgetOpenTransaction() { n.zeroFrom(n.newest(statesLog(0)), 1072) }
+
+// loseIndexedAbort cuts a log at the moment killed, inside a transaction whose abort is listed past the high watermark. The
+// flipped bit is other damage than a crash leaves.
+func (n *node) loseIndexedAbort() {
+	n.cut(n.newest(offsetsLog(46)), 1536)
+	n.flip(n.logs(offsetsLog(46))[0], 70)
+}
+
+func (n *node) loseEndOfMetadata() {
+	batches := n.batches(metadataLog)
+	n.cut(n.newest(metadataLog), batches[len(batches)-6].position)
+}
+
+// openIn returns the offsets of the batches whose transactions are open in a partition.
+func (n *node) openIn(partition string) (offsets []int64) {
+	for id, is := range n.outcomes(partition) {
+		if is == open {
+			offsets = append(offsets, id.offset)
+		}
+	}
+	slices.Sort(offsets)
+	return offsets
+}
+
+func (n *node) keepsOutcomes(partition string, before map[batchID]outcome) {
+	n.Helper()
+	for id, is := range n.outcomes(partition) {
+		if is != before[id] {
+			n.Errorf("%s: the transaction of %+v was %s, and is %s", partition, id, before[id], is)
+		}
+	}
+}
+
+func TestZerosThatBeginAtAnyByteHideNoLostTopic(t *testing.T) {
+	n := newNode(t, young)
+	log := n.newest(metadataLog)
+	whole := n.read(log)
+	// The batch after this one creates the topic named dropped.
+	b := slices.DeleteFunc(batchesOf(whole), func(b batch) bool { return b.position+b.size <= 1024 })[0]
+	for _, intact := range []int{0, 9, 12, 17, 61, b.size - 8} {
+		n.edit(log, func([]byte) []byte { return slices.Clone(whole) })
+		n.zeroFrom(log, b.position+intact)
+		if a := n.status(); !strings.HasPrefix(a.change(), "kafsck rebuild-metadata") {
+			t.Errorf("with %d bytes of the batch: %+v", intact, a)
+		}
+	}
+	n.followAdvice()
+}
+
+func TestAnyUnreadableEndOfACoordinatorShowsALockOut(t *testing.T) {
+	for name, accident := range map[string]func(*node, string, int){"zeros": (*node).zeroFrom, "stale bytes": (*node).staleFrom} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, killed)
+			accident(n, n.newest(statesLog(43)), 2264)
+			if a := n.followAdvice(); !a.locksOut("tx-writer-43-2") || a.Hanging != nil {
+				t.Errorf("%+v", a)
+			}
+		})
+	}
+}
+
+func TestRecordsThatTheCleanerHasKeptStayCommitted(t *testing.T) {
+	n := newNode(t, stopped)
+	before := n.outcomes(offsetsLog(48))
+	n.loseMarkerAfterCompactedPart()
+	n.followAdvice()
+	n.keepsOutcomes(offsetsLog(48), before)
+}
+
+func TestAnIndexedAbortHasRoomBesideOtherDamage(t *testing.T) {
+	n := newNode(t, killed)
+	before := n.outcomes(offsetsLog(46))
+	n.loseIndexedAbort()
+	n.followAdvice()
+	n.keepsOutcomes(offsetsLog(46), before)
+}
+
+func TestAForgottenTransactionIsEndedWithoutALoss(t *testing.T) {
+	n := newNode(t, stopped)
+	n.forgetOpenTransaction()
+	n.carryOut(n.status().change())
+	type impact struct{ Records int64 }
+	var table struct {
+		Damage []struct {
+			Partition, Code        string
+			IfStarted, AfterRepair impact
+		}
+	}
+	n.summary(&table, "status", n.dir)
+	const want = "[{__consumer_offsets-0 transaction-abandoned {0} {0}} {out-0 transaction-abandoned {0} {0}}]"
+	if got := fmt.Sprint(table.Damage); got != want {
+		t.Errorf("the table has %s", got)
+	}
+	if a := n.followAdvice(); a.Hanging != nil || n.openIn(outLog(0)) != nil || n.openIn(offsetsLog(0)) != nil {
+		t.Errorf("a transaction stays open: %+v", a)
+	}
+}
+
+func TestATransactionThatItsCoordinatorKnowsStaysOpen(t *testing.T) {
+	n := newNode(t, stopped)
+	// Two producers have a transaction open in out-5. Only the later one is forgotten.
+	isOpen := n.openIn(outLog(5))
+	log := n.newest(statesLog(5))
+	batches := batchesOf(n.read(log))
+	n.zeroFrom(log, batches[len(batches)-2].position)
+	if a := n.followAdvice(); len(isOpen) != 2 || len(n.openIn(outLog(5))) != 1 || a.Hanging != nil {
+		t.Errorf("of the transactions at %v, those at %v stay open: %+v", isOpen, n.openIn(outLog(5)), a)
+	}
+}
+
+func TestStartupMayNotRebuildAnIndexIfThatForgetsATransaction(t *testing.T) {
+	n := newNode(t, stopped)
+	n.remove(strings.TrimSuffix(n.logs(offsetsLog(5))[0], "log") + "index")
+	if a := n.status(); a.Start == "yes" {
+		t.Errorf("%+v", a)
+	}
+	n.followAdvice()
+}
+
+func TestAdviceAboutTheMetadataLogEndsInYes(t *testing.T) {
+	accidents := map[string]func(*node){
+		"its end is lost":       (*node).loseEndOfMetadata,
+		"its directory is gone": func(n *node) { n.remove(filepath.Join(n.dir, metadataLog)) },
+		"a partition is damaged too": func(n *node) {
+			n.cut(n.newest(metadataLog), 794)
+			n.zeroFrom(n.newest(offsetsLog(16)), 100)
+		},
+	}
+	for _, name := range slices.Sorted(maps.Keys(accidents)) {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, stopped)
+			accidents[name](n)
+			n.followAdvice()
+		})
+	}
+}
