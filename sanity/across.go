@@ -15,9 +15,8 @@ import (
 // topic ids, and a partition that is in two log dirs of one broker. It is given the result of each
 // checked partition or log dir in turn.
 type crossCheck struct {
-	topics     map[topicKey]seenTopic
-	partitions map[partitionKey]string // path of the first one
-	relation   dirRelation
+	topics   map[topicKey]seenTopic
+	relation dirRelation
 }
 
 type topicKey struct {
@@ -29,17 +28,13 @@ type seenTopic struct {
 	path string
 }
 
-type partitionKey struct {
-	broker, partition string
-}
-
 // dirRelation says whether log dirs may be copies of each other. If so, each is only compared with itself.
 type dirRelation bool
 
 const unrelatedDirs dirRelation = true
 
 func newCrossCheck(relation dirRelation) *crossCheck {
-	return &crossCheck{topics: map[topicKey]seenTopic{}, partitions: map[partitionKey]string{}, relation: relation}
+	return &crossCheck{topics: map[topicKey]seenTopic{}, relation: relation}
 }
 
 // brokerOf returns the path that stands for the broker of a partition: the first of the log dirs that the files or the
@@ -116,20 +111,13 @@ func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
 	return seenTopic{}
 }
 
-// duplicate reports a partition that a broker has twice.
+// duplicate reports a partition that a broker has twice. A survey is always about brokers that are going to start.
 func (a *crossCheck) duplicate(r *unitResult) {
 	p := r.partition
-	// Partitions that were named one by one may be a copy and its original.
-	if !p.listing.HasName || !r.viaLogDir || p.known.Suffix != logdir.NoMarker {
+	if p.partitionState == nil || a.relation == unrelatedDirs && !p.checker.surveying {
 		return
 	}
-	k := partitionKey{brokerOf(p), p.listing.ParsedName.String()}
-	first, ok := a.partitions[k]
-	if !ok {
-		a.partitions[k] = p.listing.Path
-		return
+	if f, exists := p.partitionState.Duplicates.Finding(p.checker.store.IsTarget); exists {
+		r.report.add(f)
 	}
-	f := finding.At(finding.PartitionDuplicate, p.listing.Path)
-	f.Message = fmt.Sprintf("%s is also in %s", p.listing.ParsedName, first)
-	r.report.add(f)
 }

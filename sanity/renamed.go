@@ -1,33 +1,25 @@
 package sanity
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
-	"github.com/kafsck/kafsck/internal/check/intact"
-	"github.com/kafsck/kafsck/internal/check/latest"
+	"github.com/kafsck/kafsck/internal/check/loose"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store/packed"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
 // A file such as 450.log.bak in a gap of a compacted log is either a renamed segment, or an old copy of one that the cleaner
-// has removed since. Only the keys tell them apart, because the cleaner keeps the latest value of each.
+// has removed since. Package loose tells them apart.
 
 // reportRenamedSegments reports the logs in gaps, except those that would change no key. They share one finding, so
 // that it has the whole loss.
 func (p *partitionCheck) reportRenamedSegments() {
-	logs := slices.Clone(p.partitionState.LogsInGaps)
-	needed := p.countNeededRecords(logs)
-	logs = slices.DeleteFunc(logs, func(log evidence.LogInGap) bool {
-		n, isCounted := needed[log.Path]
-		// The cleaner leaves .deleted files in every gap, so only their records make them suspicious.
-		return n == 0 && (isCounted || log.IsMarkedDeleted())
-	})
-	if len(logs) == 0 || p.ctx.Err() != nil {
+	logs := p.neededLogsInGaps()
+	if len(logs) == 0 {
 		return
 	}
 	first := &logs[0]
@@ -37,7 +29,7 @@ func (p *partitionCheck) reportRenamedSegments() {
 	var keys int64
 	areAllCounted := true
 	for _, log := range logs {
-		n, isCounted := needed[log.Path]
+		n, isCounted := log.need.Records, log.hasCountOfKeys()
 		says := fmt.Sprintf("it is named after a segment at offset %d", log.Offsets.First)
 		if isCounted {
 			says = "it has the latest record of " + text.Count(n, "key")
@@ -61,27 +53,52 @@ func (p *partitionCheck) reportRenamedSegments() {
 	p.report.add(f)
 }
 
-// countNeededRecords returns a count for each log that may be an old copy and can be read, by its path.
-func (p *partitionCheck) countNeededRecords(inGaps []evidence.LogInGap) map[string]int64 {
-	var candidates []*intact.Log
-	for _, log := range inGaps {
-		if log.MayBeOldCopy && packed.Compression(log.FS(), log.Path) == "" {
-			candidates = append(candidates, intact.Logs([]logdir.Entry{log.Entry}, nil /* the indexes belong to other logs */)...)
-		}
+// renamedSegment is a log in a gap, and what the partition needs from it.
+type renamedSegment struct {
+	evidence.LogInGap
+	need loose.Need
+}
+
+func (s *renamedSegment) hasCountOfKeys() bool {
+	return s.MayBeOldCopy && s.need.Records > 0 && !s.need.AreKeysUnknown
+}
+
+// isSuspicious is stricter for .deleted files, because the cleaner leaves them in every gap.
+func (s *renamedSegment) isSuspicious() bool {
+	if s.IsMarkedDeleted() {
+		return s.hasCountOfKeys()
 	}
-	if candidates == nil {
+	return s.need.Verdict() != loose.MayGo
+}
+
+// neededLogsInGaps returns the logs in gaps that the partition may need.
+func (p *partitionCheck) neededLogsInGaps() (needed []renamedSegment) {
+	state := p.partitionState
+	if state.LogsInGaps == nil {
 		return nil
 	}
-	loaded := p.listing.AfterSwaps()
-	all := slices.Concat(candidates, intact.Logs(loaded.Logs(), loaded))
-	slices.SortStableFunc(all, func(a, b *intact.Log) int { return cmp.Compare(a.BaseOffset, b.BaseOffset) })
-	counts, err := latest.Needed(p.ctx, all, candidates)
+	log := loose.Log{
+		Copies:         []*logdir.Partition{p.listing.AfterSwaps()},
+		DeletedBelow:   situation.LogStartOf(p.listing).DeletedBelow(),
+		Epochs:         state.Epochs,
+		MayBeCompacted: true,
+		CleanedTo:      offsets.All.Last, // no broker minds these files, so only a key that would change is worth a warning
+	}
+	var files []logdir.Entry
+	for _, inGap := range state.LogsInGaps {
+		files = append(files, inGap.Entry)
+		if !inGap.MayBeOldCopy {
+			log.Lost = log.Lost.Plus(offsets.Spans{inGap.Offsets})
+		}
+	}
+	needs, err := loose.Compare(p.ctx, log, files...)
 	if err != nil {
-		return nil // the files are reported without a count
+		return nil
 	}
-	byPath := make(map[string]int64)
-	for log, n := range counts {
-		byPath[log.Path] = n
+	for i, inGap := range state.LogsInGaps {
+		if s := (renamedSegment{inGap, needs[i]}); s.isSuspicious() {
+			needed = append(needed, s)
+		}
 	}
-	return byPath
+	return needed
 }

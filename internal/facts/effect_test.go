@@ -129,7 +129,6 @@ func TestTheEffectOfAFaultInAReplica(t *testing.T) {
 		"a lost end after a note":                {finding.RecordsMissing, []change{endsAt(2), also(finding.LogZeroTail, finding.Info)}, "truncated"},
 		"a lost end and a wrong index":           {finding.RecordsMissing, []change{endsAt(2), also(finding.IndexOffsetMismatch, finding.Error)}, "truncated"},
 		"a stray partition":                      {finding.PartitionStray, nil, "lost"},
-		"a duplicate":                            {finding.PartitionDuplicate, nil, "fails"},
 		"an unknown topic id":                    {finding.TopicIDMismatch, nil, "stays"},
 		"another id of the same topic":           {finding.TopicIDMismatch, []change{ofTopic("t")}, "stays"},
 		"the id of another topic":                {finding.TopicIDMismatch, []change{ofTopic("u")}, "fails"},

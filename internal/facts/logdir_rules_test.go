@@ -121,75 +121,24 @@ func secondLogDir(s *scene) {
 	broker.Dirs = append(broker.Dirs, replicaWith(s.t).LogDir.Evidence.Listing)
 }
 
-func TestWhichSecondDirectoryIsADuplicate(t *testing.T) {
-	type result struct {
-		findings int
-		failure  string
-	}
-	duplicate := result{1, string(finding.PartitionDuplicate)}
-	expect := rule(t, func(s *scene) (got result) {
-		clear(s.report.loaded)
-		s.report.checkDuplicate(s.Replica)
-		s.report.checkDuplicate(s.Replica)
-		got.findings = s.count(finding.PartitionDuplicate)
-		if s.Prediction != nil && !s.Prediction.Loads {
-			got.failure = s.Prediction.Failure.Reason
-		}
-		return got
-	})
-	expect("both are loaded", duplicate)
-	expect("the check has reported it", duplicate, has(finding.PartitionDuplicate))
-	expect("without a prediction", result{findings: 1}, notPredicted)
-	expect("it fails earlier", result{findings: 1}, failsToLoad)
-	expect("the log dir wasn't checked", result{}, func(s *scene) { s.LogDir.FullyChecked = false })
-	expect("a move is ending", result{}, running)
-	expect("the metadata log", result{}, ofMetadata)
-	expect("deleted ones", result{}, beingDeleted)
-	expect("stray ones", result{}, becomingStray)
-}
-
 func TestWhichPlaceOfAPartitionIsAnObjection(t *testing.T) {
 	expect := rule(t, func(s *scene) (got Objection) {
-		clear(s.report.loaded)
-		s.report.checkDuplicate(s.Replica)
+		s.report.checkPlace(s.Replica)
 		for _, o := range s.report.Objections {
 			got = Objection{Precondition: o.Precondition, Refutes: o.Refutes}
 		}
 		return got
 	})
-	none, twice := Objection{}, Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true}
+	none := Objection{}
 	expect("one log dir", none)
-	expect("only the partition was given", none, func(s *scene) { s.report.store = storetest.Open(t, s.Path) })
-	expect("also in one that wasn't given", twice, secondLogDir)
-	expect("the configuration names that one", twice, secondLogDir, func(s *scene) {
-		s.LogDir.Evidence.Broker.Mode = evidence.ZooKeeper
-		s.LogDir.Evidence.Broker.HasAllDirsFromConfig = true
-	})
-	expect("that one is checked itself", none, func(s *scene) {
-		s.report.store = storetest.Open(t, writeLogDir(t, 0))
-		s.LogDir.Evidence.Broker.Dirs = s.report.store.Dirs()
-	})
-	expect("that one has another partition", none, secondLogDir, func(s *scene) { s.Name.Partition = 1 })
-	expect("it is moving from there", none, secondLogDir, future)
+	expect("one of two", none, secondLogDir)
+	expect("a deleted one", none, secondLogDir, onlyForMetadata, beingDeleted)
+	expect("the metadata log", none, secondLogDir, onlyForMetadata, ofMetadata)
 	expect("in metadata.log.dir", Objection{Precondition: finding.NeedsAllPartitions}, secondLogDir, onlyForMetadata)
 	expect("on a controller", none, onlyForMetadata)
 }
 
 func knownTopic(s *scene) { s.State.Topic = &cluster.Topic{Name: "t", ID: cluster.UUID{1}} }
-
-func TestWhichFutureReplicaMovesOntoItself(t *testing.T) {
-	expect := rule(t, func(s *scene) bool {
-		s.checkMoveOntoItself()
-		return s.count(finding.PartitionDuplicate) > 0
-	}, inCluster(1))
-	expect("beside its partition", true, future, knownTopic)
-	expect("the partition itself", false, knownTopic)
-	expect("an unknown topic", false, future)
-	expect("a running broker", false, future, knownTopic, running)
-	expect("it becomes stray", false, future, knownTopic, becomingStray)
-	expect("an unregistered log dir", false, future, knownTopic, inCluster(0))
-	expect("beside another partition", false, future, knownTopic, func(s *scene) { s.Name.Partition = 1 })
-}
 
 func TestWhichLogDirHasRecords(t *testing.T) {
 	expect := rule(t, func(s *scene) bool { return s.LogDir.HasRecords() })

@@ -54,6 +54,8 @@ func (problem *Remedy) discardsFiles() bool {
 	switch problem.Code {
 	case finding.PartitionDelete, finding.PartitionStray, finding.SegmentsTruncated, finding.RemoteUnreachable:
 		return true
+	case finding.PartitionDuplicate:
+		return problem.Lost
 	}
 	return false
 }

@@ -41,6 +41,10 @@ func TestTheContentOfAFileWithAnUnusableNameDecides(t *testing.T) {
 		s, log := withoutEnd(t, "ab|cd", 2)
 		s.write(renamed, compress(s, "gzip", log)).plans("file-name? 0/t-0").offers(moveOut).recommends(examine)
 	})
+	t.Run("it is from before a compaction, and may have deleted keys", func(t *testing.T) {
+		s := keyedLog{"1..", "4", "5"}.scene(t).write(segmentFile(0, 1, "-old.log"), kraft(t, "~23").Log(0))
+		s.plans("file-name? 0/t-0", "segment-renamed? 0/t-0").offers(rename, moveOut).recommends(examine)
+	})
 	t.Run("other records at the same offsets", func(t *testing.T) {
 		other := kraft(t, "ab|cx").content(segmentFile(0, 2, ".log"))
 		o := kraft(t, "ab|cd").write(renamed, other).plans("file-name? 0/t-0").offers(copyOut, moveOut).recommends(examine)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // rolledBack returns a broker whose files end before the offset 4, and that has a copy of the whole log at a path.
@@ -45,7 +46,6 @@ func TestTheBatchesOfAForeignDirectoryShowItsPartition(t *testing.T) {
 }
 
 func TestAStaleForeignDirectoryIsJustMovedAway(t *testing.T) {
-	const mayHaveExpired = "offsets 0-1 of t-0"
 	withBackup := func(t *testing.T, now, then string) *scene {
 		s := kraft(t, now).copyDir("0/t-0", "0/backup").remove("0/backup/0*")
 		return s.write("0/backup/00000000000000000000.log", kraft(t, then).Log(0))
@@ -60,21 +60,31 @@ func TestAStaleForeignDirectoryIsJustMovedAway(t *testing.T) {
 		})
 	}
 	t.Run("compacted since", func(t *testing.T) {
-		s := withBackup(t, "1..|..6|78", "1234567").setting("cleanup.policy", "compact").write("0/cleaner-offset-checkpoint", entry(6))
+		s := withBackup(t, "1..|..6|78", "1661").setting("cleanup.policy", "compact").write("0/cleaner-offset-checkpoint", entry(6))
+		s.plans("file-name? 0/backup")
+		s.write("0/backup/00000000000000000000.log", kraft(t, "1666").Log(0))
 		repairtest.Equal(t, "the costs", s.plans("move-away 0/backup").costs(), "")
 	})
 	t.Run("below the log start", func(t *testing.T) {
 		s := withBackup(t, "~~cd", "abc").write("0"+logStarts, entry(2))
 		repairtest.Equal(t, "the costs", s.plans("move-away 0/backup").costs(), "")
 	})
-	t.Run("the log start may be outdated", func(t *testing.T) {
-		s := withBackup(t, "~~cd", "abc").write("0"+logStarts, entry(1))
-		repairtest.Equal(t, "moves it after a crash", s.plan().StepAt(s.at("0/backup")) != nil, true)
-		s.cleanShutdown(0)
-		repairtest.Equal(t, "moves it after a clean shutdown", s.plan().StepAt(s.at("0/backup")) != nil, false)
+	t.Run("before the first segment, only if retention is due", func(t *testing.T) {
+		s := withBackup(t, "~~cd", "abc").write("0"+logStarts, "0\n0\n").write("0"+leaderEpochs, "0\n1\n0 2\n")
+		repairtest.Mentions(t, s.plans("file-name? 0/backup").decision().Situation, "may have been deleted on purpose", true)
+		s.setting("retention.bytes", "1").plans("move-away 0/backup")
 	})
-	t.Run("before the first segment", func(t *testing.T) {
-		s := withBackup(t, "~~cd", "abc").write("0"+logStarts, "0\n0\n")
-		repairtest.Mentions(t, s.plans("move-away 0/backup").costs(), mayHaveExpired, true)
-	})
+}
+
+func TestAForeignDirectoryWithALogThatCannotBeReadIsAskedAbout(t *testing.T) {
+	s := kraft(t, "ab").copyDir("0/t-0", "0/backup")
+	s.write("0/backup/00000000000000000002.log.gz", compress(s, "gzip", kraft(t, "~~cd").Log(0)))
+	repairtest.Mentions(t, s.plans("file-name? 0/backup").decision().Situation, "compressed or unreadable", true)
+}
+
+func TestASpareStaysIfItHasMoreThanTheRepairRestores(t *testing.T) {
+	s := keyedLog{"1", "2", "3", "4", "2"}.scene(t).copyDir("0/t-0", "0/t-0.duplicate")
+	s.remove(segmentFile(0, 1, ".*"), segmentFile(0, 4, ".*"), "0/t-0/*.snapshot", "0/t-0.duplicate/"+batchtest.FileName(0, ".*")).repair()
+	hasRecord := s.Picture(0)[1] == '2'
+	repairtest.Equal(t, "the record is in the log, or the spare is still there", hasRecord || s.exists("0/t-0.duplicate"), true)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -94,5 +95,28 @@ func TestGroupByBroker(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestTwoMetadataLogsAreTwoNodesUnlessBothDisksAreListed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	a := sketchedDisk{node: 1, id: 1, copied: logdir.MetadataTopic}.write(t, "a")
+	b := sketchedDisk{node: 1, id: 2, copied: logdir.MetadataTopic}.write(t, "b")
+	registration := &cluster.Broker{LogDirs: []statefile.UUID{{9, 1}, {9, 2}}}
+	registered := Clusters{{Result: &cluster.Result{Image: &cluster.Image{Brokers: map[int32]*cluster.Broker{1: registration}}}}}
+	configured := &statefile.ServerProperties{LogDirs: []string{"a", "b"}, MetadataLogDir: "a"}
+	for name, c := range map[string]struct {
+		clusters Clusters
+		config   *statefile.ServerProperties
+		want     bool
+	}{
+		"nothing lists both": {want: true},
+		"a registration":     {clusters: registered},
+		"the configuration":  {config: configured},
+	} {
+		g := GroupByBroker([]*logdir.Dir{a, b}, c.config, func() Clusters { return c.clusters })
+		if got := g.areWholeNodes(a, b); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
 	}
 }

@@ -11,11 +11,12 @@ import (
 // offset is in a checkpoint of the log dir, and not in the partition's directory, so it stays on the old disk.
 //
 // An entry there could also be left from a deleted topic of the same name. The partition's own leader epochs rule that
-// out, because the broker cuts them to the log start whenever it deletes records.
+// out, because the broker cuts them to the log start whenever it deletes records. But a move may have left that file behind
+// too, so it is also enough that the broker has last used the partition on the other disk.
 func (a *stateBuilder) reportLogStartLeftBehind() {
 	name := a.partition.ParsedName
 	inUse := a.partition.HasName && name.Marker == logdir.NoMarker && a.StartupAction == Stays
-	if !inUse || a.logDir.BrokerRunning || len(a.Epochs) == 0 {
+	if !inUse || a.logDir.BrokerRunning {
 		return
 	}
 	// A damaged checkpoint has its own finding.
@@ -27,7 +28,7 @@ func (a *stateBuilder) reportLogStartLeftBehind() {
 			continue
 		}
 		oldStart, listed := other.Checkpoint(logdir.KindLogStarts).Value.Lookup(name.Topic, name.Partition)
-		if !listed || oldStart > a.Epochs[0].StartOffset {
+		if !listed || !a.confirmsLogStart(oldStart) {
 			continue
 		}
 		start := a.logDir.setup.Bounds(a.partition).LogStart
@@ -43,6 +44,11 @@ func (a *stateBuilder) reportLogStartLeftBehind() {
 		a.Findings = append(a.Findings, f)
 		return
 	}
+}
+
+func (a *stateBuilder) confirmsLogStart(offset int64) bool {
+	epochsBeginThere := len(a.Epochs) > 0 && offset <= a.Epochs[0].StartOffset
+	return epochsBeginThere || offset <= a.EndOffset && a.partition.WasMovedHere()
 }
 
 // MayComeFromUnseenDisk reports whether a partition may have left its checkpoint lines in a log dir that wasn't given.

@@ -82,6 +82,18 @@ func (e *Entry) Compacted() bool {
 	return logcheck.Compacted(&e.Batch)
 }
 
+// Agrees reports whether two batches are equal, or may be the same batch after each copy was compacted separately.
+// cleanedTo is the offset below which the logs may be compacted.
+func (e *Entry) Agrees(other *Entry, cleanedTo int64) bool {
+	same := e.Span == other.Span && e.Batch.ProducerID == other.Batch.ProducerID
+	// A batch can show traces of the cleaner even above cleanedTo, because the cleaner writes its checkpoint last.
+	mayBeCompacted := e.First < cleanedTo || logcheck.Compacted(&e.Batch) || logcheck.Compacted(&other.Batch)
+	if mayBeCompacted {
+		return same || e.Batch.IsLegacy() // compaction changes the offset range of a compressed v0 or v1 message
+	}
+	return same && e.Batch.CRC == other.Batch.CRC
+}
+
 // SubstitutesLostData reports whether an earlier repair wrote the batch as a substitute for lost data. Any real batch at
 // these offsets takes precedence.
 func (e *Entry) SubstitutesLostData() bool { return logcheck.SubstitutesLostData(&e.Batch) }

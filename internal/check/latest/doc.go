@@ -1,6 +1,5 @@
 // Package latest finds the latest record of a key in a log, which tells a record that compaction has removed from one that was
 // lost. Compaction only removes a value after a later record of the same key.
 //
-// A Tracker follows chosen records through a log, to find out whether such a later record exists. Needed uses one to decide
-// whether a log needs a file that isn't part of it, such as a renamed segment.
+// A Tracker follows chosen records through a log, to find out whether such a later record exists.
 package latest

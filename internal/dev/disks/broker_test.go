@@ -35,7 +35,7 @@ type disk struct {
 	path string
 	id   cluster.UUID
 	// loaded are the lines of the logs that the broker last had here. The stale ones only stay if there are none.
-	loaded, stale, cleaned []batchtest.TopicPartitionOffset
+	loaded, stale, cleaned, purged []batchtest.TopicPartitionOffset
 }
 
 // topic has one partition, which the broker last used on its home disk.
@@ -147,6 +147,7 @@ var accidents = []history{
 		b.writeLog(t.other, t, 0, perSegment)
 	}},
 	{"copied before retention", func(b *broker, t *topic) {
+		t.hasSizeLimit = true
 		t.survivors = b.writeLog(t.home, t, t.acknowledged-2*perSegment, t.acknowledged)
 		b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
 	}},
@@ -205,7 +206,7 @@ func (b *broker) writeLog(d *disk, t *topic, start, end int64) (written []int64)
 }
 
 func batchAt(base int64, value string) batchtest.Batch {
-	batch := batchtest.NewBatch(base, scenes.Written.UnixMilli(), batchtest.KV("a", value), batchtest.KV("b", "2"))
+	batch := batchtest.NewBatch(base, scenes.Written.UnixMilli(), batchtest.KV(fmt.Sprint(base), value), batchtest.KV(fmt.Sprint(base+1), "2"))
 	batch.ProducerID = 7
 	batch.ProducerEpoch = 0
 	batch.BaseSequence = int32(base)
@@ -231,6 +232,9 @@ func (b *broker) writeDisk(d *disk, isClean bool) {
 		"replication-offset-checkpoint":    batchtest.OffsetCheckpoint(watermarks...),
 		"cleaner-offset-checkpoint":        batchtest.OffsetCheckpoint(d.cleaned...),
 	}}
+	if d.purged != nil {
+		dir.Files["log-start-offset-checkpoint"] = batchtest.OffsetCheckpoint(d.purged...)
+	}
 	b.Must(dir.Write(b.At(d.path)))
 }
 

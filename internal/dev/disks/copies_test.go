@@ -95,6 +95,9 @@ func TestOnlyTheOperatorChoosesBetweenAcknowledgedRecords(t *testing.T) {
 			b.rewrite(t, 2*perSegment, 1)
 			t.other.loaded = append(t.other.loaded, t.line(t.acknowledged))
 		}},
+		{"begins later, although retention isn't due", "may have been deleted on purpose", func(b *broker, t *topic) {
+			b.writeLog(t.home, t, perSegment, t.acknowledged)
+		}},
 		{"compacted, with a size limit", "whether you need offsets 0-1", func(b *broker, t *topic) {
 			t.isCompacted = true
 			t.hasSizeLimit = true

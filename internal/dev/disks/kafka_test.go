@@ -68,4 +68,38 @@ func TestMovesBetweenTheDisksOfARealBroker(t *testing.T) {
 	if got := broker.Read("metrics")["metrics-0"]; got.Records != 120 || got.EndOffset != 140 {
 		t.Errorf("want the 120 copied records, and no reused offset: %+v", got)
 	}
+
+	// mv has copied a partition, and has then removed the first segment and the small files of the original.
+	broker.Create([]oracle.Topic{{Name: "moving", Partitions: 1, Config: map[string]string{"internal.segment.bytes": "1000"}}})
+	for range 3 {
+		broker.Produce(oracle.Produce{Topic: "moving", Count: 50, Codec: "none"})
+	}
+	for _, followsAdvice := range []bool{false, true} {
+		broker.StopNode(0)
+		from, to := "first/moving-0", "second/moving-0"
+		if raw.Exists(to) {
+			from, to = to, from
+		}
+		s.Must(os.CopyFS(to, os.DirFS(from)))
+		for _, path := range append(s.Glob(from+"/00000000000000000000.*"), from+"/partition.metadata", from+"/"+raw.Epochs) {
+			s.Remove(path)
+		}
+		if a := o.status(first, second); a.Start != "later" {
+			t.Errorf("startup doesn't fail, and loses nothing, but status says %+v", a)
+		}
+		if followsAdvice {
+			o.followAdvice(first, second)
+		}
+		broker.StartNode(0)
+		if got := broker.Read("moving")["moving-0"]; got.Records != 150 {
+			t.Errorf("following the advice is %v: %+v", followsAdvice, got)
+		}
+		strays := s.Glob(from + ".*-stray")
+		if len(strays) == 0 != followsAdvice {
+			t.Errorf("following the advice is %v, and the broker has set aside %v", followsAdvice, strays)
+		}
+		for _, path := range strays {
+			s.Remove(path)
+		}
+	}
 }

@@ -144,9 +144,11 @@ func TestDuplicatesWithDifferentRecordsAreNotCalledCopies(t *testing.T) {
 // recordsIn returns the offsets of the records in a directory, and the end of its log, without kafsck's decoder.
 func recordsIn(dir string) (offsets []int64, end int64) {
 	const length, lastOffsetDelta, recordCount = 8, 23, 57 // positions in a batch
+	size := func(batch []byte) int { return 12 + int(binary.BigEndian.Uint32(batch[length:])) }
+	isComplete := func(batch []byte) bool { return len(batch) > recordCount && len(batch) >= size(batch) }
 	for _, log := range raw.Files(dir, ".log") {
 		end = raw.BaseOf(log)
-		for batch := raw.Read(log); len(batch) > 0; batch = batch[12+binary.BigEndian.Uint32(batch[length:]):] {
+		for batch := raw.Read(log); isComplete(batch); batch = batch[size(batch):] {
 			base := int64(binary.BigEndian.Uint64(batch))
 			for i := range int64(binary.BigEndian.Uint32(batch[recordCount:])) {
 				offsets = append(offsets, base+i)

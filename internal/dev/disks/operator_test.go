@@ -76,21 +76,48 @@ func (o operator) followAdvice(args ...string) {
 	for range 10 {
 		a := o.status(args...)
 		o.Logf("status %v: %+v", args, a)
-		command := strings.ReplaceAll(a.Command, "OUT", "'"+filepath.Join(o.TempDir(), "out")+"'")
-		switch words := pasted.Words(command); {
+		switch {
 		case a.Start == "yes":
 			return
-		case len(words) == 0:
+		case a.Command == "":
 			o.renameByHand(args)
-		case words[0] != "kafsck":
-			if output, err := exec.CommandContext(o.context(), "sh", "-c", command).CombinedOutput(); err != nil {
-				o.Fatalf("%v: %s", err, output)
-			}
-		case words[1] == "status":
-			args = words[2:]
 		default:
-			o.Log(o.kafsck(words[1], words[2:]...))
+			args = o.run(a.Command, args)
 		}
 	}
 	o.Fatal("the advice doesn't end")
+}
+
+var leavesChoiceToOperator = regexp.MustCompile(`^$|BACKUP|--accept-loss|--prefer|^kafsck (dump|salvage)`)
+
+// followCommands is like followAdvice, but stops at the first question. It reports whether status allows the startup.
+func (o operator) followCommands(args ...string) bool {
+	o.Helper()
+	for range 10 {
+		a := o.status(args...)
+		o.Logf("status %v: %+v", args, a)
+		if a.Start == "yes" || leavesChoiceToOperator.MatchString(a.Command) {
+			return a.Start == "yes"
+		}
+		args = o.run(a.Command, args)
+	}
+	o.Fatal("the advice doesn't end")
+	return false
+}
+
+// run runs an advised command, and returns the arguments for the next check.
+func (o operator) run(command string, args []string) []string {
+	o.Helper()
+	command = strings.ReplaceAll(command, "OUT", "'"+filepath.Join(o.TempDir(), "out")+"'")
+	switch words := pasted.Words(command); {
+	case words[0] != "kafsck":
+		if output, err := exec.CommandContext(o.context(), "sh", "-c", command).CombinedOutput(); err != nil {
+			o.Fatalf("%v: %s", err, output)
+		}
+	case words[1] == "status":
+		return words[2:]
+	default:
+		o.Log(o.kafsck(words[1], words[2:]...))
+	}
+	return args
 }

@@ -17,7 +17,7 @@ func TestWhenTwoBatchesAgree(t *testing.T) {
 		cleanedTo int64
 	}
 	batch := intact.Entry{Span: offsets.Span{First: 4, Last: 5}, Batch: recordbatch.Batch{Magic: 2, Count: 2, LastOffsetDelta: 1}}
-	rule := func(p pair) bool { return agree(&p.a, &p.b, p.cleanedTo) }
+	rule := func(p pair) bool { return p.a.Agrees(&p.b, p.cleanedTo) }
 	for _, cleanedTo := range []int64{0, 9} {
 		checkRule(t, rule, pair{batch, batch, cleanedTo}, []row[pair, bool]{
 			{"equal batches", nil, true},

@@ -3,6 +3,7 @@ package survey
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
@@ -28,7 +29,7 @@ func TestWithinYieldsExactlyTheBatchesOfASpan(t *testing.T) {
 }
 
 func TestACursorContinuesWhereItStopped(t *testing.T) {
-	cursor := NewCursor(newSite(t, "abcde").partition().OnBroker(0).Within(t.Context(), offsets.Span{Last: 9}))
+	cursor := intact.NewCursor(newSite(t, "abcde").partition().OnBroker(0).Within(t.Context(), offsets.Span{Last: 9}))
 	defer cursor.Stop()
 	for range cursor.UpTo(9) {
 		break

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/check/loose"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
@@ -15,7 +16,7 @@ import (
 type PossibleCopy struct {
 	logdir.Entry
 	Kind CopyKind
-	// Offsets are those that it may have.
+	// Offsets are those that the partition may need from it.
 	Offsets offsets.Spans
 	// Compression is a format such as "gzip", or "".
 	Compression string
@@ -47,27 +48,45 @@ func (k CopyKind) IsWholeSegment() bool { return k == RenamedSegment || k == Rep
 var archiveName = regexp.MustCompile(`(?i)\.(tar|tgz|zip)\b`)
 
 // findPossibleCopies returns the files that may have offsets which are lost even with the spares.
-func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) (found []PossibleCopy) {
+func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) (found []PossibleCopy, err error) {
 	lost := p.mayBeLost()
 	if lost == nil {
-		return nil
+		return nil, nil
 	}
+	log := p.log()
+	for _, c := range slices.Concat(p.unusedLogs(places), p.archivesIn(places), p.replacedLogs(places)) {
+		if c.Kind != Archive {
+			needs, err := loose.Compare(ctx, log, c.Entry)
+			if err != nil {
+				return nil, err
+			}
+			c.Offsets = needs[0].Offsets
+		}
+		if c.Offsets.Intersect(lost) != nil {
+			found = append(found, c)
+		}
+	}
+	return found, nil
+}
+
+// unusedLogs returns the logs that no spare has, each with what the operator would have to do about it.
+func (p *Partition) unusedLogs(places sparePlaces) (found []PossibleCopy) {
 	var unidentified []logdir.Entry
 	for _, dir := range places.own {
 		for _, log := range p.looseLogsIn(dir) {
 			switch {
 			case slices.Contains(p.Spares, log.Path):
 			case p.onlyNeedsItsName(log, places):
-				found = append(found, p.possibleCopy(log, RenamedSegment))
+				found = append(found, possibleCopy(log, RenamedSegment))
 			case isCompressed(log):
-				found = append(found, p.possibleCopy(log, CompressedSpare))
+				found = append(found, possibleCopy(log, CompressedSpare))
 			case !canOpen(log):
-				found = append(found, p.possibleCopy(log, UnreadableSpare))
+				found = append(found, possibleCopy(log, UnreadableSpare))
 			}
 		}
 		for _, log := range dir.LogsDeletedByHand() {
 			if p.onlyNeedsItsName(log, places) {
-				found = append(found, p.possibleCopy(log, RenamedSegment))
+				found = append(found, possibleCopy(log, RenamedSegment))
 			}
 		}
 		unidentified = append(unidentified, dir.UnnumberedLogs()...)
@@ -78,29 +97,15 @@ func (p *Partition) findPossibleCopies(ctx context.Context, places sparePlaces) 
 		}
 	}
 	for _, log := range unidentified {
-		c := p.possibleCopy(log, UnidentifiedLog)
-		if c.Offsets.Intersect(lost) == nil || p.namesAnother(log.Name) {
-			continue
+		if !p.namesAnother(log.Name) {
+			found = append(found, possibleCopy(log, UnidentifiedLog))
 		}
-		if c.Compression == "" {
-			if spare := p.spareOf(log); p.readSpare(ctx, spare) == nil {
-				c.Offsets = spare.PresentOffsets()
-			}
-		}
-		found = append(found, c)
 	}
-	found = slices.Concat(found, p.archivesIn(places), p.replacedLogs(places))
-	return slices.DeleteFunc(found, func(c PossibleCopy) bool { return c.Offsets.Intersect(lost) == nil })
+	return found
 }
 
-// possibleCopy describes a log by its name, which shows that it may reach up to the replica's next segment.
-func (p *Partition) possibleCopy(log logdir.Entry, kind CopyKind) PossibleCopy {
-	return PossibleCopy{
-		Entry:       log,
-		Kind:        kind,
-		Offsets:     offsets.Spans{store.OffsetsOf(p.originalOf(log).Listing, log.ParsedName.BaseOffset)},
-		Compression: packed.Compression(log.FS(), log.Path),
-	}
+func possibleCopy(log logdir.Entry, kind CopyKind) PossibleCopy {
+	return PossibleCopy{Entry: log, Kind: kind, Compression: packed.Compression(log.FS(), log.Path)}
 }
 
 // replacedLogs returns the files of the kind ReplacedLog, unless another broker is known to have a replica, which is the
@@ -112,7 +117,7 @@ func (p *Partition) replacedLogs(places sparePlaces) (found []PossibleCopy) {
 	for _, dir := range places.own {
 		for _, log := range slices.Concat(dir.LogsLeftToRestore(), dir.LogsReplacedByLostOnes()) {
 			if p.onlyNeedsItsName(log, places) {
-				found = append(found, p.possibleCopy(log, ReplacedLog))
+				found = append(found, possibleCopy(log, ReplacedLog))
 			}
 		}
 	}

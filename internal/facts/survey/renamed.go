@@ -5,7 +5,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
 // This file is about the finding segment-renamed, which the check of one replica reports for a loss that it can't prove.
@@ -20,8 +19,8 @@ func (r *Replica) RenamedSegments() (found []PossibleCopy) {
 		if !slices.ContainsFunc(f.Detail.Evidence, func(c finding.Claim) bool { return c.File == log.Path }) {
 			continue
 		}
-		c := PossibleCopy{Entry: log.Entry, Kind: RenamedSegment, Offsets: offsets.Spans{log.Offsets}}
-		c.Compression = packed.Compression(log.FS(), log.Path)
+		c := possibleCopy(log.Entry, RenamedSegment)
+		c.Offsets = offsets.Spans{log.Offsets}
 		if log.IsMarkedDeleted() {
 			c.Kind = ReplacedLog
 		}

@@ -125,8 +125,8 @@ func StepFor(d *facts.LogDir, f *finding.Finding, partitions []*planned.Partitio
 	case f.Code.Class() == finding.BadMetadataLog && kind == logdir.KindBootstrapCheckpoint && hasMetadata:
 		return away("only a new cluster needs it")
 	case f.Code.Class() == finding.Foreign && isForeign(d, f.File) && !isNeededSpare(partitions, f.File):
-		if folders := soleFoldersIn(partitions, f.File); folders.needed() == nil {
-			return folders.noteCost(away("it isn't a partition, and makes startup fail"))
+		if soleFolderIn(partitions, f.File) == nil {
+			return away("it isn't a partition, and makes startup fail")
 		}
 	}
 	return nil
@@ -156,7 +156,7 @@ func isNeededSpare(partitions []*planned.Partition, path string) bool {
 // decisionFor returns the decision about a finding of a log dir that no step can fix.
 func decisionFor(dir *facts.LogDir, f *finding.Finding, partitions []*planned.Partition, adviser manual.Adviser) *decision.Decision {
 	d := adviser.Decision(f, dir, Subject(dir, f))
-	switch sole := soleFoldersIn(partitions, f.File).needed(); {
+	switch sole := soleFolderIn(partitions, f.File); {
 	case isNeededSpare(partitions, f.File):
 		d.IsDeferred = true
 		d.Choices = nil

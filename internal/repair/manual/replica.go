@@ -23,6 +23,9 @@ import (
 
 // ForReplica returns one decision for each code among a replica's findings that isn't handled.
 func (a Adviser) ForReplica(p *survey.Partition, r *survey.Replica, handled planned.Handled) (decisions []*decision.Decision) {
+	if r.IsDuplicate() || r.MayBeDuplicate() {
+		return a.forDuplicate(r)
+	}
 	handled = maps.Clone(handled)
 	if !r.CanBeRepairedInPlace() {
 		hasDamagedIndex := handled.Mark(r, harmsIndex)
@@ -168,8 +171,6 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 		}
 	case f.Code == finding.SegmentRenamed:
 		ask.RecommendRenaming(d, r)
-	case f.Code == finding.PartitionDuplicate:
-		d.Recommend(advice.ToRestore, a.moveDuplicate(r))
 	case f.Code == finding.LogStartLeftBehind:
 		recommendMovingBack(d, r)
 	case f.Code.Area() == finding.AreaIndex && !r.CanBeRepairedInPlace():

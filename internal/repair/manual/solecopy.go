@@ -15,9 +15,9 @@ import (
 // Only a rename that loses nothing is recommended as a command, because scripts may run that unattended.
 func askAboutSoleCopy(d *decision.Decision, c *survey.SoleCopy) {
 	content := "it is compressed or unreadable, and may have records that the partition lacks"
-	if c.Records > 0 {
-		d.RecordsAtStake = c.Records
-		content = fmt.Sprintf("it has %s that the partition lacks (%s)", text.Count(c.Records, "intact record"), c.Offsets)
+	if c.Need.Records > 0 {
+		d.RecordsAtStake = c.Need.Records
+		content = fmt.Sprintf("it has %s that the partition lacks (%s)", text.Count(c.Need.Records, "intact record"), c.Need.Offsets) + c.Need.Caution()
 	}
 	d.Situation = fmt.Sprintf("a broker doesn't start because of the name %s, but %s", c.Name, content)
 	d.Look = advice.Do("to see its records", advice.Kafsck("dump", "--print-data-log").Paths(c.Path))
@@ -25,13 +25,15 @@ func askAboutSoleCopy(d *decision.Decision, c *survey.SoleCopy) {
 		advice.MoveFilesAway(c.Path).WithInstruction("only if the partition doesn't need its records, move the file out of the log dir"),
 	}
 	switch {
-	case c.SegmentName != "" && c.IsIdentified:
+	case c.OnlyNeedsItsName():
 		d.Recommend(advice.ToRestore, renameToSegment(c, "because "+content))
 		d.ShortAdvice = "rename the segment"
 		return
+	case c.SegmentName != "" && c.IsIdentified:
+		d.Choices = slices.Insert(d.Choices, 0, renameToSegment(c, "but only if it isn't an old copy"))
 	case c.SegmentName != "":
 		d.Choices = slices.Insert(d.Choices, 0, renameToSegment(c, "but only if it comes from this partition"))
-	case c.Records > 0:
+	case c.Need.Records > 0:
 		d.Choices = slices.Insert(d.Choices, 0, advice.Salvage([]string{c.Path}).WithInstruction("if you need these records, copy them out"))
 	}
 	d.Action = advice.ToSave

@@ -30,7 +30,7 @@ import (
 func (l *Log) splice(ctx context.Context, pieces []merge.Piece) survey.Batches {
 	return func(yield func(*intact.Entry, error) bool) {
 		// Each copy has one open cursor. reading says which of the copy's segments it is in.
-		cursors, reading := map[*verdict.Copy]*survey.Cursor{}, map[*verdict.Copy]*inventory.Segment{}
+		cursors, reading := map[*verdict.Copy]*intact.Cursor{}, map[*verdict.Copy]*inventory.Segment{}
 		defer func() {
 			for _, c := range cursors {
 				c.Stop()
@@ -45,7 +45,7 @@ func (l *Log) splice(ctx context.Context, pieces []merge.Piece) survey.Batches {
 				if c := cursors[from]; c != nil {
 					c.Stop()
 				}
-				cursors[from] = survey.NewCursor(l.Partition.ReplicaOf(from).Logs[piece.Segment.Base].BatchesNear(ctx, piece.First))
+				cursors[from] = intact.NewCursor(l.Partition.ReplicaOf(from).Logs[piece.Segment.Base].BatchesNear(ctx, piece.First))
 				reading[from] = piece.Segment
 			}
 			for k := range cursors[from].UpTo(piece.Last) {
@@ -70,7 +70,7 @@ func (l *Log) batchesOf(ctx context.Context, pieces []merge.Piece) iter.Seq2[*re
 			yield(nil, err)
 			return
 		}
-		c := survey.NewCursor(l.splice(ctx, pieces))
+		c := intact.NewCursor(l.splice(ctx, pieces))
 		defer c.Stop()
 		for _, piece := range pieces {
 			for e := range c.UpTo(piece.Last) {

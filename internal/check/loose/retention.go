@@ -1,0 +1,60 @@
+package loose
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/broker/retention"
+	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Deleting whole segments leaves no line in a checkpoint, but it advances the first leader epoch. That alone proves nothing,
+// because a repair or a recovery writes the same file for a directory that has lost its first segments. So records
+// before the first segment only count as deleted if retention is due for them too:
+//
+//	the first leader epoch   retention is due   it isn't due
+//	begins after them        MayGo              Ask, unless Log.IsNoSuccessor
+//	begins before them       MustReturn         MustReturn
+//	is unknown               MustReturn         MustReturn
+//
+// The last row is what an interrupted mv leaves. Old message formats have no epochs, so they count like the first row.
+
+// Retention is what a broker deletes from the beginning of a log. With the zero value, it deletes nothing.
+type Retention struct {
+	// Limits is nil unless the cleanup policy includes delete.
+	Limits *retention.Limits
+	Now    time.Time
+}
+
+// isDueFor reports whether retention would delete a batch that preceded a log of this size.
+func (r Retention) isDueFor(batch *intact.Entry, logSize int64) bool {
+	if r.Limits == nil {
+		return false
+	}
+	exceedsSize := r.Limits.Bytes >= 0 && logSize >= r.Limits.Bytes
+	hasTimestamp := batch.Batch.MaxTimestamp >= 0
+	return exceedsSize || hasTimestamp && r.Limits.Expired(batch.Batch.MaxTimestamp, r.Now)
+}
+
+// mayHaveDeleted reports whether the files allow that the broker has deleted a batch before the first segment.
+func (l *Log) mayHaveDeleted(batch *intact.Entry) bool {
+	beginsLater := func(c *logdir.Partition) bool {
+		epochs := c.ValidEpochs()
+		return len(epochs) > 0 && epochs[0].StartOffset > batch.Last
+	}
+	hasNoEpoch := batch.Batch.IsLegacy() || batch.Batch.PartitionLeaderEpoch < 0
+	return hasNoEpoch || slices.ContainsFunc(l.Copies, beginsLater)
+}
+
+// size returns that of the largest copy.
+func (l *Log) size() (largest int64) {
+	for _, c := range l.Copies {
+		var size int64
+		for _, log := range c.Logs() {
+			size += log.Size
+		}
+		largest = max(largest, size)
+	}
+	return largest
+}
