@@ -35,6 +35,7 @@ func wasUsedByBroker(d *logdir.Dir) bool {
 func (f *startupCheck) reportUnformatted() {
 	empty := len(f.Listing.Partitions) == 0 && !wasUsedByBroker(f.Listing)
 	_, err := f.Listing.FS().Stat(f.Path)
+	completes := func(other *logdir.Dir) bool { return f.setup.isUnformattedDiskOf(f.Listing, other) }
 	switch b := &f.Broker; {
 	case !f.Listing.Meta().Absent(): // the file exists
 	case b.Mode == KRaft && errors.Is(err, fs.ErrNotExist):
@@ -42,6 +43,8 @@ func (f *startupCheck) reportUnformatted() {
 	case b.Mode == KRaft: // without a server.properties (Config) or signs of use, the directory may only hold copies
 		certain := b.Config != nil || wasUsedByBroker(f.Listing)
 		f.report(certain, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
+	case b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, completes):
+		f.reportError(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
 	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft): // another log dir suggests KRaft
 		f.reportError(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
 	case empty:
@@ -50,6 +53,33 @@ func (f *startupCheck) reportUnformatted() {
 		f.reportUnverified(finding.LogDirUnformatted, f.Path, brokerDoesNotStart,
 			`the log dir "%s" has no meta.properties. If this broker uses KRaft, it will refuse to start`, f.Path)
 	}
+}
+
+// isUnformattedDiskOf reports whether a log dir without meta.properties belongs to the KRaft broker of another one. That is so if
+// the metadata assigns all of its partitions to that broker, whose other given log dirs have none of them.
+func (s *Setup) isUnformattedDiskOf(d, other *logdir.Dir) bool {
+	if !d.Meta().Absent() || !wasUsedByBroker(d) || !formattedForKRaft(other) {
+		return false
+	}
+	assigned := make(map[string]bool)
+	for _, c := range s.clustersFor(other) {
+		for name := range c.disksOf(other.Node()) {
+			assigned[name] = true
+		}
+	}
+	known := Broker{Dirs: s.Grouping.DisksOf(other)}
+	hasPartitions := false
+	for _, ref := range d.Partitions {
+		name := ref.ParsedName
+		if name.Marker != logdir.NoMarker {
+			continue
+		}
+		if !assigned[name.String()] || known.Has(name.Topic, name.Partition) {
+			return false
+		}
+		hasPartitions = true
+	}
+	return hasPartitions
 }
 
 // checkNodeID compares the log dir's node id with the configuration (MetaPropertiesEnsemble.verify) and
@@ -250,6 +280,11 @@ func (d *Dir) Unseen() int {
 	unseen := len(d.Elsewhere)
 	for _, o := range d.Broker.Dirs {
 		if o.Meta().Value.DirectoryID == nil && len(o.Partitions) > 0 {
+			unseen--
+		}
+	}
+	for _, o := range d.setup.Dirs {
+		if !d.Broker.Uses(o) && d.setup.isUnformattedDiskOf(o, d.Listing) {
 			unseen--
 		}
 	}
