@@ -36,6 +36,8 @@ type Table struct {
 	// rows get their own lines if there is room. The harmless ones share a sentence.
 	rows, harmless status.Damage
 	names          []string // of the rows
+	figures        []figure
+	counted        []int // the rows that add a number to the total
 }
 
 // New returns the table for some damage.
@@ -44,8 +46,12 @@ func New(damage status.Damage, o Options) Table {
 	if first := slices.IndexFunc(damage, (*status.DamageRow).IsHarmless); first > 0 && !o.All {
 		t.rows, t.harmless = damage[:first], damage[first:]
 	}
-	for _, row := range t.rows {
+	t.figures = t.chooseFigures()
+	for i, row := range t.rows {
 		t.names = append(t.names, text.Quote(row.Place()))
+		if t.hasCount(row) {
+			t.counted = append(t.counted, i)
+		}
 	}
 	if o.Width > 0 && !o.All {
 		t.names = ui.ShortNames(t.names, o.Width-gap)
@@ -101,13 +107,12 @@ func (t Table) grid(shown int) grid {
 	if slices.ContainsFunc(t.rows, func(row *status.DamageRow) bool { return row.Partition == nil }) {
 		names.header = "where"
 	}
-	figures := t.figures()
-	columns := []column{{header: "damage", cells: cells(damageCell), isExpendable: figures != nil}}
+	columns := []column{{header: "damage", cells: cells(damageCell), isExpendable: t.figures != nil}}
 	if t.ShowsCuts {
 		columns = append(columns, column{above: "cut at", header: "segment:byte", cells: cells(cutCell), isExpendable: true})
 	}
 	var hasPlus bool
-	for _, f := range figures {
+	for _, f := range t.figures {
 		total, plus := totalCells(f.total)
 		hasPlus = hasPlus || plus != ""
 		columns = append(columns, column{above: f.above, header: f.header, cells: append(cells(f.cellOf), total, plus), isFigure: true})
@@ -135,8 +140,8 @@ type figure struct {
 	total         status.Total
 }
 
-// figures returns nil if all numbers are 0.
-func (t Table) figures() []figure {
+// chooseFigures returns nil if all numbers are 0.
+func (t Table) chooseFigures() []figure {
 	const missing = "records missing"
 	ifStarted, afterRepair := t.rows.Totals()
 	isPlanned := func(row *status.DamageRow) bool { return row.AfterRepair.Outcome != impact.Unknown }
@@ -151,14 +156,15 @@ func (t Table) figures() []figure {
 	return []figure{{missing, "if started", ifStartedCell, ifStarted}, {missing, "if repaired", ifRepairedCell, afterRepair}}
 }
 
+func (t Table) hasCount(row *status.DamageRow) bool {
+	ifStarted, afterRepair := row.Figures()
+	isCount := func(f status.Figure) bool { return !f.IsZero() && !f.IsUnknown }
+	return isCount(afterRepair) || isCount(ifStarted) && !t.IsRepaired
+}
+
 // needsTotal reports whether a total would say more than the rows that are shown.
 func (t Table) needsTotal(shown int) bool {
-	hasCount := func(row *status.DamageRow) bool {
-		ifStarted, afterRepair := row.Figures()
-		isCount := func(f status.Figure) bool { return !f.IsZero() && !f.IsUnknown }
-		return isCount(afterRepair) || isCount(ifStarted) && !t.IsRepaired
-	}
-	return len(t.rows.Where(hasCount)) > 1 || slices.ContainsFunc(t.rows[shown:], hasCount)
+	return len(t.counted) > 1 || len(t.counted) == 1 && t.counted[0] >= shown
 }
 
 func (t Table) details(row *status.DamageRow) (lines []string) {
