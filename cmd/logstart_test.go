@@ -100,7 +100,8 @@ func TestTheLossOfADirectoryIsAnUpperBound(t *testing.T) {
 	}
 	for _, command := range []string{"status", "repair"} {
 		screen := strings.Join(strings.Fields(stdoutOf(ctx, command, "d1")), " ")
-		if bounds := strings.Count(screen, "up to 700 records"); bounds == 0 || bounds != strings.Count(screen, "700 records") {
+		hasExactCount := strings.Count(screen, "up to 700 records") != strings.Count(screen, "700 records")
+		if hasExactCount || !strings.Contains(screen, "aged-0 missing data up to 700 up to 700") {
 			t.Error(screen)
 		}
 	}

@@ -63,7 +63,8 @@ func (row *DamageRow) Place() string { return *cmp.Or(row.Partition, &row.Path) 
 
 // CostsRecords reports whether records are lost, or may be, with or without the repair.
 func (row *DamageRow) CostsRecords() bool {
-	return row.IfStarted.CostsRecords() || row.AfterRepair.CostsRecords()
+	failsBesideLoss := row.IfStarted.Outcome == impact.StartupFails && row.IfStarted.Count() != facts.RecordCount{}
+	return row.IfStarted.CostsRecords() || row.AfterRepair.CostsRecords() || failsBesideLoss
 }
 
 // IsHarmless reports whether the broker deals with the damage by itself, and loses nothing.

@@ -9,6 +9,17 @@ import (
 // Width returns how many columns a text takes.
 func Width(s string) int { return utf8.RuneCountInString(s) }
 
+// Rows counts the rows that lines take on a terminal, which breaks those that exceed its width; 0 means no limit.
+func Rows(lines []string, width int) (rows int) {
+	if width == 0 {
+		return len(lines)
+	}
+	for _, line := range lines {
+		rows += max(1, (Width(line)+width-1)/width)
+	}
+	return rows
+}
+
 // Wrap breaks a text between words into lines of at most width columns; 0 means no
 // limit. The first line begins with first, the others with indent. A word that is too
 // long, such as a path, stays whole.

@@ -26,12 +26,8 @@ var colourCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 // Rows counts the rows that lines take on the terminal, which breaks those that are too long.
 func (p *Printer) Rows(lines []string) (rows int) {
-	if p.width == 0 {
-		return len(lines)
-	}
 	for _, line := range lines {
-		columns := text.Width(colourCode.ReplaceAllString(line, ""))
-		rows += max(1, (columns+p.width-1)/p.width)
+		rows += text.Rows([]string{colourCode.ReplaceAllString(line, "")}, p.width)
 	}
 	return rows
 }

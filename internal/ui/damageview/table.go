@@ -198,7 +198,7 @@ func (t Table) hintAboutRest() string {
 // aboutRest counts the rows that were cut, and fills the terminal's line with the names of those that have a loss.
 func (t Table) aboutRest(rest status.Damage) string {
 	const indent = 2
-	counts := restText(rest)
+	counts := t.restText(rest)
 	words := counts + t.hintAboutRest()
 	losing := rest.Where((*status.DamageRow).CostsRecords)
 	var names []string
@@ -218,12 +218,14 @@ func (t Table) aboutRest(rest status.Damage) string {
 }
 
 // restText counts the rows that were cut.
-func restText(rest status.Damage) string {
+func (t Table) restText(rest status.Damage) string {
 	more := "and " + text.Number(len(rest)) + " more"
-	switch losing := len(rest.Where((*status.DamageRow).CostsRecords)); losing {
-	case 0:
+	switch losing := len(rest.Where((*status.DamageRow).CostsRecords)); {
+	case losing == 0 && slices.ContainsFunc(rest, t.hasCount): // for example, the repair brings their records back
+		return more
+	case losing == 0:
 		return more + ", without a loss"
-	case len(rest):
+	case losing == len(rest):
 		return more + " with a loss"
 	default:
 		return more + ", " + text.Number(losing) + " of them with a loss"

@@ -147,3 +147,16 @@ func TestCutRowsWithALossAreNamedAsFarAsTheLineAllows(t *testing.T) {
 		}
 	}
 }
+
+func TestACutRowWithMissingRecordsIsNotCalledFreeOfLoss(t *testing.T) {
+	first := rowOf("a-0", finding.RecordsMissing, records(impact.Loses, 5, facts.Bounds{}), only(impact.KeepsAll))
+	for want, cut := range map[string]*status.DamageRow{
+		"and 1 more with a loss: b-0": rowOf("b-0", finding.LogZeroTail, records(impact.StartupFails, 4, facts.Bounds{}), only(impact.AwaitsOthers)),
+		"and 1 more":                  rowOf("b-0", finding.BatchCRCMismatch, records(impact.Unreadable, 4, facts.Bounds{}), only(impact.KeepsAll)),
+		"and 1 more, without a loss":  rowOf("b-0", finding.CheckpointMalformed, only(impact.StartupFails), only(impact.Fixed)),
+	} {
+		if got := New(status.Damage{first, cut}, Options{Width: 80}).aboutRest(status.Damage{cut}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage/faults"
+	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
 // This file fits the entries of many faults into the rows of a screen.
@@ -16,21 +17,23 @@ import (
 const fewestEntries = 3
 
 // Entries returns an entry for each fault. The list must have the most harmful fault first. If the entries need more
-// than mostRows lines, they are shortened and then left out, beginning with the last, and a line counts those that were
+// than mostRows rows, they are shortened and then left out, beginning with the last, and a line counts those that were
 // left out. With mostRows 0, there is no limit.
 func (l Layout) Entries(list []faults.Fault, mostRows int) []string {
 	if mostRows == 0 {
 		return l.entryLines(list, len(list))
 	}
+	plain := l
+	plain.Palette = paint.Palette{} // colour codes take no room
 	for withEffect := len(list); withEffect >= 0 && len(list) <= mostRows; withEffect-- {
-		if lines := l.entryLines(list, withEffect); len(lines) <= mostRows {
-			return lines
+		if text.Rows(plain.entryLines(list, withEffect), l.Width) <= mostRows {
+			return l.entryLines(list, withEffect)
 		}
 	}
 	for shown := min(len(list), max(mostRows, fewestEntries)); ; shown-- {
-		lines := append(l.entryLines(list[:shown], 0), l.leftOut(list[shown:])...)
-		if len(lines) <= mostRows || shown <= fewestEntries {
-			return lines
+		leftOut := l.leftOut(list[shown:])
+		if text.Rows(append(plain.entryLines(list[:shown], 0), leftOut...), l.Width) <= mostRows || shown <= fewestEntries {
+			return append(l.entryLines(list[:shown], 0), leftOut...)
 		}
 	}
 }

@@ -98,3 +98,14 @@ func TestOnlyTheSharedDirectoryOfLongPathsIsLeftOut(t *testing.T) {
 		t.Errorf("got\n%s", screen)
 	}
 }
+
+func TestEntriesCountTheRowsOfPathsThatTheTerminalBreaks(t *testing.T) {
+	const mostRows = 16
+	var findings []*finding.Finding
+	for i := range 7 {
+		findings = append(findings, badBatch(filepath.Join(fmt.Sprint(strings.Repeat("topic", 20), "-", i), "0.log"), 0, 1))
+	}
+	if lines := (Layout{Width: 80}).Entries(faults.Group(findings), mostRows); text.Rows(lines, 80) > mostRows {
+		t.Errorf("got\n%s", strings.Join(lines, "\n"))
+	}
+}
