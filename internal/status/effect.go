@@ -25,7 +25,7 @@ const (
 	IndexMisleads
 	RetriesMayDuplicate // because the broker has forgotten its producers
 	GroupsStop          // because their coordinator can't load the log
-	GroupsMayStop       // because it may fail, or only fails on some replicas
+	GroupsMayStop       // because it may fail to, or waits for an open transaction
 	CommitsSkipped      // the group coordinator loads the log, but not the rest of a damaged segment
 	ProducersMayFail    // because the transaction coordinator may only load a part of the log
 	DamageIsLoaded      // a coordinator takes damaged records for valid

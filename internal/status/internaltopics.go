@@ -5,6 +5,7 @@ package status
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/impact"
@@ -34,7 +35,7 @@ func (row *DamageRow) internalTopic() topics.Topic {
 	if row.Partition == nil {
 		return topics.None
 	}
-	if name, _ := logdir.ParsePartitionDir(*row.Partition); name.Marker != logdir.NoMarker {
+	if name, isPartition := logdir.ParsePartitionDir(*row.Partition); !isPartition || name.Marker != logdir.NoMarker {
 		return topics.None
 	}
 	return topics.ForDirectory(*row.Partition)
@@ -120,6 +121,8 @@ func (row *DamageRow) effectOnCoordinator() EffectKind {
 	case load == topiclog.Fails && row.IfStarted.Outcome != impact.Stays:
 		return GroupsStop
 	case load == topiclog.Fails, load == topiclog.MayFail:
+		return GroupsMayStop
+	case row.Code == finding.TransactionAbandoned && row.internalTopic() == topics.ConsumerOffsets: // they wait for stable offsets
 		return GroupsMayStop
 	case load == topiclog.LoadsPart:
 		return CommitsSkipped

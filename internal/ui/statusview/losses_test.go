@@ -18,7 +18,7 @@ func TestOnlyAHoleInTheStatesOfTransactionsGetsAWarning(t *testing.T) {
 		{survey.Loss{Partition: "__transaction_state-0", AtEnd: true}, false},
 		{survey.Loss{Partition: "__transaction_state-copy-0"}, false},
 	} {
-		if got := LostStatesText(status.Losses{c.loss}); strings.HasSuffix(got, "kafsck transactions") != c.warns {
+		if got := LostStatesText(status.Losses{c.loss}); strings.Contains(got, "may hang") != c.warns {
 			t.Errorf("%+v: got %q", c.loss, got)
 		}
 	}
@@ -38,10 +38,11 @@ func TestTheWarningOfLostCommits(t *testing.T) {
 		"no such row":       {rows: status.Damage{{}}},
 		"the first few":     {rows: status.Damage{row(impact.Loses, five, five)}, want: `groups "a", "b", "c" and 2 more (see --format json) may go back…without a trace`},
 		"a repair helps":    {rows: status.Damage{restored}, want: `if the broker starts now, group "a" may go back…trace`},
+		"after the repair":  {rows: status.Damage{row(impact.Loses, five, five)}, isRepaired: true, want: `groups "a", "b", "c" and 2 more (see kafsck groups)…`},
 		"it has helped":     {rows: status.Damage{restored}, isRepaired: true},
 		"it helps some":     {rows: status.Damage{restored, row(impact.CutsEnd, five, five[4:])}, want: `group "e" may go back…trace`},
 		"later commits":     {rows: status.Damage{row(impact.Loses, none, none)}, want: "a group may lose all its offsets…goes back"},
-		"a quick check":     {rows: status.Damage{unread}, want: "groups may go back…--full names the others"},
+		"a quick check":     {rows: status.Damage{unread}, want: "groups may go back…--full names the groups"},
 		"some weren't read": {rows: status.Damage{unread, row(impact.Loses, five, five[:1])}, want: `group "a" may go back…--full names more`},
 		"a bundle":          {rows: status.Damage{row(impact.Loses, none, []string{"", ""})}, want: "2 groups may go back…trace"},
 	} {

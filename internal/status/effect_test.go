@@ -1,0 +1,33 @@
+package status
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/impact"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+)
+
+func TestTheEffectInAnInternalTopic(t *testing.T) {
+	const groups, transactions = "__consumer_offsets-0", "__transaction_state-0"
+	for _, c := range []struct {
+		partition string
+		code      finding.Code
+		outcome   impact.Outcome
+		load      topiclog.Load
+		want      EffectKind
+	}{
+		{groups, finding.RecordsMissing, impact.Loses, topiclog.Loads, RestIsLoaded},
+		{groups, finding.IndexMissing, impact.Fixed, topiclog.Loads, FixedAtStartup},
+		{groups, finding.CoordinatorFails, impact.Stays, topiclog.Fails, GroupsMayStop},
+		{groups, finding.TransactionAbandoned, impact.Stays, topiclog.Loads, GroupsMayStop},
+		{transactions, finding.LogZeroHole, impact.Loses, topiclog.LoadAtException(topics.TransactionState), ProducersMayFail},
+		{transactions, finding.BatchCRCMismatch, impact.MayLose, topiclog.LoadsDamaged, DamageIsLoaded},
+	} {
+		row := DamageRow{Partition: &c.partition, Code: c.code, IfStarted: impact.Impact{Outcome: c.outcome}, Coordinator: c.load}
+		if got := row.Effect().Kind; got != c.want {
+			t.Errorf("%s in %s: got effect %d, want %d", c.code, c.partition, got, c.want)
+		}
+	}
+}
