@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -333,5 +334,26 @@ func TestARunningNodeNeedsItsMetadataDirectory(t *testing.T) {
 				t.Errorf("slept for %v", e.Slept)
 			}
 		})
+	}
+}
+
+func TestTheEndOfAMoveBetweenLogDirsIsNoDuplicate(t *testing.T) {
+	for _, command := range []string{"sanity-check", "status"} {
+		for _, isMove := range []bool{true, false} {
+			e := newRunningExample(t)
+			second := t.TempDir()
+			meta := regexp.MustCompile(`directory.id=.*`).ReplaceAllString(e.read("meta.properties"), "directory.id=c2Vjb25kLWRpc2stMDAwMQ")
+			must(t, os.WriteFile(filepath.Join(second, "meta.properties"), []byte(meta), 0o644))
+			must(t, os.WriteFile(filepath.Join(second, "replication-offset-checkpoint"), []byte("0\n0\n"), 0o644))
+			must(t, fixture.CopyTree(filepath.Join(second, "orders-1"), filepath.Join(e.logDir, "orders-1")))
+			e.LogDirs = append(e.LogDirs, second)
+			locktest.Hold(t, second)
+			if isMove {
+				e.at(1, func() { e.rename("orders-1", "orders-1.6d49ddf612364f4f83b8b57166637647-delete") })
+			}
+			if got := verdictWithin(e.Context(t.Context(), t), t, command, e.logDir, second); got.exit == 0 != isMove {
+				t.Errorf("%s exits with %d, and the move is %v: %s", command, got.exit, isMove, got.notes)
+			}
+		}
 	}
 }

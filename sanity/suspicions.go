@@ -50,6 +50,9 @@ func (c *checker) suspicionsOf(ctx context.Context, r *unitResult) (all []*suspi
 		return all
 	}
 	all = append(all, p.suspectLosses(ctx)...)
+	if p.partitionState.Duplicates != nil {
+		all = append(all, p.suspectDuplicate())
+	}
 	for _, f := range r.report.findings {
 		if f.Code == finding.TxnIndexEntryMissing && f.Severity == finding.Error {
 			all = append(all, p.suspectMissingAbort(f))
@@ -77,6 +80,25 @@ func (p *partitionCheck) suspectLosses(ctx context.Context) (all []*suspicion) {
 		}
 	}
 	return all
+}
+
+// suspectDuplicate is the suspicion that the broker has a partition twice. It may instead be ending a move between its log
+// dirs, because it renames the new directory before the old one.
+func (p *partitionCheck) suspectDuplicate() *suspicion {
+	isGone := func(d evidence.Duplicate) bool {
+		_, err := p.listing.FS().Stat(d.Path)
+		return err != nil
+	}
+	fault := confirm.Fault{Path: p.listing.Path, Offset: -1}
+	s := newSuspicion(p.listing.LogDir(), p.listing.ParsedName, fault, func(*logdir.Dir) bool {
+		return !slices.ContainsFunc(p.partitionState.Duplicates, isGone)
+	})
+	s.isReported = true
+	s.ifGone = func() bool {
+		p.partitionState.Duplicates = nil
+		return false
+	}
+	return s
 }
 
 // mayHaveLostEnd reports whether the log seems to have lost its end in a way that timing can explain.
