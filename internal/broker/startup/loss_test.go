@@ -68,6 +68,24 @@ func TestDeletedRecordsAreNoLoss(t *testing.T) {
 	}
 }
 
+// The broker finds the log end by following the lengths, and stops silently at one that points past the end of the file.
+func TestAWrongLengthLeavesTheLaterRecordsPastTheEnd(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "t-0")
+	segment := batchtest.NewSegment(0)
+	for offset := range int64(4) {
+		segment.Add(batchtest.NewBatch(offset, 1000, batchtest.KV("key", "value")))
+	}
+	segment.Data[segment.Layout.Batches[1].Position+batchtest.PosLength+1] ^= 1
+	if _, err := (&batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{segment}}).Write(filepath.Dir(dir)); err != nil {
+		t.Fatal(err)
+	}
+	options := defaults()
+	options.Clean = true
+	if p := planFor(t, dir, options); !p.Loads || p.LogEnd != 1 || p.PastEnd.IntactRecords != 2 {
+		t.Errorf("the log ends at %d, and leaves %+v", p.LogEnd, p.PastEnd)
+	}
+}
+
 // purgedLog has eight batches of three records. Its log start offset is confirmed, and its broker has crashed.
 type purgedLog struct {
 	start, interval int64

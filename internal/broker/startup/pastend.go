@@ -11,8 +11,8 @@ import (
 // findPastEnd counts the records that the newest segment still has at or past the log
 // end offset after the simulated startup. A broker computes that end from the last
 // batch, which it finds with the last entry of the index (LogSegment.readNextOffset).
-// If the entry is wrong, or the offsets of the batches don't rise, records remain in the
-// file past that end: fetches from there fail, and new records get the same offsets.
+// If that entry or a later length is wrong, or the offsets of the batches don't rise, records remain
+// in the file past that end: fetches from there fail, and new records get the same offsets.
 func (l *load) findPastEnd() error {
 	// The end doesn't matter if the log fails to load, or if its directory is marked for deletion.
 	if !l.prediction.Loads || l.deleting || len(l.segments) == 0 {
@@ -45,11 +45,14 @@ func (l *load) findPastEnd() error {
 }
 
 // mayHaveRecordsPastEnd reports whether the log may contain records past its end. That
-// is impossible if the offsets rise and the last entry of the index refers to
-// an intact batch: the broker walks from there to the last batch.
+// is impossible if the offsets rise, the last entry of the index refers to an intact
+// batch, and the broker's walk from there reaches the end of the file.
 func (s *segment) mayHaveRecordsPastEnd() (bool, error) {
 	if s.log.size == 0 || s.disordered { // disordered means that recovery found offsets that don't rise
 		return s.disordered, nil
+	}
+	if s.hasUnreadTail {
+		return true, nil
 	}
 	last, err := s.lastIndexed()
 	if err != nil {

@@ -20,6 +20,9 @@ type segment struct {
 	// disordered means that its recovery found offsets that don't rise, so it may have records past the end offset
 	// that the broker computes.
 	disordered bool
+	// hasUnreadTail means that the latest search for its end has stopped before the end of the file, at a length that points
+	// past it. Intact batches may follow.
+	hasUnreadTail bool
 }
 
 func (s *segment) name(ext string) string { return fileName(s.base, ext) + s.suffix }
@@ -118,6 +121,7 @@ func (s *segment) nextOffset() (int64, error) {
 	next := s.base
 	err = s.walk(from, s.log.size, func(_ *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
 		next = b.LastOffset() + 1
+		s.hasUnreadTail = b.EndPosition() < s.log.size
 		return true, nil
 	})
 	return next, err
