@@ -5,6 +5,7 @@ package facts
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/topics"
@@ -12,7 +13,7 @@ import (
 
 // Removal is the part of a log that startup truncates, deletes, or leaves past the log end.
 type Removal struct {
-	// Offsets have no upper limit if the end of the log is removed.
+	// Offsets include all from the new log end offset on, whether or not the log had them.
 	Offsets offsets.Spans
 	// IntactRecords counts the records in the batches whose checksum is right. After compaction, there are far fewer of them
 	// than offsets. DamagedRecords is what the headers of the other batches declare.
@@ -32,11 +33,11 @@ func (r *Replica) RemovedByStartup() (removal Removal) {
 	}
 	var spans []offsets.Span
 	for i := range prediction.Decisions {
-		if d := &prediction.Decisions[i]; d.Lost.FirstOffset >= 0 {
-			spans = append(spans, r.restOfSegment(d.BaseOffset, d.Lost.FirstOffset))
+		if d := &prediction.Decisions[i]; d.Lost.Any() {
+			spans = append(spans, r.offsetsRemovedBy(d))
 		}
 	}
-	if prediction.PastEnd.Any() {
+	if prediction.Loads {
 		spans = append(spans, offsets.Span{First: prediction.LogEnd, Last: offsets.All.Last})
 	}
 	lost := prediction.Lost
@@ -47,14 +48,28 @@ func (r *Replica) RemovedByStartup() (removal Removal) {
 	return removal
 }
 
-// restOfSegment returns the offsets of a segment from one on. It goes by the names of the files, because a damaged header can
-// declare any offset.
-func (r *Replica) restOfSegment(baseOffset, from int64) offsets.Span {
-	span := offsets.Span{First: max(baseOffset, from), Last: offsets.All.Last}
-	if next := r.Partition.NextBaseOffset(baseOffset); next >= 0 {
+// offsetsRemovedBy returns the offsets from where startup cuts a segment to where the next one begins. It goes by the names of
+// the files as far as it can, because a damaged header can declare any offset.
+func (r *Replica) offsetsRemovedBy(d *startup.Decision) offsets.Span {
+	span := offsets.Span{First: d.BaseOffset, Last: offsets.All.Last}
+	if d.SizeAfter > 0 || d.Action == startup.Remove { // a .swap file replaces the first part of a log that is removed
+		span.First = max(d.BaseOffset, d.Lost.FirstOffset)
+	}
+	if next := r.Partition.NextBaseOffset(d.BaseOffset); next >= 0 {
 		span.Last = next - 1
 	}
 	return span
+}
+
+// LogEndAfterStartup returns the offset that the next record gets.
+func (r *Replica) LogEndAfterStartup() int64 {
+	switch {
+	case r.Prediction != nil:
+		return r.Prediction.LogEnd
+	case r.State != nil:
+		return r.State.EndOffset
+	}
+	return 0
 }
 
 // StopsConsumers reports whether damaged bytes stay in the part of the log that the broker serves after startup. It is

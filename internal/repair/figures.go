@@ -1,11 +1,10 @@
 package repair
 
 // This file works out the two figures of each partition. Package survey counts the records. What is decided here is which of them
-// the repair gives up, and whether a loss is certain.
+// the repair gives up, and which replica stands for the partition.
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
@@ -15,7 +14,6 @@ import (
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 	"github.com/kafsck/kafsck/internal/repair/planned"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // Figures count the records of a partition that existed above its log start offset, and that consumers can't get.
@@ -121,9 +119,7 @@ func (f *Figures) include(problem *Remedy, lacked survey.StartupLoss) {
 		f.Avoidable = lacked.Avoidable
 		f.Cause = problem
 	case ifStarted.Records == f.IfStarted.Records:
-		reusesOffsets := f.IfStarted.ReusesOffsets || ifStarted.ReusesOffsets
 		f.IfStarted = impact.Worse(f.IfStarted, ifStarted)
-		f.IfStarted.ReusesOffsets = reusesOffsets
 		if compareCauses(problem, f.Cause) < 0 {
 			f.Cause = problem
 		}
@@ -158,67 +154,6 @@ func (l *ledger) afterRepair(gone survey.Loss) impact.Impact {
 		return impactOfTornEnd(p.Seen.IntactEnd())
 	}
 	return impact.Impact{Outcome: impact.KeepsAll}
-}
-
-// impactOfStartup says how certain it is that consumers miss what the problem's replica lacks after startup.
-func (problem *Remedy) impactOfStartup(lacked survey.StartupLoss, afterRepair impact.Impact) impact.Impact {
-	checked := problem.Replica
-	i := lossImpact(problem.outcomeOfStartup(lacked, afterRepair), lacked.Loss)
-	switch {
-	case problem.startupFails() && problem.mayGetRecordsElsewhere() && problem.lossIsSettled():
-		return afterRepair // consumers get their records from another replica
-	case problem.EmptiesOtherReplicas():
-		i.MayBeMore = true
-	case i.Outcome == impact.MayLose && problem.Absent(): // a checkpoint may be older than the last records
-		i.MayBeMore = true
-	}
-	i.BlocksConsumers = checked.StopsConsumers()
-	endsEarly := checked.Prediction == nil || lacked.Offsets == nil || lacked.Offsets.End() > checked.Prediction.LogEnd
-	i.ReusesOffsets = problem.shortensLog() && endsEarly
-	return i
-}
-
-func (problem *Remedy) outcomeOfStartup(lacked survey.StartupLoss, afterRepair impact.Impact) impact.Outcome {
-	hasCertainLoss := afterRepair.Outcome == impact.Loses
-	switch {
-	case hasCertainLoss && lacked.Records <= afterRepair.Records, problem.EmptiesOtherReplicas():
-		return impact.Loses
-	case problem.shortensLog() && problem.mayGetRecordsElsewhere():
-		return impact.MayLose
-	case problem.shortensLog():
-		return impact.Loses
-	case !problem.onlyHidesRecords():
-		return impact.MayLose
-	case hasCertainLoss:
-		return impact.Loses
-	case problem.Replica.Load == topiclog.LoadsDamaged: // the coordinator gets the records, but perhaps with wrong values
-		return impact.MayLose
-	}
-	return impact.Unreadable
-}
-
-func (problem *Remedy) startupFails() bool { return problem.Replica.Problem().FailsStartup }
-
-// onlyHidesRecords reports whether a repair is known to bring back what consumers can't get until then. A gap in one of several
-// replicas doesn't count, because consumers never see it if another one leads, and it can spread to the others if not.
-func (problem *Remedy) onlyHidesRecords() bool {
-	class := problem.Code.Class()
-	mayBecomeLoss := class != finding.BrokenBytes && problem.mayGetRecordsElsewhere()
-	return class.HarmsLog() && problem.lossIsSettled() && !problem.Tiered && !mayBecomeLoss
-}
-
-// mayGetRecordsElsewhere reports whether the loss of this replica needn't be one of the partition, or may not happen.
-func (problem *Remedy) mayGetRecordsElsewhere() bool {
-	r := problem.replica
-	switch {
-	case problem.CausesEarlyExpiry():
-		return problem.Replica.RetentionGuess != ""
-	case r.Seen.Future(): // the broker still serves the directory from which it is moving
-		return true
-	}
-	isOnOtherBroker := func(other *survey.Replica) bool { return !other.Backup && other.Node != r.Seen.Node }
-	hasOtherReplica := len(problem.Unseen) > 0 || slices.ContainsFunc(r.Partition.Seen.Replicas, isOnOtherBroker)
-	return hasOtherReplica || problem.awaitsOtherBrokers()
 }
 
 // impactOfTornEnd describes the unreadable bytes from an offset on. No file proves that a producer got an acknowledgement for them.

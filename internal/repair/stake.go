@@ -126,27 +126,6 @@ func (problem *Remedy) setLoss(loss survey.Loss) {
 	problem.Records = loss.Records
 }
 
-// lackedAfterStartup returns what consumers can't get from the problem's replica after startup. gone are the records that no repair
-// brings back.
-func (problem *Remedy) lackedAfterStartup(gone survey.Loss) survey.StartupLoss {
-	p, r := problem.replica.Partition.Seen, problem.replica.Seen
-	if gone.Extent() == nil {
-		gone = p.LossOf(problem.inNoCopy)
-	}
-	lacked := p.LossAfterStartup(r, gone)
-	// The offsets of a replica show all damaged bytes, but not that it lags behind, or has diverged.
-	isShownByOffsets := lacked.Records > 0 || problem.Code.Class() == finding.BrokenBytes
-	switch {
-	case problem.keepsOwnCount() && problem.Records < gone.Records:
-		lacked = survey.StartupLoss{Loss: gone}
-	case problem.keepsOwnCount(), !isShownByOffsets:
-		lacked.Loss = survey.Loss{RecordCount: problem.Affected(), Offsets: offsets.Union(problem.offsets()...)}
-	case problem.isUnprovenLoss() && problem.offsets().Minus(lacked.Offsets) != nil:
-		lacked.MayBeMore = true
-	}
-	return lacked
-}
-
 // atStake returns how many offsets of a damaged log no available copy has intact. problem.Records is often far
 // higher, because startup truncates everything after the damage, whereas the repair keeps those records or the
 // leader has them. For example, a truncation at one damaged batch of 10 records that is followed by 5000 intact ones

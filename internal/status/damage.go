@@ -49,6 +49,8 @@ type DamageRow struct {
 	replicas  []*facts.Replica
 	avoidable facts.RecordCount // see repair.Figures
 	reach     *repair.Reach     // nil without such figures
+	// isPostponed means that the advised repair leaves the row's loss to a later step.
+	isPostponed bool
 }
 
 // CutObject is the place at which startup truncates a log.
@@ -70,11 +72,21 @@ func (row *DamageRow) CostsRecords() bool {
 // IsHarmless reports whether the broker deals with the damage by itself, and loses nothing.
 func (row *DamageRow) IsHarmless() bool { return row.LeftToStartup && row.IfStarted.IsHarmless() }
 
-// PreventsReuse reports whether new records only avoid the offsets of lost ones because of the repair.
+// PreventsReuse reports whether new records only avoid the offsets of lost ones because of the advised repair.
 func (row *DamageRow) PreventsReuse() bool {
 	after := row.AfterRepair
 	marksLostEnd := after.Outcome == impact.Loses && !after.ReusesOffsets && after.Count() == row.IfStarted.Count()
-	return row.IfStarted.ReusesOffsets && marksLostEnd
+	return row.IfStarted.ReusesOffsets && marksLostEnd && !row.isPostponed
+}
+
+// postpone marks the rows of some losses.
+func (d Damage) postpone(losses Losses) {
+	rowOf := d.ByPlace()
+	for _, l := range losses {
+		if row := rowOf[l.Partition]; row != nil {
+			row.isPostponed = true
+		}
+	}
 }
 
 // CompareRows puts the worse row first.

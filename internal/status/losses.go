@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair"
@@ -115,14 +114,6 @@ func (s *Report) Losses() (lost, missing Losses) {
 	}
 	maps.Copy(byPartition, MissingIn(s.openDecisions, lost).byPartition())
 	return lost, sortedLosses(byPartition)
-}
-
-// Total adds up the losses.
-func (losses Losses) Total() (total facts.RecordCount) {
-	for _, l := range losses {
-		total = total.Plus(l.RecordCount)
-	}
-	return total
 }
 
 func (losses Losses) byPartition() map[string]survey.Loss {

@@ -3,6 +3,7 @@ package survey
 // This file turns lost offsets into a number of records, for every line of status and repair that has one.
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -41,6 +42,8 @@ type StartupLoss struct {
 	Removed Loss
 	// Avoidable counts the Removed records that are intact, or can be corrected.
 	Avoidable facts.RecordCount
+	// ReusesOffsets means that the log ends before some of the records, so that new ones get their offsets.
+	ReusesOffsets bool
 }
 
 // LossOfOffsets counts offsets of which nothing else is known. A span whose Last is negative has no known end.
@@ -85,7 +88,7 @@ func (p *Partition) LossIn(r *Replica) Loss {
 	loss := LossOfOffsets(p.Name.String(), p.lackedBy(r))
 	loss.AtEnd = r.LostEnd()
 	loss.MayBeFewer = p.mayHaveOffsetsWithoutRecords(loss) || p.StartUnknownIn(r)
-	hasUncountedTail := (r.TailDamaged || r.CheckResult.EndIsTorn) && r.IntactEnd() == r.HighestKnownEnd()
+	hasUncountedTail := r.hasUnreadableEnd() && r.IntactEnd() == r.HighestKnownEnd()
 	loss.MayBeMore = r.EndUnknown || hasUncountedTail || r.mayLackMoreAtEnd() || !p.isCompared(r) && r.hasUnboundedDamage()
 	return loss.withUnproven(r.restOfGaps(loss.Offsets))
 }
@@ -96,31 +99,48 @@ func (p *Partition) LossIn(r *Replica) Loss {
 // deleted segment had the offsets 10 to 18, and startup truncates the offsets 40 to 99, of which compaction has left 12
 // records. That makes up to 21 records.
 func (p *Partition) LossAfterStartup(r *Replica, inNoCopy Loss) StartupLoss {
-	lacked := p.LossIn(r)
-	lacked.Offsets = lacked.Offsets.Plus(inNoCopy.Extent())
-	lacked.UnknownFrom = inNoCopy.UnknownFrom
-	lacked.MayBeFewer = lacked.MayBeFewer || inNoCopy.MayBeFewer
-	lacked.MayBeMore = lacked.MayBeMore || inNoCopy.MayBeMore
-
+	lacked := p.LossIn(r).with(inNoCopy)
+	existed := p.existedIn(r).Plus(inNoCopy.Extent())
 	removal := r.CheckResult.RemovedByStartup()
-	cut := removal.Offsets.Intersect(p.existedIn(r).Plus(inNoCopy.Extent()))
+	cut := removal.Offsets.Intersect(existed)
 	uncounted := lacked.Offsets.Plus(removal.Expired)
 	intact := cut.Minus(uncounted)
-	count := func(spans offsets.Spans) Loss {
+	intactAnd := func(further offsets.Spans) Loss {
 		loss := lacked
-		loss.Offsets = spans.Plus(intact)
-		loss.Records = spans.Count() + min(intact.Count(), removal.IntactRecords)
+		loss.Offsets = intact.Plus(further)
+		loss.Records = min(intact.Count(), removal.IntactRecords) + further.Count()
 		// The headers of the damaged batches that startup removes may confirm that each of their offsets had a record.
-		isConfirmed := spans.Minus(cut) == nil && spans.Count() <= removal.DamagedRecords
+		isConfirmed := further.Minus(cut) == nil && further.Count() <= removal.DamagedRecords
 		loss.MayBeFewer = p.MayLoseMarkers || lacked.MayBeFewer && !isConfirmed
 		return loss
 	}
-	loss := StartupLoss{Loss: count(uncounted), Removed: count(uncounted.Intersect(cut).Plus(removal.Expired))}
-	loss.Removed.MayBeMore = lacked.MayBeMore && loss.Removed.Offsets.End() >= loss.Offsets.End()
-	loss.Avoidable = count(r.Healed().Intersect(cut).Plus(removal.Expired.Minus(lacked.Offsets))).RecordCount
-	loss.Avoidable.MayBeMore = false
-	return loss
+
+	all := intactAnd(uncounted)
+	removed := intactAnd(uncounted.Intersect(cut).Plus(removal.Expired))
+	removed.MayBeMore = all.MayBeMore && removed.Offsets.End() >= all.Offsets.End()
+	avoidable := intactAnd(r.Healed().Intersect(cut).Plus(removal.Expired.Minus(lacked.Offsets))).RecordCount
+	avoidable.Bounds = facts.Bounds{MayBeFewer: removed.MayBeFewer}
+	return StartupLoss{Loss: all, Removed: removed, Avoidable: avoidable, ReusesOffsets: r.reusesOffsets(existed.Plus(lacked.Offsets).End())}
 }
+
+// with adds the offsets and the bounds of another loss.
+func (l Loss) with(other Loss) Loss {
+	l.RecordCount = l.Plus(other.RecordCount)
+	l.Offsets = l.Offsets.Plus(other.Extent())
+	l.Records = l.Offsets.Count()
+	l.UnknownFrom = cmp.Or(l.UnknownFrom, other.UnknownFrom)
+	return l
+}
+
+// reusesOffsets reports whether the log ends too early after startup, given the highest end that it is known to have had.
+func (r *Replica) reusesOffsets(knownEnd int64) bool {
+	logEnd := r.CheckResult.LogEndAfterStartup()
+	cutsUnreadableEnd := r.hasUnreadableEnd() && logEnd == r.IntactEnd()
+	return logEnd < knownEnd || cutsUnreadableEnd
+}
+
+// hasUnreadableEnd reports whether the bytes after the last intact batch may have been records.
+func (r *Replica) hasUnreadableEnd() bool { return r.TailDamaged || r.CheckResult.EndIsTorn }
 
 func (p *Partition) isCompared(r *Replica) bool {
 	return p.Verdict != nil && slices.Contains(p.Replicas, r)
@@ -172,7 +192,7 @@ func (p *Partition) noteLostMarkers() {
 	for _, r := range p.InGivenLogDirs {
 		if r.CheckResult.Problem() != nil {
 			removal := r.CheckResult.RemovedByStartup()
-			affected = affected.Plus(p.lackedBy(r)).Plus(removal.Offsets).Plus(removal.Expired)
+			affected = affected.Plus(p.lackedBy(r)).Plus(removal.Offsets.Intersect(p.existedIn(r))).Plus(removal.Expired)
 		}
 	}
 	isKnown := false
@@ -260,5 +280,6 @@ func (r *Replica) mayLackMoreAtEnd() bool {
 		return false
 	}
 	last := r.State.Missing[len(r.State.Missing)-1]
-	return last.MayBeMore && last.Last >= r.State.EndOffset
+	isCorrectable := last.Last < r.IntactEnd()
+	return last.MayBeMore && last.Last >= r.State.EndOffset && !isCorrectable
 }
