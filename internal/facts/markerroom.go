@@ -28,8 +28,13 @@ func (s *Report) reserveRoomForMarkers(ctx context.Context) {
 			continue
 		}
 		for _, end := range s.furthestUsableEnds(ctx, replicas) {
-			if end.isGivenUp && end.openTransactions > 0 {
+			switch {
+			case !end.isGivenUp:
+			case end.openTransactions > 0:
 				end.RoomForMarkers = end.roomForMarkers(replicas)
+			case end.Name.Topic == transactionTopic && end.EndIsTorn:
+				// The repair removes the torn end. A placeholder still shows the next check that states were lost there.
+				end.RoomForMarkers = offsets.Between(end.offset, end.offset+1)
 			}
 		}
 	}

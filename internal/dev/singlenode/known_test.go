@@ -155,3 +155,21 @@ func TestAdviceAboutTheMetadataLogEndsInYes(t *testing.T) {
 		})
 	}
 }
+
+func TestATopicSurvivesAMetadataLogThatOnlyLooksIntact(t *testing.T) {
+	n := newNode(t, young)
+	n.removeSegment(n.newest(metadataLog))
+	n.followAdvice()
+	if n.logs("dropped-0") == nil {
+		t.Error("the advice has removed the topic")
+	}
+}
+
+func TestRepairingOtherDamageKeepsTheSignOfALostEnd(t *testing.T) {
+	n := newNode(t, killed)
+	n.flip(n.logs(statesLog(20))[1], 126)
+	n.zeroFrom(n.newest(statesLog(20)), 4959)
+	if a := n.followAdvice(); a.Hanging != nil || n.openIn(outLog(20)) != nil {
+		t.Errorf("a transaction stays open: %+v", a)
+	}
+}

@@ -9,7 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/situation"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
 )
@@ -36,13 +39,33 @@ func (a Adviser) adviseStray(d *decision.Decision, dir *facts.LogDir) {
 		first := a.Metadata.Decisions[aboutMetadata]
 		awaitMetadata(d, first.Action, first.Recommended)
 		d.Recommended.Why = "the metadata log is damaged, so it may have lost the records that created these partitions"
-		d.Choices = []advice.Step{
-			advice.Salvage([]string{d.Path}).WithInstruction("only if you know that the partition was deleted or reassigned: copy any records that you need"),
-			moveAfterSalvage(d.Path, "only in that case, also move the directory out of the log dir"),
-		}
+		d.Choices = ifReallyStray(d.Path)
+	case notRenamedYet && !noTopics && a.mayHaveLostCreation(d, dir):
+		step := a.controllers().Rebuild()
+		step.Why = "no record has deleted this topic, so the metadata log has probably lost the ones that created it"
+		d.Choices = ifReallyStray(d.Path)
+		d.Recommend(advice.ToRebuildMetadata, step)
 	default: // the metadata can be trusted, so the operator may save the records and remove the directory
 		offerToSave(d, dir, d.Path)
 	}
+}
+
+// ifReallyStray returns the choices for a directory that may only look stray.
+func ifReallyStray(path string) []advice.Step {
+	return []advice.Step{
+		advice.Salvage([]string{path}).WithInstruction("only if you know that the partition was deleted or reassigned: copy any records that you need"),
+		moveAfterSalvage(path, "only in that case, also move the directory out of the log dir"),
+	}
+}
+
+// mayHaveLostCreation reports whether a stray partition suggests that the only controller's log has lost its end, although
+// that log looks intact. After a crash, no file shows how long it was. But this broker has served the partition, and no record
+// has deleted its topic, or the finding wouldn't be an error.
+func (a Adviser) mayHaveLostCreation(d *decision.Decision, dir *facts.LogDir) bool {
+	name, _ := logdir.ParsePartitionDir(filepath.Base(d.Path))
+	wasServed := dir.Evidence.Listing.Lists(logdir.KindHighWatermarks, name)
+	isUnknown := dir.Evidence.Cluster.Topic(name.Topic, statefile.ZeroUUID) == nil
+	return a.Cluster.IsOnlyController(dir) && dir.Place == situation.Crashed && wasServed && isUnknown && !d.Warning
 }
 
 // awaitMetadata recommends leaving a stray partition alone until the operator has followed the advice next, which
