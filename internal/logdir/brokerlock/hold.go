@@ -102,7 +102,11 @@ func (h Holder) Err(lock string) error {
 	case h.HasOtherLock:
 		details += " under another path, and has indexes of this directory in use"
 	}
-	return fmt.Errorf("%s: %w%s; stop the broker, and try again", lock, ErrHeld, details)
+	var warning string
+	if h.PID == 0 { // nothing shows whether the broker has the last copy of a log
+		warning = ". But if somebody may have deleted one of its logs, keep it running, and follow kafsck status"
+	}
+	return fmt.Errorf("%s: %w%s; stop the broker, and try again%s", lock, ErrHeld, details, warning)
 }
 
 // RemoveOnRelease sets the function that removes the file after its last user. It

@@ -86,7 +86,8 @@ func holderOf(logDirs []string) (broker brokerlock.Process, err error) {
 	case broker.PID != 0:
 		return broker, nil
 	case isHeld:
-		return broker, fmt.Errorf("a broker is using %s, but its process is in another container or on another machine. %s. %s", logDirs[0], keepRunning, nameProcess)
+		return broker, fmt.Errorf("a broker is using %s, but its process is in another container or on another machine. %s. %s. %s",
+			logDirs[0], keepRunning, nameProcess, useConsumer)
 	}
 	return broker, fmt.Errorf("no broker seems to use %s. If the broker is running, don't stop it, because its .lock may have been deleted too, "+
 		"or may only show on its own machine. %s. "+

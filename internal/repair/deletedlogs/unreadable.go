@@ -77,7 +77,7 @@ func errOfUnreadable(logs []UnreadableLog) error {
 	for _, log := range joinAdjacent(logs) {
 		records = append(records, log.records())
 	}
-	return fmt.Errorf("the file system doesn't let kafsck read %s that the broker still has open, such as %s (%w). "+
+	return fmt.Errorf("the file system doesn't let kafsck read %s that the broker still has open (%s: %w). "+
 		"Keep the broker running, because it may have the only copy, and copy these records to another place with a consumer: %s",
 		text.Count(len(logs), "deleted log"), logs[0].Place, logs[0].Cause, text.List(records, "and"))
 }
