@@ -8,6 +8,10 @@
 // Snapshots, RemoteIndexCache). Names that a broker accepts, but never writes, are
 // accepted too, and marked as not Canonical.
 //
+// A broker's lock is "hidden" if the mount keeps locks on each machine, as SMB does with nobrl. A .lock that seems to be
+// free may then be left from a crash, or belong to a broker on another machine. Only a "sign of life", which is a change
+// of that broker's files, tells the two apart.
+//
 // Paths are never made absolute: the path of an entry is the argument joined with
 // the names below it. That path is used in messages and JSON.
 package logdir

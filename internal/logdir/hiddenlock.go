@@ -13,9 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/progress"
 )
 
-// A lock is "hidden" if the mount keeps locks on each machine, as SMB does with nobrl. A .lock that seems to be free may
-// then be left from a crash, or belong to a broker on another machine. Only a "sign of life", which is a change of that
-// broker's files, tells the two apart. This file waits for one, and remembers the answer for the rest of the run.
+// This file waits for a sign of life where a lock may be hidden, and remembers the answer for the rest of the run.
 
 // signsOfLife has the answers of a run.
 type signsOfLife struct {
