@@ -46,7 +46,13 @@ func (r *Replica) mayLackUnknownEnd() bool {
 	if !r.loadedAsPartition() || r.Name.IsMetadata() || !situation.HasCrashed(r.Partition) {
 		return false
 	}
-	return r.HasProvedLostEnd() || r.State.LostEnd() != nil || r.trailingDamage() != nil
+	return r.HasProvedLostEnd() || r.State.LostEnd() != nil || r.trailingDamage() != nil || r.hasAbortPastEnd()
+}
+
+// hasAbortPastEnd reports whether a .txnindex shows that a log went on, and that log needs a repair for any reason. The repair
+// then ends the open transactions, even if no other file shows that the end is lost.
+func (r *Replica) hasAbortPastEnd() bool {
+	return r.hasOtherDamage() && r.Abandoned == nil && r.indexedAbortsFrom(r.State.EndOffset) != nil
 }
 
 // usableEnd is where the batches of a replica end that a repair can keep.
@@ -91,7 +97,8 @@ func (s *Report) usableEndOf(ctx context.Context, r *Replica) usableEnd {
 	}
 	damageIsRewritten := damage != nil && r.logNeedsRepair() && r.Abandoned == nil && !end.endsWithCorrectedBatch
 	damageWasAcknowledged := damage != nil && r.checkpointedEnd() > end.offset
-	end.isGivenUp = r.HasProvedLostEnd() || r.State.LostEnd() != nil || damageWasAcknowledged || damageIsRewritten
+	lossIsProved := r.HasProvedLostEnd() || r.State.LostEnd() != nil || r.hasAbortPastEnd()
+	end.isGivenUp = lossIsProved || damageWasAcknowledged || damageIsRewritten
 	return end
 }
 

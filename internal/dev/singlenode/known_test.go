@@ -173,3 +173,12 @@ func TestRepairingOtherDamageKeepsTheSignOfALostEnd(t *testing.T) {
 		t.Errorf("a transaction stays open: %+v", a)
 	}
 }
+
+func TestAMarkerHasRoomIfOnlyATxnIndexShowsTheLostEnd(t *testing.T) {
+	n := newNode(t, killed)
+	before := n.outcomes(offsetsLog(37))
+	n.cut(n.logs(offsetsLog(37))[2], 794)
+	n.remove(n.newest(offsetsLog(37)))
+	n.followAdvice()
+	n.keepsOutcomes(offsetsLog(37), before)
+}
