@@ -174,6 +174,13 @@ func TestMovingADuplicateGivesUpNoIntactRecords(t *testing.T) {
 	repairtest.Mentions(t, recommended(s).Line(), s.Replica(1)+".duplicate", true)
 }
 
+func TestARenamedDuplicateOnAnotherDiskNeedsNoIDs(t *testing.T) {
+	s := zooKeeper(t, "ab|c", "ab|cde")
+	s.write("0/meta.properties", "version=0\nbroker.id=0").asOneBroker().remove("*/t-0/partition.metadata")
+	s.rename("1/t-0", "1/t-0.duplicate").write("1"+watermarks, "0\n0\n").write("1"+recoveryPoints, "0\n0\n").repair()
+	repairtest.Equal(t, "the log", s.Picture(0), "abcde")
+}
+
 func TestOnlyACleanedLogIsTakenBack(t *testing.T) {
 	r := zooKeeper(t, "a").write(segmentFile(0, 0, ".index.swap"), "").plan().replica(0)
 	var d decision.Decision

@@ -68,6 +68,7 @@ func (j *Job) fitTo(p *logdir.Partition) error {
 		// A crash can leave partition.metadata empty, but the metadata log has the id too.
 		id = cmp.Or(id, config.Topic.ID)
 	}
+	id = cmp.Or(id, j.topicIDIfMergedInto(p))
 	// The id may only stay unknown with ZooKeeper (meta.properties of version 0), because the controller then
 	// tells the broker the id, if the topic has one.
 	meta := p.LogDir().Meta()
@@ -88,4 +89,18 @@ func (j *Job) fitTo(p *logdir.Partition) error {
 	}
 	j.Fit = &Fit{Path: p.Path, TopicID: id, Restart: !slices.ContainsFunc(j.Replicas, sameTopic)}
 	return nil
+}
+
+// topicIDIfMergedInto returns the topic id of any of the job's replicas, if the partition is itself one of them. An interrupted
+// move may have left its partition.metadata in another.
+func (j *Job) topicIDIfMergedInto(p *logdir.Partition) (id statefile.UUID) {
+	if !slices.ContainsFunc(j.Replicas, func(r Replica) bool { return logdir.Same(r.Path, p.Path) }) {
+		return id
+	}
+	for _, r := range j.Replicas {
+		if r.partition != nil {
+			id = cmp.Or(id, r.partition.TopicID().Value)
+		}
+	}
+	return id
 }

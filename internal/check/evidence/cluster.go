@@ -84,6 +84,12 @@ func (c *Cluster) hasTopicOf(logDir *logdir.Dir) bool {
 	})
 }
 
+// explainsPartitionsOf is like hasTopicOf. But if an interrupted move has brought no topic id to the log dir, a name is enough.
+func (c *Cluster) explainsPartitionsOf(logDir *logdir.Dir) bool {
+	hasKnownName := func(ref logdir.PartitionRef) bool { return c.topicsByName[ref.ParsedName.Topic] != nil }
+	return c.hasTopicOf(logDir) || slices.ContainsFunc(logDir.Partitions, hasKnownName) && !hasTopicIDs(logDir)
+}
+
 // hasTopicIDs reports whether a partition of a log dir, other than the metadata log, has a topic id.
 func hasTopicIDs(logDir *logdir.Dir) bool {
 	return slices.ContainsFunc(logDir.Partitions, func(ref logdir.PartitionRef) bool {

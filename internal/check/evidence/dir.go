@@ -68,12 +68,12 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	if b.Mode != Graylog && !configuredForZooKeeper {
 		d.Cluster = s.clustersFor(listing).Of(listing, d.MetaProperties)
 		// The metadata doesn't know a new disk yet, so try the broker's other log dirs, unless their ids contradict this
-		// one's. Without the configuration, the topic id of a partition that was moved to the new disk must confirm the cluster.
+		// one's. Without the configuration, a partition that was moved to the new disk must confirm the cluster.
 		for _, o := range b.Dirs {
 			if d.Cluster != nil || o == listing || !haveOneNodeID(listing, o) || conflict(listing, o) != "" {
 				continue
 			}
-			if c := s.Clusters.Of(o, new(o.Meta().Value)); c != nil && (b.HasAllDirsFromConfig || c.hasTopicOf(listing)) {
+			if c := s.Clusters.Of(o, new(o.Meta().Value)); c != nil && (b.HasAllDirsFromConfig || c.explainsPartitionsOf(listing)) {
 				d.Cluster = c
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/scenes"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -142,6 +143,15 @@ var keyedHistories = []history{
 	}},
 }
 
+// addUnregisteredDisk adds a disk that no broker has used yet, as somebody does whose other disks are full.
+func (b *broker) addUnregisteredDisk() *disk {
+	added := &disk{path: "added", id: cluster.UUID{8}}
+	b.Write("added/meta.properties", string(batchtest.MetaProperties(1, scenes.OtherID, added.id)))
+	b.disks = append(b.disks, added)
+	b.Configure(scenes.Combined, b.paths()...)
+	return added
+}
+
 // served returns the offsets of the records that a consumer gets from a directory.
 func served(dir string) []int64 {
 	logStart := raw.Noted(dir, "log-start-offset-checkpoint")
@@ -157,6 +167,9 @@ func TestTheAdviceKeepsAllRecordsAfterAnInterruptedTransfer(t *testing.T) {
 					b := generate(t, seed, h)
 					topic := b.topics[0]
 					want := served(topic.dirOn(topic.home))
+					if seed%3 == 2 {
+						topic.other = b.addUnregisteredDisk()
+					}
 					b.interrupt(how)
 					switch isStarted := b.operator().followCommands(b.paths()...); {
 					case isStarted:
@@ -179,6 +192,9 @@ func (b *broker) expectServed(want []int64) {
 	dirs := b.Glob("*/" + b.topics[0].name + "-0")
 	if len(dirs) != 1 {
 		b.Fatalf("the partition has the directories %v", dirs)
+	}
+	if !raw.Exists(dirs[0] + "/partition.metadata") {
+		b.Errorf("startup would set %s aside", dirs[0])
 	}
 	if got := served(dirs[0]); !slices.Equal(got, want) {
 		b.Errorf("%s serves %v, want %v", dirs[0], got, want)
@@ -247,6 +263,28 @@ func TestBothChecksPredictWhatStartupDoesWithARestWithoutATopicID(t *testing.T) 
 	expectStartup("no", `"startup-fails"`)
 }
 
+func TestANewDiskGetsTheTopicIDThatWasLeftBehind(t *testing.T) {
+	b := generate(t, 0, keyedHistories[0])
+	topic := b.topics[0]
+	from, to := topic.dirOn(topic.home), topic.dirOn(b.addUnregisteredDisk())
+	want := served(from)
+	b.Rename(from, to)
+	b.copyFiles(to, from, []string{"partition.metadata"})
+	b.removeFiles(to, []string{"partition.metadata"})
+	b.operator().followAdvice(b.paths()...)
+	b.expectServed(want)
+}
+
+func TestAMergeTakesTheTopicIDFromEitherPart(t *testing.T) {
+	b, rest, _ := restAndWhole(t, 0)
+	topic := b.topics[0]
+	b.Remove("data/__cluster_metadata-0")
+	output, exit := b.operator().kafsck("salvage", rest, "--from", topic.dirOn(topic.other), "--for", topic.home.path, "--out-dir", "out")
+	if exit != 0 || b.Read("out/t0-0/partition.metadata") != string(batchtest.PartitionMetadata(topic.id)) {
+		t.Errorf("exit %d:\n%s", exit, output)
+	}
+}
+
 func TestALogStartReturnsEvenIfTheLeaderEpochsWereLeftBehind(t *testing.T) {
 	for seed := range fixture.Seeds(t, 4) {
 		b := generate(t, seed, keyedHistories[1])
@@ -268,6 +306,11 @@ func TestLeaderEpochsThatARepairHasWrittenDoNotProveRetention(t *testing.T) {
 			b.expectServed(want)
 		}
 		b.expectInLogDirs(want)
+
+		// Once the rest is seen to be incomplete, nothing needs a question.
+		b.Remove(rest + "/" + batchtest.FileName(2*perSegment, ".log"))
+		b.operator().followAdvice(b.paths()...)
+		b.expectServed(want)
 	}
 }
 

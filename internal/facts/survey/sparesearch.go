@@ -224,13 +224,18 @@ func (c *Cluster) unusedIn(d *facts.LogDir) unusedContent {
 }
 
 // isSameTopic reports whether a directory with the partition's name belongs to the same topic. Without
-// topic ids, it is enough that the directory is in the same cluster.
+// topic ids, it is enough that the directory is in the same cluster. That also holds for a renamed duplicate that has lost
+// its id, because it was compared with the partition before it got that name.
 func (p *Partition) isSameTopic(listing *logdir.Partition, in *facts.LogDir) bool {
-	if p.TopicID != statefile.ZeroUUID {
+	hasLostItsID := isRenamedDuplicate(listing.Path) && !listing.TopicID().OK()
+	if p.TopicID != statefile.ZeroUUID && !hasLostItsID {
 		return listing.TopicID().Value == p.TopicID
 	}
 	sameCluster := p.ClusterID != "" && p.ClusterID == in.Evidence.Listing.ClusterID()
-	return sameCluster || slices.ContainsFunc(p.Replicas, func(r *Replica) bool { return r.LogDir == in })
+	isOfSameBroker := func(r *Replica) bool {
+		return r.LogDir == in || r.LogDir != nil && r.LogDir.Evidence.Broker.Uses(in.Evidence.Listing)
+	}
+	return sameCluster || slices.ContainsFunc(p.Replicas, isOfSameBroker)
 }
 
 // dirsWithNamePrefix returns the directories whose names begin with the partition's name.
