@@ -16,12 +16,16 @@ func TestLogStartLeftBehind(t *testing.T) {
 		change func(*scene)
 		want   bool
 	}{
-		"the line was left behind":             {func(*scene) {}, true},
-		"the new disk has no checkpoint":       {func(s *scene) { s.Remove(newStarts) }, true},
-		"the line was copied":                  {func(s *scene) { s.Write(newStarts, "0\n1\nerased 0 250\n") }, false},
-		"the old disk has no line":             {func(s *scene) { s.Write(oldStarts, "0\n0\n") }, false},
-		"the line is of a deleted topic":       {func(s *scene) { s.Write(oldStarts, "0\n1\nerased 0 251\n") }, false},
-		"no epochs rule out a deleted topic":   {func(s *scene) { s.Remove("d1/erased-0/leader-epoch-checkpoint") }, false},
+		"the line was left behind":        {func(*scene) {}, true},
+		"the new disk has no checkpoint":  {func(s *scene) { s.Remove(newStarts) }, true},
+		"the line was copied":             {func(s *scene) { s.Write(newStarts, "0\n1\nerased 0 250\n") }, false},
+		"the old disk has no line":        {func(s *scene) { s.Write(oldStarts, "0\n0\n") }, false},
+		"the line is of a deleted topic":  {func(s *scene) { s.Write(oldStarts, "0\n1\nerased 0 251\n") }, false},
+		"the epochs were left behind too": {func(s *scene) { s.Remove("d1/erased-0/leader-epoch-checkpoint") }, true},
+		"no epochs, and the broker has used it here": {func(s *scene) {
+			s.Remove("d1/erased-0/leader-epoch-checkpoint")
+			s.Write("d1/recovery-point-offset-checkpoint", "0\n1\nerased 0 0\n")
+		}, false},
 		"the new checkpoint is damaged":        {func(s *scene) { s.Write(newStarts, "garbage") }, false},
 		"the partition is still on both":       {func(s *scene) { s.Must(os.CopyFS(s.At("d2/erased-0"), os.DirFS(s.At("d1/erased-0")))) }, false},
 		"the broker is going to delete it":     {func(s *scene) { s.Rename("d1/erased-0", "d1/erased-0.0123456789abcdef0123456789abcdef-delete") }, false},

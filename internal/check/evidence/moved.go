@@ -47,8 +47,11 @@ func (a *stateBuilder) reportLogStartLeftBehind() {
 }
 
 func (a *stateBuilder) confirmsLogStart(offset int64) bool {
-	epochsBeginThere := len(a.Epochs) > 0 && offset <= a.Epochs[0].StartOffset
-	return epochsBeginThere || offset <= a.EndOffset && a.partition.WasMovedHere()
+	if len(a.Epochs) > 0 && offset <= a.Epochs[0].StartOffset {
+		return true
+	}
+	epochsMayBeRebuilt := len(a.Epochs) == 0 || a.Epochs[0].StartOffset <= a.StartOffset // a repair takes them from the batches
+	return epochsMayBeRebuilt && offset <= a.EndOffset && a.partition.WasMovedHere()
 }
 
 // MayComeFromUnseenDisk reports whether a partition may have left its checkpoint lines in a log dir that wasn't given.
