@@ -130,6 +130,8 @@ func (f forecastView) decisionText(d *startup.Decision, files int) string {
 		line += "; this loses " + text.Count(d.Lost.Records, "record") + ui.LossOffsets(d.Lost.FirstOffset, d.Lost.LastOffset)
 	case d.Lost.Any():
 		line += "; this removes " + text.Size(d.Lost.Bytes) + " of incomplete data"
+	case d.Action == startup.Truncate && f.Replica.EndIsTorn:
+		line += "; the zeros may have been records"
 	case d.Action == startup.Truncate:
 		line += "; the removed part has no records"
 	}
