@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -222,10 +223,12 @@ func TestNothingExpiresInATopicThatIsOnlyCompacted(t *testing.T) {
 		"ends in zeros":   extended("0.timeindex", make([]byte, 24)),
 		"too late a time": patched("0.timeindex", 0, 1<<20),
 	}
+	onlyCompacted := withMetadata(21, cluster.UUID{1, 2, 3}, cluster.TopicConfigRecord("small", "cleanup.policy", "compact"))
 	for name, fault := range faults {
 		expect(t, name+" with retention", "p|p", "retention", cleanShutdown, fault)
 		expect(t, name+" with an unknown override", "p|p", "retention", cleanShutdown, fault, withConfig("log.cleanup.policy=compact"))
-		expect(t, name+" with compaction", "p|p", "lookups|!retention", cleanShutdown, fault, compactedTopic)
+		expect(t, name+" with the flag", "p|p", "retention", cleanShutdown, fault, compactedTopic)
+		expect(t, name+" with compaction", "p|p", "lookups|!retention", cleanShutdown, fault, onlyCompacted)
 		expect(t, name+" in an internal topic", "p|p", "lookups|!retention", inDir("__transaction_state-0"), cleanShutdown, fault, atDepth(Checksums))
 	}
 }
