@@ -5,6 +5,7 @@ package singlenode
 import (
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -157,11 +158,40 @@ func TestAdviceAboutTheMetadataLogEndsInYes(t *testing.T) {
 }
 
 func TestATopicSurvivesAMetadataLogThatOnlyLooksIntact(t *testing.T) {
+	for name, accident := range map[string]func(*node){
+		"a segment is gone":           func(n *node) { n.removeSegment(n.newest(metadataLog)) },
+		"its indexes remain":          func(n *node) { n.remove(n.newest(metadataLog)) },
+		"it ends before its snapshot": func(n *node) { n.cut(n.newest(metadataLog), 251) },
+		"a repair removes the torn end": func(n *node) {
+			n.zeroFrom(n.newest(metadataLog), 255)
+			n.flip(n.logs(metadataLog)[0], 4774)
+		},
+		"the checkpoint is older than the topic": func(n *node) {
+			n.removeSegment(n.newest(metadataLog))
+			n.must(os.WriteFile(filepath.Join(n.dir, "replication-offset-checkpoint"), []byte("0\n0\n"), 0o644))
+		},
+		"the broker has stopped cleanly": func(n *node) {
+			n.removeSegment(n.newest(metadataLog))
+			n.must(os.WriteFile(filepath.Join(n.dir, ".kafka_cleanshutdown"), nil, 0o644))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, young)
+			accident(n)
+			n.followAdvice()
+			if n.logs("dropped-0") == nil {
+				t.Error("the advice has removed the topic")
+			}
+		})
+	}
+}
+
+func TestAMetadataLogThatNeedsARebuildIsNotLeftToStartup(t *testing.T) {
 	n := newNode(t, young)
-	n.removeSegment(n.newest(metadataLog))
-	n.followAdvice()
-	if n.logs("dropped-0") == nil {
-		t.Error("the advice has removed the topic")
+	n.zeroFrom(n.newest(metadataLog), 1024)
+	screen := n.run("status", "--config", n.config)
+	if !strings.Contains(screen, "\n  "+metadataLog) || strings.Contains(screen, "by itself") || strings.Contains(screen, "nothing to do") {
+		t.Error(screen)
 	}
 }
 

@@ -42,7 +42,7 @@ func (a Adviser) adviseStray(d *decision.Decision, dir *facts.LogDir) {
 		d.Choices = ifReallyStray(d.Path)
 	case notRenamedYet && !noTopics && a.mayHaveLostCreation(d, dir):
 		step := a.controllers().Rebuild()
-		step.Why = "no record has deleted this topic, so the metadata log has probably lost the ones that created it"
+		step.Why = "no record has deleted this partition, so the metadata log has probably lost the ones that created it"
 		d.Choices = ifReallyStray(d.Path)
 		d.Recommend(advice.ToRebuildMetadata, step)
 	default: // the metadata can be trusted, so the operator may save the records and remove the directory
@@ -59,13 +59,15 @@ func ifReallyStray(path string) []advice.Step {
 }
 
 // mayHaveLostCreation reports whether a stray partition suggests that the only controller's log has lost its end, although
-// that log looks intact. After a crash, no file shows how long it was. But this broker has served the partition, and no record
-// has deleted its topic, or the finding wouldn't be an error.
+// that log looks intact. No file has to show how long it was, and no record has deleted the topic, or the finding wouldn't be
+// an error. Only a clean shutdown whose checkpoint lacks the partition shows that the directory comes from somewhere else.
 func (a Adviser) mayHaveLostCreation(d *decision.Decision, dir *facts.LogDir) bool {
 	name, _ := logdir.ParsePartitionDir(filepath.Base(d.Path))
-	wasServed := dir.Evidence.Listing.Lists(logdir.KindHighWatermarks, name)
-	isUnknown := dir.Evidence.Cluster.Topic(name.Topic, statefile.ZeroUUID) == nil
-	return a.Cluster.IsOnlyController(dir) && dir.Place == situation.Crashed && wasServed && isUnknown && !d.Warning
+	// After a crash, the checkpoint may be older than the partition.
+	mayHaveBeenServed := dir.Evidence.Listing.Lists(logdir.KindHighWatermarks, name) || dir.Place == situation.Crashed
+	topic := dir.Evidence.Cluster.Topic(name.Topic, statefile.ZeroUUID)
+	isUnknown := topic == nil || topic.Partitions[name.Partition] == nil
+	return a.Cluster.IsOnlyController(dir) && mayHaveBeenServed && isUnknown && !d.Warning
 }
 
 // awaitMetadata recommends leaving a stray partition alone until the operator has followed the advice next, which
