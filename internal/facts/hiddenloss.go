@@ -7,15 +7,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // The checkpoints are some seconds old at a power cut, so they often don't show that a log has lost its end. This file
-// finds the lost ends that only other partitions show, so that the same repair covers them.
+// finds the lost ends that only transactions or other partitions show, so that the same repair covers them.
 
 // clockTolerance is how far a producer's clock may be ahead before its records count as written after a marker.
 const clockTolerance = 5 * time.Second
@@ -31,6 +33,60 @@ func (s *Report) findLostMarkers(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// findIndexedAbortsPastEnds reports the crashed logs whose .txnindex has outlasted their end. A broker appends an entry after
+// its marker, and removes the entry before it truncates the log.
+func (s *Report) findIndexedAbortsPastEnds(ctx context.Context) {
+	if s.BrokerRunning {
+		return
+	}
+	for _, replicas := range s.Partitions() {
+		ahead, allReplicasGiven := aheadAfterCrash(replicas)
+		for _, r := range ahead {
+			if noneHasMore := allReplicasGiven || s.isOnlyReplica(r); !noneHasMore || r.hasProvedLoss() {
+				continue
+			}
+			if marker, found := r.lastAbortPastEnd(ctx); found {
+				s.reportHiddenLoss(r, finding.Claim{
+					File:       r.Partition.Newest().TxnIndex.Path,
+					Says:       fmt.Sprintf("it has an abort marker at offset %d", marker),
+					LastOffset: marker,
+				})
+			}
+		}
+	}
+}
+
+// lastAbortPastEnd returns the offset of the last marker that the newest .txnindex has after the end of its log. No checksum
+// covers that file, so all such entries must fit each other and the log.
+func (r *Replica) lastAbortPastEnd(ctx context.Context) (marker int64, found bool) {
+	newest := r.Partition.Newest()
+	if newest == nil || newest.TxnIndex == nil {
+		return 0, false
+	}
+	end := r.State.EndOffset
+	marker = -1
+	for _, abort := range abortsInIndex(*newest, end) {
+		isOrdered := marker < abort.LastOffset && abort.FirstOffset < abort.LastOffset && abort.LastStableOffset <= abort.LastOffset+1
+		if !isOrdered || abort.FirstOffset < end && !r.leavesOpen(ctx, abort) {
+			return 0, false
+		}
+		marker = abort.LastOffset
+	}
+	return marker, marker >= end
+}
+
+// leavesOpen reports whether the log has records of an indexed transaction, and no marker that ends it.
+func (r *Replica) leavesOpen(ctx context.Context, abort indexfile.TxnEntry) bool {
+	var hasRecords, hasMarker bool
+	r.eachBatch(ctx, abort.FirstOffset, r.State.EndOffset, func(b *recordbatch.Batch) {
+		if b.ProducerID == abort.ProducerID && b.IsTransactional() {
+			hasRecords = hasRecords || !b.IsControl()
+			hasMarker = hasMarker || b.IsControl()
+		}
+	})
+	return hasRecords && !hasMarker
 }
 
 // allReplicasLackMarker reports whether a replica has lostMarkers, and the files show that no other one has more.
@@ -70,20 +126,26 @@ func (t *Unfinished) hadMarkerInLostEnd() bool {
 	return !wentOnAfterRestart && t.tail.lastTime <= t.Completion.Timestamp+clockTolerance.Milliseconds()
 }
 
-// openAfterCrash returns the crashed replicas of a partition that are furthest ahead, and have an open transaction. It
-// returns none if other damage may hide the marker.
+// openAfterCrash returns those replicas of aheadAfterCrash that have an open transaction.
 func openAfterCrash(replicas []*Replica) (open []*Replica, allReplicasGiven bool) {
+	ahead, allReplicasGiven := aheadAfterCrash(replicas)
+	return slices.DeleteFunc(ahead, func(r *Replica) bool { return !r.HasOpenTransaction() }), allReplicasGiven
+}
+
+// aheadAfterCrash returns the crashed replicas of a partition that are furthest ahead. It returns none if other damage may
+// hide a marker.
+func aheadAfterCrash(replicas []*Replica) (crashed []*Replica, allReplicasGiven bool) {
 	if slices.ContainsFunc(replicas, (*Replica).hasOtherDamage) {
 		return nil, false
 	}
 	ahead, allReplicasGiven := furthestLoaded(replicas)
 	for _, r := range replicas {
 		isAhead := r.loadedAsPartition() && compareEpochThenEnd(r, ahead) == 0
-		if isAhead && r.HasOpenTransaction() && situation.HasCrashed(r.Partition) {
-			open = append(open, r)
+		if isAhead && situation.HasCrashed(r.Partition) {
+			crashed = append(crashed, r)
 		}
 	}
-	return open, allReplicasGiven
+	return crashed, allReplicasGiven
 }
 
 func (r *Replica) hasOtherDamage() bool {

@@ -173,3 +173,34 @@ func TestAMarkerThatAnotherReplicaHasIsNotLost(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIndexedAbortPastTheEndProvesALostEnd(t *testing.T) {
+	open := inTransaction(0, producerID)
+	aborted := slices.Concat(open, batchtest.Marker(1, writtenAt, producerID, 5, false, 0).Encode())
+	abort := func(producer, first, marker int64) []byte {
+		return batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{ProducerID: producer, FirstOffset: first, LastOffset: marker, LastStableOffset: marker + 1})
+	}
+	crashed := func(log []byte) producerScene { return producerScene{crashed: true, logs: [][]byte{log}} }
+	for name, c := range map[string]struct {
+		scene producerScene
+		index []byte
+		want  bool
+	}{
+		"the log has its marker":           {crashed(aborted), abort(producerID, 0, 1), false},
+		"its marker is lost":               {crashed(open), abort(producerID, 0, 1), true},
+		"the whole transaction is lost":    {crashed(aborted), slices.Concat(abort(producerID, 0, 1), abort(producerID, 4, 6)), true},
+		"a bit of its offset has flipped":  {crashed(aborted), abort(producerID, 0, 65), false},
+		"the log lacks its first records":  {crashed(open), abort(producerID+1, 0, 1), false},
+		"the entries are out of order":     {crashed(open), slices.Concat(abort(producerID, 4, 6), abort(producerID, 2, 3)), false},
+		"the leader may have the marker":   {producerScene{crashed: true, logs: [][]byte{open}, brokers: 2, onlyFirst: true}, abort(producerID, 0, 1), false},
+		"the broker was shut down cleanly": {producerScene{logs: [][]byte{open}}, abort(producerID, 0, 1), false},
+	} {
+		dir := c.scene.write(t)[0]
+		writeFile(t, filepath.Join(dir, "t-0", batchtest.FileName(0, ".txnindex")), string(c.index))
+		for _, depth := range []facts.Depth{facts.Quick, facts.Full} {
+			if got := replicaOf(readReport(t, depth, dir), "t-0").HasProvedLostEnd(); got != c.want {
+				t.Errorf("%s, at depth %v: the end is lost: %t", name, depth, got)
+			}
+		}
+	}
+}

@@ -195,6 +195,17 @@ func TestAMetadataLogThatNeedsARebuildIsNotLeftToStartup(t *testing.T) {
 	}
 }
 
+func TestAnIndexedAbortShowsALostEndByItself(t *testing.T) {
+	n := newNode(t, killed)
+	before := n.outcomes(offsetsLog(16))
+	n.cut(n.newest(offsetsLog(16)), 3016)
+	if screen := n.run("status", "--config", n.config); !strings.Contains(screen, `"eos-16-28"`) {
+		t.Errorf("a group that goes back isn't named:\n%s", screen)
+	}
+	n.followAdvice()
+	n.keepsOutcomes(offsetsLog(16), before)
+}
+
 func TestRepairingOtherDamageKeepsTheSignOfALostEnd(t *testing.T) {
 	n := newNode(t, killed)
 	n.flip(n.logs(statesLog(20))[1], 126)
