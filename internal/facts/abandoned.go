@@ -85,7 +85,7 @@ func (s *Report) findAbandoned(ctx context.Context, r *Replica, mayHaveForgotten
 		abandoned = append(abandoned, t)
 		isOldest := r.Hanging == nil || t.FirstOffset < r.Hanging.FirstOffset
 		if !getsMarker && r.Copies.Known && isOldest {
-			r.Hanging = &Hanging{r, t.ProducerID, t.FirstOffset}
+			r.Hanging = &Hanging{Replica: r, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset}
 		}
 	}
 	return abandoned, others

@@ -22,6 +22,11 @@ func TestWhichTransactionHangs(t *testing.T) {
 		state.Value[11]++ // the lower byte of the epoch
 		return []batchtest.Record{state}
 	}
+	ongoing := func(epochsLater byte) []batchtest.Record {
+		state := storedAs("Ongoing", writtenAt, 0)
+		state.Value[11] += epochsLater
+		return []batchtest.Record{state}
+	}
 	follower := func(logs [][]byte, states []batchtest.Record) producerScene {
 		return producerScene{brokers: 2, onlyFirst: true, logs: logs, laterStates: states}
 	}
@@ -33,6 +38,9 @@ func TestWhichTransactionHangs(t *testing.T) {
 		"the coordinator has completed it":  {producerScene{logs: young, laterStates: complete}, true},
 		"the coordinator isn't chosen":      {producerScene{logs: young, laterStates: complete, chosen: "t-0"}, true},
 		"it is pending":                     {producerScene{logs: old, laterStates: complete[:1]}, false},
+		"it is ongoing":                     {producerScene{logs: young, laterStates: ongoing(0)}, false},
+		"the next one is ongoing":           {producerScene{logs: young, laterStates: ongoing(1)}, true},
+		"the leader may have its marker":    {follower(young, ongoing(1)), false},
 		"the broker is running":             {producerScene{logs: old, laterStates: complete, running: true}, false},
 		"a repair comes first":              {producerScene{logs: old, laterStates: complete, lostEnd: true}, false},
 		"no coordinator knows the producer": {producerScene{logs: ofStranger}, true},
