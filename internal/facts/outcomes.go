@@ -31,15 +31,21 @@ func (t *Unfinished) IsDecided() bool { return t.Completion != nil && !t.Complet
 // Unfinished returns the open transactions of a chosen replica. The first call reads the evidence for its whole cluster,
 // which a follower or a killed broker never needs.
 func (s *Report) Unfinished(ctx context.Context, r *Replica) []*Unfinished {
-	if r.loadedAsPartition() && r.HasOpenTransaction() && r.unfinished == nil {
+	if r.loadedAsPartition() && r.mayEndInTransaction() && r.unfinished == nil {
 		s.findOutcomes(ctx, r.LogDir.clusterID())
 	}
 	return r.unfinished
 }
 
+// mayEndInTransaction is also true if startup fails at a damaged end, because no prediction then has the open transactions.
+func (r *Replica) mayEndInTransaction() bool {
+	failsAtEnd := r.Prediction != nil && !r.Prediction.Loads && r.trailingDamage() != nil
+	return failsAtEnd || r.HasOpenTransaction()
+}
+
 func (s *Report) findOutcomes(ctx context.Context, cluster string) {
-	replicas := slices.DeleteFunc(slices.Concat(s.knownPartitions(cluster)...), func(r *Replica) bool { return !r.HasOpenTransaction() })
-	search := tailSearch{logs: len(replicas), suffices: (*logTail).hasPreviousMarkers}
+	replicas := slices.DeleteFunc(slices.Concat(s.knownPartitions(cluster)...), func(r *Replica) bool { return !r.mayEndInTransaction() })
+	search := tailSearch{logs: len(replicas), suffices: (*logTail).hasPreviousMarkers, endsBeforeDamage: true}
 	var all []*Unfinished
 	for _, r := range replicas {
 		tail := search.read(ctx, r)

@@ -206,6 +206,27 @@ func TestAnIndexedAbortShowsALostEndByItself(t *testing.T) {
 	n.keepsOutcomes(offsetsLog(16), before)
 }
 
+func TestOtherLogsShowACommitAfterACleanShutdownToo(t *testing.T) {
+	t.Run("the coordinator", func(t *testing.T) {
+		n := newNode(t, stopped)
+		before := n.outcomes(offsetsLog(10))
+		n.zeroFrom(n.newest(offsetsLog(10)), 1092)
+		if plan := n.run("repair", "--config", n.config); !strings.Contains(plan, "recommendation: commit it") {
+			t.Error(plan)
+		}
+		n.followAdvice()
+		n.keepsOutcomes(offsetsLog(10), before)
+	})
+	t.Run("another partition", func(t *testing.T) {
+		n := newNode(t, stopped)
+		before := n.outcomes(offsetsLog(2))
+		n.zeroFrom(n.newest(offsetsLog(2)), 3070)
+		n.zeroFrom(n.newest(statesLog(2)), 2107)
+		n.followAdvice()
+		n.keepsOutcomes(offsetsLog(2), before)
+	})
+}
+
 func TestRepairingOtherDamageKeepsTheSignOfALostEnd(t *testing.T) {
 	n := newNode(t, killed)
 	n.flip(n.logs(statesLog(20))[1], 126)

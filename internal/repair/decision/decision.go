@@ -270,6 +270,9 @@ type OpenTransaction struct {
 	Lost offsets.Spans
 }
 
+// IsUnknown reports whether no other log shows the outcome.
+func (t *OpenTransaction) IsUnknown() bool { return !t.CommittedElsewhere && !t.AbortedByCoordinator }
+
 // IsAtLostEnd reports whether the decision is about a transaction that is AtLostEnd.
 func (d *Decision) IsAtLostEnd() bool { return d.Transaction != nil && d.Transaction.AtLostEnd }
 
