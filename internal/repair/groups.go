@@ -4,6 +4,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts/groups"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics"
 )
 
 // Stranded returns the groups whose offsets are outside of the logs that the plan changes.
@@ -26,6 +27,9 @@ func (plan *Plan) GroupCaution() string {
 		return ""
 	}
 	for _, p := range plan.partitions {
+		if topics.IsInternal(p.Seen.Name.Topic) { // coordinators read it, and groups don't
+			continue
+		}
 		if log, changes := extentAfter(p); changes && log.Start > p.Seen.Verdict.LogStart {
 			return "after the repair, " + p.Seen.Name.String() + " starts at offset " + text.Int(log.Start) +
 				", so a group with a lower offset may skip all its records" + remedy

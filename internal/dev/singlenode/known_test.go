@@ -227,6 +227,15 @@ func TestOtherLogsShowACommitAfterACleanShutdownToo(t *testing.T) {
 	})
 }
 
+func TestNoGroupSkipsTheRecordsOfAnInternalTopic(t *testing.T) {
+	n := newNode(t, stopped)
+	n.remove(filepath.Join(n.dir, offsetsLog(49)))
+	plan := n.run("repair", "--config", n.config, "--accept-loss", offsetsLog(49))
+	if !strings.Contains(plan, "begins at offset 464") || strings.Contains(plan, "skip all") {
+		t.Error(plan)
+	}
+}
+
 func TestRepairingOtherDamageKeepsTheSignOfALostEnd(t *testing.T) {
 	n := newNode(t, killed)
 	n.flip(n.logs(statesLog(20))[1], 126)
