@@ -123,10 +123,9 @@ func (log *coordinatorLog) hasCorrectableEnd(ctx context.Context) bool {
 		return false
 	}
 	newest := intact.Logs([]logdir.Entry{*log.Partition.Newest().Log}, log.Partition)
-	for range intact.Read(ctx, newest, intact.Options{Heal: true, MayBeCompacted: true, FromPosition: damage[0].Finding.Position}) {
-		return true // or the log can't be read, which may hide a state too
-	}
-	return false
+	rest := intact.NewCursor(intact.Read(ctx, newest, intact.Options{Heal: true, MayBeCompacted: true, FromPosition: damage[0].Finding.Position}))
+	defer rest.Stop()
+	return rest.Peek() != nil || rest.Err != nil // a log that can't be read may hide a state too
 }
 
 // replay returns nothing if the log has any other fault than a lost end, because that could hide a later state.

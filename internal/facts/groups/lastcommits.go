@@ -85,9 +85,9 @@ func (c *LastCommits) addDamaged(ctx context.Context, replica *logdir.Partition,
 	}
 	var decoder recordbatch.Decoder
 	decoder.Within(ctx)
-	// A batch may still have a wrong checksum.
-	for b := range recordbatch.NewScanner(bytes.NewReader(recovered), int64(len(recovered)), recordbatch.Options{}).Batches() {
-		if b == nil || b.IsControl() {
+	for b, err := range recordbatch.NewScanner(bytes.NewReader(recovered), int64(len(recovered)), recordbatch.Options{}).Batches() {
+		isUnreadable := err != nil && b == nil // a batch with a wrong checksum is still worth reading
+		if isUnreadable || b.IsControl() {
 			continue
 		}
 		for r, err := range decoder.Records(b) {

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// OpenFault, if not nil, may refuse to open a path, as a share does. Only tests set it, before they begin.
+// OpenFault may refuse to open a path, as a share does. It is nil unless a test has set it before it began.
 var OpenFault func(path string) error
 
 // OpenUnpolled is os.Open without the attempt to register the file with Go's poller. That takes five system calls, and
