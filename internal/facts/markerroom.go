@@ -95,7 +95,7 @@ func (s *Report) usableEndOf(ctx context.Context, r *Replica) usableEnd {
 	case s.InDepth(r.Name) && r.Partition.Newest() != nil:
 		end.readLastBatches(ctx)
 	}
-	damageIsRewritten := damage != nil && r.logNeedsRepair() && r.Abandoned == nil && !end.endsWithCorrectedBatch
+	damageIsRewritten := damage != nil && r.hasOtherDamage() && r.Abandoned == nil && !end.endsWithCorrectedBatch
 	damageWasAcknowledged := damage != nil && r.checkpointedEnd() > end.offset
 	lossIsProved := r.HasProvedLostEnd() || r.State.LostEnd() != nil || r.hasAbortPastEnd()
 	end.isGivenUp = lossIsProved || damageWasAcknowledged || damageIsRewritten
