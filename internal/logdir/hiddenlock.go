@@ -3,7 +3,6 @@ package logdir
 import (
 	"context"
 	"maps"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -101,30 +100,20 @@ func (fsys *FS) withHiddenLocks(dirs []string) (watched []*watchedLogDir) {
 		return nil
 	}
 	for _, dir := range dirs {
-		realPath := realPathOf(dir)
-		isKnown := slices.Contains(signs.watched, realPath)
-		isListed := slices.ContainsFunc(watched, func(d *watchedLogDir) bool { return d.realPath == realPath })
-		option := signs.mounts.At(realPath).LocalLockOption()
+		resolved := realPath(dir)
+		isKnown := slices.Contains(signs.watched, resolved)
+		isListed := slices.ContainsFunc(watched, func(d *watchedLogDir) bool { return d.realPath == resolved })
+		option := signs.mounts.At(resolved).LocalLockOption()
 		if isKnown || isListed || option == "" {
 			continue
 		}
 		// Opening the directory makes an NFS client forget that it had no .lock.
 		if info, err := statByOpening(dir); err == nil && info.IsDir() && brokerlock.SeemsFree(dir) {
 			lock := progress.HiddenLock{LogDir: dir, MountOption: option}
-			watched = append(watched, &watchedLogDir{HiddenLock: lock, realPath: realPath, listing: fsys.listLogDirNow(dir)})
+			watched = append(watched, &watchedLogDir{HiddenLock: lock, realPath: resolved, listing: fsys.listLogDirNow(dir)})
 		}
 	}
 	return watched
-}
-
-// realPathOf returns the absolute path without links, or "" if there is no such file.
-func realPathOf(path string) string {
-	absolute, err := filepath.Abs(path)
-	if err != nil {
-		return ""
-	}
-	resolved, _ := filepath.EvalSymlinks(absolute)
-	return resolved
 }
 
 // watch sets the SignOfLife of each log dir that a broker uses.
@@ -171,7 +160,7 @@ func (fsys *FS) hiddenHolderOf(logDir string) brokerlock.Holder {
 	}
 	var sign string
 	if found := fsys.meter().signs.found.Load(); found != nil {
-		sign = (*found)[realPathOf(logDir)]
+		sign = (*found)[realPath(logDir)]
 	}
 	if sign == "" || !brokerlock.SeemsFree(logDir) { // a clean shutdown removes .lock
 		return brokerlock.Holder{}
