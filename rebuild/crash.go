@@ -5,7 +5,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // This file marks what an ordinary power cut has left (see package crash), so that it isn't reported file by file.
@@ -16,7 +15,7 @@ func (run *partitionRun) lacksOnlyEnd(s *scan) bool {
 	if !run.isActive(base) || !crash.Recovers(run.partition, s.segment.Log.Path) || s.offsetFault != nil {
 		return false
 	}
-	faults := run.store.LostRecords(run.partition, store.OffsetsOf(run.partition, base))
+	faults := run.store.LostRecords(run.partition, run.partition.OffsetsOf(base))
 	intactBytes := s.source.size
 	if s.damagedBytes != nil {
 		faults = append(faults, *s.damagedBytes)

@@ -9,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // A roll, a purge or compaction can leave a log of 0 bytes, whose indexes are empty too. But if such a log has lost records,
@@ -25,7 +24,7 @@ func (run *partitionRun) isEmptied(plan *Plan) bool {
 	firstLive := max(plan.BaseOffset, run.known.LogStart.DeletedBelow())
 	// The check of the old indexes has already looked for a loss if they have entries.
 	if plan.Lost == nil && run.shouldHaveOffset(plan.BaseOffset, firstLive) {
-		plan.Lost = run.store.LostRecords(run.partition, store.OffsetsOf(run.partition, plan.BaseOffset))
+		plan.Lost = run.store.LostRecords(run.partition, run.partition.OffsetsOf(plan.BaseOffset))
 	}
 	return len(plan.Lost) > 0 && plan.Lost[0].Offset <= firstLive
 }

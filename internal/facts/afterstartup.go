@@ -51,12 +51,9 @@ func (r *Replica) RemovedByStartup() (removal Removal) {
 // offsetsRemovedBy returns the offsets from where startup cuts a segment to where the next one begins. It goes by the names of
 // the files as far as it can, because a damaged header can declare any offset.
 func (r *Replica) offsetsRemovedBy(d *startup.Decision) offsets.Span {
-	span := offsets.Span{First: d.BaseOffset, Last: offsets.All.Last}
+	span := r.Partition.OffsetsOf(d.BaseOffset)
 	if d.SizeAfter > 0 || d.Action == startup.Remove { // a .swap file replaces the first part of a log that is removed
 		span.First = max(d.BaseOffset, d.Lost.FirstOffset)
-	}
-	if next := r.Partition.NextBaseOffset(d.BaseOffset); next >= 0 {
-		span.Last = next - 1
 	}
 	return span
 }

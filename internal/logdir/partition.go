@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sort"
+
+	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 // Partition is the listing of a partition directory.
@@ -236,6 +238,14 @@ func (p *Partition) SegmentFor(offset int64) *Segment {
 		}
 	}
 	return nil
+}
+
+// OffsetsOf returns the offsets from a base offset up to the partition's next log.
+func (p *Partition) OffsetsOf(base int64) offsets.Span {
+	if next := p.NextBaseOffset(base); next >= 0 {
+		return offsets.Span{First: base, Last: next - 1}
+	}
+	return offsets.Span{First: base, Last: offsets.All.Last}
 }
 
 // NextBaseOffset returns the base offset of the first segment with a log after base, −1 if

@@ -9,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
@@ -57,7 +56,7 @@ func (p *Partition) addLosses(r *Result, isNamedLog bool) {
 	for _, f := range r.Findings {
 		if finding.SuggestsLongerLog(f) {
 			base := logdir.ParseName(filepath.Base(f.File)).BaseOffset
-			losses = append(losses, p.store.LostRecords(p.listing, store.OffsetsOf(p.listing, base))...)
+			losses = append(losses, p.store.LostRecords(p.listing, p.listing.OffsetsOf(base))...)
 		}
 	}
 	if isNamedLog && len(losses) == 0 {

@@ -314,7 +314,7 @@ func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool
 	}
 	p, _ := s.fs.Partition(partition) // its reader reports the error
 	base := t.File.ParsedName.BaseOffset
-	file.offsets = OffsetsOf(p, base)
+	file.offsets = p.OffsetsOf(base)
 	return p.NextBaseOffset(base-1) == base // the first base offset above base-1
 }
 

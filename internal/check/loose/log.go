@@ -56,11 +56,7 @@ func (l *Log) roomFor(file *logdir.Entry) offsets.Span {
 	if !isNumbered {
 		return offsets.All
 	}
-	room := offsets.Span{First: base, Last: offsets.All.Last}
-	if next := l.Copies[0].NextBaseOffset(base); next >= 0 {
-		room.Last = next - 1
-	}
-	return room
+	return l.Copies[0].OffsetsOf(base)
 }
 
 func baseOffsetOf(file *logdir.Entry) (base int64, isNumbered bool) {

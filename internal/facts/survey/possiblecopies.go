@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/check/loose"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
@@ -146,7 +145,7 @@ func (p *Partition) onlyNeedsItsName(log logdir.Entry, places sparePlaces) bool 
 	}
 	base := log.ParsedName.BaseOffset
 	// Compaction may have merged the segment into an earlier one since.
-	overlapsLog := r.PresentOffsets().Touches(store.OffsetsOf(r.Listing, base))
+	overlapsLog := r.PresentOffsets().Touches(r.Listing.OffsetsOf(base))
 	return !overlapsLog && sizeOfLog(r.Listing, base) == 0 && places.isOnlyVersion(log)
 }
 
