@@ -260,7 +260,7 @@ func (l *lossyLog) noteUncorrected(logs []byte) {
 type loadedLog struct {
 	loads bool
 	end   int64
-	// sizes are those of the remaining logs, by base offset.
+	// sizes has the size of each remaining log, by base offset.
 	sizes map[int64]int64
 }
 

@@ -83,5 +83,8 @@ func (r *Replica) StopsConsumers() bool {
 
 // isPastLogEnd reports whether no fetch reaches a fault, because the log ends before it after startup.
 func (r *Replica) isPastLogEnd(f *finding.Finding) bool {
-	return r.Prediction != nil && r.isInNewestLog(f) && (f.Offset < 0 || f.Offset >= r.Prediction.LogEnd)
+	if r.Prediction == nil || !r.isInNewestLog(f) {
+		return false
+	}
+	return f.Offset < 0 || f.Offset >= r.Prediction.LogEnd
 }

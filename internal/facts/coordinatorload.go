@@ -17,7 +17,8 @@ func (s *Report) predictLoad(ctx context.Context, r *Replica) (load topiclog.Loa
 	if !topic.HasCoordinator() || !r.loadedAsPartition() || failsStartup {
 		return ""
 	}
-	isDecoded := s.InDepth(r.Name) || !r.LogDir.Evidence.BrokerRunning && !topiclog.ExceedsQuickLimit(r.Partition.Logs())
+	quickCheckDecodesIt := !r.LogDir.Evidence.BrokerRunning && !topiclog.ExceedsQuickLimit(r.Partition.Logs())
+	isDecoded := s.InDepth(r.Name) || quickCheckDecodesIt
 	switch {
 	case r.MayNotLoad:
 		load = topiclog.MayFail

@@ -49,8 +49,11 @@ func versionByOpening(path string) FileVersion {
 // a minute, and SMB even describes a deleted file for as long as any program has it open.
 func statByOpening(path string) (fs.FileInfo, error) {
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() && !info.IsDir() { // opening a pipe would wait for a writer
-		return info, err
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() && !info.IsDir() { // opening a pipe would wait for a writer
+		return info, nil
 	}
 	f, err := readonly.OpenUnpolled(path)
 	if os.IsPermission(err) {

@@ -17,7 +17,10 @@ var rsyncName = regexp.MustCompile(`^\.[^_].*\.[[:alnum:]]{6,}$`)
 // IsTransient reports whether a file system or rsync has named a file. Such a file may contain batches, but they are usually
 // outdated or incomplete. So, like a .deleted file, it is only read if the user names it.
 func IsTransient(name string) bool {
-	return strings.HasPrefix(name, ".") && (deletedOpenName.MatchString(name) || rsyncName.MatchString(name))
+	if !strings.HasPrefix(name, ".") {
+		return false
+	}
+	return deletedOpenName.MatchString(name) || rsyncName.MatchString(name)
 }
 
 var fileManagerNames = []string{".DS_Store", "Thumbs.db", "desktop.ini"}

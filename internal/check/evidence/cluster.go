@@ -87,7 +87,10 @@ func (c *Cluster) hasTopicOf(logDir *logdir.Dir) bool {
 // explainsPartitionsOf is like hasTopicOf. But if an interrupted move has brought no topic id to the log dir, a name is enough.
 func (c *Cluster) explainsPartitionsOf(logDir *logdir.Dir) bool {
 	hasKnownName := func(ref logdir.PartitionRef) bool { return c.topicsByName[ref.ParsedName.Topic] != nil }
-	return c.hasTopicOf(logDir) || slices.ContainsFunc(logDir.Partitions, hasKnownName) && !hasTopicIDs(logDir)
+	if c.hasTopicOf(logDir) {
+		return true
+	}
+	return slices.ContainsFunc(logDir.Partitions, hasKnownName) && !hasTopicIDs(logDir)
 }
 
 // hasTopicIDs reports whether a partition of a log dir, other than the metadata log, has a topic id.

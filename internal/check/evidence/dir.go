@@ -73,7 +73,11 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 			if d.Cluster != nil || o == listing || !haveOneNodeID(listing, o) || conflict(listing, o) != "" {
 				continue
 			}
-			if c := s.Clusters.Of(o, new(o.Meta().Value)); c != nil && (b.HasAllDirsFromConfig || c.explainsPartitionsOf(listing)) {
+			c := s.Clusters.Of(o, new(o.Meta().Value))
+			if c == nil {
+				continue
+			}
+			if b.HasAllDirsFromConfig || c.explainsPartitionsOf(listing) {
 				d.Cluster = c
 			}
 		}

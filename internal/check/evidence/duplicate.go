@@ -43,7 +43,8 @@ func (all Duplicates) Others() []Duplicate {
 func (all Duplicates) Finding(isChecked func(*logdir.Dir) bool) (f finding.Finding, exists bool) {
 	i := slices.IndexFunc(all, func(d Duplicate) bool { return d.isOwn })
 	others := all.Others()
-	if i < 0 || i == 0 && slices.ContainsFunc(others, func(d Duplicate) bool { return isChecked(d.LogDir) }) {
+	isReportedElsewhere := i == 0 && slices.ContainsFunc(others, func(d Duplicate) bool { return isChecked(d.LogDir) })
+	if i < 0 || isReportedElsewhere {
 		return f, false
 	}
 	own := all[i]
@@ -74,7 +75,8 @@ func (a *stateBuilder) findDuplicates() {
 				all = append(all, Duplicate{Path: own.Path, LogDir: disk, IsSetAside: d.lacksTopicID(own), name: own.ParsedName, isOwn: true})
 				continue
 			}
-			collides := ref.ParsedName.Marker == own.ParsedName.Marker || isOnOwnDisk && a.recoversMoveOntoItself()
+			mayMoveOntoItself := isOnOwnDisk && a.recoversMoveOntoItself()
+			collides := ref.ParsedName.Marker == own.ParsedName.Marker || mayMoveOntoItself
 			if !collides || !d.Broker.loadsPartitionsFrom(disk) {
 				continue
 			}

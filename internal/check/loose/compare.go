@@ -12,7 +12,7 @@ import (
 )
 
 // Compare returns what a log needs from each of some loose files, in their order. Pass files together if they come from one
-// place, because a record in one of them may replace a record in another. The only error is that of the context.
+// place, because a record in one of them may replace a record in another. It only fails if the context ends.
 func Compare(ctx context.Context, log Log, files ...logdir.Entry) (Needs, error) {
 	c := &comparison{Log: &log, activeBase: log.activeBase(), size: log.size()}
 	for _, dir := range log.Copies {

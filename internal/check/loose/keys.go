@@ -100,7 +100,7 @@ func markNeeded(w latest.Write[origin]) {
 	w.Note.file.neededInGaps.add(offsets.Span{First: w.Offset, Last: w.Offset}, 1)
 }
 
-// firstRelevantOffset returns that of the first batch in a gap. But a transaction may begin anywhere before its marker.
+// firstRelevantOffset returns where the first batch in a gap begins. But a transaction may begin anywhere before its marker.
 func (c *comparison) firstRelevantOffset() int64 {
 	first := offsets.All.Last
 	for _, f := range c.files {

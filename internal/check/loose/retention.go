@@ -47,7 +47,7 @@ func (l *Log) mayHaveDeleted(batch *intact.Entry) bool {
 	return hasNoEpoch || slices.ContainsFunc(l.Copies, beginsLater)
 }
 
-// size returns that of the largest copy.
+// size returns how many bytes the logs of the largest copy have.
 func (l *Log) size() (largest int64) {
 	for _, c := range l.Copies {
 		var size int64

@@ -77,7 +77,7 @@ type story struct {
 	partitions []*partition
 	names      int
 	plainID    [16]byte
-	// groups are those of the first startup, with the number of offsets that each had then. status has named those atRisk.
+	// groups existed at the first startup, and offsetCounts says how many offsets each had then. status has named the groups in atRisk.
 	groups       map[int][]*group
 	offsetCounts map[string]int
 	atRisk       []string

@@ -103,7 +103,7 @@ type sharePartition struct {
 	number  int32
 }
 
-// newImage returns an empty image. release is that of the coordinators, or zero for the newest.
+// newImage returns an empty image. release is the Kafka release that the coordinators run, or zero for the newest.
 func newImage(release kafkaversion.Version) *image {
 	return &image{
 		groups: map[string]*state{}, offsets: map[offsetKey]*Offset{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},

@@ -27,14 +27,14 @@ import (
 // LastCommits says where in one partition of __consumer_offsets each group last committed each partition that it may read.
 type LastCommits struct {
 	consumed *consumedTopics
-	// byGroup has the offsets of the records. Those of a transaction only count once it is committed.
+	// byGroup has the offsets of the records. A transaction's records only count once it is committed.
 	byGroup map[string]map[partition]int64
 }
 
 // neverCommitted is for a partition without a valid commit in the intact records.
 const neverCommitted = -1
 
-// NewLastCommits returns those of an empty log.
+// NewLastCommits returns a LastCommits that has no group yet.
 func NewLastCommits(s *store.Store) *LastCommits {
 	return &LastCommits{consumed: newConsumedTopics(s), byGroup: map[string]map[partition]int64{}}
 }

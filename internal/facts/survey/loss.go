@@ -89,7 +89,8 @@ func (p *Partition) LossIn(r *Replica) Loss {
 	loss.AtEnd = r.LostEnd()
 	loss.MayBeFewer = p.mayHaveOffsetsWithoutRecords(loss) || p.StartUnknownIn(r)
 	hasUncountedTail := r.hasUnreadableEnd() && r.IntactEnd() == r.HighestKnownEnd()
-	loss.MayBeMore = r.EndUnknown || hasUncountedTail || r.mayLackMoreAtEnd() || !p.isCompared(r) && r.hasUnboundedDamage()
+	hasUncountedDamage := !p.isCompared(r) && r.hasUnboundedDamage()
+	loss.MayBeMore = r.EndUnknown || hasUncountedTail || r.mayLackMoreAtEnd() || hasUncountedDamage
 	return loss.withUnproven(r.restOfGaps(loss.Offsets))
 }
 
