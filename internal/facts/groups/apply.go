@@ -77,6 +77,9 @@ func (im *image) applyOffsetsRecord(r *topiclog.Record) {
 		m = s.member(member)
 	}
 	k.apply(im, s, m, r.Value)
+	if m != nil {
+		im.subscriptions.addMember(name, m)
+	}
 }
 
 // reuseText returns the text of v. If that equals *last, it returns the same string, to save an allocation.
@@ -147,6 +150,7 @@ func (im *image) applyClassicGroup(r *topiclog.Record) {
 		}
 		if sub, err := topics.ReadSubscription(from.Get("subscription").Bytes); err == nil {
 			m.Subscribed, m.RackID = sub.Get("topics").Texts(), sub.Get("rackId").TextOrNil()
+			im.subscriptions.addMember(name, m)
 		}
 		if a, err := topics.ReadAssignment(from.Get("assignment").Bytes); err == nil {
 			list := a.Get("assignedPartitions").Items

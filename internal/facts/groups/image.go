@@ -30,6 +30,8 @@ type image struct {
 	unfinished []pendingOffset
 	// aborted has the partitions with a commit in an aborted transaction. It is nil unless the caller needs them.
 	aborted map[groupPartition]bool
+	// subscriptions is nil unless the caller needs them.
+	subscriptions subscriptions
 	// topicNames are the names of topic ids, as far as the records contain them.
 	topicNames map[statefile.UUID]string
 	// historyOf is the group whose commits are collected in history, or "" for none.

@@ -8,20 +8,17 @@ package groups
 // Group a is safe, whereas b may have lost a commit of its partition 1.
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/heal"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // LastCommits says where in one partition of __consumer_offsets each group last committed each partition that it may read.
@@ -44,6 +41,7 @@ func (c *LastCommits) Add(ctx context.Context, replica *logdir.Partition, last i
 	logs, err := topiclog.Logs(ctx, []*logdir.Target{{Path: replica.Path, Partition: replica}}, topics.ConsumerOffsets)
 	im := newImage(c.consumed.store.Version())
 	im.aborted = map[groupPartition]bool{}
+	im.subscriptions = subscriptions{}
 	const predictsLoad = false
 	budget := int64(mostHealed)
 	noteDamage := func(f finding.Finding) {
@@ -52,11 +50,14 @@ func (c *LastCommits) Add(ctx context.Context, replica *logdir.Partition, last i
 			c.addDamaged(ctx, replica, &f, size)
 		}
 	}
-	_, readErr := topiclog.Replay(ctx, logs, last, im.visitor(typed.Newest, predictsLoad, noteDamage))
+	_, readErr := topiclog.Replay(ctx, logs, last, withAllMembers(im.visitor(typed.Newest, predictsLoad, noteDamage)))
 	for _, g := range im.list(c.consumed.name) {
 		if g.mayCommitOffsets() {
 			c.addGroup(&g)
 		}
+	}
+	for s := range im.subscriptions {
+		c.addSubscription(s)
 	}
 	for key := range im.aborted {
 		c.note(key.group, key.partition, neverCommitted)
@@ -70,7 +71,7 @@ const (
 	leastCharged = 4 << 10
 )
 
-// addDamaged notes the commits that can still be read in the first bytes of a fault. They may be all that is left of a group.
+// addDamaged notes the commits that can still be read in the first bytes of a fault.
 func (c *LastCommits) addDamaged(ctx context.Context, replica *logdir.Partition, f *finding.Finding, size int64) {
 	log, _, err := replica.OpenFile(f.File)
 	if err != nil {
@@ -79,25 +80,8 @@ func (c *LastCommits) addDamaged(ctx context.Context, replica *logdir.Partition,
 	defer log.Close()
 	data := make([]byte, size)
 	n, _ := log.ReadAt(data, f.Position)
-	var recovered []byte
-	for _, b := range heal.Damaged(data[:n], max(0, f.Offset)) {
-		recovered = append(recovered, b.Data...)
-	}
-	var decoder recordbatch.Decoder
-	decoder.Within(ctx)
-	for b, err := range recordbatch.NewScanner(bytes.NewReader(recovered), int64(len(recovered)), recordbatch.Options{}).Batches() {
-		isUnreadable := err != nil && b == nil // a batch with a wrong checksum is still worth reading
-		if isUnreadable || b.IsControl() {
-			continue
-		}
-		for r, err := range decoder.Records(b) {
-			if err != nil || !topics.IsOffsetCommit(r.Key) {
-				continue
-			}
-			if commit := topics.ConsumerOffsets.DecodeRecord(r); commit.Value != nil {
-				c.note(commit.Key.Get("group").Text(), committedPartition(commit), neverCommitted)
-			}
-		}
+	for _, commit := range commitsInDamage(ctx, data[:n], max(0, f.Offset)) {
+		c.note(commit.group, commit.partition, neverCommitted)
 	}
 }
 
@@ -121,16 +105,22 @@ func (c *LastCommits) addGroup(g *Group) {
 		return
 	}
 	for _, m := range g.Members {
-		for _, topic := range m.Subscribed {
-			if c.consumed.partitionsOf(topic) > 0 {
-				c.note(g.Name, partition{topic, 0}, neverCommitted)
-			}
-		}
 		for _, assigned := range m.Assigned {
 			for _, number := range assigned.Partitions {
 				c.note(g.Name, partition{assigned.Topic, number}, neverCommitted)
 			}
 		}
+	}
+}
+
+// addSubscription ignores a group or a topic that has been deleted since.
+func (c *LastCommits) addSubscription(s subscription) {
+	topic := s.topic
+	if topic == "" {
+		topic = c.consumed.name(s.topicID)
+	}
+	if c.byGroup[s.group] != nil && c.consumed.partitionsOf(topic) > 0 {
+		c.note(s.group, partition{topic, 0}, neverCommitted)
 	}
 }
 

@@ -122,8 +122,17 @@ func tasksOf(v *message.Value) []TopicPartitions {
 	return list
 }
 
-// applyTopology only notes that a streams group has a topology, because without one its state is NotReady.
-func applyTopology(_ *image, s *state, _ *Member, _ *message.Message) { s.hasTopology = true }
+// applyTopology notes that a streams group has a topology, because without one its state is NotReady. Only this record names
+// the topics that the group reads.
+func applyTopology(im *image, s *state, _ *Member, v *message.Message) {
+	s.hasTopology = true
+	for _, subtopology := range v.Get("subtopologies").Items {
+		im.subscriptions.add(s.Name, subtopology.Get("sourceTopics").Texts()...)
+		for _, topic := range subtopology.Get("repartitionSourceTopics").Items {
+			im.subscriptions.add(s.Name, topic.Get("name").Text())
+		}
+	}
+}
 
 // applyShareTopics stores the names of the topics that a share group reads. They are needed to show names where other
 // records have only topic ids.
