@@ -93,6 +93,18 @@ func (c *coordinators) states(ctx context.Context) map[int64]storedState {
 	return c.byProducer
 }
 
+// mayHaveForgotten reports whether later states of a producer may be lost. That of an unknown one may have been in any log.
+func (c *coordinators) mayHaveForgotten(ctx context.Context, stored storedState) bool {
+	if stored.log == nil {
+		return c.anyHasLostEnd(ctx)
+	}
+	return stored.log.hasLostEnd(ctx)
+}
+
+func (c *coordinators) anyHasLostEnd(ctx context.Context) bool {
+	return slices.ContainsFunc(c.logs, func(log *coordinatorLog) bool { return log.hasLostEnd(ctx) })
+}
+
 // hasLostEnd reports whether the coordinator is going to start without its last states. A loss that a backup or a correction
 // may still undo only counts once a repair has given it up, because a transaction that was ended can't be reopened.
 func (log *coordinatorLog) hasLostEnd(ctx context.Context) bool {

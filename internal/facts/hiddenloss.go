@@ -119,7 +119,7 @@ func (s *Report) reportLostMarkers(r *Replica, lost []*Unfinished) {
 
 // hadMarkerInLostEnd is false if the log went on after the completion, because that marker wasn't at the end.
 func (t *Unfinished) hadMarkerInLostEnd() bool {
-	if t.Completion == nil || t.Completion.OnlyPrepared {
+	if !t.isCompleted() {
 		return false
 	}
 	wentOnAfterRestart := t.part.leaderEpoch < t.tail.lastEpoch

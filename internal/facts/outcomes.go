@@ -23,16 +23,35 @@ type Unfinished struct {
 	part   *transactionPart
 	tail   *logTail
 	lookup txnstate.Open
+	// hasFinalWitness means that the search for a Witness is over, whether or not it has found one.
+	hasFinalWitness bool
 }
 
 // IsDecided reports whether the Completion shows the outcome.
 func (t *Unfinished) IsDecided() bool { return t.Completion != nil && !t.Completion.MayBeLater }
 
-// Unfinished returns the open transactions of a chosen replica. The first call reads the evidence for its whole cluster,
-// which a follower or a killed broker never needs.
+func (t *Unfinished) wasCommitted() bool {
+	return t.Witness != nil || t.IsDecided() && t.Completion.Committed
+}
+
+// isCompleted reports whether the coordinator has had its marker confirmed by every partition.
+func (t *Unfinished) isCompleted() bool { return t.Completion != nil && !t.Completion.OnlyPrepared }
+
+func (t *Unfinished) needsWitness() bool { return !t.IsDecided() && !t.hasFinalWitness }
+
+// Unfinished returns the open transactions of a chosen replica. If it needs a Witness, it reads the ends of all logs of the
+// cluster once, which a follower or a killed broker never needs.
 func (s *Report) Unfinished(ctx context.Context, r *Replica) []*Unfinished {
+	if slices.ContainsFunc(s.unfinishedWithoutWitnesses(ctx, r), (*Unfinished).needsWitness) {
+		s.findAllWitnesses(ctx, r.LogDir.clusterID())
+	}
+	return r.unfinished
+}
+
+// unfinishedWithoutWitnesses only reads the logs of the coordinators, and those that have open transactions.
+func (s *Report) unfinishedWithoutWitnesses(ctx context.Context, r *Replica) []*Unfinished {
 	if r.loadedAsPartition() && r.mayEndInTransaction() && r.unfinished == nil {
-		s.findOutcomes(ctx, r.LogDir.clusterID())
+		s.findUnfinished(ctx, r.LogDir.clusterID())
 	}
 	return r.unfinished
 }
@@ -43,9 +62,9 @@ func (r *Replica) mayEndInTransaction() bool {
 	return failsAtEnd || r.HasOpenTransaction()
 }
 
-func (s *Report) findOutcomes(ctx context.Context, cluster string) {
+func (s *Report) findUnfinished(ctx context.Context, cluster string) {
 	replicas := slices.DeleteFunc(slices.Concat(s.knownPartitions(cluster)...), func(r *Replica) bool { return !r.mayEndInTransaction() })
-	search := tailSearch{logs: len(replicas), suffices: (*logTail).hasPreviousMarkers, endsBeforeDamage: true}
+	search := tailSearch{logs: len(replicas), suffices: (*logTail).hasPreviousMarkers, needsAllOpen: s.options.NeedsOutcomes, endsBeforeDamage: true}
 	var all []*Unfinished
 	for _, r := range replicas {
 		tail := search.read(ctx, r)
@@ -56,9 +75,17 @@ func (s *Report) findOutcomes(ctx context.Context, cluster string) {
 		all = append(all, r.unfinished...)
 	}
 	s.findCompletions(ctx, cluster, all)
-	undecided := slices.DeleteFunc(all, (*Unfinished).IsDecided)
+}
+
+func (s *Report) findAllWitnesses(ctx context.Context, cluster string) {
+	var undecided []*Unfinished
+	for _, r := range slices.Concat(s.knownPartitions(cluster)...) {
+		undecided = append(undecided, r.unfinished...)
+	}
+	undecided = slices.DeleteFunc(undecided, (*Unfinished).IsDecided)
 	searchedAll := s.findWitnesses(ctx, cluster, undecided)
 	for _, t := range undecided {
+		t.hasFinalWitness = true
 		if t.Witness == nil && (t.tail.isTooShort || !searchedAll) {
 			s.skip(SkippedOutcomes)
 		}

@@ -56,6 +56,20 @@ func TestHowFarASearchReadsBack(t *testing.T) {
 	}
 }
 
+func TestASearchCanIgnoreItsLimitForAnOldTransaction(t *testing.T) {
+	segment := batchtest.NewSegment(0, batchtest.NewBatch(0, 1, batchtest.KV("k", "v")).WithProducer(1, 0, 0).WithAttributes(batchtest.AttrTransactional))
+	for offset := int64(1); offset <= 100; offset++ {
+		segment.Add(batchtest.NewBatch(offset, 1, batchtest.KV("k", strings.Repeat("v", 10_000))))
+	}
+	r := replicaWith(t, segment)
+	for _, needsAllOpen := range []bool{false, true} {
+		search := tailSearch{logs: 4096, suffices: (*logTail).hasAllOpen, needsAllOpen: needsAllOpen}
+		if found := search.read(t.Context(), r).hasAllOpen(); found != needsAllOpen {
+			t.Errorf("the transaction is found: %t, but needed: %t", found, needsAllOpen)
+		}
+	}
+}
+
 func TestDamageMayHideAMarkerFromATail(t *testing.T) {
 	record := batchtest.KV("k", "v")
 	for following := range int64(2) {

@@ -4,9 +4,12 @@ package singlenode
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -70,4 +73,43 @@ func (n *node) removeSegment(log string) {
 	for _, path := range paths {
 		n.remove(path)
 	}
+}
+
+// loseEndWithoutTrace cuts the newest log of a killed broker before one of its batches, and makes the other files agree. A power
+// cut can leave that, and so can a copy of a running broker.
+func (n *node) loseEndWithoutTrace(partition string, first batch) {
+	log := n.newest(partition)
+	n.cut(log, first.position)
+	base := strings.TrimSuffix(log, "log")
+	for _, index := range []string{"index", "timeindex"} {
+		n.edit(base+index, func(data []byte) []byte { return make([]byte, len(data)) })
+	}
+	if _, err := os.Stat(base + "txnindex"); err == nil {
+		n.edit(base+"txnindex", func(data []byte) []byte { return abortsBefore(data, first.offset) })
+	}
+	for _, checkpoint := range []string{"recovery-point-offset-checkpoint", "replication-offset-checkpoint"} {
+		n.edit(filepath.Join(n.dir, checkpoint), func(data []byte) []byte { return n.lowerCheckpoint(data, partition, first.offset) })
+	}
+}
+
+func abortsBefore(txnIndex []byte, end int64) (kept []byte) {
+	const entrySize, markerOffsetAt = 34, 18
+	for entry := range slices.Chunk(txnIndex, entrySize) {
+		if int64(binary.BigEndian.Uint64(entry[markerOffsetAt:])) < end {
+			kept = append(kept, entry...)
+		}
+	}
+	return kept
+}
+
+func (n *node) lowerCheckpoint(checkpoint []byte, partition string, end int64) (lowered []byte) {
+	for line := range strings.Lines(string(checkpoint)) {
+		if fields := strings.Fields(line); len(fields) == 3 && fields[0]+"-"+fields[1] == partition {
+			offset, err := strconv.ParseInt(fields[2], 10, 64)
+			n.must(err)
+			line = fmt.Sprintln(fields[0], fields[1], min(offset, end))
+		}
+		lowered = append(lowered, line...)
+	}
+	return lowered
 }

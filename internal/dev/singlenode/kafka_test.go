@@ -4,8 +4,12 @@ package singlenode
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // committedOffsets returns how many offsets a coordinator serves for a group, once none of them is in an open transaction.
@@ -39,17 +44,18 @@ func (n *node) committedOffsets(address, group string) (count int) {
 	return count
 }
 
-// commitAndRead lets a producer commit one record in out-0, and returns the offsets that a consumer gets from an offset on.
-func (n *node) commitAndRead(address, transactionalID string, from int64) (written int64, read []int64) {
+// commitAndRead lets a producer commit one record in a partition, and returns the offsets that a consumer gets from an offset on.
+func (n *node) commitAndRead(address, transactionalID, partition string, from int64) (written int64, read []int64) {
+	name, _ := logdir.ParsePartitionDir(partition)
 	ctx, cancel := context.WithTimeout(n.Context(), oracle.Patience)
 	defer cancel()
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(address), kgo.TransactionalID(transactionalID), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"out": {0: kgo.NewOffset().At(from)}}),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{name.Topic: {name.Partition: kgo.NewOffset().At(from)}}),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	n.must(err)
 	defer client.Close()
-	record := &kgo.Record{Topic: "out", Value: []byte("after the repair")}
+	record := &kgo.Record{Topic: name.Topic, Partition: name.Partition, Value: []byte("after the repair")}
 	n.must(client.BeginTransaction())
 	n.must(client.ProduceSync(ctx, record).FirstErr())
 	n.must(client.EndTransaction(ctx, kgo.TryCommit))
@@ -73,7 +79,7 @@ func TestABrokerConfirmsTheAdviceAfterACleanShutdown(t *testing.T) {
 		t.Error("the group whose marker was lost has no offsets")
 	}
 	const forgottenRecord = 58
-	if written, read := n.commitAndRead(up.Address(), "tx-eos-0-6", forgottenRecord); !slices.Equal(read, []int64{written}) {
+	if written, read := n.commitAndRead(up.Address(), "tx-eos-0-6", outLog(0), forgottenRecord); !slices.Equal(read, []int64{written}) {
 		t.Errorf("the producer has committed offset %d, but a consumer gets %v", written, read)
 	}
 }
@@ -94,5 +100,24 @@ func TestABrokerConfirmsTheAdviceAfterACrash(t *testing.T) {
 	}
 	if n.committedOffsets(up.Address(), "eos-46-43") == 0 {
 		t.Error("the group whose abort marker was lost has no offsets")
+	}
+}
+
+// This needs a broker of its own, because any other accident would prove a power cut.
+func TestABrokerServesACommitWhoseMarkerWasLostWithoutATrace(t *testing.T) {
+	n := newNode(t, killed)
+	partition, last := n.loseCommitBeforeNextTransaction()
+	var state struct{ Coordinator struct{ TransactionalID string } }
+	for line := range strings.Lines(n.run("transactions", "--format", "json", filepath.Join(n.dir, partition))) {
+		if strings.Contains(line, fmt.Sprintf(`"producerId":%d,`, last.producer)) {
+			n.must(json.Unmarshal([]byte(line), &state))
+		}
+	}
+	n.followAdvice()
+
+	// The restarted producer makes its coordinator abort the ongoing transaction.
+	up := oracle.Open(t).ClusterUp(oracle.BrokerOpts{}, n.dir)
+	if _, read := n.commitAndRead(up.Address(), state.Coordinator.TransactionalID, partition, last.offset); !slices.Contains(read, last.offset) {
+		t.Errorf("offset %d was committed, but a consumer gets %v", last.offset, read)
 	}
 }

@@ -28,6 +28,22 @@ func (n *node) loseIndexedAbort() {
 	n.flip(n.logs(offsetsLog(46))[0], 70)
 }
 
+// loseCommitBeforeNextTransaction takes the last commit marker of a log at the moment killed, and leaves no trace of that. It
+// returns the log and the last batch that the marker had committed. That producer's next transaction is ongoing.
+func (n *node) loseCommitBeforeNextTransaction() (partition string, last batch) {
+	for number := range 50 {
+		partition = outLog(number)
+		batches := batchesOf(n.read(n.newest(partition)))
+		last, marker, next := batches[len(batches)-3], batches[len(batches)-2], batches[len(batches)-1]
+		if marker.marksCommit && !next.isMarker && last.producer == marker.producer && next.producer == marker.producer {
+			n.loseEndWithoutTrace(partition, marker)
+			return partition, last
+		}
+	}
+	n.Fatal("no log ends in such transactions")
+	return "", batch{}
+}
+
 func (n *node) loseEndOfMetadata() {
 	batches := n.batches(metadataLog)
 	n.cut(n.newest(metadataLog), batches[len(batches)-6].position)
@@ -115,6 +131,18 @@ func TestAForgottenTransactionIsEndedWithoutALoss(t *testing.T) {
 	}
 	if a := n.followAdvice(); a.Hanging != nil || n.openIn(outLog(0)) != nil || n.openIn(offsetsLog(0)) != nil {
 		t.Errorf("a transaction stays open: %+v", a)
+	}
+}
+
+func TestACommitIsNotLeftToTheNextTransaction(t *testing.T) {
+	n := newNode(t, killed)
+	partition, last := n.loseCommitBeforeNextTransaction()
+	if screen := n.run("transactions", filepath.Join(n.dir, partition)); !strings.Contains(screen, "next: kafsck status") {
+		t.Error(screen)
+	}
+	n.followAdvice()
+	if is := n.outcomes(partition)[batchID{last.offset, last.producer, last.epoch}]; is != committed {
+		t.Errorf("the transaction is %s", is)
 	}
 }
 

@@ -39,9 +39,10 @@ type day struct {
 	showsLostEnd map[string]bool
 }
 
-func newDay(t *testing.T, seed uint64) *day {
+// newDay draws one of some moments.
+func newDay(t *testing.T, seed uint64, moments ...string) *day {
 	random := rand.New(rand.NewPCG(seed, 1))
-	moment := []string{killed, killed, stopped, stopped, young}[random.IntN(5)]
+	moment := moments[random.IntN(len(moments))]
 	d := &day{node: newNode(t, moment), random: random, crashed: moment != stopped, partitions: 50}
 	if moment == young {
 		d.partitions = 2
@@ -157,9 +158,12 @@ func (d *day) checkOutcomes(partition, coordinator string) {
 		}
 		_, isRecorded := d.endings.Of(id.producer, id.epoch)
 		isProved := id.offset < d.cleanedTo[partition] || isRecorded && !d.harmed[coordinator]
+		getsSameOutcome := was == committed && state.State == "PrepareCommit" || was == aborted && state.State == "PrepareAbort"
 		isUnharmed := !d.harmed[partition] && !d.harmed[coordinator]
 		switch {
 		case is == was:
+		case is == open && isProved && !getsSameOutcome:
+			d.Errorf("%s: the transaction of %+v was %s, and is left open", partition, id, was)
 		case is == committed, was == committed && is == aborted && isProved, isUnharmed:
 			d.Errorf("%s: the transaction of %+v was %s, and is %s", partition, id, was, is)
 		}
@@ -195,19 +199,45 @@ func (d *day) checkProducers(a answer, states map[int64]txnstate.State, partitio
 func TestTheAdviceAfterAnyAccidentLeadsToYes(t *testing.T) {
 	for seed := range fixture.Seeds(t, 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			d := newDay(t, seed)
+			d := newDay(t, seed, killed, killed, stopped, stopped, young)
 			d.drawAccidents()
-			a := d.followAdvice()
-			states := d.coordinatorStates()
-			for number := range d.partitions {
-				for _, partition := range []string{offsetsLog(number), outLog(number)} {
-					d.checkOutcomes(partition, statesLog(number))
-					d.checkProducers(a, states, partition, statesLog(number))
-				}
-			}
-			d.checkTopics()
+			d.check(d.followAdvice())
 		})
 	}
+}
+
+func TestAFinishedTransactionKeepsItsOutcomeIfNothingShowsThatItsMarkerIsLost(t *testing.T) {
+	for seed := range fixture.Seeds(t, 8) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			d := newDay(t, seed, killed, killed, killed, young)
+			d.drawLossesWithoutTrace()
+			d.check(d.followAdvice())
+		})
+	}
+}
+
+// drawLossesWithoutTrace leaves the coordinators' logs alone, because nothing would show what they had lost.
+func (d *day) drawLossesWithoutTrace() {
+	for number := range d.partitions {
+		for _, partition := range []string{offsetsLog(number), outLog(number)} {
+			batches := batchesOf(d.read(d.newest(partition)))
+			if len(batches) > 0 && d.random.IntN(2) == 0 {
+				d.harmed[partition] = true
+				d.loseEndWithoutTrace(partition, batches[len(batches)-1-d.random.IntN(min(len(batches), 8))])
+			}
+		}
+	}
+}
+
+func (d *day) check(a answer) {
+	states := d.coordinatorStates()
+	for number := range d.partitions {
+		for _, partition := range []string{offsetsLog(number), outLog(number)} {
+			d.checkOutcomes(partition, statesLog(number))
+			d.checkProducers(a, states, partition, statesLog(number))
+		}
+	}
+	d.checkTopics()
 }
 
 // checkTopics checks that startup sets no partition with records aside.

@@ -18,8 +18,8 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	outcomeUnknown := oldestOpen != nil && oldestOpen.Decided == nil
 	lacksMarker := func(f finding.Finding) bool { return f.Code == finding.TxnMarkerMissing }
 	switch {
-	case r.awaitsRepair:
-		return r.stepAfterPowerCut()
+	case r.awaitsRepair():
+		return r.stepBeforeStartup()
 	case slices.ContainsFunc(r.Findings, lacksMarker): // whatever is rebuilt from this log would be wrong
 		return advice.Explain(string(finding.TxnMarkerMissing))
 	case r.hasWrongProducerState() && !archived:

@@ -1,5 +1,7 @@
 package transactions
 
+import "github.com/kafsck/kafsck/internal/repair/decision"
+
 // State is the outcome of a transaction.
 type State string
 
@@ -42,6 +44,10 @@ type Transaction struct {
 	Decided *State `json:"decided"`
 	// Coordinator is only set for an open transaction whose producer is in the given __transaction_state.
 	Coordinator *Coordinator `json:"coordinator,omitempty"`
+
+	isCommittedMeanwhile bool
+	// toCommit is set if kafsck repair writes the commit marker once --commit names the transaction.
+	toCommit *decision.TransactionID
 }
 
 // Ghost is a transaction that the broker considers open because of a producer

@@ -36,6 +36,8 @@ type Completion struct {
 	// MayBeLater means that the record may belong to a later transaction, because compaction or damage has left a gap before
 	// it. It still proves that a marker is missing, but not which one.
 	MayBeLater bool
+	// ByEpoch means that the producer epoch connects the record with the transaction, and no clock.
+	ByEpoch bool
 	// OnlyPrepared means that the coordinator has decided the outcome, but may not have sent the markers. That proves no loss.
 	OnlyPrepared bool
 }
@@ -101,6 +103,7 @@ func (c *completionSearch) read(ctx context.Context, log topiclog.Log) {
 				Timestamp:    r.Timestamp,
 				Committed:    prepared.State == "PrepareCommit",
 				MayBeLater:   prepared.ClientVersion < epochPerTransaction && gaplessSince > t.PreviousMarker,
+				ByEpoch:      prepared.ClientVersion >= epochPerTransaction,
 				OnlyPrepared: onlyPrepared,
 			}
 		}

@@ -56,6 +56,17 @@ func (s *State) SendsMarkerTo(topic string, partition int32) bool {
 	return s.Pending() && s.includes(topic, partition)
 }
 
+// IsAfter reports whether the pending transaction is a later one than that of a producer's batches of some epoch. A
+// coordinator only begins it once all partitions have the markers of the previous one.
+func (s *State) IsAfter(seen Seen) bool {
+	epochOfBatches := int(s.ProducerEpoch)
+	commitRaisesEpoch := s.State == "PrepareCommit" && s.ClientVersion >= epochPerTransaction
+	if commitRaisesEpoch || s.State == "PrepareAbort" { // any abort may have fenced the producer
+		epochOfBatches--
+	}
+	return s.Pending() && s.ProducerID == seen.ProducerID && epochOfBatches > int(seen.Epoch)
+}
+
 func (s *State) includes(topic string, partition int32) bool {
 	return slices.ContainsFunc(s.Partitions, func(t TopicPartitions) bool {
 		return t.Topic == topic && slices.Contains(t.Partitions, partition)

@@ -45,6 +45,32 @@ func TestLocksOut(t *testing.T) {
 	}
 }
 
+func TestWhetherThePendingTransactionIsALaterOne(t *testing.T) {
+	for _, c := range []struct {
+		state   string
+		version int16
+		// firstLater is the lowest epoch of the coordinator that can't belong to a transaction with batches of epoch 5.
+		firstLater int16
+	}{
+		{"Ongoing", 0, 6},
+		{"Ongoing", 2, 6},
+		{"PrepareCommit", 0, 6},
+		{"PrepareCommit", 2, 7},
+		{"PrepareAbort", 0, 7},
+		{"PrepareAbort", 2, 7},
+	} {
+		for epoch := range int16(9) {
+			s := txnstate.State{State: c.state, ProducerID: 1, ProducerEpoch: epoch, ClientVersion: c.version}
+			if got := s.IsAfter(txnstate.Seen{ProducerID: 1, Epoch: 5}); got != (epoch >= c.firstLater) {
+				t.Errorf("%+v: with epoch %d, got %t", c, epoch, got)
+			}
+			if s.IsAfter(txnstate.Seen{ProducerID: 2}) {
+				t.Errorf("%+v: the epoch of another producer counts", c)
+			}
+		}
+	}
+}
+
 // A transaction of epoch 5 is open in t-1.
 func TestWhetherTheCoordinatorEndsATransaction(t *testing.T) {
 	here := []txnstate.TopicPartitions{{Topic: "t", Partitions: []int32{0, 1}}}

@@ -1,7 +1,6 @@
 package txnstate
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -41,7 +40,7 @@ func (all Producers) read(ctx context.Context, targets ...*logdir.Target) (intac
 
 func dirsOfCluster(dirs []*logdir.Dir, clusterID string) (targets []*logdir.Target) {
 	for _, d := range dirs {
-		if id := cmp.Or(d.Meta().Value.ClusterID, new("")); *id == clusterID {
+		if d.ClusterID() == clusterID {
 			targets = append(targets, &logdir.Target{Path: d.Path, LogDir: d})
 		}
 	}

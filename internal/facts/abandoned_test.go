@@ -1,0 +1,94 @@
+package facts_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// The log has no sign of a loss. These transactions use the protocol before Kafka 4, in which several share an epoch.
+func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
+	const previousMarker, began = writtenAt - 100, writtenAt - 50
+	first := inTransaction(0, producerID)
+	open := slices.Concat(
+		first,
+		batchtest.Marker(1, previousMarker, producerID, 5, true, 0).Encode(),
+		inTransaction(2, producerID),
+	)
+	later := func(producerEpoch int16, leaderEpoch int32) []byte {
+		return batchtest.NewBatch(3, writtenAt, batchtest.KV("k", "v")).WithEpoch(leaderEpoch).
+			WithProducer(producerID, producerEpoch, 0).WithAttributes(batchtest.AttrTransactional).Encode()
+	}
+	committedElsewhere := slices.Concat(first, batchtest.Marker(1, writtenAt, producerID, 5, true, 0).Encode())
+	commit, abort := endedWith("Commit", began, 0), endedWith("Abort", began, 0)
+	next := func(state string) []batchtest.Record { return []batchtest.Record{storedAs(state, began+10, 0)} }
+
+	type change = func(*producerScene)
+	type changes = []change
+	logs := func(all ...[]byte) change { return func(s *producerScene) { s.logs = all } }
+	states := func(all ...[]batchtest.Record) change {
+		return func(s *producerScene) { s.laterStates = slices.Concat(all...) }
+	}
+	clean := func(s *producerScene) { s.crashed = false }
+	damagedStates := func(s *producerScene) {
+		states := batchtest.NewBatch(0, writtenAt, commit...).Encode()
+		damaged := batchtest.NewBatch(2, writtenAt, next("Ongoing")...).Encode()
+		damaged[len(damaged)-2] ^= 1
+		s.files = map[string][]byte{batchtest.FileName(0, ".log"): slices.Concat(states, damaged, batchtest.NewBatch(3, writtenAt, committedState(producerID+1)).Encode())}
+	}
+	for name, c := range map[string]struct {
+		changes changes
+		want    string
+	}{
+		"it was committed":                     {want: "commit"},
+		"it was aborted":                       {changes{states(abort)}, "abort"},
+		"only its partition is chosen":         {changes{func(s *producerScene) { s.chosen = "t-0" }}, "commit"},
+		"the log went on without the producer": {changes{logs(slices.Concat(open, plainAt(3, writtenAt+3_600_000)))}, "commit"},
+
+		"the next one may time out":         {changes{states(commit, next("Ongoing"))}, "commit"},
+		"the next one may still commit":     {changes{states(abort, next("Ongoing"))}, "abort"},
+		"the next one has another outcome":  {changes{states(abort, next("PrepareCommit"))}, "abort"},
+		"the next one has the same outcome": {changes: changes{states(commit, next("PrepareCommit"))}},
+
+		"it hung before a clean shutdown": {changes{clean}, "commit on request"},
+		"Kafka's tool can abort it":       {changes: changes{clean, states(abort)}},
+		"the next one began before that":  {changes{clean, states(commit, next("Ongoing"))}, "commit"},
+
+		"it went on after a restart":           {changes{logs(slices.Concat(open, later(5, 1)))}, "commit"},
+		"those may be records of the next one": {changes: changes{logs(slices.Concat(open, later(5, 1))), states(commit, next("Ongoing"))}},
+		"a later epoch has records":            {changes: changes{logs(slices.Concat(open, later(6, 1)))}},
+
+		"the coordinator's log is damaged": {changes{damagedStates}, "commit"},
+		"then the next one may have begun": {changes: changes{damagedStates, logs(slices.Concat(open, later(5, 1)))}},
+
+		"it is ongoing":                       {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
+		"its markers are being sent":          {changes: changes{states(commit[:1])}},
+		"no file shows its outcome":           {changes: changes{states(commit[1:])}},
+		"only another partition shows that":   {changes{states(commit[1:]), logs(first, committedElsewhere)}, "witness"},
+		"that may be an earlier transaction":  {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
+		"the broker is running":               {changes: changes{func(s *producerScene) { s.running = true }}},
+		"the leader may have the marker":      {changes: changes{func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }}},
+		"no file says that it is no follower": {changes: changes{func(s *producerScene) { s.withoutMetadata = true }}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := producerScene{crashed: true, logs: [][]byte{open}, laterStates: commit}
+			for _, apply := range c.changes {
+				apply(&s)
+			}
+			for _, depth := range []facts.Depth{facts.Quick, facts.Full} {
+				report := s.read(t, depth)
+				r, got := replicaOf(report, "t-0"), ""
+				if r.Abandoned != nil {
+					got = outcomeIn(t, report, r)
+				} else if r.HangingCommits != nil {
+					got = "commit on request"
+				}
+				if got != c.want || r.HasProvedLostEnd() {
+					t.Errorf("depth %v: the marker is %q, want %q; lost are %v", depth, got, c.want, r.State.Missing)
+				}
+			}
+		})
+	}
+}
