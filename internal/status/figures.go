@@ -28,10 +28,12 @@ func (f Figure) IsZero() bool { return f == Figure{} }
 // Figures returns the records that are missing after a startup with the files as they are, and after the repair. The former
 // include the latter.
 func (row *DamageRow) Figures() (ifStarted, afterRepair Figure) {
-	if row.Code == finding.PartitionDelete { // it has no consumers any more
+	now, after := row.IfStarted, row.AfterRepair
+	hasNoConsumers := row.Code == finding.PartitionDelete
+	isEmptyStray := row.Code == finding.PartitionStray && now.Outcome == impact.Discards && now.Count() == facts.RecordCount{}
+	if hasNoConsumers || isEmptyStray {
 		return Figure{}, Figure{}
 	}
-	now, after := row.IfStarted, row.AfterRepair
 	ifStarted = figureOf(now)
 	if now.Outcome == impact.StartupFails && !ifStarted.IsZero() {
 		isOnlyTornEnd := now.Records == 0 && after.Outcome == impact.CutsEnd

@@ -237,6 +237,9 @@ func failsOneOfSeveralLogDirs(p *repair.Remedy) bool {
 
 // aboutStray says why startup would treat a directory as a stray, and what happens to its records.
 func aboutStray(p *repair.Remedy, name, records string) string {
+	if p.Records == 0 {
+		return fmt.Sprintf("the cluster's metadata doesn't list the empty partition %s, so startup would drop it", name)
+	}
 	if p.Replica != nil && p.Replica.Partition != nil && p.Replica.Partition.TopicID().Absent() {
 		return fmt.Sprintf("%s lacks the partition.metadata with its topic id, so startup would set its %s aside as -stray", name, records)
 	}

@@ -223,6 +223,34 @@ func TestAMetadataLogThatNeedsARebuildIsNotLeftToStartup(t *testing.T) {
 	}
 }
 
+func TestATornMetadataLogThatDropsNothingIsLeftToStartup(t *testing.T) {
+	n := newNode(t, young)
+	n.zeroFrom(n.newest(metadataLog), 1900)
+	if screen := n.run("status", "--config", n.config); !strings.Contains(screen, "start?  yes") || strings.Contains(screen, "rebuild") {
+		t.Error(screen)
+	}
+}
+
+func TestATopicWithoutRecordsIsNotDropped(t *testing.T) {
+	for name, accident := range map[string]func(*node){
+		"the metadata log is torn": func(n *node) { n.zeroFrom(n.newest(metadataLog), 1024) },
+		"it only looks intact":     func(n *node) { n.removeSegment(n.newest(metadataLog)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, young)
+			n.loseEndWithoutTrace("dropped-0", batch{})
+			accident(n)
+			if a := n.status(); a.Start == "yes" || !strings.Contains(a.Reason, "empty partition dropped-0") {
+				t.Errorf("%+v", a)
+			}
+			n.followAdvice()
+			if !strings.Contains(n.run("cluster", n.dir), "dropped") {
+				t.Error("the metadata lacks the topic")
+			}
+		})
+	}
+}
+
 func TestAnIndexedAbortShowsALostEndByItself(t *testing.T) {
 	n := newNode(t, killed)
 	before := n.outcomes(offsetsLog(16))

@@ -240,7 +240,7 @@ func (d *day) check(a answer) {
 	d.checkTopics()
 }
 
-// checkTopics checks that startup sets no partition with records aside.
+// checkTopics checks that startup sets no partition aside.
 func (d *day) checkTopics() {
 	s := storetest.Open(d.T, d.dir)
 	metadata, _ := s.OwnMetadata(s.Dirs()[0])
@@ -248,7 +248,7 @@ func (d *day) checkTopics() {
 	d.must(err)
 	for _, entry := range entries {
 		name, isPartition := logdir.ParsePartitionDir(entry.Name())
-		if !isPartition || name.IsMetadata() || len(d.batches(entry.Name())) == 0 {
+		if !isPartition || name.IsMetadata() {
 			continue
 		}
 		if topic := metadata.Topic(name.Topic, statefile.ZeroUUID); topic == nil || topic.Partitions[name.Partition] == nil {

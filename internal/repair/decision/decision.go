@@ -185,6 +185,9 @@ func (d *Decision) RecommendsFirstChoice() bool {
 	return slices.EqualFunc(d.Recommended.Commands, d.Choices[0].Commands, slices.Equal)
 }
 
+// RebuildsMetadata reports whether the recommended choice is kafsck rebuild-metadata.
+func (d *Decision) RebuildsMetadata() bool { return d.Action == advice.ToRebuildMetadata }
+
 // AsksQuorum reports whether the output of kafka-metadata-quorum.sh may resolve the decision. d may be nil.
 func (d *Decision) AsksQuorum() bool { return d != nil && d.QuorumOf != nil }
 
