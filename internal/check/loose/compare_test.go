@@ -120,6 +120,24 @@ func TestWhatIsKnownAboutTheOffsetsComesBeforeTheKeys(t *testing.T) {
 	}
 }
 
+func TestABatchIsNotNeededIfEachOfItsOffsetsIsDeletedOrCovered(t *testing.T) {
+	batch := offsets.Span{First: 2, Last: 5}
+	for deletedBelow := range int64(8) {
+		for coveredFrom := range int64(8) {
+			for coveredEnd := coveredFrom; coveredEnd < 8; coveredEnd++ {
+				want := true
+				for offset := batch.First; offset <= batch.Last; offset++ {
+					want = want && (offset < deletedBelow || coveredFrom <= offset && offset < coveredEnd)
+				}
+				log := Log{DeletedBelow: deletedBelow, Covered: offsets.Between(coveredFrom, coveredEnd)}
+				if got := log.needsNothingIn(batch); got != want {
+					t.Errorf("deleted below %d, and %v are covered: got %t", deletedBelow, log.Covered, got)
+				}
+			}
+		}
+	}
+}
+
 func TestRecordsBeforeTheFirstSegmentOnlyGoIfRetentionIsDue(t *testing.T) {
 	const beginLater, beginBefore, missing = "0\n1\n0 2\n", "0\n1\n0 0\n", ""
 	forever := &retention.Limits{Ms: -1, Bytes: -1}

@@ -38,9 +38,10 @@ func (l *Log) activeBase() (base int64) {
 	return base
 }
 
-// needsNothingIn reports whether no record in a span matters.
+// needsNothingIn reports whether no record in a span matters. The log may start inside a batch, whose rest is then Covered.
 func (l *Log) needsNothingIn(span offsets.Span) bool {
-	return span.Last < l.DeletedBelow || l.Covered.Covers(span)
+	span.First = max(span.First, l.DeletedBelow)
+	return span.Last < span.First || l.Covered.Covers(span)
 }
 
 // hasTruncated reports whether a later leader epoch had begun by the offset of a batch, so that Kafka has dropped it.
