@@ -9,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // A coordinator may send no marker for an open transaction, or the wrong one. Either __transaction_state has lost its end, or
@@ -88,10 +87,14 @@ func (s *Report) reportAbandoned(ctx context.Context, r *Replica, abandoned, pen
 		return !t.lacksMarker(stored.State)
 	}
 	f := finding.At(finding.TransactionAbandoned, r.Path)
-	if slices.ContainsFunc(abandoned, isForgotten) {
-		f.Message = fmt.Sprintf("%s has lost its end, so no coordinator will correctly end %s", transactionTopic, text.Count(len(abandoned), "open transaction"))
-	} else {
-		f.Message = fmt.Sprintf("this log lacks the marker of %s, and no coordinator will send it again", text.Count(len(abandoned), "finished transaction"))
+	lacksMarkers := "the log lacks the marker of " + text.Count(len(abandoned), "finished transaction")
+	switch {
+	case slices.ContainsFunc(abandoned, isForgotten):
+		f.Message = fmt.Sprintf("no coordinator will correctly end %s, because %s has lost its end", text.Count(len(abandoned), "open transaction"), transactionTopic)
+	case situation.HasCrashed(r.Partition) && slices.ContainsFunc(abandoned, (*Unfinished).hadMarkerInLostEnd):
+		f.Message = lacksMarkers + ", and may have lost more records at its end"
+	default:
+		f.Message = lacksMarkers + ", which no coordinator will send again"
 	}
 	s.Add(r.NewProblem(&f))
 }
@@ -141,66 +144,4 @@ func (s *Report) findAbandoned(ctx context.Context, r *Replica, needsRepair func
 		}
 	}
 	return abandoned, others
-}
-
-// getsMarkerFrom reports whether a coordinator that starts with a state, which may be nil, ends the transaction.
-func (t *Unfinished) getsMarkerFrom(state *txnstate.State) bool {
-	return state != nil && state.WillEnd(t.lookup.Topic, t.lookup.Partition, t.asSeen())
-}
-
-func (t *Unfinished) asSeen() txnstate.Seen {
-	return txnstate.Seen{ProducerID: t.ProducerID, Epoch: t.part.epoch, InTransaction: true}
-}
-
-// isOverFor reports whether a coordinator that starts with a state, which may be nil, is done with the transaction.
-func (t *Unfinished) isOverFor(state *txnstate.State) bool {
-	return t.isCompleted() || !t.getsMarkerFrom(state) || state.IsAfter(t.asSeen())
-}
-
-// lacksMarker reports whether other logs show that the transaction has ended, and a marker at the end of this log would end
-// nothing else.
-func (t *Unfinished) lacksMarker(state *txnstate.State) bool {
-	hasEnded := t.Completion != nil || t.Witness != nil
-	return hasEnded && t.isOverFor(state) && !t.mayRunIntoNext(state)
-}
-
-func (t *Unfinished) lacksMarkerInAnyState() bool {
-	mayBeFollower := !t.tail.replica.Copies.Known
-	if mayBeFollower || !t.isCompleted() || t.part.lastEpoch != t.part.epoch {
-		return false
-	}
-	return t.Completion.ByEpoch || t.lookup.OnCoordinatorClock && t.part.lastLeaderEpoch == t.part.leaderEpoch
-}
-
-// hungBeforeShutdown reports whether the broker has already run without the marker, and startup makes nothing worse.
-func (t *Unfinished) hungBeforeShutdown(state *txnstate.State) bool {
-	return !situation.HasCrashed(t.tail.replica.Partition) && !t.getsMarkerFrom(state)
-}
-
-func (t *Unfinished) isHangingCommit(state *txnstate.State) bool {
-	return t.wasCommitted() && t.lacksMarker(state) && t.hungBeforeShutdown(state)
-}
-
-// mayRunIntoNext reports whether some of the open batches may belong to the producer's next transaction. That takes a restart of
-// the broker without the marker. Before Kafka 4, the two can have the same producer epoch, so only the leader epoch shows it.
-func (t *Unfinished) mayRunIntoNext(state *txnstate.State) bool {
-	nextMayShareEpoch := t.getsMarkerFrom(state) && !state.IsAfter(t.asSeen())
-	return t.part.lastEpoch != t.part.epoch || nextMayShareEpoch && t.part.lastLeaderEpoch != t.part.leaderEpoch
-}
-
-// hasOutcomeOf reports whether that marker is the right one, as far as the logs show.
-func (t *Unfinished) hasOutcomeOf(state *txnstate.State) bool {
-	commits := state.State == "PrepareCommit"
-	switch {
-	case state.State == "Ongoing" && t.lacksMarker(state): // the producer may still commit or abort its next transaction
-		return false
-	case t.IsDecided():
-		return commits == t.Completion.Committed
-	case t.Witness != nil:
-		return commits
-	}
-	// A coordinator that has lost its last records repeats the commit of an earlier transaction.
-	previous := t.lookup.PreviousMarker
-	isEarlier := t.lookup.OnCoordinatorClock && previous != txnstate.UnknownTime && state.LastUpdate <= previous
-	return !commits || !isEarlier
 }

@@ -219,7 +219,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return aboutDeleted(fmt.Sprintf("the deleted partition %s-%d", dir.Topic, dir.Partition)), false
 	case p.Code == finding.SegmentsTruncated:
 		return fmt.Sprintf("startup would remove the .deleted files of %s, which may be the last copy of %s", name, records), false
-	case p.Code == finding.SegmentRenamed:
+	case p.Code == finding.SegmentRenamed, p.Code == finding.TransactionAbandoned:
 		return fmt.Sprintf("in %s, %s", name, p.Finding.Message), false
 	case p.Code == finding.StrayRecords:
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false

@@ -140,6 +140,9 @@ func TestACommitIsNotLeftToTheNextTransaction(t *testing.T) {
 	if screen := n.run("transactions", filepath.Join(n.dir, partition)); !strings.Contains(screen, "next: kafsck status") {
 		t.Error(screen)
 	}
+	if a := n.status(); !strings.Contains(a.Reason, "may have lost more records") {
+		t.Errorf("%+v", a)
+	}
 	n.followAdvice()
 	if is := n.outcomes(partition)[batchID{last.offset, last.producer, last.epoch}]; is != committed {
 		t.Errorf("the transaction is %s", is)
