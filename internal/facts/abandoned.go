@@ -17,15 +17,16 @@ import (
 
 // Abandoned describes the abandoned transactions of a log that isn't known to have lost anything itself.
 type Abandoned struct {
+	Transactions []*Unfinished
 	// Room are the offsets after the end of the log that their markers need. No record had them.
 	Room offsets.Spans
 	// Pending are the other open transactions, which a repair leaves to their coordinators.
 	Pending []*Unfinished
 }
 
-// IsPending reports whether the open transaction of a producer is left to its coordinator. a may be nil.
+// IsPending reports whether the open transaction of a producer is left to its coordinator.
 func (a *Abandoned) IsPending(producerID int64) bool {
-	return a != nil && slices.ContainsFunc(a.Pending, func(t *Unfinished) bool { return t.ProducerID == producerID })
+	return slices.ContainsFunc(a.Pending, func(t *Unfinished) bool { return t.ProducerID == producerID })
 }
 
 // reportAbandonedByPowerCut takes one lost offset for each abandoned transaction, because the power cut may have taken the end
@@ -68,7 +69,12 @@ func (s *Report) reportAbandonedByCoordinator(ctx context.Context, r *Replica) {
 		return
 	}
 	for _, t := range pending {
-		if stored, isKnown := c.stateFor(ctx, t); isKnown && t.isHangingCommit(stored.State) {
+		stored, isKnown := c.stateFor(ctx, t)
+		if !isKnown || !t.lacksMarker(stored.State) || !t.hungBeforeShutdown(stored.State) {
+			continue
+		}
+		r.noteHanging(t)
+		if t.WasCommitted() {
 			r.HangingCommits = append(r.HangingCommits, t)
 		}
 	}
@@ -80,7 +86,7 @@ func (s *Report) reportAbandonedByCoordinator(ctx context.Context, r *Replica) {
 func (s *Report) reportAbandoned(ctx context.Context, r *Replica, abandoned, pending []*Unfinished) {
 	end := s.usableEndOf(ctx, r)
 	end.openTransactions = int64(len(abandoned))
-	r.Abandoned = &Abandoned{Room: end.roomForMarkers([]*Replica{r}), Pending: pending}
+	r.Abandoned = &Abandoned{Transactions: abandoned, Room: end.roomForMarkers([]*Replica{r}), Pending: pending}
 
 	isForgotten := func(t *Unfinished) bool {
 		stored, _ := s.coordinatorsOf(r).stateFor(ctx, t)
@@ -138,10 +144,16 @@ func (s *Report) findAbandoned(ctx context.Context, r *Replica, needsRepair func
 			continue
 		}
 		abandoned = append(abandoned, t)
-		isOldest := r.Hanging == nil || t.FirstOffset < r.Hanging.FirstOffset
-		if !getsMarker && r.Copies.Known && isOldest {
-			r.Hanging = &Hanging{Replica: r, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset}
+		if !getsMarker && r.Copies.Known {
+			r.noteHanging(t)
 		}
 	}
 	return abandoned, others
+}
+
+// noteHanging sets Hanging, unless an older transaction hangs too.
+func (r *Replica) noteHanging(t *Unfinished) {
+	if r.Hanging == nil || t.FirstOffset < r.Hanging.FirstOffset {
+		r.Hanging = &Hanging{Replica: r, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset}
+	}
 }

@@ -32,11 +32,22 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		return func(s *producerScene) { s.laterStates = slices.Concat(all...) }
 	}
 	clean := func(s *producerScene) { s.crashed = false }
+	restarted := func(s *producerScene) { s.epochs = "0\n2\n0 0\n1 3\n" }
+	besideOngoing := func(s *producerScene) {
+		other := storedAs("Ongoing", began, 0)
+		other.Key[5]++   // the transactional id
+		other.Value[9]++ // the producer id
+		s.laterStates = append(slices.Clone(s.laterStates), other)
+		s.logs = [][]byte{slices.Concat(inTransaction(0, producerID+1), open[len(first):])}
+	}
 	damagedStates := func(s *producerScene) {
 		states := batchtest.NewBatch(0, writtenAt, commit...).Encode()
 		damaged := batchtest.NewBatch(2, writtenAt, next("Ongoing")...).Encode()
 		damaged[len(damaged)-2] ^= 1
 		s.files = map[string][]byte{batchtest.FileName(0, ".log"): slices.Concat(states, damaged, batchtest.NewBatch(3, writtenAt, committedState(producerID+1)).Encode())}
+	}
+	compactedStates := func(s *producerScene) {
+		s.files = map[string][]byte{batchtest.FileName(0, ".log"): batchtest.NewBatch(5, writtenAt, commit...).Encode()}
 	}
 	for name, c := range map[string]struct {
 		changes changes
@@ -52,9 +63,11 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		"the next one has another outcome":  {changes{states(abort, next("PrepareCommit"))}, "abort"},
 		"the next one has the same outcome": {changes: changes{states(commit, next("PrepareCommit"))}},
 
-		"it hung before a clean shutdown": {changes{clean}, "commit on request"},
-		"Kafka's tool can abort it":       {changes: changes{clean, states(abort)}},
-		"the next one began before that":  {changes{clean, states(commit, next("Ongoing"))}, "commit"},
+		"it hung before a clean shutdown":     {changes{clean, restarted}, "commit on request"},
+		"an older one is merely open":         {changes{clean, restarted, besideOngoing}, "commit on request"},
+		"the shutdown has dropped the marker": {changes{clean}, "commit"},
+		"Kafka's tool can abort it":           {changes: changes{clean, restarted, states(abort)}},
+		"the next one began before that":      {changes{clean, restarted, states(commit, next("Ongoing"))}, "commit"},
 
 		"it went on after a restart":           {changes{logs(slices.Concat(open, later(5, 1)))}, "commit"},
 		"those may be records of the next one": {changes: changes{logs(slices.Concat(open, later(5, 1))), states(commit, next("Ongoing"))}},
@@ -63,14 +76,15 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		"the coordinator's log is damaged": {changes{damagedStates}, "commit"},
 		"then the next one may have begun": {changes: changes{damagedStates, logs(slices.Concat(open, later(5, 1)))}},
 
-		"it is ongoing":                       {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
-		"its markers are being sent":          {changes: changes{states(commit[:1])}},
-		"no file shows its outcome":           {changes: changes{states(commit[1:])}},
-		"only another partition shows that":   {changes{states(commit[1:]), logs(first, committedElsewhere)}, "witness"},
-		"that may be an earlier transaction":  {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
-		"the broker is running":               {changes: changes{func(s *producerScene) { s.running = true }}},
-		"the leader may have the marker":      {changes: changes{func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }}},
-		"no file says that it is no follower": {changes: changes{func(s *producerScene) { s.withoutMetadata = true }}},
+		"it is ongoing":                          {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
+		"its markers are being sent":             {changes: changes{states(commit[:1])}},
+		"the outcome may be that of a later one": {changes: changes{compactedStates}},
+		"no file shows its outcome":              {changes: changes{states(commit[1:])}},
+		"only another partition shows that":      {changes{states(commit[1:]), logs(first, committedElsewhere)}, "witness"},
+		"that may be an earlier transaction":     {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
+		"the broker is running":                  {changes: changes{func(s *producerScene) { s.running = true }}},
+		"the leader may have the marker":         {changes: changes{func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }}},
+		"no file says that it is no follower":    {changes: changes{func(s *producerScene) { s.withoutMetadata = true }}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := producerScene{crashed: true, logs: [][]byte{open}, laterStates: commit}
@@ -82,7 +96,7 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 				r, got := replicaOf(report, "t-0"), ""
 				if r.Abandoned != nil {
 					got = outcomeIn(t, report, r)
-				} else if r.HangingCommits != nil {
+				} else if r.HangingCommits != nil && r.Hanging.ProducerID == producerID {
 					got = "commit on request"
 				}
 				if got != c.want || r.HasProvedLostEnd() {

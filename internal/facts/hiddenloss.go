@@ -122,8 +122,7 @@ func (t *Unfinished) hadMarkerInLostEnd() bool {
 	if !t.isCompleted() {
 		return false
 	}
-	wentOnAfterRestart := t.part.leaderEpoch < t.tail.lastEpoch
-	return !wentOnAfterRestart && t.tail.lastTime <= t.Completion.Timestamp+clockTolerance.Milliseconds()
+	return !t.wentOnAfterRestart() && t.tail.lastTime <= t.Completion.Timestamp+clockTolerance.Milliseconds()
 }
 
 // openAfterCrash returns those replicas of aheadAfterCrash that have an open transaction.

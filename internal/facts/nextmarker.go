@@ -22,36 +22,26 @@ func (t *Unfinished) isOverFor(state *txnstate.State) bool {
 	return t.isCompleted() || !t.getsMarkerFrom(state) || state.IsAfter(t.asSeen())
 }
 
-// lacksMarker reports whether other logs show that the transaction has ended, and a marker at the end of this log would end
+// lacksMarker reports whether other logs show how the transaction has ended, and a marker at the end of this log would end
 // nothing else.
 func (t *Unfinished) lacksMarker(state *txnstate.State) bool {
-	hasEnded := t.Completion != nil || t.Witness != nil
-	return hasEnded && t.isOverFor(state) && !t.mayRunIntoNext(state)
+	hasOutcome := t.IsDecided() || t.Witness != nil
+	return hasOutcome && t.isOverFor(state) && !t.part.spansEpochs
 }
 
-// lacksMarkerInAnyState is lacksMarker for a coordinator whose state is unknown. A completion that rests on two clocks isn't enough.
+// lacksMarkerInAnyState is lacksMarker for a coordinator whose state is unknown. Its latest records may be missing, so a completion
+// isn't enough where only they could refute it.
 func (t *Unfinished) lacksMarkerInAnyState() bool {
 	mayBeFollower := !t.tail.replica.Copies.Known
-	if mayBeFollower || !t.isCompleted() || t.part.lastEpoch != t.part.epoch {
+	if mayBeFollower || !t.isCompleted() || !t.lacksMarker(nil) {
 		return false
 	}
-	return t.Completion.ByEpoch || t.lookup.OnCoordinatorClock && t.part.lastLeaderEpoch == t.part.leaderEpoch
+	return t.Completion.ByEpoch || t.lookup.OnCoordinatorClock && !t.part.spansRestart
 }
 
-// hungBeforeShutdown reports whether the broker has already run without the marker, and startup makes nothing worse.
+// hungBeforeShutdown reports whether the broker has already started without the marker, so that another startup makes nothing worse.
 func (t *Unfinished) hungBeforeShutdown(state *txnstate.State) bool {
-	return !situation.HasCrashed(t.tail.replica.Partition) && !t.getsMarkerFrom(state)
-}
-
-func (t *Unfinished) isHangingCommit(state *txnstate.State) bool {
-	return t.wasCommitted() && t.lacksMarker(state) && t.hungBeforeShutdown(state)
-}
-
-// mayRunIntoNext reports whether some of the open batches may belong to the producer's next transaction. That takes a restart of
-// the broker without the marker. Before Kafka 4, the two can have the same producer epoch, so only the leader epoch shows it.
-func (t *Unfinished) mayRunIntoNext(state *txnstate.State) bool {
-	nextMayShareEpoch := t.getsMarkerFrom(state) && !state.IsAfter(t.asSeen())
-	return t.part.lastEpoch != t.part.epoch || nextMayShareEpoch && t.part.lastLeaderEpoch != t.part.leaderEpoch
+	return !situation.HasCrashed(t.tail.replica.Partition) && t.hasOutlastedRestart() && !t.getsMarkerFrom(state)
 }
 
 // hasOutcomeOf reports whether the marker that the transaction gets is the right one, as far as the logs show.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
@@ -15,6 +16,8 @@ import (
 type Unfinished struct {
 	ProducerID  int64
 	FirstOffset int64
+	// LastRunOffset is where the batches begin that the Completion and the Witness are about.
+	LastRunOffset int64
 	// Completion is the coordinator's record of its end, or nil.
 	Completion *txnstate.Completion
 	// Witness is only looked for unless the transaction IsDecided, and may be nil.
@@ -30,12 +33,24 @@ type Unfinished struct {
 // IsDecided reports whether the Completion shows the outcome.
 func (t *Unfinished) IsDecided() bool { return t.Completion != nil && !t.Completion.MayBeLater }
 
-func (t *Unfinished) wasCommitted() bool {
+// WasCommitted reports whether the Completion or a Witness shows a commit.
+func (t *Unfinished) WasCommitted() bool {
 	return t.Witness != nil || t.IsDecided() && t.Completion.Committed
 }
 
 // isCompleted reports whether the coordinator has had its marker confirmed by every partition.
 func (t *Unfinished) isCompleted() bool { return t.Completion != nil && !t.Completion.OnlyPrepared }
+
+// wentOnAfterRestart reports whether the log has batches of a later leader epoch than the transaction's first batch.
+func (t *Unfinished) wentOnAfterRestart() bool {
+	return t.part.spansRestart || t.part.leaderEpoch < t.tail.lastEpoch
+}
+
+// hasOutlastedRestart also counts a leader epoch that has no batches.
+func (t *Unfinished) hasOutlastedRestart() bool {
+	isLater := func(e statefile.EpochEntry) bool { return e.Epoch > t.part.leaderEpoch }
+	return t.wentOnAfterRestart() || slices.ContainsFunc(t.tail.replica.State.Epochs, isLater)
+}
 
 func (t *Unfinished) needsWitness() bool { return !t.IsDecided() && !t.hasFinalWitness }
 
@@ -130,10 +145,11 @@ func (tail *logTail) unfinished(onCoordinatorClock bool) []*Unfinished {
 			Partition:          tail.replica.Name.Partition,
 			ProducerID:         producer,
 			Epoch:              part.epoch,
+			SpansRestart:       part.spansRestart,
 			PreviousMarker:     tail.previousMarker(producer),
 			OnCoordinatorClock: onCoordinatorClock,
 		}
-		all = append(all, &Unfinished{ProducerID: producer, FirstOffset: part.firstOffset, part: part, tail: tail, lookup: lookup})
+		all = append(all, &Unfinished{ProducerID: producer, FirstOffset: part.firstOffset, LastRunOffset: part.runOffset, part: part, tail: tail, lookup: lookup})
 	}
 	return all
 }

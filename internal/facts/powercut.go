@@ -88,7 +88,9 @@ func (r *Replica) endWasGivenUp(ctx context.Context) (found bool) {
 		return false
 	}
 	if end := r.newestBatches(); end.PlaceholderBytes > 0 || end.Transactional {
-		r.eachBatch(ctx, r.State.EndOffset-1, r.State.EndOffset, func(b *recordbatch.Batch) { found = logcheck.SubstitutesLostData(b) })
+		r.eachBatch(ctx, r.State.EndOffset-1, r.State.EndOffset, func(b *recordbatch.Batch) {
+			found = logcheck.SubstitutesLostData(b) && !logcheck.IsAppendedMarker(b)
+		})
 	}
 	return found
 }

@@ -27,17 +27,27 @@ func placeholderHeader(offset int64, epoch int32, timestamp int64) *recordbatch.
 		ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1,
 	}
 	if timestamp > 0 {
-		b.BaseTimestamp = timestamp - 1
+		b.BaseTimestamp = timestamp - int64(InPlaceOfLoss)
 		b.MaxTimestamp = timestamp
 	}
 	return b
 }
 
-// datedByRepair reports whether the base timestamp of a batch is one millisecond before its largest one, which is how
-// kafsck labels the batches that it makes. In a broker's batch of one record the two are equal, except with
-// LogAppendTime. In a batch that the log cleaner has emptied, the base timestamp is −1.
-func datedByRepair(b *recordbatch.Batch) bool {
-	return b.MaxTimestamp > 0 && b.BaseTimestamp == b.MaxTimestamp-1 && b.TimestampType() == recordbatch.CreateTime
+// A Label is the number of milliseconds by which the base timestamp of a batch is before its largest one, which is how kafsck
+// marks the batches that it makes. In a broker's batch of one record the two are equal, except with LogAppendTime. In a batch
+// that the log cleaner has emptied, the base timestamp is −1.
+type Label int64
+
+// The labels.
+const (
+	// InPlaceOfLoss is for a batch that takes an offset which the repair has given up.
+	InPlaceOfLoss Label = 1
+	// Appended is for a marker after the end of a log that isn't known to have lost any offset.
+	Appended Label = 2
+)
+
+func hasLabel(b *recordbatch.Batch, label Label) bool {
+	return b.BaseTimestamp >= 0 && b.BaseTimestamp == b.MaxTimestamp-int64(label) && b.TimestampType() == recordbatch.CreateTime
 }
 
 // IsPlaceholder reports whether a batch is a placeholder of either form. It needs only the header.
@@ -46,7 +56,7 @@ func IsPlaceholder(b *recordbatch.Batch) bool {
 }
 
 func hasPlaceholderFields(b *recordbatch.Batch) bool {
-	if b.MaxTimestamp != NoTimestamp && !datedByRepair(b) {
+	if b.MaxTimestamp != NoTimestamp && !hasLabel(b, InPlaceOfLoss) {
 		return false
 	}
 	if b.LastOffsetDelta != 0 || b.Attributes != 0 || b.IsLegacy() {
@@ -78,7 +88,13 @@ const MarkerSize = 78
 // or a transaction marker that replaces a lost one. It needs only the header.
 func SubstitutesLostData(b *recordbatch.Batch) bool {
 	if b.IsControl() {
-		return b.Size == MarkerSize && datedByRepair(b)
+		return b.Size == MarkerSize && hasLabel(b, InPlaceOfLoss) || IsAppendedMarker(b)
 	}
 	return IsPlaceholder(b)
+}
+
+// IsAppendedMarker reports whether a repair wrote a marker without giving up any offset. It SubstitutesLostData too, because a
+// backup may yet show that the log was longer, but it is no sign of a loss.
+func IsAppendedMarker(b *recordbatch.Batch) bool {
+	return b.IsControl() && b.Size == MarkerSize && hasLabel(b, Appended)
 }

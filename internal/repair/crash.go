@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 )
 
@@ -38,7 +39,17 @@ func mayAskAboutTransaction(r *planned.Replica) bool {
 	asksIfOnlyBroker := r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
 	mayGiveUpEnd := r.Rewritten || asksIfOnlyBroker
 	isOpenAtLostEnd := r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
-	return mayGiveUpEnd && (isOpenAtLostEnd || r.Seen.Abandoned() != nil)
+	return mayGiveUpEnd && (isOpenAtLostEnd || r.Seen.Abandoned() != nil) || mayHaveLostMarker(r)
+}
+
+// mayHaveLostMarker reports whether the operator is asked to accept a loss in a log with transactions. A quick check doesn't replay
+// such a log unless startup does, so it can't tell whether one is open at the loss.
+func mayHaveLostMarker(r *planned.Replica) bool {
+	if pending := r.Partition.Pending; pending == nil || pending.Kind != decision.Lost || r.Seen.CheckResult == nil {
+		return false
+	}
+	hasTransactions, _ := r.Seen.CheckResult.ShowsTransactions(r.Seen.Missing)
+	return hasTransactions
 }
 
 // hasUnreadQuestion reports whether a closer look at the partition may lead to a question about a transaction.

@@ -28,8 +28,9 @@ type stretch struct {
 	coordinatorEpoch int32             // of the producer's marker before it
 	isRemote         bool              // its batches come before the local log
 	holes            []hole
-	holesBefore      int   // the number of earlier holes in the log
-	nextBatchOffset  int64 // of the same producer
+	holesBefore      int           // the number of earlier holes in the log
+	nextBatchOffset  int64         // of the same producer
+	appended         offsets.Spans // see Sources.Appended
 	// spansHoles means that the producer's sequence numbers account for every offset of the holes. The
 	// holes then had only this producer's records, and no marker.
 	spansHoles bool
@@ -63,6 +64,7 @@ type interruptions struct {
 	open              map[int64]*interrupted // by producer
 	coordinatorEpochs map[int64]int32        // from each producer's last marker with a coordinator epoch above 0
 	decoder           recordbatch.Decoder
+	appended          offsets.Spans // see Sources.Appended
 }
 
 func newInterruptions(earlier Earlier) *interruptions {
@@ -150,6 +152,9 @@ func (n *interruptions) end(offset int64) []*interrupted {
 	n.hole(hole{Span: offsets.Span{First: offset, Last: math.MaxInt64}, lost: true})
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
 		n.open[producer].endStretch(n.holes, math.MaxInt64)
+		for i := range n.open[producer].stretches {
+			n.open[producer].stretches[i].appended = n.appended
+		}
 		n.found = append(n.found, n.open[producer])
 	}
 	return n.found

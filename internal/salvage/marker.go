@@ -3,6 +3,8 @@ package salvage
 import (
 	"encoding/binary"
 
+	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -40,14 +42,18 @@ type Marker struct {
 }
 
 // marker encodes the commit or abort marker (Kafka's EndTransactionMarker) for a stretch. In a broker's marker, the
-// record has the base timestamp of its batch. Here the record is a millisecond later, so that kafsck can recognize its
-// own markers afterwards. The coordinator epoch comes from the producer's previous marker.
+// record has the base timestamp of its batch. Here the record is later by a logcheck.Label, so that kafsck can recognize
+// its own markers afterwards. The coordinator epoch comes from the producer's previous marker.
 func (s *stretch) marker(offset int64, outcome Outcome) Marker {
-	const transactional = 1 << 4        // the bit in a batch's attributes
-	time := max(s.last.MaxTimestamp, 1) // at least 1, so that the base timestamp isn't negative
+	const transactional = 1 << 4 // the bit in a batch's attributes
+	label := logcheck.InPlaceOfLoss
+	if s.appended.Touches(offsets.Span{First: offset, Last: offset}) {
+		label = logcheck.Appended
+	}
+	time := max(s.last.MaxTimestamp, int64(label)) // so that the base timestamp isn't negative
 	b := recordbatch.Batch{
 		Offset: offset, PartitionLeaderEpoch: s.last.PartitionLeaderEpoch, Attributes: recordbatch.ControlBatch | transactional,
-		BaseTimestamp: time - 1, MaxTimestamp: time, ProducerID: s.ProducerID, ProducerEpoch: s.last.ProducerEpoch, BaseSequence: -1, Count: 1,
+		BaseTimestamp: time - int64(label), MaxTimestamp: time, ProducerID: s.ProducerID, ProducerEpoch: s.last.ProducerEpoch, BaseSequence: -1, Count: 1,
 	}
 	kind := recordbatch.ControlAbort
 	if outcome == Commit {

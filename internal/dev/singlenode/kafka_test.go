@@ -107,7 +107,9 @@ func TestABrokerConfirmsTheAdviceAfterACrash(t *testing.T) {
 func TestABrokerServesACommitWhoseMarkerWasLostWithoutATrace(t *testing.T) {
 	n := newNode(t, killed)
 	partition, last := n.loseCommitBeforeNextTransaction()
-	var state struct{ Coordinator struct{ TransactionalID string } }
+	var state struct {
+		Coordinator struct{ TransactionalID string }
+	}
 	for line := range strings.Lines(n.run("transactions", "--format", "json", filepath.Join(n.dir, partition))) {
 		if strings.Contains(line, fmt.Sprintf(`"producerId":%d,`, last.producer)) {
 			n.must(json.Unmarshal([]byte(line), &state))

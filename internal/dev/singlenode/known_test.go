@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 // These accidents have each shown a fault. The tests with the tag kafka start a broker on their results.
@@ -137,7 +140,7 @@ func TestAForgottenTransactionIsEndedWithoutALoss(t *testing.T) {
 func TestACommitIsNotLeftToTheNextTransaction(t *testing.T) {
 	n := newNode(t, killed)
 	partition, last := n.loseCommitBeforeNextTransaction()
-	if screen := n.run("transactions", filepath.Join(n.dir, partition)); !strings.Contains(screen, "next: kafsck status") {
+	if screen := n.run("transactions", filepath.Join(n.dir, partition)); !strings.Contains(screen, "next: kafsck repair --commit "+partition) {
 		t.Error(screen)
 	}
 	if a := n.status(); !strings.Contains(a.Reason, "may have lost more records") {
@@ -146,6 +149,38 @@ func TestACommitIsNotLeftToTheNextTransaction(t *testing.T) {
 	n.followAdvice()
 	if is := n.outcomes(partition)[batchID{last.offset, last.producer, last.epoch}]; is != committed {
 		t.Errorf("the transaction is %s", is)
+	}
+}
+
+func TestAnAppendedMarkerIsNoSignOfAPowerCut(t *testing.T) {
+	n := newNode(t, killed)
+	partition, _ := n.loseCommitBeforeNextTransaction()
+	n.carryOut(n.status().change())
+	if s := storetest.Open(t, n.dir); facts.PowerCutOf(n.ctx, s, s.Dirs()[0]) != facts.NoPowerCut {
+		t.Error("the log dir seems to have lost power")
+	}
+	if screen := n.run("status", "--config", n.config); !strings.Contains(screen, "start?  yes") || strings.Contains(screen, "gave up") {
+		t.Error(screen)
+	}
+
+	backup := newNode(t, killed)
+	n.run("repair", "--apply", "--keep-in", filepath.Join(n.root, "restored"), "--from", filepath.Join(backup.dir, partition), n.dir)
+	if got, want := n.outcomes(partition), backup.outcomes(partition); !maps.Equal(got, want) {
+		t.Errorf("a backup doesn't replace the marker: the outcomes are %v, want %v", got, want)
+	}
+}
+
+func TestAQuickCheckAsksAboutATransactionAtALoss(t *testing.T) {
+	n := newNode(t, stopped)
+	commits := slices.DeleteFunc(n.batches(outLog(3)), func(b batch) bool { return !b.marksCommit })
+	n.cut(n.newest(outLog(3)), commits[len(commits)-1].position)
+	n.remove(strings.TrimSuffix(n.newest(outLog(3)), "log") + "txnindex")
+	n.remove(filepath.Join(n.dir, statesLog(3)))
+	var full, quick answer
+	n.summary(&full, "status", "--full", "--topic", "out", n.dir)
+	n.summary(&quick, "status", "--quick", "--topic", "out", n.dir)
+	if got := strings.Replace(quick.change(), " --quick", "", 1); got != full.change() || !strings.Contains(got, " out-3:") {
+		t.Errorf("a quick check advises %q, and a full one %q", got, full.change())
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/internal/check/heal"
@@ -75,7 +76,8 @@ func parseCommitKey(key []byte) (commit groupPartition, ok bool) {
 		return groupPartition{}, false
 	}
 	commit = groupPartition{string(group), partition{string(topic), int32(binary.BigEndian.Uint32(rest))}}
-	return commit, utf8.Valid(group) && logdir.CheckTopic(commit.topic) == nil && commit.number >= 0
+	isName := utf8.Valid(group) && !bytes.ContainsFunc(group, unicode.IsControl) // not one with zeros, for example
+	return commit, isName && logdir.CheckTopic(commit.topic) == nil && commit.number >= 0
 }
 
 func cutString(data []byte) (text, rest []byte, ok bool) {

@@ -152,7 +152,12 @@ func TestAGroupIsNamedIfOnlyTheKeyOfItsCommitIsLeft(t *testing.T) {
 	}
 }
 
-func TestACorrectedBatchNamesNoOtherGroup(t *testing.T) {
+func TestADamagedNameIsNoOtherGroup(t *testing.T) {
+	zeroed := batchtest.NewBatch(0, 1, commitOf("idle", "a", 0)).Encode()
+	clear(zeroed[slices.Index(zeroed, 'l'):][:2])
+	if got := groupsAtRisk(t, zeroed, 0); len(got) > 0 {
+		t.Errorf("at risk are %q", got)
+	}
 	log := batchtest.NewBatch(0, 1, commitOf("idle", "a", 0)).Encode()
 	log[slices.Index(log, 'l')] ^= 1
 	if got := groupsAtRisk(t, log, 0); !slices.Equal(got, []string{"idle"}) {

@@ -56,7 +56,7 @@ const (
 	areAbandoned
 )
 
-// noteRepair sets the repairCause, and the outcomes that the coordinators show. It reports a lost end too.
+// noteRepair sets the repairCause, and the outcomes that other logs show. It reports a lost end too.
 func (s *scan) noteRepair(ctx context.Context) {
 	r := &s.report
 	if len(r.OpenList) == 0 {
@@ -67,10 +67,8 @@ func (s *scan) noteRepair(ctx context.Context) {
 	if !mayLackEnd && !mayBeAbandoned {
 		return
 	}
-	replica := s.diagnosis.replica(ctx, s.store, s.partition.Path)
-	switch {
+	switch replica := s.diagnosis.replica(ctx, s.store, s.partition.Path); {
 	case replica == nil:
-		return
 	case mayLackEnd && replica.HasProvedLostEnd():
 		r.Damaged = true
 		r.repairCause = endIsLost
@@ -79,49 +77,49 @@ func (s *scan) noteRepair(ctx context.Context) {
 				r.Findings = append(r.Findings, *f)
 			}
 		}
+		r.noteOutcomes(s.diagnosis.report.Unfinished(ctx, replica))
 	case replica.Abandoned != nil:
 		r.repairCause = areAbandoned
+		r.noteOutcomes(slices.Concat(replica.Abandoned.Transactions, replica.HangingCommits))
 	default:
-		r.noteHangingCommits(replica.HangingCommits)
-		return
-	}
-	outcomes := map[int64]*State{}
-	for _, t := range s.diagnosis.report.Unfinished(ctx, replica) {
-		if t.IsDecided() && !replica.Abandoned.IsPending(t.ProducerID) {
-			outcomes[t.ProducerID] = outcomeOf(t.Completion.Committed)
-		}
-	}
-	for _, t := range r.OpenList {
-		t.Decided = outcomes[t.ProducerID]
+		r.noteOutcomes(replica.HangingCommits)
 	}
 }
 
-func (r *Report) noteHangingCommits(commits []*facts.Unfinished) {
+// noteOutcomes gives the open transactions the outcomes that a repair would recommend for them.
+func (r *Report) noteOutcomes(all []*facts.Unfinished) {
+	byProducer := map[int64]*facts.Unfinished{}
+	for _, unfinished := range all {
+		byProducer[unfinished.ProducerID] = unfinished
+	}
 	for _, t := range r.OpenList {
-		for _, commit := range commits {
-			if commit.ProducerID == t.ProducerID {
-				t.Decided = new(Committed)
-				t.toCommit = &decision.TransactionID{Partition: r.Partition, FirstOffset: commit.FirstOffset}
-			}
+		unfinished := byProducer[t.ProducerID]
+		if unfinished == nil || !unfinished.IsDecided() && !unfinished.WasCommitted() {
+			continue
 		}
+		t.Decided = outcomeOf(unfinished.WasCommitted())
+		t.nameInRepair = &decision.TransactionID{Partition: r.Partition, FirstOffset: unfinished.FirstOffset}
 	}
 }
 
 func (r *Report) awaitsRepair() bool { return r.repairCause != noRepair }
 
-// stepBeforeStartup is the advice if the partition awaitsRepair. It names the whole log dirs, because one repair covers all
-// their partitions.
+// stepBeforeStartup is the advice if the partition awaitsRepair.
 func (r *Report) stepBeforeStartup() advice.Step {
-	status := advice.Kafsck("status")
-	for _, d := range r.scan.store.Dirs() {
-		status = status.Paths(d.Path)
-	}
 	if r.repairCause == areAbandoned {
-		step := advice.Do("before you start the broker, get the command for that repair", status)
+		step := r.stepToRepair()
 		step.Why = "don't abort the transaction or wait for its coordinator, which won't end it correctly. A repair writes the marker that it needs"
 		return step
 	}
-	step := advice.Do("before you start the broker, find out whether it needs a repair", status)
+	step := advice.Do("before you start the broker, find out whether it needs a repair", r.withLogDirs(advice.Kafsck("status")))
 	step.Why = "don't abort the transaction, because a power cut may have taken its marker. A repair or another replica can supply that"
 	return step
+}
+
+// withLogDirs names the whole log dirs in a command, because one repair covers all their partitions.
+func (r *Report) withLogDirs(command advice.Command) advice.Command {
+	for _, d := range r.scan.store.Dirs() {
+		command = command.Paths(d.Path)
+	}
+	return command
 }

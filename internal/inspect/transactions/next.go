@@ -11,11 +11,8 @@ import (
 // NextStep returns the advice that kafsck transactions prints for a partition, or the zero Step. archived means that
 // the files are in an archive, where they can't be repaired.
 func (r *Report) NextStep(archived bool) advice.Step {
-	var oldestOpen *Transaction
-	if r.Open > 0 {
-		oldestOpen = r.OpenList[0]
-	}
-	outcomeUnknown := oldestOpen != nil && oldestOpen.Decided == nil
+	open := r.firstToEnd()
+	outcomeUnknown := open != nil && open.Decided == nil
 	lacksMarker := func(f finding.Finding) bool { return f.Code == finding.TxnMarkerMissing }
 	switch {
 	case r.awaitsRepair():
@@ -28,12 +25,22 @@ func (r *Report) NextStep(archived bool) advice.Step {
 		return r.stepToCheckDamage()
 	case r.HasWrongIndex() && !r.Damaged && !archived:
 		return r.stepToRebuildIndex()
-	case oldestOpen != nil:
-		return r.stepToEnd(oldestOpen)
+	case open != nil:
+		return r.stepToEnd(open)
 	case r.Damaged && !archived:
 		return advice.Do("find out how to repair the log of "+r.Partition, advice.Kafsck("status", "--full").Paths(r.scan.partition.Path))
 	}
 	return advice.Step{}
+}
+
+// firstToEnd returns the open transaction that the advice is about, or nil. That is the oldest one, unless a later one is known to
+// lack its marker.
+func (r *Report) firstToEnd() *Transaction {
+	if len(r.OpenList) == 0 {
+		return nil
+	}
+	lacksMarker := func(t *Transaction) bool { return t.Decided != nil }
+	return r.OpenList[max(0, slices.IndexFunc(r.OpenList, lacksMarker))]
 }
 
 // hasWrongProducerState reports whether a producer snapshot lists finished transactions as open (Ghosts), or the
@@ -59,7 +66,7 @@ func (r *Report) stepToRebuildIndex() advice.Step {
 	if r.Open == 0 {
 		return step
 	}
-	if end := r.stepToEnd(r.OpenList[0]); !end.IsZero() {
+	if end := r.stepToEnd(r.firstToEnd()); !end.IsZero() {
 		end.Why = strings.TrimSuffix("the open transaction is a separate problem: "+end.Why, ": ")
 		// More is printed below the step, and end.Later has the steps that remain to be done after end.
 		step.More = slices.Concat(step.More, []advice.Step{end}, end.Later)

@@ -101,7 +101,7 @@ func TestACommittedTransactionIsOnlyAbortedIfNoRepairWritesItsMarker(t *testing.
 		want   []string
 		aborts bool
 	}{
-		"after a crash":          {broker: lacksCommit{topic: "pay", batches: batches{first, plain(1)}}, want: []string{"kafsck status"}},
+		"after a crash":          {broker: lacksCommit{topic: "pay", batches: batches{first, plain(1)}}, want: []string{"kafsck repair --commit pay-0:0 "}},
 		"after a clean shutdown": {broker: lacksCommit{topic: "pay", batches: batches{first}, clean: true}, want: []string{"kafsck repair --commit pay-0:0 "}},
 		"the coordinator's log is large": {
 			broker: lacksCommit{topic: "pay", batches: batches{first}, clean: true, laterStates: large},

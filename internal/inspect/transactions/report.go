@@ -42,12 +42,14 @@ type Transaction struct {
 	// Decided is the outcome in the coordinator's log of a transaction that is only open because this replica lacks
 	// its marker. It is null if that log isn't available, or shows no outcome.
 	Decided *State `json:"decided"`
+	// EarlierEpoch is set if the first records of an open transaction belong to an earlier one, whose marker is missing.
+	EarlierEpoch *int16 `json:"earlierEpoch,omitempty"`
 	// Coordinator is only set for an open transaction whose producer is in the given __transaction_state.
 	Coordinator *Coordinator `json:"coordinator,omitempty"`
 
 	isCommittedMeanwhile bool
-	// toCommit is set if kafsck repair writes the commit marker once --commit names the transaction.
-	toCommit *decision.TransactionID
+	// nameInRepair is set if kafsck repair writes the Decided marker once --commit or --abort names the transaction.
+	nameInRepair *decision.TransactionID
 }
 
 // Ghost is a transaction that the broker considers open because of a producer

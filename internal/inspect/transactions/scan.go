@@ -27,6 +27,7 @@ type txn struct {
 	batches, records int64
 	coordinatorEpoch int32
 	epoch            int16
+	firstEpoch       int16 // of its first batch with records
 	aborted          bool
 }
 
@@ -124,6 +125,9 @@ func (s *scan) replayBatch(file string, b *recordbatch.Batch) {
 		t.aborted = outcome.Txn.Aborted
 		s.countEnded(t)
 	case !b.IsControl() && (open || outcome.Started): // a data batch of a transaction
+		if t.records == 0 {
+			t.firstEpoch = b.ProducerEpoch
+		}
 		t.batches++
 		t.records += int64(b.Count)
 		// Opens is true for every batch with records. For one that compaction has emptied, it is only true if
@@ -211,6 +215,9 @@ func (r *Report) transaction(t txn, state State) *Transaction {
 	full := &Transaction{
 		Type: "transaction", Partition: r.Partition, ProducerID: t.producer, ProducerEpoch: t.epoch, FirstOffset: t.first,
 		LastOffset: t.last, State: state, CoordinatorEpoch: t.coordinatorEpoch, Batches: t.batches, Records: t.records,
+	}
+	if state == Open && t.records > 0 && t.firstEpoch != t.epoch {
+		full.EarlierEpoch = &t.firstEpoch
 	}
 	if t.began >= 0 {
 		full.Began = t.began

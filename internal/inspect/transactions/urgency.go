@@ -20,13 +20,13 @@ func (r *Report) Urgency() Urgency {
 	if len(r.OpenList) == 0 {
 		return u
 	}
-	oldest := r.OpenList[0]
-	u.endsByItself = oldest.awaitsCoordinator()
-	if lacksMarker := oldest.Decided != nil; lacksMarker { // its coordinator has already ended it
+	open := r.firstToEnd()
+	u.endsByItself = open.awaitsCoordinator()
+	if lacksMarker := open.Decided != nil; lacksMarker { // its coordinator has already ended it
 		u.proven = true
 	}
-	if hasTimestamp := oldest.AgeMs != nil; hasTimestamp {
-		u.began = oldest.Began
+	if hasTimestamp := open.AgeMs != nil; hasTimestamp {
+		u.began = open.Began
 	}
 	return u
 }

@@ -202,7 +202,10 @@ func (l *Log) FindMarkers(ctx context.Context, s *store.Store, choose func(salva
 	}
 	sources := salvage.Sources{Replicas: witnesses, Store: s, ClusterID: l.Partition.ClusterID, Choose: choose}
 	sources.Purged = l.purgedTransactions(witnesses, lost[0].First)
-	sources.StaysOpen = l.Replica.Abandoned().IsPending
+	if abandoned := l.Replica.Abandoned(); abandoned != nil {
+		sources.StaysOpen = abandoned.IsPending
+		sources.Appended = abandoned.Room
+	}
 	sources.DeletedBelow = l.deletedBelow()
 	targetBatches, earlier := l.batchesAroundHoles(ctx, lost[0].First, sources.Purged)
 	sources.Earlier = earlier

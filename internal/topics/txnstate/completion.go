@@ -21,6 +21,9 @@ type Open struct {
 	Partition  int32
 	ProducerID int64
 	Epoch      int16
+	// SpansRestart means that its batches have several leader epochs. If a marker was lost at that restart, they belong to several
+	// transactions, which can have the same producer epoch before Kafka 4.
+	SpansRestart bool
 	// PreviousMarker is the timestamp of the producer's last marker in the partition, 0 if it has never had one, or
 	// UnknownTime. It comes from a broker's clock, unlike the timestamps of the records.
 	PreviousMarker int64
@@ -33,8 +36,8 @@ type Completion struct {
 	Path      string // of the partition of __transaction_state
 	Timestamp int64
 	Committed bool
-	// MayBeLater means that the record may belong to a later transaction, because compaction or damage has left a gap before
-	// it. It still proves that a marker is missing, but not which one.
+	// MayBeLater means that the outcome may be that of a later transaction, because compaction or damage has left a gap before
+	// the record, or because the open batches span a restart. It still proves that a marker is missing, but not which one.
 	MayBeLater bool
 	// ByEpoch means that the producer epoch connects the record with the transaction, and no clock.
 	ByEpoch bool
@@ -54,10 +57,11 @@ func ReadCompletions(ctx context.Context, dirs []*logdir.Dir, clusterID string, 
 		search.read(ctx, log)
 	}
 	for t := range search.found {
-		// With two clocks, the previous transaction may only seem to have begun after its own marker.
+		// With two clocks, the previous transaction may only seem to have begun after its own marker. After a restart, the
+		// last batches may belong to the pending one.
 		latest := search.latest[t.ProducerID]
 		mayStillRun := latest.ProducerEpoch == t.Epoch && latest.includes(t.Topic, t.Partition)
-		if mayStillRun && !t.OnCoordinatorClock {
+		if mayStillRun && (!t.OnCoordinatorClock || t.SpansRestart) {
 			delete(search.found, t)
 		}
 	}
@@ -93,15 +97,19 @@ func (c *completionSearch) read(ctx context.Context, log topiclog.Log) {
 			return
 		}
 		for _, t := range c.open[state.ProducerID] {
-			earlier, hasEarlier := c.found[t]
-			isComplete := hasEarlier && !earlier.OnlyPrepared
-			if isComplete || !prepared.ends(t) {
+			if !prepared.ends(t) {
+				continue
+			}
+			committed := prepared.State == "PrepareCommit"
+			if earlier, hasEarlier := c.found[t]; hasEarlier && !earlier.OnlyPrepared {
+				earlier.MayBeLater = earlier.MayBeLater || t.SpansRestart && committed != earlier.Committed
+				c.found[t] = earlier
 				continue
 			}
 			c.found[t] = Completion{
 				Path:         log.Source.Path,
 				Timestamp:    r.Timestamp,
-				Committed:    prepared.State == "PrepareCommit",
+				Committed:    committed,
 				MayBeLater:   prepared.ClientVersion < epochPerTransaction && gaplessSince > t.PreviousMarker,
 				ByEpoch:      prepared.ClientVersion >= epochPerTransaction,
 				OnlyPrepared: onlyPrepared,

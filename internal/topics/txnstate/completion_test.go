@@ -98,6 +98,7 @@ func TestHowTheCoordinatorCompletedAnOpenTransaction(t *testing.T) {
 	for name, c := range map[string]struct {
 		log       []s
 		twoClocks bool
+		restarts  bool
 		want      string
 	}{
 		"a commit":                             {log: commit, want: "commit"},
@@ -126,9 +127,12 @@ func TestHowTheCoordinatorCompletedAnOpenTransaction(t *testing.T) {
 		"one clock tells it from the ongoing one":   {log: commitAnd(s{name: "Ongoing", epoch: 5}), want: "commit"},
 		"with two clocks it may be the ongoing one": {log: commitAnd(s{name: "Ongoing", epoch: 5}), twoClocks: true},
 		"the ongoing one has another epoch":         {log: commitAnd(s{name: "Ongoing", epoch: 6}), twoClocks: true, want: "commit"},
+		"after a restart it may be the ongoing one": {log: commitAnd(s{name: "Ongoing", epoch: 5}), restarts: true},
+		"after a restart it may be the next one":    {log: slices.Concat(commit, abort), restarts: true, want: "perhaps a later commit"},
+		"that one has the same outcome":             {log: slices.Concat(commit, commit), restarts: true, want: "commit"},
 		"two clocks, and none is ongoing":           {log: commit, twoClocks: true, want: "commit"},
 	} {
-		open := txnstate.Open{Topic: "t", ProducerID: 7, Epoch: 5, PreviousMarker: 100, OnCoordinatorClock: !c.twoClocks}
+		open := txnstate.Open{Topic: "t", ProducerID: 7, Epoch: 5, PreviousMarker: 100, OnCoordinatorClock: !c.twoClocks, SpansRestart: c.restarts}
 		if got := completionIn(t, c.log, open); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

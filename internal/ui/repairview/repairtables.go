@@ -162,7 +162,7 @@ func (v planView) transactionTable(decisions []*decision.Decision) {
 	decide := p.Paint(paint.Yellow, asChoice.label) + " how " + text.Count(len(rows), "transaction") + " ended"
 	markers := "whose " + text.Plural(len(rows), "marker") + " may be among the lost records"
 	if !slices.ContainsFunc(decisions, func(d *decision.Decision) bool { return d.Transaction.Lost != nil }) {
-		markers = "which the coordinator has forgotten"
+		markers = "which no coordinator will end correctly"
 	}
 	isUnanswered := func(d *decision.Decision) bool { return !d.IsAtLostEnd() }
 	switch {
