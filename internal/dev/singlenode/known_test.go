@@ -311,6 +311,19 @@ func TestOtherLogsShowACommitAfterACleanShutdownToo(t *testing.T) {
 		n.followAdvice()
 		n.keepsOutcomes(offsetsLog(10), before)
 	})
+	t.Run("the only producer snapshot is past the end", func(t *testing.T) {
+		n := newNode(t, stopped)
+		before := n.outcomes(outLog(3))
+		commits := slices.DeleteFunc(n.batches(outLog(3)), func(b batch) bool { return !b.marksCommit })
+		n.cut(n.newest(outLog(3)), commits[len(commits)-1].position)
+		n.remove(strings.TrimSuffix(n.newest(outLog(3)), "log") + "txnindex")
+		n.remove(filepath.Join(n.dir, statesLog(3)))
+		for _, checkpoint := range []string{"recovery-point-offset-checkpoint", "replication-offset-checkpoint"} {
+			n.remove(filepath.Join(n.dir, checkpoint)) // so that no file shows where the log ended
+		}
+		n.followAdvice()
+		n.keepsOutcomes(outLog(3), before)
+	})
 	t.Run("another partition", func(t *testing.T) {
 		n := newNode(t, stopped)
 		before := n.outcomes(offsetsLog(2))
