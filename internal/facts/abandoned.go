@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // A coordinator may send no marker for an open transaction, or the wrong one. Either __transaction_state has lost its end, or
@@ -49,8 +50,8 @@ func (s *Report) reportAbandonedByPowerCut(ctx context.Context, r *Replica) {
 	}
 }
 
-// reportAbandonedByCoordinator sets Replica.Abandoned in a log dir without a proven power cut. It leaves out a transaction that
-// merely hangs, because no file shows its outcome, and Kafka's own tool can abort it after startup.
+// reportAbandonedByCoordinator sets Replica.Abandoned in a log dir without a proven power cut. If no file shows how a finished
+// transaction has ended, it waits for the operator's answer, because kafsck could only guess.
 func (s *Report) reportAbandonedByCoordinator(ctx context.Context, r *Replica) {
 	if s.BrokerRunning || r.hasProvedLoss() || !r.HasOpenTransaction() {
 		return
@@ -61,7 +62,8 @@ func (s *Report) reportAbandonedByCoordinator(ctx context.Context, r *Replica) {
 	}
 	abandoned, pending := s.findAbandoned(ctx, r, func(t *Unfinished, stored storedState) bool {
 		isAskedFor := s.options.HasOutcome != nil && s.options.HasOutcome(r.Name, t.FirstOffset)
-		needsMarker := t.lacksMarker(stored.State) && (isAskedFor || !t.hungBeforeShutdown(stored.State))
+		delaysStartup := t.HasOutcome() && !t.hungBeforeShutdown(stored.State)
+		needsMarker := t.canGetMarker(stored.State) && (isAskedFor || delaysStartup)
 		return needsMarker || c.mayHaveForgotten(ctx, stored)
 	})
 	// A repair would also end a transaction that the search hasn't reached, although its coordinator may know it.
@@ -70,12 +72,12 @@ func (s *Report) reportAbandonedByCoordinator(ctx context.Context, r *Replica) {
 	}
 	for _, t := range pending {
 		stored, isKnown := c.stateFor(ctx, t)
-		if !isKnown || !t.lacksMarker(stored.State) || !t.hungBeforeShutdown(stored.State) {
+		if !isKnown || !t.lacksMarker(stored.State) || t.endsCorrectly(stored.State) {
 			continue
 		}
-		r.noteHanging(t)
-		if t.WasCommitted() {
-			r.HangingCommits = append(r.HangingCommits, t)
+		r.noteHanging(t, stored.State)
+		if t.canGetMarker(stored.State) {
+			r.EndedOnRequest = append(r.EndedOnRequest, t)
 		}
 	}
 	if len(abandoned) > 0 {
@@ -137,23 +139,21 @@ func (c *coordinators) stateFor(ctx context.Context, t *Unfinished) (stored stor
 func (s *Report) findAbandoned(ctx context.Context, r *Replica, needsRepair func(*Unfinished, storedState) bool) (abandoned, others []*Unfinished) {
 	for _, t := range s.Unfinished(ctx, r) {
 		stored, isKnown := s.coordinatorsOf(r).stateFor(ctx, t)
-		getsMarker := t.getsMarkerFrom(stored.State)
-		endsCorrectly := getsMarker && t.hasOutcomeOf(stored.State)
-		if !isKnown || endsCorrectly || !needsRepair(t, stored) {
+		if !isKnown || t.endsCorrectly(stored.State) || !needsRepair(t, stored) {
 			others = append(others, t)
 			continue
 		}
 		abandoned = append(abandoned, t)
-		if !getsMarker && r.Copies.Known {
-			r.noteHanging(t)
+		if !t.getsMarkerFrom(stored.State) && r.Copies.Known {
+			r.noteHanging(t, stored.State)
 		}
 	}
 	return abandoned, others
 }
 
 // noteHanging sets Hanging, unless an older transaction hangs too.
-func (r *Replica) noteHanging(t *Unfinished) {
+func (r *Replica) noteHanging(t *Unfinished, state *txnstate.State) {
 	if r.Hanging == nil || t.FirstOffset < r.Hanging.FirstOffset {
-		r.Hanging = &Hanging{Replica: r, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset}
+		r.Hanging = &Hanging{Replica: r, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset, TakenOver: t.getsMarkerFrom(state)}
 	}
 }

@@ -46,8 +46,12 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		damaged[len(damaged)-2] ^= 1
 		s.files = map[string][]byte{batchtest.FileName(0, ".log"): slices.Concat(states, damaged, batchtest.NewBatch(3, writtenAt, committedState(producerID+1)).Encode())}
 	}
-	compactedStates := func(s *producerScene) {
-		s.files = map[string][]byte{batchtest.FileName(0, ".log"): batchtest.NewBatch(5, writtenAt, commit...).Encode()}
+	compactedStates := func(all []batchtest.Record) change {
+		log := batchtest.NewBatch(5, writtenAt, all...).Encode()
+		return func(s *producerScene) {
+			s.laterStates = nil // the checkpoints count them
+			s.files = map[string][]byte{batchtest.FileName(0, ".log"): log}
+		}
 	}
 	for name, c := range map[string]struct {
 		changes changes
@@ -63,10 +67,10 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		"the next one has another outcome":  {changes{states(abort, next("PrepareCommit"))}, "abort"},
 		"the next one has the same outcome": {changes: changes{states(commit, next("PrepareCommit"))}},
 
-		"it hung before a clean shutdown":     {changes{clean, restarted}, "commit on request"},
-		"an older one is merely open":         {changes{clean, restarted, besideOngoing}, "commit on request"},
+		"it hung before a clean shutdown":     {changes{clean, restarted}, "on request"},
+		"an older one is merely open":         {changes{clean, restarted, besideOngoing}, "on request"},
 		"the shutdown has dropped the marker": {changes{clean}, "commit"},
-		"Kafka's tool can abort it":           {changes: changes{clean, restarted, states(abort)}},
+		"Kafka's tool can abort it":           {changes{clean, restarted, states(abort)}, "on request"},
 		"the next one began before that":      {changes{clean, restarted, states(commit, next("Ongoing"))}, "commit"},
 
 		"it went on after a restart":           {changes{logs(slices.Concat(open, later(5, 1)))}, "commit"},
@@ -78,7 +82,8 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 
 		"it is ongoing":                          {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
 		"its markers are being sent":             {changes: changes{states(commit[:1])}},
-		"the outcome may be that of a later one": {changes: changes{compactedStates}},
+		"the outcome may be that of a later one": {changes{compactedStates(commit)}, "on request"},
+		"and the next one is ongoing":            {changes{compactedStates(slices.Concat(commit, next("Ongoing")))}, "on request"},
 		"no file shows its outcome":              {changes: changes{states(commit[1:])}},
 		"only another partition shows that":      {changes{states(commit[1:]), logs(first, committedElsewhere)}, "witness"},
 		"that may be an earlier transaction":     {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
@@ -96,8 +101,8 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 				r, got := replicaOf(report, "t-0"), ""
 				if r.Abandoned != nil {
 					got = outcomeIn(t, report, r)
-				} else if r.HangingCommits != nil && r.Hanging.ProducerID == producerID {
-					got = "commit on request"
+				} else if r.EndedOnRequest != nil && r.Hanging.ProducerID == producerID {
+					got = "on request"
 				}
 				if got != c.want || r.HasProvedLostEnd() {
 					t.Errorf("depth %v: the marker is %q, want %q; lost are %v", depth, got, c.want, r.State.Missing)

@@ -69,10 +69,23 @@ func (r *Replica) hasProvedLoss() bool {
 	if r.State.Missing != nil {
 		return true
 	}
-	// State counts a batch as present if the file has room for all its bytes, even if they are zeros.
+	intactEnd := r.endBeforeTrailingDamage()
+	return intactEnd < r.State.EndOffset && r.checkpointedEnd() > intactEnd
+}
+
+// endBeforeTrailingDamage is below State.EndOffset if that counts damaged batches, which it does if the file has room for all their
+// bytes. It ignores the offset in the header of a torn batch, which may be whatever the disk had stored there earlier.
+func (r *Replica) endBeforeTrailingDamage() int64 {
 	damage := r.trailingDamage()
-	isCounted := damage != nil && 0 <= damage[0].Finding.Offset && damage[0].Finding.Offset < r.State.EndOffset
-	return isCounted && r.checkpointedEnd() > damage[0].Finding.Offset
+	if damage == nil {
+		return r.State.EndOffset
+	}
+	first := damage[0].Finding
+	isCounted := first.Offset >= 0 && first.Position < r.State.SegmentEnds[r.Partition.NewestBase()].Position
+	if !isCounted {
+		return r.State.EndOffset
+	}
+	return min(first.Offset, r.State.EndOffset)
 }
 
 // checkpointedEnd returns the highest log end offset that a checkpoint or a producer snapshot has recorded, or −1.

@@ -88,9 +88,7 @@ func (s *Report) usableEndOf(ctx context.Context, r *Replica) usableEnd {
 	damage := r.trailingDamage()
 	switch {
 	case r.LostEnd: // a repair keeps the same batches as startup
-		if damage != nil && damage[0].Finding.Offset >= 0 {
-			end.offset = min(end.offset, damage[0].Finding.Offset)
-		}
+		end.offset = r.endBeforeTrailingDamage()
 		end.openTransactions = r.countOpenTransactions()
 	case s.InDepth(r.Name) && r.Partition.Newest() != nil:
 		end.readLastBatches(ctx)

@@ -22,18 +22,21 @@ func (t *Unfinished) isOverFor(state *txnstate.State) bool {
 	return t.isCompleted() || !t.getsMarkerFrom(state) || state.IsAfter(t.asSeen())
 }
 
-// lacksMarker reports whether other logs show how the transaction has ended, and a marker at the end of this log would end
-// nothing else.
+// lacksMarker reports whether other logs show that the transaction has ended, although perhaps not how.
 func (t *Unfinished) lacksMarker(state *txnstate.State) bool {
-	hasOutcome := t.IsDecided() || t.Witness != nil
-	return hasOutcome && t.isOverFor(state) && !t.part.spansEpochs
+	return (t.Completion != nil || t.Witness != nil) && t.isOverFor(state)
+}
+
+// canGetMarker reports whether the transaction lacksMarker, and one at the end of this log would end nothing else.
+func (t *Unfinished) canGetMarker(state *txnstate.State) bool {
+	return t.lacksMarker(state) && !t.part.spansEpochs
 }
 
 // lacksMarkerInAnyState is lacksMarker for a coordinator whose state is unknown. Its latest records may be missing, so a completion
 // isn't enough where only they could refute it.
 func (t *Unfinished) lacksMarkerInAnyState() bool {
 	mayBeFollower := !t.tail.replica.Copies.Known
-	if mayBeFollower || !t.isCompleted() || !t.lacksMarker(nil) {
+	if mayBeFollower || !t.isCompleted() || !t.canGetMarker(nil) {
 		return false
 	}
 	return t.Completion.ByEpoch || t.lookup.OnCoordinatorClock && !t.part.spansRestart
@@ -44,11 +47,14 @@ func (t *Unfinished) hungBeforeShutdown(state *txnstate.State) bool {
 	return !situation.HasCrashed(t.tail.replica.Partition) && t.hasOutlastedRestart() && !t.getsMarkerFrom(state)
 }
 
-// hasOutcomeOf reports whether the marker that the transaction gets is the right one, as far as the logs show.
-func (t *Unfinished) hasOutcomeOf(state *txnstate.State) bool {
+// endsCorrectly reports whether the transaction gets a marker, and the right one as far as the logs show.
+func (t *Unfinished) endsCorrectly(state *txnstate.State) bool {
+	if !t.getsMarkerFrom(state) {
+		return false
+	}
 	commits := state.State == "PrepareCommit"
 	switch {
-	case state.State == "Ongoing" && t.lacksMarker(state): // the producer may still commit or abort its next transaction
+	case state.State == "Ongoing" && t.canGetMarker(state): // the producer may still commit or abort its next transaction
 		return false
 	case t.IsDecided():
 		return commits == t.Completion.Committed

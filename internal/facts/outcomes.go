@@ -33,6 +33,9 @@ type Unfinished struct {
 // IsDecided reports whether the Completion shows the outcome.
 func (t *Unfinished) IsDecided() bool { return t.Completion != nil && !t.Completion.MayBeLater }
 
+// HasOutcome reports whether the Completion or a Witness shows how the transaction has ended.
+func (t *Unfinished) HasOutcome() bool { return t.IsDecided() || t.Witness != nil }
+
 // WasCommitted reports whether the Completion or a Witness shows a commit.
 func (t *Unfinished) WasCommitted() bool {
 	return t.Witness != nil || t.IsDecided() && t.Completion.Committed

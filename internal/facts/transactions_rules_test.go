@@ -151,8 +151,9 @@ func TestWhenARepeatedCommitBelongsToAnOpenTransaction(t *testing.T) {
 		"on another clock":                          {100, false, true},
 		"that marker is unknown":                    {txnstate.UnknownTime, true, true},
 	} {
-		open := Unfinished{lookup: txnstate.Open{PreviousMarker: c.previousMarker, OnCoordinatorClock: c.oneClock}}
-		if got := open.hasOutcomeOf(&txnstate.State{State: "PrepareCommit", LastUpdate: 100}); got != c.want {
+		open := Unfinished{part: &transactionPart{}, lookup: txnstate.Open{Topic: "t", PreviousMarker: c.previousMarker, OnCoordinatorClock: c.oneClock}}
+		state := &txnstate.State{State: "PrepareCommit", LastUpdate: 100, Partitions: []txnstate.TopicPartitions{{Topic: "t", Partitions: []int32{0}}}}
+		if got := open.endsCorrectly(state); got != c.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

@@ -38,8 +38,8 @@ func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 func mayAskAboutTransaction(r *planned.Replica) bool {
 	asksIfOnlyBroker := r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
 	mayGiveUpEnd := r.Rewritten || asksIfOnlyBroker
-	isOpenAtLostEnd := r.Seen.LostEnd() && r.Seen.CheckResult.HasOpenTransaction()
-	return mayGiveUpEnd && (isOpenAtLostEnd || r.Seen.Abandoned() != nil) || mayHaveLostMarker(r)
+	hasOpenTransaction := r.Seen.CheckResult != nil && r.Seen.CheckResult.HasOpenTransaction()
+	return mayGiveUpEnd && hasOpenTransaction || mayHaveLostMarker(r)
 }
 
 // mayHaveLostMarker reports whether the operator is asked to accept a loss in a log with transactions. A quick check doesn't replay

@@ -170,6 +170,16 @@ func TestAnAppendedMarkerIsNoSignOfAPowerCut(t *testing.T) {
 	}
 }
 
+func TestTheOffsetInATornHeaderIsNotTheEndOfTheLog(t *testing.T) {
+	n := newNode(t, killed)
+	partition, last := n.loseCommitBeforeNextTransaction()
+	n.edit(n.newest(partition), func(log []byte) []byte { return append(log, log[:40]...) })
+	n.followAdvice()
+	if is := n.outcomes(partition)[batchID{last.offset, last.producer, last.epoch}]; is != committed {
+		t.Errorf("the transaction is %s", is)
+	}
+}
+
 func TestAQuickCheckAsksAboutATransactionAtALoss(t *testing.T) {
 	n := newNode(t, stopped)
 	commits := slices.DeleteFunc(n.batches(outLog(3)), func(b batch) bool { return !b.marksCommit })

@@ -77,28 +77,30 @@ func (s *scan) noteRepair(ctx context.Context) {
 				r.Findings = append(r.Findings, *f)
 			}
 		}
-		r.noteOutcomes(s.diagnosis.report.Unfinished(ctx, replica))
+		r.noteEndedByRepair(s.diagnosis.report.Unfinished(ctx, replica))
 	case replica.Abandoned != nil:
 		r.repairCause = areAbandoned
-		r.noteOutcomes(slices.Concat(replica.Abandoned.Transactions, replica.HangingCommits))
+		r.noteEndedByRepair(slices.Concat(replica.Abandoned.Transactions, replica.EndedOnRequest))
 	default:
-		r.noteOutcomes(replica.HangingCommits)
+		r.noteEndedByRepair(replica.EndedOnRequest)
 	}
 }
 
-// noteOutcomes gives the open transactions the outcomes that a repair would recommend for them.
-func (r *Report) noteOutcomes(all []*facts.Unfinished) {
+// noteEndedByRepair marks the open transactions that a repair can end, and gives them the outcomes that it would recommend.
+func (r *Report) noteEndedByRepair(all []*facts.Unfinished) {
 	byProducer := map[int64]*facts.Unfinished{}
 	for _, unfinished := range all {
 		byProducer[unfinished.ProducerID] = unfinished
 	}
 	for _, t := range r.OpenList {
 		unfinished := byProducer[t.ProducerID]
-		if unfinished == nil || !unfinished.IsDecided() && !unfinished.WasCommitted() {
+		if unfinished == nil {
 			continue
 		}
-		t.Decided = outcomeOf(unfinished.WasCommitted())
 		t.nameInRepair = &decision.TransactionID{Partition: r.Partition, FirstOffset: unfinished.FirstOffset}
+		if unfinished.HasOutcome() {
+			t.Decided = outcomeOf(unfinished.WasCommitted())
+		}
 	}
 }
 
@@ -108,7 +110,7 @@ func (r *Report) awaitsRepair() bool { return r.repairCause != noRepair }
 func (r *Report) stepBeforeStartup() advice.Step {
 	if r.repairCause == areAbandoned {
 		step := r.stepToRepair()
-		step.Why = "don't abort the transaction or wait for its coordinator, which won't end it correctly. A repair writes the marker that it needs"
+		step.Why = "don't use Kafka's tool, and don't wait for the coordinator, which won't end the transaction correctly. A repair writes the marker that it needs"
 		return step
 	}
 	step := advice.Do("before you start the broker, find out whether it needs a repair", r.withLogDirs(advice.Kafsck("status")))

@@ -14,7 +14,10 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	open := r.firstToEnd()
 	outcomeUnknown := open != nil && open.Decided == nil
 	lacksMarker := func(f finding.Finding) bool { return f.Code == finding.TxnMarkerMissing }
+	needsRepair := r.repairCause == areAbandoned || r.repairWritesMarker || outcomeUnknown && open.lacksMarker()
 	switch {
+	case archived && needsRepair && r.repairCause != endIsLost:
+		return advice.Step{Why: "a repair writes the missing marker, but it can't change an archive", Instruction: "run this command again on the log dir itself"}
 	case r.awaitsRepair():
 		return r.stepBeforeStartup()
 	case slices.ContainsFunc(r.Findings, lacksMarker): // whatever is rebuilt from this log would be wrong
@@ -39,8 +42,7 @@ func (r *Report) firstToEnd() *Transaction {
 	if len(r.OpenList) == 0 {
 		return nil
 	}
-	lacksMarker := func(t *Transaction) bool { return t.Decided != nil }
-	return r.OpenList[max(0, slices.IndexFunc(r.OpenList, lacksMarker))]
+	return r.OpenList[max(0, slices.IndexFunc(r.OpenList, (*Transaction).lacksMarker))]
 }
 
 // hasWrongProducerState reports whether a producer snapshot lists finished transactions as open (Ghosts), or the

@@ -8,6 +8,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/decision"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 var wrongIndex = []finding.Finding{{Code: finding.TxnIndexEntryMissing, Severity: finding.Error}}
@@ -24,6 +26,11 @@ func TestNextStepForAnArchive(t *testing.T) {
 		{name: "a ghost", report: Report{Summary: Summary{Ghosts: 1}}},
 		{name: "a forgotten transaction", report: Report{Summary: Summary{Forgotten: 1}}},
 		{name: "a damaged log", report: Report{Summary: Summary{Damaged: true}}},
+		{
+			name:   "a transaction is abandoned",
+			report: Report{Summary: Summary{Open: 1}, OpenList: committed, repairCause: areAbandoned},
+			want:   "run this command again on the log dir itself",
+		},
 		{name: "a wrong index", report: Report{Findings: wrongIndex}},
 		{
 			name:   "a wrong index and an open transaction",
@@ -55,6 +62,17 @@ func TestNextStepForReadOnlyFiles(t *testing.T) {
 		if !step.ReadOnly || len(step.Commands) > 0 || !strings.Contains(step.Why, why) {
 			t.Errorf("%s: got %+v", why, step)
 		}
+	}
+}
+
+func TestAFinishedTransactionComesBeforeOneThatIsMerelyOpen(t *testing.T) {
+	ongoing := &Coordinator{WillEnd: true}
+	finished := &Transaction{Coordinator: ongoing, nameInRepair: &decision.TransactionID{Partition: "orders-0", FirstOffset: 7}}
+	partition := &logdir.Partition{Path: "orders-0", ParsedName: logdir.PartitionDir{Topic: "orders"}}
+	r := Report{OpenList: []*Transaction{{Coordinator: ongoing}, finished}, scan: &scan{source: source{partition: partition, store: new(store.Store)}}}
+	step := r.NextStep(false)
+	if step.Line() != "kafsck repair --commit orders-0:7" || len(step.More) != 1 || step.More[0].Line() != "kafsck repair --abort orders-0:7" {
+		t.Errorf("got %+v", step)
 	}
 }
 

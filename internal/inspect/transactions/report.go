@@ -48,7 +48,7 @@ type Transaction struct {
 	Coordinator *Coordinator `json:"coordinator,omitempty"`
 
 	isCommittedMeanwhile bool
-	// nameInRepair is set if kafsck repair writes the Decided marker once --commit or --abort names the transaction.
+	// nameInRepair is set if kafsck repair writes a marker once --commit or --abort names the transaction.
 	nameInRepair *decision.TransactionID
 }
 

@@ -22,7 +22,7 @@ func (r *Report) Urgency() Urgency {
 	}
 	open := r.firstToEnd()
 	u.endsByItself = open.awaitsCoordinator()
-	if lacksMarker := open.Decided != nil; lacksMarker { // its coordinator has already ended it
+	if open.lacksMarker() {
 		u.proven = true
 	}
 	if hasTimestamp := open.AgeMs != nil; hasTimestamp {
