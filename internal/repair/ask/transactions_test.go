@@ -44,7 +44,7 @@ func TestWhichOutcomeTheCoordinatorSuggestsAtALostEnd(t *testing.T) {
 		"a prepared commit":             {facts.Unfinished{Completion: &completion{Committed: true, OnlyPrepared: true}}, salvage.Commit},
 		"another producer's commit":     {facts.Unfinished{ProducerID: other, Completion: &completion{Committed: true}}, ""},
 		"the commit may be a later one": {facts.Unfinished{Completion: &completion{Committed: true, MayBeLater: true}}, ""},
-		"the marker was in a hole":      {facts.Unfinished{FirstOffset: 9, Completion: &completion{Committed: true}}, ""},
+		"the marker was in a hole":      {facts.Unfinished{LastRunOffset: 9, Completion: &completion{Committed: true}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			replica := &survey.Replica{LogDir: &facts.LogDir{}}
