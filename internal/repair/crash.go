@@ -38,8 +38,9 @@ func (plan *Plan) deepeningForTransactions() *facts.Deepening {
 func mayAskAboutTransaction(r *planned.Replica) bool {
 	asksIfOnlyBroker := r.Partition.Pending != nil && r.Partition.Pending.IfOnlyBroker != nil
 	mayGiveUpEnd := r.Rewritten || asksIfOnlyBroker
-	hasOpenTransaction := r.Seen.CheckResult != nil && r.Seen.CheckResult.HasOpenTransaction()
-	return mayGiveUpEnd && hasOpenTransaction || mayHaveLostMarker(r)
+	lacksEnd := r.Seen.LostEnd() || r.Seen.TailDamaged && r.Seen.CheckResult != nil
+	isOpenAtEnd := lacksEnd && r.Seen.CheckResult.HasOpenTransaction()
+	return mayGiveUpEnd && (isOpenAtEnd || r.Seen.Abandoned() != nil) || mayHaveLostMarker(r)
 }
 
 // mayHaveLostMarker reports whether the operator is asked to accept a loss in a log with transactions. A quick check doesn't replay

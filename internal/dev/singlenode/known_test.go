@@ -180,6 +180,17 @@ func TestTheOffsetInATornHeaderIsNotTheEndOfTheLog(t *testing.T) {
 	}
 }
 
+func TestAQuickCheckAsksAboutATransactionBeforeAStaleBatch(t *testing.T) {
+	n := newNode(t, killed)
+	partition, _ := n.loseCommitBeforeNextTransaction()
+	n.edit(n.newest(partition), func(log []byte) []byte { return append(log, log[:batchesOf(log)[0].size]...) })
+	n.remove(filepath.Join(n.dir, strings.Replace(partition, "out", "__transaction_state", 1)))
+	screen := n.run("status", "--quick", "--topic", "out", n.dir)
+	if !strings.Contains(screen, "decide how a transaction ended") {
+		t.Error(screen)
+	}
+}
+
 func TestAQuickCheckAsksAboutATransactionAtALoss(t *testing.T) {
 	n := newNode(t, stopped)
 	commits := slices.DeleteFunc(n.batches(outLog(3)), func(b batch) bool { return !b.marksCommit })
