@@ -80,16 +80,16 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		"the coordinator's log is damaged": {changes{damagedStates}, "commit"},
 		"then the next one may have begun": {changes: changes{damagedStates, logs(slices.Concat(open, later(5, 1)))}},
 
-		"it is ongoing":                          {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
-		"its markers are being sent":             {changes: changes{states(commit[:1])}},
-		"the outcome may be that of a later one": {changes{compactedStates(commit)}, "on request"},
-		"and the next one is ongoing":            {changes{compactedStates(slices.Concat(commit, next("Ongoing")))}, "on request"},
-		"no file shows its outcome":              {changes: changes{states(commit[1:])}},
-		"only another partition shows that":      {changes{states(commit[1:]), logs(first, committedElsewhere)}, "witness"},
-		"that may be an earlier transaction":     {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
-		"the broker is running":                  {changes: changes{func(s *producerScene) { s.running = true }}},
-		"the leader may have the marker":         {changes: changes{func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }}},
-		"no file says that it is no follower":    {changes: changes{func(s *producerScene) { s.withoutMetadata = true }}},
+		"it is ongoing":                        {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
+		"its markers are being sent":           {changes: changes{states(commit[:1])}},
+		"a later one may have set the outcome": {changes{compactedStates(commit)}, "on request"},
+		"and the next one is ongoing":          {changes{compactedStates(slices.Concat(commit, next("Ongoing")))}, "on request"},
+		"no file shows its outcome":            {changes: changes{states(commit[1:])}},
+		"only another partition shows that":    {changes{states(commit[1:]), logs(first, committedElsewhere)}, "witness"},
+		"that may be an earlier transaction":   {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
+		"the broker is running":                {changes: changes{func(s *producerScene) { s.running = true }}},
+		"the leader may have the marker":       {changes: changes{func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }}},
+		"no file says that it is no follower":  {changes: changes{func(s *producerScene) { s.withoutMetadata = true }}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := producerScene{crashed: true, logs: [][]byte{open}, laterStates: commit}

@@ -93,7 +93,7 @@ func (c *coordinators) states(ctx context.Context) map[int64]storedState {
 	return c.byProducer
 }
 
-// mayHaveForgotten reports whether later states of a producer may be lost. That of an unknown one may have been in any log.
+// mayHaveForgotten reports whether later states of a producer may be lost. An unknown producer's states may have been in any log.
 func (c *coordinators) mayHaveForgotten(ctx context.Context, stored storedState) bool {
 	if stored.log == nil {
 		return c.anyHasLostEnd(ctx)

@@ -63,6 +63,13 @@ func (n *node) openIn(partition string) (offsets []int64) {
 	return offsets
 }
 
+func (n *node) isCommitted(partition string, b batch) {
+	n.Helper()
+	if is := n.outcomes(partition)[batchID{b.offset, b.producer, b.epoch}]; is != committed {
+		n.Errorf("the transaction is %s", is)
+	}
+}
+
 func (n *node) keepsOutcomes(partition string, before map[batchID]outcome) {
 	n.Helper()
 	for id, is := range n.outcomes(partition) {
@@ -147,9 +154,7 @@ func TestACommitIsNotLeftToTheNextTransaction(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 	n.followAdvice()
-	if is := n.outcomes(partition)[batchID{last.offset, last.producer, last.epoch}]; is != committed {
-		t.Errorf("the transaction is %s", is)
-	}
+	n.isCommitted(partition, last)
 }
 
 func TestAnAppendedMarkerIsNoSignOfAPowerCut(t *testing.T) {
@@ -175,9 +180,7 @@ func TestTheOffsetInATornHeaderIsNotTheEndOfTheLog(t *testing.T) {
 	partition, last := n.loseCommitBeforeNextTransaction()
 	n.edit(n.newest(partition), func(log []byte) []byte { return append(log, log[:40]...) })
 	n.followAdvice()
-	if is := n.outcomes(partition)[batchID{last.offset, last.producer, last.epoch}]; is != committed {
-		t.Errorf("the transaction is %s", is)
-	}
+	n.isCommitted(partition, last)
 }
 
 func TestAQuickCheckAsksAboutATransactionBeforeAStaleBatch(t *testing.T) {

@@ -14,9 +14,8 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	open := r.firstToEnd()
 	outcomeUnknown := open != nil && open.Decided == nil
 	lacksMarker := func(f finding.Finding) bool { return f.Code == finding.TxnMarkerMissing }
-	needsRepair := r.repairCause == areAbandoned || r.repairWritesMarker || outcomeUnknown && open.lacksMarker()
 	switch {
-	case archived && needsRepair && r.repairCause != endIsLost:
+	case archived && r.advisesRepairOf(open):
 		return advice.Step{Why: "a repair writes the missing marker, but it can't change an archive", Instruction: "run this command again on the log dir itself"}
 	case r.awaitsRepair():
 		return r.stepBeforeStartup()
@@ -34,6 +33,16 @@ func (r *Report) NextStep(archived bool) advice.Step {
 		return advice.Do("find out how to repair the log of "+r.Partition, advice.Kafsck("status", "--full").Paths(r.scan.partition.Path))
 	}
 	return advice.Step{}
+}
+
+// advisesRepairOf reports whether the advice for an open transaction, which may be nil, is kafsck repair. After a power cut, it is
+// kafsck status instead.
+func (r *Report) advisesRepairOf(open *Transaction) bool {
+	if r.awaitsRepair() {
+		return r.repairCause == areAbandoned
+	}
+	awaitsOutcome := open != nil && open.awaitsOutcome()
+	return r.repairWritesMarker || awaitsOutcome
 }
 
 // firstToEnd returns the open transaction that the advice is about, or nil. That is the oldest one, unless a later one is known to

@@ -36,7 +36,7 @@ type Completion struct {
 	Path      string // of the partition of __transaction_state
 	Timestamp int64
 	Committed bool
-	// MayBeLater means that the outcome may be that of a later transaction, because compaction or damage has left a gap before
+	// MayBeLater means that the outcome may belong to a later transaction, because compaction or damage has left a gap before
 	// the record, or because the open batches span a restart. It still proves that a marker is missing, but not which one.
 	MayBeLater bool
 	// ByEpoch means that the producer epoch connects the record with the transaction, and no clock.

@@ -56,7 +56,7 @@ func (s *State) SendsMarkerTo(topic string, partition int32) bool {
 	return s.Pending() && s.includes(topic, partition)
 }
 
-// IsAfter reports whether the pending transaction is a later one than that of a producer's batches of some epoch. A
+// IsAfter reports whether the pending transaction began after the transaction that a partition has seen. A
 // coordinator only begins it once all partitions have the markers of the previous one.
 func (s *State) IsAfter(seen Seen) bool {
 	epochOfBatches := int(s.ProducerEpoch)
