@@ -33,12 +33,40 @@ type Unfinished struct {
 // IsDecided reports whether the Completion shows the outcome.
 func (t *Unfinished) IsDecided() bool { return t.Completion != nil && !t.Completion.MayBeLater }
 
-// HasOutcome reports whether the Completion or a Witness shows how the transaction has ended.
-func (t *Unfinished) HasOutcome() bool { return t.IsDecided() || t.Witness != nil }
+// Outcome is how other logs show that a transaction has ended.
+type Outcome struct {
+	Committed bool
+	// IsCompleted means that its coordinator won't send the marker again.
+	IsCompleted bool
+}
 
-// WasCommitted reports whether the Completion or a Witness shows a commit.
-func (t *Unfinished) WasCommitted() bool {
-	return t.Witness != nil || t.IsDecided() && t.Completion.Committed
+// Outcome returns what the Completion or a Witness shows, or nil.
+func (t *Unfinished) Outcome() *Outcome {
+	if !t.IsDecided() && t.Witness == nil {
+		return nil
+	}
+	return &Outcome{Committed: t.Witness != nil || t.Completion.Committed, IsCompleted: t.isCompleted()}
+}
+
+// OutcomeOf returns the outcome of a transaction that is open in a chosen replica, or nil. epoch and lastOffset are those of
+// its last batch.
+func (s *Report) OutcomeOf(ctx context.Context, r *Replica, producerID int64, epoch int16, lastOffset int64) *Outcome {
+	for _, t := range s.unfinishedWithoutWitnesses(ctx, r) {
+		if t.ProducerID != producerID || t.LastRunOffset > lastOffset {
+			continue
+		}
+		if t.needsWitness() && !t.getsMarkerFrom(s.coordinatorsOf(r).states(ctx)[producerID].State) {
+			s.findAllWitnesses(ctx, r.LogDir.clusterID())
+		}
+		if outcome := t.Outcome(); outcome != nil {
+			return outcome
+		}
+	}
+	// The epoch may still identify a transaction that is before damage, or that a running broker has ended meanwhile.
+	if committed, known := s.store.Endings(r.LogDir.clusterID()).Of(producerID, epoch); known {
+		return &Outcome{Committed: committed, IsCompleted: true}
+	}
+	return nil
 }
 
 // isCompleted reports whether the coordinator has had its marker confirmed by every partition.

@@ -5,9 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logcheck"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
-	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -26,15 +24,6 @@ const (
 	// LostPower means that any log may lack its last records, even if none of its own files shows that.
 	LostPower
 )
-
-// PowerCutOf decides for a log dir without checking it. It reads only the ends of the logs, so a lost marker doesn't
-// raise a PossiblePowerCut.
-func PowerCutOf(ctx context.Context, s *store.Store, listing *logdir.Dir) PowerCut {
-	report := &Report{store: s}
-	d := report.dirOf(listing, listing.Path)
-	report.readEnds(ctx, d, func(logdir.PartitionDir) bool { return d.Place == situation.Crashed })
-	return report.powerCutOf(ctx, d)
-}
 
 // powerCutOf returns the value of LogDir.PowerCut.
 func (s *Report) powerCutOf(ctx context.Context, d *LogDir) PowerCut {

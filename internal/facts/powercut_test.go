@@ -12,7 +12,6 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -72,12 +71,10 @@ func TestWhichLogDirHasLostPower(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := c.scene.write(t)[0]
-			s := storetest.Open(t, dir)
 			for how, got := range map[string]facts.PowerCut{
 				"in full":           readReport(t, facts.Full, dir).Dirs[0].PowerCut,
 				"quickly":           readReport(t, facts.Quick, dir).Dirs[0].PowerCut,
 				"for one partition": readReport(t, facts.Full, filepath.Join(dir, "t-0")).Dirs[0].PowerCut,
-				"without a check":   facts.PowerCutOf(t.Context(), s, s.Dirs()[0]),
 			} {
 				if got != c.want {
 					t.Errorf("%s: got %d, want %d", how, got, c.want)

@@ -161,7 +161,9 @@ func TestAnAppendedMarkerIsNoSignOfAPowerCut(t *testing.T) {
 	n := newNode(t, killed)
 	partition, _ := n.loseCommitBeforeNextTransaction()
 	n.carryOut(n.status().change())
-	if s := storetest.Open(t, n.dir); facts.PowerCutOf(n.ctx, s, s.Dirs()[0]) != facts.NoPowerCut {
+	report, err := facts.Read(n.ctx, storetest.Open(t, n.dir), facts.Options{Depth: facts.Quick})
+	n.must(err)
+	if report.Dirs[0].PowerCut != facts.NoPowerCut {
 		t.Error("the log dir seems to have lost power")
 	}
 	if screen := n.run("status", "--config", n.config); !strings.Contains(screen, "start?  yes") || strings.Contains(screen, "gave up") {

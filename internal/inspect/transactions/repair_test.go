@@ -117,7 +117,7 @@ func TestACommittedTransactionIsOnlyAbortedIfNoRepairWritesItsMarker(t *testing.
 					t.Fatal(err)
 				}
 			},
-			want: []string{"kafsck repair"},
+			want: []string{"kafsck status"},
 		},
 		"the broker is running": {
 			broker: lacksCommit{topic: "pay", batches: batches{first}},

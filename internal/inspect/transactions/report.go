@@ -47,7 +47,8 @@ type Transaction struct {
 	// Coordinator is only set for an open transaction whose producer is in the given __transaction_state.
 	Coordinator *Coordinator `json:"coordinator,omitempty"`
 
-	isCommittedMeanwhile bool
+	// mayGetCommit means that other logs show a commit, whose marker may still arrive.
+	mayGetCommit bool
 	// nameInRepair is set if kafsck repair writes a marker once --commit or --abort names the transaction.
 	nameInRepair *decision.TransactionID
 }
