@@ -25,6 +25,12 @@ func truncatedByRecovery(base int64) step {
 	}
 }
 
+// keptAsDeleted adds the file that the cleaner leaves when it replaces a log.
+func keptAsDeleted(base int64) step {
+	name := fmt.Sprintf("%020d.log", base)
+	return func(s *scene) { s.files[name+".deleted"] = s.files[name] }
+}
+
 func withoutSegment(base int64) step {
 	name := fmt.Sprintf("%020d.", base)
 	return lacking(name+"log", name+"index", name+"timeindex")
@@ -35,7 +41,12 @@ func TestWhatExplainsAnEmptyLog(t *testing.T) {
 	empty := truncatedByRecovery(2)
 	expect(t, "nothing", "**|**|**|*", lost, empty, cleanedTo(2))
 	expect(t, "the cleaner's offset", "**|**|**|*", noLoss, empty, cleanedTo(4))
-	expect(t, "an unfinished pass", "**|**|**|*", noLoss, empty, cleanedTo(2), withFile("2.log.deleted", nil))
+	expect(t, "an unfinished pass", "**|**|**|*", noLoss, keptAsDeleted(2), empty, cleanedTo(2))
+	expect(t, "an unfinished pass that has gone further", "**|**|**|*", noLoss, keptAsDeleted(4), empty, cleanedTo(0))
+	expect(t, "an unfinished pass that ends before it", "**|**|**|*", lost, keptAsDeleted(0), empty, cleanedTo(0))
+	expect(t, "a pass that is writing a later segment", "**|**|**|*", noLoss, empty, cleanedTo(2), withFile("4.log.cleaned", nil))
+	expect(t, "a pass that is writing an earlier segment", "**|**|**|*", lost, empty, cleanedTo(0), withFile("0.log.cleaned", nil))
+	expect(t, "a truncation of the active segment", "**|**|**|*", lost, keptAsDeleted(6), empty, cleanedTo(2))
 	expect(t, "a compacted log before it", "*.*|**|**|*", noLoss, truncatedByRecovery(3), emptiedCleanerCheckpoint)
 	expect(t, "a compacted log after further empty ones", "**|**|..|..|.*|*", noLoss, empty, cleanedTo(2))
 	expect(t, "a later compacted log, without a cleaner offset", "**|**|**|.*|*", noLoss, empty, emptiedCleanerCheckpoint)

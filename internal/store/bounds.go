@@ -39,7 +39,7 @@ func (s *Store) remoteFacts(p *logdir.Partition, c *TopicConfig) remoteFacts {
 	return remoteSources{
 		topic:         c.Topic,
 		inConfig:      c.RemoteStorage.Value,
-		leaders:       s.options.Leaders,
+		described:     c.Described,
 		hasIndexCache: func() bool { return s.DirEvidence(p.LogDir()).Broker.HasIndexCache() },
 		catalog: func(key remotelog.Key) remotelog.Catalog {
 			return s.RemoteLogMetadata(p.LogDir()).Catalog(key, s.brokerOf(p.LogDir()))
@@ -49,9 +49,9 @@ func (s *Store) remoteFacts(p *logdir.Partition, c *TopicConfig) remoteFacts {
 
 // remoteSources are the inputs of a run that know about a topic's remote storage.
 type remoteSources struct {
-	topic         *cluster.Topic // in the metadata log, or nil
-	inConfig      bool           // remote.storage.enable of that topic
-	leaders       *described.Cluster
+	topic         *cluster.Topic   // in the metadata log, or nil
+	inConfig      bool             // remote.storage.enable of that topic
+	described     *described.Topic // in the --leaders file, or nil
 	catalog       func(remotelog.Key) remotelog.Catalog
 	hasIndexCache func() bool
 }
@@ -64,9 +64,9 @@ func (from remoteSources) factsOf(p *logdir.Partition) remoteFacts {
 		signs.InMetadataLog = &from.inConfig
 		topicID = from.topic.ID
 	}
-	if topic := from.leaders.TopicWithSettings(p.ParsedName.Topic, topicID); topic != nil {
-		signs.InLeadersFile = new(topic.Tiered())
-		topicID = cmp.Or(topicID, topic.ID)
+	if from.described != nil {
+		signs.InLeadersFile = new(from.described.Tiered())
+		topicID = cmp.Or(topicID, from.described.ID)
 	}
 	// Most topics aren't tiered, so avoid reading __remote_log_metadata if a config says so.
 	if setting := signs.Setting(); setting.Source != tier.Unknown && !setting.On {
@@ -137,8 +137,10 @@ func remoteLogPartitions(metadata *evidence.Cluster, leaders *described.Cluster)
 }
 
 // LearnLeaders adds the topics' settings from the saved output of kafka-topics.sh --describe. Call it before a command
-// uses the store.
+// uses the store. It does nothing if leaders is nil, or already known.
 func (s *Store) LearnLeaders(leaders *described.Cluster) {
-	s.options.Leaders = leaders
-	s.forgetConclusions()
+	if leaders != nil && leaders != s.options.Leaders {
+		s.options.Leaders = leaders
+		s.forgetConclusions()
+	}
 }

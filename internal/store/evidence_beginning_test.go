@@ -26,7 +26,9 @@ func TestALogThatBeginsLate(t *testing.T) {
 	}{
 		{name: "Kafka has moved the epoch", files: files{"t-0/leader-epoch-checkpoint": "0\n1\n0 10\n"}, want: none},
 		{name: "somebody has deleted a segment", want: finding.Error},
-		{name: "the broker was deleting it", files: files{"t-0/00000000000000000000.log.deleted": ""}, want: none},
+		{name: "the broker was deleting it", files: files{"t-0/00000000000000000000.log.deleted": logOf(0, 10)}, want: none},
+		{name: "the broker was deleting several", files: files{"t-0/00000000000000000000.log.deleted": logOf(0, 4), "t-0/00000000000000000004.log.deleted": logOf(4, 10)}, want: none},
+		{name: "a leftover without batches", files: files{"t-0/00000000000000000000.log.deleted": ""}, want: finding.Error},
 		{name: "the log start is past it", files: files{"log-start-offset-checkpoint": "0\n1\nt 0 10\n"}, want: none},
 		{name: "it is tiered", files: files{"log-start-offset-checkpoint": "0\n1\nt 0 0\n"}, want: finding.Info},
 		{name: "Confluent has tiered it", files: files{"t-0/00000000000000000000.tierstate": ""}, want: none},
@@ -69,6 +71,15 @@ func TestALogThatBeginsLate(t *testing.T) {
 			}
 		})
 	}
+}
+
+// logOf returns a log with one record for each offset from first to before end.
+func logOf(first, end int64) string {
+	segment := batchtest.NewSegment(first)
+	for offset := first; offset < end; offset++ {
+		segment.Add(batchtest.NewBatch(offset, time.Now().UnixMilli(), batchtest.KV("k", "v")))
+	}
+	return string(segment.Data)
 }
 
 // checkInLogDir writes a log dir of a ZooKeeper broker with one partition, and checks that partition.

@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -47,16 +48,19 @@ func TestGapBetweenSegments(t *testing.T) {
 		name      string
 		cleanedTo int64
 		zooKeeper bool
-		fetched   bool   // the snapshot after the gap knows no batch in it
-		leftover  string // a file of the cleaner
-		want      string
+		fetched   bool // the snapshot after the gap knows no batch in it
+		// leftover is the range of offsets in a .log.deleted file.
+		leftover *offsets.Span
+		want     string
 	}{
 		{name: "below the cleaner's offset", cleanedTo: 1350},
 		{name: "above the cleaner's offset", cleanedTo: 450, want: "lost 900-1349"},
 		{name: "partly above", cleanedTo: 1000, want: "lost 1000-1349"},
 		{name: "no other replica has a cleaner", cleanedTo: 450, fetched: true, want: "lost 900-1349"},
-		{name: "a pass is under way", cleanedTo: 450, leftover: "00000000000000000900.log.deleted"},
-		{name: "an earlier pass has left a file", cleanedTo: 450, leftover: "00000000000000000000.log.deleted", want: "lost 900-1349"},
+		{name: "a pass is under way", cleanedTo: 450, leftover: &offsets.Span{First: 900, Last: 1349}},
+		{name: "that pass has only reached a part", cleanedTo: 450, leftover: &offsets.Span{First: 900, Last: 999}, want: "lost 1000-1349"},
+		{name: "that pass ends before the gap", cleanedTo: 450, leftover: &offsets.Span{First: 450, Last: 899}, want: "lost 900-1349"},
+		{name: "an earlier pass has left a file", cleanedTo: 450, leftover: &offsets.Span{First: 0, Last: 449}, want: "lost 900-1349"},
 		{name: "ZooKeeper: the snapshot proves it", cleanedTo: noLine, zooKeeper: true, want: "lost 900-1349"},
 		{name: "ZooKeeper: it may be a follower", cleanedTo: 450, zooKeeper: true, fetched: true, want: "uncertain 900-1349"},
 	} {
@@ -72,8 +76,8 @@ func TestGapBetweenSegments(t *testing.T) {
 			if c.fetched {
 				write(t, filepath.Join(dir, "many-0", "00000000000000001350.snapshot"), batchtest.Snapshot())
 			}
-			if c.leftover != "" {
-				write(t, filepath.Join(dir, "many-0", c.leftover), nil)
+			if had := c.leftover; had != nil {
+				write(t, filepath.Join(dir, "many-0", batchtest.FileName(had.First, ".log.deleted")), []byte(logOf(had.First, had.Last+1)))
 			}
 			if got := answer(accountOf(t, dir)); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)

@@ -49,7 +49,7 @@ func (s *Store) LikelyInterval(p *logdir.Partition) int64 {
 func (s *Store) configuredInterval(p *logdir.Partition) (interval int64, isGuess bool) {
 	c := s.Config(p)
 	// The interval is no guess either if some source sets it, and the topic's own settings were seen.
-	isSet := c.Topic != nil && c.IndexInterval.Source != FromDefault
+	isSet := c.TopicKnown() && c.IndexInterval.Source != FromDefault
 	return c.IndexInterval.Value, !c.IndexInterval.Known && !isSet && !p.ParsedName.IsMetadata()
 }
 

@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,11 +11,12 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
 // This file looks up a topic setting in Kafka's order of precedence, and decides whether the value is certain. For
-// example, log.retention.hours from server.properties is only a guess if no metadata log is available, because the
+// example, log.retention.hours from server.properties is only a guess if no source has the topic's settings, because the
 // topic may override it with retention.ms. kafsck still uses an uncertain value as its best guess.
 
 // layer is one source of settings.
@@ -28,6 +30,7 @@ type layer struct {
 // layers are sources of settings in Kafka's order of precedence:
 //
 //	FromTopic    the topic's own settings               in the KRaft metadata log
+//	FromLeaders  its own and its inherited settings     in the --leaders file
 //	FromBroker   the dynamic settings of its broker     in the KRaft metadata log
 //	FromCluster  the dynamic settings of all brokers    in the KRaft metadata log
 //	FromConfig   server.properties
@@ -93,6 +96,17 @@ func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32,
 	return append(l,
 		layer{source: FromBroker, values: ofThisBroker, usesBrokerKeys: true, complete: node >= 0},
 		layer{source: FromCluster, values: ofAllBrokers, usesBrokerKeys: true, complete: true})
+}
+
+// withDescribed returns the layers with a topic's settings from the --leaders file. They follow those from the metadata
+// log, or replace them if that log lacks the topic or may be missing changes.
+func (l layers) withDescribed(topic *described.Topic) layers {
+	own := slices.IndexFunc(l, func(o layer) bool { return o.source == FromTopic })
+	before := l[:own]
+	if l[own].complete {
+		before = l[:own+1]
+	}
+	return slices.Concat(before, layers{{source: FromLeaders, values: topic.Configs, complete: true}}, l[own+1:])
 }
 
 // staticLayers returns the settings that the broker of a log dir is started with.

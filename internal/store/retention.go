@@ -7,10 +7,9 @@ import (
 
 // DeletesByRetention reports whether retention takes records away from a partition with the settings c.
 func (s *Store) DeletesByRetention(p *logdir.Partition, c TopicConfig) bool {
-	// Without the topic's metadata (c.Topic), c has only the broker's defaults. These say nothing about Kafka's
-	// internal topics, or about a topic that is known to be compacted even without metadata.
+	// The broker's defaults say nothing about Kafka's internal topics, or about a topic that the files show to be compacted.
 	ownSettings := s.PlainlyCompacted(p) || topics.IsInternal(p.ParsedName.Topic)
-	if c.Topic == nil && ownSettings {
+	if !c.TopicKnown() && ownSettings {
 		return false
 	}
 	return c.Cleanup.Value.Delete

@@ -31,6 +31,11 @@ func (g gap) evidence(because string) finding.Claim {
 	return finding.Claim{File: g.after.Log.Path, Says: fmt.Sprintf("it begins at offset %d%s", g.after.BaseOffset, because), LastOffset: g.last()}
 }
 
+// unreached is the evidence of a gap that no cleaner explains.
+func (g gap) unreached() finding.Claim {
+	return g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
+}
+
 // weigh returns the evidence for the part of a gap that compaction doesn't explain, and where that
 // part begins. If the evidence doesn't prove a loss, caveat says why.
 func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []finding.Claim, caveat string) {
@@ -49,16 +54,16 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	}
 	// A topic whose cleanup.policy is unknown is treated as compacted.
 	if c.Policy == PolicyDelete {
-		evidence, caveat = a.weighUncompacted(g)
+		first, evidence, caveat = a.weighUncompacted(g)
 	} else {
-		evidence, caveat = a.weighCompacted(g, cleanedTo)
+		first, evidence, caveat = a.weighCompacted(g, cleanedTo)
 	}
 	// The formats v0 and v1 have no placeholder, and an empty segment can't enclose the gap without lowering the log end.
 	isBeforeEmptyEnd := g.after.Log.Size == 0 && g.after == a.partition.Newest()
 	if evidence != nil && isBeforeEmptyEnd && a.SegmentEnds[g.before.BaseOffset].Legacy {
 		caveat = "a repair that has accepted their loss leaves the same gap in this message format"
 	}
-	return g.first, evidence, caveat
+	return first, evidence, caveat
 }
 
 // endsTransaction returns the proof that a gap had the marker of a transaction whose records are
@@ -93,59 +98,73 @@ const compactedEarlier = "the topic was compacted earlier"
 // weighUncompacted is weigh for a topic that isn't compacted now. It may have been compacted
 // earlier, even if cleaner-offset-checkpoint doesn't list it: the replica may have fetched the
 // gaps after the policy was changed, or the checkpoint may have been deleted.
-func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat string) {
+func (a *stateBuilder) weighUncompacted(g gap) (first int64, evidence []finding.Claim, caveat string) {
 	evidence = []finding.Claim{g.evidence(", and cleanup.policy=delete leaves no gaps")}
 	traces := a.tracesAround(g, 0)
 	if traces.compacted {
-		return evidence, compactedEarlier
+		return g.first, evidence, compactedEarlier
 	}
 	// A replica that once had a batch in the gap didn't fetch the gap, so other replicas' cleaners don't matter.
 	if held, ok := a.producerEvidence(g); ok {
-		return append(evidence, held), ""
+		return g.first, append(evidence, held), ""
 	}
 	// If each batch has one record, gaps inside the segments are all that the cleaner leaves.
-	if traces.gapped || a.cleanedElsewhere(g) {
-		return evidence, compactedEarlier
+	elsewhere := a.cleanedElsewhereTo()
+	if traces.gapped || elsewhere > g.last() {
+		return g.first, evidence, compactedEarlier
 	}
-	return evidence, ""
+	return max(g.first, elsewhere), evidence, ""
 }
 
 // weighCompacted is weigh for a gap above the replica's offset in cleaner-offset-checkpoint.
-func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []finding.Claim, caveat string) {
+func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (first int64, evidence []finding.Claim, caveat string) {
 	// The cleaner writes its checkpoint only after it has replaced the segments. So the gap counts as normal if
-	// the cleaner may be at work, was interrupted, or has visibly got further than the checkpoint says.
-	if a.logDir.BrokerRunning || a.passUnfinished(cleanedTo) || a.visiblyCleaned(g, cleanedTo) {
-		return nil, ""
+	// the cleaner may be at work, or has visibly got further than the checkpoint says.
+	if a.logDir.BrokerRunning {
+		return 0, nil, ""
 	}
-	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
-	held, wasHeld := a.producerEvidence(g)
-	switch {
-	case a.logDir.MayComeFromUnseenDisk(a.partition):
-		return []finding.Claim{g.evidence("")}, "the partition may have been compacted in a log dir that wasn't given"
-	case wasHeld: // this replica once had a batch in the gap
-		return []finding.Claim{unreached, held}, ""
+	if g.first = max(g.first, a.reachOfUnfinishedPass()); g.first > g.last() || a.visiblyCleaned(g, cleanedTo) {
+		return 0, nil, ""
+	}
+	if a.logDir.MayComeFromUnseenDisk(a.partition) {
+		return g.first, []finding.Claim{g.evidence("")}, "the partition may have been compacted in a log dir that wasn't given"
+	}
+	if held, ok := a.producerEvidence(g); ok { // this replica once had a batch in the gap
+		return g.first, []finding.Claim{g.unreached(), held}, ""
+	}
 	// The remaining cases ask whether another replica's cleaner made the gap. For example, the leader has compacted
 	// offsets 100-199 away, and this replica then fetches from 100: it gets the gap, although its cleaner never ran.
-	case a.cleanedElsewhere(g):
-		return nil, ""
+	switch g.first = max(g.first, a.cleanedElsewhereTo()); {
+	case g.first > g.last():
+		return 0, nil, ""
 	case a.allCleanersSeen(): // no replica has compacted these offsets
-		return []finding.Claim{unreached}, ""
+		return g.first, []finding.Claim{g.unreached()}, ""
 	case a.sequenceJumps(g):
-		return []finding.Claim{g.evidence(", after a gap in a producer's sequence")}, ""
+		return g.first, []finding.Claim{g.evidence(", after a gap in a producer's sequence")}, ""
 	}
-	return []finding.Claim{g.evidence("")}, "compaction on another replica may have removed them before this replica fetched them"
+	return g.first, []finding.Claim{g.evidence("")}, "compaction on another replica may have removed them before this replica fetched them"
 }
 
-// passUnfinished reports whether the cleaner has left files of a pass that it hasn't
-// recorded in its checkpoint.
-func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
-	return len(a.swaps) > 0 || slices.ContainsFunc(a.partition.Leftovers, func(e logdir.Entry) bool {
-		// A .cleaned log is the cleaner's output. A .deleted log that is neither below the checkpoint nor below the
-		// first segment is one that it has replaced.
-		replaced := e.ParsedName.Suffix == logdir.Deleted && e.ParsedName.BaseOffset >= max(cleanedTo, a.StartOffset)
-		ofThePass := replaced || e.ParsedName.Suffix == logdir.Cleaned
-		return e.ParsedName.Kind == logdir.KindLog && ofThePass
-	})
+// reachOfUnfinishedPass returns the offset below which leftover files show the cleaner's work, or 0. The cleaner works
+// through the log in order, and never touches the active segment. Its output is a .cleaned log and then a .swap log, and
+// each segment that it has replaced is a .deleted log.
+func (a *stateBuilder) reachOfUnfinishedPass() (reach int64) {
+	var replaced []logdir.Entry
+	for _, e := range a.partition.Leftovers {
+		switch name := e.ParsedName; {
+		case name.Kind != logdir.KindLog || name.BaseOffset >= a.partition.NewestBase():
+		case name.Suffix == logdir.Cleaned:
+			reach = max(reach, name.BaseOffset)
+		case name.Suffix == logdir.Swap: // the segments that it replaces may not have been renamed yet
+			reach = max(reach, a.partition.NextBaseOffset(name.BaseOffset))
+		case name.Suffix == logdir.Deleted && name.BaseOffset >= a.StartOffset: // retention leaves the earlier ones
+			replaced = append(replaced, e)
+		}
+	}
+	if replaced == nil {
+		return reach
+	}
+	return max(reach, readHeaders(newestOf(replaced)).NextOffset)
 }
 
 // producerEvidence returns the proof that this very replica once had a batch in the gap: the
@@ -170,12 +189,15 @@ func (a *stateBuilder) sequenceJumps(g gap) bool {
 	return g.after.Snapshot == nil && a.known.SequenceJumps[g.after.Log.Path]
 }
 
-// cleanedElsewhere reports whether the cleaner of another available log dir has reached the gap.
-func (a *stateBuilder) cleanedElsewhere(g gap) bool {
-	return slices.ContainsFunc(a.logDir.logDirsOfCluster(), func(d *logdir.Dir) bool {
-		cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
-		return d != a.logDir.Listing && cleanedTo > g.first
-	})
+// cleanedElsewhereTo returns the highest offset that the cleaner of another available log dir has reached, or 0.
+func (a *stateBuilder) cleanedElsewhereTo() (reach int64) {
+	for _, d := range a.logDir.logDirsOfCluster() {
+		if d != a.logDir.Listing {
+			cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
+			reach = max(reach, cleanedTo)
+		}
+	}
+	return reach
 }
 
 // allCleanersSeen reports whether the cleaner's checkpoint of every replica is available.

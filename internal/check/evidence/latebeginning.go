@@ -14,12 +14,12 @@ import (
 type lateBeginning struct {
 	// inLogDir is false for a partition directory that was copied out of its log dir.
 	inLogDir bool
-	// topicKnown means that the cluster's metadata has the topic, and so its settings.
+	// topicKnown means that a source shows the topic's own settings.
 	topicKnown bool
 	// logStart is the partition's line in log-start-offset-checkpoint, if logStartListed.
 	logStartListed bool
 	logStart       int64
-	// tieringPossible means that the broker is able to use tiered storage.
+	// tieringPossible means that the broker uses tiered storage, or that a disk which could show that is missing.
 	tieringPossible bool
 
 	// retention has the topic's limits. Its BytesKnown and MsKnown mean that kafsck has seen every setting that
@@ -32,8 +32,9 @@ type lateBeginning struct {
 	ageUnknown bool
 	// renamed means that a file such as NAME.log.bak may have those offsets. Retention leaves no such name.
 	renamed bool
-	// deletedElsewhere means that another replica's broker has deleted the same offsets.
-	deletedElsewhere bool
+	// deletedElsewhere means that another replica's broker has deleted the same offsets, and keptElsewhere that another
+	// replica still has some of them.
+	deletedElsewhere, keptElsewhere bool
 	// mayBeSplit is the result of firstSegments.mayBeSplit.
 	mayBeSplit bool
 }
@@ -47,11 +48,11 @@ func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 		mayBeDue = "retention was due to delete them, unless the real retention is longer than the settings that kafsck could read"
 	)
 	// A tiered partition deletes local segments without moving its log start, so its broker keeps that offset in
-	// log-start-offset-checkpoint. Such an entry only suggests tiering if the metadata doesn't show the topic's
-	// settings.
+	// log-start-offset-checkpoint. Such an entry only suggests tiering if no source shows the topic's settings.
 	mayBeTiered := !b.topicKnown && b.logStartListed
-	// The guess that retention was due doesn't excuse a segment that somebody has renamed.
-	overLimit := (b.overSize || b.overAge) && !b.renamed
+	// A guess that retention was due doesn't excuse records that still exist, because a wrong guess would cost them.
+	mayGuess := !b.renamed && !b.keptElsewhere
+	overLimit := (b.overSize || b.overAge) && mayGuess
 	switch {
 	case !b.inLogDir:
 		return "kafsck can't tell without the log dir: this may be a partial copy of a partition, or a tiered one", finding.Info
@@ -67,7 +68,7 @@ func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 		return mayBeDue, finding.Info
 	case overLimit:
 		return mayBeDue, finding.Warning
-	case b.ageUnknown && !b.renamed:
+	case b.ageUnknown && mayGuess:
 		return "retention may have been due to delete them: no remaining batch shows how old they were", finding.Warning
 	case mayBeTiered && b.tieringPossible:
 		return "the topic may be tiered", finding.Warning

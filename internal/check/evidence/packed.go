@@ -142,9 +142,10 @@ func (d *Dir) mayHaveRemoved(p *logdir.Partition, offset int64) bool {
 	if epochs := p.ValidEpochs(); len(epochs) > 0 {
 		logStart = max(logStart, epochs[0].StartOffset)
 	}
+	settings := d.setup.Settings(p)
 	segment := vanishedSegment{
-		retention:     d.setup.Settings(p).Retention,
-		topicKnown:    d.Cluster != nil && d.Cluster.Topic(p.ParsedName.Topic, p.TopicID().Value) != nil,
+		retention:     settings.Retention,
+		topicKnown:    settings.TopicKnown,
 		belowLogStart: offset < logStart,
 		closed:        p.NextBaseOffset(offset) >= 0,
 		oldest:        isBeforeOldestLog,
@@ -155,6 +156,13 @@ func (d *Dir) mayHaveRemoved(p *logdir.Partition, offset int64) bool {
 		segment.age = new(lastPacked(p).Sub(time.UnixMilli(timestamp)))
 	}
 	return segment.mayHaveExpired()
+}
+
+func sizeOfLogs(p *logdir.Partition) (bytes int64) {
+	for _, log := range p.Logs() {
+		bytes += log.Size
+	}
+	return bytes
 }
 
 func isDeleted(e logdir.Entry) bool { return e.ParsedName.Suffix == logdir.Deleted }
@@ -191,7 +199,7 @@ func lastPacked(p *logdir.Partition) (latest time.Time) {
 // vanishedSegment describes a segment whose files an archive lacks, in a log that isn't compacted.
 type vanishedSegment struct {
 	retention Retention
-	// topicKnown means that the cluster's metadata has the topic, so that only the broker's defaults may be unknown.
+	// topicKnown means that a source shows the topic's own settings, so that only the broker's defaults may be unknown.
 	topicKnown bool
 	// belowLogStart means that the broker has moved the start of the log past the segment.
 	belowLogStart bool

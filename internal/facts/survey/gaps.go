@@ -41,7 +41,7 @@ func (p *Partition) unverifiedGap(r *Replica) offsets.Spans {
 	}
 	topic := gapContext{
 		policyInFiles:  r.Compaction.Policy,
-		uncompactedNow: p.cluster.Leaders.Topics[p.Name.Topic].Uncompacted(),
+		uncompactedNow: r.Config.Described != nil && !r.Config.Cleanup.Value.Compact,
 		compactionSeen: p.Compacted(),
 		otherReplicas:  len(p.othersThan(r)),
 	}

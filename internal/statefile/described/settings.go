@@ -54,11 +54,6 @@ func (t *Topic) MinISR() int {
 	return max(value, 0)
 }
 
-// Uncompacted reports whether the summary shows that a topic isn't compacted now. Kafka's default is "delete".
-func (t *Topic) Uncompacted() bool {
-	return !t.LacksSettings() && !strings.Contains(strings.ToLower(t.Configs["cleanup.policy"]), "compact")
-}
-
 // Tiered reports whether the summary of a topic enables tiered storage.
 func (t *Topic) Tiered() bool {
 	return strings.EqualFold(strings.TrimSpace(t.Configs["remote.storage.enable"]), "true")
