@@ -331,7 +331,7 @@ func TestOtherLogsShowACommitAfterACleanShutdownToo(t *testing.T) {
 		n := newNode(t, stopped)
 		before := n.outcomes(offsetsLog(10))
 		n.zeroFrom(n.newest(offsetsLog(10)), 1092)
-		if plan := n.run("repair", "--config", n.config); !strings.Contains(plan, "recommendation: commit it") {
+		if plan := n.run("repair", "--config", n.config); !strings.Contains(plan, "write 1 COMMIT marker (the files prove the outcome)") {
 			t.Error(plan)
 		}
 		n.followAdvice()
