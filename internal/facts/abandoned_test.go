@@ -22,6 +22,8 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 			WithProducer(producerID, producerEpoch, 0).WithAttributes(batchtest.AttrTransactional).Encode()
 	}
 	committedElsewhere := slices.Concat(first, batchtest.Marker(1, writtenAt, producerID, 5, true, 0).Encode())
+	committedByEpoch := slices.Concat(first, batchtest.Marker(1, writtenAt, producerID, 6, true, 0).Encode())
+	continued := batchtest.NewBatch(0, writtenAt, batchtest.KV("k", "v")).WithProducer(producerID, 5, 1).WithAttributes(batchtest.AttrTransactional).Encode()
 	commit, abort := endedWith("Commit", began, 0), endedWith("Abort", began, 0)
 	next := func(state string) []batchtest.Record { return []batchtest.Record{storedAs(state, began+10, 0)} }
 
@@ -80,16 +82,21 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		"the coordinator's log is damaged": {changes{damagedStates}, "commit"},
 		"then the next one may have begun": {changes: changes{damagedStates, logs(slices.Concat(open, later(5, 1)))}},
 
-		"it is ongoing":                        {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
-		"its markers are being sent":           {changes: changes{states(commit[:1])}},
-		"a later one may have set the outcome": {changes{compactedStates(commit)}, "on request"},
-		"and the next one is ongoing":          {changes{compactedStates(slices.Concat(commit, next("Ongoing")))}, "on request"},
-		"no file shows its outcome":            {changes: changes{states(commit[1:])}},
-		"only another partition shows that":    {changes{states(commit[1:]), logs(first, committedElsewhere)}, "witness"},
-		"that may be an earlier transaction":   {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
-		"the broker is running":                {changes: changes{func(s *producerScene) { s.running = true }}},
-		"the leader may have the marker":       {changes: changes{func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }}},
-		"no file says that it is no follower":  {changes: changes{func(s *producerScene) { s.withoutMetadata = true }}},
+		"it is ongoing":                              {changes: changes{states(endedWith("Commit", previousMarker-10, 0), next("Ongoing"))}},
+		"its markers are being sent":                 {changes: changes{states(commit[:1])}},
+		"a later one may have set the outcome":       {changes{compactedStates(commit)}, "on request"},
+		"and the next one is ongoing":                {changes{compactedStates(slices.Concat(commit, next("Ongoing")))}, "on request"},
+		"no file shows its outcome":                  {changes: changes{states(commit[1:])}},
+		"only another partition shows that":          {changes{states(commit[1:]), logs(first, committedElsewhere)}, "on request"},
+		"its marker has raised the epoch":            {changes{states(commit[1:]), logs(first, committedByEpoch)}, "witness"},
+		"that marker is older than the previous one": {changes: changes{states(commit[1:]), logs(open, slices.Concat(first, markerAt(1, previousMarker, true)))}},
+		"the topic may be new":                       {changes: changes{logs(first), states(commit, next("Ongoing"))}},
+		"then either one may be its outcome":         {changes{logs(first), states(commit, abort)}, "on request"},
+		"its sequence shows that the topic is new":   {changes: changes{logs(continued)}},
+		"that may be an earlier transaction":         {changes: changes{states(next("Ongoing")), logs(first, committedElsewhere)}},
+		"the broker is running":                      {changes: changes{func(s *producerScene) { s.running = true }}},
+		"the leader may have the marker":             {changes: changes{func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }}},
+		"no file says that it is no follower":        {changes: changes{func(s *producerScene) { s.withoutMetadata = true }}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := producerScene{crashed: true, logs: [][]byte{open}, laterStates: commit}

@@ -30,22 +30,33 @@ type Unfinished struct {
 	hasFinalWitness bool
 }
 
-// IsDecided reports whether the Completion shows the outcome.
+// IsDecided reports whether the Completion shows an outcome, which may be a suggestion.
 func (t *Unfinished) IsDecided() bool { return t.Completion != nil && !t.Completion.MayBeLater }
 
 // Outcome is how other logs show that a transaction has ended.
 type Outcome struct {
 	Committed bool
+	// IsProven is false for a suggestion, which rests on the times of records, on two clocks, or on the most likely of several
+	// transactions.
+	IsProven bool
 	// IsCompleted means that its coordinator won't send the marker again.
 	IsCompleted bool
 }
 
 // Outcome returns what the Completion or a Witness shows, or nil.
 func (t *Unfinished) Outcome() *Outcome {
-	if !t.IsDecided() && t.Witness == nil {
-		return nil
+	switch {
+	case t.Witness != nil:
+		return &Outcome{Committed: true, IsProven: t.Witness.ByEpoch, IsCompleted: t.isCompleted()}
+	case t.IsDecided():
+		return &Outcome{Committed: t.Completion.Committed, IsProven: !t.Completion.MayBeEarlier, IsCompleted: t.isCompleted()}
 	}
-	return &Outcome{Committed: t.Witness != nil || t.Completion.Committed, IsCompleted: t.isCompleted()}
+	return nil
+}
+
+func (t *Unfinished) hasProvenOutcome() bool {
+	outcome := t.Outcome()
+	return outcome != nil && outcome.IsProven
 }
 
 // OutcomeOf returns the outcome of a transaction that is open in a chosen replica, or nil. epoch and lastOffset are those of
@@ -64,7 +75,7 @@ func (s *Report) OutcomeOf(ctx context.Context, r *Replica, producerID int64, ep
 	}
 	// The epoch may still identify a transaction that is before damage, or that a running broker has ended meanwhile.
 	if committed, known := s.store.Endings(r.LogDir.clusterID()).Of(producerID, epoch); known {
-		return &Outcome{Committed: committed, IsCompleted: true}
+		return &Outcome{Committed: committed, IsProven: true, IsCompleted: true}
 	}
 	return nil
 }
@@ -177,7 +188,8 @@ func (tail *logTail) unfinished(onCoordinatorClock bool) []*Unfinished {
 			ProducerID:         producer,
 			Epoch:              part.epoch,
 			SpansRestart:       part.spansRestart,
-			PreviousMarker:     tail.previousMarker(producer),
+			PreviousMarker:     tail.previousMarker(part),
+			MarkerMayBeGone:    !tail.markedSinceGap[producer],
 			OnCoordinatorClock: onCoordinatorClock,
 		}
 		all = append(all, &Unfinished{ProducerID: producer, FirstOffset: part.firstOffset, LastRunOffset: part.runOffset, part: part, tail: tail, lookup: lookup})

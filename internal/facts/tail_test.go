@@ -93,7 +93,7 @@ func TestWhatATailShowsOfThePreviousMarker(t *testing.T) {
 	}
 	expect := rule(t, func(s *scene) result {
 		tail := tailSearch{logs: 1}.readFrom(t.Context(), s.Replica, 0)
-		return result{len(tail.open), tail.previousMarker(1) != txnstate.UnknownTime, tail.hasPreviousMarkers()}
+		return result{len(tail.open), tail.previousMarker(&transactionPart{producerID: 1}) != txnstate.UnknownTime, tail.hasPreviousMarkers()}
 	})
 	expect("it has the marker", result{1, true, true}, drawn(". A + A"))
 	expect("there has never been one", result{1, true, false}, drawn("p A"))
@@ -101,6 +101,15 @@ func TestWhatATailShowsOfThePreviousMarker(t *testing.T) {
 	expect("an emptied batch opens nothing", result{0, true, false}, drawn("(A)"))
 	expect("the end is unread", result{0, true, false}, drawn("A"), func(s *scene) { s.State.EndOffset++ })
 	expect("a crash has taken it", result{1, true, false}, drawn("A"), lostEnd, func(s *scene) { s.State.EndOffset++ })
+}
+
+func TestWhenTheMarkerOfAnEarlierTransactionMayBeGone(t *testing.T) {
+	expect := rule(t, func(s *scene) bool {
+		return tailSearch{logs: 1}.readFrom(t.Context(), s.Replica, 0).unfinished(true)[0].lookup.MarkerMayBeGone
+	})
+	expect("no offset is missing since the last one", false, drawn(". A + A"))
+	expect("compaction may have removed it", true, drawn("A + . A"))
+	expect("it may have been in a deleted topic", true, drawn("p A"))
 }
 
 func TestASearchKeepsOnlyTheWantedParts(t *testing.T) {

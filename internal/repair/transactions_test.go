@@ -57,6 +57,12 @@ func TestTheSuggestedAnswersAreExplained(t *testing.T) {
 			says:  "aborts 1 transaction that the coordinator shows as aborted",
 			omits: "unknown",
 		},
+		"only timestamps suggest the outcomes": {
+			open:  openTransactions{{TransactionID: at(5), CommittedElsewhere: true, IsSuggestion: true}, {TransactionID: at(6), AbortedByCoordinator: true, IsSuggestion: true}},
+			flags: "--commit t-0:5 --abort t-0:6",
+			says:  "commits 1 transaction whose commit only timestamps suggest, and aborts 1 whose abort",
+			omits: "show",
+		},
 		"one of each": {
 			open:  openTransactions{unknown, committed},
 			flags: "--abort t-0:1 --commit t-0:2",

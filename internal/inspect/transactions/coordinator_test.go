@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -57,6 +58,42 @@ func TestATransactionThatLostItsCommitMarkerHasNoAbortCommand(t *testing.T) {
 		open := scanDir(t, filepath.Join(root, "pay-0")).transactions[0]
 		if open.Decided == nil || (open.Abort != nil) != want {
 			t.Errorf("%s: %+v", outcome, open)
+		}
+	}
+}
+
+// No metadata log lists the replicas, as with ZooKeeper, and several transactions share an epoch.
+func TestACommitOfTheOlderProtocolHasNoAbortCommand(t *testing.T) {
+	prepared := preparedCommit("pay")
+	binary.BigEndian.PutUint16(prepared.Value[10:], 3)                     // the epoch
+	binary.BigEndian.PutUint64(prepared.Value[len(prepared.Value)-21:], 5) // the time of the update
+	prepared.Value[len(prepared.Value)-1] = 0                              // the transaction version
+	states := batchtest.NewBatch(0, 5, prepared, coordinatorState("CompleteCommit", 3))
+	for _, how := range []string{"stopped", "running", "beside a single file"} {
+		dir := batchtest.LogDir{NodeID: 1, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", DirectoryID: [16]byte{9}, Partitions: []*batchtest.Partition{
+			{Topic: "pay", Segments: []*batchtest.Segment{batchtest.NewSegment(0, data(0, 1, 1))}},
+			{Topic: "__transaction_state", Segments: []*batchtest.Segment{batchtest.NewSegment(0, states)}},
+		}}
+		root := t.TempDir()
+		if err := dir.Write(root); err != nil {
+			t.Fatal(err)
+		}
+		paths := []string{filepath.Join(root, "pay-0")}
+		switch how {
+		case "running":
+			locktest.Hold(t, root)
+		case "beside a single file":
+			paths = append(paths, filepath.Join(partition(t, 0, nil), batchtest.FileName(0, ".log")))
+		}
+		var open []*Transaction
+		for r, err := range Read(t.Context(), storetest.Open(t, paths...), false) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			open = append(open, r.OpenList...)
+		}
+		if got := open[0]; got.Abort != nil || got.wasCommitted() == (how == "running") {
+			t.Errorf("%s: %+v", how, got)
 		}
 	}
 }

@@ -43,6 +43,8 @@ func TestTheAdviceForAnOpenTransaction(t *testing.T) {
 		"the coordinator is behind":                   {open: Transaction{Coordinator: &Coordinator{isBehind: true}}, first: "find-hanging", abortsLater: "is locked out, abort"},
 		"it was aborted, and the next one is pending": {open: Transaction{Decided: new(Aborted), Coordinator: inCharge}, first: "as its coordinator did"},
 		"it was committed":                            {open: Transaction{Decided: new(Committed)}, first: "move the leadership"},
+		"the next one is being committed too":         {open: Transaction{Decided: new(Committed), Coordinator: &Coordinator{State: "PrepareCommit", WillEnd: true}}, onlyReplica: true, first: "wait for"},
+		"a commit is only suggested":                  {open: Transaction{Suggested: new(Committed), mayGetCommit: true}, first: "find-hanging", abortsLater: "move the leadership"},
 		"no replica has the commit":                   {open: Transaction{Decided: new(Committed)}, onlyReplica: true, first: "kafsck dump", abortsLater: "abort"},
 	} {
 		r := Report{onlyReplica: c.onlyReplica, scan: &scan{source: source{store: opened, partition: opened.Targets()[0].Partition}}}

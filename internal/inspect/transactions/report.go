@@ -39,15 +39,16 @@ type Transaction struct {
 	FromSnapshot *string `json:"fromSnapshot"`
 	// Abort is the command that ends an open transaction, unless it was committed or still can be.
 	Abort *string `json:"abort"`
-	// Decided is the outcome in the coordinator's log of a transaction that is only open because this replica lacks
-	// its marker. It is null if that log isn't available, or shows no outcome.
+	// Decided is the proven outcome of a transaction that is only open because this replica lacks its marker, or else null.
 	Decided *State `json:"decided"`
+	// Suggested is set instead if only timestamps connect the transaction with an outcome in another log.
+	Suggested *State `json:"suggested,omitempty"`
 	// EarlierEpoch is set if the first records of an open transaction belong to an earlier one, whose marker is missing.
 	EarlierEpoch *int16 `json:"earlierEpoch,omitempty"`
 	// Coordinator is only set for an open transaction whose producer is in the given __transaction_state.
 	Coordinator *Coordinator `json:"coordinator,omitempty"`
 
-	// mayGetCommit means that other logs show a commit, whose marker may still arrive.
+	// mayGetCommit means that other logs show or suggest a commit, whose marker may still arrive.
 	mayGetCommit bool
 	// nameInRepair is set if kafsck repair writes a marker once --commit or --abort names the transaction.
 	nameInRepair *decision.TransactionID

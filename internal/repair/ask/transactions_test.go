@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 	"github.com/kafsck/kafsck/internal/repair/rewrite"
 	"github.com/kafsck/kafsck/internal/repair/suggest"
@@ -59,4 +60,19 @@ func TestWhichOutcomeTheCoordinatorSuggestsAtALostEnd(t *testing.T) {
 			repairtest.Mentions(t, d.Situation, "__transaction_state shows", c.want != "")
 		})
 	}
+}
+
+func TestOnlyAProofIsCalledOne(t *testing.T) {
+	type open = facts.Unfinished
+	repairtest.Rows[*open, bool]{
+		"a completion":                 {&open{Completion: &txnstate.Completion{}}, true},
+		"it may be an earlier one":     {&open{Completion: &txnstate.Completion{MayBeEarlier: true}}, false},
+		"a marker with the next epoch": {&open{Witness: &facts.Witness{ByEpoch: true}}, true},
+		"a marker at the same time":    {&open{Witness: &facts.Witness{}}, false},
+	}.Check(t, func(transaction *open) bool {
+		d := &decision.Decision{Transaction: &decision.OpenTransaction{}}
+		recommend(d, transaction)
+		repairtest.Mentions(t, d.Advice, "Only timestamps", !d.Transaction.IsProven())
+		return d.Transaction.IsProven()
+	})
 }

@@ -267,6 +267,8 @@ type OpenTransaction struct {
 	CommittedElsewhere bool
 	// AbortedByCoordinator means that its coordinator shows an abort.
 	AbortedByCoordinator bool
+	// IsSuggestion means that the Evidence may belong to another transaction.
+	IsSuggestion bool
 	// MayStillCommit means that its coordinator would accept a commit after startup, because its timeout hasn't passed.
 	MayStillCommit bool
 	// Lost are the offsets that the repair of its partition gives up.
@@ -275,6 +277,9 @@ type OpenTransaction struct {
 
 // IsUnknown reports whether no other log shows the outcome.
 func (t *OpenTransaction) IsUnknown() bool { return !t.CommittedElsewhere && !t.AbortedByCoordinator }
+
+// IsProven reports whether other logs prove the outcome.
+func (t *OpenTransaction) IsProven() bool { return !t.IsUnknown() && !t.IsSuggestion }
 
 // IsAtLostEnd reports whether the decision is about a transaction that is AtLostEnd.
 func (d *Decision) IsAtLostEnd() bool { return d.Transaction != nil && d.Transaction.AtLostEnd }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
@@ -54,8 +55,10 @@ func (s storedState) endsWith(outcome string) []storedState {
 	return []storedState{prepared, completed}
 }
 
-// completionIn describes what a coordinator's log shows about an open transaction, or returns "".
-func completionIn(t *testing.T, log []storedState, open txnstate.Open) string {
+const clusterID = "MkU3OEVBNTcwNTJENDM2Qk"
+
+// storeWith returns a log dir with a coordinator's log.
+func storeWith(t *testing.T, log []storedState) *store.Store {
 	t.Helper()
 	segment := batchtest.NewSegment(0)
 	var offset int64
@@ -67,12 +70,18 @@ func completionIn(t *testing.T, log []storedState, open txnstate.Open) string {
 		offset++
 	}
 	replica := &batchtest.Partition{Topic: "__transaction_state", Segments: []*batchtest.Segment{segment}}
-	dir := batchtest.LogDir{ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", DirectoryID: [16]byte{9}, Clean: true, Partitions: []*batchtest.Partition{replica}}
+	dir := batchtest.LogDir{ClusterID: clusterID, DirectoryID: [16]byte{9}, Clean: true, Partitions: []*batchtest.Partition{replica}}
 	path := t.TempDir()
 	if err := dir.Write(path); err != nil {
 		t.Fatal(err)
 	}
-	completion, found := txnstate.ReadCompletions(t.Context(), storetest.Open(t, path).Dirs(), dir.ClusterID, []txnstate.Open{open})[open]
+	return storetest.Open(t, path)
+}
+
+// completionIn describes what a coordinator's log shows about an open transaction, or returns "".
+func completionIn(t *testing.T, log []storedState, open txnstate.Open) string {
+	t.Helper()
+	completion, found := txnstate.ReadCompletions(t.Context(), storeWith(t, log).Dirs(), clusterID, []txnstate.Open{open})[open]
 	outcome := "abort"
 	if completion.Committed {
 		outcome = "commit"
@@ -84,6 +93,8 @@ func completionIn(t *testing.T, log []storedState, open txnstate.Open) string {
 		return "prepared " + outcome
 	case completion.MayBeLater:
 		return "perhaps a later " + outcome
+	case completion.MayBeEarlier:
+		return "perhaps an earlier " + outcome
 	}
 	return outcome
 }
@@ -95,10 +106,14 @@ func TestHowTheCoordinatorCompletedAnOpenTransaction(t *testing.T) {
 	abort := s{epoch: 5, began: 110, at: 120}.endsWith("Abort")
 	commitAnd := func(next s) []s { return slices.Concat(commit, []s{next}) }
 	earlierGap := s{epoch: 5, began: 90, at: 100, followsGap: true}.endsWith("Abort")
+	ongoing := func(version uint16) []s { return []s{{name: "Ongoing", epoch: 5, version: version}} }
+	raisingAbort := s{version: 2, epoch: 6, began: 110, at: 120}.endsWith("Abort")
+	earlyAbort := s{version: 2, epoch: 6}.endsWith("Abort")
 	for name, c := range map[string]struct {
 		log       []s
 		twoClocks bool
 		restarts  bool
+		isGone    bool // a marker may be
 		want      string
 	}{
 		"a commit":                             {log: commit, want: "commit"},
@@ -121,18 +136,33 @@ func TestHowTheCoordinatorCompletedAnOpenTransaction(t *testing.T) {
 		"an earlier gap hides nothing":        {log: slices.Concat(earlierGap, commit), want: "commit"},
 
 		"Kafka 4 needs no clock":              {log: s{version: 2, epoch: 6}.endsWith("Commit"), want: "commit"},
-		"a gap doesn't matter in Kafka 4":     {log: s{version: 2, epoch: 6, at: 120, followsGap: true}.endsWith("Abort"), want: "abort"},
+		"a gap doesn't matter in Kafka 4":     {log: s{version: 2, epoch: 6, at: 120, followsGap: true}.endsWith("Commit"), want: "commit"},
+		"nor does a second clock":             {log: slices.Concat(ongoing(2), earlyAbort), twoClocks: true, want: "abort"},
+		"damage has taken the prepared state": {log: slices.Concat(ongoing(2), earlyAbort[1:]), want: "abort"},
+		"an older client needs that state":    {log: slices.Concat(ongoing(0), raisingAbort[1:])},
 		"the previous transaction in Kafka 4": {log: s{version: 2, epoch: 5, began: 110, at: 120}.endsWith("Commit")},
+
+		"Kafka 4 has fenced an older client":        {log: slices.Concat(ongoing(0), raisingAbort), want: "abort"},
+		"that was another transaction of the epoch": {log: slices.Concat(ongoing(0), earlyAbort)},
+		"no state shows the client's version":       {log: earlyAbort},
+		"the fencing follows its commit":            {log: slices.Concat(commit, ongoing(0), raisingAbort), want: "commit"},
+
+		"it may be in a new topic":            {log: commit, isGone: true, want: "commit"},
+		"there it may be the ongoing one":     {log: slices.Concat(commit, ongoing(0)), isGone: true},
+		"or the one that is being fenced":     {log: slices.Concat(commit, ongoing(0), raisingAbort[:1]), isGone: true},
+		"or a later one with another outcome": {log: slices.Concat(commit, abort), isGone: true, want: "perhaps an earlier commit"},
+		"all of them have the same outcome":   {log: slices.Concat(commit, commit), isGone: true, want: "commit"},
+		"the only one is prepared":            {log: commit[:1], isGone: true, want: "prepared commit"},
 
 		"one clock tells it from the ongoing one":   {log: commitAnd(s{name: "Ongoing", epoch: 5}), want: "commit"},
 		"with two clocks it may be the ongoing one": {log: commitAnd(s{name: "Ongoing", epoch: 5}), twoClocks: true},
-		"the ongoing one has another epoch":         {log: commitAnd(s{name: "Ongoing", epoch: 6}), twoClocks: true, want: "commit"},
+		"the ongoing one has another epoch":         {log: commitAnd(s{name: "Ongoing", epoch: 6}), twoClocks: true, want: "perhaps an earlier commit"},
 		"after a restart it may be the ongoing one": {log: commitAnd(s{name: "Ongoing", epoch: 5}), restarts: true},
 		"after a restart it may be the next one":    {log: slices.Concat(commit, abort), restarts: true, want: "perhaps a later commit"},
 		"that one has the same outcome":             {log: slices.Concat(commit, commit), restarts: true, want: "commit"},
-		"two clocks, and none is ongoing":           {log: commit, twoClocks: true, want: "commit"},
+		"two clocks, and none is ongoing":           {log: commit, twoClocks: true, want: "perhaps an earlier commit"},
 	} {
-		open := txnstate.Open{Topic: "t", ProducerID: 7, Epoch: 5, PreviousMarker: 100, OnCoordinatorClock: !c.twoClocks, SpansRestart: c.restarts}
+		open := txnstate.Open{Topic: "t", ProducerID: 7, Epoch: 5, PreviousMarker: 100, OnCoordinatorClock: !c.twoClocks, SpansRestart: c.restarts, MarkerMayBeGone: c.isGone}
 		if got := completionIn(t, c.log, open); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

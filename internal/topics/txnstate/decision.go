@@ -43,7 +43,7 @@ func readDecisions(ctx context.Context, targets []*logdir.Target, isWanted func(
 					Path:         log.Source.Path,
 					Timestamp:    r.Timestamp,
 					Committed:    prepared.State == "PrepareCommit",
-					ByEpoch:      prepared.ClientVersion >= epochPerTransaction,
+					ByEpoch:      prepared.ownsEpoch,
 					OnlyPrepared: prepared == &state,
 				}})
 			}
@@ -56,7 +56,12 @@ func readDecisions(ctx context.Context, targets []*logdir.Target, isWanted func(
 func (s *State) preparedEnd(previous *State) *State {
 	outcome, isComplete := strings.CutPrefix(s.State, "Complete")
 	switch {
-	case s.State == "PrepareCommit", s.State == "PrepareAbort":
+	case s.State == "PrepareCommit":
+		s.ownsEpoch = s.ClientVersion >= epochPerTransaction
+		return s
+	case s.State == "PrepareAbort":
+		// A coordinator that fences a producer stores the cluster's version, so only Ongoing shows the client's.
+		s.ownsEpoch = previous != nil && s.endsEpochOf(previous)
 		return s
 	case !isComplete || previous == nil:
 		return nil
@@ -67,7 +72,9 @@ func (s *State) preparedEnd(previous *State) *State {
 	}
 	// Damage has taken the prepared state.
 	prepared := *previous
-	prepared.State, prepared.ProducerEpoch = "Prepare"+outcome, s.ProducerEpoch
+	prepared.State = "Prepare" + outcome
+	prepared.ProducerEpoch = s.ProducerEpoch
+	prepared.ownsEpoch = true
 	return &prepared
 }
 

@@ -44,6 +44,9 @@ type State struct {
 	RecordOffset  int64  `json:"recordOffset"`             // of the record in __transaction_state
 	// LastCommit is when the coordinator last accepted a commit, or 0 if its log shows none.
 	LastCommit int64 `json:"-"`
+
+	// ownsEpoch means that a prepared transaction is the only one of its epoch. Only readDecisions sets it.
+	ownsEpoch bool
 }
 
 // Pending reports whether there is a current transaction. It holds back

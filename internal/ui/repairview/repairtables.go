@@ -156,6 +156,9 @@ func (v planView) transactionTable(decisions []*decision.Decision) {
 		case t.AbortedByCoordinator:
 			outcome = "abort"
 		}
+		if t.IsSuggestion {
+			outcome = "likely " + outcome
+		}
 		rows = append(rows, []string{t.String(), t.Producer, text.Number(d.RecordsAtStake), offsetsCell(offsets.Union(t.Lost...)), outcome, cmp.Or(t.Evidence, "-")})
 	}
 	p.Line("")
