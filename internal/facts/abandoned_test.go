@@ -69,10 +69,10 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 		"the next one has another outcome":  {changes{states(abort, next("PrepareCommit"))}, "abort"},
 		"the next one has the same outcome": {changes: changes{states(commit, next("PrepareCommit"))}},
 
-		"it hung before a clean shutdown":     {changes{clean, restarted}, "on request"},
-		"an older one is merely open":         {changes{clean, restarted, besideOngoing}, "on request"},
+		"it hung before a clean shutdown":     {changes{clean, restarted}, "commit"},
+		"an older one is merely open":         {changes{clean, restarted, besideOngoing}, "commit"},
 		"the shutdown has dropped the marker": {changes{clean}, "commit"},
-		"Kafka's tool can abort it":           {changes{clean, restarted, states(abort)}, "on request"},
+		"Kafka's tool can abort it":           {changes{clean, restarted, states(abort)}, "abort"},
 		"the next one began before that":      {changes{clean, restarted, states(commit, next("Ongoing"))}, "commit"},
 
 		"it went on after a restart":           {changes{logs(slices.Concat(open, later(5, 1)))}, "commit"},
@@ -116,5 +116,18 @@ func TestWhichFinishedTransactionNeedsAMarker(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAnEpochInAnotherLogOverrulesACoordinatorThatIsBehind(t *testing.T) {
+	first := inTransaction(0, producerID)
+	unknownToCoordinator := inTransaction(1, producerID+1)
+	for markerEpoch, want := range map[int16]bool{5: false, 6: true} {
+		committed := slices.Concat(first, batchtest.Marker(1, writtenAt, producerID, markerEpoch, true, 0).Encode())
+		s := producerScene{crashed: true, logs: [][]byte{slices.Concat(first, unknownToCoordinator), committed}}
+		s.laterStates = []batchtest.Record{storedAs("Ongoing", writtenAt, 0, 1)}
+		if got := replicaOf(s.read(t, facts.Quick), "t-0").Abandoned != nil; got != want {
+			t.Errorf("a marker of epoch %d: it is abandoned: %t", markerEpoch, got)
+		}
 	}
 }
