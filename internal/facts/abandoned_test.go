@@ -1,6 +1,7 @@
 package facts_test
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -128,6 +129,31 @@ func TestAnEpochInAnotherLogOverrulesACoordinatorThatIsBehind(t *testing.T) {
 		s.laterStates = []batchtest.Record{storedAs("Ongoing", writtenAt, 0, 1)}
 		if got := replicaOf(s.read(t, facts.Quick), "t-0").Abandoned != nil; got != want {
 			t.Errorf("a marker of epoch %d: it is abandoned: %t", markerEpoch, got)
+		}
+	}
+}
+
+func TestALogThatLacksAMarkerWithoutARestartHasLostItsEnd(t *testing.T) {
+	type change = func(*producerScene)
+	for name, c := range map[string]struct {
+		change change
+		want   bool
+	}{
+		"a commit marker":                {func(*producerScene) {}, true},
+		"nothing was committed since":    {func(s *producerScene) { s.laterStates = endedWith("Abort", writtenAt, 0) }, false},
+		"the marker is still being sent": {func(s *producerScene) { s.laterStates = s.laterStates[:1] }, false},
+		"a restart may have skipped it":  {func(s *producerScene) { s.epochs = "0\n2\n0 0\n1 1\n" }, false},
+		"a shutdown has flushed the log": {func(s *producerScene) { s.crashed = false }, false},
+		"the leader may have the marker": {func(s *producerScene) { s.brokers, s.onlyFirst = 2, true }, false},
+	} {
+		s := producerScene{crashed: true, logs: [][]byte{inTransaction(0, producerID)}, laterStates: endedWith("Commit", writtenAt, 0)}
+		c.change(&s)
+		var want *facts.Incomplete
+		if c.want {
+			want = &facts.Incomplete{Since: writtenAt - 1000, Producers: []facts.Producer{{ID: producerID, TransactionalID: "tx"}}}
+		}
+		if got := s.read(t, facts.Quick).Incomplete; !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 }

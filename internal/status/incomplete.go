@@ -2,7 +2,7 @@ package status
 
 import "github.com/kafsck/kafsck/internal/facts"
 
-// IncompleteObject says which committed transactions may have lost a part in a power cut; see facts.Incomplete.
+// IncompleteObject says which committed transactions may have lost a part with the end of a log; see facts.Incomplete.
 type IncompleteObject struct {
 	Since        int64            `json:"since"` // epoch milliseconds
 	Producers    []ProducerObject `json:"producers"`

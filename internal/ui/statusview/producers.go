@@ -37,7 +37,7 @@ func lockOutRemedy(all []status.LockedOutObject, whom string) string {
 	return strings.Join(remedies, ", or ")
 }
 
-// IncompleteText warns that a power cut has broken exactly-once processing. It is "" for nil. After the repair, it is
+// IncompleteText warns that a lost end has broken exactly-once processing. It is "" for nil. After the repair, it is
 // only a reminder, without the producers.
 func IncompleteText(found *status.IncompleteObject) string {
 	if found == nil {
