@@ -101,6 +101,7 @@ type answer struct {
 	MoreSteps              []struct{ Command string }
 	Hanging                []struct{ Partition string }
 	LockedOutProducers     []struct{ TransactionalID string }
+	IncompleteTransactions *struct{ Since int64 }
 }
 
 func (n *node) status() (a answer) {
