@@ -192,6 +192,9 @@ func TestAnIndexedAbortPastTheEndProvesALostEnd(t *testing.T) {
 		"a bit of its offset has flipped":  {crashed(aborted), abort(producerID, 0, 65), false},
 		"the log lacks its first records":  {crashed(open), abort(producerID+1, 0, 1), false},
 		"the entries are out of order":     {crashed(open), slices.Concat(abort(producerID, 4, 6), abort(producerID, 2, 3)), false},
+		"the transaction has no offsets":   {crashed(aborted), abort(producerID, 4, 4), false},
+		"two entries have one marker":      {crashed(aborted), slices.Concat(abort(producerID, 4, 6), abort(producerID, 5, 6)), false},
+		"an offset after it is stable":     {crashed(open), batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{ProducerID: producerID, LastOffset: 1, LastStableOffset: 3}), false},
 		"the leader may have the marker":   {producerScene{crashed: true, logs: [][]byte{open}, brokers: 2, onlyFirst: true}, abort(producerID, 0, 1), false},
 		"the broker was shut down cleanly": {producerScene{logs: [][]byte{open}}, abort(producerID, 0, 1), false},
 	} {

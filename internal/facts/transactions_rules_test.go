@@ -109,6 +109,18 @@ func TestWhichReplicaGetsRoomForMarkers(t *testing.T) {
 	expect("it is a future replica", 0, cut, future, peer(1))
 }
 
+func TestOnlyATornEndOfACoordinatorNeedsAPlaceholder(t *testing.T) {
+	ofCoordinator := func(s *scene) { s.Name.Topic = transactionTopic }
+	torn := func(s *scene) { s.EndIsTorn = true }
+	expect := rule(t, func(s *scene) int64 {
+		s.report.reserveRoomForMarkers(t.Context())
+		return s.RoomForMarkers.Count()
+	}, lostEnd, provedLoss)
+	expect("it is torn", 1, ofCoordinator, torn)
+	expect("it ends between two batches", 0, ofCoordinator)
+	expect("another topic", 0, torn)
+}
+
 func TestWhichOnlyReplicaAbandonsATransaction(t *testing.T) {
 	type result struct{ lost, hangsAt int64 }
 	expect := rule(t, func(s *scene) (got result) {
