@@ -4,6 +4,7 @@
 // directory of the partition on another disk. [Compare] compares each of its intact batches with the partition's log:
 //
 //	the batch                                                        verdict
+//	the log has begun anew at its offsets, in a later leader epoch   Ask
 //	the log has it too, or a compacted version of it                 MayGo
 //	it is below the log start offset, or a later leader has cut it   MayGo
 //	the log has another batch at its offsets                         Ask

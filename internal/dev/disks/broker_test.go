@@ -45,6 +45,8 @@ type topic struct {
 	home, other  *disk
 	isCompacted  bool
 	hasSizeLimit bool
+	// looksPurged means that its log was continued in another directory. A purge would have left the same files, so kafsck asks.
+	looksPurged bool
 	// acknowledged is the end of the log as producers know it. survivors are the live offsets in its directories.
 	acknowledged int64
 	survivors    []int64
@@ -89,14 +91,17 @@ var accidents = []history{
 	{"moved while written", func(b *broker, t *topic) { t.survivors = b.writeLog(t.other, t, 0, t.acknowledged-perSegment) }},
 	{"deleted", func(*broker, *topic) {}},
 	{"moved while written and given up", func(b *broker, t *topic) {
+		t.looksPurged = true
 		t.survivors = b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
 		b.writeLog(t.home, t, t.acknowledged, t.acknowledged)
 	}},
 	{"given up and then continued", func(b *broker, t *topic) {
+		t.looksPurged = true
 		older := b.writeLog(t.other, t, 0, t.acknowledged-perSegment)
 		t.survivors = slices.Concat(older, b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged))
 	}},
 	{"given up early and then continued", func(b *broker, t *topic) {
+		t.looksPurged = true
 		older := b.writeLog(t.other, t, 0, perSegment)
 		t.survivors = slices.Concat(older, b.writeLog(t.home, t, perSegment, t.acknowledged))
 	}},
@@ -106,6 +111,7 @@ var accidents = []history{
 		b.Remove(t.dirOn(t.home) + "/" + batchtest.FileName(perSegment, ".log"))
 	}},
 	{"continued past the checkpoints", func(b *broker, t *topic) {
+		t.looksPurged = true
 		older := b.writeLog(t.home, t, 0, t.acknowledged)
 		t.survivors = slices.Concat(older, b.writeLog(t.other, t, t.acknowledged, t.acknowledged+perSegment))
 	}},
@@ -119,6 +125,7 @@ var accidents = []history{
 		slices.Sort(t.survivors)
 	}},
 	{"continued after a loss", func(b *broker, t *topic) {
+		t.looksPurged = true
 		older := b.writeLog(t.other, t, 0, 2*perSegment)
 		t.survivors = slices.Concat(older, b.writeLog(t.home, t, t.acknowledged-perSegment, t.acknowledged))
 	}},

@@ -16,7 +16,7 @@ import (
 func TestCompactionContinuesAfterMovesBetweenDisks(t *testing.T) {
 	const cleanerOffsets, batch = "cleaner-offset-checkpoint", 50
 	s := &scenes.Scene{T: t, Root: t.TempDir()}
-	o := operator{t, t.Context}
+	o := operator{T: t, context: t.Context}
 	first, second := s.At("first"), s.At("second")
 	compacted := map[string]string{"cleanup.policy": "compact", "internal.segment.bytes": "1000", "min.cleanable.dirty.ratio": "0.01"}
 	broker := oracle.Open(t).ClusterUp(oracle.BrokerOpts{

@@ -307,7 +307,8 @@ func TestLeaderEpochsThatARepairHasWrittenDoNotProveRetention(t *testing.T) {
 		}
 		b.expectInLogDirs(want)
 
-		// Once the rest is seen to be incomplete, nothing needs a question.
+		// Without those epochs, a rest that is seen to be incomplete needs no question.
+		b.Remove(rest + "/" + raw.Epochs)
 		b.Remove(rest + "/" + batchtest.FileName(2*perSegment, ".log"))
 		b.operator().followAdvice(b.paths()...)
 		b.expectServed(want)

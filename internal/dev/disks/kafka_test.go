@@ -14,7 +14,7 @@ import (
 
 func TestMovesBetweenTheDisksOfARealBroker(t *testing.T) {
 	s := &scenes.Scene{T: t, Root: t.TempDir()}
-	o := operator{t, t.Context}
+	o := operator{T: t, context: t.Context}
 	first := s.At("first")
 	second := s.At("second")
 	topics := []oracle.Topic{{Name: "metrics", Partitions: 1}}

@@ -17,7 +17,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-func (b *broker) operator() operator { return operator{b.T, b.Context} }
+func (b *broker) operator() operator {
+	return operator{T: b.T, context: b.Context, needsEarlierRecords: b.topics[0].looksPurged}
+}
 
 func forEachBroker(t *testing.T, histories []history, test func(*broker)) {
 	for _, h := range histories {
@@ -97,7 +99,7 @@ func TestAMovedDirectoryCannotBeGivenUp(t *testing.T) {
 	s := scenes.New(t)
 	s.Incident("jbod", "d1", "d2")
 	s.Rename("d1/solo-1", "d2/solo-1")
-	output, exit := operator{t, s.Context}.kafsck("repair --apply --accept-loss solo-1 --keep-in", s.At("out"), s.At("d1"))
+	output, exit := operator{T: t, context: s.Context}.kafsck("repair --apply --accept-loss solo-1 --keep-in", s.At("out"), s.At("d1"))
 	if exit != 1 || !strings.Contains(output, "that you didn't give") || raw.Exists(s.At("d1/solo-1")) {
 		t.Errorf("exit %d: %s", exit, output)
 	}
@@ -107,7 +109,7 @@ func TestAPurgedPartitionReturnsToItsLogStart(t *testing.T) {
 	s := scenes.New(t)
 	s.Incident("jbod", "d1", "d2")
 	s.Rename("d2/erased-0", "d1/erased-0")
-	operator{t, s.Context}.followAdvice(s.At("d1"), s.At("d2"))
+	operator{T: t, context: s.Context}.followAdvice(s.At("d1"), s.At("d2"))
 	if !raw.Exists(s.At("d2/erased-0/partition.metadata")) {
 		t.Error("erased-0 wasn't moved back")
 	}

@@ -23,6 +23,8 @@ const exitDamage = 3
 type operator struct {
 	*testing.T
 	context func() context.Context
+	// needsEarlierRecords answers the question whether the records before a duplicate's first segment should return.
+	needsEarlierRecords bool
 }
 
 type answer struct {
@@ -57,17 +59,40 @@ func (o operator) expectNoAlarm(args ...string) {
 
 var renameInstruction = regexp.MustCompile(`rename (\S+)-old\.log to \d{20}\.log`)
 
-// renameByHand follows the only advice that may come without a command.
-func (o operator) renameByHand(args []string) {
+var (
+	ifNeeded     = regexp.MustCompile(`(?s)may have been deleted on purpose.*\nIf you do, [^\n]*\n +([^\n]+)`)
+	installation = regexp.MustCompile(`(?s)\n +(mkdir .*?)\n +\d\. `)
+	afterMerge   = regexp.MustCompile(`\nThen move .*\n +(.+)`)
+)
+
+// followByHand follows the advice that comes without a command.
+func (o operator) followByHand(args []string) {
 	o.Helper()
 	screen, _ := o.kafsck("status", args...)
-	found := renameInstruction.FindStringSubmatch(screen)
-	if found == nil {
+	switch rename, choice := renameInstruction.FindStringSubmatch(screen), ifNeeded.FindStringSubmatch(screen); {
+	case rename != nil:
+		if err := os.Rename(rename[1]+"-old.log", rename[1]+".log"); err != nil {
+			o.Fatal(err)
+		}
+	case choice == nil || !o.needsEarlierRecords:
 		o.Fatalf("the advice has no command:\n%s", screen)
+	case strings.HasPrefix(choice[1], "kafsck salvage"):
+		o.merge(choice[1])
+		o.run(afterMerge.FindStringSubmatch(screen)[1], args)
+	default:
+		o.run(choice[1], args)
 	}
-	if err := os.Rename(found[1]+"-old.log", found[1]+".log"); err != nil {
-		o.Fatal(err)
+}
+
+// merge runs a salvage, and installs its result.
+func (o operator) merge(command string) {
+	o.Helper()
+	output, _ := o.kafsck("salvage", pasted.Words(o.withOut(command))[2:]...)
+	found := installation.FindStringSubmatch(output)
+	if found == nil {
+		o.Fatalf("nothing can be installed:\n%s", output)
 	}
+	o.shell(found[1])
 }
 
 // followAdvice runs each advised command until status allows the startup.
@@ -80,7 +105,7 @@ func (o operator) followAdvice(args ...string) {
 		case a.Start == "yes":
 			return
 		case a.Command == "":
-			o.renameByHand(args)
+			o.followByHand(args)
 		default:
 			args = o.run(a.Command, args)
 		}
@@ -108,16 +133,26 @@ func (o operator) followCommands(args ...string) bool {
 // run runs an advised command, and returns the arguments for the next check.
 func (o operator) run(command string, args []string) []string {
 	o.Helper()
-	command = strings.ReplaceAll(command, "OUT", "'"+filepath.Join(o.TempDir(), "out")+"'")
+	command = o.withOut(command)
 	switch words := pasted.Words(command); {
 	case words[0] != "kafsck":
-		if output, err := exec.CommandContext(o.context(), "sh", "-c", command).CombinedOutput(); err != nil {
-			o.Fatalf("%v: %s", err, output)
-		}
+		o.shell(command)
 	case words[1] == "status":
 		return words[2:]
 	default:
 		o.Log(o.kafsck(words[1], words[2:]...))
 	}
 	return args
+}
+
+// withOut replaces the placeholder for a new directory.
+func (o operator) withOut(command string) string {
+	return strings.ReplaceAll(command, "OUT", "'"+filepath.Join(o.TempDir(), "out")+"'")
+}
+
+func (o operator) shell(command string) {
+	o.Helper()
+	if output, err := exec.CommandContext(o.context(), "sh", "-c", command).CombinedOutput(); err != nil {
+		o.Fatalf("%v: %s", err, output)
+	}
 }

@@ -47,7 +47,7 @@ func forEachReplacement(t *testing.T, test func(c *trio, lost []*nodeDisk)) {
 	}
 }
 
-func (c *trio) operator() operator { return operator{c.T, c.Context} }
+func (c *trio) operator() operator { return operator{T: c.T, context: c.Context} }
 
 // evidenceSets returns the arguments for node 1 with each subset of the files that describe it and the running cluster.
 func (c *trio) evidenceSets() (sets [][]string) {

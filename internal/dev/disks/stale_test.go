@@ -18,7 +18,7 @@ func withEmptiedDisk(t *testing.T, lines string) (*scenes.Scene, operator) {
 	s.Write("emptied/recovery-point-offset-checkpoint", lines)
 	s.Write("emptied/replication-offset-checkpoint", lines)
 	t.Chdir(s.Root)
-	return s, operator{t, s.Context}
+	return s, operator{T: t, context: s.Context}
 }
 
 func TestTheLastLineOfAnEmptiedDiskProvesNoLoss(t *testing.T) {

@@ -39,9 +39,9 @@ func (p *Partition) SoleFoldersIn(dir string) []SoleFolder {
 	return slices.DeleteFunc(slices.Clone(p.soleFolders), func(f SoleFolder) bool { return f.Path != dir && !isInside(f.Path, dir) })
 }
 
-// ContinuesLog reports whether the directory has records past the end of the log.
+// ContinuesLog reports whether the directory has records of the same log past its end.
 func (f SoleFolder) ContinuesLog() bool {
-	return f.Records > 0 && f.Extent.End() > f.Partition.Verdict.End
+	return f.Records > 0 && f.Doubt != loose.Contradicts && f.Extent.End() > f.Partition.Verdict.End
 }
 
 // findSoleFolders needs the verdicts of all partitions, because a topic id doesn't show from which of them a directory comes.
@@ -79,7 +79,9 @@ func (c *Cluster) examineFolder(ctx context.Context, folder logdir.Folder, owner
 	}
 	if comparisons != nil {
 		best := slices.MinFunc(comparisons, func(a, b SoleFolder) int { return cmp.Or(cmp.Compare(a.fit, b.fit), cmp.Compare(a.Records, b.Records)) })
-		if p := best.Partition; best.Verdict() != loose.MayGo {
+		p := best.Partition
+		p.HasFolder = p.HasFolder || len(logsIn(folder.Partition)) > 0
+		if best.Verdict() != loose.MayGo {
 			p.soleFolders = append(p.soleFolders, best)
 		}
 	}

@@ -1,0 +1,67 @@
+package survey
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/check/loose"
+)
+
+// twoDisks makes the log dirs 0 and 1 the disks of one KRaft broker.
+var twoDisks = together(kraft(0, 0), remove("1"+metadataDir), format("1", 0, 1), withID("0/t-0", topicID), withID("1/t-0", topicID))
+
+// neededByFirst says what the directory on disk 0 needs from the one on disk 1.
+func neededByFirst(c *Cluster) string {
+	for _, p := range c.Partitions {
+		if both := p.InGivenLogDirs[0].Duplicates(); both != nil {
+			first, second := both[0], both[1]
+			if first.Path > second.Path {
+				first, second = second, first
+			}
+			need := first.NeedsFrom(second)
+			return map[loose.Verdict]string{loose.Ask: "ask ", loose.MustReturn: "return "}[need.Verdict()] + digits(need.Offsets)
+		}
+	}
+	return "no duplicates"
+}
+
+func TestWhenADuplicateMayHavePurgedItsBeginning(t *testing.T) {
+	purged := together(twoDisks, deleteSegment(0, 0), write("0"+epochsFile, "0\n1\n0 2\n"))
+	noEpochs, noID := remove("0"+epochsFile), remove("0/t-0/partition.metadata")
+	checkExamples(t, neededByFirst, []example{
+		{"the other one is an older copy", "ab|cd|e ab|c", after(purged), "ask 01"},
+		{"they share no offset", "ab|cd|e ab", after(purged), "ask 01"},
+		{"nothing was written since", "ab|cd|e ab|cd|e", after(purged), "ask 01"},
+		{"it is damaged too", "ab|cd|e ab|cd|e", after(purged, damage(0, 2), deleteSegment(1, 2)), "ask 01"},
+		{"it has never had the other's last records", "ab|cd ab|cd|e", after(purged, checkpoint(0, watermarks, 4)), "return 014"},
+		{"it has no leader epochs", "ab|cd|e ab", after(purged, noEpochs), "ask 01"},
+		{"nor any newer records", "ab|cd|e ab|cd|e", after(purged, noEpochs), "ask 01"},
+		{"nor its topic id", "ab|cd|e ab|cd|e", after(purged, noEpochs, noID), "return 01"},
+		{"nor a later segment", "ab|cd|e|f|g ab|cd|e|f|g", after(purged, noEpochs, deleteSegment(0, 4)), "return 014"},
+		{"it lacks both, but has newer records", "ab|cd|e ab", after(purged, noEpochs, noID), "ask 01"},
+		{"its epochs show the loss", "ab|cd|e ab", after(twoDisks, deleteSegment(0, 0)), "return 01"},
+	})
+}
+
+func TestAQuickCheckReadsBothDuplicates(t *testing.T) {
+	checkExamples(t, neededByFirst, []example{
+		{"equal", "abc|de|f abc|de|f", after(twoDisks, clean(0), clean(1), quick), ""},
+		{"damaged", "abc|de|f abc|de|f", after(twoDisks, clean(0), clean(1), quick, damage(0, 1)), "return 1"},
+	})
+}
+
+func TestWhatIsLostIfStartupSetsADuplicateAside(t *testing.T) {
+	lost := func(c *Cluster) string {
+		for _, p := range c.Report.Problems {
+			if p.Lost {
+				return fmt.Sprintf("%d in %d-%d", p.Records, p.FirstOffset, p.LastOffset)
+			}
+		}
+		return "nothing"
+	}
+	setAside := together(twoDisks, remove("1/t-0/partition.metadata"))
+	checkExamples(t, lost, []example{
+		{"an equal copy", "ab|cd ab|cd", after(setAside), "nothing"},
+		{"a longer one", "ab ab|cd", after(setAside), "2 in 2-3"},
+	})
+}
