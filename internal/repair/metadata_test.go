@@ -138,6 +138,16 @@ func TestAnOnlyControllersTornTailIsCutUnlessItHidesAPartition(t *testing.T) {
 	repairtest.Equal(t, "the decision", s.withTopicU().plan().decision().Kind, decision.Metadata)
 }
 
+func TestZerosAtTheEndOfAnOnlyControllersLogNeedNoRebuildUnlessTheyHideAPartition(t *testing.T) {
+	s := kraft(t, "a").controllers(0)
+	log := s.content(metadataSegment(0))
+	// The header of a further batch has reached the disk, but not its last bytes.
+	last := batchtest.NewBatch(int64(len(s.metadataRecords())), 0, batchtest.KV("key", strings.Repeat("v", 60))).WithEpoch(1).Append(nil)
+	clear(last[len(last)-40:])
+	s.write(metadataSegment(0), log+string(last)).plans().asks("")
+	repairtest.Equal(t, "the decision", s.withTopicU().plan().decision().Kind, decision.Metadata)
+}
+
 func TestAStrayDoesNotPreventARepairThatCutsNothing(t *testing.T) {
 	repairs := func(s *scene) bool { return firstOf(t, s.withTopicU().plan().Steps).Files != nil }
 	repairtest.Rows[*scene, bool]{

@@ -137,6 +137,7 @@ func (pl *planner) assess(ctx context.Context, r *planned.Replica) (damagedMetad
 	repairable, err := isRepairable(ctx, r.Log, pl.in.Cluster)
 	// A damaged copy can have no problem, because the incomplete last batch that a crash leaves doesn't count as one.
 	problem := r.Seen.CheckResult.Problem()
+	harmless := problem == nil || problem.Harmless
 	// The --leaders file that lets a node start on a new disk also shows that the quorum works without it.
 	isReplaced := r.Seen.HasNoMetadata() && survey.IsAcceptedReplacement(r.Seen.LogDir)
 	needsUnseenVoters := r.Seen.MayVote() && !votersSeen
@@ -147,9 +148,16 @@ func (pl *planner) assess(ctx context.Context, r *planned.Replica) (damagedMetad
 		absent:          r.Seen.HasNoMetadata(),
 		repairable:      repairable,
 		needsFetch:      ask.Fetch(r.Log) != nil,
-		harmless:        problem == nil || problem.Harmless,
+		harmless:        harmless,
+		onlyEndIsCut:    harmless && r.EndIsCutAtStartup() && pl.knowsAllPartitions(r.Seen),
 		controllerWaits: pl.partition.Pending != nil,
 	}, err
+}
+
+// knowsAllPartitions reports whether the readable part of a node's own metadata assigns every replica that was found.
+func (pl *planner) knowsAllPartitions(r *survey.Replica) bool {
+	own, _ := pl.in.Cluster.Store.OwnMetadata(r.LogDir.Evidence.Listing)
+	return own != nil && unknownPartition(own, pl.in.Cluster, pl.seen.ClusterID) == ""
 }
 
 // remoteVotersDecision returns a decision if all controllers are on other machines, and their digests show that each

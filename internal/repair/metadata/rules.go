@@ -36,6 +36,8 @@ type damagedMetadata struct {
 	repairable, needsFetch bool
 	// harmless means that startup removes the damage, as it does a torn tail.
 	harmless bool
+	// onlyEndIsCut means that it does so by cutting off unreadable bytes, and that the rest of the log knows all partitions.
+	onlyEndIsCut bool
 	// controllerRestored means that a controller gets another node's copy in this plan, and
 	// controllerWaits that a controller's copy waits for a decision.
 	controllerRestored, controllerWaits bool
@@ -45,6 +47,8 @@ func (m damagedMetadata) remedy() metadataRemedy {
 	switch {
 	case !m.mayVote:
 		return m.remedyForBroker()
+	case m.onlyEndIsCut && !m.repairable: // no copy has those records, and a rebuild would only lose more
+		return leaveMetadata
 	case !m.votersSeen:
 		return m.remedyWithoutVoters()
 	case !m.repairable:
