@@ -122,6 +122,7 @@ func (problem *Remedy) setLoss(loss survey.Loss) {
 	if isPartOfGap := problem.Code == finding.RecordsMissing && loss.Records <= problem.Records; !isPartOfGap {
 		problem.FirstOffset = extent[0].First
 		problem.LastOffset = extent.End() - 1
+		problem.Ranges = extent
 	}
 	problem.Records = loss.Records
 }

@@ -25,6 +25,7 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss survey.Loss,
 	ofCause.Records = cmp.Or(loss.Records, -1)
 	ofCause.Bounds = loss.Bounds
 	ofCause.AtStake = nil
+	ofCause.Ranges = nil
 	second := s.problemObject(names, &ofCause, commands)
 	own.AtStake = nil
 	own.Bounds = p.Bounds
@@ -32,6 +33,7 @@ func (s *Report) problemObjects(names Names, p *repair.Remedy, loss survey.Loss,
 		own.Records = number(names, p.Finding.Records())
 		own.FirstOffset = number(names, p.Finding.Offset)
 		own.LastOffset = number(names, p.Finding.LastOffset)
+		own.Ranges = nil
 	}
 	if own.ToDo != "" {
 		own.ToDo = "repair it, which loses no records here"

@@ -54,7 +54,10 @@ func (v statusView) problemTexts() func(*status.DamageRow) []string {
 		case x.Partition != nil && len(v.LogDirs) > 1:
 			detail += " in " + x.Path
 		}
-		if x.NamesAffectedOffsets() {
+		switch {
+		case x.Ranges != nil:
+			detail += ", " + x.Ranges.String()
+		case x.NamesAffectedOffsets():
 			detail += ui.LossOffsets(int64(x.FirstOffset), int64(x.LastOffset))
 		}
 		switch toDo := cmp.Or(x.ToDo, x.Why); {
