@@ -157,3 +157,40 @@ func TestTheIntactCopyOfABatchIsKeptEvenAfterAQuickCheck(t *testing.T) {
 		}
 	})
 }
+
+// writeEmptiedBeginning leaves two equal directories of a compacted topic, whose first segments have no records any more.
+func (b *broker) writeEmptiedBeginning(t *topic) {
+	t.markCompacted()
+	emptied := 1 + b.random.IntN(3)
+	for _, d := range []*disk{t.home, t.other} {
+		b.writeLog(d, t, 0, t.acknowledged)
+		for _, log := range b.Glob(t.dirOn(d) + "/*.log")[:emptied] {
+			for _, extension := range []string{".log", ".index", ".timeindex"} {
+				b.Write(raw.Beside(log, extension), "")
+			}
+		}
+	}
+}
+
+func TestEmptySegmentsInASecondCopyAreNoLoss(t *testing.T) {
+	forEachSecondCopy(t, 6, history{"compacted", (*broker).writeEmptiedBeginning}, func(b *broker, second string, args []string) {
+		topic := b.topics[0]
+		home := topic.dirOn(topic.home)
+		want := served(home)
+		var moved []string
+		for base := range perSegment * (1 + b.random.Int64N(want[0]/perSegment)) {
+			for _, file := range b.Glob(home + "/" + batchtest.FileName(base, ".*")) {
+				moved = append(moved, filepath.Base(file))
+			}
+		}
+		if isOnlyAPart := second == topic.dirOn(topic.other) && b.random.IntN(3) > 0; isOnlyAPart {
+			b.Remove(second)
+			b.copyFiles(home, second, moved)
+		}
+		b.removeFiles(home, moved)
+		if !b.operator().followCommands(args...) {
+			b.Fatal("the advice ends at a question, although no record is missing")
+		}
+		b.expectServed(want)
+	})
+}

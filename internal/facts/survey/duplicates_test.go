@@ -2,6 +2,8 @@ package survey
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/loose"
@@ -10,19 +12,21 @@ import (
 // twoDisks makes the log dirs 0 and 1 the disks of one KRaft broker.
 var twoDisks = together(kraft(0, 0), remove("1"+metadataDir), format("1", 0, 1), withID("0/t-0", topicID), withID("1/t-0", topicID))
 
-// neededByFirst says what the directory on disk 0 needs from the one on disk 1.
-func neededByFirst(c *Cluster) string {
+// bothDuplicates returns the directories on the disks 0 and 1.
+func bothDuplicates(c *Cluster) (first, second Duplicate) {
 	for _, p := range c.Partitions {
 		if both := p.InGivenLogDirs[0].Duplicates(); both != nil {
-			first, second := both[0], both[1]
-			if first.Path > second.Path {
-				first, second = second, first
-			}
-			need := first.NeedsFrom(second)
-			return map[loose.Verdict]string{loose.Ask: "ask ", loose.MustReturn: "return "}[need.Verdict()] + digits(need.Offsets)
+			slices.SortFunc(both, func(a, b Duplicate) int { return strings.Compare(a.Path, b.Path) })
+			return both[0], both[1]
 		}
 	}
-	return "no duplicates"
+	panic("the broker has no duplicates")
+}
+
+func neededByFirst(c *Cluster) string {
+	first, second := bothDuplicates(c)
+	need := first.NeedsFrom(second)
+	return map[loose.Verdict]string{loose.Ask: "ask ", loose.MustReturn: "return "}[need.Verdict()] + digits(need.Offsets)
 }
 
 func TestWhenADuplicateMayHavePurgedItsBeginning(t *testing.T) {

@@ -21,6 +21,8 @@ type SoleFolder struct {
 	Path      string
 	Partition *Partition
 	loose.Need
+	// EmptyLogs are all that the partition's first local replica needs from it, or nil.
+	EmptyLogs []string
 
 	fit folderFit
 }
@@ -81,7 +83,7 @@ func (c *Cluster) examineFolder(ctx context.Context, folder logdir.Folder, owner
 		best := slices.MinFunc(comparisons, func(a, b SoleFolder) int { return cmp.Or(cmp.Compare(a.fit, b.fit), cmp.Compare(a.Records, b.Records)) })
 		p := best.Partition
 		p.HasFolder = p.HasFolder || len(logsIn(folder.Partition)) > 0
-		if best.Verdict() != loose.MayGo {
+		if best.Verdict() != loose.MayGo || best.EmptyLogs != nil {
 			p.soleFolders = append(p.soleFolders, best)
 		}
 	}
@@ -123,6 +125,11 @@ func (p *Partition) compareFolder(ctx context.Context, folder logdir.Folder) (So
 		return f, err
 	}
 	f.Need = needs.Total()
+	// An empty log has no batch that could show its partition, so the name must.
+	suppliesNoRecords := f.Verdict() == loose.MayGo && !p.HasSpareIn(folder.Path)
+	if suppliesNoRecords && p.Verdict.Lost != nil && p.isNamedIn(filepath.Base(folder.Path)) {
+		f.EmptyLogs = p.Local()[0].EmptyLogsIn(folder.Partition)
+	}
 	f.fit, err = p.fitOf(ctx, slices.DeleteFunc(logs, isUnusable))
 	return f, err
 }

@@ -164,6 +164,10 @@ func decisionFor(dir *facts.LogDir, f *finding.Finding, partitions []*planned.Pa
 			Instruction: "leave this directory in place until you have decided about its records",
 			More:        []advice.Step{adviser.Commands.SeePlan()},
 		})
+	case sole != nil && sole.EmptyLogs != nil:
+		d.Choices = nil
+		d.Recommend(advice.ToRestore, manual.MoveBack(sole.EmptyLogs, sole.Partition.Local()[0].Path))
+		d.ShortAdvice = "move its empty logs back"
 	case sole != nil:
 		askAboutSoleFolder(d, dir, sole)
 	case slices.ContainsFunc(partitions, func(p *planned.Partition) bool { return p.Seen.HasSpareIn(f.File) }):
