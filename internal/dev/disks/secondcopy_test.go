@@ -33,19 +33,11 @@ func forEachSecondCopy(t *testing.T, seeds uint64, h history, test func(b *broke
 	}
 }
 
-// writeBeginning writes the batches of the first segments.
-func (b *broker) writeBeginning(d *disk, t *topic, batches []batchtest.Batch) {
-	b.writeBatches(d, t, batches[:1+b.random.IntN(len(batches))], 0)
-}
-
 // writePurged leaves a copy from before a short retention.ms has removed some or all segments.
 func (b *broker) writePurged(t *topic) {
 	batches := b.keyedBatches(t)
-	if b.random.IntN(2) == 0 { // nothing was written since the copy
-		b.writeBatches(t.other, t, batches, 0)
-	} else {
-		b.writeBeginning(t.other, t, batches)
-	}
+	copied := min(len(batches), 1+b.random.IntN(2*len(batches)))
+	b.writeBatches(t.other, t, batches[:copied], 0)
 	logStart := perSegment * (1 + b.random.Int64N(t.acknowledged/perSegment))
 	b.Logf("the log starts at %d of %d", logStart, t.acknowledged)
 	if logStart == t.acknowledged {
@@ -53,10 +45,12 @@ func (b *broker) writePurged(t *topic) {
 	} else {
 		b.writeBatches(t.home, t, batches, logStart)
 	}
-	switch epochs := t.dirOn(t.home) + "/" + raw.Epochs; b.random.IntN(4) {
-	case 0:
+	// Without new files and without its epochs, the directory would be exactly what an interrupted mv leaves.
+	hasNewFiles := copied < len(batches) || logStart == t.acknowledged
+	switch epochs, choice := t.dirOn(t.home)+"/"+raw.Epochs, b.random.IntN(4); {
+	case choice == 0 && hasNewFiles:
 		b.Remove(epochs)
-	case 1:
+	case choice <= 1:
 		b.Write(epochs, "0\n0\n")
 	}
 }
@@ -81,7 +75,7 @@ func TestPurgedRecordsOnlyReturnAfterAQuestion(t *testing.T) {
 // writeRecreated leaves the old directory on a disk without which the broker has run, so that it has begun again at offset 0.
 func (b *broker) writeRecreated(t *topic) {
 	const laterEpoch = 2
-	b.writeBeginning(t.other, t, b.keyedBatches(t))
+	b.writeBatches(t.other, t, b.keyedBatches(t)[:1+b.random.Int64N(t.acknowledged)], 0)
 	end := perSegment * b.random.Int64N(t.acknowledged/perSegment+1)
 	t.home.loaded[0] = t.line(end)
 	if end > perSegment && b.random.IntN(2) == 0 {
@@ -108,11 +102,9 @@ func TestARecreatedPartitionKeepsBothLogsUntilTheOperatorHasChosen(t *testing.T)
 	})
 }
 
-// writeTwice leaves two equal directories. If the topic is compacted, later records replace most of the earlier ones.
+// writeTwice leaves two equal directories.
 func (b *broker) writeTwice(t *topic) {
-	if b.random.IntN(2) == 0 {
-		t.markCompacted()
-	}
+	t.isCompacted = b.random.IntN(2) == 0
 	batches := b.keyedBatches(t)
 	b.writeBatches(t.home, t, batches, 0)
 	b.writeBatches(t.other, t, batches, 0)

@@ -32,6 +32,7 @@ func neededByFirst(c *Cluster) string {
 func TestWhenADuplicateMayHavePurgedItsBeginning(t *testing.T) {
 	purged := together(twoDisks, deleteSegment(0, 0), write("0"+epochsFile, "0\n1\n0 2\n"))
 	noEpochs, noID := remove("0"+epochsFile), remove("0/t-0/partition.metadata")
+	emptyEpochs := write("0"+epochsFile, "0\n0\n")
 	checkExamples(t, neededByFirst, []example{
 		{"the other one is an older copy", "ab|cd|e ab|c", after(purged), "ask 01"},
 		{"they share no offset", "ab|cd|e ab", after(purged), "ask 01"},
@@ -39,9 +40,11 @@ func TestWhenADuplicateMayHavePurgedItsBeginning(t *testing.T) {
 		{"it is damaged too", "ab|cd|e ab|cd|e", after(purged, damage(0, 2), deleteSegment(1, 2)), "ask 01"},
 		{"it has never had the other's last records", "ab|cd ab|cd|e", after(purged, checkpoint(0, watermarks, 4)), "return 014"},
 		{"it has no leader epochs", "ab|cd|e ab", after(purged, noEpochs), "ask 01"},
-		{"nor any newer records", "ab|cd|e ab|cd|e", after(purged, noEpochs), "ask 01"},
-		{"nor its topic id", "ab|cd|e ab|cd|e", after(purged, noEpochs, noID), "return 01"},
-		{"nor a later segment", "ab|cd|e|f|g ab|cd|e|f|g", after(purged, noEpochs, deleteSegment(0, 4)), "return 014"},
+		{"its list of them is empty", "ab|cd|e ab|cd|e", after(purged, emptyEpochs), "ask 01"},
+		{"it has only files of the other", "ab|cd|e ab|cd|e", after(purged, noEpochs), "return 01"},
+		{"it lacks its topic id too", "ab|cd|e ab|cd|e", after(purged, emptyEpochs, noID), "return 01"},
+		{"it lacks a later segment too", "ab|cd|e|f|g ab|cd|e|f|g", after(purged, emptyEpochs, deleteSegment(0, 4)), "return 014"},
+		{"neither has leader epochs", "ab|cd|e ab|cd|e", after(purged, noEpochs, remove("1"+epochsFile)), "ask 01"},
 		{"it lacks both, but has newer records", "ab|cd|e ab", after(purged, noEpochs, noID), "ask 01"},
 		{"its epochs show the loss", "ab|cd|e ab", after(twoDisks, deleteSegment(0, 0)), "return 01"},
 	})
