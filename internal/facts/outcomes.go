@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -62,10 +63,10 @@ func (t *Unfinished) hasProvenOutcome() bool {
 // OutcomeOf returns the outcome of a transaction that is open in a chosen replica, or nil. epoch and lastOffset are those of
 // its last batch.
 func (s *Report) OutcomeOf(ctx context.Context, r *Replica, producerID int64, epoch int16, lastOffset int64) *Outcome {
-	for _, t := range s.unfinishedWithoutWitnesses(ctx, r) {
-		if t.ProducerID != producerID || t.LastRunOffset > lastOffset {
-			continue
-		}
+	all := s.unfinishedWithoutWitnesses(ctx, r)
+	i, found := slices.BinarySearchFunc(all, producerID, func(t *Unfinished, id int64) int { return cmp.Compare(t.ProducerID, id) })
+	if found && all[i].LastRunOffset <= lastOffset {
+		t := all[i]
 		if t.needsWitness() && !t.getsMarkerFrom(s.coordinatorsOf(r).states(ctx)[producerID].State) {
 			s.findAllWitnesses(ctx, r.LogDir.clusterID())
 		}
@@ -189,7 +190,7 @@ func (tail *logTail) unfinished(onCoordinatorClock bool) []*Unfinished {
 			Epoch:              part.epoch,
 			SpansRestart:       part.spansRestart,
 			PreviousMarker:     tail.previousMarker(part),
-			MarkerMayBeGone:    !tail.markedSinceGap[producer],
+			MarkerMayBeGone:    tail.markerMayBeGone(producer),
 			OnCoordinatorClock: onCoordinatorClock,
 		}
 		all = append(all, &Unfinished{ProducerID: producer, FirstOffset: part.firstOffset, LastRunOffset: part.runOffset, part: part, tail: tail, lookup: lookup})
