@@ -43,10 +43,10 @@ func (p *page) serves(k *oracle.Client, logDir string, topics ...string) map[str
 func corruptIndex(p *page, k *oracle.Client) {
 	dir := fixture.Copy(p.t, "kafka-4.4.0/closed")
 	write(p.t, filepath.Join(dir, "many-0", "00000000000000000450.index"), batchtest.Noise(1, 37))
-	if found := p.next("LOGDIR=" + dir); !strings.Contains(found, "many-0") {
+	if found := p.next("LOGDIR="+dir, "PARTITION=many-0"); !strings.Contains(found, "450.index") {
 		p.t.Errorf("the index isn't found: %s", found)
 	}
-	p.next("LOGDIR=" + dir)
+	p.next("LOGDIR="+dir, "PARTITION=many-0")
 	p.mayStart(dir)
 	if got := p.serves(k, dir, "many")["many-0"]; got.Records != 2250 {
 		p.t.Errorf("%+v", got)
