@@ -72,6 +72,9 @@ var adviceTrials = map[finding.Code]adviceTrial{
 			s.Remove(file)
 		}
 	}},
+	finding.UploadBlocked: {situation: named("without the snapshot for an upload"), step: "kafsck rebuild-index --kinds snapshot --in-place DIR", byHand: func(s *brokerScene) {
+		s.kafsck("rebuild-index", "--kinds", "snapshot", "--in-place", s.At("d1/plain00-1"))
+	}},
 	finding.LogStartLeftBehind: {situation: named("moved without its log start"), step: "move the directory back", byHand: func(s *brokerScene) {
 		s.Rename("d1/erased-0", "d2/erased-0")
 	}},

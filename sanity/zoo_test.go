@@ -24,7 +24,7 @@ func TestZoo(t *testing.T) {
 	}
 	inTables := codesInTables()
 	for _, code := range finding.Codes {
-		if code.Area() == finding.AreaStart || slices.Contains([]finding.Code{finding.MetadataReference, finding.OwnerMismatch, finding.ReplicaIncomplete, finding.ReplicaDiverged, finding.ReplicaBehind, finding.TransactionAbandoned, finding.CleanerOffsetLeftBehind}, code) {
+		if code.Area() == finding.AreaStart || slices.Contains([]finding.Code{finding.MetadataReference, finding.OwnerMismatch, finding.ReplicaIncomplete, finding.ReplicaDiverged, finding.ReplicaBehind, finding.TransactionAbandoned, finding.CleanerOffsetLeftBehind, finding.UploadBlocked}, code) {
 			continue // these need whole brokers: see the tests of internal/status and internal/repair
 		}
 		if code == finding.DirEmpty {

@@ -70,6 +70,7 @@ var consequences = map[Code]string{
 	SnapshotSize:         snapshotIsDropped,
 	SnapshotVersion:      snapshotIsDropped,
 	SnapshotMismatch:     "a broker that loads it may accept duplicates or refuse good batches; without the file, it replays the log",
+	UploadBlocked:        "as the leader, the broker uploads nothing more of this partition, so the disk fills up",
 	SnapshotMissing:      "the broker forgets all producers and open transactions at the next startup, so aborted records can become visible",
 
 	// Other files.

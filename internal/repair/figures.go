@@ -178,8 +178,8 @@ func isAtEnd(p *survey.Partition, loss survey.Loss) bool {
 }
 
 // marksLostEnd reports whether the repaired log continues after some offsets that are lost at its end, so that new records
-// don't get them. The old message formats have no empty batch that could mark them.
+// don't get them.
 func marksLostEnd(p *planned.Partition, lost offsets.Spans) bool {
 	wasCompared := len(p.Replicas) > 0 && p.Replicas[0].Log != nil
-	return wasCompared && len(p.Terms().Epochs) > 0 && lost.End() > p.Seen.IntactEnd()
+	return wasCompared && p.Terms().MarksLostEnd() && lost.End() > p.Seen.IntactEnd()
 }

@@ -2,6 +2,7 @@ package tier
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -42,6 +43,21 @@ func IndexFault(kind indexfile.Kind, index io.ReaderAt, size int64, of remotelog
 		}
 	}
 	return "", nil
+}
+
+// KafkaRefuses reports whether an index fails the weaker check that a broker makes of its cached indexes.
+func KafkaRefuses(kind indexfile.Kind, index io.ReaderAt, size, base int64) bool {
+	var err error
+	switch kind {
+	case indexfile.Offset:
+		err = indexfile.NewOffsetReader(index, size, base).KafkaSanity("")
+	case indexfile.Time:
+		err = indexfile.NewTimeReader(index, size, base).KafkaSanity("")
+	case indexfile.Txn:
+		err = indexfile.NewTxnReader(index, size, base).KafkaSanity("")
+	}
+	_, isRefused := errors.AsType[*indexfile.KafkaError](err)
+	return isRefused
 }
 
 // entryOrder has the values of the previous entry of an index.

@@ -37,3 +37,10 @@ func (r Range) UploadOf(baseOffset int64, node int32) (Upload, remotelog.Segment
 	}
 	return NotYetUploaded, remotelog.Segment{}
 }
+
+// UploadNeedsSnapshotAt reports whether the segment before this base offset may be waiting for its upload. A leader uploads the
+// producer snapshot at that offset with it. Without that file it fails for ever, and never gets to the later segments
+// (RemoteLogManager.copyLogSegment).
+func (r Range) UploadNeedsSnapshotAt(base int64) bool {
+	return r.Enabled.On && base > r.LocalStart && base > r.Catalog.Uploaded().End()
+}

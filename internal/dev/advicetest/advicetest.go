@@ -31,7 +31,7 @@ var (
 	needLogDirs = []finding.Code{
 		finding.ReplicaIncomplete, finding.ReplicaDiverged, finding.MetadataReference, finding.DirEmpty, finding.FileUnread,
 		finding.IOError, finding.BatchDecompressLimit, finding.RecordsMissing, finding.RecordsUncertain, finding.RemoteIndexCached,
-		finding.CleanerOffsetLeftBehind, finding.TransactionAbandoned,
+		finding.CleanerOffsetLeftBehind, finding.TransactionAbandoned, finding.UploadBlocked,
 	}
 )
 

@@ -114,7 +114,23 @@ var Starts = []struct {
 
 	{"damaged cache of remote indexes", facts.Later, finding.RemoteIndexCached, func(s *Scene) {
 		s.Incident("tiered", "b2")
-		s.Write("b2/remote-log-index-cache/360_kQ4aofEEQCa2bRgcXdQe3w.index", "too short")
+		s.Write("b2/remote-log-index-cache/360_kQ4aofEEQCa2bRgcXdQe3w.index", "an entry")
+	}},
+	{"a cached remote index that fails startup", facts.No, finding.RemoteIndexCached, func(s *Scene) {
+		s.Incident("uploads/stopped", "d1", "d2")
+		s.Write("d1/remote-log-index-cache/0_7JqoGMTcQqOc7b8f6xsQCw.index", "too short")
+	}},
+	{"tiered and all local, without epochs", facts.No, finding.RemoteUnreachable, func(s *Scene) {
+		s.Incident("uploads/stopped", "d1", "d2")
+		s.Remove("d1/young02-1/leader-epoch-checkpoint")
+	}},
+	{"without the snapshot for an upload", facts.Later, finding.UploadBlocked, func(s *Scene) {
+		s.Incident("uploads/stopped", "d1", "d2")
+		s.Remove("d1/plain00-1/00000000000000000339.snapshot")
+	}},
+	{"without the snapshot of a finished upload", facts.Yes, "", func(s *Scene) {
+		s.Incident("uploads/stopped", "d1", "d2")
+		s.Remove("d2/young02-2/00000000000000000107.snapshot")
 	}},
 	{"moved without its log start", facts.Later, finding.LogStartLeftBehind, func(s *Scene) {
 		s.Incident("jbod", "d1", "d2")

@@ -3,12 +3,14 @@ package ask
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/tiered"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // remote returns the partition's part in remote storage.
@@ -72,7 +74,10 @@ func download(remote tiered.Remote, partition string) string {
 		return "if you have a backup, restore the records from it. Otherwise, if the topic has transactions, download the partition's newest segment" +
 			into + ", and name its log after the base offset as a broker does. It shows which transactions have lost their markers"
 	}
-	if remote.Orphans == nil {
+	switch needsNewest := remote.NeedsNewestUpload(); {
+	case !needsNewest && remote.Hidden == nil:
+		return "the download doesn't reach these records. If you have a backup of the partition directory, restore them from that"
+	case !needsNewest:
 		return "download the segments with " + remote.Hidden.String() + into + ", name each log after its base offset as a broker does, and restore the records from them"
 	}
 	if afterCopies := remote.AfterCopies(); afterCopies != nil {
@@ -89,7 +94,7 @@ func (q Partition) remoteCaution() string {
 	switch remote := q.remote(); {
 	case remote.ListsUploads:
 		return ". Caution: these records tell the brokers which segments are in remote storage. Consumers can't read a segment " +
-			"whose record is lost, although remote storage still has it"
+			"whose record is lost, although remote storage still has it" + q.partitionsWithUnlistedUploads()
 	case remote.Orphans != nil:
 		return ". Caution: Kafka then deletes " + remoteText(remote.Orphans) + " from remote storage"
 	case remote.Hidden != nil:
@@ -101,6 +106,25 @@ func (q Partition) remoteCaution() string {
 			" even if remote storage has them. The complete output of kafka-topics.sh --describe, given with --leaders, shows whether it does"
 	}
 	return ""
+}
+
+// partitionsWithUnlistedUploads names the given partitions that have remote offsets which only the lost records of this partition
+// of __remote_log_metadata can have listed. It returns a sentence with the full stop before it, or "".
+func (q Partition) partitionsWithUnlistedUploads() string {
+	isUnlisted := func(r *survey.Replica) bool {
+		bounds := q.Cluster.Store.Bounds(r.Listing)
+		return bounds.Unverified() != nil && bounds.Catalog.MayBeIn(q.Seen.Name.Partition)
+	}
+	var names []string
+	for _, p := range q.Cluster.Partitions {
+		if slices.ContainsFunc(p.Local(), isUnlisted) {
+			names = append(names, p.Name.String())
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return ". That may cost remote records of " + text.FirstFew(names)
 }
 
 func remoteText(spans offsets.Spans) string {

@@ -117,14 +117,16 @@ func (g goal) target(r *survey.Replica) *merge.Target {
 		ReplacesLostDirectory: g.replacesLostDirectory(r),
 		MayBeginLater:         g.mayBeginLater(),
 		MayBeTiered:           g.mayBeTiered(),
+		MustEndInBatch:        g.terms.MustEndInRecord,
 		PlaceholdersFrom:      placeholdersFrom,
 	})
 }
 
 // mayBeginLater reports whether a repaired log may begin after its lost beginning. A tiered log must continue its
-// uploads, and a replica that wasn't given would delete any records that it has before its leader's first offset.
+// uploads, and a replica that wasn't given would delete any records that it has before its leader's first offset. A
+// list of uploads that began later would look like the work of retention, so no check would name the lost uploads.
 func (g goal) mayBeginLater() bool {
-	return !g.mayBeTiered() && len(g.seen.Unseen()) == 0
+	return !g.mayBeTiered() && !g.terms.Remote.ListsUploads && len(g.seen.Unseen()) == 0
 }
 
 func (g goal) mayBeTiered() bool { return g.terms.Remote.Tiered() || g.terms.Remote.IfTiered != nil }

@@ -20,6 +20,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/suggest"
 	"github.com/kafsck/kafsck/internal/repair/tiered"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
+	"github.com/kafsck/kafsck/internal/topics"
 )
 
 // Inputs are what planning the logs of a partition depends on, beside its copies.
@@ -70,6 +71,7 @@ func newPlanner(seen *survey.Partition, in Inputs) *planner {
 	// A running leader has the records, so --accept-loss is ignored unless the operator has also given a copy.
 	leaderHasRecords := seen.RunningLeader >= 0 && !ask.HasBackup(seen)
 	terms.Remote = tiered.Of(in.Cluster.Store, seen)
+	terms.MustEndInRecord = topics.ForDirectory(seen.Name.String()).ReaderNeeds() == topics.RecordAtEndOfLog
 	// Whoever gives a pattern may not have seen the caution about this partition's remote records, or its possible copies.
 	needsName := terms.Remote.NeedsConsent() || len(seen.PossibleCopies) > 0
 	meantForIt := in.Answers.AcceptLossByName || !needsName

@@ -61,3 +61,16 @@ func (t *Target) omitLostBeginning() {
 	t.Omitted = offsets.Union(Holes(t.Between(0, start))...)
 	t.Pieces = t.Between(start, math.MaxInt64)
 }
+
+// omitLostEnd lets the log end after its last batch, as it does after a plain restart. A log without any batch stays at its
+// first offset.
+func (t *Target) omitLostEnd() {
+	whole := Segment{Pieces: t.Pieces}
+	holes := whole.trailingHoles()
+	if len(holes) == 0 {
+		return
+	}
+	t.Pieces = t.Pieces[:len(t.Pieces)-len(holes)]
+	t.OmittedEnd = offsets.Between(holes[0].First, t.End)
+	t.End = holes[0].First
+}

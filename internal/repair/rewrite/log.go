@@ -30,11 +30,17 @@ type Terms struct {
 	// the OpenTransactions.
 	EndUndecided     bool
 	OpenTransactions []salvage.Undecided
+	// MustEndInRecord means that the topic's reader needs a record at the end of the log (topics.RecordAtEndOfLog).
+	MustEndInRecord bool
 	// Remote is the partition's part in remote storage.
 	Remote tiered.Remote
 	// Scratch makes a temporary file for the check of the record keys. It is nil without --apply.
 	Scratch func() (replay.Scratch, error)
 }
+
+// MarksLostEnd reports whether a placeholder keeps the offsets of a lost end from being reused. The old message formats, which
+// have no leader epochs, have no empty batches either.
+func (t *Terms) MarksLostEnd() bool { return len(t.Epochs) > 0 && !t.MustEndInRecord }
 
 // RecordsInAcceptedHoles returns the unconfirmed records that a replica has at the offsets that the operator chose to
 // leave empty. The repair must drop them from that replica. In the repaired leader the hole gets the same leader epoch
@@ -92,7 +98,7 @@ func (l *Log) Earlier() salvage.Earlier { return l.Terms.Remote.Earlier(l.Target
 
 // Holes returns the ranges of offsets that no copy supplies.
 func (l *Log) Holes() []offsets.Span {
-	return slices.Concat(l.Target.Omitted, merge.Holes(l.Target.Pieces))
+	return slices.Concat(l.Target.Omitted, merge.Holes(l.Target.Pieces), l.Target.OmittedEnd)
 }
 
 // writtenHoles returns the holes in the segments that are written.
@@ -107,10 +113,11 @@ func (l *Log) writtenHoles() (spans []offsets.Span) {
 // end is given up too, the last span has Last = −1: {100, −1} means everything from offset 100 on.
 func Losses(logs ...*Log) (lost offsets.Spans) {
 	for _, l := range logs {
-		lost = lost.Plus(l.Target.Lost.Intersect(l.Target.Omitted.Plus(l.writtenHoles())))
+		leftOut := l.Target.Omitted.Plus(l.writtenHoles()).Plus(l.Target.OmittedEnd)
+		lost = lost.Plus(l.Target.Lost.Intersect(leftOut))
 	}
 	if i := slices.IndexFunc(logs, (*Log).givesUpEnd); i >= 0 {
-		lost = append(lost, offsets.Span{First: logs[i].Target.End, Last: -1})
+		lost = append(lost, offsets.Span{First: logs[i].Target.EndOfLoss(), Last: -1})
 	}
 	return lost
 }
@@ -118,7 +125,7 @@ func Losses(logs ...*Log) (lost offsets.Spans) {
 // givesUpEnd reports whether the new log ends at the highest known offset, although the old one may have continued.
 func (l *Log) givesUpEnd() bool {
 	v := l.Partition.Verdict
-	closesEnd := l.Replica.EndLost() && l.Target.End == v.End
+	closesEnd := l.Replica.EndLost() && l.Target.EndOfLoss() == v.End
 	// That is only a loss if the copies together can't rule out later records.
 	return closesEnd && v.TailLost && !l.Terms.EndUndecided
 }
@@ -208,8 +215,11 @@ func (l *Log) Text(from []string) string {
 	if len(l.Markers) > 0 {
 		does = append(does, markersText(l.Markers))
 	}
-	// Earlier versions of kafsck marked a loss with an empty batch, on which Kafka before 4.0 can hang.
-	if l.Replica.Found(survey.HangsCoordinator) {
+	// Earlier versions of kafsck marked a loss with an empty batch, at which the reader of an internal topic can hang.
+	switch hangs := l.Replica.Found(survey.HangsCoordinator); {
+	case hangs && l.Terms.MustEndInRecord:
+		does = append(does, "remove the empty batch that keeps the brokers from using remote storage")
+	case hangs:
 		does = append(does, "replace the empty batch at which the transaction coordinator hangs")
 	}
 	if l.Replica.Found(survey.LacksTimestamp) {
@@ -252,7 +262,7 @@ func (l *Log) lossText(lost offsets.Spans) string {
 		return "give up " + lost.String()
 	case known == nil:
 		return "remove the damaged end of the log"
-	case known[0].First >= l.Replica.IntactEnd() && len(l.Terms.Epochs) > 0:
+	case known[0].First >= l.Replica.IntactEnd() && l.Terms.MarksLostEnd():
 		return "mark " + known.String() + " as lost"
 	}
 	return "rewrite the log without " + known.String()

@@ -28,26 +28,41 @@ func remoteOf(v verdict.Verdict, catalog remotelog.Catalog) Remote {
 	return New(&survey.Partition{Verdict: &v}, catalog)
 }
 
+func textOf(history leaderepoch.History) string {
+	var entries []string
+	for _, e := range history {
+		entries = append(entries, fmt.Sprint(e.Epoch, "@", e.StartOffset))
+	}
+	return strings.Join(entries, " ")
+}
+
 func TestOlderEpochsMustReachTheLocalLog(t *testing.T) {
 	local := leaderepoch.History{{Epoch: 3, StartOffset: 10}}
 	expired := upload(0, 10, 1)
 	expired.Deleted = true
 	repairtest.Rows[Remote, string]{
-		"a copy reaches it":         {remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 10)}, listing()), "1@0 3@10"},
-		"epoch 2 may be in between": {remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 9)}, listing()), "3@10"},
-		"the uploads reach it":      {remoteOf(verdict.Verdict{}, listing(upload(0, 5, 1), upload(5, 10, 2))), "1@0 2@5 3@10"},
-		"an upload is missing":      {remoteOf(verdict.Verdict{}, listing(upload(0, 4, 1), upload(5, 10, 2))), "2@5 3@10"},
-		"the upload has expired":    {remoteOf(verdict.Verdict{}, listing(expired)), "3@10"},
-	}.Check(t, func(r Remote) string {
-		var entries []string
-		for _, e := range r.Extend(local) {
-			entries = append(entries, fmt.Sprint(e.Epoch, "@", e.StartOffset))
-		}
-		return strings.Join(entries, " ")
-	})
+		"a copy reaches it":          {remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 10)}, listing()), "1@0 3@10"},
+		"epoch 2 may be in between":  {remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 9), End: 20}, remotelog.Catalog{}), "3@10"},
+		"that offset is lost":        {remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 9), End: 20, Lost: offsets.Between(9, 10)}, remotelog.Catalog{}), "1@0 3@10"},
+		"the uploads reach it":       {remoteOf(verdict.Verdict{}, listing(upload(0, 5, 1), upload(5, 10, 2))), "1@0 2@5 3@10"},
+		"an offset was not uploaded": {remoteOf(verdict.Verdict{}, listing(upload(0, 4, 1), upload(5, 10, 2))), "1@0 2@5 3@10"},
+		"an upload may be unlisted":  {remoteOf(verdict.Verdict{End: 20}, remotelog.Catalog{Segments: []remotelog.Segment{upload(0, 4, 1), upload(5, 10, 2)}}), "2@5 3@10"},
+		"the upload has expired":     {remoteOf(verdict.Verdict{}, listing(expired)), "3@10"},
+	}.Check(t, func(r Remote) string { return textOf(r.Extend(local)) })
 
 	repairtest.Equal(t, "no local epoch", len(remoteOf(verdict.Verdict{Copies: repairtest.Holding(0, 9)}, listing()).Extend(nil)), 0)
 	repairtest.Equal(t, "the start is known", remoteOf(verdict.Verdict{LogStart: 5}, listing()).Extend(leaderepoch.History{{}})[0].StartOffset, 0)
+}
+
+func TestUploadsShowWhereEpochsBeginInLostOffsets(t *testing.T) {
+	fromBatches := leaderepoch.History{{Epoch: 1, StartOffset: 0}, {Epoch: 4, StartOffset: 20}}
+	lost := verdict.Verdict{Lost: offsets.Between(10, 20)}
+	repairtest.Rows[Remote, string]{
+		"the next epoch begins earlier":      {remoteOf(lost, listing(upload(10, 15, 1), upload(15, 20, 4))), "1@0 4@15"},
+		"a whole epoch is lost":              {remoteOf(lost, listing(upload(10, 15, 2), upload(15, 20, 4))), "1@0 2@10 4@15"},
+		"an unclean election has undone it":  {remoteOf(lost, listing(upload(15, 20, 5))), "1@0 4@20"},
+		"the local batches have the offsets": {remoteOf(verdict.Verdict{}, listing(upload(15, 20, 4))), "1@0 4@20"},
+	}.Check(t, func(r Remote) string { return textOf(r.Extend(fromBatches)) })
 }
 
 func TestWhatIsAtStakeInRemoteStorage(t *testing.T) {

@@ -22,10 +22,25 @@ type Segment struct {
 	Broker       int32 // the leader that uploaded it
 	// Epochs are the leader epochs of its offsets.
 	Epochs []statefile.EpochEntry
-	// HasAborts means that its .txnindex is known to have entries.
+	// HasAborts means that its .txnindex is known to have entries. Only Library.Segments sets it.
 	HasAborts bool
 	// Deleted means that Kafka has begun to delete the segment from remote storage, usually because of retention.
 	Deleted bool
+
+	// startedAt is the broker's time when the upload began. txnIndexEmpty is the field of that name, which releases before 4.0
+	// don't have.
+	startedAt     int64
+	txnIndexEmpty bool
+}
+
+// reachable returns the offsets that a broker can look up in the segment. Its epochs begin later than its batches if the log
+// start was already inside it when it was uploaded.
+func (s Segment) reachable() offsets.Span {
+	span := s.Offsets
+	if len(s.Epochs) > 0 && span.Has(s.Epochs[0].StartOffset) {
+		span.First = s.Epochs[0].StartOffset
+	}
+	return span
 }
 
 // Catalog lists the uploads of one partition. In the zero Catalog, nothing is known.
@@ -35,23 +50,30 @@ type Catalog struct {
 	Segments []Segment
 	// Complete has the offsets for which every finished upload is listed.
 	Complete offsets.Spans
+
+	// home is the partition of __remote_log_metadata that has these records, if homeKnown is set.
+	home      int32
+	homeKnown bool
 }
+
+// MayBeIn reports whether a partition of __remote_log_metadata may be the one that has the records of this catalog.
+func (c Catalog) MayBeIn(partition int32) bool { return !c.homeKnown || c.home == partition }
 
 // Uploaded returns the offsets that have been uploaded, including those that Kafka has deleted since.
 func (c Catalog) Uploaded() offsets.Spans {
-	return c.spans(func(Segment) bool { return true })
-}
-
-// Stored returns the offsets that remote storage should have now.
-func (c Catalog) Stored() offsets.Spans {
-	return c.spans(func(s Segment) bool { return !s.Deleted })
-}
-
-func (c Catalog) spans(counts func(Segment) bool) offsets.Spans {
 	var spans []offsets.Span
 	for _, s := range c.Segments {
-		if counts(s) {
-			spans = append(spans, s.Offsets)
+		spans = append(spans, s.Offsets)
+	}
+	return offsets.Union(spans...)
+}
+
+// Stored returns the offsets that a broker should be able to read from remote storage now.
+func (c Catalog) Stored() offsets.Spans {
+	var spans []offsets.Span
+	for _, s := range c.Segments {
+		if !s.Deleted {
+			spans = append(spans, s.reachable())
 		}
 	}
 	return offsets.Union(spans...)

@@ -69,13 +69,15 @@ func (l *Library) combine(key Key, broker Broker) (catalog Catalog) {
 	if key.TopicID == statefile.ZeroUUID {
 		return catalog
 	}
-	homeKnown := l.count > 0
+	if l.count > 0 {
+		catalog = Catalog{home: Home(key, l.count), homeKnown: true}
+	}
 	for _, lazy := range l.replicas {
-		if homeKnown && lazy.partition != Home(key, l.count) {
+		if !catalog.MayBeIn(lazy.partition) {
 			continue
 		}
 		replica := lazy.read()
-		isHome := replica != nil && (homeKnown || replica.Mentions(key))
+		isHome := replica != nil && (catalog.homeKnown || replica.Mentions(key))
 		if !isHome {
 			continue
 		}
@@ -105,5 +107,22 @@ func (l *Library) collectSegments() map[statefile.UUID]Segment {
 			}
 		}
 	}
+	markAborts(all)
 	return all
+}
+
+// markAborts sets HasAborts. A segment without the flag txnIndexEmpty may be from a release that doesn't know it, so that only
+// means something if its broker had set the flag before, for any partition.
+func markAborts(segments map[statefile.UUID]Segment) {
+	flagsSince := map[int32]int64{} // by broker
+	for _, s := range segments {
+		if since, isKnown := flagsSince[s.Broker]; s.txnIndexEmpty && (!isKnown || s.startedAt < since) {
+			flagsSince[s.Broker] = s.startedAt
+		}
+	}
+	for id, s := range segments {
+		since, isKnown := flagsSince[s.Broker]
+		s.HasAborts = isKnown && since <= s.startedAt && !s.txnIndexEmpty
+		segments[id] = s
+	}
 }

@@ -32,9 +32,6 @@ type Replica struct {
 	// hasBeginning is false if retention has deleted the oldest records, and hasRest if any later ones are damaged,
 	// missing or not understood.
 	hasBeginning, hasRest bool
-	// flagsEmptyTxnIndex has the brokers that have marked an upload with txnIndexEmpty. Releases before 4.0 don't know
-	// that field, so its absence only means something for the later uploads of these brokers.
-	flagsEmptyTxnIndex map[int32]bool
 }
 
 // uploads are the segments of one partition during the replay.
@@ -48,7 +45,6 @@ type uploads struct {
 // catalogs from counting as complete.
 func Read(ctx context.Context, p *logdir.Partition) *Replica {
 	r := &Replica{path: p.Path, partitions: map[Key]*uploads{}, hasBeginning: p.FirstBase() == 0, hasRest: true}
-	r.flagsEmptyTxnIndex = map[int32]bool{}
 	next := p.FirstBase()
 	visitor := topiclog.Visitor{
 		Record:  r.apply,
@@ -79,19 +75,15 @@ func (r *Replica) apply(record *topiclog.Record) {
 	switch record.Type {
 	case "REMOTE_LOG_SEGMENT_METADATA_RECORD":
 		of, id := r.segmentOf(record.Value)
-		broker := int32(record.Value.Get("brokerId").Int)
-		txnIndexEmpty := record.Value.Get("txnIndexEmpty").Bool()
-		if txnIndexEmpty {
-			r.flagsEmptyTxnIndex[broker] = true
-		}
 		of.unfinished[id] = Segment{
-			HasAborts:    r.flagsEmptyTxnIndex[broker] && !txnIndexEmpty,
-			ID:           id,
-			Offsets:      offsets.Span{First: record.Value.Get("startOffset").Int, Last: record.Value.Get("endOffset").Int},
-			Size:         record.Value.Get("segmentSizeInBytes").Int,
-			Broker:       broker,
-			MaxTimestamp: record.Value.Get("maxTimestampMs").Int,
-			Epochs:       epochsOf(record.Value),
+			ID:            id,
+			Offsets:       offsets.Span{First: record.Value.Get("startOffset").Int, Last: record.Value.Get("endOffset").Int},
+			Size:          record.Value.Get("segmentSizeInBytes").Int,
+			Broker:        int32(record.Value.Get("brokerId").Int),
+			MaxTimestamp:  record.Value.Get("maxTimestampMs").Int,
+			Epochs:        epochsOf(record.Value),
+			startedAt:     record.Value.Get("eventTimestampMs").Int,
+			txnIndexEmpty: record.Value.Get("txnIndexEmpty").Bool(),
 		}
 		of.setState(id, record.Value.Get("remoteLogSegmentState").Int)
 	case "REMOTE_LOG_SEGMENT_METADATA_UPDATE_RECORD":
