@@ -9,4 +9,6 @@
 //
 //	go test -tags kafka ./internal/dev/setbacks -run TestRecord -update
 //	go run ./internal/dev/fixture/pack
+//
+// The tests in accidents_test.go damage a single tiered node at random instead, and follow the advice until status says yes.
 package setbacks
