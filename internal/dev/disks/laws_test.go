@@ -145,12 +145,11 @@ func TestDuplicatesWithDifferentRecordsAreNotCalledCopies(t *testing.T) {
 
 // recordsIn returns the offsets of the records in a directory, and the end of its log, without kafsck's decoder.
 func recordsIn(dir string) (offsets []int64, end int64) {
-	const length, lastOffsetDelta, recordCount = 8, 23, 57 // positions in a batch
-	size := func(batch []byte) int { return 12 + int(binary.BigEndian.Uint32(batch[length:])) }
-	isComplete := func(batch []byte) bool { return len(batch) > recordCount && len(batch) >= size(batch) }
+	const lastOffsetDelta, recordCount = 23, 57 // positions in a batch
+	isComplete := func(batch []byte) bool { return len(batch) > recordCount && len(batch) >= sizeOfBatch(batch) }
 	for _, log := range raw.Files(dir, ".log") {
 		end = raw.BaseOf(log)
-		for batch := raw.Read(log); isComplete(batch); batch = batch[size(batch):] {
+		for batch := raw.Read(log); isComplete(batch); batch = batch[sizeOfBatch(batch):] {
 			base := int64(binary.BigEndian.Uint64(batch))
 			for i := range int64(binary.BigEndian.Uint32(batch[recordCount:])) {
 				offsets = append(offsets, base+i)
@@ -159,4 +158,9 @@ func recordsIn(dir string) (offsets []int64, end int64) {
 		}
 	}
 	return offsets, end
+}
+
+func sizeOfBatch(batch []byte) int {
+	const length = 8 // its position
+	return 12 + int(binary.BigEndian.Uint32(batch[length:]))
 }

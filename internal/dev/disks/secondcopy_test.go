@@ -60,9 +60,9 @@ func TestPurgedRecordsOnlyReturnAfterAQuestion(t *testing.T) {
 		home := b.topics[0].dirOn(b.topics[0].home)
 		want, copied := served(home), served(second)
 		// A repair may take a batch from the copy, but none of the purged ones with it.
-		isCopied := len(want) > 0 && slices.Contains(copied, want[1])
+		isCopied := len(want) > 0 && slices.Contains(copied, want[0])
 		if isCopied && len(raw.Read(home+"/"+raw.Epochs)) > len("0\n0\n") && b.random.IntN(2) == 0 {
-			b.spoilLastBatch(raw.Files(home, ".log")[0])
+			b.spoilFirstBatch(raw.Files(home, ".log")[0])
 		}
 		b.operator().followCommands(args...)
 		b.expectInLogDirs(slices.Concat(want, copied))
@@ -102,21 +102,25 @@ func TestARecreatedPartitionKeepsBothLogsUntilTheOperatorHasChosen(t *testing.T)
 	})
 }
 
-// writeTwice leaves two equal directories.
+// writeTwice leaves two equal directories. Each batch but the first of a log gets an index entry, so that a quick check can skip that.
 func (b *broker) writeTwice(t *topic) {
 	t.isCompacted = b.random.IntN(2) == 0
 	batches := b.keyedBatches(t)
+	for i := range batches {
+		batches[i].Records[0].Value = batchtest.Noise(uint64(i), 5000)
+	}
 	b.writeBatches(t.home, t, batches, 0)
 	b.writeBatches(t.other, t, batches, 0)
 }
 
-// spoilLastBatch either flips one bit, which a repair can correct, or overwrites several bytes.
-func (b *broker) spoilLastBatch(log string) {
+// spoilFirstBatch either flips one bit, which a repair can correct, or overwrites several bytes.
+func (b *broker) spoilFirstBatch(log string) {
 	content := []byte(b.Read(log))
+	first := content[:sizeOfBatch(content)]
 	if b.random.IntN(2) == 0 {
-		content[len(content)-2] ^= 1
+		first[len(first)-2] ^= 1
 	} else {
-		copy(content[len(content)-6:], "XYZZYX")
+		copy(first[len(first)-6:], "XYZZYX")
 	}
 	b.Logf("%s is damaged", log)
 	b.Write(log, string(content))
@@ -136,7 +140,7 @@ func TestTheIntactCopyOfABatchIsKeptEvenAfterAQuickCheck(t *testing.T) {
 		closed := b.random.Perm(len(raw.Files(home, ".log")) - 1)
 		damaged := [][]string{{home}, {home}, {second}, {home, second}}[b.random.IntN(4)]
 		for i, dir := range damaged {
-			b.spoilLastBatch(raw.Files(dir, ".log")[closed[i]])
+			b.spoilFirstBatch(raw.Files(dir, ".log")[closed[i]])
 		}
 		if !b.operator().followCommands(args...) {
 			if needsMixOfCompactedLogs := len(damaged) > 1 && b.topics[0].isCompacted; !needsMixOfCompactedLogs {
