@@ -4,9 +4,10 @@
 // directory of the partition on another disk. [Compare] compares each of its intact batches with the partition's log:
 //
 //	the batch                                                        verdict
+//	it is below the log start offset                                 MayGo
 //	the log has begun anew at its offsets, in a later leader epoch   Ask
 //	the log has it too, or a compacted version of it                 MayGo
-//	it is below the log start offset, or a later leader has cut it   MayGo
+//	a later leader has cut it                                        MayGo
 //	the log has another batch at its offsets                         Ask
 //	the log is known to have lost its offsets                        MustReturn
 //	it is before the first segment                                   see retention.go

@@ -33,9 +33,6 @@ const (
 	Contradicts
 )
 
-// SuspectsDeletion reports whether returning the files may bring deleted records back.
-func (d Doubt) SuspectsDeletion() bool { return d == MayBePurged || d == MayHaveDeletedKeys }
-
 // Need is what a log lacks without some loose files.
 type Need struct {
 	// Offsets reach from the first to the last such record of each file. For an Unreadable file, they are all that its
@@ -47,6 +44,8 @@ type Need struct {
 	AreKeysUnknown bool
 	// Doubt may concern only some of the records.
 	Doubt Doubt
+	// SuspectsDeletion means that returning the files may bring deleted records back, even if another Doubt takes precedence.
+	SuspectsDeletion bool
 	// Extent reaches from the first to the last intact batch of each file, whether or not the log lacks it.
 	Extent offsets.Spans
 
@@ -81,6 +80,7 @@ func (n *Need) add(span offsets.Span, records int64, doubt Doubt) {
 	n.Offsets.Widen(span)
 	n.Records += records
 	n.Doubt = max(n.Doubt, doubt)
+	n.SuspectsDeletion = n.SuspectsDeletion || doubt == MayBePurged || doubt == MayHaveDeletedKeys
 	n.hasLostRecords = n.hasLostRecords || doubt == NoDoubt
 }
 
@@ -100,6 +100,7 @@ func (needs Needs) Total() (total Need) {
 		total.Extent = total.Extent.Plus(n.Extent)
 		total.AreKeysUnknown = total.AreKeysUnknown || n.AreKeysUnknown
 		total.Doubt = max(total.Doubt, n.Doubt)
+		total.SuspectsDeletion = total.SuspectsDeletion || n.SuspectsDeletion
 		total.hasLostRecords = total.hasLostRecords || n.hasLostRecords
 	}
 	return total

@@ -64,6 +64,9 @@ func TestPurgedRecordsOnlyReturnAfterAQuestion(t *testing.T) {
 		if isCopied && len(raw.Read(home+"/"+raw.Epochs)) > len("0\n0\n") && b.random.IntN(2) == 0 {
 			b.spoilFirstBatch(raw.Files(home, ".log")[0])
 		}
+		if b.random.IntN(4) == 0 { // it raises another doubt about the copy
+			b.Write(second+"/"+batchtest.FileName(0, ".log.gz"), "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03 and so on")
+		}
 		b.operator().followCommands(args...)
 		b.expectInLogDirs(slices.Concat(want, copied))
 		if got := served(home); !slices.Equal(got, want) {
