@@ -2,14 +2,17 @@ package transactions
 
 import (
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 var wrongIndex = []finding.Finding{{Code: finding.TxnIndexEntryMissing, Severity: finding.Error}}
@@ -76,25 +79,30 @@ func TestAFinishedTransactionComesBeforeOneThatIsMerelyOpen(t *testing.T) {
 	}
 }
 
-// Damage may hide a commit marker, so it must be repaired first, unless the coordinator already knows the outcome.
+// Damage may hide a commit marker, so it must be repaired first, unless the outcome is known and another replica may have it.
 func TestNextStepForADamagedLog(t *testing.T) {
-	partition := &logdir.Partition{Path: "orders-0", ParsedName: logdir.PartitionDir{Topic: "orders"}}
+	root := filepath.Join(fixture.State(t, "kraft", "a/clean"), "a", "clean")
+	replicated, single, unassigned := filepath.Join(root, "n1/pair-0"), filepath.Join(root, "n2/single-1"), partition(t, 0, nil)
+	committed := []*Transaction{{Decided: new(Committed)}}
 	for _, c := range []struct {
-		name    string
-		open    []*Transaction
-		command string
-		says    string
+		name, path string
+		open       []*Transaction
+		command    string
+		says       string
 	}{
-		{name: "the outcome is unknown", open: []*Transaction{{}}, command: "kafsck status orders-0", says: "repair the log first"},
-		{name: "the coordinator has committed it", open: []*Transaction{{Decided: new(Committed)}}, says: "move the leadership"},
-		{name: "no transaction is open", command: "kafsck status --full orders-0", says: "how to repair the log"},
+		{"the outcome is unknown", replicated, []*Transaction{{}}, "kafsck status ", "repair the log first"},
+		{"the coordinator has committed it", replicated, committed, "", "move the leadership"},
+		{"there is no other replica", single, committed, "kafsck status ", "repair the log first"},
+		{"no file lists the replicas", unassigned, []*Transaction{{Decided: new(Aborted)}}, "kafsck status ", "repair the log first"},
+		{"no transaction is open", replicated, nil, "kafsck status --full ", "how to repair the log"},
 	} {
-		r := Report{OpenList: c.open, scan: &scan{source: source{partition: partition}}}
+		opened := storetest.Open(t, c.path)
+		r := Report{OpenList: c.open, scan: &scan{source: source{store: opened, partition: opened.Targets()[0].Partition}}}
 		r.Damaged = true
 		r.Open = int64(len(c.open))
 		step := r.NextStep(false)
-		if step.Line(partition.Path) != c.command || !strings.Contains(step.Instruction, c.says) {
-			t.Errorf("%s: got %q with the command %q", c.name, step.Instruction, step.Line(partition.Path))
+		if !strings.HasPrefix(step.Line(), c.command) || !strings.Contains(step.Instruction, c.says) {
+			t.Errorf("%s: got %q with the command %q", c.name, step.Instruction, step.Line())
 		}
 	}
 }
