@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/replicas/inventory"
 )
 
 // assignmentOf says whether a partition still belongs to a broker whose own files leave that open. A complete --leaders file
@@ -23,6 +24,18 @@ func (c *Cluster) assignmentOf(node int32, name logdir.PartitionDir) facts.Assig
 		return facts.Assigned
 	}
 	return facts.AssignmentUnknown
+}
+
+// mayBeLedElsewhere reports whether a broker other than some nodes may lead a partition. With ZooKeeper, the ISR in the
+// --leaders file decides, which includes the leader. Without that, any broker with a digest may have a replica.
+func (c *Cluster) mayBeLedElsewhere(name logdir.PartitionDir, nodes []int32) bool {
+	if c.Leaders != nil {
+		if line := c.Leaders.Partition(name.Topic, name.Partition); line != nil {
+			return slices.ContainsFunc(line.ISR, func(node int32) bool { return !slices.Contains(nodes, node) })
+		}
+	}
+	isReplica := func(r *inventory.Replica) bool { return r.Topic == name.Topic && r.Partition == name.Partition }
+	return slices.ContainsFunc(c.Remote, func(b *inventory.Broker) bool { return slices.ContainsFunc(b.Replicas, isReplica) })
 }
 
 // hasBackupOf reports whether --from has a directory of a partition.
