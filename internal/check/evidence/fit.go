@@ -53,6 +53,7 @@ func (d *Dir) Fit() Fit {
 		f.reportUnformatted()
 		f.checkNodeID()
 		f.reportMetaPropertiesConflict()
+		f.reportIncompleteMetaProperties()
 		f.checkClusterID()
 		f.checkVoterDirectoryID()
 		f.reportChangedStaticVoters()

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
@@ -154,6 +155,51 @@ func (f *startupCheck) reportMetaPropertiesConflict() {
 			return
 		}
 	}
+}
+
+// reportIncompleteMetaProperties reports a meta.properties that lacks an id, as a power cut can leave it. Before Kafka 3.7, a
+// broker with ZooKeeper only starts if all these files are equal (BrokerMetadataCheckpoint). Later releases complete them.
+func (f *startupCheck) reportIncompleteMetaProperties() {
+	other := f.DiskWithMoreIDs()
+	if other == nil {
+		return
+	}
+	const message = "%s lacks the ids that %s has, and before Kafka 3.7 a broker doesn't start like that"
+	switch release := f.setup.Version; {
+	case release == kafkaversion.Version{}:
+		if !ranSince37(other) {
+			f.reportUnverified(finding.MetaPropertiesConflict, f.metaPath(), brokerDoesNotStart, message, f.metaPath(), other.Path)
+		}
+	case release.Before(3, 7):
+		f.reportError(finding.MetaPropertiesConflict, f.metaPath(), brokerDoesNotStart, message, f.metaPath(), other.Path)
+	}
+}
+
+// DiskWithMoreIDs returns a log dir of the same ZooKeeper broker whose meta.properties has an id that is absent from the
+// file in d, or nil. If d doesn't name its broker, any log dir without a partition in common may be one.
+func (d *Dir) DiskWithMoreIDs() *logdir.Dir {
+	own := d.Listing.Meta()
+	isComplete := own.Value.BrokerID != nil && own.Value.ClusterID != nil
+	if !own.OK() || own.Value.Version != 0 || isComplete || d.Broker.Mode == KRaft {
+		return nil
+	}
+	isAlsoHere := func(ref logdir.PartitionRef) bool {
+		return ref.ParsedName.Marker == logdir.NoMarker && d.Listing.Has(ref.ParsedName.Topic, ref.ParsedName.Partition)
+	}
+	for _, other := range slices.Concat(d.Broker.Dirs, d.setup.Dirs) {
+		ids := other.Meta().Value
+		hasMoreIDs := ids.BrokerID != nil && (own.Value.BrokerID == nil || own.Value.ClusterID == nil && ids.ClusterID != nil)
+		mayBeSameBroker := own.Value.BrokerID == nil && !d.Broker.HasAllDirsFromConfig && !slices.ContainsFunc(other.Partitions, isAlsoHere)
+		if hasMoreIDs && (d.Broker.Uses(other) || mayBeSameBroker) {
+			return other
+		}
+	}
+	return nil
+}
+
+// ranSince37 reports whether a log dir has something that only Kafka 3.7 and later write.
+func ranSince37(d *logdir.Dir) bool {
+	return d.Meta().Value.DirectoryID != nil || d.CleanShutdown != nil && d.CleanShutdown.Size > 0
 }
 
 // checkClusterID reports a node that has a different cluster id than most nodes of its cluster.

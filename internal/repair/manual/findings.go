@@ -100,7 +100,11 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 			offerToEditMeta(d, f)
 		}
 	case finding.MetaPropertiesConflict:
-		a.askAboutTwins(d, dir)
+		if dir.Evidence.DiskWithMoreIDs() != nil {
+			offerToRenameMeta(d, f)
+		} else {
+			a.askAboutTwins(d, dir)
+		}
 	case finding.LogDirUnformatted:
 		if dir.HasRecords() { // most of the explanation is about formatting a new disk
 			d.ShortAdvice = "restore meta.properties, or write it by hand"
@@ -172,6 +176,14 @@ func offerToEditMeta(d *decision.Decision, f *finding.Finding) {
 	d.Recommended.More = []advice.Step{advice.Do(sources)}
 	d.Choices = []advice.Step{advice.Change("correct the file by hand while the broker is stopped: " + sources)}
 	d.Look = advice.Do("to see what can still be read", advice.Kafsck("dump").Paths(f.File))
+}
+
+// offerToRenameMeta is for an incomplete meta.properties. With ZooKeeper, a broker writes that file if it is absent.
+func offerToRenameMeta(d *decision.Decision, f *finding.Finding) {
+	rename := advice.RenameFile(f.File, f.File+".old").WithInstruction("rename the incomplete meta.properties, so that the broker writes a new one")
+	d.ShortAdvice = "rename meta.properties"
+	d.Recommended = rename
+	d.Choices = []advice.Step{rename}
 }
 
 // offerToResetReadOffset recommends the first of the general choices for Graylog's read offset, which moves the file
