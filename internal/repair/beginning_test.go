@@ -42,11 +42,32 @@ func TestALostBeginning(t *testing.T) {
 	})
 }
 
+func TestWhenRetentionExcusesADeletedFirstSegment(t *testing.T) {
+	const summary = "Topic: t PartitionCount: 1 ReplicationFactor: 2 Configs: "
+	const onlyReplica = "Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n"
+	cluster := func(pictures ...string) *scene {
+		return zooKeeper(t, pictures...).cleanShutdown(0).config("log.retention.bytes=1")
+	}
+	// This file isn't certain to be the broker's.
+	guessed := func(s *scene) *scene { return s.write("config", "log.dirs=/elsewhere\nlog.retention.bytes=1") }
+	repairtest.Rows[*scene, bool]{
+		"the topic may override it":             {In: cluster("ab|cd|ef"), Want: false},
+		"the topic overrides it":                {In: cluster("ab|cd|ef").leaders(summary + "retention.bytes=-1\n" + ledByOther), Want: false},
+		"the topic is only compacted":           {In: cluster("ab|cd|ef").leaders(summary + "cleanup.policy=compact\n" + ledByOther), Want: false},
+		"it is known to apply":                  {In: cluster("ab|cd|ef").leaders(summary + "flush.ms=1\n" + ledByOther), Want: true},
+		"a guess, and another replica may lead": {In: guessed(cluster("ab|cd|ef")).leaders(ledByOther), Want: false},
+		"a guess, and another one has it":       {In: guessed(cluster("ab|cd|ef", "ab|cd|ef")).leaders(offline), Want: false},
+		"a guess, and no other replica":         {In: guessed(cluster("ab|cd|ef")).leaders(onlyReplica), Want: true},
+	}.Check(t, func(s *scene) bool {
+		plan := s.remove(segmentFile(0, 0, ".*")).plan()
+		return len(plan.Steps) == 0 && !plan.LeavesDamage()
+	})
+}
+
 func TestAnAssumedRetentionDoesNotExcuseARenamedFirstSegment(t *testing.T) {
 	s := zooKeeper(t, "ab|cd|ef").config("log.retention.bytes=1") // the topic may override it
 	log := s.content(segmentFile(0, 0, ".log"))
-	repairtest.Equal(t, "a deleted segment is damage", s.remove(segmentFile(0, 0, ".*")).plan().LeavesDamage(), false)
-	s.write(segmentFile(0, 0, ".log.bak"), log)
+	s.remove(segmentFile(0, 0, ".*")).write(segmentFile(0, 0, ".log.bak"), log)
 	repairtest.Equal(t, "the file", s.plan().decision().MisnamedLog, batchtest.FileName(0, ".log.bak"))
 }
 

@@ -32,48 +32,54 @@ type lateBeginning struct {
 	ageUnknown bool
 	// renamed means that a file such as NAME.log.bak may have those offsets. Retention leaves no such name.
 	renamed bool
-	// deletedElsewhere means that another replica's broker has deleted the same offsets, and keptElsewhere that another
-	// replica still has some of them.
-	deletedElsewhere, keptElsewhere bool
+	// deletedElsewhere means that another replica's broker has deleted the same offsets.
+	deletedElsewhere bool
 	// mayBeSplit is the result of firstSegments.mayBeSplit.
 	mayBeSplit bool
 }
 
-// explanation says why the offsets before the first segment may have been deleted on purpose, and how serious
-// their absence is. Without an explanation it returns "" and Error. The severity is a warning if the
-// explanation depends on topic settings that kafsck hasn't seen.
-func (b lateBeginning) explanation() (why string, severity finding.Severity) {
+// harmlessCause says why the offsets before the first segment may have been deleted on purpose, and how serious their
+// absence is. The severity is a warning if the cause depends on topic settings that kafsck hasn't seen.
+type harmlessCause struct {
+	why      string
+	severity finding.Severity
+	// guessesRetention means that the real limits of retention, or the age of the records, are unknown.
+	guessesRetention bool
+}
+
+// explanation returns the most certain cause. If there is none, its why is "" and its severity is Error.
+func (b lateBeginning) explanation() harmlessCause {
 	const (
 		due      = "retention was due to delete them"
 		mayBeDue = "retention was due to delete them, unless the real retention is longer than the settings that kafsck could read"
+		undated  = "retention may have been due to delete them: no remaining batch shows how old they were"
 	)
 	// A tiered partition deletes local segments without moving its log start, so its broker keeps that offset in
 	// log-start-offset-checkpoint. Such an entry only suggests tiering if no source shows the topic's settings.
 	mayBeTiered := !b.topicKnown && b.logStartListed
-	// A guess that retention was due doesn't excuse records that still exist, because a wrong guess would cost them.
-	mayGuess := !b.renamed && !b.keptElsewhere
-	overLimit := (b.overSize || b.overAge) && mayGuess
+	// The guess that retention was due doesn't excuse a segment that somebody has renamed.
+	overLimit := (b.overSize || b.overAge) && !b.renamed
 	switch {
 	case !b.inLogDir:
-		return "kafsck can't tell without the log dir: this may be a partial copy of a partition, or a tiered one", finding.Info
+		return harmlessCause{why: "kafsck can't tell without the log dir: this may be a partial copy of a partition, or a tiered one", severity: finding.Info}
 	case mayBeTiered && b.logStart == 0: // only tiered partitions are listed with log start 0
-		return "the topic seems to be tiered", finding.Info
+		return harmlessCause{why: "the topic seems to be tiered", severity: finding.Info}
 	case b.overSize && b.retention.BytesKnown, b.overAge && b.retention.MsKnown:
-		return due, finding.Info
+		return harmlessCause{why: due, severity: finding.Info}
 	case b.deletedElsewhere:
-		return "another broker has deleted them on purpose", finding.Info
+		return harmlessCause{why: "another broker has deleted them on purpose", severity: finding.Info}
 	case b.mayBeSplit:
-		return "the broker seems to have split the first segment because its offsets overflowed, which renames it", finding.Info
-	case overLimit && b.topicKnown: // only the broker's own configuration is unknown
-		return mayBeDue, finding.Info
-	case overLimit:
-		return mayBeDue, finding.Warning
-	case b.ageUnknown && mayGuess:
-		return "retention may have been due to delete them: no remaining batch shows how old they were", finding.Warning
+		return harmlessCause{why: "the broker seems to have split the first segment because its offsets overflowed, which renames it", severity: finding.Info}
 	case mayBeTiered && b.tieringPossible:
-		return "the topic may be tiered", finding.Warning
+		return harmlessCause{why: "the topic may be tiered", severity: finding.Warning}
+	case overLimit && b.topicKnown: // only the broker's own configuration is unknown
+		return harmlessCause{why: mayBeDue, severity: finding.Info, guessesRetention: true}
+	case overLimit:
+		return harmlessCause{why: mayBeDue, severity: finding.Warning, guessesRetention: true}
+	case b.ageUnknown && !b.renamed:
+		return harmlessCause{why: undated, severity: finding.Warning, guessesRetention: true}
 	}
-	return "", finding.Error
+	return harmlessCause{severity: finding.Error}
 }
 
 // firstSegments describes the first two segments of a log that begins after its first leader epoch.

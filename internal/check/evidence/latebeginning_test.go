@@ -30,15 +30,32 @@ func TestExplanationOfALateBeginning(t *testing.T) {
 		{"renamed, and perhaps expired", lateBeginning{inLogDir: true, overAge: true, topicKnown: true, renamed: true}, lost},
 		{"renamed, and of unknown age", lateBeginning{inLogDir: true, ageUnknown: true, renamed: true}, lost},
 		{"renamed, and certainly expired", lateBeginning{inLogDir: true, overAge: true, retention: Retention{MsKnown: true}, renamed: true}, note},
-		{"kept elsewhere, and perhaps expired", lateBeginning{inLogDir: true, overAge: true, topicKnown: true, keptElsewhere: true}, lost},
-		{"kept elsewhere, and of unknown age", lateBeginning{inLogDir: true, ageUnknown: true, keptElsewhere: true}, lost},
-		{"kept elsewhere, and certainly expired", lateBeginning{inLogDir: true, overAge: true, retention: Retention{MsKnown: true}, keptElsewhere: true}, note},
 		{"another broker has deleted them", lateBeginning{inLogDir: true, deletedElsewhere: true}, note},
 		{"a split", lateBeginning{inLogDir: true, mayBeSplit: true}, note},
 		{"a split of old records", lateBeginning{inLogDir: true, mayBeSplit: true, overAge: true}, note},
 	} {
-		if why, got := c.in.explanation(); got != c.want || (why == "") != (c.want == lost) {
-			t.Errorf("%s: %v, %q", c.name, got, why)
+		if got := c.in.explanation(); got.severity != c.want || (got.why == "") != (c.want == lost) {
+			t.Errorf("%s: %+v", c.name, got)
+		}
+	}
+}
+
+func TestWhichExplanationsGuessTheRetention(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		in   lateBeginning
+		want bool
+	}{
+		{"the topic may override it", lateBeginning{overAge: true}, true},
+		{"the broker may override it", lateBeginning{overAge: true, topicKnown: true}, true},
+		{"the age is unknown", lateBeginning{ageUnknown: true, retention: Retention{MsKnown: true}}, true},
+		{"it is known", lateBeginning{overAge: true, retention: Retention{MsKnown: true}}, false},
+		{"another broker has applied it", lateBeginning{overAge: true, deletedElsewhere: true}, false},
+		{"each broker of a tiered topic keeps other segments", lateBeginning{overAge: true, logStartListed: true, logStart: 5, tieringPossible: true}, false},
+	} {
+		c.in.inLogDir = true
+		if got := c.in.explanation(); got.guessesRetention != c.want {
+			t.Errorf("%s: %+v", c.name, got)
 		}
 	}
 }
