@@ -119,7 +119,7 @@ func (d *Day) writeLogDir(disk *disk, clean bool) {
 		return batchtest.OffsetCheckpoint(entries...)
 	}
 	files := map[string][]byte{
-		raw.RecoveryPoints: checkpoint(func(r *Replica) int64 { return r.end }),
+		raw.RecoveryPoints: checkpoint(func(r *Replica) int64 { return r.end - r.unflushed }),
 		raw.HighWatermarks: checkpoint(func(r *Replica) int64 { return min(r.end, r.divergence, r.partition.committed) }),
 		raw.LogStarts:      checkpoint(func(r *Replica) int64 { return r.partition.LogStart }),
 		raw.CleanerOffsets: checkpoint(func(r *Replica) int64 { return r.cleanedTo }, disk.stale...),

@@ -8,6 +8,10 @@ func TestHealthyClusterStays(t *testing.T) { eachDay(t, 1, healthyClusterStays) 
 
 func TestRepairLaws(t *testing.T) { eachDay(t, 4, repairLaws) }
 
+func TestDeletedBeginningComesBack(t *testing.T) { eachDay(t, 3, deletedBeginningComesBack) }
+
+func TestTornEndComesBack(t *testing.T) { eachDay(t, 3, tornEndComesBack) }
+
 func TestOneVerdict(t *testing.T) { eachDay(t, 3, oneVerdict) }
 
 func TestOneRemedy(t *testing.T) { eachDay(t, 2, oneRemedy) }

@@ -57,6 +57,8 @@ type Replica struct {
 	divergence int64
 	cleanedTo  int64
 	end        int64
+	// unflushed is the number of offsets above its recovery point.
+	unflushed int64
 	// emptyEpoch is an epoch that it has led last, without a record; or 0.
 	emptyEpoch int32
 }

@@ -93,6 +93,11 @@ func healthyClusterStays(o *operator, k kind) {
 // back nothing that was removed, and can be undone exactly.
 func repairLaws(o *operator, k kind) {
 	o.Hurt()
+	o.requireRepair(k)
+}
+
+// requireRepair applies these laws to the faults so far.
+func (o *operator) requireRepair(k kind) {
 	before := o.state()
 	left := o.repair(k)
 	o.check(o.judge(left))
