@@ -144,3 +144,14 @@ func TestAGroupIsNotOutsideAReplicaThatMayLag(t *testing.T) {
 		t.Errorf("outside are %+v", got)
 	}
 }
+
+func TestAFollowerStrandsNoGroup(t *testing.T) {
+	dirs := writeCluster(t, 2, true, consumed(8, 4)...)
+	removeMetadata(t, dirs)
+	for isFollower, want := range map[bool]int{false: 1, true: 0} {
+		options := facts.Options{Depth: facts.Full, HasPeers: true, MayBeLedElsewhere: func(logdir.PartitionDir, []int32) bool { return isFollower }}
+		if got := readWith(t, options, dirs[0]).Stranded; len(got) != want {
+			t.Errorf("led elsewhere: %t; stranded are %+v", isFollower, got)
+		}
+	}
+}

@@ -132,6 +132,23 @@ func TestReplicasCatchUpIfAllHaveLostPower(t *testing.T) {
 	repairtest.Equal(t, "after a clean shutdown", cluster(2).cleanShutdown(1).plan().UnevenEnds(), 0)
 }
 
+func TestATornEndIsRefilledIfItsReplicaMayBeElected(t *testing.T) {
+	const refill, leaveIt = "write-log 1/t-0", "startup"
+	const ledByThird = "Topic: t Partition: 0 Leader: 2 Replicas: 0,1,2 Isr: 2 Elr: LastKnownElr:\n"
+	log := segmentFile(1, 0, ".log")
+	crash := func(s *scene) *scene { return s.losesPower(0, 2).losesPower(1, 2) }
+	for name, cluster := range map[string]func(*testing.T, ...string) *scene{"KRaft": kraft, "ZooKeeper": zooKeeper} {
+		t.Run(name, func(t *testing.T) {
+			crash(cluster(t, "abcd", "abc")).tear(log).plans(refill)
+			crash(cluster(t, "abcd", "abc")).zero(1, 2).plans(refill)
+			crash(cluster(t, "abcd", "abc")).plans()
+			crash(cluster(t, "abc", "abc")).tear(log).plans(leaveIt)
+			crash(cluster(t, "abcd", "abc")).tear(log).leaders(unclean + ledByThird).plans(leaveIt)
+		})
+	}
+	crash(kraft(t, "abcd", "abc").inSync(0)).tear(log).plans(leaveIt)
+}
+
 func TestEndsAreOnlyUnevenIfTheShorterReplicaMayLeadAsItIs(t *testing.T) {
 	repairtest.Rows[*scene, int]{
 		"it is in sync":          {In: kraft(t, "ab|cd", "ab|c"), Want: 1},

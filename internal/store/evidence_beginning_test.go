@@ -17,20 +17,33 @@ func TestALogThatBeginsLate(t *testing.T) {
 	const day = 24 * time.Hour
 	type files map[string]string
 	const epochAt0, none = "0\n1\n0 0\n", finding.Severity(99)
+	topicID, ofKRaft := string(batchtest.PartitionMetadata([16]byte{1})), string(batchtest.MetaProperties(1, "c", [16]byte{1}))
+	oldProducerAt := func(offset int64) string {
+		return string(batchtest.Snapshot(batchtest.ProducerEntry{ProducerID: 7, LastOffset: offset, Timestamp: 1, CurrentTxnFirstOffset: -1}))
+	}
 	for _, c := range []struct {
 		name, topic string
 		// age is that of the first record, and span how much later the newest segment begins.
 		age, span time.Duration
 		files     files
-		want      finding.Severity
+		// first is the first offset of the finding.
+		first int64
+		want  finding.Severity
 	}{
 		{name: "Kafka has moved the epoch", files: files{"t-0/leader-epoch-checkpoint": "0\n1\n0 10\n"}, want: none},
 		{name: "somebody has deleted a segment", want: finding.Error},
 		{name: "the broker was deleting it", files: files{"t-0/00000000000000000000.log.deleted": logOf(0, 10)}, want: none},
 		{name: "the broker was deleting several", files: files{"t-0/00000000000000000000.log.deleted": logOf(0, 4), "t-0/00000000000000000004.log.deleted": logOf(4, 10)}, want: none},
+		{name: "the broker was deleting only a part", files: files{"t-0/00000000000000000000.log.deleted": logOf(0, 4)}, first: 4, want: finding.Error},
 		{name: "a leftover without batches", files: files{"t-0/00000000000000000000.log.deleted": ""}, want: finding.Error},
 		{name: "the log start is past it", files: files{"log-start-offset-checkpoint": "0\n1\nt 0 10\n"}, want: none},
 		{name: "it is tiered", files: files{"log-start-offset-checkpoint": "0\n1\nt 0 0\n"}, want: finding.Info},
+		{name: "it is purged, and nothing shows tiering", files: files{"log-start-offset-checkpoint": "0\n1\nt 0 1\n", "t-0/partition.metadata": topicID}, first: 1, want: finding.Error},
+		{name: "it is purged, and the broker uses tiering", files: files{"log-start-offset-checkpoint": "0\n1\nt 0 1\n", "__remote_log_metadata-0/x": ""}, first: 1, want: finding.Warning},
+		{name: "a missing disk may show tiering", files: files{"log-start-offset-checkpoint": "0\n1\nt 0 1\n", "meta.properties": ofKRaft}, first: 1, want: finding.Warning},
+		{name: "the cleaner has worked on it", age: 8 * day, files: files{"cleaner-offset-checkpoint": "0\n1\nt 0 11\n"}, want: finding.Error},
+		{name: "only an old marker dates it", files: files{"t-0/00000000000000000010.snapshot": oldProducerAt(3)}, want: finding.Error},
+		{name: "an old marker ends it", files: files{"t-0/00000000000000000010.snapshot": oldProducerAt(8)}, want: finding.Warning},
 		{name: "Confluent has tiered it", files: files{"t-0/00000000000000000000.tierstate": ""}, want: none},
 		{name: "the default retention was due", age: 8 * day, want: finding.Warning},
 		{name: "the log has outlived the default retention", age: 30 * day, span: 20 * day, want: finding.Error},
@@ -52,17 +65,19 @@ func TestALogThatBeginsLate(t *testing.T) {
 			must(t, logDir.Write(dir))
 			must(t, os.WriteFile(filepath.Join(dir, p.Topic+"-0", "leader-epoch-checkpoint"), []byte(epochAt0), 0o600))
 			for name, content := range c.files {
+				must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
 				must(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 			}
 
 			s := storetest.Open(t, dir)
-			listing, err := s.Dirs()[0].Partitions[0].Open()
+			ref, _ := s.Dirs()[0].Ref(p.Topic, 0)
+			listing, err := ref.Open()
 			must(t, err)
 			account, err := s.Evidence(listing).Partition(listing, evidence.Known{})
 			must(t, err)
 			got := none
 			for _, f := range account.Findings {
-				if f.Offset == 0 && f.LastOffset == 9 {
+				if f.Offset == c.first && f.LastOffset == 9 {
 					got = f.Severity
 				}
 			}

@@ -86,6 +86,29 @@ func TestGapBetweenSegments(t *testing.T) {
 	}
 }
 
+// The replica may have fetched the gap from 900 to 1349 from another one, whose cleaner has reached an offset.
+func TestAnotherCleanerExplainsAGapAsFarAsItHasCome(t *testing.T) {
+	for cleanedTo, want := range map[int64]string{450: "uncertain 900-1349", 1000: "uncertain 1000-1349", 1350: ""} {
+		dir, other := many(t), many(t)
+		for _, d := range []string{dir, other} {
+			must(t, os.RemoveAll(filepath.Join(d, evidence.MetadataDir)))
+		}
+		remove(t, filepath.Join(dir, "many-0", "*0900.*"))
+		write(t, filepath.Join(dir, "many-0", "00000000000000001350.snapshot"), batchtest.Snapshot())
+		mark(t, dir, cleanerOffsets, 450)
+		mark(t, other, cleanerOffsets, cleanedTo)
+		s := storetest.Open(t, dir, other)
+		ref, _ := s.Dirs()[0].Ref("many", 0)
+		listing, err := ref.Open()
+		must(t, err)
+		state, err := s.Evidence(listing).Partition(listing, evidence.Known{})
+		must(t, err)
+		if got := answer(state); got != want {
+			t.Errorf("cleaned to %d: %q, want %q", cleanedTo, got, want)
+		}
+	}
+}
+
 // A repair has given up the offsets 900 to 1349, and a follower has rolled at the batch that it wrote in their place.
 func TestGapBeforeASubstitute(t *testing.T) {
 	placeholder := evidence.Placeholder("many-0", 1349, 0, -1)

@@ -119,6 +119,20 @@ func TestWhichRecordsAGroupMayNotHaveRead(t *testing.T) {
 	}
 }
 
+func TestARecordFromTheFutureDoesNotShowThatOffsetsWereReused(t *testing.T) {
+	const committedAt, writtenAt = 1_700_000_000_000, 1_700_000_005_000
+	for timestamp, want := range map[int64]bool{writtenAt: true, writtenAt + time.Minute.Milliseconds(): false} {
+		segment := batchtest.NewSegment(0, batchtest.NewBatch(0, timestamp, batchtest.KV("k", "v")))
+		root := writeLogDir(t, &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{segment}}, commitAt(99, -1, committedAt))
+		if err := os.Chtimes(filepath.Join(root, "t-0", logdir.FileName(0, logdir.KindLog)), time.Time{}, time.UnixMilli(writtenAt)); err != nil {
+			t.Fatal(err)
+		}
+		if got := loadGroups(t, root)[0].Offsets[0].Progress; got.HasNewRecords != want || got.FirstUnread != 0 {
+			t.Errorf("dated %d: %+v", timestamp, got)
+		}
+	}
+}
+
 // The partition has a record of a consumer group after one of a classic group with the same name.
 func TestAContradictionStopsEveryGroupOfThePartition(t *testing.T) {
 	pair := contradiction(0, "x").Records
