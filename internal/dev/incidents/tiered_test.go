@@ -224,6 +224,7 @@ func (c *tieredCluster) allBrokersCrash() {
 	metadata := read(c.t, controllerLog)
 	clear(metadata[len(metadata)/2:][:512])
 	write(c.t, controllerLog, metadata)
+	c.loseLastUploadRecord()
 	uploads := c.replica(2, uploadsTopic).zero(0)
 	for _, disk := range c.disks(2) {
 		write(c.t, filepath.Join(disk, "log-start-offset-checkpoint"), []byte(garbage))
@@ -231,7 +232,7 @@ func (c *tieredCluster) allBrokersCrash() {
 	c.formatAnew(c.disks(1)[1], "AAAAAAAAQQCAAAAAAAAB0w")
 
 	args := "--config " + c.Config(0) + " " + c.paths(1, 2, 3) // it shows that the new disk is one of broker 1's two
-	steps := c.repairAll(faultsAfterACrash, "--catch-up "+lagging+"-0 "+args)
+	steps := c.repairAll(faultsAfterACrash, "--catch-up "+lagging+"-0 --accept-loss "+uploadsTopic+"-0 "+args)
 	c.expectStep(steps, planned.RestoreMetadata, filepath.Dir(controllerLog))
 	c.expectStep(steps, planned.WriteLog, uploads.dir)
 	c.expectStep(steps, planned.WriteCheckpoint, filepath.Join(c.disks(2)[0], "log-start-offset-checkpoint"))
@@ -240,6 +241,14 @@ func (c *tieredCluster) allBrokersCrash() {
 	c.restart()
 	c.awaitLeadersOnNewDisk(1)
 	c.consume(append(topicsOf(faultsAfterACrash), onAnotherMachine)...)
+}
+
+// loseLastUploadRecord tears the last batch of __remote_log_metadata on every replica, after the high watermark has passed it.
+// The brokers only use remote storage again if the repair ends that log in a record. The segment is then uploaded once more.
+func (c *tieredCluster) loseLastUploadRecord() {
+	for broker := 1; broker <= 3; broker++ {
+		c.replica(broker, uploadsTopic).tearLastBatch()
+	}
 }
 
 func (c *tieredCluster) restart() {

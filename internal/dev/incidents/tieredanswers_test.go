@@ -207,6 +207,9 @@ func (c *tieredCluster) download(topic, instruction string) {
 // forget takes a loss that repair has reported out of the ledger. Only the topic hidden may lose uploaded records.
 func (c *tieredCluster) forget(loss repairLoss, fault tieredFault) {
 	topic := topicOf(loss.Partition)
+	if topic == uploadsTopic {
+		return // it has no records of the ledger
+	}
 	lost := offsets.Span{First: loss.FirstOffset, Last: math.MaxInt64}
 	if loss.LastOffset != nil {
 		lost.Last = *loss.LastOffset

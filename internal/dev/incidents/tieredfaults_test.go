@@ -5,9 +5,11 @@ package incidents
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -221,6 +223,22 @@ func (r replica) zero(offset int64) replica {
 
 func (r replica) truncate(offset int64) replica {
 	return r.edit(offset, func(log []byte, from, _ int64) []byte { return log[:from] })
+}
+
+// tearLastBatch cuts the log inside its last batch, and checkpoints the high watermark after that batch.
+func (r replica) tearLastBatch() {
+	file := newest(r.c.t, r.dir)
+	log := read(r.c.t, file)
+	var end int64
+	for b, err := range recordbatch.NewScanner(bytes.NewReader(log), int64(len(log)), recordbatch.Options{}).Batches() {
+		if err == nil {
+			end = b.LastOffset() + 1
+		}
+	}
+	write(r.c.t, file, log[:len(log)-inLastValue])
+	checkpoint := filepath.Join(filepath.Dir(r.dir), "replication-offset-checkpoint")
+	line := regexp.MustCompile(`(?m)^` + r.topic + ` 0 \d+$`)
+	write(r.c.t, checkpoint, line.ReplaceAll(read(r.c.t, checkpoint), fmt.Appendf(nil, "%s 0 %d", r.topic, end)))
 }
 
 // inLastValue is the distance of a byte of the last record's value from the end of its batch.

@@ -11,16 +11,17 @@ import (
 
 // tools are Kafka's scripts, by the class that each runs.
 var tools = map[string]string{
-	"kafka-console-consumer.sh": "org.apache.kafka.tools.consumer.ConsoleConsumer",
-	"kafka-consumer-groups.sh":  "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
-	"kafka-delete-records.sh":   "org.apache.kafka.tools.DeleteRecordsCommand",
-	"kafka-features.sh":         "org.apache.kafka.tools.FeatureCommand",
-	"kafka-metadata-quorum.sh":  "org.apache.kafka.tools.MetadataQuorumCommand",
-	"kafka-server-start.sh":     "kafka.Kafka",
-	"kafka-share-groups.sh":     "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
-	"kafka-storage.sh":          "kafka.tools.StorageTool",
-	"kafka-topics.sh":           "org.apache.kafka.tools.TopicCommand",
-	"kafka-transactions.sh":     "org.apache.kafka.tools.TransactionsCommand",
+	"kafka-console-consumer.sh":       "org.apache.kafka.tools.consumer.ConsoleConsumer",
+	"kafka-console-share-consumer.sh": "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
+	"kafka-consumer-groups.sh":        "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+	"kafka-delete-records.sh":         "org.apache.kafka.tools.DeleteRecordsCommand",
+	"kafka-features.sh":               "org.apache.kafka.tools.FeatureCommand",
+	"kafka-metadata-quorum.sh":        "org.apache.kafka.tools.MetadataQuorumCommand",
+	"kafka-server-start.sh":           "kafka.Kafka",
+	"kafka-share-groups.sh":           "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
+	"kafka-storage.sh":                "kafka.tools.StorageTool",
+	"kafka-topics.sh":                 "org.apache.kafka.tools.TopicCommand",
+	"kafka-transactions.sh":           "org.apache.kafka.tools.TransactionsCommand",
 }
 
 // Tools writes Kafka's own scripts into a new directory, and returns it. Tests that
