@@ -88,7 +88,8 @@ func TestWorstFindingStaysInView(t *testing.T) {
 				}
 			}
 			view := rowsInView(t, "sanity-check data")
-			requireInView(t, view, "batch-crc-mismatch", "payments.settled.number00-0", "would delete", "damaged: ", "next: ")
+			requireInView(t, view, "batch-crc-mismatch", "payments.settled.number00-0", "damaged: ", "next: ")
+			requireInView(t, strings.Join(strings.Fields(view), " "), "would delete") // wherever the line breaks
 			if named := strings.Count(view, "0.log"); named < min(topics, 3) || named < topics && !strings.Contains(view, " more ") {
 				t.Errorf("%d faults are neither shown nor counted:\n%s", topics, view)
 			}

@@ -128,10 +128,11 @@ func (l *lossyLog) asksAboutBackup(row *status.DamageRow) bool {
 func (l *lossyLog) checkSentences(screen string, row *status.DamageRow, loaded loadedLog) {
 	l.checkSays(screen, "has lost", row.AfterRepair.Count())
 	l.checkSays(screen, "would lose", row.IfStarted.Count())
-	if found := regexp.MustCompile(`would delete (up to )?(\d+) records? that the repair saves`).FindStringSubmatch(screen); found != nil {
-		saved := facts.RecordCount{Bounds: facts.Bounds{MayBeFewer: found[1] != ""}}
-		fmt.Sscan(found[2], &saved.Records)
-		l.checkTrue("saved", saved, l.removedNeedlessly(loaded))
+	if regexp.MustCompile(`\d+ records? that the repair saves`).MatchString(screen) {
+		l.Error("the answer has a figure beside those of the table")
+	}
+	if strings.Contains(screen, "would delete records that the repair saves") && l.removedNeedlessly(loaded) == 0 {
+		l.Error("the answer says that the repair saves records, but startup deletes no intact one")
 	}
 }
 

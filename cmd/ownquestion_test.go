@@ -73,7 +73,7 @@ func TestSanityCheckNamesWhatHappensNowBeforeALaterRecovery(t *testing.T) {
 	sentences := func() string {
 		return strings.Join(strings.Fields(runOnScreen(s.Context(), "sanity-check", []string{"data"}).visible()), " ")
 	}
-	if screen := sentences(); !strings.Contains(screen, "; consumers stop here, and a later recovery would delete 6 intact records") {
+	if screen := sentences(); !strings.Contains(screen, "; consumers stop here, and recovery after a later crash would delete 6 intact records") {
 		t.Errorf("after a clean shutdown: %s", screen)
 	}
 	s.Remove("data/.kafka_cleanshutdown")

@@ -81,6 +81,11 @@ func TestWhatARecoveryWouldDelete(t *testing.T) {
 	expect(t, "a format that is too new", "ppp", "which would delete", readBy("0.10.2"))
 	expect(t, "a negative offset isn't a deleted one", "pppp", "delete 3 intact batches", corrupted(0), movedTo(2, -5))
 
+	const later = "recovery after a later crash would delete 2 intact records"
+	expect(t, "after a clean shutdown", "pp|p", later, corrupted(0), cleanShutdown)
+	expect(t, "in a flushed segment", "pp|p", later, corrupted(0), recoveryPoint(2))
+	expect(t, "in an unflushed one", "pp|p", "truncates the log here|!later crash", corrupted(0))
+
 	endsAt3 := exchanged(1, gBatch(1, 3, zoo.At))
 	expect(t, "a batch ends at the log start", "pp", "delete 1 intact batch with 1 record", corrupted(0), endsAt3, logStartAt(3))
 	expect(t, "it ends before it", "pp", "only deleted records follow", corrupted(0), endsAt3, logStartAt(4))

@@ -30,7 +30,6 @@ const (
 	CommitsSkipped      // the group coordinator loads the log, but not the rest of a damaged segment
 	ProducersMayFail    // because the transaction coordinator may only load a part of the log
 	DamageIsLoaded      // a coordinator takes damaged records for valid
-	RestIsLoaded        // a coordinator loads the records that are left
 	FaultStays          // and nothing more is known about it
 	RecordsFetched      // the broker gets them from the leader by itself
 	FixedAtStartup
@@ -51,6 +50,8 @@ func (row *DamageRow) Effect() Effect {
 		return Effect{Kind: StartupFails}
 	case row.effectOnCoordinator() != NoEffect:
 		return Effect{Kind: row.effectOnCoordinator()}
+	case row.onlyLacksState():
+		return Effect{}
 	case i.BlocksConsumers:
 		return Effect{Kind: ConsumersStop}
 	case i.Outcome == impact.Discards:

@@ -18,7 +18,7 @@ func TestTheEffectInAnInternalTopic(t *testing.T) {
 		load      topiclog.Load
 		want      EffectKind
 	}{
-		{groups, finding.RecordsMissing, impact.Loses, topiclog.Loads, RestIsLoaded},
+		{groups, finding.RecordsMissing, impact.Loses, topiclog.Loads, NoEffect},
 		{groups, finding.IndexMissing, impact.Fixed, topiclog.Loads, FixedAtStartup},
 		{groups, finding.CoordinatorFails, impact.Stays, topiclog.Fails, GroupsMayStop},
 		{groups, finding.TransactionAbandoned, impact.Stays, topiclog.Loads, GroupsMayStop},
@@ -26,6 +26,7 @@ func TestTheEffectInAnInternalTopic(t *testing.T) {
 		{transactions, finding.BatchCRCMismatch, impact.MayLose, topiclog.LoadsDamaged, DamageIsLoaded},
 	} {
 		row := DamageRow{Partition: &c.partition, Code: c.code, IfStarted: impact.Impact{Outcome: c.outcome}, Coordinator: c.load}
+		row.IfStarted.BlocksConsumers = c.outcome == impact.Loses // as the damage would in any other topic
 		if got := row.Effect().Kind; got != c.want {
 			t.Errorf("%s in %s: got effect %d, want %d", c.code, c.partition, got, c.want)
 		}

@@ -83,6 +83,20 @@ func (t *Total) add(f Figure) {
 	}
 }
 
+// Sum is one figure for the column. Beside certain losses, possible ones make it an upper bound: 8 and "maybe 83" are "up to 91".
+func (t Total) Sum() Figure {
+	switch {
+	case t.Certain.IsZero() && t.IsOpen:
+		return Figure{IsUnknown: true}
+	case t.Certain.IsZero():
+		return t.Possible
+	}
+	sum := t.Certain.Plus(t.Possible.RecordCount)
+	sum.MayBeFewer = sum.MayBeFewer || t.Possible.Records > 0
+	sum.MayBeMore = sum.MayBeMore || t.IsOpen
+	return Figure{RecordCount: sum}
+}
+
 // Totals adds up the Figures of the rows.
 func (d Damage) Totals() (ifStarted, afterRepair Total) {
 	for _, row := range d {
@@ -98,14 +112,11 @@ func (d Damage) Totals() (ifStarted, afterRepair Total) {
 	return ifStarted, afterRepair
 }
 
-// Saved counts the records that startup would certainly delete, and that the repair keeps.
-func (d Damage) Saved() (saved facts.RecordCount) {
-	for _, row := range d {
-		if row.IfStarted.Outcome == impact.Loses && !row.AfterRepair.IsOpen() && row.avoidable.Records > 0 {
-			saved = saved.Plus(row.avoidable)
-		}
-	}
-	return saved
+// repairAvoidsLoss reports whether the repair keeps records that a startup would certainly delete.
+func (d Damage) repairAvoidsLoss() bool {
+	return slices.ContainsFunc(d, func(row *DamageRow) bool {
+		return row.IfStarted.Outcome == impact.Loses && !row.AfterRepair.IsOpen() && row.avoidable.Records > 0
+	})
 }
 
 // repairAvoidsRisk reports whether the repair keeps records that a startup may lose.

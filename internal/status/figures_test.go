@@ -3,7 +3,6 @@ package status
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/impact"
 )
@@ -66,15 +65,19 @@ func TestATotalKeepsCertainAndPossibleLossesApart(t *testing.T) {
 }
 
 func TestOnlyWhatStartupCertainlyDeletesCountsAsSaved(t *testing.T) {
-	table := Damage{
-		{IfStarted: impactOf(impact.Loses, 100), AfterRepair: impactOf(impact.Loses, 4), avoidable: exactly(96)},
-		{IfStarted: impactOf(impact.Loses, 86), AfterRepair: only(impact.KeepsAll), avoidable: exactly(86)},
-		{IfStarted: impactOf(impact.Loses, 16), AfterRepair: impactOf(impact.Loses, 7)}, // a backup has 9 of them
-		{IfStarted: impactOf(impact.MayLose, 1000), AfterRepair: only(impact.KeepsAll), avoidable: exactly(1000)},
-		{IfStarted: impactOf(impact.Loses, 2000), AfterRepair: only(impact.AwaitsDecision), avoidable: exactly(2000)},
-	}
-	if got := table.Saved(); got != (facts.RecordCount{Records: 182}) {
-		t.Errorf("got %+v", got)
+	for name, c := range map[string]struct {
+		row  DamageRow
+		want bool
+	}{
+		"some are saved":    {DamageRow{IfStarted: impactOf(impact.Loses, 100), AfterRepair: impactOf(impact.Loses, 4), avoidable: exactly(96)}, true},
+		"all are saved":     {DamageRow{IfStarted: impactOf(impact.Loses, 86), AfterRepair: only(impact.KeepsAll), avoidable: exactly(86)}, true},
+		"a backup has some": {DamageRow{IfStarted: impactOf(impact.Loses, 16), AfterRepair: impactOf(impact.Loses, 7)}, false},
+		"a possible loss":   {DamageRow{IfStarted: impactOf(impact.MayLose, 10), AfterRepair: only(impact.KeepsAll), avoidable: exactly(10)}, false},
+		"an open decision":  {DamageRow{IfStarted: impactOf(impact.Loses, 20), AfterRepair: only(impact.AwaitsDecision), avoidable: exactly(20)}, false},
+	} {
+		if got := (Damage{{}, &c.row}).repairAvoidsLoss(); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
 	}
 }
 

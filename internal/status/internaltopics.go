@@ -113,7 +113,7 @@ func (d Damage) GroupRisks() (ifStarted, afterRepair GroupRisk) {
 	return ifStarted, afterRepair
 }
 
-// effectOnCoordinator returns NoEffect if the coordinator loads all that the partition has ever had.
+// effectOnCoordinator returns NoEffect if the coordinator loads every record that is left, and none that is damaged.
 func (row *DamageRow) effectOnCoordinator() EffectKind {
 	switch load := row.Coordinator; {
 	case load.MayMissIntactRecords() && row.internalTopic() == topics.TransactionState:
@@ -128,8 +128,12 @@ func (row *DamageRow) effectOnCoordinator() EffectKind {
 		return CommitsSkipped
 	case load == topiclog.LoadsDamaged:
 		return DamageIsLoaded
-	case load == topiclog.Loads && row.IfStarted.CostsRecords() && row.IfStarted.Harm == "":
-		return RestIsLoaded
 	}
 	return NoEffect
+}
+
+// onlyLacksState reports whether a coordinator loads all records that are left. The Figures then say everything, because no
+// consumer reads the partition.
+func (row *DamageRow) onlyLacksState() bool {
+	return row.Coordinator == topiclog.Loads && row.IfStarted.CostsRecords() && row.IfStarted.Harm == ""
 }

@@ -67,11 +67,10 @@ func TestLayouts(t *testing.T) {
 			oneBroker[0], rowOf("orders-3", finding.LogTornTail, tornEnd, tornEnd),
 		}, Options{Width: 80}, `
                                                         records missing
-  partition                         damage          if started  if repaired
-  dbserver1.inventory.customers-12  wrong checksum  12,345,678          412
-  orders-3                          torn end        maybe some   maybe some
-  total                                             12,345,678          412
-  plus                                              maybe some   maybe some`},
+  partition                         damage           if started  if repaired
+  dbserver1.inventory.customers-12  wrong checksum   12,345,678          412
+  orders-3                          torn end         maybe some   maybe some
+  total                                             12,345,678+         412+`},
 		"only a startup": {status.Damage{leftToStartup}, Options{Width: 80, ShowsCuts: true}, `
                        cut at   records missing
   partition  damage    segment:byte  if started

@@ -70,26 +70,27 @@ func TestEveryCodeHasAShortName(t *testing.T) {
 	}
 }
 
-func TestATotalSeparatesCertainLossesFromPossibleOnes(t *testing.T) {
+func TestATotalIsOneFigure(t *testing.T) {
 	three := status.Figure{RecordCount: facts.RecordCount{Records: 3}}
 	maybeSome := status.Figure{RecordCount: facts.RecordCount{Bounds: atLeast}, IsPossible: true}
 	maybeFive := status.Figure{RecordCount: facts.RecordCount{Records: 5}, IsPossible: true}
 	for _, c := range []struct {
-		column      status.Total
-		total, plus string
+		column status.Total
+		want   string
 	}{
-		{status.Total{}, "0", ""},
-		{status.Total{IsOpen: true}, "not known yet", ""},
-		{status.Total{Possible: maybeFive, IsOpen: true}, "not known yet", ""},
-		{status.Total{Certain: three}, "3", ""},
-		{status.Total{Certain: three, IsOpen: true}, "3+", ""},
-		{status.Total{Possible: maybeFive}, "maybe 5", ""},
-		{status.Total{Certain: three, Possible: maybeFive}, "3", "maybe 5"},
-		{status.Total{Certain: three, Possible: maybeSome}, "3", "maybe some"},
-		{status.Total{Certain: three, Possible: maybeSome, IsOpen: true}, "3+", ""},
+		{status.Total{}, "0"},
+		{status.Total{IsOpen: true}, "not known yet"},
+		{status.Total{Possible: maybeFive, IsOpen: true}, "not known yet"},
+		{status.Total{Certain: three}, "3"},
+		{status.Total{Certain: three, IsOpen: true}, "3+"},
+		{status.Total{Possible: maybeFive}, "maybe 5"},
+		{status.Total{Certain: three, Possible: maybeFive}, "up to 8"},
+		{status.Total{Certain: three, Possible: maybeFive, IsOpen: true}, "about 8"},
+		{status.Total{Certain: three, Possible: maybeSome}, "3+"},
+		{status.Total{Certain: three, Possible: maybeSome, IsOpen: true}, "3+"},
 	} {
-		if total, plus := totalCells(c.column); total != c.total || plus != c.plus {
-			t.Errorf("%+v: got %q plus %q, want %q plus %q", c.column, total, plus, c.total, c.plus)
+		if got := figureText(c.column.Sum()); got != c.want {
+			t.Errorf("%+v: got %q, want %q", c.column, got, c.want)
 		}
 	}
 }

@@ -23,6 +23,8 @@ type heldOutput struct {
 	segments  []*rebuild.Plan // those with a problem
 	failures  []error         // the errors that came without a plan
 	shortened bool            // files was printed in place of details
+	// refusalsCounted means that a line has counted the logs whose damage prevents a rebuild.
+	refusalsCounted bool
 }
 
 // neededFile is a file that has been rebuilt, or has to be.
@@ -141,6 +143,7 @@ func (v *rebuildView) countFaultyLogs() {
 		}
 		others = append(others, v.logFindings(plan)...)
 	}
+	v.held.refusalsCounted = fails
 	switch refusal := "can't index " + ui.CountLogs(refused, "damaged log") + hint; {
 	case fails:
 		v.ReportIfError(errors.New(refusal))

@@ -36,15 +36,15 @@ func TestTheWarningOfLostCommits(t *testing.T) {
 		want       string // with … for any text
 	}{
 		"no such row":       {rows: status.Damage{{}}},
-		"the first few":     {rows: status.Damage{row(impact.Loses, five, five)}, want: `groups "a", "b", "c" and 2 more (see --format json) may go back…without a trace`},
-		"a repair helps":    {rows: status.Damage{restored}, want: `if the broker starts now, group "a" may go back…trace`},
+		"the first few":     {rows: status.Damage{row(impact.Loses, five, five)}, want: `groups "a", "b", "c" and 2 more (see --format json) may go back…other groups may lose theirs`},
+		"a repair helps":    {rows: status.Damage{restored}, want: `if the broker starts now, group "a" may go back…theirs`},
 		"after the repair":  {rows: status.Damage{row(impact.Loses, five, five)}, isRepaired: true, want: `groups "a", "b", "c" and 2 more (see kafsck groups)…`},
 		"it has helped":     {rows: status.Damage{restored}, isRepaired: true},
-		"it helps some":     {rows: status.Damage{restored, row(impact.CutsEnd, five, five[4:])}, want: `group "e" may go back…trace`},
-		"later commits":     {rows: status.Damage{row(impact.Loses, none, none)}, want: "a group may lose all its offsets…goes back"},
+		"it helps some":     {rows: status.Damage{restored, row(impact.CutsEnd, five, five[4:])}, want: `group "e" may go back…theirs`},
+		"later commits":     {rows: status.Damage{row(impact.Loses, none, none)}, want: "groups that kafsck can't name…lose their offsets"},
 		"a quick check":     {rows: status.Damage{unread}, want: "groups may go back…--full names the groups"},
 		"some weren't read": {rows: status.Damage{unread, row(impact.Loses, five, five[:1])}, want: `group "a" may go back…--full names more`},
-		"a bundle":          {rows: status.Damage{row(impact.Loses, none, []string{"", ""})}, want: "2 groups may go back…trace"},
+		"a bundle":          {rows: status.Damage{row(impact.Loses, none, []string{"", ""})}, want: "2 groups may go back…theirs"},
 	} {
 		got := LostCommitsText(c.rows, c.isRepaired)
 		begin, end, _ := strings.Cut(c.want, "…")
