@@ -9,9 +9,11 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
@@ -20,8 +22,8 @@ import (
 )
 
 // A dry run reports what it can about logs that a broker is writing, and
-// changes nothing. It distinguishes files that the broker removed from missing
-// ones.
+// changes nothing. It still reads a log that the broker removes meanwhile, whereas
+// that is an error without a broker.
 func TestDryRunBesideABroker(t *testing.T) {
 	size := int64(len(batchtest.OneRecord(2)))
 	for _, live := range []bool{true, false} {
@@ -57,7 +59,7 @@ func TestDryRunBesideABroker(t *testing.T) {
 		if grew := plans[0]; live && (grew.Err != nil || !strings.Contains(strings.Join(grew.Notes, ""), "has written to the log since")) || !live && !errors.Is(grew.Err, rebuild.ErrChanged) {
 			t.Errorf("broker %v, a log that grows: %v %q", live, grew.Err, grew.Notes)
 		}
-		if _, gone := errors.AsType[*logdir.GoneError](plans[1].Err); gone != live || !errors.Is(plans[1].Err, fs.ErrNotExist) {
+		if err := plans[1].Err; live && err != nil || !live && (logdir.IsDeletedByBroker(err) || !errors.Is(err, fs.ErrNotExist)) {
 			t.Errorf("broker %v, a log that goes: %v", live, plans[1].Err)
 		}
 		switch end := plans[2]; {
@@ -90,17 +92,54 @@ func TestRunningBrokerExplainsOnlyTheEndOfTheActiveLog(t *testing.T) {
 	locktest.Hold(t, b.root)
 	b.breakChecksum(0)
 	b.remove("*.index")
-	b.write(b.file(1, ".log"), logWithOffsets(2, 3, 4, 5, 6, 7, 8, 9)) // as if merged with the next segment
+	b.write(b.file(1, ".log"), logWithOffsets(2, 3, 4, 5, 6, 7, 8, 9)) // the cleaner would have removed the next segment first
 	b.appendTo(b.file(2, ".log"), make([]byte, 100))
 	plans := b.plans(rebuild.Options{OnlyDamaged: true})
 	if !errors.Is(plans[0].Err, rebuild.ErrDamaged) {
 		t.Errorf("a wrong checksum in a closed segment: %v", plans[0].Err)
 	}
-	if merged := plans[1]; merged.OffsetFault != nil || len(merged.Notes) > 0 {
-		t.Errorf("a segment that the cleaner has replaced: %+v", merged)
+	if merged := plans[1]; merged.OffsetFault == nil {
+		t.Errorf("a segment that overlaps the next one: %+v", merged)
 	}
 	if damage := plans[2].Damage; damage == nil || !damage.InUse || damage.Tail {
 		t.Errorf("preallocated zeros: %+v", damage)
+	}
+}
+
+// Only an index that fits the log with its name is written.
+func TestOutDirBesideABroker(t *testing.T) {
+	grow := func(b broker) { b.appendTo(b.file(2, ".log"), logWithOffsets(6)) }
+	for _, c := range []struct {
+		name           string
+		before, change func(broker)
+		written        string
+		notes          int
+		fails          bool
+	}{
+		{name: "retention", change: func(b broker) { b.remove("*00.log") }, written: "2.index 4.index"},
+		{name: "compaction", written: "4.index", change: func(b broker) {
+			b.write(b.file(0, ".log.swap"), logWithOffsets(0, 1, 2, 3))
+			b.remove("*00.log", "*02.log")
+			b.must(os.Rename(b.file(0, ".log.swap"), b.file(0, ".log")))
+		}},
+		{name: "an append", change: grow, written: "0.index 2.index", notes: 1},
+		{name: "an append, and a damaged index", before: func(b broker) { b.spoil(b.file(2, ".index")) }, change: grow, written: "0.index 2.index", fails: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := draw(t, "aa|aa|aa")
+			b.crash()
+			if c.before != nil {
+				c.before(b)
+			}
+			locktest.Hold(t, b.root)
+			plans := b.plans(rebuild.Options{
+				OutDir: t.TempDir(), Kinds: []indexfile.Kind{indexfile.Offset}, Workers: 1, Reading: storetest.AtFirstRead(func() { c.change(b) }),
+			})
+			fails := slices.ContainsFunc(plans, func(p *rebuild.Plan) bool { return p.Err != nil && !logdir.IsDeletedByBroker(p.Err) })
+			if written, notes := filesThat(plans, areWritten), notesOf(plans); written != c.written || len(notes) != c.notes || fails != c.fails {
+				t.Errorf("wrote %q, with the notes %q and the errors %v", written, notes, errorsOf(plans, nil))
+			}
+		})
 	}
 }
 

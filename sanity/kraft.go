@@ -89,7 +89,7 @@ func (p *partitionCheck) kraftCheckpoints() {
 func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	f, size, err := e.Open()
 	if err != nil {
-		p.cantOpen(e.Path, err)
+		p.report.unreadable(e.Path, noPosition, err)
 		return
 	}
 	defer f.Close()

@@ -24,7 +24,7 @@ func (p *partitionCheck) checkFileNames() {
 		// An entry that isn't a regular file is an error if it has the name of an index that the broker will open. All
 		// other issues get the general report.
 		if issue.Kind != logdir.NotAFile || !p.isIndexOfLog(issue.Path) {
-			p.report.issue(issue, p.known.Running())
+			p.report.issue(issue)
 			continue
 		}
 		f := finding.At(finding.FileName, issue.Path)
@@ -106,15 +106,10 @@ func (p *partitionCheck) directoryName() {
 	}
 }
 
-// issue reports a directory entry that can't be read or isn't a regular file. An entry that has vanished is no fault
-// while a broker is running.
-func (r *report) issue(issue logdir.Issue, brokerRunning bool) {
+// issue reports a directory entry that can't be read or isn't a regular file.
+func (r *report) issue(issue logdir.Issue) {
 	switch issue.Kind {
-	case logdir.Vanished:
-		if !brokerRunning {
-			r.unreadable(issue.Path, noPosition, issue.Err)
-		}
-	case logdir.Unreadable:
+	case logdir.Vanished, logdir.Unreadable:
 		r.unreadable(issue.Path, noPosition, issue.Err)
 	case logdir.NotAFile:
 		f := finding.At(finding.FileName, issue.Path)

@@ -60,10 +60,13 @@ func (r *report) drop(gone func(*finding.Finding) bool) {
 // noPosition is the position of a finding about a whole file.
 const noPosition = -1
 
-// unreadable reports that a file or a part of it could not be checked.
+// unreadable reports that a file or a part of it could not be checked, unless a running broker has deleted it.
 func (r *report) unreadable(file string, position int64, err error) {
 	if readonly.IsInterruption(err) {
 		return // nothing is wrong with the file: the run was interrupted
+	}
+	if logdir.IsDeletedByBroker(err) {
+		return
 	}
 	f := finding.At(finding.IOError, file)
 	f.Position = position

@@ -59,14 +59,14 @@ func TestManyRepeatedBatchesAreTold(t *testing.T) {
 }
 
 func TestWhatCountsAsUnreadable(t *testing.T) {
-	for err, want := range map[error]int{context.Canceled: 0, context.DeadlineExceeded: 0, new(logdir.GoneError): 0, fs.ErrPermission: 1} {
+	for err, want := range map[error]int{context.Canceled: 0, context.DeadlineExceeded: 0, new(logdir.GoneError): 0, fs.ErrPermission: 1, fs.ErrNotExist: 1} {
 		if got := len(unlisted("small-0", err).report.findings); got != want {
 			t.Errorf("%T: %d findings, want %d", err, got, want)
 		}
 	}
-	for _, live := range []bool{false, true} {
+	for live, err := range map[bool]error{false: fs.ErrNotExist, true: new(logdir.GoneError)} {
 		var r report
-		if r.issue(logdir.Issue{Kind: logdir.Vanished, Err: fs.ErrNotExist}, live); r.hasProblems() == live {
+		if r.issue(logdir.Issue{Kind: logdir.Vanished, Err: err}); r.hasProblems() == live {
 			t.Errorf("a file vanished, and running is %v: %d findings", live, len(r.findings))
 		}
 	}

@@ -34,24 +34,6 @@ func TestHowAnUnreadableFileIsReported(t *testing.T) {
 	}
 }
 
-func TestOnlyARunningBrokerExplainsAFileThatIsGone(t *testing.T) {
-	for _, c := range []struct {
-		name     string
-		steps    []step
-		err      error
-		reported bool
-	}{
-		{"deleted beside a broker", []step{running}, fs.ErrNotExist, false},
-		{"unreadable beside a broker", []step{running}, fs.ErrPermission, true},
-		{"deleted without a broker", nil, fs.ErrNotExist, true},
-	} {
-		p := newCheckOf(t, "p", c.steps...)
-		if p.cantOpen("0.log", c.err); (described(p) != "") != c.reported {
-			t.Errorf("%s: the findings are %q", c.name, described(p))
-		}
-	}
-}
-
 func TestOnlyASeriesOfEntriesKeepsItsFirstMessage(t *testing.T) {
 	for _, c := range []struct {
 		slot, count int64

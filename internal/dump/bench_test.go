@@ -3,15 +3,19 @@
 package dump
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -91,6 +95,52 @@ func BenchmarkSchemas(b *testing.B) {
 			b.ReportMetric(decoded/raw, "x-undecoded")
 		})
 	}
+}
+
+// BenchmarkNamedFiles dumps named logs of a partition with 10,000 segments. A running broker, for which they need views,
+// should add no bytes, no opened files and no accesses, and hardly any time.
+func BenchmarkNamedFiles(b *testing.B) {
+	files := map[string][]byte{}
+	for base := range int64(10_000) {
+		files[batchtest.FileName(base, ".log")] = batchtest.OneRecord(base)
+		files[batchtest.FileName(base, ".index")] = nil
+		files[batchtest.FileName(base, ".timeindex")] = nil
+	}
+	partition := locktest.Partition(b, false, files)
+	for _, broker := range []string{"stopped", "running"} {
+		if broker == "running" {
+			locktest.Hold(b, filepath.Dir(partition))
+		}
+		for _, names := range []int64{1, 1000} {
+			var paths []string
+			for base := range names {
+				paths = append(paths, filepath.Join(partition, batchtest.FileName(base, ".log")))
+			}
+			b.Run(fmt.Sprintf("%s/names=%d", broker, names), func(b *testing.B) { dumpNamedFiles(b, paths) })
+		}
+	}
+}
+
+func dumpNamedFiles(b *testing.B, paths []string) {
+	var accesses atomic.Int64
+	var counts logdir.Counts
+	ctx := logdir.WithAccessHook(b.Context(), func(string) { accesses.Add(1) })
+	before := cpuTime()
+	for b.Loop() {
+		s, err := store.Open(ctx, paths, store.Options{Repeats: true})
+		if err != nil {
+			b.Fatal(err)
+		}
+		out := &recorder{Writer: io.Discard}
+		if _, err := Run(ctx, s, out, new(DefaultOptions())); err != nil || out.failure != nil {
+			b.Fatal(err, out.failure)
+		}
+		counts = s.FS().Counts()
+	}
+	b.ReportMetric(float64(cpuTime()-before)/1e6/float64(b.N), "cpu-ms/op")
+	b.ReportMetric(float64(counts.Bytes), "read-B/op")
+	b.ReportMetric(float64(counts.Opens), "opens/op")
+	b.ReportMetric(float64(accesses.Load())/float64(b.N), "accesses/op")
 }
 
 func cpuTime() int64 {

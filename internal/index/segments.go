@@ -19,36 +19,37 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// visit goes through the store's targets. It calls read for each partition with the segments that the user's flags
+// Views are the targets of a store, each as of one moment: see store.Store.Views.
+type Views = iter.Seq2[logdir.Viewed, error]
+
+// visit goes through the targets. It calls read for each partition with the segments that the user's flags
 // select, and for each single file with its segment. It stops when read or failed returns false.
-func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdir.View, []logdir.Segment) bool, failed func(error) bool) {
-	// view reads one partition, and reports whether to continue. openErr is the error of listing it.
-	view := func(t *logdir.Target, p *logdir.Partition, openErr error) bool {
-		more := true
-		err := p.View(ctx, func(v *logdir.View) error {
-			if t.File != nil {
-				segment := v.SegmentOfNamed(t.File).In(v.Partition) // In makes it use the view's open files
-				more = read(t, v, []logdir.Segment{segment})
-				return nil
-			}
-			more = read(t, v, s.Filter().Segments(v.Loaded().Segments))
-			return v.Unread()
-		})
-		err = cmp.Or(openErr, err)
-		return more && ctx.Err() == nil && (err == nil || failed(err))
+func visit(ctx context.Context, s *store.Store, views Views, read func(*logdir.Target, *logdir.View, []logdir.Segment) bool, failed func(error) bool) {
+	more := true
+	readView := func(t *logdir.Target, v *logdir.View) error {
+		if t.File != nil {
+			segment := v.SegmentOfNamed(t.File).In(v.Partition) // In makes it use the view's open files
+			more = read(t, v, []logdir.Segment{segment})
+			return nil
+		}
+		more = read(t, v, s.Filter().Segments(v.Loaded().Segments))
+		return v.Unread()
 	}
-	for _, t := range s.Targets() {
+	continuesAfter := func(err error) bool { return more && ctx.Err() == nil && (err == nil || failed(err)) }
+	for now, err := range views {
 		switch {
-		case t.File != nil && !view(t, t.File.Partition(), nil):
-			return
-		case t.Partition != nil && !view(t, t.Partition, nil):
-			return
-		case t.LogDir != nil:
-			for _, ref := range s.Filter().Select(t.LogDir.Partitions) {
-				if p, err := ref.Open(); !view(t, p, err) {
+		case err != nil:
+		case now.View != nil:
+			err = readView(now.Target, now.View)
+		default:
+			for _, ref := range s.Filter().Select(now.Target.LogDir.Partitions) {
+				if !continuesAfter(ref.View(ctx, func(v *logdir.View) error { return readView(now.Target, v) })) {
 					return
 				}
 			}
+		}
+		if !continuesAfter(err) {
+			return
 		}
 	}
 }
@@ -79,11 +80,7 @@ func Drawn(s *store.Store, t *logdir.Target, faults []finding.Finding) (segment 
 
 // IntervalOf returns the index.interval.bytes that rebuild-index would use for a partition or a file.
 func IntervalOf(s *store.Store, t *logdir.Target) int64 {
-	partition := t.Partition
-	if t.File != nil {
-		partition = t.File.Partition()
-	}
-	return s.Config(partition).IndexInterval.Value
+	return s.Config(t.Listing()).IndexInterval.Value
 }
 
 // HasIndex reports whether a partition has any index.

@@ -35,7 +35,7 @@ func ConfigureSimulation(o *store.Options) {
 func Simulate(ctx context.Context, s *store.Store, intervals []int64, segmentBytes int64) iter.Seq2[*Simulation, error] {
 	return func(yield func(*Simulation, error) bool) {
 		// t is a path that the user named, and v reads one partition in it.
-		visit(ctx, s, func(t *logdir.Target, v *logdir.View, segments []logdir.Segment) bool {
+		visit(ctx, s, s.Views(ctx, logdir.OwnSegments), func(t *logdir.Target, v *logdir.View, segments []logdir.Segment) bool {
 			logs := (&logdir.Partition{Segments: segments}).Logs()
 			simulated := func(name string, logs []logdir.Entry) bool {
 				settings := simulatedSettings{intervals, segmentBytes, s.Config(v.Partition).MaxIndexSize}

@@ -20,6 +20,7 @@ func (e *Entry) Partition() *Partition {
 	shared, dir := e.shared.orNew(), filepath.Dir(e.Path)
 	list := func() *Partition {
 		p, _ := shared.fs.Partition(dir) // if that fails, the file is read without its neighbours
+		p.shared.isNamed = !e.isListed
 		p.followLink()
 		return p
 	}

@@ -26,7 +26,7 @@ func (p *Partition) Assume(ctx context.Context, contents map[string]*io.SectionR
 		file := &openFile{r: content, path: path}
 		file.size.Store(content.Size())
 		heldFiles.Add(1)
-		shared.held[path] = file.newHandle()
+		shared.held[filepath.Clean(path)] = file.newHandle()
 		assumed.relist(path, content.Size())
 	}
 	return read(&assumed)

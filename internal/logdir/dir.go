@@ -40,7 +40,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 	}
 	p := newPartition(r.Path, l)
 	p.Link, p.shared.logDir = r.Link, r.logDir
-	return p, l.fs.MarkIfDeletedByBroker(r.Path, err)
+	return p, l.fs.noteIfGone(p.shared.explainMissing(r.Path, err))
 }
 
 // Outline is Open for a caller that already has the names of the partition's files. It doesn't
@@ -187,7 +187,7 @@ func (d *Dir) Absent(name PartitionDir) *Partition {
 // be read; nil if there are none. Files that a running broker deleted meanwhile
 // don't count.
 func (d *Dir) Unread() error {
-	return joined(unread(d.Issues, d.Locked))
+	return joined(unread(d.Issues))
 }
 
 // Files returns all files of the log directory itself, by name.

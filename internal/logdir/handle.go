@@ -76,6 +76,14 @@ func (f *File) Stat() (fs.FileInfo, error) {
 	return nil, errors.ErrUnsupported
 }
 
+// statAtOpen describes the file as it was when it was opened, or returns nil if it isn't on a disk.
+func (f *File) statAtOpen() fs.FileInfo {
+	if disk, ok := f.opened.(*readonly.File); ok {
+		return disk.StatAtOpen()
+	}
+	return nil
+}
+
 // Close gives up the handle, and closes the file if that was its last one. A second call does nothing.
 func (f *File) Close() error {
 	if wasClosed := f.closed.Swap(true); wasClosed {

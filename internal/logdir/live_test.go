@@ -47,15 +47,12 @@ func TestListed(t *testing.T) {
 	path := written(t)
 	dir := filepath.Dir(path)
 	_, _, missing := Disk.OpenFile(filepath.Join(path, log0))
-	isGone := func(path string, err error) bool {
-		_, gone := errors.AsType[*GoneError](Disk.MarkIfDeletedByBroker(path, err))
-		return gone
-	}
+	isGone := func(path string, err error) bool { return IsDeletedByBroker(Disk.ExplainMissing(path, err)) }
 	check := func(want bool) {
 		t.Helper()
 		for _, path := range []string{path, filepath.Join(path, log0), filepath.Join(dir, "recovery-point-offset-checkpoint")} {
-			if isGone(path, missing) != want || !errors.Is(Disk.MarkIfDeletedByBroker(path, missing), fs.ErrNotExist) {
-				t.Errorf("%s: %v", path, Disk.MarkIfDeletedByBroker(path, missing))
+			if isGone(path, missing) != want || !errors.Is(Disk.ExplainMissing(path, missing), fs.ErrNotExist) {
+				t.Errorf("%s: %v", path, Disk.ExplainMissing(path, missing))
 			}
 		}
 		_, err := PartitionRef{Path: filepath.Join(dir, "u-0")}.Open()
@@ -66,26 +63,22 @@ func TestListed(t *testing.T) {
 	check(false)
 	locktest.Hold(t, dir)
 	check(true)
-	if isGone(path, fs.ErrPermission) || Disk.MarkIfDeletedByBroker(path, nil) != nil {
+	if isGone(path, fs.ErrPermission) || Disk.ExplainMissing(path, nil) != nil {
 		t.Error("something else is taken for gone")
 	}
 }
 
 func TestUnread(t *testing.T) {
-	dir := t.TempDir()
-	issues := []Issue{{"gone", Vanished, fs.ErrNotExist}, {"unread", Unreadable, fs.ErrPermission}, {"pipe", NotAFile, fs.ErrInvalid}}
-	p, d := Partition{Path: filepath.Join(dir, "t-0"), Issues: issues}, Dir{Path: dir, Issues: issues}
-	check := func(want string) {
-		t.Helper()
-		for _, err := range []error{p.Unread(), d.Unread()} {
-			if err == nil || err.Error() != want {
-				t.Errorf("%v, want %s", err, want)
-			}
+	issues := []Issue{
+		{"missing", Vanished, fs.ErrNotExist}, {"deleted by the broker", Vanished, new(GoneError)},
+		{"unread", Unreadable, fs.ErrPermission}, {"pipe", NotAFile, fs.ErrInvalid},
+	}
+	p, d := Partition{Issues: issues}, Dir{Issues: issues}
+	for _, err := range []error{p.Unread(), d.Unread()} {
+		if want := "missing: file does not exist\nunread: permission denied"; err == nil || err.Error() != want {
+			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	check("gone: file does not exist\nunread: permission denied")
-	locktest.Hold(t, dir)
-	check("unread: permission denied")
 }
 
 // The part of a file that a broker truncates is still read as zeros.

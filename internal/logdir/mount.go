@@ -166,6 +166,7 @@ func (e *Entry) withUnpackedSiblings() []Entry {
 
 // dirEntries is os.ReadDir with the mounts applied.
 func (fsys *FS) dirEntries(dir string) ([]fs.DirEntry, error) {
+	fsys.beforeAccess(dir)
 	entries, err := os.ReadDir(fsys.UnpackedPath(dir))
 	if fsys == nil || !fsys.mounts.replacements.used.Load() {
 		return entries, err

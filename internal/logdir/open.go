@@ -38,6 +38,14 @@ func (t *Target) FS() *FS {
 	return nil
 }
 
+// Listing returns the partition that the target is, or the directory that it is in; nil for a log directory.
+func (t *Target) Listing() *Partition {
+	if t.File != nil {
+		return t.File.Partition()
+	}
+	return t.Partition
+}
+
 // EnclosingLogDir returns the log directory that the target is, or is in; nil if there is none.
 func (t *Target) EnclosingLogDir() *Dir {
 	switch {
@@ -112,6 +120,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 		return &Target{Path: path, LogDir: fsys.cachedDir(path, func() *Dir { return newDir(path, l) })}, nil
 	case dirIsPartition, dirIsRemoteFolder:
 		p := newPartition(path, l)
+		p.shared.isNamed = true
 		if link, err := fsys.readLink(path); err == nil {
 			p.Link = link
 		}
@@ -161,6 +170,7 @@ func (fsys *FS) Adopt(t *Target) *Target {
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
 		p.ParsedName, p.HasName = from.ParsedName, from.HasName
 		p.Link, p.Issues = from.Link, from.Issues
+		p.shared.isNamed = from.shared.orNew().isNamed
 		adopted.Partition = p
 	case t.LogDir != nil:
 		from := t.LogDir

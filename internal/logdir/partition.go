@@ -56,6 +56,33 @@ func (p *Partition) Files() []Entry {
 	return all
 }
 
+// entry returns the file with a name, or nil. It is quick even if there are thousands of segments.
+func (p *Partition) entry(name string) *Entry {
+	wanted := Entry{Name: name, ParsedName: ParseName(name)}
+	search := func(sorted []Entry, order func(a, b Entry) int) *Entry {
+		if i, found := slices.BinarySearchFunc(sorted, wanted, order); found {
+			return &sorted[i]
+		}
+		return nil
+	}
+	candidates := []*Entry{
+		search(p.Leftovers, byName), search(p.Snapshots, byOffset), search(p.KRaftSnapshots, byOffset),
+		p.LeaderEpochs, p.Metadata, p.QuorumState,
+	}
+	if i, found := p.FindSegment(wanted.ParsedName.BaseOffset); found {
+		candidates = append(candidates, p.Segments[i].Files()...)
+	}
+	for _, e := range candidates {
+		if e != nil && e.Name == name {
+			return e
+		}
+	}
+	if i := slices.IndexFunc(p.OtherFiles, func(e Entry) bool { return e.Name == name }); i >= 0 {
+		return &p.OtherFiles[i]
+	}
+	return nil
+}
+
 // DropMisnamed removes the files without an offset in their names from the listing, such as a
 // server.log. They only matter in a directory that a broker is going to load.
 func (p *Partition) DropMisnamed() {
@@ -73,7 +100,7 @@ func (p *Partition) Unread() error { return joined(p.UnreadIssues()) }
 
 // UnreadIssues returns the issues that Unread joins.
 func (p *Partition) UnreadIssues() []Issue {
-	return unread(p.Issues, p.Locked)
+	return unread(p.Issues)
 }
 
 func byName(a, b Entry) int { return cmp.Compare(a.Name, b.Name) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -20,6 +21,8 @@ type View struct {
 	ctx     context.Context
 	loaded  func() *Partition // the partition as the broker will load it, with complete .swap files in place
 	changed atomic.Bool       // a nested reader has returned ErrChanged
+	// isPartial means that the view has the reach OwnSegments.
+	isPartial bool
 }
 
 // ErrChanged asks Partition.View to retry. A callback returns it if a running broker's changes may
@@ -29,39 +32,85 @@ var ErrChanged = errors.New("the partition changed while it was read")
 // View calls read with a view of the partition, and returns its error. If a broker is running, the
 // partition is listed again, and read is called again for about a second while it returns
 // ErrChanged. Then its last result counts, and View returns nil. The error is a GoneError if the
-// broker has deleted the partition.
+// broker has deleted a partition that the user didn't name.
 //
 // Nested calls get the same view, so that several readers see the same moment. Only the outermost
 // reader is called again: see Again.
-func (p *Partition) View(ctx context.Context, read func(*View) error) (err error) {
-	// The directory's shared state has its current view. enterView(nil) joins that view, or returns nil if there is
-	// none, and enterView(v) makes v the current one. The files stay open until the last user has called leaveView.
+func (p *Partition) View(ctx context.Context, read func(*View) error) error {
+	return p.view(ctx, viewRequest{read: read, then: nothing})
+}
+
+// viewRequest says what a view is for.
+type viewRequest struct {
+	files []*Entry // the named files, if it isn't for the partition as such
+	reach Reach
+	read  func(*View) error
+	then  func() // see Target.ViewThen
+}
+
+// finish calls then, unless the last read has failed with err.
+func (r *viewRequest) finish(err error) {
+	if err == nil || errors.Is(err, ErrChanged) {
+		r.then()
+	}
+}
+
+func (p *Partition) view(ctx context.Context, r viewRequest) (err error) {
+	// The directory's shared state has its current view. enterView(v) makes v the current one, unless there is one
+	// already. The files stay open until the last user has called leaveView.
 	shared := p.shared.orNew()
-	switch outer := shared.enterView(nil); {
+	outer := shared.joinWholeView()
+	standsAlone := len(r.files) > 0 && r.files[0].standsAlone()
+	switch {
 	case outer != nil: // a nested call
 		defer shared.leaveView()
-		if err = read(outer); errors.Is(err, ErrChanged) {
+		if err = r.read(outer); errors.Is(err, ErrChanged) {
 			outer.changed.Store(true)
 		}
-	case !p.Locked():
+		r.finish(err)
+	case !standsAlone && p.Locked():
+		err = p.viewBesideBroker(ctx, r)
+	case r.reach == OwnSegments: // nothing changes, so no file needs to stay open
+		err = r.read(newView(ctx, p))
+		r.finish(err)
+	default:
 		defer shared.leaveView()
-		err = read(shared.enterView(newView(ctx, p)))
-	default: // a broker is running, so retry for up to a second
-		// Until(ctx, mayRetry, try) calls try until it succeeds, for as long as mayRetry and the time allow.
-		new(retryBudget).Until(ctx, always, func() bool {
-			var v *View
-			if v, err = p.openStableView(ctx); err == nil {
-				defer v.shared.leaveView()
-				err = read(v)
-			}
-			return !errors.Is(err, ErrChanged)
-		})
+		err = r.read(shared.enterView(newView(ctx, p)))
+		r.finish(err)
 	}
 	if errors.Is(err, ErrChanged) {
 		return nil
 	}
 	return err
 }
+
+// viewBesideBroker takes a new view for as long as the reader returns ErrChanged, for up to a second.
+func (p *Partition) viewBesideBroker(ctx context.Context, r viewRequest) (err error) {
+	open := p.openStableView
+	if r.reach == OwnSegments {
+		open = p.openViewOfSegments
+	}
+	var v *View
+	leave := func() {
+		if v != nil {
+			v.shared.leaveView()
+		}
+	}
+	defer leave()
+	// Until(ctx, mayRetry, try) calls try until it succeeds, for as long as mayRetry and the time allow.
+	new(retryBudget).Until(ctx, always, func() bool {
+		leave()
+		if v, err = open(ctx, r.files); err == nil {
+			err = r.read(v)
+		}
+		open = p.openStableView // the reader suspects a change, so no earlier listing will do
+		return !errors.Is(err, ErrChanged)
+	})
+	r.finish(err)
+	return err
+}
+
+func nothing() {}
 
 func always() bool { return true }
 
@@ -81,7 +130,7 @@ func newView(ctx context.Context, p *Partition) *View {
 // openStableView lists the partition, opens its files, and lists it again. It repeats that for up to a second until
 // both listings have the same names, which shows that the broker didn't add or remove a file in between. If they
 // never do, it returns the last view anyway.
-func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
+func (p *Partition) openStableView(ctx context.Context, named []*Entry) (v *View, err error) {
 	now, err := p.Relist()
 	if err != nil {
 		return nil, err
@@ -93,17 +142,26 @@ func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
 		v = now.shared.enterView(newLiveView(ctx, now))
 		allOpened := v.openAll()
 		now, err = p.Relist()
-		return allOpened && err == nil && slices.EqualFunc(v.Files(), now.Files(), func(a, b Entry) bool { return a.Name == b.Name })
+		sameName := func(a, b Entry) bool { return a.Name == b.Name }
+		return allOpened && err == nil && !v.wasListedHalfway(named) && slices.EqualFunc(v.Files(), now.Files(), sameName)
 	})
 	if err != nil {
 		v.shared.leaveView()
+		return nil, err
 	}
-	return v, err
+	return v, nil
 }
 
-// openAll opens the files of the view, and returns false if one has disappeared. Other errors are
-// reported when a file is read. The newest log is opened last, so that no other file refers to
-// batches that were appended afterwards.
+// wasListedHalfway reports whether the listing has caught the broker in the middle of a change. Either a file disappeared
+// while the directory was listed, or the cleaner has removed a named file, and not yet renamed its replacement.
+func (v *View) wasListedHalfway(named []*Entry) bool {
+	awaitsSwap := func(e *Entry) bool { return v.entry(e.Name) == nil && v.entry(e.Name+"."+string(Swap)) != nil }
+	hasVanished := func(i Issue) bool { return i.Kind == Vanished }
+	return slices.ContainsFunc(v.Issues, hasVanished) || slices.ContainsFunc(named, awaitsSwap)
+}
+
+// openAll opens the files of the view, and returns false if one is gone. The newest log is opened last, so that no other
+// file refers to batches that were appended afterwards.
 func (v *View) openAll() bool {
 	logs := v.Partition.Logs()
 	older := max(0, len(logs)-1)
@@ -112,14 +170,21 @@ func (v *View) openAll() bool {
 		if heldFiles.Load() >= maxHeldFiles { // to save file descriptors, the rest are opened each time they are read
 			break
 		}
-		if f, _, err := e.Open(); err == nil {
-			_ = f.Close() // the view still keeps the file open
-		} else if errors.Is(err, fs.ErrNotExist) {
+		if !v.hold(&e) {
 			return false
 		}
 	}
-	// A file may also have disappeared while the directory was listed.
-	return !slices.ContainsFunc(v.Issues, func(i Issue) bool { return i.Kind == Vanished })
+	return true
+}
+
+// hold opens a file, so that the view keeps it. It returns false if the file has disappeared or was replaced. Other errors
+// are reported when the file is read.
+func (v *View) hold(e *Entry) bool {
+	f, _, err := v.shared.open(e)
+	if err == nil {
+		_ = f.Close()
+	}
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // Size returns the size that a listed file has in the view.
@@ -127,7 +192,7 @@ func (v *View) Size(e *Entry) int64 {
 	shared := v.shared.orNew()
 	shared.mutex.Lock()
 	defer shared.mutex.Unlock()
-	if f := shared.held[e.Path]; f != nil {
+	if f := shared.held[filepath.Clean(e.Path)]; f != nil {
 		return f.size.Load()
 	}
 	return e.Size

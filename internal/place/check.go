@@ -74,7 +74,7 @@ func (r dirHandle) checkSafeToWrite(path string, sources []string, needs int64, 
 			dirAndParents = append(dirAndParents, stat)
 		}
 		for _, source := range sources {
-			if err := refuseInsideSource(dirAndParents, path, source); err != nil {
+			if err := refuseInsideSource(dirAndParents, path, source); err != nil && !isDeletedByBroker(source, err) {
 				return err
 			}
 		}
@@ -118,10 +118,10 @@ func refuseInsideSource(dirAndParents []fileStat, path, source string) error {
 		what = "it is in the directory of the source %s; choose a path outside of that directory"
 	}
 	stat, err := statPath(real)
-	if err != nil || slices.ContainsFunc(dirAndParents, func(e fileStat) bool { return sameFile(e, stat) }) {
-		return errors.Join(err, refuse(path, what, source))
+	if err == nil && slices.ContainsFunc(dirAndParents, func(e fileStat) bool { return sameFile(e, stat) }) {
+		return refuse(path, what, source)
 	}
-	return nil
+	return err
 }
 
 // refuseInsideKafkaDir refuses path if the directory up, relative to dir, is a log directory or a partition. A

@@ -128,6 +128,16 @@ func (s *straySearch) isPartition(dir string) bool {
 	return t.Partition != nil || isInLogDir
 }
 
+// isNewPartition reports whether a running broker has created or renamed a partition directory since its log dir was
+// listed. The run shows the log dir as it was then, so the files in that directory are no strays.
+func (s *straySearch) isNewPartition(dir string) bool {
+	if _, hasName := logdir.ParsePartitionDir(filepath.Base(dir)); !hasName || s.covered[filepath.Clean(dir)] != nil {
+		return false
+	}
+	parent := s.covered[filepath.Dir(filepath.Clean(dir))]
+	return parent != nil && parent.LogDir.Locked()
+}
+
 // isRead reports whether the run reads a file or a partition, even if it reaches it by another path or a link.
 func (s *straySearch) isRead(path string) bool {
 	if s.realPaths == nil {
@@ -195,8 +205,9 @@ func (s *straySearch) straysIn(dir string, names []string, consider func(name st
 func (s *Store) straysByName() (strays []stray) {
 	search := s.newStraySearch()
 	byName := func(name string) bool { return logdir.IsNumberedName(name) || packed.NamedArchive(name) }
+	isPartition := func(dir string) bool { return search.isPartition(dir) || search.isNewPartition(dir) }
 	for _, search.root = range s.searched {
-		s.fs.Walk(search.root, search.isPartition, func(dir string, names []string) {
+		s.fs.Walk(search.root, isPartition, func(dir string, names []string) {
 			for _, file := range search.straysIn(dir, names, byName) {
 				file.reading = NotChosen
 				strays = append(strays, file)
@@ -231,8 +242,8 @@ func (s *straySearch) adoptBelow(root string) {
 
 // search opens the strays in and below a directory, except in the partitions that the user has excluded.
 func (s *straySearch) search(top string) {
-	isUnchosen := func(dir string) bool { return s.unchosen[filepath.Clean(dir)] }
-	s.fs.Walk(top, isUnchosen, func(dir string, names []string) {
+	isSkipped := func(dir string) bool { return s.unchosen[filepath.Clean(dir)] || s.isNewPartition(dir) }
+	s.fs.Walk(top, isSkipped, func(dir string, names []string) {
 		if s.isPartition(dir) {
 			s.inventory.names[filepath.Clean(dir)] = names // the inventory tracks which files the run has read
 		}

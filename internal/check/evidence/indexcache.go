@@ -1,9 +1,6 @@
 package evidence
 
 import (
-	"errors"
-	"io/fs"
-
 	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -66,7 +63,7 @@ func cachedIndexFault(index *logdir.CachedIndex, segment remotelog.Segment) (fau
 }
 
 func (f *startupCheck) reportUnreadCache(path string, err error) {
-	if evicted := f.BrokerRunning && errors.Is(err, fs.ErrNotExist); evicted {
+	if evicted := logdir.IsDeletedByBroker(err); evicted {
 		return
 	}
 	unread := finding.At(finding.IOError, path)

@@ -70,7 +70,7 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 				// The bundle is written without this partition. That isn't a failure if a running broker has deleted
 				// the partition since it was listed.
 				why := goneSince
-				if !b.isGone(ref.Path, err) {
+				if !logdir.IsDeletedByBroker(err) {
 					why = b.names.Text(err.Error())
 					b.result.Failures = append(b.result.Failures, err)
 				}

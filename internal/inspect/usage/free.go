@@ -1,8 +1,6 @@
 package usage
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"slices"
 
@@ -144,7 +142,7 @@ func (p *Proposal) join(next *Proposal) {
 func freedBy(files []string) (bytes int64, err error) {
 	for _, path := range files {
 		info, err := os.Lstat(path)
-		if errors.Is(err, fs.ErrNotExist) {
+		if logdir.IsDeletedByBroker(logdir.Disk.ExplainMissing(path, err)) {
 			continue
 		}
 		if err != nil {

@@ -3,7 +3,6 @@ package usage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -17,12 +16,36 @@ import (
 
 // measurePartition measures a partition directory.
 func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
+	var sizes map[string]int64
+	measure := func(now logdir.Viewed) error {
+		p = now.View.Partition
+		sizes = s.sizes(p.Path, nil) // nil excludes no file
+		if !hasSameFiles(p, sizes) {
+			return logdir.ErrChanged
+		}
+		return nil
+	}
+	target := logdir.Target{Path: p.Path, Partition: p}
+	s.fail(target.ViewThen(ctx, logdir.WholePartition, measure, func() { s.addPartition(ctx, p, sizes) }))
+}
+
+// hasSameFiles reports whether the sizes, by name, are those of the entries in a listing.
+func hasSameFiles(p *logdir.Partition, sizes map[string]int64) bool {
+	files := p.Files()
+	isUnmeasured := func(e logdir.Entry) bool {
+		_, ok := sizes[e.Name]
+		return !ok
+	}
+	return len(sizes) <= len(files)+len(p.Issues) && !slices.ContainsFunc(files, isUnmeasured)
+}
+
+// addPartition adds a partition to the report. sizes has the size of each of its files, by name.
+func (s *scan) addPartition(ctx context.Context, p *logdir.Partition, sizes map[string]int64) {
 	const unknown = -1
 	u := &Partition{
 		Type: "usage-partition", Path: p.Path, Partition: p.ParsedName.String(), Segments: len(p.Logs()), Oldest: unknown, BytesADay: unknown,
 		Codecs: []string{}, name: p.ParsedName, why: shares{},
 	}
-	sizes := s.sizes(p.Path, nil) // nil excludes no file
 	for _, bytes := range sizes {
 		u.Bytes += bytes
 	}
@@ -129,7 +152,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 		if err == nil && s.options.Propose && l.limits.Expired(g.largest, l.now) {
 			g.largest, err = retention.Newest(g.Segment) // confirm it, so that a damaged time index can't cause a deletion
 		}
-		if _, gone := errors.AsType[*logdir.GoneError](p.FS().MarkIfDeletedByBroker(p.Path, err)); gone {
+		if logdir.IsDeletedByBroker(err) {
 			continue
 		}
 		if err != nil {
@@ -156,7 +179,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	if err == nil && l.compact && p.ParsedName.Marker == logdir.NoMarker {
 		l.firstUnstable, err = firstUnstable(p)
 	}
-	return l, p.FS().MarkIfDeletedByBroker(p.Path, err)
+	return l, err
 }
 
 // applyStartupTruncation subtracts the bytes that the next startup truncates, because retention.bytes

@@ -203,6 +203,10 @@ func TestAFileThatHasJustBeenDeletedFreesNothing(t *testing.T) {
 	s.leave("05.log.deleted")
 	r := s.scan()
 	s.must(os.Remove(s.at(inT + "05.log.deleted")))
+	if _, _, err := r.Free(1); err == nil {
+		t.Error("the file has vanished without a broker, and that is no error")
+	}
+	locktest.Hold(t, s.at("data"))
 	if list, freed, err := r.Free(1); len(list) > 0 || freed > 0 || err != nil {
 		t.Errorf("%+v, %d, %v", list, freed, err)
 	}

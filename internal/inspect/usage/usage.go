@@ -31,7 +31,7 @@ type scan struct {
 	options Options
 	store   *store.Store
 	report  Report
-	seen    map[any]bool // files with several hard links that have already been counted
+	seen    map[any]string // the files with several hard links, and the path under which each was counted
 	errs    []error
 	// disproved has the brokers that evidently run with a longer retention than kafsck assumes, because they have kept
 	// a segment that should have been deleted. A broker is identified by its first log dir.
@@ -41,7 +41,7 @@ type scan struct {
 // Scan measures log dirs and partitions. The error joins everything that could not
 // be read, and the report has the rest.
 func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
-	s := &scan{store: from, options: o, seen: map[any]bool{}, disproved: map[*logdir.Dir]bool{}}
+	s := &scan{store: from, options: o, seen: map[any]string{}, disproved: map[*logdir.Dir]bool{}}
 	// Report the metadata logs, and the log dirs' own small files, that can't be read.
 	_, err := from.Clusters()
 	s.fail(err)
@@ -101,9 +101,9 @@ func listMovable(from *store.Store) advice.Step {
 		statusCommand(from).Args("--leaders", advice.LeadersFile).Paths(from.GivenPaths()...))
 }
 
-// fail records an error, if there is one. The scan goes on.
+// fail records an error, unless it is nil or about a path that a running broker has deleted. The scan goes on.
 func (s *scan) fail(err error) {
-	if err != nil {
+	if err != nil && !logdir.IsDeletedByBroker(err) {
 		s.errs = append(s.errs, err)
 	}
 }
@@ -122,9 +122,7 @@ func (s *scan) measureOtherFiles(d *logdir.Dir) {
 // sizes measures the entries of a directory by name, also those that aren't Kafka's.
 func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
 	entries, err := os.ReadDir(s.store.FS().UnpackedPath(dir))
-	if !errors.Is(err, fs.ErrNotExist) {
-		s.fail(err)
-	}
+	s.fail(s.store.FS().ExplainMissing(dir, err))
 	sizes := make(map[string]int64, len(entries))
 	for _, e := range entries {
 		if !except[e.Name()] {
@@ -140,18 +138,16 @@ func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
 func (s *scan) measure(path string, e fs.DirEntry) (bytes int64) {
 	info, err := e.Info()
 	if err != nil {
-		if !errors.Is(err, fs.ErrNotExist) {
-			s.fail(err)
-		}
+		s.fail(s.store.FS().ExplainMissing(path, err))
 		return 0
 	}
 	if !info.IsDir() {
 		d := logdir.StatOnDisk(info)
 		if d.Shared != nil { // it identifies a file with several hard links
-			if s.seen[d.Shared] {
+			if first, isSeen := s.seen[d.Shared]; isSeen && first != path {
 				return 0
 			}
-			s.seen[d.Shared] = true
+			s.seen[d.Shared] = path
 		}
 		return d.Bytes
 	}

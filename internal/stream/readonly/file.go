@@ -22,6 +22,7 @@ type File struct {
 	sparse bool            // whether less space is allocated than the size
 	guard  *pageCacheGuard // drops the pages that large reads bring into the page cache; may be nil
 	size   int64           // when the file was opened
+	info   fs.FileInfo     // at the same time
 
 	failing atomic.Pointer[failingFile] // nil until the disk fails to read the file
 
@@ -53,8 +54,11 @@ func Open(path string) (*File, int64, error) {
 		_ = f.Close()
 		return nil, 0, err
 	}
-	return &File{file: f, sparse: !disk && isSparse(info), guard: newPageCacheGuard(f, size), size: size}, size, nil
+	return &File{file: f, sparse: !disk && isSparse(info), guard: newPageCacheGuard(f, size), size: size, info: info}, size, nil
 }
+
+// StatAtOpen describes the file as it was when it was opened, without a system call.
+func (f *File) StatAtOpen() fs.FileInfo { return f.info }
 
 // Count adds what is read from now on to two counters.
 func (f *File) Count(bytes, reads *atomic.Int64) { f.bytes, f.reads = bytes, reads }

@@ -43,7 +43,7 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 			errs = append(errs, notFoundErrs[0])
 		}
 	}
-	if len(logs) == 0 {
+	if hadPartition := slices.ContainsFunc(errs, logdir.IsDeletedByBroker); len(logs) == 0 && !hadPartition {
 		errs = append(errs, emptyLogDirErrs...)
 	}
 	slices.SortStableFunc(logs, func(a, b Log) int {

@@ -21,30 +21,33 @@ type Source struct {
 	Checkpoints []logdir.Entry // KRaft checkpoints, by offset and epoch
 	QuorumState *logdir.Entry
 
-	partition     *logdir.Partition
-	isSingleFile  bool // only one file of the partition was given
-	foundInLogDir bool // whether it was found in a log directory, rather than named
+	partition    *logdir.Partition
+	isSingleFile bool // only one file of the partition was given
 }
 
 // View calls read with the files of the source as they are now, even if a broker compacts
 // and deletes them: a replayed state is wrong if a part of the log is missing. The error
-// is a logdir.GoneError if the partition was deleted. If a broker is running, read can return logdir.ErrChanged
-// to be called again with a new listing.
+// is a logdir.GoneError if a partition that the user didn't name was deleted. If a broker is running, read can return
+// logdir.ErrChanged to be called again with a new listing.
 func (s *Source) View(ctx context.Context, read func(*logdir.View) error) error {
 	if s.partition == nil {
 		return nil // the path belongs to another topic, and Sources has already reported that
 	}
-	err := s.partition.View(ctx, func(v *logdir.View) error {
-		if !s.isSingleFile {
+	if !s.isSingleFile {
+		return s.partition.View(ctx, func(v *logdir.View) error {
 			s.list(v.Partition)
 			s.Logs = v.Logs()
-		}
+			return read(v)
+		})
+	}
+	files := &s.Logs
+	if len(s.Checkpoints) > 0 {
+		files = &s.Checkpoints
+	}
+	return logdir.ViewFiles(ctx, *files, logdir.WholePartition, func(v *logdir.View, now []logdir.Entry) error {
+		*files = now
 		return read(v)
 	})
-	if !s.foundInLogDir {
-		return logdir.UnmarkDeletedByBroker(err) // the user named this path, so its deletion is an ordinary error
-	}
-	return err
 }
 
 func (s *Source) list(p *logdir.Partition) {
@@ -85,7 +88,7 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 			continue
 		}
 		p, err := ref.Open()
-		if _, ok := errors.AsType[*logdir.GoneError](err); ok {
+		if logdir.IsDeletedByBroker(err) {
 			gone = errors.Join(gone, err)
 			continue
 		} else if err != nil {
@@ -93,10 +96,9 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 			continue
 		}
 		s, err := partitionSource(p, topic)
-		s.foundInLogDir = true
 		sources, errs = append(sources, s), append(errs, err)
 	}
-	if err := errors.Join(errs...); err != nil || len(sources) > 0 {
+	if err := errors.Join(errs...); err != nil || gone != nil || len(sources) > 0 {
 		return sources, target.LogDir, errors.Join(err, gone)
 	}
 	return nil, target.LogDir, fmt.Errorf("%s: %w of %s; give the log dirs of nodes that have this topic", target.Path, ErrNoPartition, topic)
