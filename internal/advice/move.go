@@ -38,6 +38,11 @@ func MoveFilesAway(files ...string) Step {
 		Run("mv").Paths(files...).With(target))
 }
 
+// MoveFilesInto moves files into an existing directory, and overwrites none there.
+func MoveFilesInto(dir string, files ...string) Step {
+	return Change("move the files", Run("mv", "-n").Paths(files...).Paths(dir))
+}
+
 // MoveApart moves directories into SAVED. They may have the same name, so each gets a subdirectory of its own.
 func MoveApart(dirs ...string) []Command {
 	if len(dirs) == 0 {

@@ -124,6 +124,12 @@ func refuseInsideSource(dirAndParents []fileStat, path, source string) error {
 	return err
 }
 
+// isDeletedByBroker reports whether the error about a source only means that a running broker has deleted it. Whether
+// that is a failure is left to the code that reads the source.
+func isDeletedByBroker(source string, err error) bool {
+	return logdir.IsDeletedByBroker(logdir.Disk.ExplainMissing(source, err))
+}
+
 // refuseInsideKafkaDir refuses path if the directory up, relative to dir, is a log directory or a partition. A
 // broker doesn't start if its log directory contains a directory that isn't named like a
 // partition.

@@ -129,6 +129,24 @@ func (r *Replica) Expire(offset int64) {
 			r.Remove(fmt.Sprint(raw.BaseOf(log), ".*"))
 		}
 	}
+	if left := raw.Files(r.Path, ".log"); left != nil {
+		offset = raw.BaseOf(left[0])
+	}
+	r.beginEpochsAt(offset)
+}
+
+// beginEpochsAt drops the leader epochs below a new log start, as a broker does (LeaderEpochFileCache.truncateFromStart).
+func (r *Replica) beginEpochsAt(logStart int64) {
+	rows, _ := raw.Rows(r.File(raw.Epochs))
+	var lines []string
+	for _, row := range rows {
+		start := raw.Number(row[1])
+		if start <= logStart {
+			lines = nil
+		}
+		lines = append(lines, fmt.Sprintf("%s %d\n", row[0], max(start, logStart)))
+	}
+	r.change(raw.Epochs, func([]byte) []byte { return fmt.Appendf(nil, "0\n%d\n%s", len(lines), strings.Join(lines, "")) })
 }
 
 // tear appends the beginning of another batch to a log.

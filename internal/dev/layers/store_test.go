@@ -7,7 +7,7 @@ import (
 )
 
 // What is opened beside the store has no rate limit, and isn't found in an archive. Package
-// place only measures the free space where it writes.
+// place reads nothing through it: it only checks the place where it writes, and whether the sources are still there.
 func TestOnlyTheStoreMakesAnFS(t *testing.T) {
 	allowed := func(pkg, file string) bool {
 		return pkg == "internal/store" || pkg+"/"+file == "internal/place/check.go"

@@ -96,6 +96,14 @@ var kinds = []kind{
 		inTheWay: []string{"SAVED/t-1/9.log"},
 	},
 	{
+		name: "MoveFilesInto",
+		build: func(at func(string) string) []advice.Command {
+			return advice.MoveFilesInto(at("data/t-0"), at("data/t-0.bak/0.log")).Commands
+		},
+		before: []string{"data/t-0.bak/0.log", log5},
+		after:  map[string]string{log0: "data/t-0.bak/0.log"},
+	},
+	{
 		name: "MoveFilesAway",
 		build: func(at func(string) string) []advice.Command {
 			return advice.MoveFilesAway(at(log0), at(log5)).Then(advice.MoveFilesAway(at("data/it's-1/0.log"))).Commands

@@ -90,7 +90,7 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	waiting := map[string][]*Proposal{}
 	for i := 0; i < len(all) && freed < need; i++ {
 		c := &all[i]
-		if c.Bytes, err = freedBy(c.Files); err != nil {
+		if c.Bytes, err = c.freedBytes(); err != nil {
 			return list, freed, err
 		}
 		switch isSegment := c.order.rank != rankUnused; {
@@ -138,11 +138,11 @@ func (p *Proposal) join(next *Proposal) {
 	p.inherited = p.inherited || next.inherited
 }
 
-// freedBy returns how many bytes deleting these files frees. A file with other hard links frees nothing.
-func freedBy(files []string) (bytes int64, err error) {
-	for _, path := range files {
+// freedBytes returns how many bytes deleting the files frees. A file with other hard links frees nothing.
+func (p *Proposal) freedBytes() (bytes int64, err error) {
+	for _, path := range p.Files {
 		info, err := os.Lstat(path)
-		if logdir.IsDeletedByBroker(logdir.Disk.ExplainMissing(path, err)) {
+		if logdir.IsDeletedByBroker(p.listing.FS().ExplainMissing(path, err)) {
 			continue
 		}
 		if err != nil {
