@@ -216,7 +216,7 @@ func runBeside(b *changingBroker, args []string, changeAt int) (r momentResult) 
 var (
 	wordWithHyphen = regexp.MustCompile(`[a-z]+(-[a-z]+)+`)
 	// measurement is how much status has read, or how well a bundle was compressed. Neither is a result.
-	measurement = regexp.MustCompile(`read: .*|\(\S+ kB, `)
+	measurement = regexp.MustCompile(`\n  read: .*|\(\S+ kB, `)
 )
 
 // checksumsBelow lists the logs and indexes that a run has written. It skips the metadata log that salvage

@@ -28,6 +28,13 @@ func (e *GoneError) Error() string {
 // Unwrap returns the cause.
 func (e *GoneError) Unwrap() error { return e.Err }
 
+// replacedError is the failure for a file that the user has named, if the broker has replaced it before a view could open it.
+type replacedError struct{ path string }
+
+func (e *replacedError) Error() string {
+	return e.path + ": the running broker has replaced this file during the run; repeat the command"
+}
+
 // IsDeletedByBroker reports whether err is or wraps a GoneError, and says nothing else. If it joins several errors, that
 // must be true for all of them.
 func IsDeletedByBroker(err error) bool {

@@ -102,3 +102,47 @@ func TestViewsOfManyNamedLogsListOnceAndKeepFewFilesOpen(t *testing.T) {
 		t.Errorf("%d listings and %d opens, with up to %d files at once", listings, opens, mostHeld)
 	}
 }
+
+func TestOnlyWhatWasAskedForIsNotedAsGone(t *testing.T) {
+	for _, reach := range []Reach{WholePartition, OwnSegments} {
+		path := written(t, log0, log5, log9)
+		locktest.Hold(t, filepath.Dir(path))
+		fsys := NewFS(t.Context(), FSOptions{})
+		target := targetAt(t, fsys, filepath.Join(path, log5))
+		target.File.Partition() // lists the neighbours before retention deletes one
+		remove(t, filepath.Join(path, log0))
+		err := target.View(t.Context(), reach, func(now Viewed) error {
+			for _, log := range now.View.Logs() {
+				contentOf(&log)
+			}
+			return nil
+		})
+		if gone := fsys.Gone(); err != nil || gone != nil {
+			t.Errorf("reach %d: %q, %v", reach, gone, err)
+		}
+	}
+}
+
+func TestANamedLogIsNeverLeftOutForLackOfDescriptors(t *testing.T) {
+	defer func(most int64) { maxHeldFiles = most }(maxHeldFiles)
+	for room, want := range []string{"", log5} { // without room, it is an error
+		maxHeldFiles = heldFiles.Load() + int64(room)
+		path := written(t, log0, log5, log9)
+		locktest.Hold(t, filepath.Dir(path))
+		fsys := NewFS(t.Context(), FSOptions{})
+		err := targetAt(t, fsys, filepath.Join(path, log5)).View(t.Context(), WholePartition, func(now Viewed) error {
+			replace(t, filepath.Join(path, log5), "merged")
+			if got := contentOf(now.Target.File); got != want {
+				t.Errorf("room for %d: it has %q", room, got)
+			}
+			f, _, err := now.Target.File.Open()
+			if err != nil {
+				return err
+			}
+			return f.Close()
+		})
+		if (err != nil) != (want == "") || IsDeletedByBroker(err) || fsys.Gone() != nil {
+			t.Errorf("room for %d: %v, and %q is gone", room, err, fsys.Gone())
+		}
+	}
+}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/order"
 )
 
 // View is a consistent view of a partition at one moment. It opens each file once and keeps it
@@ -140,7 +142,7 @@ func (p *Partition) openStableView(ctx context.Context, named []*Entry) (v *View
 			v.shared.leaveView()
 		}
 		v = now.shared.enterView(newLiveView(ctx, now))
-		allOpened := v.openAll()
+		allOpened := v.openAll(named)
 		now, err = p.Relist()
 		sameName := func(a, b Entry) bool { return a.Name == b.Name }
 		return allOpened && err == nil && !v.wasListedHalfway(named) && slices.EqualFunc(v.Files(), now.Files(), sameName)
@@ -162,9 +164,15 @@ func (v *View) wasListedHalfway(named []*Entry) bool {
 
 // openAll opens the files of the view, and returns false if one is gone. The newest log is opened last, so that no other
 // file refers to batches that were appended afterwards.
-func (v *View) openAll() bool {
+func (v *View) openAll(named []*Entry) bool {
 	logs := v.Partition.Logs()
 	older := max(0, len(logs)-1)
+	// If there are more files than a view can keep, the named logs come first.
+	isNamed := map[string]bool{}
+	for _, e := range named {
+		isNamed[e.Name] = true
+	}
+	slices.SortStableFunc(logs[:older], func(a, b Entry) int { return order.TrueFirst(isNamed[a.Name], isNamed[b.Name]) })
 	others := slices.DeleteFunc(v.Files(), func(e Entry) bool { return e.ParsedName.Kind == KindLog && e.ParsedName.Suffix == NoSuffix })
 	for _, e := range slices.Concat(logs[:older], others, logs[older:]) {
 		if heldFiles.Load() >= maxHeldFiles { // to save file descriptors, the rest are opened each time they are read
