@@ -94,7 +94,9 @@ func TestCostsSayThatReplicasCatchUpAfterAPowerCut(t *testing.T) {
 		"all have lost power":   {In: kraft(t, "abc", "a").losesPower(0, 2).losesPower(1, 2), Want: true},
 		"none has more records": {In: kraft(t, "a", "a").losesPower(0, 2).losesPower(1, 2), Want: false},
 		"a hole is filled":      {In: kraft(t, "ab|c", "ab|c").zero(0, 0), Want: false},
-	}.Check(t, func(s *scene) bool { return strings.Contains(s.plan().costs(), "gives each replica the newest records") })
+	}.Check(t, func(s *scene) bool {
+		return strings.Contains(s.plan().costs(), "gives each replica the newest records")
+	})
 }
 
 func TestNothingIsAtStakeIfAnotherMachineHasTheRecords(t *testing.T) {

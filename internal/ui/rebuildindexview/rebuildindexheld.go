@@ -25,6 +25,8 @@ type heldOutput struct {
 	shortened bool            // files was printed in place of details
 	// refusalsCounted means that a line has counted the logs whose damage prevents a rebuild.
 	refusalsCounted bool
+	// sparedCounted is how many segments that line has counted although they keep their indexes without an error.
+	sparedCounted int
 }
 
 // neededFile is a file that has been rebuilt, or has to be.
@@ -135,15 +137,18 @@ func (v *rebuildView) printUnusualProblems() {
 func (v *rebuildView) countFaultyLogs() {
 	const hint = "; see kafsck sanity-check"
 	var refused, others []finding.Finding
-	fails := false
+	fails, spared := false, 0
 	for _, plan := range v.held.segments {
 		if v.isOnlyDamaged(plan) {
 			refused = append(refused, *plan.DamagedBytes)
 			fails = fails || plan.Err != nil
+			if plan.Spared {
+				spared++
+			}
 		}
 		others = append(others, v.logFindings(plan)...)
 	}
-	v.held.refusalsCounted = fails
+	v.held.refusalsCounted, v.held.sparedCounted = fails, spared
 	switch refusal := "can't index " + ui.CountLogs(refused, "damaged log") + hint; {
 	case fails:
 		v.ReportIfError(errors.New(refusal))
