@@ -71,6 +71,7 @@ func (s *Report) OutcomeOf(ctx context.Context, r *Replica, producerID int64, ep
 			s.findAllWitnesses(ctx, r.LogDir.clusterID())
 		}
 		if outcome := t.Outcome(); outcome != nil {
+			outcome.IsProven = outcome.IsProven && !t.assumesOnlyBroker()
 			return outcome
 		}
 	}
@@ -79,6 +80,13 @@ func (s *Report) OutcomeOf(ctx context.Context, r *Replica, producerID int64, ep
 		return &Outcome{Committed: committed, IsProven: true, IsCompleted: true}
 	}
 	return nil
+}
+
+// assumesOnlyBroker reports whether the outcome compares the clocks of a marker and a coordinator, although no metadata log shows
+// that one broker has both. A repair has the operator confirm that, but a report can't.
+func (t *Unfinished) assumesOnlyBroker() bool {
+	comparesClocks := t.Witness == nil && !t.Completion.ByEpoch && t.lookup.PreviousMarker != 0
+	return comparesClocks && t.tail.replica.LogDir.Evidence.Cluster == nil
 }
 
 // isCompleted reports whether the coordinator has had its marker confirmed by every partition.

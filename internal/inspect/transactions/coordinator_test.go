@@ -68,10 +68,20 @@ func TestACommitOfTheOlderProtocolHasNoAbortCommand(t *testing.T) {
 	binary.BigEndian.PutUint16(prepared.Value[10:], 3)                     // the epoch
 	binary.BigEndian.PutUint64(prepared.Value[len(prepared.Value)-21:], 5) // the time of the update
 	prepared.Value[len(prepared.Value)-1] = 0                              // the transaction version
+	binary.BigEndian.PutUint64(prepared.Value[len(prepared.Value)-13:], 4) // the time of the start
 	states := batchtest.NewBatch(0, 5, prepared, coordinatorState("CompleteCommit", 3))
-	for _, how := range []string{"stopped", "running", "beside a single file"} {
+	for how, isProven := range map[string]bool{
+		"stopped": true, "beside a single file": true, "running": false, "as a single file": false,
+		"after a marker that another broker may have dated": false,
+	} {
+		batches := []batchtest.Entry{data(0, 1, 1)}
+		if strings.HasPrefix(how, "after a marker") {
+			next := data(2, 3, 1)
+			next.BaseSequence = 1
+			batches = append(batches, batchtest.Marker(1, 2, 1, 3, true, 0), next)
+		}
 		dir := batchtest.LogDir{NodeID: 1, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", DirectoryID: [16]byte{9}, Partitions: []*batchtest.Partition{
-			{Topic: "pay", Segments: []*batchtest.Segment{batchtest.NewSegment(0, data(0, 1, 1))}},
+			{Topic: "pay", Segments: []*batchtest.Segment{batchtest.NewSegment(0, batches...)}},
 			{Topic: "__transaction_state", Segments: []*batchtest.Segment{batchtest.NewSegment(0, states)}},
 		}}
 		root := t.TempDir()
@@ -82,6 +92,8 @@ func TestACommitOfTheOlderProtocolHasNoAbortCommand(t *testing.T) {
 		switch how {
 		case "running":
 			locktest.Hold(t, root)
+		case "as a single file":
+			paths[0] = filepath.Join(paths[0], batchtest.FileName(0, ".log"))
 		case "beside a single file":
 			paths = append(paths, filepath.Join(partition(t, 0, nil), batchtest.FileName(0, ".log")))
 		}
@@ -92,7 +104,7 @@ func TestACommitOfTheOlderProtocolHasNoAbortCommand(t *testing.T) {
 			}
 			open = append(open, r.OpenList...)
 		}
-		if got := open[0]; got.Abort != nil || got.wasCommitted() == (how == "running") {
+		if got := open[0]; got.Abort != nil || got.wasCommitted() != isProven || (got.Suggested != nil) != (len(batches) > 1) {
 			t.Errorf("%s: %+v", how, got)
 		}
 	}

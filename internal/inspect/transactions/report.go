@@ -50,6 +50,8 @@ type Transaction struct {
 
 	// mayGetCommit means that other logs show or suggest a commit, whose marker may still arrive.
 	mayGetCommit bool
+	// isUnexamined means that its coordinator's log may show the outcome, but that kafsck only got a single log or a copy.
+	isUnexamined bool
 	// nameInRepair is set if kafsck repair writes a marker once --commit or --abort names the transaction.
 	nameInRepair *decision.TransactionID
 }
