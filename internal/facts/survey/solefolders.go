@@ -9,12 +9,13 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/intact"
 	"github.com/kafsck/kafsck/internal/check/loose"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A directory that isn't named like a partition prevents startup, so it can't stay. Like a SoleCopy, it may have records that
-// nothing misses, for example if the replica and its checkpoints were restored from an older backup.
+// A directory prevents startup if it isn't named like a partition, or has the id of another topic. So it can't stay. Like a SoleCopy,
+// it may have records that nothing misses, for example if the replica and its checkpoints were restored from an older backup.
 
 // SoleFolder is such a directory, or one below it, that its partition needs, or may need.
 type SoleFolder struct {
@@ -48,21 +49,41 @@ func (f SoleFolder) ContinuesLog() bool {
 
 // findSoleFolders needs the verdicts of all partitions, because a topic id doesn't show from which of them a directory comes.
 func (c *Cluster) findSoleFolders(ctx context.Context) error {
+	examine := func(path string) {
+		if err := c.examineFolder(ctx, c.Store.FS().Folder(path), nil); err != nil {
+			c.Report.Unread = append(c.Report.Unread, err)
+		}
+	}
 	for _, d := range c.Report.Dirs {
 		if d.Evidence.BrokerRunning {
 			continue
 		}
-		listing := d.Evidence.Listing
-		for _, e := range listing.UnknownDirs {
+		for _, e := range d.Evidence.Listing.UnknownDirs {
 			if !d.Evidence.LookInto(e.Path).Harmless() {
 				continue // no plan moves it
 			}
-			if err := c.examineFolder(ctx, listing.FS().Folder(e.Path), nil); err != nil {
-				c.Report.Unread = append(c.Report.Unread, err)
+			examine(e.Path)
+		}
+	}
+	for _, p := range c.Partitions {
+		for _, r := range p.InGivenLogDirs {
+			if r.HasIDOfAnotherTopic() {
+				examine(r.Path)
 			}
 		}
 	}
 	return ctx.Err()
+}
+
+// HasIDOfAnotherTopic reports whether the directory only has the name of a partition, as the copy orders-backup-0 does.
+func (r *Replica) HasIDOfAnotherTopic() bool {
+	isMismatch := func(f *finding.Finding) bool { return f.Code == finding.TopicIDMismatch }
+	return r.Found(isMismatch) && r.Config.Topic != nil && r.Config.Topic.Name != r.Topic
+}
+
+// MayNeed reports whether some partition lacks records that a directory with another name may have.
+func (c *Cluster) MayNeed(dir string) bool {
+	return slices.ContainsFunc(c.Partitions, func(p *Partition) bool { return p.HasSpareIn(dir) || len(p.SoleFoldersIn(dir)) > 0 })
 }
 
 // examineFolder compares a directory and those below it with the partitions that fit them best.

@@ -155,7 +155,12 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 		d.Recommend(advice.ToSave, q.Salvage(r))
 		// If the interrupted compaction can be undone, that is recommended instead, and salvage is the second choice.
 		ask.RecommendWithoutSwaps(d, r)
-	case f.Code == finding.TopicIDMismatch && r.Config.Topic != nil && r.Config.Topic.Name != r.Topic:
+	case f.Code == finding.TopicIDMismatch && r.HasIDOfAnotherTopic() && a.Cluster.MayNeed(r.Path):
+		// Under a name that is no partition's, it gets the advice for any other copy.
+		instruction := "rename the directory, but keep it in the log dir, because it may have records that the topic " + r.Config.Topic.Name + " lacks"
+		d.Choices = nil
+		d.Recommend(advice.ToRestore, advice.RenameDir(r.Path, r.Path+".bak").WithInstruction(instruction).WithRecheck())
+	case f.Code == finding.TopicIDMismatch && r.HasIDOfAnotherTopic():
 		d.Recommend(advice.ToRestore, advice.MoveAway(r.Path).WithInstruction("move the directory away, because its topic id shows that it belongs to the topic "+r.Config.Topic.Name))
 		d.Recommended.More = []advice.Step{advice.Do(p.Name.String() + " is then missing, so run kafsck status after the move to see how to restore it")}
 	case f.Detail.UnreadLog != "": // an unreadable .log may have the missing records, so don't restore them yet
