@@ -85,7 +85,7 @@ func (p *Partition) uncheckpointedFrom() int64 {
 	return from
 }
 
-// TearEnd follows CrashAll. It lets an in-sync replica end in a part of a batch or in zeros, above all checkpoints. It
+// TearEnd follows CrashAll. It lets an in-sync replica end in a part of a batch, in zeros or in noise, above all checkpoints. It
 // returns nil if no log has a batch there.
 func (d *Day) TearEnd() *Replica {
 	r := d.pickInSync(func(r *Replica) bool { return len(r.uncheckpointed()) > 0 })
@@ -97,13 +97,15 @@ func (d *Day) TearEnd() *Replica {
 	s.data = raw.Read(s.log)
 	const unusualZeros = 20 // more than a batch may end in
 	at := s.batch.position + 1 + d.dice.IntN(len(s.batch.data)-unusualZeros)
-	switch d.dice.IntN(3) {
+	switch d.dice.IntN(4) {
 	case 0:
 		s.data = s.data[:at]
 	case 1:
 		clear(s.data[at:])
 	case 2:
 		clear(s.data[s.batch.position:])
+	case 3: // what the disk had stored there earlier
+		copy(s.data[s.batch.position:], batchtest.Noise(uint64(at), len(s.data)-s.batch.position))
 	}
 	d.Faults = append(d.Faults, fmt.Sprintf("the end is torn at offset %d: %s", s.batch.first, strings.TrimPrefix(s.write(s.log, s.data), d.Root)))
 	d.takeStock()

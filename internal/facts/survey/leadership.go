@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // If a replica lacks the newest records, that is mere lag for a follower, but can lose them if the replica is elected.
@@ -135,7 +136,8 @@ func (p *Partition) assignRoles() {
 		// The other replicas would truncate their logs to match such a replica. So it must have their last records too,
 		// even those above their high watermarks.
 		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.isUnprovenLeader(r)
-		r.TornWithoutLeader = offline && r.CheckResult != nil && r.CheckResult.EndIsTorn
+		hasCrashed := r.CheckResult != nil && r.Listing != nil && situation.HasCrashed(r.Listing)
+		r.TornWithoutLeader = offline && hasCrashed && r.hasUnreadableEnd()
 	}
 }
 
