@@ -52,6 +52,10 @@ func (s stuck) urgency() int {
 	return urgency
 }
 
+func (s stuck) mayAllBeValid() bool {
+	return !slices.ContainsFunc(s, func(c groups.Continuation) bool { return !c.MayBeValid() })
+}
+
 func stuckOffsets(g *groups.Group) (list stuck) {
 	for _, p := range g.Progress() {
 		if c := p.Now(); c.Obstacle != groups.NoObstacle && c.Obstacle != groups.Unloadable {
@@ -85,6 +89,18 @@ func intoRange(all []groups.Group) advice.Step {
 	if more := len(affected) - len(names); more > 0 {
 		step.More = []advice.Step{advice.Do("then run kafsck groups again, for " + text.Count(more, "more group"))}
 	}
+	if slices.Concat(shown...).mayAllBeValid() {
+		return ruleOutLag(step)
+	}
+	return step
+}
+
+// ruleOutLag puts a question before a reset whose offsets may only look too high.
+func ruleOutLag(reset advice.Step) advice.Step {
+	step := advice.Do("if other brokers have these partitions, run this command again with their log dirs, or on the leader")
+	step.Why = "the offsets are past the end of these replicas, but a follower that only lags needs no reset"
+	reset.Instruction = "only if no other replica has more records, " + reset.Instruction
+	step.Later = []advice.Step{reset}
 	return step
 }
 
@@ -93,7 +109,7 @@ func doubts(list stuck) (sentences string) {
 	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.Crashed && c.Obstacle == groups.PastEnd }) {
 		sentences += ". The broker has crashed, so run kafsck status first, because a repair may make the reset unnecessary"
 	}
-	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.MayBeValid() }) {
+	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.MayBeValid() }) && !list.mayAllBeValid() {
 		sentences += ". If there are other brokers, add their log dirs first, because this replica may only be lagging, and the reset would then repeat records"
 	}
 	if slices.ContainsFunc(list, func(c groups.Continuation) bool { return c.MayRepeat() }) {

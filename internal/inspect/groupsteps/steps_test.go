@@ -25,6 +25,15 @@ func cutAt(offset int64) groups.Progress {
 	return groups.Progress{Offset: 90, FirstUnread: offset, HasNewRecords: true, MayLag: true}
 }
 
+var mayLag = groups.Progress{Offset: 90, FirstUnread: 90, MayLag: true}
+
+func TestTheResetForACopyThatMayLagComesAfterAQuestion(t *testing.T) {
+	step := Continue([]groups.Group{groupWith("g", mayLag)}, nil)
+	if len(step.Later) != 1 || !strings.HasPrefix(step.Later[0].Instruction, "only if") || !strings.Contains(step.Later[0].Line(), "t:0 --to-offset 50") {
+		t.Errorf("%+v", step)
+	}
+}
+
 func TestTheResetFitsWhatHappened(t *testing.T) {
 	type partitions = []groups.Progress
 	const lagging, repeats = "may only be lagging", "may repeat old ones"
@@ -40,7 +49,8 @@ func TestTheResetFitsWhatHappened(t *testing.T) {
 		"it may have begun again":        {partitions{{Offset: 90, FirstUnread: 10}}, "t:0 --to-earliest", repeats},
 		"the log lost its end":           {partitions{{Offset: 51, FirstUnread: 51}}, "t:0 --to-offset 50", ""},
 		"it has grown again":             {partitions{{Offset: 40, FirstUnread: 20, HasNewRecords: true}}, "t:0 --to-offset 20", ""},
-		"perhaps a lagging copy":         {partitions{{Offset: 90, FirstUnread: 90, MayLag: true}}, "t:0 --to-offset 50", lagging},
+		"perhaps a lagging copy":         {partitions{mayLag}, "", ""},
+		"that, and a certain cause":      {partitions{mayLag, cutAt(10)}, "t:0 --to-offset 50; t:1 --to-earliest", lagging},
 		"a share group before the start": {partitions{{Share: true, Offset: 5, FirstUnread: 5}}, "", ""},
 		"a share group past the end":     {partitions{{Share: true, Offset: 90, FirstUnread: 10}}, "t:0 --to-earliest", repeats},
 		"no coordinator can reset it":    {partitions{{Offset: 90, LoadFails: true}}, "", ""},
