@@ -101,7 +101,7 @@ func (a Adviser) tailorToCode(d *decision.Decision, f *finding.Finding, dir *fac
 		}
 	case finding.MetaPropertiesConflict:
 		if dir.Evidence.DiskWithMoreIDs() != nil {
-			offerToRenameMeta(d, f)
+			offerToRenameMeta(d, f, dir)
 		} else {
 			a.askAboutTwins(d, dir)
 		}
@@ -179,8 +179,11 @@ func offerToEditMeta(d *decision.Decision, f *finding.Finding) {
 }
 
 // offerToRenameMeta is for an incomplete meta.properties. With ZooKeeper, a broker writes that file if it is absent.
-func offerToRenameMeta(d *decision.Decision, f *finding.Finding) {
+func offerToRenameMeta(d *decision.Decision, f *finding.Finding, dir *facts.LogDir) {
 	rename := advice.RenameFile(f.File, f.File+".old").WithInstruction("rename the incomplete meta.properties, so that the broker writes a new one")
+	if dir.Evidence.Broker.Config == nil {
+		rename.More = []advice.Step{advice.Do("add --config FILE to the next check, to show that this disk belongs to a broker with ZooKeeper")}
+	}
 	d.ShortAdvice = "rename meta.properties"
 	d.Recommended = rename
 	d.Choices = []advice.Step{rename}

@@ -218,7 +218,7 @@ func (l *Log) Text(from []string) string {
 	// Earlier versions of kafsck marked a loss with an empty batch, at which the reader of an internal topic can hang.
 	switch hangs := l.Replica.Found(survey.HangsCoordinator); {
 	case hangs && l.Terms.MustEndInRecord:
-		does = append(does, "remove the empty batch that keeps the brokers from using remote storage")
+		does = append(does, "remove the empty batch that keeps the brokers from using remote storage (on all replicas, before one starts)")
 	case hangs:
 		does = append(does, "replace the empty batch at which the transaction coordinator hangs")
 	}
