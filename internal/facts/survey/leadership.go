@@ -136,8 +136,7 @@ func (p *Partition) assignRoles() {
 		// The other replicas would truncate their logs to match such a replica. So it must have their last records too,
 		// even those above their high watermarks.
 		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.isUnprovenLeader(r)
-		hasCrashed := r.CheckResult != nil && r.Listing != nil && situation.HasCrashed(r.Listing)
-		r.TornWithoutLeader = offline && hasCrashed && r.hasUnreadableEnd()
+		r.TornWithoutLeader = offline && r.CheckResult != nil && r.hasUnreadableEnd() && situation.HasCrashed(r.Listing)
 	}
 }
 
