@@ -40,7 +40,8 @@ type Partition struct {
 // Files returns all files of the partition, by name.
 func (p *Partition) Files() []Entry {
 	const filesPerSegment, smallFiles = 4, 3
-	all := make([]Entry, 0, filesPerSegment*len(p.Segments)+smallFiles)
+	lists := [][]Entry{p.Snapshots, p.KRaftSnapshots, p.Leftovers, p.OtherFiles}
+	all := make([]Entry, 0, filesPerSegment*len(p.Segments)+smallFiles+len(p.Snapshots))
 	for i := range p.Segments {
 		for _, e := range p.Segments[i].Files() {
 			all = append(all, *e)
@@ -51,7 +52,9 @@ func (p *Partition) Files() []Entry {
 			all = append(all, *e)
 		}
 	}
-	all = slices.Concat(all, p.Snapshots, p.KRaftSnapshots, p.Leftovers, p.OtherFiles)
+	for _, list := range lists {
+		all = append(all, list...)
+	}
 	slices.SortFunc(all, byName)
 	return all
 }
@@ -65,12 +68,14 @@ func (p *Partition) entry(name string) *Entry {
 		}
 		return nil
 	}
+	var segment Segment
+	if i, found := p.FindSegment(wanted.ParsedName.BaseOffset); found {
+		segment = p.Segments[i]
+	}
 	candidates := []*Entry{
+		segment.Log, segment.Index, segment.TimeIndex, segment.TxnIndex,
 		search(p.Leftovers, byName), search(p.Snapshots, byOffset), search(p.KRaftSnapshots, byOffset),
 		p.LeaderEpochs, p.Metadata, p.QuorumState,
-	}
-	if i, found := p.FindSegment(wanted.ParsedName.BaseOffset); found {
-		candidates = append(candidates, p.Segments[i].Files()...)
 	}
 	for _, e := range candidates {
 		if e != nil && e.Name == name {
@@ -245,7 +250,7 @@ func Logs(segments []Segment) []Entry {
 	var logs []Entry
 	for i := range segments {
 		if log := segments[i].Log; log != nil {
-			logs = append(logs, *log)
+			logs = append(slices.Grow(logs, len(segments)-i), *log) // allocates once
 		}
 	}
 	return logs
