@@ -40,7 +40,6 @@ type Partition struct {
 // Files returns all files of the partition, by name.
 func (p *Partition) Files() []Entry {
 	const filesPerSegment, smallFiles = 4, 3
-	lists := [][]Entry{p.Snapshots, p.KRaftSnapshots, p.Leftovers, p.OtherFiles}
 	all := make([]Entry, 0, filesPerSegment*len(p.Segments)+smallFiles+len(p.Snapshots))
 	for i := range p.Segments {
 		for _, e := range p.Segments[i].Files() {
@@ -52,7 +51,7 @@ func (p *Partition) Files() []Entry {
 			all = append(all, *e)
 		}
 	}
-	for _, list := range lists {
+	for _, list := range [][]Entry{p.Snapshots, p.KRaftSnapshots, p.Leftovers, p.OtherFiles} {
 		all = append(all, list...)
 	}
 	slices.SortFunc(all, byName)
@@ -68,19 +67,20 @@ func (p *Partition) entry(name string) *Entry {
 		}
 		return nil
 	}
-	var segment Segment
+	isWanted := func(e *Entry) bool { return e != nil && e.Name == name }
 	if i, found := p.FindSegment(wanted.ParsedName.BaseOffset); found {
-		segment = p.Segments[i]
+		for _, kind := range SegmentKinds {
+			if e := *p.Segments[i].File(kind); isWanted(e) {
+				return e
+			}
+		}
 	}
 	candidates := []*Entry{
-		segment.Log, segment.Index, segment.TimeIndex, segment.TxnIndex,
 		search(p.Leftovers, byName), search(p.Snapshots, byOffset), search(p.KRaftSnapshots, byOffset),
 		p.LeaderEpochs, p.Metadata, p.QuorumState,
 	}
-	for _, e := range candidates {
-		if e != nil && e.Name == name {
-			return e
-		}
+	if i := slices.IndexFunc(candidates, isWanted); i >= 0 {
+		return candidates[i]
 	}
 	if i := slices.IndexFunc(p.OtherFiles, func(e Entry) bool { return e.Name == name }); i >= 0 {
 		return &p.OtherFiles[i]
