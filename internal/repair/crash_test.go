@@ -149,6 +149,18 @@ func TestATornEndIsRefilledIfItsReplicaMayBeElected(t *testing.T) {
 	crash(kraft(t, "abcd", "abc").inSync(0)).tear(log).plans(leaveIt)
 }
 
+func TestOnlyACrashMakesAnUnreadableEndTorn(t *testing.T) {
+	log := segmentFile(1, 0, ".log")
+	damaged := func() *scene {
+		s := kraft(t, "abcd", "abc").losesPower(0, 2).losesPower(1, 2)
+		return s.write(log, s.content(log)+strings.Repeat(garbage, 6))
+	}
+	repairtest.Rows[*scene, bool]{
+		"after a crash":          {In: damaged(), Want: true},
+		"after a clean shutdown": {In: damaged().cleanShutdown(1), Want: false},
+	}.Check(t, func(s *scene) bool { return s.plan().partitions[1].Local()[1].Seen.TornWithoutLeader })
+}
+
 func TestEndsAreOnlyUnevenIfTheShorterReplicaMayLeadAsItIs(t *testing.T) {
 	repairtest.Rows[*scene, int]{
 		"it is in sync":          {In: kraft(t, "ab|cd", "ab|c"), Want: 1},

@@ -1,0 +1,51 @@
+package status_test
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+func TestAnUploadIsOnlyBlockedByASnapshotThatStaysMissing(t *testing.T) {
+	const partition = "d1/plain00-1"
+	const name = partition + "/00000000000000000" // the three digits of an offset follow
+	for _, c := range []struct {
+		name, capture string
+		change        func(*scene)
+		want          int
+	}{
+		{"after a clean shutdown", "stopped", func(s *scene) { s.Remove(name + "382.snapshot") }, 1},
+		{"at a segment that is recovered", "killed", func(s *scene) { s.Remove(name + "382.snapshot") }, 0},
+		{"before the recovery point", "killed", func(s *scene) { s.Remove(name + "339.snapshot") }, 1},
+		{"at the end of the log", "stopped", func(s *scene) {
+			s.Write(name+"421.log", "")
+			s.Remove(name + "421.snapshot")
+		}, 0},
+		{"beside a running broker", "killed", func(s *scene) {
+			s.Remove(name + "339.snapshot")
+			locktest.Hold(s.T, s.At("d1"))
+		}, 0},
+		{"in a partition that startup deletes", "stopped", func(s *scene) {
+			s.Remove(name + "382.snapshot")
+			s.Rename(partition, partition+".0123456789abcdef0123456789abcdef-delete")
+		}, 0},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newScene(t)
+			s.Incident("uploads/"+c.capture, "d1", "d2")
+			c.change(s)
+			got := 0
+			_, err := sanity.CheckStore(s.Context(), s.Open(), sanity.Options{}, func(f *finding.Finding) error {
+				if f.Code == finding.UploadBlocked {
+					got++
+				}
+				return nil
+			})
+			if s.Must(err); got != c.want {
+				t.Errorf("%d blocked uploads, want %d", got, c.want)
+			}
+		})
+	}
+}
