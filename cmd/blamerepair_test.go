@@ -56,7 +56,7 @@ func TestRepairNeverSpreadsAWrongOffset(t *testing.T) {
 				data, batch, distance := damaged.moveSlightly(t, rand.New(rand.NewPCG(seed, uint64(i))))
 				must(t, os.WriteFile(damaged.path, data, 0o644))
 				name := fmt.Sprintf("seed %d, batch %d of %s moved by %d", seed, batch, filepath.Base(damaged.path), distance)
-				repair := func(flags ...string) outcome {
+				repair := func(flags ...string) reported {
 					paths := slices.Concat([]string{filepath.Join(t.TempDir(), "kept")}, flags, []string{damaged.logDir, other.logDir})
 					result, _ := run(t, "repair --apply --keep-in", paths...)
 					return result

@@ -18,6 +18,7 @@ import (
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -82,7 +83,7 @@ func TestTheRescueInJSON(t *testing.T) {
 		var out, stderr bytes.Buffer
 		ctx := clock.WithSleep(t.Context(), func(time.Duration) { stopBroker() })
 		exit := cmd.Run(ctx, slices.Concat([]string{"repair", "--rescue", "-f", "json", logDir}, flags), cmd.Streams{Out: &out, Err: &stderr})
-		if exit != ui.ExitDamage {
+		if exit != outcome.Damage.ExitCode() {
 			t.Errorf("%q: exit code %d:\n%s", flags, exit, &stderr)
 		}
 		for line := range bytes.Lines(out.Bytes()) {
@@ -261,7 +262,7 @@ func TestALogDirWithADeletedOpenLogIsDamaged(t *testing.T) {
 		for _, command := range []string{"status", "sanity-check"} {
 			var out bytes.Buffer
 			exit := cmd.Run(e.Context(t.Context(), t), []string{command, e.logDir}, cmd.Streams{Out: &out, Err: &out})
-			if exit != ui.ExitDamage || e.Slept > 0 || !strings.Contains(out.String(), rescueIsNext) {
+			if exit != outcome.Damage.ExitCode() || e.Slept > 0 || !strings.Contains(out.String(), rescueIsNext) {
 				t.Errorf("without %q, %s exits with %d after %v:\n%s", deleted, command, exit, e.Slept, &out)
 			}
 		}
@@ -277,7 +278,7 @@ func TestADeletedTargetOfAMoveIsDamage(t *testing.T) {
 	for _, command := range []string{"status", "sanity-check"} {
 		var out bytes.Buffer
 		exit := cmd.Run(e.Context(t.Context(), t), []string{command, e.logDir}, cmd.Streams{Out: &out, Err: &out})
-		if exit != ui.ExitDamage || !strings.Contains(out.String(), future) || !strings.Contains(out.String(), rescueIsNext) {
+		if exit != outcome.Damage.ExitCode() || !strings.Contains(out.String(), future) || !strings.Contains(out.String(), rescueIsNext) {
 			t.Errorf("%s exits with %d:\n%s", command, exit, &out)
 		}
 	}

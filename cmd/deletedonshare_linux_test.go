@@ -15,7 +15,7 @@ import (
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 const closedOfOrders = "orders-1/00000000000000000132.log"
@@ -49,17 +49,17 @@ func TestAnOpenLogThatCannotBeOpenedIsDeleted(t *testing.T) {
 			locktest.RefuseToOpen(t, log, cause)
 
 			for _, command := range []string{"status", "sanity-check", "repair", "recovery"} {
-				if exit, said := e.say(command); exit == ui.ExitOK || !strings.Contains(said, rescueIsNext) {
+				if exit, said := e.say(command); exit == outcome.Fine.ExitCode() || !strings.Contains(said, rescueIsNext) {
 					t.Errorf("%s (%v): %s exits with %d: %s", log, cause, command, exit, said)
 				}
 			}
 			keepIn := filepath.Join(t.TempDir(), "out")
-			if exit, said := e.say("repair", "--apply", "--keep-in", keepIn); exit != ui.ExitFailed || !strings.Contains(said, "don't stop the broker") {
+			if exit, said := e.say("repair", "--apply", "--keep-in", keepIn); exit != outcome.Failed.ExitCode() || !strings.Contains(said, "don't stop the broker") {
 				t.Errorf("%s (%v): the repair exits with %d: %s", log, cause, exit, said)
 			}
 			for _, flags := range [][]string{nil, {"--apply", "--keep-in", keepIn}} {
 				exit, said := e.say(slices.Concat([]string{"repair", "--rescue"}, flags)...)
-				if exit != ui.ExitFailed || !strings.Contains(said, "with a consumer: "+filepath.Base(filepath.Dir(log))) || strings.Contains(said, "nothing to rescue") {
+				if exit != outcome.Failed.ExitCode() || !strings.Contains(said, "with a consumer: "+filepath.Base(filepath.Dir(log))) || strings.Contains(said, "nothing to rescue") {
 					t.Errorf("%s (%v): the rescue exits with %d: %s", log, cause, exit, said)
 				}
 			}
@@ -88,7 +88,7 @@ func TestALogThatKafsckMayNotOpenIsNotDeleted(t *testing.T) {
 	for _, cause := range []error{syscall.EACCES, syscall.EIO, syscall.EMFILE} {
 		e := exampleWithOpenLogs(t)
 		locktest.RefuseToOpen(t, filepath.Join(e.logDir, closedOfOrders), cause)
-		if exit, said := e.say("repair", "--rescue"); exit != ui.ExitOK || !strings.Contains(said, "nothing to rescue") {
+		if exit, said := e.say("repair", "--rescue"); exit != outcome.Fine.ExitCode() || !strings.Contains(said, "nothing to rescue") {
 			t.Errorf("%v: exit code %d: %s", cause, exit, said)
 		}
 	}
@@ -111,7 +111,7 @@ func TestTheRescueSavesWhatItCanReadAndStillFails(t *testing.T) {
 		exit := cmd.Run(operator, args, cmd.Streams{Out: &out, Err: &out})
 		said := strings.Join(strings.Fields(out.String()), " ")
 		advisesStop := strings.Contains(said, "now stop the broker") || strings.Contains(said, "rescue-ready")
-		if exit != ui.ExitFailed || advisesStop || strings.Count(said, "with a consumer: orders-1 from offset 132 on.") != 1 {
+		if exit != outcome.Failed.ExitCode() || advisesStop || strings.Count(said, "with a consumer: orders-1 from offset 132 on.") != 1 {
 			t.Errorf("exit code %d: %s", exit, said)
 		}
 		if got, _ := os.ReadFile(readable); !bytes.Equal(got, want) {

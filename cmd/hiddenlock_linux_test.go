@@ -17,7 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/logdir/mounttable"
-	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
@@ -120,10 +120,10 @@ func TestASignOfLifeShowsABrokerWhoseLockIsHidden(t *testing.T) {
 				t.Parallel()
 				s := newShare(t)
 				s.live = func() { c.live(s) }
-				wantExit, want := ui.ExitOK, `"start":"no"`
+				wantExit, want := outcome.Fine.ExitCode(), `"start":"no"`
 				if slices.Contains(writingCommands, line) {
 					s.damageIndex()
-					wantExit, want = ui.ExitFailed, "holds the .lock of the log directory on another machine"
+					wantExit, want = outcome.Failed.ExitCode(), "holds the .lock of the log directory on another machine"
 				}
 				before := s.partitionFiles()
 				exit, said := s.run(t.Context(), line, s.logDir)
@@ -148,7 +148,7 @@ func TestACrashedBrokerStaysRepairableIfLocksAreHidden(t *testing.T) {
 			s.damageIndex()
 			for _, line := range []string{line + " --quiet", "status"} {
 				exit, said := s.run(t.Context(), line, s.logDir)
-				if exit != ui.ExitOK || s.Slept != logdir.Patience || strings.Count(said, lockIsHidden) != 1 {
+				if exit != outcome.Fine.ExitCode() || s.Slept != logdir.Patience || strings.Count(said, lockIsHidden) != 1 {
 					t.Errorf("%s exits with %d after %v: %s", line, exit, s.Slept, said)
 				}
 				if line == "status" && !strings.Contains(said, "start? yes") {
@@ -162,12 +162,12 @@ func TestACrashedBrokerStaysRepairableIfLocksAreHidden(t *testing.T) {
 func TestAnUndoLooksForSignsOfLife(t *testing.T) {
 	s := newShare(t)
 	s.damageIndex()
-	if exit, said := s.run(t.Context(), "repair --apply --keep-in KEEP", s.logDir); exit != ui.ExitOK {
+	if exit, said := s.run(t.Context(), "repair --apply --keep-in KEEP", s.logDir); exit != outcome.Fine.ExitCode() {
 		t.Fatal(said)
 	}
 	repaired := s.partitionFiles()
 	s.live = func() { s.touchNewest("__cluster_metadata-0") }
-	if exit, said := s.run(t.Context(), "repair --undo KEEP"); !strings.Contains(said, brokerIsFound) || exit != ui.ExitFailed || !maps.Equal(s.partitionFiles(), repaired) {
+	if exit, said := s.run(t.Context(), "repair --undo KEEP"); !strings.Contains(said, brokerIsFound) || exit != outcome.Failed.ExitCode() || !maps.Equal(s.partitionFiles(), repaired) {
 		t.Errorf("beside a broker, the undo exits with %d: %s", exit, said)
 	}
 
@@ -175,7 +175,7 @@ func TestAnUndoLooksForSignsOfLife(t *testing.T) {
 	s.damageIndex()
 	damaged := s.partitionFiles()
 	s.run(t.Context(), "repair --apply --keep-in KEEP", s.logDir)
-	if exit, said := s.run(t.Context(), "repair --undo KEEP"); exit != ui.ExitOK || s.Slept != logdir.Patience || !maps.Equal(s.partitionFiles(), damaged) {
+	if exit, said := s.run(t.Context(), "repair --undo KEEP"); exit != outcome.Fine.ExitCode() || s.Slept != logdir.Patience || !maps.Equal(s.partitionFiles(), damaged) {
 		t.Errorf("after a crash, the undo exits with %d after %v: %s", exit, s.Slept, said)
 	}
 }
@@ -192,7 +192,7 @@ func TestEveryPathIntoALogDirLooksForSignsOfLife(t *testing.T) {
 		filepath.Dir(s.logDir), s.logDir + "/orders-1", s.logDir + "/orders-1/00000000000000000132.index", outside + "/data", outside + "/orders-1",
 	} {
 		exit, said := s.run(t.Context(), "rebuild-index --only-damaged --in-place", path)
-		if exit != ui.ExitFailed || s.Slept != 5*time.Second || !maps.Equal(s.partitionFiles(), before) {
+		if exit != outcome.Failed.ExitCode() || s.Slept != 5*time.Second || !maps.Equal(s.partitionFiles(), before) {
 			t.Errorf("%s: exit code %d after %v: %s", path, exit, s.Slept, said)
 		}
 	}
@@ -260,7 +260,7 @@ func TestWhatNeverWaitsForASignOfLife(t *testing.T) {
 			if c.prepare != nil {
 				c.prepare(s)
 			}
-			if exit, said := s.run(t.Context(), c.line, s.logDir); exit == ui.ExitUsage || s.Slept > 0 || strings.Contains(said, lockIsHidden) {
+			if exit, said := s.run(t.Context(), c.line, s.logDir); exit == outcome.Misuse.ExitCode() || s.Slept > 0 || strings.Contains(said, lockIsHidden) {
 				t.Errorf("exit code %d after %v: %s", exit, s.Slept, said)
 			}
 		})
@@ -275,7 +275,7 @@ func TestAnInterruptEndsTheWaitForASignOfLife(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		s.live = interrupt
 		exit, said := s.run(ctx, line, s.logDir)
-		if exit != ui.ExitInterrupted || s.Slept != 5*time.Second || strings.Contains(said, lockIsHidden) || !maps.Equal(s.partitionFiles(), before) {
+		if exit != outcome.Interrupted.ExitCode() || s.Slept != 5*time.Second || strings.Contains(said, lockIsHidden) || !maps.Equal(s.partitionFiles(), before) {
 			t.Errorf("%s exits with %d after %v: %s", line, exit, s.Slept, said)
 		}
 	}
@@ -287,7 +287,7 @@ func TestABrokerWithAHiddenLockMayShutDownDuringTheWait(t *testing.T) {
 		s.replaceCheckpoint()
 		s.remove(".lock")
 	}
-	if exit, said := s.run(t.Context(), "status", s.logDir); exit != ui.ExitOK || s.Slept != 5*time.Second || !strings.Contains(said, "start? yes") {
+	if exit, said := s.run(t.Context(), "status", s.logDir); exit != outcome.Fine.ExitCode() || s.Slept != 5*time.Second || !strings.Contains(said, "start? yes") {
 		t.Errorf("exit code %d after %v: %s", exit, s.Slept, said)
 	}
 }

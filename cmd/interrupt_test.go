@@ -45,7 +45,7 @@ func interruptedAt(t *testing.T, reads int, construct func(*globalOptions) *cobr
 	global.declare(&flagSet{command: built, set: built.PersistentFlags()})
 	built.SilenceErrors, built.SilenceUsage = true, true
 	built.SetArgs(append(args, "--workers", "1"))
-	code = report(ctx, built.ExecuteContext(ctx), io.Discard)
+	code = report(ctx, built.ExecuteContext(ctx), io.Discard).ExitCode()
 	return out.String(), code
 }
 

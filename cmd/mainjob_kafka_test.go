@@ -19,7 +19,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // fineRecords fill more than two segments, each with an index of three pages.
@@ -42,18 +41,18 @@ func TestBadPageOfALargeBroker(t *testing.T) {
 
 	said, _, code := run(t, root)
 	next := regexp.MustCompile(`(?m)^next: kafsck (rebuild-index .*)$`).FindSubmatch(said)
-	if code != ui.ExitDamage || next == nil || !regexp.MustCompile(`fine-0 +wrong \.index`).Match(said) || bytes.Contains(said, []byte("read: all")) {
+	if code != exitDamage || next == nil || !regexp.MustCompile(`fine-0 +wrong \.index`).Match(said) || bytes.Contains(said, []byte("read: all")) {
 		t.Fatalf("exit %d\n%s", code, said)
 	}
 	readOthers := watchReads(t, filepath.Join(root, "bulk-0"))
-	if said, _, code := run(t, strings.Fields(string(next[1]))...); code != ui.ExitOK || readOthers() {
+	if said, _, code := run(t, strings.Fields(string(next[1]))...); code != exitOK || readOthers() {
 		t.Fatalf("exit %d, or it has read the other partition\n%s", code, said)
 	}
 	// Only the topic's own interval gives the broker's index again.
 	if rebuilt, err := os.ReadFile(filepath.Join(root, victim)); err != nil || !bytes.Equal(rebuilt, intact) {
 		t.Errorf("%d bytes, and the broker wrote %d: %v", len(rebuilt), len(intact), err)
 	}
-	if said, _, code := run(t, root); code != ui.ExitOK || !readOthers() {
+	if said, _, code := run(t, root); code != exitOK || !readOthers() {
 		t.Errorf("exit %d, or it hasn't read the other partition\n%s", code, said)
 	}
 

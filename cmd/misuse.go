@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text/similar"
-	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // noCommand returns an error for arguments of the root, which are unknown commands.
@@ -82,19 +82,19 @@ func flagError(cmd *cobra.Command, err error) error {
 			err = fmt.Errorf("--%s %q: %w", flag.Name, value, invalid.Unwrap())
 		}
 	}
-	return &exitError{code: ui.ExitUsage, err: err}
+	return &exitError{outcome: outcome.Misuse, err: err}
 }
 
 // firstMistake replaces a usage error that is only the result of an earlier mistake. For example,
 // the parser reads -format as -f with the value "ormat", and in "topics --list" it reports the
 // unknown flag instead of the unknown command.
 func firstMistake(cmd *cobra.Command, args []string, err error) error {
-	if coded, ok := errors.AsType[*exitError](err); !ok || coded.code != ui.ExitUsage {
+	if coded, ok := errors.AsType[*exitError](err); !ok || coded.outcome != outcome.Misuse {
 		return err
 	}
 	beginsWithWord := len(args) > 0 && !strings.HasPrefix(args[0], "-")
 	if beginsWithWord && !cmd.HasParent() {
-		return &exitError{code: ui.ExitUsage, err: noCommand(cmd, args)}
+		return &exitError{outcome: outcome.Misuse, err: noCommand(cmd, args)}
 	}
 	for _, arg := range args {
 		word, _, _ := strings.Cut(arg, "=")

@@ -20,7 +20,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // This is the law about one moment: whenever a broker changes a partition during a run, the result is that of the moment
@@ -147,7 +147,7 @@ func unchangingCopy(b *changingBroker, path string) string {
 func (l *momentLaw) sweep(b *changingBroker, args []string) error {
 	const never, atOnce = -1, 0
 	before := runBeside(b, args, never)
-	if before.exit == ui.ExitUsage {
+	if before.exit == outcome.Misuse.ExitCode() {
 		return nil
 	}
 	after := runBeside(b, args, atOnce)
@@ -163,7 +163,7 @@ func (l *momentLaw) sweep(b *changingBroker, args []string) error {
 		l.runs++
 		got := runBeside(b, args, i)
 		// Metadata that lacks a moved partition would make its broker set the records aside, so this command refuses instead.
-		if l.command == "rebuild-metadata" && got.exit == ui.ExitFailed && got.hasNote() && got.saysWhyItFailed() {
+		if l.command == "rebuild-metadata" && got.exit == outcome.Failed.ExitCode() && got.hasNote() && got.saysWhyItFailed() {
 			continue
 		}
 		if why := got.violation(before, after); why != "" {
@@ -245,11 +245,11 @@ func (r *momentResult) violation(before, after momentResult) string {
 		}
 	}
 	switch isLike := func(moment momentResult) bool { return r.exit == moment.exit && r.data == moment.data }; {
-	case r.exit == ui.ExitFailed && !r.saysWhyItFailed():
+	case r.exit == outcome.Failed.ExitCode() && !r.saysWhyItFailed():
 		return "it exits with 1, and doesn't say why"
 	case isLike(before), isLike(after):
 		return ""
-	case r.exit != before.exit && r.exit != after.exit && !(r.hasNote() && r.exit == ui.ExitOK):
+	case r.exit != before.exit && r.exit != after.exit && !(r.hasNote() && r.exit == outcome.Fine.ExitCode()):
 		return fmt.Sprintf("it exits with %d, but with %d before and %d after the change", r.exit, before.exit, after.exit)
 	case r.hasNote():
 		return ""
@@ -271,7 +271,7 @@ func (r *momentResult) saysWhyItFailed() bool {
 }
 
 func (r *momentResult) lacksNamedPath() bool {
-	return r.exit == ui.ExitFailed && strings.Contains(r.data+r.stderr, "no such file or directory")
+	return r.exit == outcome.Failed.ExitCode() && strings.Contains(r.data+r.stderr, "no such file or directory")
 }
 
 // differences shows how an output differs from those of both moments.

@@ -22,7 +22,6 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
-	"github.com/kafsck/kafsck/internal/ui"
 )
 
 var writeExample = flag.Bool("write-example", false, "replace testdata/example with the log dir of TestCorruptIndexIsRebuiltForTheBroker")
@@ -55,14 +54,14 @@ func TestCorruptIndexIsRebuiltForTheBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	said, _, code := run(t, root)
-	if code != ui.ExitDamage || !regexp.MustCompile(`orders-0.*index`).Match(said) {
+	if code != exitDamage || !regexp.MustCompile(`orders-0.*index`).Match(said) {
 		t.Fatalf("exit %d\n%s", code, said)
 	}
 	next := regexp.MustCompile(`(?m)^next: .*?kafsck ((?:rebuild-index|repair) .*)$`)
 	for i := 0; i < 2 && next.Match(said); i++ { // a plan may come first
 		said, _, code = run(t, strings.Fields(string(next.FindSubmatch(said)[1]))...)
 	}
-	if ours, err := os.ReadFile(filepath.Join(root, victim)); code != ui.ExitOK || err != nil || !bytes.Equal(ours, brokers) {
+	if ours, err := os.ReadFile(filepath.Join(root, victim)); code != exitOK || err != nil || !bytes.Equal(ours, brokers) {
 		t.Fatalf("exit %d, %v: the index is %x, the broker's %x\n%s", code, err, ours, brokers, said)
 	}
 	after, err := fixture.HashTree(root)
@@ -74,7 +73,7 @@ func TestCorruptIndexIsRebuiltForTheBroker(t *testing.T) {
 			t.Errorf("%s has changed", name)
 		}
 	}
-	if said, _, code := run(t, root); code != ui.ExitOK {
+	if said, _, code := run(t, root); code != exitOK {
 		t.Errorf("exit %d\n%s", code, said)
 	}
 	got := k.BrokerCheck(root, oracle.BrokerOpts{Topics: []string{"orders"}})

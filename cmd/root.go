@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -166,7 +167,7 @@ func markArgErrorsAsUsage(cmd *cobra.Command) {
 			if err == nil || errors.As(err, &coded) {
 				return err
 			}
-			return &exitError{code: ui.ExitUsage, err: err}
+			return &exitError{outcome: outcome.Misuse, err: err}
 		}
 	}
 	for _, sub := range cmd.Commands() {

@@ -60,17 +60,6 @@ func TestLostOutput(t *testing.T) {
 	}
 }
 
-func TestExitFor(t *testing.T) {
-	for want, c := range map[int][2]bool{exitOK: {false, false}, exitDamage: {false, true}, exitFailed: {true, true}} {
-		if got := ui.ExitFor(c[0], c[1]); got != want {
-			t.Errorf("%v: exit %d, want %d", c, got, want)
-		}
-	}
-	if ui.ExitFor(true, false) != exitFailed {
-		t.Error("what could not be checked is clean")
-	}
-}
-
 // The work on files is completed even if nobody reads the output, and the exit code
 // describes its outcome.
 func TestExitCodesWithoutAReader(t *testing.T) {

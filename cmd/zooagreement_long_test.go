@@ -56,7 +56,7 @@ func TestCommandsAgreeOnTheZoo(t *testing.T) {
 // outcomes are those of all commands for one input.
 type outcomes struct {
 	// commands has the findings of the Go API for sanity-check, with the command's exit code.
-	commands map[string]outcome
+	commands map[string]reported
 	// byChecksums has the errors that show without decoding any record.
 	byChecksums codesByFile
 }
@@ -71,7 +71,7 @@ func runAll(t *testing.T, paths []string, lookupPath string) *outcomes {
 	if summary.Healthy() != calledHealthy || summary.Healthy() && command.exit != 0 {
 		t.Errorf("Healthy is %v, but sanity-check exits with %d and says\n%s", summary.Healthy(), command.exit, text)
 	}
-	commands := map[string]outcome{"sanity-check": api}
+	commands := map[string]reported{"sanity-check": api}
 	commands["dump"], _ = run(t, "dump -f json --only-damaged --deep-iteration", paths...)
 	commands["index"], _ = run(t, "index -f json", paths...)
 	rebuild, plans := run(t, "rebuild-index -f json --only-damaged", paths...)

@@ -30,16 +30,16 @@ func (c codesByFile) add(path string, code sanity.Code) {
 	}
 }
 
-// outcome is what one command said.
-type outcome struct {
+// reported is what one command said.
+type reported struct {
 	exit             int
 	errors, warnings codesByFile
 	stderr           string
 }
 
-func newOutcome() outcome { return outcome{errors: codesByFile{}, warnings: codesByFile{}} }
+func newReported() reported { return reported{errors: codesByFile{}, warnings: codesByFile{}} }
 
-func (o outcome) add(path string, code sanity.Code, severity string) {
+func (o reported) add(path string, code sanity.Code, severity string) {
 	switch severity {
 	case "error":
 		o.errors.add(path, code)
@@ -49,17 +49,17 @@ func (o outcome) add(path string, code sanity.Code, severity string) {
 }
 
 // passes reports whether the command neither found an error nor left anything out.
-func (o outcome) passes() bool {
+func (o reported) passes() bool {
 	return o.exit == 0 && len(o.errors) == 0 && !strings.Contains(o.stderr, "not checked")
 }
 
-func (o outcome) String() string {
+func (o reported) String() string {
 	return fmt.Sprintf("exit %d, errors %v, warnings %v %.300s", o.exit, o.errors, o.warnings, o.stderr)
 }
 
-func run(t *testing.T, line string, paths ...string) (o outcome, stdout []byte) {
+func run(t *testing.T, line string, paths ...string) (o reported, stdout []byte) {
 	var out, notes bytes.Buffer
-	o = newOutcome()
+	o = newReported()
 	o.exit = cmd.Run(t.Context(), append(strings.Fields(line), paths...), cmd.Streams{Out: &out, Err: &notes})
 	o.stderr = notes.String()
 	for object := range bytes.Lines(out.Bytes()) {
@@ -77,8 +77,8 @@ func run(t *testing.T, line string, paths ...string) (o outcome, stdout []byte) 
 }
 
 // check calls the Go API.
-func check(t *testing.T, paths []string, depth sanity.Depth) (outcome, sanity.Summary) {
-	o := newOutcome()
+func check(t *testing.T, paths []string, depth sanity.Depth) (reported, sanity.Summary) {
+	o := newReported()
 	summary, _ := sanity.CheckPaths(t.Context(), paths, sanity.Options{Depth: depth}, func(f *sanity.Finding) error {
 		o.add(f.File, f.Code, f.Severity.String())
 		return nil

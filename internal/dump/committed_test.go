@@ -96,7 +96,7 @@ func committedBy(t *testing.T, path string) (dumped, salvaged []string) {
 	for _, p := range recordsOf(t, func(o *Options) { o.Committed = true }, path) {
 		dumped = append(dumped, p.Value+doubt[p.Aborted == nil])
 	}
-	options := salvage.Options{Tell: func(salvage.Event) error { return nil }, Exit: func(bool, bool) int { return 0 }}
+	options := salvage.Options{Tell: func(salvage.Event) error { return nil }}
 	query := salvage.Query{Last: math.MaxInt64, Committed: true, Visit: func(f *salvage.Found) error {
 		salvaged = append(salvaged, string(f.Record.Value)+doubt[f.Aborted == nil])
 		return nil

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -80,9 +81,9 @@ func TestPartitionsDoNotAffectEachOther(t *testing.T) {
 			if !slices.Equal(got.Unread, want.Unread) {
 				t.Errorf("seed %d, %s: the unread files are %q, but alone they are %q", seed, source.Path, got.Unread, want.Unread)
 			}
-			anyFails = anyFails || alone.Coverage().Fails(false)
+			anyFails = anyFails || alone.Coverage().Outcome() != outcome.Fine
 		}
-		if together.Coverage().Fails(false) != anyFails {
+		if (together.Coverage().Outcome() != outcome.Fine) != anyFails {
 			t.Errorf("seed %d: the run must fail exactly if a partition fails alone, which is %t", seed, anyFails)
 		}
 		outcomes[anyFails]++

@@ -31,17 +31,6 @@ type result struct {
 	markers   []*Marked
 }
 
-// exit returns the exit code of the command.
-func exit(unread, damaged bool) int {
-	switch {
-	case unread:
-		return 1
-	case damaged:
-		return 3
-	}
-	return 0
-}
-
 // call is a command line.
 type call struct {
 	Paths, From []string
@@ -65,7 +54,7 @@ func (c call) run(ctx context.Context, q *Query, tell func(Event) error) error {
 	}
 	defer s.Close()
 	var f failures
-	c.Request.From, c.Request.Tell, c.Request.Exit = c.From, tell, exit
+	c.Request.From, c.Request.Tell = c.From, tell
 	if q != nil {
 		err = Records(ctx, s, c.Request, *q, &f)
 	} else {

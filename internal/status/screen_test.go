@@ -117,8 +117,8 @@ func TestTheObjectsOfAForecast(t *testing.T) {
 		c.change(s)
 		f := s.status(facts.Options{Forecast: true}).Forecast(t.Context())
 		got := jsonOf(t, func(put func(any)) { f.Each(status.Verbatim, put) })
-		if !strings.Contains(got, c.want) || f.Exit() != c.exit {
-			t.Errorf("%s: exit %d: %s", name, f.Exit(), got)
+		if !strings.Contains(got, c.want) || f.Outcome().ExitCode() != c.exit {
+			t.Errorf("%s: exit %d: %s", name, f.Outcome().ExitCode(), got)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -86,12 +87,10 @@ func (c Coverage) Has(reason Reading) bool {
 	return slices.ContainsFunc(c.LeftOut(), func(t Tally) bool { return t.Reading == reason })
 }
 
-// Fails reports whether the run must fail for not having checked what it was asked to. damage says whether the run
-// found damage. If so, the run reports that instead, because a missing log, for example, is usually a part of the
-// damage. A reason of weight Failed, such as an unreadable path, counts either way.
-func (c Coverage) Fails(damage bool) bool {
-	unproven := slices.ContainsFunc(c.tallies[:], func(t Tally) bool { return t.Fails })
-	return c.Worst() == Failed || unproven && !damage
+// Outcome returns what the omissions mean for the exit code.
+func (c Coverage) Outcome() outcome.Outcome {
+	isUnproven := slices.ContainsFunc(c.tallies[:], func(t Tally) bool { return t.Fails })
+	return max(outcome.Failed.If(c.Worst() == Failed), outcome.Incomplete.If(isUnproven))
 }
 
 // Worst returns the largest weight of what was left out. Each reason has one of these weights, in rising order:

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -111,7 +112,7 @@ func describe(c Coverage) string {
 	for _, tally := range c.LeftOut() {
 		words = append(words, fmt.Sprintf("%d %s", tally.Count, tally.Reading))
 	}
-	if c.Fails(false) {
+	if c.Outcome() != outcome.Fine {
 		words = append(words, "fails")
 	}
 	return strings.Join(words, ", ")
@@ -223,7 +224,7 @@ func TestTheQuotaHoldsForAllFilesTogether(t *testing.T) {
 	unnamedQuota = 2*int64(len(log)) - 1
 	s := openFixtures(t, checking, "top", files{"a.log.gz": gzipped(log), "b.log.gz": gzipped(log)})
 	strays, unread := readAll(t, s), s.Unread()
-	if !slices.Equal(strays, []string{"a.log.gz"}) || len(unread) != 1 || !s.Coverage().Fails(false) {
+	if !slices.Equal(strays, []string{"a.log.gz"}) || len(unread) != 1 || s.Coverage().Outcome() == outcome.Fine {
 		t.Fatalf("read %v, unread %v", strays, unread)
 	}
 	s.Accept(unread[0].Path)
@@ -256,7 +257,7 @@ func TestNarrow(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := openFixtures(t, Scope{Logs: true, Selects: true, AsBroker: true}, "top/t-0", c.files)
 			unread := s.Narrow(s.Targets()[0], offsets.Span{First: c.first, Last: c.last})
-			if (len(unread) > 0) != c.unread || s.Coverage().Fails(false) != c.unread {
+			if (len(unread) > 0) != c.unread || (s.Coverage().Outcome() != outcome.Fine) != c.unread {
 				t.Errorf("unread: %v; left out: %s", unread, describe(s.Coverage()))
 			}
 		})

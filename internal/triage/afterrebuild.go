@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -54,7 +55,7 @@ func (t *RebuildTotals) Run(s *store.Store, c store.Coverage, failed, fromArchiv
 		DiskFails:  len(s.FS().DiskErrors()) > 0,
 		Crashed:    t.Logs.LostEnds || t.Files.Recovered > 0,
 		TooNew:     t.Logs.TooNew,
-		LeftOut:    c.Fails(false),
+		LeftOut:    c.Outcome() != outcome.Fine,
 		LogMissing: c.Has(store.LogAbsent),
 		TooLarge:   t.Segments.SettingsTooSmall != nil,
 		OutDirUsed: t.Segments.OutDirUsed,

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
 
@@ -23,9 +24,9 @@ func (p *Printer) Paint(how paint.Style, s string) string { return p.Palette().P
 func (p *Printer) PaintVerdict(summary []string, flawless bool) []string {
 	style := paint.BoldYellow
 	switch {
-	case p.code == ExitDamage:
+	case p.outcome == outcome.Damage:
 		style = paint.BoldRed
-	case p.code == ExitOK && flawless:
+	case p.outcome == outcome.Fine && flawless:
 		style = paint.Green
 	}
 	if verdict, rest, ok := strings.Cut(summary[0], ":"); ok {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
 )
@@ -73,7 +74,7 @@ func readmePicture(ctx context.Context) (svg []byte, err error) {
 	var out bytes.Buffer
 	screen := ui.Screen{Writer: &out, Columns: pictureColumns, Rows: 24}
 	args := []string{"sanity-check", "--color", "always", "--progress", "never", "data/orders-0"}
-	if code := cmd.Run(ctx, args, cmd.Streams{In: bytes.NewReader(nil), Out: screen, Err: screen}); code != ui.ExitDamage {
+	if code := cmd.Run(ctx, args, cmd.Streams{In: bytes.NewReader(nil), Out: screen, Err: screen}); code != outcome.Damage.ExitCode() {
 		return nil, fmt.Errorf("kafsck sanity-check: exit %d: %s", code, &out)
 	}
 	return drawTerminal("$ kafsck sanity-check data/orders-0\n" + out.String())

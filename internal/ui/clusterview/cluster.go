@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -18,7 +19,7 @@ import (
 // Cluster prints the metadata of a cluster as far as it could be read. result may be nil.
 func Cluster(p *ui.Printer, result *cluster.Result, err error) {
 	if errors.Is(err, cluster.ErrTooEarly) {
-		p.ComplainOfReplay(ui.ExitNotFound, fmt.Errorf("%w; give a later time, or leave out --at to see the newest metadata", err))
+		p.ComplainOfReplay(outcome.NotFound, fmt.Errorf("%w; give a later time, or leave out --at to see the newest metadata", err))
 		return
 	}
 	p.ReportIfError(err)

@@ -3,6 +3,7 @@ package compareview
 import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -21,7 +22,7 @@ type misplacedSummary struct {
 func Misplaced(p *ui.Printer, list []*compare.Shared) {
 	p.StopProgress()
 	// Shared batches count as damage (exit code 3). A worse code from an earlier read error is kept.
-	p.RaiseExitCode(ui.ExitIfDamaged(len(list) > 0))
+	p.Record(outcome.Damage.If(len(list) > 0))
 	summary := misplacedSummary{Type: "misplaced-summary", Pairs: len(list), Exit: p.Code()}
 	var rows [][]string
 	for _, s := range list {

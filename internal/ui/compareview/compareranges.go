@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -151,7 +152,7 @@ func compareRow(x *compare.Range) []string {
 // is damaged. Otherwise the exit code is 3, as for damage, even if the cause is just an unfinished move.
 func (r *RangesView) End(s *compare.Summary) {
 	r.StopProgress()
-	r.RaiseExitCode(ui.ExitIfDamaged(!s.Equal))
+	r.Record(outcome.Damage.If(!s.Equal))
 	s.Exit = r.Code()
 	switch r.Format {
 	case ui.JSON:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -151,7 +152,7 @@ func replicaExtent(p *compare.Partition, s *compare.Copy) string {
 // End shows the totals, and sets the exit code for damage if any partition has raised an alarm.
 func (r *SetsView) End(t *compare.Totals) {
 	r.StopProgress()
-	r.RaiseExitCode(ui.ExitIfDamaged(t.Alarm()))
+	r.Record(outcome.Damage.If(t.Alarm()))
 	t.Exit = r.Code()
 	switch r.Format {
 	case ui.JSON:

@@ -2,6 +2,7 @@ package dumpview
 
 import (
 	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -14,7 +15,7 @@ func NoteAbsent(p *ui.Printer, absence dump.Absence, offset int64) {
 		p.Note("offset %d has a control record, such as a transaction marker, which consumers skip", offset)
 	case absence == dump.NoMatch:
 		p.Note("no record at offset %d matches your other flags", offset)
-	case p.HasFailed(), p.Code() == ui.ExitDamage:
+	case p.HasFailed(), p.Outcome() == outcome.Damage:
 		p.Note("found no record at offset %d in what could be read", offset)
 	case absence == dump.NotCommitted:
 		p.Note("found no record at offset %d that a read_committed consumer gets", offset)

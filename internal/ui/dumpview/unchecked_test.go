@@ -90,8 +90,8 @@ func optionsWith(t *testing.T, format dump.Format, template string) dump.Options
 	return o
 }
 
-// outcome matches what --committed says about the transaction of a record.
-var outcome = regexp.MustCompile(`,"aborted":\w+| aborted: unknown`)
+// abortedMark matches what --committed says about the transaction of a record.
+var abortedMark = regexp.MustCompile(`,"aborted":\w+| aborted: unknown`)
 
 // recordsOf returns the lines of the records, without the padding of a table, the path and the outcome.
 func (f *recordFormat) recordsOf(p printed) (lines []string) {
@@ -99,7 +99,7 @@ func (f *recordFormat) recordsOf(p printed) (lines []string) {
 		if _, afterFile, ok := strings.Cut(line, `.log",`); ok && f.offset.MatchString(line) {
 			line = `{"type":"record",` + afterFile
 		}
-		line = outcome.ReplaceAllString(line, "")
+		line = abortedMark.ReplaceAllString(line, "")
 		if f.offset.MatchString(line) {
 			lines = append(lines, strings.Join(strings.Fields(line), " "))
 		}

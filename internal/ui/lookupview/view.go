@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -45,7 +46,7 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 		v.answered = true
 	}
 	if r.Misled != nil {
-		v.p.RaiseExitCode(ui.ExitDamage)
+		v.p.Record(outcome.Damage)
 	}
 	switch {
 	case v.p.Format == ui.JSON:
@@ -125,7 +126,7 @@ func (v *View) End() {
 	v.table.show(v.p, v.aboutIndexes())
 	v.overview.show(v.p, v.aboutIndexes())
 	if !v.answered {
-		v.p.RaiseExitCode(ui.ExitNotFound)
+		v.p.Record(outcome.NotFound)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/inspect/bundle"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -46,7 +47,7 @@ type bundleRecovery struct {
 // partitions that lose nothing.
 func RecoveryOfBundle(p *ui.Printer, b *bundle.Opened, all bool) error {
 	r := &bundleRecovery{p: p, all: all}
-	exit, err := b.Recovery(func(line json.RawMessage) {
+	result, err := b.Recovery(func(line json.RawMessage) {
 		if p.JSON() {
 			p.Object(line)
 			return
@@ -55,14 +56,14 @@ func RecoveryOfBundle(p *ui.Printer, b *bundle.Opened, all bool) error {
 		p.ReportIfError(json.Unmarshal(line, &o))
 		r.object(&o)
 	})
-	p.RaiseExitCode(exit)
+	p.Record(result)
 	if err == nil && !p.JSON() {
 		p.Line("\ntotal: %s with problems at startup, %d without", text.Count(r.affected, "partition"), r.fine)
 		p.Fit("To see damage that startup doesn't notice, run kafsck status on the bundle.")
 		p.Line("")
 		step := advice.Do("before you start the broker, get advice by running this on its machine", advice.Kafsck("status").With(advice.Placeholder("LOGDIR")))
 		step.Why = "kafsck needs the logs themselves to plan a repair"
-		if exit == ui.ExitOK {
+		if result == outcome.Fine {
 			step.Why = "the files may have changed since the bundle was made"
 		}
 		p.Next(step)

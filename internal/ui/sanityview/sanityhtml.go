@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage"
@@ -77,7 +78,7 @@ func (r *sanityHTML) unit(u *sanity.Unit) {
 
 // end adds the overall result, and writes the page.
 func (r *sanityHTML) end(result *triage.Result) {
-	i, s, exit := &r.incident, &result.Summary, r.p.Code()
+	i, s, exit := &r.incident, &result.Summary, r.p.Outcome()
 	i.Title, i.Path = "kafsck sanity-check", strings.Join(r.p.Paths, " ")
 	verdict, totals := r.shown.summary(result, exit)
 	i.Verdict = verdict
@@ -85,7 +86,7 @@ func (r *sanityHTML) end(result *triage.Result) {
 		i.Facts = []string{totals}
 	}
 	switch {
-	case exit == ui.ExitInterrupted || exit == ui.ExitFailed:
+	case exit == outcome.Interrupted || r.p.HasFailed():
 		i.State = page.Unknown
 		if s.Errors > s.Unchecked { // some errors are damage, and not just files that couldn't be checked
 			i.State = page.Damaged

@@ -4,6 +4,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts/remote"
 	"github.com/kafsck/kafsck/internal/inspect/scrub"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -20,10 +21,10 @@ func Scrubbed(p *ui.Printer, v *scrub.Verified) error {
 // Scrub shows the summary of a run with this state directory, and sets the exit code.
 func Scrub(p *ui.Printer, s *scrub.Summary, state string, interrupted bool) {
 	p.StopProgress()
-	p.RaiseExitCode(ui.ExitIfDamaged(s.OpenErrors > 0))
+	p.Record(outcome.Damage.If(s.OpenErrors > 0))
 	s.Exit = p.Code() // the worst exit code so far, which includes files that couldn't be read
 	if interrupted {
-		s.Exit = ui.ExitInterrupted
+		s.Exit = outcome.Interrupted.ExitCode()
 	}
 	switch p.Format {
 	case ui.JSON:
@@ -62,7 +63,7 @@ func scrubVerdict(p *ui.Printer, s *scrub.Summary) string {
 	switch {
 	case s.OpenErrors > 0:
 		return "The data verified so far has " + text.Count(s.OpenErrors, "unfixed error") + "."
-	case p.Code() == ui.ExitFailed:
+	case p.HasFailed():
 		return "The data verified so far has no errors, but kafsck could not read everything (see above)."
 	}
 	return "The data verified so far has no errors."
@@ -79,7 +80,7 @@ func scrubProgress(s *scrub.Summary) string {
 		return run + "; it found no log data"
 	case s.BytesNever > 0:
 		return run + "; " + text.Size(s.BytesNever) + " of " + text.Size(s.BytesTotal) + " have never been verified, and are left for later runs"
-	case s.Exit == ui.ExitFailed: // the total lacks what couldn't be read
+	case s.Exit == outcome.Failed.ExitCode(): // the total lacks what couldn't be read
 		return run + "; the " + text.Size(s.BytesTotal) + " of log data that kafsck could reach have been verified at least once"
 	case s.Segments == 0:
 		return run + ", because none is due yet (see --every); earlier runs have already covered all " + text.Size(s.BytesTotal)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/internal/ui/paint"
@@ -22,7 +23,7 @@ func (v statusView) start() []string {
 	switch {
 	case v.Start == facts.Yes:
 		return v.yes()
-	case v.OutsideLogDir && v.Count == 0 && v.Exit == ui.ExitOK:
+	case v.OutsideLogDir && v.Count == 0 && v.Exit == outcome.Fine.ExitCode():
 		return v.answer(paint.Bold, "not applicable: these files aren't in a broker's log dir")
 	case v.OnlyRunning: // the only reason is that the broker is already running, which is no cause for alarm
 		return v.answer(paint.Bold, "no: "+reason)

@@ -1,0 +1,33 @@
+package outcome
+
+import "testing"
+
+func TestExitCodeOfSeveralParts(t *testing.T) {
+	for name, c := range map[string]struct {
+		run  Outcome
+		want int
+	}{
+		"nothing applies":               {max(Damage.If(false), Failed.If(false)), 0},
+		"nothing was found":             {max(Fine, NotFound), 4},
+		"it may be in what is lacking":  {max(NotFound, Incomplete), 1},
+		"a doubt beside damage":         {max(Incomplete, Damage.If(true)), 3},
+		"an unreadable file and damage": {max(Damage, Failed), 1},
+		"a wrong flag":                  {max(Failed, Misuse), 2},
+		"an interrupt":                  {max(Damage, Failed, Interrupted), 130},
+	} {
+		if got := c.run.ExitCode(); got != c.want {
+			t.Errorf("%s: exit code %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestStoredExitCodeStays(t *testing.T) {
+	for o := Fine; o <= Interrupted; o++ {
+		if got := OfExitCode(o.ExitCode()); got.ExitCode() != o.ExitCode() || got < o {
+			t.Errorf("the exit code %d of outcome %d gives outcome %d", o.ExitCode(), o, got)
+		}
+	}
+	if got := OfExitCode(77); got != Failed {
+		t.Errorf("an unknown exit code gives outcome %d", got)
+	}
+}
