@@ -41,7 +41,8 @@ func TestRunFailsAtEveryOperation(t *testing.T) {
 		}
 		o := defaults()
 		faults := &placetest.Faults{At: k}
-		o.InPlace, o.System = true, faults.System
+		o.InPlace = true
+		o = o.WithSystem(faults.System)
 		plans, err := run(t, dir, o)
 		err = errorsOf(plans, err)
 		if faults.Operations() < k {
@@ -126,8 +127,9 @@ func TestMain(m *testing.M) {
 			}
 		}}
 		o := defaults()
-		o.InPlace, o.System = true, faults.System
-		for plan, err := range rebuild.New(o).Partition(context.Background(), p, p.Segments, 0) {
+		o.InPlace = true
+		o = o.WithSystem(faults.System)
+		for plan, err := range rebuildSegments(context.Background(), p, p.Segments, o) {
 			if err != nil || plan.Err != nil {
 				panic(err)
 			}
@@ -187,7 +189,8 @@ func TestKilled(t *testing.T) {
 	want := recovered(t)
 	counted := &placetest.Faults{}
 	whole := defaults()
-	whole.InPlace, whole.System = true, counted.System
+	whole.InPlace = true
+	whole = whole.WithSystem(counted.System)
 	mustRun(t, dir, whole)
 	const kills = 24
 	for kill := range kills {
@@ -248,13 +251,13 @@ func TestLock(t *testing.T) {
 	// time after Verify, which checks whether a broker is running.
 	o.Verify = true
 	var lines []string
-	o.System = (&placetest.Faults{Before: func(operation, _ string) {
+	o = o.WithSystem((&placetest.Faults{Before: func(operation, _ string) {
 		if operation == "create" || operation == "rename" {
 			_, line, stop := process(t, holdFile+"="+lock)
 			stop()
 			lines = append(lines, line)
 		}
-	}}).System
+	}}).System)
 	mustRun(t, dir, o)
 	if len(lines) < 2 || slices.ContainsFunc(lines, func(line string) bool { return line != "refused\n" }) {
 		t.Errorf("brokers that start meanwhile are %q", lines)
@@ -291,11 +294,11 @@ func TestAnotherRun(t *testing.T) {
 	o := defaults()
 	o.InPlace = true
 	var second error
-	o.System = beforeFirst(func() {
+	o = o.WithSystem(beforeFirst(func() {
 		other := defaults()
 		other.InPlace = true
 		second = errorsOf(run(t, dir, other))
-	})
+	}))
 	mustRun(t, dir, o)
 	if second == nil || !strings.Contains(second.Error(), "another kafsck") {
 		t.Errorf("got %v", second)

@@ -9,24 +9,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 )
-
-func TestJobCountsTheBytesOfItsLogs(t *testing.T) {
-	b := newBroker(t, true)
-	b.must(os.Remove(b.file(0, ".log")))
-	s := storetest.Open(t, b.root)
-	var got int64
-	for job, err := range rebuild.Jobs(s.Targets()[0], s.Filter()) {
-		b.must(err)
-		got = job.Bytes()
-		break
-	}
-	if want := b.partition.Segments[1].Layout.Size + b.partition.Segments[2].Layout.Size; got != want {
-		t.Errorf("got %d, want %d", got, want)
-	}
-}
 
 func TestRefusalOfAFileSaysWhatToNameInstead(t *testing.T) {
 	b := draw(t, "aa")

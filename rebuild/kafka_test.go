@@ -3,7 +3,6 @@
 package rebuild_test
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -50,24 +49,15 @@ func TestBrokerServesRebuiltLogDir(t *testing.T) {
 	}
 	o := defaults()
 	o.Interval, o.InPlace, o.Verify = 1000, true, true
-	var jobs []*rebuild.Job
-	for job, err := range rebuild.Jobs(target, new(logdir.Filter)) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		jobs = append(jobs, job)
-	}
 	rebuilt := 0
-	for done, err := range rebuild.New(o).All(context.Background(), jobs) {
-		if err := errorsOf(done.Plans, done.Err); err != nil {
-			t.Fatal(err)
-		}
+	for plan, err := range rebuild.In(storeWith(t.Context(), target, o), o).All(t.Context()) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, plan := range done.Plans {
-			rebuilt += len(plan.Files)
+		if plan.Err != nil {
+			t.Fatal(plan.Err)
 		}
+		rebuilt += len(plan.Files)
 	}
 	if rebuilt < deleted || deleted < 6 {
 		t.Errorf("%d indexes deleted, %d rebuilt", deleted, rebuilt)

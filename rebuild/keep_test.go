@@ -195,7 +195,7 @@ func TestARemovedTxnIndexStillShowsWhereATransactionBegan(t *testing.T) {
 	}
 	b := acrossAGap()
 	b.remove("*.txnindex")
-	b.mustRebuild(rebuild.Options{InPlace: true, RemovedFrom: original})
+	b.mustRebuild(rebuild.Options{InPlace: true}.WithRemovedFrom(original))
 	if got := abortsOf(t, b.file(2, ".txnindex")); got != "1-5" {
 		t.Errorf("got %q", got)
 	}

@@ -458,7 +458,7 @@ func (d *day) rebuild(t *testing.T, path string, o rebuild.Options) (r result) {
 	s := d.open(t, path)
 	o.Version = s.Version()
 	isOfSnapshots := o.Snapshots // their plan comes first, and names the newest log
-	for plan, err := range rebuild.Store(t.Context(), s, o) {
+	for plan, err := range rebuild.In(s, o).All(t.Context()) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -551,7 +551,7 @@ func (d *day) mustNotRemain(h harm, o rebuild.Options) bool {
 
 // blamed returns the faults that a check finds in the files with these suffixes.
 func (d *day) blamed(t *testing.T, path string, suffixes ...string) (faults []finding.Finding) {
-	_, err := sanity.CheckStore(t.Context(), d.open(t, path), sanity.Options{}, func(f *finding.Finding) error {
+	_, err := sanity.In(d.open(t, path)).Check(t.Context(), sanity.Options{}, func(f *finding.Finding) error {
 		isFault := f.Severity > finding.Info && (f.Code.Area() == finding.AreaIndex || f.Code == finding.SnapshotMismatch)
 		if isFault && slices.Contains(suffixes, filepath.Ext(f.File)) {
 			faults = append(faults, *f)

@@ -47,7 +47,7 @@ func TestDryRunBesideABroker(t *testing.T) {
 			t.Fatal(err)
 		}
 		var plans []*rebuild.Plan
-		for plan, err := range rebuild.New(o).Partition(t.Context(), p, p.Segments, 0) {
+		for plan, err := range rebuildSegments(t.Context(), p, p.Segments, o) {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -67,7 +67,7 @@ func TestALostMarkerDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
 func refusesOrKeepsAborts(t *testing.T, s *store.Store, producerAt map[int64]int64) (refused bool) {
 	p := s.Targets()[0].Partition
 	o := rebuild.Options{Kinds: []indexfile.Kind{indexfile.Txn}, Content: true}
-	for plan, err := range rebuild.ForStore(s, o).Partition(t.Context(), p, p.Segments, 0) {
+	for plan, err := range rebuild.In(s, o).Partition(t.Context(), p, p.Segments, 0) {
 		if err != nil || plan.Err != nil && !errors.Is(plan.Err, rebuild.ErrUnknownTransactions) {
 			t.Fatal(err, plan)
 		}
@@ -87,7 +87,7 @@ func refusesOrKeepsAborts(t *testing.T, s *store.Store, producerAt map[int64]int
 // requireLostMarker fails the test unless a check reports the lost marker, and doesn't blame an index.
 func requireLostMarker(t *testing.T, s *store.Store) {
 	var codes []finding.Code
-	_, err := sanity.CheckStore(t.Context(), s, sanity.Options{}, func(f *finding.Finding) error {
+	_, err := sanity.In(s).Check(t.Context(), sanity.Options{}, func(f *finding.Finding) error {
 		codes = append(codes, f.Code)
 		return nil
 	})

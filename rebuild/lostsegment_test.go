@@ -106,7 +106,7 @@ func TestALostSegmentDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
 	eachLostSegment(t, func(t *testing.T, s *store.Store, producerAt map[int64]int64, hasSnapshots bool) {
 		p := s.Targets()[0].Partition
 		o := rebuild.Options{Kinds: []indexfile.Kind{indexfile.Txn}, Content: true}
-		for plan, err := range rebuild.ForStore(s, o).Partition(t.Context(), p, p.Segments, 0) {
+		for plan, err := range rebuild.In(s, o).Partition(t.Context(), p, p.Segments, 0) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -131,7 +131,7 @@ func TestALostSegmentDoesNotChangeWhichRecordsAreAborted(t *testing.T) {
 func TestARebuiltSnapshotHasNoTransactionThatEndedInALostSegment(t *testing.T) {
 	eachLostSegment(t, func(t *testing.T, s *store.Store, _ map[int64]int64, _ bool) {
 		p := s.Targets()[0].Partition
-		for plan, err := range rebuild.ForStore(s, rebuild.Options{Snapshots: true, Content: true}).Partition(t.Context(), p, p.Segments, 0) {
+		for plan, err := range rebuild.In(s, rebuild.Options{Snapshots: true, Content: true}).Partition(t.Context(), p, p.Segments, 0) {
 			if err := errors.Join(err, plan.Err); err != nil && !errors.Is(err, rebuild.ErrUnknownTransactions) {
 				t.Fatal(err)
 			}
@@ -156,7 +156,7 @@ func TestARebuiltSnapshotHasNoTransactionThatEndedInALostSegment(t *testing.T) {
 
 func TestALostSegmentDoesNotMakeLaterTxnIndexesWrong(t *testing.T) {
 	eachLostSegment(t, func(t *testing.T, s *store.Store, _ map[int64]int64, _ bool) {
-		_, err := sanity.CheckStore(t.Context(), s, sanity.Options{}, func(f *finding.Finding) error {
+		_, err := sanity.In(s).Check(t.Context(), sanity.Options{}, func(f *finding.Finding) error {
 			if filepath.Ext(f.File) == ".txnindex" {
 				t.Errorf("%s: %s", f.Code, f.Message)
 			}

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 func TestWhichOldTxnIndexARepairNeeds(t *testing.T) {
@@ -48,7 +48,7 @@ func TestAnIndexIsPastTheLogIfTheCheckSkippedItsEntries(t *testing.T) {
 		{"transactions", 0, 1},
 		{"no check", -1, -1},
 	} {
-		var checked sanity.Indexes
+		var checked checks.Indexes
 		if c.times >= 0 {
 			checked.Times, checked.Txns = new(indexcheck.Times), new(indexcheck.Txns)
 			checked.Times.Layout.Entries = c.times

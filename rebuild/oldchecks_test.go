@@ -76,7 +76,7 @@ func TestNothingIsBuiltAcrossTheLossOfAnOpenTransactionsMarker(t *testing.T) {
 	for name, o := range map[string]rebuild.Options{"the .txnindex": {}, "the snapshots": {Snapshots: true}} {
 		s := storetest.With(t, store.Options{TopicFlags: store.TopicFlags{Policy: sanity.PolicyDelete}}, b.root)
 		var failed error
-		for plan, err := range rebuild.Store(t.Context(), s, o) {
+		for plan, err := range rebuild.In(s, o).All(t.Context()) {
 			b.must(err)
 			failed = errors.Join(failed, plan.Err)
 		}

@@ -282,7 +282,7 @@ func TestAnIndexWithABadSectorIsReplaced(t *testing.T) {
 	for _, inPlace := range []bool{false, true} {
 		s := storetest.WithFailingFile(t, b.file(0, ".index"), b.root)
 		var plans []*rebuild.Plan
-		for plan, err := range rebuild.Store(t.Context(), s, rebuild.Options{OnlyDamaged: true, InPlace: inPlace}) {
+		for plan, err := range rebuild.In(s, rebuild.Options{OnlyDamaged: true, InPlace: inPlace}).All(t.Context()) {
 			b.must(err)
 			plans = append(plans, plan)
 		}

@@ -165,7 +165,7 @@ func TestLogThatChangesMeanwhile(t *testing.T) {
 			dir := spoiled(t)
 			o := defaults()
 			o.InPlace, o.Workers = true, 1
-			o.System = beforeFirst(func() { change(t, dir) })
+			o = o.WithSystem(beforeFirst(func() { change(t, dir) }))
 			plans, err := run(t, dir, o)
 			if err := errorsOf(plans, err); !errors.Is(err, rebuild.ErrChanged) {
 				t.Errorf("got %v", err)

@@ -3,14 +3,12 @@
 package rebuild_test
 
 import (
-	"context"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place/placetest"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -37,13 +35,9 @@ func TestRebuiltIsSound(t *testing.T) {
 			}
 			o.Interval, o.InPlace, o.Verify = 200, true, true
 			withoutSync := &placetest.Faults{}
-			o.System = withoutSync.System
+			o = o.WithSystem(withoutSync.System)
 			mustRun(t, dir, o)
-			target, err := logdir.Disk.Open(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, err = sanity.Check(context.Background(), []*logdir.Target{target}, sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
+			_, err = sanity.CheckPaths(t.Context(), []string{dir}, sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
 				if f.Severity != finding.Info {
 					t.Errorf("%s: %s: %s", f.Code, f.File, f.Message)
 				}

@@ -25,7 +25,7 @@ func TestTransactionsBeforeTheSegment(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for plan, err := range rebuild.New(o).Partition(context.Background(), p, p.Segments[len(p.Segments)-1:], 0) {
+		for plan, err := range rebuildSegments(context.Background(), p, p.Segments[len(p.Segments)-1:], o) {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/place/placetest"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
@@ -74,7 +75,9 @@ func TestNewIndexIsNoMorePublicThanTheLogs(t *testing.T) {
 }
 
 // noRenames is a file system on which a commit fails.
-type noRenames struct{ rebuild.FS }
+type noRenames struct{ place.System }
+
+func withoutRenames(dir place.System) place.System { return noRenames{dir} }
 
 func (noRenames) Rename(string, string) error { return placetest.ErrInjected }
 
@@ -82,13 +85,9 @@ func TestFailedCommitIsReportedAndUndone(t *testing.T) {
 	b := draw(t, "aa")
 	b.spoil(b.file(0, ".index"))
 	b.requireSameFiles()
-	var counter placetest.Faults
-	plans, err := b.rebuild(rebuild.Options{InPlace: true, FS: noRenames{rebuild.OS}, System: counter.System})
+	plans, err := b.rebuild(rebuild.Options{InPlace: true}.WithSystem(withoutRenames))
 	if !errors.Is(err, placetest.ErrInjected) || filesThat(plans, areWritten) != "" {
 		t.Errorf("wrote %q: %v", filesThat(plans, areWritten), err)
-	}
-	if counter.Operations() == 0 {
-		t.Error("System wasn't used together with FS")
 	}
 }
 
@@ -98,7 +97,7 @@ func TestFailedCommitEndsThePartition(t *testing.T) {
 	b.spoil(b.file(0, ".index"))
 	s := storetest.Open(t, filepath.Join(b.root, "t-0"))
 	p := s.Targets()[0].Partition
-	rebuilder := rebuild.ForStore(s, rebuild.Options{InPlace: true, Interval: 1, FS: noRenames{rebuild.OS}})
+	rebuilder := rebuild.In(s, rebuild.Options{InPlace: true, Interval: 1}.WithSystem(withoutRenames))
 	var failure error
 	for _, err := range rebuilder.Partition(t.Context(), p, p.Segments, 0) {
 		if failure != nil {

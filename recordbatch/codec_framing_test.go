@@ -1,7 +1,6 @@
 package recordbatch
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
@@ -107,40 +106,10 @@ func TestZstdFraming(t *testing.T) {
 	})
 }
 
-func TestLimitOfOnePayload(t *testing.T) {
-	plain := bytes.Repeat([]byte("abc"), 100)
-	for _, codec := range batchtest.Codecs {
-		payload := batchtest.Compression{Stored: true}.Append(nil, codec, plain)
-		for limit, want := range map[int64]error{299: ErrDecompressLimit, 300: nil} {
-			d := Decompressor{Limit: limit}
-			_ = d.Reset(Codec(codec), 2, payload)
-			if n, err := d.Read(nil); n != 0 || err != nil {
-				t.Errorf("%v, an empty read: %d, %v", codec, n, err)
-			}
-			if got, err := io.ReadAll(&d); !bytes.Equal(got, plain[:limit]) || !errors.Is(err, want) {
-				t.Errorf("%v, limit %d: %d bytes, %v", codec, limit, len(got), err)
-			}
-		}
-	}
-}
-
 func TestGzipIgnoresARestWithHalfItsMagic(t *testing.T) {
 	member := batchtest.Compression{Stored: true}.Append(nil, batchtest.Gzip, []byte("abc"))
 	runFramingRows(t, CodecGzip, []framingRow{
 		{"another first byte", joined(member, patched(member, 0, 0)), "abc", nil},
 		{"another second byte", joined(member, patched(member, 1, 0)), "abc", nil},
 	})
-}
-
-func TestAPayloadThatEndsAtTheLimitIsComplete(t *testing.T) {
-	for _, codec := range []batchtest.Codec{batchtest.Gzip, batchtest.Snappy, batchtest.Lz4, batchtest.Zstd} {
-		payload := batchtest.Compression{}.Append(nil, codec, []byte("abcdef"))
-		for limit, want := range map[int64]error{5: ErrDecompressLimit, 6: nil} {
-			d := Decompressor{Limit: limit}
-			_ = d.Reset(Codec(codec), 2, payload)
-			if got, err := io.ReadAll(&d); string(got) != "abcdef"[:limit] || !errors.Is(err, want) {
-				t.Errorf("%v with a limit of %d: %q, %v; want %v", codec, limit, got, err, want)
-			}
-		}
-	}
 }

@@ -222,6 +222,9 @@ func TestDecompressLimit(t *testing.T) {
 		limit := int64(len(plain))
 		d := Decompressor{share: allows(limit)}
 		d.Reset(w.codec, 2, payload)
+		if n, err := d.Read(nil); n != 0 || err != nil {
+			t.Errorf("%s, an empty read: %d, %v", w.name, n, err)
+		}
 		if got, err := io.ReadAll(&d); err != nil || !bytes.Equal(got, plain) {
 			t.Errorf("%s at the limit: %d bytes, %v", w.name, len(got), err)
 		}

@@ -39,26 +39,8 @@ func TestEveryCodeHasItsConstant(t *testing.T) {
 }
 
 // takeInternalTypes are the public functions that no other module can call, because a parameter has an internal type.
-// They are released, so they stay. Don't add to them: use an alias of the type, or put the function below internal.
-var takeInternalTypes = []string{
-	"rebuild.ForStore",
-	"rebuild.Jobs",
-	"rebuild.Rebuilder.Partition",
-	"rebuild.Store",
-	"sanity.Check",
-	"sanity.CheckFile",
-	"sanity.CheckIndexes",
-	"sanity.CheckSegment",
-	"sanity.CheckStore",
-	"sanity.CheckSuspect",
-	"sanity.CheckWholeSegment",
-	"sanity.CheckWithin",
-	"sanity.Indexes.Missing",
-	"sanity.Survey.Run",
-	"sanity.Suspects",
-	"sanity.TapLogs",
-	"sanity.TapSegment",
-}
+// They are the entries for kafsck's own commands. Don't add to them: add a method to what they return.
+var takeInternalTypes = []string{"rebuild.In", "sanity.In"}
 
 func TestNoFurtherFunctionTakesInternalTypes(t *testing.T) {
 	var found []string
@@ -77,7 +59,7 @@ func TestNoFurtherFunctionTakesInternalTypes(t *testing.T) {
 	}
 }
 
-// functionsWithInternalTypes returns names such as "sanity.Check" and "sanity.Survey.Run".
+// functionsWithInternalTypes returns names such as "sanity.In" and "sanity.Summary.Add".
 func functionsWithInternalTypes(t *testing.T, dir string) (found []string) {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, "*.go"))

@@ -49,7 +49,7 @@ func BenchmarkCheck(b *testing.B) {
 			b.SetBytes(log.Size())
 			b.ReportAllocs()
 			for b.Loop() {
-				summary, err := Check(context.Background(), targets, Options{Depth: depth.depth}, func(f *finding.Finding) error {
+				summary, err := checkTargets(context.Background(), targets, Options{Depth: depth.depth}, func(f *finding.Finding) error {
 					if f.Severity > finding.Info {
 						b.Fatalf("%s", f.AppendJSON(nil))
 					}
@@ -83,7 +83,7 @@ func BenchmarkCheckOffsetCommits(b *testing.B) {
 			b.SetBytes(int64(len(log)))
 			b.ReportAllocs()
 			for b.Loop() {
-				if summary, err := Check(b.Context(), targets, Options{}, nil); err != nil || summary.Errors > 0 {
+				if summary, err := checkTargets(b.Context(), targets, Options{}, nil); err != nil || summary.Errors > 0 {
 					b.Fatalf("%d errors, %v", summary.Errors, err)
 				}
 			}

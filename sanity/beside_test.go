@@ -4,6 +4,7 @@ package sanity
 
 import (
 	"bytes"
+	"errors"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -16,7 +17,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -40,7 +43,7 @@ func TestBatchThatIsBeingWritten(t *testing.T) {
 			bad   int
 		}{{true, 2, 0}, {true, 4, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
 			opens := 0
-			open := func(name string) (File, int64, error) {
+			open := func(name string) (logdir.Opened, int64, error) {
 				data := m.files[name]
 				if name == path {
 					if opens++; opens < c.comes {
@@ -77,7 +80,7 @@ func TestFileThatIsExchanged(t *testing.T) {
 	}{{true, 1, 0}, {true, 2, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
 		path := filepath.Join(locktest.Partition(t, c.live, files), name)
 		opens := 0
-		open := func(path string) (File, int64, error) {
+		open := func(path string) (logdir.Opened, int64, error) {
 			if filepath.Base(path) == name {
 				if opens++; opens < c.comes {
 					return memoryFile{bytes.NewReader(make([]byte, 7))}, 7, nil
@@ -86,7 +89,8 @@ func TestFileThatIsExchanged(t *testing.T) {
 			return readonly.Open(path)
 		}
 		wrong := 0
-		_, err := CheckPaths(t.Context(), []string{path}, Options{Open: open}, func(f *Finding) error {
+		s := storetest.With(t, throughDisk(Options{}, logdir.FSOptions{Open: open}), path)
+		_, err := In(s).Check(t.Context(), Options{}, func(f *Finding) error {
 			if f.Severity > finding.Info {
 				wrong++
 			}
@@ -120,13 +124,18 @@ func TestLogThatGrowsBetweenReads(t *testing.T) {
 			t.Fatal(err)
 		}
 		var mutex sync.Mutex
-		found := check(t, Options{Reading: told(func(int) {
+		growing := told(func(int) {
 			mutex.Lock()
 			defer mutex.Unlock()
 			n, _ := log.Write(rest[:min(len(rest), random.IntN(2+int(seed)))])
 			rest = rest[n:]
-		})}, dir)
-		if err := log.Close(); err != nil || len(found.loud()) > 0 {
+		})
+		found := new(result)
+		_, err = checkThrough(t.Context(), growing, resolve(t, dir), Options{}, func(f *Finding) error {
+			found.findings = append(found.findings, f)
+			return nil
+		})
+		if err = errors.Join(err, log.Close()); err != nil || len(found.loud()) > 0 {
 			t.Fatalf("seed %d: %v\n%s", seed, err, found)
 		}
 	}

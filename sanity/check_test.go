@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -12,16 +13,13 @@ import (
 )
 
 func TestUnitsOfACheck(t *testing.T) {
-	dirsOnly := func(s *scene) { s.options.DirsOnly = true }
 	none := func(logdir.PartitionDir) bool { return false }
 	expect(t, "a log dir", "pp", "unit data [-1--1]|unit small-0 [0-1]|2 records, healthy=true")
 	expect(t, "an empty log", "", "unit small-0 [-1--1]")
 	expect(t, "only headers", "pp", "2 records, healthy=false", atDepth(Headers))
-	expect(t, "only log dirs", "p", "unit data|!unit small-0", dirsOnly)
-	expect(t, "only log dirs, of a partition", "p", "!unit", dirsOnly, naming("."))
 	expect(t, "the marker of a clean shutdown", "p", "1 files", cleanShutdown, naming("../.kafka_cleanshutdown"))
-	expect(t, "around a partition", "p", "unit data", naming("."), surveyed(Survey{Around: true}))
-	expect(t, "no partition is chosen", "p", "unit data|!unit small-0", surveyed(Survey{Only: none, WithLogDirs: true}))
+	expect(t, "around a partition", "p", "unit data", naming("."), surveyed(checks.Survey{Around: true}))
+	expect(t, "no partition is chosen", "p", "unit data|!unit small-0", surveyed(checks.Survey{Only: none, WithLogDirs: true}))
 }
 
 func TestTopicIDsAcrossPartitions(t *testing.T) {
@@ -49,14 +47,12 @@ func TestPartitionInTwoLogDirs(t *testing.T) {
 			s.targets = []string{"..", "../../more"}
 		}
 	}
-	apart := func(s *scene) { s.options.Apart = true }
 	expect(t, "one broker", "p", code, second("cluster"))
 	expect(t, "two clusters", "p", "!"+code, second("other"))
 	expect(t, "two folders of fixtures", "p", noAlarm, second("cluster"), lacking("meta.properties"),
 		withFile("../../more/small-0/partition.metadata", batchtest.PartitionMetadata([16]byte{7})))
 	expect(t, "captures of two clusters", "p", noAlarm, second("other"))
 	expect(t, "strays", "p", "!"+code, stray, second("cluster"))
-	expect(t, "checked apart", "p", "!"+code, second("cluster"), apart)
 	expect(t, "found below a directory", "p", "!"+code, second("cluster"), naming("../.."))
 }
 
@@ -105,11 +101,8 @@ func TestConflictsBetweenLogDirs(t *testing.T) {
 		s.files["../../more/meta.properties"] = s.files["../meta.properties"]
 		s.targets = []string{"..", "../../more"}
 	}
-	apart := func(s *scene) { s.options.Apart = true }
 	expect(t, "one directory id twice", "p", code, sameID)
-	expect(t, "they may be copies", "p", "!"+code, sameID, apart)
 	expect(t, "a survey is about one broker", "p", code, sameID, fully)
-	expect(t, "other faults remain", "p", "node-id-mismatch", apart, withConfig("process.roles=broker\nnode.id=2\nlog.dirs=LOGDIR"))
 	expect(t, "copies without a topic in their names", "p", "!topic-id", inDir("copy"), lacking("meta.properties"), naming(".", "../other"),
 		withFile("../other/partition.metadata", batchtest.PartitionMetadata([16]byte{7})), withFile("../other/"+logFile, nil))
 }
@@ -124,9 +117,6 @@ func TestSegmentsThatAFilterLeavesOut(t *testing.T) {
 		if r := check(t, Options{Filter: Filter{ModifiedSince: since}}, p.Path); len(r.findings) > 0 || !r.summary.Healthy() {
 			t.Errorf("without segment %d: %+v\n%s", old, r.summary, r)
 		}
-	}
-	if r := check(t, Options{DirsOnly: true}, p.LogDir().Path); len(r.summary.LeftOut()) > 0 || r.summary.Healthy() {
-		t.Errorf("only the log dir: %+v", r.summary)
 	}
 }
 

@@ -56,7 +56,7 @@ func TestDamagedEarlierLogsShowNoTransactions(t *testing.T) {
 
 func TestASegmentIsReadAgainIfItsAbortBeganInAnEarlierLog(t *testing.T) {
 	s, p := openPartition(t, "pAA|-", lacking(".snapshot"), abortEntry("3.txnindex", 2, 3, 4))
-	x, err := CheckSegment(t.Context(), s, p, &p.Segments[1], 1)
+	x, err := In(s).CheckSegment(t.Context(), p, &p.Segments[1], 1)
 	if err != nil || len(x.Faults()) != 1 || x.Faults()[0].Code != finding.TxnIndexMismatch {
 		t.Errorf("an entry that lacks the first batch of its transaction: %+v, %v", x, err)
 	}

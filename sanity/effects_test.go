@@ -24,7 +24,7 @@ func expectHarms(t *testing.T, name, drawing, want string, steps ...step) {
 		t.Helper()
 		s := newScene(t, drawing, append([]step{cleanShutdown}, steps...)...)
 		var lines []string
-		_, err := CheckStore(t.Context(), s.open(), s.options, func(f *finding.Finding) error {
+		_, err := In(s.open()).Check(t.Context(), s.options, func(f *finding.Finding) error {
 			if f.Severity == finding.Info || f.Code.Area() != finding.AreaIndex {
 				return nil
 			}

@@ -105,8 +105,8 @@ func (e *epochCheck) checkMissing(s *segmentCheck, cur *batchSummary) {
 		return
 	}
 	f := finding.At(finding.EpochMissing, s.partition.listing.LeaderEpochs.Path)
-	f.Detail.MissingEpochStart = e.unlisted.StartOffset
-	f.Detail.MissingEpoch = cur.epoch
+	f.Internal.MissingEpochStart = e.unlisted.StartOffset
+	f.Internal.MissingEpoch = cur.epoch
 	f.Message = "the file lacks leader epoch " + decimal(int64(cur.epoch)) + ", which the batches have from offset " + decimal(e.unlisted.StartOffset) + " on"
 	s.partition.report.add(f)
 }

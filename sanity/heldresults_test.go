@@ -22,7 +22,7 @@ func TestAStoreOfOnePartitionConfirmsNothing(t *testing.T) {
 	b := newLiveBroker(t, newLockedLogDir(t).path, "pp", highWatermark(4))
 	all := storetest.Open(t, filepath.Join(b.logDir, b.scene.dir))
 	one := all.Only(all.Targets()[0].Partition)
-	summary, err := CheckStore(b.checkpoints.Context(t.Context(), t), one, Options{}, func(*finding.Finding) error { return nil })
+	summary, err := In(one).Check(b.checkpoints.Context(t.Context(), t), Options{}, func(*finding.Finding) error { return nil })
 	if err != nil || summary.Errors > 0 || b.checkpoints.Slept > 0 {
 		t.Errorf("%d errors after waiting %v: %v", summary.Errors, b.checkpoints.Slept, err)
 	}

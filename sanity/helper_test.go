@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/stream/budget"
 )
 
@@ -57,7 +58,7 @@ func checkWithin(ctx context.Context, t testing.TB, o Options, paths ...string) 
 	targets := resolve(t, paths...)
 	r := new(result)
 	var err error
-	r.summary, err = Check(ctx, targets, o, func(f *finding.Finding) error {
+	r.summary, err = checkTargets(ctx, targets, o, func(f *finding.Finding) error {
 		r.findings = append(r.findings, f)
 		return nil
 	})
@@ -76,6 +77,21 @@ func checkWithin(ctx context.Context, t testing.TB, o Options, paths ...string) 
 		t.Errorf("the summary counts %+v, the findings are %+v", s, counted)
 	}
 	return r
+}
+
+// throughDisk returns the options of the store for a check whose files are opened or read as disk says.
+func throughDisk(o Options, disk logdir.FSOptions) store.Options {
+	options := o.forStore()
+	options.FSOptions = disk
+	return options
+}
+
+func checkTargets(ctx context.Context, targets []*logdir.Target, o Options, emit func(*Finding) error) (Summary, error) {
+	return checkThrough(ctx, logdir.FSOptions{}, targets, o, emit)
+}
+
+func checkThrough(ctx context.Context, disk logdir.FSOptions, targets []*logdir.Target, o Options, emit func(*Finding) error) (Summary, error) {
+	return In(store.Of(ctx, targets, throughDisk(o, disk))).Check(ctx, o, emit)
 }
 
 func resolve(t testing.TB, paths ...string) []*logdir.Target {
@@ -107,9 +123,9 @@ func codes(findings []*finding.Finding) string {
 	return strings.Join(all, " ")
 }
 
-// told calls f for each read.
-func told(f func(n int)) func(io.ReaderAt) io.ReaderAt {
-	return func(r io.ReaderAt) io.ReaderAt { return toldReader{r, f} }
+// told returns a disk that calls f for each read.
+func told(f func(n int)) logdir.FSOptions {
+	return logdir.FSOptions{Reading: func(r io.ReaderAt) io.ReaderAt { return toldReader{r, f} }}
 }
 
 type toldReader struct {

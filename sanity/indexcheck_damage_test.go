@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/kafsck/kafsck/sanity"
@@ -52,14 +53,15 @@ func judge(t testing.TB, data []byte, log io.ReaderAt, size, base int64, kind in
 	if log != nil {
 		segment.Log = entry(".log")
 	}
-	x, err := sanity.CheckIndexes(t.Context(), &logdir.Partition{Path: filepath.Dir(index.Path)}, &segment, sanity.Options{
-		Open: func(path string) (sanity.File, int64, error) {
-			if path == index.Path {
-				return inMemory{bytes.NewReader(data)}, int64(len(data)), nil
-			}
-			return inMemory{log}, size, nil
-		},
-	})
+	open := func(path string) (logdir.Opened, int64, error) {
+		if path == index.Path {
+			return inMemory{bytes.NewReader(data)}, int64(len(data)), nil
+		}
+		return inMemory{log}, size, nil
+	}
+	p := &logdir.Partition{Path: filepath.Dir(index.Path)}
+	opened := store.Of(t.Context(), []*logdir.Target{{Path: p.Path, Partition: p}}, store.Options{FSOptions: logdir.FSOptions{Open: open}})
+	x, err := sanity.In(opened).CheckSegment(t.Context(), opened.Targets()[0].Partition, &segment, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -124,7 +124,7 @@ func TestDamageCountsTheEntriesThatItShifts(t *testing.T) {
 		withFile("2.log", append(bytes.Repeat([]byte{0xee}, 30), log...))(s)
 	}
 	s, p := openPartition(t, "pp|ppp", corrupted(0), inserted)
-	findings, err := TapLogs(t.Context(), s, p, nil, nil)
+	findings, err := In(s).TapLogs(t.Context(), p, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -123,7 +124,7 @@ func TestEveryCheckFindsTheSameUndecodableRecord(t *testing.T) {
 
 func TestASurveyOfWindowsLoadsTheWholeLog(t *testing.T) {
 	noKey := exchanged(0, batchtest.NewBatch(0, zoo.At, batchtest.Record{Value: []byte{0}}))
-	onlyTheEnd := surveyed(Survey{Within: func(*logdir.Partition) offsets.Spans { return nil }})
+	onlyTheEnd := surveyed(checks.Survey{Within: func(*logdir.Partition) offsets.Spans { return nil }})
 	expect(t, "the first segment", "p|p|p|p|p", "record-undecodable 0.log [0-0] ×1|record-undecodable 4.log [4-4] ×1",
 		inDir("__transaction_state-0"), noKey, cleanShutdown, onlyTheEnd)
 }

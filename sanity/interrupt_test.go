@@ -19,12 +19,12 @@ func TestInterruptIsNoFinding(t *testing.T) {
 	for after := range 40 {
 		ctx, cancel := context.WithCancel(t.Context())
 		reads := 0
-		o := Options{Workers: 1, Reading: told(func(int) {
+		disk := told(func(int) {
 			if reads++; reads > after {
 				cancel()
 			}
-		})}
-		_, err := Check(ctx, []*logdir.Target{target}, o, func(f *finding.Finding) error {
+		})
+		_, err := checkThrough(ctx, disk, []*logdir.Target{target}, Options{Workers: 1}, func(f *finding.Finding) error {
 			if f.Severity > finding.Info {
 				t.Errorf("interrupted after %d reads: %s: %s", after, f.File, f.Message)
 			}

@@ -119,7 +119,7 @@ func TestInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	targets := resolve(t, root+"/small-0")
-	if _, err := Check(ctx, targets, Options{}, func(*finding.Finding) error { return nil }); err == nil {
+	if _, err := checkTargets(ctx, targets, Options{}, func(*finding.Finding) error { return nil }); err == nil {
 		t.Error("a check ended well that was interrupted before it began")
 	}
 }

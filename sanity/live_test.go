@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // A broker that rolls a segment trims the zeros of its files while they are
@@ -22,7 +23,7 @@ func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
 	const newest = "00000000000000000008"
 	for _, extension := range []string{".log", ".index", ".timeindex"} {
 		check := func(live bool) []*finding.Finding {
-			open := func(path string) (File, int64, error) {
+			open := func(path string) (logdir.Opened, int64, error) {
 				data := m.files[path]
 				size := int64(len(data))
 				if strings.HasSuffix(path, newest+extension) {
@@ -62,7 +63,7 @@ func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
 		}
 		check := func(live bool, comes int) int {
 			opens := 0
-			open := func(path string) (File, int64, error) {
+			open := func(path string) (logdir.Opened, int64, error) {
 				data := m.files[path]
 				if path == m.path(index) {
 					if opens++; opens < comes {
@@ -99,7 +100,7 @@ func TestSnapshotThatIsBeingWritten(t *testing.T) {
 		const name = "00000000000000000008.snapshot"
 		check := func(live bool, comes int) int {
 			opens := 0
-			open := func(path string) (File, int64, error) {
+			open := func(path string) (logdir.Opened, int64, error) {
 				data := m.files[path]
 				if path == m.path(name) {
 					if opens++; opens < comes {
@@ -173,7 +174,7 @@ func TestFilesThatAListingMissed(t *testing.T) {
 func TestUnreadableLogLeavesNothingOpen(t *testing.T) {
 	m := newMemory(t, "small-0", zoo.SmallV2().Build())
 	check := func(refused error) {
-		open := func(path string) (File, int64, error) {
+		open := func(path string) (logdir.Opened, int64, error) {
 			if refused != nil && strings.HasSuffix(path, ".log") {
 				return nil, 0, refused
 			}

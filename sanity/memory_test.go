@@ -64,23 +64,23 @@ func (m *memory) checkIn(live bool, o Options, changed map[string][]byte) ([]*fi
 			files[m.path(name)] = data
 		}
 	}
-	o.Open = func(path string) (File, int64, error) {
+	open := func(path string) (logdir.Opened, int64, error) {
 		data, ok := files[path]
 		if !ok {
 			return nil, 0, &fs.PathError{Op: "open", Path: path, Err: fs.ErrNotExist}
 		}
 		return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
 	}
-	return m.checkWith(live, o)
+	return m.checkWith(live, o, open)
 }
 
-// checkWith checks the files that o.Open gives. With live, the broker's lock is held.
-func (m *memory) checkWith(live bool, o Options) ([]*finding.Finding, Summary) {
+// checkWith checks the files that open gives. With live, the broker's lock is held.
+func (m *memory) checkWith(live bool, o Options, open func(path string) (logdir.Opened, int64, error)) ([]*finding.Finding, Summary) {
 	if live {
 		_, release := locktest.Hold(m.t, filepath.Dir(m.listing.Path))
 		defer release()
 	}
-	s := store.Of(context.Background(), []*logdir.Target{{Path: m.listing.Path, Partition: m.listing}}, o.forStore())
+	s := store.Of(context.Background(), []*logdir.Target{{Path: m.listing.Path, Partition: m.listing}}, throughDisk(o, logdir.FSOptions{Open: open}))
 	c := newChecker(s, o)
 	c.parallelFrom = 0
 	r := c.partition(tight(), s.Targets()[0].Partition, asTarget)
@@ -89,7 +89,7 @@ func (m *memory) checkWith(live bool, o Options) ([]*finding.Finding, Summary) {
 }
 
 // through returns the findings about the files that open gives.
-func (m *memory) through(live bool, open func(path string) (File, int64, error)) []*finding.Finding {
-	findings, _ := m.checkWith(live, Options{Open: open})
+func (m *memory) through(live bool, open func(path string) (logdir.Opened, int64, error)) []*finding.Finding {
+	findings, _ := m.checkWith(live, Options{}, open)
 	return findings
 }

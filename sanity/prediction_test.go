@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/kafkaversion"
@@ -78,7 +79,7 @@ func TestWhenAnEarlierPredictionIsUsedAgain(t *testing.T) {
 	} {
 		p := newCheckOf(t, "p", c.steps...)
 		p.checker.surveying = true
-		p.checker.survey = Survey{Plans: true, Earlier: map[string]*Surveyed{p.listing.Path: {Plan: c.plan}}}
+		p.checker.survey = checks.Survey{Plans: true, Earlier: map[string]*checks.Surveyed{p.listing.Path: {Plan: c.plan}}}
 		if p.predictStartup(); p.prediction == nil || (p.prediction == c.plan) != c.want {
 			t.Errorf("%s: the prediction is %+v", c.name, p.prediction)
 		}

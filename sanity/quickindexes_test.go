@@ -21,7 +21,7 @@ func TestRealIndexesPassTheScreen(t *testing.T) {
 			t.Errorf("%s: %v", captured, check.report.findings)
 		}
 		segments += len(p.Segments)
-		for _, s := range Suspects(t.Context(), opened, p, p.Segments) {
+		for _, s := range In(opened).Suspects(t.Context(), p, p.Segments) {
 			failed = append(failed, s.Log.Path)
 		}
 	}

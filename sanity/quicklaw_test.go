@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -30,7 +31,7 @@ func denseBroker(t *testing.T, seed uint64, profile batchtest.Profile, batches, 
 // alarmed returns the files about which a survey has warnings or errors.
 func alarmed(t *testing.T, dir string, quick bool) (files []string) {
 	s := storetest.Open(t, dir)
-	_, err := Survey{Quick: quick}.Run(t.Context(), s, func(u *Surveyed) error {
+	_, err := In(s).Survey(t.Context(), checks.Survey{Quick: quick}, func(u *checks.Surveyed) error {
 		for _, f := range u.Findings {
 			if f.Severity > finding.Info {
 				files = append(files, filepath.Base(f.File))

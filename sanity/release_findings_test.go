@@ -59,7 +59,7 @@ func TestMetaPropertiesAreOnlyTooNewForTheirVersion(t *testing.T) {
 		p := newCheckOf(t, "p", withFile("../meta.properties", []byte(c.content)))
 		d := dirCheck{dir: p.listing.LogDir(), report: p.report}
 		newRelease(mustParse(t, c.release)).metaProperties(&d)
-		if found := p.report.findings; len(found) != 1 || found[0].Detail.TooNew != c.tooNew {
+		if found := p.report.findings; len(found) != 1 || found[0].Internal.TooNew != c.tooNew {
 			t.Errorf("Kafka %s with %q: %s; want TooNew to be %v", c.release, c.content, described(p), c.tooNew)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -54,10 +55,10 @@ func TestWhatOldReleasesCannotLoad(t *testing.T) {
 	expect(t, "zeros in a .timeindex", "pp|p", "warning timeindex-preallocated", readBy("2.2"), extended("0.timeindex", make([]byte, 12)))
 	expect(t, "a magic above 2", "p", "cuts off", readBy("0.10.2"), altered(0, func(b *batchtest.Batch) { b.Magic = new(int8(3)) }))
 	var everySecond []int64
-	for i := range int64(MostOfCode + 1) {
+	for i := range int64(finding.MostOfCode + 1) {
 		everySecond = append(everySecond, 2*i+1)
 	}
-	expect(t, "too many places", strings.Repeat("pp", MostOfCode+1), "×2", v1At(everySecond...), readBy("0.10.2"))
+	expect(t, "too many places", strings.Repeat("pp", finding.MostOfCode+1), "×2", v1At(everySecond...), readBy("0.10.2"))
 	expect(t, "voters, if no release is named", "", "!KRAFT_VOTERS", withFile("../bootstrap.checkpoint", kraftSnapshot()))
 	expect(t, "zeros beside a running broker", "pp|p", "info index-preallocated", readBy("1.1"), extended("0.index", make([]byte, 8)), running)
 	expect(t, "0.8.2 doesn't rebuild a rolled index", "pp|p", "error index-size", asV1, readBy("0.8.2"), extended("0.index", []byte{1}))

@@ -90,7 +90,7 @@ func (r *release) metaProperties(d *dirCheck) {
 		f := finding.At(finding.MetaPropertiesMalformed, d.dir.MetaProperties.Path)
 		f.Message = fmt.Sprintf(rule.what, r.name())
 		f.Broker = "the broker does not start"
-		f.Detail.TooNew = d.dir.Meta().Value.Version == 1 && r.version.Before(2, 8)
+		f.Internal.TooNew = d.dir.Meta().Value.Version == 1 && r.version.Before(2, 8)
 		d.report.add(f)
 		return
 	}

@@ -47,7 +47,7 @@ func (p *partitionCheck) reportRenamedSegments() {
 	}
 	f.Message = fmt.Sprintf("the records of a gap may be in %s, which a broker ignores", files)
 	if areAllCounted {
-		f.Detail.StoredRecords = &keys
+		f.Internal.StoredRecords = &keys
 		f.Message = fmt.Sprintf("the latest record of %s is only in %s, which a broker ignores", text.Count(keys, "key"), files)
 	}
 	p.report.add(f)

@@ -57,7 +57,7 @@ func TestWhatTheFindingSaysAboutRenamedSegments(t *testing.T) {
 func TestTheEvidenceHasACountForEachRenamedSegmentThatWasRead(t *testing.T) {
 	s := newScene(t, twoPerSegment, withOwnKeys(2, 3), allCleaned, setAside(2, ".log.1"), setAside(4, ".log.1"), overwritten("4.log.1"))
 	var got []string
-	_, err := CheckStore(t.Context(), s.open(), s.options, func(f *Finding) error {
+	_, err := In(s.open()).Check(t.Context(), s.options, func(f *Finding) error {
 		if f.Code == SegmentRenamed {
 			for _, claim := range f.Detail.Evidence {
 				got = append(got, claim.Says)

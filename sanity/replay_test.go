@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -176,8 +177,8 @@ func TestOnlyRaisedEpochsAreKept(t *testing.T) {
 	if got := p.raisedEpochs(); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	earlier := &Surveyed{Plan: new(startup.Prediction), RaisedEpochs: []txnstate.Seen{{ProducerID: 9, Epoch: 4}}}
-	p.checker.survey.Earlier = map[string]*Surveyed{p.listing.Path: earlier}
+	earlier := &checks.Surveyed{Plan: new(startup.Prediction), RaisedEpochs: []txnstate.Seen{{ProducerID: 9, Epoch: 4}}}
+	p.checker.survey.Earlier = map[string]*checks.Surveyed{p.listing.Path: earlier}
 	if got := p.raisedEpochs(); !slices.Equal(got, earlier.RaisedEpochs) {
 		t.Errorf("after an earlier survey: %+v, want %+v", got, earlier.RaisedEpochs)
 	}

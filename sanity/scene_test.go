@@ -12,9 +12,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
@@ -33,7 +35,8 @@ type scene struct {
 	targets []string                  // likewise
 	config  string                    // the content of server.properties
 	options Options
-	survey  *Survey
+	disk    logdir.FSOptions
+	survey  *checks.Survey
 	live    bool
 }
 
@@ -129,7 +132,7 @@ func (s *scene) open() *store.Store {
 			s.t.Fatal(err)
 		}
 	}
-	return storetest.With(s.t, s.options.forStore(), x.Paths(root)...)
+	return storetest.With(s.t, throughDisk(s.options, s.disk), x.Paths(root)...)
 }
 
 // check returns a line for each finding, and one for each unit.
@@ -137,7 +140,7 @@ func (s *scene) check() string {
 	var out strings.Builder
 	var err error
 	if s.survey != nil {
-		_, err = s.survey.Run(s.t.Context(), s.open(), func(u *Surveyed) error {
+		_, err = In(s.open()).Survey(s.t.Context(), *s.survey, func(u *checks.Surveyed) error {
 			for _, f := range u.Findings {
 				out.WriteString(describe(f))
 			}
@@ -155,7 +158,7 @@ func (s *scene) check() string {
 			return nil
 		}
 		opened := s.open()
-		_, err = CheckStore(s.t.Context(), opened, s.options, func(f *finding.Finding) error {
+		_, err = In(opened).Check(s.t.Context(), s.options, func(f *finding.Finding) error {
 			out.WriteString(describe(f))
 			return nil
 		})
@@ -241,7 +244,7 @@ func renamed(from, to string) step {
 // unopenable makes one file fail with an error when it is opened.
 func unopenable(name string, cause error) step {
 	return func(s *scene) {
-		s.options.Open = func(file string) (File, int64, error) {
+		s.disk.Open = func(file string) (logdir.Opened, int64, error) {
 			if filepath.Base(file) == fullName(name) {
 				return nil, 0, &fs.PathError{Op: "open", Path: file, Err: cause}
 			}
@@ -264,7 +267,7 @@ func logStartAt(offset int64) step    { return checkpointed("log-start", offset)
 func inDir(name string) step          { return func(s *scene) { s.dir = name } }
 func naming(names ...string) step     { return func(s *scene) { s.targets = names } }
 func atDepth(d Depth) step            { return func(s *scene) { s.options.Depth = d } }
-func surveyed(o Survey) step          { return func(s *scene) { s.survey = &o } }
+func surveyed(o checks.Survey) step   { return func(s *scene) { s.survey = &o } }
 func readBy(release string) step {
 	return func(s *scene) { s.options.KafkaVersion = mustParse(s.t, release) }
 }
@@ -278,8 +281,8 @@ var (
 	cleanShutdown = withFile("../.kafka_cleanshutdown", nil)
 	expiredHead   = lacking("0.")
 	stray         = inDir("small-0" + strayEnding)
-	quickly       = surveyed(Survey{Quick: true})
-	fully         = surveyed(Survey{})
+	quickly       = surveyed(checks.Survey{Quick: true})
+	fully         = surveyed(checks.Survey{})
 )
 
 // newCheckOf returns a check of a drawn partition that has read nothing yet, for the tests of its single steps.

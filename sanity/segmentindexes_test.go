@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -38,7 +39,7 @@ func TestCheckWholeSegment(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, p := openPartition(t, "ppp|p", c.change)
-			x, err := CheckWholeSegment(t.Context(), s, p, &p.Segments[0], 1)
+			x, err := In(s).CheckWholeSegment(t.Context(), p, &p.Segments[0], 1)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -56,14 +57,14 @@ func TestCheckWholeSegment(t *testing.T) {
 func TestSuspects(t *testing.T) {
 	s, p := openPartition(t, "p|p|p|p", lacking("0.log", "1.index"), extended("3.index", []byte{1}))
 	unlisted := logdir.Segment{BaseOffset: 9, Log: p.Segments[1].Log}
-	got := Suspects(t.Context(), s, p, append([]logdir.Segment{unlisted}, p.Segments...))
+	got := In(s).Suspects(t.Context(), p, append([]logdir.Segment{unlisted}, p.Segments...))
 	if len(got) != 2 || got[0].BaseOffset != 1 || got[1].BaseOffset != 3 {
 		t.Errorf("%+v", got)
 	}
 }
 
 // counting returns a tap that counts the batches.
-func counting(batches *int, goesOn bool) Tap {
+func counting(batches *int, goesOn bool) checks.Tap {
 	return func(_ string, chunk *recordbatch.Chunk, _ error) bool {
 		*batches += len(chunk.Items)
 		chunk.Release()
@@ -75,12 +76,12 @@ func TestTaps(t *testing.T) {
 	s, p := openPartition(t, "pp|p")
 	for one, want := range map[*logdir.Entry]int{nil: 3, p.Segments[1].Log: 1} {
 		got := 0
-		if _, err := TapLogs(t.Context(), s, p, one, counting(&got, true)); got != want || err != nil {
+		if _, err := In(s).TapLogs(t.Context(), p, one, counting(&got, true)); got != want || err != nil {
 			t.Errorf("%d batches, want %d; %v", got, want, err)
 		}
 	}
 	for _, goesOn := range []bool{true, false} {
-		if TapSegment(t.Context(), s, p, &p.Segments[0], counting(new(int), goesOn)) != goesOn {
+		if In(s).TapSegment(t.Context(), p, &p.Segments[0], counting(new(int), goesOn)) != goesOn {
 			t.Errorf("a segment must be intact only if it was read to its end; the tap returned %v", goesOn)
 		}
 	}
@@ -89,7 +90,7 @@ func TestTaps(t *testing.T) {
 // Beside a running broker, a log may be read twice, so the tap would get batches twice.
 func TestSurveyTapsOnlyStoppedBrokers(t *testing.T) {
 	got := 0
-	tapped := surveyed(Survey{Tap: func(*logdir.Partition) Tap { return counting(&got, true) }})
+	tapped := surveyed(checks.Survey{Tap: func(*logdir.Partition) checks.Tap { return counting(&got, true) }})
 	newScene(t, "pp", tapped).check()
 	newScene(t, "ppp", tapped, running).check()
 	if got != 2 {
@@ -105,8 +106,9 @@ func TestInterruptedSurveyMarksThePartition(t *testing.T) {
 		return true
 	}
 	s, _ := openPartition(t, "pp|p", corrupted(0))
-	var got *Surveyed
-	_, err := Survey{Tap: func(*logdir.Partition) Tap { return interrupt }}.Run(ctx, s, func(u *Surveyed) error {
+	var got *checks.Surveyed
+	survey := checks.Survey{Tap: func(*logdir.Partition) checks.Tap { return interrupt }}
+	_, err := In(s).Survey(ctx, survey, func(u *checks.Surveyed) error {
 		got = u
 		return nil
 	})
@@ -129,10 +131,10 @@ func TestLostRecordsAfterASegment(t *testing.T) {
 		{"there is no log", "pp|p", []step{lacking("0.log"), extended("0.index", []byte{1})}, false},
 	} {
 		s, p := openPartition(t, c.drawing, c.steps...)
-		if x, err := CheckWholeSegment(t.Context(), s, p, &p.Segments[0], 1); err != nil || (len(x.Lost) > 0) != c.lost {
+		if x, err := In(s).CheckWholeSegment(t.Context(), p, &p.Segments[0], 1); err != nil || (len(x.Lost) > 0) != c.lost {
 			t.Errorf("%s: %+v, %v", c.name, x.Lost, err)
 		}
-		if x, err := CheckSegment(t.Context(), s, p, &p.Segments[0], 1); err != nil || len(x.Lost) > 0 {
+		if x, err := In(s).CheckSegment(t.Context(), p, &p.Segments[0], 1); err != nil || len(x.Lost) > 0 {
 			t.Errorf("%s, for some of its files: %+v, %v", c.name, x.Lost, err)
 		}
 	}
@@ -144,7 +146,7 @@ func TestWhatIsNoDamageOfASegment(t *testing.T) {
 		"a swap file that covers two segments": {withFile("0.log.swap", zoo.KV(1).Append(zoo.KV(0).Encode()))},
 	} {
 		s, p := openPartition(t, "p|p", steps...)
-		if x, err := CheckSegment(t.Context(), s, p, &p.AfterSwaps().Segments[0], 1); err != nil || len(x.Damage) > 0 {
+		if x, err := In(s).CheckSegment(t.Context(), p, &p.AfterSwaps().Segments[0], 1); err != nil || len(x.Damage) > 0 {
 			t.Errorf("%s: %+v, %v", name, x.Damage, err)
 		}
 	}

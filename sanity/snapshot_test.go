@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -124,11 +125,11 @@ func TestSnapshotThatStartupTrusts(t *testing.T) {
 	expect(t, "in a damaged log", "A+|pp", "!transaction-ghost", corrupted(2), ghost, recoveryPoint(2))
 	expect(t, "beside a wrong index", "A+|p", "transaction-ghost", ghost, recoveryPoint(2), extended("0.index", []byte{1}))
 	expect(t, "beside a torn end", "A+", "transaction-ghost", ghost, cleanShutdown, extended("0.log", []byte{1}))
-	crash := surveyed(Survey{CrashAlone: true})
+	crash := surveyed(checks.Survey{CrashAlone: true})
 	expect(t, "a forecast still uses the marker", "A+", "transaction-ghost", ghost, cleanShutdown, naming("."), crash)
 	expect(t, "and the recovery point", "A+|p", "transaction-ghost", ghost, recoveryPoint(2), naming("."), crash)
-	expect(t, "unless told not to", "A+|p", "!transaction-ghost", ghost, recoveryPoint(2), naming("."), surveyed(Survey{CrashAlone: true, NoRecoveryPoint: true}))
-	expect(t, "an assumed crash loads none", "A+", "!transaction-ghost", ghost, cleanShutdown, surveyed(Survey{Unclean: true}))
+	expect(t, "unless told not to", "A+|p", "!transaction-ghost", ghost, recoveryPoint(2), naming("."), surveyed(checks.Survey{CrashAlone: true, NoRecoveryPoint: true}))
+	expect(t, "an assumed crash loads none", "A+", "!transaction-ghost", ghost, cleanShutdown, surveyed(checks.Survey{Unclean: true}))
 }
 
 // The snapshot after a gap shows whether a transaction's marker was in the gap.

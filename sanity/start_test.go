@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
@@ -17,7 +18,7 @@ func TestWhenStartupIsPredicted(t *testing.T) {
 	unknownMarker := batchtest.ControlBatch(0, zoo.At, batchtest.ControlRecord(77, make([]byte, 6))).WithProducer(9, 0, -1)
 	expect(t, "an ordinary log", "*AA+A|A-", skipped, fully, logStartAt(7))
 	expect(t, "an emptied plain batch", "**", skipped, fully, emptied(0))
-	expect(t, "on request", "p", predicted, surveyed(Survey{Plans: true}))
+	expect(t, "on request", "p", predicted, surveyed(checks.Survey{Plans: true}))
 	expect(t, "a clean shutdown", "p", predicted, fully, cleanShutdown)
 	expect(t, "a quick check", "p", predicted, quickly)
 	expect(t, "a warning", "p", predicted, fully, lacking("0.index"))
@@ -55,10 +56,10 @@ func TestMissingIndexCostsNoSecondRead(t *testing.T) {
 func TestAssumptionsOfAPrediction(t *testing.T) {
 	flushed := recoveryPoint(1)
 	expect(t, "none", "p", "clean=true recoveryPoint=1", cleanShutdown, flushed, fully, naming("."))
-	expect(t, "unclean", "p", "clean=false recoveryPoint=1", cleanShutdown, flushed, surveyed(Survey{Plans: true, Unclean: true}))
-	expect(t, "no recovery point", "p", "clean=true recoveryPoint=0", cleanShutdown, flushed, surveyed(Survey{NoRecoveryPoint: true}))
-	expect(t, "a named partition", "p", "clean=false recoveryPoint=0", cleanShutdown, flushed, surveyed(Survey{Plans: true, CrashAlone: true}), naming("."))
-	expect(t, "its log dir", "p", "clean=true recoveryPoint=1", cleanShutdown, flushed, surveyed(Survey{CrashAlone: true}))
+	expect(t, "unclean", "p", "clean=false recoveryPoint=1", cleanShutdown, flushed, surveyed(checks.Survey{Plans: true, Unclean: true}))
+	expect(t, "no recovery point", "p", "clean=true recoveryPoint=0", cleanShutdown, flushed, surveyed(checks.Survey{NoRecoveryPoint: true}))
+	expect(t, "a named partition", "p", "clean=false recoveryPoint=0", cleanShutdown, flushed, surveyed(checks.Survey{Plans: true, CrashAlone: true}), naming("."))
+	expect(t, "its log dir", "p", "clean=true recoveryPoint=1", cleanShutdown, flushed, surveyed(checks.Survey{CrashAlone: true}))
 }
 
 func TestFailedLoad(t *testing.T) {

@@ -42,19 +42,20 @@ func TestInterruptedUnitsCount(t *testing.T) {
 			defer cancel()
 			var read atomic.Int64
 			var findings []*finding.Finding
-			o := Options{Workers: workers, Depth: Checksums, Reading: told(func(n int) {
+			disk := told(func(n int) {
 				if read.Add(int64(n)) > 33<<20 { // up to 16 MiB after the damage are read to judge it
 					cancel()
 				}
-			}), Done: func(u Unit) error { t.Errorf("%s is called done", u.Path); return nil }}
+			})
+			o := Options{Workers: workers, Depth: Checksums, Done: func(u Unit) error { t.Errorf("%s is called done", u.Path); return nil }}
 			if workers > 1 {
-				o.Reading = told(func(n int) {
+				disk = told(func(n int) {
 					if n > 1<<19 { // reads of the log: the indexes are read first
 						cancel()
 					}
 				})
 			}
-			summary, err := Check(ctx, resolve(t, path), o, func(f *finding.Finding) error { findings = append(findings, f); return nil })
+			summary, err := checkThrough(ctx, disk, resolve(t, path), o, func(f *finding.Finding) error { findings = append(findings, f); return nil })
 			if !errors.Is(err, context.Canceled) {
 				t.Errorf("%s: %v", path, err)
 			}

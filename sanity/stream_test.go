@@ -31,7 +31,8 @@ func TestFirstFindingComesBeforeTheLastPartitionIsRead(t *testing.T) {
 	var read, firstAt int64
 	var start, end runtime.MemStats
 	findings := 0
-	summary, err := Check(context.Background(), targets, Options{Reading: told(func(n int) { read += int64(n) })}, func(f *finding.Finding) error {
+	disk := told(func(n int) { read += int64(n) })
+	summary, err := checkThrough(context.Background(), disk, targets, Options{}, func(f *finding.Finding) error {
 		if f.Code != finding.LogTornTail {
 			return nil
 		}

@@ -127,7 +127,7 @@ func (b *liveBroker) check(ctx context.Context) string {
 		fmt.Fprintf(&b.output, "unit %s: %d records\n", filepath.Base(u.Path), u.Summary.Records)
 		return nil
 	}
-	summary, err := CheckStore(b.checkpoints.Context(ctx, t), opened, Options{Done: done}, func(f *finding.Finding) error {
+	summary, err := In(opened).Check(b.checkpoints.Context(ctx, t), Options{Done: done}, func(f *finding.Finding) error {
 		b.output.WriteString(describe(f))
 		return nil
 	})

@@ -78,7 +78,7 @@ func (p *partitionCheck) ghosts(v *logdir.View, prediction *startup.Prediction) 
 		f.Offset, f.LastOffset = e.CurrentTxnFirstOffset, prediction.LogEnd-1
 		f.Message = fmt.Sprintf("the transaction of producer %d from offset %d has ended, but it is open in this snapshot, so read_committed consumers will stop there", e.ProducerID, f.Offset)
 		f.Detail.ProducerID = new(e.ProducerID)
-		f.Detail.WrongSnapshot = e.WrongSnapshot // true if the transaction ended before the snapshot's offset
+		f.Internal.WrongSnapshot = e.WrongSnapshot // true if the transaction ended before the snapshot's offset
 		p.report.add(f)
 	}
 }

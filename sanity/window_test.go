@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
@@ -33,7 +34,7 @@ func TestWhichSegmentsALimitedCheckReads(t *testing.T) {
 }
 
 func TestEachWindowIsCheckedByItself(t *testing.T) {
-	within := surveyed(Survey{Within: func(*logdir.Partition) offsets.Spans { return offsets.Between(0, 1) }})
+	within := surveyed(checks.Survey{Within: func(*logdir.Partition) offsets.Spans { return offsets.Between(0, 1) }})
 	const log = "AA|+*|**|**"
 	expect(t, "intact", log, noAlarm, within, recoveryPoint(6))
 	expect(t, "damage between the windows", log, "!batch-crc-mismatch", within, recoveryPoint(6), corrupted(2))

@@ -58,7 +58,7 @@ func requireFindingOf(t *testing.T, x *zoo.Exhibit) {
 	resolved := resolve(t, x.Paths(root)...)
 	var all strings.Builder
 	found := false
-	summary, err := Check(context.Background(), resolved, Options{CleanupPolicy: x.Policy}, func(f *finding.Finding) error {
+	summary, err := checkTargets(context.Background(), resolved, Options{CleanupPolicy: x.Policy}, func(f *finding.Finding) error {
 		all.Write(append(f.AppendJSON(nil), '\n'))
 		rel, err := filepath.Rel(root, f.File)
 		if err != nil {

@@ -18,7 +18,7 @@ import (
 func (s *Report) countDropped(ctx context.Context, r *Replica) {
 	i := slices.IndexFunc(r.Findings, func(f *finding.Finding) bool {
 		dropped := f.Code == finding.PartitionStray || f.Code == finding.PartitionDelete || f.Code == finding.StrayRecords
-		return dropped && f.Severity > finding.Info && f.Detail.StoredRecords == nil
+		return dropped && f.Severity > finding.Info && f.Internal.StoredRecords == nil
 	})
 	if i < 0 {
 		return
@@ -29,7 +29,7 @@ func (s *Report) countDropped(ctx context.Context, r *Replica) {
 		return
 	}
 	if records, exact, err := r.countRecordsFrom(ctx, situation.LogStartOf(r.Partition).DeletedBelow()); exact && err == nil {
-		r.Findings[i].Detail.StoredRecords = new(min(records, r.Findings[i].Records()))
+		r.Findings[i].Internal.StoredRecords = new(min(records, r.Findings[i].Records()))
 	}
 }
 

@@ -57,7 +57,7 @@ func TestWhenTheRecordsOfADroppedDirectoryAreCounted(t *testing.T) {
 	expect("it is deleted", counted, checkedInFull, has(finding.PartitionDelete))
 	expect("another finding", byOffsets, checkedInFull, has(finding.RecordsMissing))
 	expect("a note", byOffsets, stray, asNote)
-	expect("they were counted before", 5, stray, func(s *scene) { s.fault.Detail.StoredRecords = new(int64(5)) })
+	expect("they were counted before", 5, stray, func(s *scene) { s.fault.Internal.StoredRecords = new(int64(5)) })
 	expect("a quick check", byOffsets, has(finding.PartitionStray))
 	expect("a quick check of a compacted log", counted, withFile("cleaner-offset-checkpoint", "0\n1\nt 0 1\n"), withConfig("log.cleanup.policy=compact"), has(finding.PartitionStray))
 	expect("a torn end", counted, withFile(newestLog, batch+batch[:30]), stray)

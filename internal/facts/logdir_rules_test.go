@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -12,7 +13,6 @@ import (
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 func TestWhichReplicaNeedsANewerRelease(t *testing.T) {
@@ -20,7 +20,7 @@ func TestWhichReplicaNeedsANewerRelease(t *testing.T) {
 	expect("an ordinary one", false)
 	expect("without a prediction", false, notPredicted)
 	expect("startup would lose batches", true, func(s *scene) { s.Prediction.FormatTooNew = true })
-	expect("the check has seen one", true, has(finding.ReleaseMismatch), func(s *scene) { s.fault.Detail.TooNew = true })
+	expect("the check has seen one", true, has(finding.ReleaseMismatch), func(s *scene) { s.fault.Internal.TooNew = true })
 }
 
 func TestWhatSeveralLogDirsHaveInCommon(t *testing.T) {
@@ -92,7 +92,7 @@ func TestWhenAnUnknownDirectoryStopsTheBroker(t *testing.T) {
 	unknown := func(s *scene) { s.LogDir.Evidence.Listing.UnknownDirs = []logdir.Entry{{Path: "backup"}} }
 	aboutIt := func(s *scene) { s.fault.File = "backup" }
 	expect := rule(t, func(s *scene) result {
-		s.report.addDir(&sanity.Surveyed{Dir: s.LogDir.Evidence.Listing, Findings: s.Findings})
+		s.report.addDir(&checks.Surveyed{Dir: s.LogDir.Evidence.Listing, Findings: s.Findings})
 		return result{s.LogDir.Refusal != nil, len(s.report.Problems)}
 	})
 	expect("among partitions", result{true, 1}, unknown, has(finding.FileName), aboutIt)

@@ -7,12 +7,12 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 func TestWhichTopicIDMatchesReplicas(t *testing.T) {
@@ -48,15 +48,15 @@ func TestWhatAnIncompleteResultAddsToAReport(t *testing.T) {
 	type counts struct{ unread, problems, replicas, tiered int }
 	for name, c := range map[string]struct {
 		code   finding.Code
-		result sanity.Surveyed
+		result checks.Surveyed
 		want   counts
 	}{
-		"a note":                   {finding.TransactionOpen, sanity.Surveyed{}, counts{replicas: 1}},
-		"an unlisted partition":    {finding.IOError, sanity.Surveyed{}, counts{unread: 1, replicas: 2}},
-		"a failed prediction":      {finding.TransactionOpen, sanity.Surveyed{PlanErr: io.EOF}, counts{unread: 1, replicas: 2}},
-		"a finding explains it":    {finding.IOError, sanity.Surveyed{PlanErr: io.EOF}, counts{unread: 1, replicas: 2}},
-		"interrupted after a note": {finding.TransactionOpen, sanity.Surveyed{Unfinished: true}, counts{replicas: 1}},
-		"interrupted after damage": {finding.BatchCRCMismatch, sanity.Surveyed{Unfinished: true}, counts{problems: 1, replicas: 1}},
+		"a note":                   {finding.TransactionOpen, checks.Surveyed{}, counts{replicas: 1}},
+		"an unlisted partition":    {finding.IOError, checks.Surveyed{}, counts{unread: 1, replicas: 2}},
+		"a failed prediction":      {finding.TransactionOpen, checks.Surveyed{PlanErr: io.EOF}, counts{unread: 1, replicas: 2}},
+		"a finding explains it":    {finding.IOError, checks.Surveyed{PlanErr: io.EOF}, counts{unread: 1, replicas: 2}},
+		"interrupted after a note": {finding.TransactionOpen, checks.Surveyed{Unfinished: true}, counts{replicas: 1}},
+		"interrupted after damage": {finding.BatchCRCMismatch, checks.Surveyed{Unfinished: true}, counts{problems: 1, replicas: 1}},
 	} {
 		s := readScene(t, writeLogDir(t, 0, sceneSegments()...))
 		checkedInFull(s)
@@ -96,7 +96,7 @@ func TestWhichPartitionWasReadInFull(t *testing.T) {
 	expect("a quick check", false)
 	expect("a full one", true, checkedInFull)
 	expect("a window of one replica", false, checkedInFull, func(s *scene) {
-		s.report.addPartition(t.Context(), &sanity.Surveyed{Partition: s.Partition, Account: s.State, Skipped: offsets.Between(0, 1)})
+		s.report.addPartition(t.Context(), &checks.Surveyed{Partition: s.Partition, Account: s.State, Skipped: offsets.Between(0, 1)})
 	})
 }
 

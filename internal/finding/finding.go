@@ -29,6 +29,7 @@ type Finding struct {
 	Message     string // what was found and what was expected
 	Broker      string // what a broker does about it
 	Detail      Detail
+	Internal    Internal
 }
 
 // Detail has the fields that only some findings have. Fields that don't apply
@@ -39,8 +40,6 @@ type Detail struct {
 	AtStartup string `json:"atStartup,omitempty"`
 	Baseline  bool   `json:"baseline,omitempty"` // an earlier run had it (--baseline), so it is tolerated
 	Bytes     *int64 `json:"bytes,omitempty"`    // size of a file
-	// AfterTruncation means that a recovery wouldn't reach the damage, because it truncates the log at an earlier one.
-	AfterTruncation bool `json:"-"`
 	// BatchPosition is where a batch begins in the segment's log, if the files don't show whether that batch or an index
 	// entry has the wrong offset.
 	BatchPosition *int64 `json:"batchPosition,omitempty"`
@@ -48,20 +47,12 @@ type Detail struct {
 	BeforeLogStart bool `json:"beforeLogStart,omitempty"`
 	// ContinueOffset is the first offset after a fault in a log at which the batches are intact again.
 	ContinueOffset *int64 `json:"continueOffset,omitempty"`
-	// DeclaredOffset is what a damaged header gives as the first offset, or −1 without a header. It is only set if
-	// that isn't the finding's Offset, and keeps the finding's fingerprint unchanged.
-	DeclaredOffset *int64 `json:"-"`
-	// DeletedBelow is the log start offset, if that is inside or after the log with the fault.
-	DeletedBelow   int64  `json:"-"`
 	Count          int64  `json:"count,omitempty"`          // how many faults are in the finding; 0 also means one
 	EntryOffset    *int64 `json:"entryOffset,omitempty"`    // what an index entry says
 	EntryPosition  *int32 `json:"entryPosition,omitempty"`  //
 	EntryTimestamp *int64 `json:"entryTimestamp,omitempty"` //
 	// DirectoryMissing means that the whole directory of the partition is gone. File is the log with which it would begin.
 	DirectoryMissing bool `json:"directoryMissing,omitempty"`
-	// EscapesRecovery means that the next startup leaves damaged bytes in the log, for example after a clean shutdown.
-	// LostBatches and LostRecords are then about a later recovery.
-	EscapesRecovery bool `json:"-"`
 	// Evidence proves that records existed that are missing now.
 	Evidence  []Claim `json:"evidence,omitempty"`
 	Exception string  `json:"exception,omitempty"` // the class that a broker throws
@@ -81,29 +72,6 @@ type Detail struct {
 	LogTimestamp       *int64 `json:"logTimestamp,omitempty"` // the largest one of a segment
 	LostBatches        *int64 `json:"lostBatches,omitempty"`  // intact ones that a recovery would cut off
 	LostRecords        *int64 `json:"lostRecords,omitempty"`  //
-	// MisleadsNobody means that the file was checked for every kind of harm, and does none.
-	MisleadsNobody bool `json:"-"`
-	// NegativeEpoch means that a leader-epoch-checkpoint is malformed only because it has a negative number, which
-	// brokers before 2.7 accept.
-	NegativeEpoch bool `json:"-"`
-	// ImpossibleOffset is the base offset in the header of an incomplete batch, if that must be garbage. It isn't
-	// shown, but it helps to recognize the same finding in the saved output of an earlier run.
-	ImpossibleOffset *int64 `json:"-"`
-	// InCopy means that a log that is incomplete or lacks records is outside a broker's log dir.
-	InCopy bool `json:"-"`
-	// RaisedInCopy means that a torn batch is only an error because no recovery will remove it from a copy.
-	RaisedInCopy bool `json:"-"`
-	// MayBePreallocated means that a command which reads no other files has met zeros at the end of the newest log.
-	MayBePreallocated bool `json:"-"`
-	// MissingEpoch and MissingEpochStart are the entry that an EpochMissing finding is about.
-	MissingEpoch      int32 `json:"-"`
-	MissingEpochStart int64 `json:"-"`
-	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.
-	NotKafka bool `json:"-"`
-	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the
-	// finding. It is only set if a later entry does more harm, and so determines Offset. It keeps the older form
-	// of the finding's fingerprint unchanged, by which other tools match findings between runs.
-	OffsetOfFirstEntry *int64 `json:"-"`
 	// OtherPosition is where a neighbouring batch begins, if the files don't show which of the two has the wrong offsets.
 	OtherPosition *int64 `json:"otherPosition,omitempty"`
 	Partition     *int32 `json:"partition,omitempty"` // number, with Topic
@@ -113,30 +81,21 @@ type Detail struct {
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
 	// ResumeOffset is the first offset after a fault that a broker can find, if that is later than ContinueOffset.
 	ResumeOffset *int64 `json:"resumeOffset,omitempty"`
-	// StoredRecords is the number of records in the directory or files that the finding is about, if they were counted.
-	StoredRecords *int64 `json:"-"`
-	// TooNew means that the data is intact, but that the Kafka release given by the user can't read it.
-	TooNew bool   `json:"-"`
-	Topic  string `json:"topic,omitempty"`
+	Topic        string `json:"topic,omitempty"`
 	// Unreachable means that a broker can find none of the intact batches after a fault.
 	Unreachable bool `json:"unreachable,omitempty"`
-	// UnreadLog names a log that kafsck can't read. It may have the records that the finding reports as missing.
-	UnreadLog string `json:"-"`
-	// WrongSnapshot applies if a producer snapshot has an open transaction that no marker in the log will end. It means
-	// that the snapshot never matched the log, rather than having become outdated.
-	WrongSnapshot bool `json:"-"`
 }
 
 // Records returns how many records are affected, without deleted ones. It is −1 if the finding doesn't have
 // the number.
 func (f *Finding) Records() int64 {
-	if f.Detail.StoredRecords != nil {
-		return *f.Detail.StoredRecords
+	if f.Internal.StoredRecords != nil {
+		return *f.Internal.StoredRecords
 	}
 	records := int64(-1)
 	if f.Offset >= 0 {
 		last := max(f.Offset, f.LastOffset)
-		records = max(0, last+1-max(f.Offset, f.Detail.DeletedBelow))
+		records = max(0, last+1-max(f.Offset, f.Internal.DeletedBelow))
 	}
 	// In a compacted log, the offsets between two intact batches can be far more than the records that were there.
 	// So count at most one record for each damaged byte.
@@ -160,11 +119,11 @@ func ShownPath(f *Finding) string {
 }
 
 // OnlyUnchecked reports whether the finding says no more than that kafsck couldn't check some data.
-func OnlyUnchecked(f *Finding) bool { return f.Code.Unchecked() || f.Detail.UnreadLog != "" }
+func OnlyUnchecked(f *Finding) bool { return f.Code.Unchecked() || f.Internal.UnreadLog != "" }
 
 // NeedsNewerRelease reports whether the finding is an error about intact data that the user's Kafka release can't
 // read. No repair helps then.
-func NeedsNewerRelease(f *Finding) bool { return f.Detail.TooNew && f.Severity == Error }
+func NeedsNewerRelease(f *Finding) bool { return f.Internal.TooNew && f.Severity == Error }
 
 // IsZero reports whether no field is set.
 func (d *Detail) IsZero() bool { return reflect.ValueOf(d).Elem().IsZero() }

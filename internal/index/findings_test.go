@@ -3,9 +3,9 @@ package index
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 func TestOnlyAnIntactLogCanSeemTooShortForItsIndex(t *testing.T) {
@@ -13,13 +13,13 @@ func TestOnlyAnIntactLogCanSeemTooShortForItsIndex(t *testing.T) {
 	log := new(logdir.Entry)
 	for _, c := range []struct {
 		name    string
-		checked sanity.Indexes
+		checked checks.Indexes
 		want    bool
 	}{
-		{"an entry past the log", sanity.Indexes{Log: log, Findings: pastLog}, true},
-		{"another fault", sanity.Indexes{Log: log, Findings: []finding.Finding{{Code: finding.IndexSize}}}, false},
-		{"a damaged log", sanity.Indexes{Log: log, Findings: pastLog, Damage: make([]finding.Finding, 1)}, false},
-		{"no log", sanity.Indexes{Findings: pastLog}, false},
+		{"an entry past the log", checks.Indexes{Log: log, Findings: pastLog}, true},
+		{"another fault", checks.Indexes{Log: log, Findings: []finding.Finding{{Code: finding.IndexSize}}}, false},
+		{"a damaged log", checks.Indexes{Log: log, Findings: pastLog, Damage: make([]finding.Finding, 1)}, false},
+		{"no log", checks.Indexes{Findings: pastLog}, false},
 	} {
 		if got := suggestsLongerLog(&c.checked); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
@@ -45,7 +45,7 @@ func TestAReportOnlyHasNotesAboutEntries(t *testing.T) {
 		if c.hasOffset {
 			note.Detail.EntryOffset = new(int64)
 		}
-		if shown := len(newReport(file, &sanity.Indexes{Findings: []finding.Finding{note}}).Findings) > 0; shown != c.shown {
+		if shown := len(newReport(file, &checks.Indexes{Findings: []finding.Finding{note}}).Findings) > 0; shown != c.shown {
 			t.Errorf("a note %s: shown is %v", c.name, shown)
 		}
 	}

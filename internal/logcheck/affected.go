@@ -27,7 +27,7 @@ type Affected struct {
 // assign puts the offsets into a finding.
 func (a Affected) assign(f *finding.Finding) {
 	if f.Offset != a.First {
-		f.Detail.DeclaredOffset = new(f.Offset)
+		f.Internal.DeclaredOffset = new(f.Offset)
 	}
 	f.Offset = a.First
 	f.LastOffset = a.Last

@@ -95,7 +95,7 @@ func (w *Walk) lastBeforeDamage(d Damage) (last int64, known bool) {
 
 func (w *Walk) rateTail(f *finding.Finding) {
 	w.log.refineTail(f)
-	f.Detail.MayBePreallocated = f.Code == finding.LogZeroTail && w.log.Next < 0
+	f.Internal.MayBePreallocated = f.Code == finding.LogZeroTail && w.log.Next < 0
 	if p := w.log.Partition; p != nil && w.log.Next < 0 {
 		excuseIfDeleted(f, p.ParsedName.Marker)
 	}

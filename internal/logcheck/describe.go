@@ -28,10 +28,10 @@ func (s *Segment) Describe(fault Fault, w *Window) finding.Finding {
 	}
 	affected.assign(&f)
 	if fault == WrongHeader {
-		f.Detail.DeclaredOffset = new(w.Batch.stored)
+		f.Internal.DeclaredOffset = new(w.Batch.stored)
 	}
 	if fault == JumpsAtEnd {
-		f.Detail.DeclaredOffset = nil // this finding has always had the true offsets
+		f.Internal.DeclaredOffset = nil // this finding has always had the true offsets
 	}
 	return f
 }

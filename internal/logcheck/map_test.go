@@ -337,7 +337,7 @@ func TestZerosAreOnlyExcusedAtTheEndOfADeletedLog(t *testing.T) {
 	data := slices.Concat(logBytes(0), make([]byte, 100))
 	for next, want := range map[int64]finding.Severity{-1: finding.Info, 10: finding.Error} {
 		_, found := walkOver(t, Segment{Next: next, Partition: p}, data, 0)
-		if len(found) != 1 || found[0].Severity != want || found[0].Detail.MayBePreallocated != (next < 0) {
+		if len(found) != 1 || found[0].Severity != want || found[0].Internal.MayBePreallocated != (next < 0) {
 			t.Errorf("before segment %d: %+v", next, found)
 		}
 	}

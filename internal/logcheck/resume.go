@@ -48,7 +48,7 @@ func (w *Walk) markIfBeforeLogStart(f *finding.Finding) {
 	if logStart <= w.log.Base {
 		return
 	}
-	f.Detail.DeletedBelow = logStart
+	f.Internal.DeletedBelow = logStart
 	resume := cmp.Or(f.Detail.ResumeOffset, f.Detail.ContinueOffset)
 	// A broker gets past a last batch with a wrong checksum, and appends at the offset that a clean shutdown has recorded.
 	if end, known := situation.Of(w.log.Partition).ClosedEnd(); known && resume == nil && f.Code == finding.BatchCRCMismatch {

@@ -114,7 +114,7 @@ func TestAFindingKeepsTheOffsetOfAWrongHeader(t *testing.T) {
 	data, positions := wrappersOf(0, 100, 105, 110)
 	data[positions[1]+7]++
 	_, found := walkOver(t, Segment{Base: 100, Next: -1}, data, 0)
-	if declared := found[0].Detail.DeclaredOffset; declared == nil || *declared != 110 {
+	if declared := found[0].Internal.DeclaredOffset; declared == nil || *declared != 110 {
 		t.Errorf("%+v", found)
 	}
 }
@@ -222,8 +222,8 @@ func TestDetailsOfAFinding(t *testing.T) {
 		{"zeros in a closed segment", append(logBytes(0), make([]byte, 99)...), 2, details{next: new(int64(2))}},
 	} {
 		_, found := walkOver(t, Segment{Next: c.next}, c.data, 0)
-		d := found[0].Detail
-		if diff := cmp.Diff(c.want, details{d.DeclaredOffset, d.ContinueOffset, d.Count, d.MayBePreallocated}, cmp.AllowUnexported(details{})); diff != "" {
+		d, internal := found[0].Detail, found[0].Internal
+		if diff := cmp.Diff(c.want, details{internal.DeclaredOffset, d.ContinueOffset, d.Count, internal.MayBePreallocated}, cmp.AllowUnexported(details{})); diff != "" {
 			t.Errorf("%s: %s", c.name, diff)
 		}
 	}

@@ -123,7 +123,7 @@ func (r *Result) HasError() bool {
 
 // HasOnlyHarmlessErrors reports whether there are errors, and the check of their files has shown that none misleads a client.
 func (r *Result) HasOnlyHarmlessErrors() bool {
-	mayMislead := func(f finding.Finding) bool { return f.Severity == finding.Error && !f.Detail.MisleadsNobody }
+	mayMislead := func(f finding.Finding) bool { return f.Severity == finding.Error && !f.Internal.MisleadsNobody }
 	return r.HasError() && !slices.ContainsFunc(r.Findings, mayMislead)
 }
 

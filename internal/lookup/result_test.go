@@ -130,7 +130,7 @@ func TestHasOnlyHarmlessErrors(t *testing.T) {
 	warning := finding.Finding{Severity: finding.Warning}
 	misleading := finding.Finding{Severity: finding.Error}
 	harmless := misleading
-	harmless.Detail.MisleadsNobody = true
+	harmless.Internal.MisleadsNobody = true
 	for _, c := range []struct {
 		name     string
 		findings []finding.Finding

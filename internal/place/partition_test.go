@@ -87,21 +87,17 @@ func TestBackupIsDurableBeforeAnyFileIsReplaced(t *testing.T) {
 
 // failingLinks is a file system on which each hard link fails.
 type failingLinks struct {
-	place.PathFS
+	place.System
 	err error
 }
 
 func (f failingLinks) Link(string, string) error { return f.err }
 
-func through(paths place.PathFS) place.Options {
-	return place.Options{System: func(dir place.System) place.System { return place.Through(paths, dir) }}
-}
-
 func TestBackupIsCopiedAfterAnyErrorOfTheLink(t *testing.T) {
 	for _, linkError := range []error{syscall.EPERM, syscall.EMLINK, syscall.EACCES, syscall.EIO, errors.New("incorrect function")} {
 		now := time.Unix(1_700_000_000, 0)
 		earlier := logdir.BackupName("0.index", now)
-		o := through(failingLinks{place.Disk, linkError})
+		o := place.Options{System: func(dir place.System) place.System { return failingLinks{dir, linkError} }}
 		o.Now = func() time.Time { return now }
 		set := beginIndexes(t, o, "0.index", earlier)
 		f := replace(t, set, "0.index")
@@ -116,7 +112,7 @@ func TestBackupIsCopiedAfterAnyErrorOfTheLink(t *testing.T) {
 
 // oneRename is a file system on which only the first rename succeeds.
 type oneRename struct {
-	place.PathFS
+	place.System
 	used bool
 }
 
@@ -125,11 +121,12 @@ func (f *oneRename) Rename(from, to string) error {
 		return syscall.EIO
 	}
 	f.used = true
-	return f.PathFS.Rename(from, to)
+	return f.System.Rename(from, to)
 }
 
 func TestBackupStaysIfItCannotBeRestored(t *testing.T) {
-	set := beginIndexes(t, through(&oneRename{PathFS: place.Disk}), "0.index", "1.index")
+	o := place.Options{System: func(dir place.System) place.System { return &oneRename{System: dir} }}
+	set := beginIndexes(t, o, "0.index", "1.index")
 	first := replace(t, set, "0.index")
 	replace(t, set, "1.index")
 	if err := set.Commit(nil); err == nil || !first.Placed() {

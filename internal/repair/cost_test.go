@@ -41,7 +41,7 @@ func generatedBrokers(tb testing.TB, brokers, partitions, segments, batches int)
 }
 
 func checkEverything(tb testing.TB, s *store.Store) {
-	if _, err := sanity.CheckStore(tb.Context(), s, sanity.Options{}, func(*finding.Finding) error { return nil }); err != nil {
+	if _, err := sanity.In(s).Check(tb.Context(), sanity.Options{}, func(*finding.Finding) error { return nil }); err != nil {
 		tb.Fatal(err)
 	}
 }

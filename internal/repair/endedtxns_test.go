@@ -41,7 +41,7 @@ func TestASnapshotIsNotEditedBesideOtherDamage(t *testing.T) {
 		"the log has a hole":              withGhost(t).zero(0, 1).only("0"),
 		"the snapshot is gone":            withGhost(t).remove(snapshot),
 		"the snapshot is damaged":         withGhost(t).write(snapshot, garbage),
-		"the snapshot is of another time": withGhost(t).assume(0, func(r *survey.Replica) { r.Findings[0].Detail.WrongSnapshot = true }),
+		"the snapshot is of another time": withGhost(t).assume(0, func(r *survey.Replica) { r.Findings[0].Internal.WrongSnapshot = true }),
 	} {
 		repairtest.Equal(t, name, len(s.plan().editedSnapshot()), 0)
 	}

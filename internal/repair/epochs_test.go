@@ -147,7 +147,7 @@ func TestAMissingEpochIsOnlyReportedWhereABrokerWouldLackIt(t *testing.T) {
 		"a stray partition":      {In: with(onlyFirst).rename("0/t-0", marked).only(marked), Want: 0},
 		"the epoch begins later": {In: with("0\n2\n0 0\n1 3\n"), Want: 0},
 	}.Check(t, func(s *scene) (reports int) {
-		_, err := sanity.CheckStore(t.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {
+		_, err := sanity.In(s.open()).Check(t.Context(), sanity.Options{}, func(f *finding.Finding) error {
 			if f.Code == finding.EpochMissing {
 				reports++
 			}

@@ -97,7 +97,7 @@ func (l *ledger) figures() Figures {
 	f.IfStarted = f.AfterRepair
 	f.Reach = l.reachOfGone(gone, f.AfterRepair)
 	for _, problem := range l.problems {
-		if problem.Finding.Detail.UnreadLog == "" {
+		if problem.Finding.Internal.UnreadLog == "" {
 			lacked := problem.lackedAfterStartup(gone)
 			f.include(problem, lacked)
 			f.Reach.IfStarted = max(f.Reach.IfStarted, problem.reachOfStartup(lacked.Loss))

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -32,7 +32,7 @@ func TestDamageIsRepairedOrLeftToTheOperator(t *testing.T) {
 			c.Must(os.WriteFile(name, damaged, 0o600))
 			before, intact := c.Log(0), c.Log(1)
 			applied := c.apply(unasked)
-			after, err := sanity.CheckStore(t.Context(), c.Open(), sanity.Options{Apart: true}, func(*finding.Finding) error { return nil })
+			after, err := sanity.In(c.Open()).Survey(t.Context(), checks.Survey{}, func(*checks.Surveyed) error { return nil })
 			c.Must(err)
 			if log := c.Log(0); log != before && log != intact || c.Log(1) != intact || after.Errors > 0 && len(applied.Decisions) == 0 {
 				t.Errorf("%d errors are left after %s", after.Errors, describe(applied.Plan))

@@ -40,7 +40,7 @@ func boundsWithoutPlan(p *facts.Problem) facts.Bounds {
 		return facts.Bounds{MayBeMore: p.Replica != nil && p.Replica.State.MayLackMore()}
 	}
 	if p.Code == finding.SegmentRenamed { // without a count of its records, the finding only has the offsets of the gap
-		return facts.Bounds{MayBeFewer: p.Finding.Detail.StoredRecords == nil}
+		return facts.Bounds{MayBeFewer: p.Finding.Internal.StoredRecords == nil}
 	}
 	// Startup may truncate more offsets than it has readable records, because those after a destroyed header can't be counted.
 	isCounted := p.TruncatedAtStartup && p.Code.Class() == finding.BrokenBytes && p.Records > 0 && p.FirstOffset >= 0

@@ -55,7 +55,7 @@ func (o *objection) outcome() Outcome {
 
 // outcomeOf relies on the simulation of startup, which only covers how a broker loads the logs of its partitions.
 func outcomeOf(p *repair.Remedy) Outcome {
-	isSimulated := p.Replica != nil && !p.Replica.Name.IsMetadata() && p.Finding.Detail.UnreadLog == ""
+	isSimulated := p.Replica != nil && !p.Replica.Name.IsMetadata() && p.Finding.Internal.UnreadLog == ""
 	if !isSimulated || isDeletion(p) { // the reason for a deletion says what startup does
 		return UnknownOutcome
 	}

@@ -45,7 +45,7 @@ func TestLogStartLeftBehind(t *testing.T) {
 }
 
 func (s *scene) findsLogStartLeftBehind() (found bool) {
-	_, err := sanity.CheckStore(s.Context(), s.Open(), sanity.Options{}, func(f *finding.Finding) error {
+	_, err := sanity.In(s.Open()).Check(s.Context(), sanity.Options{}, func(f *finding.Finding) error {
 		found = found || f.Code == finding.LogStartLeftBehind
 		return nil
 	})

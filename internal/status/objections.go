@@ -192,10 +192,10 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Refutation != "":
 		return p.Refutation, true
 	// The replica's worst finding is about an unreadable log, so provesDamage looks at its other findings.
-	case p.Finding.Detail.UnreadLog != "" && provesDamage(p):
-		return fmt.Sprintf("kafsck can't read %s in %s, and another file there is damaged", p.Finding.Detail.UnreadLog, name), false
-	case p.Finding.Detail.UnreadLog != "":
-		return fmt.Sprintf("kafsck can't read %s in %s", p.Finding.Detail.UnreadLog, name), false
+	case p.Finding.Internal.UnreadLog != "" && provesDamage(p):
+		return fmt.Sprintf("kafsck can't read %s in %s, and another file there is damaged", p.Finding.Internal.UnreadLog, name), false
+	case p.Finding.Internal.UnreadLog != "":
+		return fmt.Sprintf("kafsck can't read %s in %s", p.Finding.Internal.UnreadLog, name), false
 	case p.Code == finding.RecordsMissing && lacksDirectory && p.Records < 0: // the directory and its offsets are gone
 		return p.Finding.Message, p.Lost
 	case p.Code == finding.RecordsMissing && p.Records < 0 && p.Replica != nil && p.Replica.LogDir.Evidence.BrokerRunning:

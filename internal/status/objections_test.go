@@ -24,7 +24,7 @@ func TestAReasonClaimsNoMoreThanIsKnown(t *testing.T) {
 	unreadBeside := func(other finding.Finding) *repair.Remedy {
 		p := problemWith(finding.LogGarbage)
 		p.Finding.Severity = finding.Error
-		p.Finding.Detail.UnreadLog = "0.log"
+		p.Finding.Internal.UnreadLog = "0.log"
 		p.Replica.Findings = []*finding.Finding{p.Finding, &other}
 		return p
 	}

@@ -37,7 +37,7 @@ func TestAnUploadIsOnlyBlockedByASnapshotThatStaysMissing(t *testing.T) {
 			s.Incident("uploads/"+c.capture, "d1", "d2")
 			c.change(s)
 			got := 0
-			_, err := sanity.CheckStore(s.Context(), s.Open(), sanity.Options{}, func(f *finding.Finding) error {
+			_, err := sanity.In(s.Open()).Check(s.Context(), sanity.Options{}, func(f *finding.Finding) error {
 				if f.Code == finding.UploadBlocked {
 					got++
 				}

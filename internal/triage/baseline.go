@@ -256,7 +256,7 @@ func (b *Baseline) joinDamage(l *line, k key) bool {
 
 func extentOf(f *finding.Finding) extent {
 	severity := f.Severity
-	if f.Detail.RaisedInCopy { // earlier releases reported the same damage as a warning
+	if f.Internal.RaisedInCopy { // earlier releases reported the same damage as a warning
 		severity = min(severity, finding.Warning)
 	}
 	return extent{

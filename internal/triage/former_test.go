@@ -56,7 +56,7 @@ func TestBaselineOfAReleaseAcceptsATornCopy(t *testing.T) {
 		f := finding.At(finding.LogTornTail, log)
 		f.Severity = finding.Error
 		f.Position, f.EndPosition = 100, c.end
-		f.Detail.RaisedInCopy = c.raisedInCopy
+		f.Internal.RaisedInCopy = c.raisedInCopy
 		if err != nil || b.Has(&f) != c.known {
 			t.Errorf("%s: known: %t, %v", name, b.Has(&f), err)
 		}
@@ -66,12 +66,5 @@ func TestBaselineOfAReleaseAcceptsATornCopy(t *testing.T) {
 func TestNewerBaselineIsRefused(t *testing.T) {
 	if _, err := readBaseline(strings.NewReader(`{"type":"summary","version":2}`)); err == nil || !strings.Contains(err.Error(), "version 2") {
 		t.Error(err)
-	}
-}
-
-func TestLeftoversIncludeDeletedPartitions(t *testing.T) {
-	rules, f := Rules{Ignore: []finding.Code{finding.FileLeftover}}, finding.At(finding.PartitionDelete, "a-0.x-delete")
-	if rules.Decide(&f).Shown {
-		t.Error("it is shown")
 	}
 }

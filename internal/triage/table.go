@@ -118,7 +118,7 @@ func hasCode(code finding.Code) func(*fault) bool {
 
 func isError(f *fault) bool       { return f.Severity == finding.Error }
 func isInPartition(f *fault) bool { return f.partition != nil }
-func isNotKafka(f *fault) bool    { return f.Detail.NotKafka }
+func isNotKafka(f *fault) bool    { return f.Internal.NotKafka }
 func hasRenamedLog(f *fault) bool { return renamedLog(f.store, f.File) != "" }
 func isTornCopy(f *fault) bool    { return TornEndOfCopy(f.store, f.peers, f.Finding) != nil }
 
@@ -141,7 +141,7 @@ func isNestedLogDir(f *fault) bool {
 // mayBePreallocated reports whether the only faults are zeros at the end of copied logs, which dump and lookup can't
 // tell from lost records.
 func mayBePreallocated(f *fault) bool {
-	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool { return !o.Detail.MayBePreallocated || !isCopy(f.store, o.File) })
+	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool { return !o.Internal.MayBePreallocated || !isCopy(f.store, o.File) })
 }
 
 // TornEndOfCopy returns the finding that worst is, or follows from, if its file is a copy that ends inside a batch.

@@ -62,7 +62,7 @@ func TestWhatCountsAsALostEnd(t *testing.T) {
 		"wrong offsets":        {finding.OffsetNotIncreasing, asIs, false},
 		"several faults":       {finding.LogTornTail, func(x *trial) { x.Detail.Count = 2 }, false},
 		"the log goes on":      {finding.LogTornTail, func(x *trial) { x.Detail.ContinueOffset = new(int64(5)) }, false},
-		"an unreadable log":    {finding.RecordsMissing, func(x *trial) { x.Detail.UnreadLog = "a.log" }, false},
+		"an unreadable log":    {finding.RecordsMissing, func(x *trial) { x.Internal.UnreadLog = "a.log" }, false},
 		"flushed records":      {finding.RecordsMissing, func(x *trial) { x.flushedTo("5") }, false},
 		"a flushed batch":      {finding.LogTornTail, func(x *trial) { x.flushedTo("5") }, false},
 		"an older segment":     {finding.LogZeroTail, func(x *trial) { x.File = x.path(0, logdir.KindLog) }, false},

@@ -290,7 +290,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	// The records may still be in a segment that somebody has compressed or renamed, such as a .log.gz.
 	ignored := a.partition.IgnoredLogs(m.First, m.Last)
 	unreadable := a.unreadableLog(m)
-	f.Detail.UnreadLog = unreadable
+	f.Internal.UnreadLog = unreadable
 	state := "lost"
 	switch {
 	case unreadable != "":
@@ -319,7 +319,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	default:
 		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
 	}
-	f.Detail.InCopy = situation.PlaceOf(a.partition).Value == situation.Copy
+	f.Internal.InCopy = situation.PlaceOf(a.partition).Value == situation.Copy
 	// The usual consequence applies to a loss at the end of the partition.
 	switch {
 	case unreadable != "":
@@ -332,7 +332,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Broker = "replication never fills the gap; consumers skip it, unless damage stops them first"
 	case maxOffset < math.MaxInt64: // between two logs
 		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
-	case f.Detail.InCopy:
+	case f.Internal.InCopy:
 		f.Broker = "this copy ends too early, so its readers don't get these records"
 	}
 	a.Findings = append(a.Findings, f)

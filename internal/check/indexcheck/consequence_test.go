@@ -49,7 +49,7 @@ func TestOffsetOfFirstEntry(t *testing.T) {
 		{"the only entry misdirects other offsets than its own", pairs{{19, 100}, {15, 250}}, -1},
 	} {
 		got := int64(-1)
-		if first := validLog(5).check(offsetsOf(t, c.entries.offsets()), rolled)[0].Detail.OffsetOfFirstEntry; first != nil {
+		if first := validLog(5).check(offsetsOf(t, c.entries.offsets()), rolled)[0].Internal.OffsetOfFirstEntry; first != nil {
 			got = *first
 		}
 		if got != c.want {
@@ -185,7 +185,7 @@ func TestTheHarmOfAllWrongEntriesIsAddedUp(t *testing.T) {
 func TestAFindingKeepsTheFirstMisdirectedOffsetOfItsFirstEntry(t *testing.T) {
 	// The search for offset 19 ends at the first entry, and that for 20 at the second.
 	found := validLog(5).check(offsetsOf(t, pairs{{19, 150}, {20, 260}}.offsets()), rolled)
-	if first := found[0].Detail.OffsetOfFirstEntry; first == nil || *first != 19 {
+	if first := found[0].Internal.OffsetOfFirstEntry; first == nil || *first != 19 {
 		t.Errorf("the finding %+v doesn't keep offset 19", found[0])
 	}
 }

@@ -51,7 +51,7 @@ func (x *Offsets) setFailingOffsets(f *finding.Finding) {
 	}
 	// The v1 fingerprint in SARIF output identifies the finding by the offset that its first entry alone would give.
 	if first != f.Offset {
-		f.Detail.OffsetOfFirstEntry = &first
+		f.Internal.OffsetOfFirstEntry = &first
 	}
 }
 

@@ -53,7 +53,7 @@ func TestOnlyAHarmlessErrorOfATxnIndexGetsAnAllClear(t *testing.T) {
 		f := finding.At(finding.TxnIndexMismatch, "0.txnindex")
 		f.Severity = severity
 		new(Loaded).Explain(indexfile.Txn, []*finding.Finding{&f}, nil)
-		if f.Detail.MisleadsNobody != want {
+		if f.Internal.MisleadsNobody != want {
 			t.Errorf("%s: %+v", severity, f)
 		}
 	}

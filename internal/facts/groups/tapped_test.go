@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/internal/check/checks"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -48,10 +49,10 @@ func randomPartition(t *testing.T, random *rand.Rand, dir string, groups []strin
 }
 
 // tapDuring returns what a survey has passed to the replay.
-func tapDuring(t *testing.T, s *store.Store, survey sanity.Survey) *Tapped {
+func tapDuring(t *testing.T, s *store.Store, survey checks.Survey) *Tapped {
 	t.Helper()
 	tapped := NewTapped(t.Context(), s)
-	survey.Tap = func(p *logdir.Partition) sanity.Tap {
+	survey.Tap = func(p *logdir.Partition) checks.Tap {
 		replay := tapped.Begin(t.Context(), p)
 		return func(log string, chunk *recordbatch.Chunk, err error) bool {
 			if err == nil && replay != nil {
@@ -61,7 +62,7 @@ func tapDuring(t *testing.T, s *store.Store, survey sanity.Survey) *Tapped {
 			return true
 		}
 	}
-	_, err := survey.Run(t.Context(), s, func(u *sanity.Surveyed) error {
+	_, err := sanity.In(s).Survey(t.Context(), survey, func(u *checks.Surveyed) error {
 		tapped.End(u.Path, u.Findings)
 		return nil
 	})
@@ -92,7 +93,7 @@ func TestTappingChangesNothing(t *testing.T) {
 			}
 		}
 		s := storetest.Open(t, replicas...)
-		var survey sanity.Survey
+		var survey checks.Survey
 		if random.IntN(5) == 0 {
 			survey.Within = func(*logdir.Partition) offsets.Spans { return offsets.Spans{{First: 40, Last: 40}} }
 		}
@@ -118,7 +119,7 @@ func TestAPartitionThatTheCheckCouldNotReadIsNotTakenForComplete(t *testing.T) {
 	randomPartition(t, rand.New(rand.NewPCG(1, 1)), dir, []string{"a"}, nil)
 	s := storetest.WithFailingFile(t, filepath.Join(dir, batchtest.FileName(0, ".log")), dir)
 	options := All
-	options.Tapped = tapDuring(t, s, sanity.Survey{})
+	options.Tapped = tapDuring(t, s, checks.Survey{})
 	if _, err := Load(t.Context(), s, options, func(finding.Finding) {}); err == nil {
 		t.Error("no error")
 	}
@@ -136,7 +137,7 @@ func TestAGroupInTwoPartitionsKeepsTheOffsetsOfBoth(t *testing.T) {
 	}
 	s := storetest.Open(t, root)
 	options := All
-	options.Tapped = tapDuring(t, s, sanity.Survey{})
+	options.Tapped = tapDuring(t, s, checks.Survey{})
 	got, err := Load(t.Context(), s, options, func(finding.Finding) {})
 	if err != nil || len(got.Groups) != 1 || len(got.Groups[0].Offsets) != 2 {
 		t.Errorf("got %+v, %v", got.Groups, err)

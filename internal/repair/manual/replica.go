@@ -163,7 +163,7 @@ func (a Adviser) refine(d *decision.Decision, p *survey.Partition, r *survey.Rep
 	case f.Code == finding.TopicIDMismatch && r.HasIDOfAnotherTopic():
 		d.Recommend(advice.ToRestore, advice.MoveAway(r.Path).WithInstruction("move the directory away, because its topic id shows that it belongs to the topic "+r.Config.Topic.Name))
 		d.Recommended.More = []advice.Step{advice.Do(p.Name.String() + " is then missing, so run kafsck status after the move to see how to restore it")}
-	case f.Detail.UnreadLog != "": // an unreadable .log may have the missing records, so don't restore them yet
+	case f.Internal.UnreadLog != "": // an unreadable .log may have the missing records, so don't restore them yet
 		d.Choices = nil
 		d.Recommend(advice.Unclassified, advice.MakeReadable())
 	case f.Code == finding.RecordsMissing:

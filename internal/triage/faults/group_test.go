@@ -62,7 +62,7 @@ func TestWhichFindingsShareAFault(t *testing.T) {
 		"an index past the end":              {findings{lost(0, 90, 5, 9), in(finding.IndexBeyondLog, 0, index)}, 1},
 		"an index with its own damage":       {findings{lost(0, 90, 5, 9), in(finding.IndexZeroHole, 0, index)}, 2},
 		"an index at which startup fails":    {findings{lost(0, 90, 5, 9), in(finding.IndexBeyondLog, 0, index, does(finding.StartupFails))}, 2},
-		"a log that can't be read, or a gap": {findings{crc(0, 20), in(finding.RecordsMissing, 0, log, func(f *finding.Finding) { f.Detail.UnreadLog = "x" })}, 2},
+		"a log that can't be read, or a gap": {findings{crc(0, 20), in(finding.RecordsMissing, 0, log, func(f *finding.Finding) { f.Internal.UnreadLog = "x" })}, 2},
 	} {
 		if got := Group(c.findings); len(got) != c.faults || len(slices.Concat(got...)) != len(c.findings) {
 			t.Errorf("%s: got %d faults, want %d", name, len(got), c.faults)
@@ -148,7 +148,7 @@ func TestOneDamageIsOneFault(t *testing.T) {
 }
 
 func problemsOf(t *testing.T, partition string) (problems []*finding.Finding) {
-	_, err := sanity.CheckStore(t.Context(), storetest.Open(t, partition), sanity.Options{}, func(f *finding.Finding) error {
+	_, err := sanity.In(storetest.Open(t, partition)).Check(t.Context(), sanity.Options{}, func(f *finding.Finding) error {
 		if f.Severity > finding.Info && f.Code != finding.RetentionDue { // that depends on the date
 			problems = append(problems, f)
 		}

@@ -21,7 +21,7 @@ const (
 func stakeOf(f *finding.Finding) stake {
 	class := f.Code.Class()
 	switch {
-	case f.Detail.MisleadsNobody, f.Detail.BeforeLogStart && RecoveryDeletes(f) == 0:
+	case f.Internal.MisleadsNobody, f.Detail.BeforeLogStart && RecoveryDeletes(f) == 0:
 		return nothingInUse
 	case class.HarmsLog(), class == finding.BadContent, f.Detail.RecordsAtRisk:
 		return records

@@ -128,11 +128,11 @@ func SeverityWord(code finding.Code, severity finding.Severity) (string, paint.S
 // lost.
 func Title(f *finding.Finding) string {
 	switch {
-	case f.Detail.TooNew:
+	case f.Internal.TooNew:
 		return "intact, but too new for this Kafka release"
 	case evidence.IsUnfinishedInstallation(f):
 		return "the installation of a partition is unfinished"
-	case f.Detail.UnreadLog != "":
+	case f.Internal.UnreadLog != "":
 		return "records are in a log that can't be read"
 	case f.Code == finding.RecordsMissing && f.Detail.DirectoryMissing:
 		return "the directory of a partition is missing"

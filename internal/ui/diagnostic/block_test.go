@@ -73,7 +73,7 @@ func TestABlockHasOneEffect(t *testing.T) {
 		},
 		func(f *finding.Finding, n int64) {
 			f.Broker = fmt.Sprintf("recovery has stopped in %020d.log", n)
-			f.Detail.AfterTruncation = true
+			f.Internal.AfterTruncation = true
 		},
 		func(f *finding.Finding, n int64) {
 			f.SetEffects(finding.Effect{Harm: finding.SlowFetches, Text: "a fetch scans " + text.Size(n*n*n)})

@@ -50,7 +50,7 @@ func outcomeOf(f *finding.Finding) outcome {
 		return deletesUnservedRecords
 	case losesBatches:
 		return deletesRecords
-	case f.Detail.AfterTruncation:
+	case f.Internal.AfterTruncation:
 		return notReached
 	case f.Code == finding.IndexSparse, finding.OnlySlowsFetches(f):
 		return slowsFetches

@@ -232,5 +232,5 @@ func (s segment) drawInto(cells []mark) {
 
 // isDamage tells errors about damaged data from those about data that is unchecked or too new.
 func isDamage(f *finding.Finding) bool {
-	return f.Severity == finding.Error && !finding.OnlyUnchecked(f) && !f.Detail.TooNew
+	return f.Severity == finding.Error && !finding.OnlyUnchecked(f) && !f.Internal.TooNew
 }

@@ -20,7 +20,7 @@ func TestPictures(t *testing.T) {
 	truncating := badBatch(segmentFile(0, ".log"), 500, 1)
 	truncating.Detail.LostBatches = new(int64(3))
 	tooNew := badBatch(segmentFile(0, ".log"), 500, 1)
-	tooNew.Detail.TooNew = true
+	tooNew.Internal.TooNew = true
 	for _, c := range []struct {
 		found *finding.Finding
 		want  string
