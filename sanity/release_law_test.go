@@ -2,6 +2,7 @@ package sanity
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
@@ -17,7 +18,7 @@ import (
 // of the tables. All findings without it are also there with it, at the same
 // positions, except a missing time index that the release doesn't need.
 // Additional findings are what the release can't read. A severity rises only if
-// the release does not start, and only then may its load fail too.
+// the release does not start.
 func TestReadersHideNoDamage(t *testing.T) {
 	versions := []string{"0.8.0", "0.8.2", "0.9", "0.10.2", "0.11", "2.2.2", "3.0", "4.3", "4.4"}
 	more := map[finding.Code]bool{finding.BatchBadMagic: true, finding.BatchBadCodec: true, finding.BatchUnknownAttributes: true}
@@ -43,11 +44,9 @@ func TestReadersHideNoDamage(t *testing.T) {
 				for _, f := range read {
 					found[placeOf(f)] = f
 				}
-				doesNotStart := false
 				for _, f := range plain {
 					g := found[placeOf(f)]
 					delete(found, placeOf(f))
-					doesNotStart = doesNotStart || g != nil && g.Severity > f.Severity
 					switch {
 					case g == nil && (f.Code != finding.TimeIndexMissing || !v.Before(0, 10, 1)):
 						t.Errorf("%s/%s, read by %s: not found: %s", d.File, d.Name, text, f.AppendJSON(nil))
@@ -58,8 +57,9 @@ func TestReadersHideNoDamage(t *testing.T) {
 						changed++
 					}
 				}
+				refusesPreallocation := text == "0.8.0" && d.File == ".index" && strings.HasPrefix(d.Name, "preallocated")
 				for at, f := range found {
-					if explained := more[at.code] || at.code == finding.LoadFails && doesNotStart; !explained {
+					if explained := more[at.code] || at.code == finding.LoadFails && refusesPreallocation; !explained {
 						t.Errorf("%s/%s, read by %s: found besides: %s", d.File, d.Name, text, f.AppendJSON(nil))
 					}
 				}
