@@ -29,7 +29,7 @@ func TestDamageStaysInView(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
 	t.Chdir(filepath.Join(fixture.Root(), "example"))
 	for line, result := range map[string]string{
-		"lookup --offset 200 orders-0": `broker .* skips 60 records\n  log +has the record at offset 200`,
+		"lookup --offset 200 orders-0": `broker .* skips 60 records\n  log +has the record at offset 200.*\n(   .*\n)*\nRebuild`,
 		"index orders-0":               `(?s)0000\.index +10  healthy\n.*128\.index +5  5 wrong\n.*260\.timeindex +3  healthy\n.*damaged: `,
 		"index .":                      `place: +orders-0.0+128\.index`,
 		"index orders-0/00000000000000000128.log": `damaged: `,
@@ -41,7 +41,11 @@ func TestDamageStaysInView(t *testing.T) {
 		Run(t.Context(), strings.Fields(line+" --progress never"), Streams{Out: screen, Err: screen})
 		rows := strings.Split(out.String(), "\n") // the last one is for the prompt
 		visible := strings.Join(rows[max(0, len(rows)-screenRows):], "\n")
-		for _, want := range []string{result, `effect: lookups of offsets 128 to 259`, `next: kafsck rebuild-index`} {
+		answerHasEffect := strings.HasPrefix(line, "lookup")
+		if strings.Contains(visible, "effect: lookups of offsets 128 to 259") == answerHasEffect {
+			t.Errorf("%s: the effect isn't in view exactly once:\n%s", line, visible)
+		}
+		for _, want := range []string{result, `next: kafsck rebuild-index`} {
 			if !regexp.MustCompile(want).MatchString(visible) {
 				t.Errorf("%s: %s is not in view:\n%s", line, want, visible)
 			}

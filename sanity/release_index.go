@@ -52,7 +52,7 @@ func (r *release) afterFailedLoadCheck(s *segmentCheck, f *finding.Finding) {
 	checkMatters := !known.Running() && !recoveredAnyway && !known.Suffix.IsDeleteOrStray()
 	fails := slices.Contains(s.failingIndexes, f.File)
 	harmless := f.Severity < finding.Error
-	if isPadding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated; isPadding {
+	if f.Code.IsAboutIndexZeros() {
 		harmless = !fails || !checkMatters // zeros only do harm if they make this index fail a check that matters
 	}
 	isMissing := f.Code == finding.IndexMissing || f.Code == finding.TimeIndexMissing

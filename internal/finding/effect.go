@@ -23,6 +23,13 @@ func SetUsualEffect(f *Finding) {
 	}
 }
 
+// IsAboutIndexZeros reports whether the code is for the zeros after the entries of an .index or a .timeindex.
+func (c Code) IsAboutIndexZeros() bool { return c == IndexPreallocated || c == TimeIndexPreallocated }
+
+// IsUsualPreallocation reports whether a finding only notes the zeros that every broker keeps at the end of the indexes of
+// an active segment. A running broker has two such notes for each partition.
+func IsUsualPreallocation(f *Finding) bool { return f.Code.IsAboutIndexZeros() && f.Severity == Info }
+
 // OnlySlowsFetches reports whether a finding is a warning about an .index that gives right answers, but only after a long
 // scan of the log.
 func OnlySlowsFetches(f *Finding) bool {

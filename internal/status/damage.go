@@ -41,6 +41,8 @@ type DamageRow struct {
 	LeftToStartup bool `json:"leftToStartup,omitempty"`
 	// Cut is present if startup truncates a log.
 	Cut *CutObject `json:"startupCuts,omitempty"`
+	// HidesRecords means that startup sets the log end offset before some records that stay in the file.
+	HidesRecords bool `json:"hidesRecords,omitempty"`
 	// Coordinator says whether the coordinator of an internal topic loads the worst replica, if the broker starts now.
 	Coordinator topiclog.Load `json:"coordinator,omitempty"`
 	// Groups is present if a partition of __consumer_offsets may lack records.
@@ -152,6 +154,7 @@ func damageOf(problems []*repair.Remedy, leftToStartup []repair.StartupRepair, f
 	for _, row := range b.rows {
 		row.FurtherFaults = max(0, row.countFaults()-1)
 		row.Coordinator = row.worstLoad()
+		row.HidesRecords = slices.ContainsFunc(row.replicas, hidesRecords)
 	}
 	slices.SortStableFunc(b.rows, CompareRows)
 	return b.rows
@@ -234,6 +237,10 @@ func cutOf(r *facts.Replica) *CutObject {
 		}
 	}
 	return nil
+}
+
+func hidesRecords(r *facts.Replica) bool {
+	return r.Prediction != nil && r.Prediction.Loads && r.Prediction.PastEnd.IntactRecords > 0
 }
 
 // Objects returns the JSON form.

@@ -18,10 +18,12 @@ type EffectKind uint8
 
 // The kinds.
 const (
-	NoEffect       EffectKind = iota
-	StartupFails              // the broker, its log dir or the partition doesn't come up
-	ConsumersStop             // at damaged bytes that stay in the log, or at a transaction that stays open
-	FilesDiscarded            // the broker deletes them or sets them aside, which may be intended
+	NoEffect        EffectKind = iota
+	StartupFails               // the broker, its log dir or the partition doesn't come up
+	ConsumersStop              // at damaged bytes that stay in the log, or at a transaction that stays open
+	RecordsHidden              // the broker sets the log's end too low, and gives the offsets of intact records to new ones
+	LaterRecordsCut            // recovery truncates the log at damage that is in an index, or at the end of an older segment
+	FilesDiscarded             // the broker deletes them or sets them aside, which may be intended
 	IndexMisleads
 	RetriesMayDuplicate // because the broker has forgotten its producers
 	UploadsStop         // so that the disk fills up
@@ -54,6 +56,10 @@ func (row *DamageRow) Effect() Effect {
 		return Effect{}
 	case i.BlocksConsumers:
 		return Effect{Kind: ConsumersStop}
+	case row.HidesRecords && i.CostsRecords():
+		return Effect{Kind: RecordsHidden}
+	case row.cutsMoreThanItsDamage():
+		return Effect{Kind: LaterRecordsCut}
 	case i.Outcome == impact.Discards:
 		return Effect{Kind: FilesDiscarded}
 	case i.Outcome == impact.Misleads, i.Harm != "":
@@ -68,4 +74,12 @@ func (row *DamageRow) Effect() Effect {
 		return Effect{Kind: FixedAtStartup}
 	}
 	return Effect{}
+}
+
+// cutsMoreThanItsDamage reports whether startup truncates intact records for a fault that doesn't seem to concern any. For
+// example, recovery deletes all segments that follow a torn one.
+func (row *DamageRow) cutsMoreThanItsDamage() bool {
+	seemsSmall := row.Code.IsTail() || row.Code.Area() == finding.AreaIndex
+	losesMore := row.IfStarted.CostsRecords() && !row.AfterRepair.IsOpen() && row.IfStarted.Records > row.AfterRepair.Records
+	return seemsSmall && losesMore && row.Cut != nil
 }

@@ -21,7 +21,7 @@ import (
 // ConcludeDump is Conclude for kafsck dump. It only suggests how to check the files that were left out if they are the
 // reason why the run fails. That is so if it fails although no error was printed. ifUndamaged may be the zero Step.
 func (p *Printer) ConcludeDump(s *store.Store, ifUndamaged advice.Step) {
-	if p.sharesTerminal() && !p.Quiet {
+	if p.SharesTerminal() && !p.Quiet {
 		p.repeatWorstFault()
 	}
 	p.conclude(s, func() advice.Step {
@@ -36,12 +36,12 @@ func (p *Printer) ConcludeDump(s *store.Store, ifUndamaged advice.Step) {
 	})
 }
 
-// sharesTerminal reports whether the data and the findings go to a terminal.
-func (p *Printer) sharesTerminal() bool { return p.width > 0 && p.NotesOnTerminal() }
+// SharesTerminal reports whether the data and the findings go to a terminal.
+func (p *Printer) SharesTerminal() bool { return p.width > 0 && p.NotesOnTerminal() }
 
 // countRows keeps track of how far the first fault has scrolled up.
 func (p *Printer) countRows(written []byte) {
-	if len(p.faults) > 0 && p.sharesTerminal() {
+	if len(p.faults) > 0 && p.SharesTerminal() {
 		p.rowsSinceFault += max(bytes.Count(written, []byte("\n")), len(written)/p.width)
 	}
 }
@@ -81,7 +81,7 @@ func (p *Printer) repeatWorstFault() {
 // namingDamage begins the reason for a step with the damaged files, unless a terminal shows the damage just above.
 func (p *Printer) namingDamage(step advice.Step) advice.Step {
 	errs := slices.DeleteFunc(slices.Clone(p.faults), func(f *finding.Finding) bool { return f.Severity < finding.Error || f.Code.Unchecked() })
-	if len(errs) == 0 || step.IsZero() || p.sharesTerminal() {
+	if len(errs) == 0 || step.IsZero() || p.SharesTerminal() {
 		return step
 	}
 	damage := fmt.Sprintf("there is damage in %s (%s)", finding.ShownPath(errs[0]), errs[0].Code)

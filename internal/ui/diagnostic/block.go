@@ -212,9 +212,8 @@ func PartOfFile(f *finding.Finding) string {
 }
 
 func entriesOrPosition(f *finding.Finding) string {
-	isUnusedSpace := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated
 	switch {
-	case isUnusedSpace, HasScatteredSlots(f): // the message counts these entries
+	case f.Code.IsAboutIndexZeros(), HasScatteredSlots(f): // the message counts these entries
 		return ""
 	case f.Slot >= 0 && f.LastSlot() > f.Slot:
 		return fmt.Sprintf("entries %d–%d", f.Slot, f.LastSlot())

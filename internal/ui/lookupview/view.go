@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -48,6 +49,7 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 	if r.Misled != nil {
 		v.p.Record(outcome.Damage)
 	}
+	explainsIndexes := false
 	switch {
 	case v.p.Format == ui.JSON:
 		v.p.Object(lookupObject(in, r))
@@ -63,13 +65,28 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 		steps := newStepsView(v.p, in, r, v.drawMap)
 		lookupText(steps)
 		v.Done.DrewMap = v.Done.DrewMap || steps.hasMap()
+		explainsIndexes = v.p.SharesTerminal() && indexesMislead(r)
 	}
 	v.note(in, caveats(in, r))
-	if v.p.JSON() {
-		v.p.EntryFindings(r.Findings)
-	} else {
-		v.p.EntryFindings(withoutSymptoms(r.Findings))
+	v.showFindings(r.Findings, explainsIndexes)
+}
+
+// indexesMislead reports whether the answer already says what the damaged indexes do. With --verify, the user wants to
+// know about their other entries too.
+func indexesMislead(r *lookup.Result) bool {
+	return r.BrokerDiffers() && !r.Damage().AffectsResult() && r.IndexesMatchLog == nil
+}
+
+// showFindings counts the findings for the exit code and the next step, and shows those that add something to the answer.
+func (v *View) showFindings(findings []finding.Finding, explainsIndexes bool) {
+	if !v.p.JSON() {
+		findings = withoutSymptoms(findings)
 	}
+	v.p.CountFindings(findings)
+	if explainsIndexes {
+		findings = slices.DeleteFunc(findings, func(f finding.Finding) bool { return faults.OfIndex(&f) })
+	}
+	v.p.Show(findings...)
 }
 
 func (v *View) noteIndexUse(r *lookup.Result) {
