@@ -287,8 +287,7 @@ release:
   use_existing_draft: true
   replace_existing_artifacts: true
   header: |
-    The [changelog](https://github.com/kafsck/kafsck/blob/{{ .Tag }}/CHANGELOG.md) says what is new in this release.
-    If you have used an earlier build, follow [Upgrading](https://github.com/kafsck/kafsck/blob/{{ .Tag }}/docs/upgrading.md).
+    The [changelog](https://github.com/kafsck/kafsck/blob/{{ .Tag }}/CHANGELOG.md) says what is new in this release, and what to do when you upgrade.
 
 changelog:
   # CHANGELOG.md is written by hand, for users.

@@ -86,7 +86,7 @@ func TestWalkThroughs(t *testing.T) {
 	}
 }
 
-// The first command of the README prints records in a fresh clone. The test binary stands in for "go run .".
+// The "go run ." of the README prints a table of records in a fresh clone. The test binary stands in for "go run .".
 func TestReadmesFirstCommand(t *testing.T) {
 	blocks := manual.Blocks(t, "README.md")
 	for _, b := range blocks[1:] {
@@ -94,7 +94,12 @@ func TestReadmesFirstCommand(t *testing.T) {
 			t.Errorf("TestWalkThroughs only runs console blocks, and would skip:\n%s", b.Text)
 		}
 	}
-	first, _, _ := strings.Cut(blocks[0].Text, "\n")
+	// A setting that differs between go run and go install would compile everything twice.
+	rest, ok := strings.CutPrefix(blocks[0].Text, "export CGO_ENABLED=0 ")
+	if !ok || strings.Contains(rest, "=") {
+		t.Errorf("the commands don't share their settings:\n%s", blocks[0].Text)
+	}
+	first := strings.Split(blocks[0].Text, "\n")[1]
 	arguments, ok := strings.CutPrefix(first, "go run . ")
 	if !ok {
 		t.Fatalf("%q needs more than a clone", first)
@@ -102,7 +107,7 @@ func TestReadmesFirstCommand(t *testing.T) {
 	shell := exec.CommandContext(t.Context(), "sh", "-c", "kafsck "+arguments)
 	shell.Dir = clone(t)
 	out, err := shell.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "| offset: 299 ") {
+	if err != nil || !regexp.MustCompile(`(?m)^ *299 .* order-1599 `).Match(out) {
 		t.Errorf("%s: %v\n%s", first, err, out)
 	}
 }
