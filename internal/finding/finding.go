@@ -223,11 +223,6 @@ func (f *Finding) AppendJSON(dst []byte) []byte {
 	if err != nil {
 		return append(dst, "null"...)
 	}
-	// A finding that counts one entry, in slot 0, has a real lastSlot of 0. omitempty has dropped it, so add it to
-	// the detail, which is the last field.
-	if f.Slot == 0 && f.Detail.Count == 1 {
-		encoded = append(encoded[:len(encoded)-len("}}")], `,"lastSlot":0}}`...)
-	}
 	return append(dst, encoded...)
 }
 
