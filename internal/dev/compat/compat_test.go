@@ -15,9 +15,9 @@ func TestInterface(t *testing.T) {
 		t.Run(command, func(t *testing.T) {
 			holds := observe(t, today, command)
 			var broken []string
-			for fact, release := range promised[command] {
+			for _, fact := range promised[command] {
 				if !holds[fact] {
-					broken = append(broken, release+" "+command+" "+strings.TrimPrefix(fact, command+" "))
+					broken = append(broken, command+" "+strings.TrimPrefix(fact, command+" "))
 				}
 			}
 			for _, correction := range corrections(t, command) {
@@ -29,7 +29,7 @@ func TestInterface(t *testing.T) {
 			}
 			if len(broken) > 0 {
 				slices.Sort(broken)
-				t.Errorf("no longer true (if the release was wrong, say why in testdata/corrected.txt):\n%s", strings.Join(broken, "\n"))
+				t.Errorf("no longer true (if that is on purpose, say why in testdata/corrected.txt):\n%s", strings.Join(broken, "\n"))
 			}
 		})
 	}
@@ -43,7 +43,7 @@ func corrections(t *testing.T, command string) (lines []string) {
 			t.Fatalf("corrected.txt gives no reason for %s", paragraph)
 		}
 		for line := range strings.SplitSeq(paragraph, "\n") {
-			if words := strings.Fields(line); len(words) > 2 && words[0] != "#" && words[1] == command {
+			if words := strings.Fields(line); len(words) > 1 && words[0] == command {
 				lines = append(lines, line)
 			}
 		}

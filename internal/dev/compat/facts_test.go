@@ -20,7 +20,7 @@ type program func(t *testing.T, line string) (stdout []byte, exit int)
 
 // afterRecordings is the day after the newest release was recorded. The age of the inputs decides some values, such as
 // why usage says that data is kept.
-var afterRecordings = time.Date(2027, time.January, 2, 0, 0, 0, 0, time.UTC)
+var afterRecordings = time.Date(2027, time.January, 6, 0, 0, 0, 0, time.UTC)
 
 func today(t *testing.T, line string) ([]byte, int) {
 	t.Helper()

@@ -33,7 +33,7 @@ func storeKilledJournal(t *testing.T, dir string) {
 	hurtBrokers(t, dir)
 	partition, err := filepath.Abs(filepath.Join(dir, filepath.Dir(hurtIndex)))
 	check(t, err)
-	kill := []string{"-f", "-P", partition, "-e", "inject=renameat,renameat2:signal=KILL", *releaseFile}
+	kill := []string{"-f", "-P", partition, "-e", "inject=renameat,renameat2:signal=KILL", releaseProgram()}
 	trace, err := exec.Command("strace", append(kill, strings.Fields(applyLine(dir))...)...).CombinedOutput()
 	if !isRestored(t, dir, hurtLog) || !bytes.Equal(read(t, dir+"/"+hurtIndex), read(t, "hurt/"+hurtIndex)) {
 		t.Fatalf("the repair isn't half done: %v\n%s", err, trace)

@@ -10,14 +10,13 @@ import (
 
 // An older build may refuse what the manual recommends beside the jobs.
 func TestManualPinsTheNewestRelease(t *testing.T) {
-	newest := releases[len(releases)-1]
 	pin := regexp.MustCompile(`KAFSCK_COMMIT[:=] *([0-9a-f]+)`)
 	pins := 0
 	for _, page := range manual.Pages(t) {
 		for _, match := range pin.FindAllStringSubmatch(manual.Read(t, page), -1) {
 			pins++
-			if !strings.HasPrefix(match[1], newest) {
-				t.Errorf("%s pins %s; replace it by the output of git rev-parse %s", page, match[1], newest)
+			if !strings.HasPrefix(match[1], newestRelease) {
+				t.Errorf("%s pins %s; replace it by the output of git rev-parse %s", page, match[1], newestRelease)
 			}
 		}
 	}
