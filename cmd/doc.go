@@ -1,4 +1,7 @@
-// Package cmd is the command line of kafsck: each command parses its flags,
-// calls the package that does the work, and renders the value it gets back.
-// No other package knows about flags, terminals, tables or exit codes.
+// Package cmd is the command line of kafsck. Call [Run] to use any command from a Go program,
+// with the arguments that it takes in a shell:
+//
+//	var records bytes.Buffer
+//	args := []string{"dump", "--committed", "--print-data-log", "--format", "json", "data/orders-1"}
+//	exitCode := cmd.Run(ctx, args, cmd.Streams{In: os.Stdin, Out: &records, Err: os.Stderr})
 package cmd

@@ -3,6 +3,22 @@
 // read the .log. Only a caller that reads both can check whether an entry
 // matches the log.
 //
+// Each kind has a reader, which takes the file, its size, and the base offset
+// in its name. This finds the position from which to scan the .log for an offset:
+//
+//	r := indexfile.NewOffsetReader(file, size, baseOffset)
+//	layout, err := r.Layout()
+//	if err != nil {
+//		return err
+//	}
+//	found, err := r.Lookup(offset, layout.Entries, nil) // without the zeros of a preallocated file
+//	if err != nil {
+//		return err
+//	}
+//	fmt.Println(found.Entry.Position)
+//
+// To write the indexes of a log, use the package rebuild.
+//
 // # Words
 //
 // A position counts bytes in a file. An offset numbers a record in a

@@ -1,6 +1,40 @@
 // Package recordbatch reads the contents of .log and KRaft .checkpoint files:
 // record batches of format v2, and the messages of v0 and v1.
 //
+// A [Scanner] walks the batches of a file and verifies their checksums, and a
+// [Decoder] yields the records of one batch:
+//
+//	var decoder recordbatch.Decoder
+//	for batch, err := range recordbatch.NewScanner(file, size, recordbatch.Options{}).Batches() {
+//		if err != nil { // after a *CorruptError, the scan continues
+//			fmt.Println(err)
+//			continue
+//		}
+//		for record, err := range decoder.Records(batch) {
+//			if err != nil {
+//				fmt.Println(err)
+//				break
+//			}
+//			fmt.Printf("%d %s %s\n", record.Offset, record.Key, record.Value)
+//		}
+//	}
+//
+// That yields all records, including transaction markers and aborted ones. To get
+// only those that a read_committed consumer sees, follow the example of the package cmd.
+//
+// Damage is reported as a [*CorruptError] with its position. No memory is allocated
+// for a length or count from the file before the bytes that are present prove it.
+// Neither a Scanner nor a Decoder may be used by several goroutines. They own the
+// bytes that they return, which are valid until the next step.
+//
+// # Words
+//
+// A position is a number of bytes from the start of a file. An offset is a
+// Kafka offset. A delta is stored relative to a base and has to be added to it.
+// A header is plausible if a broker could have written its fields.
+//
+// # Layouts
+//
 // A log is a series of entries without a header of its own. All integers are
 // big-endian. Every entry begins in the same way:
 //
@@ -40,26 +74,4 @@
 //	18  timestamp   8   v1 only
 //	..  key length  4   −1 is null, then the key
 //	..  value length 4  −1 is null, then the value
-//
-// # Words
-//
-// A position is a number of bytes from the start of a file. An offset is a
-// Kafka offset. A delta is stored relative to a base and has to be added to it.
-// All packages, flags, messages and JSON fields use these words in this sense.
-//
-// A header is plausible if a broker could have written its fields. The inspector is the part
-// of a scan that examines a damaged place, and finds the next intact batch.
-//
-// # Reading
-//
-// A Scanner walks the entries of a file and verifies their checksums; a Decoder
-// yields the records of one entry. Both report damage as a *CorruptError with
-// its position, and continue after it as far as anything can be read. They
-// allocate no memory for a length or count from the file before the bytes that
-// are present prove it. Neither a Scanner nor a Decoder may be used by several
-// goroutines. They own the bytes that they return, which are valid until the
-// next step.
-//
-// The rules come from FileLogInputStream, DefaultRecordBatch, DefaultRecord,
-// LegacyRecord and AbstractLegacyRecordBatch.
 package recordbatch
