@@ -22,6 +22,6 @@ func (r *Replica) mayHaveLostLog(f *finding.Finding) bool {
 // running, and only a new check can say whether it may be started.
 func (s *Report) BrokerHasStopped() bool {
 	return slices.ContainsFunc(s.Dirs, func(d *LogDir) bool {
-		return d.Place == situation.Running && !d.Evidence.Listing.Locked()
+		return d.Place == situation.Running && !d.Evidence.Listing.LockedNow()
 	})
 }

@@ -26,13 +26,24 @@ type Views = iter.Seq2[logdir.Viewed, error]
 // select, and for each single file with its segment. It stops when read or failed returns false.
 func visit(ctx context.Context, s *store.Store, views Views, read func(*logdir.Target, *logdir.View, []logdir.Segment) bool, failed func(error) bool) {
 	more := true
+	var previous *logdir.View // consecutive files share a view
 	readView := func(t *logdir.Target, v *logdir.View) error {
 		if t.File != nil {
+			if v != previous {
+				s.ReleaseUnnamed(v)
+			}
+			previous = v
 			segment := v.SegmentOfNamed(t.File).In(v.Partition) // In makes it use the view's open files
 			more = read(t, v, []logdir.Segment{segment})
 			return nil
 		}
-		more = read(t, v, s.Filter().Segments(v.Loaded().Segments))
+		segments := s.Filter().Segments(v.Loaded().Segments)
+		isChosen := map[string]bool{}
+		for _, log := range logdir.Logs(segments) {
+			isChosen[log.Name] = true
+		}
+		v.ReleaseAllBut(func(log *logdir.Entry) bool { return isChosen[log.Name] })
+		more = read(t, v, segments)
 		return v.Unread()
 	}
 	continuesAfter := func(err error) bool { return more && ctx.Err() == nil && (err == nil || failed(err)) }

@@ -78,7 +78,7 @@ func simulateLogs(v *logdir.View, name string, logs []logdir.Entry, settings sim
 	}
 	s := &Simulation{Smallest: math.MaxInt64, MaxIndexSize: settings.maxIndexSize}
 	previousLastOffset := int64(-1)
-	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, Headers: true}) {
+	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, Headers: true, IsLastRead: true}) {
 		if err != nil && (!yield(nil, err) || errors.Is(err, context.Canceled)) {
 			return false
 		}

@@ -20,13 +20,12 @@ func (p *Partition) Assume(ctx context.Context, contents map[string]*io.SectionR
 	shared.laterLogDir = onDisk.laterLogDir
 	assumed.shared = shared
 	// The readers of a view share its open files, so they get these contents in place of the files on the disk.
-	shared.enterView(newView(ctx, &assumed))
-	defer shared.leaveView()
+	v := shared.view.enter(newView(ctx, &assumed))
+	defer shared.view.leave()
 	for path, content := range contents {
 		file := &openFile{r: content, path: path}
 		file.size.Store(content.Size())
-		heldFiles.Add(1)
-		shared.held[filepath.Clean(path)] = file.newHandle()
+		v.files.substitute(file)
 		assumed.relist(path, content.Size())
 	}
 	return read(&assumed)

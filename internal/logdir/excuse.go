@@ -21,8 +21,7 @@ const MidWrite = "a broker is running: it may be writing to the end of the file,
 // broker's unfinished write. If in doubt, it rereads the log for up to a second.
 type liveWriteFilter struct {
 	fs          *FS
-	noBrokerIn  string      // a partition directory without a running broker
-	lastReread  string      // the last log that was read again
+	damagedLog  string      // the last log whose damage has lasted, and whose further findings aren't worth a wait
 	retryBudget retryBudget // retries a test with Until, for one second in total over all calls
 }
 
@@ -46,7 +45,8 @@ func (p *Partition) Await(ctx context.Context, condition func() bool) bool {
 	shared := p.shared.orNew()
 	shared.liveWritesMutex.Lock()
 	defer shared.liveWritesMutex.Unlock()
-	return shared.liveWrites.retryBudget.Until(ctx, p.Locked, condition)
+	change := brokerChange{fs: shared.fs, dir: p.Path, log: p.newestLogPath}
+	return change.await(ctx, &shared.liveWrites.retryBudget, p.Locked, condition)
 }
 
 // excuse lowers a finding if a broker is running on the log directory, and the finding is an
@@ -60,14 +60,11 @@ func (w *liveWriteFilter) excuse(f *finding.Finding) {
 	}
 	dir, name := filepath.Dir(f.File), ParseName(filepath.Base(f.File))
 	isLogInUse := name.Kind == KindLog && name.Suffix == NoSuffix && name.HasOffset
-	// A log may have thousands of findings, so check for a broker again only if the damage is at its end.
-	knownStopped := dir == w.noBrokerIn && !f.Code.IsTail()
-	if !isLogInUse || knownStopped {
+	if !isLogInUse {
 		return
 	}
 	switch {
 	case w.fs.InArchive(f.File) || !w.fs.Locked(Parent(dir)): // the file is in an archive, or the broker is stopped
-		w.noBrokerIn = dir
 	case f.Code.IsTail() && w.isNewest(f.File):
 		f.Severity = finding.Info
 		f.Broker = MidWrite // the finding's text about what a broker does
@@ -85,11 +82,12 @@ func (w *liveWriteFilter) isNewest(log string) bool {
 // excuseIfIntactNow reports whether the damage was only temporary, and lowers the finding
 // then. It reads each log again at least once.
 func (w *liveWriteFilter) excuseIfIntactNow(f *finding.Finding) bool {
-	if w.lastReread == f.File && w.retryBudget.Spent() {
+	if w.damagedLog == f.File {
 		return false
 	}
-	w.lastReread = f.File
-	if !w.retryBudget.Until(context.Background(), always, func() bool { return w.isIntactNow(f) }) {
+	change := brokerChange{fs: w.fs, dir: filepath.Dir(f.File), log: func() string { return f.File }}
+	if !change.await(context.Background(), &w.retryBudget, always, func() bool { return w.isIntactNow(f) }) {
+		w.damagedLog = f.File
 		return false
 	}
 	f.Severity = finding.Info

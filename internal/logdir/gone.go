@@ -51,7 +51,11 @@ func IsDeletedByBroker(err error) bool {
 
 // mayBeChangedByBroker reports whether a running broker can delete or replace a path of this listing.
 func (f *sharedState) mayBeChangedByBroker(path string) bool {
-	return f.logDir.Locked() || f.fs.LockedNear(path) // only the log dir shows the lock of a partition behind a link
+	if f.logDir.Locked() || f.fs.LockedNear(path) { // only the log dir shows the lock of a partition behind a link
+		return true
+	}
+	f.fs.retestLocks(possibleLogDirs(path)...) // a broker deletes files as soon as it has started
+	return f.logDir.LockedNow() || f.fs.LockedNear(path)
 }
 
 // explainMissing turns the error about a listed path that no longer exists into a GoneError, if a broker is running.

@@ -69,6 +69,7 @@ func (fsys *FS) AwaitSignsOfLife(dirs ...string) error {
 	for _, d := range watched {
 		signs.remember(d)
 	}
+	run.locks.forgetAll()
 	run.Progress().EndWatch(hiddenLocksOf(watched))
 	return nil
 }
@@ -79,7 +80,7 @@ func (fsys *FS) AwaitSignsOfLifeNear(paths []string) error {
 	var dirs []string
 	for _, path := range paths {
 		if !fsys.InArchive(path) {
-			dirs = append(dirs, path, Parent(path), Parent(Parent(path)))
+			dirs = append(dirs, possibleLogDirs(path)...)
 		}
 	}
 	slices.Sort(dirs)

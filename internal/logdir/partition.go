@@ -34,7 +34,7 @@ type Partition struct {
 
 	Issues []Issue // problems that the listing found, such as an unreadable entry or a subdirectory
 
-	shared *sharedState // the caches and open files that all entries of this listing share
+	shared *sharedState // the caches and the current view that all entries of this listing share
 }
 
 // Files returns all files of the partition, by name.

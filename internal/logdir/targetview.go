@@ -13,6 +13,7 @@ import (
 // file has the views of targets.
 
 // Reach says which files the view of some named files keeps open. The view of a partition always keeps all of them.
+// Only a view that the named files of a directory share has a choice, so that no command opens a partition for each file.
 type Reach uint8
 
 const (
@@ -41,7 +42,8 @@ func (now Viewed) Logs() []Entry {
 }
 
 // Views yields the targets in order, each of which is only valid until the next one. Consecutive files of a directory
-// share a view. An error concerns one target, and doesn't end the sequence.
+// share a view, which releases each log after the last target of its segment. An error concerns one target, and doesn't
+// end the sequence.
 func Views(ctx context.Context, targets []*Target, reach Reach) iter.Seq2[Viewed, error] {
 	return func(yield func(Viewed, error) bool) {
 		more := true
@@ -52,17 +54,34 @@ func Views(ctx context.Context, targets []*Target, reach Reach) iter.Seq2[Viewed
 				more = yield(Viewed{Target: group[0]}, nil)
 				continue
 			}
-			err := viewTargets(ctx, group, reach, nothing, func(v *View) error {
-				for i := 0; i < len(group) && more; i++ {
-					more = yield(v.viewed(group[i]))
-				}
+			err := viewTargets(ctx, group, viewRequest{reach: reach, then: nothing, read: func(v *View) error {
+				more = v.yieldEach(group, yield)
 				return nil
-			})
+			}})
 			if err != nil {
 				more = yield(Viewed{}, err)
 			}
 		}
 	}
+}
+
+// yieldEach yields the targets that share the view, and reports whether to continue.
+func (v *View) yieldEach(targets []*Target, yield func(Viewed, error) bool) bool {
+	if targets[0].File == nil { // a partition has a view of its own
+		return yield(v.viewed(targets[0]))
+	}
+	files := make([]Entry, len(targets))
+	for i, t := range targets {
+		files[i] = *t.File
+	}
+	finished := v.ReleaseAfter(files)
+	for i, t := range targets {
+		if !yield(v.viewed(t)) {
+			return false
+		}
+		finished(i)
+	}
+	return true
 }
 
 // mostNamesInView is how many named files share a view with the reach OwnSegments. More open files would make Linux
@@ -86,21 +105,34 @@ func countSharingView(targets []*Target, reach Reach) int {
 	return n
 }
 
-// View is Partition.View for a target that is a file or a partition.
-func (t *Target) View(ctx context.Context, reach Reach, read func(Viewed) error) error {
-	return t.ViewThen(ctx, reach, read, nothing)
+// View is Partition.View for a target that is a file or a partition. The view of a file has the reach OwnSegments.
+func (t *Target) View(ctx context.Context, read func(Viewed) error) error {
+	return t.view(ctx, viewRequest{then: nothing}, read)
 }
 
-// ViewThen is View for a reader that may return ErrChanged, and so can't print or write anything. After the last call
-// of read, it calls then while the files of that view are still open, unless it returns an error.
-func (t *Target) ViewThen(ctx context.Context, reach Reach, read func(Viewed) error, then func()) error {
-	return viewTargets(ctx, []*Target{t}, reach, then, func(v *View) error {
+// ViewWithIndexes is View, but also keeps the indexes of a named log. For then, see Partition.ViewThen.
+func (t *Target) ViewWithIndexes(ctx context.Context, read func(Viewed) error, then func()) error {
+	return t.view(ctx, viewRequest{withIndexes: true, then: then}, read)
+}
+
+func (t *Target) view(ctx context.Context, r viewRequest, read func(Viewed) error) error {
+	r.reach = OwnSegments
+	r.read = func(v *View) error {
 		now, err := v.viewed(t)
 		if err != nil {
 			return err
 		}
 		return read(now)
-	})
+	}
+	return viewTargets(ctx, []*Target{t}, r)
+}
+
+// TargetOf returns a log as a target, or its partition if log is nil.
+func TargetOf(p *Partition, log *Entry) *Target {
+	if log != nil {
+		return &Target{Path: log.Path, File: log}
+	}
+	return &Target{Path: p.Path, Partition: p}
 }
 
 // View lists the partition, and calls read as Partition.View does.
@@ -113,15 +145,14 @@ func (r PartitionRef) View(ctx context.Context, read func(*View) error) error {
 }
 
 // viewTargets takes the view of one partition, or of files of one directory.
-func viewTargets(ctx context.Context, targets []*Target, reach Reach, then func(), read func(*View) error) error {
+func viewTargets(ctx context.Context, targets []*Target, r viewRequest) error {
 	if p := targets[0].Partition; p != nil {
-		return p.view(ctx, viewRequest{read: read, then: then})
+		return p.ViewThen(ctx, r.read, r.then)
 	}
-	files := make([]*Entry, len(targets))
-	for i, t := range targets {
-		files[i] = t.File
+	for _, t := range targets {
+		r.files = append(r.files, t.File)
 	}
-	return files[0].Partition().view(ctx, viewRequest{files: files, reach: reach, read: read, then: then})
+	return r.files[0].Partition().view(ctx, r)
 }
 
 // ViewFiles is Partition.View for named files of one directory. read also gets them as the view shows them, in the same
@@ -181,21 +212,21 @@ func (e *Entry) standsAlone() bool {
 
 // openViewOfSegments returns a view with the reach OwnSegments. It begins with the newest listing that the run has, and
 // only lists the directory again if that doesn't describe the files any more.
-func (p *Partition) openViewOfSegments(ctx context.Context, files []*Entry) (v *View, err error) {
+func (p *Partition) openViewOfSegments(ctx context.Context, r *viewRequest) (v *View, err error) {
 	newest := &p.shared.newestListing
 	newest.CompareAndSwap(nil, p)
 	isFresh := false
 	try := func() bool {
 		if v != nil {
-			v.shared.leaveView()
+			v.shared.view.leave()
 		}
 		now := newest.Load()
 		partial := newLiveView(ctx, now)
 		partial.isPartial = true
-		v = now.shared.enterView(partial)
+		v = now.shared.view.enter(partial)
 		isListed := func(e *Entry) bool { return now.entry(e.Name) != nil }
 		// A file that even a fresh listing lacks has been deleted, which View.Named reports.
-		return v.openSegmentsOf(files) && !v.wasListedHalfway(files) && (isFresh || all(files, isListed))
+		return v.openSegmentsOf(r) && !v.wasListedHalfway(r.files) && (isFresh || all(r.files, isListed))
 	}
 	if try() {
 		return v, nil
@@ -210,7 +241,7 @@ func (p *Partition) openViewOfSegments(ctx context.Context, files []*Entry) (v *
 		return try()
 	})
 	if errors.Is(err, fs.ErrNotExist) {
-		v.shared.leaveView()
+		v.shared.view.leave()
 		return nil, err
 	}
 	return v, nil // if the directory can't be listed, the files are read without their neighbours
@@ -221,13 +252,13 @@ func all(files []*Entry, holds func(*Entry) bool) bool {
 }
 
 // openSegmentsOf opens the files that the reach OwnSegments keeps, and reports whether they are still as they were listed.
-func (v *View) openSegmentsOf(files []*Entry) bool {
-	return all(files, func(e *Entry) bool {
+func (v *View) openSegmentsOf(r *viewRequest) bool {
+	return all(r.files, func(e *Entry) bool {
 		listed := v.entry(e.Name)
 		switch {
 		case listed == nil:
 			return true
-		case !e.ParsedName.Kind.IsIndex():
+		case !e.ParsedName.Kind.IsIndex() && !r.withIndexes:
 			return v.openAsListed(listed)
 		}
 		// The log is opened last, so that no index refers to batches that were appended afterwards.

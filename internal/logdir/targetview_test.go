@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,6 +14,16 @@ import (
 
 func contentOf(e *Entry) string {
 	return string(Parse(e, func(r io.ReaderAt, size int64) ([]byte, error) { return io.ReadAll(io.NewSectionReader(r, 0, size)) }).Value)
+}
+
+// viewOf calls read with a view of one target.
+func viewOf(ctx context.Context, target *Target, reach Reach, read func(Viewed) error) (err error) {
+	for now, viewErr := range Views(ctx, []*Target{target}, reach) {
+		if err = viewErr; err == nil {
+			err = read(now)
+		}
+	}
+	return err
 }
 
 func TestANamedFileAndItsNeighboursAreOfOneMoment(t *testing.T) {
@@ -62,7 +73,7 @@ func TestAViewWaitsForTheReplacementOfANamedFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			var content string
-			err := target.View(ctx, reach, func(now Viewed) error {
+			err := viewOf(ctx, target, reach, func(now Viewed) error {
 				content = contentOf(now.Target.File)
 				return nil
 			})
@@ -111,7 +122,7 @@ func TestOnlyWhatWasAskedForIsNotedAsGone(t *testing.T) {
 		target := targetAt(t, fsys, filepath.Join(path, log5))
 		target.File.Partition() // lists the neighbours before retention deletes one
 		remove(t, filepath.Join(path, log0))
-		err := target.View(t.Context(), reach, func(now Viewed) error {
+		err := viewOf(t.Context(), target, reach, func(now Viewed) error {
 			for _, log := range now.View.Logs() {
 				contentOf(&log)
 			}
@@ -130,7 +141,7 @@ func TestANamedLogIsNeverLeftOutForLackOfDescriptors(t *testing.T) {
 		path := written(t, log0, log5, log9)
 		locktest.Hold(t, filepath.Dir(path))
 		fsys := NewFS(t.Context(), FSOptions{})
-		err := targetAt(t, fsys, filepath.Join(path, log5)).View(t.Context(), WholePartition, func(now Viewed) error {
+		err := viewOf(t.Context(), targetAt(t, fsys, filepath.Join(path, log5)), WholePartition, func(now Viewed) error {
 			replace(t, filepath.Join(path, log5), "merged")
 			if got := contentOf(now.Target.File); got != want {
 				t.Errorf("room for %d: it has %q", room, got)

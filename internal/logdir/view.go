@@ -4,17 +4,21 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // View is a consistent view of a partition at one moment. It opens each file once and keeps it
 // open, so that it isn't affected when a running broker creates, renames or deletes files.
+//
+// Beside a running broker, taking a view lists and opens the whole partition. So group your questions by partition, and
+// pass the View to the code that answers them.
 type View struct {
 	*Partition
 	// LockHeld means that a broker held the lock of the log dir when the view began, so the files may change.
@@ -22,9 +26,15 @@ type View struct {
 
 	ctx     context.Context
 	loaded  func() *Partition // the partition as the broker will load it, with complete .swap files in place
-	changed atomic.Bool       // a nested reader has returned ErrChanged
+	changed atomic.Bool       // a nested reader has returned ErrChanged, or a released log is gone
+	files   openFiles
 	// isPartial means that the view has the reach OwnSegments.
 	isPartial bool
+	// isRetry means that the reader has returned ErrChanged for an earlier view.
+	isRetry bool
+
+	headersMutex sync.Mutex
+	headers      map[int64]*recordbatch.Batch // the results of HeaderReaching
 }
 
 // ErrChanged asks Partition.View to retry. A callback returns it if a running broker's changes may
@@ -39,15 +49,23 @@ var ErrChanged = errors.New("the partition changed while it was read")
 // Nested calls get the same view, so that several readers see the same moment. Only the outermost
 // reader is called again: see Again.
 func (p *Partition) View(ctx context.Context, read func(*View) error) error {
-	return p.view(ctx, viewRequest{read: read, then: nothing})
+	return p.ViewThen(ctx, read, nothing)
+}
+
+// ViewThen is View for a reader that may return ErrChanged, and so can't print or write anything. After the last call
+// of read, it calls then while the files of that view are still open, unless it returns an error.
+func (p *Partition) ViewThen(ctx context.Context, read func(*View) error, then func()) error {
+	return p.view(ctx, viewRequest{read: read, then: then})
 }
 
 // viewRequest says what a view is for.
 type viewRequest struct {
 	files []*Entry // the named files, if it isn't for the partition as such
 	reach Reach
-	read  func(*View) error
-	then  func() // see Target.ViewThen
+	// withIndexes makes the reach OwnSegments keep the indexes of a named log too.
+	withIndexes bool
+	read        func(*View) error
+	then        func() // see Partition.ViewThen
 }
 
 // finish calls then, unless the last read has failed with err.
@@ -58,14 +76,12 @@ func (r *viewRequest) finish(err error) {
 }
 
 func (p *Partition) view(ctx context.Context, r viewRequest) (err error) {
-	// The directory's shared state has its current view. enterView(v) makes v the current one, unless there is one
-	// already. The files stay open until the last user has called leaveView.
-	shared := p.shared.orNew()
-	outer := shared.joinWholeView()
+	current := &p.shared.orNew().view
+	outer := current.joinWhole()
 	standsAlone := len(r.files) > 0 && r.files[0].standsAlone()
 	switch {
 	case outer != nil: // a nested call
-		defer shared.leaveView()
+		defer current.leave()
 		if err = r.read(outer); errors.Is(err, ErrChanged) {
 			outer.changed.Store(true)
 		}
@@ -76,8 +92,8 @@ func (p *Partition) view(ctx context.Context, r viewRequest) (err error) {
 		err = r.read(newView(ctx, p))
 		r.finish(err)
 	default:
-		defer shared.leaveView()
-		err = r.read(shared.enterView(newView(ctx, p)))
+		defer current.leave()
+		err = r.read(current.enter(newView(ctx, p)))
 		r.finish(err)
 	}
 	if errors.Is(err, ErrChanged) {
@@ -88,26 +104,30 @@ func (p *Partition) view(ctx context.Context, r viewRequest) (err error) {
 
 // viewBesideBroker takes a new view for as long as the reader returns ErrChanged, for up to a second.
 func (p *Partition) viewBesideBroker(ctx context.Context, r viewRequest) (err error) {
-	open := p.openStableView
-	if r.reach == OwnSegments {
-		open = p.openViewOfSegments
-	}
 	var v *View
 	leave := func() {
 		if v != nil {
-			v.shared.leaveView()
+			v.shared.view.leave()
 		}
 	}
 	defer leave()
-	// Until(ctx, mayRetry, try) calls try until it succeeds, for as long as mayRetry and the time allow.
-	new(retryBudget).Until(ctx, always, func() bool {
+	isRetry := false
+	try := func(open func(context.Context, *viewRequest) (*View, error)) bool {
 		leave()
-		if v, err = open(ctx, r.files); err == nil {
+		if v, err = open(ctx, &r); err == nil {
+			if isRetry { // a retry has a listing of its own, so no other goroutine uses v
+				v.isRetry = true
+			}
 			err = r.read(v)
 		}
-		open = p.openStableView // the reader suspects a change, so no earlier listing will do
+		isRetry = true
 		return !errors.Is(err, ErrChanged)
-	})
+	}
+	// The view of some segments begins with an earlier listing, which won't do if the reader suspects a change.
+	if isDone := r.reach == OwnSegments && try(p.openViewOfSegments); !isDone {
+		change := brokerChange{fs: p.FS(), dir: p.Path, log: func() string { return v.newestLogPath() }}
+		change.await(ctx, new(retryBudget), always, func() bool { return try(p.openStableView) })
+	}
 	r.finish(err)
 	return err
 }
@@ -132,23 +152,23 @@ func newView(ctx context.Context, p *Partition) *View {
 // openStableView lists the partition, opens its files, and lists it again. It repeats that for up to a second until
 // both listings have the same names, which shows that the broker didn't add or remove a file in between. If they
 // never do, it returns the last view anyway.
-func (p *Partition) openStableView(ctx context.Context, named []*Entry) (v *View, err error) {
+func (p *Partition) openStableView(ctx context.Context, r *viewRequest) (v *View, err error) {
 	now, err := p.Relist()
 	if err != nil {
 		return nil, err
 	}
 	new(retryBudget).Until(ctx, func() bool { return err == nil }, func() bool {
 		if v != nil {
-			v.shared.leaveView()
+			v.shared.view.leave()
 		}
-		v = now.shared.enterView(newLiveView(ctx, now))
-		allOpened := v.openAll(named)
+		v = now.shared.view.enter(newLiveView(ctx, now))
+		allOpened := v.openAll(r.files)
 		now, err = p.Relist()
 		sameName := func(a, b Entry) bool { return a.Name == b.Name }
-		return allOpened && err == nil && !v.wasListedHalfway(named) && slices.EqualFunc(v.Files(), now.Files(), sameName)
+		return allOpened && err == nil && !v.wasListedHalfway(r.files) && slices.EqualFunc(v.Files(), now.Files(), sameName)
 	})
 	if err != nil {
-		v.shared.leaveView()
+		v.shared.view.leave()
 		return nil, err
 	}
 	return v, nil
@@ -188,26 +208,28 @@ func (v *View) openAll(named []*Entry) bool {
 // hold opens a file, so that the view keeps it. It returns false if the file has disappeared or was replaced. Other errors
 // are reported when the file is read.
 func (v *View) hold(e *Entry) bool {
-	f, _, err := v.shared.open(e)
+	f, _, err := v.open(e)
 	if err == nil {
 		_ = f.Close()
 	}
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// Size returns the size that a listed file has in the view.
-func (v *View) Size(e *Entry) int64 {
-	shared := v.shared.orNew()
-	shared.mutex.Lock()
-	defer shared.mutex.Unlock()
-	if f := shared.held[filepath.Clean(e.Path)]; f != nil {
-		return f.size.Load()
+// open is Entry.Open during the view, except that the FS doesn't note a GoneError.
+func (v *View) open(e *Entry) (*File, int64, error) {
+	f, size, err := v.files.open(e, v.FS())
+	if IsDeletedByBroker(err) && v.files.wasReleased(e) {
+		v.changed.Store(true)
 	}
-	return e.Size
+	return f, size, err
 }
 
-// Again returns ErrChanged if a nested reader has returned it, and else nil. A nested call of View doesn't retry and
-// returns nil, so the outermost callback returns Again's result to have the whole read repeated.
+// Size returns the size that a listed file has in the view.
+func (v *View) Size(e *Entry) int64 { return v.files.size(e) }
+
+// Again returns ErrChanged if a nested reader has returned it, or if a log was needed after its Release, and is gone. A
+// nested call of View doesn't retry and returns nil, so the outermost callback returns Again's result to have the whole
+// read repeated.
 func (v *View) Again() error {
 	if v.changed.Load() {
 		return ErrChanged
@@ -225,10 +247,14 @@ func (v *View) Confirm() error {
 	if !v.LockHeld {
 		return nil
 	}
+	pause := listPause
+	if v.FS().hasWaitedInVain() && VersionOf(v.Path).wasIdleBefore(clock.System()) { // see overlap.go
+		pause = 0
+	}
 	select {
 	case <-v.ctx.Done():
 		return nil
-	case <-time.After(listPause):
+	case <-time.After(pause):
 	}
 	now, err := v.Relist()
 	newest := int64(-1)
@@ -243,5 +269,6 @@ func (v *View) Confirm() error {
 	if err != nil || !slices.EqualFunc(v.Files(), now.Files(), same) {
 		return ErrChanged
 	}
+	v.FS().noteVainWait(pause)
 	return v.Again()
 }

@@ -24,7 +24,7 @@ func newWatchedDir(d *logdir.Dir) *watchedDir {
 
 // refresh lists the log dir again if the broker has replaced the checkpoint.
 func (d *watchedDir) refresh() {
-	d.locked = d.now.Locked()
+	d.locked = d.now.LockedNow()
 	file := versionOfCheckpoint(d.now)
 	if !file.Exists() || file == d.file {
 		return

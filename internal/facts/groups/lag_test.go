@@ -44,7 +44,7 @@ func writeFile(t *testing.T, path string, content []byte) {
 // continuesAt returns where a group continues in each of its partitions that the log dir has.
 func continuesAt(t *testing.T, root string, g Group) (offsets []int64) {
 	t.Helper()
-	newConsumedTopics(storetest.Open(t, root)).addProgress(t.Context(), &g)
+	newConsumedTopics(storetest.Open(t, root)).addProgress(t.Context(), []Group{g})
 	for _, p := range g.Progress() {
 		offsets = append(offsets, p.Now().At)
 	}
@@ -125,7 +125,7 @@ func TestWhenAnotherReplicaMayBeLonger(t *testing.T) {
 		consumed := newConsumedTopics(storetest.With(t, store.Options{Config: config}, append([]string{root}, c.others...)...))
 		consumed.hasAllGroups = c.hasAllGroups
 		g := Group{Offsets: []Offset{{Topic: "t", Offset: 99}}}
-		consumed.addProgress(t.Context(), &g)
+		consumed.addProgress(t.Context(), []Group{g})
 		if got := g.Progress()[0].MayLag; got != c.mayLag {
 			t.Errorf("%s: got %t", name, got)
 		}

@@ -104,10 +104,10 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	result.Complete = result.Seen == cmp.Or(result.Total, consumed.configuredOffsetsPartitions())
 	consumed.hasAllGroups = result.Complete
 	result.choose(im, im.list(consumed.name), &o)
-	for i := range result.Groups {
-		consumed.addProgress(ctx, &result.Groups[i])
-		// A share group's records can outlive a deleted topic, but no coordinator shows them any more.
-		if o.At == typed.Newest {
+	consumed.addProgress(ctx, result.Groups)
+	// A share group's records can outlive a deleted topic, but no coordinator shows them any more.
+	if o.At == typed.Newest {
+		for i := range result.Groups {
 			consumed.dropDeletedShares(&result.Groups[i])
 		}
 	}

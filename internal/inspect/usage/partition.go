@@ -17,16 +17,15 @@ import (
 // measurePartition measures a partition directory.
 func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 	var sizes map[string]int64
-	measure := func(now logdir.Viewed) error {
-		p = now.View.Partition
+	measure := func(v *logdir.View) error {
+		p = v.Partition
 		sizes = s.sizes(p.Path, nil) // nil excludes no file
 		if !hasSameFiles(p, sizes) {
 			return logdir.ErrChanged
 		}
 		return nil
 	}
-	target := logdir.Target{Path: p.Path, Partition: p}
-	s.fail(target.ViewThen(ctx, logdir.WholePartition, measure, func() { s.addPartition(ctx, p, sizes) }))
+	s.fail(p.ViewThen(ctx, measure, func() { s.addPartition(ctx, p, sizes) }))
 }
 
 // hasSameFiles reports whether the sizes, by name, are those of the entries in a listing.
