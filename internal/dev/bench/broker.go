@@ -24,11 +24,20 @@ type broker struct {
 	cleanedTo   int64             // if positive, the topic is compacted, and this is the cleaner's offset
 	leaderEpoch int32
 	killed      bool
-	withIdle    bool // there is also a topic without records, so that groups have something to consume
-	noOps       int  // records of an idle controller, which writes two a second
+	withIdle    bool                 // there is also a topic without records, so that groups have something to consume
+	commits     []*batchtest.Segment // if not nil, the log of __consumer_offsets-0
+	noOps       int                  // records of an idle controller, which writes two a second
 }
 
-var topicID, otherTopicID, idleTopicID, clusterID = [16]byte{16, 1}, [16]byte{16, 4}, [16]byte{16, 5}, [16]byte{16, 3}
+var (
+	topicID        = [16]byte{16, 1}
+	clusterID      = [16]byte{16, 3}
+	otherTopicID   = [16]byte{16, 4}
+	idleTopicID    = [16]byte{16, 5}
+	offsetsTopicID = [16]byte{16, 6}
+)
+
+const offsetsTopic = "__consumer_offsets"
 
 func (b broker) write(root string) error {
 	b.topic, b.partitions = cmp.Or(b.topic, "t"), max(1, b.partitions)
@@ -40,6 +49,9 @@ func (b broker) write(root string) error {
 	if b.withIdle {
 		d.Partitions = append(d.Partitions, &batchtest.Partition{Topic: "idle", TopicID: idleTopicID, Segments: []*batchtest.Segment{batchtest.NewSegment(0)}})
 	}
+	if b.commits != nil {
+		d.Partitions = append(d.Partitions, &batchtest.Partition{Topic: offsetsTopic, TopicID: offsetsTopicID, Segments: b.commits})
+	}
 	if b.cleanedTo > 0 {
 		var lines []batchtest.TopicPartitionOffset
 		for n := range b.partitions {
@@ -48,8 +60,8 @@ func (b broker) write(root string) error {
 		d.Files = map[string][]byte{"cleaner-offset-checkpoint": batchtest.OffsetCheckpoint(lines...)}
 	}
 	err := d.Write(root)
-	active := b.segments[len(b.segments)-1].Layout.BaseOffset
 	for _, p := range d.Partitions {
+		active := p.Segments[len(p.Segments)-1].Layout.BaseOffset
 		if stem := filepath.Join(root, p.Dir(), batchtest.FileName(active, "")); b.killed {
 			err = errors.Join(err, os.Truncate(stem+".index", 10<<20), os.Truncate(stem+".timeindex", 10<<20/12*12))
 		}
@@ -121,6 +133,10 @@ func (b broker) records() [][]byte {
 	if b.withIdle {
 		records = append(records, metadataRecord(topicRecord, 0, compact("idle"), idleTopicID))
 		add(idleTopicID, 1, nodes...)
+	}
+	if b.commits != nil {
+		records = append(records, metadataRecord(topicRecord, 0, compact(offsetsTopic), offsetsTopicID))
+		add(offsetsTopicID, 1, nodes...)
 	}
 	return records
 }

@@ -37,7 +37,13 @@ var shapes = map[string]shape{
 	},
 	"metadata": func(root string, n int) error { return broker{segments: small(), noOps: n}.write(root) },
 	"commits": func(root string, n int) error {
-		return broker{topic: "__consumer_offsets", segments: rolled(n/10, n, commits), withIdle: true}.write(root)
+		return broker{topic: offsetsTopic, segments: rolled(n/10, n, commits), withIdle: true}.write(root)
+	},
+	"groups":           consumed(4, 0),
+	"groups-past-end":  consumed(4, 7),
+	"commits-past-end": consumed(1000, 7),
+	"open-transactions": func(root string, n int) error {
+		return broker{segments: rolled(n, n/2, openTransaction), killed: true}.write(root)
 	},
 	"flipped": func(root string, n int) error {
 		segments := rolled(n, n, single(8))
@@ -54,6 +60,19 @@ var shapes = map[string]shape{
 		}
 		return broker{segments: []*batchtest.Segment{s}}.write(root)
 	},
+}
+
+// consumed builds a crashed broker with n groups. Each has committed an offset for each partition, which is ahead of the
+// log end by so many records.
+func consumed(partitions int, ahead int64) shape {
+	const end = 900
+	return func(root string, n int) error {
+		ofGroup := func(offset int64) batchtest.Batch {
+			group := offset / int64(partitions)
+			return commitBatch(offset, group, partitions, end+ahead, firstTime+end+group)
+		}
+		return broker{segments: rolled(end, end/3, single(8)), partitions: partitions, commits: rolled(n, n, ofGroup), killed: true}.write(root)
+	}
 }
 
 // broken builds a partition of n segments, most with a damaged index, a damaged batch or no log.
@@ -136,14 +155,24 @@ func transaction(offset int64) batchtest.Batch {
 	return event(offset).WithProducer(1000, 0, int32(offset/2)).WithAttributes(batchtest.AttrTransactional)
 }
 
+// openTransaction gives transactions of one record, each from another producer, and no marker.
+func openTransaction(offset int64) batchtest.Batch {
+	return event(offset).WithProducer(1000+offset, 0, 0).WithAttributes(batchtest.AttrTransactional)
+}
+
 // commits gives offset commits of ten partitions each, from a thousand groups.
 func commits(offset int64) batchtest.Batch {
-	group := fmt.Appendf(nil, "group-%d", offset/10%1000)
-	records := make([]batchtest.Record, 10)
+	return commitBatch(offset, offset/10%1000, 10, offset, firstTime)
+}
+
+// commitBatch returns a batch in which a group commits the same offset for the first partitions of the topic t.
+func commitBatch(offset, group int64, partitions int, committed, timestamp int64) batchtest.Batch {
+	name := fmt.Appendf(nil, "group-%d", group)
+	records := make([]batchtest.Record, partitions)
 	for i := range int32(len(records)) {
 		records[i] = batchtest.Record{OffsetDelta: i,
-			Key:   fields(int16(1), int16(len(group)), group, int16(1), byte('t'), i),
-			Value: fields(int16(3), offset, int32(0), int16(0), int64(firstTime))}
+			Key:   fields(int16(1), int16(len(name)), name, int16(1), byte('t'), i),
+			Value: fields(int16(3), committed, int32(0), int16(0), timestamp)}
 	}
 	return batchtest.NewBatch(offset, firstTime+offset, records...)
 }

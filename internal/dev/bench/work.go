@@ -92,6 +92,7 @@ var workloads = []struct {
 		"lookup --offset 900000 PART", "lookup --verify --offset 900000 PART", "rebuild-index LOG", "salvage PART --out-dir OUT"}},
 	{"the same in 40 segments", input{"forty", 1e6}, []string{"report DIR --out OUT.tar.gz"}},
 	{"two million commits", input{"commits", 2e6}, []string{"groups DIR", "sanity-check DIR", "status --full DIR"}},
+	{"100,000 commits past the end", input{"commits-past-end", 100}, []string{"groups DIR", "status DIR"}},
 	{"a week of metadata", input{"metadata", 1.2e6}, []string{"status PART"}},
 	{"100 partitions, killed", input{"killed", 100}, []string{"rebuild-index --all DIR"}},
 	{"100,000 damages", input{"damages", 1e5}, []string{"lookup --no-index --offset 99999 PART", "index --simulate 4096 PART"}},
