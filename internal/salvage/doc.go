@@ -6,7 +6,7 @@
 // Package intact decides which batches of a replica are valid. If there are several replicas, package align merges
 // them, and leaves out the records that compaction has removed in one of them. A pass over the merged log then
 // leaves out what DeleteRecords removed, and adds commit or abort markers in place of lost ones. Where that
-// depends on later batches, it reads ahead once. Batches are copied byte for byte, and an offset is never guessed.
+// depends on later batches, it reads ahead once. Batches are copied byte for byte, and no offset or outcome is guessed.
 // Memory use depends on the size of batches and the number of producers, and in a merge of compacted replicas on
 // the number of keys.
 //

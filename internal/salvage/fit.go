@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -21,6 +22,8 @@ type Fit struct {
 	// at 0. The copied batches then get epoch 0. With their old epochs, all records could be read, but
 	// followers would permanently drop out of sync.
 	Restart bool
+	// HidesDeleted means that the existing partition is the first replica, and that its checkpoint has the log start offset.
+	HidesDeleted bool
 }
 
 // fit matches each job with its partition in the --for log dir, and drops the jobs that have none there.
@@ -88,6 +91,7 @@ func (j *Job) fitTo(p *logdir.Partition) error {
 		return id != statefile.ZeroUUID || epoch >= leaderepoch.History(r.partition.ValidEpochs()).Latest()
 	}
 	j.Fit = &Fit{Path: p.Path, TopicID: id, Restart: !slices.ContainsFunc(j.Replicas, sameTopic)}
+	j.Fit.HidesDeleted = logdir.Same(j.Replicas[0].Path, p.Path) && situation.LogStartOf(p).Checkpointed() >= j.LogStart
 	return nil
 }
 

@@ -30,6 +30,10 @@ type Transaction struct {
 	Records     int64 `json:"records"`
 }
 
+// isDeleted reports whether all its records are below the log start offset. Such a transaction may be aborted without a
+// choice: no consumer can fetch it, so its marker only has to end it, and an abort exposes nothing if the log start is lowered later.
+func (t Transaction) isDeleted(logStart int64) bool { return t.LastOffset < logStart }
+
 // Marker is a transaction marker to write in place of a lost one.
 type Marker struct {
 	Transaction

@@ -63,3 +63,28 @@ func TestNoClosedSegmentHasOnlyPlaceholders(t *testing.T) {
 		t.Errorf("the segments begin at %v, want %v", bases, want)
 	}
 }
+
+// The reader of __remote_log_metadata waits for a record with the log's last offset.
+func TestTheLogOfUploadsEndsInARecord(t *testing.T) {
+	record := func(offset int64) batchtest.Batch { return batchtest.NewBatch(offset, 1000, batchtest.KV("k", "v")) }
+	empty := func(offset int64) batchtest.Batch { return batchtest.EmptyBatch(offset, 0, -1) }
+	for topic, wantEnd := range map[string]Offset{"__remote_log_metadata": 4, "orders": 9} {
+		p := &batchtest.Partition{Topic: topic, Segments: []*batchtest.Segment{
+			batchtest.NewSegment(0, record(0), empty(2), record(3), empty(5)),
+			batchtest.NewSegment(6, empty(8)),
+			batchtest.NewSegment(9),
+		}}
+		dir, err := p.Write(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := salvage(t, call{Paths: []string{dir}})
+		if got := r.summaries[0].LogEndOffset; got != wantEnd {
+			t.Errorf("%s: the log ends at %d, want %d", topic, got, wantEnd)
+		}
+		want := [][]byte{record(0).Encode(), empty(2).Encode(), record(3).Encode()}
+		if got := batches(t, r.dir)[:len(want)]; !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Errorf("%s: got %x, want %x", topic, got, want)
+		}
+	}
+}

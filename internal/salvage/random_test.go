@@ -123,7 +123,7 @@ func TestInterrupted(t *testing.T) {
 		})
 		cancel()
 		entries, readErr := os.ReadDir(base)
-		if readErr != nil {
+		if readErr != nil && !errors.Is(readErr, os.ErrNotExist) { // a directory that stays empty is removed
 			t.Fatal(readErr)
 		}
 		if n < at {

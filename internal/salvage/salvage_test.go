@@ -29,6 +29,7 @@ type result struct {
 	decisions []*Decision
 	gaps      []*Gap
 	markers   []*Marked
+	asked     *UndecidedError
 }
 
 // call is a command line.
@@ -81,12 +82,22 @@ func (r *result) tell(e Event) error {
 	return nil
 }
 
-// salvage saves into a new directory.
+// salvage saves into a new directory. If it is asked for an outcome, it repeats the command with --undecided abort.
 func salvage(t testing.TB, c call) (r result) {
 	t.Helper()
 	c.Request.OutDir = filepath.Join(chaos.TempDir(t), "out")
-	if err := c.run(t.Context(), nil, r.tell); err != nil {
+	err := c.run(t.Context(), nil, r.tell)
+	if undecided, ok := errors.AsType[*UndecidedError](err); ok {
+		r = result{asked: undecided}
+		c.Request.Undecided = Abort
+		err = c.run(t.Context(), nil, r.tell)
+	}
+	if err != nil {
 		t.Fatal(err)
+	}
+	isGuess := func(m *Marked) bool { return !m.Proved && !m.isDeleted(int64(r.summaries[0].LogStartOffset)) }
+	if c.Request.Undecided == "" && slices.ContainsFunc(r.markers, isGuess) {
+		t.Fatal("salvage has guessed an outcome")
 	}
 	return r
 }

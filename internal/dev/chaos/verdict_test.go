@@ -60,7 +60,7 @@ func isQuiet(verdict string) bool {
 // salvage returns what salvage makes of all replicas of a partition, or nil if it can't run.
 func (o *operator) salvage(p *chaos.Partition) (merged *chaos.Log, exit int) {
 	out := filepath.Join(o.work, "salvaged-"+p.Topic)
-	args := []string{"salvage", "--heal", "--out-dir", out}
+	args := []string{"salvage", "--heal", "--undecided", "abort", "--out-dir", out}
 	flags := len(args)
 	for _, r := range p.Replicas {
 		if logs, _ := filepath.Glob(filepath.Join(r.Path, "*.log")); logs == nil {

@@ -193,8 +193,14 @@ func (v *View) caveats(s *salvage.Summary) {
 		v.Fit("  transactions that are still open hold %s; to list them, run %s", text.Count(open, "record"),
 			text.Quote(advice.Kafsck("transactions").Paths(s.Directory).Line(s.Directory)))
 	}
-	if s.LogStartOffset > 0 && s.FirstOffset >= 0 && s.FirstOffset < s.LogStartOffset {
-		v.Fit("  caution: the records below the log start offset %d had been deleted, but are in the result. "+
-			"If you install the result on a new broker, consumers can read them again", s.LogStartOffset)
+	switch hasDeleted := 0 <= s.FirstOffset && s.FirstOffset < s.LogStartOffset; {
+	case hasDeleted && s.OmitsDeleted:
+		v.Fit("  the first batch begins with %s below the log start offset %d, because batches are copied whole",
+			text.Count(int64(s.LogStartOffset-s.FirstOffset), "deleted offset"), s.LogStartOffset)
+	case s.OmitsDeleted && (s.Cut == nil || s.Cut.FirstOffset < s.LogStartOffset):
+		v.Fit("  left out the deleted records below the log start offset %d", s.LogStartOffset)
+	case hasDeleted && v.request.For == "":
+		v.Fit("  the result has deleted records below the log start offset %d, which only its log-start-offset-checkpoint hides. "+
+			"To move it into another log dir, use --for", s.LogStartOffset)
 	}
 }
