@@ -82,6 +82,11 @@ var All = Options{At: typed.Newest}
 func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Finding)) (*Result, error) {
 	targets := o.targets(s)
 	logs, err := topiclog.Logs(ctx, targets, topics.ConsumerOffsets, topics.ShareGroupState)
+	if o.At == typed.Newest { // at an earlier moment, the pruned records may still have counted
+		for i := range logs {
+			logs[i].SkipPruned()
+		}
+	}
 	hasSingleFiles := slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.File != nil })
 	im := newImage(s.Version())
 	im.historyOf = o.History

@@ -25,7 +25,7 @@ func TestSegmentThatGoes(t *testing.T) {
 		source := Source{Name: "t-0", Path: path}
 		source.list(p)
 		batches := 0
-		done, err := Replay(t.Context(), []Log{{topics.TransactionState, source}}, All, Visitor{
+		done, err := Replay(t.Context(), []Log{{Topic: topics.TransactionState, Source: source}}, All, Visitor{
 			File:  func(logdir.Entry) { locktest.Remove(t, logs[1]) },
 			Batch: func(*recordbatch.Batch) { batches++ },
 		})

@@ -48,6 +48,7 @@ type Reader struct {
 	From int64
 	Visitor
 
+	logStart int64               // as in Log
 	decoder  recordbatch.Decoder // splits a batch into records
 	contents topics.Decoder      // decodes a record's key and value
 	record   Record
@@ -100,7 +101,9 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 		if r.Batch != nil {
 			r.Batch(b)
 		}
-		r.records(file, b)
+		if b.LastOffset() >= r.logStart {
+			r.records(file, b)
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -32,7 +32,7 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 			}
 			errs = append(errs, err)
 			for _, s := range sources {
-				logs = add(ctx, logs, Log{topic, s})
+				logs = add(ctx, logs, Log{Topic: topic, Source: s})
 			}
 		}
 		switch {

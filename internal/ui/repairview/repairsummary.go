@@ -133,6 +133,7 @@ func (v planView) remarks() (lines []string) {
 		add("note", "the repair leaves the missing records of "+text.Count(missing, "partition")+" for you to decide in a later run")
 	}
 	add("risk", statusview.LostCommitsText(v.result.Damage, v.stage == applied), statusview.LostStatesText(lost))
+	add("risk", statusview.LostSharesText(slices.Concat(lost, v.result.Missing)))
 	add("risk", v.GroupCaution())
 	incomplete := incompleteOf(v.Plan)
 	if v.stage == applied {

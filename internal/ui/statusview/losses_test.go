@@ -24,6 +24,22 @@ func TestOnlyAHoleInTheStatesOfTransactionsGetsAWarning(t *testing.T) {
 	}
 }
 
+func TestAnyLossOfShareStatesMentionsTheReset(t *testing.T) {
+	other := survey.Loss{Partition: "__share_group_state-copy-0"}
+	for _, c := range []struct {
+		losses status.Losses
+		warns  bool
+	}{
+		{status.Losses{other, {Partition: "__share_group_state-7"}}, true},
+		{status.Losses{{Partition: "__share_group_state-0", AtEnd: true}}, true},
+		{status.Losses{other}, false},
+	} {
+		if got := LostSharesText(c.losses); strings.Contains(got, "--reset-offsets") != c.warns {
+			t.Errorf("%+v: got %q", c.losses, got)
+		}
+	}
+}
+
 func TestTheWarningOfLostCommits(t *testing.T) {
 	row := func(afterRepair impact.Outcome, now, after []string) *status.DamageRow {
 		return &status.DamageRow{AfterRepair: impact.Impact{Outcome: afterRepair}, Groups: &status.GroupsAtRisk{IfStarted: now, AfterRepair: after}}
