@@ -79,12 +79,12 @@ func (r *Report) Fullest() *Disk {
 	return new(slices.MinFunc(r.Disks, func(a, b Disk) int { return cmp.Compare(a.freeShare(), b.freeShare()) }))
 }
 
-func (s *scan) isOnFullestDisk(p *logdir.Partition) bool {
+func (s *scan) isOnFullestDisk(path string) bool {
 	fullest := s.report.Fullest()
 	if fullest == nil {
 		return true
 	}
-	space, err := p.FS().Space(p.Path)
+	space, err := s.store.FS().Space(path)
 	return err == nil && space.ID == fullest.id
 }
 

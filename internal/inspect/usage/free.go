@@ -32,11 +32,10 @@ type Proposal struct {
 	// Check and Removal are the two parts of Command. Check refuses a partition that has changed, and may be empty.
 	Check   advice.Command `json:"-"`
 	Removal advice.Command `json:"-"`
-	// Kept means that the topic is meant to keep these records: it has no retention limit or, if Assumed is set too, the
-	// broker has kept them past the assumed one.
+	// Kept means that the topic is meant to keep these records: it has no retention limit or, if its settings are
+	// unknown, the broker has kept them past its own retention.
 	Kept bool `json:"kept,omitempty"`
-	// Assumed means that the records have only expired under an assumption: that the topic has no
-	// settings of its own or, if Disproved is set too, that the broker's retention was just lowered.
+	// Assumed means that the records have only expired under the assumption that the broker's retention was just lowered.
 	Assumed bool `json:"assumed"`
 	// Disproved means that the broker has kept a segment for longer than the settings that kafsck sees allow. Its real
 	// retention may be longer, so a later step sets this, Assumed and Loses on proposals that rely on those settings.

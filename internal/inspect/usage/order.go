@@ -24,7 +24,7 @@ func (o order) compare(other order) int {
 const (
 	rankUnused  = iota // files that the broker no longer uses
 	rankDue            // segments that have expired
-	rankAssumed        // segments that have only expired if kafsck's guess about the retention is right
+	rankAssumed        // segments that have only expired if the broker's retention was just lowered
 	rankRead           // segments that the broker would keep, and that every group has read
 	rankNoGroup        // segments of topics without a known group, which consumers may read without committing offsets
 	rankUnread         // those that a group hasn't read

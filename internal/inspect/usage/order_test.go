@@ -52,7 +52,7 @@ func TestWithZooKeeperTheFilesShowWhatToSpare(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	for _, p := range s.proposals() {
-		if !p.Loses || !p.MayBeCompacted || !p.MayBeReplicated() || p.Assumed != (p.Partition != "fresh-0") {
+		if !p.Loses || !p.MayBeCompacted || !p.MayBeReplicated() || p.Assumed || p.Reason != RetentionUnknown {
 			t.Errorf("%+v", p)
 		}
 	}

@@ -41,8 +41,8 @@ func (p *policy) ownLimits() retention.Limits {
 }
 
 // findOverdueSegment looks for a segment that the running broker should have deleted, according to the
-// retention that the topic inherits from it. It returns nil if there is none.
-func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
+// limits that the topic inherits from it. It returns nil if there is none.
+func (l *log) findOverdueSegment(dir *logdir.Dir, limits retention.Limits) *Disproof {
 	ran := facts.RanUntil(dir)
 	deadline := ran.Add(-grace) // the broker had time to delete whatever had expired by then
 	closed := 0                 // the number of segments that were already closed at the deadline
@@ -51,7 +51,7 @@ func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
 	}
 	// countDue is how many segments retention deletes at the deadline, if the log has only the closed ones.
 	dueByOwnLimits := l.countDue(closed, l.ownLimits(), deadline)
-	if l.countDue(closed, l.limits, deadline) <= dueByOwnLimits {
+	if l.countDue(closed, limits, deadline) <= dueByOwnLimits {
 		return nil
 	}
 	// The first dueByOwnLimits segments say nothing about the broker's settings, so name the one after them.

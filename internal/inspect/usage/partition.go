@@ -105,7 +105,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	}
 	u.why.add(rest, u.Bytes-u.why.sum())
 	u.BytesADay = growth(l.segments)
-	if s.options.Propose && err == nil && s.isOnFullestDisk(p) {
+	if s.options.Propose && err == nil && s.isOnFullestDisk(p.Path) {
 		s.propose(u, p, &l, reasons)
 	}
 	return err
@@ -117,11 +117,10 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 func (s *scan) checkRetentionEvidence(u *Partition, p *logdir.Partition, l *log) {
 	dir := s.store.Evidence(p)
 	u.broker = dir.Broker.Dirs[0] // a broker is identified by its first log dir
-	// If the topic's own settings weren't seen (l.assumed), they may be the reason why a segment was kept.
-	if s.disproved[u.broker] || l.assumed {
+	if s.disproved[u.broker] {
 		return
 	}
-	if d := l.findOverdueSegment(dir.Listing); d != nil {
+	if d := l.findOverdueSegment(dir.Listing, l.limits); d != nil {
 		s.disproved[u.broker] = true
 		s.report.Disproofs = append(s.report.Disproofs, d)
 	}

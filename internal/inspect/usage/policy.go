@@ -15,14 +15,14 @@ import (
 // policy is what is known about the cleanup policy and the retention of a partition.
 type policy struct {
 	config store.TopicConfig
-	// limits has only the retention limits that are known or assumed to apply. The others are −1.
+	// limits has only the retention limits that are known to apply. The others are −1.
 	limits          retention.Limits
 	compact, delete bool
 	// policyUnknown means that the policy is unknown: data that the cleaner keeps must not be
 	// mistaken for data that retention deletes.
 	policyUnknown bool
-	// assumed means that the broker's settings stand in for the topic's, which weren't seen. Deleting
-	// data by these settings never counts as safe.
+	// assumed means that the broker's cleanup policy stands in for the topic's, which wasn't seen. That only allows
+	// proposals which lose records. The topic's retention stays unknown.
 	assumed bool
 }
 
@@ -50,7 +50,7 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 		// This doesn't apply if kafsck has seen the broker's settings and still doesn't know the policy,
 		// because a value that kafsck can't resolve may be compact.
 	case zooKeeper && hasBrokerSettings && !strings.HasPrefix(name.Topic, "_"):
-		// The topic's settings are in ZooKeeper, so assume the broker's. That would be wrong for internal
+		// The topic's settings are in ZooKeeper, so assume the broker's policy. That would be wrong for internal
 		// topics, whose names begin with "_", because they always have their own settings.
 		p.assumed = true
 	default:
@@ -61,7 +61,7 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 	p.delete = c.Cleanup.Value.Delete
 	limit := func(s store.Setting[int64]) int64 {
 		// With tiered storage, no limit is applied, because the log dir doesn't show which segments were uploaded.
-		if p.delete && !c.RemoteStorage.Value && (s.Known || p.assumed) {
+		if p.delete && !c.RemoteStorage.Value && s.Known && !p.assumed {
 			return s.Value
 		}
 		return -1
@@ -69,6 +69,16 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 	p.limits.Ms = limit(c.RetentionMs)
 	p.limits.Bytes = limit(c.RetentionBytes)
 	return p
+}
+
+// brokerLimits returns the limits that the topic has if it doesn't override the broker's.
+func (p *policy) brokerLimits() retention.Limits {
+	limits := p.limits
+	if p.delete && !p.config.RemoteStorage.Value {
+		limits.Ms = p.config.RetentionMs.Value
+		limits.Bytes = p.config.RetentionBytes.Value
+	}
+	return limits
 }
 
 // Settings are the limits of a partition's retention; −1 is none.

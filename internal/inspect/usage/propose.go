@@ -18,11 +18,11 @@ import (
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := situation.IsRunning(p)
 	u.mayHaveOtherLeader = !running && p.ParsedName.Marker == logdir.NoMarker && !p.ParsedName.IsMetadata() && mayHaveCopy(p, l.config.Topic)
-	// If the broker has kept a segment past the assumed retention, the topic probably has a longer one.
-	isMeantToStay := l.isUnlimited() || l.assumed && l.findOverdueSegment(p.LogDir()) != nil
+	// If the broker has kept a segment past its own retention, the topic probably has a longer one.
+	isMeantToStay := l.isUnlimited() || l.assumed && l.findOverdueSegment(p.LogDir(), l.brokerLimits()) != nil
 	add := func(rank int, reason Reason, files []string, segments ...segment) {
 		c := Proposal{
-			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= rankAssumed, Assumed: rank == rankAssumed,
+			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank > rankDue,
 			Settings: u.Settings, FirstOffset: -1, LastOffset: -1, Oldest: -1, Newest: -1,
 			listing: p, running: running, order: order{rank: rank},
 		}
@@ -77,9 +77,6 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		mayBeNew = mayBeNew || onlyLooksOld
 		hasExpired := reasons[i] == Due && !mayBeNew
 		switch {
-		// A segment below the log start offset is deleted whatever the retention is, so it never counts as assumed.
-		case hasExpired && l.assumed && isServed:
-			add(rankAssumed, Due, files, *g)
 		case hasExpired:
 			add(rankDue, Due, files, *g)
 		case !l.mayGiveUpOldest(p.ParsedName.Topic):

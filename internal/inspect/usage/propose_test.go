@@ -52,7 +52,7 @@ func TestWhichFilesAreSafeToDelete(t *testing.T) {
 		"stray":                      {false, func(s *scene) { s.leave("05.log.deleted"); s.rename("data/t-0", "data/t-0"+someID+"-stray") }, ""},
 		"timestamps in seconds":      {false, (*scene).dateInSeconds, ""},
 		"those before the log start": {false, func(s *scene) { s.dateInSeconds(); s.startAt10() }, closed},
-		"an assumed retention":       {true, func(*scene) {}, ""},
+		"an unknown retention":       {true, func(*scene) {}, ""},
 		"that, and a log start":      {true, (*scene).startAt10, first},
 	} {
 		s := newScene(t)

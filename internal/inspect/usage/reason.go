@@ -56,7 +56,7 @@ func (l *log) reasons() []Reason {
 		// This is the segment with the future time, or a later one that would otherwise have been deleted.
 		case blockedByFuture && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
 			reasons[i] = FutureTimestamp
-		case !l.config.RetentionMs.Known && !l.assumed: // assumed: the broker's settings stand in for the topic's
+		case !l.config.RetentionMs.Known:
 			reasons[i] = RetentionUnknown
 		case l.limits.Ms < 0 && l.limits.Bytes < 0:
 			reasons[i] = Forever

@@ -17,7 +17,7 @@ func TestWhyAClosedSegmentIsKept(t *testing.T) {
 		"it expires in a moment":      {policy: policyWith(withRetention(0, -1)), want: Retention},
 		"only its timestamp keeps it": {policy: policyWith(withRetention(0, -1)), ahead: 1, want: FutureTimestamp},
 		"only the retention is known": {policy: policyWith(store.TopicConfig{RetentionMs: store.Setting[int64]{Known: true}}), want: RetentionUnknown},
-		"the retention is assumed":    {policy: policy{delete: true, assumed: true, limits: retention.Limits{Ms: 9, Bytes: -1}}, want: Retention},
+		"the policy is assumed":       {policy: policy{delete: true, assumed: true, limits: retention.Limits{Ms: -1, Bytes: -1}}, want: RetentionUnknown},
 	} {
 		closed := segment{size: 1, end: 10, largest: captured.UnixMilli() + c.ahead}
 		l := log{policy: c.policy, now: captured, segments: []segment{closed, {end: endOfLog}}}

@@ -102,6 +102,9 @@ type Report struct {
 	Topics     []*Topic     // largest first
 	Partitions []*Partition // largest first
 	Disks      []Disk
+	// Foreign are the entries of the log dirs that aren't Kafka's, the largest first. With several disks, it only has
+	// those on the fullest.
+	Foreign []ForeignFile
 	// Disproofs are segments that a broker would already have deleted under the retention that kafsck has found
 	// in its settings. They show that it really uses another one. There is at most one for each broker.
 	Disproofs []*Disproof
@@ -181,6 +184,7 @@ func (r *Report) total() {
 	r.Topics = slices.SortedFunc(maps.Values(topics), func(a, b *Topic) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic))
 	})
+	slices.SortFunc(r.Foreign, func(a, b ForeignFile) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Path, b.Path)) })
 	slices.SortStableFunc(r.Partitions, func(a, b *Partition) int { return cmp.Compare(b.Bytes, a.Bytes) })
 }
 

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -114,9 +115,11 @@ func (s *scan) measureOtherFiles(d *logdir.Dir) {
 	for _, ref := range d.Partitions {
 		partitions[filepath.Base(ref.Path)] = true
 	}
-	for _, bytes := range s.sizes(d.Path, partitions) {
+	sizes := s.sizes(d.Path, partitions)
+	for _, bytes := range sizes {
 		s.report.Bytes += bytes
 	}
+	s.noteForeign(d.Path, slices.Concat(d.Other, d.UnknownDirs), sizes)
 }
 
 // sizes measures the entries of a directory by name, also those that aren't Kafka's.

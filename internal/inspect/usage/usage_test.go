@@ -134,7 +134,7 @@ func TestUnknownIsNeverDelete(t *testing.T) {
 			RemoteStorage: store.Setting[bool]{Value: next()}, BrokerKnown: next(), Cleaned: next(),
 		}
 		p := policyOf(logdir.PartitionDir{Topic: "t"}, c, next())
-		if p.limits.Ms < 0 || p.assumed {
+		if p.limits.Ms < 0 {
 			continue
 		}
 		deleting++

@@ -23,6 +23,10 @@ func usageWaysOut(p *ui.Printer, u Usage) {
 		steps = append(steps, advice.Do(missing))
 	}
 	growing := growingSteps(u)
+	foreign, foreignBytes := u.ForeignWorthMoving(u.Need - u.lossless())
+	if foreign != nil {
+		growing = slices.Insert(growing, 0, moveForeign(foreign, foreignBytes))
+	}
 	deletingMaySuffice := u.Bytes >= u.Need
 	if deletingMaySuffice {
 		steps = append(steps, growing...)
@@ -58,13 +62,26 @@ func usageWaysOut(p *ui.Printer, u Usage) {
 	comment(p, "To get more space, try these steps in order until you have enough:")
 	for i, step := range steps {
 		if i == truncated+len(growing) && !deletingMaySuffice {
-			comment(p, "The remaining steps free at most "+text.Size(u.Bytes)+" in total:")
+			comment(p, "The remaining steps free at most "+text.Size(u.Bytes-foreignBytes)+" in total:")
 		}
 		commentStep(p, fmt.Sprintf("%d. ", i+1), step)
 	}
 	if more := len(obstacles) - shown; more > 0 {
 		comment(p, fmt.Sprintf("To see %s, run kafsck usage with --all.", text.Count(more, "more suggestion")))
 	}
+}
+
+// moveForeign returns the step that names the largest files which aren't Kafka's. bytes is the size of all of them.
+func moveForeign(files []usage.ForeignFile, bytes int64) advice.Step {
+	if len(files) == 1 {
+		return advice.Do("to free " + text.Size(bytes) + ", move " + files[0].Path + " to another disk. It is in the log dir, but the broker doesn't use it for records")
+	}
+	names := make([]string, len(files))
+	for i, f := range files {
+		names[i] = f.Path + " (" + text.Size(f.Bytes) + ")"
+	}
+	return advice.Do("to free " + text.Size(bytes) + ", move these files to another disk. They are in the log dir, but the broker doesn't use them for records: " +
+		text.FirstFew(names))
 }
 
 // growingSteps returns the ways to get space without touching Kafka's files.
