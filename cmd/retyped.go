@@ -61,5 +61,5 @@ func (f *flagSet) selection() store.SelectionFlags {
 func (f *flagSet) forPlan(o *repair.Options) {
 	o.SelectionFlags = f.selection().Partitions
 	o.ReadingFlags = f.retyped(onlyFlags("user", "rate-limit", "leaders", "quorum", "assume-complete"))
-	o.DecisionFlags = f.retyped(onlyFlags("from", "accept-loss", "ignore-log-start", "prefer", "catch-up", "fill", "abort", "commit", "allow-newer"))
+	o.DecisionFlags = f.retyped(onlyFlags("from", "accept-loss", "ignore-log-start", "accept-log-start", "prefer", "catch-up", "fill", "abort", "commit", "allow-newer"))
 }

@@ -56,11 +56,12 @@ func TestALogStartIsRestoredFromAnotherReplica(t *testing.T) {
 }
 
 func TestALostLogStartIsNamedAsACost(t *testing.T) {
-	o := kraft(t, "abc").write("0"+logStarts, garbage).repair().leaves("0"+logStarts, "0\n0\n")
+	o := kraft(t, "abc").remove("0"+leaderEpochs).write("0"+logStarts, garbage).repair().leaves("0"+logStarts, "0\n0\n")
 	repairtest.Mentions(t, firstOf(t, o.Costs().Sentences()), "1 partition", true)
 }
 
 func TestALostLogStartThatCostsNothing(t *testing.T) {
+	repairtest.Equal(t, "the epochs show no deletion", len(kraft(t, "abc").write("0"+logStarts, garbage).plan().Costs().Sentences()), 0)
 	repairtest.Equal(t, "an empty log", len(zooKeeper(t, "").write("0"+logStarts, garbage).plan().Costs().Sentences()), 0)
 	repairtest.Equal(t, "a digest has it", len(zooKeeper(t, "a", "a").write("0"+logStarts, garbage).digest(1).plan().Costs().Sentences()), 0)
 }

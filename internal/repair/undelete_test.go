@@ -30,7 +30,55 @@ func TestIgnoringALogStartInVainIsReported(t *testing.T) {
 	}
 }
 
-func TestALostLogStartIsOnlySuggestedByTheEpochs(t *testing.T) {
-	o := kraft(t, "abc").purged(0, 2).write("0"+logStarts, garbage).repair().leaves("0"+logStarts, "0\n0\n")
-	repairtest.Mentions(t, firstOf(t, o.Steps).Text, "t-0 at 2", true)
+// lostContents are the ways in which a checkpoint loses its content.
+var lostContents = map[string]string{"damaged": garbage, "emptied": ""}
+
+func TestALogStartThatOnlyTheEpochsShowIsADecision(t *testing.T) {
+	for name, content := range lostContents {
+		t.Run(name, func(t *testing.T) {
+			lost := func() *scene { return kraft(t, "abc").purged(0, 2).cleanShutdown(0).write("0"+logStarts, content) }
+			s := lost()
+			d := firstOf(t, s.plans("lost-log-start? 0"+logStarts).Decisions)
+			repairtest.Equal(t, "records at stake", d.RecordsAtStake, 2)
+			s.repair().leaves("0"+logStarts, content)
+
+			s.options.AcceptLogStart = []string{"*"}
+			s.repair().leaves("0"+logStarts, entry(2))
+			s.plans()
+
+			s = lost()
+			s.options.AcceptLogStart = []string{"*"}
+			s.options.IgnoreLogStart = []string{"t-0"}
+			o := s.repair().leaves("0"+logStarts, "0\n0\n")
+			repairtest.Equal(t, "partitions without an effect", len(o.NothingToUndelete), 0)
+			s.plans()
+		})
+	}
+}
+
+func TestWhenTheEpochsNeedNoDecision(t *testing.T) {
+	const restores = "write-checkpoint 0" + logStarts
+	kraft(t, "abc", "abc").purged(0, 2).purged(1, 2).write("0"+logStarts, garbage).plans(restores)
+	kraft(t, "abc").purged(0, 2).write("0"+logStarts, "0\n2\nu 0 x\nt 0 2\n").plans(restores)
+	kraft(t, "abc").purged(0, 2).write("0"+logStarts, "").plans() // a broker was killed in its first minute
+}
+
+func TestNoOtherStepSettlesALostLogStart(t *testing.T) {
+	const asks = "lost-log-start? 0" + logStarts
+	// The checkpoint of the second replica must not become the proof that nothing was deleted.
+	s := kraft(t, "abc", "abc").purged(0, 2).write("0"+logStarts, garbage).write("1"+logStarts, garbage)
+	s.repair()
+	s.plans(asks, "lost-log-start? 1"+logStarts)
+
+	// A rewritten log keeps the epochs that show the deletion.
+	s = kraft(t, "abc|de|f").purged(0, 2).write("0"+watermarks, entry(6)).write("0"+logStarts, garbage).zero(0, 1, 3).acceptLoss()
+	s.repair()
+	s.plans(asks)
+}
+
+func TestAnAcceptedLogStartSettlesDamageBelowIt(t *testing.T) {
+	s := kraft(t, "abcd|e").purged(0, 3).write("0"+watermarks, entry(5)).write("0"+logStarts, garbage).zero(0, 1)
+	s.options.AcceptLogStart = []string{"t-0"}
+	o := s.repair().leaves("0"+logStarts, entry(3))
+	repairtest.Equal(t, "decisions and losses", len(o.Decisions)+len(o.Losses), 0)
 }

@@ -16,7 +16,7 @@ func (d *day) requireNothingLeft(applied []string) {
 	for i := 1; i < len(applied); i++ {
 		switch applied[i] {
 		case "--apply":
-		case "--keep-in", "--prefer", "--accept-loss", "--abort", "--commit", "--catch-up", "--ignore-log-start", "--from", "--fill":
+		case "--keep-in", "--prefer", "--accept-loss", "--abort", "--commit", "--catch-up", "--ignore-log-start", "--accept-log-start", "--from", "--fill":
 			i++
 		default:
 			again = append(again, applied[i])

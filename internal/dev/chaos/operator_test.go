@@ -163,6 +163,8 @@ func (o *operator) decide(left []decision) bool {
 	for _, d := range left {
 		i := slices.IndexFunc(o.Partitions, d.about)
 		switch {
+		case d.Kind == "lost-log-start":
+			add("--accept-log-start", "*")
 		case i < 0:
 		case d.Kind == "lost-records" || d.Kind == "unseen-replica" || d.Kind == "conflict" && o.Diverged && strings.Contains(fmt.Sprint(d.Choices), "--accept-loss"):
 			add("--accept-loss", o.Partitions[i].Name())

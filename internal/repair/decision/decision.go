@@ -20,22 +20,23 @@ type Kind string
 
 // The kinds of decision.
 const (
-	Unseen      Kind = "unseen-replica" // a replica that wasn't given may have the records
-	Lost        Kind = "lost-records"   // no replica has the records; only a backup can have them
-	Vanished    Kind = "lost-partition" // no replica has left a trace
-	Fetch       Kind = "fetch"          // segments have to come from another machine
-	Elsewhere   Kind = "other-broker"   // a replica on another machine needs a repair
-	Conflict    Kind = "conflict"       // intact copies differ
-	Compaction  Kind = "compaction"     // it is unclear which compacted copy to trust
-	Transaction Kind = "transaction"    // a marker may be lost
-	LogStart    Kind = "log-start"      // a checkpointed log start is past the end of every log
-	Displaced   Kind = "displaced"      // intact batches don't fit their segment
-	Repeated    Kind = "reused-offsets" // one log has several intact records at an offset
-	EmptyLogDir Kind = "empty-log-dir"  // it may be a disk that isn't mounted
-	Metadata    Kind = "metadata"       // a controller can't be restored safely
-	Running     Kind = "running"        // a broker is using the files
-	CheckFailed Kind = "check-failed"   // the repaired log didn't pass kafsck's own check
-	Manual      Kind = "manual"         // repair has no step for it; Decision.Code names the problem
+	Unseen       Kind = "unseen-replica" // a replica that wasn't given may have the records
+	Lost         Kind = "lost-records"   // no replica has the records; only a backup can have them
+	Vanished     Kind = "lost-partition" // no replica has left a trace
+	Fetch        Kind = "fetch"          // segments have to come from another machine
+	Elsewhere    Kind = "other-broker"   // a replica on another machine needs a repair
+	Conflict     Kind = "conflict"       // intact copies differ
+	Compaction   Kind = "compaction"     // it is unclear which compacted copy to trust
+	Transaction  Kind = "transaction"    // a marker may be lost
+	LogStart     Kind = "log-start"      // a checkpointed log start is past the end of every log
+	LostLogStart Kind = "lost-log-start" // only the leader epochs show a log start
+	Displaced    Kind = "displaced"      // intact batches don't fit their segment
+	Repeated     Kind = "reused-offsets" // one log has several intact records at an offset
+	EmptyLogDir  Kind = "empty-log-dir"  // it may be a disk that isn't mounted
+	Metadata     Kind = "metadata"       // a controller can't be restored safely
+	Running      Kind = "running"        // a broker is using the files
+	CheckFailed  Kind = "check-failed"   // the repaired log didn't pass kafsck's own check
+	Manual       Kind = "manual"         // repair has no step for it; Decision.Code names the problem
 )
 
 // UnknownCount is the RecordsAtStake of a decision for which the number of records isn't known.

@@ -42,6 +42,7 @@ func Plan(d *facts.LogDir, in Inputs) Result {
 	if !in.Cluster.Store.SelectsAllOf(d.Evidence.Listing) {
 		return Result{Work: work, SkipsErrors: slices.ContainsFunc(faults, func(f *finding.Finding) bool { return f.Severity == finding.Error })}
 	}
+	work.Add(planSuggestedLogStarts(d, in.Partitions, in.Manual.Commands))
 	for _, f := range faults {
 		path := Subject(d, f)
 		covers := func(w planned.Work) bool { return w.StepAt(path) != nil || w.DecisionAt(path, f.Code) != nil }
@@ -115,7 +116,7 @@ func StepFor(d *facts.LogDir, f *finding.Finding, partitions []*planned.Partitio
 	case f.Code.Class() == finding.BadCheckpoint && kind == logdir.KindLogStarts:
 		// Rewrite it from its readable lines and the other replicas. If it were moved away, records that
 		// DeleteRecords has hidden could come back.
-		return restoreLogStarts(d, f.File, partitions)
+		return collectLogStarts(d, partitions).step()
 	case kind == logdir.KindRecoveryPoints && f.Code.Class() == finding.BadCheckpoint && isLastSignOfHistory(d):
 		emptyCheckpoint := statefile.AppendOffsetCheckpoint(nil, nil)
 		return &planned.Step{Kind: planned.WriteCheckpoint, Path: f.File, Text: "write it without entries, so that the broker recovers all segments",
