@@ -34,7 +34,7 @@ func TestMergeLaws(t *testing.T) {
 					slices.Reverse(paths)
 				}
 				var r result
-				c := call{Paths: paths[:1], From: paths[1:], Request: Request{OutDir: filepath.Join(root, p.Topic), Options: Options{Heal: seed%3 == 0, wholeBatches: true}}}
+				c := call{Paths: paths[:1], From: paths[1:], Request: Request{OutDir: filepath.Join(root, p.Topic), Options: Options{Heal: seed%3 == 0, Undecided: Abort, wholeBatches: true}}}
 				if err := c.run(t.Context(), nil, r.tell); err != nil && !strings.Contains(err.Error(), "which records were deleted") {
 					t.Fatal(err, day.Faults)
 				}
