@@ -29,9 +29,6 @@ func TestTheFiguresOfARow(t *testing.T) {
 		"a running broker":           {impactOf(impact.MayLose, 9), only(impact.AwaitsShutdown), possible(9), unknown},
 		"an index of that broker":    {only(impact.Misleads), only(impact.AwaitsShutdown), none, none},
 		"a torn end":                 {only(impact.CutsEnd), only(impact.CutsEnd), maybeSome, maybeSome},
-		"a log end that is too low":  {DamageRow{IfStarted: impactOf(impact.Loses, 3), HidesRecords: true}, RecordsHidden},
-		"a torn older segment":       {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 9), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, LaterRecordsCut},
-		"a torn newest segment":      {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 3), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, NoEffect},
 		"a stray directory":          {impactOf(impact.Discards, 9), only(impact.AwaitsDecision), possible(9), unknown},
 		"an unreadable log":          {only(impact.Unknown), only(impact.AwaitsOperator), unknown, unknown},
 		"only a failure":             {only(impact.StartupFails), only(impact.Fixed), none, none},
@@ -90,17 +87,20 @@ func TestTheEffectOfARow(t *testing.T) {
 		row  DamageRow
 		want EffectKind
 	}{
-		"only a loss":           {DamageRow{IfStarted: impactOf(impact.Loses, 3)}, NoEffect},
-		"damaged bytes":         {DamageRow{IfStarted: blocking}, ConsumersStop},
-		"a failure":             {DamageRow{IfStarted: blocking.WithFailedStartup()}, StartupFails},
-		"a stray directory":     {DamageRow{IfStarted: impactOf(impact.Discards, 3)}, FilesDiscarded},
-		"an index":              {DamageRow{IfStarted: only(impact.Misleads)}, IndexMisleads},
-		"a harmless index":      {DamageRow{IfStarted: only(impact.MisleadsNobody)}, NoEffect},
-		"no snapshot":           {DamageRow{Code: finding.SnapshotMissing, IfStarted: only(impact.Stays)}, RetriesMayDuplicate},
-		"an unloadable log":     {DamageRow{Code: finding.CoordinatorFails, IfStarted: only(impact.Stays)}, GroupsMayStop},
-		"another lasting fault": {DamageRow{Code: finding.OwnerMismatch, IfStarted: only(impact.Stays)}, FaultStays},
-		"a follower":            {DamageRow{IfStarted: only(impact.Fetches)}, RecordsFetched},
-		"a missing index":       {DamageRow{IfStarted: only(impact.Fixed)}, FixedAtStartup},
+		"only a loss":               {DamageRow{IfStarted: impactOf(impact.Loses, 3)}, NoEffect},
+		"damaged bytes":             {DamageRow{IfStarted: blocking}, ConsumersStop},
+		"a failure":                 {DamageRow{IfStarted: blocking.WithFailedStartup()}, StartupFails},
+		"a stray directory":         {DamageRow{IfStarted: impactOf(impact.Discards, 3)}, FilesDiscarded},
+		"an index":                  {DamageRow{IfStarted: only(impact.Misleads)}, IndexMisleads},
+		"a harmless index":          {DamageRow{IfStarted: only(impact.MisleadsNobody)}, NoEffect},
+		"no snapshot":               {DamageRow{Code: finding.SnapshotMissing, IfStarted: only(impact.Stays)}, RetriesMayDuplicate},
+		"an unloadable log":         {DamageRow{Code: finding.CoordinatorFails, IfStarted: only(impact.Stays)}, GroupsMayStop},
+		"a log end that is too low": {DamageRow{IfStarted: impactOf(impact.Loses, 3), HidesRecords: true}, RecordsHidden},
+		"a torn older segment":      {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 9), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, LaterRecordsCut},
+		"a torn newest segment":     {DamageRow{Code: finding.LogTornTail, IfStarted: impactOf(impact.Loses, 3), AfterRepair: impactOf(impact.Loses, 3), Cut: &CutObject{}}, NoEffect},
+		"another lasting fault":     {DamageRow{Code: finding.OwnerMismatch, IfStarted: only(impact.Stays)}, FaultStays},
+		"a follower":                {DamageRow{IfStarted: only(impact.Fetches)}, RecordsFetched},
+		"a missing index":           {DamageRow{IfStarted: only(impact.Fixed)}, FixedAtStartup},
 	} {
 		if got := c.row.Effect(); got.Kind != c.want {
 			t.Errorf("%s: got %+v", name, got)
