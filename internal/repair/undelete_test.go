@@ -82,3 +82,13 @@ func TestAnAcceptedLogStartSettlesDamageBelowIt(t *testing.T) {
 	o := s.repair().leaves("0"+logStarts, entry(3))
 	repairtest.Equal(t, "decisions and losses", len(o.Decisions)+len(o.Losses), 0)
 }
+
+// Another replica knows the log start of t-0, but only the epochs show that of t-1.
+func TestAnEmptiedCheckpointGetsNoEntryBeforeTheDecision(t *testing.T) {
+	s := kraft(t, "abc", "abc").withSecondPartition().purged(0, 2).purged(1, 2).cleanShutdown(0)
+	s.write("0/t-1/leader-epoch-checkpoint", "0\n1\n0 1\n").write("0"+logStarts, "")
+	s.plans("lost-log-start? 0" + logStarts)
+	s.repair().leaves("0"+logStarts, "")
+	s.options.AcceptLogStart = []string{"t-1"}
+	s.repair().leaves("0"+logStarts, "0\n2\nt 0 2\nt 1 1\n")
+}
