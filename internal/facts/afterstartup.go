@@ -58,6 +58,17 @@ func (r *Replica) offsetsRemovedBy(d *startup.Decision) offsets.Span {
 	return span
 }
 
+// SetAsideByStartup returns how many records the directory has if startup treats it as a stray, although they are still needed.
+// The count is negative if it is unknown.
+func (r *Replica) SetAsideByStartup() (records int64, isSetAside bool) {
+	for _, f := range r.Findings {
+		if f.Code == finding.PartitionStray && f.Severity == finding.Error {
+			return f.Records(), true
+		}
+	}
+	return 0, false
+}
+
 // LogEndAfterStartup returns the offset that the next record gets.
 func (r *Replica) LogEndAfterStartup() int64 {
 	switch {

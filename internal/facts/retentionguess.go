@@ -17,12 +17,15 @@ const (
 	DefaultRetention RetentionGuess = "default"
 	// NoOtherRetention means that a setting was seen, but the topic may override it, for example in ZooKeeper.
 	NoOtherRetention RetentionGuess = "no-override"
+	// DescribedRetention means that the --leaders file has the topic's settings, but it may show another broker's defaults.
+	DescribedRetention RetentionGuess = "leaders"
 )
 
 // conditions has the clauses with which a sentence names a guess.
 var conditions = map[RetentionGuess]string{
-	DefaultRetention: "if the retention is Kafka's default of 7 days (check with --config)",
-	NoOtherRetention: "unless a topic setting overrides the retention",
+	DefaultRetention:   "if the retention is Kafka's default of 7 days (check with --config)",
+	NoOtherRetention:   "unless a topic setting overrides the retention",
+	DescribedRetention: "unless this broker has another retention than the --leaders file suggests",
 }
 
 // Expired says that all records of some partitions have expired, and begins with the guess.
@@ -56,6 +59,8 @@ func retentionGuess(c store.TopicConfig) RetentionGuess {
 		return ""
 	case limit.Source == store.FromDefault && !c.BrokerKnown:
 		return DefaultRetention
+	case c.Described != nil:
+		return DescribedRetention
 	}
 	return NoOtherRetention
 }

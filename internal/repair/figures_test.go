@@ -43,6 +43,16 @@ func TestTheReplicaThatLacksMostStandsForItsPartition(t *testing.T) {
 	}.Check(t, bothFigures)
 }
 
+func TestTheRecordsOfAStrayCountBesideItsLoss(t *testing.T) {
+	broker := func() *scene { return kraft(t, "ab|c|def|gh").cleanShutdown(0) }
+	const topicID = "0/t-0/partition.metadata"
+	repairtest.Rows[*scene, string]{
+		"a lost end":                 {In: broker().remove(segmentFile(0, 6, ".*")), Want: "loses 2, loses 2"},
+		"a stray with a lost end":    {In: broker().remove(segmentFile(0, 6, ".*"), topicID), Want: "loses 8, loses 2"},
+		"a stray with a lost middle": {In: broker().remove(segmentFile(0, 3, ".*"), topicID), Want: "loses 8, loses 3"},
+	}.Check(t, bothFigures)
+}
+
 func TestOnlyTheTornEndOfTheLongestLogMayHideMoreRecords(t *testing.T) {
 	torn := func(pictures ...string) *scene {
 		return kraft(t, pictures...).remove("*/t-0/*02.*").losesPower(0, 5).tear(segmentFile(0, 3, ".log"))

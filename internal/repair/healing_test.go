@@ -22,12 +22,12 @@ func TestATornTailIsLeftToStartup(t *testing.T) {
 }
 
 func TestATornTailBesideABadIndexIsLeftToStartup(t *testing.T) {
-	o := zooKeeper(t, "ab|c").tear(segmentFile(0, 2, ".log")).badIndex(0, 0).plans("rebuild 0/t-0", "startup")
+	o := kraft(t, "ab|c").tear(segmentFile(0, 2, ".log")).badIndex(0, 0).plans("rebuild 0/t-0", "startup")
 	repairtest.Equal(t, "left to startup", o.LeavesAllToStartup(), false)
 }
 
 func TestZerosAtTheEndAreOnlyTruncatedAfterACrash(t *testing.T) {
-	s, log := zooKeeper(t, "ab"), segmentFile(0, 0, ".log")
+	s, log := kraft(t, "ab"), segmentFile(0, 0, ".log")
 	s.write(log, s.content(log)+strings.Repeat("\x00", 100)).plans("startup")
 	s.cleanShutdown(0).plans("write-log 0/t-0")
 }

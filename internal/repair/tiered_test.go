@@ -187,6 +187,38 @@ func TestAnUnknownSettingCountsAsTieredOnATieredBroker(t *testing.T) {
 	withCache().write("0"+leaderEpochs, garbage).repair().leaves("0"+leaderEpochs, garbage)
 }
 
+func TestTieringOfAnotherTopicExcusesNoLateBeginning(t *testing.T) {
+	const tieredTopic = "Topic: t PartitionCount: 1 ReplicationFactor: 2 Configs: remote.storage.enable=true\n"
+	const asks = "unseen-replica? 0/t-0"
+	for name, sign := range map[string]string{
+		"an index cache":        "0/remote-log-index-cache/x",
+		"__remote_log_metadata": "0/__remote_log_metadata-7/" + logdir.FileName(0, logdir.KindLog),
+	} {
+		t.Run(name, func(t *testing.T) {
+			beginsLate := func(logStart int64) *scene {
+				s := zooKeeper(t, "abc|def|ghi", "abc|def|ghi").write(sign, "").write("0"+logStarts, entry(logStart))
+				return s.remove(segmentFile(0, 0, ".*")).only("0")
+			}
+			o := beginsLate(1).plans(asks)
+			repairtest.Equal(t, "objections", len(o.Facts().Objections), 1)
+			o.runs(o.NextStep(o.decision()), "topics, status --leaders")
+
+			beginsLate(0).plans() // only a tiered partition has a line with this log start
+			beginsLate(1).leaders(tieredTopic + ledByOther).plans()
+			repairtest.Equal(t, "damage in a plain topic", len(beginsLate(1).leaders(ledByOther).plan().Steps) > 0, true)
+
+			s := beginsLate(1)
+			s.options.AssumeComplete = []string{"t-0"}
+			s.plans()
+
+			s = beginsLate(1).only("0", "1")
+			s.plans("write-log 0/t-0")
+			s.repair()
+			s.plans()
+		})
+	}
+}
+
 // With ZooKeeper and without --leaders, no file has the topic's settings.
 func TestAPatternGivesUpNothingThatMayBeRemote(t *testing.T) {
 	const config = "remote.log.storage.system.enable=true"

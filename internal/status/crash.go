@@ -17,10 +17,13 @@ func (s *Report) explainLostEnds(objections []*objection) {
 	var gone, elsewhere, unknown []*objection
 	for _, o := range objections {
 		switch p := o.problem; {
-		case p == nil || !p.IsLostEnd() || p.Tiered || p.Refutation != "":
+		case p == nil || p.Refutation != "":
+		case isAtUnreadableEnd(p) && p.Holder < 0 && onlyNeedsLeader(p):
+			unknown = append(unknown, o)
+		case !p.IsLostEnd() || p.Tiered:
 		case p.Holder >= 0:
 			elsewhere = append(elsewhere, o)
-		case p.WaitsFor != nil && p.WaitsFor.OnlyNeedsLeader:
+		case onlyNeedsLeader(p):
 			unknown = append(unknown, o)
 		case p.AllSeen && p.Lost:
 			gone = append(gone, o)
@@ -34,6 +37,12 @@ func (s *Report) explainLostEnds(objections []*objection) {
 		return "another broker may have the newest records of " + partitionsOf(problems)
 	})
 }
+
+func isAtUnreadableEnd(p *repair.Remedy) bool {
+	return p.Replica != nil && p.Finding == p.Replica.UnreadableEnd
+}
+
+func onlyNeedsLeader(p *repair.Remedy) bool { return p.WaitsFor != nil && p.WaitsFor.OnlyNeedsLeader }
 
 // setReason gives some objections the same reason, which describe makes from one problem of each of their partitions.
 func setReason(objections []*objection, describe func([]*repair.Remedy) string) {

@@ -3,6 +3,8 @@ package status_test
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/sanity"
@@ -23,6 +25,16 @@ func TestAnUploadIsOnlyBlockedByASnapshotThatStaysMissing(t *testing.T) {
 			s.Write(name+"421.log", "")
 			s.Remove(name + "421.snapshot")
 		}, 0},
+		{"startup replays the last segment", "stopped", func(s *scene) {
+			s.Remove(name + "382.snapshot")
+			s.Remove(name + "421.snapshot")
+		}, 0},
+		{"startup deletes an emptied one", "stopped", func(s *scene) {
+			s.Write(name+"421.log", "")
+			for _, file := range s.Glob(partition + "/*.snapshot") {
+				s.Write(file, "")
+			}
+		}, 1},
 		{"beside a running broker", "killed", func(s *scene) {
 			s.Remove(name + "339.snapshot")
 			locktest.Hold(s.T, s.At("d1"))
@@ -47,5 +59,24 @@ func TestAnUploadIsOnlyBlockedByASnapshotThatStaysMissing(t *testing.T) {
 				t.Errorf("%d blocked uploads, want %d", got, c.want)
 			}
 		})
+	}
+}
+
+// To rebuild an .index, startup deletes all later snapshots, and only writes those of the next and the last two segments again.
+func TestAnIndexIsRebuiltBeforeStartupIfThatWouldBlockUploads(t *testing.T) {
+	for _, capture := range []string{"stopped", "killed"} {
+		for _, depth := range []facts.Depth{facts.Quick, facts.Full} {
+			s := newScene(t)
+			s.Incident("uploads/"+capture, "d1", "d2")
+			index := s.Glob("d2/young02-2/*.index")[0]
+			s.Remove(index)
+			r := s.status(facts.Options{Depth: depth})
+			if r.Start != facts.Later || firstReason(r) != finding.UploadBlocked {
+				t.Fatalf("%s: %s: %s", capture, r.Start, r.Reason)
+			}
+			if p := r.Problems[0]; p.Action != advice.ToRebuildIndex || p.Finding.File != s.At(index) {
+				t.Errorf("%s: the advice is %s for %s", capture, p.Action, p.Finding.File)
+			}
+		}
 	}
 }

@@ -16,17 +16,21 @@ func TestSettingsInTheLeadersFile(t *testing.T) {
 	const hour, otherID = 3_600_000, "TopicId: MkU3OEVBNTcwNTJENDM2Qg "
 	interval := func(c TopicConfig) Setting[int64] { return c.IndexInterval }
 	retention := func(c TopicConfig) Setting[int64] { return c.RetentionMs }
+	size := func(c TopicConfig) Setting[int64] { return c.RetentionBytes }
+	tombstones := func(c TopicConfig) Setting[int64] { return c.DeleteRetentionMs }
 	for _, c := range []struct {
 		name, id, configs string
 		zooKeeper         bool
 		setting           func(TopicConfig) Setting[int64]
 		want              Setting[int64]
 	}{
-		{"they override the broker's", "", "retention.ms=-1", true, retention, Setting[int64]{-1, FromLeaders, true}},
-		{"they show that the broker's apply", "", "flush.ms=1", true, retention, Setting[int64]{hour, FromConfig, true}},
+		{"they improve a guess", "", "retention.ms=-1", true, retention, Setting[int64]{-1, FromLeaders, false}},
+		{"they may lack the cluster's default", "", "flush.ms=1", true, retention, Setting[int64]{hour, FromConfig, false}},
+		{"they prove no limit of size", "", "retention.bytes=5", true, size, Setting[int64]{5, FromLeaders, false}},
 		{"they are another topic's", otherID, "retention.ms=-1", true, retention, Setting[int64]{hour, FromConfig, false}},
 		{"the metadata log comes first", "", "index.interval.bytes=99", false, interval, Setting[int64]{64, FromTopic, true}},
-		{"they add to the metadata log", "", "retention.ms=5", false, retention, Setting[int64]{5, FromLeaders, true}},
+		{"they add to the metadata log", "", "delete.retention.ms=5", false, tombstones, Setting[int64]{5, FromLeaders, true}},
+		{"they replace no known retention", "", "retention.ms=5", false, retention, Setting[int64]{hour, FromConfig, true}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := fixture.Copy(t, "kafka-4.4.0/closed")

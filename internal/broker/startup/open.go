@@ -49,6 +49,9 @@ func (l *load) loadSegment(base int64) error {
 				l.dir.remove(s.name(ext)) // recreated by the recovery, unless that fails before
 			}
 		}
+		if l.options.Tiered {
+			l.noteRefusedIndex(s, reason)
+		}
 		if _, err := l.recoverSegment(s, reason); err != nil {
 			return err
 		}

@@ -32,7 +32,7 @@ type Options struct {
 	RecoveryPoint, LogStart int64
 	// Tiered means that older segments may be in remote storage, so LogStart isn't raised to the first base offset.
 	Tiered bool
-	// OnlyOutcome limits the Prediction to Loads, Failure, offsets, epochs and producers. It then only
+	// OnlyOutcome limits the Prediction to Loads, Failure, offsets, epochs, producers and snapshots. It then only
 	// reads what a broker reads, which after a clean shutdown is the end of the last segment and
 	// the small files.
 	OnlyOutcome bool
@@ -191,6 +191,9 @@ type Prediction struct {
 	EpochsBefore int
 	// Metadata means that this is the metadata log.
 	Metadata bool
+	// AbsentSnapshots and RefusedIndexes are only set for a tiered log, and the former only if it loads. Both are sorted by offset.
+	AbsentSnapshots []AbsentSnapshot
+	RefusedIndexes  []RefusedIndex
 
 	// Removed are the names that exist only before startup, Added those that exist only afterwards.
 	// Deferred deletions have not happened yet.
@@ -211,6 +214,8 @@ const (
 	reasonFails      = "load-fails"
 	reasonSwap       = "swap-complete"
 	reasonRebuilt    = "snapshot-rebuilt"
+
+	reasonCorruptSnapshot = "snapshot-corrupt"
 )
 
 // Partition returns what a broker does with the listed partition. An error means that this can't be determined,
@@ -284,6 +289,9 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 		l.prediction.Epochs = l.epochs.Entries
 	}
 	l.prediction.Snapshots = l.dir.writtenSnapshots()
+	if o.Tiered && l.prediction.Loads {
+		l.prediction.AbsentSnapshots = l.absentSnapshots()
+	}
 	if o.OnlyOutcome {
 		return l.prediction, nil
 	}

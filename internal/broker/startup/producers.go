@@ -107,7 +107,7 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		// Only a fault in the content counts as corrupt. A read error, or a file that is too large for kafsck,
 		// ends the simulation instead.
 		if statefile.Damage(err) != nil {
-			p.remove(newest, "snapshot-corrupt")
+			p.remove(newest, reasonCorruptSnapshot)
 			continue
 		}
 		if _, tooLarge := errors.AsType[limit.Error](err); tooLarge {

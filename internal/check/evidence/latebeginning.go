@@ -45,6 +45,8 @@ type harmlessCause struct {
 	severity finding.Severity
 	// guessesRetention means that the real limits of retention, or the age of the records, are unknown.
 	guessesRetention bool
+	// guessesTiering means that only the broker is known to use tiered storage, and not the topic.
+	guessesTiering bool
 }
 
 // explanation returns the most certain cause. If there is none, its why is "" and its severity is Error.
@@ -71,7 +73,7 @@ func (b lateBeginning) explanation() harmlessCause {
 	case b.mayBeSplit:
 		return harmlessCause{why: "the broker seems to have split the first segment because its offsets overflowed, which renames it", severity: finding.Info}
 	case mayBeTiered && b.tieringPossible:
-		return harmlessCause{why: "the topic may be tiered", severity: finding.Warning}
+		return harmlessCause{why: "the topic may be tiered", severity: finding.Warning, guessesTiering: true}
 	case overLimit && b.topicKnown: // only the broker's own configuration is unknown
 		return harmlessCause{why: mayBeDue, severity: finding.Info, guessesRetention: true}
 	case overLimit:

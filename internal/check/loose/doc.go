@@ -14,5 +14,6 @@
 //	it is in a gap that compaction may have left                     see keys.go
 //	it is in any other gap, or past the end                          MustReturn
 //
-// A file only gets MayGo if that is proved for each of its batches, so a file that can't be read gets Ask.
+// A file only gets MayGo if that is proved for each of its batches, so a file that can't be read gets Ask. The exception is a
+// compressed file of which the log's own directory has an exact copy.
 package loose

@@ -67,6 +67,9 @@ func tornEndComesBack(o *operator, k kind) {
 	if r == nil {
 		o.Skip("no replica fits")
 	}
+	if o.mayStart(o.Nodes[r.Node()-1].Dirs()...) {
+		o.Errorf("%s may start alone, although its end is torn", r.Path)
+	}
 	if !o.mayStart(o.besideRunningPeers(r)...) {
 		o.Errorf("%s may not start, although its leader is running", r.Path)
 	}

@@ -94,7 +94,7 @@ func (p *Partition) LossIn(r *Replica) Loss {
 	return loss.withUnproven(r.restOfGaps(loss.Offsets))
 }
 
-// LossAfterStartup adds what startup removes from a replica to what it lacks already, and to the records that no copy has.
+// LossAfterStartup adds what startup removes from a replica or sets aside to what it lacks already, and to the records that no copy has.
 //
 // Each damaged or missing offset counts as one record, whereas intact records are counted by their batches. For example, a
 // deleted segment had the offsets 10 to 18, and startup truncates the offsets 40 to 99, of which compaction has left 12
@@ -121,6 +121,14 @@ func (p *Partition) LossAfterStartup(r *Replica, inNoCopy Loss) StartupLoss {
 	removed.MayBeMore = all.MayBeMore && removed.Offsets.End() >= all.Offsets.End()
 	avoidable := intactAnd(r.Healed().Intersect(cut).Plus(removal.Expired.Minus(lacked.Offsets))).RecordCount
 	avoidable.Bounds = facts.Bounds{MayBeFewer: removed.MayBeFewer}
+	if stored, isSetAside := r.CheckResult.SetAsideByStartup(); isSetAside { // consumers don't get the rest of the log either
+		rest := existed.Minus(uncounted)
+		all.Offsets = rest.Plus(uncounted)
+		all.Records = rest.Count() + uncounted.Count()
+		if stored >= 0 {
+			all.Records = min(all.Records, stored+uncounted.Count())
+		}
+	}
 	return StartupLoss{Loss: all, Removed: removed, Avoidable: avoidable, ReusesOffsets: r.reusesOffsets(existed.Plus(lacked.Offsets).End())}
 }
 

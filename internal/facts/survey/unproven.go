@@ -100,8 +100,27 @@ func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence
 	allOthersSeen := p.AllSeen() && len(p.othersThan(r)) > 0
 	confirmed := allOthersSeen || slices.ContainsFunc(p.Replicas, isWitness)
 	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.LogDir)
-	assumed := matchesAny(p.cluster.AssumeComplete, p.Name.String())
-	return endEvidence(confirmed, repaired, assumed)
+	return endEvidence(confirmed, repaired, p.isAssumedComplete())
+}
+
+func (p *Partition) isAssumedComplete() bool {
+	return matchesAny(p.cluster.AssumeComplete, p.Name.String())
+}
+
+// reportAssumed adds the replicas for which --assume-complete replaces a --leaders file, so that the answer names them.
+func (c *Cluster) reportAssumed() {
+	for _, p := range c.Partitions {
+		if !p.wasCompared() || !p.isAssumedComplete() {
+			continue
+		}
+		for _, r := range p.Local() {
+			if p.mayLeadWithTornEnd(r) || p.presumedRemote(r) != nil {
+				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
+					Partition: p.Name.String(), Replica: r.CheckResult, Others: p.Unseen(), Evidence: facts.ByOperator,
+				})
+			}
+		}
+	}
 }
 
 // isUnprovenLeader reports whether a copy is a local replica that needs evidence because it may be the next leader.

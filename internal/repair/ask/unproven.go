@@ -46,14 +46,12 @@ func Unproven(report *facts.Report, partitions []*planned.Partition, commands su
 // copied, because the other broker can then go on running.
 func EvidenceChoices(open []facts.UnprovenReplica, commands suggest.Commands) []advice.Step {
 	sources := suggest.WantedReplicas{} // for each other broker, the partitions to copy from it
-	var assume advice.Command
+	var names []string
 	for _, a := range open {
 		sources.Add(a.Partition, a.Others...)
-		assume = assume.Flag("--assume-complete", a.Partition)
+		names = append(names, a.Partition)
 	}
-	if len(open) > triage.MostNamed { // too many to name one by one
-		assume = advice.Run("--assume-complete", "*")
-	}
+	assume := assumeComplete(names)
 	if len(sources.Nodes()) == 0 {
 		const download = "download the newest remote segment of each of these partitions to BACKUP/PARTITION, name its log after " +
 			"the base offset as a broker does, and compare the copies"
@@ -69,4 +67,15 @@ func EvidenceChoices(open []facts.UnprovenReplica, commands suggest.Commands) []
 	}
 	const risk = "skip the comparison only if no other replica is left, or if you accept losing the records that only other replicas have"
 	return append(choices, commands.Status(assume...).WithInstruction(risk))
+}
+
+// assumeComplete returns the flags with which the operator vouches for some partitions.
+func assumeComplete(partitions []string) (flags advice.Command) {
+	if len(partitions) > triage.MostNamed { // too many to name one by one
+		return advice.Run("--assume-complete", "*")
+	}
+	for _, name := range partitions {
+		flags = flags.Flag("--assume-complete", name)
+	}
+	return flags
 }

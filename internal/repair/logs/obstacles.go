@@ -53,6 +53,9 @@ func (pl *planner) obstacle(ctx context.Context, changed []*rewrite.Log) (*decis
 	if d := pl.unacceptedLoss(changed); d != nil {
 		return d, nil
 	}
+	if d := pl.uncomparedTornEnd(changed); d != nil {
+		return d, nil
+	}
 	if changed != nil && pl.terms.Remote.Orphans != nil && !pl.terms.LossAccepted {
 		return pl.ask.RemoteStorage(changed[0].Replica, nil), nil
 	}
@@ -113,6 +116,17 @@ func (pl *planner) unacceptedLoss(changed []*rewrite.Log) *decision.Decision {
 	// fixes nothing else, if records are gone without such bytes, as in a deleted segment, or if it may cost remote records.
 	case !fixesMore, leftNoBytes, lacksDays(first.Replica, lost), pl.terms.Remote.NeedsConsent():
 		return pl.ask.LostRecords(first, lost)
+	}
+	return nil
+}
+
+// uncomparedTornEnd returns the decision about the records that other replicas may have after a torn end, or nil. No rewrite may
+// come before it, because that would remove the only sign of the loss.
+func (pl *planner) uncomparedTornEnd(changed []*rewrite.Log) *decision.Decision {
+	for _, l := range changed {
+		if pl.seen.HasUncomparedTornEnd(l.Replica) && !pl.terms.LossAccepted {
+			return pl.ask.UnseenReplica(l, offsets.Spans{{First: l.Replica.IntactEnd(), Last: -1}}, pl.in.Elections)
+		}
 	}
 	return nil
 }

@@ -158,7 +158,7 @@ func (pl *planner) chooseRemedies() (moving []*planned.Replica) {
 	for _, r := range toRepair {
 		// If startup removes the damage and keeps all needed records, as with a torn last batch, leave it to
 		// startup.
-		needsMore := pl.goal.mustCatchUp(r.Seen) || r.Seen.Abandoned() != nil
+		needsMore := pl.goal.mustCatchUp(r.Seen) || r.Seen.Abandoned() != nil || pl.seen.HasUncomparedTornEnd(r.Seen)
 		if r.Seen.LogDir != nil && pl.seen.Verdict.Damaged(&r.Seen.Copy) && refetch.StartupKeepsAll(r.Log) && !needsMore {
 			refetch.LeaveToStartup(r)
 		}
