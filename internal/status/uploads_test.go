@@ -68,7 +68,7 @@ func TestAnIndexIsRebuiltBeforeStartupIfThatWouldBlockUploads(t *testing.T) {
 		for _, depth := range []facts.Depth{facts.Quick, facts.Full} {
 			s := newScene(t)
 			s.Incident("uploads/"+capture, "d1", "d2")
-			index := s.Glob("d2/young02-2/*.index")[0]
+			const index = "d2/young02-0/00000000000000000056.index"
 			s.Remove(index)
 			r := s.status(facts.Options{Depth: depth})
 			if r.Start != facts.Later || firstReason(r) != finding.UploadBlocked {
