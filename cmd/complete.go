@@ -40,10 +40,10 @@ extension; the other shells offer all files.
 Examples:
   kafsck completion bash > ~/.local/share/bash-completion/completions/kafsck
   kafsck completion zsh --help
-` + exitStatusHelp
+` + exitStatusHelp(c.Name())
 	for _, shell := range c.Commands() {
 		shell.Short = "Print the script for " + shell.Name()
-		shell.Long = completionHelp[shell.Name()] + exitStatusHelp
+		shell.Long = completionHelp[shell.Name()] + exitStatusHelp(c.Name())
 	}
 	c.Args = func(c *cobra.Command, args []string) error {
 		return usageErrorf("%s needs a SHELL: bash, fish, powershell or zsh", c.Name())

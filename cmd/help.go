@@ -117,9 +117,9 @@ func (h *helpPage) addFlags() {
 // splitLongHelp returns the three parts of a command's Long text. Only cobra's command help has no examples and no exit
 // codes.
 func splitLongHelp(c *cobra.Command) (description string, examples []string, exitCodes string) {
-	body, hasExitCodes := strings.CutSuffix(c.Long, exitStatusHelp)
+	body, table, hasExitCodes := strings.Cut(c.Long, exitStatusHeading)
 	if hasExitCodes {
-		exitCodes = strings.TrimSpace(exitStatusHelp)
+		exitCodes = strings.TrimSpace(exitStatusHeading + table)
 	}
 	description, block, _ := strings.Cut(body, examplesHeading)
 	for line := range strings.Lines(block) {

@@ -70,16 +70,6 @@ func (g *globalOptions) describeFormats(of *cobra.Command) []string {
 	return names
 }
 
-// exitStatusHelp is the end of every command's long help.
-const exitStatusHelp = `
-EXIT STATUS
-  0    done, no damage found
-  1    failed, or some data could not be checked
-  2    wrong usage
-  3    done, damage found
-  4    done, but what you asked for doesn't exist
-  130  interrupted`
-
 // NewRootCommand builds the whole command tree for the given streams.
 func NewRootCommand(streams Streams) *cobra.Command {
 	root := newRoot(streams)
@@ -112,7 +102,7 @@ Examples:
   kafsck lookup --offset 700 orders-3        # find an offset as a broker does
   kafsck salvage orders-3 --records 0-99 --redact \
         --out-dir fixtures                   # make a fixture for tests
-` + exitStatusHelp,
+` + exitStatusHelp("kafsck"),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          noCommand,

@@ -17,7 +17,7 @@ type RebuildRun struct {
 	InPlace, ToOutDir bool
 	// Needed, Written and Refused mean that some file had to be rebuilt, was written, or was refused.
 	Needed, Written, Refused bool
-	// Failed means that the exit code isn't 0.
+	// Failed means that something couldn't be done or checked.
 	Failed     bool
 	LogDamaged bool // some .log is damaged
 	DiskFails  bool // the disk could not read some file
@@ -39,7 +39,7 @@ type RebuildRun struct {
 	Remote bool
 }
 
-// Run returns the outcome of a finished run. failed means that its exit code isn't 0, and fromArchive that its input is an
+// Run returns the outcome of a finished run. failed is as in RebuildRun, and fromArchive that its input is an
 // archive.
 func (t *RebuildTotals) Run(s *store.Store, c store.Coverage, failed, fromArchive bool) RebuildRun {
 	isPlainFile := func(path string) bool { return !s.FS().InArchive(path) }

@@ -74,7 +74,11 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 	if was == nil {
 		return b.hadUnderAnotherCode(f) || b.hadEntries(f)
 	}
-	return !worse(extentOf(f), was.extent) || b.hadEntries(f)
+	now := extentOf(f)
+	if f.Code == finding.OffsetGap { // its severity only says what kafsck knows of the policy, and was lower in earlier releases
+		now.severity = was.severity
+	}
+	return !worse(now, was.extent) || b.hadEntries(f)
 }
 
 // entryOf returns the earlier finding about the same fault, however bad it was then, or nil.

@@ -103,14 +103,14 @@ func (t *baselineTracker) see(f *finding.Finding, d Decision) {
 	}
 	// Older releases divided the wrong entries of an index differently among their findings.
 	mayCoverOthers := t.baseline.wrongEntries[file] != nil
-	if mayCoverOthers || d.Unchecked || f.Code == finding.FileUnread {
+	if mayCoverOthers || f.Code.Unchecked() || f.Code == finding.FileUnread {
 		t.changedPaths[file] = true
 	}
 	isNew := was == nil && (f.Severity > finding.Info || d.Known)
 	if isNew {
 		t.changedPaths[file] = true
 	}
-	if isNew && d.Shown || d.Unchecked {
+	if isNew && d.Shown || f.Code.Unchecked() {
 		t.changedDirs[path.Dir(file)] = true
 	}
 	if isNew && len(t.newByName) < mostNewFindings {

@@ -11,7 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/order"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -123,9 +123,14 @@ func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 		return f.Detail.Baseline || f.Severity == finding.Info
 	})
 	slices.SortStableFunc(findings, func(a, b *finding.Finding) int {
-		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(a.Detail.RecordsAtRisk, b.Detail.RecordsAtRisk), WorstFirst(a, b))
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(failingWarning(b), failingWarning(a)), WorstFirst(a, b))
 	})
 	return slices.DeleteFunc(findings, func(f *finding.Finding) bool { return f.Severity < findings[0].Severity })
+}
+
+// failingWarning ranks a warning by its outcome, so that the next step is about the one that fails the run.
+func failingWarning(f *finding.Finding) outcome.Outcome {
+	return finding.OutcomeOf(f).If(f.Severity == finding.Warning)
 }
 
 // ForLeftOut returns the step with which a run could also check the files that it has left out, if there is one.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
@@ -47,9 +48,10 @@ func TestTheStateOfAnOldFile(t *testing.T) {
 }
 
 func TestWhatAPlanSaysAboutItsLog(t *testing.T) {
-	fault := new(finding.Finding)
+	fault := &finding.Finding{Severity: finding.Error}
+	warning := &finding.Finding{Severity: finding.Warning}
 	lost := []finding.Finding{*fault}
-	type verdict struct{ isDamaged, isWronglyIndexed, isRefused bool }
+	type verdict struct{ isDamaged, leavesError, isRefused bool }
 	for _, c := range []struct {
 		name string
 		plan rebuild.Plan
@@ -58,19 +60,42 @@ func TestWhatAPlanSaysAboutItsLog(t *testing.T) {
 		{"intact", rebuild.Plan{}, verdict{}},
 		{"indexed in part", rebuild.Plan{Damage: new(rebuild.Damage)}, verdict{true, true, false}},
 		{"too new", rebuild.Plan{Damage: &rebuild.Damage{TooNew: true}}, verdict{false, true, false}},
-		{"an expected end", rebuild.Plan{Damage: &rebuild.Damage{Tail: true}, DamagedBytes: fault}, verdict{}},
+		{"an expected end", rebuild.Plan{Damage: &rebuild.Damage{Tail: true}, DamagedBytes: warning}, verdict{}},
 		{"wrong offsets", rebuild.Plan{OffsetFault: fault}, verdict{true, true, false}},
-		{"damage that recovery accepts", rebuild.Plan{DamagedBytes: fault}, verdict{true, false, false}},
+		{"damage that recovery accepts", rebuild.Plan{DamagedBytes: fault}, verdict{true, true, false}},
 		{"spared", rebuild.Plan{Spared: true}, verdict{true, false, false}},
-		{"cut", rebuild.Plan{Lost: lost}, verdict{true, false, false}},
-		{"cut by a crash", rebuild.Plan{Lost: lost, LostEnd: true}, verdict{}},
+		{"cut", rebuild.Plan{Lost: lost}, verdict{true, true, false}},
+		{"cut by a crash", rebuild.Plan{Lost: lost, LostEnd: true}, verdict{false, true, false}},
 		{"refused", rebuild.Plan{Damage: new(rebuild.Damage), Err: rebuild.ErrDamaged}, verdict{true, false, true}},
 		{"deleted by a broker", rebuild.Plan{Err: new(logdir.GoneError)}, verdict{}},
 	} {
 		c.plan.Log = "t-0/0.log"
 		totals := totalsOf(rebuild.Options{}, c.plan)
-		if got := (verdict{totals.Logs.FirstDamaged != "", totals.Logs.WronglyIndexed, totals.Segments.Refused > 0}); got != c.want {
+		if got := (verdict{totals.Logs.FirstDamaged != "", totals.Outcome == outcome.Damage, totals.Segments.Refused > 0}); got != c.want {
 			t.Errorf("%s: got %+v", c.name, got)
+		}
+	}
+}
+
+func TestOnlyTheErrorsThatStayFailARebuild(t *testing.T) {
+	const index, timeIndex = "t-0/0.index", "t-0/0.timeindex"
+	wrong := finding.Finding{File: index, Severity: finding.Error}
+	slow := finding.Finding{File: index, Severity: finding.Warning}
+	for _, c := range []struct {
+		name     string
+		findings []finding.Finding
+		files    []rebuild.Index
+		want     outcome.Outcome
+	}{
+		{"not written", []finding.Finding{wrong}, []rebuild.Index{{File: index}}, outcome.Damage},
+		{"written", []finding.Finding{wrong}, []rebuild.Index{{File: index, Written: index}}, outcome.Fine},
+		{"another file is written", []finding.Finding{wrong}, []rebuild.Index{{File: index}, {File: timeIndex, Written: timeIndex}}, outcome.Damage},
+		{"only slow", []finding.Finding{slow}, []rebuild.Index{{File: index}}, outcome.Fine},
+		{"stays missing", nil, []rebuild.Index{{File: index, Missing: &wrong}}, outcome.Damage},
+		{"was missing", nil, []rebuild.Index{{File: index, Missing: &wrong, Written: index}}, outcome.Fine},
+	} {
+		if got := totalsOf(rebuild.Options{}, rebuild.Plan{Log: "t-0/0.log", Findings: c.findings, Files: c.files}).Outcome; got != c.want {
+			t.Errorf("%s: outcome %d, want %d", c.name, got, c.want)
 		}
 	}
 }

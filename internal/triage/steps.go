@@ -31,6 +31,16 @@ func explainWarning(f *fault) advice.Step {
 	return explain(f).WithInstruction("read whether this warning needs any action")
 }
 
+// acceptGapOrRestore returns the step for segments that are missing from a log whose cleanup policy is unknown.
+func acceptGapOrRestore(*fault) advice.Step {
+	step := advice.Do("restore the missing segments from the original, a backup or another replica")
+	step.More = []advice.Step{
+		advice.Do("if the topic is compacted, add --cleanup-policy compact"),
+		advice.Do("if the gap is intended, accept it with --baseline"),
+	}
+	return step
+}
+
 // NewerRelease returns the step for logs that the release in --kafka-version can't read. It comes before any repair,
 // because such a release also makes intact files look damaged.
 func NewerRelease(s *store.Store) advice.Step {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
@@ -68,6 +69,7 @@ var nextSteps = []rule{
 	{errorFault, inCopy | archivedCopy, isTornCopy, captureTornFile},
 	{errorFault, pasted, hasCode(finding.LogTornTail), pasteAgain},
 	{errorFault, changeable, mayBeInUnreadLog, makeReadable},
+	{warningFault, anywhere, lacksWholeSegments, acceptGapOrRestore},
 
 	// Files that kafsck can't change.
 	{checkedFault, pasted, always, fixWriter},
@@ -121,6 +123,11 @@ func isInPartition(f *fault) bool { return f.partition != nil }
 func isNotKafka(f *fault) bool    { return f.Internal.NotKafka }
 func hasRenamedLog(f *fault) bool { return renamedLog(f.store, f.File) != "" }
 func isTornCopy(f *fault) bool    { return TornEndOfCopy(f.store, f.peers, f.Finding) != nil }
+
+// lacksWholeSegments reports whether a gap is a warning although the user hasn't ruled out compaction.
+func lacksWholeSegments(f *fault) bool {
+	return f.Code == finding.OffsetGap && f.store.PolicyFromFlag() == evidence.PolicyUnknown
+}
 
 func needsNewerRelease(f *fault) bool { return slices.ContainsFunc(f.peers, finding.NeedsNewerRelease) }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 func sample(code finding.Code) *finding.Finding {
@@ -35,26 +36,34 @@ func baselineOf(t *testing.T, findings ...*finding.Finding) *Baseline {
 func TestJudge(t *testing.T) {
 	warn, info, unread := sample(finding.EpochDecreased), sample(finding.OffsetGap), sample(finding.IOError)
 	damage := sample(finding.BatchCRCMismatch)
+	doubt, atRisk := sample(finding.OffsetGap), sample(finding.CheckpointOffsetOutOfRange)
+	doubt.Severity = finding.Warning
+	atRisk.Severity, atRisk.Detail.RecordsAtRisk = finding.Warning, true
 	for _, c := range []struct {
 		name  string
 		rules Rules
 		f     *finding.Finding
 		want  Decision
 	}{
-		{"error at the default", Rules{FailOn: finding.Error}, damage, Decision{Shown: true, Fails: true}},
+		{"error at the default", Rules{FailOn: finding.Error}, damage, Decision{Shown: true, Outcome: outcome.Damage}},
 		{"warning at the default", Rules{FailOn: finding.Error}, warn, Decision{Shown: true}},
-		{"warning at warning", Rules{FailOn: finding.Warning}, warn, Decision{Shown: true, Fails: true}},
-		{"info at info", Rules{FailOn: finding.Info}, info, Decision{Shown: true, Fails: true}},
+		{"records at risk", Rules{FailOn: finding.Error}, atRisk, Decision{Shown: true, Outcome: outcome.Damage}},
+		{"a doubt", Rules{FailOn: finding.Error}, doubt, Decision{Shown: true, Outcome: outcome.Incomplete}},
+		{"a doubt at warning", Rules{FailOn: finding.Warning}, doubt, Decision{Shown: true, Outcome: outcome.Damage}},
+		{"an ignored doubt", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.OffsetGap}}, doubt, Decision{}},
+		{"a gap that was a note", Rules{FailOn: finding.Error, Baseline: baselineOf(t, info)}, doubt, Decision{Shown: true, Known: true}},
+		{"warning at warning", Rules{FailOn: finding.Warning}, warn, Decision{Shown: true, Outcome: outcome.Damage}},
+		{"info at info", Rules{FailOn: finding.Info}, info, Decision{Shown: true, Outcome: outcome.Damage}},
 		{"info at warning", Rules{FailOn: finding.Warning}, info, Decision{Shown: true}},
-		{"only it", Rules{FailOn: finding.Error, Only: []finding.Code{finding.BatchCRCMismatch}}, damage, Decision{Shown: true, Fails: true}},
+		{"only it", Rules{FailOn: finding.Error, Only: []finding.Code{finding.BatchCRCMismatch}}, damage, Decision{Shown: true, Outcome: outcome.Damage}},
 		{"only another", Rules{FailOn: finding.Error, Only: []finding.Code{finding.OffsetGap}}, damage, Decision{}},
 		{"ignored", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.BatchCRCMismatch}}, damage, Decision{}},
 		{"ignoring wins", Rules{Only: []finding.Code{finding.BatchCRCMismatch}, Ignore: []finding.Code{finding.BatchCRCMismatch}}, damage, Decision{}},
-		{"unread with only another", Rules{FailOn: finding.Error, Only: []finding.Code{finding.OffsetGap}}, unread, Decision{Shown: true, Unchecked: true}},
-		{"unread and ignored", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.IOError}}, unread, Decision{Unchecked: true}},
+		{"unread with only another", Rules{FailOn: finding.Error, Only: []finding.Code{finding.OffsetGap}}, unread, Decision{Shown: true, Outcome: outcome.Failed}},
+		{"unread and ignored", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.IOError}}, unread, Decision{Outcome: outcome.Failed}},
 		{"known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, damage)}, damage, Decision{Shown: true, Known: true}},
-		{"not known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, warn)}, damage, Decision{Shown: true, Fails: true}},
-		{"unread is never known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, unread)}, unread, Decision{Shown: true, Unchecked: true}},
+		{"not known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, warn)}, damage, Decision{Shown: true, Outcome: outcome.Damage}},
+		{"unread is never known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, unread)}, unread, Decision{Shown: true, Outcome: outcome.Failed}},
 	} {
 		f := *c.f
 		if got := c.rules.Decide(&f); got != c.want {
@@ -67,8 +76,8 @@ func TestJudge(t *testing.T) {
 			t.Fatalf("%s: the finding's own detail was changed", c.name)
 		}
 		if c.want.Shown {
-			if got := c.rules.Fails(&f); got != (c.want.Fails || c.want.Unchecked) {
-				t.Errorf("%s: Fails = %v", c.name, got)
+			if got := c.rules.OutcomeOf(&f); got != c.want.Outcome {
+				t.Errorf("%s: outcome %v", c.name, got)
 			}
 		}
 	}
@@ -76,16 +85,16 @@ func TestJudge(t *testing.T) {
 
 func TestTally(t *testing.T) {
 	shown, hidden := Decision{Shown: true}, Decision{}
-	fails, unread := Decision{Shown: true, Fails: true}, Decision{Unchecked: true}
+	fails, unread := Decision{Shown: true, Outcome: outcome.Damage}, Decision{Outcome: outcome.Failed}
 	for _, c := range []struct {
 		verdicts []Decision
 		want     Tally
 	}{
 		{nil, Tally{}},
 		{[]Decision{shown, hidden}, Tally{Hidden: 1}},
-		{[]Decision{shown, fails}, Tally{Failing: 1}},
-		{[]Decision{fails, unread, shown}, Tally{Failing: 1, Unchecked: 1, Hidden: 1}},
-		{[]Decision{unread}, Tally{Unchecked: 1, Hidden: 1}},
+		{[]Decision{shown, fails}, Tally{Worst: outcome.Damage}},
+		{[]Decision{fails, unread, shown}, Tally{Worst: outcome.Failed, Unchecked: 1, Hidden: 1}},
+		{[]Decision{unread}, Tally{Worst: outcome.Failed, Unchecked: 1, Hidden: 1}},
 		{[]Decision{{Shown: true, Known: true}}, Tally{Known: 1}},
 	} {
 		var tally Tally

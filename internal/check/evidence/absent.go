@@ -119,7 +119,9 @@ func (d *Dir) absentWhileRunning(filter logdir.Filter) (absent []*PartitionState
 			continue
 		}
 		f := m.uncertainFinding("the broker may just have deleted or moved the partition, whose directory is missing")
-		f.Severity = finding.Warning
+		if !d.mayListFormerPartitions() { // such a broker never writes the checkpoints that would clear the suspicion
+			f.Severity = finding.Warning
+		}
 		a.Findings = append(a.Findings, f)
 		absent = append(absent, a.PartitionState)
 	}

@@ -56,6 +56,9 @@ func (d *Dir) excusedIfPossible(a *stateBuilder) *PartitionState {
 	state := &PartitionState{Path: a.Path, TopicID: a.TopicID, Topic: a.Topic}
 	state.Unproven = &UnprovenAbsence{Excuse: excuse, Finding: f, IfConfirmed: a.PartitionState}
 	if a.Findings != nil { // otherwise nothing shows that it had records, so it only matters for a startup
+		if excuse == StaleLine { // every disk that such a release has drained looks like this
+			f.Severity = finding.Info
+		}
 		state.Findings = []finding.Finding{f}
 	}
 	return state

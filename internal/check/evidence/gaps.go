@@ -109,7 +109,7 @@ func (a *stateBuilder) weighUncompacted(g gap) (first int64, evidence []finding.
 		return g.first, append(evidence, held), ""
 	}
 	// If each batch has one record, gaps inside the segments are all that the cleaner leaves.
-	elsewhere := a.cleanedElsewhereTo()
+	elsewhere := a.logDir.cleanedElsewhereTo(a.partition)
 	if traces.gapped || elsewhere > g.last() {
 		return g.first, evidence, compactedEarlier
 	}
@@ -134,7 +134,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (first int64, evid
 	}
 	// The remaining cases ask whether another replica's cleaner made the gap. For example, the leader has compacted
 	// offsets 100-199 away, and this replica then fetches from 100: it gets the gap, although its cleaner never ran.
-	switch g.first = max(g.first, a.cleanedElsewhereTo()); {
+	switch g.first = max(g.first, a.logDir.cleanedElsewhereTo(a.partition)); {
 	case g.first > g.last():
 		return 0, nil, ""
 	case a.allCleanersSeen(): // no replica has compacted these offsets
@@ -190,10 +190,10 @@ func (a *stateBuilder) sequenceJumps(g gap) bool {
 }
 
 // cleanedElsewhereTo returns the highest offset that the cleaner of another available log dir has reached, or 0.
-func (a *stateBuilder) cleanedElsewhereTo() (reach int64) {
-	for _, d := range a.logDir.logDirsOfCluster() {
-		if d != a.logDir.Listing {
-			cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.partition.ParsedName.Topic, a.partition.ParsedName.Partition)
+func (d *Dir) cleanedElsewhereTo(p *logdir.Partition) (reach int64) {
+	for _, other := range d.logDirsOfCluster() {
+		if other != d.Listing {
+			cleanedTo, _ := other.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(p.ParsedName.Topic, p.ParsedName.Partition)
 			reach = max(reach, cleanedTo)
 		}
 	}

@@ -264,7 +264,9 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	}
 	if a.mayBeMissingOnlyInArchive(m) {
 		f := m.uncertainFinding(changedWhilePacked)
-		f.Severity = finding.Warning
+		if !a.wasChangedWhilePacked(m) {
+			f.Severity = finding.Warning
+		}
 		a.Findings = append(a.Findings, f)
 		return
 	}

@@ -93,6 +93,24 @@ func (a *stateBuilder) mayBeMissingOnlyInArchive(m *Missing) bool {
 	return a.logDir.mayHaveRemoved(p, m.Last)
 }
 
+// wasChangedWhilePacked reports whether the archive shows the broker at work on the offsets, whereas
+// mayBeMissingOnlyInArchive also accepts a mere possibility. The offsets then only get a note.
+func (a *stateBuilder) wasChangedWhilePacked(m *Missing) bool {
+	p := a.partition
+	before := a.logBefore(m.First)
+	switch {
+	case leftBroker(p), p.ParsedName.IsMetadata(): // a gap in the metadata log is only excused if a snapshot covers it
+		return true
+	case before != nil && p.WasActiveWhilePacked(before.BaseOffset):
+		return true
+	case before != nil && a.logDir.mayHaveCompacted(p):
+		checkpoint := p.LogDir().CleanerOffsets
+		hasFinishedPass := checkpoint != nil && checkpoint.ModTime.After(p.LogDir().PackingBegan())
+		return hasFinishedPass || slices.ContainsFunc(p.Leftovers, isDeleted) || slices.ContainsFunc(p.Leftovers, isOutputOfCleaner)
+	}
+	return a.logDir.vanished(p, m.Last).hasExpired()
+}
+
 // logBefore returns the last segment with a log that begins at or before an offset, or nil.
 func (a *stateBuilder) logBefore(offset int64) *logdir.Segment {
 	for i := len(a.partition.Segments) - 1; i >= 0; i-- {
@@ -138,6 +156,11 @@ func (d *Dir) mayHaveRemoved(p *logdir.Partition, offset int64) bool {
 		snapshots := p.KRaftSnapshots
 		return len(snapshots) > 0 && offset < snapshots[len(snapshots)-1].ParsedName.BaseOffset
 	}
+	return d.vanished(p, offset).mayHaveExpired()
+}
+
+// vanished describes the segment with an offset that an archive lacks.
+func (d *Dir) vanished(p *logdir.Partition, offset int64) vanishedSegment {
 	logStart := situation.LogStartOf(p).Checkpointed()
 	if epochs := p.ValidEpochs(); len(epochs) > 0 {
 		logStart = max(logStart, epochs[0].StartOffset)
@@ -148,14 +171,15 @@ func (d *Dir) mayHaveRemoved(p *logdir.Partition, offset int64) bool {
 		topicKnown:    settings.TopicKnown,
 		belowLogStart: offset < logStart,
 		closed:        p.NextBaseOffset(offset) >= 0,
-		oldest:        isBeforeOldestLog,
-		shortened:     logStart > 0 || slices.ContainsFunc(p.Leftovers, isDeleted),
+		oldest:        offset < p.NextBaseOffset(-1),
+		shortened:     logStart > 0,
+		deleting:      slices.ContainsFunc(p.Leftovers, isDeleted),
 		logBytes:      sizeOfLogs(p),
 	}
 	if timestamp, dated := timeUpTo(p, offset); dated {
 		segment.age = new(lastPacked(p).Sub(time.UnixMilli(timestamp)))
 	}
-	return segment.mayHaveExpired()
+	return segment
 }
 
 func sizeOfLogs(p *logdir.Partition) (bytes int64) {
@@ -205,8 +229,8 @@ type vanishedSegment struct {
 	belowLogStart bool
 	// closed means that a later segment has its log, and oldest that no earlier one has.
 	closed, oldest bool
-	// shortened means that the broker has deleted records of this log before.
-	shortened bool
+	// shortened means that the broker has deleted records of this log before, and deleting that it has just done so.
+	shortened, deleting bool
 	// age is that of its records at the end of the copy, or nil if no file shows it.
 	age      *time.Duration
 	logBytes int64
@@ -230,7 +254,16 @@ func (s vanishedSegment) mayHaveExpired() bool {
 		return false
 	}
 	// A limit that kafsck hasn't seen may be at work, or a client that deletes records.
-	return s.shortened || s.oldest && !s.topicKnown
+	return s.shortened || s.deleting || s.oldest && !s.topicKnown
+}
+
+// hasExpired is mayHaveExpired without its guesses. Retention begins with the oldest segment, so no log precedes one that
+// it has deleted.
+func (s vanishedSegment) hasExpired() bool {
+	r := s.retention
+	isOverAge := r.MsKnown && s.age != nil && s.isOverAge()
+	isOverSize := r.BytesKnown && r.Bytes >= 0 && s.logBytes >= r.Bytes
+	return s.belowLogStart || s.oldest && (s.deleting || r.Tiered || r.Deletes && (isOverAge || isOverSize))
 }
 
 // isOverAge reports whether the segment had reached retention.ms by the end of the copy.

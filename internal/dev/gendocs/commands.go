@@ -23,12 +23,13 @@ func commandsPage() []byte {
 		fmt.Fprintf(&sections, "\n## %s\n\n```text\n%s```\n", c.Name(), own)
 	}
 	_, common, _ := strings.Cut(help("version"), "\nCommon flags:\n")
+	common, _, _ = strings.Cut(common, "\nEXIT STATUS\n")
 	return fmt.Appendf(nil, `# Commands
 
 <!-- Generated from the help by go generate ./internal/dev/gendocs. Do not edit. -->
 
 This is the help of each command. [The command line](cli.md) describes paths, the values of flags,
-and JSON.
+and JSON. The exit codes have [their own page](reference/exit-codes.md).
 
 | command | what it does |
 |---|---|

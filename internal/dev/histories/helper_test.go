@@ -53,8 +53,9 @@ func findingsIn(t *testing.T, path string) (all []reported) {
 			all = append(all, r)
 		}
 	}
-	if exit != 0 && !slices.ContainsFunc(all, reported.isError) {
-		t.Fatalf("sanity-check %s exits with %d, but reports no error: %s", path, exit, &problems)
+	isAboveNote := func(r reported) bool { return r.Severity != finding.Info.String() }
+	if exit != 0 && !slices.ContainsFunc(all, isAboveNote) {
+		t.Fatalf("sanity-check %s exits with %d, but reports no fault: %s", path, exit, &problems)
 	}
 	return all
 }

@@ -53,7 +53,7 @@ func tryHistories(t *testing.T, kafka author) {
 	if histories < usualSeeds {
 		return
 	}
-	for _, what := range []string{"election", "truncation", "crash", "compaction", "DeleteRecords", "undamaged", "copied", "same", "noticed", "alone", "aborts"} {
+	for _, what := range []string{"election", "truncation", "crash", "compaction", "DeleteRecords", "undamaged", "copied", "passes", "same", "noticed", "alone", "aborts"} {
 		if tried[what] == 0 {
 			t.Errorf("no history has tried %q", what)
 		}
@@ -119,9 +119,18 @@ func (h history) checkUndamaged(logDir string) (faultless []string) {
 		h.law("copied", falseAlarms(inOldCopies, name) == nil, "decades later: %v", falseAlarms(inOldCopies, name))
 		if !slices.ContainsFunc(inLogDir, func(e reported) bool { return e.concerns(name) }) {
 			faultless = append(faultless, p)
+			h.checkPasses(p, filepath.Join(fixtures, name))
 		}
 	}
 	return faultless
+}
+
+// checkPasses checks the law passes on a partition and its copy.
+func (h history) checkPasses(paths ...string) {
+	for _, command := range []string{"dump", "index", "sanity-check", "lookup --timestamp latest", "rebuild-index"} {
+		exits := exitCodes(h.T, command, paths...)
+		h.law("passes", slices.Max(exits) == 0, "%s exits with %v for %v", command, exits, paths)
+	}
 }
 
 // falseAlarms returns the errors about an undamaged partition, except for the fault that Kafka itself leaves.

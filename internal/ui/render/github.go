@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -15,18 +16,24 @@ import (
 // errors, warnings and notices of a step; the log of the step has them all.
 type GitHub struct {
 	lines
+	outcomeOf OutcomeOf
+	hasError  bool // some annotation is an error
 }
 
 // NewGitHub returns a GitHub that writes to w.
-func NewGitHub(w io.Writer) *GitHub { return &GitHub{lines{w: w}} }
+func NewGitHub(w io.Writer, outcomeOf OutcomeOf) *GitHub {
+	return &GitHub{lines: lines{w: w}, outcomeOf: outcomeOf}
+}
 
-// Finding writes an annotation. A finding that is already known from an earlier check (the baseline) is only a notice.
+// Finding writes an annotation. A finding that fails the check is an error, and one that is already
+// known from an earlier check (the baseline) is only a notice.
 func (g *GitHub) Finding(f *finding.Finding) error {
 	command := "notice"
 	switch {
 	case f.Detail.Baseline:
-	case f.Severity == finding.Error:
+	case g.outcomeOf(f) != outcome.Fine:
 		command = "error"
+		g.hasError = true
 	case f.Severity == finding.Warning:
 		command = "warning"
 	}
@@ -42,11 +49,14 @@ func (g *GitHub) Finding(f *finding.Finding) error {
 // EndUnit writes nothing.
 func (g *GitHub) EndUnit(string, []sanity.LeftOut) error { return g.err }
 
-// Close writes the outcome as a line of the log.
-func (g *GitHub) Close(o Outcome) error {
+// Close writes the outcome as a line of the log. That line is an annotation too if no other one shows why the run fails.
+func (g *GitHub) Close(r Result) error {
+	if r.Outcome != outcome.Fine && !g.hasError {
+		g.write("::error::")
+	}
 	g.write(fmt.Sprintf("kafsck: %s, %s, %s, %s, %d unchecked: %s\n",
-		text.Count(o.Files, "file"), text.Count(o.Errors, "error"), text.Count(o.Warnings, "warning"), text.Count(o.Infos, "note"),
-		o.Unchecked, o.exitMeaning()))
+		text.Count(r.Files, "file"), text.Count(r.Errors, "error"), text.Count(r.Warnings, "warning"), text.Count(r.Infos, "note"),
+		r.Unchecked, r.meaning()))
 	return g.err
 }
 

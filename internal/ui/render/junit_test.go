@@ -81,7 +81,7 @@ func TestJUnit(t *testing.T) {
 	must(j.EndUnit("orders-0", nil))
 	must(j.EndUnit("orders-1", nil))
 	must(j.Finding(sample(finding.LogGarbage, "late/x.log", 0, 9)))
-	must(j.Close(Outcome{}))
+	must(j.Close(Result{}))
 	d := parseJUnit(t, b.Bytes())
 	if len(d.Suites) != 3 || d.Suites[0].Name != "orders-0" || d.Suites[1].Name != "orders-1" || d.Suites[2].Name != "late" {
 		t.Fatalf("suites: %+v", d.Suites)
@@ -101,7 +101,7 @@ func TestJUnit(t *testing.T) {
 
 func TestJUnitOfNothing(t *testing.T) {
 	var b bytes.Buffer
-	if err := NewJUnit(&b, failsAt(finding.Error)).Close(Outcome{}); err != nil {
+	if err := NewJUnit(&b, failsAt(finding.Error)).Close(Result{}); err != nil {
 		t.Fatal(err)
 	}
 	if d := parseJUnit(t, b.Bytes()); len(d.Suites) != 0 {
@@ -118,7 +118,7 @@ func TestJUnitIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := j.Close(Outcome{}); err != nil {
+	if err := j.Close(Result{}); err != nil {
 		t.Fatal(err)
 	}
 	d := parseJUnit(t, b.Bytes())

@@ -1,11 +1,13 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -21,34 +23,28 @@ type Renderer interface {
 	EndUnit(path string, leftOut []sanity.LeftOut) error
 	// Close ends the document. It is called once, also after an interrupt, so that
 	// the output is always well-formed.
-	Close(o Outcome) error
+	Close(r Result) error
 }
 
-// Outcome is the overall result of a check.
-type Outcome struct {
+// Result is the overall result of a check.
+type Result struct {
 	sanity.Summary
-	Exit int // the exit code of the process
+	Outcome outcome.Outcome
 }
 
-// exits explains the exit codes of a check.
-var exits = map[int]string{
-	0:   "the check passed",
-	1:   "some files could not be checked",
-	3:   "damage was found",
-	130: "interrupted: not everything was checked",
+var meanings = map[outcome.Outcome]string{
+	outcome.Fine:        "the check passed",
+	outcome.Incomplete:  "records may be missing",
+	outcome.Failed:      "some files could not be checked",
+	outcome.Damage:      "damage was found",
+	outcome.Interrupted: "interrupted: not everything was checked",
 }
 
-// exitMeaning returns the meaning of the exit code.
-func (o *Outcome) exitMeaning() string {
-	if s, ok := exits[o.Exit]; ok {
-		return s
-	}
-	return "the check ended unexpectedly"
-}
+// meaning explains the exit code.
+func (r *Result) meaning() string { return cmp.Or(meanings[r.Outcome], "the check ended unexpectedly") }
 
-// Fails reports whether a finding counts as a failure. Something that could not be
-// checked always does.
-type Fails func(*finding.Finding) bool
+// OutcomeOf returns what a finding means for the exit code. Every format shows a finding as a failure unless that is Fine.
+type OutcomeOf func(*finding.Finding) outcome.Outcome
 
 // Place describes where in its file a finding is.
 func Place(f *finding.Finding) string {

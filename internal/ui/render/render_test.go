@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -35,8 +36,10 @@ var hostile = []string{
 	strings.Repeat("long", 5000),
 }
 
-func failsAt(s finding.Severity) Fails {
-	return func(f *finding.Finding) bool { return f.Code.Unchecked() || f.Severity >= s && !f.Detail.Baseline }
+func failsAt(s finding.Severity) OutcomeOf {
+	return func(f *finding.Finding) outcome.Outcome {
+		return max(finding.OutcomeOf(f), outcome.Damage.If(f.Severity >= s)).If(!f.Detail.Baseline)
+	}
 }
 
 func sample(code finding.Code, file string, position, end int64) *finding.Finding {
@@ -49,10 +52,10 @@ func sample(code finding.Code, file string, position, end int64) *finding.Findin
 }
 
 // all runs every renderer on the findings of one unit.
-func all(t *testing.T, fails Fails, findings []*finding.Finding) (junit, sarif, github []byte) {
+func all(t *testing.T, fails OutcomeOf, findings []*finding.Finding) (junit, sarif, github []byte) {
 	t.Helper()
 	var j, s, g bytes.Buffer
-	for _, r := range []Renderer{NewJUnit(&j, fails), NewSARIF(&s, "1.2.3", true), NewGitHub(&g)} {
+	for _, r := range []Renderer{NewJUnit(&j, fails), NewSARIF(&s, fails, "1.2.3", true), NewGitHub(&g, fails)} {
 		for _, f := range findings {
 			if err := r.Finding(f); err != nil {
 				t.Fatal(err)
@@ -61,7 +64,7 @@ func all(t *testing.T, fails Fails, findings []*finding.Finding) (junit, sarif, 
 		if err := r.EndUnit("orders-0", nil); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.Close(Outcome{Exit: 3, Summary: sanity.Summary{Files: 12, Errors: 1}}); err != nil {
+		if err := r.Close(Result{Outcome: outcome.Damage, Summary: sanity.Summary{Files: 12, Errors: 1}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -139,8 +142,8 @@ func (f *failing) Write(p []byte) (int, error) {
 func TestWriteErrorsSurface(t *testing.T) {
 	renderers := map[string]func(io.Writer) Renderer{
 		"junit":  func(w io.Writer) Renderer { return NewJUnit(w, failsAt(finding.Error)) },
-		"sarif":  func(w io.Writer) Renderer { return NewSARIF(w, "1", false) },
-		"github": func(w io.Writer) Renderer { return NewGitHub(w) },
+		"sarif":  func(w io.Writer) Renderer { return NewSARIF(w, finding.OutcomeOf, "1", false) },
+		"github": func(w io.Writer) Renderer { return NewGitHub(w, finding.OutcomeOf) },
 	}
 	for name, make := range renderers {
 		clean := false
@@ -148,7 +151,7 @@ func TestWriteErrorsSurface(t *testing.T) {
 			r := make(&failing{after: after})
 			_ = r.Finding(sample(finding.LogGarbage, "a", 1, 2))
 			_ = r.EndUnit("a-0", nil)
-			err := r.Close(Outcome{})
+			err := r.Close(Result{})
 			clean = err == nil
 			if err != nil && !errors.Is(err, errFull) {
 				t.Errorf("%s: %v", name, err)
@@ -163,7 +166,7 @@ func TestWriteErrorsSurface(t *testing.T) {
 // Memory doesn't grow with the number of findings.
 func TestRenderersStream(t *testing.T) {
 	f := sample(finding.LogGarbage, "a-0/0.log", 1, 2)
-	for name, r := range map[string]Renderer{"sarif": NewSARIF(io.Discard, "1", false), "github": NewGitHub(io.Discard)} {
+	for name, r := range map[string]Renderer{"sarif": NewSARIF(io.Discard, finding.OutcomeOf, "1", false), "github": NewGitHub(io.Discard, finding.OutcomeOf)} {
 		if err := r.Finding(f); err != nil {
 			t.Fatal(err)
 		}

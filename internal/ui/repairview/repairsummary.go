@@ -41,9 +41,7 @@ func (v planView) headline() []string {
 	case v.Unloadable() != nil: // some replicas are intact, but the group coordinator can't load them
 		sentence = "no file is damaged in what was read"
 	case v.result.Question != nil:
-		return slices.Concat(
-			v.p.Paragraph("", "don't start the node yet: kafsck needs the state of the cluster before it can plan a repair"),
-			v.p.Paragraph("", v.p.ExitCaveat("no damage found in the existing files")))
+		return v.p.Paragraph("", "don't start the node yet: kafsck needs the state of the cluster before it can plan a repair")
 	case len(v.Unread) > 0:
 		sentence = "nothing to repair in what could be read"
 	case inFull < all:

@@ -91,7 +91,7 @@ func (r *sanityHTML) end(result *triage.Result) {
 		if s.Errors > s.Unchecked { // some errors are damage, and not just files that couldn't be checked
 			i.State = page.Damaged
 		}
-	case s.Errors > 0:
+	case s.Errors+s.AtRisk > 0:
 		i.State = page.Damaged
 	case s.Warnings > 0:
 		i.State = page.Warned
