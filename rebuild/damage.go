@@ -84,9 +84,9 @@ func (d *Damage) reason() string {
 		return d.cause
 	case d.Thrown == nil: // only an incomplete batch ends recovery early without an exception
 		return "the last batch is incomplete"
-	case d.Consequence == logsegment.Emptied: // a broker empties the segment after an InvalidOffsetException
+	case d.consequence == logsegment.Emptied: // a broker empties the segment after an InvalidOffsetException
 		return "the offsets there are out of order"
-	case d.Consequence == logsegment.Split:
+	case d.consequence == logsegment.Split:
 		return "the offsets there don't fit the segment's base offset"
 	}
 	return "a broker rejects the batch there"

@@ -13,9 +13,9 @@ func TestDamageNamesItsCause(t *testing.T) {
 	thrown := &indexfile.KafkaError{Class: "SomeException"}
 	for want, d := range map[string]Damage{
 		"position 0: the last batch is incomplete; a broker's recovery truncates the log there":                    {},
-		"position 0: the offsets there are out of order; a broker's recovery empties the segment":                  {Thrown: thrown, Consequence: logsegment.Emptied},
-		"position 0: the offsets there don't fit the segment's base offset; a broker splits the segment, or fails": {Thrown: thrown, Consequence: logsegment.Split},
-		"position 0: a broker rejects the batch there; a broker does not load the log":                             {Thrown: thrown, Consequence: logsegment.LoadFails},
+		"position 0: the offsets there are out of order; a broker's recovery empties the segment":                  {Thrown: thrown, consequence: logsegment.Emptied},
+		"position 0: the offsets there don't fit the segment's base offset; a broker splits the segment, or fails": {Thrown: thrown, consequence: logsegment.Split},
+		"position 0: a broker rejects the batch there; a broker does not load the log":                             {Thrown: thrown, consequence: logsegment.LoadFails},
 	} {
 		if got := d.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
