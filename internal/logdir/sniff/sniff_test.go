@@ -34,8 +34,34 @@ func TestNoFlippedBitHidesALog(t *testing.T) {
 	for bit := range len(log) * 8 {
 		damaged := slices.Clone(log)
 		damaged[bit/8] ^= 1 << (bit % 8)
-		if got := headOf(t, damaged).Content; got != sniff.Batches {
-			t.Errorf("bit %d: %v", bit, got)
+		if head := headOf(t, damaged); head.Content != sniff.Batches || head.OnlyCarriesBatches() {
+			t.Errorf("bit %d: %v", bit, head.Content)
+		}
+	}
+}
+
+func TestALogThatBeginsWithZerosIsNoCarrier(t *testing.T) {
+	log := slices.Concat(batchOf(450, 100), batchOf(451, 100), batchOf(452, 100), batchOf(453, 100))
+	for zeros := 1; zeros < len(log)/2; zeros++ {
+		damaged := slices.Clone(log)
+		clear(damaged[:zeros])
+		if head := headOf(t, damaged); head.Content != sniff.Batches || head.OnlyCarriesBatches() {
+			t.Errorf("%d zeros: %v", zeros, head.Content)
+		}
+	}
+}
+
+func TestBatchesInAnotherFormat(t *testing.T) {
+	batches := slices.Concat(batchOf(450, 10), batchOf(451, 10))
+	for size := 1; size < 300; size++ {
+		// A response begins with fields that are 0, such as its error code.
+		envelope := slices.Concat(make([]byte, size%18), []byte{1}, batchtest.Noise(uint64(size), size))
+		file := slices.Concat(envelope, batches, make([]byte, size%4))
+		for _, content := range [][]byte{file, []byte(hex.EncodeToString(file))} {
+			head := headOf(t, content)
+			if isRead := head.Content == sniff.Batches || head.Content == sniff.Pasted; isRead && !head.OnlyCarriesBatches() {
+				t.Errorf("after %x: %v", envelope, head.Content)
+			}
 		}
 	}
 }

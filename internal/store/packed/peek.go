@@ -5,6 +5,7 @@ import (
 	"bufio"
 	"io"
 	"path"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -13,7 +14,7 @@ import (
 
 // Peek tells what a regular file holds once it is decompressed. It unpacks nothing to disk. A compressed file that
 // can't be decompressed stays sniff.Compressed, so that the attempt to unpack it reports why. A zip archive without
-// segments, such as a .jar, is just sniff.Binary.
+// segments, such as a .jar, is just sniff.Binary. So is a file that only carries batches, unless its name hints at a log.
 func Peek(fsys *logdir.FS, name string) sniff.Content {
 	f, size, err := fsys.OpenFile(name)
 	if err != nil {
@@ -30,6 +31,8 @@ func Peek(fsys *logdir.FS, name string) sniff.Content {
 	case err != nil && compressed:
 		return sniff.Compressed
 	case err != nil, !compressed && head.Content == sniff.Zip && !zipHasSegments(f, size):
+		return sniff.Binary
+	case !logdir.HintsAtLog(Stem(filepath.Base(name))) && head.OnlyCarriesBatches():
 		return sniff.Binary
 	}
 	return head.Content
