@@ -176,6 +176,11 @@ func (l *load) countLoss(p *logDecision) error {
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.cancellable(r), size, lostPart), size); err != nil {
 		return err
 	}
+	// A running broker completes the batch that it is writing, long before its next startup.
+	if p.Action == Truncate && l.view.LockHeld && c.lost.Any() && c.cause != nil && l.view.DowngradeIfInUse(c.cause) {
+		p.Action, p.Reason, p.Position, p.SizeAfter = Recover, reasonUnflushed, -1, size
+		return nil
+	}
 	if next := l.view.NextBaseOffset(p.BaseOffset); 0 < next && next <= l.deletedBelow { // even its unreadable bytes are deleted
 		c.forgetLoss()
 	}
@@ -235,9 +240,10 @@ type lossCounter struct {
 	// declaredEnd is the end offset in the header of the last batch if that is damaged, and otherwise 0.
 	declaredEnd int64
 	lost        Loss
-	firstDamage finding.Code // the kind of damage at truncatedAt, if there is any
-	firstMagic  int8         // the format of the batch at that position, if it is intact
-	newestMagic int8         // the newest format of the intact lost batches, to detect a release that is too old
+	cause       *finding.Finding // the damage at truncatedAt, or nil
+	firstDamage finding.Code     // its kind
+	firstMagic  int8             // the format of the batch at that position, if it is intact
+	newestMagic int8             // the newest format of the intact lost batches, to detect a release that is too old
 	decoder     recordbatch.Decoder
 	previous    seenBatch
 }
@@ -266,7 +272,8 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 		case err != nil && !damaged:
 			return err
 		case damaged && damage.Position == c.truncatedAt:
-			c.firstDamage = finding.FromCorrupt(damage).Code
+			c.cause = new(finding.FromCorrupt(damage))
+			c.firstDamage = c.cause.Code
 		case !damaged && b.Position == c.truncatedAt:
 			c.firstMagic = b.Magic
 		}
