@@ -78,6 +78,8 @@ func (p *partitionCheck) suspectLosses(ctx context.Context) (all []*suspicion) {
 		for _, s := range all {
 			s.IsProved = true
 		}
+	} else if p.partitionState.SuspectedBeginning != nil {
+		all = append(all, p.suspectBeginning())
 	}
 	return all
 }
@@ -175,6 +177,27 @@ func (p *partitionCheck) suspectEnd(ctx context.Context) *suspicion {
 		mayHaveHole := timesShown > 0 && !isSameLog
 		return s.isReported || mayHaveHole
 	}
+	return s
+}
+
+// suspectBeginning is the suspicion that somebody has deleted the oldest segments. The broker may instead have done so
+// itself, and not yet have written its leader epochs.
+func (p *partitionCheck) suspectBeginning() *suspicion {
+	checked := p.partitionState
+	fault := confirm.Fault{Path: checked.SuspectedBeginning.File, Offset: checked.StartOffset}
+	s := newSuspicion(p.listing.LogDir(), p.listing.ParsedName, fault, func(now *logdir.Dir) bool {
+		listing, err := p.listing.RelistAfter(now)
+		return err == nil && checked.StillBeginsLate(listing)
+	})
+	s.ifConfirmed = func() {
+		var added []finding.Finding
+		p.partitionState, added = p.checker.store.Evidence(p.listing).WithConfirmedBeginning(p.listing, p.partitionState)
+		for _, f := range added {
+			p.report.add(f)
+		}
+	}
+	s.ifUnconfirmed = func() { p.report.add(checked.SuspectedBeginning.UnconfirmedFinding()) }
+	s.ifGone = func() bool { return false }
 	return s
 }
 

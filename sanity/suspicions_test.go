@@ -192,6 +192,28 @@ func TestARunningBrokersLogThatEndsBeforeItsWatermark(t *testing.T) {
 	live.expect("it is checked three times at most", "p", "unit small-0: 3 records", keepsGrowing, highWatermark(9))
 }
 
+func TestARunningBrokersLogThatBeginsAfterItsEpochs(t *testing.T) {
+	const drawing = "pp|pp|p"
+	live := newLockedLogDir(t)
+	forever := func(s *scene) {
+		withConfig("log.retention.ms=-1")(s)
+		highWatermark(5)(s)
+	}
+	deleted := withoutSegment(0)
+	expired := func(s *scene) {
+		log := fullName("0.log")
+		content := s.files[log]
+		deleted(s)
+		s.files[log+".deleted"] = content
+	}
+	live.expect("after both checkpoints", drawing, "error records-missing 0.log [0-1]|"+oneError, idles, forever, epochsFrom(0), deleted)
+	live.expect("the broker hangs", drawing, "warning records-uncertain 0.log [0-1]|"+oneWarning, hangs, forever, epochsFrom(0), deleted)
+	live.expect("the epochs follow", drawing, refuted, beforeCheckpoint(1, epochsFrom(2)), forever, epochsFrom(0), deleted)
+	live.expect("retention has finished", drawing, noWait+"|"+noAlarm, idles, forever, epochsFrom(2), deleted)
+	live.expect("retention is halfway", drawing, noWait+"|"+noAlarm, idles, forever, epochsFrom(0), expired)
+	live.expect("DeleteRecords", drawing, noWait+"|"+noAlarm, idles, forever, epochsFrom(0), checkpointed("log-start", 2), deleted)
+}
+
 func TestARunningBrokersLogThatEndsBeforeItsSnapshot(t *testing.T) {
 	live := newLockedLogDir(t)
 	const lost = "error records-missing 0.log [2-3]|"

@@ -198,14 +198,21 @@ func (a *stateBuilder) gapAtEnd(next int64) *Missing {
 
 // WithLostEnd returns a copy of a partition's state, with a loss at the end of the log that only another partition proves.
 func (d *Dir) WithLostEnd(p *logdir.Partition, state *PartitionState, proof finding.Claim) *PartitionState {
-	a := &stateBuilder{PartitionState: new(*state), logDir: d, partition: p.AfterSwaps(), swaps: p.Swapped()}
-	a.Missing = slices.Clone(a.Missing)
-	a.Findings = slices.Clone(a.Findings)
-	a.Proofs = maps.Clone(a.Proofs)
+	a := d.resume(p, state)
 	m := a.gapAtEnd(a.EndOffset)
 	m.Evidence = []finding.Claim{proof}
 	a.reportMissing(m, math.MaxInt64)
 	return a.PartitionState
+}
+
+// resume returns a builder that adds losses to a copy of a partition's state.
+func (d *Dir) resume(p *logdir.Partition, state *PartitionState) *stateBuilder {
+	a := &stateBuilder{PartitionState: new(*state), logDir: d, partition: p.AfterSwaps(), swaps: p.Swapped(), headerMaps: map[string]logcheck.Map{}}
+	a.Missing = slices.Clone(a.Missing)
+	a.Uncertain = slices.Clone(a.Uncertain)
+	a.Findings = slices.Clone(a.Findings)
+	a.Proofs = maps.Clone(a.Proofs)
+	return a
 }
 
 // mayHaveCrashedBeforeGap reports whether some leader epochs past the end of the log may belong to

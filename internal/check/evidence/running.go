@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // The checkpoints of a running broker lag behind its logs, so a single look at them proves no loss. This file has what
@@ -51,7 +53,31 @@ func (a *PartitionState) WithEndOf(later *PartitionState) *PartitionState {
 	return &state
 }
 
-// UnconfirmedFinding returns the warning about a lost end that the broker hasn't confirmed.
+// StillBeginsLate reports whether a later listing of the partition shows the same SuspectedBeginning. A broker that deletes
+// segments itself moves the log start offset and the first leader epoch at about the same time.
+func (a *PartitionState) StillBeginsLate(later *logdir.Partition) bool {
+	epochs := later.ValidEpochs()
+	hasSameEpoch := len(epochs) > 0 && epochs[0] == a.Epochs[0]
+	isSameLog := later.TopicID().Value == a.TopicID && later.AfterSwaps().FirstBase() == a.StartOffset
+	return isSameLog && hasSameEpoch && situation.LogStartOf(later).DeletedBelow() <= a.SuspectedBeginning.First
+}
+
+// WithConfirmedBeginning returns a copy of a partition's state in which the SuspectedBeginning counts as it would for a stopped
+// broker, and the findings that this adds.
+func (d *Dir) WithConfirmedBeginning(p *logdir.Partition, state *PartitionState) (*PartitionState, []finding.Finding) {
+	a := d.resume(p, state)
+	a.isBeginningConfirmed = true
+	i, _ := a.partition.FindSegment(a.StartOffset)
+	if m := a.findLostBeginning(&a.partition.Segments[i], nil); m != nil {
+		a.reportMissing(m, a.StartOffset-1)
+	}
+	byOffset := func(x, y Missing) int { return cmp.Compare(x.First, y.First) }
+	slices.SortFunc(a.Missing, byOffset)
+	slices.SortFunc(a.Uncertain, byOffset)
+	return a.PartitionState, a.Findings[len(state.Findings):]
+}
+
+// UnconfirmedFinding returns the warning about a loss that the broker hasn't confirmed.
 func (m *Missing) UnconfirmedFinding() finding.Finding {
 	f := m.uncertainFinding("the running broker hasn't confirmed that with new checkpoints")
 	f.Severity = finding.Warning
