@@ -102,9 +102,9 @@ func TestSuggestionsForRealPartitions(t *testing.T) {
 			return last
 		}
 		switch topic, alone := settings(p.Dir(t)), settings(p.Copy(t)); {
-		case alone.Suggested == nil:
-		case topic.Interval == alone.Interval:
-			t.Errorf("%s: an interval of %d is suggested", p, *alone.Suggested)
+		case alone.IntervalSource != "indexes":
+		case topic.Interval == 4096:
+			t.Errorf("%s: an interval of %d is used", p, alone.Interval)
 		default:
 			right++
 		}

@@ -143,6 +143,26 @@ func TestOutDirBesideABroker(t *testing.T) {
 	}
 }
 
+// A roll only creates the log. Its indexes follow with the first batch.
+func TestIndexesOfANewSegmentAreNotMissing(t *testing.T) {
+	for name, areCreated := range map[string]bool{"during the run": true, "never": false} {
+		b := draw(t, "aa|aa")
+		b.crash()
+		locktest.Hold(t, b.root)
+		index := b.file(1, ".index")
+		b.must(os.Remove(index))
+		create := func() {
+			if areCreated {
+				b.write(index, nil)
+			}
+		}
+		plans := b.plans(rebuild.Options{Workers: 1, Reading: storetest.AtFirstRead(create)})
+		if isDamaged := slices.ContainsFunc(plans[1].Files, func(x rebuild.Index) bool { return x.Damaged }); isDamaged == areCreated {
+			t.Errorf("created %s: %+v", name, plans[1].Files)
+		}
+	}
+}
+
 func TestNoteAboutAGrowingLogCountsOnlyIndexedBytes(t *testing.T) {
 	b := draw(t, "aa")
 	b.crash()

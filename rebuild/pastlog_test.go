@@ -54,3 +54,20 @@ func TestTheLastEvidenceOfALossIsKept(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRebuildHidesACut(t *testing.T) {
+	for _, o := range []rebuild.Options{replaceDamaged, {InPlace: true}} {
+		for cut := 1; cut < 6; cut++ {
+			for _, gone := range []string{"*.timeindex", "leader-epoch-checkpoint"} {
+				b := draw(t, "aaaaaa")
+				b.cutBefore(0, cut)
+				b.remove("../*-checkpoint", gone)
+				_ = os.Remove(filepath.Join(b.root, "t-0", "00000000000000000006.snapshot"))
+				b.plans(o)
+				if again := b.plans(rebuild.Options{}); len(again[0].Lost) == 0 {
+					t.Errorf("cut at %d, without %s: nothing shows the loss any more", cut, gone)
+				}
+			}
+		}
+	}
+}

@@ -31,20 +31,18 @@ func (b broker) guess(partition string) (plans []*rebuild.Plan) {
 	return plans
 }
 
-func TestIntervalIsSuggestedByValidIndexes(t *testing.T) {
+func TestIntervalComesFromValidIndexes(t *testing.T) {
 	b := draw(t, "aaaaaaaaaaaa|aaaaaaaaaaaa")
-	suggested := b.guess("t-0")[0].Settings.Suggested
-	if suggested == nil {
-		t.Fatal("no suggestion")
-	}
-	if got := filesThat(b.mustRebuild(rebuild.Options{Interval: *suggested}), differ); got != "" {
-		t.Errorf("with the interval %d, these differ: %s", *suggested, got)
+	plans := b.guess("t-0")
+	if got := filesThat(plans, differ); got != "" || plans[0].Settings.IntervalSource != "indexes" {
+		t.Errorf("with %+v, these differ: %s", plans[0].Settings, got)
 	}
 }
 
 func TestTopicThatTheMetadataLacksIsNotedOnce(t *testing.T) {
 	b := draw(t, "aaa|aaa")
 	b.addMetadata()
+	b.remove("*.index")
 	if notes := notesOf(b.guess("t-0")); len(notes) != 1 || !strings.Contains(notes[0], "doesn't have the topic") {
 		t.Errorf("got %q", notes)
 	}

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -89,8 +90,9 @@ func TestWhichProblemComesFirst(t *testing.T) {
 		"an index comes before a decision":      {problems{decision, index}, 1, "--only-damaged"},
 		"the plan covers indexes too":           {problems{index, damage}, 2, "repair --apply"},
 		"a few indexes":                         {slices.Repeat(problems{index}, repair.MostNamed), 1, "--only-damaged"},
-		"too many to name":                      {slices.Repeat(problems{index}, repair.MostNamed+1), 1, "repair --apply"},
-		"too many, and no plan":                 {slices.Repeat(problems{index}, repair.MostNamed+1), 0, "--only-damaged"},
+		"too many to name":                      {slices.Repeat(problems{index}, repair.MostNamed+1), 1, "--only-damaged"},
+		"too many beside a decision":            {append(slices.Repeat(problems{index}, repair.MostNamed+1), decision), 1, "repair --apply"},
+		"the same without a plan":               {append(slices.Repeat(problems{index}, repair.MostNamed+1), decision), 0, "--only-damaged"},
 		"a snapshot":                            {problems{snapshot}, 1, "--kinds snapshot"},
 		"a decision with a command":             {problems{noCommand, decision}, 0, "decide"},
 		"none has a command":                    {problems{noCommand}, 0, "think"},
@@ -99,6 +101,29 @@ func TestWhichProblemComesFirst(t *testing.T) {
 		a.report.Problems = c.problems
 		a.Steps = slices.Repeat([]*planned.Step{{}}, c.steps)
 		checkStep(t, name, a.next(), c.want)
+	}
+}
+
+func TestManyIndexesAreRebuiltUnlessThatReadsMuchMore(t *testing.T) {
+	c := drawn.New(t, "a")
+	a := newAdviser(t, c.Open())
+	quick, err := facts.Read(t.Context(), a.store, facts.Options{Depth: facts.Quick})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.report.Report = *quick
+	for logSize, want := range map[int64][]string{1 << 10: {"data/t-0"}, facts.FullUpTo: nil} {
+		p := new(logdir.Partition)
+		var logs []string
+		for base := range int64(4 * repair.MostNamed) {
+			log := &logdir.Entry{Path: filepath.Join("data", "t-0", logdir.FileName(base, logdir.KindLog)), Size: logSize}
+			p.Segments = append(p.Segments, logdir.Segment{BaseOffset: base, Log: log})
+			logs = append(logs, log.Path)
+		}
+		a.report.Dirs = []*facts.LogDir{{Path: "data", Replicas: []*facts.Replica{{Path: "data/t-0", Partition: p}}}}
+		if got := a.directoriesToIndex(logs[:repair.MostNamed+1]); len(got) != len(want) || got != nil && filepath.ToSlash(got[0]) != want[0] {
+			t.Errorf("with logs of %d bytes: got %q, want %q", logSize, got, want)
+		}
 	}
 }
 

@@ -87,9 +87,6 @@ func rebuildIndexes(f *fault) advice.Step {
 	if inPlace := step.StopBrokerFirst; inPlace && allMissing(findings) {
 		step.Instruction = "create the missing indexes"
 	}
-	if _, fromIntactIndexes := s.SuggestedInterval(p); fromIntactIndexes && len(partitions) == 1 {
-		step.Instruction += " with the interval of the intact ones"
-	}
 	if mayHideLogStart(p, findings) {
 		step.More = append(step.More, advice.Do("if records were deleted with DeleteRecords, the .txnindex may be right. "+
 			"In that case, copy the partition's leader-epoch-checkpoint too, because it shows where the log starts"))
@@ -101,25 +98,31 @@ func rebuildIndexes(f *fault) advice.Step {
 	return NoteIfStartupRebuilds(s, step, files, findings...)
 }
 
-// pathsToRebuild names the affected logs of a few partitions. For more, it names their log dir if the user has, and
-// otherwise the partitions.
+// pathsToRebuild names the affected logs of a few partitions, and otherwise directories.
 func (f *fault) pathsToRebuild(partitions []string, findings []*finding.Finding) (paths []string) {
 	const few = 3
-	s := f.store
-	if len(partitions) <= few {
-		for _, path := range partitions {
-			paths = append(paths, pathsFor(s, path, findings)...)
-		}
-		return paths
+	if len(partitions) > few {
+		return LogDirsToIndex(f.store, partitions)
 	}
 	for _, path := range partitions {
+		paths = append(paths, pathsFor(f.store, path, findings)...)
+	}
+	return paths
+}
+
+// LogDirsToIndex returns the paths to give rebuild-index for many partitions. Those are their log dirs, if the user has named
+// them and no partition needs flags of its own, and otherwise the partitions.
+func LogDirsToIndex(s *store.Store, partitions []string) (logDirs []string) {
+	for _, path := range partitions {
 		p, d := partitionAndLogDir(s, path)
-		isCoveredByLogDir := d == f.logDir && isChosenInLogDir(s, p) && settingsFromElsewhere(s, path) == nil
-		if !isCoveredByLogDir {
+		if !isChosenInLogDir(s, p) || settingsFromElsewhere(s, path) != nil {
 			return partitions
 		}
+		if !slices.Contains(logDirs, d.Path) {
+			logDirs = append(logDirs, d.Path)
+		}
 	}
-	return []string{f.logDir.Path}
+	return logDirs
 }
 
 // otherIndexWarnings returns the warnings about missing or slow indexes that the rebuild for an error can fix too.
@@ -242,11 +245,14 @@ func rebuildIn(s *store.Store, paths ...string) advice.Step {
 }
 
 // settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a digest or from
-// the intact indexes. A command that gets only the partition would not find them.
+// the intact indexes of other partitions. A command that gets only the partition would not find them.
 func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 	p, d := partitionAndLogDir(s, path)
 	// An interval is only suggested if index.interval.bytes was guessed, and the intact indexes contradict the guess.
 	if interval, ok := s.SuggestedInterval(p); ok {
+		if isFoundAgain := s.Config(p).IndexInterval.Source == store.FromDefault && s.LikelyInterval(p) == interval; isFoundAgain {
+			return nil
+		}
 		return flags.Flag("--interval", text.Int(interval))
 	}
 	ownMetadata, _ := s.OwnMetadata(d) // the check has reported its errors

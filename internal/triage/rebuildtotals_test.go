@@ -102,9 +102,8 @@ func TestOnlyTheErrorsThatStayFailARebuild(t *testing.T) {
 
 func TestTheTotalsOfARebuild(t *testing.T) {
 	old := new(rebuild.Before)
-	suggests := rebuild.Settings{Suggested: new(int64(512))}
 	totals := totalsOf(rebuild.Options{OutDir: "out", Verify: true},
-		rebuild.Plan{Log: "a-0/0.log", Settings: suggests, Files: []rebuild.Index{
+		rebuild.Plan{Log: "a-0/0.log", Files: []rebuild.Index{
 			{File: "a-0/0.index", Damaged: true, Written: "out/a-0/0.index", Entries: 3, Verified: 2},
 			{File: "a-0/0.timeindex", Before: old, Identical: true},
 			{File: "a-0/0.txnindex", Before: old, Kept: true, Sparse: true, Written: "out/a-0/0.txnindex"},
@@ -119,7 +118,7 @@ func TestTheTotalsOfARebuild(t *testing.T) {
 	}
 	wantSegments := SegmentTotals{All: 3, Compared: 1, PassedQuickCheck: 1, Refused: 1, RefusedUncompared: 1, OutDirUsed: true}
 	wantNeeded := NeededFiles{
-		Paths: []string{"a-0/0.index"}, ByInterval: map[int64][]string{512: {"a-0"}},
+		Paths: []string{"a-0/0.index"}, Partitions: []string{"a-0"},
 	}
 	diff := cmp.Diff(wantFiles, totals.Files) + cmp.Diff(wantSegments, totals.Segments) + cmp.Diff(wantNeeded, totals.Needed)
 	if diff != "" || len(totals.Partitions) != 2 {
