@@ -67,6 +67,62 @@ func TestEachCommandSeesOneMoment(t *testing.T) {
 	checkOneMoment(t, sample{commandLines: 7, accesses: 9})
 }
 
+// Whenever a move between two given log dirs ends, the result has the partition once.
+func TestAMovedPartitionIsFollowed(t *testing.T) {
+	ofOtherCopy := regexp.MustCompile(`.*-(future|delete).*`)
+	for line, count := range map[string]string{
+		`dump -q --topic orders --partition 1 -f %o;`:           ";",
+		"lookup -q --topic orders --timestamp latest -f json":   `"type":"lookup"`,
+		"index -q --topic orders --partition 1 -f json":         `"type":"index-summary"`,
+		"rebuild-index -q --topic orders --partition 1 -f json": `"type":"rebuilt"`,
+		"sanity-check --topic orders --partition 1":             "00 records", // 300 in each directory
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			counted := func(r momentResult) int { return strings.Count(ofOtherCopy.ReplaceAllString(r.data, ""), count) }
+			b := newChangingBroker(t, ordersPartition, brokerChange{prepare: (*changingBroker).prepareMove})
+			for _, logDirs := range [][]string{b.logDirs, {b.logDirs[1], b.logDirs[0]}} {
+				args := slices.Concat(strings.Fields(line), []string{"--workers", "1"}, logDirs)
+				before := runBeside(b, args, -1)
+				want := counted(before)
+				for i, path := range before.accesses {
+					if !b.affects(path) {
+						continue
+					}
+					if r := runBeside(b, args, i); r.exit != before.exit || counted(r) != want || want == 0 {
+						t.Errorf("%q, before access %d to %s: exit %d\n%.500s\n%s", args, i, path, r.exit, r.data, r.stderr)
+						break
+					}
+				}
+			}
+		})
+	}
+}
+
+// Indexes that were built for the old directory don't fit the new one, so that run must fail if it can't begin again.
+func TestAMoveThatCannotBeFollowedFailsTheRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newChangingBroker(t, ordersPartition, brokerChange{prepare: (*changingBroker).prepareMove})
+		line := "rebuild-index -q -f json --workers 1 --topic orders --partition 1 --all --out-dir " + newPath
+		args := slices.Concat(strings.Fields(line), b.logDirs)
+		failures := 0
+		for i, path := range runBeside(b, args, -1).accesses {
+			if path != b.newest().Log.Path {
+				continue
+			}
+			r := runBeside(b, args, i)
+			isReported := strings.Contains(r.data, `{"type":"incomplete","reason":"moved",`)
+			isWritten := strings.Contains(r.data, filepath.Join(b.root, "new", ordersPartition, b.newest().Index.Name)+" ")
+			if isReported == isWritten || isReported != (r.exit == 1) {
+				t.Errorf("before access %d: exit %d\n%s\n%s", i, r.exit, r.data, r.stderr)
+			}
+			failures += r.exit
+		}
+		if failures == 0 {
+			t.Error("every move was followed")
+		}
+	})
+}
+
 // sample says that only every nth command line and access is tried.
 type sample struct{ commandLines, accesses int }
 
@@ -249,6 +305,8 @@ func (r *momentResult) violation(before, after momentResult) string {
 		return "it exits with 1, and doesn't say why"
 	case isLike(before), isLike(after):
 		return ""
+	case r.exit == outcome.Incomplete.ExitCode() && strings.Contains(r.stderr, "has moved this partition"): // it couldn't follow
+		return ""
 	case r.exit != before.exit && r.exit != after.exit && !(r.hasNote() && r.exit == outcome.Fine.ExitCode()):
 		return fmt.Sprintf("it exits with %d, but with %d before and %d after the change", r.exit, before.exit, after.exit)
 	case r.hasNote():
@@ -258,7 +316,7 @@ func (r *momentResult) violation(before, after momentResult) string {
 }
 
 func (r *momentResult) hasNote() bool {
-	return strings.Contains(r.stderr, "broker has removed or renamed") || strings.Contains(r.stderr, "broker is still writing")
+	return strings.Contains(r.stderr, "broker has removed or renamed") || strings.Contains(r.stderr, "broker has moved") || strings.Contains(r.stderr, "broker is still writing")
 }
 
 func (r *momentResult) saysWhyItFailed() bool {

@@ -6,7 +6,7 @@ import (
 )
 
 // DeleteRecords only moves the log start offset, so a segment can begin with records that no consumer gets. A dump prints
-// them like all others, and this file keeps track of them, so that the user can be told.
+// them too. JSON marks each of them, and this file also keeps track of them for a note.
 
 // Deleted describes the deleted records that a dump has printed or counted. The zero value means that there are none.
 type Deleted struct {
@@ -33,6 +33,18 @@ func (d Deleted) from(offset int64) Deleted {
 		d.LikelyBelow = 0
 	}
 	return d
+}
+
+// appendMark appends the field "deleted" to the object of a record that has one. It is null if only the leader epochs
+// suggest the deletion.
+func (d Deleted) appendMark(dst []byte, offset int64) []byte {
+	switch {
+	case offset < d.Below:
+		return append(dst, `,"deleted":true`...)
+	case offset < d.LikelyBelow:
+		return append(dst, `,"deleted":null`...)
+	}
+	return dst
 }
 
 // deletedIn returns what applies to the dump of a whole file. Only the segments of a topic count. The name of a leftover

@@ -66,6 +66,24 @@ func TestDeletedRecordsCountOnlyIfTheyAreShown(t *testing.T) {
 	}
 }
 
+func TestJSONMarksDeletedRecords(t *testing.T) {
+	const certain, likely = `"deleted":true`, `"deleted":null`
+	for name, c := range map[string]struct {
+		changed  changes
+		settings string
+		want     counts
+	}{
+		"nothing is deleted":     {nil, "json data", counts{`"deleted"`: 0}},
+		"with values":            {startingAt(5, 5), "json data", counts{certain: 5, likely: 0}},
+		"without values":         {startingAt(5, 5), "json deep", counts{certain: 5}},
+		"from the log start":     {startingAt(5, 5), "json from=5", counts{`"deleted"`: 0}},
+		"an outdated checkpoint": {startingAt(1, 5), "json data", counts{certain: 1, likely: 4}},
+		"committed records":      {startingAt(1, 5), "json committed", counts{certain: 0, likely: 2}},
+	} {
+		dumpIn(t, sample(t, c.changed), ".", c.settings).expect(t, name, c.want)
+	}
+}
+
 func TestOnlyTheSegmentsOfATopicHaveDeletedRecords(t *testing.T) {
 	const metadata = "../__cluster_metadata-0/"
 	isSegment := map[string]bool{

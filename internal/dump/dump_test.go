@@ -51,6 +51,12 @@ func (r *recorder) Stderr(lines ...string) {
 	}
 }
 
+func (r *recorder) ReportOmissions(all ...store.Omission) {
+	for _, o := range all {
+		r.Note("incomplete (%s): %s: %s", o.Reason, o.Path, o.Message)
+	}
+}
+
 func (r *recorder) Flush() {}
 
 func (r *recorder) Findings(list ...finding.Finding) {

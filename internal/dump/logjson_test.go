@@ -58,3 +58,16 @@ func TestAnEntryWithoutFieldsIsValidJSON(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestSingleRecordsNameTheirPartition(t *testing.T) {
+	for file, want := range map[string]string{
+		"data/orders.eu-12/0.log": `"topic":"orders.eu","partition":12,`,
+		"downloads/0.log":         `"topic":null,"partition":null,`,
+	} {
+		var out bytes.Buffer
+		must(t, NewRecordJSON(&out, optionsOf(t, "")).Write(file, new(recordbatch.Batch), new(recordbatch.Record), ""))
+		if !bytes.Contains(out.Bytes(), []byte(want)) {
+			t.Errorf("got %s", &out)
+		}
+	}
+}

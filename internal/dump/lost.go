@@ -4,7 +4,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
@@ -52,16 +52,38 @@ func (r *run) reportMissingPartitions(d *logdir.Dir) {
 			r.sink.out.Findings(f)
 		}
 	}
-	if len(unproven) > 0 {
-		r.sink.flushRows()
-		r.sink.out.Note("note: %s: the output lacks %s, which the checkpoints list, but which has no directory here", d.Path, namePartitions(unproven))
+	r.reportOmissions(unproven...)
+}
+
+// reportRemoteRecords says which offsets of a partition are only in tiered storage. The result is incomplete if the user has
+// asked for a range that reaches them. A single offset that is absent has an exit code of its own.
+func (r *run) reportRemoteRecords(v *logdir.View) {
+	bounds := r.store.Bounds(v.Partition)
+	if !bounds.Remote(r.FromOffset, r.ToOffset) || r.beginsAtLocalTime(v) {
+		return
+	}
+	message := bounds.RemoteNote() + ". kafsck reads only local files, so fetch these offsets from a running broker"
+	if isRange := r.byOffset() || r.byTime(); isRange && !r.OneRecord && r.Tail == 0 {
+		r.reportOmissions(store.Omission{Reason: store.RangeIsRemote, Path: v.Path, Message: message})
+	} else {
+		r.sink.out.Note("note: %s: %s", v.Path, message)
 	}
 }
 
-// namePartitions names the first of some partitions, and counts the others.
-func namePartitions(all []logdir.PartitionDir) string {
-	if more := len(all) - 1; more > 0 {
-		return all[0].String() + " (and " + text.Count(more, "more partition") + ")"
+// beginsAtLocalTime reports whether the range of times begins no earlier than the oldest local record.
+func (r *run) beginsAtLocalTime(v *logdir.View) bool {
+	logs := v.Logs()
+	if !r.byTime() || len(logs) == 0 {
+		return false
 	}
-	return all[0].String()
+	first := logs[0].FirstHeader()
+	return first != nil && first.FirstTimestamp() >= 0 && r.FromTime >= min(first.FirstTimestamp(), first.MaxTimestamp)
+}
+
+func (r *run) reportOmissions(all ...store.Omission) {
+	if len(all) > 0 {
+		r.sink.isIncomplete = true
+		r.sink.flushRows()
+		r.sink.out.ReportOmissions(all...)
+	}
 }

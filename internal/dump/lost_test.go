@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -41,18 +40,11 @@ func TestADumpNamesTheMissingPartitions(t *testing.T) {
 		{"the last lost offset", listing(30, zooKeeper), "..", "%o from=29", counts{"t-1": 1}},
 		{"deleted offsets", trimmed, "..", "%o to=9", counts{"t-1": 0}},
 		{"the first lost offset", trimmed, "..", "%o to=10", counts{"t-1": 1}},
-		{"without the metadata log", listing(30, kraft), "..", "%o", counts{"the output lacks t-1,": 1, "lost": 0}},
+		{"without the metadata log", listing(30, kraft), "..", "%o", counts{"incomplete (no-directory)": 1, "t-1:": 1, "lost": 0}},
 		{"an empty partition", listing(0, kraft), "..", "%o", counts{"t-1": 0}},
 		{"a deleted topic", oneCheckpoint, "..", "%o", counts{"t-1": 0}},
 		{"another partition", listing(30, zooKeeper), ".", "%o", counts{"t-1": 0}},
 	}.run(t)
-}
-
-func TestFurtherMissingPartitionsAreCounted(t *testing.T) {
-	all := []logdir.PartitionDir{{Topic: "t", Partition: 1}, {Topic: "t", Partition: 2}}
-	if got, want := namePartitions(all), "t-1 (and 1 more partition)"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }
 
 func TestADumpIntoAClosedPipeReportsNoMissingPartition(t *testing.T) {

@@ -69,10 +69,17 @@ func startAt(offset int64) []byte {
 	return batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: offset})
 }
 
-func TestRangeInRemoteStorageIsNoted(t *testing.T) {
+func TestRangeInRemoteStorageIsIncomplete(t *testing.T) {
+	const incomplete = "incomplete (remote)"
 	tiered := changes{"0.log": nil, "0.index": nil, "0.timeindex": nil, "0.txnindex": nil, logStarts: startAt(1), "../remote-log-index-cache/x": {}}
 	sampleCases{
-		{"a remote offset", tiered, ".", "from=3", counts{"remote storage": 1}},
+		{"a remote offset", tiered, ".", "from=3", counts{"remote storage": 1, incomplete: 1}},
+		{"up to a local offset", tiered, ".", "to=5", counts{incomplete: 1}},
+		{"an earlier time", tiered, ".", "since=39", counts{incomplete: 1}},
+		{"up to a time", tiered, ".", "until=50", counts{incomplete: 1}},
+		{"only local times", tiered, ".", "since=40", counts{"remote storage": 0}},
+		{"no range", tiered, ".", "%o", counts{"remote storage": 1, incomplete: 0}},
+		{"a search", tiered, ".", "key=k", counts{"remote storage": 1, incomplete: 0}},
 		{"only local offsets", tiered, ".", "from=4", counts{"remote storage": 0}},
 	}.run(t)
 }
@@ -91,7 +98,8 @@ func TestWhatAConsumerGetsFromNamedLogs(t *testing.T) {
 func TestRecordsWhoseMarkerIsLostAreMarked(t *testing.T) {
 	lost := changes{"0.log": logOf(batchAt(0), batchAt(1), inTransaction(batchAt(2)), make(batchtest.Raw, 78)), "0.txnindex": nil}
 	sampleCases{
-		{"text", lost, ".", "committed", counts{"aborted: unknown": 1}},
+		{"text", lost, ".", "committed", counts{"aborted: unknown": 1, "incomplete (outcome-unknown)": 1}},
+		{"other records", lost, ".", "committed to=1", counts{"incomplete": 0}},
 		{"a format string", lost, ".", "committed %s", counts{"has 1 record ": 1}},
 	}.run(t)
 }

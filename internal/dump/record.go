@@ -3,8 +3,10 @@ package dump
 import (
 	"bytes"
 	"io"
+	"path/filepath"
 	"unicode/utf8"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -24,7 +26,7 @@ type recordWriter struct {
 	object *numbers    // the start of an object in JSON
 	part   []byte      // a scratch buffer for the text of a value
 
-	markerMayBeLost bool // the current batch may be aborted, so its records are flagged or counted as unverified
+	markerMayBeLost bool // the current batch may be aborted, so its records are flagged and counted as unverified
 }
 
 // line returns the start of a line, up to the keys of the headers.
@@ -143,9 +145,11 @@ func NewRecordJSON(out io.Writer, o *Options) *RecordJSON {
 // may be a control record. more contains further fields, each with a comma before
 // it.
 func (r *RecordJSON) Write(file string, b *recordbatch.Batch, record *recordbatch.Record, more string) error {
-	if d := r.writer.logDump; d.file != file || d.fileJSON == nil {
+	if d := r.writer.logDump; d.file != file || d.origin == "" {
+		dir, _ := filepath.Abs(filepath.Dir(file)) // without a working directory, the topic is unknown
+		name, hasName := logdir.ParsePartitionDir(filepath.Base(dir))
 		d.file = file
-		d.fileJSON = appendText(nil, file)
+		d.origin = originJSON(file, name, hasName)
 		r.writer.object = nil // it contains the name of the previous file
 	}
 	var notDecoded decoded // neither with a schema nor as a record of an internal topic

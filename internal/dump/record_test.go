@@ -81,7 +81,7 @@ func manyHeaders() []batchtest.Header {
 // pieces renders the only record of a log.
 func pieces(t *testing.T, data []byte, o *Options) (line []byte) {
 	t.Helper()
-	d := &logDump{Options: o, fileJSON: []byte(`"x"`), keyText: o.ValueFormat.text(StringText), valueText: o.ValueFormat.text(StringText), headerText: StringText}
+	d := &logDump{Options: o, origin: `"file":"x"`, keyText: o.ValueFormat.text(StringText), valueText: o.ValueFormat.text(StringText), headerText: StringText}
 	var w renderer
 	render(t, d, &w, data, func(r *rendered) bool {
 		if len(r.text) > 2*pieceSize {

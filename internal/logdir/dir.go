@@ -108,15 +108,17 @@ func newDir(path string, l listing) *Dir {
 			d.UnknownDirs = append(d.UnknownDirs, *e)
 		}
 	}
-	slices.SortStableFunc(d.Partitions, func(a, b PartitionRef) int {
-		return cmp.Or(
-			cmp.Compare(a.ParsedName.Topic, b.ParsedName.Topic),
-			cmp.Compare(a.ParsedName.Partition, b.ParsedName.Partition),
-			cmp.Compare(a.ParsedName.Marker, b.ParsedName.Marker),
-			cmp.Compare(a.Path, b.Path))
-	})
+	slices.SortStableFunc(d.Partitions, compareRefs)
 	d.ofBroker = d.Lock != nil || l.namesLogDirFile() || d.Has(MetadataTopic, 0)
 	return d
+}
+
+func compareRefs(a, b PartitionRef) int {
+	return cmp.Or(
+		cmp.Compare(a.ParsedName.Topic, b.ParsedName.Topic),
+		cmp.Compare(a.ParsedName.Partition, b.ParsedName.Partition),
+		cmp.Compare(a.ParsedName.Marker, b.ParsedName.Marker),
+		cmp.Compare(a.Path, b.Path))
 }
 
 // OfBroker reports whether the directory has something that only a broker writes. Without that,

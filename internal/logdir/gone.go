@@ -3,6 +3,7 @@ package logdir
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -105,6 +106,28 @@ func (e *Entry) Stat() (fs.FileInfo, error) {
 type gonePaths struct {
 	mutex sync.Mutex
 	paths map[string]bool
+	// lacked has those of the paths without which a result is incomplete, unless their records are deleted. viewed has the
+	// partitions of running brokers that the run has read, which may make up for that.
+	lacked, viewed sync.Map
+}
+
+func (g *gonePaths) sorted() []string {
+	g.mutex.Lock()
+	defer g.mutex.Unlock()
+	return slices.Sorted(maps.Keys(g.paths))
+}
+
+func (fsys *FS) noteViewed(partition string) {
+	if fsys != nil {
+		fsys.meter().gone.viewed.Store(partition, true)
+	}
+}
+
+// NoteLacked records that a reader has had to give up a log that is gone. If its partition was moved, the Move is missed.
+func (fsys *FS) NoteLacked(log string) {
+	if fsys != nil {
+		fsys.meter().gone.lacked.Store(log, true)
+	}
 }
 
 // noteIfGone returns err, and remembers its path for Gone if it is a GoneError. A file with a suffix such as .deleted or
@@ -125,13 +148,10 @@ func (fsys *FS) noteIfGone(err error) error {
 }
 
 // Gone returns the sorted paths that the run couldn't read so far, because a running broker has deleted or replaced them.
-func (fsys *FS) Gone() (paths []string) {
-	noted := &fsys.meter().gone
-	noted.mutex.Lock()
-	defer noted.mutex.Unlock()
-	for path := range noted.paths {
-		paths = append(paths, path)
-	}
-	slices.Sort(paths)
-	return paths
+// It leaves out those of the Moves.
+func (fsys *FS) Gone() []string {
+	moves := fsys.Moves()
+	return slices.DeleteFunc(fsys.meter().gone.sorted(), func(path string) bool {
+		return slices.ContainsFunc(moves, func(m Move) bool { return m.explains(path) })
+	})
 }

@@ -16,8 +16,11 @@ func AreComplementary(a, b *Dir) bool {
 		// A Marker is a suffix such as -delete or -future. Such a directory can exist beside the real one.
 		return name.Marker == NoMarker && a.Has(name.Topic, name.Partition)
 	}
-	haveSameIDs := a.Node() >= 0 && a.Node() == b.Node() && a.ClusterID() == b.ClusterID()
-	return haveSameIDs && !slices.ContainsFunc(b.Partitions, inBoth)
+	return haveSameIDs(a, b) && !slices.ContainsFunc(b.Partitions, inBoth)
+}
+
+func haveSameIDs(a, b *Dir) bool {
+	return a.Node() >= 0 && a.Node() == b.Node() && a.ClusterID() == b.ClusterID()
 }
 
 // otherDisks returns the other given log dirs of the same broker. A copy of d isn't among them. d may be nil.

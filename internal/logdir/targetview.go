@@ -137,7 +137,7 @@ func TargetOf(p *Partition, log *Entry) *Target {
 
 // View lists the partition, and calls read as Partition.View does.
 func (r PartitionRef) View(ctx context.Context, read func(*View) error) error {
-	p, err := r.Open()
+	p, err := r.Follow()
 	if err != nil {
 		return err
 	}

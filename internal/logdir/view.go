@@ -126,7 +126,7 @@ func (p *Partition) viewBesideBroker(ctx context.Context, r viewRequest) (err er
 	// The view of some segments begins with an earlier listing, which won't do if the reader suspects a change.
 	if isDone := r.reach == OwnSegments && try(p.openViewOfSegments); !isDone {
 		change := brokerChange{fs: p.FS(), dir: p.Path, log: func() string { return v.newestLogPath() }}
-		change.await(ctx, new(retryBudget), always, func() bool { return try(p.openStableView) })
+		change.await(ctx, new(retryBudget), always, func() bool { return try(p.openWholeView) })
 	}
 	r.finish(err)
 	return err
@@ -147,6 +147,20 @@ func newView(ctx context.Context, p *Partition) *View {
 	v := &View{Partition: p, ctx: ctx}
 	v.loaded = sync.OnceValue(p.AfterSwaps)
 	return v
+}
+
+// openWholeView is openStableView, and follows a partition that the broker has moved to another log dir since it was listed.
+func (p *Partition) openWholeView(ctx context.Context, r *viewRequest) (*View, error) {
+	v, err := p.openStableView(ctx, r)
+	if ref, isMoved := p.followMove(err); isMoved && len(r.files) == 0 {
+		if p, err = ref.Open(); err == nil {
+			v, err = p.openStableView(ctx, r)
+		}
+	}
+	if err == nil {
+		p.FS().noteViewed(p.Path)
+	}
+	return v, err
 }
 
 // openStableView lists the partition, opens its files, and lists it again. It repeats that for up to a second until

@@ -49,8 +49,8 @@ func preferServed(sources []Source) (served []Source) {
 func (s Source) open() (*logdir.Target, error) {
 	switch in := s.named; {
 	case in == nil:
-		listing, err := s.member.Open()
-		return &logdir.Target{Path: s.Path, Partition: listing}, err
+		listing, err := s.member.Follow()
+		return &logdir.Target{Path: listing.Path, Partition: listing}, err
 	case in.File == nil:
 		return in, nil
 	case in.File.ParsedName.Kind.IsIndex():

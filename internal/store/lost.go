@@ -65,7 +65,7 @@ func (s *Store) findLosses(path string) (lost []finding.Finding) {
 // MissingPartitions returns the chosen partitions that have no directory in a log dir, although its checkpoints show that
 // they had records. lost has the findings that sanity-check reports about them. unproven has the partitions about which it
 // says nothing, because without the cluster's metadata they may as well have been deleted or moved.
-func (s *Store) MissingPartitions(d *logdir.Dir) (lost []finding.Finding, unproven []logdir.PartitionDir) {
+func (s *Store) MissingPartitions(d *logdir.Dir) (lost []finding.Finding, unproven []Omission) {
 	suspects := evidence.ListedWithoutDirectory(d, *s.Filter())
 	if len(suspects) == 0 || d.Unread() != nil { // the usual case, which needn't read the metadata log
 		return nil, nil
@@ -78,7 +78,8 @@ func (s *Store) MissingPartitions(d *logdir.Dir) (lost []finding.Finding, unprov
 	}
 	for _, name := range suspects {
 		if !isAbsent[name.String()] && dir.MayLack(name) {
-			unproven = append(unproven, name)
+			const message = "the result lacks this partition, which the checkpoints list, but which has no directory. If it is on another disk, add that log dir"
+			unproven = append(unproven, Omission{Reason: PartitionAbsent, Path: filepath.Join(d.Path, name.String()), Message: message})
 		}
 	}
 	return lost, unproven

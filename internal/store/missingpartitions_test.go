@@ -64,7 +64,11 @@ func TestMissingPartitions(t *testing.T) {
 				t.Errorf("%s: the finding names %s", c.name, path)
 			}
 		}
-		if got := fmt.Sprintf("%q %v", messages, unproven); got != c.want {
+		var lacking []string
+		for _, o := range unproven {
+			lacking = append(lacking, filepath.Base(o.Path))
+		}
+		if got := fmt.Sprintf("%q %v", messages, lacking); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

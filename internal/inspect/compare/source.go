@@ -80,7 +80,7 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 	errs := []error{err, t.LogDir.Unread(), s.DirEvidence(t.LogDir).Unread()}
 	for _, ref := range t.LogDir.Partitions {
 		if ref.ParsedName.Marker == logdir.NoMarker { // not a -delete, -stray or -future directory
-			errs = append(errs, add(ref.Open()))
+			errs = append(errs, add(ref.Follow()))
 		}
 	}
 	opened.Absent = digest.Absent(ctx, s, t.LogDir, present)

@@ -87,7 +87,7 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 		if ref.ParsedName.Topic != topic.String() || ref.ParsedName.Marker != logdir.NoMarker {
 			continue
 		}
-		p, err := ref.Open()
+		p, err := ref.Follow()
 		if logdir.IsDeletedByBroker(err) {
 			gone = errors.Join(gone, err)
 			continue

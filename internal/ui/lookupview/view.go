@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -144,6 +145,17 @@ func (v *View) End() {
 	v.overview.show(v.p, v.aboutIndexes())
 	if !v.answered {
 		v.p.Record(outcome.NotFound)
+	}
+}
+
+// ReportMissingPartitions reports the partitions that couldn't be searched, because their log dirs lack them.
+func ReportMissingPartitions(p *ui.Printer, s *store.Store) {
+	for _, t := range s.Targets() {
+		if t.LogDir != nil {
+			lost, unproven := s.MissingPartitions(t.LogDir)
+			p.Findings(lost...)
+			p.ReportOmissions(unproven...)
+		}
 	}
 }
 
