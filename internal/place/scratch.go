@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 )
 
@@ -25,8 +26,28 @@ type Scratch struct {
 	uncheckedBytes int64 // bytes written since the free space was checked
 }
 
+// scratches are the Scratch directories of the process that still exist.
+var scratches = struct {
+	sync.Mutex
+	open map[*Scratch]bool
+}{open: map[*Scratch]bool{}}
+
+// RemoveScratches removes all Scratch directories, also those that are in use. The process must exit afterwards, because
+// NewScratch and Close then block forever.
+func RemoveScratches() {
+	scratches.Lock()
+	for s := range scratches.open {
+		// A file that was being created at that moment can make the first attempt fail.
+		if s.remove() != nil {
+			_ = s.remove()
+		}
+	}
+}
+
 // NewScratch creates a directory that no other user can read.
 func NewScratch() (*Scratch, error) {
+	scratches.Lock()
+	defer scratches.Unlock()
 	path, err := os.MkdirTemp("", "kafsck-")
 	if err != nil {
 		return nil, fmt.Errorf("kafsck needs a writable temporary directory for archives and piped input; set TMPDIR to one: %w", err)
@@ -35,14 +56,24 @@ func NewScratch() (*Scratch, error) {
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(path))
 	}
-	return &Scratch{root: dirHandle{root}, path: path}, nil
+	s := &Scratch{root: dirHandle{root}, path: path}
+	scratches.open[s] = true
+	return s, nil
 }
 
 // Path returns the path of a file in the directory, or of the directory itself for "".
 func (s *Scratch) Path(name string) string { return filepath.Join(s.path, filepath.FromSlash(name)) }
 
 // Close removes the directory with all its files.
-func (s *Scratch) Close() error { return errors.Join(s.root.Close(), os.RemoveAll(s.path)) }
+func (s *Scratch) Close() error {
+	err := s.remove()
+	scratches.Lock()
+	defer scratches.Unlock()
+	delete(scratches.open, s)
+	return err
+}
+
+func (s *Scratch) remove() error { return errors.Join(s.root.Close(), os.RemoveAll(s.path)) }
 
 // Mkdir creates a directory and its parents. The name is slash-separated, and can't
 // lead out of the scratch directory.

@@ -6,9 +6,11 @@ import (
 	"io"
 	"math"
 	"path"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/internal/stream/interruptible"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -52,10 +54,11 @@ type meter struct {
 
 // pipe wraps an input of unknown size. What is read from it is added to m.input, so the limit grows with it.
 func (m *meter) pipe(r io.Reader) io.Reader {
+	if r == nil {
+		r = strings.NewReader("")
+	}
+	r = interruptible.Reader(m.ctx, r)
 	return readerFunc(func(p []byte) (int, error) {
-		if r == nil {
-			return 0, io.EOF
-		}
 		n, err := r.Read(p)
 		m.input += int64(n)
 		return n, err
