@@ -34,8 +34,9 @@
 //     directory, whether a broker is using it or not (a foreign directory keeps a
 //     broker from starting), and inside, around or equal to a source. A directory
 //     with too little space is refused too.
-//   - Copies are no more public than their sources, and get their owner and ACL. On a
-//     file system that fixes the modes they may be, and [Exposes] reports that.
+//   - Copies are no more public than their sources, counting the directories above
+//     those, and get their owner and ACL. On a file system that fixes the modes they
+//     may be more public, and [Exposes] reports that.
 //   - A broker can use a file in its directories if it could use the one that this
 //     replaces, or its neighbours. That holds from the moment the file has a name, so
 //     also after a kill. If it can't be arranged, nothing is replaced.

@@ -48,7 +48,11 @@ func Exposes(dir string, sources []string) bool {
 		return false
 	}
 	private := NodeOf(info)
-	return private.Mode&0o044 != 0 && slices.ContainsFunc(sources, private.hasMoreReadersThanLogsIn)
+	if private.Mode&0o044 == 0 {
+		return false
+	}
+	narrowed := gatesOf(sources, dir).narrowNode(private, nobodyExempt)
+	return narrowed.Mode != private.Mode || slices.ContainsFunc(sources, private.hasMoreReadersThanLogsIn)
 }
 
 // hasMoreReadersThanLogsIn compares a file with a source, and with the partitions and logs below that source.

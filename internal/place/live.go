@@ -72,7 +72,7 @@ func (d *LiveDir) use(root dirHandle) error {
 // OpenLiveOutput opens a directory outside of the sources and of every log dir, which may have files already. If it
 // doesn't exist, it is created for the owner of the file like, and Close removes it again unless it was used.
 func OpenLiveOutput(path string, sources []string, like fs.FileInfo) (*LiveDir, error) {
-	o := Options{Sources: sources, Resume: true, AmongOthers: true, RemoveIfUnused: true, access: new(accessLike(like))}
+	o := Options{Sources: sources, Resume: true, AmongOthers: true, RemoveIfUnused: true, access: new(outputAccessLike(like))}
 	output, err := Open(path, o)
 	if err != nil {
 		return nil, err
@@ -121,8 +121,19 @@ func accessLike(original fs.FileInfo) Access {
 }
 
 func (d *LiveDir) accessLike(original fs.FileInfo) Access {
+	if d.output != nil {
+		return outputAccessLike(original)
+	}
 	access := accessLike(original)
-	access.exact = d.output == nil
+	access.exact = true
+	return access
+}
+
+// outputAccessLike is for a copy outside of the log dir. The directories that kept users away from the original may have
+// been deleted, so only its owner may enter the new ones.
+func outputAccessLike(original fs.FileInfo) Access {
+	access := accessLike(original)
+	access.dir.Mode &^= 0o077
 	return access
 }
 

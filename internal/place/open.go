@@ -42,6 +42,9 @@ type Options struct {
 	AmongOthers bool
 	// RemoveIfUnused makes Close remove the directories that Open has created, if they are still empty.
 	RemoveIfUnused bool
+	// ForBroker means that the files are going to be moved into the first source of their Set. Whoever may write there may be
+	// the broker, which in a container needn't pass the directories above it, and so keeps its access.
+	ForBroker bool
 	// FS is that of the run. OpenPartition needs it to find a broker whose lock the mount hides.
 	FS *logdir.FS
 	// System, if not nil, wraps each directory that this package opens. It is for
@@ -63,6 +66,7 @@ type Dir struct {
 	now       func() time.Time
 
 	amongOthers bool // see Options.AmongOthers
+	forBroker   bool // see Options.ForBroker
 	// removable are the paths of the directories that Close removes if they are empty, the outermost first.
 	removable []string
 
@@ -99,7 +103,7 @@ func Open(path string, o Options) (*Dir, error) {
 	if o.access != nil {
 		access = *o.access
 	} else if err == nil && len(missing) > 0 {
-		access, err = AccessOf(o.Sources...)
+		access, err = accessIn(path, o.Sources)
 	}
 	existing := root.Name()
 	var created []string
@@ -135,7 +139,7 @@ var ErrBusy = errors.New("another kafsck is writing there")
 
 // newDir locks an open directory for this run.
 func newDir(path string, root dirHandle, o Options) (_ *Dir, err error) {
-	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, amongOthers: o.AmongOthers, now: clock.System}
+	d := &Dir{path: path, fs: root, isOwnName: o.Own, resumed: o.Resume, amongOthers: o.AmongOthers, forBroker: o.ForBroker, now: clock.System}
 	if o.Now != nil {
 		d.now = o.Now
 	}

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/xattr"
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
@@ -50,7 +51,15 @@ type step struct {
 // Begin begins a set of files that are made from the files at the paths in sources. The new files have no wider
 // permissions than those sources, and get the owner of the first source.
 func (d *Dir) Begin(sources ...string) (*Set, error) {
-	access, err := AccessOf(sources...)
+	access, err := accessOf(sources)
+	// A directory that Open has created protects its files as the log dir does, so they can keep the modes of the originals.
+	if g := gatesOf(sources, d.path); !g.areReplacedBy(d.path, access.dir.UID) {
+		keep := nobodyExempt
+		if d.forBroker {
+			keep = xattr.MayWrite
+		}
+		access = g.narrow(access, keep)
+	}
 	s := d.begin(access)
 	s.sources = sources
 	return s, err

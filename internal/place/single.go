@@ -38,7 +38,7 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 		var isOwnName func(string) bool // nil, so any checkpoint there marks a log directory
 		err = root.checkSafeToWrite(path, o.Sources, neededBytes, isOwnName)
 	}
-	access, accessErr := AccessOf(o.Sources...)
+	access, accessErr := accessIn(parent, o.Sources)
 	access.file.UID = -1 // the file belongs to the user who runs kafsck, not to the owner of the sources
 	s := (&Dir{path: parent, fs: root}).begin(access)
 	s.ownsDir = true // closing the set also closes the directory

@@ -148,6 +148,54 @@ func (a ACL) Allows(need Permissions, file Owners, uid uint32, groups []uint32) 
 	return slices.ContainsFunc(granted, enough)
 }
 
+// Gate is a file or directory for which a user needs a permission to get at some data.
+type Gate struct {
+	ACL
+	Owners
+	Need Permissions
+}
+
+// Behind returns the ACL of a file of this group, without the entries that may apply to a user whom the gate keeps out.
+// Who belongs to which group is unknown, so an entry only stays if the gate admits everybody, or the same user or group.
+// The owner's entry stays, and so do those with a permission in keep.
+func (a ACL) Behind(gate Gate, group uint32, keep Permissions) ACL {
+	refuses := func(p Permissions) bool { return p&gate.Need != gate.Need }
+	refusesAny := func(named map[uint32]Permissions) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Values(named)), refuses)
+	}
+	refusesSomeUser := refusesAny(gate.Users)
+	if !refuses(gate.Group) && !refuses(gate.Others) && !refusesSomeUser && !refusesAny(gate.Groups) {
+		return a
+	}
+	admitsGroup := func(gid uint32) bool {
+		return !refusesSomeUser && (gid == gate.GID && !refuses(gate.Group) || !refuses(gate.Groups[gid]))
+	}
+	onlyIf := func(isAdmitted bool, p Permissions) Permissions {
+		if isAdmitted || p&keep != 0 {
+			return p
+		}
+		return 0
+	}
+	b := ACL{Owner: a.Owner, Group: onlyIf(admitsGroup(group), a.Group), Others: onlyIf(false, a.Others)}
+	for uid, p := range a.Users {
+		b.Users = with(b.Users, uid, onlyIf(uid == gate.UID || !refuses(gate.Users[uid]), p))
+	}
+	for gid, p := range a.Groups {
+		b.Groups = with(b.Groups, gid, onlyIf(admitsGroup(gid), p))
+	}
+	return b
+}
+
+// Mode returns the mode of a file with this ACL. Its bits for the group are the mask.
+func (a ACL) Mode() fs.FileMode {
+	for _, named := range []map[uint32]Permissions{a.Users, a.Groups} {
+		for _, p := range named {
+			a.Group |= p
+		}
+	}
+	return a.Plain()
+}
+
 // HandOver returns the ACL with which everybody can go on using a file that gets other
 // owners. For example, if user 1001 replaces rw-rw-r-- of 1000:2000 by a file of
 // 1001:1001, the result is user:1000:rw-, group:2000:rw-, and r-- for the group 1001.
