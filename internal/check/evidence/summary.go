@@ -60,7 +60,7 @@ func (c *Cluster) Summary() *Summary {
 	}
 	for resource, values := range c.Configs {
 		values = maps.Clone(values)
-		maps.DeleteFunc(values, func(key, _ string) bool { return !aboutLogs(key) })
+		maps.DeleteFunc(values, func(key, _ string) bool { return !aboutLogs(key) || cluster.Sensitive(resource, key) })
 		if len(values) > 0 {
 			s.Configs = append(s.Configs, configSummary{resource, values})
 		}

@@ -96,13 +96,16 @@ func TestSensitive(t *testing.T) {
 		"ssl.keystore.password": true, "listener.name.internal.ssl.key.password": true, "sasl.jaas.config": true,
 		"listener.name.a.scram-sha-256.sasl.jaas.config": true, "ssl.keystore.key": true, "ssl.truststore.certificates": true,
 		"ssl.keystore.certificate.chain": true, "num.io.threads": false, "log.retention.ms": false, "ssl.keystore.location": false,
+		"rsm.config.azure.account.key": true, "log.shipper.basic.auth.user.info": true, "listener.name.a.plugin.key": true,
+		"listener.name.a.ssl.keystore.location": false, "listener.name.a.plain.connections.max.reauth.ms": false,
+		"delegation.token.max.lifetime.ms": false, "retention.ms": true,
 	} {
 		if got := cluster.Sensitive(broker, name); got != want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
-	if cluster.Sensitive(topic, "retention.ms") {
-		t.Error("a topic's config is no secret")
+	if cluster.Sensitive(topic, "retention.ms") || !cluster.Sensitive(topic, "plugin.key") {
+		t.Error("a topic's config must be a secret exactly if Kafka doesn't define it")
 	}
 }
 

@@ -192,6 +192,8 @@ public final class Oracle {
             }
             case "elections": return ElectionsCmd.run(q);
             case "replay": return ReplayCmd.run(q);
+            case "configs": return ConfigsCmd.defined();
+            case "hides-configs": return ConfigsCmd.hidden(q);
             case "version": return version();
             default: throw new IllegalArgumentException("unknown cmd: " + q.str("cmd"));
         }
