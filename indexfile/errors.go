@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 // Sentinel errors.
@@ -153,7 +155,11 @@ func (e *VersionError) Error() string {
 func (e *VersionError) Unwrap() error { return ErrVersion }
 
 // Kafka returns the exception of TransactionIndex's iterator for an index at
-// path, as of 4.4.0.
+// path, as of 4.4.0. It leaves out a version that is text, which may be a piece of a record.
 func (e *VersionError) Kafka(path string) *KafkaError {
-	return &KafkaError{classKafka, fmt.Sprintf("Unexpected aborted transaction version %d in transaction index %s, supported version range is 0 to 0", e.Version, path)}
+	version := strconv.Itoa(int(e.Version))
+	if spelled.Int16(e.Version) {
+		version = spelled.LeftOut
+	}
+	return &KafkaError{classKafka, fmt.Sprintf("Unexpected aborted transaction version %s in transaction index %s, supported version range is 0 to 0", version, path)}
 }

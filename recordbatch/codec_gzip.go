@@ -116,7 +116,7 @@ func (d *Decompressor) gzipTrailer() error {
 		return d.cut(d.pos, "the member's trailer is incomplete")
 	}
 	if crc := binary.LittleEndian.Uint32(rest); crc != g.crc {
-		return d.corrupt(d.pos, "the member's CRC is %#08x, but the computed one is %#08x", crc, g.crc)
+		return d.corrupt(d.pos, "the member's CRC doesn't match its content")
 	}
 	if size := binary.LittleEndian.Uint32(rest[4:]); size != g.size {
 		return d.corrupt(d.pos+4, "the member's length is %d, but it decompressed to %d", size, g.size)

@@ -82,7 +82,7 @@ func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 	d.pos = at + n + tail
 	if l.blockChecksum {
 		if want, got := binary.LittleEndian.Uint32(rest[4+n:]), xxhash32(block); want != got {
-			return 0, d.corrupt(at+n, "a block's checksum is %#08x, but the computed one is %#08x", want, got)
+			return 0, d.corrupt(at+n, "a block's checksum doesn't match its content")
 		}
 	}
 	if word&lz4Stored != 0 {

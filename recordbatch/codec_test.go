@@ -277,7 +277,7 @@ func TestDecompressErrors(t *testing.T) {
 		text    string
 	}{
 		{"empty gzip", CodecGzip, "", io.ErrUnexpectedEOF, "gzip at byte 0 of 0: the member's header is incomplete: unexpected EOF"},
-		{"gzip CRC", CodecGzip, "1f8b08000000000000ff 010000ffff 01000000 00000000", nil, "gzip at byte 15 of 23: the member's CRC is 0x00000001, but the computed one is 0x00000000"},
+		{"gzip CRC", CodecGzip, "1f8b08000000000000ff 010000ffff 01000000 00000000", nil, "gzip at byte 15 of 23: the member's CRC doesn't match its content"},
 		{"gzip length", CodecGzip, "1f8b08000000000000ff 010000ffff 00000000 01000000", nil, "gzip at byte 19 of 23: the member's length is 1, but it decompressed to 0"},
 		{"gzip method", CodecGzip, "1f8b07000000000000ff 010000ffff 00000000 00000000", nil, "gzip at byte 2 of 23: compression method 7 instead of deflate"},
 		{"snappy claim", CodecSnappy, "ffffffff07 00", nil, "snappy at byte 0 of 6: a block of 6 bytes can't hold the 2147483647 uncompressed bytes that it declares"},

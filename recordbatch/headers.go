@@ -6,6 +6,7 @@ import (
 	"iter"
 
 	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 const (
@@ -63,9 +64,9 @@ func frame(b *Batch, head []byte, position, size int64) *CorruptError {
 	case b.Magic < 0 || b.Magic > 2:
 		return regionError(position, size, ErrBadMagic, "magic %d", b.Magic)
 	case length < smallestLength(b.Magic):
-		return regionError(position, size, ErrBadSize, "length %d is below the minimum of %d", length, smallestLength(b.Magic))
+		return regionError(position, size, ErrBadSize, "length %s is below the minimum of %d", spelled.Number(length), smallestLength(b.Magic))
 	case b.Size > size-position:
-		e := regionError(position, size, ErrTornTail, "the batch has %d bytes, but only %d are in the file", b.Size, size-position)
+		e := regionError(position, size, ErrTornTail, "%s", describeTorn(b, size))
 		e.Offset, e.LastOffset = b.Offset, max(b.Offset, b.LastOffset())
 		return e
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/internal/stream/blocks"
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 // inspector finds out what is wrong at a position without an intact batch, and
@@ -110,7 +111,15 @@ func (insp *inspector) lostFraming(b *Batch, head []byte) (Item, error) {
 		end, _, err := insp.endOfDamage(b.Position + 1)
 		return region(b.Position, end, ErrGarbage, "%d bytes are not a batch", end-b.Position), err
 	}
-	return insp.wrongLength(b, fmt.Sprintf("length %d is below the minimum of %d", length, smallestLength(b.Magic)))
+	return insp.wrongLength(b, fmt.Sprintf("length %s is below the minimum of %d", spelled.Number(length), smallestLength(b.Magic)))
+}
+
+// describeTorn returns the detail for a batch that the end of the file cuts off.
+func describeTorn(b *Batch, end int64) string {
+	if spelled.Int32(int32(b.Size - LogOverhead)) {
+		return fmt.Sprintf("the last %d bytes of the file are not a complete batch", end-b.Position)
+	}
+	return fmt.Sprintf("the batch has %d bytes, but only %d are in the file", b.Size, end-b.Position)
 }
 
 // pastEnd classifies a batch that claims to end past the end of the file.
@@ -120,7 +129,7 @@ func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 		return Item{}, err
 	}
 	length := b.Size - LogOverhead
-	pointsPastEnd := fmt.Sprintf("length %d points past the end of the file", length)
+	pointsPastEnd := fmt.Sprintf("length %s points past the end of the file", spelled.Number(length))
 	if !found {
 		if complete, err := insp.isCompleteAtEnd(b, head); err != nil {
 			return Item{}, err
@@ -129,7 +138,7 @@ func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 		}
 		// No intact batch follows. This is a torn write if a broker could have written the header, or if it is cut.
 		if plausible(b, head) || int64(len(head)) < maxHeader {
-			item := region(b.Position, end, ErrTornTail, "the batch has %d bytes, but only %d are in the file", b.Size, end-b.Position)
+			item := region(b.Position, end, ErrTornTail, "%s", describeTorn(b, end))
 			item.Err.Offset, item.Err.LastOffset = b.Offset, max(b.Offset, b.LastOffset())
 			return item, nil
 		}

@@ -2,6 +2,8 @@ package recordbatch
 
 import (
 	"fmt"
+
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 // When a batch has a wrong checksum or an impossible length, a scan must know where to continue. This file decides
@@ -20,7 +22,7 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 		return Item{}, err
 	}
 	if trueEnd >= 0 {
-		return region(b.Position, trueEnd, ErrBadSize, "length %d; the checksum is right for length %d", length, trueEnd-b.Position-LogOverhead), nil
+		return region(b.Position, trueEnd, ErrBadSize, "length %s; the checksum is right for length %d", spelled.Number(length), trueEnd-b.Position-LogOverhead), nil
 	}
 	mismatch, err := insp.describeMismatch(b, head)
 	if err != nil {
@@ -41,7 +43,7 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 		return Item{}, err
 	}
 	if found && end < b.EndPosition() && !garbage {
-		return region(b.Position, end, ErrBadSize, "length %d points into later batches", length), nil
+		return region(b.Position, end, ErrBadSize, "length %s points into later batches", spelled.Number(length)), nil
 	}
 	// endOfDamage skips batches that are only the value of a record, as in a topic that stores segments. If it has
 	// skipped an intact batch at the end of b, the length points into such a value, and can't be trusted.
@@ -70,9 +72,10 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	return item, nil
 }
 
-// describeMismatch returns the detail for a batch with a wrong checksum.
+// describeMismatch returns the detail for a batch with a wrong checksum. It has neither of the two checksums, because
+// they would give a short value away to whoever reads the message.
 func (insp *inspector) describeMismatch(b *Batch, head []byte) (string, error) {
-	mismatch := fmt.Sprintf("the stored checksum is %d, but the computed one is %d", b.CRC, b.ComputedCRC)
+	mismatch := "the stored checksum doesn't match the batch"
 	if b.IsLegacy() || b.Size > maxLoaded || !plausible(b, head) {
 		return mismatch, nil
 	}

@@ -88,10 +88,10 @@ func (d *logDamage) reported(f *finding.Finding) {
 }
 
 // writeKafkaReport writes what Kafka's tool says about the damage. It must be called after the scan has ended. It only
-// writes in a text dump, and not if that shows only the damage, or selects records by their contents.
+// writes in a text dump, and not if that shows only the damage, selects records by their contents, or is redacted.
 func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	r := d.run
-	if r.Format != Text || r.OnlyDamaged || r.filtersByContent() {
+	if r.Format != Text || r.OnlyDamaged || r.filtersByContent() || r.IsRedacted() {
 		return nil
 	}
 	// Run the model of Kafka's tool only from the earliest place at which that tool would complain. Include the
@@ -149,6 +149,9 @@ const (
 
 // writeKafkaIndexReport writes what Kafka's tool says about an index, after an introduction.
 func (r *run) writeKafkaIndexReport(e *logdir.Entry, introduction string) error {
+	if r.IsRedacted() { // the report repeats the wrong entries
+		return nil
+	}
 	kind, segment := e.ParsedName.Kind, e.Segment()
 	// The files are opened in this order, as far as this kind of index needs them.
 	const thisIndex, log, offsetIndex = 0, 1, 2

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/foreign"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -26,7 +27,11 @@ func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (e
 	d.trimmed = r.IndexSanityCheck && trimsIndexes(e.Partition(), d.base)
 	switch e.ParsedName.Kind {
 	case logdir.KindOffsetIndex:
-		err = d.offsets(f, size)
+		var logSize int64
+		if r.IsRedacted() && e.Segment().Log != nil {
+			logSize = e.Segment().Log.Size
+		}
+		err = d.offsets(f, size, logSize)
 	case logdir.KindTimeIndex:
 		err = d.times(f, size)
 	default:
@@ -51,15 +56,18 @@ type indexKind[E comparable] struct {
 	// fault returns the finding code for a failed check, given the last entry. It is nil for a
 	// .txnindex, to which --index-sanity-check doesn't apply.
 	fault func(last E) finding.Code
-	text  func(dst []byte, e E) []byte
-	json  func(dst []byte, e E) []byte
+	// isForeign reports whether an entry may be a piece of another file, which a redacted dump leaves out.
+	isForeign func(*E) bool
+	text      func(dst []byte, e E) []byte
+	json      func(dst []byte, e E) []byte
 }
 
-func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
+func (d *indexDump) offsets(r io.ReaderAt, size, logSize int64) error {
 	return dumpIndex(d, indexKind[indexfile.OffsetEntry]{
-		reader:   &indexfile.NewOffsetReader(r, size, d.base).Reader,
-		sizeCode: finding.IndexSize,
-		padding:  indexfile.OffsetEntry{Offset: d.base},
+		reader:    &indexfile.NewOffsetReader(r, size, d.base).Reader,
+		sizeCode:  finding.IndexSize,
+		isForeign: func(e *indexfile.OffsetEntry) bool { return foreign.InOffsetEntry(e, logSize) },
+		padding:   indexfile.OffsetEntry{Offset: d.base},
 		check: func(used int64) error {
 			return indexfile.NewOffsetReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -78,9 +86,10 @@ func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
 
 func (d *indexDump) times(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.TimeEntry]{
-		reader:   &indexfile.NewTimeReader(r, size, d.base).Reader,
-		sizeCode: finding.TimeIndexSize,
-		padding:  indexfile.TimeEntry{Offset: d.base},
+		reader:    &indexfile.NewTimeReader(r, size, d.base).Reader,
+		sizeCode:  finding.TimeIndexSize,
+		isForeign: foreign.InTimeEntry,
+		padding:   indexfile.TimeEntry{Offset: d.base},
 		check: func(used int64) error {
 			return indexfile.NewTimeReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -104,8 +113,9 @@ func (d *indexDump) times(r io.ReaderAt, size int64) error {
 
 func (d *indexDump) transactions(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.TxnEntry]{
-		reader:   &indexfile.NewTxnReader(r, size, d.base).Reader,
-		sizeCode: finding.TxnIndexSize,
+		reader:    &indexfile.NewTxnReader(r, size, d.base).Reader,
+		sizeCode:  finding.TxnIndexSize,
+		isForeign: foreign.InTxnEntry,
 		check: func(used int64) error {
 			return indexfile.NewTxnReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -166,6 +176,7 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 		line = line[:0]
 		switch {
 		case d.VerifyIndexOnly && layout.Kind != indexfile.Txn: // like Kafka's tool, print no entries
+		case d.IsRedacted() && kind.isForeign(new(e)):
 		case d.Format == JSON:
 			line = append(append(line, `{"type":"`...), objectTypes[layout.Kind]...)
 			line = append(append(line, `","file":`...), d.fileJSON...)

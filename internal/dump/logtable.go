@@ -39,10 +39,10 @@ const rowOverhead = 80
 func (w *renderer) addRow(r *recordbatch.Record, d decoded) {
 	row := Row{Source: w.rowSource, Offset: r.Offset, Timestamp: r.Timestamp, Key: Cell{IsNull: true}, Value: Cell{IsNull: true}}
 	if r.HasKey {
-		row.Key = newCell(r.Key, w.decodedKey(d), w.ValueFormat.rawText(w.KeyText))
+		row.Key = newCell(r.Key, w.decodedKey(d), w.rawDecoderOr(w.KeyText))
 	}
 	if r.HasValue {
-		row.Value = newCell(r.Value, w.decodedValue(d), w.ValueFormat.rawText(w.ValueText))
+		row.Value = newCell(r.Value, w.decodedValue(d), w.rawDecoderOr(w.ValueText))
 	}
 	row.Failure = d.failure()
 	w.out.rows = append(w.out.rows, row)

@@ -13,7 +13,7 @@ func TestCellOfALongValue(t *testing.T) {
 		t.Errorf("got %d bytes, cut: %t", len(c.Text), c.IsCut)
 	}
 	// The length and the hash must be those of the whole value.
-	if c := newCell(value, nil, ValueRedacted.rawText(StringText)); c.IsCut || !strings.Contains(c.Text, "196608 bytes") {
+	if c := newCell(value, nil, optionsOf(t, "redacted").rawDecoderOr(StringText)); c.IsCut || !strings.Contains(c.Text, "196608 bytes") {
 		t.Errorf("got %+v", c)
 	}
 }

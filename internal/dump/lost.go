@@ -35,7 +35,7 @@ func (r *run) reportLosses(p *logdir.Partition) {
 	}
 	for _, f := range r.store.LostRecords(p, wanted) {
 		if gaps.Touches(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
-			r.sink.out.Findings(f)
+			r.sink.report(f)
 		}
 	}
 }
@@ -49,7 +49,7 @@ func (r *run) reportMissingPartitions(d *logdir.Dir) {
 	for _, f := range lost {
 		if f.LastOffset >= r.FromOffset && f.Offset <= r.ToOffset {
 			r.sink.flushRows()
-			r.sink.out.Findings(f)
+			r.sink.report(f)
 		}
 	}
 	r.reportOmissions(unproven...)

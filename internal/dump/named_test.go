@@ -31,10 +31,10 @@ func TestAConsumerGetsTheRecordsOfASwapFile(t *testing.T) {
 	sampleCases{{"named", swapped, "4.log.swap", "committed <%o>", counts{"<4><7>": 1}}}.run(t)
 }
 
-func TestARedactedDumpQuotesNothingFromAMalformedFile(t *testing.T) {
+func TestADumpQuotesNothingFromAMalformedFile(t *testing.T) {
 	malformed := changes{"leader-epoch-checkpoint": []byte("0\n1\nsecret\n")}
 	sampleCases{
-		{"plain", malformed, "leader-epoch-checkpoint", "", counts{"secret": 1}},
+		{"plain", malformed, "leader-epoch-checkpoint", "", counts{"checkpoint-malformed": 1, "secret": 0}},
 		{"redacted", malformed, "leader-epoch-checkpoint", "redacted", counts{"checkpoint-malformed": 1, "secret": 0}},
 	}.run(t)
 }

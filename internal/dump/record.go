@@ -72,7 +72,7 @@ func (w *recordWriter) contentOrNull(dst, b []byte, present bool, encoding strin
 func (w *recordWriter) content(dst, b []byte, format ValueFormat, encoding string) []byte {
 	switch {
 	case format == ValueHex, format == ValueRedacted, format == ValueUTF8:
-		decoder := format.text(StringText) // each of these formats has its own decoder, so the fallback is unused
+		decoder := w.decoderOr(StringText) // format is w.ValueFormat here, which has its own decoder
 		return w.quoted(dst, b, &decoder)
 	case format == ValueBase64: // handled below, like bytes that are not UTF-8
 	case len(b) > longValue:

@@ -33,7 +33,7 @@ func TestLargeRecordsComeInPieces(t *testing.T) {
 			if record.Key == nil {
 				want = []byte("| offset: 5 CreateTime: 1600000000000 keySize: -1 valueSize: -1 sequence: -1 headerKeys: [")
 			}
-			d := format.text(StringText)
+			d := o.decoderOr(StringText)
 			for i, h := range record.Headers {
 				if i > 0 {
 					want = append(want, ',')
@@ -81,7 +81,7 @@ func manyHeaders() []batchtest.Header {
 // pieces renders the only record of a log.
 func pieces(t *testing.T, data []byte, o *Options) (line []byte) {
 	t.Helper()
-	d := &logDump{Options: o, origin: `"file":"x"`, keyText: o.ValueFormat.text(StringText), valueText: o.ValueFormat.text(StringText), headerText: StringText}
+	d := &logDump{Options: o, origin: `"file":"x"`, keyText: o.decoderOr(StringText), valueText: o.decoderOr(StringText), headerText: StringText}
 	var w renderer
 	render(t, d, &w, data, func(r *rendered) bool {
 		if len(r.text) > 2*pieceSize {

@@ -19,7 +19,11 @@ func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	// parser reads this kind of file. Its field Entry is the "type" that the entries get in JSON.
 	parser := e.ParsedName.Kind.About().Content
 	sink := &r.sink
-	err := parser.Scan(f, size, func(entry any) error {
+	scan := parser.Scan
+	if r.IsRedacted() {
+		scan = onlyValidEntries(scan)
+	}
+	err := scan(f, size, func(entry any) error {
 		switch {
 		case r.Format == Overview, r.OnlyDamaged: // print no entries, but still scan the file for damage
 			return nil
@@ -40,9 +44,6 @@ func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	found.Position = fault.Position
 	withoutPosition := *fault // the finding names the position already
 	withoutPosition.Position = -1
-	if r.ValueFormat == ValueRedacted { // the cause quotes the file, which may have pieces of records after a crash
-		withoutPosition.Cause = nil
-	}
 	found.Message = withoutPosition.Error()
 	return sink.finding(&found)
 }

@@ -7,7 +7,7 @@ import (
 
 // String returns the finding as one line for a log, such as
 //
-//	orders-0/00000000000000000000.log: position 78, offsets 5 to 9: error batch-crc-mismatch: the stored checksum is …
+//	orders-0/00000000000000000000.log: position 78, offsets 5 to 9: error batch-crc-mismatch: the stored checksum doesn't …
 //
 // Its receiver is a value so that both a Finding and a *Finding print in this way.
 func (f Finding) String() string {

@@ -26,7 +26,7 @@ func TestErrorsOfParseNameTheFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("0\n1\nx 0\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err, want := read(path), path+`: line 3 at position 4: malformed: epoch "x" is not a number`; err == nil || err.Error() != want {
+	if err, want := read(path), path+`: line 3 at position 4: malformed: the epoch is not a number`; err == nil || err.Error() != want {
 		t.Errorf("got %v\nwant %s", err, want)
 	}
 }

@@ -3,7 +3,6 @@ package statefile
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -70,7 +69,7 @@ func looseInteger(raw json.RawMessage) (*int64, error) {
 	}
 	f, err := strconv.ParseFloat(string(raw), 64)
 	if err != nil || f >= 1<<63 || f < -(1<<63) {
-		return nil, errors.New("not a 64-bit integer: " + quoted(text))
+		return nil, isNot("the value", "a 64-bit integer", text)
 	}
 	v := int64(f)
 	return &v, nil

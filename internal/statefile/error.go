@@ -149,6 +149,6 @@ func javaException(class, message string) func(string) BrokerFailure {
 }
 
 // numberFormat returns the failure of Integer.parseInt and Long.parseLong.
-func numberFormat(text string) func(string) BrokerFailure {
-	return javaException("NumberFormatException", `For input string: "`+text+`"`)
+func numberFormat() func(string) BrokerFailure {
+	return javaException("NumberFormatException", `For input string: "…"`)
 }

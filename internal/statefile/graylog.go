@@ -1,7 +1,6 @@
 package statefile
 
 import (
-	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -19,7 +18,7 @@ func ReadGraylogOffset(r io.ReaderAt, size int64) (int64, error) {
 	text := strings.TrimFunc(lines[0].text, func(r rune) bool { return r <= ' ' })
 	offset, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return -1, &Error{Line: 1, Kind: ErrMalformed, Cause: fmt.Errorf("%s is not an offset", quoted(lines[0].text)), broker: numberFormat(text)}
+		return -1, &Error{Line: 1, Kind: ErrMalformed, Cause: isNot("the line", "an offset", lines[0].text), broker: numberFormat()}
 	}
 	return offset, nil
 }

@@ -16,7 +16,7 @@ func decodeObject(data []byte) (object map[string]json.RawMessage, position int6
 	if err := decoder.Decode(&object); err != nil {
 		var syntax *json.SyntaxError
 		if errors.As(err, &syntax) {
-			return nil, syntax.Offset, err
+			return nil, syntax.Offset, errors.New("not valid JSON") // err quotes the text
 		}
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, int64(len(data)), errors.New("the JSON text ends early")

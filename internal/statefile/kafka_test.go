@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -92,7 +93,10 @@ func checkFailure(t *testing.T, a answer, err error) {
 		}
 		return
 	}
-	if want := got.Class + ": " + got.Message; !slices.Contains(a.Error, want) {
+	// kafsck has … wherever Kafka repeats the content of the file.
+	want := got.Class + ": " + got.Message
+	pattern := regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*") + "$")
+	if !slices.ContainsFunc(a.Error, pattern.MatchString) {
 		t.Errorf("%s %q:\n got %s\nwant %q", a.Kind, a.Input, want, a.Error)
 	}
 }

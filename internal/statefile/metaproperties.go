@@ -115,9 +115,9 @@ func (b *metaBuilder) build(m *MetaProperties) {
 		v, err := strconv.ParseInt(p.Value, 10, 32)
 		switch {
 		case err != nil:
-			b.fault(p, ErrMalformed, fmt.Errorf("version %s is not a number", quoted(p.Value)), "Invalid meta.properties version string '"+p.Value+"'")
+			b.fault(p, ErrMalformed, isNot("the version", "a number", p.Value), "Invalid meta.properties version string '…'")
 		case v < 0 || v > 1:
-			b.fault(p, ErrVersion, fmt.Errorf("%d, not 0 or 1", v), fmt.Sprintf("Unknown meta.properties version number %d", v))
+			b.fault(p, ErrVersion, fmt.Errorf("%s, not 0 or 1", shownVersion(v)), "Unknown meta.properties version number "+shownVersion(v))
 		}
 		m.Version = int32(v)
 	}
@@ -167,7 +167,7 @@ func (b *metaBuilder) requiredNumber(key string) *int32 {
 func (b *metaBuilder) parseNumber(key string, p Property) *int32 {
 	v, err := strconv.ParseInt(p.Value, 10, 32)
 	if err != nil {
-		b.fault(p, ErrMalformed, fmt.Errorf("%s %s is not a number", key, quoted(p.Value)), "Unable to read "+key+" as a base-10 number.")
+		b.fault(p, ErrMalformed, isNot(key, "a number", p.Value), "Unable to read "+key+" as a base-10 number.")
 		return nil
 	}
 	id := int32(v)

@@ -173,7 +173,7 @@ func (o quorumObject) text(name string) (string, *Error) {
 	}
 	s, err := jsonString(raw)
 	if err != nil {
-		return "", quorumFault(ErrMalformed, fmt.Errorf("%s is not a string: %s", name, quoted(string(raw))), "RuntimeException", "")
+		return "", quorumFault(ErrMalformed, isNot(name, "a string", string(raw)), "RuntimeException", "")
 	}
 	return s, nil
 }
@@ -204,7 +204,7 @@ func quorumVersion(raw json.RawMessage) int16 {
 }
 
 func badQuorumNumber(name string, raw json.RawMessage) *Error {
-	return quorumFault(ErrMalformed, fmt.Errorf("%s is not an integer: %s", name, quoted(string(raw))), "NumberFormatException", "")
+	return quorumFault(ErrMalformed, isNot(name, "an integer", string(raw)), "NumberFormatException", "")
 }
 
 // quorumFault returns a fault in the JSON object. kind and cause are kafsck's description of it, and class and message

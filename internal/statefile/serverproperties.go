@@ -137,7 +137,7 @@ func ReadServerProperties(r io.ReaderAt, size int64) (ServerProperties, error) {
 		s.NodeID = int32(n)
 		if parseErr != nil {
 			s.NodeID = -1
-			err = &Error{Line: lines[idKey], Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %s is not a number", quoted(id))}
+			err = &Error{Line: lines[idKey], Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %.80q is not a number", id)}
 		}
 	}
 	return s, err

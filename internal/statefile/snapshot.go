@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/stream/limit"
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 // Layout of a producer snapshot. All integers are big-endian.
@@ -146,8 +147,9 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 	if n >= 2 {
 		info.Version = int16(binary.BigEndian.Uint16(head[:]))
 		if info.Version != snapshotVersion {
-			return info, snapshotFault(0, ErrSnapshotVersion, fmt.Errorf("%d, not %d", info.Version, snapshotVersion),
-				fmt.Sprintf("Snapshot failed schema validation: Snapshot contained an unknown file version %d", info.Version))
+			version := shownVersion(int64(info.Version))
+			return info, snapshotFault(0, ErrSnapshotVersion, fmt.Errorf("%s, not %d", version, snapshotVersion),
+				"Snapshot failed schema validation: Snapshot contained an unknown file version "+version)
 		}
 	}
 	if n < snapshotHeaderSize {
@@ -174,7 +176,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 	if info.StoredCRC == info.ComputedCRC {
 		return info, nil
 	}
-	cause := fmt.Errorf("the stored checksum is %d, but the computed one is %d", info.StoredCRC, info.ComputedCRC)
+	cause := errors.New("the stored checksum doesn't match the entries")
 	if info.TrailingBytes > 0 {
 		cause = fmt.Errorf("%w, %d extra bytes after the last entry", cause, info.TrailingBytes)
 		info.StaleTail = info.StoredCRC == crcOfEntries
@@ -183,7 +185,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 		}
 	}
 	return info, snapshotFault(snapshotCRCPosition, ErrSnapshotCRC, cause,
-		fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", info.StoredCRC, info.ComputedCRC))
+		"Snapshot is corrupt (CRC is no longer valid). Stored crc: …. Computed crc: …")
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -196,14 +198,14 @@ const bufferUnderflow = "Snapshot failed schema validation: null"
 // last entry does.
 func shortSnapshot(count int32, end int64) *Error {
 	message := bufferUnderflow
-	remaining := end - snapshotHeaderSize
+	remaining, shownCount := end-snapshotHeaderSize, spelled.Number(int64(count))
 	switch {
 	case count < 0:
 		message = "Snapshot failed schema validation: non-nullable field producerEntries was serialized as null"
 	case int64(count) > remaining:
-		message = fmt.Sprintf("Snapshot failed schema validation: Tried to allocate a collection of size %d, but there are only %d bytes remaining.", count, remaining)
+		message = fmt.Sprintf("Snapshot failed schema validation: Tried to allocate a collection of size %s, but there are only %d bytes remaining.", shownCount, remaining)
 	}
-	cause := fmt.Errorf("the header counts %d entries, but the %d bytes after it hold %d", count, remaining, remaining/snapshotEntrySize)
+	cause := fmt.Errorf("the header counts %s entries, but the %d bytes after it hold %d", shownCount, remaining, remaining/snapshotEntrySize)
 	return snapshotFault(snapshotCRCStart, ErrSnapshotSize, cause, message)
 }
 

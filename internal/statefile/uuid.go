@@ -34,16 +34,16 @@ func ParseUUID(s string) (UUID, error) {
 		text = text[:uuidChars]
 	}
 	if len(text) != uuidChars {
-		return id, fmt.Errorf("id %s has %d characters, not %d", quoted(s), len(s), uuidChars)
+		return id, fmt.Errorf("the id has %d characters, not %d", len(s), uuidChars)
 	}
 	for i := range len(text) {
 		// Go's decoder skips line ends, Java's does not.
 		if text[i] == '\n' || text[i] == '\r' {
-			return id, fmt.Errorf("id %s is not URL-safe Base64", quoted(s))
+			return id, isNot("the id", "URL-safe Base64", s)
 		}
 	}
 	if _, err := base64.RawURLEncoding.Decode(id[:], []byte(text)); err != nil {
-		return UUID{}, fmt.Errorf("id %s is not URL-safe Base64", quoted(s))
+		return UUID{}, isNot("the id", "URL-safe Base64", s)
 	}
 	return id, nil
 }

@@ -92,7 +92,7 @@ func (c *Check) skimmed(count, lastOffset, largestTimestamp int64) {
 func (c *Check) legacyMessage(r *recordbatch.Record) {
 	c.hasTimestamps = c.hasTimestamps && r.Magic == 1
 	if inWrapper := c.batch.Codec() != recordbatch.CodecNone; inWrapper && !r.Valid() {
-		f := c.fault(finding.BatchCRCMismatch, "message %d inside the wrapper: the stored checksum is %d, but the computed one is %d", c.decoded, r.CRC, r.ComputedCRC)
+		f := c.fault(finding.BatchCRCMismatch, "message %d inside the wrapper: the stored checksum doesn't match the message", c.decoded)
 		f.Offset, f.LastOffset = r.Offset, r.Offset
 		f.Detail.Record = cmp.Or(f.Detail.Record, new(int(c.decoded)))
 	}

@@ -65,3 +65,14 @@ func KindOf(kind logdir.Kind) (indexfile.Kind, bool) {
 	}
 	return 0, false
 }
+
+// describeText fills in the finding for a wrong entry that text has overwritten, without the entry's numbers.
+func describeText(f *finding.Finding) {
+	f.Message = "the entry has been overwritten with text, which may come from another file"
+	f.Internal.EntryIsText = true
+}
+
+// isAboutEntry reports whether a finding is about an entry of an .index or a .timeindex.
+func isAboutEntry(f *finding.Finding) bool {
+	return f.Detail.EntryOffset != nil || f.Internal.EntryIsText
+}

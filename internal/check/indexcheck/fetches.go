@@ -33,7 +33,7 @@ func (x *Offsets) misdirected(slot int) (low, high int64) {
 
 // setFailingOffsets gives a finding about wrong entries the longest range of offsets that one of them misdirects.
 func (x *Offsets) setFailingOffsets(f *finding.Finding) {
-	if f.Detail.EntryOffset == nil || x.logEnd.Size < 0 {
+	if !isAboutEntry(f) || x.logEnd.Size < 0 {
 		return
 	}
 	first := f.Offset

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 // A broker uses the last entry of a .timeindex as the largest timestamp of the segment, and
@@ -108,7 +109,7 @@ func (x *Times) LastTime(use Use) *finding.Finding {
 		f.Broker = "the broker adds the entry when it closes or recovers the segment"
 	}
 	last := x.Last()
-	if f.Severity > finding.Info && last >= 0 {
+	if f.Severity > finding.Info && last >= 0 && !spelled.Int64(last) {
 		f.Detail.EntryTimestamp, f.Detail.LogTimestamp = &last, new(x.largest)
 	}
 	return &f

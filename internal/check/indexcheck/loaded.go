@@ -56,7 +56,7 @@ func (s *Loaded) Explain(kind indexfile.Kind, faults []*finding.Finding, effects
 			f.SetAllClear("this index still hides exactly the aborted records from consumers")
 		case kind == indexfile.Time && s.NeverExpires && f.Code == codes[kind].preallocated:
 			f.SetAllClear("the broker misdates the segment, but no retention applies to a topic that is only compacted")
-		case f.Detail.EntryOffset == nil: // it isn't about an entry
+		case kind == indexfile.Txn, !isAboutEntry(f):
 		case kind == indexfile.Time:
 			f.SetAllClear("this index misleads no lookup by time")
 		case s.End.Size == 0 || s.Offsets.Outlives(): // the log is empty, or was once longer and the index is otherwise valid

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/text/spelled"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -161,7 +162,7 @@ func (s *Loaded) timeEffects(ctx context.Context) []finding.Effect {
 	if latest != nil {
 		effects = append(effects, finding.Effect{
 			Harm: finding.WrongTimeLookups,
-			Text: fmt.Sprintf("lookups of times up to %d can start too late, at offset %d, and miss records", latest.latest, latest.offset),
+			Text: fmt.Sprintf("lookups of times up to %s can start too late, at offset %d, and miss records", spelled.Number(latest.latest), latest.offset),
 		})
 	}
 	return effects
@@ -193,11 +194,11 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 	case !x.lastIsWrong(): // damage of the log may hide the record with that time
 		return nil
 	}
-	lookups := fmt.Sprintf("lookups by time don't reach later segments for times up to %d, and find nothing", last)
+	lookups := fmt.Sprintf("lookups by time don't reach later segments for times up to %s, and find nothing", spelled.Number(last))
 	if s.End.Newest {
 		lookups = "a lookup of the largest timestamp finds nothing"
 	}
-	return both(finding.LateRetention, fmt.Sprintf("retention keeps the segment too long, because the broker takes %d for the time of its last record", last), lookups)
+	return both(finding.LateRetention, fmt.Sprintf("retention keeps the segment too long, because the broker takes %s for the time of its last record", spelled.Number(last)), lookups)
 }
 
 // refusesWrites reports whether appends to the segment can fail. After a clean shutdown, the broker continues the newest

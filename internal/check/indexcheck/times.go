@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 // An entry of a .timeindex says that the segment's largest timestamp so far is at a certain offset.
@@ -227,6 +228,10 @@ func (x *Times) batchOf(slot int) (first, last int64, ok bool) {
 
 func (x *Times) describe(f *finding.Finding, slot int) {
 	e := &x.entries[slot]
+	if spelled.Int32(e.offset) || spelled.Int64(e.timestamp) {
+		describeText(f)
+		return
+	}
 	offset := x.base + int64(e.offset)
 	f.Offset, f.LastOffset = max(-1, offset), max(-1, offset)
 	f.Detail.EntryOffset, f.Detail.EntryTimestamp = &offset, new(e.timestamp)

@@ -15,11 +15,10 @@ var errNoList = errors.New("the JSON is no list of schemas")
 // Import adds the schemas of an export: the saved answer of a schema registry to GET /schemas?deleted=true, or several
 // of its pages one after the other. It returns the number of schemas, and holds one entry in memory at a time.
 func (r *Registry) Import(export io.Reader) (n int, err error) {
-	in := &entryReader{r: limit.SchemaExport.Reader(export)}
-	in.entries = json.NewDecoder(in)
+	entries := limit.SchemaEntry.JSONDecoder(limit.SchemaExport.Reader(export))
 	for err == nil {
 		var onPage int
-		onPage, err = r.importPage(in.entries)
+		onPage, err = r.importPage(entries)
 		n += onPage
 	}
 	switch wrong, mistyped := errors.AsType[*json.UnmarshalTypeError](err); {
@@ -53,22 +52,5 @@ func (r *Registry) importPage(entries *json.Decoder) (n int, err error) {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
-	return n, err
-}
-
-// entryReader limits the size of one entry of an export. The limit must apply while reading, because a
-// json.Decoder buffers a whole value before it returns anything.
-type entryReader struct {
-	r       io.Reader
-	entries *json.Decoder
-	read    int64
-}
-
-func (e *entryReader) Read(p []byte) (int, error) {
-	if err := limit.SchemaEntry.Check(e.read - e.entries.InputOffset()); err != nil {
-		return 0, err
-	}
-	n, err := e.r.Read(p[:min(len(p), 64<<10)])
-	e.read += int64(n)
 	return n, err
 }

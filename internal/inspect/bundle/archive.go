@@ -2,17 +2,20 @@ package bundle
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"hash"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
 
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
 // This file writes the .tar.gz of a support bundle. Its first member is a manifest with the size and
@@ -38,19 +41,25 @@ type memberWriter struct {
 	spool  *spool
 	member Member
 	sum    hash.Hash
+	// isRead means that kafsck reads the member back, so that it must stay within the reader's limits.
+	isRead bool
 }
 
 // begin starts a member. what describes it in the manifest.
 func (s *spool) begin(name, what string) *memberWriter {
 	s.zip.Reset(s.file)
-	return &memberWriter{spool: s, sum: sha256.New(), member: Member{Name: name, What: what, at: s.file.Size()}}
+	isRead := slices.Contains([]string{manifestName, findingsName, recoveryName, statusName}, name)
+	return &memberWriter{spool: s, sum: sha256.New(), isRead: isRead, member: Member{Name: name, What: what, at: s.file.Size()}}
 }
 
 func (w *memberWriter) Write(p []byte) (int, error) {
+	w.member.Size += int64(len(p))
+	if w.isRead { // no object is split between two writes
+		w.spool.err = cmp.Or(w.spool.err, limitOf(w.member.Name).Check(w.member.Size), limit.BundleObject.Check(int64(len(p))))
+	}
 	if w.spool.err != nil {
 		return 0, w.spool.err
 	}
-	w.member.Size += int64(len(p))
 	_, _ = w.sum.Write(p)
 	var n int
 	n, w.spool.err = w.spool.zip.Write(p)
@@ -73,21 +82,22 @@ func (w *memberWriter) end() error {
 }
 
 // assemble writes the archive: the manifest, then the members.
-func (s *spool) assemble(ctx context.Context, out io.Writer, manifest []byte) error {
+func (s *spool) assemble(ctx context.Context, out io.Writer, manifest *Manifest) error {
+	w := s.begin(manifestName, "")
+	if err := cmp.Or(manifest.write(w), w.end()); err != nil {
+		return err
+	}
 	zip, err := gzip.NewWriterLevel(out, gzip.DefaultCompression)
 	if err != nil {
 		return err
 	}
 	archive := tar.NewWriter(zip)
-	if err := archive.WriteHeader(header(&Member{Name: manifestName, Size: int64(len(manifest))})); err != nil {
-		return err
-	}
-	if _, err := archive.Write(manifest); err != nil {
-		return err
-	}
 	unzip, buffer := new(gzip.Reader), make([]byte, 32<<10)
 	for i := range s.members {
-		m := &s.members[i]
+		m := &w.member // it was spooled last, but comes first
+		if i > 0 {
+			m = &s.members[i-1]
+		}
 		if err := archive.WriteHeader(header(m)); err != nil {
 			return err
 		}

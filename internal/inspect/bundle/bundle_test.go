@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/secret"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -57,7 +58,7 @@ func TestRedactedNames(t *testing.T) {
 		}
 	}
 	members, _ := makeBundle(t, root, Options{RedactNames: true})
-	topic := hashed("topic", "payroll.berlin")
+	topic := (&namer{key: testKey}).hashed("topic", "payroll.berlin")
 	for _, want := range []string{"headers/" + topic + "-0/00000000000000000000.log.ndjson", "headers/__consumer_offsets-0/00000000000000000000.log.ndjson"} {
 		if _, ok := members[want]; !ok {
 			t.Errorf("no member %s", want)
@@ -84,7 +85,7 @@ func TestALogDirWhoseNameIsAWord(t *testing.T) {
 		false: "orders-0/00.log: the data has another checksum",
 		true:  "orders-0/00.log: the . has another checksum", // the name may be private
 	} {
-		n := newNamer(&logdir.Target{Path: "data", LogDir: &logdir.Dir{}}, redact)
+		n := newNamer(&logdir.Target{Path: "data", LogDir: &logdir.Dir{}}, redact, testKey)
 		if got := n.Text(message); got != want {
 			t.Errorf("redact %v: got %q, want %q", redact, got, want)
 		}
@@ -92,23 +93,21 @@ func TestALogDirWhoseNameIsAWord(t *testing.T) {
 }
 
 func TestTexts(t *testing.T) {
-	n := newNamer(&logdir.Target{Path: "/srv/kafka/data", LogDir: &logdir.Dir{}}, true)
+	n := newNamer(&logdir.Target{Path: "/srv/kafka/data", LogDir: &logdir.Dir{}}, true, testKey)
 	n.registerTopic("orders")
 	n.registerTopic("a")
 	n.registerTopic("__consumer_offsets")
-	orders, a := hashed("topic", "orders"), hashed("topic", "a")
+	orders, a := n.hashed("topic", "orders"), n.hashed("topic", "a")
 	for in, want := range map[string]string{
-		"/srv/kafka/data/orders-0/00.log: torn":      orders + "-0/00.log: torn",
-		"see /srv/kafka/data2/orders.":               "see /srv/kafka/data2/" + orders + ".",
-		"orders-12 is also in a-3.":                  orders + "-12 is also in " + a + "-3.",
-		"reorders, a-b and __consumer_offsets-4":     "reorders, a-b and __consumer_offsets-4",
-		`line 3: not 3 tokens: "x \" y" it is`:       "line 3: not 3 tokens: <left out> it is",
-		"the broker's copy isn't that":               "the broker's copy isn't that",
-		"version string 'it's me'":                   "version string <left out>",
-		"Malformed line in checkpoint file [/x]: me": "Malformed line in <left out>",
-		"offset 42 at 1700000000000":                 "offset 42 at 1700000000000",
-		"base offset 9101832543026569572 is":         "base offset <left out> is",
-		"base offset -9101832543026569572 is":        "base offset <left out> is",
+		"/srv/kafka/data/orders-0/00.log: torn":  orders + "-0/00.log: torn",
+		"see /srv/kafka/data2/orders.":           "see /srv/kafka/data2/" + orders + ".",
+		"orders-12 is also in a-3.":              orders + "-12 is also in " + a + "-3.",
+		"reorders, a-b and __consumer_offsets-4": "reorders, a-b and __consumer_offsets-4",
+		`group "x \" y" is ahead`:                "group <left out> is ahead",
+		"the broker's copy isn't that":           "the broker's copy isn't that",
+		"offset 42 at 1700000000000":             "offset 42 at 1700000000000",
+		"base offset 9101832543026569572 is":     "base offset … is",
+		"base offset -9101832543026569572 is":    "base offset … is",
 	} {
 		if got := n.Text(in); got != want {
 			t.Errorf("%q is shown as\n%q, not\n%q", in, got, want)
@@ -146,13 +145,15 @@ func TestBundleIsDeterministic(t *testing.T) {
 	}
 }
 
+var testKey = secret.Key{1}
+
 func write(t testing.TB, ctx context.Context, path, out string, o Options, how store.Options) (*Result, error) {
 	t.Helper()
 	s, err := store.Open(t.Context(), []string{path}, how)
 	if err != nil || len(s.Targets()) != 1 {
 		t.Fatal(path, err)
 	}
-	return Write(ctx, s, out, o)
+	return Write(secret.Fixed(ctx, testKey), s, out, o)
 }
 
 // An interrupt leaves no files.

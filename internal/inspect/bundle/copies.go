@@ -6,16 +6,13 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/foreign"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 // A support bundle must not contain record data, but a damaged file may hold bytes of any other file. So an index is
 // only copied into the bundle if all its entries are plausible, and a producer snapshot only if it is valid.
-
-// smallestTextAsInt32 is a lower bound for four bytes of text that are read as a number. It is 0x20000000, because
-// printable characters begin at 0x20.
-const smallestTextAsInt32 = 1 << 29
 
 // errImplausible means that a file isn't copied, because it may contain data of another file. The bundle is still made,
 // and the file is reported as left out.
@@ -47,27 +44,18 @@ func (b *builder) addBinaryCopy(it *item) error {
 }
 
 // usedBytes returns how many bytes of the file hold entries, or errImplausible if one of them looks like
-// foreign data. The limits are chosen so that bytes of text, read as a number, exceed them.
+// foreign data.
 func (b *builder) usedBytes(it *item, r io.ReaderAt, size int64) (used int64, err error) {
 	base := max(it.entry.ParsedName.BaseOffset, 0)
 	switch it.entry.ParsedName.Kind {
 	case logdir.KindOffsetIndex:
-		limit := max(b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)], smallestTextAsInt32)
-		x := indexfile.NewOffsetReader(r, size, base)
-		return plausibleBytes(&x.Reader, func(e *indexfile.OffsetEntry) bool {
-			relative := e.Offset - base
-			// A large segment has real numbers of that size, so an entry only counts as text if both are that large.
-			looksLikeText := relative >= smallestTextAsInt32 && e.Position >= smallestTextAsInt32
-			return e.Position >= 0 && int64(e.Position) <= limit && relative >= 0 && !looksLikeText
-		})
+		logSize := b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)]
+		isForeign := func(e *indexfile.OffsetEntry) bool { return foreign.InOffsetEntry(e, logSize) }
+		return plausibleBytes(&indexfile.NewOffsetReader(r, size, base).Reader, isForeign)
 	case logdir.KindTimeIndex:
-		x := indexfile.NewTimeReader(r, size, base)
-		return plausibleBytes(&x.Reader, func(e *indexfile.TimeEntry) bool { return e.Offset >= base && plausibleInIndex(e.Timestamp) })
+		return plausibleBytes(&indexfile.NewTimeReader(r, size, base).Reader, foreign.InTimeEntry)
 	case logdir.KindTxnIndex:
-		x := indexfile.NewTxnReader(r, size, base)
-		return plausibleBytes(&x.Reader, func(e *indexfile.TxnEntry) bool {
-			return e.Version == 0 && plausibleInIndex(e.ProducerID) && plausibleInIndex(e.FirstOffset) && plausibleInIndex(e.LastOffset) && plausibleInIndex(e.LastStableOffset)
-		})
+		return plausibleBytes(&indexfile.NewTxnReader(r, size, base).Reader, foreign.InTxnEntry)
 	}
 	info, err := statefile.ScanProducerSnapshot(r, size, func(statefile.ProducerEntry) error { return nil })
 	if err == nil && info.TrailingBytes > 0 {
@@ -76,11 +64,8 @@ func (b *builder) usedBytes(it *item, r io.ReaderAt, size int64) (used int64, er
 	return size, err
 }
 
-// plausibleInIndex reports whether n is small enough to be a real timestamp, offset or producer id.
-func plausibleInIndex(n int64) bool { return n >= -1 && n < 1<<48 }
-
 // plausibleBytes returns how many bytes hold entries, if all of them are plausible.
-func plausibleBytes[E any](r *indexfile.Reader[E], ok func(*E) bool) (int64, error) {
+func plausibleBytes[E any](r *indexfile.Reader[E], isForeign func(*E) bool) (int64, error) {
 	layout, err := r.Layout()
 	if err != nil {
 		return 0, err
@@ -89,7 +74,7 @@ func plausibleBytes[E any](r *indexfile.Reader[E], ok func(*E) bool) (int64, err
 		if err != nil {
 			return 0, err
 		}
-		if !ok(&e) {
+		if isForeign(&e) {
 			return 0, errImplausible
 		}
 	}

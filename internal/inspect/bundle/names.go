@@ -1,7 +1,6 @@
 package bundle
 
 import (
-	"crypto/sha256"
 	"encoding/hex"
 	"maps"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/secret"
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
@@ -18,6 +18,7 @@ import (
 type namer struct {
 	base   string // the directory to which paths are relative
 	redact bool
+	key    secret.Key // of the hashes
 	// parentPaths match the forms in which messages may contain base: as given, absolute, or with
 	// symbolic links resolved.
 	parentPaths []*regexp.Regexp
@@ -30,8 +31,8 @@ type namer struct {
 
 var word = regexp.MustCompile(`[A-Za-z0-9._-]+`)
 
-func newNamer(t *logdir.Target, redact bool) *namer {
-	n := &namer{base: t.Path, redact: redact, words: map[string]string{}, irregular: map[string]string{}}
+func newNamer(t *logdir.Target, redact bool, key secret.Key) *namer {
+	n := &namer{base: t.Path, redact: redact, key: key, words: map[string]string{}, irregular: map[string]string{}}
 	absolute, err := filepath.Abs(t.Path)
 	if err != nil {
 		absolute = t.Path
@@ -69,10 +70,10 @@ func newNamer(t *logdir.Target, redact bool) *namer {
 }
 
 // registerTopic registers a topic, so that its name is replaced in texts.
-func (n *namer) registerTopic(topic string) { n.register(topic, hashed("topic", topic)) }
+func (n *namer) registerTopic(topic string) { n.register(topic, n.hashed("topic", topic)) }
 
 // registerName registers the name of an unknown file or directory.
-func (n *namer) registerName(name string) { n.register(name, hashed("name", name)) }
+func (n *namer) registerName(name string) { n.register(name, n.hashed("name", name)) }
 
 func (n *namer) register(name, shown string) {
 	switch {
@@ -84,10 +85,9 @@ func (n *namer) register(name, shown string) {
 	}
 }
 
-// hashed returns a replacement that is the same in every bundle.
-func hashed(kind, name string) string {
-	sum := sha256.Sum256([]byte(name))
-	return kind + "." + hex.EncodeToString(sum[:8])
+// hashed returns a replacement that is the same throughout one bundle.
+func (n *namer) hashed(kind, name string) string {
+	return kind + "." + hex.EncodeToString(n.key.Hash([]byte(name))[:8])
 }
 
 // Path returns a path as shown in the bundle.
@@ -117,7 +117,7 @@ func (n *namer) Partition(name string) string {
 	if shown, ok := n.knownPartition(name); ok {
 		return shown
 	}
-	return hashed("name", name)
+	return n.hashed("name", name)
 }
 
 // knownPartition returns a name of the form topic-partition, with any suffix, as shown
@@ -139,7 +139,6 @@ func (n *namer) knownPartition(name string) (string, bool) {
 
 // Text returns a message of kafsck or Kafka as shown in the bundle.
 func (n *namer) Text(s string) string {
-	// Remove what the message quotes from a file, which could be anything.
 	s = withoutQuotations(s)
 	// Make paths relative. If base is /data, then /data/orders-0 becomes orders-0, and /data alone becomes a dot.
 	for _, parent := range n.parentPaths {
@@ -180,5 +179,5 @@ func (n *namer) topicName(topic string) string {
 	if topics.IsInternal(topic) || !n.redact && logdir.CheckTopic(topic) == nil {
 		return topic
 	}
-	return hashed("topic", topic)
+	return n.hashed("topic", topic)
 }

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 
+	"github.com/kafsck/kafsck/internal/check/foreign"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
@@ -55,18 +55,12 @@ func (b *builder) reencode(e *logdir.Entry) ([]byte, error) {
 		return json.Marshal(m.Value)
 	case kind == logdir.KindQuorumState:
 		q := e.Quorum()
-		if id := q.Value.ClusterID; id != nil && !identifier.MatchString(*id) {
-			q.Value.ClusterID = nil
-		}
+		q.Value.ClusterID = foreign.CleanClusterID(q.Value.ClusterID)
 		text, err := json.Marshal(q.Value)
 		return text, cmp.Or(q.Err, err)
 	}
 	return nil, fmt.Errorf("no decoder for files of the kind %s", e.ParsedName.Kind)
 }
-
-// identifier matches a well-formed cluster id. The id is parsed as free text, so any other value is left out, because
-// it could leak data.
-var identifier = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 
 // identity returns the properties that identify the owner of the log directory.
 func identity(m *statefile.MetaProperties) []statefile.Property {
@@ -78,7 +72,7 @@ func identity(m *statefile.MetaProperties) []statefile.Property {
 	}
 	number("broker.id", m.BrokerID)
 	number("node.id", m.NodeID)
-	if m.ClusterID != nil && identifier.MatchString(*m.ClusterID) {
+	if foreign.CleanClusterID(m.ClusterID) != nil {
 		list = append(list, statefile.Property{Key: "cluster.id", Value: *m.ClusterID})
 	}
 	if m.DirectoryID != nil {

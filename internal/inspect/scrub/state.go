@@ -66,6 +66,7 @@ type state struct {
 	dir     *place.Dir
 	records map[string]*record
 	runs    *runs
+	size    int64 // of the file
 }
 
 // openState opens the state directory. It fails if another run has it open, or if it overlaps sources, the paths to be
@@ -129,10 +130,14 @@ func (r *record) line() ([]byte, error) {
 	return append([]byte(sum(data)), append(data, '\n')...), err
 }
 
-// appendRecord appends a record to the journal.
+// appendRecord appends a record to the journal. If the next run couldn't read so large a file, it rewrites the journal instead.
 func (s *state) appendRecord(r *record) error {
 	s.records[r.Path] = r
 	line, err := r.line()
+	s.size += int64(len(line))
+	if limit.ScrubState.Check(s.size) != nil {
+		return s.save()
+	}
 	return errors.Join(err, s.dir.Append(stateFile, line, 0o600))
 }
 
@@ -145,6 +150,10 @@ func (s *state) save() error {
 			return err
 		}
 		data = append(data, line...)
+	}
+	s.size = int64(len(data))
+	if err := limit.ScrubState.Check(s.size); err != nil {
+		return fmt.Errorf("%s: %w; scrub each log dir with its own --state", s.dir.Path(stateFile), err)
 	}
 	return s.dir.WriteFile(stateFile, data, 0o600)
 }

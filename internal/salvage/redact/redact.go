@@ -3,12 +3,12 @@ package redact
 import (
 	"bytes"
 	"context"
-	cryptorand "crypto/rand"
 	"encoding/binary"
 	"errors"
 	"io"
 	"math/rand/v2"
 
+	"github.com/kafsck/kafsck/internal/secret"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -42,9 +42,7 @@ type Redactor struct {
 
 // New returns a Redactor with a new secret. It decodes within the limits of ctx.
 func New(ctx context.Context) *Redactor {
-	var secret [32]byte
-	_, _ = cryptorand.Read(secret[:]) // never fails
-	r := &Redactor{random: rand.NewChaCha8(secret)}
+	r := &Redactor{random: rand.NewChaCha8(secret.New(ctx))}
 	r.keys = newKeyCipher(r.random)
 	r.decoder.Within(ctx)
 	return r

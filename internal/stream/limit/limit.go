@@ -5,6 +5,7 @@ package limit
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -31,10 +32,11 @@ var (
 	Schemas          = Limit{"all schemas of a registry", 256}
 	Baseline         = Limit{"a baseline", 256}
 	BaselineObject   = Limit{"one object in a baseline", 1}
-	BundleManifest   = Limit{"the manifest of a bundle", 64}
-	BundleMember     = Limit{"a command's output in a bundle", 256}
-	BundleLine       = Limit{"a line of output in a bundle", 4}
+	BundleFile       = Limit{"the manifest, findings or predictions in a bundle", 2048}
+	BundleStatus     = Limit{"the status in a bundle", 256}
+	BundleObject     = Limit{"one object in a bundle", 256}
 	Digest           = Limit{"a digest", 512}
+	DigestEntry      = Limit{"one partition or the header of a digest", 64}
 	Inventory        = Limit{"the unpacked inventory in a digest", 128}
 	Leaders          = Limit{"the output of kafka-topics.sh", 128}
 	Quorum           = Limit{"the output of kafka-metadata-quorum.sh", 4}
@@ -120,6 +122,34 @@ func (l Lines) Err() error {
 		return Error{l.limit}
 	}
 	return err
+}
+
+// JSONDecoder returns a decoder of r that fails with an Error at a value that is larger than the limit.
+func (l Limit) JSONDecoder(r io.Reader) *json.Decoder {
+	in := &valueReader{r: r, limit: l}
+	in.decoder = json.NewDecoder(in)
+	return in.decoder
+}
+
+// valueReader applies the limit while reading, because a json.Decoder buffers a whole value before it returns anything.
+type valueReader struct {
+	r       io.Reader
+	limit   Limit
+	decoder *json.Decoder
+	read    int64
+}
+
+func (v *valueReader) Read(p []byte) (int, error) {
+	pending := v.read - v.decoder.InputOffset()
+	if err := v.limit.Check(pending); err != nil {
+		return 0, err
+	}
+	// The decoder scans pending white space again after each read, so small reads would take quadratic time.
+	const smallestRead = 64 << 10
+	room := max(smallestRead, v.limit.Bytes()-pending)
+	n, err := v.r.Read(p[:min(int64(len(p)), room)])
+	v.read += int64(n)
+	return n, err
 }
 
 // Open opens a file or a pipe that the user named. A file that is too large is refused at

@@ -68,13 +68,13 @@ func uncheckedAdvice(format dump.Format, records int64) string {
 	return advice
 }
 
-// NoteSkipped says how much --skip-damaged has left out, if anything.
-func NoteSkipped(p *ui.Printer, files []dump.Summary) {
+// NoteSkipped says how much a flag has left out because of damage, if anything.
+func NoteSkipped(p *ui.Printer, flag string, files []dump.Summary) {
 	batches := int64(0)
 	for _, s := range files {
 		batches += s.Skipped
 	}
 	if batches > 0 {
-		p.Note("note: --skip-damaged has left out records in %s", text.Count(batches, "damaged batch"))
+		p.Note("note: %s has left out records in %s", flag, text.Count(batches, "damaged batch"))
 	}
 }
