@@ -75,6 +75,17 @@ func (c *brokerChange) isOver() bool {
 	return false
 }
 
+// isStillCurrent reports whether the modification times show that the broker has at most appended to the partition since it
+// was listed. That saves listing it again for each damaged file that the user has named.
+func (p *Partition) isStillCurrent() bool {
+	currentAt := p.shared.orNew().currentAt.Load()
+	if currentAt == nil || !p.FS().hasWaitedInVain() {
+		return false
+	}
+	dir, newest := VersionOf(p.Path), p.Newest()
+	return dir.Exists() && dir.wasIdleBefore(*currentAt) && newest != nil && VersionOf(newest.Log.Path).size >= newest.Log.Size
+}
+
 // newestLogPath returns the path of the newest log, or "".
 func (p *Partition) newestLogPath() string {
 	if newest := p.Newest(); newest != nil {

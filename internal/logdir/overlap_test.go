@@ -62,3 +62,40 @@ func TestHowLongALastingFaultIsWaitedFor(t *testing.T) {
 		})
 	}
 }
+
+func TestConfirmSeesAChangeThatIsOlderThanASecond(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(dir string) error
+		want   error
+	}{
+		"none":         {func(string) error { return nil }, nil},
+		"an append":    {func(dir string) error { return os.Truncate(filepath.Join(dir, log5), 100) }, nil},
+		"a truncation": {func(dir string) error { return os.Truncate(filepath.Join(dir, log5), 1) }, ErrChanged},
+		"a deletion": {func(dir string) error {
+			return errors.Join(os.Remove(filepath.Join(dir, log0)), os.Chtimes(dir, time.Time{}, time.Now()))
+		}, ErrChanged},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			path := written(t, log0, log5)
+			locktest.Hold(t, filepath.Dir(path))
+			if err := os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+				t.Fatal(err)
+			}
+			p := partitionAt(t, path, FSOptions{})
+			p.FS().noteVainWait(maxRereadTime)
+			var got error
+			err := p.View(t.Context(), func(v *View) error {
+				err := c.change(path)
+				time.Sleep(time.Minute)
+				began := time.Now()
+				if got = v.Confirm(); got == nil && time.Since(began) > 0 {
+					t.Errorf("%s: it waits %v", name, time.Since(began))
+				}
+				return err
+			})
+			if err != nil || got != c.want {
+				t.Errorf("%s: %v, %v", name, got, err)
+			}
+		})
+	}
+}

@@ -33,10 +33,15 @@ func (v *View) ReleaseAllBut(isNeeded func(log *Entry) bool) {
 func (v *View) ReleaseAfter(files []Entry) (finished func(i int)) {
 	lastOfSegment := make(map[int64]int) // by base offset
 	for i := range files {
-		lastOfSegment[files[i].ParsedName.BaseOffset] = i
+		if name := &files[i].ParsedName; name.Kind.IsSegment() {
+			lastOfSegment[name.BaseOffset] = i
+		}
 	}
 	logs := make(map[int64][]*Entry) // those whose segments have further files
 	return func(i int) {
+		if !files[i].ParsedName.Kind.IsSegment() {
+			return
+		}
 		base := files[i].ParsedName.BaseOffset
 		logs[base] = append(logs[base], &files[i], v.SegmentOf(&files[i]).Log)
 		if i == lastOfSegment[base] {

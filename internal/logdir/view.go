@@ -124,12 +124,23 @@ func (p *Partition) viewBesideBroker(ctx context.Context, r viewRequest) (err er
 		return !errors.Is(err, ErrChanged)
 	}
 	// The view of some segments begins with an earlier listing, which won't do if the reader suspects a change.
-	if isDone := r.reach == OwnSegments && try(p.openViewOfSegments); !isDone {
-		change := brokerChange{fs: p.FS(), dir: p.Path, log: func() string { return v.newestLogPath() }}
-		change.await(ctx, new(retryBudget), always, func() bool { return try(p.openWholeView) })
+	if r.reach == OwnSegments && (try(p.openViewOfSegments) || v.rulesOutChangeOf(r.files)) {
+		r.finish(err)
+		return err
+	}
+	change := brokerChange{fs: p.FS(), dir: p.Path, log: func() string { return v.newestLogPath() }}
+	change.await(ctx, new(retryBudget), always, func() bool { return try(p.openWholeView) })
+	if r.reach == OwnSegments && v != nil {
+		p.shared.newestListing.Store(v.Partition) // for the next named file
 	}
 	r.finish(err)
 	return err
+}
+
+// rulesOutChangeOf reports whether the broker can't have changed some named files since the listing of the view.
+func (v *View) rulesOutChangeOf(files []*Entry) bool {
+	isClosed := func(e *Entry) bool { return !v.IsInNewestSegment(e.Name) }
+	return all(files, isClosed) && v.isStillCurrent()
 }
 
 func nothing() {}
@@ -261,15 +272,15 @@ func (v *View) Confirm() error {
 	if !v.LockHeld {
 		return nil
 	}
-	pause := listPause
-	if v.FS().hasWaitedInVain() && VersionOf(v.Path).wasIdleBefore(clock.System()) { // see overlap.go
-		pause = 0
+	if v.isStillCurrent() {
+		return v.Again()
 	}
 	select {
 	case <-v.ctx.Done():
 		return nil
-	case <-time.After(pause):
+	case <-time.After(listPause):
 	}
+	relistedAt := clock.System()
 	now, err := v.Relist()
 	newest := int64(-1)
 	if n := len(v.Segments); n > 0 {
@@ -283,6 +294,7 @@ func (v *View) Confirm() error {
 	if err != nil || !slices.EqualFunc(v.Files(), now.Files(), same) {
 		return ErrChanged
 	}
-	v.FS().noteVainWait(pause)
+	v.FS().noteVainWait(listPause)
+	v.shared.currentAt.Store(&relistedAt)
 	return v.Again()
 }

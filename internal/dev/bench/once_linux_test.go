@@ -4,8 +4,10 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 )
@@ -19,6 +21,7 @@ func compareWithATenth(t *testing.T, in input, lines []string, holds func(tenth,
 				tenth, smallRoot := counter(t, input{in.shape, in.n / 10})
 				whole, largeRoot := counter(t, in)
 				if isRunning {
+					awaitAgeOfFiles(t, largeRoot)
 					locktest.Hold(t, smallRoot)
 					locktest.Hold(t, largeRoot)
 				}
@@ -30,6 +33,15 @@ func compareWithATenth(t *testing.T, in input, lines []string, holds func(tenth,
 			})
 		})
 	}
+}
+
+// awaitAgeOfFiles moves the clock of a bubble, which begins in the year 2000, to an hour after a directory was written.
+func awaitAgeOfFiles(t *testing.T, dir string) {
+	info, err := os.Stat(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(time.Until(info.ModTime()) + time.Hour)
 }
 
 // The opens include those of .lock, and of the directories that are listed.
@@ -48,7 +60,9 @@ func TestTenTimesTheNamedFilesCostTenTimesTheReading(t *testing.T) {
 		"lookup --offset 5 LOGS", "lookup --timestamp latest LOGS", "transactions LOGS", "sanity-check LOGS", "status LOGS", "dump LOGS",
 		"dump --committed LOGS", "dump --tail 1 LOGS", "index LOGS", "index --simulate 4096 LOGS", "rebuild-index LOGS", "salvage LOGS --out-dir OUT",
 	}
-	compareWithATenth(t, input{"segments", 100}, lines, func(tenth, whole counts) bool {
+	isLinear := func(tenth, whole counts) bool {
 		return whole.opens <= mostRatio*tenth.opens && whole.reads <= mostRatio*tenth.reads+noise
-	})
+	}
+	compareWithATenth(t, input{"segments", 100}, lines, isLinear)
+	compareWithATenth(t, input{"flipped-segments", 100}, []string{"lookup --timestamp 1 LOGS", "transactions LOGS", "sanity-check LOGS", "dump LOGS"}, isLinear)
 }

@@ -50,6 +50,13 @@ var shapes = map[string]shape{
 		segments[0].Data[segments[0].Layout.Batches[n/2].Position+100] ^= 1
 		return broker{segments: segments}.write(root)
 	},
+	"flipped-segments": func(root string, n int) error {
+		segments := rolled(30*n, 30, single(8))
+		for _, s := range segments {
+			s.Data[100] ^= 1
+		}
+		return broker{segments: segments}.write(root)
+	},
 	"broken":     broken,
 	"power-cut":  func(root string, n int) error { return coldRuns()[n].write(root) }, // n selects the run
 	"production": func(root string, n int) error { return fullSize(n).write(root, 3) },
