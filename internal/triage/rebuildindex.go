@@ -244,16 +244,23 @@ func rebuildIn(s *store.Store, paths ...string) advice.Step {
 	return advice.RebuildIndex()
 }
 
+// IntervalFlag returns --interval with the value that intact indexes show for a partition, or nil. rebuild-index finds that value by
+// itself, unless only other partitions show it, or a setting of the broker, which the topic may override, gives another one.
+func IntervalFlag(s *store.Store, path string) (flag advice.Command) {
+	p, _ := partitionAndLogDir(s, path)
+	interval, isContradicted := s.SuggestedInterval(p)
+	if !isContradicted || s.Config(p).IndexInterval.Source == store.FromDefault && s.LikelyInterval(p) == interval {
+		return nil
+	}
+	return flag.Flag("--interval", text.Int(interval))
+}
+
 // settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a digest or from
 // the intact indexes of other partitions. A command that gets only the partition would not find them.
 func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 	p, d := partitionAndLogDir(s, path)
-	// An interval is only suggested if index.interval.bytes was guessed, and the intact indexes contradict the guess.
-	if interval, ok := s.SuggestedInterval(p); ok {
-		if isFoundAgain := s.Config(p).IndexInterval.Source == store.FromDefault && s.LikelyInterval(p) == interval; isFoundAgain {
-			return nil
-		}
-		return flags.Flag("--interval", text.Int(interval))
+	if _, isContradicted := s.SuggestedInterval(p); isContradicted {
+		return IntervalFlag(s, path)
 	}
 	ownMetadata, _ := s.OwnMetadata(d) // the check has reported its errors
 	used := s.Cluster(d)               // the newest cluster metadata that this run has seen, or nil
