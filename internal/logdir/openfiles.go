@@ -23,6 +23,8 @@ type openFiles struct {
 	// Both maps are keyed by clean paths, and are nil before begin and after end.
 	held     map[string]*File
 	released map[string]bool
+	// readersOf counts the readers that have asked for each segment, by base offset: see pin.
+	readersOf map[int64]int
 }
 
 // begin makes open keep the files.
@@ -73,6 +75,33 @@ func (o *openFiles) release(e *Entry) {
 	if file := o.held[key]; file != nil && file.opened != nil {
 		o.drop(key)
 		o.released[key] = true
+	}
+}
+
+// pin adds a reader of the segments of some files. Workers that check named files join and leave one view, which may
+// last for the whole run, so it can't wait for its end to close their logs.
+func (o *openFiles) pin(files []*Entry) {
+	o.mutex.Lock()
+	defer o.mutex.Unlock()
+	if o.readersOf == nil {
+		o.readersOf = make(map[int64]int)
+	}
+	for _, e := range files {
+		o.readersOf[e.ParsedName.BaseOffset]++
+	}
+}
+
+// unpin undoes pin, and gives up the files of all segments that have no reader.
+func (o *openFiles) unpin(files []*Entry) {
+	o.mutex.Lock()
+	defer o.mutex.Unlock()
+	for _, e := range files {
+		o.readersOf[e.ParsedName.BaseOffset]--
+	}
+	for key := range o.held {
+		if name := ParseName(filepath.Base(key)); name.Kind.IsSegment() && o.readersOf[name.BaseOffset] == 0 {
+			o.drop(key)
+		}
 	}
 }
 

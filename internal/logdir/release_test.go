@@ -96,3 +96,21 @@ func TestTheViewOfANamedLogKeepsOnlyItsSegment(t *testing.T) {
 		t.Errorf("%q, %v", got, err)
 	}
 }
+
+// The outer reader stands for another worker, which keeps their common view alive.
+func TestAViewOfNamedFilesLetsGoOfThoseWhoseReaderHasLeft(t *testing.T) {
+	path := written(t, log0, log5, log9)
+	locktest.Hold(t, filepath.Dir(path))
+	fsys := NewFS(t.Context(), FSOptions{})
+	var got []string
+	err := targetAt(t, fsys, filepath.Join(path, log5)).View(t.Context(), func(outer Viewed) (err error) {
+		for _, name := range []string{log0, log5, log9} {
+			err = errors.Join(err, targetAt(t, fsys, filepath.Join(path, name)).View(t.Context(), func(Viewed) error { return nil }))
+		}
+		got = heldNames(outer.View)
+		return err
+	})
+	if err != nil || !slices.Equal(got, []string{log5}) {
+		t.Errorf("%q, %v", got, err)
+	}
+}

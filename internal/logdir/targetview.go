@@ -218,12 +218,14 @@ func (p *Partition) openViewOfSegments(ctx context.Context, r *viewRequest) (v *
 	isFresh := false
 	try := func() bool {
 		if v != nil {
-			v.shared.view.leave()
+			v.leave(r)
 		}
 		now := newest.Load()
 		partial := newLiveView(ctx, now)
 		partial.isPartial = true
-		v = now.shared.view.enter(partial)
+		if v = now.shared.view.enter(partial); v.isPartial {
+			v.files.pin(r.files)
+		}
 		isListed := func(e *Entry) bool { return now.entry(e.Name) != nil }
 		// A file that even a fresh listing lacks has been deleted, which View.Named reports.
 		return v.openSegmentsOf(r) && !v.wasListedHalfway(r.files) && (isFresh || all(r.files, isListed))
@@ -241,7 +243,7 @@ func (p *Partition) openViewOfSegments(ctx context.Context, r *viewRequest) (v *
 		return try()
 	})
 	if errors.Is(err, fs.ErrNotExist) {
-		v.shared.view.leave()
+		v.leave(r)
 		return nil, err
 	}
 	return v, nil // if the directory can't be listed, the files are read without their neighbours

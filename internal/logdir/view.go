@@ -107,7 +107,7 @@ func (p *Partition) viewBesideBroker(ctx context.Context, r viewRequest) (err er
 	var v *View
 	leave := func() {
 		if v != nil {
-			v.shared.view.leave()
+			v.leave(&r)
 		}
 	}
 	defer leave()
@@ -135,6 +135,14 @@ func (p *Partition) viewBesideBroker(ctx context.Context, r viewRequest) (err er
 	}
 	r.finish(err)
 	return err
+}
+
+// leave ends the use of a view beside a running broker.
+func (v *View) leave(r *viewRequest) {
+	if v.isPartial {
+		v.files.unpin(r.files)
+	}
+	v.shared.view.leave()
 }
 
 // rulesOutChangeOf reports whether the broker can't have changed some named files since the listing of the view.
