@@ -21,7 +21,11 @@ func TestEveryCommandGivesATornEndTheSameEffect(t *testing.T) {
 			}
 			t.Chdir(s.Root)
 			for command, path := range map[string]string{"dump": log, "sanity-check": "data", "status": "data", "repair": "data"} {
-				screen := runOnScreen(s.Context(), command, []string{path})
+				args := []string{path}
+				if withZooKeeper && (command == "status" || command == "repair") { // no file shows that it is the only replica
+					args = append(args, "--assume-complete", "orders-0")
+				}
+				screen := runOnScreen(s.Context(), command, args)
 				said := strings.ToLower(strings.Join(strings.Fields(screen.all()), " "))
 				cut, records, _ := strings.Cut(logcheck.CutAtStartup("end"), ",")
 				if !strings.Contains(said, cut) || !strings.Contains(said, records) || strings.Contains(said, "stuck") {

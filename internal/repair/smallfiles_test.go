@@ -56,7 +56,7 @@ func TestRebuildIndexIsNotAdvisedIfMoreIsNeeded(t *testing.T) {
 }
 
 func TestStartupRebuildsTheIndexesThatItRecovers(t *testing.T) {
-	s := zooKeeper(t, "ab|c").badIndex(0, 2)
+	s := kraft(t, "ab|c").badIndex(0, 2)
 	s.plans("startup").advises(advice.ToStart, nobody, byHand)
 	s.tear(segmentFile(0, 2, ".log")).plans("startup")
 	zooKeeper(t, "ab|c").badIndex(0, 2).badIndex(0, 0).plans("rebuild 0/t-0")

@@ -72,7 +72,7 @@ func TestARefusedPlanNeedsTheWholeLogs(t *testing.T) {
 }
 
 func TestThePlanAndTheRemedyAgreeThatStartupCutsAnEnd(t *testing.T) {
-	s := zooKeeper(t, "ab").tear(segmentFile(0, 0, ".log"))
+	s := kraft(t, "ab").tear(segmentFile(0, 0, ".log"))
 	onlyZeros := func(r *planned.Replica) {
 		r.Seen.CheckResult.Prediction.Lost.Bytes = 0
 		for _, f := range r.Seen.CheckResult.Findings {

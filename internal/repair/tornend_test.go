@@ -3,11 +3,13 @@ package repair
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
@@ -64,4 +66,14 @@ func TestWhenATornEndNeedsTheOtherBrokers(t *testing.T) {
 		"ZooKeeper hides the other ones":   {In: torn(zooKeeper(t, "abc")), Want: true},
 		"--leaders shows that it is alone": {In: torn(zooKeeper(t, "abc")).leaders("Topic: t Partition: 0 Leader: 0 Replicas: 0 Isr: 0\n"), Want: false},
 	}.Check(t, func(s *scene) bool { return s.plan().Question() != nil })
+}
+
+// A full disk tears logs too, and no choice of the question can be carried out before there is room.
+func TestAFullDiskComesBeforeTheQuestionAboutItsTornEnds(t *testing.T) {
+	o := zooKeeper(t, "abc").tear(segmentFile(0, 0, ".log")).free(0).plan()
+	remedies, _ := o.Remedies()
+	fullDisk := slices.IndexFunc(remedies, func(r *Remedy) bool { return r.Code == finding.DiskFull })
+	first := o.HeedDisks(First{Next: o.NextFor(remedies[fullDisk])}, remedies[fullDisk:])
+	repairtest.Equal(t, "the question comes first", first.Question != nil, false)
+	o.runs(first.Next, "usage --free")
 }
