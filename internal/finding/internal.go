@@ -21,8 +21,8 @@ type Internal struct {
 	// NegativeEpoch means that a leader-epoch-checkpoint is malformed only because it has a negative number, which
 	// brokers before 2.7 accept.
 	NegativeEpoch bool
-	// ImpossibleOffset is the base offset in the header of an incomplete batch, if that must be garbage. It isn't
-	// shown, but it helps to recognize the same finding in the saved output of an earlier run.
+	// ImpossibleOffset is the offset in the header of an incomplete batch or in an index entry, if that must be garbage. It
+	// isn't shown, but it helps to recognize the same finding in the saved output of an earlier run.
 	ImpossibleOffset *int64
 	// InCopy means that a log that is incomplete or lacks records is outside a broker's log dir.
 	InCopy bool

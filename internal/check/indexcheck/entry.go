@@ -67,7 +67,9 @@ func KindOf(kind logdir.Kind) (indexfile.Kind, bool) {
 }
 
 // describeText fills in the finding for a wrong entry that text has overwritten, without the entry's numbers.
-func describeText(f *finding.Finding) {
+// offset is what the finding would have for any other entry.
+func describeText(f *finding.Finding, offset int64) {
+	f.Internal.ImpossibleOffset = new(max(-1, offset))
 	f.Message = "the entry has been overwritten with text, which may come from another file"
 	f.Internal.EntryIsText = true
 }

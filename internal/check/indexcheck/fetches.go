@@ -36,7 +36,7 @@ func (x *Offsets) setFailingOffsets(f *finding.Finding) {
 	if !isAboutEntry(f) || x.logEnd.Size < 0 {
 		return
 	}
-	first := f.Offset
+	first := *cmp.Or(f.Internal.ImpossibleOffset, &f.Offset)
 	longest := int64(0)
 	for slot := int(f.Slot); slot <= int(f.LastSlot()); slot++ {
 		low, high := x.misdirected(slot)
@@ -48,9 +48,10 @@ func (x *Offsets) setFailingOffsets(f *finding.Finding) {
 		}
 		longest = high - low + 1
 		f.Offset, f.LastOffset = low, high
+		f.Internal.ImpossibleOffset = nil
 	}
 	// The v1 fingerprint in SARIF output identifies the finding by the offset that its first entry alone would give.
-	if first != f.Offset {
+	if longest > 0 && first != f.Offset {
 		f.Internal.OffsetOfFirstEntry = &first
 	}
 }

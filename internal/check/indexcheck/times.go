@@ -229,7 +229,7 @@ func (x *Times) batchOf(slot int) (first, last int64, ok bool) {
 func (x *Times) describe(f *finding.Finding, slot int) {
 	e := &x.entries[slot]
 	if spelled.Int32(e.offset) || spelled.Int64(e.timestamp) {
-		describeText(f)
+		describeText(f, x.base+int64(e.offset))
 		return
 	}
 	offset := x.base + int64(e.offset)

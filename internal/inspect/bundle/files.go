@@ -3,6 +3,7 @@ package bundle
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -32,9 +33,8 @@ type fileObject struct {
 	Link       bool   `json:"link"`
 }
 
-// listFiles returns the files of a target. It also registers the names that --redact-names must replace.
-func (b *builder) listFiles(t *logdir.Target) []item {
-	var entries []logdir.Entry
+// listFiles returns the files of a target, directory by directory. It also registers the names that --redact-names must replace.
+func (b *builder) listFiles(t *logdir.Target) (dirs [][]logdir.Entry) {
 	if t.File == nil && b.options.RedactNames {
 		if c := b.store.Cluster(t.EnclosingLogDir()); c != nil { // findings may name any of its topics
 			for _, topic := range c.Topics {
@@ -47,22 +47,18 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 			b.names.registerTopic(p.ParsedName.Topic)
 		}
 		chosen := b.store.Filter().Chosen(p)
-		for _, e := range p.Files() {
-			if chosen(e) {
-				entries = append(entries, e)
-			}
-		}
+		dirs = append(dirs, slices.DeleteFunc(p.Files(), func(e logdir.Entry) bool { return !chosen(e) }))
 	}
 	switch {
 	case t.File != nil:
-		entries = append(entries, *t.File)
+		dirs = append(dirs, []logdir.Entry{*t.File})
 	case t.Partition != nil:
 		partition(t.Partition)
 		if d := t.EnclosingLogDir(); d != nil { // the stored status of a partition may mention other names in its log dir
 			b.registerNames(d)
 		}
 	case t.LogDir != nil:
-		entries = append(entries, t.LogDir.Files()...)
+		dirs = append(dirs, t.LogDir.Files())
 		b.registerNames(t.LogDir)
 		for _, ref := range b.store.Filter().Select(t.LogDir.Partitions) {
 			p, err := ref.Open()
@@ -81,17 +77,17 @@ func (b *builder) listFiles(t *logdir.Target) []item {
 		}
 		b.noteUnreadParts(t.LogDir)
 	}
-	items := make([]item, len(entries))
-	for i, e := range entries {
-		if e.ParsedName.Kind == logdir.KindUnknown {
-			b.names.registerName(e.Name)
+	for _, entries := range dirs {
+		for _, e := range entries {
+			switch e.ParsedName.Kind {
+			case logdir.KindUnknown:
+				b.names.registerName(e.Name)
+			case logdir.KindLog:
+				b.logSizes[e.Path] = e.Size
+			}
 		}
-		if e.ParsedName.Kind == logdir.KindLog {
-			b.logSizes[e.Path] = e.Size
-		}
-		items[i] = item{e, b.names.Path(e.Path)}
 	}
-	return items
+	return dirs
 }
 
 // registerNames registers all names that messages about a log directory may contain.
@@ -123,21 +119,26 @@ func (b *builder) noteUnreadParts(d *logdir.Dir) {
 }
 
 // addFileList adds the list of files.
-func (b *builder) addFileList(list []item) error {
+func (b *builder) addFileList(dirs [][]logdir.Entry) error {
 	l := b.lines("files.ndjson", "the files: sizes, modes, times")
-	for i := range list {
-		e := &list[i].entry
-		o := fileObject{Type: "file", File: list[i].shown, Kind: e.ParsedName.Kind.String(), Size: e.Size, ModifiedMs: e.ModTime.UnixMilli(), Link: e.Link != ""}
-		if info, err := e.FS().Stat(e.Path); err == nil {
-			o.Mode = info.Mode().String()
-			if d := logdir.StatOnDisk(info); d.Known {
-				sparse := d.Bytes < info.Size()-info.Size()%4096 // a partial last block doesn't count
-				o.Allocated, o.Sparse = &d.Bytes, &sparse
-			}
+	for _, entries := range dirs {
+		for i := range entries {
+			l.put(b.describeFile(&entries[i]))
 		}
-		l.put(o)
 	}
 	return l.w.end()
+}
+
+func (b *builder) describeFile(e *logdir.Entry) fileObject {
+	o := fileObject{Type: "file", File: b.names.Path(e.Path), Kind: e.ParsedName.Kind.String(), Size: e.Size, ModifiedMs: e.ModTime.UnixMilli(), Link: e.Link != ""}
+	if info, err := e.FS().Stat(e.Path); err == nil {
+		o.Mode = info.Mode().String()
+		if d := logdir.StatOnDisk(info); d.Known {
+			sparse := d.Bytes < info.Size()-info.Size()%4096 // a partial last block doesn't count
+			o.Allocated, o.Sparse = &d.Bytes, &sparse
+		}
+	}
+	return o
 }
 
 // isReadError reports whether reading itself failed, rather than the validation of
