@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
@@ -19,11 +20,11 @@ func TestRunningCleaner(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(path, "cleaner-offset-checkpoint"), []byte("0\n1\nc1 0 444\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := storetest.Open(t, filepath.Join(path, "c1-0"))
 	for _, live := range []bool{false, true} {
 		if live {
 			locktest.Hold(t, path)
 		}
+		s := storetest.Open(t, filepath.Join(path, "c1-0"))
 		// Beside a stopped one, the rewritten batches show how far it came.
 		d, err := Of(t.Context(), s, s.Targets()[0].Partition)
 		if err != nil || d.CleanedTo <= 444 || live != (d.CleanedTo == d.End) {
@@ -44,6 +45,7 @@ func TestAbsent(t *testing.T) {
 		for _, live := range []bool{false, true} {
 			if live {
 				locktest.Hold(t, path)
+				time.Sleep(time.Second) // until the run tests the lock again
 			}
 			if list := Absent(t.Context(), s, s.Dirs()[0], nil); len(list) != 1 || list[0].String() != "txn-0" {
 				t.Errorf("running %v: %v", live, list)
