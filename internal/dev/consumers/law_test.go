@@ -26,6 +26,9 @@ type line struct {
 func (b *broker) run(kind string, args ...string) (lines []line) {
 	b.Helper()
 	var out, errs bytes.Buffer
+	if args[0] == "status" || args[0] == "repair" { // with ZooKeeper, no file shows that a torn log has no other replica
+		args = append(args, "--assume-complete", "t-0")
+	}
 	args = append(args, "--format", "json", b.dir)
 	if exit := cmd.Run(b.Context(), args, cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
 		b.Fatalf("%s: exit %d: %s", args, exit, &errs)
