@@ -75,7 +75,7 @@ func runAll(t *testing.T, paths []string, lookupPath string) *outcomes {
 	commands["dump"], _ = run(t, "dump -f json --only-damaged --deep-iteration", paths...)
 	commands["index"], _ = run(t, "index -f json", paths...)
 	rebuild, plans := run(t, "rebuild-index -f json --only-damaged", paths...)
-	if bytes.Contains(plans, []byte(`"damaged":true`)) { // a dry run exits with 0, and a missing index has no finding
+	if bytes.Contains(plans, []byte(`"damaged":true`)) { // an index may need a rebuild without having an error
 		rebuild.errors.add("an index to rebuild", "")
 	}
 	commands["rebuild-index"] = rebuild

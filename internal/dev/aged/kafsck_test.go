@@ -12,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
 )
 
@@ -69,7 +70,7 @@ func (a answer) of(types ...string) []line {
 func (o operator) run(args ...string) (a answer) {
 	o.Helper()
 	var out, errs bytes.Buffer
-	if a.exit = cmd.Run(o.RunContext(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); a.exit != 0 && a.exit != 3 {
+	if a.exit = cmd.Run(o.RunContext(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); !exits.HasAnswered(a.exit, out.Bytes()) {
 		o.Fatalf("%s: exit %d: %s", o.short(strings.Join(args, " ")), a.exit, o.short(errs.String()))
 	}
 	if err := pasted.Check(out.Bytes()); err != nil {

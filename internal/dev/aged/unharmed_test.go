@@ -44,7 +44,8 @@ func (o operator) requireNoError(dirs []string, args ...string) {
 	o.Helper()
 	a := o.on(dirs, args...)
 	errors := slices.DeleteFunc(a.of("finding", "problem"), func(l line) bool { return l.Severity != "error" })
-	if len(errors) == 0 && a.exit != 0 {
+	waits := slices.ContainsFunc(a.of("status"), func(l line) bool { return l.Start == "later" })
+	if len(errors) == 0 && !waits && a.exit != 0 {
 		o.Errorf("%s: exit %d without an error", o.short(fmt.Sprint(dirs)), a.exit)
 	}
 	o.complain(dirs, slices.DeleteFunc(errors, func(l line) bool { return isLegal(l) || o.isStuck(l) }))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/failure"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
@@ -67,7 +68,7 @@ func (o *operator) check(err error) {
 func (o *operator) run(args ...string) (stdout []byte, exit int) {
 	o.Helper()
 	var out, errs bytes.Buffer
-	if exit = cmd.Run(o.Context(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
+	if exit = cmd.Run(o.Context(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); !exits.HasAnswered(exit, out.Bytes()) {
 		o.Fatalf("%s: exit %d: %s", args[:2], exit, &errs)
 	}
 	if err := pasted.Check(out.Bytes()); err != nil {

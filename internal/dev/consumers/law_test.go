@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -30,7 +31,7 @@ func (b *broker) run(kind string, args ...string) (lines []line) {
 		args = append(args, "--assume-complete", "t-0")
 	}
 	args = append(args, "--format", "json", b.dir)
-	if exit := cmd.Run(b.Context(), args, cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
+	if exit := cmd.Run(b.Context(), args, cmd.Streams{Out: &out, Err: &errs}); !exits.HasAnswered(exit, out.Bytes()) {
 		b.Fatalf("%s: exit %d: %s", args, exit, &errs)
 	}
 	for text := range bytes.Lines(out.Bytes()) {

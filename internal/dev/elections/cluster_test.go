@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -188,7 +189,7 @@ type line struct{ Type, Code, Why, Partition, Action, Start, Reason string }
 func (d *day) run(args ...string) (lines []line) {
 	d.Helper()
 	var out, errs bytes.Buffer
-	if exit := cmd.Run(d.Context(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
+	if exit := cmd.Run(d.Context(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); !exits.HasAnswered(exit, out.Bytes()) {
 		d.Fatalf("%s: exit %d: %s", args[0], exit, &errs)
 	}
 	for text := range bytes.Lines(out.Bytes()) {

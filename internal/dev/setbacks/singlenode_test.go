@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
 )
@@ -69,7 +70,7 @@ type choice struct{ Message, Command string }
 func (n *singleNode) run(args ...string) (objects []printed) {
 	n.Helper()
 	var stdout, stderr bytes.Buffer
-	if exit := cmd.Run(n.ctx, append(args, "--format", "json"), cmd.Streams{Out: &stdout, Err: &stderr}); exit != 0 && exit != 3 {
+	if exit := cmd.Run(n.ctx, append(args, "--format", "json"), cmd.Streams{Out: &stdout, Err: &stderr}); !exits.HasAnswered(exit, stdout.Bytes()) {
 		n.Fatalf("%v: exit %d: %s", args, exit, &stderr)
 	}
 	for line := range bytes.Lines(stdout.Bytes()) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -54,7 +55,7 @@ func (s *scene) arguments(in input) []string {
 // run returns the output of a command that must do its work, whatever it finds.
 func (s *scene) run(args ...string) []byte {
 	var stdout, stderr bytes.Buffer
-	if exit := cmd.Run(s.ctx, args, cmd.Streams{Out: &stdout, Err: &stderr}); exit != 0 && exit != 3 {
+	if exit := cmd.Run(s.ctx, args, cmd.Streams{Out: &stdout, Err: &stderr}); !exits.HasAnswered(exit, stdout.Bytes()) {
 		s.Errorf("%v: exit %d: %s", args, exit, &stderr)
 	}
 	return stdout.Bytes()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/pasted"
 )
@@ -82,7 +83,7 @@ func (n *node) read(path string) []byte {
 func (n *node) run(args ...string) string {
 	n.Helper()
 	var out, errs bytes.Buffer
-	if exit := cmd.Run(n.ctx, args, cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
+	if exit := cmd.Run(n.ctx, args, cmd.Streams{Out: &out, Err: &errs}); !exits.HasAnswered(exit, out.Bytes()) {
 		n.Fatalf("%s: exit %d:\n%s%s", args, exit, &out, &errs)
 	}
 	return out.String()
