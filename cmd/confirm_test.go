@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/zoo"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // runningExample is the example's log dir beside a running broker. orders-1 ends at its high watermark of 300.
@@ -208,7 +209,7 @@ func TestSuspicionsBesideARunningBroker(t *testing.T) {
 				if command == "sanity-check" {
 					requireOnlyError(t, got, c.want)
 				}
-				if isDamaged := got.exit == 3; isDamaged != (c.want != "") || !isDamaged && got.exit != 0 {
+				if want := max(outcome.Damage.If(c.want != ""), outcome.Incomplete.If(c.doubts)); got.exit != want.ExitCode() {
 					t.Errorf("exit code %d, want the error %q: %s", got.exit, c.want, got.notes)
 				}
 				if e.Slept != c.slept || strings.Count(got.notes, "waiting up to 15") != min(1, int(c.slept)) {

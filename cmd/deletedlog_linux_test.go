@@ -392,11 +392,11 @@ func TestAdviceFitsWhatTheBrokerHasOpen(t *testing.T) {
 		{"a full copy beside a broker that hangs", func(e *runningExample) {
 			replace(e, newest)
 			e.Limit = 1
-		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain maybe", rescue}},
+		}, 1, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain maybe", rescue}},
 		{"an emptied log beside a broker that hangs", func(e *runningExample) {
 			e.write(newest, "")
 			e.Limit = 1
-		}, 0, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain maybe", "once the broker responds"}},
+		}, 1, 15 * time.Second, []string{"no damage in what was read", "orders-1 records uncertain maybe", "once the broker responds"}},
 		{"a full copy of a closed log", func(e *runningExample) { replace(e, closed) }, 0, 0, []string{healthy}},
 		{"a log that was put back from a hard link", func(e *runningExample) {
 			must(e.t, os.Link(filepath.Join(e.logDir, newest), filepath.Join(e.logDir, "link")))

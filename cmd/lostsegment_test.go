@@ -48,7 +48,7 @@ func TestNoCommandGuessesAcrossALostSegment(t *testing.T) {
 		{"aA|+A|-a", withSnapshot, "sanity-check DIR", 3, "txn-marker-missing"},
 		{"aA|+A|-a", withSnapshot, "rebuild-index --only-damaged --in-place DIR", 0, "no file was written"},
 		{"aA|+a|A-", withIndex, "rebuild-index --only-damaged --in-place DIR", 0, "get them even if they were aborted"},
-		{"aA|+a|A-", withIndex, "rebuild-index --format json DIR", 0, `"unknownOutcomes":[{"producerId":1,"firstOffset":1,"lastOffset":1}]`},
+		{"aA|+a|A-", withIndex, "rebuild-index --format json DIR", 3, `"unknownOutcomes":[{"producerId":1,"firstOffset":1,"lastOffset":1}]`},
 		{"aA|+a|A-", withIndex, "repair --apply --keep-in OUT DIR", 0, "get them even if they were aborted"},
 		{"aA|+A|-a", withSnapshot, "index DIR/t-0", 3, "1 unknown"},
 		{"aA|+A|-a", onlySegment, committed, 0, `"aborted":null`},

@@ -130,11 +130,13 @@ func TestWhatAnArchiveOfARunningBrokerExcuses(t *testing.T) {
 		{"a log behind mapped indexes that only look older", time.Minute, all(cut(newest+".log"), olderIndexes, preallocated), 0, packedLiveNote},
 		{"a log behind a newer abort", time.Minute, abortPastEnd, 0, packedLiveNote},
 		{"a log behind an older abort", time.Minute, all(abortPastEnd, shift(newest+".txnindex", -time.Second)), 3, "txnindex-mismatch"},
-		{"a partition that is gone", time.Minute, vanished, 0, "records-uncertain"},
+		{"a partition that is gone", time.Minute, vanished, 1, "records-uncertain"},
 		{"a negative entry in the newest index", time.Minute, negate(newest + ".index"), 3, "index-offset-out-of-range"},
-		{"retention during the copy", time.Minute, all(expiredBefore, remove(closed+".log")), 0, checkOwnFiles},
+		{"retention during the copy", time.Minute, all(expiredBefore, remove(first+".log")), 0, "note records-uncertain"},
+		{"retention that has left an older log", time.Minute, all(expiredBefore, remove(closed+".log")), 1, checkOwnFiles},
 		{"a cut log, which retention can't cause", time.Minute, all(expiredBefore, cut(closed+".log")), 3, "log-torn-tail"},
-		{"compaction during the copy", time.Minute, all(compacted, remove(closed+".log")), 0, "records-uncertain"},
+		{"compaction during the copy", time.Minute, all(compacted, write(first+".log.cleaned", ""), remove(closed+".log")), 0, "note records-uncertain"},
+		{"compaction without a trace", time.Minute, all(compacted, remove(closed+".log")), 1, "records-uncertain"},
 		{"a negative entry in a compacted log", time.Minute, all(compacted, negate(closed+".index")), 3, "index-offset-out-of-range"},
 		{"no log is left", time.Minute, all(compacted, remove(first+".log"), remove(closed+".log"), remove(newest+".log")), 3, "records-missing"},
 		{"the newest log is gone, and only a newer file names its offsets", time.Minute,
@@ -191,14 +193,14 @@ func TestStatusNamesTheOffsetsThatAnArchiveCannotVouchFor(t *testing.T) {
 	said, exit := runOnArchive(t, "status", tarOfFiles(t, files))
 	said = strings.Join(strings.Fields(said), " ")
 	for _, want := range []string{"orders-1 records uncertain maybe 132", checkOwnFiles} {
-		if exit != 0 || !strings.Contains(said, want) || strings.Contains(said, "healthy") {
-			t.Errorf("exit %d, want 0 and %q: %s", exit, want, said)
+		if exit != 1 || !strings.Contains(said, want) || strings.Contains(said, "healthy") {
+			t.Errorf("exit %d, want 1 and %q: %s", exit, want, said)
 		}
 	}
 }
 
 func TestCompactionDoesNotExcuseTheOldestLogOfAnArchive(t *testing.T) {
-	for log, want := range map[string]int{"00000000000000000000.log": 3, "00000000000000000132.log": 0} {
+	for log, want := range map[string]int{"00000000000000000000.log": 3, "00000000000000000132.log": 1} {
 		files := logDirBehindItsCheckpoint(t)
 		files[watermarksFile].ModTime = files["data"].ModTime.Add(time.Minute)
 		delete(files, "data/orders-1/"+log)

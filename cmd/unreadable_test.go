@@ -39,7 +39,9 @@ func TestUnreadableFilesDoNotDependOnTheName(t *testing.T) {
 			}
 			for _, command := range []string{"salvage --out-dir out", "rebuild-index --all", "lookup --offset 0 --topic eight --partition 0", "status", "repair"} {
 				whole, _ := outcomeOf(t, command+" data")
-				if part, _ := outcomeOf(t, command+" data/eight-0"); part != whole {
+				// Only the whole log dir shows that meta.properties is missing, which repair leaves to a decision.
+				leavesDecision := command == "repair" && whole == exitDamage
+				if part, _ := outcomeOf(t, command+" data/eight-0"); part != whole && !(leavesDecision && part == exitOK) {
 					t.Errorf("%s is %s: %s exits with %d for the log dir, and %d for the partition", file, name, command, whole, part)
 				}
 				if file == starts && whole != 1 {
