@@ -51,9 +51,9 @@ func TestNoCommandGuessesAcrossALostSegment(t *testing.T) {
 		{"aA|+a|A-", withIndex, "rebuild-index --format json DIR", 3, `"unknownOutcomes":[{"producerId":1,"firstOffset":1,"lastOffset":1}]`},
 		{"aA|+a|A-", withIndex, "repair --apply --keep-in OUT DIR", 0, "get them even if they were aborted"},
 		{"aA|+A|-a", withSnapshot, "index DIR/t-0", 3, "1 unknown"},
-		{"aA|+A|-a", onlySegment, committed, 0, `"aborted":null`},
-		{"aA|+A|-a", withSnapshot, committed, 0, `"aborted":null`},
-		{"aA|+A|-a", withIndex, committed, 0, `"aborted":null`},
+		{"aA|+A|-a", onlySegment, committed, 1, `"aborted":null`},
+		{"aA|+A|-a", withSnapshot, committed, 1, `"aborted":null`},
+		{"aA|+A|-a", withIndex, committed, 1, `"aborted":null`},
 	} {
 		code, said := kafsckOn(t, withLostSegment(t, c.drawing, c.removed...), c.line)
 		if code != c.code || !strings.Contains(said, c.want) || strings.Contains(said, "txnindex-mismatch") {

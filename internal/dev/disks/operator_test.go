@@ -51,7 +51,10 @@ func (o operator) status(args ...string) (a answer) {
 func (o operator) expectNoAlarm(args ...string) {
 	o.Helper()
 	for _, command := range []string{"status --quick", "status --full", "sanity-check", "dump -f table"} {
-		if output, exit := o.kafsck(command, args...); exit != 0 {
+		output, exit := o.kafsck(command, args...)
+		isNotReady := strings.Contains(output, "no damage in what was read, but not ready")
+		asksForDisk := exit == 1 && strings.Contains(output, "that you didn't give")
+		if exit != 0 && !isNotReady && !asksForDisk {
 			o.Errorf("%s %v exits with %d:\n%s", command, args, exit, output)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/exits"
 	"github.com/kafsck/kafsck/internal/dev/manual"
 	"github.com/kafsck/kafsck/internal/finding"
 )
@@ -80,8 +81,8 @@ func (p *page) follow(printed string, replace ...string) {
 	p.shell(strings.NewReplacer(replace...).Replace(strings.Join(commands, "\n")))
 }
 
-// shell runs a script. Exit codes of kafsck for damage, or for something not found,
-// are no failure.
+// shell runs a script. Exit codes of kafsck for damage, for a lack of evidence, or for something
+// not found are no failure.
 func (p *page) shell(script string, variables ...string) string {
 	p.t.Helper()
 	c := exec.Command("sh", "-c", script)
@@ -90,7 +91,7 @@ func (p *page) shell(script string, variables ...string) string {
 	c.Stderr = &stderr
 	out, err := c.Output()
 	p.t.Logf("%s\n%s%s", script, out, &stderr)
-	if exit, failed := errors.AsType[*exec.ExitError](err); failed && exit.ExitCode() != 3 && exit.ExitCode() != 4 || !failed && err != nil {
+	if exit, failed := errors.AsType[*exec.ExitError](err); failed && !exits.HasAnswered(exit.ExitCode(), out) && exit.ExitCode() != 4 || !failed && err != nil {
 		p.t.Fatal(err)
 	}
 	return string(out)
