@@ -53,7 +53,7 @@ func (o operator) expectNoAlarm(args ...string) {
 	for _, command := range []string{"status --quick", "status --full", "sanity-check", "dump -f table"} {
 		output, exit := o.kafsck(command, args...)
 		isNotReady := strings.Contains(output, "no damage in what was read, but not ready")
-		asksForDisk := exit == 1 && strings.Contains(output, "that you didn't give")
+		asksForDisk := exit == 1 && (strings.Contains(output, "that you didn't give") || strings.Contains(output, "add that log dir"))
 		if exit != 0 && !isNotReady && !asksForDisk {
 			o.Errorf("%s %v exits with %d:\n%s", command, args, exit, output)
 		}

@@ -52,7 +52,7 @@ func logExhibits() []Exhibit {
 
 		{Code: finding.OffsetGap, Name: "one offset", Tree: Built(Of(KV(0), KV(2)), nil), File: Seg0 + ".log", Position: one, Slot: -1, Severity: finding.Info, Quiet: true},
 		{Code: finding.OffsetGap, Name: "policy delete", Policy: evidence.PolicyDelete, Tree: Built(Of(KV(0), KV(2)), nil), File: Seg0 + ".log", Position: one, Slot: -1, Severity: finding.Warning, Quiet: true},
-		{Code: finding.OffsetGap, Name: "between segments", Tree: Built(Two(list{KV(0)}, list{KV(5)}, 5), nil), File: Dir0 + "00000000000000000005.log", Position: 0, Slot: -1, Severity: finding.Info, Quiet: true},
+		{Code: finding.OffsetGap, Name: "between segments", Tree: Built(Two(list{KV(0)}, list{KV(5)}, 5), nil), File: Dir0 + "00000000000000000005.log", Position: 0, Slot: -1, Severity: finding.Warning, Quiet: true},
 
 		{Code: finding.ProducerEpochDecreased, Name: "data", Tree: Built(Of(withProducer(KV(0), 5, 0), withProducer(KV(1), 4, 0)), nil),
 			File: Seg0 + ".log", Position: one, Slot: -1, Severity: finding.Warning},
