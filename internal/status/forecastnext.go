@@ -87,6 +87,8 @@ func (f *Forecast) beforeStart() advice.Step {
 	cause := f.Cause()
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
+	case f.onlyAwaitsRemoval():
+		step.Why = "the running broker is about to remove each directory that ends in -delete"
 	case cause != nil && cause.Action == advice.ToWait:
 		step.Why = "the broker is running now, but its next startup wouldn't be safe: " + f.Reason
 		if !f.savesDeletedLog { // a shutdown would destroy that log
