@@ -29,5 +29,9 @@ func usageSummaryOfScript(p *ui.Printer, u Usage) {
 	if u.lossless() < u.Need {
 		save.More = []advice.Step{advice.Do("the comments at the end of the script list the ways to get more space")}
 	}
-	p.Lines(ui.Sections(p.Paragraph("", safeAmount(u)+" Nothing was deleted yet."), table, p.NextLines(save))...)
+	result := safeAmount(u) + " Nothing was deleted yet."
+	if sentence := foreignBeforeCommands(u); sentence != "" {
+		result += " " + text.Quote(sentence)
+	}
+	p.Lines(ui.Sections(p.Paragraph("", result), table, p.NextLines(save))...)
 }

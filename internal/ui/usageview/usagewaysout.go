@@ -23,8 +23,8 @@ func usageWaysOut(p *ui.Printer, u Usage) {
 		steps = append(steps, advice.Do(missing))
 	}
 	growing := growingSteps(u)
-	foreign, foreignBytes := u.ForeignWorthMoving(u.Need - u.lossless())
-	if foreign != nil {
+	foreign, foreignBytes := u.foreign()
+	if foreign != nil && u.lossless() == 0 { // otherwise the script has named them before its commands
 		growing = slices.Insert(growing, 0, moveForeign(foreign, foreignBytes))
 	}
 	deletingMaySuffice := u.Bytes >= u.Need
@@ -69,6 +69,16 @@ func usageWaysOut(p *ui.Printer, u Usage) {
 	if more := len(obstacles) - shown; more > 0 {
 		comment(p, fmt.Sprintf("To see %s, run kafsck usage with --all.", text.Count(more, "more suggestion")))
 	}
+}
+
+// foreignBeforeCommands returns the sentence that names the files which aren't Kafka's before a script deletes anything.
+// It is "" if there are no such files, or no commands.
+func foreignBeforeCommands(u Usage) string {
+	files, bytes := u.foreign()
+	if files == nil || u.lossless() == 0 {
+		return ""
+	}
+	return "There is a way that deletes nothing: " + moveForeign(files, bytes).Instruction + "."
 }
 
 // moveForeign returns the step that names the largest files which aren't Kafka's. bytes is the size of all of them.
