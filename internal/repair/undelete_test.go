@@ -60,7 +60,15 @@ func TestWhenTheEpochsNeedNoDecision(t *testing.T) {
 	const restores = "write-checkpoint 0" + logStarts
 	kraft(t, "abc", "abc").purged(0, 2).purged(1, 2).write("0"+logStarts, garbage).plans(restores)
 	kraft(t, "abc").purged(0, 2).write("0"+logStarts, "0\n2\nu 0 x\nt 0 2\n").plans(restores)
-	kraft(t, "abc").purged(0, 2).write("0"+logStarts, "").plans() // a broker was killed in its first minute
+	kraft(t, "abc").write("0"+logStarts, "").plans() // a broker was killed in its first minute
+}
+
+func TestAnEmptyCheckpointIsADecisionAfterACrashToo(t *testing.T) {
+	s := kraft(t, "abc").purged(0, 2).write("0"+logStarts, "")
+	s.plans("lost-log-start? 0" + logStarts)
+	s.options.AcceptLogStart = []string{"*"}
+	s.repair().leaves("0"+logStarts, entry(2))
+	s.plans()
 }
 
 func TestNoOtherStepSettlesALostLogStart(t *testing.T) {

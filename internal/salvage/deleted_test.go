@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/raw"
@@ -46,6 +47,32 @@ func TestDeletedBatchesOnlyGoWhereACheckpointHidesThem(t *testing.T) {
 			if base := raw.BaseOf(slices.Min(raw.Files(r.dir, ".log"))); base != c.first {
 				t.Errorf("%s, log start %d: the first segment begins at %d", name, start, base)
 			}
+		}
+	}
+}
+
+func TestALostCheckpointIsReported(t *testing.T) {
+	const starts, epochs, clean, fromTwo = "log-start-offset-checkpoint", "t-0/leader-epoch-checkpoint", ".kafka_cleanshutdown", "0\n1\n0 2\n"
+	for name, c := range map[string]struct {
+		files map[string]string
+		lost  bool
+	}{
+		"malformed":                       {map[string]string{starts: "x"}, true},
+		"empty after a clean shutdown":    {map[string]string{starts: "", clean: ""}, true},
+		"empty after a deletion":          {map[string]string{starts: "", epochs: fromTwo}, true},
+		"empty in the first minute":       {map[string]string{starts: ""}, false},
+		"written, and without a deletion": {map[string]string{starts: "0\n0\n", clean: ""}, false},
+	} {
+		dir := replicaOf(t, "a b c d")
+		for file, content := range c.files {
+			if err := os.WriteFile(filepath.Join(asLogDir(t, dir), file), []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		cut := Request{OutDir: filepath.Join(t.TempDir(), "out"), Options: Options{Range: &offsets.Span{First: 0, Last: 3}}}
+		err := call{Paths: []string{dir}, Request: cut}.run(t.Context(), nil, new(result).tell)
+		if (err != nil) != c.lost || err != nil && !strings.Contains(err.Error(), "may include deleted records") {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
