@@ -22,8 +22,8 @@ const (
 type manifest struct {
 	tell    func(Event) error
 	encoder *json.Encoder
-	// provisional keeps events from Options.Tell while the partition may have to be salvaged again. That
-	// happens if records that were already copied turn out to lack their abort marker.
+	// provisional keeps events from Options.Tell while the partition may have to be salvaged again, or not at all. That
+	// happens if records that were already copied turn out to lack their marker.
 	provisional bool
 	held        []Event // not yet passed to tell
 	// added counts the events of this attempt, and told the events that tell has received in all attempts.

@@ -40,12 +40,23 @@ type call struct {
 }
 
 // failures collects what a run could not do.
-type failures struct{ err error }
+type failures struct {
+	err error
+	// unknownOutcomes counts the records of an UnknownOutcomeError, which comes with a complete result.
+	unknownOutcomes int64
+}
 
-func (*failures) Note(string, ...any)       {}
-func (*failures) NoteRunning(string)        {}
-func (*failures) MoreToRead(int64)          {}
-func (f *failures) ReportIfError(err error) { f.err = errors.Join(f.err, err) }
+func (*failures) Note(string, ...any) {}
+func (*failures) NoteRunning(string)  {}
+func (*failures) MoreToRead(int64)    {}
+
+func (f *failures) ReportIfError(err error) {
+	if unknown, ok := errors.AsType[UnknownOutcomeError](err); ok {
+		f.unknownOutcomes += unknown.Records
+		return
+	}
+	f.err = errors.Join(f.err, err)
+}
 
 // run saves into Request.OutDir or, with a query, visits records.
 func (c call) run(ctx context.Context, q *Query, tell func(Event) error) error {

@@ -108,6 +108,14 @@ func (p *pass) checkAnswered(h hole) error {
 	return err
 }
 
+// mayAskForOutcome reports whether saving the partition may still end in an UndecidedError, as far as is known.
+func (j *Job) mayAskForOutcome(o *Options) bool {
+	if j.endings != nil {
+		return len(j.endings.unanswered) > 0
+	}
+	return o.Undecided == "" && j.showsTransactions()
+}
+
 // checkOutcomes reads the partitions with transactions in advance, so that the operator is asked before any partition is
 // written. A single partition needs no such check, because nothing remains of one that fails.
 func (n *session) checkOutcomes(ctx context.Context, todo []*Job) error {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 func TestWhenAnOutcomeMustBeChosen(t *testing.T) {
@@ -59,6 +60,43 @@ func TestTheQuestionComesBeforeAnyPartitionIsWritten(t *testing.T) {
 		both.Request.Undecided, both.Request.Resume = Commit, undecided.HasOutput
 		if err := both.run(t.Context(), nil, new(result).tell); err != nil {
 			t.Errorf("%s: the advised command fails: %v", name, err)
+		}
+	}
+}
+
+func TestNothingIsReportedOfAPartitionThatIsNotSaved(t *testing.T) {
+	for _, log := range []string{"A -! B +", "A B' -'! + C' +'", "a b! c D -! E + | f"} {
+		c := call{Paths: []string{replicaOf(t, log, ".txnindex")}, Request: Request{OutDir: filepath.Join(t.TempDir(), "out")}}
+		err := c.run(t.Context(), nil, func(e Event) error {
+			t.Errorf("%s: reported %+v", log, e)
+			return nil
+		})
+		if _, asked := errors.AsType[*UndecidedError](err); !asked {
+			t.Errorf("%s: %v", log, err)
+		}
+	}
+}
+
+func TestCommittedRecordsOfUnknownOutcomeAreAFailure(t *testing.T) {
+	dir := replicaOf(t, "a B c d e -! F +", ".txnindex")
+	for name, c := range map[string]struct {
+		query   Query
+		unknown int64
+		exit    int
+	}{
+		"with such a record":  {Query{Last: 1, Committed: true}, 1, 1},
+		"before it":           {Query{Last: 0, Committed: true}, 0, 0},
+		"without --committed": {Query{Last: 1}, 0, 0},
+	} {
+		var r result
+		var f failures
+		c.query.Visit = func(*Found) error { return nil }
+		err := Records(t.Context(), storetest.Open(t, dir), Request{Options: Options{Tell: r.tell}}, c.query, &f)
+		if err = errors.Join(err, f.err); err != nil {
+			t.Fatal(err)
+		}
+		if exit := r.summaries[0].Exit; f.unknownOutcomes != c.unknown || exit != c.exit {
+			t.Errorf("%s: %d records of unknown outcome, exit code %d", name, f.unknownOutcomes, exit)
 		}
 	}
 }
