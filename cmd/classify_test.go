@@ -19,7 +19,8 @@ import (
 )
 
 // receivedLog returns a log as somebody might send it: intact or damaged near its start, as bytes or as text.
-func receivedLog(seed uint64) []byte {
+// isCarried means that it is a part of another format instead, which a search of a folder skips.
+func receivedLog(seed uint64) (data []byte, isCarried bool) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	profile := []batchtest.Profile{batchtest.Plain(), batchtest.Compressed(), batchtest.Legacy()}[random.IntN(3)]
 	profile.Batches = 3 + random.IntN(3)
@@ -33,21 +34,22 @@ func receivedLog(seed uint64) []byte {
 		log = log[:len(log)-1-random.IntN(20)]
 	case 3:
 		log = slices.Concat([]byte{0, 0, 1, 0}, log) // the length that precedes the batches in a fetch response
+		isCarried = true
 	}
 	switch random.IntN(4) {
 	case 0:
-		return []byte(hex.Dump(log))
+		return []byte(hex.Dump(log)), isCarried
 	case 1:
-		return []byte(base64.StdEncoding.EncodeToString(log))
+		return []byte(base64.StdEncoding.EncodeToString(log)), isCarried
 	}
-	return log
+	return log, isCarried
 }
 
 func TestAFileIsTheSameHoweverItArrives(t *testing.T) {
 	codeAndPosition := regexp.MustCompile(`"(?:code|position)":[^,]*`)
 	for seed := range uint64(60) {
 		t.Chdir(t.TempDir())
-		data := receivedLog(seed)
+		data, isCarried := receivedLog(seed)
 		path := saved(t, "folder/"+[]string{"batch.bin", "segment.log", "download", "paste.txt"}[seed%4], data)
 		tarOf(t, "archive.tar", "folder")
 		outcome := func(input string) string {
@@ -60,7 +62,11 @@ func TestAFileIsTheSameHoweverItArrives(t *testing.T) {
 			return fmt.Sprintln(dumped, checked, codeAndPosition.FindAllString(findings.String(), -1), &records)
 		}
 		want := outcome(path)
-		for _, input := range []string{"folder", "archive.tar", "-"} {
+		inputs := []string{"folder", "archive.tar", "-"}
+		if isCarried && !strings.HasSuffix(path, ".log") {
+			inputs = []string{"-"}
+		}
+		for _, input := range inputs {
 			if got := outcome(input); got != want {
 				t.Errorf("seed %d: %s gives\n%.400s\nbut %s gives\n%.400s", seed, input, got, path, want)
 			}

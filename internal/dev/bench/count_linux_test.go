@@ -102,14 +102,16 @@ func TestOnlyWhatIsNeededIsReadOnce(t *testing.T) {
 	const once, twice, little = 1.2, 2.2, 0.15
 	for in, shares := range map[input]map[string]float64{
 		{"singles", 20_000}: {
-			"sanity-check DIR": once, "status --full DIR": once, "dump DIR": once, "dump --key 77 DIR": once, "index DIR": once, "rebuild-index --all DIR": once,
-			"status --quick DIR": little, "lookup --offset 15000 PART": little, "dump --from-time 1790000019900 DIR": little,
+			"sanity-check DIR": once, "status --full DIR": once, "dump DIR": once, "dump --key 77 DIR": once, "index DIR": once,
+			"rebuild-index --all --interval 4096 DIR": once,
+			"status --quick DIR":                      little, "lookup --offset 15000 PART": little, "dump --from-time 1790000019900 DIR": little,
 		},
 		{"flipped", 20_000}: {"sanity-check DIR": twice},
 		{"plain", 6e7}: {
 			"salvage --records 200000-200099 PART --out-dir OUT": little, "salvage --records 200000-200099 LOG --out-dir OUT": little,
+			"rebuild-index --all DIR": once, // without a setting, it first reads a sample of a fixed size
 		},
-		{"transactions", 5000}: {"transactions -f json DIR": once, "rebuild-index --all DIR": once},
+		{"transactions", 5000}: {"transactions -f json DIR": once, "rebuild-index --all --interval 4096 DIR": once},
 		{"commits", 20_000}:    {"groups DIR": once, "status --full DIR": once},
 		{"metadata", 50_000}:   {"status PART": little, "sanity-check PART": little, "rebuild-index PART": little},
 	} {
