@@ -35,10 +35,13 @@ var exitsOf = map[string]exitMeanings{
 		fine: "done, and no error is left", failed: "failed, refused a segment, or could not check everything",
 		damage: "an error is left in a log, or in an index that wasn't rebuilt",
 	},
-	"recovery": {fine: "the broker may start, and loses nothing", damage: "don't start the broker yet, or startup truncates a log"},
+	"recovery": {fine: "the broker may start, and loses no records", damage: "don't start the broker yet, or startup cuts a log at an error"},
 	"repair":   {fine: "nothing is left to repair or decide", damage: "something is left to repair or decide, or records are lost"},
-	"report":   {fine: nothingWrong, damage: "the bundle is written, and shows damage"},
-	"salvage":  {fine: undamaged, damage: "done, but the source has damage", notFound: "the source or the range has no batch"},
+	"report": {
+		fine: nothingWrong, failed: "failed, could not check everything, or records may be missing",
+		damage: "the bundle is written, and shows damage",
+	},
+	"salvage": {fine: undamaged, damage: "done, but the source has damage", notFound: "the source or the range has no batch"},
 	"sanity-check": {
 		fine: nothingWrong, failed: "could not check everything, or records may be missing",
 		damage: "there is an error, or a broker would lose intact records",
@@ -46,7 +49,7 @@ var exitsOf = map[string]exitMeanings{
 	"scrub": {fine: "no verified segment is damaged, or --digest has written its file", damage: "a segment is damaged"},
 	"status": {
 		fine:   "no damage, and the answer is yes, unless there is no broker to start",
-		failed: "failed, or kafsck needs more information", damage: "something must be repaired or decided",
+		failed: "failed, needs more information, or records may be missing", damage: "something must be repaired or decided",
 	},
 	"transactions": {fine: undamaged, damage: "a log, a .txnindex or a producer snapshot is wrong"},
 	"usage":        {notFound: "--free would free less than you asked for"},

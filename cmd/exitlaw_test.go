@@ -100,12 +100,14 @@ func TestNoCommandExitsWith0BesideAnAlarm(t *testing.T) {
 			logDir := stoppedExample(t)
 			t.Log(drawDamage(t, dice, logDir))
 			path, intact := logDir, filepath.Join(fixture.Root(), "example")
-			switch seed % 3 {
+			switch seed % 4 {
 			case 1:
 				must(t, os.Remove(filepath.Join(logDir, ".kafka_cleanshutdown")))
 			case 2:
 				path, intact = filepath.Join(t.TempDir(), ordersPartition), filepath.Join(intact, ordersPartition)
 				must(t, fixture.CopyTree(path, filepath.Join(logDir, ordersPartition)))
+			case 3:
+				makeZooKeeperBroker(t, logDir)
 			}
 			for _, command := range cmd.NewRootCommand(cmd.Streams{}).Commands() {
 				switch name := command.Name(); {
@@ -118,6 +120,13 @@ func TestNoCommandExitsWith0BesideAnAlarm(t *testing.T) {
 			checkReportsAgree(t, path)
 		})
 	}
+}
+
+// makeZooKeeperBroker turns a directory into the log dir of a stopped broker whose files don't have the topics' settings.
+func makeZooKeeperBroker(t *testing.T, logDir string) {
+	must(t, os.RemoveAll(filepath.Join(logDir, "__cluster_metadata-0")), os.RemoveAll(filepath.Join(logDir, "bootstrap.checkpoint")),
+		os.WriteFile(filepath.Join(logDir, "meta.properties"), []byte("version=0\nbroker.id=1\n"), 0o644),
+		os.WriteFile(filepath.Join(logDir, ".kafka_cleanshutdown"), nil, 0o644))
 }
 
 func checkExitOfCommand(t *testing.T, command string, paths ...string) {
@@ -138,7 +147,7 @@ func checkExitOfCommand(t *testing.T, command string, paths ...string) {
 	}
 }
 
-// checkReportsAgree compares the reports for CI, the Go API and a dry run of rebuild-index with the exit code of sanity-check.
+// checkReportsAgree compares the reports for CI, the Go API, status and rebuild-index with the exit code of sanity-check.
 func checkReportsAgree(t *testing.T, path string) {
 	want, _ := exitAndOutput(t, "sanity-check", path)
 	for format, signs := range map[string][]string{"junit": {"<failure", "<error"}, "github": {"::error"}, "sarif": {`"level":"error","message"`, `"executionSuccessful":false`}} {
@@ -150,6 +159,9 @@ func checkReportsAgree(t *testing.T, path string) {
 	}
 	if _, summary := check(t, []string{path}, sanity.Records); summary.Healthy() && want != 0 {
 		t.Errorf("the summary is healthy, but sanity-check exits with %d", want)
+	}
+	if exit, said := exitAndOutput(t, "status --full", path); exit == 0 && want != 0 {
+		t.Errorf("sanity-check exits with %d, but status with 0: %s", want, said)
 	}
 	if exit, said := exitAndOutput(t, "rebuild-index", path); exit == 3 && want == 0 {
 		t.Errorf("sanity-check passes, but rebuild-index exits with 3: %s", said)
@@ -258,7 +270,7 @@ func TestALostSegmentOfACopyIsADoubtUntilItIsAccepted(t *testing.T) {
 		partition := log.write(t)
 		removeMatching(t, partition, batchtest.FileName(log.bases[1+dice.IntN(len(log.bases)-2)], ".*"))
 		exit, said := exitAndOutput(t, "sanity-check", partition)
-		if exit != 1 || !strings.Contains(said, "--cleanup-policy compact") || !strings.Contains(said, "--baseline") {
+		if exit != 1 || !strings.Contains(said, "--cleanup-policy compact") || !strings.Contains(said, "--format json > known.ndjson") {
 			t.Errorf("seed %d: exit %d: %s", seed, exit, said)
 		}
 		// An earlier release has stored the gap as a note.
@@ -268,6 +280,57 @@ func TestALostSegmentOfACopyIsADoubtUntilItIsAccepted(t *testing.T) {
 		for _, flags := range [][]string{{"--cleanup-policy", "compact"}, {"--baseline", baseline}} {
 			if exit, said := exitAndOutput(t, "sanity-check", append(flags, partition)...); exit != 0 {
 				t.Errorf("seed %d: exit %d with %s: %s", seed, exit, flags[0], said)
+			}
+		}
+	}
+}
+
+func TestALostSegmentOfABrokerIsADoubtOnEveryScreen(t *testing.T) {
+	for seed := range fixture.Seeds(t, 6) {
+		dice := rand.New(rand.NewPCG(seed, 0))
+		log := drawLog(dice)
+		copied, logDir := log.write(t), t.TempDir()
+		partition := filepath.Join(logDir, "drawn-0")
+		must(t, fixture.CopyTree(partition, copied))
+		makeZooKeeperBroker(t, logDir)
+		if exit, said := exitAndOutput(t, "status", logDir); exit != 0 {
+			t.Fatalf("seed %d: exit %d without a gap: %s", seed, exit, said)
+		}
+		lost := batchtest.FileName(log.bases[1+dice.IntN(len(log.bases)-2)], ".*")
+		removeMatching(t, partition, lost)
+		removeMatching(t, copied, lost)
+		checkReportsAgree(t, logDir)
+		bundle := filepath.Join(t.TempDir(), "report.tar.gz")
+		const risk, restore = "records may be missing", "next: restore the missing segments"
+		for _, c := range []struct{ args, wants []string }{
+			{[]string{"status", logDir}, []string{"start?  yes", risk, restore, "start the broker anyway"}},
+			{[]string{"status", copied}, []string{risk, restore, "accept the gap"}},
+			{[]string{"report", logDir, "--out", bundle}, []string{risk}},
+			{[]string{"status", bundle}, []string{"start?  yes", risk}},
+		} {
+			exit, said := exitAndOutput(t, "", c.args...)
+			isAbsent := func(want string) bool { return !strings.Contains(said, want) }
+			if exit != 1 || slices.ContainsFunc(c.wants, isAbsent) || strings.Contains(said, "healthy") {
+				t.Errorf("seed %d: %q exits with %d: %s", seed, c.args, exit, said)
+			}
+		}
+	}
+}
+
+func TestAnUnfinishedWriteOnlyFailsAfterACleanShutdown(t *testing.T) {
+	for _, want := range []int{0, 3} {
+		logDir := stoppedExample(t)
+		newest := filepath.Join(logDir, ordersPartition, batchtest.FileName(exampleSegments[len(exampleSegments)-1].First, ".log"))
+		content, err := os.ReadFile(newest)
+		must(t, err)
+		unfinished := batchtest.NewBatch(300, 1_700_000_000_000, batchtest.KV("key", strings.Repeat("v", 200))).Append(nil)[:100]
+		must(t, os.WriteFile(newest, append(content, unfinished...), 0o644))
+		if want == 0 {
+			must(t, os.Remove(filepath.Join(logDir, ".kafka_cleanshutdown")))
+		}
+		for _, command := range []string{"sanity-check", "status", "recovery"} {
+			if exit, said := exitAndOutput(t, command, logDir); exit != want || strings.Contains(said, "exit code") {
+				t.Errorf("%s exits with %d, want %d: %s", command, exit, want, said)
 			}
 		}
 	}

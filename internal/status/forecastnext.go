@@ -22,8 +22,22 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 		return f.beforeStart()
 	case len(f.NonVoters) > 0: // a controller may have to be added to the KRaft quorum again after it has started
 		return f.Next
+	case f.brokersRun():
+		return f.besideRunningBroker(paths)
 	}
 	return f.withFasterStart(f.forSafeStart(paths))
+}
+
+// besideRunningBroker returns the advice of recovery if nothing speaks against the next startup of a running broker.
+func (f *Forecast) besideRunningBroker(paths []string) advice.Step {
+	if len(paths) == 0 { // the log dirs come from --config
+		for _, d := range f.Dirs {
+			paths = append(paths, d.Path)
+		}
+	}
+	step := advice.Do("check all files", advice.Kafsck("sanity-check").Paths(paths...))
+	step.Why = "the broker is running now. Its next startup would load these logs, but a broker doesn't notice every kind of damage"
+	return step
 }
 
 // forSafeStart returns the advice of recovery if the broker may start.

@@ -152,3 +152,15 @@ func TestWhenRecoveryKeepsTheExplanationOfAStep(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryDoesNotSayToStartARunningBroker(t *testing.T) {
+	for _, paths := range [][]string{nil, {"data"}} {
+		for _, isRunning := range []bool{false, true} {
+			f := forecastFor(nil)
+			f.Start, f.BrokerRunning = facts.Yes, isRunning
+			if step := f.Advice(paths); strings.Contains(step.Instruction, "start the broker") == isRunning {
+				t.Errorf("paths %q, running %v: got %q", paths, isRunning, step.Instruction)
+			}
+		}
+	}
+}

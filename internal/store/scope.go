@@ -32,9 +32,6 @@ type Scope struct {
 	// segments and archives, unrelated to Kafka's -stray) are then not opened, because a broker doesn't load them.
 	// They only count as left out if they may have offsets that their partition lacks.
 	AsBroker bool
-	// Writes means that the command's job is to write something for each log. An index without its log (LogAbsent), or
-	// a partition without logs, then doesn't fail the run, because there is nothing to write.
-	Writes bool
 	// InPlace means that it writes beside the files that it reads, as rebuild-index --in-place does. It skips stray
 	// files that are compressed or archived, which it can't repair, and those in a log dir, which aren't the broker's.
 	InPlace bool

@@ -24,7 +24,6 @@ type RebuildRun struct {
 	Crashed    bool // a crash has left incomplete logs, or damaged indexes that startup rebuilds
 	TooNew     bool // some .log has intact batches that the chosen Kafka release can't read
 	LeftOut    bool // the run fails because of files that it didn't check
-	LogMissing bool // some index has lost its .log, which doesn't fail a run that writes
 	// TooLarge means that a new index didn't fit into segment.index.bytes. OutDirUsed means that the output
 	// directory already had one of the files.
 	TooLarge   bool
@@ -56,7 +55,6 @@ func (t *RebuildTotals) Run(s *store.Store, c store.Coverage, failed, fromArchiv
 		Crashed:    t.Logs.LostEnds || t.Files.Recovered > 0,
 		TooNew:     t.Logs.TooNew,
 		LeftOut:    c.Outcome() != outcome.Fine,
-		LogMissing: c.Has(store.LogAbsent),
 		TooLarge:   t.Segments.SettingsTooSmall != nil,
 		OutDirUsed: t.Segments.OutDirUsed,
 		Sparse:     len(t.Files.SparseIn) > 0,
@@ -111,8 +109,6 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return NoFollowUp
 	case r.InPlace && r.Written:
 		return CheckAgain
-	case !r.Needed && r.LogMissing:
-		return ExamineLeftOut
 	case !r.Needed && r.Crashed:
 		return CheckStartup
 	case !r.Needed && r.Sparse && writable:
@@ -146,24 +142,22 @@ func WholeLogDirs(s *store.Store, paths []string) (whole []string) {
 // ForLeftOutOfRebuild returns the step that checks the files which rebuild-index has left out, or the zero Step. If an
 // index has lost its .log, it suggests kafsck status, because rebuild-index doesn't find out whether records are lost.
 func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
+	leftOut := c.LeftOut()
+	// Each t counts the files that were skipped for one reason (Reading), and First is the path of one of them.
+	i := slices.IndexFunc(leftOut, func(t store.Tally) bool { return t.Reading == store.LogAbsent && !s.FS().InArchive(t.First) })
+	if i < 0 {
+		return ForLeftOut(s, c)
+	}
+	index := leftOut[i].First
+	if log := ignoredLogOf(s, index); log != "" {
+		return because("a .log is missing, but its records may be in "+log,
+			advice.Do("turn that file into a plain .log again (decompress it if necessary), and run this command again"))
+	}
 	if step := ForLeftOut(s, c); !step.IsZero() { // for example, create missing indexes or make files readable
 		return step
 	}
-	// Each t counts the files that were skipped for one reason (Reading), and First is the path of one of them.
-	for _, t := range c.LeftOut() {
-		if t.Reading == store.LogAbsent && !s.FS().InArchive(t.First) {
-			if log := ignoredLogOf(s, t.First); log != "" {
-				step := advice.Do("turn that file into a plain .log again (decompress it if necessary), and run this command again")
-				step.Why = "a .log is missing, but its records may be in " + log
-				return step
-			}
-			status := advice.Kafsck("status").With(s.SettingFlags()...).Paths(logdir.Parent(t.First))
-			step := advice.Do("find out whether records are lost", status)
-			step.Why = "a .log is missing, and a new index can't fix that"
-			return step
-		}
-	}
-	return advice.Step{}
+	status := advice.Kafsck("status").With(s.SettingFlags()...).Paths(logdir.Parent(index))
+	return because("a .log is missing, and a new index can't fix that", advice.Do("find out whether records are lost", status))
 }
 
 // ignoredLogOf returns the path of a file such as 450.log.gz, which may be the missing log of an index, or "".

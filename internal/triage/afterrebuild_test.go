@@ -16,7 +16,7 @@ func TestTheNextStepAfterARebuild(t *testing.T) {
 		"the originals are read-only":     {RebuildRun{Needed: true, ToOutDir: true, Written: true, ReadOnly: true}, WriteFiles},
 		"the release is too old":          {RebuildRun{Failed: true, LogDamaged: true, TooNew: true}, UpgradeKafka},
 		"a log is missing":                {RebuildRun{Failed: true, LeftOut: true}, ExamineLeftOut},
-		"the same with --in-place":        {RebuildRun{InPlace: true, LogMissing: true}, ExamineLeftOut},
+		"the same with --in-place":        {RebuildRun{InPlace: true, Written: true, Failed: true, LeftOut: true}, ExamineLeftOut},
 		"a log is damaged":                {RebuildRun{Failed: true, LogDamaged: true}, ExamineLog},
 		"a read-only disk refuses them":   {RebuildRun{Failed: true, InPlace: true, Refused: true, ReadOnly: true}, WriteFiles},
 		"a refusal for another reason":    {RebuildRun{Failed: true, InPlace: true, Refused: true, Needed: true}, NoFollowUp},

@@ -31,12 +31,17 @@ func explainWarning(f *fault) advice.Step {
 	return explain(f).WithInstruction("read whether this warning needs any action")
 }
 
+// RestoreSegments returns the step that closes a gap of whole segments.
+func RestoreSegments() advice.Step {
+	return advice.Do("restore the missing segments from the original, a backup or another replica")
+}
+
 // acceptGapOrRestore returns the step for segments that are missing from a log whose cleanup policy is unknown.
 func acceptGapOrRestore(*fault) advice.Step {
-	step := advice.Do("restore the missing segments from the original, a backup or another replica")
+	step := RestoreSegments()
 	step.More = []advice.Step{
 		advice.Do("if the topic is compacted, add --cleanup-policy compact"),
-		advice.Do("if the gap is intended, accept it with --baseline"),
+		advice.Do("if the gap is intended, run this check with --format json > known.ndjson, and from then on with --baseline known.ndjson"),
 	}
 	return step
 }
