@@ -26,10 +26,10 @@ var exitsOf = map[string]exitMeanings{
 	"dump":    {fine: undamaged, damage: foundDamage, notFound: "--offset has found no record"},
 	"explain": {notFound: "there is no error, or kafsck doesn't recognize it"},
 	"groups":  {fine: undamaged, damage: foundDamage, notFound: "the group doesn't exist, or the CSV would be empty"},
-	"index":   {fine: undamaged, damage: foundDamage},
+	"index":   {fine: undamaged, damage: "done, but what was read has damage, or records are lost"},
 	"lookup": {
 		fine: "found, and what was read has no damage", damage: "a record is lost, or a file is damaged or misleads the search",
-		notFound: "no partition has a match",
+		failed: "failed, or the answer may be remote or in an absent segment", notFound: "no partition has a match",
 	},
 	"rebuild-index": {
 		fine: "done, and no error is left", failed: "failed, refused a segment, or could not check everything",

@@ -238,6 +238,15 @@ func (log drawnLog) write(t *testing.T) (partition string) {
 	return partition
 }
 
+// withOutDir returns a path as the arguments of a command, together with the directory that salvage needs.
+func withOutDir(t *testing.T, command, path string) []string {
+	t.Helper()
+	if command != "salvage" {
+		return []string{path}
+	}
+	return []string{"--out-dir", filepath.Join(t.TempDir(), "saved"), path}
+}
+
 func TestHealthyHistoriesExitWith0(t *testing.T) {
 	for seed := range fixture.Seeds(t, 20) {
 		dice := rand.New(rand.NewPCG(seed, 0))
@@ -253,9 +262,10 @@ func TestHealthyHistoriesExitWith0(t *testing.T) {
 		if cleaned > 0 {
 			must(t, os.WriteFile(filepath.Join(logDir, "cleaner-offset-checkpoint"), fmt.Appendf(nil, "0\n1\ndrawn 0 %d\n", log.bases[cleaned]), 0o644))
 		}
-		for _, line := range []string{"dump", "index", "sanity-check", "lookup --timestamp latest", "rebuild-index"} {
+		atEndOfSegment := fmt.Sprint("lookup --offset ", log.bases[1]-1) // which compaction may have removed
+		for _, line := range []string{"dump", "index", "sanity-check", "lookup --timestamp latest", atEndOfSegment, "rebuild-index", "salvage"} {
 			for _, path := range []string{copied, logDir} {
-				if exit, said := exitAndOutput(t, line+" -q", path); exit != 0 {
+				if exit, said := exitAndOutput(t, line+" -q", withOutDir(t, line, path)...); exit != 0 {
 					t.Errorf("seed %d: %s %s exits with %d: %s", seed, line, path, exit, said[max(0, len(said)-1000):])
 				}
 			}
@@ -268,7 +278,13 @@ func TestALostSegmentOfACopyIsADoubtUntilItIsAccepted(t *testing.T) {
 		dice := rand.New(rand.NewPCG(seed, 0))
 		log := drawLog(dice)
 		partition := log.write(t)
-		removeMatching(t, partition, batchtest.FileName(log.bases[1+dice.IntN(len(log.bases)-2)], ".*"))
+		lost := log.bases[1+dice.IntN(len(log.bases)-2)]
+		removeMatching(t, partition, batchtest.FileName(lost, ".*"))
+		for _, line := range []string{"dump -q", fmt.Sprint("lookup --offset ", lost), "salvage"} {
+			if exit, said := exitAndOutput(t, line, withOutDir(t, line, partition)...); exit != 1 {
+				t.Errorf("seed %d: %s exits with %d: %s", seed, line, exit, said[max(0, len(said)-1000):])
+			}
+		}
 		exit, said := exitAndOutput(t, "sanity-check", partition)
 		if exit != 1 || !strings.Contains(said, "--cleanup-policy compact") || !strings.Contains(said, "--format json > known.ndjson") {
 			t.Errorf("seed %d: exit %d: %s", seed, exit, said)

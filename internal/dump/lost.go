@@ -1,10 +1,13 @@
 package dump
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
@@ -21,13 +24,14 @@ func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
 }
 
 // reportLosses reports the records that the dump of a partition would have shown if they hadn't
-// been lost.
+// been lost, and the gaps that leave this in doubt.
 func (r *run) reportLosses(p *logdir.Partition) {
 	wanted := r.wantedOffsets()
 	if hasNoLog := len(r.servedInDir) == 0; hasNoLog {
 		r.gaps = append(r.gaps, offsets.All)
 	}
-	gaps := offsets.Union(r.gaps...).Within(wanted)
+	met := slices.DeleteFunc(offsets.Union(r.gaps...), func(gap offsets.Span) bool { return gap.Last < wanted.First || gap.First > wanted.Last })
+	gaps := met.Within(wanted)
 	r.gaps = nil
 	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.
 	if len(gaps) == 0 || p.Unread() != nil || r.stopReason() != nil {
@@ -37,6 +41,11 @@ func (r *run) reportLosses(p *logdir.Partition) {
 		if gaps.Touches(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
 			r.sink.report(f)
 		}
+	}
+	if doubts := sanity.In(r.store).DoubtfulGaps(r.ctx, p, met); len(doubts) > 0 {
+		r.sink.isIncomplete = true
+		r.sink.flushRows()
+		r.sink.report(doubts...)
 	}
 }
 
@@ -56,14 +65,14 @@ func (r *run) reportMissingPartitions(d *logdir.Dir) {
 }
 
 // reportRemoteRecords says which offsets of a partition are only in tiered storage. The result is incomplete if the user has
-// asked for a range that reaches them. A single offset that is absent has an exit code of its own.
+// asked for an offset or a range that reaches them.
 func (r *run) reportRemoteRecords(v *logdir.View) {
 	bounds := r.store.Bounds(v.Partition)
 	if !bounds.Remote(r.FromOffset, r.ToOffset) || r.beginsAtLocalTime(v) {
 		return
 	}
 	message := bounds.RemoteNote() + ". kafsck reads only local files, so fetch these offsets from a running broker"
-	if isRange := r.byOffset() || r.byTime(); isRange && !r.OneRecord && r.Tail == 0 {
+	if isRange := r.byOffset() || r.byTime(); isRange && r.Tail == 0 {
 		r.reportOmissions(store.Omission{Reason: store.RangeIsRemote, Path: v.Path, Message: message})
 	} else {
 		r.sink.out.Note("note: %s: %s", v.Path, message)

@@ -2,6 +2,7 @@ package lookup
 
 import (
 	"cmp"
+	"context"
 	"path/filepath"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
@@ -82,4 +84,32 @@ func (p *Partition) skippedLosses(r *Result) (losses []finding.Finding) {
 		}
 	}
 	return losses
+}
+
+// addDoubts adds a warning if the answer skips whole segments, and nothing shows that compaction has removed them.
+func (p *Partition) addDoubts(ctx context.Context, r *Result) {
+	gap, ok := p.skippedGap(r)
+	if !ok || r.Lost || r.Damage().AffectsResult() {
+		return
+	}
+	doubts := sanity.In(p.store).DoubtfulGaps(ctx, p.listing, offsets.Spans{gap})
+	r.MayBeLost = len(doubts) > 0
+	r.Findings = append(r.Findings, doubts...)
+}
+
+// skippedGap returns the offsets without a batch that the lookup has passed on its way into a later segment.
+func (p *Partition) skippedGap(r *Result) (gap offsets.Span, ok bool) {
+	switch considered := len(r.Considered); {
+	case r.Why == NothingLeft:
+		gap = offsets.Span{First: r.Target.Offset, Last: p.listing.NewestBase() - 1}
+	case r.Found == nil:
+		return gap, false
+	case !r.Target.ByTime:
+		gap = offsets.Span{First: r.Target.Offset, Last: r.Found.segment - 1}
+	case considered > 1 && r.Found.BatchPosition == 0:
+		gap = offsets.Span{First: r.Considered[considered-2].end, Last: r.Found.segment - 1}
+	default:
+		return gap, false
+	}
+	return gap, gap.First <= gap.Last
 }

@@ -65,6 +65,8 @@ type Result struct {
 	MissingLog string
 	// Lost means that the answer skips records that are proven to be lost. Findings describes that loss.
 	Lost bool
+	// MayBeLost means that it skips whole segments, and nothing shows compaction. Findings has that gap.
+	MayBeLost bool
 
 	// Missed is set only if Why is NoTimeInside. It is the first record at or after the target time,
 	// which a broker doesn't find because it searches only one segment.

@@ -40,7 +40,7 @@ func MayBeUnusedSpace(s *store.Store, f *finding.Finding) bool {
 		return false
 	}
 	p := loadedPartition(s, f.File)
-	return p != nil && s.ZerosAtEnd(p) != store.UnwrittenZeros && len(s.LostRecords(p, p.OffsetsOf(p.NewestBase()))) == 0
+	return p != nil && s.ZerosMayBeUnused(p)
 }
 
 // isRecoveredIndex reports whether a finding is about an index that the recovery after a crash rebuilds anyway.

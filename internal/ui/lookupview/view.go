@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/outcome"
-	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -69,6 +68,7 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 		explainsIndexes = v.p.SharesTerminal() && indexesMislead(r)
 	}
 	v.note(in, caveats(in, r))
+	v.p.ReportOmissions(in.Omissions(r)...)
 	v.showFindings(r.Findings, explainsIndexes)
 }
 
@@ -148,17 +148,6 @@ func (v *View) End() {
 	}
 }
 
-// ReportMissingPartitions reports the partitions that couldn't be searched, because their log dirs lack them.
-func ReportMissingPartitions(p *ui.Printer, s *store.Store) {
-	for _, t := range s.Targets() {
-		if t.LogDir != nil {
-			lost, unproven := s.MissingPartitions(t.LogDir)
-			p.Findings(lost...)
-			p.ReportOmissions(unproven...)
-		}
-	}
-}
-
 func (v *View) note(in *lookup.Partition, notes []string) {
 	for _, note := range notes {
 		if v.several {
@@ -176,13 +165,6 @@ func caveats(in *lookup.Partition, r *lookup.Result) (notes []string) {
 	if start := r.StartPastEnd; start > 0 {
 		notes = append(notes, fmt.Sprintf("note: the checkpointed log start offset %d was ignored, because the log ends before it. "+
 			"Broker startup would delete all these records, so run kafsck status on the log dir first", start))
-	}
-	switch {
-	case r.Found == nil, r.Tiered == nil:
-	case r.Target.Special == lookup.MaxTimestamp:
-		notes = append(notes, "note: "+r.Tiered.RemoteNote()+". A remote record may have a larger timestamp")
-	default:
-		notes = append(notes, "note: "+r.Tiered.RemoteNote()+". A broker searches the remote segments first, and may find an earlier record there")
 	}
 	if in.MayDifferInWhole(r) {
 		notes = append(notes, "note: this segment was searched as if it were the whole log, but the partition has more segments. "+

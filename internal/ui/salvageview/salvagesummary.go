@@ -159,6 +159,8 @@ func emptyOffsets(s *salvage.Summary, n int64) string {
 	switch {
 	case s.UnreadLog:
 		return "perhaps missing: " + count + ", which may be in the file that could not be read"
+	case s.MayLackSegments:
+		return "perhaps missing: " + count + " without a record. Whole segments are absent, and nothing shows that the topic is compacted"
 	case s.Compacted:
 		return "not counted as missing: " + count + " without a record, which is normal in a compacted topic"
 	}
