@@ -180,6 +180,36 @@ func TestSharedOutputIsIndependentOfKeysAndValues(t *testing.T) {
 	}
 }
 
+var longNumber = regexp.MustCompile(`\b[0-9]{5,}\b`)
+
+// The bytes of a log are no text. Which faults they make, and how many, depends on them, but no long number does.
+func TestSharedOutputHasNoLogBytesFromAnIndex(t *testing.T) {
+	ctx := secret.Fixed(clock.At(t.Context(), twinTime.Add(time.Hour)), secret.Key{1})
+	root := filepath.Join(t.TempDir(), "data")
+	for seed := range uint64(36) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		extension := []string{".index", ".timeindex", ".txnindex"}[seed%3]
+		from, size := random.IntN(400), 408*(1+random.IntN(2)) // 408 is a multiple of all entry sizes
+		var shared [2][]string
+		for twin := range shared {
+			writeTwin(t, root, 0, uint64(1+twin))
+			log, err := os.ReadFile(filepath.Join(root, "codes-0", batchtest.FileName(0, ".log")))
+			index := filepath.Join(root, "codes-0", batchtest.FileName(0, extension))
+			if err := errors.Join(err, os.WriteFile(index, log[from:from+size], 0o644), os.Chtimes(index, twinTime, twinTime)); err != nil {
+				t.Fatal(err)
+			}
+			dumps := redactedDump(ctx, root, "text") + redactedDump(ctx, root, "json") +
+				printed(ctx, "dump", "--value-format", "redacted", "--index-sanity-check", index)
+			members, _, _ := strings.Cut(bundleText(ctx, t, root), "kafsck-report/manifest.json") // it has their sizes
+			shared[twin] = longNumber.FindAllString(members+dumps, -1)
+			slices.Sort(shared[twin])
+		}
+		if a, b := slices.Compact(shared[0]), slices.Compact(shared[1]); len(a) == 0 || !slices.Equal(a, b) {
+			t.Errorf("seed %d, %s:\n%s\n%s", seed, extension, a, b)
+		}
+	}
+}
+
 func TestEachRunHasItsOwnSecret(t *testing.T) {
 	ctx := clock.At(t.Context(), twinTime.Add(time.Hour))
 	root := filepath.Join(t.TempDir(), "data")

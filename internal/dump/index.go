@@ -19,19 +19,22 @@ type indexDump struct {
 	fileJSON []byte // the path, as a JSON string
 	base     int64
 	trimmed  bool // a broker has closed the segment, so zeros at the end are not preallocated space
+	// withheld means that the dump is redacted, and that the entries may be pieces of records.
+	withheld bool
 }
 
 // index dumps one of the three indexes, under the name that Kafka's tool shows.
 func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (err error) {
 	d := indexDump{Options: r.Options, sink: &r.sink, file: shown, fileJSON: appendText(nil, e.Path), base: e.ParsedName.BaseOffset}
 	d.trimmed = r.IndexSanityCheck && trimsIndexes(e.Partition(), d.base)
+	if r.IsRedacted() {
+		if d.withheld, err = foreign.InIndex(e, f, size); err != nil {
+			return err
+		}
+	}
 	switch e.ParsedName.Kind {
 	case logdir.KindOffsetIndex:
-		var logSize int64
-		if r.IsRedacted() && e.Segment().Log != nil {
-			logSize = e.Segment().Log.Size
-		}
-		err = d.offsets(f, size, logSize)
+		err = d.offsets(f, size)
 	case logdir.KindTimeIndex:
 		err = d.times(f, size)
 	default:
@@ -56,18 +59,15 @@ type indexKind[E comparable] struct {
 	// fault returns the finding code for a failed check, given the last entry. It is nil for a
 	// .txnindex, to which --index-sanity-check doesn't apply.
 	fault func(last E) finding.Code
-	// isForeign reports whether an entry may be a piece of another file, which a redacted dump leaves out.
-	isForeign func(*E) bool
-	text      func(dst []byte, e E) []byte
-	json      func(dst []byte, e E) []byte
+	text  func(dst []byte, e E) []byte
+	json  func(dst []byte, e E) []byte
 }
 
-func (d *indexDump) offsets(r io.ReaderAt, size, logSize int64) error {
+func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.OffsetEntry]{
-		reader:    &indexfile.NewOffsetReader(r, size, d.base).Reader,
-		sizeCode:  finding.IndexSize,
-		isForeign: func(e *indexfile.OffsetEntry) bool { return foreign.InOffsetEntry(e, logSize) },
-		padding:   indexfile.OffsetEntry{Offset: d.base},
+		reader:   &indexfile.NewOffsetReader(r, size, d.base).Reader,
+		sizeCode: finding.IndexSize,
+		padding:  indexfile.OffsetEntry{Offset: d.base},
 		check: func(used int64) error {
 			return indexfile.NewOffsetReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -86,10 +86,9 @@ func (d *indexDump) offsets(r io.ReaderAt, size, logSize int64) error {
 
 func (d *indexDump) times(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.TimeEntry]{
-		reader:    &indexfile.NewTimeReader(r, size, d.base).Reader,
-		sizeCode:  finding.TimeIndexSize,
-		isForeign: foreign.InTimeEntry,
-		padding:   indexfile.TimeEntry{Offset: d.base},
+		reader:   &indexfile.NewTimeReader(r, size, d.base).Reader,
+		sizeCode: finding.TimeIndexSize,
+		padding:  indexfile.TimeEntry{Offset: d.base},
 		check: func(used int64) error {
 			return indexfile.NewTimeReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -113,9 +112,8 @@ func (d *indexDump) times(r io.ReaderAt, size int64) error {
 
 func (d *indexDump) transactions(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.TxnEntry]{
-		reader:    &indexfile.NewTxnReader(r, size, d.base).Reader,
-		sizeCode:  finding.TxnIndexSize,
-		isForeign: foreign.InTxnEntry,
+		reader:   &indexfile.NewTxnReader(r, size, d.base).Reader,
+		sizeCode: finding.TxnIndexSize,
 		check: func(used int64) error {
 			return indexfile.NewTxnReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -160,6 +158,10 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	if d.OnlyDamaged { // the user only wants to see damage, which the caller checks for afterwards
 		return nil
 	}
+	if d.withheld {
+		d.sink.out.Note("note: %s: --value-format redacted leaves out the entries, because they may be pieces of records", d.sink.entry.Path)
+		return nil
+	}
 	// The zeros at the end of a preallocated file are not entries. But if a file has only zeros, Kafka's tool prints
 	// its first slot. It never prints a later slot of zeros.
 	last := layout.Entries
@@ -176,7 +178,6 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 		line = line[:0]
 		switch {
 		case d.VerifyIndexOnly && layout.Kind != indexfile.Txn: // like Kafka's tool, print no entries
-		case d.IsRedacted() && kind.isForeign(new(e)):
 		case d.Format == JSON:
 			line = append(append(line, `{"type":"`...), objectTypes[layout.Kind]...)
 			line = append(append(line, `","file":`...), d.fileJSON...)
@@ -193,8 +194,13 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	return nil
 }
 
-// failsWith introduces a Java exception, so that it isn't mistaken for a crash of kafsck.
-const failsWith = "Kafka's own check fails with "
+// describeFailure introduces a Java exception, so that it isn't mistaken for a crash of kafsck.
+func (d *indexDump) describeFailure(thrown error) string {
+	if d.withheld { // the exception repeats entries
+		return "Kafka's own check fails"
+	}
+	return "Kafka's own check fails with " + thrown.Error()
+}
 
 // reportBadEnd reports that Kafka's check fails because of the bytes after the last entry. These are
 // either an incomplete entry or zeros; Kafka only notices zeros in a .timeindex.
@@ -206,7 +212,7 @@ func (d *indexDump) reportBadEnd(layout *indexfile.Layout, sizeCode finding.Code
 		ending = "zeros that the broker should have trimmed"
 		f.Code, f.Position = finding.TimeIndexPreallocated, layout.UsedBytes()
 	}
-	f.Message = "the file ends in " + ending + ". " + failsWith + thrown.Error()
+	f.Message = "the file ends in " + ending + ". " + d.describeFailure(thrown)
 	return d.sink.finding(&f)
 }
 
@@ -242,6 +248,6 @@ func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.
 		code = kind.fault(last)
 	}
 	f := finding.At(code, d.file)
-	f.Message = failsWith + failure.Error()
+	f.Message = d.describeFailure(failure)
 	return d.sink.finding(&f)
 }

@@ -10,9 +10,8 @@ type Internal struct {
 	DeclaredOffset *int64
 	// DeletedBelow is the log start offset, if that is inside or after the log with the fault.
 	DeletedBelow int64
-	// EntryIsText means that text has overwritten an index entry. That may be a piece of a record, so the finding has none
-	// of the entry's numbers.
-	EntryIsText bool
+	// EntryIsLeftOut means that the finding has none of the numbers of its index entry, which may be a piece of a record.
+	EntryIsLeftOut bool
 	// EscapesRecovery means that the next startup leaves damaged bytes in the log, for example after a clean shutdown.
 	// Detail.LostBatches and Detail.LostRecords are then about a later recovery.
 	EscapesRecovery bool

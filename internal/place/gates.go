@@ -7,7 +7,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/xattr"
 )
 
@@ -82,6 +84,40 @@ func (g gates) narrowACL(acl xattr.ACL, group uint32, keep xattr.Permissions) xa
 		acl = acl.Behind(gate, group, keep)
 	}
 	return acl
+}
+
+// ownedByReaderOf returns the access with the current user as its owner, unless its owner can read all sources. That owner
+// has the first source, and so counts as getting past the directories above it, as a broker in a container does.
+func (a Access) ownedByReaderOf(sources []string) Access {
+	const root = 0
+	if len(sources) < 2 || a.dir.UID <= root {
+		return a
+	}
+	all := gatesOf(sources, sources[0])
+	for _, source := range sources[1:] {
+		all = append(all, gatesOfLogsIn(source)...)
+	}
+	owner := a.dir.owners()
+	keepsOut := func(g xattr.Gate) bool { return !g.Allows(g.Need, g.Owners, owner.UID, []uint32{owner.GID}) }
+	if slices.ContainsFunc(all, keepsOut) {
+		a.file.UID, a.dir.UID = noChown, noChown
+	}
+	return a
+}
+
+// gatesOfLogsIn returns a gate for each log in a directory, and none for a file.
+func gatesOfLogsIn(dir string) (all gates) {
+	entries, _ := os.ReadDir(dir) // accessOf reports the error
+	for _, e := range entries {
+		if logdir.ParseName(e.Name()).Kind != logdir.KindLog {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		if info, err := os.Stat(path); err == nil {
+			all = append(all, gateAt(path, info))
+		}
+	}
+	return all
 }
 
 // areReplacedBy reports whether a directory keeps out everybody whom the gates keep out. owner is the owner of the sources.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/clock"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/xattr"
 )
 
 // This file opens the directory into which a command writes its output. It checks that writing
@@ -69,6 +70,8 @@ type Dir struct {
 	forBroker   bool // see Options.ForBroker
 	// removable are the paths of the directories that Close removes if they are empty, the outermost first.
 	removable []string
+	// created are the directories that Open has created for a broker. They stay open for HandOver.
+	created []*os.File
 
 	// runLock is the directory itself, opened as a file and locked with flock to keep other kafsck runs out.
 	runLock *os.File
@@ -107,6 +110,7 @@ func Open(path string, o Options) (*Dir, error) {
 	}
 	existing := root.Name()
 	var created []string
+	var opened []*os.File
 	for _, name := range missing {
 		if err == nil {
 			outer := root
@@ -114,14 +118,20 @@ func Open(path string, o Options) (*Dir, error) {
 			root, err = outer.mkdirAndEnter(name, access)
 			err = errors.Join(err, outer.Close())
 		}
+		if err == nil && o.ForBroker {
+			var f *os.File
+			f, err = root.Root.Open(".")
+			opened = append(opened, f)
+		}
 	}
 	if err != nil {
-		return nil, errors.Join(err, root.Close())
+		return nil, errors.Join(err, root.Close(), closeAll(opened))
 	}
 	d, err := newDir(path, root, o)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, closeAll(opened))
 	}
+	d.created = opened
 	if o.RemoveIfUnused {
 		d.removable = created
 	}
@@ -132,6 +142,28 @@ func Open(path string, o Options) (*Dir, error) {
 		return nil, errors.Join(err, d.Close())
 	}
 	return d, nil
+}
+
+func closeAll(files []*os.File) (err error) {
+	for _, f := range files {
+		err = errors.Join(err, f.Close())
+	}
+	return err
+}
+
+// HandOver lets a broker use the directories that Open has created with ForBroker, by giving them the owners of one of
+// its partitions. Other users only get in if they can read all sources. It must be called before Begin.
+func (d *Dir) HandOver(partition string, sources []string) error {
+	sources = append([]string{partition}, sources...)
+	access, err := accessOf(sources[:1])
+	if err != nil {
+		return err
+	}
+	access = gatesOf(sources, d.path).narrow(access, xattr.MayWrite)
+	for _, dir := range d.created {
+		err = errors.Join(err, access.grant(dir))
+	}
+	return err
 }
 
 // ErrBusy means that a directory is refused because another run has it open.
@@ -256,7 +288,7 @@ func (d *Dir) removeFolder(name string) error {
 // Close closes and unlocks the directory. It doesn't call Set.Commit, so the files of an unfinished Set keep their
 // temporary names.
 func (d *Dir) Close() error {
-	err := d.fs.Close()
+	err := errors.Join(d.fs.Close(), closeAll(d.created))
 	if d.runLock != nil {
 		letOtherRunsIn(d.runLock)
 		err = errors.Join(err, d.runLock.Close())

@@ -49,9 +49,16 @@ type step struct {
 }
 
 // Begin begins a set of files that are made from the files at the paths in sources. The new files have no wider
-// permissions than those sources, and get the owner of the first source.
+// permissions than those sources, and get the owner of the first source. Unless they are for a broker, they stay with the
+// current user if that owner can't read all sources.
 func (d *Dir) Begin(sources ...string) (*Set, error) {
 	access, err := accessOf(sources)
+	switch isInPlace := len(d.parentLogDirs) > 0; {
+	case d.forBroker:
+		access = access.withWritingGroupOf(sources)
+	case !isInPlace:
+		access = access.ownedByReaderOf(sources)
+	}
 	// A directory that Open has created protects its files as the log dir does, so they can keep the modes of the originals.
 	if g := gatesOf(sources, d.path); !g.areReplacedBy(d.path, access.dir.UID) {
 		keep := nobodyExempt

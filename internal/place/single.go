@@ -39,7 +39,7 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 		err = root.checkSafeToWrite(path, o.Sources, neededBytes, isOwnName)
 	}
 	access, accessErr := accessIn(parent, o.Sources)
-	access.file.UID = -1 // the file belongs to the user who runs kafsck, not to the owner of the sources
+	access.file.UID = noChown // the file belongs to the user who runs kafsck, not to the owner of the sources
 	s := (&Dir{path: parent, fs: root}).begin(access)
 	s.ownsDir = true // closing the set also closes the directory
 	var f *File

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text/spelled"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -39,25 +38,6 @@ func InHeader(b *recordbatch.Batch) bool {
 	}
 	return !plausible(b.BaseTimestamp) || !plausible(b.MaxTimestamp) || !plausible(b.ProducerID) ||
 		!plausible32(b.LastOffsetDelta) || !plausible32(b.Count) || !plausible32(b.BaseSequence)
-}
-
-// InOffsetEntry reports whether an entry of an .index may hold foreign data. logSize is the size of its log, or 0.
-func InOffsetEntry(e *indexfile.OffsetEntry, logSize int64) bool {
-	isPastLog := int64(e.Position) > max(logSize, smallestTextAsInt32)
-	// A large segment has real numbers of that size, so an entry only counts as text if both are that large.
-	looksLikeText := e.RelativeOffset >= smallestTextAsInt32 && e.Position >= smallestTextAsInt32
-	return e.Position < 0 || e.RelativeOffset < 0 || isPastLog || looksLikeText
-}
-
-// InTimeEntry reports whether an entry of a .timeindex may hold foreign data.
-func InTimeEntry(e *indexfile.TimeEntry) bool {
-	return e.RelativeOffset < 0 || spelled.Int32(e.RelativeOffset) || !plausibleInIndex(e.Timestamp)
-}
-
-// InTxnEntry reports whether an entry of a .txnindex may hold foreign data.
-func InTxnEntry(e *indexfile.TxnEntry) bool {
-	return e.Version != indexfile.TxnVersion || !plausibleInIndex(e.ProducerID) ||
-		!plausibleInIndex(e.FirstOffset) || !plausibleInIndex(e.LastOffset) || !plausibleInIndex(e.LastStableOffset)
 }
 
 var wellFormedClusterID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)

@@ -106,6 +106,8 @@ type End struct {
 	Displaced bool
 	// Holes has the log's holes. It also has the disputed holes of earlier logs, because a transaction may have begun there.
 	Holes logcheck.Holes
+	// ForSharing means that the findings must have no numbers from an index that may hold pieces of records.
+	ForSharing bool
 	// NewLeader means that a batch of the segment is from a NewLeader.
 	NewLeader bool
 	// NewLeaderFollows reports whether the batch after the segment may be from a NewLeader. It may be nil.

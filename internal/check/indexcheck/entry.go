@@ -1,9 +1,13 @@
 package indexcheck
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/foreign"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/spelled"
 )
 
 // This file gives the result of an index check for a single entry.
@@ -71,10 +75,37 @@ func KindOf(kind logdir.Kind) (indexfile.Kind, bool) {
 func describeText(f *finding.Finding, offset int64) {
 	f.Internal.ImpossibleOffset = new(max(-1, offset))
 	f.Message = "the entry has been overwritten with text, which may come from another file"
-	f.Internal.EntryIsText = true
+	f.Internal.EntryIsLeftOut = true
+}
+
+// mustWithhold reports whether the findings are for sharing, and one of the entries can't belong to the segment.
+func mustWithhold[E any](end *End, base int64, entries []E, excludes func(*foreign.Extent, E) bool) bool {
+	if !end.ForSharing {
+		return false
+	}
+	next := end.Next
+	if end.Newest {
+		next = -1
+	}
+	extent := foreign.NewExtent(base, next, end.Size)
+	return slices.ContainsFunc(entries, func(e E) bool { return excludes(extent, e) })
+}
+
+// describeWithheld fills in the finding for a wrong entry of a file whose numbers are withheld.
+func describeWithheld(f *finding.Finding) {
+	f.Message = "the entry is wrong, and its numbers are left out because they may come from another file"
+	f.Internal.EntryIsLeftOut = true
+}
+
+// shownTime formats a timestamp from an entry.
+func (x *Times) shownTime(timestamp int64) string {
+	if x.withheld {
+		return spelled.LeftOut
+	}
+	return spelled.Number(timestamp)
 }
 
 // isAboutEntry reports whether a finding is about an entry of an .index or a .timeindex.
 func isAboutEntry(f *finding.Finding) bool {
-	return f.Detail.EntryOffset != nil || f.Internal.EntryIsText
+	return f.Detail.EntryOffset != nil || f.Internal.EntryIsLeftOut
 }

@@ -109,7 +109,7 @@ func (x *Times) LastTime(use Use) *finding.Finding {
 		f.Broker = "the broker adds the entry when it closes or recovers the segment"
 	}
 	last := x.Last()
-	if f.Severity > finding.Info && last >= 0 && !spelled.Int64(last) {
+	if f.Severity > finding.Info && last >= 0 && !x.withheld && !spelled.Int64(last) {
 		f.Detail.EntryTimestamp, f.Detail.LogTimestamp = &last, new(x.largest)
 	}
 	return &f

@@ -102,6 +102,8 @@ type slots struct {
 	next    int     // how many slots, in key order, the log has reached
 	readErr error   // the error that ended the reading of the index
 	logEnd  End     // what is known once the whole log was read
+	// withheld means that no finding may have a number from an entry. See End.ForSharing.
+	withheld bool
 }
 
 // load reads the entries to compare, and sorts them by key if they are out of order in the file. The key says where

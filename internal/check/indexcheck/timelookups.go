@@ -9,7 +9,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/text/spelled"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -162,7 +161,7 @@ func (s *Loaded) timeEffects(ctx context.Context) []finding.Effect {
 	if latest != nil {
 		effects = append(effects, finding.Effect{
 			Harm: finding.WrongTimeLookups,
-			Text: fmt.Sprintf("lookups of times up to %s can start too late, at offset %d, and miss records", spelled.Number(latest.latest), latest.offset),
+			Text: fmt.Sprintf("lookups of times up to %s can start too late, at offset %d, and miss records", s.Times.shownTime(latest.latest), latest.offset),
 		})
 	}
 	return effects
@@ -189,16 +188,16 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 		return finding.Undated
 	case last < x.largest:
 		return both(finding.EarlyRetention,
-			fmt.Sprintf("retention may delete the segment early, because the broker takes %d for the time of its last record", last),
+			fmt.Sprintf("retention may delete the segment early, because the broker takes %s for the time of its last record", x.shownTime(last)),
 			"lookups of later times skip the segment")
 	case !x.lastIsWrong(): // damage of the log may hide the record with that time
 		return nil
 	}
-	lookups := fmt.Sprintf("lookups by time don't reach later segments for times up to %s, and find nothing", spelled.Number(last))
+	lookups := fmt.Sprintf("lookups by time don't reach later segments for times up to %s, and find nothing", x.shownTime(last))
 	if s.End.Newest {
 		lookups = "a lookup of the largest timestamp finds nothing"
 	}
-	return both(finding.LateRetention, fmt.Sprintf("retention keeps the segment too long, because the broker takes %s for the time of its last record", spelled.Number(last)), lookups)
+	return both(finding.LateRetention, fmt.Sprintf("retention keeps the segment too long, because the broker takes %s for the time of its last record", x.shownTime(last)), lookups)
 }
 
 // refusesWrites reports whether appends to the segment can fail. After a clean shutdown, the broker continues the newest

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/foreign"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text/spelled"
 )
@@ -178,6 +179,9 @@ func (x *Times) End(end *End) []finding.Finding {
 	if end.Copied && x.zerosReplaceEntries() {
 		x.logEnd.Growing = false
 	}
+	x.withheld = mustWithhold(end, x.base, x.entries, func(extent *foreign.Extent, e timeEntry) bool {
+		return extent.ExcludesTimeEntry(indexfile.TimeEntry{RelativeOffset: e.offset, Timestamp: e.timestamp})
+	})
 	all := x.report(&x.logEnd, x.describe)
 	x.zeroTail(all)
 	return all
@@ -227,6 +231,10 @@ func (x *Times) batchOf(slot int) (first, last int64, ok bool) {
 }
 
 func (x *Times) describe(f *finding.Finding, slot int) {
+	if x.withheld {
+		describeWithheld(f)
+		return
+	}
 	e := &x.entries[slot]
 	if spelled.Int32(e.offset) || spelled.Int64(e.timestamp) {
 		describeText(f, x.base+int64(e.offset))

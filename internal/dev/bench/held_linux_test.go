@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -47,6 +48,12 @@ func TestACommandOnlyHoldsTheLogsThatItStillHasToRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for i := range int64(segments) { // a snapshot is dumped without the log of its offset
+		snapshot := filepath.Join(root, "t-0", batchtest.FileName(i*each, ".snapshot"))
+		if err := os.WriteFile(snapshot, statefile.AppendProducerSnapshot(nil, nil), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
 	locktest.Hold(t, root)
 	lastButTwo := batchtest.FileName((segments-3)*each, ".log")
 	for _, c := range []struct {
@@ -58,6 +65,7 @@ func TestACommandOnlyHoldsTheLogsThatItStillHasToRead(t *testing.T) {
 		{"dump LOGS", lastButTwo, 3},
 		{"dump --committed LOGS", lastButTwo, 3},
 		{"dump --committed LOG", "offset", 1},
+		{"dump --print-data-log --newest 1 PART", "offset", 1},
 		{"dump --tail 1900 PART", "offset", 1},
 		{"dump --deep-iteration --to-offset 1900 PART", "offset", 1},
 	} {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/foreign"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
@@ -26,7 +27,7 @@ func (b *builder) addBinaryCopy(it *item) error {
 		return err
 	}
 	defer r.Close()
-	used, err := b.usedBytes(it, r, size)
+	used, err := usedBytes(&it.entry, r, size)
 	if err != nil {
 		return err
 	}
@@ -45,38 +46,29 @@ func (b *builder) addBinaryCopy(it *item) error {
 
 // usedBytes returns how many bytes of the file hold entries, or errImplausible if one of them looks like
 // foreign data.
-func (b *builder) usedBytes(it *item, r io.ReaderAt, size int64) (used int64, err error) {
-	base := max(it.entry.ParsedName.BaseOffset, 0)
-	switch it.entry.ParsedName.Kind {
-	case logdir.KindOffsetIndex:
-		logSize := b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)]
-		isForeign := func(e *indexfile.OffsetEntry) bool { return foreign.InOffsetEntry(e, logSize) }
-		return plausibleBytes(&indexfile.NewOffsetReader(r, size, base).Reader, isForeign)
-	case logdir.KindTimeIndex:
-		return plausibleBytes(&indexfile.NewTimeReader(r, size, base).Reader, foreign.InTimeEntry)
-	case logdir.KindTxnIndex:
-		return plausibleBytes(&indexfile.NewTxnReader(r, size, base).Reader, foreign.InTxnEntry)
+func usedBytes(e *logdir.Entry, r io.ReaderAt, size int64) (int64, error) {
+	kind, isIndex := indexcheck.KindOf(e.ParsedName.Kind)
+	if !isIndex {
+		info, err := statefile.ScanProducerSnapshot(r, size, func(statefile.ProducerEntry) error { return nil })
+		if err == nil && info.TrailingBytes > 0 {
+			err = errImplausible
+		}
+		return size, err
 	}
-	info, err := statefile.ScanProducerSnapshot(r, size, func(statefile.ProducerEntry) error { return nil })
-	if err == nil && info.TrailingBytes > 0 {
-		err = errImplausible
-	}
-	return size, err
-}
-
-// plausibleBytes returns how many bytes hold entries, if all of them are plausible.
-func plausibleBytes[E any](r *indexfile.Reader[E], isForeign func(*E) bool) (int64, error) {
-	layout, err := r.Layout()
-	if err != nil {
+	switch isForeign, err := foreign.InIndex(e, r, size); {
+	case err != nil:
 		return 0, err
+	case isForeign:
+		return 0, errImplausible
 	}
-	for e, err := range r.EntriesBetween(0, layout.Entries) {
-		if err != nil {
-			return 0, err
-		}
-		if isForeign(&e) {
-			return 0, errImplausible
-		}
+	base := max(e.ParsedName.BaseOffset, 0)
+	readLayout := indexfile.NewTxnReader(r, size, base).Layout
+	switch kind {
+	case indexfile.Offset:
+		readLayout = indexfile.NewOffsetReader(r, size, base).Layout
+	case indexfile.Time:
+		readLayout = indexfile.NewTimeReader(r, size, base).Layout
 	}
-	return layout.UsedBytes(), nil
+	layout, err := readLayout()
+	return layout.UsedBytes(), err
 }

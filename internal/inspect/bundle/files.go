@@ -79,11 +79,8 @@ func (b *builder) listFiles(t *logdir.Target) (dirs [][]logdir.Entry) {
 	}
 	for _, entries := range dirs {
 		for _, e := range entries {
-			switch e.ParsedName.Kind {
-			case logdir.KindUnknown:
+			if e.ParsedName.Kind == logdir.KindUnknown {
 				b.names.registerName(e.Name)
-			case logdir.KindLog:
-				b.logSizes[e.Path] = e.Size
 			}
 		}
 	}
