@@ -3,6 +3,7 @@ package cmd
 import (
 	"context"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"syscall"
@@ -43,8 +44,14 @@ func untilSignalled(run func(context.Context) int) int {
 
 // outputTo returns a writer to stdout or stderr that doesn't keep an interrupted run from ending.
 func outputTo(ctx context.Context, f *os.File) io.Writer {
-	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() { // it has no reader to wait for
+	if info, err := f.Stat(); err == nil && hasNoReader(info) {
 		return f
 	}
 	return interruptible.Writer(ctx, f)
+}
+
+// hasNoReader reports whether a write to a file never waits for another program.
+func hasNoReader(info fs.FileInfo) bool {
+	null, err := os.Stat(os.DevNull)
+	return info.Mode().IsRegular() || err == nil && os.SameFile(info, null)
 }

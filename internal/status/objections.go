@@ -29,8 +29,9 @@ type objection struct {
 	problem    *repair.Remedy
 	unverified *finding.Finding
 	next       advice.Step
-	// unloadable is as in repair.Objection.
-	unloadable []*repair.Remedy
+	// These are as in repair.Objection.
+	needsDecision bool
+	unloadable    []*repair.Remedy
 }
 
 func leavesOpen(precondition finding.Precondition, reason string) *objection {
@@ -62,7 +63,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, &objection{Objection: o})
 	}
 	for _, o := range ofPlan {
-		all = append(all, &objection{Objection: o.Objection, next: o.Next, unloadable: o.Unloadable})
+		all = append(all, &objection{Objection: o.Objection, next: o.Next, needsDecision: o.NeedsDecision, unloadable: o.Unloadable})
 	}
 	for i := range s.Unverified { // faults that the given files can neither confirm nor rule out
 		f := &s.Unverified[i]
