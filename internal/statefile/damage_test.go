@@ -274,7 +274,7 @@ func TestEpochOrder(t *testing.T) {
 
 func TestReservedDirectories(t *testing.T) {
 	for id, want := range map[UUID]bool{
-		ZeroUUID: true, UnassignedDirectoryID: true, LostDirectoryID: true,
+		ZeroUUID: true, UnassignedDirectoryID: true, {15: 2}: true,
 		{15: 99}: true, {15: 100}: false, {7: 1}: false,
 		{8: 0xff, 9: 0xff, 10: 0xff, 11: 0xff, 12: 0xff, 13: 0xff, 14: 0xff, 15: 0xff}: true,
 	} {

@@ -18,8 +18,6 @@ var (
 	ZeroUUID = UUID{}
 	// UnassignedDirectoryID marks a replica that has no directory yet.
 	UnassignedDirectoryID = UUID{15: 1}
-	// LostDirectoryID marks a replica whose directory is offline.
-	LostDirectoryID = UUID{15: 2}
 )
 
 // uuidChars is the length of the text format.

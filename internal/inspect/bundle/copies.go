@@ -31,7 +31,7 @@ func (b *builder) addBinaryCopy(it *item) error {
 	if err != nil {
 		return err
 	}
-	w := b.spool.begin("files/"+it.shown, "a copy of "+it.shown)
+	w := b.spool.begin(copiesDir+it.shown, "a copy of "+it.shown)
 	w.member.modTime = it.entry.ModTime.Unix()
 	if used < size {
 		w.member.Note = fmt.Sprintf("%d of %d bytes: the rest are zeros, or a part of an entry", used, size)

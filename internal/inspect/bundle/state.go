@@ -19,7 +19,7 @@ func (b *builder) addStateFile(it *item) error {
 	if err != nil {
 		return err
 	}
-	name, what := "files/"+it.shown, "the content of "+it.shown+", rewritten from its parsed values"
+	name, what := copiesDir+it.shown, "the content of "+it.shown+", rewritten from its parsed values"
 	if it.entry.ParsedName.Kind == logdir.KindQuorumState {
 		name += ".json"
 	}

@@ -29,6 +29,8 @@ type Layout struct {
 	MostPlaces int
 	// InFullFlag is the flag or the command that lists everything. It is named where places or entries are left out.
 	InFullFlag string
+	// IsOneFault means that all warnings and errors have one cause, so that the summary counts them once.
+	IsOneFault bool
 }
 
 // mostInFull is the number of findings up to which a block describes all of them.
@@ -57,7 +59,11 @@ func (l Layout) Blocks(findings []*finding.Finding) [][]string {
 	}
 	blocks := make([][]string, len(headings))
 	for i, h := range headings {
-		blocks[i] = l.fittedBlock(h, members[h])
+		findings := members[h]
+		if l.IsOneFault && i > 0 && h.severity > finding.Info {
+			h.title += " [counted with " + string(headings[0].code) + "]"
+		}
+		blocks[i] = l.fittedBlock(h, findings)
 	}
 	return blocks
 }
