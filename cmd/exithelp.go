@@ -35,7 +35,7 @@ var exitsOf = map[string]exitMeanings{
 		fine: "done, and no error is left", failed: "failed, refused a segment, or could not check everything",
 		damage: "an error is left in a log, or in an index that wasn't rebuilt",
 	},
-	"recovery": {fine: "the broker may start, and loses no records", damage: "don't start the broker yet, or startup cuts a log at an error"},
+	"recovery": {fine: "the broker may start, and loses nothing", damage: "don't start the broker yet, or startup truncates a log"},
 	"repair":   {fine: "nothing is left to repair or decide", damage: "something is left to repair or decide, or records are lost"},
 	"report": {
 		fine: nothingWrong, failed: "failed, could not check everything, or records may be missing",

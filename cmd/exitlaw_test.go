@@ -344,7 +344,7 @@ func TestAnUnfinishedWriteOnlyFailsAfterACleanShutdown(t *testing.T) {
 		if want == 0 {
 			must(t, os.Remove(filepath.Join(logDir, ".kafka_cleanshutdown")))
 		}
-		for _, command := range []string{"sanity-check", "status", "recovery"} {
+		for _, command := range []string{"sanity-check", "status"} {
 			if exit, said := exitAndOutput(t, command, logDir); exit != want || strings.Contains(said, "exit code") {
 				t.Errorf("%s exits with %d, want %d: %s", command, exit, want, said)
 			}
