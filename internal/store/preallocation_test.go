@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -52,6 +53,7 @@ func TestSettingsComeBeforeAGuessAboutZeros(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		topic, config string
+		segmentBytes  string
 		zeros         int
 		want          Zeros
 	}{
@@ -60,13 +62,16 @@ func TestSettingsComeBeforeAGuessAboutZeros(t *testing.T) {
 		"off for the topic":         {topic: "false", config: broker + "log.preallocate=true", zeros: 5000, want: UnwrittenZeros},
 		"off by default":            {config: broker, zeros: 5000, want: UnwrittenZeros},
 		"the broker's is not known": {zeros: 5000, want: UnclearZeros},
+		"the size of a segment":     {segmentBytes: "9001", zeros: 100, want: PreallocatedZeros},
+		"a byte less":               {segmentBytes: "9002", zeros: 100, want: UnwrittenZeros},
+		"that size, but off":        {segmentBytes: "9001", config: broker, zeros: 100, want: UnwrittenZeros},
 	} {
 		write(t, filepath.Join(path, "00000000000099999999.log"), zeroEndedLog(9001, c.zeros))
 		options := Options{Clusters: clusters}
 		clear(clusters[0].Configs)
-		if c.topic != "" {
-			clusters[0].Configs[cluster.Resource{Type: "topic", Name: "many"}] = map[string]string{"preallocate": c.topic}
-		}
+		settings := map[string]string{"preallocate": c.topic, "internal.segment.bytes": c.segmentBytes}
+		maps.DeleteFunc(settings, func(_, value string) bool { return value == "" })
+		clusters[0].Configs[cluster.Resource{Type: "topic", Name: "many"}] = settings
 		if c.config != "" {
 			options.Config = write(t, filepath.Join(t.TempDir(), "server.properties"), c.config)
 		}

@@ -3,6 +3,7 @@
 package histories
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 const (
@@ -127,10 +129,27 @@ func (h history) checkUndamaged(logDir string) (faultless []string) {
 
 // checkPasses checks the law passes on a partition and its copy.
 func (h history) checkPasses(paths ...string) {
-	for _, command := range []string{"dump", "index", "sanity-check", "lookup --timestamp latest", "rebuild-index"} {
+	commands := []string{"index", "sanity-check", "rebuild-index"}
+	if !looksLikePowerCut(h.T, paths[0]) {
+		commands = append(commands, "dump", "lookup --timestamp latest")
+	}
+	for _, command := range commands {
 		exits := exitCodes(h.T, command, paths...)
 		h.law("passes", slices.Max(exits) == 0, "%s exits with %v for %v", command, exits, paths)
 	}
+}
+
+// looksLikePowerCut reports whether the newest log of a partition ends in less than a page of zeros after its last batch. Without
+// the topic's settings, nothing tells that from unwritten data. Only the tiny segments of these histories are often that full.
+func looksLikePowerCut(t *testing.T, partition string) bool {
+	const pageSize = 4096
+	logs := glob(t, partition, "*.log")
+	content, err := os.ReadFile(logs[len(logs)-1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	zeros := len(content) - len(bytes.TrimRight(content, "\x00"))
+	return zeros >= recordbatch.HeaderSize && zeros < pageSize
 }
 
 // falseAlarms returns the errors about an undamaged partition, except for the fault that Kafka itself leaves.
