@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/repair/decision"
 	"github.com/kafsck/kafsck/internal/repair/repairtest"
 )
 
@@ -54,6 +55,20 @@ func TestALogStartThatOnlyTheEpochsShowIsADecision(t *testing.T) {
 			s.plans()
 		})
 	}
+}
+
+func TestALostLogStartInRemoteStorageIsADecision(t *testing.T) {
+	lost := func(epochs string) *scene {
+		return kraft(t, "abcd|ef").tiered().remove("0/t-0/*00.*").write("0"+leaderEpochs, epochs).write("0"+logStarts, garbage)
+	}
+	lost("0\n1\n0 0\n").plans("write-checkpoint 0" + logStarts)
+
+	s := lost("0\n1\n0 2\n")
+	d := firstOf(t, s.plans("lost-log-start? 0"+logStarts).Decisions)
+	repairtest.Equal(t, "records at stake", d.RecordsAtStake, decision.UnknownCount)
+	s.options.AcceptLogStart = []string{"t-0"}
+	s.repair().leaves("0"+logStarts, entry(2))
+	s.plans()
 }
 
 func TestWhenTheEpochsNeedNoDecision(t *testing.T) {

@@ -63,6 +63,7 @@ func TestRepairsOfTieredTopics(t *testing.T) {
 				{"the repaired segments are uploaded", c.uploadRepaired},
 				{"all metadata is lost", c.loseMetadata},
 				{"the remote store has lost nothing", c.checkRemoteStore},
+				{"the log starts are lost", c.loseLogStarts},
 			} {
 				began := time.Now()
 				c.noteUploads()
@@ -226,9 +227,7 @@ func (c *tieredCluster) allBrokersCrash() {
 	write(c.t, controllerLog, metadata)
 	c.loseLastUploadRecord()
 	uploads := c.replica(2, uploadsTopic).zero(0)
-	for _, disk := range c.disks(2) {
-		write(c.t, filepath.Join(disk, "log-start-offset-checkpoint"), []byte(garbage))
-	}
+	c.overwriteLogStarts()
 	c.formatAnew(c.disks(1)[1], "AAAAAAAAQQCAAAAAAAAB0w")
 
 	args := "--config " + c.Config(0) + " " + c.paths(1, 2, 3) // it shows that the new disk is one of broker 1's two
@@ -398,6 +397,30 @@ func (c *tieredCluster) checkRemoteStore() {
 		}
 	}
 	c.compareStore(logStart)
+}
+
+// loseLogStarts deletes the first records of a remote segment, and then loses the only checkpoints that show it. The records must
+// stay deleted, and the other remote records must stay.
+func (c *tieredCluster) loseLogStarts() {
+	segmentStart := c.Uploads(salvaged)[0].Base
+	logStart := segmentStart + 3
+	c.DeleteRecords(map[string]int64{salvaged: logStart})
+	args := c.stopBroker2()
+	c.overwriteLogStarts()
+	c.answer(nil, args)
+	c.mayStart(args)
+	c.LaunchNode(harmedNode)
+	c.AwaitInSync()
+	if got := c.LogStart(salvaged); got != logStart {
+		c.t.Errorf("the log starts at %d instead of %d", got, logStart)
+	}
+	c.compareStore(segmentStart)
+}
+
+func (c *tieredCluster) overwriteLogStarts() {
+	for _, disk := range c.disks(2) {
+		write(c.t, filepath.Join(disk, "log-start-offset-checkpoint"), []byte(garbage))
+	}
 }
 
 func (c *tieredCluster) compareStore(logStart int64) {

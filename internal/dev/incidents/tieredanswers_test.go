@@ -154,6 +154,8 @@ func (c *tieredCluster) choose(d repairDecision, fault tieredFault) repairChoice
 		words = c.outcome(topic, c.number(d.Choices[0].Command, `.*--abort `+topic+`-0:(\d+)`))
 	case decision.EmptyLogDir:
 		words = "fill it"
+	case decision.LostLogStart:
+		words = "keep them deleted"
 	}
 	offers := func(words string) int {
 		return slices.IndexFunc(d.Choices, func(choice repairChoice) bool { return strings.Contains(choice.Message, words) })

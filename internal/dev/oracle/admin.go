@@ -208,6 +208,18 @@ func (cl *Cluster) DeleteRecords(logStarts map[string]int64) {
 	})
 }
 
+// LogStart returns the log start offset that the leader of partition 0 of a topic reports.
+func (cl *Cluster) LogStart(topic string) (offset int64) {
+	cl.tb.Helper()
+	const earliest = -2
+	cl.administer(func(ctx context.Context, client *kgo.Client) error {
+		found, err := listOffsets(ctx, client, map[string]int64{topic: earliest})
+		offset = found[topic]
+		return err
+	})
+	return offset
+}
+
 // MoveToDisk asks a single broker to move partition 0 of a topic to another of its log dirs. It doesn't wait for the move.
 func (cl *Cluster) MoveToDisk(topic, logDir string) {
 	cl.tb.Helper()
