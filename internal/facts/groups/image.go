@@ -265,7 +265,8 @@ func (im *image) noteAborted(commits []pendingOffset) {
 	}
 }
 
-// list returns the groups, sorted by name. named looks up the topic ids whose names no record contains.
+// list returns the groups, sorted by name, and moves the offsets from the image into them. named looks up the topic ids whose
+// names no record contains.
 func (im *image) list(named func(statefile.UUID) string) []Group {
 	topicName := func(id statefile.UUID) string {
 		if name, ok := im.topicNames[id]; ok {
@@ -281,6 +282,16 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 		im.ensureGroup(p.group, anyKind) // a group may consist of only pending offsets
 		open[p.group] = append(open[p.group], p.Offset)
 	}
+	// Count the partitions that only have commits after the requested time. Their earlier commits were
+	// removed by compaction, or never existed.
+	later := map[string]int{}
+	for name, partitions := range im.laterCommits {
+		for key := range partitions {
+			if im.offsets[offsetKey{im.groups[name], key}] == nil {
+				later[name]++
+			}
+		}
+	}
 	committed := make(map[*state][]Offset, len(im.groups))
 	for key, o := range im.offsets {
 		if committed[key.group] == nil {
@@ -288,19 +299,12 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 		}
 		committed[key.group] = append(committed[key.group], *o)
 	}
+	im.offsets = nil // makes room for the groups
 	groups := make([]Group, 0, len(im.groups))
 	for _, name := range slices.Sorted(maps.Keys(im.groups)) {
 		s := im.groups[name]
 		g := s.group()
-		g.Offsets = committed[s]
-		// Count the partitions that only have commits after the requested time. Their earlier commits were
-		// removed by compaction, or never existed.
-		for key := range im.laterCommits[name] {
-			if im.offsets[offsetKey{s, key}] == nil {
-				g.Later++
-			}
-		}
-		g.Offsets = append(g.Offsets, open[name]...)
+		g.Offsets, g.Later = append(committed[s], open[name]...), later[name]
 		g.resolve(topicName)
 		g.sort()
 		groups = append(groups, g)
