@@ -11,7 +11,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -271,12 +270,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		return
 	}
 	if a.mayBeMissingOnlyInArchive(m) {
-		a.NotPacked = append(a.NotPacked, offsets.Span{First: m.First, Last: m.Last})
-		f := m.uncertainFinding(changedWhilePacked)
-		if !a.wasChangedWhilePacked(m) {
-			f.Severity = finding.Warning
-		}
-		a.Findings = append(a.Findings, f)
+		a.reportNotPacked(m)
 		return
 	}
 	// An index has no entry for the last batches, so it may only prove a part of the gap before the next log. At the

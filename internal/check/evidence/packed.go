@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/situation"
 )
 
@@ -91,6 +92,16 @@ func (a *stateBuilder) mayBeMissingOnlyInArchive(m *Missing) bool {
 		}
 	}
 	return a.logDir.mayHaveRemoved(p, m.Last)
+}
+
+// reportNotPacked reports offsets that may only be missing from the archive of a running broker.
+func (a *stateBuilder) reportNotPacked(m *Missing) {
+	a.NotPacked = append(a.NotPacked, offsets.Span{First: m.First, Last: m.Last})
+	f := m.uncertainFinding(changedWhilePacked)
+	if !a.wasChangedWhilePacked(m) {
+		f.Severity = finding.Warning
+	}
+	a.Findings = append(a.Findings, f)
 }
 
 // wasChangedWhilePacked reports whether the archive shows the broker at work on the offsets, whereas
