@@ -59,7 +59,7 @@ func usedBytes(e *logdir.Entry, r io.ReaderAt, size int64) (int64, error) {
 	case err != nil:
 		return 0, err
 	case isForeign:
-		return 0, errImplausible
+		return 0, whyForeign(e)
 	}
 	base := max(e.ParsedName.BaseOffset, 0)
 	readLayout := indexfile.NewTxnReader(r, size, base).Layout
@@ -71,4 +71,15 @@ func usedBytes(e *logdir.Entry, r io.ReaderAt, size int64) (int64, error) {
 	}
 	layout, err := readLayout()
 	return layout.UsedBytes(), err
+}
+
+// whyForeign returns errImplausible, unless the cleaner has replaced the segment since it was listed. Its new index then also
+// covers the segments that it has merged into it.
+func whyForeign(index *logdir.Entry) error {
+	if log := index.Segment().Log; log != nil {
+		if _, err := log.Stat(); logdir.IsDeletedByBroker(err) {
+			return err
+		}
+	}
+	return errImplausible
 }
