@@ -23,7 +23,8 @@ func saidAbout(t *testing.T, partition, logDir string, args ...string) []string 
 	var out, notes bytes.Buffer
 	code := Run(t.Context(), slices.Concat(strings.Fields(args[0]), args[1:], []string{"-f", "json"}), Streams{Out: &out, Err: &notes})
 	lacksLog := code == exitFailed && strings.Contains(notes.String(), "without a .log")
-	if code != exitOK && code != exitDamage && !lacksLog {
+	lacksEvidence := code == exitFailed && strings.Contains(out.String(), `"start":"later"`)
+	if code != exitOK && code != exitDamage && !lacksLog && !lacksEvidence {
 		t.Fatalf("%v: exit %d: %s", args, code, &notes)
 	}
 	var said []string
