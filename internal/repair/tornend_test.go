@@ -63,6 +63,8 @@ func TestWhenATornEndNeedsTheOtherBrokers(t *testing.T) {
 		"the given one supplies the end":   {In: torn(kraft(t, "abc", "abcd", "abcd")).only("0", "1"), Want: false},
 		"the --leaders file is too old":    {In: torn(kraft(t, "abc", "abc")).only("0").leaders(stillInSync), Want: true},
 		"its metadata log wasn't given":    {In: torn(kraft(t, "abc", "abc")).only("0").remove("0" + metadataLog), Want: false},
+		"the torn batch was deleted":       {In: torn(kraft(t, "abc", "abc")).purged(0, 5).only("0"), Want: false},
+		"it is the first live one":         {In: torn(kraft(t, "abc", "abc")).purged(0, 3).only("0"), Want: true},
 		"ZooKeeper hides the other ones":   {In: torn(zooKeeper(t, "abc")), Want: true},
 		"--leaders shows that it is alone": {In: torn(zooKeeper(t, "abc")).leaders("Topic: t Partition: 0 Leader: 0 Replicas: 0 Isr: 0\n"), Want: false},
 	}.Check(t, func(s *scene) bool { return s.plan().Question() != nil })
