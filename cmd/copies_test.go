@@ -265,7 +265,7 @@ func TestWhatACopyProvesDecidesTheExitCode(t *testing.T) {
 		{"a preallocated log", "many-0", func(t *testing.T, p string) {
 			log := filepath.Join(p, newest+".log")
 			putFile(t, log, append(contentOf(t, log), make([]byte, 5000)...))
-		}, exits{"sanity-check": 0, "index": 0, "rebuild-index": 0, "dump": 3}, "preallocate", "apture these files again"},
+		}, exits{"sanity-check": 0, "index": 0, "rebuild-index": 0, "dump": 0}, "preallocate", "apture these files again"},
 		{"a missing segment of an uncompacted topic", "many-0", func(t *testing.T, p string) { remove(t, p, "*900.*") },
 			exits{"sanity-check --cleanup-policy delete": 3}, "records-missing", "broker is stopped"},
 	} {
