@@ -148,7 +148,7 @@ func (fsys *FS) noteIfGone(err error) error {
 }
 
 // Gone returns the sorted paths that the run couldn't read so far, because a running broker has deleted or replaced them.
-// It leaves out those of the Moves.
+// It leaves out the paths of the Moves.
 func (fsys *FS) Gone() []string {
 	moves := fsys.Moves()
 	return slices.DeleteFunc(fsys.meter().gone.sorted(), func(path string) bool {

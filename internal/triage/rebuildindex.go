@@ -249,7 +249,10 @@ func rebuildIn(s *store.Store, paths ...string) advice.Step {
 func IntervalFlag(s *store.Store, path string) (flag advice.Command) {
 	p, _ := partitionAndLogDir(s, path)
 	interval, isContradicted := s.SuggestedInterval(p)
-	if !isContradicted || s.Config(p).IndexInterval.Source == store.FromDefault && s.LikelyInterval(p) == interval {
+	if !isContradicted {
+		return nil
+	}
+	if findsItself := s.Config(p).IndexInterval.Source == store.FromDefault && s.LikelyInterval(p) == interval; findsItself {
 		return nil
 	}
 	return flag.Flag("--interval", text.Int(interval))

@@ -274,7 +274,9 @@ func (s vanishedSegment) hasExpired() bool {
 	r := s.retention
 	isOverAge := r.MsKnown && s.age != nil && s.isOverAge()
 	isOverSize := r.BytesKnown && r.Bytes >= 0 && s.logBytes >= r.Bytes
-	return s.belowLogStart || s.oldest && (s.deleting || r.Tiered || r.Deletes && (isOverAge || isOverSize))
+	isDue := r.Deletes && (isOverAge || isOverSize)
+	isRetentionAtWork := s.deleting || r.Tiered || isDue
+	return s.belowLogStart || s.oldest && isRetentionAtWork
 }
 
 // isOverAge reports whether the segment had reached retention.ms by the end of the copy.

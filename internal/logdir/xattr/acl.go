@@ -168,7 +168,9 @@ func (a ACL) Behind(gate Gate, group uint32, keep Permissions) ACL {
 		return a
 	}
 	admitsGroup := func(gid uint32) bool {
-		return !refusesSomeUser && (gid == gate.GID && !refuses(gate.Group) || !refuses(gate.Groups[gid]))
+		isAdmittedAsOwner := gid == gate.GID && !refuses(gate.Group)
+		isAdmitted := isAdmittedAsOwner || !refuses(gate.Groups[gid])
+		return isAdmitted && !refusesSomeUser
 	}
 	onlyIf := func(isAdmitted bool, p Permissions) Permissions {
 		if isAdmitted || p&keep != 0 {

@@ -13,13 +13,16 @@ import (
 const (
 	BundleDir      = "kafsck-report/"
 	BundleManifest = "manifest.json"
+	BundleHeaders  = "headers/"
+	BundleCopies   = "files/"
 )
 
 // isDetailOfBundle reports whether a member is one that describes a single file. It must see all members in their order.
 func (u *unpacker) isDetailOfBundle(m member) bool {
 	name, isInside := strings.CutPrefix(m.name, BundleDir)
 	u.isBundle = u.isBundle || isInside && name == BundleManifest
-	return u.isBundle && isInside && (strings.HasPrefix(name, "headers/") || strings.HasPrefix(name, "files/"))
+	isDetail := strings.HasPrefix(name, BundleHeaders) || strings.HasPrefix(name, BundleCopies)
+	return u.isBundle && isInside && isDetail
 }
 
 // skip reads past a member. Its content counts towards the limit, because it takes time to decompress.
