@@ -33,7 +33,7 @@ func TestEveryCodeHasItsConstant(t *testing.T) {
 		}
 		name := string(match[1])
 		if !regexp.MustCompile(`\t` + name + ` += finding\.` + name + `\n`).Match(exported) {
-			t.Errorf("add to sanity/codes.go: %s = finding.%s", name, name)
+			t.Errorf("codes.go lacks %s; run go generate ./internal/finding", name)
 		}
 	}
 }

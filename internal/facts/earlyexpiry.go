@@ -61,7 +61,7 @@ func (s *Report) earlyExpiry(r *Replica, limits retention.Limits) *EarlyExpiry {
 func (r *Replica) timeIndexFaults() map[int64]*finding.Finding {
 	faults := map[int64]*finding.Finding{}
 	for _, f := range r.Findings {
-		if IsProblem(f) && f.Code.Area() == finding.AreaIndex && kindOf(f) == logdir.KindTimeIndex {
+		if finding.IsProblem(f) && f.Code.Area() == finding.AreaIndex && kindOf(f) == logdir.KindTimeIndex {
 			faults[logdir.ParseName(filepath.Base(f.File)).BaseOffset] = f
 		}
 	}

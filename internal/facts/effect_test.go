@@ -34,24 +34,6 @@ func TestWhichBrokersStartWithAnUnwritablePartitionDirectory(t *testing.T) {
 	}
 }
 
-func TestWhichFindingsAreProblems(t *testing.T) {
-	const never = finding.Error + 1
-	for code, from := range map[finding.Code]finding.Severity{
-		finding.IndexMissing:     finding.Info,
-		finding.PartitionStray:   finding.Warning,
-		finding.TimeIndexMissing: finding.Warning,
-		finding.TransactionGhost: finding.Warning,
-		finding.BatchCRCMismatch: finding.Error,
-		finding.Unsupported:      never,
-	} {
-		for _, severity := range []finding.Severity{finding.Info, finding.Warning, finding.Error} {
-			if got := IsProblem(&finding.Finding{Code: code, Severity: severity}); got != (severity >= from) {
-				t.Errorf("%s as %s: got %t", code, severity, got)
-			}
-		}
-	}
-}
-
 // effectOf names what startup does about a problem, which may be nil.
 func effectOf(p *Problem) string {
 	switch {

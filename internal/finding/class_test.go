@@ -14,8 +14,27 @@ func TestEveryRowSaysWhatItsCodeMeans(t *testing.T) {
 		if e.precondition == "" {
 			t.Errorf("%s: its row names no claim", e.Code)
 		}
+		if e.remoteConsequence != "" && e.remoteConsequence != remoteConsequence(e.Code) {
+			t.Errorf("%s: its class decides the consequence in remote storage, so that of its row is never shown", e.Code)
+		}
 		if e.class == Informs && e.Severity == Error {
 			t.Errorf("%s: an error needs a class with a remedy", e.Code)
+		}
+	}
+}
+
+func TestShortName(t *testing.T) {
+	for code, want := range map[Code]string{
+		LogTornTail:         "torn end",
+		TimeIndexMissing:    "no .timeindex",
+		TimeIndexMismatch:   "wrong .timeindex",
+		LogGarbage:          "damaged bytes",
+		OffsetBelowBase:     "wrong offset",
+		MetadataGap:         "metadata gap",
+		"of-a-newer-kafsck": "of a newer kafsck",
+	} {
+		if got := code.ShortName(); got != want {
+			t.Errorf("%s: got %q, want %q", code, got, want)
 		}
 	}
 }

@@ -1,5 +1,7 @@
 package finding
 
+import "strings"
+
 // Codes lists all codes, in the order of their explanations.
 var Codes = func() []Code {
 	var all []Code
@@ -55,3 +57,20 @@ func (c Code) IsUnreadableSnapshot() bool {
 
 // Area returns the subject of the code. The next steps depend on it.
 func (c Code) Area() Area { return c.row().area }
+
+// ShortName names the fault in a few words, for a cell of a table.
+func (c Code) ShortName() string {
+	row := c.row()
+	switch {
+	case row.shortName != "":
+		return row.shortName
+	case row.area == AreaIndex: // such a code begins with the kind of its file
+		kind, _, _ := strings.Cut(string(c), "-")
+		return "wrong ." + kind
+	case row.class == BrokenBytes && row.area == AreaLog:
+		return "damaged bytes"
+	case row.class == Misplaced:
+		return "wrong offset"
+	}
+	return strings.ReplaceAll(string(c), "-", " ")
+}

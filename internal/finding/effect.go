@@ -5,8 +5,7 @@ import "strings"
 // IsUnreadable reports whether the code is for bytes that are no valid batch. What those cost depends on what follows
 // them in the log, so such a code has no fixed consequence.
 func (c Code) IsUnreadable() bool {
-	_, isFixed := consequences[c]
-	return c.Class() == BrokenBytes && !isFixed
+	return c.Class() == BrokenBytes && c.row().consequence == ""
 }
 
 // SetUsualEffect says what unreadable bytes in a log usually do at the finding's severity, and leaves any other finding

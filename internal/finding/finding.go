@@ -139,7 +139,7 @@ type Claim struct {
 // fields don't apply yet.
 func At(code Code, file string) Finding {
 	return Finding{
-		Code: code, Severity: code.Severity(), File: file, Broker: consequences[code],
+		Code: code, Severity: code.Severity(), File: file, Broker: code.row().consequence,
 		Position: -1, EndPosition: -1, Offset: -1, LastOffset: -1, Slot: -1,
 	}
 }

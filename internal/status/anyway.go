@@ -79,7 +79,7 @@ func outcomeOf(p *repair.Remedy) Outcome {
 }
 
 func mayReachConsumers(f *finding.Finding) bool {
-	return facts.IsProblem(f) && !f.Detail.BeforeLogStart
+	return finding.IsProblem(f) && !f.Detail.BeforeLogStart
 }
 
 func refusesWrites(f *finding.Finding) bool { return f.Does(finding.WritesRefused) }

@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -12,7 +11,7 @@ import (
 // That is true of errors, except those that only say that a file couldn't be checked, and of a few milder
 // findings such as a missing index.
 func NeedsAction(f *finding.Finding) bool {
-	return facts.IsProblem(f)
+	return finding.IsProblem(f)
 }
 
 // SpoilsRecords reports whether a finding is an error in the content of a batch whose checksum is valid.
