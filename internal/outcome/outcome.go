@@ -4,6 +4,8 @@
 // ordered, so that of the whole run is the max of its parts.
 package outcome
 
+import "encoding/json"
+
 // Outcome is what a result means for a script.
 type Outcome uint8
 
@@ -47,4 +49,15 @@ func OfExitCode(code int) Outcome {
 		}
 	}
 	return Failed
+}
+
+// MarshalJSON writes the exit code.
+func (o Outcome) MarshalJSON() ([]byte, error) { return json.Marshal(o.ExitCode()) }
+
+// UnmarshalJSON reads an exit code, as OfExitCode does.
+func (o *Outcome) UnmarshalJSON(data []byte) error {
+	var code int
+	err := json.Unmarshal(data, &code)
+	*o = OfExitCode(code)
+	return err
 }

@@ -1,6 +1,10 @@
 package outcome
 
-import "testing"
+import (
+	"encoding/json"
+	"strconv"
+	"testing"
+)
 
 func TestExitCodeOfSeveralParts(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -29,5 +33,18 @@ func TestStoredExitCodeStays(t *testing.T) {
 	}
 	if got := OfExitCode(77); got != Failed {
 		t.Errorf("an unknown exit code gives outcome %d", got)
+	}
+}
+
+func TestJSONHasTheExitCode(t *testing.T) {
+	for o := Fine; o <= Interrupted; o++ {
+		written, err := json.Marshal(o)
+		if err != nil || string(written) != strconv.Itoa(o.ExitCode()) {
+			t.Errorf("outcome %d is written as %s: %v", o, written, err)
+		}
+		var read Outcome
+		if err := json.Unmarshal(written, &read); err != nil || read.ExitCode() != o.ExitCode() {
+			t.Errorf("%s is read as outcome %d: %v", written, read, err)
+		}
 	}
 }
