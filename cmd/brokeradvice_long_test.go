@@ -78,6 +78,7 @@ var adviceTrials = map[finding.Code]adviceTrial{
 	finding.LogStartLeftBehind: {situation: named("moved without its log start"), step: "move the directory back", byHand: func(s *brokerScene) {
 		s.Rename("d1/erased-0", "d2/erased-0")
 	}},
+	finding.LogStartLost: {situation: named("without its log start offsets"), step: "kafsck repair LOGDIR", shows: `(?s)records of erased-0 before offset.*--accept-log-start`},
 	finding.CleanerOffsetLeftBehind: {
 		situation: named("moved without its cleaner offset"), step: "kafsck repair LOGDIR OTHER-LOGDIR", shows: `(?s)cleaner-offset-checkpoint.*--apply`,
 	},

@@ -5,6 +5,7 @@ package sanity
 import (
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/situation"
@@ -33,6 +34,24 @@ func (p *partitionCheck) reportLogStartPastEnd() {
 	}
 	f.Detail.Topic = p.listing.ParsedName.Topic
 	f.Detail.Partition = new(p.listing.ParsedName.Partition)
+	p.report.add(f)
+}
+
+// reportLostLogStart reports the deleted records that startup would bring back.
+func (p *partitionCheck) reportLostLogStart() {
+	start := p.checker.store.LostLogStart(p.listing)
+	if start == nil || p.partitionState.StartupAction != evidence.Stays {
+		return
+	}
+	f := finding.At(finding.LogStartLost, p.listing.Path)
+	f.Offset = p.checker.store.Bounds(p.listing).LogStart
+	f.LastOffset = start.Offset - 1
+	f.Message = fmt.Sprintf("the leader epochs of %s begin at offset %d, but %s has no usable entry for it",
+		p.listing.ParsedName, start.Offset, logdir.KindLogStarts)
+	f.Broker = fmt.Sprintf("consumers can read the offsets %d to %d, which were probably deleted", f.Offset, f.LastOffset)
+	if start.Remote {
+		f.Broker = "if this replica leads, consumers that start at the earliest offset may get no records"
+	}
 	p.report.add(f)
 }
 

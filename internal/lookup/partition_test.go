@@ -42,7 +42,7 @@ func TestLogStartCheckpoint(t *testing.T) {
 		{"no file", nil, false, false},
 		{"the first base offset", startAt(0), false, false},
 		{"deleted records", startAt(1), true, false},
-		{"a malformed file", []byte("garbage"), false, true},
+		{"a malformed file beside epochs that show no deletion", []byte("garbage"), false, false},
 	} {
 		p, _ := find(t, twoSegments(t, files{logStarts: c.content}), Target{}, Options{})
 		if (p.LogStartFile != "") != c.used || (p.Unread != nil) != c.unread {

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -91,7 +92,7 @@ func TestNoOtherStepSettlesALostLogStart(t *testing.T) {
 	// The checkpoint of the second replica must not become the proof that nothing was deleted.
 	s := kraft(t, "abc", "abc").purged(0, 2).write("0"+logStarts, garbage).write("1"+logStarts, garbage)
 	s.repair()
-	s.plans(asks, "lost-log-start? 1"+logStarts)
+	s.plans(asks)
 
 	// A rewritten log keeps the epochs that show the deletion.
 	s = kraft(t, "abc|de|f").purged(0, 2).write("0"+watermarks, entry(6)).write("0"+logStarts, garbage).zero(0, 1, 3).acceptLoss()
@@ -114,4 +115,62 @@ func TestAnEmptiedCheckpointGetsNoEntryBeforeTheDecision(t *testing.T) {
 	s.repair().leaves("0"+logStarts, "")
 	s.options.AcceptLogStart = []string{"t-1"}
 	s.repair().leaves("0"+logStarts, "0\n2\nt 0 2\nt 1 1\n")
+}
+
+// epochsBegin gives broker 0 leader epochs with one entry, and no log start offsets.
+func (s *scene) epochsBegin(epoch, offset int) *scene {
+	return s.write("0"+leaderEpochs, fmt.Sprintf("0\n1\n%d %d\n", epoch, offset)).write("0"+logStarts, "")
+}
+
+func TestOnlyASupportedLogStartIsRecommended(t *testing.T) {
+	restarted := kraft(t, "ab").content(segmentFile(0, 2, ".snapshot"))
+	for name, c := range map[string]struct {
+		s           *scene
+		recommended bool
+	}{
+		"a deletion within an epoch":    {kraft(t, "abc").epochsBegin(0, 2), true},
+		"a deletion of everything":      {kraft(t, "ab").epochsBegin(0, 2), true},
+		"a whole segment before it":     {kraft(t, "a|bc").epochsBegin(0, 2), false},
+		"a higher epoch":                {kraft(t, "ab/c").epochsBegin(1, 2), false},
+		"a restart at that offset":      {kraft(t, "abc").epochsBegin(0, 2).write(segmentFile(0, 2, ".snapshot"), restarted), false},
+		"a replica with earlier epochs": {kraft(t, "abc", "abc").epochsBegin(0, 2), false},
+	} {
+		d := firstOf(t, c.s.plans("lost-log-start? 0"+logStarts).Decisions)
+		want := decision.SuggestedStart{Partition: "t-0", Offset: 2, Records: 2, Recommended: c.recommended}
+		repairtest.Equal(t, name, firstOf(t, d.LogStarts), want)
+		repairtest.Mentions(t, d.Recommended.Line(), "--accept-log-start", c.recommended)
+
+		c.s.options.AcceptLogStart = []string{"*"}
+		repairtest.Equal(t, name+": a pattern answers", len(c.s.plan().Decisions) == 0, c.recommended)
+		c.s.options.AcceptLogStart = []string{"t-0"}
+		c.s.repair().leaves("0"+logStarts, entry(2))
+	}
+}
+
+func TestALostLogStartThatDoesNotMatter(t *testing.T) {
+	lost := func(others ...string) *scene {
+		return kraft(t, append([]string{"abc"}, others...)...).epochsBegin(0, 2)
+	}
+	const asks = "lost-log-start? 0" + logStarts
+	lost().setting("cleanup.policy", "compact").plans()
+	lost().setting("cleanup.policy", "compact,delete").plans(asks)
+	lost().setting("retention.bytes", "500").plans()
+	lost().setting("retention.bytes", "1000").plans(asks)
+	lost("abc").only("0").leaders(ledByOther).plans()
+	lost("abc").cleanShutdown(0).only("0").leaders(offline).plans(asks)
+}
+
+func TestAFailedStartupLosesTheLogStarts(t *testing.T) {
+	const noEntries = "0\n0\n"
+	stopped := func() *scene { return kraft(t, "abc").purged(0, 2).cleanShutdown(0).write("0"+logStarts, noEntries) }
+	stopped().write("0"+recoveryPoints, entry(3)).plans() // the broker has run since, and served the records again
+
+	for want, answer := range map[string]Options{entry(2): {AcceptLogStart: []string{"*"}}, entry(0): {IgnoreLogStart: []string{"t-0"}}} {
+		s := stopped().write("0"+recoveryPoints, noEntries)
+		s.plans("lost-log-start? 0" + logStarts)
+		s.options = answer
+		s.repair().leaves("0"+logStarts, want)
+		s.options = Options{}
+		s.plans()
+	}
 }

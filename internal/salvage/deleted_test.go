@@ -1,14 +1,15 @@
 package salvage
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // asLogDir makes the folder of a drawn partition a log dir, and returns it.
@@ -57,10 +58,11 @@ func TestALostCheckpointIsReported(t *testing.T) {
 		files map[string]string
 		lost  bool
 	}{
-		"malformed":                       {map[string]string{starts: "x"}, true},
-		"empty after a clean shutdown":    {map[string]string{starts: "", clean: ""}, true},
-		"empty after a deletion":          {map[string]string{starts: "", epochs: fromTwo}, true},
-		"empty in the first minute":       {map[string]string{starts: ""}, false},
+		"malformed":                       {map[string]string{starts: "x", epochs: fromTwo}, true},
+		"empty":                           {map[string]string{starts: "", epochs: fromTwo}, true},
+		"removed":                         {map[string]string{epochs: fromTwo}, true},
+		"malformed without a deletion":    {map[string]string{starts: "x"}, false},
+		"empty without a deletion":        {map[string]string{starts: "", clean: ""}, false},
 		"written, and without a deletion": {map[string]string{starts: "0\n0\n", clean: ""}, false},
 	} {
 		dir := replicaOf(t, "a b c d")
@@ -71,8 +73,51 @@ func TestALostCheckpointIsReported(t *testing.T) {
 		}
 		cut := Request{OutDir: filepath.Join(t.TempDir(), "out"), Options: Options{Range: &offsets.Span{First: 0, Last: 3}}}
 		err := call{Paths: []string{dir}, Request: cut}.run(t.Context(), nil, new(result).tell)
-		if (err != nil) != c.lost || err != nil && !strings.Contains(err.Error(), "may include deleted records") {
+		if (err != nil) != c.lost || err != nil && !errors.As(err, new(store.LostLogStartError)) {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// Only a fixture loses the batches that the leader epochs show as deleted. A rescue keeps them, and doesn't expose them.
+func TestWhatBecomesOfRecordsBeforeASuggestedStart(t *testing.T) {
+	everything := Options{Range: &offsets.Span{First: 0, Last: 3}}
+	for name, c := range map[string]struct {
+		log             string
+		isCopy, isMoved bool
+		options         Options
+		batches         int64
+		isHidden        bool
+	}{
+		"a fixture":                       {log: "a b c d", options: everything, batches: 2},
+		"a fixture from a copy":           {log: "a b c d", isCopy: true, options: everything, batches: 2},
+		"a rescue":                        {log: "a b c d", batches: 4, isHidden: true},
+		"a rescue from a copy":            {log: "a b c d", isCopy: true, batches: 4, isHidden: true},
+		"a copy whose epochs may be late": {log: "a | b c d", isCopy: true, batches: 4},
+		"for another log dir":             {log: "a b c d", isMoved: true},
+	} {
+		dir := replicaOf(t, c.log)
+		if err := os.WriteFile(filepath.Join(dir, "leader-epoch-checkpoint"), []byte("0\n1\n0 2\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		request := Request{OutDir: filepath.Join(t.TempDir(), "out"), Options: c.options}
+		if !c.isCopy {
+			asLogDir(t, dir)
+		}
+		if c.isMoved {
+			request.For = asLogDir(t, replicaOf(t, "a"))
+		}
+		r := new(result)
+		if err := (call{Paths: []string{dir}, Request: request}).run(t.Context(), nil, r.tell); (err == nil) != c.isCopy {
+			t.Errorf("%s: %v", name, err)
+		}
+		var batches int64
+		for _, s := range r.summaries {
+			batches += s.Batches
+		}
+		checkpoint, _ := os.ReadFile(filepath.Join(request.OutDir, "log-start-offset-checkpoint"))
+		if isHidden := string(checkpoint) == "0\n1\nt 0 2\n"; batches != c.batches || isHidden != c.isHidden {
+			t.Errorf("%s: %d batches, and the checkpoint %q", name, batches, checkpoint)
 		}
 	}
 }

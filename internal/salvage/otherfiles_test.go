@@ -41,6 +41,11 @@ func TestCorruptLogStartOfAnyReplicaIsReportedOnce(t *testing.T) {
 		c.Request.OutDir = filepath.Join(t.TempDir(), "out")
 		// This source shares the checkpoint of the first replica.
 		c.From = append(c.From, filepath.Join(c.Paths[0], "00000000000000000002.log"))
+		for _, dir := range append(c.Paths, c.From[:len(c.From)-1]...) { // the epochs would show that nothing was deleted
+			if err := os.Remove(filepath.Join(dir, "leader-epoch-checkpoint")); err != nil {
+				t.Fatal(err)
+			}
+		}
 		records := &Query{Last: math.MaxInt64, Visit: func(*Found) error { return nil }}
 		for _, query := range []*Query{nil, records} {
 			err := c.run(t.Context(), query, new(result).tell)

@@ -26,6 +26,7 @@ const (
 	FilesDiscarded             // the broker deletes them or sets them aside, which may be intended
 	IndexMisleads
 	RetriesMayDuplicate // because the broker has forgotten its producers
+	DeletionsUndone     // because the log start offset is lost
 	UploadsStop         // so that the disk fills up
 	GroupsStop          // because their coordinator can't load the log
 	GroupsMayStop       // because it may fail to, or waits for an open transaction
@@ -40,6 +41,7 @@ const (
 // effectsOfCodes say what some faults do that cost no records.
 var effectsOfCodes = map[finding.Code]EffectKind{
 	finding.SnapshotMissing:      RetriesMayDuplicate,
+	finding.LogStartLost:         DeletionsUndone,
 	finding.UploadBlocked:        UploadsStop,
 	finding.CoordinatorFails:     GroupsMayStop,
 	finding.TransactionAbandoned: ConsumersStop,

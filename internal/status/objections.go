@@ -180,6 +180,10 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return p.Finding.Message, p.FailsStartup
 	case p.Code == finding.ReplicaBehind:
 		return p.Finding.Message, false
+	case p.Code == finding.LogStartLost && p.WaitsFor != nil:
+		return p.WaitsFor.Situation, false
+	case p.Code == finding.LogStartLost && !p.Harmless:
+		return p.Finding.Message, false
 	case p.FailsStartup && p.Code == finding.MetaPropertiesMalformed:
 		return fmt.Sprintf("startup would fail at %s: %s", name, p.Finding.Message), true
 	case p.FailsStartup && p.Code == finding.FileName:

@@ -19,3 +19,5 @@ func TestOneRemedy(t *testing.T) { eachDay(t, 2, oneRemedy) }
 func TestDeletedRecordsStayDeleted(t *testing.T) {
 	eachDayOf(t, purgedKinds(), 12, deletedRecordsStayDeleted)
 }
+
+func TestManyPairsOfAccidents(t *testing.T) { eachPairOfAccidents(t, 3, 40) }

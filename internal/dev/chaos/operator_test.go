@@ -36,6 +36,7 @@ type operator struct {
 type decision struct {
 	Type, Kind, Code, Path, Message string
 	Choices                         []struct{ Message, Command string }
+	LogStarts                       []struct{ Partition string }
 	Fetch                           []struct {
 		BrokerID int32
 		Path     string
@@ -165,7 +166,11 @@ func (o *operator) decide(left []decision) bool {
 		i := slices.IndexFunc(o.Partitions, d.about)
 		switch {
 		case d.Kind == "lost-log-start":
-			add("--accept-log-start", "*")
+			for _, start := range d.LogStarts { // no fault lets the epochs begin anew
+				if flag := "--accept-log-start=" + start.Partition; !slices.Contains(o.decided, flag) {
+					o.decided = append(o.decided, flag)
+				}
+			}
 		case i < 0:
 		case d.Kind == "lost-records" || d.Kind == "unseen-replica" || d.Kind == "conflict" && o.Diverged && strings.Contains(fmt.Sprint(d.Choices), "--accept-loss"):
 			add("--accept-loss", o.Partitions[i].Name())

@@ -136,6 +136,10 @@ var Starts = []struct {
 		s.Incident("jbod", "d1", "d2")
 		s.Rename("d2/erased-0", "d1/erased-0")
 	}},
+	{"without its log start offsets", facts.Later, finding.LogStartLost, func(s *Scene) {
+		s.Incident("jbod", "d1", "d2")
+		s.Remove("d2/log-start-offset-checkpoint")
+	}},
 	{"moved without its cleaner offset", facts.Later, finding.CleanerOffsetLeftBehind, func(s *Scene) {
 		s.WriteMetadata(21, append(ordersOn(1), cluster.TopicConfigRecord("orders", "cleanup.policy", "compact"))...)
 		s.NewDisk()

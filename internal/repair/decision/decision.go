@@ -73,6 +73,8 @@ type Decision struct {
 	Expiring []string
 	// Look is a command whose output helps to decide, or the zero Step.
 	Look advice.Step
+	// LogStarts are those about which a LostLogStart asks.
+	LogStarts []SuggestedStart
 	// Fetch are the segments that the operator must copy here from other machines.
 	Fetch []RemoteSegment
 	// MisnamedLog is the name of a compressed, renamed or misplaced file that may have the records, or "".

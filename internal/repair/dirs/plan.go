@@ -40,9 +40,10 @@ func Plan(d *facts.LogDir, in Inputs) Result {
 	faults := Faults(in.Cluster.Report, d)
 	work := planOwner(d, faults, in)
 	if !in.Cluster.Store.SelectsAllOf(d.Evidence.Listing) {
-		return Result{Work: work, SkipsErrors: slices.ContainsFunc(faults, func(f *finding.Finding) bool { return f.Severity == finding.Error })}
+		hasError := slices.ContainsFunc(faults, func(f *finding.Finding) bool { return f.Severity == finding.Error })
+		return Result{Work: work, SkipsErrors: hasError || hasLostLogStarts(d, in.Partitions)}
 	}
-	work.Add(planSuggestedLogStarts(d, in.Partitions, in.Manual.Commands))
+	work.Add(planLostLogStarts(d, in.Partitions, in.Manual.Commands))
 	for _, f := range faults {
 		path := Subject(d, f)
 		covers := func(w planned.Work) bool { return w.StepAt(path) != nil || w.DecisionAt(path, f.Code) != nil }

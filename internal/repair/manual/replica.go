@@ -34,8 +34,8 @@ func (a Adviser) ForReplica(p *survey.Partition, r *survey.Replica, handled plan
 		}
 	}
 	for _, f := range r.Findings {
-		// Wrong owners are fixed for a log dir as a whole, unless its broker is running.
-		plannedForLogDir := f.Code == finding.OwnerMismatch && !r.LogDir.Evidence.BrokerRunning
+		// Wrong owners and lost log starts are fixed for a log dir as a whole, unless its broker is running.
+		plannedForLogDir := (f.Code == finding.OwnerMismatch || f.Code == finding.LogStartLost) && !r.LogDir.Evidence.BrokerRunning
 		dealtWith := handled[f] || r.Reverted() || plannedForLogDir
 		if dealtWith || !survey.NeedsAction(f) || r.CheckResult.NeverReachesConsumers(f) {
 			continue

@@ -56,7 +56,7 @@ func outcomeOf(f *finding.Finding) outcome {
 		return slowsFetches
 	case f.Code == finding.PartitionStray:
 		return becomesStray
-	case f.Code == finding.LogStartLeftBehind:
+	case f.Code == finding.LogStartLeftBehind, f.Code == finding.LogStartLost:
 		return revivesRecords
 	}
 	return noOutcome

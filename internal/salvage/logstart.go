@@ -1,0 +1,76 @@
+package salvage
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/situation"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// This file decides what becomes of the records that only the leader epochs show as deleted. A fixture is meant for other
+// people, and leaves them out. Any other result may be the last copy, so it keeps them, and hides them with its checkpoint.
+
+// suggestedStart is the log start offset that the leader epochs of a source show.
+type suggestedStart struct {
+	situation.SuggestedStart
+	source *logdir.Partition
+	// isLost is false for a copy, which never had a checkpoint, and for records that have expired anyway.
+	isLost bool
+}
+
+// suggestStart returns the latest start that the sources suggest after the job's LogStart, or nil.
+func (j *Job) suggestStart(sources []*logdir.Partition) (latest *suggestedStart) {
+	for _, p := range sources {
+		start := j.store.SuggestedLogStart(p)
+		if start != nil && start.Offset > j.LogStart && (latest == nil || start.Offset > latest.Offset) {
+			latest = &suggestedStart{SuggestedStart: *start, source: p, isLost: j.store.LostLogStart(p) != nil}
+		}
+	}
+	return latest
+}
+
+// doubt returns the error with which all readers report a lost log start, or nil.
+func (s *suggestedStart) doubt() error {
+	if !s.isLost {
+		return nil
+	}
+	return store.LostLogStartError{Partition: s.source, Offset: s.Offset}
+}
+
+// checkpointedStart returns the job's entry for the checkpoint of a new log dir.
+func (j *Job) checkpointedStart() int64 {
+	if s := j.suggestedStart; s != nil && !s.Remote && (s.isLost || s.Supported) {
+		return s.Offset
+	}
+	return j.LogStart
+}
+
+// heedSuggestedStarts applies the suggested starts to the results, and says how. It drops the jobs that would bring deleted
+// records into another log dir, where nothing hides them.
+func (n *session) heedSuggestedStarts() {
+	n.jobs = slices.DeleteFunc(n.jobs, func(j *Job) (isRefused bool) {
+		s := j.suggestedStart
+		if s == nil || s.Remote {
+			return false
+		}
+		records := fmt.Sprintf("the records of %s before offset %d, which its leader epochs show as deleted", j.Name, s.Offset)
+		isForOtherLogDir := j.Fit != nil && !logdir.Same(j.Fit.Path, s.source.Path)
+		switch {
+		case n.makesFixture():
+			j.LogStart = s.Offset
+			n.listener.Note("note: the result leaves out %s", records)
+		case isForOtherLogDir && s.isLost:
+			n.listener.ReportIfError(fmt.Errorf("%s: not salvaged, because nothing in %s would hide its deleted records. "+
+				"Either decide about them first, or salvage it without --for, and then salvage that result with --for", s.source.Path, n.For))
+			return true
+		case j.Fit == nil && j.checkpointedStart() == s.Offset:
+			n.listener.Note("note: the result keeps %s, but hides them. If nobody deleted them, set that offset to 0 in its %s before you start a broker on it",
+				records, logdir.KindLogStarts)
+		case !s.isLost:
+			n.listener.Note("note: nothing in the result hides %s", records)
+		}
+		return false
+	})
+}
