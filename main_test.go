@@ -40,6 +40,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits":    exits,
 			"fixture":  fixtureCmd,
+			"testdata": testdataCmd,
 			"state":    stateCmd,
 			"incident": incidentCmd,
 			"later":    later,
@@ -87,6 +88,14 @@ func fixtureCmd(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: fixture rel dst")
 	}
 	ts.Check(fixture.CopyTo(ts.MkAbs(args[1]), args[0]))
+}
+
+// testdata NAME copies the directory testdata/NAME to a new directory NAME.
+func testdataCmd(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: testdata name")
+	}
+	ts.Check(os.CopyFS(ts.MkAbs(args[0]), os.DirFS(filepath.Join(fixture.Root(), args[0]))))
 }
 
 // state NAME [ONLY...] unpacks an archive of testdata/states, or only the paths

@@ -40,6 +40,7 @@ var meantFlags = []struct{ guesses, flags []string }{
 	{[]string{"jobs", "threads", "parallel", "j"}, []string{"workers"}},
 	{[]string{"server-properties", "properties", "command-config", "c"}, []string{"config"}},
 	{[]string{"schema-registry", "registry"}, []string{"schemas"}},
+	{[]string{"schema", "proto", "protobuf", "proto-file", "avro", "avsc", "descriptor-set"}, []string{"value-schema", "schemas"}},
 	{[]string{"isolation-level", "read-committed"}, []string{"committed"}},
 	{[]string{"strict", "pedantic", "werror", "warnings-as-errors"}, []string{"fail-on"}},
 	{[]string{"t"}, []string{"topic"}},

@@ -55,7 +55,7 @@ var flagGroups = map[string][]helpGroup{
 			"committed", "skip-damaged", "only-damaged", "only-undecodable",
 		}},
 		{"Choose what to print", []string{"print-data-log", "deep-iteration", "skip-record-metadata", "summary", "hex"}},
-		{"Decode keys and values", []string{"decode", "schemas", "value-format"}},
+		{"Decode keys and values", []string{"decode", "schemas", "value-schema", "value-type", "key-schema", "key-type", "value-format"}},
 		{"Other flags of kafka-dump-log.sh", []string{
 			"files", "verify-index-only", "index-sanity-check", "max-bytes", "max-message-size", "key-decoder-class",
 			"value-decoder-class", "offsets-decoder", "transaction-log-decoder", "cluster-metadata-decoder",

@@ -3,11 +3,14 @@
 package dump
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -95,6 +98,71 @@ func BenchmarkSchemas(b *testing.B) {
 			b.ReportMetric(decoded/raw, "x-undecoded")
 		})
 	}
+}
+
+// BenchmarkPlainRecords dumps 200 MB of records with their schema file, and the same records with a registry's frame
+// in turn. Plain records should take no more CPU time than framed ones.
+func BenchmarkPlainRecords(b *testing.B) {
+	const payment = `syntax = "proto3"; import "google/protobuf/timestamp.proto";
+		message Payment { message Money { string currency = 1; int32 cents = 2; }
+			Money amount = 1; google.protobuf.Timestamp paid = 2; repeated string tags = 3; }`
+	order, err := os.ReadFile(plainFixture("order.avsc"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	for _, c := range []struct{ format, partition, file, schema, frame string }{
+		{"AVRO", "orders-0", "order.avsc", string(order), "\x00\x00\x00\x00\x01"},
+		{"PROTOBUF", "payments-0", "payment.proto", payment, "\x00\x00\x00\x00\x01\x00"},
+	} {
+		b.Run(c.format, func(b *testing.B) {
+			dir := b.TempDir()
+			write := func(name string, content []byte) string {
+				path := filepath.Join(dir, name)
+				if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, content, 0o600)); err != nil {
+					b.Fatal(err)
+				}
+				return path
+			}
+			value := firstValue(b, plainFixture(c.partition))
+			const perBatch = 500
+			batchOf := func(offset int, value string) batchtest.Batch {
+				return batchtest.NewBatch(int64(offset), 1e12, slices.Repeat([]batchtest.Record{batchtest.KV("k", value)}, perBatch)...)
+			}
+			var plainLog, framedLog []byte
+			count := 0
+			for ; len(plainLog) < 200e6; count += perBatch {
+				plainLog, framedLog = batchOf(count, value).Append(plainLog), batchOf(count, c.frame+value).Append(framedLog)
+			}
+			plain, framed := DefaultOptions(), DefaultOptions()
+			plain.ValueSchema.Path = write(c.file, []byte(c.schema))
+			export := fmt.Sprintf(`[{"subject":"framed-value","id":1,"schemaType":%q,"schema":%q}]`, c.format, c.schema)
+			framed.Schemas = []string{write("export.json", []byte(export))}
+			plainPath, framedPath := write("plain-0/"+logName, plainLog), write("framed-0/"+logName, framedLog)
+			cpu := func(path string, o *Options) float64 {
+				before := cpuTime()
+				files, err := Run(b.Context(), storetest.Open(b, path), &recorder{Writer: io.Discard}, o)
+				if err != nil || !files[0].Decoding.HasContents {
+					b.Fatal("nothing was decoded:", err)
+				}
+				return float64(cpuTime()-before) / float64(count)
+			}
+			var ofPlain, ofFramed float64
+			for b.Loop() {
+				ofPlain, ofFramed = ofPlain+cpu(plainPath, &plain), ofFramed+cpu(framedPath, &framed)
+			}
+			b.ReportMetric(ofPlain/float64(b.N), "cpu-ns/record")
+			b.ReportMetric(ofPlain/ofFramed, "x-framed")
+		})
+	}
+}
+
+func firstValue(b *testing.B, partition string) (value string) {
+	reader := topiclog.Reader{Last: topiclog.All, Visitor: topiclog.Visitor{Record: func(r *topiclog.Record) { value = cmp.Or(value, string(r.RawValue)) }}}
+	p := storetest.Open(b, partition).Targets()[0].Partition
+	if err := p.View(b.Context(), func(v *logdir.View) error { return reader.Read(b.Context(), v, v.Logs()) }); err != nil || value == "" {
+		b.Fatal("no value:", err)
+	}
+	return value
 }
 
 // BenchmarkNamedFiles dumps named logs of a partition with 10,000 segments. A running broker, for which they need views,

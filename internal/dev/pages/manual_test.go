@@ -208,8 +208,10 @@ func commandsOf(b manual.Block) (commands []string) {
 func clone(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.CopyFS(filepath.Join(dir, "testdata/example"), os.DirFS("testdata/example")); err != nil {
-		t.Fatal(err)
+	for _, tracked := range []string{"testdata/example", "testdata/plain"} {
+		if err := os.CopyFS(filepath.Join(dir, tracked), os.DirFS(tracked)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return dir
 }

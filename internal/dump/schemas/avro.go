@@ -96,6 +96,10 @@ func (w *writer) choice(t *avroType, what string) (*avroMember, *Error) {
 
 func (w *writer) avroBoolean(*avroType) *Error {
 	b, err := w.take(1)
+	if err == nil && b[0] > 1 && w.isStrict {
+		w.readPosition--
+		return w.fail("a boolean can't be %d", b[0])
+	}
 	w.out = strconv.AppendBool(w.out, err == nil && b[0] == 1) // as in Java, other bytes are false
 	return err
 }

@@ -15,6 +15,7 @@ import (
 // avroType is a type of an Avro schema, with its references resolved. kafsck dump prints a record by calling write,
 // which decodes one value of the type into JSON. The Avro library is used here to parse the schema's text.
 type avroType struct {
+	kind    string // such as "long", "record" or "union"
 	name    string // the full name, or that of a primitive or a collection
 	write   func(*writer, *avroType) *Error
 	members []avroMember // fields, branches, symbols, or the one type of all items
@@ -30,6 +31,15 @@ type avroMember struct {
 
 // compileAvro compiles the last source, which may use the types of the others.
 func compileAvro(sources []source) (codec, error) {
+	root, _, err := parseAvro(sources)
+	if err != nil {
+		return nil, err
+	}
+	return root, nil
+}
+
+// parseAvro returns the type of the last source, and the named types in it by their full names.
+func parseAvro(sources []source) (root *avroType, named map[string]*avroType, err error) {
 	var cache avro.SchemaCache
 	var schema *avro.Schema
 	parsed := map[string]bool{} // two references may name types of one schema
@@ -40,7 +50,7 @@ func compileAvro(sources []source) (codec, error) {
 		parsed[s.text] = true
 		var tree any
 		if err := json.Unmarshal([]byte(s.text), &tree); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		dropUnusedAttributes(tree)
 		text, err := json.Marshal(tree)
@@ -48,18 +58,17 @@ func compileAvro(sources []source) (codec, error) {
 			schema, err = cache.Parse(string(text), avro.WithLaxNames(nil)) // accepts any name that isn't empty
 		}
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	types := avroTypes{named: map[string]*avroType{}}
-	var root *avroType
 	types.build(&root, schema.Root(), "")
 	for _, use := range types.uses {
 		if *use.to = cmp.Or(types.named[use.namespace+"."+use.name], types.named[use.name]); *use.to == nil {
-			return nil, fmt.Errorf("unknown type %q", use.name)
+			return nil, nil, fmt.Errorf("unknown type %q", use.name)
 		}
 	}
-	return root, nil
+	return root, types.named, nil
 }
 
 // avroAttributes are those that decide how a type's bytes are read.
@@ -116,10 +125,10 @@ type avroUse struct {
 	namespace, name string
 }
 
-// build stores the type for n in *to. A reference to a named type is only recorded in a.uses, and compileAvro resolves
+// build stores the type for n in *to. A reference to a named type is only recorded in a.uses, and parseAvro resolves
 // it once all types are defined.
 func (a *avroTypes) build(to **avroType, n *avro.SchemaNode, namespace string) {
-	t := &avroType{name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
+	t := &avroType{kind: n.Type, name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
 	if *to = t; t.write == nil { // not a built-in type, so n.Type refers to a named one
 		a.uses = append(a.uses, avroUse{to, namespace, strings.TrimPrefix(n.Type, ".")})
 		return

@@ -22,8 +22,9 @@ type Decoder struct {
 	valueHeader recordbatch.Header // of the current record; it may name the schema of the value
 }
 
-// sideDecoder decodes the keys or the values.
+// sideDecoder decodes the keys or the values, with plain or with registry. If it has neither, they stay as they are.
 type sideDecoder struct {
+	plain    *Plain
 	registry *Registry
 	subject  string  // such as "orders-value"
 	expected bool    // whether data without a schema is an error
@@ -32,14 +33,27 @@ type sideDecoder struct {
 	writer           // holds the input (data), the readPosition that errors report, and the JSON (out)
 }
 
-// Decoder returns a decoder for a topic, whose name is "" if it is unknown. Keys or
+// Sources say where the schemas of records come from. Any of them may be nil.
+type Sources struct {
+	// Key and Value decide for their side, even if its data has a frame. The Registry serves a side without one of them.
+	Key, Value *Plain
+	Registry   *Registry
+}
+
+// Decoder returns a decoder for a topic, whose name is "" if it is unknown. With the registry, keys or
 // values must decode if the topic has a subject for them; with allValues, values
 // always must. Other data is decoded only if every byte fits a known schema.
-func (r *Registry) Decoder(topic string, allValues bool) *Decoder {
-	return &Decoder{
-		key:   sideDecoder{registry: r, subject: topic + "-key", expected: r.hasSubject(topic + "-key")},
-		value: sideDecoder{registry: r, subject: topic + "-value", expected: allValues || r.hasSubject(topic+"-value")},
+func (s Sources) Decoder(topic string, allValues bool) *Decoder {
+	d := &Decoder{key: s.side(s.Key, topic+"-key"), value: s.side(s.Value, topic+"-value")}
+	d.value.expected = d.value.expected || allValues
+	return d
+}
+
+func (s Sources) side(plain *Plain, subject string) sideDecoder {
+	if plain != nil || s.Registry == nil {
+		return sideDecoder{plain: plain, writer: writer{isStrict: true}}
 	}
+	return sideDecoder{registry: s.Registry, subject: subject, expected: s.Registry.hasSubject(subject)}
 }
 
 // DecodeKey begins to decode a record. The result has only the key, and is valid until the next record.
@@ -63,21 +77,30 @@ func (d *Decoder) DecodeKey(r *recordbatch.Record) *Record {
 	return &d.record
 }
 
-// DecodeValue completes the record that DecodeKey has begun. It returns nil if the record is plain without any doubt.
+// DecodeValue completes the record that DecodeKey has begun. It returns nil if it has no schema, without any doubt.
 func (d *Decoder) DecodeValue(r *recordbatch.Record) *Record {
 	if r.HasValue {
 		d.value.decode(&d.record.Value, r.Value, &d.valueHeader)
 	}
-	if d.record.IsPlain() && !d.record.HasDoubt() {
+	if d.record.HasNoSchema() && !d.record.HasDoubt() {
 		return nil
 	}
 	return &d.record
 }
 
-// decode decodes a key or value, whose frame is in header if that has a value. The result is empty if the data has no
-// schema and needs none. After a permanent deletion of the schema it sets both JSON and Err, because kafsck can still
-// decode the data, but consumers can't.
 func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) {
+	switch {
+	case d.plain != nil:
+		d.decodePlain(to, data)
+	case d.registry != nil:
+		d.decodeFramed(to, data, header)
+	}
+}
+
+// decodeFramed decodes a key or value, whose frame is in header if that has a value. The result is empty if the data has
+// no schema and needs none. After a permanent deletion of the schema it sets both JSON and Err, because kafsck can still
+// decode the data, but consumers can't.
+func (d *sideDecoder) decodeFramed(to *Side, data []byte, header *recordbatch.Header) {
 	guess := !d.expected && !header.HasValue
 	// If nothing says that the data has a schema, skip data that can't be a frame. Also skip 8 bytes: a
 	// plain 64-bit integer often looks like a frame with a small record.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"runtime/metrics"
+	"strings"
 	"testing"
 	"unicode/utf8"
 
@@ -16,20 +17,33 @@ func allocated() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// Any schema and any value give one line of JSON or an error with a place, within
+// Any schema and any value, framed or plain, give one line of JSON or an error with a place, within
 // 256 MiB, and leave nothing that changes the next record.
 func FuzzDecode(f *testing.F) {
 	formats := []string{formatAvro, formatProtobuf, formatJSON}
 	for _, c := range avroCases {
-		f.Add(uint8(0), c.schema, []byte(framed(1, c.data)))
+		f.Add(uint8(0), false, c.schema, []byte(framed(1, c.data)))
+		f.Add(uint8(0), true, c.schema, []byte(c.data))
 	}
 	for _, c := range protobufCases {
-		f.Add(uint8(1), c.schema, []byte(framed(1, c.data[:min(len(c.data), 2000)])))
+		data := c.data[:min(len(c.data), 2000)]
+		f.Add(uint8(1), false, c.schema, []byte(framed(1, data)))
+		f.Add(uint8(1), true, c.schema, []byte(data[1:])) // without the index of the message
 	}
-	f.Add(uint8(2), `{"title":"T"}`, []byte(framed(1, "{\"a\":\n[1]}")))
-	f.Fuzz(func(t *testing.T, format uint8, schema string, value []byte) {
+	f.Add(uint8(2), false, `{"title":"T"}`, []byte(framed(1, "{\"a\":\n[1]}")))
+	f.Fuzz(func(t *testing.T, number uint8, isPlain bool, schema string, value []byte) {
 		before := allocated()
-		d := single(formats[int(format)%len(formats)], " "+schema)
+		format := formats[int(number)%len(formats)]
+		d := single(format, " "+schema)
+		if isPlain {
+			var err error
+			if d, err = plainOf(format, schema); err != nil {
+				if format == formatAvro && lineOfAvroError(schema, err) > 1+strings.Count(schema, "\n") {
+					t.Fatalf("the line of %v is after the end", err)
+				}
+				return
+			}
+		}
 		record := &recordbatch.Record{HasValue: true, Value: value}
 		d.DecodeKey(record)
 		r := d.DecodeValue(record)

@@ -45,7 +45,7 @@ func TestDroppedSchemasAreCompiledAgain(t *testing.T) {
 		entries = append(entries, registered("t-value", id, id, symbol(fmt.Sprint("S", id))+strings.Repeat(" ", 8<<20/avroGrowth), ""))
 	}
 	r := replay(entries...)
-	d := r.Decoder("t", false)
+	d := Sources{Registry: r}.Decoder("t", false)
 	for i := range count + 2 {
 		id := i % count
 		if got, want := shown(d, framed(uint32(id), "\x00")), fmt.Sprintf(`"S%d"`, id); got != want {

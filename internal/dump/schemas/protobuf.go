@@ -50,8 +50,13 @@ func (s *protoSchema) decode(w *writer, indexes []int64) (string, *Error) {
 	if m == nil {
 		return "", w.fail("the schema has no message with the indexes %v", indexes)
 	}
+	return m.name, s.write(w, m, span{start: int32(w.readPosition), end: int32(len(w.data))})
+}
+
+// write writes the outermost message of a key or value.
+func (s *protoSchema) write(w *writer, m *protoMessage, whole span) *Error {
 	w.protobuf = protobufState{schema: s, spans: w.protobuf.spans[:0]}
-	return m.name, w.message(m, span{start: int32(w.readPosition), end: int32(len(w.data))})
+	return w.message(m, whole)
 }
 
 // message writes the message that is in the bytes of whole. It first writes the plain fields, which also checks them.

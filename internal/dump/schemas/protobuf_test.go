@@ -64,7 +64,7 @@ var protobufCases = []struct{ schema, data, want string }{
 		optional string s = 1 [(confluent.field_meta).tags = ["P]I", 'x\'['], json_name = "= [t]", (e) = [
 		A]]; repeated int32 i = 2 [packed = true]; }`, "\x00" + sized(1, "v"), `{"s":"v","i":[]}`},
 	{`message M { optional string s = 1 [(a) = ["x"; }`, "\x00", "syntax error: unexpected '['"},
-	{`import "mine.proto";`, "\x00", `it imports "mine.proto" without a reference`},
+	{`import "mine.proto";`, "\x00", `the import "mine.proto" has no reference`},
 }
 
 func TestProtobuf(t *testing.T) {

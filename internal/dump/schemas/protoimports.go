@@ -1,16 +1,30 @@
 package schemas
 
-import "strings"
+import (
+	"io/fs"
+	"strings"
 
-// knownImport returns the text of a .proto file that schemas may import without listing it as a reference, because
+	"github.com/bufbuild/protocompile"
+)
+
+// builtInImports finds the files that a schema may import without supplying them.
+var builtInImports = protocompile.WithStandardImports(protocompile.ResolverFunc(knownImport))
+
+func isBuiltIn(path string) bool {
+	_, err := builtInImports.FindFileByPath(path)
+	return err == nil
+}
+
+// knownImport returns a .proto file that schemas may import without listing it as a reference, because
 // the schema registry has it built in. The files of google/protobuf aren't here, because the compiler includes them.
-func knownImport(path string) (text string, ok bool) {
+func knownImport(path string) (protocompile.SearchResult, error) {
 	body, ok := knownTypes[strings.TrimSuffix(path, ".proto")]
 	if !ok {
-		return "", false
+		return protocompile.SearchResult{}, fs.ErrNotExist
 	}
 	folder := path[:strings.LastIndexByte(path, '/')]
-	return `syntax = "proto3"; package ` + strings.ReplaceAll(folder, "/", ".") + ";" + body, true
+	text := `syntax = "proto3"; package ` + strings.ReplaceAll(folder, "/", ".") + ";" + body
+	return protocompile.SearchResult{Source: strings.NewReader(text)}, nil
 }
 
 var knownTypes = map[string]string{

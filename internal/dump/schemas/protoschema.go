@@ -20,9 +20,9 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-// protoSchema is a compiled Protobuf schema from a Schema Registry. kafsck dump uses it to print records as JSON.
+// protoSchema is a compiled Protobuf schema. kafsck dump uses it to print records as JSON.
 type protoSchema struct {
-	top                []*protoMessage // the top-level messages of the file
+	top                []*protoMessage // the top-level messages of a registry's schema
 	messages           map[protoreflect.FullName]*protoMessage
 	files              protoregistry.Files
 	types              *dynamicpb.Types
@@ -55,50 +55,69 @@ type protoField struct {
 	list, isMap, required, optional, utf8 bool
 }
 
-// compileProtobuf compiles the last source, which may import the others.
-func compileProtobuf(sources []source) (codec, error) {
-	s := &protoSchema{
+func newProtoSchema() *protoSchema {
+	return &protoSchema{
 		messages:           map[protoreflect.FullName]*protoMessage{},
 		declaredMapEntries: map[protoreflect.FullName]bool{},
 	}
-	parsed := map[string]*descriptorpb.FileDescriptorProto{}
+}
+
+// compileProtobuf compiles the last source, which may import the others.
+func compileProtobuf(sources []source) (codec, error) {
+	s := newProtoSchema()
+	parsed := map[string]protocompile.SearchResult{}
 	for _, src := range sources {
-		var err error
-		if parsed[src.name], err = s.parse(src); err != nil {
+		const validate = false // the registry accepts more than protoc
+		result, err := s.parse(src, validate)
+		if err != nil {
 			return nil, err
 		}
+		parsed[src.name] = protocompile.SearchResult{Proto: result.FileDescriptorProto()}
 	}
-	compiler := protocompile.Compiler{MaxParallelism: 1, Resolver: protocompile.WithStandardImports(
-		protocompile.ResolverFunc(func(path string) (protocompile.SearchResult, error) {
-			if file := parsed[path]; file != nil {
-				return protocompile.SearchResult{Proto: file}, nil
-			}
-			// A schema needs no reference to import one of the files that the registry has built in.
-			if text, ok := knownImport(path); ok {
-				return protocompile.SearchResult{Source: strings.NewReader(text)}, nil
-			}
-			return protocompile.SearchResult{}, fmt.Errorf("it imports %q without a reference", path)
-		}))}
-	files, err := compiler.Compile(context.Background(), sources[len(sources)-1].name)
-	if err != nil {
-		return nil, err
-	}
-	file, err := s.register(files[0])
+	files, err := s.link(parsed, "has no reference", sources[len(sources)-1].name)
 	if err != nil {
 		return nil, err
 	}
 	// If the schema has nothing but one "import public", records refer to the messages of the imported file.
+	file := files[0]
 	for file.Messages().Len() == 0 && file.Imports().Len() == 1 && file.Imports().Get(0).IsPublic {
 		file = file.Imports().Get(0)
 	}
-	s.top, s.types = s.cacheMessages(file.Messages()), dynamicpb.NewTypes(&s.files)
+	s.top = s.cacheMessages(file.Messages())
 	return s, nil
+}
+
+// link compiles the named files, and prepares the messages in them and in their imports. notFound ends the error for
+// an import that is neither available nor built in.
+func (s *protoSchema) link(available map[string]protocompile.SearchResult, notFound string, names ...string) ([]protoreflect.FileDescriptor, error) {
+	resolve := func(name string) (protocompile.SearchResult, error) {
+		if file, ok := available[name]; ok {
+			return file, nil
+		}
+		if file, err := builtInImports.FindFileByPath(name); err == nil {
+			return file, nil
+		}
+		return protocompile.SearchResult{}, fmt.Errorf("the import %q %s", name, notFound)
+	}
+	compiler := protocompile.Compiler{MaxParallelism: 1, Resolver: protocompile.ResolverFunc(resolve)}
+	linked, err := compiler.Compile(context.Background(), names...)
+	if err != nil {
+		return nil, err
+	}
+	files := make([]protoreflect.FileDescriptor, len(linked))
+	for i := range linked {
+		if files[i], err = s.register(linked[i]); err != nil {
+			return nil, err
+		}
+	}
+	s.types = dynamicpb.NewTypes(&s.files)
+	return files, nil
 }
 
 // parse parses a file, and drops the options that don't affect decoding, because the registry accepts
 // even undefined ones. It also accepts a map's entry type that is written as a message with the option
-// map_entry, as older registries wrote it.
-func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto, err error) {
+// map_entry, as older registries wrote it. With validate, it refuses what protoc does.
+func (s *protoSchema) parse(src source, validate bool) (result parser.Result, err error) {
 	defer func() { // the parser panics on some texts; the compiler guards it likewise
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%s: syntax error", src.name)
@@ -110,15 +129,13 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 	if err != nil {
 		return nil, err
 	}
-	const validate = false
-	result, err := parser.ResultFromAST(tree, validate, handler)
-	if err != nil {
+	if result, err = parser.ResultFromAST(tree, validate, handler); err != nil {
 		return nil, err
 	}
-	file = result.FileDescriptorProto()
+	file := result.FileDescriptorProto()
 	file.Service = nil
 	dropOptions(file)
-	return file, walk.DescriptorProtos(file, func(name protoreflect.FullName, d proto.Message) error {
+	return result, walk.DescriptorProtos(file, func(name protoreflect.FullName, d proto.Message) error {
 		isMapEntry := dropOptions(d)
 		switch d := d.(type) {
 		case *descriptorpb.DescriptorProto:

@@ -8,20 +8,27 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// Record is the decoded key and value of a record that was written with a schema registry.
+// Record is the decoded key and value of a record that was written with a schema.
 type Record struct{ Key, Value Side }
 
 // Side is a key or a value. It has both JSON and Err if its schema was deleted
 // permanently: kafsck can still decode it, but consumers can't.
 type Side struct {
 	JSON   []byte // one line; nil if it wasn't decoded
-	ID     int32  // of the schema
+	ID     int32  // of the schema in the registry
 	Format string // AVRO, PROTOBUF or JSON; "" without a known schema
 	Name   string // of the record or message; may be ""
 	Err    *Error
 	// Doubt is why data that looks like the wire format doesn't decode, if nothing says that it must have a schema.
-	// The data may be plain, so this is no failure, and the other fields are empty.
+	// The data may have none, so this is no failure, and the other fields are empty.
 	Doubt *Error
+
+	// IsFromFile means that the schema is a Plain one, which has no ID. Only then are the next two fields set.
+	IsFromFile bool
+	// LooksFramed means that the data has an Err, and begins like the wire format of a registry.
+	LooksFramed bool
+	// HasUnknownFields means that the JSON leaves out Protobuf fields that the schema doesn't have.
+	HasUnknownFields bool
 }
 
 // Error says where and why a key or a value doesn't decode.
@@ -58,8 +65,8 @@ func (e *Error) Describe(side string) string {
 // Failed reports whether the key or the value has an error.
 func (r *Record) Failed() bool { return r.Key.Err != nil || r.Value.Err != nil }
 
-// IsPlain reports whether neither the key nor the value has a schema or should have one.
-func (r *Record) IsPlain() bool { return r.Key.Format == "" && r.Value.Format == "" && !r.Failed() }
+// HasNoSchema reports whether neither the key nor the value has a schema or should have one.
+func (r *Record) HasNoSchema() bool { return r.Key.Format == "" && r.Value.Format == "" && !r.Failed() }
 
 // HasDoubt reports whether the key or the value has a Doubt.
 func (r *Record) HasDoubt() bool { return r.Key.Doubt != nil || r.Value.Doubt != nil }
@@ -107,7 +114,11 @@ func (s *Side) appendSchema(dst []byte) []byte {
 	if s.Format == "" {
 		return append(dst, "null"...)
 	}
-	dst = strconv.AppendInt(append(dst, `{"id":`...), int64(s.ID), 10)
+	if dst = append(dst, `{"id":`...); s.IsFromFile {
+		dst = append(dst, "null"...)
+	} else {
+		dst = strconv.AppendInt(dst, int64(s.ID), 10)
+	}
 	dst = appendOrNull(append(dst, `,"format":`...), s.Format)
 	return append(appendOrNull(append(dst, `,"name":`...), s.Name), '}')
 }

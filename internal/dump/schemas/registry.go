@@ -1,6 +1,8 @@
-// Package schemas decodes keys and values that were written with a schema registry:
-// Avro, Protobuf and JSON in Confluent's framing. The schemas come from the records
-// of the registry's topic, or from an export; no registry is asked.
+// Package schemas decodes keys and values that were written with a schema.
+//
+// "Framed" data is Avro, Protobuf or JSON in the wire format of Confluent's Schema Registry, which names its schema.
+// The schemas come from the records of the registry's topic, or from an export; no registry is asked.
+// "Plain" data is Avro or Protobuf without a frame, whose schema the user gives as a File.
 package schemas
 
 import (

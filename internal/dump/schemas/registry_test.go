@@ -32,7 +32,7 @@ func replay(entries ...entry) *Registry {
 
 // single returns a decoder for a topic whose values have one schema, with the id 1.
 func single(format, schema string) *Decoder {
-	return replay(registered("t-value", 1, 1, schema, `,"schemaType":"`+format+`"`)).Decoder("t", false)
+	return Sources{Registry: replay(registered("t-value", 1, 1, schema, `,"schemaType":"`+format+`"`))}.Decoder("t", false)
 }
 
 func framed(id uint32, data string) string {
@@ -44,7 +44,7 @@ func shown(d *Decoder, value string) string {
 	record := &recordbatch.Record{HasValue: true, Value: []byte(value)}
 	d.DecodeKey(record)
 	r := d.DecodeValue(record)
-	if r == nil || r.IsPlain() {
+	if r == nil || r.HasNoSchema() {
 		return "no schema"
 	}
 	return string(r.Value.JSON) + r.Failure()
@@ -89,7 +89,7 @@ func TestWhichSchemaAnIDMeans(t *testing.T) {
 		"reference missing":         {[]entry{registered("t-value", 1, 1, `"E"`, refers("e", 1))}, `value, byte 5: kafsck can't use schema 1: it refers to version 1 of subject "e"`},
 		"reference to itself":       {[]entry{registered("t-value", 1, 1, `"E"`, refers("t-value", 1))}, "value, byte 5: kafsck can't use schema 1"},
 	} {
-		got := shown(replay(c.log...).Decoder("t", true), framed(1, "\x00"))
+		got := shown(Sources{Registry: replay(c.log...)}.Decoder("t", true), framed(1, "\x00"))
 		if !strings.HasPrefix(got, c.want) || !strings.Contains(c.want, "byte") && got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
@@ -108,14 +108,14 @@ func TestGUID(t *testing.T) {
 		`,"metadata":{"properties":{"b":"2","a":"1"},"tags":{"f":["Y","X"]},"sensitive":["a"]}`:   hash("\x01fXYa1b2a"),
 		`,"ruleSet":{"domainRules":[{"name":"n","kind":"CONDITION","expr":"e","disabled":true}]}`: hash("\x01nCONDITIONe\x01"),
 	} {
-		if got := shown(replay(registered("t-value", 1, 1, symbol("A"), more)).Decoder("t", false), "\x01"+id+"\x00"); got != `"A"` {
+		if got := shown(Sources{Registry: replay(registered("t-value", 1, 1, symbol("A"), more))}.Decoder("t", false), "\x01"+id+"\x00"); got != `"A"` {
 			t.Errorf("%s: %s", more, got)
 		}
 	}
 }
 
 func TestWithoutASubjectEveryByteMustFit(t *testing.T) {
-	d := replay(registered("other", 1, 1, `"string"`, "")).Decoder("t", false)
+	d := Sources{Registry: replay(registered("other", 1, 1, `"string"`, ""))}.Decoder("t", false)
 	for value, want := range map[string]string{
 		framed(1, "\x06abc"): `"abc"`, framed(1, "\x06abcd"): "no schema", framed(1, "\x08abc"): "no schema",
 		framed(2, "\x06abc"): "no schema", framed(1, "\x04ab"): "no schema", "": "no schema",
@@ -127,7 +127,7 @@ func TestWithoutASubjectEveryByteMustFit(t *testing.T) {
 }
 
 func TestWhichDataWithoutASubjectRaisesADoubt(t *testing.T) {
-	d := replay(registered("other", 1, 1, `"string"`, "")).Decoder("t", false)
+	d := Sources{Registry: replay(registered("other", 1, 1, `"string"`, ""))}.Decoder("t", false)
 	hasDoubt := func(value []byte) bool {
 		r := &recordbatch.Record{Value: value, HasValue: true}
 		d.DecodeKey(r)
@@ -161,7 +161,7 @@ func TestWhichDataWithoutASubjectRaisesADoubt(t *testing.T) {
 func TestImport(t *testing.T) {
 	page := `[{"subject":"t-value","version":%d,"id":%[1]d,"schema":"\"int\""}]` + "\n"
 	r := NewRegistry()
-	if n, err := r.Import(strings.NewReader(fmt.Sprintf(page, 1) + fmt.Sprintf(page, 2))); n != 2 || err != nil || shown(r.Decoder("t", false), framed(2, "\x0e")) != "7" {
+	if n, err := r.Import(strings.NewReader(fmt.Sprintf(page, 1) + fmt.Sprintf(page, 2))); n != 2 || err != nil || shown(Sources{Registry: r}.Decoder("t", false), framed(2, "\x0e")) != "7" {
 		t.Errorf("two pages: %d schemas, %v", n, err)
 	}
 	for _, bad := range []string{`{"error_code":401}`, `["t-value"]`, page[:20], "<html>"} {

@@ -16,6 +16,7 @@ type writer struct {
 	readPosition  int // an error reports it as the place of the fault
 	out           []byte
 	depth         int
+	isStrict      bool // refuse what no serializer writes, even if a deserializer accepts it
 	hasExtraBytes bool // the schema doesn't explain all bytes, so the JSON is discarded if the schema was a guess
 
 	protobuf protobufState

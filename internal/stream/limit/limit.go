@@ -30,6 +30,7 @@ var (
 	SchemaExport     = Limit{"an export of schemas", 512}
 	SchemaEntry      = Limit{"one entry of a registry", 8}
 	Schemas          = Limit{"all schemas of a registry", 256}
+	SchemaFiles      = Limit{"all files of one Avro or Protobuf schema", 4}
 	Baseline         = Limit{"a baseline", 256}
 	BaselineObject   = Limit{"one object in a baseline", 1}
 	BundleFile       = Limit{"the manifest, findings or predictions in a bundle", 2048}

@@ -1,0 +1,61 @@
+package schemas
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// wholeUnion is the type name with which the user says that the list in an .avsc file is a union on the wire.
+const wholeUnion = "union"
+
+// avroFile loads an .avsc file.
+func (l *loader) avroFile() (*Plain, error) {
+	content, err := l.readText(l.Path)
+	if err != nil {
+		return nil, err
+	}
+	root, named, err := parseAvro([]source{{l.Path, content}})
+	if err != nil {
+		return nil, fmt.Errorf("%s:%d: %w", l.Path, lineOfAvroError(content, err), err)
+	}
+	names := typeNames{noun: "record", all: slices.Sorted(maps.Keys(named))}
+	for _, t := range root.definitions() {
+		if t.isRecord() {
+			names.top = append(names.top, t.name)
+		}
+	}
+	isList := len(names.top) > 0
+	wantsUnion := l.Type == wholeUnion && root.name == wholeUnion
+	if wantsUnion || l.Type == "" && !isList {
+		return plainAvro(root), nil
+	}
+	if !isList && root.isRecord() {
+		names.top = []string{root.name}
+	}
+	name, err := l.choose(names)
+	switch {
+	case err != nil && l.Type == "":
+		return nil, fmt.Errorf("%w. If the producer writes them as a union, give %s %s", err, l.typeFlag, wholeUnion)
+	case err != nil:
+		return nil, err
+	}
+	return plainAvro(named[name]), nil
+}
+
+func (t *avroType) isRecord() bool { return t.kind == "record" || t.kind == "error" }
+
+// definitions returns the branches of a union that has only named types. An .avsc file can only hold several types in
+// this form, so it is usually just a list, and the data has no index of a branch. ["null", "Order"] is a real union.
+func (t *avroType) definitions() (types []*avroType) {
+	if t.kind != "union" {
+		return nil
+	}
+	for _, branch := range t.members {
+		if isNamed := branch.isRecord() || branch.kind == "enum" || branch.kind == "fixed"; !isNamed {
+			return nil
+		}
+		types = append(types, branch.avroType)
+	}
+	return types
+}

@@ -1,0 +1,187 @@
+package schemas
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/descriptorpb"
+
+	"github.com/kafsck/kafsck/internal/stream/limit"
+)
+
+// inRepository makes a new directory with these files the working directory.
+func inRepository(t *testing.T, files map[string]string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	for name, content := range files {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(content), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func inPackage(name, body string) string {
+	return "syntax = \"proto3\";\npackage " + name + ";\n" + body
+}
+
+func avroRecord(name, fieldType string) string {
+	return fmt.Sprintf(`{"type":"record","name":%q,"fields":[{"name":"f","type":%s}]}`, name, fieldType)
+}
+
+// setOf returns a descriptor set with the file a.proto, which has the empty message A.
+func setOf(t *testing.T, imports ...string) string {
+	t.Helper()
+	set, err := proto.Marshal(&descriptorpb.FileDescriptorSet{File: []*descriptorpb.FileDescriptorProto{
+		{Name: new("a.proto"), Dependency: imports, MessageType: []*descriptorpb.DescriptorProto{{Name: new("A")}}},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(set)
+}
+
+func TestSchemaFiles(t *testing.T) {
+	const validated = "import \"buf/validate/validate.proto\";\nmessage V { int32 n = 1 [(buf.validate.field).int32.gt = 0]; }\n"
+	inRepository(t, map[string]string{
+		"api/common/id.proto":         inPackage("common", "message ID { int32 shared = 1; }"),
+		"api/billing/common/id.proto": inPackage("billing.own", "message ID { int32 own = 1; }"),
+		"api/billing/invoice.proto":   inPackage("billing", `import "common/id.proto"; message Invoice { common.ID id = 1; message Line { int32 n = 1; } }`),
+		"api/a/b/event.proto":         inPackage("other", `import "common/id.proto"; import "google/protobuf/any.proto"; message Event { google.protobuf.Any is = 1; }`),
+		"api/.cache/id.proto":         "not a schema",
+		"api/._id.proto":              "not a schema",
+		"api/notes.txt":               "not a schema",
+		"flat/a.proto":                inPackage("com.acme", `import "b.proto"; import "google/type/date.proto"; message A { B b = 1; }`),
+		"flat/b.proto":                inPackage("com.acme", "message B { int32 n = 1; }"),
+		"options.proto":               inPackage("o", validated),
+		"windows.PROTO":               "\ufeff" + strings.ReplaceAll(inPackage("w", "message W { int32 n = 1; }"), "\n", "\r\n"),
+
+		"bad/needed.proto":  inPackage("o", validated+"message W { buf.validate.Rule r = 1; }"),
+		"bad/import.proto":  inPackage("o", `import "absent.proto";`),
+		"bad/outside.proto": inPackage("o", `import "../options.proto";`),
+		"bad/cycle.proto":   inPackage("o", `import "bad/cycle.proto";`),
+		"bad/number.proto":  inPackage("o", "message M { int32 a = 1;\nint32 b = 1; }"),
+		"bad/uses.proto":    inPackage("o", `import "bad/number.proto";`),
+		"bad/enum.proto":    inPackage("o", "enum E { A = 0; }"),
+
+		"known.pb": setOf(t, "google/protobuf/timestamp.proto"),
+		"lacks.pb": setOf(t, "b.proto"),
+		"twice.pb": setOf(t) + setOf(t),
+
+		"avro/nested.avsc":   avroRecord("n.Outer", avroRecord("Inner", `"int"`)),
+		"avro/list.avsc":     "[" + avroRecord("n.A", `"int"`) + "," + avroRecord("n.B", `"n.A"`) + "]",
+		"avro/one.avsc":      "[" + symbol("X") + "," + avroRecord("R", `"E"`) + "]",
+		"avro/nullable.avsc": `["null",` + avroRecord("R", `"int"`) + "]",
+		"avro/long.json":     "\xff\xfe\"\x00l\x00o\x00n\x00g\x00\"\x00",
+		"avro/order.avdl":    "record Order {}",
+	})
+	for _, c := range []struct{ path, typeName, data, want string }{
+		{"api/billing/invoice.proto", "", sized(1, "\x08\x07"), `{"id":{"shared":7}}`},
+		{"api/billing/invoice.proto", "Line", "\x08\x07", `{"n":7}`},
+		{"api/billing/invoice.proto", ".common.ID", "\x08\x07", `{"shared":7}`},
+		{"api/a/b/event.proto", "", "", `{}`},
+		{"api", "Event", sized(1, sized(1, "x/billing.own.ID")+sized(2, "\x08\x07")), `{"is":{"@type":"x/billing.own.ID","own":7}}`},
+		{"api", "", "", "api has several messages. Choose one with --type: other.Event, billing.own.ID, billing.Invoice, common.ID"},
+		{"api", "ID", "", "Choose one with --type: billing.own.ID, common.ID"},
+		{"api", "billing.Invoce", "", "did you mean billing.Invoice"},
+		{"api", "Invoce", "", "did you mean billing.Invoice?"},
+		{"api", "Unrelated", "", "no message named Unrelated. It has other.Event, "},
+		{"api/a", "", "", `api/a/b/event.proto:3:8: the import "common/id.proto" isn't in api/a, which must be the root`},
+		{"flat/a.proto", "", sized(1, "\x08\x07"), `{"b":{"n":7}}`},
+		{"options.proto", "", "\x08\x07", `{"n":7}`},
+		{"windows.PROTO", "", "\x08\x07", `{"n":7}`},
+
+		{"bad/needed.proto", "", "", "bad/needed.proto:5:13: field o.W.r: unknown type buf.validate.Rule (kafsck couldn't find the import buf/validate/validate.proto)"},
+		{"bad/import.proto", "", "", `bad/import.proto:3:8: the import "absent.proto" isn't in the directory`},
+		{"bad/outside.proto", "", "", `bad/outside.proto:3:8: the import "../options.proto" isn't`},
+		{"bad/cycle.proto", "", "", "bad/cycle.proto:3:8: cycle found"},
+		{"bad/uses.proto", "", "", "bad/number.proto:4:11: "},
+		{"bad/enum.proto", "", "", "bad/enum.proto defines no message"},
+		{"bad", "", "", "To use only one .proto file and its imports, name that file"},
+
+		{"known.pb", "", "", "{}"},
+		{"twice.pb", "", "", "{}"},
+		{"lacks.pb", "", "", `the import "b.proto" isn't in the set. Run protoc with --include_imports`},
+
+		{"avro/nested.avsc", "", "\x0e", `{"f":{"f":7}}`},
+		{"avro/nested.avsc", "Inner", "\x0e", `{"f":7}`},
+		{"avro/nested.avsc", "union", "", "no record named union. It has n.Outer"},
+		{"avro/list.avsc", "", "", "Choose one with --type: n.A, n.B. If the producer writes them as a union, give --type union"},
+		{"avro/list.avsc", "n.B", "\x0e", `{"f":{"f":7}}`},
+		{"avro/list.avsc", "union", "\x00\x0e", `{"f":7}`},
+		{"avro/one.avsc", "", "\x00", `{"f":"X"}`},
+		{"avro/nullable.avsc", "", "\x02\x0e", `{"f":7}`},
+		{"avro/long.json", "", "\x0e", "7"},
+		{"avro/order.avdl", "", "", "its name must end in .avsc or .proto"},
+		{"avro", "", "", "For Avro, name the .avsc file itself"},
+	} {
+		var got string
+		if plain, err := (File{c.path, c.typeName}).Load("--type"); err != nil {
+			got = filepath.ToSlash(err.Error())
+		} else {
+			got = shown(Sources{Value: plain}.Decoder("t", false), c.data)
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s %s:\n got %s\nwant %s", c.path, c.typeName, got, c.want)
+		}
+	}
+}
+
+func TestImportsAreFoundAboveTheWorkingDirectory(t *testing.T) {
+	inRepository(t, map[string]string{
+		"common/id.proto":     inPackage("common", "message ID {}"),
+		"shop/v1/order.proto": inPackage("shop.v1", `import "common/id.proto"; message Order { common.ID id = 1; }`),
+	})
+	t.Chdir("shop/v1")
+	if plain, err := (File{Path: "order.proto"}).Load("--type"); err != nil || plain.name != "shop.v1.Order" {
+		t.Error(plain, err)
+	}
+}
+
+func TestTheFilesOfASchemaShareOneLimit(t *testing.T) {
+	half := strings.Repeat(" ", int(limit.SchemaFiles.Bytes()/2))
+	inRepository(t, map[string]string{"a.proto": `import "b.proto";`, "b.proto": half + half})
+	if _, err := (File{Path: "a.proto"}).Load("--type"); !errors.Is(err, limit.Error{Limit: limit.SchemaFiles}) {
+		t.Error(err)
+	}
+}
+
+// One field of a random schema is spoiled. Each field begins a line, and some have a record as their type.
+func TestAnAvroErrorHasTheLineOfItsField(t *testing.T) {
+	spoiled := []string{
+		`{"name":"x","type":"strng"}`, `{"name":"x"}`, `{"type":"int"}`, `{"name":"x","type":["int","int"]}`,
+		`{"name":"x","type":{"type":"enum","name":"X"}}`, `{"name":"f0","type":"int"}`, `{"name":"x" "type":"int"}`,
+	}
+	random := rand.New(rand.NewPCG(1, 3))
+	const place = "@"
+	var record func(depth int) string
+	record = func(depth int) string {
+		fields := ""
+		for i := range 1 + random.IntN(3) {
+			fieldType := `"int"`
+			if depth > 0 && random.IntN(2) == 0 {
+				fieldType = `[` + record(depth-1) + `,"null"]`
+			}
+			fields += fmt.Sprintf(",\n{\"name\":\"f%d\",\"type\":%s}%s", i, fieldType, place)
+		}
+		return fmt.Sprintf(`{"fields":[%s],"type":"record","name":"R%d"}`, fields[1:], random.Uint64())
+	}
+	for range 200 {
+		pieces := strings.Split([]string{record(3), "[" + record(2) + ",\n" + record(2) + "]"}[random.IntN(2)], place)
+		at := 1 + random.IntN(len(pieces)-1)
+		before := strings.Join(pieces[:at], "") + ",\n"
+		schema := before + spoiled[random.IntN(len(spoiled))] + strings.Join(pieces[at:], "")
+		_, _, err := parseAvro([]source{{text: schema}})
+		if err == nil {
+			t.Fatalf("no error for %s", schema)
+		}
+		if got, want := lineOfAvroError(schema, err), 1+strings.Count(before, "\n"); got != want {
+			t.Fatalf("%v is on line %d, not %d:\n%s", err, want, got, schema)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package schemas
+
+import "encoding/binary"
+
+// This file decodes plain keys and values, which have no frame that names their schema. Since only the user says what
+// the schema is, it is stricter than a registry's deserializer, so that a wrong schema is noticed.
+
+// Plain is the one type of all keys or all values. Several goroutines may use it.
+type Plain struct {
+	format, name string
+	decode       func(*writer) *Error // appends all of the writer's data to its JSON
+}
+
+func plainAvro(t *avroType) *Plain {
+	return &Plain{format: formatAvro, name: t.name, decode: func(w *writer) *Error {
+		if err := t.write(w, t); err != nil {
+			return err
+		}
+		if w.readPosition < len(w.data) {
+			return w.fail("the schema only accounts for %d of its %d bytes", w.readPosition, len(w.data))
+		}
+		return nil
+	}}
+}
+
+func plainProtobuf(s *protoSchema, m *protoMessage) *Plain {
+	return &Plain{format: formatProtobuf, name: m.name, decode: func(w *writer) *Error {
+		whole := span{end: int32(len(w.data))}
+		if err := s.write(w, m, whole); err != nil || !w.hasExtraBytes {
+			return err
+		}
+		// A newer version of the type may have added some fields, but a message without any known one is of another type.
+		if known, _, _ := w.split(m, whole); len(known) == 0 {
+			w.readPosition = 0
+			return w.fail("it has only fields that %s doesn't know", m.name)
+		}
+		return nil
+	}}
+}
+
+// decodePlain decodes a key or value with d.plain.
+func (d *sideDecoder) decodePlain(to *Side, data []byte) {
+	d.reset(data)
+	to.Format, to.Name, to.IsFromFile = d.plain.format, d.plain.name, true
+	to.Err = d.plain.decode(&d.writer)
+	if to.Err == nil && len(d.out) > maxText {
+		to.Err = d.tooLong()
+	}
+	if to.Err != nil {
+		to.LooksFramed = beginsLikeFrame(data)
+		return
+	}
+	to.JSON, to.HasUnknownFields = d.out, d.hasExtraBytes
+}
+
+// beginsLikeFrame reports whether data could begin with the id or the GUID of a schema in some registry.
+func beginsLikeFrame(data []byte) bool {
+	// Plain Avro often begins with a zero byte too, for a null. But the next byte is rarely zero, as it is for such an id.
+	const highestLikelyID = 1<<24 - 1
+	if len(data) >= idFrameSize && data[0] == magicID {
+		id := binary.BigEndian.Uint32(data[1:])
+		return id > 0 && id <= highestLikelyID
+	}
+	return len(data) > len(guid{}) && data[0] == magicGUID
+}

@@ -1,0 +1,111 @@
+package schemas
+
+import (
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// plainOf returns a decoder for plain values of an Avro schema, or of the first message in a Protobuf schema.
+func plainOf(format, schema string) (*Decoder, error) {
+	if format == formatAvro {
+		root, _, err := parseAvro([]source{{text: schema}})
+		if err != nil {
+			return nil, err
+		}
+		return Sources{Value: plainAvro(root)}.Decoder("t", false), nil
+	}
+	c, err := compileProtobuf([]source{{"m", schema}})
+	if err != nil {
+		return nil, err
+	}
+	s := c.(*protoSchema)
+	if len(s.top) == 0 {
+		return nil, errors.New("no message")
+	}
+	return Sources{Value: plainProtobuf(s, s.top[0])}.Decoder("t", false), nil
+}
+
+func TestAWrongSchemaIsNoticed(t *testing.T) {
+	const message = `syntax = "proto3"; message M { int32 n = 1; M m = 2; }`
+	for _, c := range []struct {
+		format, schema, data, want string
+		looksFramed, hasUnknown    bool
+	}{
+		{formatAvro, `"int"`, "\x0e", "7", false, false},
+		{formatAvro, `"int"`, "\x0e\x00", "value, byte 1: the schema only accounts for 1 of its 2 bytes", false, false},
+		{formatAvro, `"int"`, "", "value, byte 0: the data ends too early", false, false},
+		{formatAvro, `"boolean"`, "\x0e", "value, byte 0: a boolean can't be 14", false, false},
+		{formatAvro, `"bytes"`, "\x02a", `"YQ=="`, false, false}, // only Confluent leaves out the length
+		{formatAvro, `"int"`, framed(100_001, "\x0e"), "of its 6 bytes", true, false},
+		{formatAvro, `"int"`, "\x01" + strings.Repeat("g", 16) + "\x0e", "of its 18 bytes", true, false},
+		{formatAvro, `["null","int"]`, "\x00\x08lamp", "of its 6 bytes", false, false},
+		{formatAvro, `{"type":"fixed","name":"F","size":6}`, framed(1, "a"), `"AAAAAAFh"`, false, false},
+		{formatProtobuf, message, "", `{"n":0}`, false, false},
+		{formatProtobuf, message, "\x08\x07\x18\x01", `{"n":7}`, false, true},
+		{formatProtobuf, message, sized(2, "\x18\x01"), `{"n":0,"m":{"n":0}}`, false, true},
+		{formatProtobuf, message, "\x18\x01", "value, byte 0: it has only fields that M doesn't know", false, false},
+		{formatProtobuf, message, sized(1, "text"), "it has only fields that M doesn't know", false, false},
+		{formatProtobuf, message, framed(1, "\x00\x08\x07"), "a field's tag is malformed", true, false},
+	} {
+		d, err := plainOf(c.format, c.schema)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, side := shown(d, c.data), d.record.Value
+		if !strings.HasSuffix(got, c.want) || side.LooksFramed != c.looksFramed || side.HasUnknownFields != c.hasUnknown {
+			t.Errorf("%s, %q: got %s, %+v", c.schema, c.data, got, side)
+		}
+	}
+}
+
+// A plain record has the text of the framed one, and fails with a byte more or less.
+func TestPlainAvroIsLikeFramed(t *testing.T) {
+	random := rand.New(rand.NewPCG(2, 1))
+	for range 300 {
+		schema, record := randomAvro(random, 3)
+		plain, err := plainOf(formatAvro, schema)
+		if err != nil {
+			t.Fatal(err)
+		}
+		data := record()
+		want := shown(single(formatAvro, schema), framed(1, data))
+		if strings.HasPrefix(want, "value, byte") { // randomAvro makes some ints with more than 32 bits
+			continue
+		}
+		if got := shown(plain, data); got != want {
+			t.Fatalf("%s, %x: got %s, want %s", schema, data, got, want)
+		}
+		for _, wrong := range []string{data + "\x00", data[:max(len(data)-1, 0)]} {
+			if got := shown(plain, wrong); wrong != data && !strings.HasPrefix(got, "value, byte") {
+				t.Fatalf("%s, %x: got %s", schema, wrong, got)
+			}
+		}
+	}
+}
+
+func TestAFileDecidesOnlyForItsSide(t *testing.T) {
+	registry := replay(registered("t-key", 1, 1, `"int"`, ""), registered("t-value", 1, 1, `"int"`, ""))
+	root, _, _ := parseAvro([]source{{text: `"int"`}})
+	file := plainAvro(root)
+	withFrame := framed(1, "\x0e")
+	for _, c := range []struct {
+		sources          Sources
+		key, value, want string
+	}{
+		{Sources{Key: file, Registry: registry}, "\x02", withFrame, "1 7"},
+		{Sources{Value: file, Registry: registry}, withFrame, "\x02", "7 1"},
+		{Sources{Key: file}, "\x02", withFrame, "1 "},
+	} {
+		d := c.sources.Decoder("t", true)
+		record := &recordbatch.Record{HasKey: true, Key: []byte(c.key), HasValue: true, Value: []byte(c.value)}
+		d.DecodeKey(record)
+		r := d.DecodeValue(record)
+		if got := string(r.Key.JSON) + " " + string(r.Value.JSON) + r.Failure(); got != c.want {
+			t.Errorf("%+v: got %s, want %s", c.sources, got, c.want)
+		}
+	}
+}
