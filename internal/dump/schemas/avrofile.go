@@ -3,7 +3,9 @@ package schemas
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 )
 
 // wholeUnion is the type name with which the user says that the list in an .avsc file is a union on the wire.
@@ -15,9 +17,10 @@ func (l *loader) avroFile() (*Plain, error) {
 	if err != nil {
 		return nil, err
 	}
+	content = withoutComments(content)
 	root, named, err := parseAvro([]source{{l.Path, content}})
 	if err != nil {
-		return nil, fmt.Errorf("%s:%d: %w", l.Path, lineOfAvroError(content, err), err)
+		return nil, fmt.Errorf("%s:%d: not a valid Avro schema: %w", l.Path, lineOfAvroError(content, err), err)
 	}
 	names := typeNames{noun: "record", all: slices.Sorted(maps.Keys(named))}
 	for _, t := range root.definitions() {
@@ -41,6 +44,19 @@ func (l *loader) avroFile() (*Plain, error) {
 		return nil, err
 	}
 	return plainAvro(named[name]), nil
+}
+
+// stringOrComment also matches JSON's strings, so that the // of a URL in one doesn't begin a comment.
+var stringOrComment = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|//.*|/\*(?s:.*?)\*/`)
+
+// withoutComments removes the comments that Java's Avro allows, such as a licence, and keeps the numbers of the lines.
+func withoutComments(schema string) string {
+	return stringOrComment.ReplaceAllStringFunc(schema, func(match string) string {
+		if match[0] == '"' {
+			return match
+		}
+		return " " + strings.Repeat("\n", strings.Count(match, "\n"))
+	})
 }
 
 func (t *avroType) isRecord() bool { return t.kind == "record" || t.kind == "error" }

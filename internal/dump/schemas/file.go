@@ -24,12 +24,10 @@ type File struct {
 // Load compiles the schema, and chooses its type. An error tells the user to do that with typeFlag if necessary.
 func (f File) Load(typeFlag string) (*Plain, error) {
 	info, err := os.Stat(f.Path)
-	if err != nil {
-		return nil, err
-	}
+	isDirectory := err == nil && info.IsDir() // opening the file reports the error
 	l := &loader{File: f, typeFlag: typeFlag}
 	switch extension := strings.ToLower(filepath.Ext(f.Path)); {
-	case info.IsDir():
+	case isDirectory:
 		return l.protoDirectory()
 	case extension == ".proto":
 		return l.protoFile()

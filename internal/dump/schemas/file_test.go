@@ -78,6 +78,8 @@ func TestSchemaFiles(t *testing.T) {
 		"avro/one.avsc":      "[" + symbol("X") + "," + avroRecord("R", `"E"`) + "]",
 		"avro/nullable.avsc": `["null",` + avroRecord("R", `"int"`) + "]",
 		"avro/long.json":     "\xff\xfe\"\x00l\x00o\x00n\x00g\x00\"\x00",
+		"avro/licensed.avsc": "/* a \"licence\n*/" + `{"doc":"\"http://a/*","type":"int"} // */ "`,
+		"avro/late.avsc":     "/*\n*/ // x\n" + avroRecord("R", `"strng"`),
 		"avro/order.avdl":    "record Order {}",
 	})
 	for _, c := range []struct{ path, typeName, data, want string }{
@@ -117,6 +119,8 @@ func TestSchemaFiles(t *testing.T) {
 		{"avro/one.avsc", "", "\x00", `{"f":"X"}`},
 		{"avro/nullable.avsc", "", "\x02\x0e", `{"f":7}`},
 		{"avro/long.json", "", "\x0e", "7"},
+		{"avro/licensed.avsc", "", "\x1a", "13"},
+		{"avro/late.avsc", "", "", "avro/late.avsc:3: "},
 		{"avro/order.avdl", "", "", "its name must end in .avsc or .proto"},
 		{"avro", "", "", "For Avro, name the .avsc file itself"},
 	} {

@@ -40,6 +40,11 @@ func plainProtobuf(s *protoSchema, m *protoMessage) *Plain {
 
 // decodePlain decodes a key or value with d.plain.
 func (d *sideDecoder) decodePlain(to *Side, data []byte) {
+	// Framed Avro can fit the schema by accident, because the zeros of a frame are also nulls and empty strings.
+	if beginsLikeID(data) {
+		d.reset(data[idFrameSize:])
+		to.LooksFramed = d.plain.decode(&d.writer) == nil
+	}
 	d.reset(data)
 	to.Format, to.Name, to.IsFromFile = d.plain.format, d.plain.name, true
 	to.Err = d.plain.decode(&d.writer)
@@ -47,19 +52,21 @@ func (d *sideDecoder) decodePlain(to *Side, data []byte) {
 		to.Err = d.tooLong()
 	}
 	if to.Err != nil {
-		to.LooksFramed = beginsLikeFrame(data)
+		to.LooksFramed = beginsLikeID(data) || beginsLikeGUID(data)
 		return
 	}
 	to.JSON, to.HasUnknownFields = d.out, d.hasExtraBytes
 }
 
-// beginsLikeFrame reports whether data could begin with the id or the GUID of a schema in some registry.
-func beginsLikeFrame(data []byte) bool {
+// beginsLikeID reports whether data could begin with the id of a schema in some registry.
+func beginsLikeID(data []byte) bool {
+	if len(data) < idFrameSize || data[0] != magicID {
+		return false
+	}
 	// Plain Avro often begins with a zero byte too, for a null. But the next byte is rarely zero, as it is for such an id.
 	const highestLikelyID = 1<<24 - 1
-	if len(data) >= idFrameSize && data[0] == magicID {
-		id := binary.BigEndian.Uint32(data[1:])
-		return id > 0 && id <= highestLikelyID
-	}
-	return len(data) > len(guid{}) && data[0] == magicGUID
+	id := binary.BigEndian.Uint32(data[1:])
+	return id > 0 && id <= highestLikelyID
 }
+
+func beginsLikeGUID(data []byte) bool { return len(data) > len(guid{}) && data[0] == magicGUID }

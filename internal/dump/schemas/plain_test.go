@@ -62,6 +62,21 @@ func TestAWrongSchemaIsNoticed(t *testing.T) {
 	}
 }
 
+// The id 12 is also the length of a text of 6 bytes, so the frame and the record after it pass for another record.
+func TestFramedAvroThatFitsByAccidentIsNoticed(t *testing.T) {
+	const schema = `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"int"},
+		{"name":"c","type":"int"},{"name":"d","type":"int"},{"name":"text","type":"string"}]}`
+	d, err := plainOf(formatAvro, schema)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for data, looksFramed := range map[string]bool{framed(12, "\x02\x04\x06\x08\x02x"): true, "\x00\x00\x00\x00\x0ccarpet": false} {
+		if got, side := shown(d, data), d.record.Value; side.Err != nil || side.LooksFramed != looksFramed {
+			t.Errorf("%q: got %s, %+v", data, got, side)
+		}
+	}
+}
+
 // A plain record has the text of the framed one, and fails with a byte more or less.
 func TestPlainAvroIsLikeFramed(t *testing.T) {
 	random := rand.New(rand.NewPCG(2, 1))

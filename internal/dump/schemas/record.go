@@ -25,7 +25,7 @@ type Side struct {
 
 	// IsFromFile means that the schema is a Plain one, which has no ID. Only then are the next two fields set.
 	IsFromFile bool
-	// LooksFramed means that the data has an Err, and begins like the wire format of a registry.
+	// LooksFramed means that the data begins like the wire format of a registry, and has an Err or also decodes without that frame.
 	LooksFramed bool
 	// HasUnknownFields means that the JSON leaves out Protobuf fields that the schema doesn't have.
 	HasUnknownFields bool
