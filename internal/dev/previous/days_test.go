@@ -40,6 +40,7 @@ func callsDay(t *testing.T) day {
 				for _, out := range []string{"out", "out.tar.gz"} {
 					check(t, os.RemoveAll(filepath.Join(s.dir, out)))
 				}
+				call = strings.Replace(call, " --redact-names", "", 1) // its hashes differ in each run
 				run := s.ask
 				if writingFlag.MatchString(call) {
 					run = s.do
