@@ -55,14 +55,14 @@ func Read(r io.Reader) (Head, error) {
 	return h, err
 }
 
-// needsMore reports whether further bytes could change the result, or the base offset of a log.
+// needsMore reports whether further bytes could change the result, the base offset of a log, or OnlyCarriesBatches.
 func (h *Head) needsMore() bool {
 	switch {
 	case h.Whole:
 		return false
 	case h.Content == Batches:
 		start, _ := firstIntact(h.Bytes)
-		return !start.confirmed
+		return !start.confirmed || start.position > 0
 	}
 	return h.Content == Binary || h.Content == Index || h.Content == Pasted
 }

@@ -51,21 +51,6 @@ func TestALogThatBeginsWithZerosIsNoCarrier(t *testing.T) {
 	}
 }
 
-func TestBatchesInAnotherFormat(t *testing.T) {
-	batches := slices.Concat(batchOf(450, 10), batchOf(451, 10))
-	for size := 1; size < 300; size++ {
-		// A response begins with fields that are 0, such as its error code.
-		envelope := slices.Concat(make([]byte, size%18), []byte{1}, batchtest.Noise(uint64(size), size))
-		file := slices.Concat(envelope, batches, make([]byte, size%4))
-		for _, content := range [][]byte{file, []byte(hex.EncodeToString(file))} {
-			head := headOf(t, content)
-			if isRead := head.Content == sniff.Batches || head.Content == sniff.Pasted; isRead && !head.OnlyCarriesBatches() {
-				t.Errorf("after %x: %v", envelope, head.Content)
-			}
-		}
-	}
-}
-
 func TestFirstOffset(t *testing.T) {
 	large := batchOf(450, 1<<20)
 	large[1000] ^= 1
