@@ -122,7 +122,7 @@ func TestInnerArchivesThatAreNoLogDirs(t *testing.T) {
 
 	tarOf(t, "outer/data.tar", "data")
 	tarOf(t, "outer.tar", "outer")
-	expectOutput(t, 1, "report.tar.gz is a support bundle", "status", "outer.tar")
+	expectOutput(t, 1, "report.tar.gz.kafsck-report is a support bundle", "status", "outer.tar")
 
 	putFile(t, "outer/report.tar.gz", contentOf(t, "outer/report.tar.gz")[:100])
 	tarOf(t, "outer.tar", "outer")

@@ -33,18 +33,24 @@ var skippedDirs = []string{
 //
 // Each symbolic link that leads out of path is followed once.
 func (fsys *FS) Find(path string) ([]string, error) {
+	found, _, err := fsys.Search(path)
+	if err == nil && len(found) == 0 {
+		return []string{path}, nil
+	}
+	return found, err
+}
+
+// Search is like Find, but has no result for a directory without Kafka's files. It also returns the support bundles
+// that it has passed by.
+func (fsys *FS) Search(path string) (found, bundles []string, err error) {
 	s := search{root: path}
-	l, err := fsys.readDir(path)
-	if err == nil {
+	if l, err := fsys.readDir(path); err == nil {
 		s.searchDir(path, &l, route{})
 	}
 	if s.read > maxSearchedDirs {
-		return nil, fmt.Errorf("%s: more than %d directories are in it: give its log directories one by one", path, maxSearchedDirs)
+		return nil, nil, fmt.Errorf("%s: more than %d directories are in it: give its log directories one by one", path, maxSearchedDirs)
 	}
-	if len(s.found) == 0 {
-		return []string{path}, nil
-	}
-	return s.found, nil
+	return s.found, s.bundles, nil
 }
 
 // Distinct leaves out paths that lead to the same file or directory as an earlier
@@ -114,9 +120,10 @@ const RepairJournal = "journal.jsonl"
 
 // search is the state of one search below root. read counts the directories that it has listed.
 type search struct {
-	root  string
-	found []string
-	read  int
+	root    string
+	found   []string
+	bundles []string
+	read    int
 }
 
 // route is how the search has come from its root to a directory.
@@ -134,6 +141,9 @@ func (s *search) searchDir(path string, l *listing, via route) {
 	switch {
 	case via.depth > 0 && slices.ContainsFunc(l.files, func(e Entry) bool { return e.Name == RepairJournal }):
 		return // a repair keeps the files that it has replaced here
+	case l.isBundle():
+		s.bundles = append(s.bundles, path)
+		return
 	case kind == dirIsRemoteFolder, kind == dirIsPartition && (via.depth == 0 || hasBrokerFile(l)):
 		if !via.belowSegments {
 			s.found = append(s.found, path)

@@ -8,8 +8,8 @@ import (
 
 // Walk passes each directory below root, and root itself, to visit with the names of its files. It
 // leaves out directories such as .git and lost+found, the directories in which a repair keeps
-// replaced files, and entries that can't be listed. There is no limit on the depth. It doesn't list
-// the directories for which skip reports true.
+// replaced files, support bundles, and entries that can't be listed. There is no limit on the depth. It
+// doesn't list the directories for which skip reports true.
 func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir string, files []string)) {
 	s := search{root: root}
 	var walk func(dir string, followedLink bool)
@@ -32,7 +32,7 @@ func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir str
 				links = append(links, path)
 			}
 		}
-		if dir != root && slices.Contains(files, RepairJournal) {
+		if IsBundle(files) || dir != root && slices.Contains(files, RepairJournal) {
 			return
 		}
 		visit(dir, files)

@@ -37,7 +37,6 @@ type Archive struct {
 // unpacker has all that a run has unpacked.
 type unpacker struct {
 	archives             []Archive
-	inner                []Archive          // those that are listed as directories
 	byPath               map[string]Archive // by the clean path
 	failed               map[string]error   // of the files that the user didn't name
 	unnamedBytes         int64
@@ -160,7 +159,6 @@ func (s *Store) listInnerArchives(root string) {
 		case err != nil && !s.options.Scope.readsSegments(): // otherwise the search for strays reports it
 			s.pathErrors = append(s.pathErrors, &PathError{path, err})
 		case err == nil && unpacked.Archive:
-			s.unpacker.inner = append(s.unpacker.inner, s.unpacker.byPath[path])
 			s.fs.ListAsDir(path)
 			s.listInnerArchives(path)
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -36,19 +35,14 @@ func TestManifestIsReadInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestOnlyABundlesManifestMustBeReadable(t *testing.T) {
+func TestABundleNeedsItsManifest(t *testing.T) {
 	dir := t.TempDir()
 	for _, text := range []string{`{"name": "fixtures"}`, `[1]`, `{"type": "kafs`, ""} {
 		if err := os.WriteFile(filepath.Join(dir, manifestName), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		os.Remove(filepath.Join(dir, findingsName))
-		if _, err := OpenTop(dir); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("%q alone: %v", text, err)
-		}
-		appendTo(t, filepath.Join(dir, findingsName), "")
-		if _, err := OpenTop(dir); err == nil || errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("%q beside findings: %v", text, err)
+		if _, err := Open(dir); err == nil {
+			t.Errorf("%q is accepted", text)
 		}
 	}
 }
@@ -68,7 +62,7 @@ func TestWriterAndReaderHaveTheSameLimits(t *testing.T) {
 		lowered.MiB = 0
 		out := t.TempDir()
 		_, writeErr := write(t, t.Context(), root, filepath.Join(out, "r.tar.gz"), Options{}, store.Options{})
-		b, readErr := OpenTop(unpacked)
+		b, readErr := Open(unpacked)
 		if readErr == nil {
 			_, readErr = b.Status()
 		}

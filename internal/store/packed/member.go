@@ -81,7 +81,7 @@ func (u *unpacker) inside(name string) (string, error) {
 // add unpacks one member. It replaces an earlier one of the same name, as tar does.
 func (u *unpacker) add(m member) error {
 	const mostLinks, longestLink = 50_000, 1024 // links wait in memory, so further or longer ones are left out
-	if u.isDetailOfBundle(m) {
+	if u.bundle.isDetail(m.name) {
 		return u.skip(m)
 	}
 	u.members++

@@ -146,8 +146,7 @@ type unpacker struct {
 	root    string   // the directory of the members in the scratch directory
 	links   []member // symbolic links, which are created last so that no member is written through one
 	buffer  []byte
-	// isBundle means that the manifest of a support bundle was among the members so far.
-	isBundle bool
+	bundle  bundleWatch
 	// missingNames adds up the lengths of the names for Missing. Above a limit, the archive is refused.
 	missingNames int
 }
