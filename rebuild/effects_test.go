@@ -127,12 +127,38 @@ func TestAHarmfulIndexIsListedOnce(t *testing.T) {
 	}
 }
 
-func TestARemoteIndexWithAWrongSizeRemainsHarmful(t *testing.T) {
-	b := draw(t, "aaaa|a")
-	b.breakChecksum(0)
-	b.appendTo(b.file(0, ".index"), []byte{1})
-	plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}, b.uploaded())
-	requireNote(t, plans, "the .index stays as it is")
+func TestOnlyInRemoteStorageAnErrorWithoutAKnownHarmRemains(t *testing.T) {
+	addByte := func(index []byte) []byte { return append(index, 1) }
+	addZeros := func(index []byte) []byte { return append(index, make([]byte, 16)...) }
+	pointToFirstBatch := func(index []byte) []byte { clear(index[4:8]); return index }
+	for _, c := range []struct {
+		name    string
+		change  func(index []byte) []byte
+		move    func(broker) string
+		remains bool
+	}{
+		{"an error in remote storage", addByte, broker.uploaded, true},
+		{"the same in a copy", addByte, broker.copied, false},
+		{"a warning in remote storage", addZeros, broker.uploaded, false},
+		{"an error that misleads no lookup", pointToFirstBatch, broker.uploaded, false},
+	} {
+		b := draw(t, "aaaa|a")
+		b.breakChecksum(0)
+		b.write(b.file(0, ".index"), c.change(read(t, b.file(0, ".index"))))
+		plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}, c.move(b))
+		if notes := strings.Join(notesOf(plans), "\n"); strings.Contains(notes, "the .index stays as it is") != c.remains {
+			t.Errorf("%s: got %q", c.name, notes)
+		}
+	}
+}
+
+func TestARefusedTxnIndexRemainsMissing(t *testing.T) {
+	b := draw(t, "A+|aa|A-")
+	b.remove("*002.*", "*.snapshot", "*004.*index")
+	plans := b.plans(rebuild.Options{}, b.copied())
+	if got := effectsOf(plans); got != "no recovery, .txnindex aborted-visible" {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestStartupOnlyCutsOffAnEndIfTheRebuildLeavesItsRecovery(t *testing.T) {

@@ -61,6 +61,8 @@ func TestWhichFilesOfADirectoryAreDumped(t *testing.T) {
 		{"a range in the first segment", nil, ".", "to=3", counts{"Dumping": 1}},
 		{"a KRaft snapshot in a search", snapshot, ".", "key=k", counts{"Snapshot end offset: 8": 1}},
 		{"a KRaft snapshot in a range", snapshot, ".", "to=9", counts{"Snapshot end offset": 0}},
+		{"a KRaft snapshot and the last records", snapshot, ".", "tail=99", counts{"Snapshot end offset": 0}},
+		{"a KRaft snapshot and the committed records", snapshot, ".", "committed", counts{"Snapshot end offset": 0}},
 		{"two deleted logs in a search", changes{"0.log.deleted": log, "1.log.deleted": log}, ".", "key=k", counts{" and 1 more": 1}},
 	}.run(t)
 }

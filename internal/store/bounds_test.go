@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -85,5 +87,39 @@ func TestTheIndexCacheMayBeOnAnotherDisk(t *testing.T) {
 	}
 	if !isTiered(first, second) || isTiered(second) {
 		t.Errorf("tiered with the cache: %v, without it: %v", isTiered(first, second), isTiered(second))
+	}
+}
+
+// A folder without a partition's name would be taken for partition 0 of its topic id, and the metadata log is never tiered.
+func TestOnlyATopicsPartitionIsLookedUpInRemoteStorage(t *testing.T) {
+	dir := filepath.Join(fixture.State(t, "tiered", "a/d1"), "a/d1")
+	tiered, _ := filepath.Glob(filepath.Join(dir, "[a-z]*-0"))
+	unnamed := filepath.Join(dir, "saved")
+	if err := os.CopyFS(unnamed, os.DirFS(tiered[0])); err != nil {
+		t.Fatal(err)
+	}
+	// Without the topics' settings, only __remote_log_metadata shows what is tiered.
+	metadata := filepath.Join(dir, "__cluster_metadata-0")
+	logs, _ := filepath.Glob(filepath.Join(metadata, "0*"))
+	for _, log := range logs {
+		if err := os.Remove(log); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for path, want := range map[string]bool{tiered[0]: true, unnamed: false, metadata: false} {
+		var isLookedUp atomic.Bool
+		open := func(file string) (logdir.Opened, int64, error) {
+			if strings.Contains(file, "__remote_log_metadata") {
+				isLookedUp.Store(true)
+			}
+			return logdir.Disk.OpenFile(file)
+		}
+		s, err := store.Open(t.Context(), []string{path}, store.Options{FSOptions: logdir.FSOptions{Open: open}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if isTiered := s.Bounds(s.Targets()[0].Partition).Tiered(); isTiered != want || isLookedUp.Load() != want {
+			t.Errorf("%s: tiered %t, looked up %t", path, isTiered, isLookedUp.Load())
+		}
 	}
 }
