@@ -22,7 +22,7 @@ const (
 var exitsOf = map[string]exitMeanings{
 	"kafsck":  {fine: nothingWrong, damage: "something must be repaired or decided", notFound: "what you asked for doesn't exist"},
 	"cluster": {fine: undamaged, damage: foundDamage, notFound: "the metadata log doesn't go back that far"},
-	"compare": {fine: "the replicas don't contradict each other", damage: "the replicas differ"},
+	"compare": {fine: "the replicas don't contradict each other", damage: "the replicas differ, or are damaged"},
 	"dump":    {fine: undamaged, damage: foundDamage, notFound: "--offset has found no record"},
 	"explain": {notFound: "there is no error, or kafsck doesn't recognize it"},
 	"groups":  {fine: undamaged, damage: foundDamage, notFound: "the group doesn't exist, or the CSV would be empty"},
@@ -32,7 +32,7 @@ var exitsOf = map[string]exitMeanings{
 		failed: "failed, or the answer may be remote or in an absent segment", notFound: "no partition has a match",
 	},
 	"rebuild-index": {
-		fine: "done, and no error is left", failed: "failed, refused a segment, or could not check everything",
+		fine: "done, and no error is left", failed: "failed, could not check everything, or records may be missing",
 		damage: "an error is left in a log, or in an index that wasn't rebuilt",
 	},
 	"recovery": {fine: "the broker may start, and loses nothing", damage: "don't start the broker yet, or startup truncates a log"},

@@ -64,7 +64,7 @@ var flagGroups = map[string][]helpGroup{
 	},
 	"sanity-check": {
 		{"Choose what to report", []string{"notes", "only", "ignore", "fail-on", "baseline"}},
-		{"Choose how to check", []string{"depth", "cleanup-policy"}},
+		{"Choose how to check", []string{"depth"}},
 	},
 	"lookup": {
 		{"Choose what to look up", []string{"offset", "timestamp"}},
@@ -93,7 +93,7 @@ var flagGroups = map[string][]helpGroup{
 // sharedFlagGroups sorts the flags that several commands have.
 var sharedFlagGroups = []helpGroup{
 	{"Limit what is read", []string{"topic", "partition", "newest", "modified-since", "rate-limit"}},
-	{"Describe the broker", []string{"config", "metadata", "kafka-version", "interval", "max-index-size", "user", "allow-newer"}},
+	{"Describe the broker", []string{"config", "metadata", "cleanup-policy", "kafka-version", "interval", "max-index-size", "user", "allow-newer"}},
 }
 
 func isInGroup(groups []helpGroup, name string) bool {

@@ -174,7 +174,7 @@ func TestOldIndexThatShowsLostRecordsIsNoted(t *testing.T) {
 	}
 }
 
-func TestLostRecordsAreReportedOnlyForAFaultyIndexOfAnUndamagedLog(t *testing.T) {
+func TestLostRecordsAreReportedForAnUndamagedLog(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(broker)
@@ -185,9 +185,9 @@ func TestLostRecordsAreReportedOnlyForAFaultyIndexOfAnUndamagedLog(t *testing.T)
 			b.breakChecksum(0)
 			b.spoil(b.file(0, ".index"))
 		}, false},
-		{"the old indexes are valid but denser, so the loss is left to sanity-check", func(b broker) {
+		{"the old indexes are valid but denser", func(b broker) {
 			b.mustRebuild(rebuild.Options{InPlace: true, Interval: 1})
-		}, false},
+		}, true},
 	} {
 		// In every case the recovery point proves that the last three records are lost.
 		b := draw(t, "aaaaaa")

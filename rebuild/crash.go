@@ -15,7 +15,7 @@ func (run *partitionRun) lacksOnlyEnd(s *scan) bool {
 	if !run.isActive(base) || !crash.Recovers(run.partition, s.segment.Log.Path) || s.offsetFault != nil {
 		return false
 	}
-	faults := run.store.LostRecords(run.partition, run.partition.OffsetsOf(base))
+	faults := run.lostIn(base)
 	intactBytes := s.source.size
 	if s.damagedBytes != nil {
 		faults = append(faults, *s.damagedBytes)

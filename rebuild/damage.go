@@ -108,4 +108,6 @@ func (e *loadError) Error() string {
 	return fmt.Sprintf("%s%s: a broker fails to load the partition here%s", e.failure.File, where, why)
 }
 
-func (e *loadError) Unwrap() []error { return []error{ErrDamaged, e.failure} }
+func (e *loadError) Is(target error) bool { return errors.Is(ErrDamaged, target) }
+
+func (e *loadError) Unwrap() error { return e.failure }

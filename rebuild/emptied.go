@@ -24,7 +24,7 @@ func (run *partitionRun) isEmptied(plan *Plan) bool {
 	firstLive := max(plan.BaseOffset, run.known.LogStart.DeletedBelow())
 	// The check of the old indexes has already looked for a loss if they have entries.
 	if plan.Lost == nil && run.shouldHaveOffset(plan.BaseOffset, firstLive) {
-		plan.Lost = run.store.LostRecords(run.partition, run.partition.OffsetsOf(plan.BaseOffset))
+		plan.Lost = run.lostIn(plan.BaseOffset)
 	}
 	return len(plan.Lost) > 0 && plan.Lost[0].Offset <= firstLive
 }

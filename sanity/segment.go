@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/batchcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/timeunit"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -23,8 +24,9 @@ import (
 type segmentCheck struct {
 	partition *partitionCheck
 	file      string
-	base      int64 // base offset, from the name
-	nextBase  int64 // base offset of the next segment, −1 if this is the newest
+	log       *logdir.Entry // nil if the segment has none
+	base      int64         // base offset, from the name
+	nextBase  int64         // base offset of the next segment, −1 if this is the newest
 	size      int64
 	combiner  *combiner        // merges consecutive faults with the same code into one finding
 	rules     logcheck.Segment // the place of the file in its partition

@@ -81,7 +81,7 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]fault) {
 // batch counts even if a running broker is still writing it, because Kafka's tool mentions it too.
 func (d *logDamage) reported(f *finding.Finding) {
 	// An Unchecked code only says that something could not be checked.
-	isDamage := f.Severity == finding.Error && !f.Code.Unchecked()
+	isDamage := f.Severity == finding.Error && !f.Code.Unchecked() || f.Detail.MayHideBatches
 	if d.firstReported < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {
 		d.firstReported = f.Position
 	}

@@ -35,8 +35,7 @@ func TestFileThatGoes(t *testing.T) {
 	}
 }
 
-// A preallocated segment is rolled, and so trimmed, while it is dumped. No damage
-// is reported: its zeros were read, but by then there is a newer segment.
+// A preallocated segment is rolled while it is dumped. Its zeros are no damage, because it was the newest when they were read.
 func TestSegmentThatIsRolled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := batchtest.OneRecord(0)
@@ -60,7 +59,7 @@ func TestSegmentThatIsRolled(t *testing.T) {
 			if err := r.failure; err != nil {
 				t.Errorf("%+v: %v", c, err)
 			}
-			if excused := r.summaries[0].Findings == 0; excused != (c.live && c.trimmed) {
+			if excused := !strings.Contains(string(r.messages), "log-zero-tail"); excused != c.live {
 				t.Errorf("%+v: %+v\n%s", c, r.summaries[0], r.messages)
 			}
 		}

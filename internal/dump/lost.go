@@ -1,13 +1,11 @@
 package dump
 
 import (
-	"slices"
-
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 // A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
@@ -30,22 +28,18 @@ func (r *run) reportLosses(p *logdir.Partition) {
 	if hasNoLog := len(r.servedInDir) == 0; hasNoLog {
 		r.gaps = append(r.gaps, offsets.All)
 	}
-	met := slices.DeleteFunc(offsets.Union(r.gaps...), func(gap offsets.Span) bool { return gap.Last < wanted.First || gap.First > wanted.Last })
-	gaps := met.Within(wanted)
+	gaps := offsets.Union(r.gaps...).Within(wanted)
 	r.gaps = nil
 	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.
 	if len(gaps) == 0 || p.Unread() != nil || r.stopReason() != nil {
 		return
 	}
-	for _, f := range r.store.LostRecords(p, wanted) {
+	for _, f := range r.store.Lacking(p, offsets.Span{First: gaps[0].First, Last: gaps[len(gaps)-1].Last}) {
 		if gaps.Touches(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
+			r.sink.isIncomplete = r.sink.isIncomplete || f.Code != finding.RecordsMissing
+			r.sink.flushRows()
 			r.sink.report(f)
 		}
-	}
-	if doubts := sanity.In(r.store).DoubtfulGaps(r.ctx, p, met); len(doubts) > 0 {
-		r.sink.isIncomplete = true
-		r.sink.flushRows()
-		r.sink.report(doubts...)
 	}
 }
 

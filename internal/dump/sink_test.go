@@ -30,6 +30,7 @@ func TestWhichFindingsCountAsDamageOfAFile(t *testing.T) {
 			"in a list": (*sink).faults,
 		} {
 			s := sink{out: new(recorder), entry: c.file, summary: new(Summary), isNamed: func(*logdir.Entry) bool { return false }}
+			s.rate = func(*logdir.Partition, *logdir.Entry, *finding.Finding) {}
 			list := []finding.Finding{finding.At(c.code, c.file.Path)}
 			list[0].Severity = c.before
 			report(&s, list)

@@ -74,9 +74,11 @@ type Detail struct {
 	LostRecords        *int64 `json:"lostRecords,omitempty"`  //
 	// OtherPosition is where a neighbouring batch begins, if the files don't show which of the two has the wrong offsets.
 	OtherPosition *int64 `json:"otherPosition,omitempty"`
-	Partition     *int32 `json:"partition,omitempty"` // number, with Topic
-	ProducerID    *int64 `json:"producerId,omitempty"`
-	Record        *int   `json:"record,omitempty"` // within its batch, from 0
+	// MayHideBatches means that zeros at the end of a log have room for a batch, and aren't known to be unused space.
+	MayHideBatches bool   `json:"mayHideBatches,omitempty"`
+	Partition      *int32 `json:"partition,omitempty"` // number, with Topic
+	ProducerID     *int64 `json:"producerId,omitempty"`
+	Record         *int   `json:"record,omitempty"` // within its batch, from 0
 	// RecordsAtRisk means that a broker would delete or never serve intact records, although this is only a warning.
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
 	// ResumeOffset is the first offset after a fault that a broker can find, if that is later than ContinueOffset.

@@ -27,8 +27,6 @@ type Internal struct {
 	InCopy bool
 	// RaisedInCopy means that a torn batch is only an error because no recovery will remove it from a copy.
 	RaisedInCopy bool
-	// MayBePreallocated means that a command which reads no other files has met zeros at the end of the newest log.
-	MayBePreallocated bool
 	// MissingEpoch and MissingEpochStart are the entry that an EpochMissing finding is about.
 	MissingEpoch      int32
 	MissingEpochStart int64

@@ -10,8 +10,11 @@ func OutcomeOf(f *Finding) outcome.Outcome {
 		return outcome.Failed
 	case f.Severity == Error, isWarning && f.Detail.RecordsAtRisk:
 		return outcome.Damage
-	case isWarning && (f.Code == RecordsUncertain || f.Code == OffsetGap): // with a harmless cause in sight, they are notes
+	case isWarning && (f.Code.IsLack() || f.Detail.MayHideBatches): // with a harmless cause in sight, a gap is a note
 		return outcome.Incomplete
 	}
 	return outcome.Fine
 }
+
+// IsLack reports whether the code is for offsets that no batch has, without any damaged bytes in their place.
+func (c Code) IsLack() bool { return c == RecordsMissing || c == RecordsUncertain || c == OffsetGap }

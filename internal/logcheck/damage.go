@@ -15,9 +15,8 @@ import (
 // them, or nil. One fault often destroys the end of a batch and the batches after it, so the finding also covers any
 // unrecognisable bytes that follow directly. When the scan gets to those, Damage returns nil.
 //
-// An incomplete batch or zeros at the end of the log, as a crash leaves them, are an error here too: the broker
-// recovers from them, but the caller wanted to read those bytes and can't. A running broker may have rolled the segment
-// since the walk began, so the caller passes the finding to [logdir.Partition.DowngradeIfInUse].
+// An incomplete batch or zeros at the end of the log are an error here too. The caller passes the finding to
+// store.Store.Rate, which knows whether a crash or a running broker explains it.
 func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *finding.Finding {
 	defer func() { w.afterFault = true }()
 	if e.EndPosition <= w.reportedTo {
@@ -28,7 +27,7 @@ func (w *Walk) Damage(header *recordbatch.Batch, e *recordbatch.CorruptError) *f
 	finding.SetUsualEffect(&f)
 	defer w.seen.addHole(Hole{Finding: &f}, header)
 	if f.Code.IsTail() {
-		w.rateTail(&f)
+		w.log.RefineTail(&f)
 		w.locateTail(&f, e)
 		w.nameConversion(&f)
 		w.markIfBeforeLogStart(&f)
@@ -93,20 +92,12 @@ func (w *Walk) lastBeforeDamage(d Damage) (last int64, known bool) {
 	return last, true
 }
 
-func (w *Walk) rateTail(f *finding.Finding) {
-	w.log.refineTail(f)
-	f.Internal.MayBePreallocated = f.Code == finding.LogZeroTail && w.log.Next < 0
-	if p := w.log.Partition; p != nil && w.log.Next < 0 {
-		excuseIfDeleted(f, p.ParsedName.Marker)
-	}
-	if w.log.Next >= 0 {
-		f.Detail.ContinueOffset = new(w.log.Next)
-	}
-}
-
 // locateTail corrects the offsets of an incomplete end, which so far come from the torn batch's header. In a closed
 // segment, the batches after that one are gone too. A v0 or v1 header doesn't have the first offset.
 func (w *Walk) locateTail(f *finding.Finding, e *recordbatch.CorruptError) {
+	if w.log.Next >= 0 {
+		f.Detail.ContinueOffset = new(w.log.Next)
+	}
 	d := DamageAt(w.log.Reader, nil, e)
 	isLegacy := d.Header != nil && d.Header.legacy
 	if w.log.Next < 0 && !isLegacy {

@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
-	"math/rand/v2"
-
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/notation"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -329,16 +327,5 @@ func TestADamagedHeaderCannotLowerTheEndOfAMap(t *testing.T) {
 	binary.BigEndian.PutUint64(data[2*size:], 0)
 	if walk, _ := walkOver(t, segment, data, 0); walk.Map().NextOffset != 5 {
 		t.Errorf("%+v", walk.Map())
-	}
-}
-
-func TestZerosAreOnlyExcusedAtTheEndOfADeletedLog(t *testing.T) {
-	p := &logdir.Partition{Path: t.TempDir(), ParsedName: logdir.PartitionDir{Marker: logdir.Delete}}
-	data := slices.Concat(logBytes(0), make([]byte, 100))
-	for next, want := range map[int64]finding.Severity{-1: finding.Info, 10: finding.Error} {
-		_, found := walkOver(t, Segment{Next: next, Partition: p}, data, 0)
-		if len(found) != 1 || found[0].Severity != want || found[0].Internal.MayBePreallocated != (next < 0) {
-			t.Errorf("before segment %d: %+v", next, found)
-		}
 	}
 }

@@ -45,7 +45,8 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 	return s
 }
 
-func (s *Segment) lacksIndex() bool { return s.Entry != nil && s.Entry.Segment().Index == nil }
+// LacksIndex reports whether the segment is known to have no .index.
+func (s *Segment) LacksIndex() bool { return s.Entry != nil && s.Entry.Segment().Index == nil }
 
 // overflows reports whether an index of the segment can't store an offset, because it is too far above the base
 // offset. A file name can have a negative base offset, so the difference is compared as unsigned.

@@ -205,7 +205,6 @@ func TestDetailsOfAFinding(t *testing.T) {
 	type details struct {
 		declared, next *int64
 		count          int64
-		mayBeAllocated bool
 	}
 	for _, c := range []struct {
 		name string
@@ -217,13 +216,13 @@ func TestDetailsOfAFinding(t *testing.T) {
 		{"two in a row", logBytes(0, 66, 68, 6, 8, 10), -1, details{declared: new(int64(66)), next: new(int64(6)), count: 2}},
 		{"a batch before the first", logBytes(66, 0, 2), -1, details{declared: new(int64(66)), next: new(int64(0))}},
 		{"a moved batch", logBytes(0, 4, 2, 6), -1, details{next: new(int64(6))}},
-		{"zeros at the end", append(logBytes(0), make([]byte, 99)...), -1, details{mayBeAllocated: true}},
+		{"zeros at the end", append(logBytes(0), make([]byte, 99)...), -1, details{}},
 		{"two below the base offset, and one at it", logBytes(-4, -2, 0), -1, details{next: new(int64(0)), declared: new(int64(-4)), count: 2}},
 		{"zeros in a closed segment", append(logBytes(0), make([]byte, 99)...), 2, details{next: new(int64(2))}},
 	} {
 		_, found := walkOver(t, Segment{Next: c.next}, c.data, 0)
 		d, internal := found[0].Detail, found[0].Internal
-		if diff := cmp.Diff(c.want, details{internal.DeclaredOffset, d.ContinueOffset, d.Count, internal.MayBePreallocated}, cmp.AllowUnexported(details{})); diff != "" {
+		if diff := cmp.Diff(c.want, details{internal.DeclaredOffset, d.ContinueOffset, d.Count}, cmp.AllowUnexported(details{})); diff != "" {
 			t.Errorf("%s: %s", c.name, diff)
 		}
 	}

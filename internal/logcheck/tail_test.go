@@ -16,45 +16,6 @@ func in(place situation.Place) situation.Facts {
 	}
 }
 
-func TestRateTail(t *testing.T) {
-	const zeros, torn = finding.LogZeroTail, finding.LogTornTail
-	running, crashed, stopped, deleted := in(situation.Running), in(situation.Crashed), in(situation.CleanShutdown), in(situation.Crashed)
-	deleted.Suffix = logdir.Delete
-	var copied situation.Facts
-	for _, c := range []struct {
-		name     string
-		code     finding.Code
-		size     int64
-		next     int64
-		known    situation.Facts
-		wantCode finding.Code
-		want     finding.Severity
-	}{
-		{"preallocated by a running broker", zeros, 4096, -1, running, zeros, finding.Info},
-		{"being written", torn, 30, -1, running, torn, finding.Info},
-		{"rolled beside a running broker", zeros, 4096, 50, running, zeros, finding.Error},
-		{"torn by a crash", torn, 30, -1, crashed, torn, finding.Warning},
-		{"zeros after a crash", zeros, 4096, -1, crashed, zeros, finding.Warning},
-		{"torn in a rolled segment", torn, 30, 50, crashed, torn, finding.Error},
-		{"torn after a clean shutdown", torn, 30, -1, stopped, torn, finding.Error},
-		{"zeros after a clean shutdown", zeros, 8, -1, stopped, zeros, finding.Error},
-		{"zeros in a deleted partition", zeros, 4096, -1, deleted, zeros, finding.Info},
-		{"torn in a deleted partition", torn, 30, -1, deleted, torn, finding.Warning},
-		{"the start of a base offset", zeros, 7, -1, crashed, torn, finding.Warning},
-		{"torn in a copy", torn, 30, -1, copied, torn, finding.Error},
-		{"preallocated in a copy", zeros, 4096, -1, copied, zeros, finding.Warning},
-		{"a copy that ends in a base offset", zeros, 7, -1, copied, torn, finding.Error},
-		{"no tail", finding.LogZeroHole, 7, -1, running, finding.LogZeroHole, finding.Error},
-	} {
-		f := finding.At(c.code, "x.log")
-		f.Position, f.EndPosition = 100, 100+c.size
-		s := Segment{Next: c.next}
-		if s.RateTail(&f, c.known); f.Code != c.wantCode || f.Severity != c.want {
-			t.Errorf("%s: %v %s, want %v %s", c.name, f.Severity, f.Code, c.want, c.wantCode)
-		}
-	}
-}
-
 func TestEffectAtEnd(t *testing.T) {
 	const zeros, torn, checksum = finding.LogZeroTail, finding.LogTornTail, finding.BatchCRCMismatch
 	const usual, stays = "", "no recovery removes"
@@ -102,7 +63,7 @@ func TestFirstBatchBeginsWithElevenZeros(t *testing.T) {
 		f := finding.At(finding.LogZeroTail, "x.log")
 		f.Position, f.EndPosition = 0, size
 		s := Segment{Next: -1}
-		if s.RateTail(&f, situation.Facts{}); f.Code != want {
+		if s.RefineTail(&f); f.Code != want {
 			t.Errorf("a file of %d zeros: %s, want %s", size, f.Code, want)
 		}
 	}

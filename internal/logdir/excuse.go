@@ -11,13 +11,12 @@ import (
 )
 
 // A log that a running broker is writing can look damaged: its last batch may be incomplete, or be followed by
-// preallocated zeros. This file prevents such false alarms. To excuse a finding is to lower its severity to info,
-// because the broker's activity explains it.
+// preallocated zeros. This file recognises that, to prevent false alarms.
 
 // MidWrite is the explanation for an incomplete end of a file that a running broker is using.
 const MidWrite = "a broker is running: it may be writing to the end of the file, or has preallocated it"
 
-// liveWriteFilter lowers findings about logs to the severity info if the apparent damage is only a running
+// liveWriteFilter finds out whether apparent damage is only a running
 // broker's unfinished write. If in doubt, it rereads the log for up to a second.
 type liveWriteFilter struct {
 	fs          *FS
@@ -25,18 +24,15 @@ type liveWriteFilter struct {
 	retryBudget retryBudget // retries a test with Until, for one second in total over all calls
 }
 
-// DowngradeIfInUse lowers a finding about a log of the partition to info if a running broker
-// explains it, and reports whether it is an info now.
-func (p *Partition) DowngradeIfInUse(f *finding.Finding) bool {
+// UnfinishedWrite says how a running broker explains a finding about the bytes of a log, or returns "" if it doesn't.
+func (p *Partition) UnfinishedWrite(f *finding.Finding) string {
 	if f.Code.IsTail() && p.WasActiveWhilePacked(ParseName(filepath.Base(f.File)).BaseOffset) {
-		f.Severity = finding.Info
-		f.Broker = MidWrite
+		return MidWrite
 	}
 	shared := p.shared.orNew()
 	shared.liveWritesMutex.Lock()
 	defer shared.liveWritesMutex.Unlock()
-	shared.liveWrites.excuse(f)
-	return f.Severity == finding.Info
+	return shared.liveWrites.explain(f)
 }
 
 // Await polls a condition while a broker is running, and reports whether it became true. This is needed because a
@@ -49,28 +45,24 @@ func (p *Partition) Await(ctx context.Context, condition func() bool) bool {
 	return change.await(ctx, &shared.liveWrites.retryBudget, p.Locked, condition)
 }
 
-// excuse lowers a finding if a broker is running on the log directory, and the finding is an
-// incomplete end, or zeros up to the end, of the newest segment. It also lowers it
-// if the damage is gone when the log is read again.
-func (w *liveWriteFilter) excuse(f *finding.Finding) {
+// explain has an answer if a broker is running on the log directory, and the finding is an incomplete end, or zeros up to
+// the end, of the newest segment. It also has one if the damage is gone when the log is read again.
+func (w *liveWriteFilter) explain(f *finding.Finding) string {
 	// An unfinished write can only explain damage to a batch as a whole, not to a record inside it.
 	isBrokenBatch := f.Detail.Record == nil && f.Code.Class() == finding.BrokenBytes
 	if f.Severity == finding.Info || !isBrokenBatch {
-		return
+		return ""
 	}
 	dir, name := filepath.Dir(f.File), ParseName(filepath.Base(f.File))
 	isLogInUse := name.Kind == KindLog && name.Suffix == NoSuffix && name.HasOffset
-	if !isLogInUse {
-		return
-	}
 	switch {
-	case w.fs.InArchive(f.File) || !w.fs.Locked(Parent(dir)): // the file is in an archive, or the broker is stopped
+	case !isLogInUse, w.fs.InArchive(f.File), !w.fs.Locked(Parent(dir)):
 	case f.Code.IsTail() && w.isNewest(f.File):
-		f.Severity = finding.Info
-		f.Broker = MidWrite // the finding's text about what a broker does
-	default:
-		w.excuseIfIntactNow(f)
+		return MidWrite
+	case w.wasTemporary(f):
+		return "a running broker was writing here, or has since truncated or removed the log; it is intact now"
 	}
+	return ""
 }
 
 // isNewest reports whether a log belongs to the newest segment of its directory.
@@ -79,9 +71,8 @@ func (w *liveWriteFilter) isNewest(log string) bool {
 	return err == nil && p.NextBaseOffset(ParseName(filepath.Base(log)).BaseOffset) < 0 // no segment follows it
 }
 
-// excuseIfIntactNow reports whether the damage was only temporary, and lowers the finding
-// then. It reads each log again at least once.
-func (w *liveWriteFilter) excuseIfIntactNow(f *finding.Finding) bool {
+// wasTemporary reports whether the damage is gone by now. It reads each log again at least once.
+func (w *liveWriteFilter) wasTemporary(f *finding.Finding) bool {
 	if w.damagedLog == f.File {
 		return false
 	}
@@ -90,8 +81,6 @@ func (w *liveWriteFilter) excuseIfIntactNow(f *finding.Finding) bool {
 		w.damagedLog = f.File
 		return false
 	}
-	f.Severity = finding.Info
-	f.Broker = "a running broker was writing here, or has since truncated or removed the log; it is intact now"
 	return true
 }
 

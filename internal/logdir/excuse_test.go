@@ -75,7 +75,7 @@ func TestDamageOfAMoment(t *testing.T) {
 				t.Fatalf("%s: %+v", x.name, found)
 			}
 			judge := liveWriteFilter{retryBudget: retryBudget{maxRereadTime - 3*rereadPause}}
-			if judge.excuse(found); (found.Severity == finding.Info) != (live && x.excused) {
+			if isExplained := judge.explain(found) != ""; isExplained != (live && x.excused) {
 				t.Errorf("%s, broker %v: %s", x.name, live, found.AppendJSON(nil))
 			}
 		}

@@ -134,7 +134,7 @@ func TestMissingIndexIsReportedOnlyIfABrokerWouldHaveOne(t *testing.T) {
 	}{
 		{"an empty log", files{"8.log": {}}, Target{Offset: 8}, ""},
 		{"a log with timestamps", files{"0.timeindex": nil}, byTime(0), "timeindex-missing"},
-		{"a log without timestamps", files{"0.timeindex": nil, "0.index": {}, "0.log": logOf(batchtest.V0(0, nil, nil))}, byTime(0), ""},
+		{"a log without timestamps", files{"0.timeindex": nil, "0.index": {}, "0.log": logOf(batchtest.V0(0, nil, nil), batchtest.V0(3, nil, nil))}, byTime(0), ""},
 		{"a log that the cleaner is renaming", files{"0.log.swap": logOf(batchAt(3)), "0.log": nil, "0.index": nil, "0.timeindex": nil}, Target{Offset: 3}, ""},
 	} {
 		if _, r := find(t, twoSegments(t, c.changed), c.target, Options{}); codesOf(r) != c.want {

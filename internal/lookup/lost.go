@@ -2,7 +2,6 @@ package lookup
 
 import (
 	"cmp"
-	"context"
 	"path/filepath"
 	"slices"
 
@@ -10,7 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/sanity"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
@@ -58,58 +57,31 @@ func (p *Partition) addLosses(r *Result, isNamedLog bool) {
 	for _, f := range r.Findings {
 		if finding.SuggestsLongerLog(f) {
 			base := logdir.ParseName(filepath.Base(f.File)).BaseOffset
-			losses = append(losses, p.store.LostRecords(p.listing, p.listing.OffsetsOf(base))...)
+			losses = append(losses, p.store.Lacking(p.listing, p.listing.OffsetsOf(base)).Proved()...)
 		}
 	}
 	if isNamedLog && len(losses) == 0 {
 		return
 	}
 	skipped := p.skippedLosses(r)
-	r.Lost = len(skipped) > 0
+	r.Lost = skipped.Proved() != nil
+	r.MayBeLost = skipped != nil && !r.Lost
 	losses = append(losses, skipped...)
 	slices.SortFunc(losses, func(a, b finding.Finding) int { return cmp.Compare(a.Offset, b.Offset) })
 	losses = slices.CompactFunc(losses, func(a, b finding.Finding) bool { return a.Offset == b.Offset })
 	r.Findings = append(r.Findings, losses...)
 }
 
-// skippedLosses returns the losses that may have changed the answer. One loss may occur several times.
-func (p *Partition) skippedLosses(r *Result) (losses []finding.Finding) {
+// skippedLosses returns the proved and the possible losses that may have changed the answer. One loss may occur several times.
+func (p *Partition) skippedLosses(r *Result) (losses store.Lacks) {
 	skipped := endsOfShortLogs(r)
 	if offset, ok := offsetBeforeAnswer(r); ok {
 		skipped = append(skipped, offset)
 	}
 	for _, offset := range skipped {
 		if evidence.HasReached(p.listing, offset) { // some file shows that the offset was once written
-			losses = append(losses, p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})...)
+			losses = append(losses, p.store.Lacking(p.listing, offsets.Span{First: offset, Last: offset})...)
 		}
 	}
 	return losses
-}
-
-// addDoubts adds a warning if the answer skips whole segments, and nothing shows that compaction has removed them.
-func (p *Partition) addDoubts(ctx context.Context, r *Result) {
-	gap, ok := p.skippedGap(r)
-	if !ok || r.Lost || r.Damage().AffectsResult() {
-		return
-	}
-	doubts := sanity.In(p.store).DoubtfulGaps(ctx, p.listing, offsets.Spans{gap})
-	r.MayBeLost = len(doubts) > 0
-	r.Findings = append(r.Findings, doubts...)
-}
-
-// skippedGap returns the offsets without a batch that the lookup has passed on its way into a later segment.
-func (p *Partition) skippedGap(r *Result) (gap offsets.Span, ok bool) {
-	switch considered := len(r.Considered); {
-	case r.Why == NothingLeft:
-		gap = offsets.Span{First: r.Target.Offset, Last: p.listing.NewestBase() - 1}
-	case r.Found == nil:
-		return gap, false
-	case !r.Target.ByTime:
-		gap = offsets.Span{First: r.Target.Offset, Last: r.Found.segment - 1}
-	case considered > 1 && r.Found.BatchPosition == 0:
-		gap = offsets.Span{First: r.Considered[considered-2].end, Last: r.Found.segment - 1}
-	default:
-		return gap, false
-	}
-	return gap, gap.First <= gap.Last
 }

@@ -4,7 +4,10 @@
 // ordered, so that of the whole run is the max of its parts.
 package outcome
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"errors"
+)
 
 // Outcome is what a result means for a script.
 type Outcome uint8
@@ -60,4 +63,13 @@ func (o *Outcome) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, &code)
 	*o = OfExitCode(code)
 	return err
+}
+
+// OfError returns the outcome of an error that has its own, such as a decision that the user must make. Any other has the usual one.
+func OfError(err error, usual Outcome) Outcome {
+	var rated interface{ Outcome() Outcome }
+	if errors.As(err, &rated) {
+		return rated.Outcome()
+	}
+	return usual
 }

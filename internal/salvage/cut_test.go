@@ -59,8 +59,8 @@ func TestCutRules(t *testing.T) {
 			if s.Cut.ExtendedTo != c.extendedTo || s.LostOffsets != c.lost || s.TailDamaged {
 				t.Errorf("extended to %d, %d offsets lost, damaged end %v", s.Cut.ExtendedTo, s.LostOffsets, s.TailDamaged)
 			}
-			if damaged := c.lost > 0 || c.replica != ""; damaged != (s.Exit == 3) {
-				t.Errorf("exit %d, left out %+v", s.Exit, s.Left)
+			if damaged := c.lost > 0 || c.replica != ""; damaged != (s.Outcome.ExitCode() == 3) {
+				t.Errorf("exit %d, left out %+v", s.Outcome.ExitCode(), s.Left)
 			}
 			if int64(s.LogEndOffset)-1 > max(c.last, int64(c.extendedTo)) {
 				t.Errorf("the cut ends at %d", s.LogEndOffset)
@@ -147,8 +147,8 @@ func TestCutsOfGeneratedLogs(t *testing.T) {
 
 		r := salvage(t, cutOf(span.First, span.Last, dir))
 		what := fmt.Sprintf("seed %d, offsets %v, %s", seed, span, damage.Name)
-		if got, want := batches(t, r.dir), expectedCut(p, span); !slices.EqualFunc(got, want, bytes.Equal) || r.summaries[0].Exit != 0 {
-			t.Errorf("%s: %d batches, want %d; exit %d", what, len(got), len(want), r.summaries[0].Exit)
+		if got, want := batches(t, r.dir), expectedCut(p, span); !slices.EqualFunc(got, want, bytes.Equal) || r.summaries[0].Outcome.ExitCode() != 0 {
+			t.Errorf("%s: %d batches, want %d; exit %d", what, len(got), len(want), r.summaries[0].Outcome.ExitCode())
 		}
 		if found := complaints(t, filepath.Dir(r.dir)); found != nil {
 			t.Errorf("%s:\n%s", what, strings.Join(found, "\n"))
@@ -157,8 +157,9 @@ func TestCutsOfGeneratedLogs(t *testing.T) {
 }
 
 // Zeros are only harmless where a broker preallocates them, and if no other file shows that records were there.
-func TestZerosAtTheEndOfAFixture(t *testing.T) {
-	zeros := make([]byte, 4096)
+func TestZerosAtTheEndOfACopy(t *testing.T) {
+	const twoBatches = 140
+	zeros := make([]byte, 1<<20-twoBatches)
 	const older, newest = "00000000000000000000.log", "00000000000000000002.log"
 	for _, c := range []struct {
 		name, log string
@@ -168,7 +169,9 @@ func TestZerosAtTheEndOfAFixture(t *testing.T) {
 	}{
 		{"a cut", newest, zeros, Options{Range: &offsets.Span{First: 1, Last: everything.Last}}, 0},
 		{"a redaction", newest, zeros, Options{Redact: true}, 0},
-		{"no fixture", newest, zeros, Options{}, 3},
+		{"no fixture", newest, zeros, Options{}, 0},
+		{"no round size", newest, zeros[:4096], Options{}, 1},
+		{"no round size in a fixture", newest, zeros[:4096], Options{Redact: true}, 1},
 		{"an older segment", older, zeros, Options{Redact: true}, 3},
 		{"the start of a header", newest, zeros[:5], Options{Redact: true}, 3},
 		{"a torn batch before the zeros", newest, slices.Concat(batchtest.OneRecord(4)[:40], zeros), Options{Redact: true}, 3},
@@ -180,7 +183,7 @@ func TestZerosAtTheEndOfAFixture(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := salvage(t, call{Paths: []string{dir}, Request: Request{Options: c.options}}).summaries[0]
-		if s.Exit != c.exit || s.LogEndOffset != 4 || c.exit == 0 && s.TailDamaged {
+		if s.Outcome.ExitCode() != c.exit || s.LogEndOffset != 4 || c.exit == 0 && s.TailDamaged {
 			t.Errorf("%s: %+v", c.name, s)
 		}
 	}
@@ -199,8 +202,8 @@ func TestCutOnlyMissesRequestedOffsets(t *testing.T) {
 	}
 	for _, first := range []int64{lost - 2, lost, lost + 1} {
 		s := salvage(t, cutOf(first, lost+2, dir)).summaries[0]
-		if want := lost + 3 - max(first, lost); s.LostOffsets != want || s.Exit != 3 {
-			t.Errorf("from offset %d: %d offsets are missing, want %d; exit %d", first, s.LostOffsets, want, s.Exit)
+		if want := lost + 3 - max(first, lost); s.LostOffsets != want || s.Outcome.ExitCode() != 3 {
+			t.Errorf("from offset %d: %d offsets are missing, want %d; exit %d", first, s.LostOffsets, want, s.Outcome.ExitCode())
 		}
 	}
 }
@@ -216,7 +219,7 @@ func TestZerosOverIndexedBatchesAreDamage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := salvage(t, cutOf(0, everything.Last, dir)).summaries[0]; got.Exit != 3 || !got.TailDamaged {
+	if got := salvage(t, cutOf(0, everything.Last, dir)).summaries[0]; got.Outcome.ExitCode() != 3 || !got.TailDamaged {
 		t.Errorf("%+v", got)
 	}
 }

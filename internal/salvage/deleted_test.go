@@ -42,7 +42,7 @@ func TestDeletedBatchesOnlyGoWhereACheckpointHidesThem(t *testing.T) {
 			}
 			r := salvage(t, call{Paths: []string{dir}, Request: c.request})
 			s := r.summaries[0]
-			if s.Batches != end-c.first || s.LogEndOffset != end || s.Exit != 0 {
+			if s.Batches != end-c.first || s.LogEndOffset != end || s.Outcome.ExitCode() != 0 {
 				t.Errorf("%s, log start %d: %+v", name, start, s)
 			}
 			if base := raw.BaseOf(slices.Min(raw.Files(r.dir, ".log"))); base != c.first {

@@ -3,24 +3,64 @@ package salvage
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/sanity"
+	"github.com/kafsck/kafsck/internal/outcome"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
-// A copied partition may lack segments, although no file proves it. The result is then incomplete.
+// This file says what the result lacks, and what that means for the exit code. An offset without a batch only counts as lost
+// if it is next to damage, or if other files prove it, because compaction also removes whole batches.
 
-// noteHoleBetweenLogs remembers a hole for mayLackSegments. It skips those inside a log, because there may be millions.
-func (r *run) noteHoleBetweenLogs(hole offsets.Span) {
-	if p := r.job.Replicas[0].partition; p != nil && evidence.ReachesNextLog(p, hole) {
-		r.betweenLogs = append(r.betweenLogs, hole)
+// lacking returns what sanity-check reports about offsets that a replica doesn't have. That needs a whole partition, and not
+// a selection of its segments.
+func (j *Job) lacking(replica *Replica, span offsets.Span) store.Lacks {
+	if replica.partition == nil || replica.filter != nil || span.First > span.Last {
+		return nil
+	}
+	return j.store.Lacking(replica.partition, span)
+}
+
+// beginAtLostOffsets makes the offsets that the first replica has lost before its first segment a hole too.
+func (r *run) beginAtLostOffsets() {
+	before := offsets.Span{First: max(r.job.LogStart, r.options.requested().First), Last: r.end - 1}
+	if hasNoLog := r.end < 0; hasNoLog {
+		before.Last = offsets.All.Last
+	}
+	if lacks := r.job.lacking(&r.job.Replicas[0], before); lacks != nil {
+		r.end = max(before.First, lacks[0].Offset)
 	}
 }
 
-// mayLackSegments reports whether the result has a gap that sanity-check doubts in each of the partition directories.
-func (r *run) mayLackSegments() bool {
-	excusesGaps := func(replica Replica) bool {
-		return replica.partition != nil && len(sanity.In(r.job.store).DoubtfulGaps(r.ctx, replica.partition, r.betweenLogs)) == 0
+// reportHole reports the lost offsets of a range without batches: all of them if there are damaged bytes
+// in their place, and otherwise those that other files prove to have existed.
+func (r *run) reportHole(h hole) {
+	if h.damaged && !h.isTail() {
+		r.report.gap(h.First, h.Last)
+		return
 	}
-	return len(r.betweenLogs) > 0 && !slices.ContainsFunc(r.job.Replicas, excusesGaps)
+	wanted := offsets.Span{First: h.First, Last: min(h.Last, r.stop.last)} // the tail reaches beyond any cut
+	lacks := r.job.lacking(&r.job.Replicas[0], wanted)
+	proved := lacks.Proved()
+	if h.damaged { // the end of the tail is unknown, so the summary reports it as TailDamaged
+		r.hasLostEnd = proved != nil
+		return
+	}
+	for _, lost := range proved {
+		r.report.gap(max(lost.Offset, wanted.First), min(lost.LastOffset, wanted.Last))
+	}
+	excusesHole := func(other Replica) bool { return other.partition != nil && r.job.lacking(&other, wanted) == nil }
+	if len(lacks) > len(proved) && !slices.ContainsFunc(r.job.Replicas, excusesHole) {
+		r.report.summary.MayLackSegments = true
+	}
+}
+
+// outcome returns what the summary means for the exit code. Damage also counts if salvage has made up for it, with a
+// corrected batch or a new marker.
+func (r *run) outcome() outcome.Outcome {
+	s := &r.report.summary
+	hasFailed := r.hasUnreadFile || r.report.leftUnchecked || r.readErrors() != nil || r.unknownOutcomes
+	damagedRanges := s.Left.Ranges - r.report.doubtfulRanges
+	isDamaged := r.hasLostEnd || damagedRanges+s.Conflicts+s.Gaps+s.Healed+s.Markers+s.Assumed > 0
+	isInDoubt := s.MayLackSegments || r.report.doubtfulRanges > 0
+	return max(outcome.Failed.If(hasFailed), outcome.Damage.If(isDamaged), outcome.Incomplete.If(isInDoubt))
 }

@@ -66,7 +66,7 @@ func TestMergeKeepsCompaction(t *testing.T) {
 			}
 			r, cleaned := salvage(t, c), counts(p.Replicas[0].Path)
 			for offset, n := range counts(r.dir) {
-				if n > cleaned[offset] || r.summaries[0].Exit != 0 {
+				if n > cleaned[offset] || r.summaries[0].Outcome.ExitCode() != 0 {
 					t.Fatalf("seed %d: %d records at offset %d, not %d: %+v", seed, n, offset, cleaned[offset], r.summaries[0])
 				}
 			}

@@ -59,7 +59,7 @@ func TestDisjointDamageMerges(t *testing.T) {
 				t.Errorf("segment %d differs: %v", s.Layout.BaseOffset, err)
 			}
 		}
-		if s := r.summaries[0]; s.LostOffsets != 0 || s.Gaps != 0 || s.Conflicts != 0 || s.Exit != 3 || s.Left.Ranges < 6 {
+		if s := r.summaries[0]; s.LostOffsets != 0 || s.Gaps != 0 || s.Conflicts != 0 || s.Outcome.ExitCode() != 3 || s.Left.Ranges < 6 {
 			t.Errorf("%+v", *s)
 		}
 		for _, dir := range dirs {
@@ -84,7 +84,7 @@ func TestMissingSegmentsMerge(t *testing.T) {
 	for _, batch := range batches(t, r.dir) {
 		got = append(got, batch...)
 	}
-	if !bytes.Equal(got, want) || r.summaries[0].Exit != 0 {
+	if !bytes.Equal(got, want) || r.summaries[0].Outcome.ExitCode() != 0 {
 		t.Errorf("%d bytes, want %d: %+v", len(got), len(want), *r.summaries[0])
 	}
 }
@@ -107,7 +107,7 @@ func TestUncleanElectionMerges(t *testing.T) {
 		if !bytes.Equal(got, want) {
 			t.Errorf("%v: %d bytes, want %d", request.Paths, len(got), len(want))
 		}
-		if s := r.summaries[0]; s.LogEndOffset != 90 || s.Exit != 3 || s.Conflicts == 0 {
+		if s := r.summaries[0]; s.LogEndOffset != 90 || s.Outcome.ExitCode() != 3 || s.Conflicts == 0 {
 			t.Errorf("%+v", *s)
 		}
 		if len(r.decisions) == 0 {

@@ -131,8 +131,8 @@ func TestRedactionLeavesNoSecret(t *testing.T) {
 		c := redactionOf(dir)
 		c.Request.Heal = seed%3 == 0
 		r := salvage(t, c)
-		if summary := r.summaries[0]; summary.Batches < 20 || summary.Left.Batches < 4 || summary.Exit != 3 {
-			t.Errorf("seed %d: kept %d batches, left out %d, exit %d", seed, summary.Batches, summary.Left.Batches, summary.Exit)
+		if summary := r.summaries[0]; summary.Batches < 20 || summary.Left.Batches < 4 || summary.Outcome.ExitCode() != 3 {
+			t.Errorf("seed %d: kept %d batches, left out %d, exit %d", seed, summary.Batches, summary.Left.Batches, summary.Outcome.ExitCode())
 		}
 		written := filesBelow(t, filepath.Dir(r.dir))
 		written["the report"], _ = json.Marshal(r.left)

@@ -22,9 +22,10 @@ type reporter struct {
 	err     error             // the first error of tell, after which only the totals are kept
 	summary Summary
 	// leftUnchecked means that a batch was left out because of kafsck's own limits, although it may be intact.
-	leftUnchecked bool
-	firstGap      *offsets.Span // nil if no offset is lost
-	end           int64         // the offset after the last batch that was copied
+	leftUnchecked  bool
+	doubtfulRanges int64         // the ranges of summary.Left that may never have had a batch
+	firstGap       *offsets.Span // nil if no offset is lost
+	end            int64         // the offset after the last batch that was copied
 
 	// These events aren't reported yet, because the next batch may extend them.
 	openSalvaged *Salvaged
@@ -161,6 +162,9 @@ func (r *reporter) flushLeft(replica int) {
 		r.summary.Duplicates.add(l)
 	case !Lossless(l.Reason): // the bytes may have held records that are now lost
 		r.summary.Left.add(l)
+	}
+	if l.IsDoubt {
+		r.doubtfulRanges++
 	}
 	if l.IsCarvable() { // intact batches whose offsets don't fit here, which --carve would save as their own log
 		r.summary.OutOfPlaceLogs = append(r.summary.OutOfPlaceLogs, l.File)

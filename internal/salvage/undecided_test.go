@@ -95,7 +95,7 @@ func TestCommittedRecordsOfUnknownOutcomeAreAFailure(t *testing.T) {
 		if err = errors.Join(err, f.err); err != nil {
 			t.Fatal(err)
 		}
-		if exit := r.summaries[0].Exit; f.unknownOutcomes != c.unknown || exit != c.exit {
+		if exit := r.summaries[0].Outcome.ExitCode(); f.unknownOutcomes != c.unknown || exit != c.exit {
 			t.Errorf("%s: %d records of unknown outcome, exit code %d", name, f.unknownOutcomes, exit)
 		}
 	}

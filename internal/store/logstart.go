@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/retention"
 	"github.com/kafsck/kafsck/internal/check/tier"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/situation"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/remotelog"
@@ -112,3 +113,6 @@ func UnknownLogStart(p *logdir.Partition) error {
 	}
 	return file.Unread()
 }
+
+// Outcome is that of something to decide.
+func (LostLogStartError) Outcome() outcome.Outcome { return outcome.Damage }

@@ -4,6 +4,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -46,13 +47,14 @@ func fixWriter(*fault) advice.Step {
 	return advice.Do("check that the text is complete and unchanged. If it is, fix the program that wrote these bytes")
 }
 
-func checkForMissingRecords(f *fault) advice.Step {
-	paths := f.store.GivenPaths()
-	step := advice.Do("check whether the other files show that records are missing", WithinSelection(f.store, f.kafsck("sanity-check"), paths...))
-	if slices.Contains(paths, "-") { // standard input can't be read again, and has no other files
-		step = advice.Do("do nothing if that is where the log comes from")
+// acceptZerosOfCopy returns the step for zeros that may have replaced the last batches of a copied log.
+func acceptZerosOfCopy(f *fault) advice.Step {
+	step := advice.Do("capture the file again, preferably from a closed segment or a stopped broker")
+	if f.place == inCopy {
+		cut := advice.Run("truncate", "-s", strconv.FormatInt(f.Position, 10)).Paths(f.File)
+		step.More = append(step.More, advice.Do("to accept the log as it is, cut off the zeros", cut))
 	}
-	return because("the zeros are harmless if the log was copied from a running broker with log.preallocate", step)
+	return because("the zeros are only harmless if the log was preallocated", orAccept(step))
 }
 
 func restoreMetadataOnBroker(f *fault) advice.Step {

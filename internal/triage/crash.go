@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -26,21 +27,17 @@ func LostEnds(s *store.Store, findings []*finding.Finding) int {
 		}
 	}
 	for _, f := range findings {
-		if !lacksFlushed[f.File] && IsLostEnd(s, f) && !MayBeUnusedSpace(s, f) {
+		if !lacksFlushed[f.File] && IsLostEnd(s, f) && !IsUnusedSpace(f) {
 			partitions[logdir.Parent(f.File)] = true
 		}
 	}
 	return len(partitions)
 }
 
-// MayBeUnusedSpace reports whether a finding about a lost end only shows zeros that preallocation can explain, and no
-// other file shows a loss. Such a log isn't called incomplete. f may be nil.
-func MayBeUnusedSpace(s *store.Store, f *finding.Finding) bool {
-	if f == nil || f.Code != finding.LogZeroTail {
-		return false
-	}
-	p := loadedPartition(s, f.File)
-	return p != nil && s.ZerosMayBeUnused(p)
+// IsUnusedSpace reports whether a rated finding only shows zeros in which no batch can have been. Such a log isn't called
+// incomplete. f may be nil.
+func IsUnusedSpace(f *finding.Finding) bool {
+	return f != nil && f.Code == finding.LogZeroTail && finding.OutcomeOf(f) == outcome.Fine
 }
 
 // isRecoveredIndex reports whether a finding is about an index that the recovery after a crash rebuilds anyway.

@@ -80,7 +80,7 @@ func lossesBesideNamedIndexes(s *store.Store, all []*finding.Finding) (losses []
 			continue
 		}
 		p := t.File.Partition()
-		for _, loss := range s.LostRecords(p, p.OffsetsOf(t.File.ParsedName.BaseOffset)) {
+		for _, loss := range s.Lacking(p, p.OffsetsOf(t.File.ParsedName.BaseOffset)).Proved() {
 			losses = append(losses, &loss)
 		}
 	}

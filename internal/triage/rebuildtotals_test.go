@@ -66,7 +66,7 @@ func TestWhatAPlanSaysAboutItsLog(t *testing.T) {
 		{"spared", rebuild.Plan{Spared: true}, verdict{true, false, false}},
 		{"cut", rebuild.Plan{Lost: lost}, verdict{true, true, false}},
 		{"cut by a crash", rebuild.Plan{Lost: lost, LostEnd: true}, verdict{false, true, false}},
-		{"refused", rebuild.Plan{Damage: new(rebuild.Damage), Err: rebuild.ErrDamaged}, verdict{true, false, true}},
+		{"refused", rebuild.Plan{Damage: new(rebuild.Damage), Err: rebuild.ErrDamaged}, verdict{true, true, true}},
 		{"deleted by a broker", rebuild.Plan{Err: new(logdir.GoneError)}, verdict{}},
 	} {
 		c.plan.Log = "t-0/0.log"

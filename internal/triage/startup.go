@@ -19,7 +19,7 @@ func startupRepairsAll(f *fault) bool {
 }
 
 func leaveToStartup(f *fault) advice.Step {
-	isOther := func(o *finding.Finding) bool { return o.Code != finding.LogTornTail }
+	isOther := func(o *finding.Finding) bool { return o.Code != finding.LogTornTail && !o.Detail.MayHideBatches }
 	if !slices.ContainsFunc(f.peers, isOther) { // to call that a repair would hide that records may be gone
 		return because("broker startup cuts off such an end by itself", checkStartup(f))
 	}

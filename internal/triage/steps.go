@@ -41,7 +41,7 @@ func acceptGapOrRestore(*fault) advice.Step {
 	step := RestoreSegments()
 	step.More = []advice.Step{
 		advice.Do("if the topic is compacted, add --cleanup-policy compact"),
-		advice.Do("if the gap is intended, run this check with --format json > known.ndjson, and from then on with --baseline known.ndjson"),
+		advice.Do("if the gap is intended, run sanity-check with --format json > known.ndjson, and from then on with --baseline known.ndjson"),
 	}
 	return step
 }

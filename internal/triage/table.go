@@ -65,7 +65,7 @@ var nextSteps = []rule{
 	{uncheckedFault, anywhere, always, explain},
 
 	// Faults that may only come from how the files were copied.
-	{checkedFault, inCopy | archivedCopy, mayBePreallocated, checkForMissingRecords},
+	{warningFault, inCopy | archivedCopy, mayHideBatches, acceptZerosOfCopy},
 	{errorFault, inCopy | archivedCopy, isTornCopy, captureTornFile},
 	{errorFault, pasted, hasCode(finding.LogTornTail), pasteAgain},
 	{errorFault, changeable, mayBeInUnreadLog, makeReadable},
@@ -145,11 +145,7 @@ func isNestedLogDir(f *fault) bool {
 	return f.Code == finding.IOError && isLogDir(f.store, f.File) && isLogDir(f.store, logdir.Parent(f.File))
 }
 
-// mayBePreallocated reports whether the only faults are zeros at the end of copied logs, which dump and lookup can't
-// tell from lost records.
-func mayBePreallocated(f *fault) bool {
-	return !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool { return !o.Internal.MayBePreallocated || !isCopy(f.store, o.File) })
-}
+func mayHideBatches(f *fault) bool { return f.Detail.MayHideBatches }
 
 // TornEndOfCopy returns the finding that worst is, or follows from, if its file is a copy that ends inside a batch.
 // Otherwise it returns nil.

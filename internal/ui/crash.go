@@ -1,8 +1,6 @@
 package ui
 
 import (
-	"slices"
-
 	"github.com/kafsck/kafsck/internal/check/crash"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
@@ -19,12 +17,7 @@ func (p *Printer) noteCrash(list []finding.Finding) {
 		findings = append(findings, &list[i])
 	}
 	if logs := p.lostEnds(findings); logs > 0 {
-		note := crash.Sentence(logs)
-		// sanity-check only warns of such an end.
-		if slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code.IsTail() && f.Severity == finding.Error }) {
-			note += ". This command reports it as an error, because it can't read the log to its end"
-		}
-		p.Note("note: %s", note)
+		p.Note("note: %s", crash.Sentence(logs))
 		p.lostEnds = nil
 	}
 }

@@ -177,7 +177,7 @@ func (l *load) countLoss(p *logDecision) error {
 		return err
 	}
 	// A running broker completes the batch that it is writing, long before its next startup.
-	if p.Action == Truncate && l.view.LockHeld && c.lost.Any() && c.cause != nil && l.view.DowngradeIfInUse(c.cause) {
+	if p.Action == Truncate && l.view.LockHeld && c.lost.Any() && c.cause != nil && l.view.UnfinishedWrite(c.cause) != "" {
 		p.Action, p.Reason, p.Position, p.SizeAfter = Recover, reasonUnflushed, -1, size
 		return nil
 	}

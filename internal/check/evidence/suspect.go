@@ -30,12 +30,6 @@ func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
 	return gaps
 }
 
-// ReachesNextLog reports whether a gap begins after the start of one .log, and goes on up to the next.
-func ReachesNextLog(p *logdir.Partition, gap offsets.Span) bool {
-	next := p.NextBaseOffset(gap.First)
-	return gap.First >= p.NextBaseOffset(-1) && next >= 0 && next-1 <= gap.Last
-}
-
 // beganBefore reports whether an index file or a leader epoch begins before the first .log. That suggests a
 // loss, because retention removes both together with a log. p.Segments includes segments that have only indexes.
 func beganBefore(p *logdir.Partition, firstBase int64) bool {

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/situation"
 )
 
 // Log is a file of batches, usually a segment's .log. It can also be "carved": a range of batches that was found
@@ -105,18 +103,6 @@ func (l *Log) AllocatedBytes() (n int64) {
 // endsBefore reports whether the next segment begins at or before an offset.
 func (l *Log) endsBefore(offset int64) bool {
 	return l.NextBaseOffset >= 0 && l.NextBaseOffset <= offset
-}
-
-// endsPreallocated reports whether a fault is a tail of zeros that sanity-check doesn't count as an error,
-// and in which the .index knows of no batch.
-func (l *Log) endsPreallocated(fault finding.Finding) bool {
-	if fault.Code != finding.LogZeroTail || !l.Named || l.entry.Partition() == nil {
-		return false
-	}
-	p := l.entry.Partition()
-	segment := logcheck.Segment{Base: l.BaseOffset, Next: p.NextBaseOffset(l.BaseOffset)}
-	segment.RateTail(&fault, situation.OfFile(l.entry, p))
-	return fault.Code == finding.LogZeroTail && fault.Severity < finding.Error && !l.files().IsIndexedFrom(fault.Position)
 }
 
 func (l *Log) open() (*logdir.File, int64, error) {

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"iter"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // Options say how hard a Reader tries to recover damaged batches. With the zero value, it only
@@ -21,8 +24,9 @@ type Options struct {
 	// MayBeCompacted means that gaps in the offsets are normal, even if no batch shows signs of
 	// compaction.
 	MayBeCompacted bool
-	// MayBePreallocated means that zeros after the newest log are no loss, unless that log is known to be closed.
-	MayBePreallocated bool
+	// Rate is store.Store.Rate. With it, the end of a log is no loss if sanity-check passes it. A repair leaves it nil, because it
+	// must also account for the bytes that recovery removes.
+	Rate func(*logdir.Partition, *logdir.Entry, *finding.Finding)
 	// LookAhead reads the headers of each log before its batches, to find overlaps that are longer than the window.
 	LookAhead bool
 	// From lets the Reader skip the batches before this offset. It may still return some of them.

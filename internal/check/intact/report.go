@@ -22,7 +22,7 @@ const (
 	OutOfPlace = "out-of-place"
 	// Unreadable: it could not be read from disk.
 	Unreadable = "io-error"
-	// BeingWritten: the running broker was writing there, or had preallocated
+	// BeingWritten: the broker was writing there, or had preallocated
 	// the bytes.
 	BeingWritten = "being-written"
 )
@@ -40,6 +40,8 @@ type Left struct {
 	Message     string           `json:"message"`
 	// Located means that the offsets come from the intact neighbours, and not from the headers in the range.
 	Located bool `json:"-"`
+	// IsDoubt means that the range is zeros at the end of the log, which may or may not have replaced batches.
+	IsDoubt bool `json:"-"`
 }
 
 // isDamage reports whether the range was read, and isn't an intact batch.

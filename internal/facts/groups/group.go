@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
@@ -45,6 +46,16 @@ type Group struct {
 	Later int `json:"-"`
 	// LoadFailure is nil if the coordinator loads the group.
 	LoadFailure *LoadFailure `json:"loadFailure,omitempty"`
+}
+
+// OutcomeOfExport returns what it means for the exit code if only the committed offsets of the groups are wanted.
+func OutcomeOfExport(list []Group) outcome.Outcome {
+	for _, g := range list {
+		if slices.ContainsFunc(g.Offsets, func(o Offset) bool { return !o.Pending }) {
+			return outcome.Fine
+		}
+	}
+	return outcome.NotFound
 }
 
 // Member is a member of a group. Its lists are never nil.

@@ -79,7 +79,7 @@ func TestACopyThatCannotBeReadAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d, err := digest.Of(t.Context(), storetest.Open(t, dir), files)
+		d, _, err := digest.Of(t.Context(), storetest.Open(t, dir), files)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,9 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store"
@@ -45,6 +47,8 @@ type Partition struct {
 	// Leftovers are the paths of diverged copies that their brokers no longer use. The verdict
 	// is about the others.
 	Leftovers []string `json:"leftovers"`
+	// Faults are those of the copies with files. They are only set without an alarm, as when all copies lack the same segment.
+	Faults []finding.Finding `json:"-"`
 }
 
 // Copy is one copy of a partition.
@@ -76,12 +80,15 @@ type Totals struct {
 	// Incomplete counts partitions with a copy that was not completely read.
 	Incomplete int `json:"incomplete"`
 	// EndApart counts partitions with EndsApart and no alarm.
-	EndApart int `json:"endApart"`
-	Exit     int `json:"exit"` // set by the command
+	EndApart int             `json:"endApart"`
+	Exit     outcome.Outcome `json:"exit"` // of the whole run, set by the command
 }
 
 // Alarm reports whether any partition needs attention.
 func (t *Totals) Alarm() bool { return t.Differs+t.Missing+t.Diverged > 0 }
+
+// Outcome returns what the comparison means for the exit code.
+func (t *Totals) Outcome() outcome.Outcome { return outcome.Damage.If(t.Alarm()) }
 
 func (t *Totals) count(p *Partition) {
 	t.Partitions++
@@ -172,11 +179,12 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		if r.at == absent { // the partition is assigned to this set's broker, but has no copy there
 			continue
 		}
-		d, err := r.set.load(ctx, from, r.at)
+		d, faults, err := r.set.load(ctx, from, r.at)
 		if err != nil {
 			return nil, err
 		}
 		copies[i] = d
+		p.Faults = append(p.Faults, faults...)
 		p.Sides = append(p.Sides, Copy{
 			Path: r.set.pathOf(r.at), BrokerID: Offset(r.set.BrokerID), LogStartOffset: d.LogStart, LogEndOffset: d.End,
 			HighWatermark: Offset(d.HighWatermark), LeaderEpoch: d.Epochs.Latest(), ReadAt: d.ReadAt, Complete: len(d.Unread) == 0,
@@ -216,6 +224,9 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		}
 	}
 	p.Verdict = result.verdict
+	if p.Verdict.Alarm() {
+		p.Faults = nil
+	}
 	p.FirstOffset = Offset(result.first)
 	p.LastOffset = Offset(result.last)
 	p.Odd = g.paths(result.odd)

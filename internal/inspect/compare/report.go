@@ -2,6 +2,7 @@ package compare
 
 import (
 	"github.com/kafsck/kafsck/internal/check/intact"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
@@ -73,6 +74,8 @@ type Replica struct {
 	Damaged        int64           `json:"damaged"` // the number of damaged places
 	// DamagedPlaces are the first of them.
 	DamagedPlaces []*intact.Left `json:"damagedPlaces,omitempty"`
+
+	doubts int64 // the damaged places that are zeros, in which there may never have been a batch
 }
 
 // Divergence describes where the leader epochs of the replicas diverge.
@@ -102,12 +105,20 @@ type Summary struct {
 	OnlyB       int64 `json:"onlyB"`
 	// FirstDifference is the first offset at which the records differ; null if
 	// there is none.
-	FirstDifference Offset      `json:"firstDifference"`
-	Divergence      *Divergence `json:"divergence"`
-	Equal           bool        `json:"equal"` // the same records on both sides
-	Exit            int         `json:"exit"`  // the exit code, set by the command
+	FirstDifference Offset          `json:"firstDifference"`
+	Divergence      *Divergence     `json:"divergence"`
+	Equal           bool            `json:"equal"` // the same records on both sides
+	Exit            outcome.Outcome `json:"exit"`  // of the whole run, set by the command
 	// OnlyDeletedDiffer means that the replicas differ, but only below the log start offset.
 	OnlyDeletedDiffer bool `json:"onlyDeletedDiffer,omitempty"`
+}
+
+// Outcome returns what the comparison means for the exit code. Any difference counts as damage, even if the cause is just
+// an unfinished move.
+func (s *Summary) Outcome() outcome.Outcome {
+	doubts := s.A.doubts + s.B.doubts
+	isFaulty := s.Different+s.OnlyA+s.OnlyB > 0 || s.A.Damaged+s.B.Damaged > doubts
+	return max(outcome.Damage.If(isFaulty), outcome.Incomplete.If(doubts > 0))
 }
 
 // DifferentTopics reports whether the topic ids show that a and b aren't replicas of one partition.

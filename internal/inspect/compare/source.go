@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -87,13 +89,24 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 	return opened, errors.Join(errs...)
 }
 
-// load returns the digest of a partition. It reads the whole partition, unless the
-// set is a digest.
-func (s *set) load(ctx context.Context, from *store.Store, i int) (*digest.Partition, error) {
+// load returns the digest of a partition. Unless the set is a digest, it reads the whole partition, and also returns its faults.
+func (s *set) load(ctx context.Context, from *store.Store, i int) (d *digest.Partition, faults []finding.Finding, err error) {
 	if s.dirs == nil {
-		return s.Load(s.Refs[i])
+		d, err = s.Load(s.Refs[i])
+		return d, nil, err
 	}
-	return digest.Of(ctx, from, s.dirs[i])
+	d, faults, err = digest.Of(ctx, from, s.dirs[i])
+	return d, append(faults, from.Lacking(s.dirs[i], offsets.All)...), err
+}
+
+// LacksOfReplicas returns what the replicas of a comparison lack, which doesn't show as a difference if both lack it.
+func LacksOfReplicas(s *store.Store) (lacks store.Lacks) {
+	for _, t := range s.Targets() {
+		if t.Partition != nil {
+			lacks = append(lacks, s.Lacking(t.Partition, offsets.All)...)
+		}
+	}
+	return lacks
 }
 
 // pathOf returns the path of partition i: its directory, or the digest file. i is the constant absent if the set

@@ -142,7 +142,7 @@ func TestDigestIsThatOfTheFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		from := storetest.Open(t, filepath.Join(b.dir, "t-0"))
-		want, err := digest.Of(t.Context(), from, from.Targets()[0].Partition)
+		want, _, err := digest.Of(t.Context(), from, from.Targets()[0].Partition)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/outcome"
 )
 
 // Cause is an occurrence of a Reason in a log. It describes the newest run that has the message.
@@ -41,6 +43,11 @@ type Diagnosis struct {
 	// Causes begins with the most likely cause. A message that is only the result of an earlier error is left out,
 	// unless it ranks first.
 	Causes []*Cause
+}
+
+// Outcome returns what the diagnosis means for the exit code.
+func (d *Diagnosis) Outcome() outcome.Outcome {
+	return outcome.NotFound.If(len(d.Causes) == 0 || d.Causes[0].Kind == Unknown)
 }
 
 // Read reads a broker's log or a pasted message. Its memory doesn't grow with the input.

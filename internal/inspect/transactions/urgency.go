@@ -16,7 +16,7 @@ type Urgency struct {
 
 // Urgency returns how urgently the partition needs attention.
 func (r *Report) Urgency() Urgency {
-	u := Urgency{proven: r.Faulty() || r.awaitsRepair() || r.hasWrongProducerState() || r.HasWrongIndex(), began: math.MaxInt64}
+	u := Urgency{proven: r.isUnreliable() || r.awaitsRepair() || r.hasWrongProducerState() || r.HasWrongIndex(), began: math.MaxInt64}
 	if len(r.OpenList) == 0 {
 		return u
 	}

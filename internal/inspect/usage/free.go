@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
@@ -165,3 +166,6 @@ func (p *Proposal) AsksBroker() bool { return p.running }
 func (r *Report) MayHaveOtherLeaders() bool {
 	return slices.ContainsFunc(r.Partitions, func(p *Partition) bool { return p.mayHaveOtherLeader })
 }
+
+// OutcomeOfFreeing returns what the result of Free means for the exit code.
+func OutcomeOfFreeing(need, freed int64) outcome.Outcome { return outcome.NotFound.If(freed < need) }

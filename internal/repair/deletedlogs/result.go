@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/outcome"
+
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -54,6 +56,9 @@ func (r *Result) Elsewhere() (count int) {
 
 // ErrOfUnreadable returns an error that says how to save the Unreadable logs, or nil if there are none.
 func (r *Result) ErrOfUnreadable() error { return errOfUnreadable(r.Unreadable) }
+
+// Outcome returns what the rescue means for the exit code.
+func (r *Result) Outcome() outcome.Outcome { return outcome.Damage.If(r.LeavesDamage()) }
 
 // LeavesDamage reports whether the log dirs still need a repair afterwards.
 func (r *Result) LeavesDamage() bool {

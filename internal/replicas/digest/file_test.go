@@ -28,7 +28,7 @@ func digests(t testing.TB, path string) (*Header, []*Partition) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d, err := Of(t.Context(), s, p)
+		d, _, err := Of(t.Context(), s, p)
 		if err != nil {
 			t.Fatal(err)
 		}

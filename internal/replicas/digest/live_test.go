@@ -26,7 +26,7 @@ func TestRunningCleaner(t *testing.T) {
 		}
 		s := storetest.Open(t, filepath.Join(path, "c1-0"))
 		// Beside a stopped one, the rewritten batches show how far it came.
-		d, err := Of(t.Context(), s, s.Targets()[0].Partition)
+		d, _, err := Of(t.Context(), s, s.Targets()[0].Partition)
 		if err != nil || d.CleanedTo <= 444 || live != (d.CleanedTo == d.End) {
 			t.Errorf("running %v: %+v, %v", live, d, err)
 		}

@@ -23,7 +23,7 @@ func TestAnOldHighWatermarkDoesntMisplaceTheBatchAfterDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := storetest.Open(t, filepath.Join(dir, "t-0"))
-	d, err := Of(t.Context(), s, s.Targets()[0].Partition)
+	d, _, err := Of(t.Context(), s, s.Targets()[0].Partition)
 	if err != nil || d.End != 3 || !slices.Equal(d.Damaged, []Range{{1, 1}}) {
 		t.Errorf("%+v, %v", d, err)
 	}

@@ -3,7 +3,6 @@ package compareview
 import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -19,10 +18,9 @@ type misplacedSummary struct {
 }
 
 // Misplaced lists batches that are in two topics, and sets the exit code.
-func Misplaced(p *ui.Printer, list []*compare.Shared) {
+func Misplaced(p *ui.Printer, list compare.Misplacements) {
 	p.StopProgress()
-	// Shared batches count as damage (exit code 3). A worse code from an earlier read error is kept.
-	p.Record(outcome.Damage.If(len(list) > 0))
+	p.Record(list.Outcome())
 	summary := misplacedSummary{Type: "misplaced-summary", Pairs: len(list), Exit: p.Code()}
 	var rows [][]string
 	for _, s := range list {

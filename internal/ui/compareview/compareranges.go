@@ -6,7 +6,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -148,12 +147,11 @@ func compareRow(x *compare.Range) []string {
 	return []string{string(x.Kind), text.Int(x.FirstOffset), text.Int(x.LastOffset), batches(x.A), batches(x.B), why}
 }
 
-// End shows the summary, and sets the exit code. The replicas are only Equal if they have the same records and neither
-// is damaged. Otherwise the exit code is 3, as for damage, even if the cause is just an unfinished move.
+// End shows the summary.
 func (r *RangesView) End(s *compare.Summary) {
 	r.StopProgress()
-	r.Record(outcome.Damage.If(!s.Equal))
-	s.Exit = r.Code()
+	r.Record(s.Outcome())
+	s.Exit = r.Outcome()
 	switch r.Format {
 	case ui.JSON:
 		r.Object(s)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/inspect/compare"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui"
 )
@@ -25,6 +24,7 @@ type SetsView struct {
 
 // Partition shows one partition. The text format leaves out partitions that need no attention.
 func (r *SetsView) Partition(p *compare.Partition) error {
+	r.Findings(p.Faults...)
 	if p.Verdict == compare.Equal && p.EndsApart > 0 {
 		r.equalButApart++
 	}
@@ -149,11 +149,11 @@ func replicaExtent(p *compare.Partition, s *compare.Copy) string {
 	return extent
 }
 
-// End shows the totals, and sets the exit code for damage if any partition has raised an alarm.
+// End shows the totals.
 func (r *SetsView) End(t *compare.Totals) {
 	r.StopProgress()
-	r.Record(outcome.Damage.If(t.Alarm()))
-	t.Exit = r.Code()
+	r.Record(t.Outcome())
+	t.Exit = r.Outcome()
 	switch r.Format {
 	case ui.JSON:
 		r.Object(t)

@@ -7,7 +7,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/triage/faults"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -20,7 +19,7 @@ type View struct {
 	drawMap bool
 
 	results  int
-	answered bool // at least one partition has an answer
+	answers  lookup.Answers
 	table    costTable
 	overview overview
 
@@ -42,13 +41,8 @@ func (v *View) Add(in *lookup.Partition, r *lookup.Result) {
 	v.results++
 	v.paths++
 	v.noteIndexUse(r)
-	// A special timestamp such as "latest" can have an offset as its answer, although no record is there.
-	if _, hasOffset := r.Answer(); hasOffset || r.Found != nil {
-		v.answered = true
-	}
-	if r.Misled != nil {
-		v.p.Record(outcome.Damage)
-	}
+	v.answers.Add(r)
+	v.p.Record(r.Outcome())
 	explainsIndexes := false
 	switch {
 	case v.p.Format == ui.JSON:
@@ -139,13 +133,11 @@ func (v *View) Failed(path string, r *lookup.Result, err error) {
 	v.overview.addFailure(path)
 }
 
-// End prints what needs all results. As with grep, a match in one partition is a success.
+// End prints what needs all results.
 func (v *View) End() {
 	v.table.show(v.p, v.aboutIndexes())
 	v.overview.show(v.p, v.aboutIndexes())
-	if !v.answered {
-		v.p.Record(outcome.NotFound)
-	}
+	v.p.Record(v.answers.Outcome())
 }
 
 func (v *View) note(in *lookup.Partition, notes []string) {

@@ -26,7 +26,7 @@ func announceCrash(p *ui.Printer, s *store.Store, plans iter.Seq2[*rebuild.Plan,
 	lostEnds := 0
 	for plan, err := range plans {
 		results = append(results, result{plan, err})
-		if plan != nil && plan.LostEnd && !triage.MayBeUnusedSpace(s, plan.DamagedBytes) {
+		if plan != nil && plan.LostEnd && (plan.Lost != nil || !triage.IsUnusedSpace(plan.DamagedBytes)) {
 			lostEnds++
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/outcome"
 	"github.com/kafsck/kafsck/internal/repair/deletedlogs"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
@@ -60,7 +59,7 @@ type Rescue struct {
 
 // Plan prints what a rescue would do.
 func (p Rescue) Plan(plan *deletedlogs.Result) {
-	p.Record(outcome.Damage.If(plan.LeavesDamage()))
+	p.Record(plan.Outcome())
 	if !p.JSON() && len(plan.Logs) > 0 {
 		p.Fit("plan: save %s that the broker (process %d) still has open", text.Count(len(plan.Logs), "deleted log"), plan.PID)
 	}
@@ -167,7 +166,7 @@ func (p Rescue) Interrupted() {
 
 // Done prints the result of a rescue whose broker has exited.
 func (p Rescue) Done(result *deletedlogs.Result) {
-	p.Record(outcome.Damage.If(result.LeavesDamage()))
+	p.Record(result.Outcome())
 	if !p.JSON() && len(result.Logs) > 0 {
 		p.Line("")
 		p.Fit("done: the broker has exited, and the copies above are complete")

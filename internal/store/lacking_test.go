@@ -8,7 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-func TestLossesInFindsEveryOverlap(t *testing.T) {
+func TestEveryOverlappingLackIsFound(t *testing.T) {
 	losses := []finding.Finding{{Offset: 1, LastOffset: 3}, {Offset: 4, LastOffset: 4}, {Offset: 8, LastOffset: 9}}
 	sameLoss := func(a, b finding.Finding) bool { return a.Offset == b.Offset }
 	for first := range int64(12) {
@@ -17,7 +17,7 @@ func TestLossesInFindsEveryOverlap(t *testing.T) {
 			want := slices.DeleteFunc(slices.Clone(losses), func(f finding.Finding) bool {
 				return !span.Overlaps(offsets.Span{First: f.Offset, Last: f.LastOffset})
 			})
-			if got := lossesIn(losses, span); !slices.EqualFunc(got, want, sameLoss) {
+			if got := Lacks(losses).overlapping(span); !slices.EqualFunc(got, want, sameLoss) {
 				t.Errorf("offsets %d to %d: got %v, want %v", first, last, got, want)
 			}
 		}

@@ -1,0 +1,65 @@
+package store
+
+import (
+	"math"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// After a crash, the newest log may end in zeros for two reasons. With preallocate=true, it has had them since it was
+// created. Otherwise its new size has reached the disk before its data, which only happens in a power cut. The size of the
+// file tells the two apart. The setting doesn't, because a restart trims the newest log, which then grows like any other.
+
+// Zeros says where the zeros at the end of a log come from.
+type Zeros uint8
+
+// The causes.
+const (
+	// UnwrittenZeros have taken the place of batches.
+	UnwrittenZeros Zeros = iota
+	// UnclearZeros may have either cause, because segment.bytes is unknown.
+	UnclearZeros
+	// PreallocatedZeros are unused space.
+	PreallocatedZeros
+)
+
+// pageSize is the unit in which a file system writes. A power cut seldom leaves a whole page of zeros, whereas a
+// preallocated log has one unless it is nearly full.
+const pageSize = 4096
+
+// ZerosAtEnd explains the zeros from a position to the end of a partition's newest log.
+func (s *Store) ZerosAtEnd(p *logdir.Partition, log *logdir.Entry, position int64) Zeros {
+	config := s.Config(p)
+	segmentBytes := config.SegmentBytes
+	// Appends hardly ever fill a segment exactly.
+	hasFullSize := log.Size == segmentBytes.Value || !segmentBytes.Known && isRound(log.Size)
+	isTurnedOff := config.Preallocate.Known && !config.Preallocate.Value
+	switch {
+	case p.SegmentOfNamed(log).IsIndexedFrom(position): // a broker writes a batch before its index entry
+		return UnwrittenZeros
+	case hasFullSize:
+		return PreallocatedZeros
+	case segmentBytes.Known, isTurnedOff, log.Size-position < pageSize:
+		return UnwrittenZeros
+	}
+	return UnclearZeros
+}
+
+// isRound reports whether a person may have chosen a size as segment.bytes. Whole pages aren't enough, because a power cut
+// often leaves those.
+func isRound(size int64) bool {
+	return 0 < size && size <= math.MaxInt32 && (size%(1<<20) == 0 || size%100_000 == 0)
+}
+
+// mayHideBatches reports whether the zeros of a finding may have replaced batches that a consumer could read.
+func (s *Store) mayHideBatches(p *logdir.Partition, log *logdir.Entry, f *finding.Finding) bool {
+	const smallestMessage = 26 // in the format v0
+	smallestBatch := int64(recordbatch.HeaderSize)
+	if first := log.FirstHeader(); first == nil || first.IsLegacy() {
+		smallestBatch = smallestMessage
+	}
+	isServed := log.ParsedName.Suffix == logdir.NoSuffix && !f.Detail.BeforeLogStart
+	return isServed && f.EndPosition-f.Position >= smallestBatch && s.ZerosAtEnd(p, log, f.Position) != PreallocatedZeros
+}
