@@ -29,6 +29,8 @@ type logDamage struct {
 
 	// firstReported is the position of the first damage that the dump has reported, or −1.
 	firstReported int64
+	// hasExpectedEnd means that the log ends in an unfinished write or in zeros, and that this is no error.
+	hasExpectedEnd bool
 }
 
 // fault is what is wrong with one item of a log.
@@ -80,6 +82,7 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]fault) {
 // reported remembers the position of the first damage that the dump has reported. An incomplete last
 // batch counts even if a running broker is still writing it, because Kafka's tool mentions it too.
 func (d *logDamage) reported(f *finding.Finding) {
+	d.hasExpectedEnd = f.Code.IsTail() && f.Severity < finding.Error
 	// An Unchecked code only says that something could not be checked.
 	isDamage := f.Severity == finding.Error && !f.Code.Unchecked() || f.Detail.MayHideBatches
 	if d.firstReported < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {

@@ -47,10 +47,12 @@ func HasReached(p *logdir.Partition, offset int64) bool {
 	if p.NextBaseOffset(offset) >= 0 {
 		return true
 	}
+	// Beside a running broker, the other files may be newer than the log that the caller has read.
+	if p.Locked() {
+		return p.Newest() != nil && p.Newest().LacksIndexedBatch()
+	}
 	votes := logcheck.VotesOf(p, logdir.KindHighWatermarks, logdir.KindRecoveryPoints, logdir.KindProducerSnapshot, logdir.KindLeaderEpochCheckpoint)
-	reached := offset < votes.Reach() || newestIndexReaches(p, offset)
-	// Beside a running broker, these files may be newer than the log that the caller has read.
-	return reached && !p.Locked()
+	return offset < votes.Reach() || newestIndexReaches(p, offset)
 }
 
 // newestIndexReaches reports whether the newest segment may have an index entry at or after an offset.
