@@ -43,6 +43,14 @@ var meanings = map[outcome.Outcome]string{
 // meaning explains the exit code.
 func (r *Result) meaning() string { return cmp.Or(meanings[r.Outcome], "the check ended unexpectedly") }
 
+// isComplete reports whether the check has come to a result for all its files.
+func (r *Result) isComplete() bool {
+	if r.Outcome == outcome.Incomplete { // either a finding, such as a gap, or a file that was left out
+		return r.Doubts > 0 && r.Coverage.Outcome() == outcome.Fine
+	}
+	return r.Outcome == outcome.Fine || r.Outcome == outcome.Damage
+}
+
 // OutcomeOf returns what a finding means for the exit code. Every format shows a finding as a failure unless that is Fine.
 type OutcomeOf func(*finding.Finding) outcome.Outcome
 
