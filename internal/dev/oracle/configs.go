@@ -4,7 +4,7 @@ package oracle
 
 // Config is a config that Kafka defines.
 type Config struct {
-	Resource  string `json:"resource"` // broker, topic, group or client-metrics
+	Resource  string `json:"resource"` // broker, dynamic-broker, topic, group or client-metrics
 	Name      string `json:"name"`
 	Sensitive bool   `json:"sensitive"`
 }

@@ -99,6 +99,8 @@ func TestSensitive(t *testing.T) {
 		"rsm.config.azure.account.key": true, "log.shipper.basic.auth.user.info": true, "listener.name.a.plugin.key": true,
 		"listener.name.a.ssl.keystore.location": false, "listener.name.a.plain.connections.max.reauth.ms": false,
 		"delegation.token.max.lifetime.ms": false, "retention.ms": true,
+		"leader.replication.throttled.rate": false, "follower.replication.throttled.rate": false,
+		"replica.alter.log.dirs.io.max.bytes.per.second": false, "listener.name.a.leader.replication.throttled.rate": true,
 	} {
 		if got := cluster.Sensitive(broker, name); got != want {
 			t.Errorf("%s: %v", name, got)

@@ -30,10 +30,18 @@ var mechanismConfigs = []string{
 // of passwords, and of every config that Kafka doesn't define, such as that of a plugin.
 func Sensitive(r Resource, name string) bool {
 	if r.Type == resourceBroker {
-		name = withoutListener(name)
+		return !isPublic(resourceBroker, withoutListener(name)) && !isPublic(dynamicBroker, name)
 	}
-	_, isPublic := slices.BinarySearch(publicConfigLines(), r.Type+" "+name)
-	return !isPublic
+	return !isPublic(r.Type, name)
+}
+
+// dynamicBroker is the resource in publicConfigs for a broker's configs that can only be set dynamically, such as the
+// throttles of a reassignment. No listener can override them.
+const dynamicBroker = "dynamic-broker"
+
+func isPublic(resource, name string) bool {
+	_, isListed := slices.BinarySearch(publicConfigLines(), resource+" "+name)
+	return isListed
 }
 
 // withoutListener returns the config that a listener's config overrides (DynamicBrokerConfig.brokerConfigSynonyms). For

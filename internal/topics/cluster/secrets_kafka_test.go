@@ -46,7 +46,7 @@ func TestBrokersHideTheSameConfigs(t *testing.T) {
 	kafka := oracle.Open(t)
 	var names []string
 	for _, c := range append(kafka.Configs(), oracle.Config{Resource: "broker", Name: "account.key"}) {
-		if c.Resource != "broker" {
+		if c.Resource != "broker" && c.Resource != "dynamic-broker" {
 			continue
 		}
 		for _, prefix := range []string{"", "listener.name.internal.", "listener.name.internal.plain.", "rsm.config."} {
