@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // The same message can have different causes, so this file corrects a match from the rest of the entry.
@@ -33,6 +34,8 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 		return &fetchedCorrupt
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, readingRemote...):
 		return &remoteCorrupt
+	case r.Code.Area() == finding.AreaIndex && has(shown, logdir.RemoteIndexCacheDir):
+		return &cachedIndexCorrupt
 	}
 	foreignFile := foreignFileReason(e, shown)
 	switch {

@@ -52,6 +52,8 @@ var places = sync.OnceValue(func() (all []*regexp.Regexp) {
 		inLogDir + partition + `[/\\](?:\d{20}[-\d]*|leader-epoch-checkpoint|partition|quorum-state)(?:\.[a-z]+)*)`,
 		// /data/meta.properties
 		inLogDir + `[/\\](?:[a-z-]+-offset-checkpoint|meta\.properties|bootstrap\.checkpoint|\.lock|\.kafka_cleanshutdown)(?:\.tmp)?)`,
+		// /data/remote-log-index-cache/360_kQ4aofEEQCa2bRgcXdQe3w.index
+		inLogDir + `[/\\]remote-log-index-cache[/\\]\d+_[\w-]+(?:\.[a-z]+)+)`,
 		// Found directory /data/backup, …
 		`Found directory (?P<file>(?P<dir>` + root + directories + `)[/\\][^/\\,]+),(?:\s|$)`,
 		// Log(dir=/data/orders-0, …

@@ -132,8 +132,8 @@ func allReasons() []*Reason {
 	for i := range others {
 		all = append(all, &others[i])
 	}
-	return append(all, &sentCorrupt, &fetchedCorrupt, &remoteCorrupt, &streamsState, &zooKeeperFiles, &dumpFailed,
-		&openAtStart, &directoryStuck, &checkpointOnWindows, &recovering, &exitMessage, &sequenceWrapped, &epochWrapped)
+	return append(all, &sentCorrupt, &fetchedCorrupt, &remoteCorrupt, &cachedIndexCorrupt, &streamsState, &zooKeeperFiles,
+		&dumpFailed, &openAtStart, &directoryStuck, &checkpointOnWindows, &recovering, &exitMessage, &sequenceWrapped, &epochWrapped)
 }
 
 var unknown = Reason{

@@ -80,6 +80,17 @@ var remoteCorrupt = Reason{
 	nextCommand: checkDownload,
 }
 
+// cachedIndexCorrupt replaces a reason about an index of a local segment, which startup can rebuild, if the index is cached.
+var cachedIndexCorrupt = Reason{
+	Kind:  CauseInLogDirs,
+	Code:  finding.RemoteIndexCached,
+	Title: "the broker's copy of a remote segment's index is corrupt",
+	Why: "The broker doesn't rebuild this index, and can fail at every startup while the file is there. " +
+		"Stop the broker, and delete the files in remote-log-index-cache, which it downloads again. " +
+		"If the error returns, the index in remote storage is corrupt too.",
+	nextCommand: onLogDirs("check the cached indexes (this changes nothing)", "status", "--full"),
+}
+
 func checkDownload(*Place) advice.Step {
 	return advice.Do("download the partition's folder from remote storage to BACKUP, and check it",
 		advice.Kafsck("sanity-check").With(advice.Placeholder("BACKUP")))
