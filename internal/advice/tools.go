@@ -150,6 +150,11 @@ func (t Tools) ResetShareOffsets(group string) Command {
 	return t.viaBroker("kafka-share-groups.sh").Flag("--group", group).Args("--reset-offsets")
 }
 
+// DescribeShareOffsets lists the start offsets of all share groups.
+func (t Tools) DescribeShareOffsets() Command {
+	return t.viaBroker("kafka-share-groups.sh").Args("--describe", "--all-groups", "--offsets")
+}
+
 // UpgradeFeatures raises the features of a KRaft cluster to those of a release.
 func (t Tools) UpgradeFeatures(to kafkaversion.Version) Command {
 	return t.viaBroker("kafka-features.sh").Args("upgrade", "--release-version", to.Name())

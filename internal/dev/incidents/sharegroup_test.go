@@ -43,4 +43,18 @@ func TestShareCoordinatorLoadsARepairedLog(t *testing.T) {
 	cluster.StartNode(0)
 	cluster.Produce(records("jobs", 1)...)
 	consume()
+
+	// If all of a partition's state is lost, the advice of kafsck groups finds that partition, and revives it.
+	cluster.StopNode(0)
+	write(t, log, nil)
+	p.shell("kafsck repair --apply --keep-in kept-again " + dir)
+	p.mayStart(dir)
+	steps := strings.ReplaceAll(p.shell("kafsck groups "+dir+" 2>&1"), "HOST:PORT", cluster.Address())
+	cluster.StartNode(0)
+	described := p.shell(p.find(steps, `(kafka-share-groups.sh \S+ \S+ --describe .*? --offsets)`))
+	if start := p.find(described, `workers jobs 0 (\S+)`); start != "-" {
+		t.Errorf("the start offset is %s", start)
+	}
+	p.shell(p.find(steps, `(kafka-share-groups.sh \S+ \S+ --group .*? --execute)`))
+	consume()
 }

@@ -40,7 +40,7 @@ var kinds = map[int16]struct {
 	12: {Share, applyAssignmentEpoch, dropAssignmentEpoch},
 	13: {Share, applyTargetAssignment, dropTargetAssignment},
 	14: {Share, applyCurrentAssignment, dropCurrentAssignment},
-	15: {Share, applyShareTopics, func(*state, string) {}},
+	15: {Share, applyShareTopics, func(s *state, _ string) { s.initialized = nil }},
 	17: {Streams, applyGroupEpoch, dropGroup},
 	19: {Streams, applyStreamsMember, dropMember},
 	20: {Streams, applyAssignmentEpoch, dropAssignmentEpoch},
@@ -187,8 +187,5 @@ func (im *image) applyShareState(r *topiclog.Record) {
 	if done := int32(r.Value.Get("deliveryCompleteCount").Int); r.TypeID == snapshot || done != -1 {
 		o.DeliveryComplete = done
 	}
-	if s.shares == nil {
-		s.shares = make(map[sharePartition]ShareOffset, 1)
-	}
-	s.shares[key] = o
+	s.setShare(key, o)
 }

@@ -117,6 +117,9 @@ type ShareOffset struct {
 	// DeliveryComplete is the number of offsets from StartOffset on that are
 	// completely processed, −1 if unknown.
 	DeliveryComplete int32 `json:"deliveryComplete"`
+	// StateMissing means that __share_group_state has lost the group's state, so that the group gets no records from
+	// this partition. The numbers above are then −1.
+	StateMissing bool `json:"stateMissing,omitempty"`
 	// Progress is nil if the partition is absent or unreadable.
 	Progress *Progress `json:"-"`
 }

@@ -72,6 +72,8 @@ type state struct {
 	members map[string]*Member
 	shares  map[sharePartition]ShareOffset
 	offsets int // number of its offsets in the image
+	// initialized are the partitions for which the share coordinator has confirmed that it has stored a state.
+	initialized []sharePartition
 	// coordinator belongs to the partition with the group's first record. __consumer_offsets is replayed first.
 	coordinator *coordinator
 }
@@ -98,6 +100,13 @@ func (im *image) deleteOffset(s *state, p partition) {
 		delete(im.offsets, key)
 		s.offsets--
 	}
+}
+
+func (s *state) setShare(key sharePartition, o ShareOffset) {
+	if s.shares == nil {
+		s.shares = make(map[sharePartition]ShareOffset, 1)
+	}
+	s.shares[key] = o
 }
 
 type sharePartition struct {
@@ -135,7 +144,7 @@ func (im *image) ensureGroup(name string, kind Type) *state {
 // resetKeepingOffsets changes the kind of a group, and clears its members and epochs.
 func (s *state) resetKeepingOffsets(kind Type) {
 	s.Group = Group{Name: s.Name, Type: kind, Epoch: -1, AssignmentEpoch: -1, StateTimestamp: -1}
-	s.hasTopology, s.members = false, nil
+	s.hasTopology, s.members, s.initialized = false, nil, nil
 }
 
 // applyTombstone applies a tombstone by calling remove, and deletes the group if nothing is left of it. It ignores a

@@ -90,7 +90,8 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	hasSingleFiles := slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.File != nil })
 	im := newImage(s.Version())
 	im.historyOf = o.History
-	visitor := im.visitor(o.At, o.At == typed.Newest && !hasSingleFiles, report)
+	hasReadWholeLogs := o.At == typed.Newest && !hasSingleFiles
+	visitor := im.visitor(o.At, hasReadWholeLogs, report)
 	if o.Tapped != nil {
 		visitor.Has = func(log *topiclog.Log) bool { return o.Tapped.moveInto(im, log) }
 	}
@@ -108,6 +109,9 @@ func Load(ctx context.Context, s *store.Store, o Options, report func(finding.Fi
 	}
 	result.Complete = result.Seen == cmp.Or(result.Total, consumed.configuredOffsetsPartitions())
 	consumed.hasAllGroups = result.Complete
+	if hasReadWholeLogs && readErr == nil {
+		im.addMissingShares(partitions, consumed.partitionsInMetadata(topics.ShareGroupState.String()))
+	}
 	result.choose(im, im.list(consumed.name), &o)
 	consumed.addProgress(ctx, result.Groups)
 	// A share group's records can outlive a deleted topic, but no coordinator shows them any more.

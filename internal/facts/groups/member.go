@@ -134,9 +134,15 @@ func applyTopology(im *image, s *state, _ *Member, v *message.Message) {
 	}
 }
 
-// applyShareTopics stores the names of the topics that a share group reads. They are needed to show names where other
-// records have only topic ids.
-func applyShareTopics(im *image, _ *state, _ *Member, v *message.Message) {
+// applyShareTopics stores the partitions that a share group reads, and the names of their topics, for which other
+// records have only ids.
+func applyShareTopics(im *image, s *state, _ *Member, v *message.Message) {
+	s.initialized = nil
+	for _, topic := range v.Get("initializedTopics").Items {
+		for _, number := range topic.Get("partitions").Items {
+			s.initialized = append(s.initialized, sharePartition{uuidOf(topic.Get("topicId")), int32(number.Int)})
+		}
+	}
 	for _, field := range []string{"initializingTopics", "initializedTopics", "deletingTopics"} {
 		list := v.Get(field).Items
 		for i := range list {

@@ -33,12 +33,48 @@ func Continue(all []groups.Group, paths []string) advice.Step {
 	if i := slices.IndexFunc(all, func(g groups.Group) bool { return g.LoadFailure != nil }); i >= 0 {
 		step := advice.Do("find out whether another replica can replace it", advice.Kafsck("repair").Paths(paths...))
 		step.Why = "the coordinator can't load " + all[i].LoadFailure.Path + ", so the groups in it don't work while that replica leads"
-		if reset := intoRange(all); !reset.IsZero() {
+		if reset := resetAll(all); !reset.IsZero() {
 			step.Later = []advice.Step{reset}
 		}
 		return step
 	}
-	return intoRange(all)
+	return resetAll(all)
+}
+
+// resetAll begins with the offsets that are out of range, because those groups may skip records.
+func resetAll(all []groups.Group) advice.Step {
+	step, shares := intoRange(all), restartShares(all)
+	if step.IsZero() {
+		return shares
+	}
+	if !shares.IsZero() {
+		step.Later = append(step.Later, shares)
+	}
+	return step
+}
+
+// restartShares returns the step that gives share groups a new state where theirs is missing. It asks the cluster first,
+// because these files may be those of a lagging follower.
+func restartShares(all []groups.Group) advice.Step {
+	reset := advice.Do("only if they have none, stop the consumers, and reset these partitions, which delivers all their records again")
+	var names []string
+	for i := range all {
+		var list stuck
+		for _, o := range all[i].MissingShares() {
+			list = append(list, groups.Continuation{Progress: groups.Progress{Group: all[i].Name, Share: true, Topic: o.Topic, Partition: o.Partition}})
+		}
+		if list != nil && len(names) < mostGroups {
+			names = append(names, all[i].Name)
+			reset.Commands = append(reset.Commands, resets(list)...) // At is the log start
+		}
+	}
+	if names == nil {
+		return advice.Step{}
+	}
+	step := advice.Do("when the cluster runs, check whether those partitions have a start offset", advice.Tools{}.DescribeShareOffsets())
+	step.Why = "the partitions whose state is missing deliver no records to share " + text.Plural(len(names), "group") + " " + text.List(names, "and")
+	step.Later = []advice.Step{reset}
+	return step
 }
 
 // stuck are the offsets of one group that need a reset.

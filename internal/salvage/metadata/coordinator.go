@@ -2,7 +2,6 @@ package metadata
 
 import (
 	"context"
-	"unicode/utf16"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics"
@@ -38,7 +37,7 @@ func (d *LogDir) readCoordinator(ctx context.Context, p *logdir.Partition) error
 		for _, field := range []string{"group", "groupId", "transactionalId"} {
 			if name := r.Key.Find(field); name != nil && !seen[name.Text()] {
 				seen[name.Text()] = true
-				d.Keys[p.ParsedName.Topic] = append(d.Keys[p.ParsedName.Topic], Key{hashOf(name.Text()), p.ParsedName.Partition})
+				d.Keys[p.ParsedName.Topic] = append(d.Keys[p.ParsedName.Topic], Key{topics.CoordinatorHash(name.Text()), p.ParsedName.Partition})
 			}
 		}
 		if r.Value == nil {
@@ -52,18 +51,6 @@ func (d *LogDir) readCoordinator(ctx context.Context, p *logdir.Partition) error
 	}
 	// A view keeps the partition's files open while they are read.
 	return p.View(ctx, func(v *logdir.View) error { return reader.Read(ctx, v, v.Logs()) })
-}
-
-// hashOf returns the hash by which Kafka assigns a key to a coordinator: Utils.abs of Java's String.hashCode.
-func hashOf(s string) int32 {
-	var h int32
-	for _, unit := range utf16.Encode([]rune(s)) {
-		h = 31*h + int32(unit)
-	}
-	if h < 0 {
-		h = -h
-	}
-	return max(h, 0) // math.MinInt32 stays negative when negated, and Kafka maps it to 0
 }
 
 // partitionsOf returns how many partitions one of Kafka's internal topics has. The

@@ -24,7 +24,7 @@ func TestOnlyAHoleInTheStatesOfTransactionsGetsAWarning(t *testing.T) {
 	}
 }
 
-func TestAnyLossOfShareStatesMentionsTheReset(t *testing.T) {
+func TestAnyLossOfShareStatesNamesTheCheck(t *testing.T) {
 	other := survey.Loss{Partition: "__share_group_state-copy-0"}
 	for _, c := range []struct {
 		losses status.Losses
@@ -34,7 +34,7 @@ func TestAnyLossOfShareStatesMentionsTheReset(t *testing.T) {
 		{status.Losses{{Partition: "__share_group_state-0", AtEnd: true}}, true},
 		{status.Losses{other}, false},
 	} {
-		if got := LostSharesText(c.losses); strings.Contains(got, "--reset-offsets") != c.warns {
+		if got := LostSharesText(c.losses); strings.Contains(got, "--describe --all-groups --offsets") != c.warns {
 			t.Errorf("%+v: got %q", c.losses, got)
 		}
 	}
