@@ -303,6 +303,19 @@ func (p *Partition) IsInNewestSegment(file string) bool {
 	return name.Kind.IsSegment() && p.NextBaseOffset(name.BaseOffset) < 0
 }
 
+// LacksLog reports whether a directory has been in use, but has no .log. A broker always has an active segment. Only a metadata
+// log that was formatted or restored from a snapshot has none yet, and that has no leader-epoch-checkpoint either.
+func (p *Partition) LacksLog() bool {
+	mayHaveLog := len(p.Leftovers) > 0 || slices.ContainsFunc(p.Segments, func(s Segment) bool { return s.Log != nil })
+	switch {
+	case mayHaveLog, p.ParsedName.Marker != NoMarker, len(p.UnreadIssues()) > 0:
+		return false
+	case p.ParsedName.IsMetadata():
+		return p.LeaderEpochs != nil || len(p.KRaftSnapshots) == 0 && p.Locked()
+	}
+	return p.LeaderEpochs != nil || p.Metadata != nil || len(p.Snapshots) > 0
+}
+
 // IsOlderSnapshot reports whether a file is a producer snapshot that startup may not read, because there is a newer one.
 func (p *Partition) IsOlderSnapshot(file string) bool {
 	name := filepath.Base(file)

@@ -151,8 +151,12 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 }
 
 // LostEndOfMetadata returns the loss if other files of a metadata log, such as the leader epochs, prove that it had
-// offsets after lastOffset. It reuses the search for missing offsets in ordinary partitions. ok is false without a loss.
+// offsets after lastOffset, or segments that are gone. It reuses the search for missing offsets in ordinary partitions.
+// ok is false without a loss.
 func LostEndOfMetadata(p *logdir.Partition, lastOffset int64) (loss finding.Finding, ok bool) {
+	if p.LacksLog() {
+		return newMismatch(finding.Error, finding.MetadataLogMissing, p.Path, backToSnapshot, "it has been in use, but has no .log"), true
+	}
 	state := &PartitionState{EndOffset: lastOffset + 1, Epochs: p.ValidEpochs()}
 	builder := &stateBuilder{PartitionState: state, logDir: &Dir{Listing: p.LogDir(), BrokerRunning: situation.IsRunning(p)}, partition: p}
 	builder.findMissingOffsets()

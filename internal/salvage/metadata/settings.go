@@ -25,8 +25,10 @@ func settings(topic string, replicas int) map[string]string {
 			"min.insync.replicas": minInSync(replicas),
 		}
 	}
-	return map[string]string{"retention.ms": "-1", "retention.bytes": "-1"}
+	return unlimitedRetention
 }
+
+var unlimitedRetention = map[string]string{"retention.ms": "-1", "retention.bytes": "-1"}
 
 // minInSync returns Kafka's default min.insync.replicas of 2 if there are at least three replicas. With two
 // replicas, that value would block all writes while one of them is down.
