@@ -19,6 +19,12 @@ const (
 	foundDamage  = "done, but what was read has damage"
 )
 
+// ofAnswer is for the commands that say whether a broker may start.
+var ofAnswer = exitMeanings{
+	fine:   "the broker may start; a copy or a running broker has no damage",
+	failed: "failed, needs more information, or records may be missing", damage: "something must be repaired or decided",
+}
+
 var exitsOf = map[string]exitMeanings{
 	"kafsck":  {fine: nothingWrong, damage: "something must be repaired or decided", notFound: "what you asked for doesn't exist"},
 	"cluster": {fine: undamaged, damage: foundDamage, notFound: "the metadata log doesn't go back that far"},
@@ -35,8 +41,11 @@ var exitsOf = map[string]exitMeanings{
 		fine: "done, and no error is left", failed: "failed, could not check everything, or records may be missing",
 		damage: "an error is left in a log, or in an index that wasn't rebuilt",
 	},
-	"recovery": {fine: "the broker may start, and loses nothing", damage: "don't start the broker yet, or startup truncates a log"},
-	"repair":   {fine: "nothing is left to repair or decide", damage: "something is left to repair or decide, or records are lost"},
+	"recovery": ofAnswer,
+	"repair": {
+		fine: "the broker may start; with --apply, nothing is left to do", failed: ofAnswer.failed,
+		damage: "something is left to repair or decide, or records are lost",
+	},
 	"report": {
 		fine: nothingWrong, failed: "failed, could not check everything, or records may be missing",
 		damage: "the bundle is written, and shows damage",
@@ -46,11 +55,8 @@ var exitsOf = map[string]exitMeanings{
 		fine: nothingWrong, failed: "could not check everything, or records may be missing",
 		damage: "there is an error, or a broker would lose intact records",
 	},
-	"scrub": {fine: "no verified segment is damaged, or --digest has written its file", damage: "a segment is damaged"},
-	"status": {
-		fine:   "no damage, and the answer is yes, unless there is no broker to start",
-		failed: "failed, needs more information, or records may be missing", damage: "something must be repaired or decided",
-	},
+	"scrub":        {fine: "no verified segment is damaged, or --digest has written its file", damage: "a segment is damaged"},
+	"status":       ofAnswer,
 	"transactions": {fine: undamaged, damage: "a log, a .txnindex or a producer snapshot is wrong"},
 	"usage":        {notFound: "--free would free less than you asked for"},
 }

@@ -79,7 +79,7 @@ var flagGroups = map[string][]helpGroup{
 		{"Plan, apply and undo", []string{"apply", "keep-in", "undo", "quick"}},
 		{"Add what other machines know", []string{"from", "leaders", "quorum"}},
 		{"Make a decision that the plan asks for", []string{
-			"accept-loss", "assume-complete", "prefer", "catch-up", "fill", "commit", "abort", "ignore-log-start", "accept-log-start",
+			"accept-loss", "accept-deletion", "assume-complete", "prefer", "catch-up", "fill", "commit", "abort", "ignore-log-start", "accept-log-start",
 		}},
 		{"Save deleted logs beside a running broker", []string{"rescue", "pid"}},
 	},

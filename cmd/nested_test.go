@@ -106,7 +106,7 @@ func TestAnInnerArchiveBesideALogDir(t *testing.T) {
 	}
 	tarOf(t, "outer/backup.tar", "backup")
 	tarOf(t, "outer.tar", "outer")
-	expectOutput(t, 3, `(?s)skipped \(backup.tar\).*Don.t start a broker`, "recovery", "outer.tar")
+	expectOutput(t, 1, `(?s)skipped \(backup.tar\).*Don.t start a broker`, "recovery", "outer.tar")
 	expectOutput(t, 3, "b-0", "status", "outer.tar/backup.tar")
 	expectOutput(t, 3, "batch-crc-mismatch", "sanity-check", "--topic", "b", "outer.tar")
 	expectOutput(t, 0, "healthy", "sanity-check", "--topic", "a", "outer.tar")

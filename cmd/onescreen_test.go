@@ -84,7 +84,7 @@ func checkOutageScreens(ctx context.Context, t *testing.T, args ...string) (stat
 		t.Errorf("%s hides a loss that its command accepts:\n%s", statusScreen.command, statusScreen.all())
 	}
 	plan = runOnScreen(ctx, "repair", args)
-	if couldNotPlan := strings.HasPrefix(plan.all(), "kafsck: ") && want.Exit == exitFailed; !couldNotPlan {
+	if couldNotPlan := strings.HasPrefix(plan.all(), "kafsck: ") && want.Outcome.ExitCode() == exitFailed; !couldNotPlan {
 		plan.keepsInView(t, `(plan: |nothing |no file is damaged|don't start)`)
 	}
 	return statusScreen, plan

@@ -60,6 +60,6 @@ func (f *flagSet) selection() store.SelectionFlags {
 // because kafsck status accepts the SelectionFlags and ReadingFlags, but not all DecisionFlags.
 func (f *flagSet) forPlan(o *repair.Options) {
 	o.SelectionFlags = f.selection().Partitions
-	o.ReadingFlags = f.retyped(onlyFlags("user", "rate-limit", "leaders", "quorum", "assume-complete"))
+	o.ReadingFlags = f.retyped(onlyFlags("user", "rate-limit", "leaders", "quorum", "assume-complete", "accept-deletion"))
 	o.DecisionFlags = f.retyped(onlyFlags("from", "accept-loss", "ignore-log-start", "accept-log-start", "prefer", "catch-up", "fill", "abort", "commit", "allow-newer"))
 }

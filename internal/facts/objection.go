@@ -77,6 +77,14 @@ func (d *LogDir) Stopped() bool {
 	return !d.Evidence.BrokerRunning && !slices.ContainsFunc(d.Evidence.Broker.Dirs, situation.DirIsRunning)
 }
 
+// IsUnused reports whether the log dir has neither records nor any trace of a startup. A broker without partitions only leaves its
+// lock and empty checkpoints, which don't show what belongs there, because a failed startup leaves them too.
+func (d *LogDir) IsUnused() bool {
+	listing := d.Evidence.Listing
+	wasStarted := listing != nil && (listing.Lock != nil || listing.RecoveryPoints != nil)
+	return d.New && !d.HasRecords() && !wasStarted
+}
+
 // HasRecords reports whether any selected partition in the log dir, except the metadata log, has records.
 func (d *LogDir) HasRecords() bool {
 	return slices.ContainsFunc(d.Replicas, func(r *Replica) bool {

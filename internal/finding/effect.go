@@ -36,6 +36,10 @@ func OnlySlowsFetches(f *Finding) bool {
 	return f.Severity == Warning && (f.Code == IndexEntriesMissing || f.Code == IndexPreallocated) && !doesWorse
 }
 
+// IsFollowersEntry reports whether a finding is about a .txnindex entry that an unharmed follower writes, and that can hide the
+// later entries from consumers. Any other wrong entry is an error.
+func IsFollowersEntry(f *Finding) bool { return f.Code == TxnIndexMismatch && f.Severity == Warning }
+
 // SuggestsLongerLog reports whether a finding is about index entries outside their log. The log may then have lost
 // records, and rebuilding the index would be the wrong advice.
 func SuggestsLongerLog(f Finding) bool {

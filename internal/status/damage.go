@@ -21,7 +21,8 @@ import (
 	"github.com/kafsck/kafsck/internal/triage/faults"
 )
 
-// Damage has a row for each damaged partition, and for each damaged path outside the partitions. The worst comes first.
+// Damage has a row for each damaged partition, and for each damaged path outside the partitions. Those that the answer is
+// about come first, and then the worst.
 type Damage []*DamageRow
 
 // DamageRow says what the faults in all given replicas of a partition cost. It is also the JSON form.

@@ -30,8 +30,8 @@ type objection struct {
 	unverified *finding.Finding
 	next       advice.Step
 	// These are as in repair.Objection.
-	needsDecision bool
-	unloadable    []*repair.Remedy
+	needsAction bool
+	unloadable  []*repair.Remedy
 }
 
 func leavesOpen(precondition finding.Precondition, reason string) *objection {
@@ -41,6 +41,11 @@ func leavesOpen(precondition finding.Precondition, reason string) *objection {
 // isAboutDeletion reports whether the objection is about records that the broker has marked for deletion.
 func (o *objection) isAboutDeletion() bool {
 	return o.problem != nil && isDeletion(o.problem)
+}
+
+// isAboutDeletedPartition reports whether the objection, which may be nil, is about a -delete directory.
+func (o *objection) isAboutDeletedPartition() bool {
+	return o != nil && o.isAboutDeletion() && o.problem.Code == finding.PartitionDelete
 }
 
 // isDeletion reports whether a problem is a -delete directory, or .deleted segments.
@@ -63,7 +68,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, &objection{Objection: o})
 	}
 	for _, o := range ofPlan {
-		all = append(all, &objection{Objection: o.Objection, next: o.Next, needsDecision: o.NeedsDecision, unloadable: o.Unloadable})
+		all = append(all, &objection{Objection: o.Objection, next: o.Next, needsAction: o.NeedsAction, unloadable: o.Unloadable})
 	}
 	for i := range s.Unverified { // faults that the given files can neither confirm nor rule out
 		f := &s.Unverified[i]
@@ -82,9 +87,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 
 // explainDeletions gives the objections about several -delete directories one reason, which counts them.
 func explainDeletions(objections []*objection) {
-	isOther := func(o *objection) bool {
-		return !o.isAboutDeletion() || o.problem.Code != finding.PartitionDelete || o.Refutes
-	}
+	isOther := func(o *objection) bool { return !o.isAboutDeletedPartition() || o.Refutes }
 	deletions := slices.DeleteFunc(slices.Clone(objections), isOther)
 	if len(deletions) < 2 {
 		return
@@ -113,9 +116,7 @@ func (s *Report) runningReason() string {
 
 // allRunning reports whether no broker is left that could be started. It is false for a forecast, which asks about
 // the next startup even if the broker is running now.
-func (s *Report) allRunning() bool {
-	return s.BrokerRunning && !s.Forecasts() && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
-}
+func (s *Report) allRunning() bool { return s.brokersRun() && !s.Forecasts() }
 
 // onlyRunning reports whether the only reason against startup is that the broker is already running.
 func (s *Report) onlyRunning() bool { return s.allRunning() && s.State != Damaged }

@@ -97,7 +97,7 @@ func TestOnlyAFinishedFullCheckIsHealthy(t *testing.T) {
 	} {
 		screen := c.report.Screen(status.Verbatim, status.WithoutCommands)
 		promisesAll := strings.Contains(jsonOf(t, screen.Each), "every batch")
-		if screen.State != c.state || screen.Exit != c.exit || promisesAll != (c.state == status.Healthy) {
+		if screen.State != c.state || screen.Outcome.ExitCode() != c.exit || promisesAll != (c.state == status.Healthy) {
 			t.Errorf("%s: %+v", name, screen)
 		}
 	}
@@ -155,7 +155,7 @@ func TestAScreenShowsTimeUnitsAndWhatWasNotRead(t *testing.T) {
 	r.Dirs[0].Evidence.Elsewhere = []statefile.UUID{{7}}
 	r.Unread = []error{fs.ErrPermission}
 	screen := r.Screen(status.Verbatim, status.WithoutCommands)
-	if len(screen.TimeUnits) != 1 || screen.Elsewhere != 1 || screen.Exit != 1 {
+	if len(screen.TimeUnits) != 1 || screen.Elsewhere != 1 || screen.Outcome.ExitCode() != 1 {
 		t.Errorf("%+v", screen)
 	}
 }

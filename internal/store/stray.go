@@ -128,6 +128,12 @@ func (s *straySearch) isPartition(dir string) bool {
 	return t.Partition != nil || isInLogDir
 }
 
+// isInBrokersLogDir reports whether a directory is directly inside a log dir that a broker loads.
+func (s *straySearch) isInBrokersLogDir(dir string) bool {
+	parent := s.covered[filepath.Dir(filepath.Clean(dir))]
+	return parent != nil && parent.LogDir != nil && parent.LogDir.OfBroker()
+}
+
 // isNewPartition reports whether a running broker has created or renamed a partition directory since its log dir was
 // listed. The run shows the log dir as it was then, so the files in that directory are no strays.
 func (s *straySearch) isNewPartition(dir string) bool {
@@ -205,9 +211,12 @@ func (s *straySearch) straysIn(dir string, names []string, consider func(name st
 func (s *Store) straysByName() (strays []stray) {
 	search := s.newStraySearch()
 	byName := func(name string) bool { return logdir.IsNumberedName(name) || packed.NamedArchive(name) }
-	isPartition := func(dir string) bool { return search.isPartition(dir) || search.isNewPartition(dir) }
+	isSkipped := func(dir string) bool {
+		isReported := s.options.Replays && search.isInBrokersLogDir(dir) // its name keeps the broker from starting
+		return search.isPartition(dir) || search.isNewPartition(dir) || isReported
+	}
 	for _, search.root = range s.searched {
-		s.fs.Walk(search.root, isPartition, func(dir string, names []string) {
+		s.fs.Walk(search.root, isSkipped, func(dir string, names []string) {
 			for _, file := range search.straysIn(dir, names, byName) {
 				file.reading = NotChosen
 				strays = append(strays, file)

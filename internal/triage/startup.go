@@ -23,18 +23,11 @@ func leaveToStartup(f *fault) advice.Step {
 	if !slices.ContainsFunc(f.peers, isOther) { // to call that a repair would hide that records may be gone
 		return because("broker startup cuts off such an end by itself", checkStartup(f))
 	}
-	isOlderSnapshot := func(o *finding.Finding) bool {
-		p := loadedPartition(f.store, o.File)
-		return p != nil && p.IsOlderSnapshot(o.File)
-	}
-	if slices.ContainsFunc(f.peers, isOlderSnapshot) {
-		return because("this normally needs no repair, although an older snapshot stays damaged after startup", checkStartup(f))
-	}
 	return because("broker startup normally repairs this by itself", checkStartup(f))
 }
 
-// startupRepairs reports whether a broker repairs a fault when it starts. It deletes a producer
-// snapshot that it can't read, and after a crash it truncates the incomplete end of the log and rebuilds the newest indexes.
+// startupRepairs reports whether a broker repairs a fault when it starts. It deletes the newest producer
+// snapshot if it can't read it, and after a crash it truncates the incomplete end of the log and rebuilds the newest indexes.
 func startupRepairs(s *store.Store, f *finding.Finding) bool {
 	endsLog := f.Code.IsTail() && f.Detail.ContinueOffset == nil
 	isUnreadableSnapshot := f.Code.IsUnreadableSnapshot()
@@ -45,7 +38,10 @@ func startupRepairs(s *store.Store, f *finding.Finding) bool {
 	if p == nil {
 		return false
 	}
-	return isUnreadableSnapshot || crash.Recovers(p, f.File)
+	if isUnreadableSnapshot {
+		return !p.IsOlderSnapshot(f.File)
+	}
+	return crash.Recovers(p, f.File)
 }
 
 // startupRebuilds reports whether the next startup recovers the segment of a file, and so rebuilds its indexes. It does

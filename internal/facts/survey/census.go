@@ -343,6 +343,8 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 		state = `the log dir "` + d.Path + `" has no checkpoint files, as if its disk were new`
 	case d.Evidence.MetaProperties == nil:
 		state = d.Path + " is a new disk or isn't mounted"
+	case !d.IsUnused():
+		state = d.Path + " has no records, as if its disk were new"
 	case d.Evidence.OnlyController():
 		state = "no controller has run on " + d.Path
 	default:

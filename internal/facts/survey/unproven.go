@@ -90,6 +90,31 @@ func (c *Cluster) reportUnproven() {
 	}
 }
 
+// reportDoubts adds the replicas that may have lost whole segments, if a broker is to start on them. It leaves out those
+// that reportUnproven has added. Another copy resolves the doubt, because the comparison finds what only that copy has.
+func (c *Cluster) reportDoubts() {
+	isListed := make(map[*facts.Replica]bool)
+	for _, unproven := range c.Report.Unproven {
+		isListed[unproven.Replica] = unproven.Gap != nil
+	}
+	for _, p := range c.Partitions {
+		for _, r := range p.Local() {
+			doubt := r.CheckResult.Doubt()
+			isToStart := r.LogDir.Stopped() && (!r.LogDir.HasCopies || c.Report.Forecasts())
+			if doubt == "" || !isToStart || isListed[r.CheckResult] {
+				continue
+			}
+			coversLog := func(o *Replica) bool {
+				return p.isOtherCopy(o, r) && o.Start() <= r.Start() && o.IntactEnd() >= r.Listing.NewestBase()
+			}
+			c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
+				Partition: p.Name.String(), Replica: r.CheckResult, Others: p.Unseen(), Doubt: doubt,
+				Evidence: endEvidence(slices.ContainsFunc(p.Replicas, coversLog), false /* no repair has closed the gap */, p.isAssumedComplete()),
+			})
+		}
+	}
+}
+
 // evidenceFor returns what shows that a replica is complete. gap has its unexplained offsets, or is nil if only
 // its end is in doubt. Another copy only counts if it reaches the end of the gap. A repair only counts if there is
 // no gap, because it evidently didn't fill this one.

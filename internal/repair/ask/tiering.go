@@ -13,7 +13,7 @@ func WhetherTiered(unknown *survey.UnknownTiering, commands suggest.Commands) *d
 	choices := []advice.Step{
 		describe.Then(commands.StatusWithLeaders()),
 		commands.WithOtherLogDirs("if there are stopped brokers that you haven't given,"),
-		commands.Status(assumeComplete(unknown.Partitions)...).WithInstruction("skip this check only if you know that these topics are tiered"),
+		commands.Status(suggest.ForPartitions("--assume-complete", unknown.Partitions)...).WithInstruction("skip this check only if you know that these topics are tiered"),
 	}
 	recommended := choices[0]
 	recommended.More = choices[1:]

@@ -26,6 +26,8 @@ func Unproven(report *facts.Report, partitions []*planned.Partition, commands su
 	}
 	consequence := "If it has lost records, for example in a restore from a snapshot, the other replicas will delete them too"
 	switch {
+	case open[0].Doubt != "":
+		consequence = "If records are lost there, consumers would skip them whenever this broker leads"
 	case open[0].Gap != nil:
 		consequence = "Replication never fills such a gap, so consumers would skip these offsets whenever this broker leads"
 	case len(open[0].Others) == 0:
@@ -45,13 +47,16 @@ func Unproven(report *facts.Report, partitions []*planned.Partition, commands su
 // EvidenceChoices returns the ways to show that the replicas are complete. A few partitions are best
 // copied, because the other broker can then go on running.
 func EvidenceChoices(open []facts.UnprovenReplica, commands suggest.Commands) []advice.Step {
+	if open[0].Doubt != "" {
+		return choicesForDoubts(open, commands)
+	}
 	sources := suggest.WantedReplicas{} // for each other broker, the partitions to copy from it
 	var names []string
 	for _, a := range open {
 		sources.Add(a.Partition, a.Others...)
 		names = append(names, a.Partition)
 	}
-	assume := assumeComplete(names)
+	assume := suggest.ForPartitions("--assume-complete", names)
 	if len(sources.Nodes()) == 0 {
 		const download = "download the newest remote segment of each of these partitions to BACKUP/PARTITION, name its log after " +
 			"the base offset as a broker does, and compare the copies"
@@ -69,13 +74,14 @@ func EvidenceChoices(open []facts.UnprovenReplica, commands suggest.Commands) []
 	return append(choices, commands.Status(assume...).WithInstruction(risk))
 }
 
-// assumeComplete returns the flags with which the operator vouches for some partitions.
-func assumeComplete(partitions []string) (flags advice.Command) {
-	if len(partitions) > triage.MostNamed { // too many to name one by one
-		return advice.Run("--assume-complete", "*")
+func choicesForDoubts(doubted []facts.UnprovenReplica, commands suggest.Commands) []advice.Step {
+	var names []string
+	for _, a := range doubted {
+		names = append(names, a.Partition)
 	}
-	for _, name := range partitions {
-		flags = flags.Flag("--assume-complete", name)
+	const accept = "if you know that no records are lost, for example because of compaction, or if you accept the loss, say so"
+	return []advice.Step{
+		triage.RestoreSegments(),
+		commands.Status(suggest.ForPartitions("--assume-complete", names)...).WithInstruction(accept),
 	}
-	return flags
 }

@@ -34,7 +34,7 @@ func (pl *planner) planDerived() (keepsFault bool) {
 		switch {
 		case pl.in.Rewritten:
 			names = append(names, name)
-		case r.CheckResult.StartupRemovesDamage(f):
+		case r.CheckResult.StartupRemovesDamage(f) && !r.Listing.IsOlderSnapshot(f.File):
 			startupFixesError = startupFixesError || f.Severity == finding.Error
 		case damage.AllowsRebuild(r, logdir.ParseName(name)):
 			names = append(names, name)

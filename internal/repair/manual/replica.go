@@ -37,7 +37,7 @@ func (a Adviser) ForReplica(p *survey.Partition, r *survey.Replica, handled plan
 		// Wrong owners and lost log starts are fixed for a log dir as a whole, unless its broker is running.
 		plannedForLogDir := (f.Code == finding.OwnerMismatch || f.Code == finding.LogStartLost) && !r.LogDir.Evidence.BrokerRunning
 		dealtWith := handled[f] || r.Reverted() || plannedForLogDir
-		if dealtWith || !survey.NeedsAction(f) || r.CheckResult.NeverReachesConsumers(f) {
+		if dealtWith || !r.CheckResult.NeedsAttention(f) {
 			continue
 		}
 		d := a.Decision(f, r.LogDir, r.Path)

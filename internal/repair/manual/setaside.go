@@ -87,7 +87,8 @@ func offerToSave(d *decision.Decision, dir *facts.LogDir, path string) {
 	move := advice.MoveAway(path)
 	copyOut := advice.Salvage([]string{path})
 	if d.Code == finding.PartitionDelete {
-		d.Advice = "if the partition was deleted or reassigned on purpose, do nothing"
+		name, _ := logdir.ParsePartitionDir(filepath.Base(path))
+		d.Advice = "if the partition was deleted or reassigned on purpose, add --accept-deletion " + name.String()
 	}
 	alreadyRenamed := d.Code != finding.PartitionStray
 	if alreadyRenamed && !dir.Evidence.BrokerRunning {

@@ -31,14 +31,11 @@ func Removal(p *survey.Partition, r *survey.Replica) []journal.Change {
 
 // EmptyReplica returns the changes that write the files of a replica without records, whose next offset is end. It needs
 // partition.metadata, because a broker renames a directory without a topic id to -stray. An empty segment sets the next
-// offset, and creates the directory if there is no topic id.
+// offset, and shows that no log has been lost since.
 func EmptyReplica(p *survey.Partition, r *survey.Replica, end int64) (changes []journal.Change) {
 	if p.TopicID != statefile.ZeroUUID { // since Kafka 2.8
 		content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.TopicID})
 		changes = append(changes, journal.Write(filepath.Join(r.Path, logdir.KindPartitionMetadata.String()), content))
 	}
-	if changes == nil || end > 0 {
-		changes = append(changes, journal.Write(filepath.Join(r.Path, logdir.FileName(end, logdir.KindLog)), []byte{}))
-	}
-	return changes
+	return append(changes, journal.Write(filepath.Join(r.Path, logdir.FileName(end, logdir.KindLog)), []byte{}))
 }

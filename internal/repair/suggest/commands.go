@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/repair/planned"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/triage"
 )
 
 // Typed is what the operator gave on the command line, beside the paths and settings of the store.
@@ -90,6 +91,22 @@ func (c Commands) Status(more ...advice.Word) advice.Step {
 	}
 	flags = flags.WithFlags(more)
 	return advice.Do("check whether it is safe to start the broker", advice.Kafsck("status").With(flags...).Paths(c.Store.GivenPaths()...).Paths(o.Digests...))
+}
+
+// AcceptDeletion returns the step with which the operator says that some partitions were deleted on purpose.
+func (c Commands) AcceptDeletion(partitions []string) advice.Step {
+	return c.Status(ForPartitions("--accept-deletion", partitions)...).WithInstruction("if the partitions were deleted or reassigned on purpose, say so")
+}
+
+// ForPartitions repeats a flag for each partition, or gives it "*" if there are too many to name.
+func ForPartitions(flag string, partitions []string) (flags advice.Command) {
+	if len(partitions) > triage.MostNamed {
+		return advice.Run(flag, "*")
+	}
+	for _, name := range partitions {
+		flags = flags.Flag(flag, name)
+	}
+	return flags
 }
 
 // StatusWithConfig returns the step that runs status again with --config. If the user has already given a

@@ -44,10 +44,12 @@ func (v planView) headline() []string {
 		return v.p.Paragraph("", "don't start the node yet: kafsck needs the state of the cluster before it can plan a repair")
 	case len(v.Unread) > 0:
 		sentence = "nothing to repair in what could be read"
-	case inFull < all:
-		sentence = "nothing to repair in what was read"
 	case slices.ContainsFunc(v.Decisions, mayLoseAtStartup):
 		sentence = "nothing to repair, but there is something to decide before you start the broker"
+	case v.result.Obstacle != "":
+		sentence = "nothing to repair, but " + v.result.Obstacle
+	case inFull < all:
+		sentence = "nothing to repair in what was read"
 	default:
 		sentence = v.p.Paint(paint.Green, "nothing to repair")
 	}

@@ -23,7 +23,7 @@ func (v statusView) start() []string {
 	switch {
 	case v.Start == facts.Yes:
 		return v.yes()
-	case v.OutsideLogDir && v.Count == 0 && (v.Exit == outcome.Fine.ExitCode() || v.OnlyWarningsFail):
+	case v.OutsideLogDir && v.Count == 0 && (v.Outcome == outcome.Fine || v.OnlyWarningsFail):
 		return v.answer(paint.Bold, "not applicable: these files aren't in a broker's log dir")
 	case v.OnlyRunning: // the only reason is that the broker is already running, which is no cause for alarm
 		return v.answer(paint.Bold, "no: "+reason)

@@ -45,7 +45,7 @@ type layout struct {
 	risks         []*part
 	graveRisks    int   // so many of the first risks matter more than the rows without a loss
 	table         *part // its first form has one row, and each further form one more
-	lossRows      int   // so many of its first rows have a loss
+	lossRows      int   // so many of its first rows include all losses
 	reuse         *part
 	unchecked     *part
 	notes         *part

@@ -40,7 +40,10 @@ func (v statusView) rows() status.Damage {
 	if len(v.Problems) == 0 && !slices.ContainsFunc(v.Damage, (*status.DamageRow).CostsRecords) {
 		return nil
 	}
-	return v.Damage
+	if v.All || v.deletedText() == "" {
+		return v.Damage
+	}
+	return v.Damage.Where(func(row *status.DamageRow) bool { return !row.IsDeletedPartition() }) // a risk line has those
 }
 
 // problemTexts returns the details of the table, which give the code of each problem and what to do about it.

@@ -33,7 +33,7 @@ func TestASlowIndexOnlyGetsAdviceIfNothingButStartupRemains(t *testing.T) {
 		replica.Prediction = nil // so that no recovery rebuilds the index
 		a.report.Start = c.start
 		a.report.Next = c.next
-		a.offerFasterFetches()
+		a.offerOptionalRebuild()
 		checkStep(t, name, a.report.Next, c.want)
 	}
 }
@@ -77,7 +77,7 @@ func TestStartupIsPutOffOnlyForASlowIndexThatItLeaves(t *testing.T) {
 		replica.Name.Marker = c.marker
 		a.report.Start = facts.Yes
 		a.report.Next = c.next
-		a.offerFasterFetches()
+		a.offerOptionalRebuild()
 		checkStep(t, name, a.report.Next, c.why)
 		if diff := cmp.Diff(c.later, a.report.Next.Later); diff != "" {
 			t.Errorf("%s: %s", name, diff)

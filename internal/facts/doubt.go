@@ -1,0 +1,24 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/outcome"
+)
+
+// Doubt says why a replica may have lost whole segments, although no file proves that and a broker would load it. The words
+// follow the name of the partition. It returns "" if there is no such doubt.
+func (r *Replica) Doubt() string {
+	isUnexplainedGap := func(f *finding.Finding) bool {
+		return f.Code == finding.OffsetGap && finding.OutcomeOf(f) == outcome.Incomplete
+	}
+	switch {
+	case !r.loadedAsPartition() || r.Name.IsMetadata():
+	case slices.ContainsFunc(r.Findings, isUnexplainedGap):
+		return "lacks whole segments, and nothing shows that the topic is compacted"
+	case r.Partition.LacksLog() && r.Problem() == nil && !r.LogDir.Evidence.BrokerRunning:
+		return "has been in use, but has no .log"
+	}
+	return ""
+}
