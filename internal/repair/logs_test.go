@@ -145,6 +145,17 @@ func TestAPendingSwapPreventsARewrite(t *testing.T) {
 	s.remove(segmentFile(0, 0, ".log")).plan().recommends("")
 }
 
+func TestASwapStaysIfTheOldSegmentsLackItsRecords(t *testing.T) {
+	interrupted := func(others ...string) *scene {
+		s := kraft(t, append([]string{"ab|cd|ef|g"}, others...)...).write("0"+watermarks, entry(7)).zero(0, 4)
+		return s.write(segmentFile(0, 0, ".log.swap"), s.content(segmentFile(0, 0, ".log"))+s.content(segmentFile(0, 2, ".log")))
+	}
+	interrupted().plan().recommends(moveOut)
+	interrupted().zero(0, 1).plan().recommends("")
+	interrupted().remove(segmentFile(0, 2, ".*")).plan().recommends("")
+	interrupted("ab|cd|ef|g").zero(0, 1).plan().recommends(moveOut)
+}
+
 func TestAnEmptyLogDirIsOnlyFilledOnRequest(t *testing.T) {
 	s := kraft(t, "abc", "abc").newDisk(1)
 	s.plans("empty-log-dir? 1").offers(byHand, "repair --fill")

@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"context"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/retention"
@@ -35,6 +36,22 @@ func (p *Partition) log() loose.Log {
 		}
 	}
 	return log
+}
+
+// findNeededSwaps sets NeedsSwaps of the replicas. Startup would replace their old segments, so no check has read those.
+func (p *Partition) findNeededSwaps(ctx context.Context) {
+	for _, r := range p.Local() {
+		if r.Listing == nil || len(r.Listing.Swapped()) == 0 {
+			continue
+		}
+		// A cleaner only removes records, so each one that the segments lack is lost there.
+		withoutSwaps := loose.Log{DeletedBelow: p.Verdict.LogStart, MayBeCompacted: true, CleanedTo: r.IntactEnd(), Lost: offsets.Spans{offsets.All}}
+		for _, other := range p.Where(func(other *Replica) bool { return other.Listing != nil }) {
+			withoutSwaps.Copies = append(withoutSwaps.Copies, other.Listing)
+		}
+		needs, err := loose.Compare(ctx, withoutSwaps, r.Listing.Swapped()...)
+		r.NeedsSwaps = err != nil || slices.ContainsFunc(needs, func(need loose.Need) bool { return need.Records > 0 })
+	}
 }
 
 // soughtByRepair returns the offsets that a repair takes from a spare, or asks about.

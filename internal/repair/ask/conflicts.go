@@ -121,8 +121,11 @@ func (q Partition) Refused(r *survey.Replica, why *rewrite.Refusal) *decision.De
 
 // RecommendWithoutSwaps recommends moving the .swap files of an interrupted compaction away, if the segments
 // that they replace are all still there. A broker deletes those in order, and the first has the base offset of
-// the .swap file. So it is enough to check for that one.
+// the .swap file. Those segments may be damaged, though.
 func RecommendWithoutSwaps(d *decision.Decision, r *survey.Replica) {
+	if r.NeedsSwaps {
+		return
+	}
 	swaps := r.Listing.Swapped()
 	logs := r.Listing.Logs()
 	for _, swap := range swaps {
