@@ -127,28 +127,32 @@ func TestAHarmfulIndexIsListedOnce(t *testing.T) {
 	}
 }
 
-func TestOnlyInRemoteStorageAnErrorWithoutAKnownHarmRemains(t *testing.T) {
-	addByte := func(index []byte) []byte { return append(index, 1) }
-	addZeros := func(index []byte) []byte { return append(index, make([]byte, 16)...) }
-	pointToFirstBatch := func(index []byte) []byte { clear(index[4:8]); return index }
+func TestInRemoteStorageAnErrorWithoutAKnownHarmRemains(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		change  func(index []byte) []byte
-		move    func(broker) string
-		remains bool
+		name, suffix string
+		change       func(index []byte) []byte
+		remains      bool
 	}{
-		{"an error in remote storage", addByte, broker.uploaded, true},
-		{"the same in a copy", addByte, broker.copied, false},
-		{"a warning in remote storage", addZeros, broker.uploaded, false},
-		{"an error that misleads no lookup", pointToFirstBatch, broker.uploaded, false},
+		{"an error", ".index", func(index []byte) []byte { return append(index, 1) }, true},
+		{"an error that misleads no lookup", ".index", func(index []byte) []byte { clear(index[4:8]); return index }, false},
+		{"a warning about a version that brokers ignore", ".txnindex", func(index []byte) []byte { index[1] = 1; return index }, false},
 	} {
-		b := draw(t, "aaaa|a")
+		b := draw(t, "A-aa|a")
 		b.breakChecksum(0)
-		b.write(b.file(0, ".index"), c.change(read(t, b.file(0, ".index"))))
-		plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}, c.move(b))
-		if notes := strings.Join(notesOf(plans), "\n"); strings.Contains(notes, "the .index stays as it is") != c.remains {
+		b.write(b.file(0, c.suffix), c.change(read(t, b.file(0, c.suffix))))
+		plans := b.mustRebuild(rebuild.Options{Prefix: true, Kinds: []indexfile.Kind{indexfile.Time}}, b.uploaded())
+		if notes := strings.Join(notesOf(plans), "\n"); strings.Contains(notes, "the "+c.suffix+" stays as it is") != c.remains {
 			t.Errorf("%s: got %q", c.name, notes)
 		}
+	}
+}
+
+func TestAnErrorThatStartupRepairsDoesNotRemain(t *testing.T) {
+	b := draw(t, "aaaa|a")
+	b.cutBefore(0, 2)
+	b.remove("*00.index") // so startup also replaces the .timeindex, which points past the log
+	if plan := b.plans(rebuild.Options{Kinds: []indexfile.Kind{indexfile.Time}})[0]; plan.Remaining != nil {
+		t.Errorf("got %v", plan.Remaining)
 	}
 }
 

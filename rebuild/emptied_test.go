@@ -19,7 +19,7 @@ func TestAnEmptiedLogKeepsItsIndexes(t *testing.T) {
 		{"the newest log", "aaa|aaa|aaa", 2, func(broker) {}},
 		{"a partly purged log", "aaa|aaa", 0, func(b broker) { b.startLogAt(2) }},
 		{"a compacted log", "a.aa|aaa", 0, func(b broker) { b.compactedTo(4) }},
-		{"a log whose .index has no entry", "aaa|aaa", 0, func(b broker) { b.write(b.file(0, ".index"), nil) }},
+		{"a log whose .index has no entry", "aaa|aaa", 1, func(b broker) { b.write(b.file(1, ".index"), nil) }},
 		{"a log without indexes", "aaa|aaa", 1, func(b broker) { b.remove("*03.*index") }},
 	} {
 		for _, o := range []rebuild.Options{{}, {Prefix: true}, {OnlyDamaged: true}} {
