@@ -141,3 +141,15 @@ func (s *Store) MissingPartitions(d *logdir.Dir) (lost []finding.Finding, unprov
 	}
 	return lost, unproven
 }
+
+// LostPartitions returns the findings of MissingPartitions for all log dirs among the targets. They are enough for a check,
+// which has no result that could lack the records of a partition.
+func (s *Store) LostPartitions() (all []finding.Finding) {
+	for _, t := range s.Targets() {
+		if t.LogDir != nil {
+			lost, _ := s.MissingPartitions(t.LogDir)
+			all = append(all, lost...)
+		}
+	}
+	return all
+}

@@ -55,7 +55,8 @@ func onlyEndsAreLost(f *fault) bool {
 
 func checkStartupAfterCrash(f *fault) advice.Step {
 	if !slices.ContainsFunc(f.peers, func(o *finding.Finding) bool { return IsLostEnd(f.store, o) }) {
-		return because("no log has an error, and broker startup may repair some of the other files by itself", checkStartup(f))
+		return because("only indexes and snapshots have errors",
+			checkStartup(f).WithInstruction("before you start the broker, see which of them need a repair (this changes nothing)"))
 	}
 	return because("whether this needs a repair depends on whether another broker still has the newest records", checkStartup(f))
 }

@@ -70,11 +70,11 @@ func KindOf(kind logdir.Kind) (indexfile.Kind, bool) {
 	return 0, false
 }
 
-// describeText fills in the finding for a wrong entry that text has overwritten, without the entry's numbers.
+// describeText fills in the finding for a wrong entry that text may have overwritten, without the entry's numbers.
 // offset is what the finding would have for any other entry.
 func describeText(f *finding.Finding, offset int64) {
 	f.Internal.ImpossibleOffset = new(max(-1, offset))
-	f.Message = "the entry has been overwritten with text, which may come from another file"
+	f.Message = "the entry is wrong; its bytes aren't shown, because they may be text"
 	f.Internal.EntryIsLeftOut = true
 }
 

@@ -384,7 +384,7 @@ func preallocated(kind indexfile.Kind, end *End) string {
 		return "none: a broker preallocates the indexes of the newest segment, and trims them when it rolls that segment"
 	}
 	if kind == indexfile.Time {
-		return zerosMisdate + whyZerosRemain(end)
+		return zerosMisdate(end)
 	}
 	effect := "the broker reads the zeros as entries; lookups that hit them scan from the segment's start"
 	if end.Newest {
@@ -393,7 +393,14 @@ func preallocated(kind indexfile.Kind, end *End) string {
 	return effect + whyZerosRemain(end)
 }
 
-const zerosMisdate = "retention may delete the segment, because the broker reads the zeros as a last entry from 1970"
+// zerosMisdate is the effect of zeros in the last slot of a .timeindex. Only in the newest segment could they be taken for normal.
+func zerosMisdate(end *End) string {
+	const effect = "retention may delete the segment, because it seems to be from 1970"
+	if end.Newest || end.Copied {
+		return effect + whyZerosRemain(end)
+	}
+	return effect
+}
 
 // whyZerosRemain returns a remark on why the zeros at the end of an index aren't the usual preallocated space.
 func whyZerosRemain(end *End) string {

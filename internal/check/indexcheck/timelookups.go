@@ -181,9 +181,9 @@ func (s *Loaded) effectsOfLastTime() []finding.Effect {
 	}
 	switch {
 	case endsInZeros && x.largest < 0:
-		return []finding.Effect{{Harm: finding.EarlyRetention, Text: zerosMisdate + whyZerosRemain(&x.logEnd)}}
+		return []finding.Effect{{Harm: finding.EarlyRetention, Text: zerosMisdate(&x.logEnd)}}
 	case endsInZeros:
-		return both(finding.EarlyRetention, zerosMisdate+whyZerosRemain(&x.logEnd), "lookups by time skip the segment")
+		return both(finding.EarlyRetention, zerosMisdate(&x.logEnd), "lookups by time skip the segment")
 	case last < 0:
 		return finding.Undated
 	case last < x.largest:

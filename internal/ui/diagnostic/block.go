@@ -131,7 +131,7 @@ func SeverityWord(code finding.Code, severity finding.Severity) (string, paint.S
 }
 
 // Title says in a few words what is wrong. That is the title of the code, unless it would call intact data damaged or
-// lost.
+// lost, or make an error sound normal.
 func Title(f *finding.Finding) string {
 	switch {
 	case f.Internal.TooNew:
@@ -144,6 +144,8 @@ func Title(f *finding.Finding) string {
 		return "the directory of a partition is missing"
 	case f.Code == finding.RecordsMissing: // they may be in a renamed log, or in another replica
 		return "records are missing"
+	case f.Code == finding.TimeIndexPreallocated && f.Severity == finding.Error:
+		return "a .timeindex wrongly ends in zeros"
 	}
 	explanation, _ := finding.Explain(f.Code)
 	return explanation.Title

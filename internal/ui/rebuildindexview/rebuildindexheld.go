@@ -1,8 +1,8 @@
 package rebuildindexview
 
 import (
-	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -13,8 +13,8 @@ import (
 	"github.com/kafsck/kafsck/rebuild"
 )
 
-// This file orders the text of a run: first the files that were rebuilt, and then together the segments that were refused
-// or have a faulty log. If that would scroll on a terminal, the files get a row each, and the logs are only counted.
+// This file orders the text of a run: first the files that were rebuilt, then the notes and failures of single segments,
+// and after the summary the faulty logs. If that would scroll on a terminal, the files get a row each.
 
 // heldOutput is the part of the text that waits for the end of the run.
 type heldOutput struct {
@@ -23,10 +23,10 @@ type heldOutput struct {
 	segments  []*rebuild.Plan // those with a problem
 	failures  []error         // the errors that came without a plan
 	shortened bool            // files was printed in place of details
-	// refusalsCounted means that a line has counted the logs whose damage prevents a rebuild.
-	refusalsCounted bool
-	// sparedCounted is how many segments that line has counted although they keep their indexes without an error.
-	sparedCounted int
+
+	faultyLogs     []*rebuild.Plan // those of segments whose logs have a fault that new indexes can't fix
+	lostPartitions []finding.Finding
+	rowsForLogs    int // limits their list on a terminal
 }
 
 // neededFile is a file that has been rebuilt, or has to be.
@@ -62,6 +62,9 @@ func (v *rebuildView) printOrHold(plan *rebuild.Plan) {
 	} else {
 		v.printNotes(plan) // they come first, because they explain the settings
 	}
+	if v.hasFaultyLog(plan) {
+		v.held.faultyLogs = append(v.held.faultyLogs, plan)
+	}
 	if v.Terminal() {
 		v.held.details = append(v.held.details, v.Collect(func() { v.printFilesOf(plan) })...)
 	} else {
@@ -72,16 +75,13 @@ func (v *rebuildView) printOrHold(plan *rebuild.Plan) {
 // printHeld prints what has waited, and then calls conclude.
 func (v *rebuildView) printHeld(conclude func(*rebuildView)) {
 	h := &v.held
+	h.rowsForLogs = math.MaxInt
 	inFull := func(v *rebuildView) {
 		v.Lines(h.details...)
-		for _, plan := range h.segments {
-			v.printNotes(plan)
-			v.printProblems(plan)
-		}
-		v.reportFailures()
+		v.printRemarks()
 		conclude(v)
 	}
-	canShorten := v.Room() > 0 && v.NotesOnTerminal() && len(h.files)+len(h.segments) > 1
+	canShorten := v.Room() > 0 && v.NotesOnTerminal() && len(h.files)+len(h.segments)+len(h.lostPartitions) > 1
 	if canShorten && v.rehearse(inFull) > v.Room() {
 		v.printInShort(conclude)
 	} else {
@@ -98,74 +98,41 @@ func (v *rebuildView) rehearse(write func(*rebuildView)) int {
 	})
 }
 
-func (v *rebuildView) reportFailures() {
+// printRemarks prints the notes and the errors that aren't a part of the list of faulty logs.
+func (v *rebuildView) printRemarks() {
+	for _, plan := range v.held.segments {
+		switch {
+		case !v.hasFaultyLog(plan):
+			v.printNotes(plan)
+			v.printProblems(plan)
+		case v.listsFaultyLogs():
+			v.printBesideList(plan)
+		default:
+			v.printNotes(plan)
+		}
+	}
 	for _, err := range v.held.failures {
 		v.ReportIfError(err)
 	}
 }
 
-// printInShort keeps the list of files on the screen. The messages that can't be summed up come before it, so that they are
-// what scrolls away if there are many.
+// printInShort keeps the lists of files and of faulty logs on the screen, and gives the room to the logs first. The messages
+// that can't be summed up come before both, so that they are what scrolls away if there are many.
 func (v *rebuildView) printInShort(conclude func(*rebuildView)) {
 	const mostRowsKeptAbove = 6
 	v.held.shortened = true
 	v.settingsPrinted = false
-	above := min(v.rehearse((*rebuildView).printUnusualProblems), mostRowsKeptAbove)
-	v.printUnusualProblems()
+	room := v.Room() - min(v.rehearse((*rebuildView).printRemarks), mostRowsKeptAbove)
+	v.printRemarks()
 	below := func(v *rebuildView) {
 		if len(v.held.files) > 0 {
 			v.Line("")
 		}
-		v.countFaultyLogs()
 		conclude(v)
 	}
-	v.Lines(v.fileRows(v.Room() - above - v.rehearse(below))...)
+	v.held.rowsForLogs = room - v.Rows(v.fileRows(0)) - (v.rehearse(below) - v.rehearse((*rebuildView).printEntriesOfLogs))
+	v.Lines(v.fileRows(room - v.rehearse(below))...)
 	below(v)
-}
-
-func (v *rebuildView) printUnusualProblems() {
-	for _, plan := range v.held.segments {
-		if !v.isOnlyDamaged(plan) {
-			v.printNotes(plan)
-			v.printLogProblem(plan)
-		}
-	}
-	v.reportFailures()
-}
-
-// countFaultyLogs prints one line for the logs whose damage prevents a rebuild, and one for those with other faults.
-func (v *rebuildView) countFaultyLogs() {
-	const hint = "; see kafsck sanity-check"
-	var refused, others []finding.Finding
-	fails, spared := false, 0
-	for _, plan := range v.held.segments {
-		if v.isOnlyDamaged(plan) {
-			refused = append(refused, *plan.DamagedBytes)
-			fails = fails || plan.Err != nil
-			if plan.Spared {
-				spared++
-			}
-		}
-		others = append(others, v.logFindings(plan)...)
-	}
-	v.held.refusalsCounted, v.held.sparedCounted = fails, spared
-	switch refusal := "can't index " + ui.CountLogs(refused, "damaged log") + hint; {
-	case fails:
-		v.ReportIfError(errors.New(refusal))
-	case len(refused) > 0:
-		v.Warn("%s", refusal)
-	}
-	if len(others) > 0 {
-		v.Warn("a rebuild doesn't fix the faults of %s%s", ui.CountLogs(others, "log"), hint)
-	}
-}
-
-// isOnlyDamaged reports whether damaged bytes are all that there is to say about a segment whose indexes stay as they are. A
-// spared segment has one note about those bytes.
-func (v *rebuildView) isOnlyDamaged(plan *rebuild.Plan) bool {
-	isRefused := errors.Is(plan.Err, rebuild.ErrDamaged) && plan.Damage != nil && !plan.Damage.TooNew && len(plan.Notes) == 0
-	isSpared := plan.Spared && len(plan.Notes) == 1
-	return (isRefused || isSpared) && plan.DamagedBytes != nil && len(v.logFindings(plan)) == 0
 }
 
 // fileRows lists the most harmful files, and counts those for which there is no room.

@@ -1,0 +1,80 @@
+package rebuildindexview
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/ui"
+	"github.com/kafsck/kafsck/rebuild"
+)
+
+// This file prints the logs that new indexes can't fix. They are the worst fault of a run, and what its advice is about,
+// so they stand directly above that advice.
+
+// hasFaultyLog leaves out a log that is only too new for the chosen release, because that has other advice.
+func (v *rebuildView) hasFaultyLog(plan *rebuild.Plan) bool {
+	isTooNew := plan.Damage != nil && plan.Damage.TooNew
+	return !isTooNew && len(v.totals.FaultsOfLog(plan)) > 0
+}
+
+func (v *rebuildView) faultsOfLogs() []finding.Finding {
+	faults := slices.Clone(v.held.lostPartitions)
+	for _, plan := range v.held.faultyLogs {
+		faults = append(faults, v.totals.FaultsOfLog(plan)...)
+	}
+	return faults
+}
+
+// listsFaultyLogs reports whether the logs get the entries that sanity-check gives them. In a pipe, each gets a line instead.
+func (v *rebuildView) listsFaultyLogs() bool {
+	hasAny := len(v.held.faultyLogs)+len(v.held.lostPartitions) > 0
+	return hasAny && v.Format == ui.Text && v.SharesTerminal() && !v.Quiet && !v.onlySnapshots()
+}
+
+func (v *rebuildView) printFaultyLogs() {
+	switch {
+	case v.listsFaultyLogs():
+		v.Stderr("", "New indexes can't fix what is wrong with "+ui.CountLogs(v.faultsOfLogs(), "log")+":")
+		v.printEntriesOfLogs()
+	case v.Format == ui.Text:
+		v.Show(v.held.lostPartitions...)
+		for _, plan := range v.held.faultyLogs {
+			v.printProblems(plan)
+		}
+	}
+}
+
+func (v *rebuildView) printEntriesOfLogs() {
+	if v.listsFaultyLogs() {
+		v.ShowEntries(v.faultsOfLogs(), v.held.rowsForLogs)
+	}
+}
+
+// printBesideList prints what there is to say about a segment apart from the entry of its log.
+func (v *rebuildView) printBesideList(plan *rebuild.Plan) {
+	if onlyRepeatsDamage := plan.Spared && len(plan.Notes) == 1; !onlyRepeatsDamage {
+		v.printNotes(plan)
+	}
+	if plan.Err == nil && !plan.Spared { // the new indexes may end at the damage
+		v.printLogProblem(plan)
+	}
+	for _, err := range ui.ErrorParts(plan.Err) {
+		if !errors.Is(err, rebuild.ErrDamaged) {
+			v.ReportIfError(err)
+		}
+	}
+}
+
+// whyLogsComeFirst explains the advice about faulty logs, unless the heading of their list does.
+func (v *rebuildView) whyLogsComeFirst() string {
+	switch faults := v.faultsOfLogs(); {
+	case v.listsFaultyLogs():
+		return ""
+	case v.onlySnapshots():
+		return "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
+	case slices.ContainsFunc(faults, func(f finding.Finding) bool { return f.File != faults[0].File }):
+		return "new indexes can't fix what is wrong with " + ui.CountLogs(faults, "log")
+	}
+	return "the log itself is damaged, and a new index can't fix that"
+}
