@@ -44,7 +44,7 @@ func (s *Store) readProperties() error {
 	if path == "" {
 		return nil
 	}
-	f, err := limit.TextFile.Input(path, s.options.Stdin)
+	f, err := limit.TextFile.Input(s.ctx, path, s.options.Stdin)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,8 +18,8 @@ import (
 
 // LoadLeaders reads the saved output of kafka-topics.sh --describe. It describes the
 // brokers that are running. The path may be a pipe, or "-" for stdin; for "" it returns nil.
-func LoadLeaders(path string, stdin io.Reader) (*described.Cluster, error) {
-	leaders, err := loadAnswer("--leaders", path, stdin, limit.Leaders, described.Read)
+func LoadLeaders(ctx context.Context, path string, stdin io.Reader) (*described.Cluster, error) {
+	leaders, err := loadAnswer(ctx, "--leaders", path, stdin, limit.Leaders, described.Read)
 	if leaders == nil {
 		return nil, err
 	}
@@ -31,35 +32,29 @@ func LoadLeaders(path string, stdin io.Reader) (*described.Cluster, error) {
 
 // LoadQuorum reads the saved output of kafka-metadata-quorum.sh describe --replication, from the
 // same kinds of path.
-func LoadQuorum(path string, stdin io.Reader) (*described.Quorum, error) {
-	return loadAnswer("--quorum", path, stdin, limit.Quorum, described.ReadQuorum)
+func LoadQuorum(ctx context.Context, path string, stdin io.Reader) (*described.Quorum, error) {
+	return loadAnswer(ctx, "--quorum", path, stdin, limit.Quorum, described.ReadQuorum)
 }
 
 // loadAnswer reads the saved output of a Kafka tool from a file, a pipe or stdin, and parses it with read.
 // flag names the option for error messages.
-func loadAnswer[T any](flag, path string, stdin io.Reader, sizeLimit limit.Limit, read func(io.Reader) (*T, error)) (*T, error) {
-	// sizeLimit refuses input that is too large. Open checks the size of a regular file beforehand. The size of a
-	// pipe is unknown, so Drain reads it up to the limit.
-	input := stdin
+func loadAnswer[T any](ctx context.Context, flag, path string, stdin io.Reader, sizeLimit limit.Limit, read func(io.Reader) (*T, error)) (*T, error) {
 	switch {
 	case path == "":
 		return nil, nil
-	case path != packed.Stdin:
-		f, err := sizeLimit.Open(path)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", flag, err)
-		}
-		defer f.Close()
-		input = f
-	case stdin == nil:
+	case path == packed.Stdin && stdin == nil:
 		return nil, errors.New(flag + ": there is no standard input")
 	}
-	if !IsFile(path) {
-		drained, err := sizeLimit.Drain(input)
-		if err != nil {
+	f, err := sizeLimit.Input(ctx, path, stdin)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", flag, err)
+	}
+	defer f.Close()
+	var input io.Reader = f
+	if !IsFile(path) { // the size of a pipe is unknown, so read it up to the limit before parsing
+		if input, err = sizeLimit.Drain(f); err != nil {
 			return nil, fmt.Errorf("%s %s: %w", flag, path, err)
 		}
-		input = drained
 	}
 	answer, err := read(input)
 	if err != nil {

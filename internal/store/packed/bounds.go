@@ -6,11 +6,9 @@ import (
 	"io"
 	"math"
 	"path"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/budget"
-	"github.com/kafsck/kafsck/internal/stream/interruptible"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -54,10 +52,6 @@ type meter struct {
 
 // pipe wraps an input of unknown size. What is read from it is added to m.input, so the limit grows with it.
 func (m *meter) pipe(r io.Reader) io.Reader {
-	if r == nil {
-		r = strings.NewReader("")
-	}
-	r = interruptible.Reader(m.ctx, r)
 	return readerFunc(func(p []byte) (int, error) {
 		n, err := r.Read(p)
 		m.input += int64(n)

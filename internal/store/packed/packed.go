@@ -23,6 +23,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/sniff"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/stream/interruptible"
 	"github.com/kafsck/kafsck/internal/text/paste"
 )
 
@@ -153,7 +154,10 @@ type unpacker struct {
 
 func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
 	if name == Stdin {
-		return u.unpack(u.pipe(stdin))
+		if stdin == nil {
+			stdin = strings.NewReader("")
+		}
+		return u.unpack(u.pipe(interruptible.Reader(u.ctx, stdin)))
 	}
 	info, err := fsys.Stat(name)
 	if err != nil {
@@ -164,7 +168,7 @@ func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
 		return u.openObject(fsys.UnpackedPath(name), info)
 	}
 	if !info.Mode().IsRegular() {
-		pipe, err := os.Open(name)
+		pipe, err := interruptible.Open(u.ctx, name)
 		if err != nil {
 			return err
 		}

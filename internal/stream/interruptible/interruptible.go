@@ -5,6 +5,7 @@ package interruptible
 import (
 	"context"
 	"io"
+	"os"
 	"time"
 )
 
@@ -29,6 +30,36 @@ func start(call func([]byte) (int, error), buffer []byte) <-chan result {
 		done <- result{n, err}
 	}()
 	return done
+}
+
+// Open opens a file or a pipe. For a pipe, the end of ctx ends both the wait for a writer, and each read.
+func Open(ctx context.Context, path string) (io.ReadCloser, error) {
+	if info, err := os.Stat(path); err != nil || info.Mode().IsRegular() {
+		return os.Open(path)
+	}
+	var pipe *os.File
+	opened := make(chan error)
+	go func() {
+		var err error
+		pipe, err = os.Open(path)
+		select {
+		case opened <- err:
+		case <-ctx.Done():
+			_ = pipe.Close() // nobody waits for it any more
+		}
+	}()
+	select {
+	case err := <-opened:
+		if err != nil {
+			return nil, err
+		}
+		return struct {
+			io.Reader
+			io.Closer
+		}{Reader(ctx, pipe), pipe}, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // Reader returns a reader that fails with the error of ctx as soon as that ends.

@@ -5,11 +5,14 @@ package limit
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/kafsck/kafsck/internal/stream/interruptible"
 )
 
 // Limit is the largest size of one kind of input.
@@ -153,13 +156,16 @@ func (v *valueReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Open opens a file or a pipe that the user named. A file that is too large is refused at
-// once. For a pipe, reading fails when it exceeds the limit.
-func (l Limit) Open(path string) (io.ReadCloser, error) {
+// Input opens the value of a flag: a file, a pipe, or "-" for standard input. A file that is too large is refused at
+// once. For a pipe, reading fails when it exceeds the limit, or when ctx ends.
+func (l Limit) Input(ctx context.Context, path string, stdin io.Reader) (io.ReadCloser, error) {
+	if path == "-" && stdin != nil {
+		return io.NopCloser(l.Reader(interruptible.Reader(ctx, stdin))), nil
+	}
 	if info, err := os.Stat(path); err == nil && l.Check(info.Size()) != nil {
 		return nil, fmt.Errorf("%s: %w", path, Error{l})
 	}
-	f, err := os.Open(path)
+	f, err := interruptible.Open(ctx, path)
 	if err != nil {
 		return nil, err
 	}
@@ -167,14 +173,6 @@ func (l Limit) Open(path string) (io.ReadCloser, error) {
 		io.Reader
 		io.Closer
 	}{l.Reader(f), f}, nil
-}
-
-// Input is Open for the value of a flag, which may be "-" for standard input.
-func (l Limit) Input(path string, stdin io.Reader) (io.ReadCloser, error) {
-	if path != "-" || stdin == nil {
-		return l.Open(path)
-	}
-	return io.NopCloser(l.Reader(stdin)), nil
 }
 
 // ReadFile reads one of kafsck's own files. It refuses a pipe or a device in its place,

@@ -24,7 +24,7 @@ func TestTheLimitItselfIsAccepted(t *testing.T) {
 			return io.ReadAll(l.Reader(bytes.NewReader(data)))
 		},
 		"Open": func() ([]byte, error) {
-			f, err := l.Open(path)
+			f, err := l.Input(t.Context(), path, nil)
 			if err != nil {
 				return nil, err
 			}
