@@ -3,6 +3,7 @@ package bundle
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -33,62 +34,83 @@ type fileObject struct {
 	Link       bool   `json:"link"`
 }
 
-// listFiles returns the files of a target, directory by directory. It also registers the names that --redact-names must replace.
+// listFiles returns the files of a target, directory by directory.
 func (b *builder) listFiles(t *logdir.Target) (dirs [][]logdir.Entry) {
-	if t.File == nil && b.options.RedactNames {
-		if c := b.store.Cluster(t.EnclosingLogDir()); c != nil { // findings may name any of its topics
-			for _, topic := range c.Topics {
-				b.names.registerTopic(topic.Name)
-			}
+	for dir, err := range b.directories(t) {
+		if err == nil {
+			dirs = append(dirs, dir.files)
+			continue
 		}
+		// The bundle is written without this partition. That isn't a failure if a running broker has deleted
+		// the partition since it was listed.
+		why := goneSince
+		if !logdir.IsDeletedByBroker(err) {
+			why = b.names.Text(err.Error())
+			b.result.Failures = append(b.result.Failures, err)
+		}
+		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(dir.path), What: "the partition", Why: why})
 	}
-	partition := func(p *logdir.Partition) {
-		if p.HasName {
-			b.names.registerTopic(p.ParsedName.Topic)
-		}
-		chosen := b.store.Filter().Chosen(p)
-		dirs = append(dirs, slices.DeleteFunc(p.Files(), func(e logdir.Entry) bool { return !chosen(e) }))
-	}
-	switch {
-	case t.File != nil:
-		dirs = append(dirs, []logdir.Entry{*t.File})
-	case t.Partition != nil:
-		partition(t.Partition)
-		if d := t.EnclosingLogDir(); d != nil { // the stored status of a partition may mention other names in its log dir
-			b.registerNames(d)
-		}
-	case t.LogDir != nil:
-		dirs = append(dirs, t.LogDir.Files())
-		b.registerNames(t.LogDir)
-		for _, ref := range b.store.Filter().Select(t.LogDir.Partitions) {
-			p, err := ref.Open()
-			if err != nil {
-				// The bundle is written without this partition. That isn't a failure if a running broker has deleted
-				// the partition since it was listed.
-				why := goneSince
-				if !logdir.IsDeletedByBroker(err) {
-					why = b.names.Text(err.Error())
-					b.result.Failures = append(b.result.Failures, err)
-				}
-				b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(ref.Path), What: "the partition", Why: why})
-				continue
-			}
-			partition(p)
-		}
+	if t.LogDir != nil {
 		b.noteUnreadParts(t.LogDir)
 	}
-	for _, entries := range dirs {
-		for _, e := range entries {
+	return dirs
+}
+
+// directory is a directory with its chosen files.
+type directory struct {
+	path  string
+	files []logdir.Entry
+}
+
+// directories lists the directories of a target, one at a time. An error means that a partition can't be listed.
+func (b *builder) directories(t *logdir.Target) iter.Seq2[directory, error] {
+	partition := func(p *logdir.Partition) directory {
+		chosen := b.store.Filter().Chosen(p)
+		return directory{p.Path, slices.DeleteFunc(p.Files(), func(e logdir.Entry) bool { return !chosen(e) })}
+	}
+	return func(yield func(directory, error) bool) {
+		switch {
+		case t.File != nil:
+			yield(directory{logdir.Parent(t.Path), []logdir.Entry{*t.File}}, nil)
+		case t.Partition != nil:
+			yield(partition(t.Partition), nil)
+		case yield(directory{t.Path, t.LogDir.Files()}, nil):
+			for _, ref := range b.store.Filter().Select(t.LogDir.Partitions) {
+				if p, err := ref.Open(); !yield(partition(p), err) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// registerNames registers all names that --redact-names must replace in the messages about a target.
+func (b *builder) registerNames(t *logdir.Target) {
+	if t.File == nil {
+		b.registerNamesAround(t.EnclosingLogDir()) // even the status of one partition may mention the others
+	}
+	if p := t.Partition; p != nil && p.HasName {
+		b.names.registerTopic(p.ParsedName.Topic)
+	}
+	for dir := range b.directories(t) {
+		for _, e := range dir.files {
 			if e.ParsedName.Kind == logdir.KindUnknown {
 				b.names.registerName(e.Name)
 			}
 		}
 	}
-	return dirs
 }
 
-// registerNames registers all names that messages about a log directory may contain.
-func (b *builder) registerNames(d *logdir.Dir) {
+// registerNamesAround registers the names in a log directory, which may be nil, and the topics of its cluster.
+func (b *builder) registerNamesAround(d *logdir.Dir) {
+	if c := b.store.Cluster(d); c != nil {
+		for _, topic := range c.Topics {
+			b.names.registerTopic(topic.Name)
+		}
+	}
+	if d == nil {
+		return
+	}
 	for _, ref := range d.Partitions {
 		b.names.registerTopic(ref.ParsedName.Topic)
 	}
