@@ -28,6 +28,12 @@ type seenTopic struct {
 	path string
 }
 
+// isCurrent reports whether the partition still has this id.
+func (t seenTopic) isCurrent(fsys *logdir.FS) bool {
+	now, err := fsys.Partition(filepath.Dir(t.path))
+	return err == nil && now.TopicID().Value == t.id
+}
+
 // dirRelation says whether log dirs may be copies of each other. If so, each is only compared with itself.
 type dirRelation bool
 
@@ -89,6 +95,16 @@ func (a *crossCheck) topic(r *unitResult) {
 	}
 	if first.id == p.topicID {
 		return
+	}
+	// A running broker may have deleted the topic and created it again since one of the two files was read.
+	if fsys := p.listing.FS(); p.listing.Locked() {
+		if !first.isCurrent(fsys) {
+			a.topics[k] = own
+			return
+		}
+		if !own.isCurrent(fsys) {
+			return
+		}
 	}
 	f := finding.At(finding.TopicIDMismatch, p.listing.Metadata.Path)
 	f.Message = fmt.Sprintf("the topic id is %s, but %s has %s", p.topicID, first.path, first.id)

@@ -36,6 +36,8 @@ type segmentCheck struct {
 	isRecoveredForIndex bool
 	atEnd               tally // up to the end of this log
 
+	first *recordbatch.Batch // the header at position 0, if an intact batch begins there
+
 	summaries [3]batchSummary // memory for spare, held and before, which rotate so that no summary is copied
 	spare     *batchSummary
 	held      *batchSummary // waits for its successor

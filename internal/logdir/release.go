@@ -1,5 +1,7 @@
 package logdir
 
+import "github.com/kafsck/kafsck/recordbatch"
+
 // The space of a deleted log stays in use for as long as a view keeps the log open, and a reader may stall for hours, as in
 // "kafsck dump | less". So a reader tells the view which logs it no longer needs.
 
@@ -16,6 +18,23 @@ func (v *View) Release(log *Entry) {
 	if isLog && !v.isRetry && v.shared.orNew().view.hasOneReader(v) {
 		v.files.release(log)
 	}
+}
+
+// KeepFirstHeader lets Entry.FirstHeader answer without opening a log after its release. first is nil if the log is empty.
+func (v *View) KeepFirstHeader(log *Entry, first *recordbatch.Batch) {
+	v.firstHeaders.Store(log.Name, first)
+}
+
+func (e *Entry) keptFirstHeader() (first *recordbatch.Batch, isKept bool) {
+	if e == nil {
+		return nil, false
+	}
+	if v := e.shared.orNew().view.get(); v != nil {
+		if kept, isKept := v.firstHeaders.Load(e.Name); isKept {
+			return kept.(*recordbatch.Batch), true
+		}
+	}
+	return nil, false
 }
 
 // ReleaseAllBut calls Release for each log that isn't needed, including those with a suffix such as .deleted.

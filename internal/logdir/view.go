@@ -35,6 +35,7 @@ type View struct {
 
 	headersMutex sync.Mutex
 	headers      map[int64]*recordbatch.Batch // the results of HeaderReaching
+	firstHeaders sync.Map                     // by the name of the log: see KeepFirstHeader
 }
 
 // ErrChanged asks Partition.View to retry. A callback returns it if a running broker's changes may

@@ -55,9 +55,9 @@ func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end logcheck.Map) (of
 			offset, ok = indexcheck.LastTimedOffset(entries)
 			return
 		}
-		a.withFile(s.Log, func(log io.ReaderAt, _ int64) {
-			offset, ok = indexcheck.TimedOffsetPast(entries, log, end.Position, end.NextOffset, nextBase)
-		})
+		log := &logOnDemand{entry: s.Log}
+		defer log.close()
+		offset, ok = indexcheck.TimedOffsetPast(entries, log, end.Position, end.NextOffset, nextBase)
 	})
 	return offset, ok
 }
@@ -67,14 +67,9 @@ func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end logcheck.Map) (of
 func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end logcheck.Map) (offset int64, ok bool) {
 	a.withFile(s.Index, func(r io.ReaderAt, size int64) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
-		compareWithLog := func(log io.ReaderAt, _ int64) {
-			offset, ok = indexcheck.OffsetPast(entries, log, end.Position, end.NextOffset)
-		}
-		if end.Position == 0 { // the log is empty or missing, so withFile would skip it
-			compareWithLog(nil, 0)
-		} else {
-			a.withFile(s.Log, compareWithLog)
-		}
+		log := &logOnDemand{entry: s.Log}
+		defer log.close()
+		offset, ok = indexcheck.OffsetPast(entries, log, end.Position, end.NextOffset)
 		// If other files confirm the end of the log, an index without any entry that points into this log probably
 		// belongs to another segment.
 		if ok && s.Log != nil && a.endIsConfirmed(s, end) {
@@ -121,6 +116,31 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end logcheck.Map) bool 
 func (a *stateBuilder) closedAt(offset int64) bool {
 	end, known := situation.Of(a.partition).ClosedEnd()
 	return known && end == offset && offset == a.EndOffset
+}
+
+// logOnDemand opens a log at the first read. An index that ends inside its log needs none, and a view may have released
+// that log, which retention can delete at any time. A nil entry reads as an empty file.
+type logOnDemand struct {
+	entry *logdir.Entry
+	file  *logdir.File
+}
+
+func (l *logOnDemand) ReadAt(p []byte, position int64) (n int, err error) {
+	if l.entry == nil {
+		return 0, io.EOF
+	}
+	if l.file == nil {
+		if l.file, _, err = l.entry.Open(); err != nil {
+			return 0, err
+		}
+	}
+	return l.file.ReadAt(p, position)
+}
+
+func (l *logOnDemand) close() {
+	if l.file != nil {
+		_ = l.file.Close()
+	}
 }
 
 // withFile calls read with a listed file. It does nothing if the file is missing, is empty or can't be opened.
