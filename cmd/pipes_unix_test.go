@@ -21,7 +21,8 @@ import (
 func TestAnInterruptEndsTheWaitForAPipe(t *testing.T) {
 	for _, line := range []string{
 		"status --leaders PIPE", "status --leaders -", "status --quorum PIPE", "status --config PIPE", "status --config -",
-		"sanity-check --baseline PIPE", "sanity-check --baseline -", "dump --schemas PIPE", "dump PIPE", "dump -",
+		"sanity-check --baseline PIPE", "sanity-check --baseline -", "dump --schemas PIPE", "dump --value-schema PIPE",
+		"dump PIPE", "dump -",
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Parallel()

@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -22,10 +23,10 @@ type File struct {
 }
 
 // Load compiles the schema, and chooses its type. An error tells the user to do that with typeFlag if necessary.
-func (f File) Load(typeFlag string) (*Plain, error) {
+func (f File) Load(ctx context.Context, typeFlag string) (*Plain, error) {
 	info, err := os.Stat(f.Path)
 	isDirectory := err == nil && info.IsDir() // opening the file reports the error
-	l := &loader{File: f, typeFlag: typeFlag}
+	l := &loader{File: f, ctx: ctx, typeFlag: typeFlag}
 	switch extension := strings.ToLower(filepath.Ext(f.Path)); {
 	case isDirectory:
 		return l.protoDirectory()
@@ -40,6 +41,7 @@ func (f File) Load(typeFlag string) (*Plain, error) {
 // loader reads the files of one schema.
 type loader struct {
 	File
+	ctx      context.Context
 	typeFlag string
 	size     int64 // of the files that it has read
 }
@@ -52,7 +54,7 @@ func (l *loader) readText(path string) (string, error) {
 
 // read returns what decode makes of a file, which counts toward the limit for all files of the schema.
 func (l *loader) read(path string, decode func(io.Reader) io.Reader) ([]byte, error) {
-	f, err := limit.SchemaFiles.Open(path)
+	f, err := limit.SchemaFiles.Input(l.ctx, path, nil /* stdin */)
 	if err != nil {
 		return nil, err
 	}

@@ -125,7 +125,7 @@ func TestSchemaFiles(t *testing.T) {
 		{"avro", "", "", "For Avro, name the .avsc file itself"},
 	} {
 		var got string
-		if plain, err := (File{c.path, c.typeName}).Load("--type"); err != nil {
+		if plain, err := (File{c.path, c.typeName}).Load(t.Context(), "--type"); err != nil {
 			got = filepath.ToSlash(err.Error())
 		} else {
 			got = shown(Sources{Value: plain}.Decoder("t", false), c.data)
@@ -142,7 +142,7 @@ func TestImportsAreFoundAboveTheWorkingDirectory(t *testing.T) {
 		"shop/v1/order.proto": inPackage("shop.v1", `import "common/id.proto"; message Order { common.ID id = 1; }`),
 	})
 	t.Chdir("shop/v1")
-	if plain, err := (File{Path: "order.proto"}).Load("--type"); err != nil || plain.name != "shop.v1.Order" {
+	if plain, err := (File{Path: "order.proto"}).Load(t.Context(), "--type"); err != nil || plain.name != "shop.v1.Order" {
 		t.Error(plain, err)
 	}
 }
@@ -150,7 +150,7 @@ func TestImportsAreFoundAboveTheWorkingDirectory(t *testing.T) {
 func TestTheFilesOfASchemaShareOneLimit(t *testing.T) {
 	half := strings.Repeat(" ", int(limit.SchemaFiles.Bytes()/2))
 	inRepository(t, map[string]string{"a.proto": `import "b.proto";`, "b.proto": half + half})
-	if _, err := (File{Path: "a.proto"}).Load("--type"); !errors.Is(err, limit.Error{Limit: limit.SchemaFiles}) {
+	if _, err := (File{Path: "a.proto"}).Load(t.Context(), "--type"); !errors.Is(err, limit.Error{Limit: limit.SchemaFiles}) {
 		t.Error(err)
 	}
 }
