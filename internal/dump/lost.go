@@ -73,6 +73,17 @@ func (r *run) reportRemoteRecords(v *logdir.View) {
 	}
 }
 
+// noteFirstSelected tells the store where --tail or --from-time begins, because no earlier log matters to such a dump.
+func (r *run) noteFirstSelected(v *logdir.View, files []logdir.Entry) {
+	switch {
+	case !v.LockHeld || len(files) == 0:
+	case r.tailStarts[files[0].Path] != nil:
+		r.store.NeedsOnlyFrom(v.Partition, r.tailStarts[files[0].Path].first.offset)
+	case r.beginsAtLocalTime(v):
+		r.store.NeedsOnlyFrom(v.Partition, v.Logs()[0].ParsedName.BaseOffset)
+	}
+}
+
 // beginsAtLocalTime reports whether the range of times begins no earlier than the oldest local record.
 func (r *run) beginsAtLocalTime(v *logdir.View) bool {
 	logs := v.Logs()

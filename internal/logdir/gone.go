@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+
+	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 // A running broker deletes, renames and replaces files at any time, so a path from a listing may be gone when its turn
@@ -106,8 +108,8 @@ func (e *Entry) Stat() (fs.FileInfo, error) {
 type gonePaths struct {
 	mutex sync.Mutex
 	paths map[string]bool
-	// lacked has those of the paths without which a result is incomplete, unless their records are deleted. viewed has the
-	// partitions of running brokers that the run has read, which may make up for that.
+	// lacked has those of the paths without which a result is incomplete, unless their records are deleted, each with its
+	// topic id or the zero UUID. viewed has the partitions of running brokers that the run has read, which may make up for that.
 	lacked, viewed sync.Map
 }
 
@@ -123,10 +125,12 @@ func (fsys *FS) noteViewed(partition string) {
 	}
 }
 
-// NoteLacked records that a reader has had to give up a log that is gone. If its partition was moved, the Move is missed.
-func (fsys *FS) NoteLacked(log string) {
+// NoteLacked records that a reader has had to give up a log or a partition that is gone. If that was moved, the Move is missed.
+func (fsys *FS) NoteLacked(path string) { fsys.noteLackedOf(statefile.ZeroUUID, path) }
+
+func (fsys *FS) noteLackedOf(topicID statefile.UUID, path string) {
 	if fsys != nil {
-		fsys.meter().gone.lacked.Store(log, true)
+		fsys.meter().gone.lacked.LoadOrStore(path, topicID)
 	}
 }
 

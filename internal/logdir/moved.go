@@ -1,10 +1,13 @@
 package logdir
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"path/filepath"
 	"slices"
+
+	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 // A running broker ends a move between its log dirs with two renames (LogManager.replaceCurrentWithFutureLog):
@@ -20,40 +23,56 @@ import (
 func (r PartitionRef) Follow() (*Partition, error) {
 	p, err := r.Open()
 	if moved, isMoved := p.followMove(err); isMoved {
-		return moved.Open()
+		p, err = moved.Open()
+	}
+	if IsDeletedByBroker(err) {
+		p.FS().NoteLacked(p.Path)
 	}
 	return p, err
 }
 
-// followMove returns the new directory of a partition whose listing has failed with err. It returns false if the listing of
-// the new log dir has that directory already, because the run then reads it there.
+// followMove returns the new directory of a partition whose listing has failed with err. It returns false if the listings of
+// both log dirs have the partition, because the run then reads it in the new one anyway. If only the new one has it, the run
+// has followed it from there before, and it has moved back.
 func (p *Partition) followMove(err error) (moved PartitionRef, isMoved bool) {
 	if !IsDeletedByBroker(err) {
 		return moved, false
 	}
 	moved, isMoved = p.FS().movedTo(p.Path)
-	return moved, isMoved && !moved.logDir.Has(moved.ParsedName.Topic, moved.ParsedName.Partition)
+	isListedIn := func(d *Dir) bool { return d == nil || d.Has(moved.ParsedName.Topic, moved.ParsedName.Partition) }
+	isListedTwice := isListedIn(moved.logDir) && isListedIn(p.shared.orNew().logDir)
+	return moved, isMoved && !isListedTwice
 }
 
 // movedTo returns the directory in another given log dir of the running broker that has replaced the one at path.
 func (fsys *FS) movedTo(path string) (PartitionRef, bool) {
-	name, isPartition := ParsePartitionDir(filepath.Base(path))
-	if !isPartition || name.Marker != NoMarker || name.IsMetadata() || fsys == nil || fsys.given == nil {
+	from, name := fsys.leftBy(path)
+	if from == nil {
 		return PartitionRef{}, false
 	}
-	dirs := fsys.given.Dirs()
-	i := slices.IndexFunc(dirs, func(d *Dir) bool { return filepath.Clean(d.Path) == filepath.Dir(path) })
-	if i < 0 || !fsys.isAbsent(path) {
-		return PartitionRef{}, false
-	}
-	for _, disk := range dirs {
-		if disk != dirs[i] && haveSameIDs(disk, dirs[i]) && disk.Locked() {
+	for _, disk := range fsys.given.Dirs() {
+		if disk != from && haveSameIDs(disk, from) && disk.Locked() {
 			if ref, exists := disk.refNow(name); exists {
 				return ref, true
 			}
 		}
 	}
 	return PartitionRef{}, false
+}
+
+// leftBy returns the given log dir that no longer has the partition at path. It returns nil if the directory exists, or is
+// none that a broker moves.
+func (fsys *FS) leftBy(path string) (*Dir, PartitionDir) {
+	name, isPartition := ParsePartitionDir(filepath.Base(path))
+	if !isPartition || name.Marker != NoMarker || name.IsMetadata() || fsys == nil || fsys.given == nil {
+		return nil, name
+	}
+	dirs := fsys.given.Dirs()
+	i := slices.IndexFunc(dirs, func(d *Dir) bool { return filepath.Clean(d.Path) == filepath.Dir(path) })
+	if i < 0 || !fsys.isAbsent(path) {
+		return nil, name
+	}
+	return dirs[i], name
 }
 
 func (fsys *FS) isAbsent(path string) bool {
@@ -93,11 +112,15 @@ func CatchUpWithMoves(targets []*Target) {
 	}
 }
 
-// Move is a partition that its running broker has moved to another given log dir during the run.
+// Move is a partition that its running broker has moved to another log dir during the run.
 type Move struct {
 	From, To string
-	// IsMissed means that a reader has lost a log to the move, and hasn't begun again in the new directory.
+	// IsGiven means that the user has given the new log dir. If not, the broker's open files or its configuration show it.
+	IsGiven bool
+	// IsMissed means that a reader has lost a log or the whole partition to the move, and hasn't begun again in the new directory.
 	IsMissed bool
+
+	topicID statefile.UUID // of what was missed, if that is known
 }
 
 // explains reports whether the move is why a path is gone.
@@ -121,17 +144,55 @@ func (fsys *FS) Moves() (moves []Move) {
 		}
 		i := slices.IndexFunc(moves, func(m Move) bool { return m.From == dir })
 		if i < 0 {
-			to, isMoved := fsys.movedTo(dir)
+			move, isMoved := fsys.moveOf(dir)
 			if !isMoved {
 				continue
 			}
 			i = len(moves)
-			moves = append(moves, Move{From: dir, To: to.Path})
+			moves = append(moves, move)
 		}
-		_, isLacked := gone.lacked.Load(path)
+		topicID, isLacked := gone.lacked.Load(path)
 		if _, isReadAgain := gone.viewed.Load(moves[i].To); isLacked && !isReadAgain {
 			moves[i].IsMissed = true
+			moves[i].topicID = cmp.Or(moves[i].topicID, topicID.(statefile.UUID))
 		}
 	}
-	return moves
+	return slices.DeleteFunc(moves, fsys.isOfNewTopic)
+}
+
+// moveOf returns where the broker now has the partition whose directory was at path.
+func (fsys *FS) moveOf(path string) (move Move, isMoved bool) {
+	if to, isMoved := fsys.movedTo(path); isMoved {
+		return Move{From: path, To: to.Path, IsGiven: true}, true
+	}
+	from, name := fsys.leftBy(path)
+	if from == nil {
+		return move, false
+	}
+	hasPartition := func(logDir string) bool {
+		_, err := fsys.Stat(filepath.Join(logDir, name.String()))
+		return err == nil
+	}
+	open := from.OpenLogs()
+	for _, logDir := range open.LogDirs {
+		if hasPartition(open.broker.Reach(logDir)) {
+			return Move{From: path, To: filepath.Join(logDir, name.String())}, true
+		}
+	}
+	for _, logDir := range fsys.given.ConfiguredDirs() {
+		if hasPartition(logDir) && haveSameIDs(fsys.ListLogDir(logDir), from) {
+			return Move{From: path, To: filepath.Join(logDir, name.String())}, true
+		}
+	}
+	return move, false
+}
+
+// isOfNewTopic reports whether a seeming move is the deletion of a topic, which was then created again on another disk.
+func (fsys *FS) isOfNewTopic(m Move) bool {
+	if m.topicID == statefile.ZeroUUID {
+		return false
+	}
+	now, _ := fsys.Partition(m.To) // after an error, it has no id
+	id := now.TopicID().Value
+	return id != statefile.ZeroUUID && id != m.topicID
 }

@@ -8,6 +8,8 @@ type GivenLogDirs interface {
 	Dirs() []*Dir
 	// DisksOf returns those that belong to the broker of d, including d.
 	DisksOf(d *Dir) []*Dir
+	// ConfiguredDirs returns the log dirs that a given server.properties names, whether or not they were given too.
+	ConfiguredDirs() []string
 }
 
 // SetGivenLogDirs tells the FS how to find the log dirs that the user has given. Call it before the FS is shared.

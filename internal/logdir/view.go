@@ -179,6 +179,8 @@ func (p *Partition) openWholeView(ctx context.Context, r *viewRequest) (*View, e
 	}
 	if err == nil {
 		p.FS().noteViewed(p.Path)
+	} else if IsDeletedByBroker(err) {
+		p.FS().NoteLacked(p.Path)
 	}
 	return v, err
 }

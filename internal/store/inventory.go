@@ -27,6 +27,8 @@ type inventory struct {
 	macOSFiles map[string]int
 	// needed has what was passed to Narrow.
 	needed []neededOffsets
+	// firstNeeded has what was passed to NeedsOnlyFrom, by the clean path of the partition.
+	firstNeeded map[string]int64
 
 	mutex sync.Mutex
 	seed  maphash.Seed
